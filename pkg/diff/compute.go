@@ -402,10 +402,12 @@ func (d *differ) propagate(change *Change, r *template.Resource) {
 		if now.Attributes == nil {
 			now.Attributes = map[string]any{}
 		}
+		// A property that is unknown, but is expected to keep its value, does not make a change of an attribute certain.
+		differing := slices.DeleteFunc(slices.Clone(change.Changes), func(pc PropertyChange) bool { return !d.mayDiffer(id, pc) })
 		for _, attribute := range uncertain {
 			ref := id + "." + attribute
 			now.Attributes[attribute] = intrinsic.Unknown{Refs: []string{ref}}
-			d.changedAttributeRefs[ref] = attributeChanges(d.in.lookup(r.Type), attribute, change.Changes)
+			d.changedAttributeRefs[ref] = attributeChanges(d.in.lookup(r.Type), attribute, differing)
 		}
 		d.scope.Resources[id] = now
 	}

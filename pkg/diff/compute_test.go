@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
+	"github.com/slipway-cdk/slipway/pkg/schema"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
@@ -342,6 +343,23 @@ func TestPendingImportsAreSpeculative(t *testing.T) {
 	result, diags := Compute(in)
 	if got := brief(result.Changes); len(diags) > 0 || got != "update P [maybe] Value?<export:Other:Name" {
 		t.Errorf("got %s, %v, want a speculative update of P and no diagnostics", got, diags)
+	}
+}
+
+func TestAnAttributeIsCertainToChangeOnlyIfItsPropertyIsExpectedToChange(t *testing.T) {
+	const source = `{
+		"First": {"Type": "AWS::SNS::Topic", "Properties": {"TopicName": {"Fn::ImportValue": "Name"}}},
+		"Second": {"Type": "AWS::SNS::Topic", "Properties": {"TopicName": {"Fn::Sub": "${First.TopicName}-second"}}}}`
+	for effect, want := range map[schema.Replacement]Action{schema.ReplaceNever: ActionUpdate, schema.ReplaceAlways: ActionReplace} {
+		in := resources(t, source)
+		in.Record = mustDeploy(t, in)
+		in.Scope.Imports = nil
+		in.Scope.PendingImports = map[string]bool{"Name": true}
+		in.Outside = func(string, string) schema.Replacement { return effect }
+		result, _ := Compute(in)
+		if len(result.Changes) != 2 || result.Changes[1].Action != want {
+			t.Errorf("the import has the effect %q: got\n%s\nwant the action %s for Second", effect, brief(result.Changes), want)
+		}
 	}
 }
 

@@ -20,21 +20,30 @@ const (
 	oneOwner       = "no export or slot has two owners"
 )
 
-func TestDivisionsWithoutFaults(t *testing.T) { playScenarios(t, 15, ShownDelete) }
+func TestDivisionsWithoutFaults(t *testing.T) {
+	playScenarios(t, 15, ShownDelete)
+	// The cleanup of a stack planned to replace a topic again, because its name came from a nested stack's output through another topic.
+	replaySeeds(t, 1798700043)
+}
 
 func TestDivisionsWithFaults(t *testing.T) {
 	playScenarios(t, 40, "two runs at once", "a rival has won")
-	if *seeds > 0 {
-		return
-	}
-	for _, seed := range []uint64{
+	replaySeeds(t,
 		// A deploy missed a replacement, because it treated a nested stack's outputs as unknown. That stack had nothing to do but
 		// delete resources.
 		52,
 		111,  // A parent stack deleted a resource while its nested stack still had undeleted resources that used it.
 		245,  // A rollback deleted a resource that an interrupted nested stack still used.
 		1012, // After an interrupted destroy, the stack still exported values of deleted resources.
-	} {
+	)
+}
+
+// replaySeeds plays seeds that have found a bug, unless the -seeds flag chooses others.
+func replaySeeds(t *testing.T, found ...uint64) {
+	if *seeds > 0 {
+		return
+	}
+	for _, seed := range found {
 		if r := play(t, seed, Options{}); r.Violation != "" {
 			explain(t, r)
 		}
