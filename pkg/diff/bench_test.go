@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/testsupport/cputime"
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
@@ -89,9 +90,9 @@ func TestPlanningGrowsWithTheTemplate(t *testing.T) {
 		runtime.GC()
 		var before, after runtime.MemStats
 		runtime.ReadMemStats(&before)
-		began := cpuTime()
+		began := cputime.Used()
 		result := planned(t, in)
-		took := cpuTime() - began
+		took := cputime.Used() - began
 		runtime.ReadMemStats(&after)
 		if len(result.Changes) != n/4 || result.Unchanged != n-n/4 {
 			t.Errorf("%d resources: %d changes, %d unchanged", n, len(result.Changes), result.Unchanged)
@@ -119,9 +120,9 @@ func TestALargeStackThatIsRenamedPlans(t *testing.T) {
 		t.Fatal(err)
 	}
 	other.Record = in.Record
-	began := cpuTime()
+	began := cputime.Used()
 	result, diags := Compute(other)
-	took := cpuTime() - began
+	took := cputime.Used() - began
 	if len(result.Changes) != 2*n || diags.HasErrors() {
 		t.Errorf("%d changes, %v", len(result.Changes), diags)
 	}
@@ -155,7 +156,7 @@ func TestALargeTemplatePlans(t *testing.T) {
 	if source.Len() < 5_000_000 {
 		t.Fatalf("the template has %d bytes only", source.Len())
 	}
-	began := cpuTime()
+	began := cputime.Used()
 	in, err := inputOf(source.Bytes(), nil)
 	if err != nil {
 		t.Fatal(err)
@@ -172,7 +173,7 @@ func TestALargeTemplatePlans(t *testing.T) {
 	if again := planned(t, in); len(again.Changes) > 0 {
 		t.Errorf("%d changes after the deploy", len(again.Changes))
 	}
-	t.Logf("%d bytes planned twice in %v", source.Len(), (cpuTime() - began).Round(time.Millisecond))
+	t.Logf("%d bytes planned twice in %v", source.Len(), (cputime.Used() - began).Round(time.Millisecond))
 }
 
 func BenchmarkCompute(b *testing.B) {

@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"sort"
 	"strings"
 	"testing"
@@ -14,10 +15,11 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/slipway-cdk/slipway/internal/testsupport/cputime"
 	"github.com/slipway-cdk/slipway/internal/testsupport/outsidedata"
 	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
-	"github.com/slipway-cdk/slipway/pkg/schema"
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
@@ -74,9 +76,9 @@ func TestEveryCorpusTemplateResolvesOrFailsAsExpected(t *testing.T) {
 	var table []string
 	for _, file := range files {
 		name := filepath.Base(file)
-		start := time.Now()
+		start := cputime.Used()
 		n, m, err := resolveWhole(t, file)
-		if took := time.Since(start); took > 10*time.Second {
+		if took := cputime.Used() - start; took > 10*time.Second {
 			t.Errorf("%s took %s", name, took)
 		}
 		resources = resources + n
@@ -294,37 +296,48 @@ func leaves(v any) int {
 	return 1
 }
 
-// parseFile parses a template of the corpus. It returns nil for a template that is expected to be rejected.
-func parseFile(t *testing.T, file string) *template.Template {
-	t.Helper()
-	data, err := os.ReadFile(file)
-	if err != nil {
-		t.Fatal(err)
-	}
-	tmpl, err := template.Parse(data)
-	if err != nil {
-		return nil
-	}
-	return tmpl
-}
-
+// TestAttributesThatTheCorpusReadsAreAccepted uses diff.Check, as the planner does. It takes every condition as true, so that no resource
+// or output is left out.
 func TestAttributesThatTheCorpusReadsAreAccepted(t *testing.T) {
 	read := 0
 	for _, file := range corpusFiles(t) {
-		tmpl := parseFile(t, file)
-		if tmpl == nil {
+		data, err := os.ReadFile(file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		tmpl, err := template.Parse(data)
+		if err != nil {
+			if reason, expected := expectedErrors()[filepath.Base(file)]; !expected || !strings.Contains(err.Error(), reason) {
+				t.Errorf("%s can't be parsed: %v", file, err)
+			}
 			continue
 		}
+		in := diff.Input{Template: tmpl, Conditions: map[string]bool{}, Dependencies: map[string][]template.Reference{}}
+		for name := range tmpl.Conditions {
+			in.Conditions[name] = true
+		}
 		for _, id := range tmpl.Order {
-			for _, ref := range tmpl.References(id) {
+			in.Dependencies[id] = tmpl.References(id)
+		}
+		if unknown := unknownAttributes(in); len(unknown) > 0 {
+			t.Errorf("%s: unexpected error: %v", file, unknown)
+		}
+		// The number of misspelled attributes that the check rejects shows how many it has looked at.
+		for _, references := range in.Dependencies {
+			for i, ref := range references {
 				if ref.Attribute != "" {
-					read++
+					references[i].Attribute = "Not" + ref.Attribute
 				}
 			}
 		}
-		if err := intrinsic.CheckAttributes(tmpl, schema.Lookup).Err(); err != nil {
-			t.Errorf("%s: unexpected error: %v", file, err)
-		}
+		read += len(unknownAttributes(in))
 	}
-	t.Logf("%d attributes are read", read)
+	t.Logf("%d attributes are checked", read)
+	if read < 500 {
+		t.Errorf("only %d attributes are checked", read)
+	}
+}
+
+func unknownAttributes(in diff.Input) diag.Diagnostics {
+	return slices.DeleteFunc(diff.Check(in), func(d diag.Diagnostic) bool { return !strings.Contains(d.Summary, " has no attribute ") })
 }

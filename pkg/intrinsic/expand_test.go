@@ -3,12 +3,16 @@ package intrinsic_test
 import (
 	"encoding/json"
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/slipway-cdk/slipway/internal/testsupport/cputime"
+	"github.com/slipway-cdk/slipway/internal/testsupport/sample"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
@@ -279,14 +283,14 @@ func TestEndlessLoopsAreStopped(t *testing.T) {
 		"that copy a long text":         `"Resources": {"Fn::ForEach::L": ["X", ` + items(1000) + `, {"R${X}": {"Type": "AWS::SNS::Topic", "Properties": {"DisplayName": "${X}` + strings.Repeat("long ", 20_000) + `"}}}]}`,
 		"with many unclosed identifier": `"Resources": {"Fn::ForEach::L": ["X", ` + items(1000) + `, {"R${X}": {"Type": "AWS::SNS::Topic", "Properties": {"DisplayName": "` + strings.Repeat("${", 50_000) + `}"}}}]}`,
 	}
-	for name, sections := range cases {
+	for _, name := range sample.Of(t, slices.Sorted(maps.Keys(cases))) {
 		t.Run(name, func(t *testing.T) {
-			start := time.Now()
-			_, err := expandJSON(t, sections)
+			start := cputime.Used()
+			_, err := expandJSON(t, cases[name])
 			if err == nil || !strings.Contains(err.Error(), "the loops make the template too large: they produce more than 64 MiB") {
 				t.Fatalf("the problem is %v", err)
 			}
-			if took := time.Since(start); took > time.Minute { // this takes a second or two, but would take years without the limit
+			if took := cputime.Used() - start; took > time.Minute { // this takes a second or two, but would take years without the limit
 				t.Fatalf("it took %s to stop", took)
 			}
 		})

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/testsupport/cputime"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/limits"
 	"github.com/slipway-cdk/slipway/pkg/template"
@@ -40,7 +41,7 @@ func TestTwoThousandResourcesAndFiveMegabytesAreAccepted(t *testing.T) {
 	if len(data) < 5_000_000 {
 		t.Fatalf("the template has %d bytes", len(data))
 	}
-	start := time.Now()
+	start := cputime.Used()
 	tmpl, err := template.Parse(data)
 	if err != nil {
 		t.Fatal(err)
@@ -85,7 +86,7 @@ func TestTwoThousandResourcesAndFiveMegabytesAreAccepted(t *testing.T) {
 			t.Fatalf("%s waits for %v", id, edges[id])
 		}
 	}
-	took := time.Since(start)
+	took := cputime.Used() - start
 	t.Logf("%d bytes, %d resources: %s", len(data), len(out.Order), took)
 	if took > 20*time.Second {
 		t.Errorf("it took %s", took)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/slipway-cdk/slipway/internal/testsupport/cputime"
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
@@ -154,12 +155,12 @@ func TestOnlySSMParametersThatAreUsedAreRead(t *testing.T) {
 
 func TestAPatternThatNeverEndsIsCutOff(t *testing.T) {
 	tmpl := mustParse(t, `{"Parameters": {"P": {"Type": "String", "AllowedPattern": "(?=a)(a+)+$"}}, "Resources": {`+topic+`}}`)
-	start := time.Now()
+	start := cputime.Used()
 	_, ds := tmpl.BindParameters(map[string]string{"P": strings.Repeat("a", 40) + "!"}, nil)
 	if err := ds.Err(); err == nil || !strings.Contains(err.Error(), "AllowedPattern") {
 		t.Fatalf("the problem is %v", err)
 	}
-	if took := time.Since(start); took > 10*time.Second {
+	if took := cputime.Used() - start; took > 10*time.Second {
 		t.Fatalf("it took %s", took)
 	}
 }

@@ -47,6 +47,27 @@ func Count(t testing.TB, n int) int {
 	return len(Of(t, make([]struct{}, n)))
 }
 
+// Few is like Of, but returns every case under the race detector. It is for a short list, of which each case may have its own race.
+func Few[T any](t testing.TB, cases []T) []T {
+	t.Helper()
+	if raceDetector {
+		return cases
+	}
+	return Of(t, cases)
+}
+
+// Fewer is like Count, but returns n under the race detector.
+func Fewer(t testing.TB, n int) int {
+	t.Helper()
+	return len(Few(t, make([]struct{}, n)))
+}
+
+// Partial reports whether this run takes a sample, and not every case.
+func Partial(t testing.TB) bool {
+	t.Helper()
+	return number(t, strideVariable) > 1
+}
+
 // Seed returns the random seed for the tests. It comes from SLIPWAY_TEST_SEED, and is 0 by default.
 func Seed(t testing.TB) uint64 {
 	t.Helper()

@@ -14,6 +14,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/cli/command"
 	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/internal/testsupport/cputime"
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeplane"
 	"github.com/slipway-cdk/slipway/internal/tools/schedule"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
@@ -58,12 +59,12 @@ func (w *world) deploy(s scenario) (deployed, error) {
 	}
 
 	d := deployed{began: time.Now()}
-	before := processorTime()
+	before := cputime.Used()
 	code := command.Run(ctx, views.NewStreams(output, output, output, getenv), getenv, open, args...)
 	d.ended = time.Now()
 	w.trace.add(span{start: d.began, actor: caller, kind: spanCommand, what: fmt.Sprint("exit code ", code)})
 	time.Sleep(pause)
-	d.processor, d.spans = processorTime()-before, w.trace.take()
+	d.processor, d.spans = cputime.Used()-before, w.trace.take()
 
 	if code != 0 {
 		printed, err := os.ReadFile(output.Name())
