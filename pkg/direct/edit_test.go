@@ -47,10 +47,21 @@ func editedStack(version int) []*assembly.Stack {
 // TestTheCostOfAnEdit deploys a change to one of ten assets. It checks upper limits on the total number of requests to the state bucket,
 // and on the number of sequential round trips.
 func TestTheCostOfAnEdit(t *testing.T) {
-	const mostRequests, mostTrips = 70, 11
+	t.Run("short keys are answered first", func(t *testing.T) { checkCostOfAnEdit(t, shortKeysFirst, 70) })
+	// In other orders, up to two prefetches are cancelled at the end of the plan, and the deploy repeats them.
+	const prime = 7
+	for factor := range prime {
+		t.Run("another order", func(t *testing.T) {
+			checkCostOfAnEdit(t, func(key string) int { return len(key) * factor % prime }, 72)
+		})
+	}
+}
+
+func checkCostOfAnEdit(t *testing.T, order responseOrder, mostRequests int32) {
+	const mostTrips = 11
 	synctest.Test(t, func(t *testing.T) {
 		var requests atomic.Int32
-		p, assets := countingPlaneWithLatency(t, &requests), &countedAssets{}
+		p, assets := countingPlaneWithLatency(t, &requests, order), &countedAssets{}
 		p.Engine.Assets = assets
 		deploy := func(version int) (plan string) {
 			for _, sub := range []run.Submission{{Command: runlog.CommandPlan, Of: runlog.CommandDeploy, Transient: true}, {Command: runlog.CommandDeploy}} {

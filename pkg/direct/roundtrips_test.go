@@ -56,11 +56,16 @@ func (noFacts) SSMParameter(context.Context, string, string, string) (string, er
 // planeWithLatency returns a Plane whose state bucket has a simulated latency for each request.
 func planeWithLatency(t *testing.T) *Plane {
 	t.Helper()
-	return countingPlaneWithLatency(t, new(atomic.Int32))
+	return countingPlaneWithLatency(t, new(atomic.Int32), shortKeysFirst)
 }
 
+// responseOrder ranks the responses to concurrent requests by their keys.
+type responseOrder func(key string) int
+
+func shortKeysFirst(key string) int { return len(key) }
+
 // countingPlaneWithLatency is like planeWithLatency, but also counts the requests to the state bucket.
-func countingPlaneWithLatency(t *testing.T, requests *atomic.Int32) *Plane {
+func countingPlaneWithLatency(t *testing.T, requests *atomic.Int32, rank responseOrder) *Plane {
 	t.Helper()
 	process, err := inprocess.OpenProcess(t.TempDir(), "@here")
 	if err != nil {
@@ -73,7 +78,7 @@ func countingPlaneWithLatency(t *testing.T, requests *atomic.Int32) *Plane {
 		requests.Add(1)
 		// Concurrent requests would end at the same instant, and the Go scheduler would choose their order. That order decides whether an
 		// unused prefetch is cached or cancelled and repeated. A few nanoseconds that depend on the key make it the same in every run.
-		time.Sleep(trip + time.Duration(len(c.Of)))
+		time.Sleep(trip + time.Duration(rank(c.Of)))
 		if *chain {
 			fmt.Printf("%6.2f %-6s %s\n", float64(began)/float64(trip), c.Name, c.Of)
 		}
