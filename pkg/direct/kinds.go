@@ -1,33 +1,10 @@
 package direct
 
 import (
-	"net/url"
-
-	"github.com/slipway-cdk/slipway/internal/model/layout"
+	"github.com/slipway-cdk/slipway/pkg/internal/writeorder"
 	"github.com/slipway-cdk/slipway/pkg/objectstore/behind"
-	"github.com/slipway-cdk/slipway/pkg/run"
-	"github.com/slipway-cdk/slipway/pkg/runlog/objects"
 )
 
 // Kind says what sort of object an S3 key or key prefix of the state bucket stands for. Objects are written to the bucket in the
 // background, and their kinds determine which writes must come first. The second result names the run or stack that the object belongs to.
-func Kind(key string) (k behind.Kind, of string) {
-	entry := layout.Lookup(key)
-	k = behind.Kind(entry.Order)
-	switch {
-	case entry == layout.Execution, entry == layout.Running:
-		name, _ := url.PathUnescape(entry.Value(key, "arn"))
-		if id := name[max(0, len(name)-runIDLength):]; run.ValidRunID(id) {
-			return k, id
-		}
-		return k, ""
-	case entry.Retention == layout.WithLog:
-		// This key belongs to the run log (the stored status and events of runs). Its keys encode the run ID in their own way, so let that
-		// package parse it.
-		return objects.Kind(key)
-	}
-	return k, entry.Group(key)
-}
-
-// runIDLength is the length of a run ID. Execution names end with a run ID.
-const runIDLength = len("20261129T213124236Z-9d519276")
+func Kind(key string) (k behind.Kind, of string) { return writeorder.Kind(key) }

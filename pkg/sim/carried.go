@@ -6,7 +6,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/functionroles"
 	"github.com/slipway-cdk/slipway/pkg/asl"
-	distant "github.com/slipway-cdk/slipway/pkg/direct"
+	"github.com/slipway-cdk/slipway/pkg/internal/writeorder"
 	"github.com/slipway-cdk/slipway/pkg/objectstore/behind"
 	"github.com/slipway-cdk/slipway/pkg/runlog/objects"
 )
@@ -18,7 +18,7 @@ func (pl *executionHost) enableWriteBehind() {
 	pl.writer.noDelays = true
 	pl.writer.writesBehind = true
 	pl.adopt(pl.writer)
-	pl.writeBehind = behind.New(functionroles.Guard{Errorf: pl.w.denied}.Objects(pl.w.objectsOf(pl.writer)), pl.writer, distant.Kind)
+	pl.writeBehind = behind.New(functionroles.Guard{Errorf: pl.w.denied}.Objects(pl.w.objectsOf(pl.writer)), pl.writer, writeorder.Kind)
 	pl.writeBehind.Lost = pl.logCache.Lost
 	pl.log = &objects.Store{Objects: pl.writeBehind, Clock: pl.writer, Mark: pl.w.writeIDGenerator(pl.writer, pl.p.name)}
 }

@@ -74,6 +74,11 @@ func TestTheEngineLinksOnlyWhatIsListed(t *testing.T) {
 	})
 }
 
+// An edit of a provider would otherwise run the simulation and the tests of the engine again.
+func TestTheSimulationLinksNoSDKProvider(t *testing.T) {
+	checkImports(t, "pkg/sim", func(e edge) bool { return e.to != "pkg/provider/direct" })
+}
+
 // edge is one import of a Go package by another. For a package in this module, the path is relative to the module.
 type edge struct {
 	from, to    string
