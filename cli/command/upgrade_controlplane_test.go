@@ -89,8 +89,13 @@ func (u *upgrade) openRunsFinish() {
 	open, err := u.plane.Engine.Log.ListRuns(u.Context(), runlog.Filter{Open: true})
 	u.check(err)
 	open = slices.DeleteFunc(open, func(h runlog.Header) bool { return h.Waiting != nil }) // Skip the runs that are waiting for approval.
-	if len(open) != 6 {                                                                    // Each of the three commands has one top-level run and one run for its stack.
-		u.Fatalf("%d runs are open, want 6: %+v", len(open), open)
+
+	want := 6 // Each of the three commands has one top-level run and one run for its stack.
+	if u.since("0.4.0") {
+		want-- // The waiting deploy has no run for its stack yet.
+	}
+	if len(open) != want {
+		u.Fatalf("%d runs are open, want %d: %+v", len(open), want, open)
 	}
 	u.check(u.plane.Resume(u.Context()))
 	for _, h := range open {

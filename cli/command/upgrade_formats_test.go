@@ -4,20 +4,26 @@ package command
 
 import (
 	"bytes"
+	"encoding/json"
 	"os"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/core/inboxnotice"
+	"github.com/slipway-cdk/slipway/internal/feature/retention"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/versions"
+	"github.com/slipway-cdk/slipway/internal/feature/schedule"
+	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases"
+	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeaws"
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeplane"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// These steps of the upgrade tests use the formats that release 0.3.0 added.
+// These steps of the upgrade tests use the formats that releases 0.3.0 and 0.4.0 added.
 
 // onlyObject returns the body of the one object below a prefix.
 func (u *upgrade) onlyObject(objects objectstore.Store, prefix string) []byte {
@@ -106,5 +112,74 @@ func (u *upgrade) inboxNoticeIsReadable() {
 	u.check(err)
 	if notice.Plane != fakeplane.RunMachine || notice.Execution.RunID != ids[0] {
 		u.Errorf("the notice is %+v, want one of %s for run %s", notice, fakeplane.RunMachine, ids[0])
+	}
+}
+
+// claimIsObeyed imports an export that a failed deploy of the old release was about to remove.
+func (u *upgrade) claimIsObeyed() {
+	u.refused("deploy importer --yes", "has claimed the export claimed")
+	u.change("rollback claimant", runlog.Counts{Updated: 1})
+	u.change("deploy importer", runlog.Counts{Created: 1})
+	u.change("destroy importer", runlog.Counts{Deleted: 1})
+	u.change("destroy claimant", runlog.Counts{Deleted: 1})
+}
+
+// previewIsDestroyed expects the preview's resource to be deleted despite its policy, because the old release has recorded creating it.
+func (u *upgrade) previewIsDestroyed() {
+	u.refused("deploy shop-pr-1 --yes", "preview pr-1")
+	u.change("destroy --group pr-1", runlog.Counts{Deleted: 1})
+}
+
+func (u *upgrade) resourceKeepsItsOwnStack() {
+	u.change("deploy own-stack --parameters Size=large", runlog.Counts{Updated: 1})
+	u.run("state pull own-stack", "slipwayOwnStack")
+	u.change("destroy own-stack", runlog.Counts{Deleted: 1})
+}
+
+// sealedAttributeIsRead adds a reader of a NoEcho attribute. The handler is not called, so the value must come from the sidecar.
+func (u *upgrade) sealedAttributeIsRead() {
+	u.change("deploy sealed --parameters Size=large", runlog.Counts{Updated: 1, Unchanged: 1})
+	u.wantResource(releasedHome + "sealed " + fakeaws.SecretToken)
+	u.change("destroy sealed", runlog.Counts{Deleted: 2})
+}
+
+// requestsFor returns the requests that the handler of one custom resource has received.
+func requestsFor(c *fakeaws.Contents, logicalID string) []fakeaws.CustomRequest {
+	return slices.DeleteFunc(slices.Clone(c.CustomRequests), func(r fakeaws.CustomRequest) bool { return r.LogicalResourceID != logicalID })
+}
+
+// revertedVersionIsReturnedTo expects the version that the old release has reverted to get its retained resource back.
+func (u *upgrade) revertedVersionIsReturnedTo() {
+	var record versions.Record
+	u.withStores(func(states *state.Store, _ runlog.Store) {
+		u.check(json.Unmarshal(u.onlyObject(states.Objects, layout.RolloutVersions.Key(fakeaws.Account, fakeaws.Region, "versioned")), &record))
+	})
+	if len(record.Reverted) != 1 {
+		u.Fatalf("the reverted versions are %+v, want one", record.Reverted)
+	}
+	u.run("rollout revert trial --until-approval --to "+record.Reverted[0].ID, "trial is back at version")
+	u.wantResource(releasedHome + "versioned large")
+	u.wantResource(releasedHome + "kept")
+}
+
+// scheduledJobsKeepTheirProgress expects the jobs to remember that the old release has finished them, and has just searched for templates.
+func (u *upgrade) scheduledJobsKeepTheirProgress() {
+	const age = 90 * 24 * time.Hour
+	e := u.plane.Engine
+	before, err := e.Objects.List(u.Context(), layout.Schedule.Prefix())
+	u.check(err)
+	_, err = schedule.Continue(u.Context(), e, fakeaws.Account, age)
+	u.check(err)
+	_, err = schedule.Collect(u.Context(), e, age)
+	u.check(err)
+	after, err := e.Objects.List(u.Context(), layout.Schedule.Prefix())
+	u.check(err)
+	if len(before) != 2 || !slices.EqualFunc(before, after, func(a, b objectstore.Info) bool { return a.Key == b.Key }) {
+		u.Fatalf("the progress of the jobs was in %v, and is now in %v", before, after)
+	}
+	var pass retention.Pass
+	u.check(json.Unmarshal(u.onlyObject(e.Objects, after[1].Key), &pass))
+	if since := time.Since(pass.TemplatesAt); since < upgradeDelay || since > 24*time.Hour {
+		u.Errorf("the last search for templates was %s ago, want that of the old release", since)
 	}
 }

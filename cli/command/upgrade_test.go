@@ -46,7 +46,11 @@ func TestUpgradeWithLocal(t *testing.T) {
 			u.alarmStillFires()
 			u.recordedVersionIsRevertedTo()
 		}
-		u.lookupIsNotRepeated()
+		if u.since("0.4.0") {
+			u.revertedVersionIsReturnedTo()
+		} else {
+			u.lookupIsNotRepeated("synth --local-dir ../.slipway") // Since 0.4.0, simulated lookups are not saved.
+		}
 		u.stacksAreDestroyed()
 	})
 }
@@ -54,6 +58,9 @@ func TestUpgradeWithLocal(t *testing.T) {
 func TestUpgradeWithDirect(t *testing.T) {
 	afterUpgrade(t, releases.Direct, func(u *upgrade) {
 		u.lastAccountIsRecognized()
+		if u.since("0.4.0") {
+			u.lookupIsNotRepeated("synth")
+		}
 		u.historyIsReadable()
 		u.interruptedRunIsRecovered()
 		u.sharedSteps()
@@ -82,6 +89,9 @@ func TestUpgradeOfARolloutWithDirect(t *testing.T) {
 		u.waitingRolloutFinishes()
 		if u.since("0.3.0") {
 			u.recordedVersionIsRevertedTo()
+		}
+		if u.since("0.4.0") {
+			u.revertedVersionIsReturnedTo()
 		}
 	})
 }
@@ -149,6 +159,10 @@ func TestUpgradeWithControlPlane(t *testing.T) {
 		}
 		u.sharedSteps()
 		u.waitingRolloutFinishes()
+		if u.since("0.4.0") {
+			u.revertedVersionIsReturnedTo()
+			u.scheduledJobsKeepTheirProgress()
+		}
 		u.olderInboxUploadIsSkipped()
 		u.uploadedImagesArePublished()
 		u.interruptedUploadResumes()
@@ -166,6 +180,15 @@ func (u *upgrade) sharedSteps() {
 		u.run("rollout list --versions", "service", "staging")
 		u.auditTrailIsReadable()
 		u.retainedAssetsAreReadable()
+	}
+	if u.since("0.4.0") {
+		u.claimIsObeyed()
+		u.previewIsDestroyed()
+		if u.mode == releases.Local {
+			u.resourceKeepsItsOwnStack()
+		} else {
+			u.sealedAttributeIsRead()
+		}
 	}
 	u.deployedStacksHaveNoChanges()
 	u.ownAccountGetsTheKeyOfAnother()
@@ -270,7 +293,7 @@ func (u *upgrade) interruptedStackIsComplete() {
 	}
 	u.wantResource(releasedHome + "AWS::CodeDeploy::Application")
 	u.cloud.With(func(c *fakeaws.Contents) {
-		if len(c.Streams) != 1 || len(c.CustomRequests) != 1 {
+		if len(c.Streams) != 1 || len(requestsFor(c, "Custom")) != 1 {
 			u.Errorf("want one stream and one request for a custom resource, have %v and %v", c.Streams, c.CustomRequests)
 		}
 	})
@@ -367,6 +390,10 @@ func (u *upgrade) stacksAreDestroyed(alsoRetained ...string) {
 	u.destroyService(releases.StagingAccount, "eu-west-1")
 	u.run("destroy network web europe planned interrupted --exclusively --yes")
 	want := append(slices.Clone(alsoRetained), releasedHome+"retained")
+	if u.since("0.4.0") {
+		u.run("destroy versioned --yes --delete-retained=false")
+		want = append(want, releasedHome+"kept")
+	}
 	slices.Sort(want)
 	if got := u.resources(); !slices.Equal(got, want) {
 		u.Errorf("the remaining resources are %q, want %q", got, want)
@@ -376,8 +403,11 @@ func (u *upgrade) stacksAreDestroyed(alsoRetained ...string) {
 			if last := c.CustomRequests[len(c.CustomRequests)-1]; len(c.Streams) > 0 || last.RequestType != "Delete" {
 				u.Errorf("the streams %v are left, and the last request for the custom resource is %+v", c.Streams, last)
 			}
-			created := c.CustomRequests[0]
-			for _, later := range c.CustomRequests[1:] {
+			for _, later := range c.CustomRequests {
+				created := requestsFor(c, later.LogicalResourceID)[0]
+				if later == created {
+					continue
+				}
 				if later.StackID != created.StackID || later.PhysicalID != "custom" {
 					u.Errorf("the handler got %+v, want the stack ID %s and the physical ID of the release", later, created.StackID)
 				}
@@ -411,13 +441,13 @@ func (u *upgrade) imageIsPublished(registry string) {
 }
 
 // lookupIsNotRepeated synthesizes an app that would run twice if its lookup were not cached in cdk.context.json.
-func (u *upgrade) lookupIsNotRepeated() {
+func (u *upgrade) lookupIsNotRepeated(synth string) {
 	u.Chdir("lookup")
 	defer u.Chdir("..")
 	for _, name := range []string{"runs", "built", "assembly"} {
 		u.check(os.RemoveAll(name))
 	}
-	u.run("synth --local-dir ../.slipway")
+	u.run(synth)
 	if runs, err := os.ReadFile("runs"); err != nil || string(runs) != "run\n" {
 		u.Errorf("the app recorded the runs %q, want one: %v", runs, err)
 	}

@@ -20,6 +20,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases"
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeaws"
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeplane"
+	"github.com/slipway-cdk/slipway/internal/testsupport/sample"
 	built "github.com/slipway-cdk/slipway/internal/util/version"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/direct"
@@ -85,7 +86,7 @@ func forEachRelease(t *testing.T, mode releases.Mode, test func(u *upgrade, writ
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, version := range versions {
+	for _, version := range sample.Few(t, versions) {
 		t.Run(version, func(t *testing.T) {
 			u := &upgrade{T: t, mode: mode, release: version, dir: t.TempDir(), clock: clock.Real{}}
 			written, err := releases.Unpack(data, version, mode, u.dir)

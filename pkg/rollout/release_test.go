@@ -17,6 +17,10 @@ func TestReleasedProgramsNeverChange(t *testing.T) {
 			"1c4202ad44313a7b598c13a85889d8027c6f9a2210b53132cc226cd0e57e361f",
 			"4e379b86977c86bc19e2bb49d3529592c15f3b684e95b2dca575097fa40325e5",
 		},
+		"0.4.0": {
+			"ebe8b626994a41b8aeefa55e53d5230bda9516921f6a3fd9210514cf20e76e78",
+			"a8f2bb0577826851b878547474ae16eb0574aa1233eaed8d0feaf2515f0259b5",
+		},
 	}
 	if len(releases) != len(digests)+1 {
 		t.Errorf("there are %d kept releases, and digests for %d", len(releases)-1, len(digests))

@@ -49,6 +49,15 @@ var samples = map[string][]string{
 	"Assets of retained resources": {`s3:slipway/retained-assets/.*.json`},
 	"Export to CloudFormation":     {`s3:slipway/exported/.*.json`},
 
+	"A resource's own CloudFormation stack":      {`sqlite:cdkd/own-stack/.*/state.json "slipwayOwnStack"`},
+	"Stack ID of a custom resource":              {`s3:cdkd/.*/state.json "slipwayStackId"`},
+	"Encrypted `NoEcho` attributes":              {sidecar + ` "` + fakeaws.SecretResource + `.@"`},
+	"Sources of exports, and imported values":    {sidecar + ` "crossStack":{"sources"`, sidecar + ` "crossStack":{"imports"`},
+	"Values that a deploy has read from outside": {sidecar + ` "outside"`},
+	"Claims":                   {`s3:slipway/claims/.*.json`},
+	"Index of groups":          {`s3:slipway/groups/.*/groups.json`},
+	"Group and app of a stack": {sidecar + ` "group"`, sidecar + ` "app"`, `s3:cdkd/.*/state.json "slipwayPreview"`},
+
 	"Documents of a run": {
 		run + `request.json`, run + `plan.json`, run + `rollback.json`, run + `view.json`, run + `queue.json`, run + `cancel.json`,
 		run + `index.json`, run + `waves/\d+.json`, run + `decisions/\d+.json`,
@@ -77,25 +86,35 @@ var samples = map[string][]string{
 	"Pointers to a stack's runs, and the time of the first one": {`dynamodb:stack#runs#.*`, `dynamodb:stack#runs/since`},
 	"First events of a `--direct` run":                          {`s3:slipway/log/runs/.*/run.json "events"`},
 
+	"Audit record of a read":      {`s3:slipway/audit-reads/.*.json`},
+	"Runs that wait for a run":    {run + `followers/.*`},
+	"Progress of a scheduled job": {`s3:slipway/schedules/.*/drift.json`, `s3:slipway/schedules/.*/gc.json`},
+
+	"Resources and SSM values of a version, and reverted versions": {
+		history + ` "stacks"`, history + ` "references"`, history + ` "entries"`, history + ` "reverted"`,
+	},
+	"Counter that orders rollouts": {`s3:slipway/rollouts/order/last.json`},
 	"Rollout definition, replay log, approvals and cancellation": {
 		rollout + `order.json`, rollout + `journal/.*`, rollout + `decisions/.*`, rollout + `stop.json`,
 	},
 	"Execution and secrets of an open rollout": {`s3:slipway/rollouts/open/.* "sealed"`},
 	"Cloud assembly of an open rollout":        {`file:project/.slipway/rollouts/.*`, `file:cache/slipway/rollouts/.*`},
 	"Rollout events and receipts":              {`dynamodb:run#rollout-.*`, `dynamodb:run#receipt-.*`},
-	"Versions of a stack":                      {`s3:slipway/rollouts/versions/.*/versions.json`},
+	"Versions of a stack":                      {history},
 	"Assembly and parameters of a version":     {kept + `manifest.json`, kept + `parameters`, kept + `\w+-\d+`},
 	"Simulated alarm":                          {`sqlite:slipway/sandbox/alarms/.*.json`},
 	"Rollout messages":                         {uploads + `rollouts/.*`},
 
-	"Descriptor":                                {`ssm:/slipway/control-plane`},
-	"Admission policy":                          {`s3:slipway/policy.json`},
-	"Encrypted key for digests":                 {`s3:slipway/keys/digest`},
-	"Submission":                                {uploads + `submissions/.*`},
-	"Report":                                    {uploads + `reports/.*`},
-	"Archive of a cloud assembly":               {uploads + `assemblies/.*.zip`, `s3:inbox/.*.zip`, `zip:slipway-index.json`},
-	"Options of an archive in an inbox":         {`zip:slipway.json`},
+	"Descriptor":                        {`ssm:/slipway/control-plane`},
+	"Protocol":                          {`ssm:/slipway/control-plane`},
+	"Admission policy":                  {`s3:slipway/policy.json`},
+	"Encrypted key for digests":         {`s3:slipway/keys/digest`},
+	"Submission":                        {uploads + `submissions/.*`},
+	"Report":                            {uploads + `reports/.*`},
+	"Archive of a cloud assembly":       {uploads + `assemblies/.*.zip`, `s3:inbox/.*.zip`, `zip:slipway-index.json`},
+	"Options of an archive in an inbox": {`zip:slipway.json`},
 	"Order of the uploads to a key of an inbox": {`s3:slipway/inbox/[^/]*.json`},
+	"Earlier uploads to that key":               {`s3:slipway/inbox/[^/]*.json "uploads"`},
 	"Notice of an upload to an inbox":           {`s3:slipway/inbox/notices/.*.json`},
 	"Queue of a control plane":                  {`s3:slipway/queues/.*.json`},
 	"Rate limits of an account's services":      {`s3:slipway/paces/.*.json`},
@@ -117,6 +136,8 @@ const (
 	run     = `s3:slipway/runs/[^/]*/`
 	rollout = `s3:slipway/rollouts/\d+/`
 	kept    = `s3:slipway/rollouts/kept/\d+/`
+	history = `s3:slipway/rollouts/versions/.*/versions.json`
+	sidecar = `s3:slipway/stacks/.*/sidecar.json`
 	uploads = `s3:uploads/[^/]*/`
 )
 
@@ -124,7 +145,7 @@ const (
 // docs/compatibility.md.
 var notFormats = regexp.MustCompile(`^(` + strings.Join([]string{
 	// The app and its assets.
-	`file:project/(cdk.out|lookup)/.*`, `file:project/(flow.yaml|cancelled.yaml|environments.json)`, `ssm:/aws/service/.*`,
+	`file:project/(cdk.out|lookup)/.*`, `file:project/(flow.yaml|cancelled.yaml|trial.yaml|trial.json|environments.json)`, `ssm:/aws/service/.*`,
 	`zip:(manifest.json|.*\.(template|assets).json|asset\..*)`, `s3:(page.html|retained.html|fetched.json)`, `file:project/.slipway/assets/assets/.*`,
 	// Human-readable logs, and empty lock files.
 	`file:(project/.slipway|cache/slipway)/(logs/.*|processes/.*|folder.lock|.gitignore)`,
@@ -327,7 +348,8 @@ func readSandboxObjects(t *testing.T, file string, add func(name string, body []
 	db, err := sql.Open("sqlite", file)
 	check(t, err)
 	defer func() { check(t, db.Close()) }()
-	rows, err := db.QueryContext(t.Context(), `SELECT key, body FROM objects WHERE CAST(key AS TEXT) LIKE 'slipway/sandbox/%'`)
+	rows, err := db.QueryContext(t.Context(), `SELECT key, body FROM objects
+		WHERE CAST(key AS TEXT) LIKE 'slipway/sandbox/%' OR CAST(key AS TEXT) LIKE 'cdkd/own-stack/%/state.json'`)
 	check(t, err)
 	for rows.Next() {
 		var key, body []byte

@@ -59,6 +59,12 @@ func (c *Contents) kinesis(operation string, in kinesisRequest) (any, *Error) {
 	return nil, NotImplemented(operation)
 }
 
+// The handler of a custom resource with the logical ID SecretResource responds with NoEcho. Its attribute Token has the value SecretToken.
+const (
+	SecretResource = "Generated"
+	SecretToken    = "test-only-token"
+)
+
 // CustomRequest is a request to the handler of a custom resource.
 type CustomRequest struct {
 	RequestType       string
@@ -92,9 +98,14 @@ func (c *Contents) sns(w http.ResponseWriter, r *http.Request) {
 // Respond writes the response of a custom resource's handler to S3.
 func (c *Contents) Respond(request CustomRequest) {
 	bucket, key, _ := strings.Cut(strings.TrimPrefix(request.ResponseURL, "/"), "/")
-	body, _ := json.Marshal(map[string]string{ // Strings can always be encoded.
+	response := map[string]any{
 		"Status": "SUCCESS", "PhysicalResourceId": "custom",
 		"StackId": request.StackID, "RequestId": request.RequestID, "LogicalResourceId": request.LogicalResourceID,
-	})
+	}
+	if request.LogicalResourceID == SecretResource {
+		response["NoEcho"] = true
+		response["Data"] = map[string]string{"Token": SecretToken}
+	}
+	body, _ := json.Marshal(response) // Strings and booleans can always be encoded.
 	c.Buckets[bucket][key] = NewObject(body)
 }

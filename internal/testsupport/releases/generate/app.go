@@ -12,6 +12,7 @@ import (
 	"github.com/google/go-containerregistry/pkg/v1/tarball"
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases"
+	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeaws"
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeplane"
 )
 
@@ -93,6 +94,27 @@ func stacks(mode releases.Mode) []stack {
 			"Second": ` + app("interrupted-second", `{"Ref": "First"}`) + `,
 			"Last": {"Type": "AWS::AppConfig::Application", "DependsOn": ["Slow", "Second"],
 				"Properties": {"Name": "interrupted-last", "Description": {"Ref": "Password"}}}}}`},
+	}
+	// A stack with these conditions has other resources or outputs if its Size is "large".
+	const ifLarge = `"Parameters": {` + size + `},
+		"Conditions": {"Large": {"Fn::Equals": [{"Ref": "Size"}, "large"]}, "Small": {"Fn::Not": [{"Condition": "Large"}]}}`
+	list = append(list,
+		stack{name: "claimant", template: `{` + ifLarge + `, "Resources": {"App": ` + app("claimant", `{"Ref": "Size"}`) + `,
+			"Failing": {"Type": "AWS::Location::Tracker", "Condition": "Large", "DependsOn": "App", "Properties": {"TrackerName": "taken"}}},
+			"Outputs": {"Id": {"Condition": "Small", "Value": {"Ref": "App"}, "Export": {"Name": "claimed"}}}}`},
+		stack{name: "importer", template: `{"Resources": {"App": ` + app("importer", `{"Fn::ImportValue": "claimed"}`) + `}}`},
+		stack{name: "shop-pr-1", template: `{"Resources": {
+			"App": {"Type": "AWS::AppConfig::Application", "DeletionPolicy": "Retain", "Properties": {"Name": "shop-pr-1"}}}}`},
+		stack{name: "versioned", template: `{` + ifLarge + `, "Resources": {
+			"App": ` + app("versioned", `{"Ref": "Size"}`) + `, "Resolved": ` + app("versioned-image", `"{{resolve:ssm:`+imageParameter+`}}"`) + `,
+			"Kept": {"Type": "AWS::AppConfig::Application", "Condition": "Large", "DeletionPolicy": "Retain", "Properties": {"Name": "kept"}}}}`},
+	)
+	if mode == releases.Local {
+		list = append(list, stack{name: "own-stack", template: sized("own-stack")})
+	} else {
+		list = append(list, stack{name: "sealed", template: `{` + ifLarge + `, "Resources": {
+			"` + fakeaws.SecretResource + `": {"Type": "Custom::Token", "Properties": {"ServiceToken": "arn:aws:sns:us-east-1:123456789012:handler"}},
+			"App": ` + app("sealed", `{"Fn::If": ["Large", {"Fn::GetAtt": ["`+fakeaws.SecretResource+`", "Token"]}, "none"]}`) + `}}`})
 	}
 	if mode == releases.Direct {
 		list = append(list, stack{name: "prefixed", template: sized("prefixed")}, stack{name: "exported", template: sized("exported")})
@@ -189,19 +211,22 @@ steps:
 	}))
 }
 
-// writeLookupApp writes a second CDK app. The app asks for a lookup of availability zones on every synthesis, until the result is in its
+// lookUp synthesizes a second CDK app. The app asks for a lookup of a parameter on every synthesis, until the result is in its
 // context. It also counts how many times it is run.
-func (u *user) writeLookupApp() {
+func (u *user) lookUp() {
 	u.write("project/lookup/cdk.json", `{"app": "sh app.sh", "build": "touch built", "output": "assembly"}`)
 	u.write("project/lookup/app.sh", `echo run >>runs
 case $CDK_CONTEXT_JSON in
-*us-east-1a*) missing= ;;
-*) missing='{"key": "availability-zones:account=123456789012:region=us-east-1", "provider": "availability-zones",
-	"props": {"account": "123456789012", "region": "us-east-1"}}' ;;
+*ami-0123*) missing= ;;
+*) missing='{"key": "ssm:image", "provider": "ssm",
+	"props": {"account": "`+fakeaws.Account+`", "region": "us-east-1", "parameterName": "`+imageParameter+`"}}' ;;
 esac
 mkdir -p "$CDK_OUTDIR"
 echo '{"Resources": {}}' >"$CDK_OUTDIR/empty.json"
 echo '{"version": "48.0.0", "missing": ['"$missing"'],
 	"artifacts": {"empty": {"type": "aws:cloudformation:stack", "properties": {"templateFile": "empty.json"}}}}' >"$CDK_OUTDIR/manifest.json"
 `)
+	synth := u.command("synth")
+	synth.Dir = u.path("project/lookup")
+	expect(synth, 0)
 }

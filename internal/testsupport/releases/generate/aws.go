@@ -47,7 +47,6 @@ func newAccount(u *user) *account {
 	a.Handle("cloudcontrolapi", http.HandlerFunc(a.cloudControl))
 	a.state = &s3.Store{Client: s3.NewClient(fakeplane.Config(a), ""), Bucket: fakeplane.StateBucket}
 	a.With(func(c *fakeaws.Contents) {
-		c.Stalled = true
 		c.Parameters[imageParameter] = fakeaws.Parameter{Name: imageParameter, Type: "String", Value: "ami-0123456789abcdef0"}
 	})
 	u.env = append(u.env, "AWS_ENDPOINT_URL="+httptest.NewServer(a.Cloud).URL, "AWS_ACCESS_KEY_ID="+fakeaws.Account, "AWS_SECRET_ACCESS_KEY=test")
@@ -102,6 +101,12 @@ func (a *account) awaitSlowResources() {
 	time.Sleep(3 * time.Second)
 }
 
+// deploySealed deploys a custom resource with a NoEcho attribute. Afterwards, handlers no longer respond and streams don't become active.
+func (a *account) deploySealed(u *user) {
+	u.run("deploy sealed --yes")
+	a.With(func(c *fakeaws.Contents) { c.Stalled = true })
+}
+
 // rememberRetained adds to the test data an example of the file that `bootstrap --destroy` saves. The real command saves that file for the
 // control plane's own stack. This function saves it for the stack "retained", by calling bootstrap.Remember.
 func (a *account) rememberRetained() {
@@ -117,7 +122,9 @@ func (a *account) save(u *user, stop func() error) {
 
 func useDirect(u *user) {
 	a := newAccount(u)
+	u.lookUp()
 	u.deployStacks(a.rememberRetained)
+	a.deploySealed(u)
 	u.run("deploy prefixed --yes --state-prefix team --parameters Size=large")
 	u.run("deploy exported --yes")
 	u.run("export exported --yes --cfn-stack-name handed-over")

@@ -18,6 +18,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/sfn"
 
 	"github.com/slipway-cdk/slipway/internal/aws/descriptor"
+	"github.com/slipway-cdk/slipway/internal/feature/schedule"
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases"
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeaws"
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeplane"
@@ -39,6 +40,7 @@ func useControlPlane(u *user) {
 	plane := must(fakeplane.New(a.Cloud, fakeplane.Config(a), u.path("registry")))
 	a.install(ctx)
 	u.deployStacks(a.rememberRetained)
+	a.deploySealed(u)
 	u.run("publish-assets packaged")
 	a.deployFromInbox(ctx, u, plane)
 	a.createInCloudFormation(ctx, "migrated")
@@ -49,6 +51,8 @@ func useControlPlane(u *user) {
 	}))
 	interruptUpload(ctx, u)
 	a.deployThrottled(u)
+	must(schedule.Drift(ctx, plane.Engine, fakeaws.Account))
+	must(schedule.Collect(ctx, plane.Engine, 90*24*time.Hour))
 	a.requestApprovals(ctx, u)
 
 	// Leave three runs unfinished: a deploy, a second deploy that waits for the first deploy's lock, and a migration. A third deploy is
@@ -104,7 +108,7 @@ func (a *account) requestApprovals(ctx context.Context, u *user) {
 }
 
 // install writes the control plane's descriptor and its admission policy, which says who may deploy which stacks. The policy has the rules
-// that `bootstrap` writes, plus two more.
+// that `bootstrap` writes, plus three more.
 func (a *account) install(ctx context.Context) {
 	name := controlplane.DescriptorParameter(controlplane.DefaultName)
 	a.With(func(c *fakeaws.Contents) {
@@ -122,7 +126,10 @@ func (a *account) install(ctx context.Context) {
 		Name: "other accounts", Principals: []string{fakeaws.UserID}, Stacks: []string{"partner*", "service"},
 		Accounts: []string{releases.StagingAccount, releases.PartnerAccount}, Commands: []string{"deploy", "destroy", "approve"},
 		Roles: []admission.Role{{ARN: releases.Role(releases.StagingAccount)}, {ARN: releases.Role(releases.PartnerAccount), ExternalID: "example"}},
-	}, admission.Rule{Name: "the pipeline", Inboxes: []string{"pipeline"}, Stacks: []string{"packaged"}})
+	}, admission.Rule{Name: "the pipeline", Inboxes: []string{"pipeline"}, Stacks: []string{"packaged"}}, admission.Rule{
+		Name: "previews", Principals: []string{fakeaws.UserID}, Stacks: []string{"*-pr-*"}, Commands: []string{"deploy", "destroy"},
+		Roles: []admission.Role{{ARN: releases.Role(fakeaws.Account)}}, Previews: &admission.Previews{MaxLife: "7d", MaxCount: 5},
+	})
 	must(a.state.Put(ctx, admission.PolicyKey, []byte(toJSON(policy)), objectstore.Condition{}))
 }
 

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases"
+	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeaws"
 )
 
 const (
@@ -30,11 +31,18 @@ func (u *user) deployStacks(beforeDestroy func()) {
 	u.run("deploy network web europe planned retained --yes --parameters network:Size=large --json-into events.jsonl" + withPassword)
 	u.run("deploy partner partner-web --exclusively --yes" + withPassword + partnerRole)
 	u.fail("deploy failed --yes --disable-validation --no-rollback")
-	u.fail("deploy rolled-back --yes")
+	u.fail("deploy rolled-back --yes --disable-validation")
 	beforeDestroy()
 	u.run("destroy retained --yes --delete-retained=false")
 	u.run("plan planned --parameters Size=large --out plan.json")
 	u.run("rehearse planned --parameters Size=large")
+	u.run("state list")
+	u.run("deploy shop-pr-1 --preview pr-1 --expires 3d --yes")
+
+	// The failed deploy would have removed an export. It keeps its claim on the export until it is rolled back.
+	u.run("deploy claimant --yes")
+	u.fail("deploy claimant --yes --disable-validation --no-rollback --parameters Size=large")
+	u.revertAVersion()
 
 	// This rollout will be cancelled. Its only step waits for an approval, so it deploys nothing.
 	u.write("project/cancelled.yaml", "environments: {}\nsteps: [{type: com.gitlab.cd.steps.approval}]\n")
@@ -48,6 +56,17 @@ func (u *user) deployStacks(beforeDestroy func()) {
 	if u.mode != releases.ControlPlane {
 		u.stopBackgroundProcess()
 	}
+}
+
+// revertAVersion rolls out two versions of the stack "versioned", and reverts the second one, which leaves a retained resource.
+func (u *user) revertAVersion() {
+	u.write("project/trial.yaml", "environments: {trial: {services: {versioned: {}}}}\nsteps: [{type: com.slipway.steps.deploy, environment: trial}]\n")
+	for _, size := range []string{"small", "large"} {
+		trial := map[string]any{"account": fakeaws.Account, "region": fakeaws.Region, "parameters": map[string]string{"Size": size}}
+		u.write("project/trial.json", toJSON(map[string]any{"trial": trial}))
+		u.run("rollout run trial.yaml --environments trial.json")
+	}
+	u.run("rollout revert trial")
 }
 
 // stopBackgroundProcess stops the process that `rollout approve` has started, which would otherwise wait for the next approval. It finds
@@ -68,12 +87,8 @@ func (u *user) stopBackgroundProcess() {
 func useLocal(u *user) {
 	u.deployStacks(func() {})
 	u.run("deploy packaged --yes --build")
+	u.run("deploy own-stack --yes --cloudformation AWS::AppConfig::Application")
 	u.run("sandbox set-alarm errors ALARM --after-deploy --region eu-west-1 --account " + releases.StagingAccount)
-
-	u.writeLookupApp()
-	synth := u.command("synth --local-dir ../.slipway")
-	synth.Dir = u.path("project/lookup")
-	expect(synth, 0)
 
 	// This must be the last command, because any later command would recover the interrupted run.
 	u.kill(deployInterrupted+" --sandbox-speed 1 --json-into interrupted.jsonl", func() {
