@@ -124,6 +124,11 @@ test: ## run the tests; sweeps take every fifth case, or every case with SAMPLE=
 	@$(GO) list -export -tags localonly ./cli/slipway >/dev/null
 	$(SAMPLED) $(GO_TEST) ./...
 
+.PHONY: test-times
+test-times: ## run the tests without cached results, and show the time of compiling, linking, each package and each test
+	@mkdir -p .cache
+	$(SAMPLED) $(GO) run ./internal/tools/testtimes .cache/test-times.txt $(GO_TEST) ./...
+
 test-data: ## run the tests on other projects' templates and state files, which are in DATA=DIR; docs/testing.md
 	.ci/data '$(DATA)' $(GO_TEST)
 
@@ -176,10 +181,10 @@ test-packages: TARGETS = linux_$(shell $(GO) env GOARCH)
 test-packages: packages ## deploy and bootstrap from each package for this machine; needs dpkg-deb and bsdtar
 	SLIPWAY_TEST_PACKAGES=$(CURDIR)/dist/packages PACKAGES=./pkg/emulators/endtoend GO_TEST_ARGS='-v -run TestAPackage' pkg/emulators/run.sh ministack
 
-# The commits of releases 0.2.0 and 0.3.0.
-FROM = f579eef b9e4acb0
+# The commits of releases 0.2.0, 0.3.0 and 0.4.0.
+FROM = f579eef b9e4acb0 9c4ed2a0
 .PHONY: test-upgrade
-test-upgrade: ## install 0.2.0 and 0.3.0 on an emulator, and upgrade each while runs are open; FROM=COMMIT chooses one
+test-upgrade: ## install each release since 0.2.0 on an emulator, and upgrade it while runs are open; FROM=COMMIT chooses one
 	for commit in $(FROM); do \
 		sh pkg/emulators/release.sh $$commit '$(CURDIR)/.cache/release' && \
 		SLIPWAY_TEST_RELEASE='$(CURDIR)/.cache/release' PACKAGES=./pkg/emulators/endtoend GO_TEST_ARGS='-v -run TestAnUpgrade' pkg/emulators/run.sh ministack || exit; \
