@@ -16,10 +16,26 @@ jobs:
   ci:
     runs-on: ubuntu-latest
     timeout-minutes: 60
+    strategy:
+      fail-fast: false
+      matrix:
+        part: [lint, test, emulators, console, race, sim]
     steps:
       - uses: actions/checkout@v5
       - uses: ./.github/actions/setup
-      - run: .ci/run
+        with:
+          go-cache: "false"
+      # Each part compiles other packages, so each has its own cache. Most of it is dependencies, which change with these files.
+      - uses: actions/cache@v4
+        with:
+          key: ${{ matrix.part }}-${{ env.GO_VERSION }}-${{ hashFiles('go.sum', 'Makefile', '.ci/*', '**/package-lock.json', '**/requirements*.txt') }}
+          path: |
+            ~/.cache/go-build
+            ~/.cache/golangci-lint
+            ~/.cache/pip
+            ~/.npm
+            .cache/tools
+      - run: .ci/run ${{ matrix.part }}
 
   vulnerabilities:
     runs-on: ubuntu-latest

@@ -1,5 +1,9 @@
 name: Set up
 description: Installs the Go, Node.js and Python that the build and the tests need.
+inputs:
+  go-cache:
+    description: Whether to use the Go cache that the jobs share. A job that saves its own turns this off.
+    default: "true"
 runs:
   using: composite
   steps:
@@ -7,6 +11,9 @@ runs:
       with:
         go-version: "1.26"
         check-latest: true
+        cache: ${{ inputs.go-cache }}
+    - run: echo "GO_VERSION=$(go env GOVERSION)" >>"$GITHUB_ENV"
+      shell: bash
     - uses: actions/setup-node@v5
       with:
         node-version: 22
