@@ -135,7 +135,8 @@ func (t times) addActions(graph []byte) error {
 func (t times) table(limit int) string {
 	var out strings.Builder
 	for _, kind := range kinds {
-		of, sum := t[kind], 0.0
+		of := t[kind]
+		sum := 0.0
 		for i, name := range slices.SortedFunc(maps.Keys(of), func(a, b string) int { return cmp.Compare(of[b], of[a]) }) {
 			sum += of[name]
 			if i < limit {
