@@ -20,6 +20,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/sample"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
+	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/sandbox"
@@ -80,10 +81,7 @@ func (spec childSpec) run(ctx context.Context) (h runlog.Header, err error) {
 			}
 			time.Sleep(2 * time.Millisecond)
 		}
-		// A test case may ask to kill the process at the engine's fifth scheduling decision, which it writes as "header stack OPEN 5". A deploy
-		// can end with fewer decisions, depending on the order in which its operations finish. The process is then killed when the deploy ends.
-		missed := strings.HasPrefix(spec.Die, "header stack OPEN ") && strings.HasPrefix(step, "header stack CLOSED")
-		if step == spec.Die || missed {
+		if step == spec.Die {
 			_ = syscall.Kill(os.Getpid(), syscall.SIGKILL)
 			select {} // block, so that nothing else happens before the signal arrives
 		}
@@ -211,13 +209,7 @@ func TestDeployAfterACrashFinishesAndDuplicatesNothing(t *testing.T) {
 		}
 		for _, step := range sample.Of(t, steps) {
 			kills++
-			t.Run(ph.name+"/"+strings.ReplaceAll(step, "/", "-"), func(t *testing.T) {
-				began := time.Now()
-				killAndRepeat(t, ph, step)
-				if took := time.Since(began); took > 20*time.Second {
-					t.Errorf("it took %s: something was waited for", took)
-				}
-			})
+			t.Run(ph.name+"/"+strings.ReplaceAll(step, "/", "-"), func(t *testing.T) { killAndRepeat(t, ph, step) })
 		}
 	}
 	if len(operations) < 20 {
@@ -265,8 +257,9 @@ func crashPhases(t *testing.T) []*crashPhase {
 func killSteps(steps []string) []string {
 	var out []string
 	polls, befores, ops := 0, 0, 0
-	for _, s := range steps {
+	for i, s := range steps {
 		switch {
+		case i > 0 && strings.HasPrefix(s, decisionAfter) && strings.HasPrefix(steps[i-1], decisionAfter): // Both name the same write.
 		case strings.HasPrefix(s, "after create "), strings.HasPrefix(s, "after update "), strings.HasPrefix(s, "after delete "):
 			out = append(out, s)
 		case strings.HasPrefix(s, "after poll "):
@@ -289,13 +282,22 @@ func killSteps(steps []string) []string {
 	return out
 }
 
+// stoppedClock stands still. A command that waits for a lock or a lease to expire never ends.
+type stoppedClock struct {
+	clock.Real
+	at time.Time
+}
+
+// Now implements clock.Clock.
+func (c stoppedClock) Now() time.Time { return c.at }
+
 func killAndRepeat(t *testing.T, ph *crashPhase, step string) {
 	dir := t.TempDir()
 	copyPlane(t, ph.base, dir)
 	before := sandboxWork(t, dir)
 	crash(t, childSpec{Dir: dir, Assembly: ph.asm.Dir, Command: ph.command, Options: crashOptions, Die: step})
 
-	p := openPlane(t, Options{Dir: dir})
+	p := openPlane(t, Options{Dir: dir, Clock: stoppedClock{at: time.Now()}})
 	dead := newestRun(t, p)
 	// If the killed run had already stored its result, recovery must keep that result. Otherwise the run must end as failed. Read the
 	// result from the run's header (its status record). The run's final event and audit record are written later, so they may be missing.
