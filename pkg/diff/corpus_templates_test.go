@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/testsupport/cputime"
 	"github.com/slipway-cdk/slipway/internal/testsupport/outsidedata"
 	"github.com/slipway-cdk/slipway/internal/util/scalar"
 	"github.com/slipway-cdk/slipway/pkg/template"
@@ -64,7 +65,7 @@ func TestCorpusTemplates(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		begin := time.Now()
+		begin := cputime.Used()
 		in, err := inputOf(source, generated(source))
 		if err != nil {
 			t.Logf("%s: refused: %v", name, err)
@@ -86,7 +87,7 @@ func TestCorpusTemplates(t *testing.T) {
 		if diags.HasErrors() || len(result.Changes) > 0 {
 			t.Errorf("%s: want no errors and no changes after the deploy, got %v\n%s", name, diags, brief(result.Changes))
 		}
-		if took := time.Since(begin); took > 10*time.Second {
+		if took := cputime.Used() - begin; took > 10*time.Second {
 			t.Errorf("%s took %v", name, took)
 		}
 		compared++
