@@ -1,9 +1,13 @@
 package command
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/slipway-cdk/slipway/internal/testsupport/sample"
+)
 
 func TestCommandsThatAreTheFirstInAFolderDoNotCollide(t *testing.T) {
-	for range 3 {
+	for range sample.Fewer(t, 3) {
 		p := newProject(t)
 		var all []*process
 		for range 3 {

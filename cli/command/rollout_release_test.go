@@ -73,7 +73,8 @@ func (e *example) release(p *local.Plane, most int, draw func(time.Duration) tim
 
 func TestProductionReturnsAfterAnAlarmAlthoughTheRolloutIsKilledThirtyTimes(t *testing.T) {
 	draw := sample.Durations(t)
-	for round, kills := 0, 0; kills < 30; round++ {
+	wanted := sample.Fewer(t, 30)
+	for round, kills := 0, 0; kills < wanted; round++ {
 		if round == 20 {
 			t.Fatal("the rollouts end before they can be killed")
 		}
@@ -83,7 +84,7 @@ func TestProductionReturnsAfterAnAlarmAlthoughTheRolloutIsKilledThirtyTimes(t *t
 		first, _ := e.release(p, 0, draw)
 		e.edit("app/data.json", `"one"`, `"two"`)
 		e.must(e.slipway("sandbox", "set-alarm", "errors", "ALARM", "--after-deploy", "--account", "222222222222", "--region", "us-east-1").Run())
-		second, n := e.release(p, 30, draw)
+		second, n := e.release(p, wanted, draw)
 		kills += n
 		want := []eventlog.Revert{{Environment: "us", Version: first.ID}, {Environment: "eu", Version: first.ID}}
 		if first.Failure != nil || second.Failure == nil || !strings.HasSuffix(second.Failure.Reason, ".alarm_fired") || !slices.Equal(second.Reverts, want) {

@@ -99,7 +99,7 @@ func TestEveryFaultOfAFlowIsReportedAndShownBeforeAnyWork(t *testing.T) {
 	second := func(step string) string { return `steps: [{` + wait + `, seconds: 0}, ` + step + `]` }
 	e := newExample(t)
 	e.must(os.WriteFile(filepath.Join(e.dir, "none.yaml"), []byte("# none"), 0o600))
-	for i, test := range []struct{ flow, position, reason, flag string }{
+	for i, test := range sample.Few(t, []struct{ flow, position, reason, flag string }{
 		{`[]`, "[]", "flow_definition_invalid", "-v"},
 		{second(`{}`), "[]", "environments_invalid", "--environments=none.yaml"},
 		{`environments:`, "[]", "environments_invalid", "-v"},
@@ -121,7 +121,7 @@ func TestEveryFaultOfAFlowIsReportedAndShownBeforeAnyWork(t *testing.T) {
 		{second(`{` + wait + `, seconds: 0, environment: 1}`), "[1]", "environment_not_found", "-v"},
 		{second(`{` + wait + `, seconds: 0, environment: staging}`), "[1]", "service_environment_not_found", "--environments=environments.yaml"},
 		{second(`{}`), "[]", "rollout_identity_invalid", "--organization-id=1/2"},
-	} {
+	}) {
 		e.must(os.WriteFile(filepath.Join(e.dir, "flow.yaml"), []byte(test.flow), 0o600))
 		out, err := e.slipway(append([]string{"rollout", "run", "flow.yaml", test.flag}, e.reports...)...).CombinedOutput()
 		if taken := e.receiver.Taken(); err == nil || len(taken) != i+1 || taken[i] != "step_failed" {
@@ -147,11 +147,12 @@ func TestARolloutKilledThirtyTimesFinishes(t *testing.T) {
 		t.Fatalf("%v: %s", err, out)
 	}
 	draw := sample.Durations(t)
-	for round, kills := 0, 0; kills < 30; round++ {
+	wanted := sample.Fewer(t, 30)
+	for round, kills := 0, 0; kills < wanted; round++ {
 		if round == 20 {
 			t.Fatal("no rollout survives")
 		}
-		kills += newExample(t).killed(app, 30-kills, draw)
+		kills += newExample(t).killed(app, wanted-kills, draw)
 	}
 }
 

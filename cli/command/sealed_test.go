@@ -13,6 +13,8 @@ import (
 	"testing"
 
 	"github.com/spf13/cobra"
+
+	"github.com/slipway-cdk/slipway/internal/testsupport/sample"
 )
 
 // asProcess runs a command line in a process of its own, and returns all that it has printed.
@@ -84,7 +86,7 @@ func TestNoCommandCallsAWSOrSavesInventedValuesWithLocal(t *testing.T) {
 			lines = append(lines, words)
 		}
 	})
-	for _, words := range lines {
+	for _, words := range sample.Few(t, lines) {
 		out := asProcess(t, dir, append(env, "SLIPWAY_LOCAL=1"), words...)
 		if requests.Swap(0) > 0 {
 			t.Errorf("%q has called AWS:\n%s", words, out)

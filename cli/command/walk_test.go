@@ -36,7 +36,10 @@ func walkSeeds(t *testing.T) (seeds []uint64) {
 	count := *walkCount
 	if count == 0 {
 		count = sample.Count(t, 10)
-		seeds = slices.Clone(regressionWalks)
+		// The other kinds of walk take different steps for these seeds, so a sample need not have them.
+		if t.Name() == "TestRandomWalks" || sample.Fewer(t, 2) == 2 {
+			seeds = slices.Clone(regressionWalks)
+		}
 	}
 	for i := range uint64(count) {
 		seeds = append(seeds, *walkSeed+i)

@@ -10,6 +10,6 @@ venv=$here/.venv
 if ! cmp -s "$here/requirements.txt" "$venv/requirements.txt"; then
 	rm -rf "$venv"
 	"${PYTHON:-python3}" -m venv "$venv"
-	"$venv/bin/pip" install --quiet --disable-pip-version-check -r "$here/requirements.txt"
+	"$venv/bin/pip" install --quiet --no-compile --disable-pip-version-check -r "$here/requirements.txt"
 	cp "$here/requirements.txt" "$venv/requirements.txt"
 fi

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/slipway-cdk/slipway/examples/gen"
+	"github.com/slipway-cdk/slipway/internal/testsupport/sample"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -49,7 +50,7 @@ var changes = map[string][]kinds{
 
 func TestGeneratedAssembliesChangeAsExpectedBetweenVersions(t *testing.T) {
 	specs := must(gen.Assemblies(t.TempDir()))(t)
-	for _, spec := range specs {
+	for _, spec := range sample.Few(t, specs) {
 		if spec.Versions < 2 {
 			continue
 		}

@@ -133,5 +133,6 @@ func TestMain(m *testing.M) {
 	if fn := os.Getenv("SLIPWAY_TEST_CHILD"); fn != "" {
 		os.Exit(child(fn))
 	}
-	os.Exit(m.Run())
+	m.Run()
+	_ = os.RemoveAll(programDir) // A temporary file that is left does no harm.
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/slipway-cdk/slipway/internal/testsupport/sample"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/run"
@@ -146,9 +147,9 @@ func leftOver(t *testing.T, p *Plane, stack string) []string {
 }
 
 func TestAFailedChangeIsRolledBackToWhatWasBefore(t *testing.T) {
-	for _, step := range []string{
+	for _, step := range sample.Few(t, []string{
 		"create New", "create Queue", "update Topic", "update Name", "update Policy", "update Function", "update Seed",
-	} {
+	}) {
 		t.Run(step, func(t *testing.T) {
 			f := &faults{}
 			p := openPlane(t, Options{Dir: t.TempDir(), WrapProvider: f.decorator()})
@@ -181,7 +182,7 @@ func TestAFailedChangeIsRolledBackToWhatWasBefore(t *testing.T) {
 }
 
 func TestAFirstDeployThatFailsLeavesNothing(t *testing.T) {
-	for _, step := range []string{"create Topic", "create Queue", "create Function", "create Policy", "create Seed", "create Seeded"} {
+	for _, step := range sample.Few(t, []string{"create Topic", "create Queue", "create Function", "create Policy", "create Seed", "create Seeded"}) {
 		t.Run(step, func(t *testing.T) {
 			f := &faults{}
 			f.on(step, provider.KindInvalid)

@@ -175,7 +175,7 @@ func trace(ctx context.Context, opts Options, tr *tracer) (*Plane, error) {
 	}
 	objects := &tracedObjects{p.engine.Objects, tr}
 	p.engine.Objects, p.engine.States.Objects = objects, objects
-	p.engine.Log = &tracedLog{p.engine.Log, tr}
+	p.engine.Log = &tracedLog{Store: p.engine.Log, tr: tr}
 	return p, nil
 }
 
@@ -219,6 +219,23 @@ func (s *tracedObjects) Delete(ctx context.Context, key string, c objectstore.Co
 type tracedLog struct {
 	runlog.Store
 	tr *tracer
+
+	mu sync.Mutex
+	// ended lists the operations that have ended since the last write of an open stack run's header.
+	ended []string
+}
+
+// decisionAfter begins the name of a step that stores a decision in the header of a stack's run. The number of decisions depends on the
+// order in which operations end, so a decision is named after the operations that have ended before it. Every run reaches such a step.
+const decisionAfter = "decision after "
+
+// takeEnded returns and clears s.ended.
+func (s *tracedLog) takeEnded() []string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	ended := s.ended
+	s.ended = nil
+	return ended
 }
 
 func (s *tracedLog) CreateRun(ctx context.Context, h runlog.Header) (runlog.Header, error) {
@@ -231,20 +248,32 @@ func (s *tracedLog) CreateRun(ctx context.Context, h runlog.Header) (runlog.Head
 
 func (s *tracedLog) UpdateHeader(ctx context.Context, h runlog.Header) (runlog.Header, error) {
 	out, err := s.Store.UpdateHeader(ctx, h)
-	if err == nil {
-		label := fmt.Sprintf("header %s %s", h.Kind, h.Status)
-		if h.Kind == runlog.KindStack && h.Status == runlog.StatusOpen {
-			// Append the number of the engine's latest scheduling decision, but only for the run of a single stack. In the parent run of a whole
-			// deployment, these numbers vary with timing.
-			label += fmt.Sprintf(" %d", h.Decision)
-		}
-		s.tr.at(label)
+	if err != nil {
+		return out, err
 	}
-	return out, err
+	label := fmt.Sprintf("header %s %s", h.Kind, h.Status)
+	if h.Kind == runlog.KindStack && h.Status == runlog.StatusOpen {
+		for _, id := range s.takeEnded() {
+			s.tr.at(decisionAfter + id)
+		}
+		switch {
+		case h.Result != "":
+			label += " with its result"
+		case h.Decision > 0:
+			label += " with a decision"
+		}
+	}
+	s.tr.at(label)
+	return out, nil
 }
 
 func (s *tracedLog) PutOp(ctx context.Context, runID string, in runlog.Status, op runlog.Op) (runlog.Op, error) {
 	out, err := s.Store.PutOp(ctx, runID, in, op)
+	if err == nil && op.Status.Ended() {
+		s.mu.Lock()
+		s.ended = append(s.ended, op.OpID)
+		s.mu.Unlock()
+	}
 	if err == nil {
 		s.tr.at("op " + op.OpID + " " + string(op.Status))
 	}

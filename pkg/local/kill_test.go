@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -28,15 +29,25 @@ const (
 	killSpeed = "10"
 )
 
-// buildProgram builds the CLI. It omits the AWS clients and debug information, which makes linking much faster.
-func buildProgram(t *testing.T) string {
-	t.Helper()
-	binary := filepath.Join(t.TempDir(), "slipway")
+// programDir has the program that buildProgram returns. TestMain removes it.
+var programDir string
+
+var program = sync.OnceValues(func() (_ string, err error) {
+	if programDir, err = os.MkdirTemp("", "slipway-program-*"); err != nil {
+		return "", err
+	}
+	binary := filepath.Join(programDir, "slipway")
 	build := exec.Command("go", "build", "-tags", "localonly", "-ldflags", "-s -w", "-o", binary, "github.com/slipway-cdk/slipway/cli/slipway")
 	if out, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("building the command: %v\n%s", err, out)
+		return "", fmt.Errorf("building the command: %w\n%s", err, out)
 	}
-	return binary
+	return binary, nil
+})
+
+// buildProgram builds the CLI once. It omits the AWS clients and debug information, which makes linking much faster.
+func buildProgram(t *testing.T) string {
+	t.Helper()
+	return must(program())(t)
 }
 
 // victim is a `slipway deploy --local` that is to be killed.

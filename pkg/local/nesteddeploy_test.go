@@ -9,6 +9,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/slipway-cdk/slipway/internal/testsupport/sample"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/run"
@@ -122,7 +123,7 @@ func TestNestedStacksAreDeployedChangedAndDestroyed(t *testing.T) {
 
 // A failure at any nesting level rolls back all the stacks.
 func TestAFailureAtAnyDepthRollsBackAllStacks(t *testing.T) {
-	for _, first := range []bool{true, false} {
+	for _, first := range sample.Few(t, []bool{true, false}) {
 		for _, step := range []string{
 			"create Own", "create Only1", "create Only2", "create Reader", "create Linked", "create InKid", "create G",
 			"update Own", "update Reader", "update T", "update G",
@@ -167,7 +168,7 @@ func TestAFailureAtAnyDepthRollsBackAllStacks(t *testing.T) {
 
 // Rolling back the parent reverts the nested stacks' changes. Deploying the parent again resumes those changes instead.
 func TestFailedNestedStacksCanBeRolledBackOrResumedLater(t *testing.T) {
-	for _, step := range []string{"update Reader", "update G", "create Only2", "update T"} {
+	for _, step := range sample.Few(t, []string{"update Reader", "update G", "create Only2", "update T"}) {
 		for _, first := range []bool{false, true} {
 			if first && strings.HasPrefix(step, "update") {
 				step = strings.Replace(strings.Replace(step, "update", "create", 1), "create T", "create Linked", 1)

@@ -42,7 +42,7 @@ func nextCommands(asm *assembly.Assembly) []nextCommand {
 // TestAnyCommandAfterAKillLeavesAConsistentState kills deploys at random moments and follows each with one of the commands
 // that people would type next.
 func TestAnyCommandAfterAKillLeavesAConsistentState(t *testing.T) {
-	kills := fromEnvironment(t, killsVariable, defaultKills)
+	kills := fromEnvironment(t, killsVariable, sample.Fewer(t, defaultKills))
 	seed := fromEnvironment(t, killSeedVariable, int(sample.Seed(t)))
 	chance := rand.New(rand.NewPCG(uint64(seed), 2))
 	t.Logf("%s=%d %s=%d", killsVariable, kills, killSeedVariable, seed)
@@ -51,7 +51,7 @@ func TestAnyCommandAfterAKillLeavesAConsistentState(t *testing.T) {
 	for n := 0; n < kills; {
 		ph := phases[chance.IntN(len(phases))]
 		next := nextCommands(ph.asm)
-		command := next[n%len(next)]
+		command := next[(seed*kills+n)%len(next)]
 		step := 1 + chance.IntN(60)
 		moment := time.Duration(chance.IntN(100)) * time.Millisecond
 		v := victim{binary: binary, dir: t.TempDir(), asm: ph.asm}

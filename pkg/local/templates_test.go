@@ -16,6 +16,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/slipway-cdk/slipway/internal/testsupport/cputime"
 	"github.com/slipway-cdk/slipway/internal/testsupport/outsidedata"
 	"github.com/slipway-cdk/slipway/internal/testsupport/sample"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
@@ -26,7 +27,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
-// planCap is how long planning one template may take.
+// planCap is how much processor time planning one template may take.
 const planCap = 10 * time.Second
 
 // refusedTemplates maps the templates whose plan must fail to a substring of the expected error.
@@ -156,9 +157,9 @@ func (trip *templateTrip) run(file, mustRefuse, mustFail string) (planned bool) 
 }
 
 func (trip *templateTrip) plan() runlog.Header {
-	began := time.Now()
+	began := cputime.Used()
 	h := submit(trip.t, trip.plane, trip.asm, run.Submission{Command: runlog.CommandPlan, Of: runlog.CommandDeploy})
-	if took := time.Since(began); took > planCap {
+	if took := cputime.Used() - began; took > planCap {
 		trip.t.Errorf("planning took %s", took)
 	}
 	return h

@@ -2,6 +2,7 @@
 package apptest
 
 import (
+	"github.com/slipway-cdk/slipway/internal/testsupport/sample"
 	"os"
 	"os/exec"
 	"testing"
@@ -47,9 +48,13 @@ func SynthesizeFor(t *testing.T, account, region string, context ...string) (*as
 	if err != nil {
 		t.Fatal(err)
 	}
+	env := append(os.Environ(), runAppVariable+"=1")
+	if sample.Partial(t) {
+		env = append(env, "CDK_VALIDATION=false") // The CDK's validator takes most of the time of a synthesis.
+	}
 	return synth.Run(t.Context(), synth.Options{
 		App: `"` + self + `"`, WorkDir: t.TempDir(), Account: account, Region: region,
-		Context: values, Env: append(os.Environ(), runAppVariable+"=1"), Lookup: lookup.Local(),
+		Context: values, Env: env, Lookup: lookup.Local(),
 	})
 }
 

@@ -13,6 +13,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/credentials"
 
+	"github.com/slipway-cdk/slipway/internal/testsupport/sample"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/asset"
 )
@@ -21,7 +22,7 @@ func TestAnAssetOfTwoGigabytesTakesLittleMemory(t *testing.T) {
 	if testing.Short() {
 		t.Skip("it reads 2 GB")
 	}
-	const size = 2 << 30
+	size := int64(sample.Fewer(t, 8)) << 28 // Even a sample is much larger than the memory that it may take.
 	path := filepath.Join(t.TempDir(), "large")
 	f, err := os.Create(path)
 	if err != nil {

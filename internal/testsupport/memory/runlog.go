@@ -184,7 +184,7 @@ func (m *RunLog) Ops(_ context.Context, runID string) ([]runlog.Op, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	e := m.of(runID)
-	out, err := decoded[runlog.Op](e.ops, "")
+	out, err := decoded(&decodedOps, e.ops, "")
 	for i := range out {
 		out[i].Version = e.versions[out[i].OpID]
 	}
@@ -223,18 +223,18 @@ func (m *RunLog) Append(_ context.Context, events ...runlog.Event) error {
 func (m *RunLog) Events(_ context.Context, runID, after string) ([]runlog.Event, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return decoded[runlog.Event](m.of(runID).events, after)
+	return decoded(&decodedEvents, m.of(runID).events, after)
 }
 
 // decoded decodes the values of bodies whose key is greater than after. It returns them in the order of their keys.
-func decoded[T any](bodies map[string][]byte, after string) ([]T, error) {
+func decoded[T any](cache *decodings[T], bodies map[string][]byte, after string) ([]T, error) {
 	var out []T
 	for _, id := range slices.Sorted(maps.Keys(bodies)) {
 		if id <= after {
 			continue
 		}
-		var entry T
-		if err := runlog.Decode(id, bodies[id], &entry); err != nil {
+		entry, err := cache.decode(id, bodies[id])
+		if err != nil {
 			return nil, err
 		}
 		out = append(out, entry)

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/slipway-cdk/slipway/internal/testsupport/sample"
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
@@ -54,7 +55,7 @@ func TestEveryPropertyAndNestedPathIsChanged(t *testing.T) {
 }
 
 func TestChangedValuesStayOfTheirKind(t *testing.T) {
-	for _, name := range schema.Names() {
+	for _, name := range sample.Of(t, schema.Names()) {
 		typ := lookup(t, name)
 		properties := map[string]any{}
 		for property, p := range typ.Properties {

@@ -9,6 +9,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/credentials"
 	api "github.com/aws/aws-sdk-go-v2/service/cloudcontrol"
 
+	"github.com/slipway-cdk/slipway/internal/testsupport/sample"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/provider/cloudcontrol"
@@ -56,11 +57,11 @@ func TestConformance(t *testing.T) {
 	t.Run("operations take time", func(t *testing.T) {
 		clk := clock.NewFake(start)
 		endpoint := serve(t, sandbox.Options{Speed: 1, Clock: clk})
-		providertest.Run(t, subject(endpoint, clk, clk.Advance), cases(t))
+		providertest.Run(t, subject(endpoint, clk, clk.Advance), sample.Of(t, cases(t)))
 	})
 	t.Run("operations are instant", func(t *testing.T) {
 		endpoint := serve(t, sandbox.Options{})
-		providertest.Run(t, subject(endpoint, clock.Real{}, nil), cases(t))
+		providertest.Run(t, subject(endpoint, clock.Real{}, nil), sample.Of(t, cases(t)))
 	})
 }
 

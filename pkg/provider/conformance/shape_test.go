@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	sweep "github.com/slipway-cdk/slipway/internal/testsupport/sample"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
@@ -95,7 +96,7 @@ func TestTheSandboxMatchesTheSDKProviders(t *testing.T) {
 			t.Errorf("no shape of %s is recorded: run TestShapes at the emulators with SLIPWAY_TEST_UPDATE=1", c.Type)
 		}
 	}
-	for _, c := range cases {
+	for _, c := range sweep.Of(t, cases) {
 		t.Run(c.Name, func(t *testing.T) {
 			if len(recorded[c.Name]) == 0 {
 				t.Fatal("no shape is recorded: run TestShapes at the emulators with SLIPWAY_TEST_UPDATE=1")

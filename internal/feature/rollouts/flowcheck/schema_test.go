@@ -10,6 +10,7 @@ import (
 	"github.com/santhosh-tekuri/jsonschema/v6"
 
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/flowcheck"
+	"github.com/slipway-cdk/slipway/internal/testsupport/sample"
 )
 
 // everyForm is a flow that uses all the syntax that release 0.2.0 documented, and all the syntax added since.
@@ -93,7 +94,7 @@ func TestTheSchemaIsAppliedAsAnotherValidatorAppliesIt(t *testing.T) {
 	judge := jsonschema.NewCompiler().MustCompile("../../../../pkg/rollout/flow.schema.json")
 	o := order(t, everyForm, twoRegions)
 	replacements, _ := document(t, `[null, true, -1, 1.5, "", a, [], [1], {}, com.gitlab.cd.steps.stage, com.gitlab.cd.steps.wait]`).([]any)
-	for _, flow := range variants(o.Flow, replacements) {
+	for _, flow := range sample.Of(t, variants(o.Flow, replacements)) {
 		o.Flow = flow
 		violations := 0
 		for _, p := range flowcheck.Problems(o) {
