@@ -66,7 +66,8 @@ func TestRolloutsOfEachReleaseReplayWithItsProgram(t *testing.T) {
 				}
 			}
 			err := isolated.Run(t.Context(), job, rollout.Replay(nil), func(string) {})
-			if strings.Contains(string(objects[key]), `"trial"`) { // Only the rollouts of this flow have run to their end.
+			// Only the rollouts of the flow "trial" have run to their end. Its revert has recorded no calls.
+			if strings.Contains(string(objects[key]), `"trial"`) && len(job.Recorded) > 0 {
 				must(t, err)
 			} else if waiting, ok := errors.AsType[*rollout.Waiting](err); !ok || waiting.Call.Seq != len(job.Recorded) {
 				t.Errorf("the replay of %s ends with %v, want it to wait at call %d", key, err, len(job.Recorded))
