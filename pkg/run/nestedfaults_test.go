@@ -84,6 +84,25 @@ func TestANestedStackThatHasCreatedNothingLeavesNoJournal(t *testing.T) {
 	w.noJournals()
 }
 
+func TestARecoveryWritesNoJournalForANestedStackThatWasRolledBack(t *testing.T) {
+	w := newWorld(t)
+	kid, nested := w.nesting(resources(object{"Inner": showing("inner")}), nil, nil)
+	m := w.submitApp(app{command: runlog.CommandDeploy, stacks: []appStack{{name: "App", nested: nested, template: resources(object{
+		"A": showing("a"), "Kid": with(kid, object{"DependsOn": "A"}), "Bad": with(showing("bad"), object{"DependsOn": "Kid"}),
+	})}}})
+	w.cloud.script("delete A", script{takes: time.Hour})
+	for len(w.cloud.steps("delete A")) == 0 && w.stepAll() {
+	}
+	for _, x := range w.running() {
+		x.stop()
+	}
+	m.buried()
+	equal(t, 1, len(w.cloud.steps("delete Inner")), "the nested stack's resource was deleted %d times")
+	if _, _, err := w.states.LoadJournal(t.Context(), "App~Kid", region); !state.IsNotFound(err) {
+		t.Errorf("reading the journal of the deleted nested stack returns %v, want that it is not found", err)
+	}
+}
+
 func TestCancellingAStackCancelsThoseInIt(t *testing.T) {
 	w, m := changingLevels(t)
 	w.cloud.script("create R", script{takes: time.Hour})

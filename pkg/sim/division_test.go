@@ -22,32 +22,17 @@ const (
 
 func TestDivisionsWithoutFaults(t *testing.T) {
 	playScenarios(t, 15, ShownDelete)
-	// The cleanup of a stack planned to replace a topic again, because its name came from a nested stack's output through another topic.
-	replaySeeds(t, 1798700043)
+	savedSeeds{1798700043: "pkg/diff.TestAnAttributeIsCertainToChangeOnlyIfItsPropertyIsExpectedToChange"}.replay(t)
 }
 
 func TestDivisionsWithFaults(t *testing.T) {
 	playScenarios(t, 40, "two runs at once", "a rival has won")
-	replaySeeds(t,
-		// A deploy missed a replacement, because it treated a nested stack's outputs as unknown. That stack had nothing to do but
-		// delete resources.
-		52,
-		111,  // A parent stack deleted a resource while its nested stack still had undeleted resources that used it.
-		245,  // A rollback deleted a resource that an interrupted nested stack still used.
-		1012, // After an interrupted destroy, the stack still exported values of deleted resources.
-	)
-}
-
-// replaySeeds plays seeds that have found a bug, unless the -seeds flag chooses others.
-func replaySeeds(t *testing.T, found ...uint64) {
-	if *seeds > 0 {
-		return
-	}
-	for _, seed := range found {
-		if r := play(t, seed, Options{}); r.Violation != "" {
-			explain(t, r)
-		}
-	}
+	savedSeeds{
+		52:   "replacement-not-forecast.patch",
+		111:  "nested-dependencies-forgotten.patch",
+		245:  "rollback-ignores-nested-user.patch",
+		1012: "pkg/run.TestAPartlyDestroyedStackExportsNothing",
+	}.replay(t)
 }
 
 // divided is a simulation in which one set of interdependent resources is split among several stacks, so that references cross stacks.

@@ -1,10 +1,9 @@
 package sim
 
 import (
-	"bytes"
+	"cmp"
+	"encoding/json"
 	"flag"
-	"fmt"
-	"io/fs"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -12,11 +11,12 @@ import (
 	"strconv"
 	"strings"
 	"testing"
-	"time"
+
+	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 )
 
 // mutants is the maximum number of simulations to run for each mutant (a deliberately introduced bug).
-var mutants = flag.Int("mutants", 0, "play up to this many histories of every mutant in testdata/mutants, and fail if one keeps all invariants")
+var mutants = flag.Int("mutants", 0, "play up to this many histories of every mutant in testdata/mutants, and fail if one keeps its invariant")
 
 // patches lists the patches for mutation testing. Each patch adds one documented bug to the product.
 //
@@ -48,106 +48,114 @@ func root(t *testing.T) string {
 	return dir
 }
 
-func TestTheMutantsStillApply(t *testing.T) {
-	if _, err := exec.LookPath("git"); err != nil {
-		t.Skip("there is no git to apply them with")
+// mutant is a patch in testdata/mutants.
+type mutant struct {
+	path string
+	// invariant is the name of the invariant that the bug must violate, and test is the test that plays the histories.
+	invariant, test string
+	// files are the files that the patch changes.
+	files []string
+}
+
+var (
+	mutantHeader = regexp.MustCompile(`^Bug: .+\nCaught by: (.+)\n(?:Played by: (\w+)\n)?\n`)
+	patchedFile  = regexp.MustCompile(`(?m)^--- a/(.+)$`)
+	violatedBy   = regexp.MustCompile(`(?m)^violated by seed (\d+), history \d+: (.*)$`)
+)
+
+func readMutant(t *testing.T, patch string) mutant {
+	t.Helper()
+	body := readFile(t, patch)
+	header := mutantHeader.FindStringSubmatch(body)
+	if header == nil {
+		t.Fatalf("%s does not say what its bug is and which invariant catches it", patch)
 	}
-	dir := root(t)
+	m := mutant{path: filepath.Join(root(t), "pkg", "sim", patch), invariant: header[1], test: cmp.Or(header[2], "TestHistories")}
+	for _, match := range patchedFile.FindAllStringSubmatch(body, -1) {
+		m.files = append(m.files, match[1])
+	}
+	return m
+}
+
+// apply patches copies of the mutant's files, and returns the overlay file with which the go command compiles the copies.
+func (m mutant) apply(t *testing.T) (overlay string) {
+	t.Helper()
+	originals := map[string]string{}
+	for _, name := range m.files {
+		originals[name] = readFile(t, filepath.Join(root(t), name))
+	}
+	apply := exec.CommandContext(t.Context(), "git", "apply", m.path)
+	apply.Dir = testfiles.Dir(t, originals)
+	// Inside a repository, git would skip the patch without an error.
+	apply.Env = append(os.Environ(), "GIT_CEILING_DIRECTORIES="+filepath.Dir(apply.Dir))
+	if out, err := apply.CombinedOutput(); err != nil {
+		t.Fatalf("the patch does not apply: %v: %s", err, out)
+	}
+	copies := map[string]string{}
+	for _, name := range m.files {
+		copies[filepath.Join(root(t), name)] = filepath.Join(apply.Dir, name)
+	}
+	body, err := json.Marshal(map[string]any{"Replace": copies})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return filepath.Join(testfiles.Dir(t, map[string]string{"overlay.json": string(body)}), "overlay.json")
+}
+
+func eachMutant(t *testing.T, test func(*testing.T, mutant)) {
 	for _, patch := range patches(t) {
-		body, err := os.ReadFile(patch)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if head := strings.SplitN(string(body), "\n", 3); !strings.HasPrefix(head[0], "Bug: ") || !strings.HasPrefix(head[1], "Caught by: ") {
-			t.Errorf("%s does not say what its bug is and what catches it", patch)
-		}
-		apply := exec.Command("git", "apply", "--check", filepath.Join(dir, "pkg", "sim", patch))
-		apply.Dir = dir
-		if out, err := apply.CombinedOutput(); err != nil {
-			t.Errorf("%s does not apply: %s", patch, out)
-		}
+		t.Run(strings.TrimSuffix(filepath.Base(patch), ".patch"), func(t *testing.T) { test(t, readMutant(t, patch)) })
 	}
 }
 
+func TestTheMutantsStillApply(t *testing.T) {
+	source := readFiles(t, "*.go")
+	eachMutant(t, func(t *testing.T, m mutant) {
+		m.apply(t)
+		if !strings.Contains(source, strconv.Quote(m.invariant)) {
+			t.Errorf("the simulation has no invariant %q", m.invariant)
+		}
+	})
+}
+
+// TestMutants fails for a bug that violates only other invariants than the one which its patch names.
 func TestMutants(t *testing.T) {
 	if *mutants == 0 {
-		return // mutation testing takes many minutes; use "make sim-mutants" to run it
+		t.Skip("it takes many minutes; make sim-mutants runs it")
 	}
-	fmt.Printf("%-26s %-10s %-8s %-62s %s\n", "mutant", "seed", "history", "invariant", "seconds")
-	tree := t.TempDir() // all mutants share this directory, so that unpatched packages are compiled only once
-	for _, patch := range patches(t) {
-		name := strings.TrimSuffix(filepath.Base(patch), ".patch")
-		t.Run(name, func(t *testing.T) {
-			began := time.Now()
-			found, err := detectMutant(root(t), tree, patch)
-			if err != nil {
-				t.Fatal(err)
+	eachMutant(t, func(t *testing.T, m mutant) {
+		play := exec.CommandContext(t.Context(), "go", "test", "-vet=off", "-overlay", m.apply(t), "-run", "^"+m.test+"$", "-timeout", "60m",
+			"-args", "-seeds", strconv.Itoa(*mutants), "-seed", "1", "-brief", "-keep", "10", "-until", m.invariant)
+		out, err := play.CombinedOutput()
+		for _, match := range violatedBy.FindAllStringSubmatch(string(out), -1) {
+			if match[2] == m.invariant {
+				t.Log(match[0])
+				return
 			}
-			fmt.Printf("%-26s %-10s %-8s %-62s %.0f\n", name, found.seed, found.history, found.invariant, time.Since(began).Seconds())
-			if found.seed == "" {
-				t.Errorf("%s keeps every invariant in %d histories", name, *mutants)
-			}
-		})
-	}
-}
-
-// copySources copies the source files that are needed to build the simulation. It skips files that tools have left in the tree.
-func copySources(from, to string) error {
-	for _, part := range []string{"go.mod", "go.sum", "internal", "pkg", "statemachine"} {
-		err := filepath.WalkDir(filepath.Join(from, part), func(path string, d fs.DirEntry, err error) error {
-			if err != nil {
-				return err
-			}
-			below, err := filepath.Rel(from, path)
-			switch {
-			case err != nil:
-				return err
-			case strings.HasPrefix(d.Name(), ".") && d.IsDir():
-				return filepath.SkipDir
-			case d.IsDir():
-				return os.MkdirAll(filepath.Join(to, below), 0o750)
-			case !d.Type().IsRegular():
-				return nil
-			}
-			body, err := os.ReadFile(path)
-			if err != nil {
-				return err
-			}
-			return os.WriteFile(filepath.Join(to, below), body, 0o600)
-		})
-		if err != nil {
-			return err
 		}
-	}
-	return nil
+		t.Errorf("no history has violated the invariant %q: %v\n%.3000s", m.invariant, err, out)
+	})
 }
 
-// detection describes the first simulation that detected a deliberately introduced bug.
-type detection struct{ seed, history, invariant string }
-
-var firstViolation = regexp.MustCompile(`(?m)^violated by seed (\d+), history (\d+): (.*)$`)
-
-// detectMutant applies a patch with a deliberate bug to a copy of the source tree, and runs simulations in the copy to detect the bug.
-func detectMutant(from, to, patch string) (detection, error) {
-	if err := copySources(from, to); err != nil {
-		return detection{}, err
-	}
-	apply := exec.Command("git", "apply", filepath.Join(from, "pkg", "sim", patch))
-	apply.Dir = to
-	if out, err := apply.CombinedOutput(); err != nil {
-		return detection{}, fmt.Errorf("applying it: %w: %s", err, out)
-	}
-	play := exec.Command("go", "test", "-vet=off", "./pkg/sim", "-run", "^TestHistories$", "-timeout", "60m", "-args",
-		"-seeds", strconv.Itoa(*mutants), "-seed", "1", "-brief")
-	play.Dir = to
-	var out bytes.Buffer
-	play.Stdout, play.Stderr = &out, &out
-	err := play.Run()
-	if m := firstViolation.FindStringSubmatch(out.String()); m != nil {
-		return detection{m[1], m[2], m[3]}, nil
-	}
+func readFile(t *testing.T, name string) string {
+	t.Helper()
+	body, err := os.ReadFile(name)
 	if err != nil {
-		return detection{}, fmt.Errorf("playing it: %w: %.2000s", err, out.String())
+		t.Fatal(err)
 	}
-	return detection{}, nil
+	return string(body)
+}
+
+// readFiles concatenates the files that match a pattern.
+func readFiles(t *testing.T, pattern string) string {
+	t.Helper()
+	names, err := filepath.Glob(pattern)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var all strings.Builder
+	for _, name := range names {
+		all.WriteString(readFile(t, name))
+	}
+	return all.String()
 }

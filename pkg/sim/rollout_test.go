@@ -46,7 +46,7 @@ func playScenarios(t *testing.T, n int, required ...string) {
 }
 
 func playTwice(t *testing.T) {
-	for seed := uint64(1); seed <= 3; seed++ {
+	for seed := uint64(1); seed <= uint64(sample.Count(t, 3)); seed++ {
 		if one, two := play(t, seed, Options{}).History(), play(t, seed, Options{}).History(); one != two {
 			t.Fatalf("seed %d is played in two ways: %s", seed, difference(one, two))
 		}

@@ -1,41 +1,76 @@
 package sim
 
 import (
+	"maps"
+	"path/filepath"
+	"slices"
 	"strconv"
+	"strings"
 	"testing"
+
+	"github.com/slipway-cdk/slipway/internal/testsupport/sample"
 )
 
-// bugSeeds lists the seeds that have found a bug in the product or in the simulation. Add every seed that finds a new bug. A seed always
-// produces the same mode, app and fault rates. However, the sequence of events changes whenever the engine's calls change, so the seed may
-// stop triggering its bug. A fixed bug therefore also needs its own regression test.
-var bugSeeds = []uint64{
-	29, 266, 378, 1193, 1584, 6480, 500018,
-	1798280372, 1798305922, 1798307360, 1798312943, 1798382814, 1798402584, 1798408572, 1798415622, 1798417455,
-	1798500047, 1798500291, 1798501336,
-	565,        // With --direct, a destroy deleted a nested stack's state before the destroy's own progress had been written to S3.
-	1798600059, // A recovery wrote a rollback journal for a nested stack that had been rolled back and deleted.
-	1798603551,
-	// After a force-unlock, the recovery of an interrupted deploy noted that a replaced resource still had to be deleted. Another write
-	// then overwrote that note.
-	1798700862,
-	1798711159, // A create was invoked twice. AWS rejected the second request and then accepted the first.
-	// An earlier background write failed with a conflict. The code that stores secrets took that error for its own, and lost a secret.
-	1798712726,
-	// A deploy took over the state of another account's nested stack, which had no parent and did not record its account.
-	1798555059,
-	1798558000,
-	1798558940, // With --direct, a state file that was read during its deletion stayed in the cache.
-	1798600025, // A create was sent with the ID of a resource that a recovery had added to the state, and lost what it left behind.
-	2026127502, // A recovery took the state of a later run's nested stack for what its own failed create had left.
-	2026129187, // A nested stack that had failed before its first resource left a rollback journal that nothing deleted.
-	2026130198, // The simulation attributed a recovered state to the wrong account, because its run shared the deployment's execution.
-	2026132433, // The simulation did not let a run release the lock of a closed run whose claim was in its way.
-	2026137383, // A delayed recovery wrote a rollback journal after another process had recovered the run and rolled it back.
-	2026137951, // The simulation took a late vault entry for an early one, because --direct had not stored the run's result yet.
+// savedSeeds maps each seed that has found a bug to the check that keeps the bug from returning. The seed itself can't do that. It keeps
+// its mode, app and fault rates, but plays another history whenever the engine's calls change.
+//
+// A check is a scripted test, written as "PACKAGE.TestName", or a patch in testdata/mutants that plants the bug again.
+type savedSeeds map[uint64]string
+
+var bugSeeds = savedSeeds{
+	266:        "pkg/objectstore/behind.TestAPrivateWriteFailsOnlyForAConflictOfItsOwnRun",
+	565:        "pkg/objectstore/behind.TestAStateIsDeletedOnlyAfterTheRunLogIsStored",
+	1193:       "pkg/run/internal/runstore.TestAnExportOutlastsItsStepButNotItsDeadline",
+	1584:       "pkg/run.TestASecretIsSentAgainAfterItsUpdateHasFailed",
+	1798382814: "pkg/run/internal/runstore.TestTheInputOfALinkNeedsTheEntryOfEveryOperationBeforeIt",
+	1798408572: "pkg/run.TestAFailedUpdateWhoseResourceCannotBeReadIsSentAgain",
+	1798500047: "pkg/run.TestARollbackNeverSendsThePlaceholderOfASecretWhoseDigestIsLost",
+	1798500291: "pkg/run.TestARollbackNeverSendsThePlaceholderOfASecretWhoseDigestIsLost",
+	1798501336: "pkg/run/internal/secrets.TestAnUpdateWhoseStateEntryIsGoneNeedsEverySecret",
+	1798555059: "internal/model/stackstate.TestANestedStackWithoutItsParentIsMovedToo",
+	1798558000: "internal/model/stackstate.TestANestedStackWithoutItsParentIsMovedToo",
+	1798558940: "pkg/objectstore/behind.TestAReadThatOverlapsAChangeIsNotCached",
+	1798600025: "pkg/run.TestACreateDoesNotGetTheIDOfAForeignResource",
+	1798600059: "pkg/run.TestARecoveryWritesNoJournalForANestedStackThatWasRolledBack",
+	1798700862: "pkg/run/internal/workingstate.TestASaveThatLosesARaceKeepsThePendingDeletionsOfTheWinner",
+	1798711159: "pkg/run.TestARejectedCreateStaysOpenWhileAnEarlierInvocationMaySucceed",
+	1798712726: "pkg/secret.TestAValueIsStoredAfterTheConflictOfAnotherWrite",
+	2026127502: "pkg/run.TestAFailedCreateDoesNotClaimTheNestedStackOfALaterRun",
+	2026129187: "pkg/run.TestANestedStackThatHasCreatedNothingLeavesNoJournal",
+	2026137383: "pkg/run.TestADelayedRecoveryDoesNotRestoreTheJournalThatTheNextDeployHasDeleted",
+
+	// These seeds have led to an exception to an invariant. The patch shows that the invariant still catches a bug beside the exception.
+	1798603551: "claim-reads-any-journal.patch",
+	2026132433: "claim-unlocks-open-run.patch",
+	2026137951: "vault-listed-as-empty.patch",
 }
 
-func TestSeedsThatHaveFoundABug(t *testing.T) {
-	for _, seed := range bugSeeds {
+func TestSeedsThatHaveFoundABug(t *testing.T) { bugSeeds.replay(t) }
+
+// These seeds have once failed for a fault of the simulation, or for a cause that was not recorded. They prove no more than any other seed.
+func TestOtherSavedSeeds(t *testing.T) {
+	playSeeds(t, 29, 378, 6480, 500018, 1798280372, 1798305922, 1798307360, 1798312943, 1798402584, 1798415622, 1798417455, 2026130198)
+}
+
+// replay makes sure that the check of each seed exists, and plays the seeds.
+func (s savedSeeds) replay(t *testing.T) {
+	for seed, check := range s {
+		dir, name, _ := strings.Cut(check, ".")
+		if name == "patch" {
+			readMutant(t, filepath.Join("testdata", "mutants", check))
+		} else if !strings.Contains(readFiles(t, filepath.Join(root(t), dir, "*_test.go")), "\nfunc "+name+"(") {
+			t.Errorf("nothing keeps the bug of seed %d from returning, because the test %q does not exist", seed, check)
+		}
+	}
+	playSeeds(t, slices.Sorted(maps.Keys(s))...)
+}
+
+// playSeeds plays the given seeds, unless the -seeds flag chooses others.
+func playSeeds(t *testing.T, saved ...uint64) {
+	if *seeds > 0 {
+		return
+	}
+	for _, seed := range sample.Of(t, saved) {
 		t.Run(strconv.FormatUint(seed, 10), func(t *testing.T) {
 			t.Parallel()
 			if r := play(t, seed, Options{}); r.Violation != "" {

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"runtime"
 	"runtime/debug"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -23,6 +24,7 @@ var (
 	seed       = flag.Uint64("seed", 0, "the first seed; 0 draws one")
 	maxFaults  = flag.Int("faults", 0, "with one seed: the most faults; -1 is none")
 	keep       = flag.Int("keep", 1, "stop after so many violations")
+	until      = flag.String("until", "", "stop at the first violation of this invariant")
 	brief      = flag.Bool("brief", false, "only name the violations, and count no call sites")
 	countSites = flag.Bool("sites", false, "count the call sites, even in a run that is too short to check them")
 	verbose    = flag.Bool("tell", false, "with one seed: tell the whole history, whatever comes of it")
@@ -75,7 +77,7 @@ func playAll(t *testing.T, first uint64, n int) (*Report, *Coverage) {
 						return
 					}
 					mu.Lock()
-					enough := len(failed) >= *keep
+					enough := len(failed) >= *keep || slices.ContainsFunc(failed, func(r Result) bool { return r.Violation == *until })
 					mu.Unlock()
 					if enough {
 						return
