@@ -15,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/feature/accounts"
 	"github.com/slipway-cdk/slipway/internal/testsupport/emulated"
 	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 	"github.com/slipway-cdk/slipway/pkg/admission"
@@ -139,6 +140,9 @@ func TestEveryCallOfWholeRunsIsRecorded(t *testing.T) {
 	}
 	for i, roles := range []string{`,"roles":[{"arn":"` + role + `","externalId":"acme","sourceIdentity":true}]`, ""} {
 		w.rules(roles)
+		// The planner remembers the asset bucket for some minutes. It must check the bucket in each pass, however long the first one took.
+		planner := w.planes["planner"].Engine
+		planner.AssetTargets = accounts.NewAssetStorage(planner.Roles.(*accounts.Accounts), false)
 		files := func(shown int) map[string]string {
 			files := app(t, fmt.Sprint(shown+i))
 			if roles != "" {
@@ -299,6 +303,11 @@ func (w *world) compare() {
 	for line := range strings.Lines(made.String()) {
 		if !strings.Contains(string(known), line) {
 			w.Errorf("this call is not in the recording: %s", line)
+		}
+	}
+	for line := range strings.Lines(string(known)) {
+		if !strings.Contains(made.String(), line) {
+			w.Errorf("this call of the recording was not made: %s", line)
 		}
 	}
 }
