@@ -110,10 +110,12 @@ var expectedErrors = map[string]string{
 	"sam--layers_with_intrinsics.json LayerWithMixedListRefRuntimesIntrinsic71fd80f592 CompatibleRuntimes/1 enum": "a made-up runtime",
 	"sam--graphqlapi_api_cache.json SuperCoolAPIApiCache ApiCachingBehavior enum":                                 "a made-up behavior",
 	"sam--graphqlapi_api_cache.json SuperCoolAPIApiCache Type enum":                                               "a made-up instance type",
+	// This is a snapshot from the CDK's tests, which is no proof of a deploy. What CloudFormation does with it is not on record.
+	"aws-cdk-signer-signing-profile.template.json SigningProfileWithName6D0F168B ProfileName pattern": "hyphens, which the schema forbids",
 }
 
 // unknownTypes are the types that are unknown on purpose, or that belong to a template author's module or macro.
-var unknownTypes = []string{"AWS::Foo::Bar", "AWS::Other::ABCD", "AWS::S3::Object", "Foo::Bar::Egg", "Foo::Serverless::Egg"}
+var unknownTypes = []string{"AWS::Foo::Bar", "AWS::Other::ABCD", "AWS::S3::Object", "AWS::Test::SomeResource", "Foo::Bar::Egg", "Foo::Serverless::Egg"}
 
 func TestNothingInRealTemplatesIsRefusedWithoutReason(t *testing.T) {
 	resources := 0
