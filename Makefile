@@ -116,13 +116,18 @@ $(GOVULNCHECK):
 # `make lint` runs vet. The tests have small heaps, so they would spend a sixth of their time collecting garbage.
 # The tag, which the functions have too, halves the binaries that link the Lambda runtime. It does not affect the AWS SDK.
 # RAPID_SEED fixes the cases of the property tests. For 0, rapid would draw a seed.
-GO_TEST = $(GO) test -tags lambda.norpc -vet=off -exec "env GOGC=400 RAPID_SEED=$$(($(SEED) + 1))" -timeout 60m
+TEST_ENV = GOGC=400 RAPID_SEED=$$(($(SEED) + 1))
+TEST_FLAGS := -tags lambda.norpc -vet=off -timeout 60m
+GO_TEST = $(GO) test $(TEST_FLAGS) -exec "env $(TEST_ENV)"
+# Go caches no results with -exec, so a plain `make test` does without it. Another seed or sample never uses cached results, because Go
+# does not notice a change of RAPID_SEED, or of a program that a test builds.
+CACHED_TEST = $(TEST_ENV) GOMEMLIMIT=3GiB $(GO) test $(TEST_FLAGS)
 
 # Some tests run the go command. The first two lines compile what they need, so that they don't do it at the same time as go test.
 test: ## run the tests; sweeps take every fifth case, or every case with SAMPLE=1; SEED=S takes other random cases
 	@$(GO) list -export ./examples/guestbook >/dev/null
 	@$(GO) list -export -tags localonly ./cli/slipway >/dev/null
-	$(SAMPLED) $(GO_TEST) ./...
+	$(SAMPLED) $(if $(filter 5/0,$(SAMPLE)/$(SEED)),$(CACHED_TEST),$(GO_TEST)) ./...
 
 .PHONY: test-times
 test-times: ## run the tests without cached results, and show the time of compiling, linking, each package and each test
