@@ -142,7 +142,7 @@ func (e *Engine) admitRequest(ctx context.Context, h runlog.Header, upload prove
 	if !repeated || runstore.IsAbsent(err) {
 		var after, instead string
 		if upload.Sequencer != "" {
-			_, err := runstore.UpdateInboxLine(ctx, e.Objects, upload.Key, func(line *runstore.InboxLine) error {
+			_, err := runstore.UpdateInboxLine(ctx, e.Objects, e.Clock, upload.Key, func(line *runstore.InboxLine) error {
 				after, instead = line.Join(h.RunID, upload.Sequencer)
 				return nil
 			})

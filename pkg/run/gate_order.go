@@ -24,7 +24,7 @@ func (e *Engine) admitToLine(ctx context.Context, req request.Request) (successo
 		}
 		return runstore.StackID(s.StackRef)
 	})
-	line, err := runstore.UpdateInboxLine(ctx, e.Objects, req.InboxKey, func(line *runstore.InboxLine) error {
+	line, err := runstore.UpdateInboxLine(ctx, e.Objects, e.Clock, req.InboxKey, func(line *runstore.InboxLine) error {
 		line.Admit(req.RunID, stacks)
 		return nil
 	})
@@ -61,7 +61,7 @@ func (e *Engine) awaitEarlier(ctx context.Context, h runlog.Header, req request.
 	}
 	for {
 		var ahead []string
-		line, err := runstore.UpdateInboxLine(ctx, e.Objects, req.InboxKey, func(line *runstore.InboxLine) (err error) {
+		line, err := runstore.UpdateInboxLine(ctx, e.Objects, e.Clock, req.InboxKey, func(line *runstore.InboxLine) (err error) {
 			ahead, err = e.advanceInLine(ctx, line, h.RunID, begin)
 			return err
 		})

@@ -186,18 +186,14 @@ func (s *Store) WriteDeployment(ctx context.Context, stack, region string, event
 
 // indexDeployment adds a run to the index x, which was read with the given ETag. After a conflict it reads the index again.
 func (s *Store) indexDeployment(ctx context.Context, stack, region string, run DeploymentRun, x *DeploymentIndex, etag string) (*DeploymentIndex, error) {
-	key := s.stackKey(stack, region, layout.DeploymentIndex)
-	var putErr error
-	for attempt := range exportAttempts {
-		if attempt > 0 {
-			if err := s.clock().Sleep(ctx, exportBackoff<<attempt); err != nil {
-				return nil, err
-			}
-			var err error
+	first := true
+	err := s.index(s.stackKey(stack, region, layout.DeploymentIndex)).Update(ctx, func() (_ []byte, _ string, err error) {
+		if !first {
 			if x, etag, err = s.LoadDeployments(ctx, stack, region); err != nil {
-				return nil, err
+				return nil, "", err
 			}
 		}
+		first = false
 		runs := []DeploymentRun{run}
 		for _, have := range x.Runs {
 			if have.RunID != run.RunID {
@@ -208,17 +204,9 @@ func (s *Store) indexDeployment(ctx context.Context, stack, region string, run D
 		x.Runs = runs[:min(len(runs), KeptDeployments)]
 		x.LastModified = s.now().UnixMilli()
 		body, err := pretty(x)
-		if err != nil {
-			return nil, err
-		}
-		if _, putErr = s.Objects.Put(ctx, key, body, onlyIf(etag)); putErr == nil {
-			return x, nil
-		}
-		if !errors.Is(putErr, objectstore.ErrPrecondition) && !errors.Is(putErr, objectstore.ErrNotFound) {
-			break
-		}
-	}
-	return nil, putErr
+		return body, etag, err
+	})
+	return x, err
 }
 
 // LoadDeployments returns the index of a stack's runs and its ETag. If the index is missing or damaged, it is rebuilt from the event files

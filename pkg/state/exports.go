@@ -8,10 +8,10 @@ import (
 	"slices"
 	"sort"
 	"strings"
-	"time"
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/slipway-cdk/slipway/internal/model/conditional"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
@@ -81,9 +81,7 @@ func DecodeExports(data []byte) (*ExportsIndex, error) {
 func (x *ExportsIndex) Encode() ([]byte, error) { return pretty(x) }
 
 const (
-	exportAttempts     = 5
-	exportBackoff      = 100 * time.Millisecond
-	maxExportBackoff   = time.Second
+	indexAttempts      = 8
 	maxConcurrentReads = 16
 )
 
@@ -129,7 +127,7 @@ func (s *Store) loadExports(ctx context.Context, region string, known Ref) (*Exp
 // (docs/state-format.md#outputs-and-exports). It uses the index of indexRegion, the region in which the command runs. A nil map removes the
 // stack's entries. Nothing is written if the index is unchanged.
 //
-// After a conflict with a concurrent update, UpdateExports merges and retries, for up to five attempts. The index is only a cache, so the
+// After a conflict with a concurrent update, UpdateExports merges and retries, for up to eight attempts. The index is only a cache, so the
 // caller should treat an error as a warning.
 func (s *Store) UpdateExports(ctx context.Context, indexRegion, stack, region string, exports map[string]any) error {
 	return s.changeExports(ctx, indexRegion, Ref{stack, Region(region)}, func(x *ExportsIndex) {
@@ -149,45 +147,34 @@ func (s *Store) UpdateExports(ctx context.Context, indexRegion, stack, region st
 }
 
 func (s *Store) changeExports(ctx context.Context, region string, known Ref, change func(*ExportsIndex)) error {
-	wait := exportBackoff
-	var putErr error
-	for attempt := range exportAttempts {
-		if attempt > 0 {
-			if err := s.clock().Sleep(ctx, wait); err != nil {
-				return fmt.Errorf("updating the exports index of %s: %w", Region(region), err)
-			}
-			wait = min(2*wait, maxExportBackoff)
-		}
+	err := s.index(s.ExportsKey(region)).Update(ctx, func() ([]byte, string, error) {
 		x, etag, err := s.loadExports(ctx, region, known)
 		if err != nil {
-			return err
+			return nil, "", err
 		}
 		before, err := format.Marshal(x.Exports)
 		if err != nil {
-			return fmt.Errorf("updating the exports index of %s: %w", Region(region), err)
+			return nil, "", err
 		}
 		change(x)
 		after, err := format.Marshal(x.Exports)
-		if err != nil {
-			return fmt.Errorf("updating the exports index of %s: %w", Region(region), err)
-		}
-		if string(before) == string(after) && etag != "" {
-			return nil
+		unchanged := string(before) == string(after) && etag != ""
+		if err != nil || unchanged {
+			return nil, "", err
 		}
 		x.LastModified = s.now().UnixMilli()
 		body, err := x.Encode()
-		if err != nil {
-			return fmt.Errorf("updating the exports index of %s: %w", Region(region), err)
-		}
-		_, putErr = s.Objects.Put(ctx, s.ExportsKey(region), body, onlyIf(etag))
-		if putErr == nil {
-			return nil
-		}
-		if !errors.Is(putErr, objectstore.ErrPrecondition) && !errors.Is(putErr, objectstore.ErrNotFound) {
-			break
-		}
+		return body, etag, err
+	})
+	if err != nil {
+		return fmt.Errorf("updating the exports index of %s: %w", Region(region), err)
 	}
-	return fmt.Errorf("updating the exports index of %s: %w", Region(region), putErr)
+	return nil
+}
+
+// index returns an index of exports or deployments for an update.
+func (s *Store) index(key string) conditional.Object {
+	return conditional.Object{Store: s.Objects, Key: key, Clock: s.Clock, Attempts: indexAttempts}
 }
 
 // LookupExport finds an export among all stacks.

@@ -106,7 +106,7 @@ func TestTheIndexGivesUpAfterFiveAttempts(t *testing.T) {
 		f.hooks[n] = func() { updateExports(t, other, "B", "eu-west-1", map[string]any{"Y": fmt.Sprint(n)}) }
 	}
 	err := s.UpdateExports(t.Context(), "eu-west-1", "A", "eu-west-1", map[string]any{"X": "2"})
-	if err == nil || f.writes != 1+exportAttempts || !strings.Contains(err.Error(), "exports index of eu-west-1") {
+	if err == nil || f.writes != 1+indexAttempts || !strings.Contains(err.Error(), "exports index of eu-west-1") {
 		t.Fatalf("%d writes, %v", f.writes, err)
 	}
 }

@@ -2,13 +2,11 @@ package runqueue
 
 import (
 	"context"
-	"crypto/sha256"
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"slices"
-	"time"
 
+	"github.com/slipway-cdk/slipway/internal/model/conditional"
 	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/format"
@@ -35,7 +33,7 @@ type Position struct {
 }
 
 // ErrBusy is returned if other runs keep changing the queue. The call can be retried.
-var ErrBusy = errors.New("other runs keep changing the queue")
+var ErrBusy = conditional.ErrBusy
 
 const attempts = 8
 
@@ -120,41 +118,30 @@ func (q Queue) Prune(ctx context.Context, ended func(runID string) (bool, error)
 // update applies the change callback to the queue, grants free capacity to waiting runs, and stores the result. It calls q.Granted for each
 // of those runs except own, which is the ID of the run that makes the change.
 func (q Queue) update(ctx context.Context, own string, change func(entries) entries) (entries, error) {
-	for attempt := range attempts {
+	var list entries
+	var granted []string
+	err := conditional.Object{Store: q.Objects, Key: q.Key(), Clock: q.Clock, Attempts: attempts}.Update(ctx, func() ([]byte, string, error) {
 		before, etag, err := q.read(ctx)
 		if err != nil {
-			return nil, err
+			return nil, "", err
 		}
-		list := change(slices.Clone(before))
-		granted := list.grant(q.Limit)
+		list = change(slices.Clone(before))
+		granted = list.grant(q.Limit)
 		if slices.Equal(list, before) {
-			return list, nil
+			return nil, "", nil
 		}
-		err = q.write(ctx, list, etag)
-		if errors.Is(err, objectstore.ErrPrecondition) {
-			if err := q.Clock.Sleep(ctx, q.backoff(attempt, list)); err != nil {
-				return nil, err
-			}
-			continue
-		}
-		if err != nil {
-			return nil, err
-		}
-		for _, id := range granted {
-			if id != own {
-				q.Granted(ctx, id)
-			}
-		}
-		return list, nil
+		body, err := document.Encode(stored{Runs: list})
+		return body, etag, err
+	})
+	if err != nil {
+		return nil, err
 	}
-	return nil, ErrBusy
-}
-
-// backoff returns a delay with jitter, so that conflicting writers retry at different times. The jitter is derived from the current time
-// and the entries to be stored, which makes it reproducible in a simulation with virtual time.
-func (q Queue) backoff(attempt int, wanted entries) time.Duration {
-	seed := sha256.Sum256(fmt.Append(nil, q.Clock.Now().UnixNano(), wanted))
-	return time.Duration(rand.New(rand.NewChaCha8(seed)).Int64N(int64(20 * time.Millisecond << attempt)))
+	for _, id := range granted {
+		if id != own {
+			q.Granted(ctx, id)
+		}
+	}
+	return list, nil
 }
 
 func (q Queue) read(ctx context.Context) (list entries, etag string, err error) {
@@ -168,15 +155,4 @@ func (q Queue) read(ctx context.Context) (list entries, etag string, err error) 
 	var doc stored
 	err = document.Decode(q.Key(), obj.Body, &doc)
 	return doc.Runs, obj.ETag, err
-}
-
-func (q Queue) write(ctx context.Context, list entries, etag string) error {
-	body, err := document.Encode(stored{Runs: list})
-	if err == nil {
-		_, err = q.Objects.Put(ctx, q.Key(), body, objectstore.Condition{IfMatch: etag, IfNoneMatch: etag == ""})
-	}
-	if err != nil {
-		return fmt.Errorf("writing the queue: %w", err)
-	}
-	return nil
 }

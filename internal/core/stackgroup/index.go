@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/aws/awscall"
+	"github.com/slipway-cdk/slipway/internal/model/conditional"
 	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/internal/model/stackstate"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
@@ -178,43 +179,47 @@ func (x Index) Read(ctx context.Context) (Groups, error) {
 	return all, err
 }
 
-func (x Index) load(ctx context.Context) (Groups, objectstore.Condition, error) {
+func (x Index) load(ctx context.Context) (all Groups, etag string, err error) {
 	var file indexFile
 	stored, err := x.Objects.Get(ctx, x.key())
 	if errors.Is(err, objectstore.ErrNotFound) {
-		return Groups{}, objectstore.Condition{IfNoneMatch: true}, nil
+		return Groups{}, "", nil
 	}
 	if err == nil {
 		err = indexFormat.Decode(x.key(), stored.Body, &file)
 	}
-	return collections.Merge(file.Groups), objectstore.Condition{IfMatch: stored.ETag}, x.explain(err)
+	return collections.Merge(file.Groups), stored.ETag, x.explain(err)
 }
 
 // Update applies a change to the index with a conditional write, and skips the write if nothing changed. After a conflict, it runs the
 // callback again.
 func (x Index) Update(ctx context.Context, change func(Groups) error) error {
-	for range maxAttempts {
-		all, condition, err := x.load(ctx)
-		if err != nil {
-			return err
-		}
-		before, err := indexFormat.Encode(indexFile{all})
-		if err != nil {
-			return err
-		}
-		if err := change(all); err != nil {
-			return err
-		}
-		after, err := indexFormat.Encode(indexFile{all})
-		if err != nil || bytes.Equal(before, after) {
-			return err
-		}
-		_, err = x.Objects.Put(ctx, x.key(), after, condition)
-		if !errors.Is(err, objectstore.ErrPrecondition) && !errors.Is(err, objectstore.ErrNotFound) {
-			return x.explain(err)
-		}
+	var refused error
+	err := conditional.Object{Store: x.Objects, Key: x.key(), Clock: x.States.Clock(), Attempts: maxAttempts}.Update(ctx, func() (body []byte, etag string, _ error) {
+		body, etag, refused = x.changed(ctx, change)
+		return body, etag, refused
+	})
+	return cmp.Or(refused, x.explain(err))
+}
+
+// changed reads the index and returns its body after a change, or nil if that is the same.
+func (x Index) changed(ctx context.Context, change func(Groups) error) (body []byte, etag string, err error) {
+	all, etag, err := x.load(ctx)
+	if err != nil {
+		return nil, "", err
 	}
-	return fmt.Errorf("writing %s: other runs have changed it %d times", x.key(), maxAttempts)
+	before, err := indexFormat.Encode(indexFile{all})
+	if err != nil {
+		return nil, "", err
+	}
+	if err := change(all); err != nil {
+		return nil, "", err
+	}
+	after, err := indexFormat.Encode(indexFile{all})
+	if err != nil || bytes.Equal(before, after) {
+		return nil, "", err
+	}
+	return after, etag, nil
 }
 
 func (x Index) explain(err error) error {

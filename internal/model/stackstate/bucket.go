@@ -22,6 +22,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/internal/util/listing"
+	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -50,6 +51,9 @@ func (b Bucket) Account() string { return b.shared.Account }
 
 // Prefix returns the state prefix of the shared keys, which are the object keys that cdkd uses too.
 func (b Bucket) Prefix() string { return b.shared.OwnPrefix() }
+
+// Clock returns the clock of the store. Nil means the real clock.
+func (b Bucket) Clock() clock.Clock { return b.shared.Clock }
 
 // Through returns a copy of the bucket that sends its requests through wrap(store), where store is the bucket's current object store.
 func (b Bucket) Through(wrap func(objectstore.Store) objectstore.Store) Bucket {

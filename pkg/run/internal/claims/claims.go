@@ -9,11 +9,10 @@ package claims
 
 import (
 	"context"
-	"errors"
-	"fmt"
 	"maps"
 	"slices"
 
+	"github.com/slipway-cdk/slipway/internal/model/conditional"
 	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/internal/model/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
@@ -90,46 +89,56 @@ const (
 // deployment, which continues from their failed runs.
 func (s Store) Take(ctx context.Context, self Claimant, wanted []Claim, together []runlog.StackRef) (*Conflict, error) {
 	key := layout.Claims.Key(s.States.Prefix(), self.Stack.Account)
-	for attempt := range maxAttempts {
-		doc, condition, err := s.load(ctx, key)
+	var conflict *Conflict
+	checks := checkedClaimants
+	err := conditional.Object{Store: s.Objects, Key: key, Clock: s.States.Clock(), Attempts: maxAttempts}.Update(ctx, func() ([]byte, string, error) {
+		doc, etag, err := s.load(ctx, key)
+		if err == nil {
+			doc.Claimants, conflict, err = s.add(ctx, doc.Claimants, checks, self, wanted, together)
+		}
+		if err != nil || conflict != nil {
+			return nil, "", err
+		}
+		checks = 0
+		body, err := runstore.Encode(key, document{Version: runstore.Version, Claimants: doc.Claimants})
+		return body, etag, err
+	})
+	return conflict, err
+}
+
+// add returns the claimants after self has taken the wanted claims. It removes those that no longer count, if they are in the way or
+// among the first checks of the list.
+func (s Store) add(ctx context.Context, all []Claimant, checks int, self Claimant, wanted []Claim, together []runlog.StackRef) ([]Claimant, *Conflict, error) {
+	self.Claims = map[string]Mode{}
+	var unchecked, checked []Claimant
+	for i, other := range all {
+		if other.RunID == self.RunID {
+			maps.Copy(self.Claims, other.Claims)
+			continue
+		}
+		blocked := blockedBy(other, self, wanted)
+		if len(blocked) == 0 && i >= checks {
+			unchecked = append(unchecked, other)
+			continue
+		}
+		lock, counts, err := s.status(ctx, other)
 		if err != nil {
-			return nil, err
+			return nil, nil, err
 		}
-		self.Claims = map[string]Mode{}
-		var unchecked, checked []Claimant
-		for i, other := range doc.Claimants {
-			if other.RunID == self.RunID {
-				maps.Copy(self.Claims, other.Claims)
-				continue
-			}
-			blocked := blockedBy(other, self, wanted)
-			if len(blocked) == 0 && (i >= checkedClaimants || attempt > 0) {
-				unchecked = append(unchecked, other)
-				continue
-			}
-			lock, counts, err := s.status(ctx, other)
-			if err != nil {
-				return nil, err
-			}
-			if !counts {
-				continue
-			}
-			for _, c := range blocked {
-				if lock != nil || neededForRollback(other.Claims[c.Key], c.Mode) && !slices.Contains(together, other.Stack) {
-					return &Conflict{Claim: c, Claimant: other, Lock: lock}, nil
-				}
-			}
-			checked = append(checked, other)
+		if !counts {
+			continue
 		}
-		for _, c := range wanted {
-			self.Claims[c.Key] = max(self.Claims[c.Key], c.Mode)
+		for _, c := range blocked {
+			if lock != nil || (neededForRollback(other.Claims[c.Key], c.Mode) && !slices.Contains(together, other.Stack)) {
+				return nil, &Conflict{Claim: c, Claimant: other, Lock: lock}, nil
+			}
 		}
-		err = s.save(ctx, key, slices.Concat(unchecked, checked, []Claimant{self}), condition)
-		if !errors.Is(err, objectstore.ErrPrecondition) && !runstore.IsAbsent(err) {
-			return nil, err
-		}
+		checked = append(checked, other)
 	}
-	return nil, fmt.Errorf("writing %s: other runs have changed it %d times", key, maxAttempts)
+	for _, c := range wanted {
+		self.Claims[c.Key] = max(self.Claims[c.Key], c.Mode)
+	}
+	return slices.Concat(unchecked, checked, []Claimant{self}), nil, nil
 }
 
 // blockedBy returns the wanted claims that another claimant's claims exclude, if those still count.
@@ -180,24 +189,15 @@ func (s Store) status(ctx context.Context, h Claimant) (_ *state.StandingLock, c
 	}), nil
 }
 
-// load returns the document, and the condition for replacing it.
-func (s Store) load(ctx context.Context, key string) (document, objectstore.Condition, error) {
+// load returns the document and its ETag.
+func (s Store) load(ctx context.Context, key string) (document, string, error) {
 	var doc document
 	stored, err := s.Objects.Get(ctx, key)
 	if runstore.IsAbsent(err) {
-		return doc, objectstore.Condition{IfNoneMatch: true}, nil
+		return doc, "", nil
 	}
 	if err == nil {
 		err = runstore.Decode(key, stored.Body, &doc)
 	}
-	return doc, objectstore.Condition{IfMatch: stored.ETag}, err
-}
-
-func (s Store) save(ctx context.Context, key string, claimants []Claimant, condition objectstore.Condition) error {
-	body, err := runstore.Encode(key, document{Version: runstore.Version, Claimants: claimants})
-	if err != nil {
-		return err
-	}
-	_, err = s.Objects.Put(ctx, key, body, condition)
-	return err
+	return doc, stored.ETag, err
 }

@@ -5,13 +5,14 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/model/conditional"
 	"github.com/slipway-cdk/slipway/internal/model/layout"
+	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 )
 
@@ -143,29 +144,24 @@ func (l *InboxLine) Prune(now time.Time) {
 
 // UpdateInboxLine applies change to the line of an inbox's key, and stores the result unless it is the same. It calls change again after
 // a conflict.
-func UpdateInboxLine(ctx context.Context, s objectstore.Store, upload string, change func(*InboxLine) error) (InboxLine, error) {
+func UpdateInboxLine(ctx context.Context, s objectstore.Store, clk clock.Clock, upload string, change func(*InboxLine) error) (line InboxLine, _ error) {
 	key := lineKey(upload)
-	for range 10 {
-		line, obj, err := readInboxLine(ctx, s, upload)
+	err := conditional.Object{Store: s, Key: key, Clock: clk, Attempts: 10}.Update(ctx, func() (_ []byte, _ string, err error) {
+		var obj objectstore.Object
+		line, obj, err = readInboxLine(ctx, s, upload)
 		if err == nil {
 			err = change(&line)
 		}
 		if err != nil {
-			return line, err
+			return nil, "", err
 		}
 		body, err := Encode(key, &line)
 		if err != nil || bytes.Equal(body, obj.Body) {
-			return line, err
+			return nil, "", err
 		}
-		_, err = s.Put(ctx, key, body, objectstore.Condition{IfMatch: obj.ETag, IfNoneMatch: obj.ETag == ""})
-		if err == nil {
-			return line, nil
-		}
-		if !errors.Is(err, objectstore.ErrPrecondition) && !IsAbsent(err) {
-			return line, fmt.Errorf("writing %s: %w", key, err)
-		}
-	}
-	return InboxLine{}, fmt.Errorf("writing %s: it keeps changing", key)
+		return body, obj.ETag, nil
+	})
+	return line, err
 }
 
 // SuccessorOf returns the run that has superseded a run's upload to an inbox's key, or "".

@@ -7,8 +7,10 @@ import (
 	"strings"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/model/conditional"
 	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
+	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/plan"
@@ -34,17 +36,21 @@ type pacesDocument struct {
 // shows them as a run in one region sees them. The rates are only advice, and a run that can't read or write them uses its own.
 type SharedPaces struct {
 	Objects         objectstore.Store
+	Clock           clock.Clock
 	Account, Region string
 }
 
 // Use calls decide with the current paces, by service, and stores what it has changed. decide returns the paces that remain limited.
 // It is called again after a conflict, and its last call counts. Use returns false, without a call, if the paces can't be read.
 func (s SharedPaces) Use(ctx context.Context, now time.Time, decide func(map[string]plan.Pace) map[string]plan.Pace) bool {
-	for try := range paceAttempts {
-		doc, unchanged, err := s.read(ctx, now)
+	decided := false
+	// The rates are only advice, so a failed write is ignored.
+	_ = conditional.Object{Store: s.Objects, Key: PacesKey(s.Account), Clock: s.Clock, Attempts: paceAttempts}.Update(ctx, func() ([]byte, string, error) {
+		doc, etag, err := s.read(ctx, now)
 		if err != nil {
-			return try > 0
+			return nil, "", err
 		}
+		decided = true
 		before := map[string]plan.Pace{}
 		for name, p := range doc.Paces {
 			if service := name[strings.LastIndex(name, "/")+1:]; s.name(service) == name {
@@ -52,36 +58,31 @@ func (s SharedPaces) Use(ctx context.Context, now time.Time, decide func(map[str
 			}
 		}
 		if !s.apply(doc, before, decide(before), now) {
-			break
+			return nil, "", nil
 		}
 		body, err := Encode(PacesKey(s.Account), &doc)
-		if err == nil {
-			_, err = s.Objects.Put(ctx, PacesKey(s.Account), body, unchanged)
-		}
-		if !errors.Is(err, objectstore.ErrPrecondition) {
-			break
-		}
-	}
-	return true
+		return body, etag, err
+	})
+	return decided
 }
 
-// read returns the paces that have not expired, and the condition for replacing them. A damaged object counts as empty.
-func (s SharedPaces) read(ctx context.Context, now time.Time) (pacesDocument, objectstore.Condition, error) {
+// read returns the paces that have not expired, and their ETag. A damaged object counts as empty.
+func (s SharedPaces) read(ctx context.Context, now time.Time) (pacesDocument, string, error) {
 	doc := pacesDocument{Paces: map[string]plan.Pace{}}
 	obj, err := s.Objects.Get(ctx, PacesKey(s.Account))
 	if IsAbsent(err) {
-		return doc, objectstore.Condition{IfNoneMatch: true}, nil
+		return doc, "", nil
 	}
 	var found pacesDocument
 	if err == nil {
 		err = Decode(PacesKey(s.Account), obj.Body, &found)
 	}
 	if _, damaged := errors.AsType[*format.DamagedError](err); damaged {
-		return doc, objectstore.Condition{IfMatch: obj.ETag}, nil
+		return doc, obj.ETag, nil
 	}
 	maps.Copy(doc.Paces, found.Paces)
 	maps.DeleteFunc(doc.Paces, func(_ string, p plan.Pace) bool { return !p.Limited() || now.Sub(p.At) > paceTTL })
-	return doc, objectstore.Condition{IfMatch: obj.ETag}, err
+	return doc, obj.ETag, err
 }
 
 // apply puts the paces that a decision has used into the document, and reports whether there are any. Tokens that time alone has

@@ -35,7 +35,7 @@ func (s *StackTurn) pace(ctx context.Context, due plan.Wave) (next plan.Wave, cu
 		}
 		return s.Decision.Paces
 	}
-	shared := runstore.SharedPaces{Objects: s.Objects, Account: s.Header.Stack.Account, Region: s.Header.Stack.Region}
+	shared := runstore.SharedPaces{Objects: s.Objects, Clock: s.Clock, Account: s.Header.Stack.Account, Region: s.Header.Stack.Region}
 	if !s.Mode.Distributed || !shared.Use(ctx, now, decide) {
 		decide(s.Last.Paces)
 	}
