@@ -12,6 +12,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 
 	"github.com/slipway-cdk/slipway/cli/internal/signin"
+	"github.com/slipway-cdk/slipway/internal/aws/connections"
 	"github.com/slipway-cdk/slipway/pkg/lookup/cloud"
 )
 
@@ -29,6 +30,9 @@ func awsConfig(ctx context.Context, g globalFlags) (aws.Config, error) {
 	}
 	shared, _ := l.credentials.LoadOrStore(g.Profile, cfg.Credentials)
 	cfg.Credentials, _ = shared.(aws.CredentialsProvider)
+	client, _ := l.connections.LoadOrStore(g.Profile, cfg.HTTPClient)
+	cfg.HTTPClient, _ = client.(aws.HTTPClient)
+	cfg = connections.Configure(cfg)
 	if needsCode {
 		// Ask for the MFA code now, before the app's output or the progress display could hide the prompt.
 		if _, err := cfg.Credentials.Retrieve(ctx); err != nil {

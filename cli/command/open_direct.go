@@ -8,7 +8,6 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 
-	"github.com/slipway-cdk/slipway/internal/aws/connections"
 	"github.com/slipway-cdk/slipway/pkg/direct"
 	"github.com/slipway-cdk/slipway/pkg/synth"
 )
@@ -17,10 +16,6 @@ func openDirect(ctx context.Context, g globalFlags) (*direct.Plane, error) {
 	cfg, err := awsConfig(ctx, g)
 	if err != nil {
 		return nil, err
-	}
-	if g.login != nil {
-		shared, _ := g.login.connections.LoadOrStore(g.Profile, connections.Shared(cfg.HTTPClient))
-		cfg.HTTPClient, _ = shared.(aws.HTTPClient)
 	}
 	choice, err := stateBucketChoice(g)
 	if err != nil {

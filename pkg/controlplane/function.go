@@ -17,6 +17,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/config"
 
+	"github.com/slipway-cdk/slipway/internal/aws/connections"
 	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/run"
 )
@@ -64,7 +65,7 @@ func ServeOn(open func(aws.Config, Environment, *slog.Logger) (*Plane, error), h
 			if err != nil {
 				return nil, fmt.Errorf("loading the AWS configuration: %w", err)
 			}
-			return open(cfg, env, logger)
+			return open(connections.Configure(cfg), env, logger)
 		},
 	})
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 
+	"github.com/slipway-cdk/slipway/internal/aws/connections"
 	"github.com/slipway-cdk/slipway/pkg/provider/custom"
 )
 
@@ -20,6 +21,7 @@ func Serve(handle Handler) {
 // New creates an engine that uses AWS. It sends no requests, because the clients connect on first use. cfg must have the function's own
 // region and credentials.
 func New(cfg aws.Config, env Environment, logger *slog.Logger) *Plane {
+	cfg = connections.Configure(cfg)
 	p, accounts := withoutProviders(cfg, env, logger)
 	bucket := responses(cfg, env, p.bucket)
 	p.Engine.Providers = accounts.Providers(p.clock, bucket)

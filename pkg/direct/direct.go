@@ -109,7 +109,7 @@ const followEvery = 500 * time.Millisecond
 // Open finds the account of the credentials, and starts to look for the state bucket in the background. The first use of the bucket waits
 // for the result.
 func Open(ctx context.Context, opts Options) (*Plane, error) {
-	opts.Config.HTTPClient = connections.Shared(opts.Config.HTTPClient)
+	opts.Config = connections.Configure(opts.Config)
 	cfg := opts.Config
 	logger := opts.Logger
 	if logger == nil {

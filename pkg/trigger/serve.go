@@ -16,6 +16,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/objectstore/s3"
 
+	"github.com/slipway-cdk/slipway/internal/aws/connections"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 )
 
@@ -37,7 +38,7 @@ func Serve(logger *slog.Logger, get func(string) string) func(context.Context, j
 		if t == nil {
 			cfg, err := config.LoadDefaultConfig(ctx)
 			if err == nil {
-				t, err = New(cfg, get, logger)
+				t, err = New(connections.Configure(cfg), get, logger)
 			}
 			if err != nil {
 				mu.Unlock()

@@ -18,6 +18,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/sts"
 	"github.com/aws/smithy-go/logging"
 
+	"github.com/slipway-cdk/slipway/internal/aws/connections"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 )
 
@@ -43,6 +44,7 @@ func Load(ctx context.Context, o Options) (cfg aws.Config, needsCode bool, err e
 	if err != nil {
 		return cfg, false, err
 	}
+	settings.HTTPClient = connections.Shared(settings.HTTPClient)
 	l := &loader{settings: settings, askCode: o.AskCode}
 	cfg, err = config.LoadDefaultConfig(ctx, append(common,
 		config.WithAssumeRoleCredentialOptions(l.role), config.WithWebIdentityRoleCredentialOptions(l.webIdentity),
@@ -56,6 +58,7 @@ func Load(ctx context.Context, o Options) (cfg aws.Config, needsCode bool, err e
 	if cache, ok := cfg.Credentials.(*aws.CredentialsCache); ok && !cache.IsCredentialsProvider((*ec2rolecreds.Provider)(nil)) {
 		cfg.Credentials = &session{source: uncached(cache), clock: clock.Real{}, profile: o.Profile, ended: o.Ended}
 	}
+	cfg.HTTPClient = settings.HTTPClient
 	cfg.APIOptions = append(cfg.APIOptions, resendIfExpired)
 	return cfg, l.needsCode, nil
 }
@@ -100,18 +103,25 @@ func (l *loader) webIdentity(o *stscreds.WebIdentityRoleOptions) {
 func (l *loader) withEndpoint(client *sts.Client) *sts.Client {
 	return sts.New(client.Options(), func(o *sts.Options) {
 		o.BaseEndpoint = cmp.Or(o.BaseEndpoint, l.settings.BaseEndpoint)
+		o.HTTPClient = l.settings.HTTPClient
 		o.Region = cmp.Or(o.Region, "aws-global")
 	})
 }
 
 func (l *loader) ssoRole(o *ssocreds.Options) {
 	if client, ok := o.Client.(*sso.Client); ok {
-		o.Client = sso.New(client.Options(), func(o *sso.Options) { o.BaseEndpoint = cmp.Or(o.BaseEndpoint, l.settings.BaseEndpoint) })
+		o.Client = sso.New(client.Options(), func(o *sso.Options) {
+			o.BaseEndpoint = cmp.Or(o.BaseEndpoint, l.settings.BaseEndpoint)
+			o.HTTPClient = l.settings.HTTPClient
+		})
 	}
 }
 
 func (l *loader) ssoToken(o *ssocreds.SSOTokenProviderOptions) {
-	o.ClientOptions = append(o.ClientOptions, func(o *ssooidc.Options) { o.BaseEndpoint = cmp.Or(o.BaseEndpoint, l.settings.BaseEndpoint) })
+	o.ClientOptions = append(o.ClientOptions, func(o *ssooidc.Options) {
+		o.BaseEndpoint = cmp.Or(o.BaseEndpoint, l.settings.BaseEndpoint)
+		o.HTTPClient = l.settings.HTTPClient
+	})
 }
 
 // duration returns the duration_seconds of a role's profile, or an hour. The SDK's default is 15 minutes.

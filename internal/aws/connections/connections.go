@@ -1,31 +1,63 @@
-// Package connections lets AWS clients share their connections. The SDK gives each client a pool of its own with ten idle connections for
-// each host, and a new connection costs two round trips.
+// Package connections has the HTTP client for all requests to AWS. It shares connections, gives up a request that makes no progress, and
+// corrects signatures if this machine's clock is wrong. The proxy and the CA bundle are those of the AWS configuration.
 package connections
 
 import (
 	"net/http"
+	"slices"
+	"sync/atomic"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	awshttp "github.com/aws/aws-sdk-go-v2/aws/transport/http"
 )
 
-// idlePerHost is the number of idle connections to keep for each host. It is enough for the concurrent writes of one wave (the resource
-// operations that a deploy starts together).
+// idlePerHost is the number of idle connections to keep for each host. It is enough for the concurrent writes of one wave. The SDK would
+// keep ten for each of its clients, and a new connection costs two round trips.
 const idlePerHost = 128
 
-// Shared returns an HTTP client whose connection pool is shared by all AWS clients that use it. The result has the same settings as the
-// client argument, which may be nil.
-func Shared(client aws.HTTPClient) aws.HTTPClient {
-	if client == nil {
-		client = awshttp.NewBuildableClient()
-	}
-	buildable, ok := client.(*awshttp.BuildableClient)
-	if !ok {
-		// The SDK does not copy a custom HTTP client, so all AWS clients already share its connections.
-		return client
-	}
-	return buildable.WithTransportOptions(func(t *http.Transport) {
-		t.MaxIdleConnsPerHost = idlePerHost
-		t.MaxIdleConns = 4 * idlePerHost
-	}).Freeze()
+type client struct {
+	next aws.HTTPClient
+	// offset is how far AWS's clock is ahead of this machine's, in nanoseconds.
+	offset atomic.Int64
 }
+
+// Shared returns the client that has the settings of base, which may be nil. It returns base itself if that is already such a client.
+func Shared(base aws.HTTPClient) aws.HTTPClient { return clientOf(base) }
+
+func clientOf(base aws.HTTPClient) *client {
+	switch base := base.(type) {
+	case nil:
+		return clientOf(awshttp.NewBuildableClient())
+	case *client:
+		return base
+	case *awshttp.BuildableClient:
+		return &client{next: base.WithTransportOptions(func(t *http.Transport) {
+			t.MaxIdleConnsPerHost = idlePerHost
+			t.MaxIdleConns = 4 * idlePerHost
+		}).Freeze()}
+	}
+	return &client{next: base}
+}
+
+// Configure returns cfg with the shared client, and with signatures by AWS's clock. It is idempotent.
+func Configure(cfg aws.Config) aws.Config {
+	c := clientOf(cfg.HTTPClient)
+	cfg.HTTPClient = c
+	if !cfg.DisableClockSkewCorrection {
+		cfg.APIOptions = append(slices.Clip(cfg.APIOptions), c.correctClock)
+	}
+	return cfg
+}
+
+// Transport lets a library other than the SDK send its requests with the client of cfg.
+func Transport(cfg aws.Config) http.RoundTripper {
+	if cfg.HTTPClient == nil {
+		return transport{Shared(nil)}
+	}
+	return transport{cfg.HTTPClient}
+}
+
+type transport struct{ client aws.HTTPClient }
+
+// RoundTrip implements http.RoundTripper.
+func (t transport) RoundTrip(r *http.Request) (*http.Response, error) { return t.client.Do(r) }

@@ -18,7 +18,6 @@ import (
 	"net/http"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	awsmiddleware "github.com/aws/aws-sdk-go-v2/aws/middleware"
@@ -28,6 +27,7 @@ import (
 	"github.com/aws/smithy-go/middleware"
 	smithyhttp "github.com/aws/smithy-go/transport/http"
 
+	"github.com/slipway-cdk/slipway/internal/aws/connections"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/limits"
 )
@@ -45,7 +45,7 @@ type Client struct {
 // New returns a client for a service. The service's name is that of its file in models/.
 func New(cfg aws.Config, service string) *Client {
 	if cfg.HTTPClient == nil {
-		cfg.HTTPClient = awshttp.NewBuildableClient()
+		cfg.HTTPClient = connections.Shared(nil)
 	}
 	return &Client{cfg: cfg, model: modelOf(service), signer: v4.NewSigner()}
 }
@@ -101,7 +101,7 @@ func (c *Client) signing(body []byte) middleware.FinalizeMiddleware {
 				return out, meta, fmt.Errorf("getting credentials: %w", err)
 			}
 			sum := sha256.Sum256(body)
-			err = c.signer.SignHTTP(ctx, keys, in.Request.(*smithyhttp.Request).Request, hex.EncodeToString(sum[:]), c.model.Signing, c.cfg.Region, time.Now())
+			err = c.signer.SignHTTP(ctx, keys, in.Request.(*smithyhttp.Request).Request, hex.EncodeToString(sum[:]), c.model.Signing, c.cfg.Region, connections.SigningTime(ctx))
 			if err != nil {
 				return out, meta, fmt.Errorf("signing: %w", err)
 			}

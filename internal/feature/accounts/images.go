@@ -14,6 +14,7 @@ import (
 	"github.com/google/go-containerregistry/pkg/authn"
 	"github.com/google/go-containerregistry/pkg/name"
 
+	"github.com/slipway-cdk/slipway/internal/aws/connections"
 	"github.com/slipway-cdk/slipway/pkg/asset"
 	"github.com/slipway-cdk/slipway/pkg/image"
 	"github.com/slipway-cdk/slipway/pkg/run"
@@ -42,7 +43,7 @@ type registryLogin struct {
 // Registry returns an image.Remote that publishes Docker image assets to ECR in the accounts of the stacks.
 func (a *Accounts) Registry() image.Remote {
 	r := &registries{aws: a, logins: map[registryUser]registryLogin{}}
-	return image.Remote{Find: r.find, Slots: make(chan struct{}, asset.Uploads)}
+	return image.Remote{Find: r.find, Transport: connections.Transport(a.Base), Slots: make(chan struct{}, asset.Uploads)}
 }
 
 func (r *registries) find(ctx context.Context, at image.Place) (name.Repository, authn.Authenticator, error) {

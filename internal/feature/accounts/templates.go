@@ -15,6 +15,7 @@ import (
 	sdk "github.com/aws/aws-sdk-go-v2/service/s3"
 
 	"github.com/slipway-cdk/slipway/internal/aws/awscall"
+	"github.com/slipway-cdk/slipway/internal/aws/connections"
 	"github.com/slipway-cdk/slipway/internal/util/lazy"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/limits"
@@ -120,11 +121,7 @@ func getPresigned(ctx context.Context, cfg aws.Config, u *url.URL) (io.ReadClose
 	if err != nil {
 		return nil, statusError(http.StatusBadRequest)
 	}
-	client := cfg.HTTPClient
-	if client == nil {
-		client = awshttp.NewBuildableClient()
-	}
-	response, err := client.Do(req)
+	response, err := connections.Transport(cfg).RoundTrip(req)
 	if withURL, ok := errors.AsType[*url.Error](err); ok {
 		err = withURL.Err
 	}

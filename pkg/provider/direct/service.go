@@ -62,7 +62,6 @@ func (s Service[C]) Providers(env Env) map[string]provider.Provider {
 	clients := provider.Clients(func(account, region string) C {
 		cfg := env.Config(account, region)
 		cfg.Retryer = func() aws.Retryer { return aws.NopRetryer{} }
-		cfg.APIOptions = append(slices.Clone(cfg.APIOptions), limitCallTime)
 		return s.New(cfg)
 	})
 	out := map[string]provider.Provider{}
