@@ -14,6 +14,8 @@ const (
 	admissionTimeout = 3 * time.Minute
 	// maxThrottledWait is how long the command line waits for a control plane that is throttled.
 	maxThrottledWait = 3 * time.Hour
+	// maxOfflineWait is how long it waits for the network. The time includes a suspension during the outage.
+	maxOfflineWait = 30 * time.Minute
 	// maxPause is the longest pause between two requests to a throttled service.
 	maxPause = 30 * time.Second
 	// minPoll is the shortest interval between polls of a run's status. The interval grows over time, so the end of a short run is noticed
@@ -40,7 +42,7 @@ func (p *Plane) start(ctx context.Context, machine Starter, name string, input [
 	reported := false
 	for {
 		polled := p.Clock.Now()
-		if ok, err := done(steady); ok || err != nil && !awscall.Temporary(err) {
+		if ok, err := done(steady); ok || (err != nil && !awscall.Temporary(err) && !awscall.Unanswered(err)) {
 			return err
 		}
 		waited := p.Clock.Now().Sub(began)
@@ -66,16 +68,24 @@ func (p *Plane) start(ctx context.Context, machine Starter, name string, input [
 	}
 }
 
-// retryThrottled retries a call while AWS throttles it or responds with server errors.
+// retryThrottled retries a call while AWS throttles it, responds with server errors or can't be reached.
 func (p *Plane) retryThrottled(ctx context.Context, call func() error) error {
-	began := p.Clock.Now()
+	var began time.Time
 	for pause := time.Second; ; pause = min(2*pause, maxPause) {
 		err := call()
-		if !awscall.Temporary(err) || p.Clock.Now().Sub(began) > maxThrottledWait {
+		limit, message := maxThrottledWait, "AWS throttles the requests to the control plane, or responds with server errors. This command is waiting."
+		if awscall.Unanswered(err) {
+			limit, message = maxOfflineWait, "This machine is offline. The control plane goes on, and this command waits for up to 30 minutes."
+		} else if !awscall.Temporary(err) {
 			return err
 		}
-		if pause == time.Second {
-			p.notify("AWS throttles the requests to the control plane, or responds with server errors. This command is waiting.")
+		now := p.Clock.Now().Round(0) // The monotonic clock stops while the machine sleeps.
+		if began.IsZero() {
+			began = now
+			p.notify(message)
+		}
+		if now.Sub(began) > limit {
+			return err
 		}
 		if p.Clock.Sleep(ctx, pause/2+rand.N(pause/2)) != nil {
 			return errors.Join(err, ctx.Err())
