@@ -72,13 +72,13 @@ func (env *environment) cancel(ctx context.Context, plane Plane, h runlog.Header
 	return nil
 }
 
-// recoverIfNoRun recovers interrupted runs if err says that the stack has no run. A deploy has one parent run, which starts a child run for
+// recoverIfNoRun closes the interrupted runs that have changed no stack, if err says that the stack has no run. A deployment starts a run for
 // each stack. If the process died before it started this stack's run, the parent would otherwise stay unfinished. recoverIfNoRun returns
 // err, unless the recovery fails.
 func recoverIfNoRun(ctx context.Context, plane Plane, err error) error {
-	recoverDead := plane.Capabilities().SettleDead
+	recoverDead := plane.Capabilities().Recover
 	if recoverDead == nil || !errors.Is(err, errNoRun) {
 		return err
 	}
-	return cmp.Or(recoverDead(ctx), err)
+	return cmp.Or(recoverDead(ctx, func(runlog.StackRef) bool { return false }), err)
 }

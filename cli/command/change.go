@@ -14,6 +14,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/feature/rehearsal"
+	"github.com/slipway-cdk/slipway/internal/feature/resume"
 	"github.com/slipway-cdk/slipway/internal/model/addrs/planaddrs"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -80,6 +81,8 @@ type change struct {
 	// saved is true if the plan will be written to a file for a later deploy. The run that computes the plan is normally discarded, but is
 	// then kept in the history of runs.
 	saved bool
+	// executed is true if the command goes on to carry the plan out. Only then may planning recover interrupted runs.
+	executed bool
 	// ignoresDeleteRetained is true if the user has passed --delete-retained against real AWS. The flag has no effect there, except in a
 	// preview (a group of temporary stacks), so the command may print a warning.
 	ignoresDeleteRetained bool
@@ -152,6 +155,7 @@ func (env *environment) executeChange(ctx context.Context, plane Plane, asm *ass
 	} else {
 		commit <- ""
 	}
+	c.executed = !f.DryRun
 	var p planned
 	submitted := needsNoPlanRun(plane, stacks, f, c)
 	if submitted {
@@ -192,6 +196,7 @@ func (env *environment) executeChange(ctx context.Context, plane Plane, asm *ass
 		return err
 	}
 	runID := p.runID
+	command := &resume.Command{Plane: plane, Assembly: asm, Stacks: stacks, Approved: p.views}
 	if !submitted {
 		// Setting PlanRun makes the run check that its changes match the plan that was just computed. Skip that check if the user passed
 		// both --yes and --wait-for-lock. The process that holds the stack's lock is likely to change the stack, which would make the plan
@@ -200,7 +205,8 @@ func (env *environment) executeChange(ctx context.Context, plane Plane, asm *ass
 			sub.PlanRun = p.runID
 		}
 		sub.Commit = <-commit
-		if runID, err = plane.Submit(ctx, asm, stacks, sub); err != nil {
+		command.Submission = sub
+		if runID, err = command.Start(ctx); err != nil {
 			return err
 		}
 		env.requests.save(runID)
@@ -223,7 +229,7 @@ func (env *environment) executeChange(ctx context.Context, plane Plane, asm *ass
 	// After the run, its duration is compared with the estimate that `slipway rehearse` may have saved. The estimate's key is derived from
 	// the plan. Compute the key now, so that the plan need not stay in memory during the run.
 	rehearsed := rehearsal.Key(p.views)
-	if err := env.follow(ctx, plane, stacks, runID, p, f, c, events); err != nil {
+	if err := env.follow(ctx, command, runID, f, c, events); err != nil {
 		return err
 	}
 	env.compareRehearsal(ctx, plane, runID, rehearsed)
@@ -289,10 +295,19 @@ type planned struct {
 }
 
 // plan computes a command's plan and prints its warnings. It returns the plan's errors without printing them.
-func (env *environment) plan(ctx context.Context, plane Plane, asm *assembly.Assembly, stacks []*assembly.Stack, c change) (planned, error) {
+func (env *environment) plan(ctx context.Context, plane Plane, asm *assembly.Assembly, stacks []*assembly.Stack, c change) (p planned, err error) {
+	err = resume.Repeat(ctx, plane, func() (err error) {
+		p, err = env.planOnce(ctx, plane, asm, stacks, c)
+		return err
+	})
+	return p, err
+}
+
+func (env *environment) planOnce(ctx context.Context, plane Plane, asm *assembly.Assembly, stacks []*assembly.Stack, c change) (planned, error) {
 	env.streams.Working("Planning " + subject(stacks))
 	runID, err := plane.Submit(ctx, asm, stacks, run.Submission{
 		Command: runlog.CommandPlan, Of: c.command, Options: c.options, Parameters: c.parameters, Caller: caller(env.getenv), Transient: !c.saved,
+		ReadOnly: !c.executed,
 	})
 	if err != nil {
 		return planned{}, err

@@ -38,7 +38,7 @@ func (o onDrift) beforeDeploy(ctx context.Context, env *environment, plane Plane
 		return nil
 	}
 	in := &tasks.DriftInput{SkipAbsent: true}
-	t := taskCall{command: tasks.Drift, input: in, stacks: stacks, options: run.Options{WaitForLock: int(f.WaitForLock.Seconds())}}
+	t := taskCall{command: tasks.Drift, input: in, stacks: stacks, changes: !f.DryRun, options: run.Options{WaitForLock: int(f.WaitForLock.Seconds())}}
 	report, sure, err := env.showDrift(ctx, plane, t)
 	if err != nil || o == driftWarns {
 		return err

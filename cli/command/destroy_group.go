@@ -48,8 +48,14 @@ func (env *environment) destroyGroup(ctx context.Context, plane Plane, args []st
 // stacksOfGroup returns a stack group and its stacks, filtered by --account, with dependencies first. If recoverFirst is true, it first
 // recovers interrupted runs, so that the plan includes the resources that those runs created.
 func (env *environment) stacksOfGroup(ctx context.Context, plane Plane, name string, recoverFirst bool) (stackgroup.Group, []*assembly.Stack, error) {
-	if recoverDead := plane.Capabilities().SettleDead; recoverFirst && recoverDead != nil {
-		if err := recoverDead(ctx); err != nil {
+	if recoverDead := plane.Capabilities().Recover; recoverFirst && recoverDead != nil {
+		groups, err := stackgroup.Index{Objects: plane.States().Objects, States: statesOf(plane)}.Read(ctx)
+		if err == nil {
+			err = recoverDead(ctx, func(stack runlog.StackRef) bool {
+				return slices.ContainsFunc(groups[name].Stacks, func(e stackgroup.Entry) bool { return e.StackRef == stack })
+			})
+		}
+		if err != nil {
 			return stackgroup.Group{}, nil, err
 		}
 	}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/cli/internal/timeleft"
 	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/internal/feature/resume"
 	"github.com/slipway-cdk/slipway/internal/model/addrs/planaddrs"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -19,9 +20,49 @@ import (
 )
 
 // follow shows a run's progress until it has ended, and then reports its result.
-func (env *environment) follow(ctx context.Context, plane Plane, stacks []*assembly.Stack, runID string, p planned, f changeFlags, c change, events *eventFile) error {
+func (env *environment) follow(ctx context.Context, command *resume.Command, runID string, f changeFlags, c change, events *eventFile) error {
+	var end ending
+	problem := command.Follow(ctx, runID, func(runID string, plans []plan.StackView) (err error) {
+		end, err = env.awaitEnd(ctx, command, runID, plans, c, events)
+		return err
+	})
+	if end.view == nil {
+		return problem
+	}
+	if problem == nil {
+		env.unfinished = ""
+		var reverted []*assembly.Stack
+		if reverted, problem = command.RollBack(ctx, end.root); problem == nil && len(reverted) > 0 {
+			env.streams.Notice("The changes of %s from before the interruption were rolled back too.", subject(reverted))
+		}
+	}
+	err := env.report(context.WithoutCancel(ctx), command.Plane, end.root, end.outcomes, end.view, f.JSON, env.waited)
+	for _, problem := range []error{writeOutputs(end.outcomes, f.cdkCompat.OutputsFile), problem, events.close()} {
+		if problem != nil {
+			env.streams.Diagnostics(diag.From(problem))
+			err = exitError{exitFailed}
+		}
+	}
+	if end.interrupted {
+		return exitError{exitInterrupted}
+	}
+	return err
+}
+
+// ending is what the command knows about a run that has ended.
+type ending struct {
+	root        runlog.Header
+	outcomes    []views.Outcome
+	view        views.ProgressView
+	interrupted bool
+}
+
+// awaitEnd shows a run's progress until it has ended. It returns both an ending and an error if the result could not be stored.
+func (env *environment) awaitEnd(ctx context.Context, command *resume.Command, runID string, plans []plan.StackView, c change, events *eventFile) (ending, error) {
+	plane := command.Plane
+	stacks := command.Stacks
 	going, _, _ := c.words()
-	follower, view := env.follower(plane, going+" "+subject(stacks), expectation(p.views), p.views...)
+	follower, view := env.follower(plane, going+" "+subject(stacks), expectation(plans), plans...)
 	if plane.Capabilities().Remembers {
 		follower.Every = 0
 	}
@@ -32,16 +73,16 @@ func (env *environment) follow(ctx context.Context, plane Plane, stacks []*assem
 	early := newEarlyOutcomes(plane, stacks, follower)
 	root, interrupted, err := env.watchOrCancel(ctx, early, follower, runID)
 	ctx = context.WithoutCancel(ctx)
-	if err != nil {
-		if errors.Is(err, errInterrupted) {
-			env.streams.Notice("Interrupted: no longer waiting for run %s.", runID)
-			if plane.Capabilities().Reports != nil {
-				env.streams.Notice("The control plane continues it. Follow it with `slipway runs watch %s`.", runID)
-				return err
-			}
+	if errors.Is(err, errInterrupted) {
+		env.streams.Notice("Interrupted: no longer waiting for run %s.", runID)
+		if plane.Capabilities().Reports != nil {
+			env.streams.Notice("The control plane continues it. Follow it with `slipway runs watch %s`.", runID)
+		} else {
 			env.streams.Notice("AWS finishes the operations in progress. The next %s of the stack recovers this run and continues.", c.command)
 		}
-		return err
+	}
+	if err != nil {
+		return ending{}, err
 	}
 	var unstored error
 	if plane.Capabilities().Remembers {
@@ -49,28 +90,10 @@ func (env *environment) follow(ctx context.Context, plane Plane, stacks []*assem
 		_, unstored = plane.Wait(ctx, runID)
 	}
 	outcomes, err := completeOutcomes(ctx, plane, stacks, root, follower.Runs(), early.result())
-	if err == nil && unstored == nil {
-		env.unfinished = ""
+	if err != nil {
+		return ending{}, cmp.Or(unstored, err)
 	}
-	if err == nil {
-		err = env.report(ctx, plane, root, outcomes, view, f.JSON, env.waited)
-		if writing := writeOutputs(outcomes, f.cdkCompat.OutputsFile); writing != nil {
-			env.streams.Diagnostics(diag.From(writing))
-			err = exitError{exitFailed}
-		}
-	}
-	if unstored != nil {
-		env.streams.Diagnostics(diag.From(unstored))
-		err = exitError{exitFailed}
-	}
-	if closing := events.close(); closing != nil {
-		env.streams.Diagnostics(diag.From(closing))
-		err = exitError{exitFailed}
-	}
-	if interrupted {
-		return exitError{exitInterrupted}
-	}
-	return err
+	return ending{root: root, outcomes: outcomes, view: view, interrupted: interrupted}, unstored
 }
 
 // follower creates the Follower that reads a run's events, and the view that shows the progress on standard error.

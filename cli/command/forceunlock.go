@@ -2,12 +2,14 @@ package command
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
@@ -36,6 +38,7 @@ and "slipway cancel" stops a running one.`,
 					if err := env.scope.oneAccount(ctx, states, stack, locks); err != nil {
 						return err
 					}
+					env.revokeHolder(ctx, plane, locks[0])
 					if held, err = states.Of(locks[0]).ForceUnlock(ctx); err != nil {
 						return err
 					}
@@ -56,6 +59,19 @@ and "slipway cancel" stops a running one.`,
 				return nil
 			})
 		},
+	}
+}
+
+// revokeHolder fences the run that holds a lock. The lock is removed even if that fails, because the run notices its loss before each wave.
+func (env *environment) revokeHolder(ctx context.Context, plane Plane, at runlog.StateAddress) {
+	revoke := plane.Capabilities().Revoke
+	held, err := statesOf(plane).Of(at).ReadLock(ctx)
+	runID, ours := state.RunOfOwner(held.Owner)
+	if revoke == nil || err != nil || !ours {
+		return
+	}
+	if err := revoke(ctx, runID); err != nil {
+		env.streams.Diagnostics(diag.Diagnostics{{Severity: diag.Warning, Stack: at.Name, Summary: "run " + runID + " could not be stopped", Detail: err.Error()}})
 	}
 }
 

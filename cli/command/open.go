@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 
+	"github.com/slipway-cdk/slipway/internal/feature/resume"
 	"github.com/slipway-cdk/slipway/pkg/local"
 	"github.com/slipway-cdk/slipway/pkg/plane"
 	"github.com/slipway-cdk/slipway/pkg/statebucket"
@@ -44,6 +45,7 @@ func (env *environment) withPlane(ctx context.Context, g *globalFlags, f func(Pl
 	if err != nil {
 		return err
 	}
+	plane = resume.Wrap(plane, func(message string) { env.streams.Notice("%s", message) })
 	can := plane.Capabilities()
 	defer func() {
 		closing := plane.Close()
@@ -51,15 +53,12 @@ func (env *environment) withPlane(ctx context.Context, g *globalFlags, f func(Pl
 			err = closing
 		}
 		// The Plane may be able to explain the underlying cause of the error.
-		if can.Explain != nil {
-			err = can.Explain(err)
+		if explain := plane.Capabilities().Explain; explain != nil {
+			err = explain(err)
 		}
 	}()
 	if env.home, err = homeOf(ctx, plane, g); err != nil {
 		return err
-	}
-	if can.WatchDelays != nil {
-		can.WatchDelays(func(message string) { env.streams.Notice("%s", message) })
 	}
 	if can.WatchUploads != nil {
 		can.WatchUploads(func() (func(done, total int64), func()) { return env.streams.Upload(env.clock.Now) })

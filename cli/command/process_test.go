@@ -380,6 +380,14 @@ func TestADetachedDeployWhoseProcessDiesIsRecovered(t *testing.T) {
 	if text := watching.stderr.String(); !strings.Contains(text, "the run was interrupted") {
 		t.Errorf("the watching command prints:\n%s", text)
 	}
+	// Each command finds the run as the one before has left it.
+	for _, reads := range [][]string{{"rollback", "--dry-run"}, {"diff", "--app", "app"}, {"state", "list"}, {"runs", "list"}} {
+		reading := p.begin(reads...)
+		reading.end(exitDone)
+		if text := reading.stderr.String(); !strings.Contains(text, "of stack line was interrupted") {
+			t.Errorf("%s prints:\n%s", reads, text)
+		}
+	}
 	p.converges()
 }
 

@@ -53,9 +53,13 @@ PARTIAL. Changes that could not be reverted stay in the journal for another atte
 		RunE: func(cmd *cobra.Command, args []string) error {
 			ctx := cmd.Context()
 			return env.withPlane(ctx, global, func(plane Plane) error {
-				stacks, err := env.eachStack(ctx, plane, args, scope.journaled)
+				finder := plane
+				if f.change.DryRun {
+					finder = readOnlyPlane{plane, env}
+				}
+				stacks, err := env.eachStack(ctx, finder, args, scope.journaled)
 				if len(args) == 0 {
-					stacks, err = env.scope.onlyJournaled(ctx, plane, f.RevertFailed)
+					stacks, err = env.scope.onlyJournaled(ctx, finder, f.RevertFailed)
 				}
 				if err != nil {
 					return err
@@ -91,11 +95,16 @@ PARTIAL. Changes that could not be reverted stay in the journal for another atte
 	return cmd
 }
 
-// journals lists the stacks that have a rollback journal.
-func (s scope) journals(ctx context.Context, plane Plane) ([]runlog.StateAddress, error) {
-	if recoverDead := plane.Capabilities().SettleDead; recoverDead != nil {
+// journals lists the stacks that have a rollback journal. It first recovers the named stacks, or all stacks in the scope if none is named.
+func (s scope) journals(ctx context.Context, plane Plane, names ...string) ([]runlog.StateAddress, error) {
+	if recoverDead := plane.Capabilities().Recover; recoverDead != nil {
 		// An interrupted deploy has no rollback journal until the run is recovered.
-		if err := recoverDead(ctx); err != nil {
+		err := recoverDead(ctx, func(stack runlog.StackRef) bool {
+			named := slices.ContainsFunc(names, func(name string) bool { return state.OutermostStack(name) == stack.Name })
+			inScope := cmp.Or(s.account, stack.Account) == stack.Account && cmp.Or(s.region, stack.Region) == stack.Region
+			return inScope && (named || len(names) == 0)
+		})
+		if err != nil {
 			return nil, err
 		}
 	}
@@ -135,7 +144,7 @@ func (s scope) journaled(ctx context.Context, plane Plane, names []string) ([]*a
 	if plane.Capabilities().Reports != nil {
 		return s.named(ctx, plane, names)
 	}
-	journals, err := s.journals(ctx, plane)
+	journals, err := s.journals(ctx, plane, names...)
 	if err != nil {
 		return nil, err
 	}

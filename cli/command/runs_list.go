@@ -63,6 +63,7 @@ has the runs that have expired from the run log.`,
 				if err != nil {
 					return err
 				}
+				env.reportInterrupted(ctx, plane, func(h runlog.Header) bool { return stack.Name == "" || h.Stack.Name == stack.Name })
 				if f.JSON {
 					return views.WriteJSON(env.streams.Out, entries)
 				}

@@ -38,7 +38,7 @@ also resumes a rollout whose process has ended.`,
 				}
 				follower, view := env.follower(plane, "Run "+h.RunID, views.Expectation{})
 				views.SetStacks(view, addrs.OfRuns(family))
-				root, err := watch(ctx, plane, follower, h.RunID)
+				root, err := watch(ctx, readOnlyPlane{plane, env}, follower, h.RunID)
 				if err != nil {
 					if errors.Is(context.Cause(ctx), errInterrupted) {
 						env.streams.Notice("No longer watching run %s, which continues.", h.RunID)

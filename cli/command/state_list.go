@@ -9,6 +9,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/feature/stacklist"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
 func newStateList(env *environment, global *globalFlags) *cobra.Command {
@@ -28,6 +29,7 @@ func newStateList(env *environment, global *globalFlags) *cobra.Command {
 				if err != nil {
 					return err
 				}
+				env.reportInterrupted(ctx, plane, func(h runlog.Header) bool { return cmp.Or(env.scope.account, h.Stack.Account) == h.Stack.Account })
 				entries := []views.StateEntry{}
 				for _, e := range list {
 					entries = append(entries, views.StateEntry(e))

@@ -56,6 +56,8 @@ type taskCall struct {
 	options    run.Options
 	dryRun     bool
 	seen       map[string]string
+	// changes is true if the command goes on to change something. Only then may the task recover interrupted runs.
+	changes bool
 	// outcome is the message to print after the task has changed something.
 	outcome string
 }
@@ -88,7 +90,7 @@ func runTask[R any](ctx context.Context, env *environment, plane Plane, t taskCa
 		return out, err
 	}
 	env.streams.Working("Working on " + subject(t.stacks))
-	runID, err := plane.Submit(ctx, t.asm, t.stacks, run.Submission{Command: t.command, Options: t.options, Parameters: t.parameters, Caller: caller(env.getenv)})
+	runID, err := plane.Submit(ctx, t.asm, t.stacks, run.Submission{Command: t.command, Options: t.options, Parameters: t.parameters, Caller: caller(env.getenv), ReadOnly: !t.changes})
 	if err != nil {
 		return out, err
 	}
@@ -149,6 +151,7 @@ func (o taskOutcome[R]) end(env *environment, asJSON bool) error {
 func changeState[R any](ctx context.Context, env *environment, plane Plane, t taskCall, f taskFlags, question string, show func(io.Writer, R) bool) error {
 	t.options.WaitForLock = int(f.WaitForLock.Seconds())
 	t.dryRun = f.DryRun || !f.Yes
+	t.changes = !f.DryRun
 	out, err := runTask[R](ctx, env, plane, t)
 	if err != nil {
 		return err

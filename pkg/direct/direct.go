@@ -86,6 +86,7 @@ type Options struct {
 type Plane struct {
 	*inprocess.Plane
 
+	opts     Options
 	cfg      aws.Config
 	accounts *accounts.Accounts
 	plane    string
@@ -99,6 +100,8 @@ type Plane struct {
 	transient atomic.Value
 	// commit holds the function that stores a deploy's buffered writes. It is set only during a deploy that is expected to change nothing.
 	commit atomic.Pointer[func(context.Context)]
+	// retired is true once successor has closed the Plane.
+	retired atomic.Bool
 }
 
 var _ plane.Plane = (*Plane)(nil)
@@ -110,6 +113,10 @@ const followEvery = 500 * time.Millisecond
 // for the result.
 func Open(ctx context.Context, opts Options) (*Plane, error) {
 	opts.Config = connections.Configure(opts.Config)
+	return open(ctx, opts, newNetwork(opts.Config.HTTPClient, clock.Real{}))
+}
+
+func open(ctx context.Context, opts Options, network *network) (*Plane, error) {
 	cfg := opts.Config
 	logger := opts.Logger
 	if logger == nil {
@@ -121,7 +128,11 @@ func Open(ctx context.Context, opts Options) (*Plane, error) {
 			Next: "Give --region, or set AWS_REGION.",
 		}}
 	}
-	account, bucket, err := findBucket(ctx, opts)
+	clk := clock.Real{}
+	heartbeat := &heartbeater{clock: clk, logger: logger, network: network}
+	forBucket := opts
+	forBucket.Config = heartbeat.guardWrites(cfg)
+	account, bucket, err := findBucket(ctx, forBucket)
 	if err != nil {
 		return nil, err
 	}
@@ -129,10 +140,11 @@ func Open(ctx context.Context, opts Options) (*Plane, error) {
 	if err != nil {
 		return nil, err
 	}
-	clk := clock.Real{}
-	p := &Plane{cfg: cfg, plane: opts.ControlPlane, planeRegion: cmp.Or(opts.ControlPlaneRegion, cfg.Region), bucket: bucket}
-	p.heartbeat = &heartbeater{process: process, objects: p.bucket, clock: clk, logger: logger}
+	heartbeat.process = process
+	heartbeat.objects = bucket
+	p := &Plane{cfg: cfg, plane: opts.ControlPlane, planeRegion: cmp.Or(opts.ControlPlaneRegion, cfg.Region), bucket: bucket, heartbeat: heartbeat}
 	clients := &accounts.Accounts{Base: p.heartbeat.guard(cfg), Own: account, Clock: clk, Direct: true}
+	p.opts = opts
 	p.accounts = clients
 	engine := p.engine(account, opts.Bucket.Prefix, clk, logger)
 	engine.Providers = wrapProviders(clients.Providers(clk, responses{plane: p}), opts.WrapProvider)
@@ -167,10 +179,15 @@ func Open(ctx context.Context, opts Options) (*Plane, error) {
 // engine creates an engine that stores its data in the state bucket. The caller adds the providers and the other AWS clients.
 func (p *Plane) engine(account, prefix string, clk clock.Clock, logger *slog.Logger) *run.Engine {
 	memory := &carried.Memory{}
-	p.writeBehind = behind.New(&versionedBucket{Store: p.bucket, cfg: p.cfg}, clk, Kind)
-	p.writeBehind.Lost = memory.Lost
+	p.writeBehind = behind.New(&versionedBucket{Store: p.bucket, cfg: p.heartbeat.guardWrites(p.cfg)}, clk, Kind)
+	p.writeBehind.Lost = func(run string) {
+		if stopped := p.writeBehind.Failure(""); stopped != nil {
+			p.heartbeat.giveUp(stopped)
+		}
+		memory.Lost(run)
+	}
 	return wiring.New(wiring.Config{
-		Mode:    wiring.Direct{Runs: memory, Background: p.afterTheCaller(clk)},
+		Mode:    wiring.Direct{Runs: memory, Background: p.writeBehind.Do},
 		Objects: p.writeBehind,
 		Log:     &objects.Store{Objects: p.writeBehind, Clock: clk},
 		Sealer:  &secret.Chosen{Choose: p.sealer},
@@ -179,20 +196,6 @@ func (p *Plane) engine(account, prefix string, clk clock.Clock, logger *slog.Log
 		Account: account,
 		Prefix:  prefix,
 	})
-}
-
-// callerHeadStart is how long background work waits before it begins.
-const callerHeadStart = 5 * time.Millisecond
-
-// afterTheCaller returns a function that runs work in the background, after a short delay. The write that ends a run waits for the writes
-// that were queued before it. Without the delay, the background work could queue its write first, which would cost a round trip.
-func (p *Plane) afterTheCaller(clk clock.Clock) func(work func()) {
-	return func(work func()) {
-		p.writeBehind.Do(func() {
-			_ = clk.Sleep(context.Background(), callerHeadStart) // Sleep fails only if its context ends.
-			work()
-		})
-	}
 }
 
 // inProcess returns the runner that executes the engine's commands, such as deploys, in this process instead of in Step Functions and
@@ -240,6 +243,13 @@ func (p *Plane) Capabilities() plane.Capabilities {
 	c.Published = p.configuredAssetStorage
 	c.WarmUp = p.warmUp
 	c.FunctionLogs = p.functionLogs
+	c.Successor = p.successor
+	c.Explain = p.heartbeat.explain
+	watchRecoveries := c.WatchDelays
+	c.WatchDelays = func(notice func(string)) {
+		watchRecoveries(notice)
+		p.heartbeat.network.notice.Store(&notice)
+	}
 	return c
 }
 
@@ -281,15 +291,25 @@ func (p *Plane) Wait(ctx context.Context, runID string) (runlog.Header, error) {
 	if err := p.writeBehind.Flush(ctx); err != nil {
 		return h, fmt.Errorf("recording the end of run %s: %w", runID, err)
 	}
+	if !p.heartbeat.Fresh() {
+		return h, fmt.Errorf("releasing the locks of run %s: %w", runID, ErrSilent)
+	}
 	return h, nil
 }
 
 // Close stops executing runs, and stores the pending writes. The next process that finds an unfinished run recovers it.
 func (p *Plane) Close() error {
+	if p.retired.Load() {
+		return nil
+	}
 	ctx := context.Background()
 	stopped := p.Plane.Close()
 	p.writeBehind.DropHeld()
-	return errors.Join(stopped, p.writeBehind.FlushAll(ctx), p.heartbeat.Close(ctx), p.writeBehind.Wait(ctx))
+	err := errors.Join(stopped, p.writeBehind.FlushAll(ctx), p.heartbeat.Close(ctx), p.writeBehind.Wait(ctx))
+	if _, lapsed := p.heartbeat.lapsed(); lapsed {
+		return nil // Wait has reported every loss that matters. The next process writes or removes the rest.
+	}
+	return err
 }
 
 // heartbeatExecutions wraps the store of state machine executions. It sends this process's first heartbeat before it stores a new

@@ -5,14 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"net/http"
 	"net/url"
 	"sync"
 	"time"
 
-	"github.com/aws/aws-sdk-go-v2/aws"
-	awshttp "github.com/aws/aws-sdk-go-v2/aws/transport/http"
-
+	"github.com/slipway-cdk/slipway/internal/aws/awscall"
 	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/inprocess"
@@ -22,6 +19,9 @@ import (
 const (
 	// heartbeatInterval is the interval between the heartbeats of a process that executes runs.
 	heartbeatInterval = 15 * time.Second
+	// heartbeatDeadline is how long one heartbeat may take, and heartbeatRetry is the pause after one that has failed.
+	heartbeatDeadline = 10 * time.Second
+	heartbeatRetry    = 2 * time.Second
 	// heartbeatValidity is how long a process may keep sending requests after its last heartbeat. If a process is suspended or offline for longer, it
 	// gives up its runs so that other processes can recover them.
 	heartbeatValidity = time.Minute
@@ -46,8 +46,9 @@ type heartbeater struct {
 	objects objectstore.Store
 	clock   clock.Clock
 	logger  *slog.Logger
+	network *network
 
-	// startMu is held while the first heartbeat is sent. Holding mu instead would block all requests to AWS, because each of them locks mu.
+	// startMu is held while the first heartbeat is sent or the offset is measured. Holding mu instead would block all requests to AWS.
 	startMu sync.Mutex
 
 	mu sync.Mutex
@@ -56,6 +57,8 @@ type heartbeater struct {
 	// last is the local time of the latest successful heartbeat.
 	last time.Time
 	lost bool
+	// failure is the error of the latest heartbeat, or the reason for which the process has given up its runs.
+	failure error
 	// clockOffset is how far S3's clock is ahead of this machine's clock.
 	clockOffset time.Duration
 	// offsetKnown is true once clockOffset has been measured.
@@ -83,9 +86,12 @@ func (p *heartbeater) Begin(ctx context.Context) error {
 	if p.began {
 		return nil
 	}
-	now := p.wall()
-	if err := p.beat(ctx); err != nil {
-		return fmt.Errorf("registering this process in the state bucket: %w", err)
+	var now time.Time
+	for now.IsZero() || p.wall().Sub(now) >= heartbeatValidity/2 { // A heartbeat that has waited for the network is too old to start with.
+		now = p.wall()
+		if err := p.beat(ctx); err != nil {
+			return fmt.Errorf("registering this process in the state bucket: %w", err)
+		}
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -107,10 +113,13 @@ func (p *heartbeater) beat(ctx context.Context) error {
 // measureClockOffset measures how far S3's clock is ahead of this machine's, unless that is already known. It writes an object and reads
 // the object's LastModified time. That time has a resolution of one second, which is precise enough for timeouts of minutes.
 func (p *heartbeater) measureClockOffset(ctx context.Context) error {
-	p.mu.Lock()
-	defer p.mu.Unlock()
+	p.startMu.Lock()
+	defer p.startMu.Unlock()
 	if p.offsetKnown {
 		return nil
+	}
+	if !p.Fresh() {
+		return ErrSilent
 	}
 	if err := p.beat(ctx); err != nil {
 		return fmt.Errorf("asking the state bucket for its time: %w", err)
@@ -119,6 +128,8 @@ func (p *heartbeater) measureClockOffset(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("reading the clock of the state bucket: %w", err)
 	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
 	p.clockOffset = info.LastModified.Sub(p.wall())
 	p.offsetKnown = true
 	return nil
@@ -127,20 +138,49 @@ func (p *heartbeater) measureClockOffset(ctx context.Context) error {
 func (p *heartbeater) heartbeatLoop(ctx context.Context) {
 	defer close(p.done)
 	for p.clock.Sleep(ctx, heartbeatInterval) == nil {
-		now := p.wall()
-		if !p.Fresh() {
-			// Other processes may already have taken over this process's runs. Another heartbeat would make it appear alive again.
+		if !p.beatUntilStored(ctx) {
 			return
 		}
-		if err := p.beat(ctx); err != nil {
-			if ctx.Err() == nil {
-				p.logger.WarnContext(ctx, "could not send this process's heartbeat", "error", err)
-			}
-			continue
+	}
+}
+
+// beatUntilStored repeats a heartbeat until it succeeds. It returns false once the last one is too old. Other processes may have taken
+// over this process's runs by then, and another heartbeat would make it appear alive again.
+func (p *heartbeater) beatUntilStored(ctx context.Context) bool {
+	for ctx.Err() == nil && p.Fresh() {
+		sent := p.wall()
+		limited, cancel := context.WithTimeout(ctx, heartbeatDeadline)
+		err := p.beat(limited)
+		cancel()
+		p.record(sent, err)
+		if err == nil || ctx.Err() != nil {
+			return err == nil
 		}
-		p.mu.Lock()
-		p.last = now
-		p.mu.Unlock()
+		p.logger.WarnContext(ctx, "could not send this process's heartbeat", "error", err)
+		_ = p.clock.Sleep(ctx, heartbeatRetry) // The loop checks the context.
+	}
+	return false
+}
+
+// record notes the result of a heartbeat.
+func (p *heartbeater) record(sent time.Time, err error) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if !p.lost {
+		p.failure = err
+	}
+	if err == nil {
+		p.last = sent
+	}
+}
+
+// giveUp ends the heartbeats, so that this process sends nothing more and others recover its runs.
+func (p *heartbeater) giveUp(cause error) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if !p.lost {
+		p.lost = true
+		p.failure = cause
 	}
 }
 
@@ -152,6 +192,14 @@ func (p *heartbeater) Fresh() bool {
 		p.lost = true
 	}
 	return !p.lost
+}
+
+// lapsed reports whether this process has given up its runs for a reason that passes, and returns the time of its last heartbeat.
+func (p *heartbeater) lapsed() (last time.Time, ok bool) {
+	fresh := p.Fresh()
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.last, !fresh && (awscall.Code(p.failure) == "" || awscall.Temporary(p.failure))
 }
 
 // Alive implements inprocess.Holder. It checks a process on this machine directly, and any other process by its heartbeat.
@@ -187,9 +235,6 @@ func (p *heartbeater) Alive(ctx context.Context, name string) bool {
 		return true // If the status can't be determined, assume that the process is alive.
 	}
 	// The age of the heartbeat is measured by S3's clock. To learn S3's time, this process must write a heartbeat of its own.
-	if err := p.Begin(ctx); err != nil {
-		return true
-	}
 	if err := p.measureClockOffset(ctx); err != nil {
 		return true
 	}
@@ -211,38 +256,15 @@ func (p *heartbeater) Close(ctx context.Context) error {
 	if began {
 		stop()
 		<-done
-		if err := p.objects.Delete(ctx, processKey(p.Name()), objectstore.Condition{}); err != nil {
-			// The heartbeat object could not be deleted, so in S3 this process still looks alive. Keep the local lock file. The next
-			// command on this machine will find that file unlocked, and know at once that this process has ended.
-			return fmt.Errorf("taking this process out of the state bucket: %w", err)
+	}
+	if began || p.offsetKnown {
+		ctx, cancel := context.WithTimeout(ctx, heartbeatDeadline)
+		defer cancel()
+		if err := p.objects.Delete(ofHeartbeat(ctx), processKey(p.Name()), objectstore.Condition{}); err != nil {
+			// In S3 this process looks alive for two more minutes. That only delays other machines, and only if it has left a run open.
+			p.logger.WarnContext(ctx, "could not take this process out of the state bucket", "error", err)
+			return p.process.Abandon()
 		}
 	}
 	return p.process.Close()
-}
-
-// fencedClient is the HTTP client for all requests about resources. It refuses to send a request if this process's last heartbeat is too
-// old, because another process may have taken over the run. The check is made for each request, so it also stops a process that was
-// suspended just before sending one.
-type fencedClient struct {
-	next      aws.HTTPClient
-	heartbeat *heartbeater
-}
-
-// Do implements aws.HTTPClient.
-func (g fencedClient) Do(r *http.Request) (*http.Response, error) {
-	if !g.heartbeat.Fresh() {
-		return nil, ErrSilent
-	}
-	return g.next.Do(r)
-}
-
-// guard returns a copy of cfg whose HTTP client refuses to send requests once this process's last heartbeat is too old.
-func (p *heartbeater) guard(cfg aws.Config) aws.Config {
-	cfg = cfg.Copy()
-	next := cfg.HTTPClient
-	if next == nil {
-		next = awshttp.NewBuildableClient()
-	}
-	cfg.HTTPClient = fencedClient{next: next, heartbeat: p}
-	return cfg
 }

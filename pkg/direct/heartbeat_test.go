@@ -26,7 +26,7 @@ func machine(t *testing.T, b objectstore.Store, clk clock.Clock) *heartbeater {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return &heartbeater{process: process, objects: b, clock: clk, logger: slog.New(slog.DiscardHandler)}
+	return &heartbeater{process: process, objects: b, network: newNetwork(nil, clk), clock: clk, logger: slog.New(slog.DiscardHandler)}
 }
 
 // pass advances the server's clock and a process's clock in steps, so that the process keeps sending heartbeats.

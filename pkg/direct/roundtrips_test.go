@@ -88,7 +88,7 @@ func countingPlaneWithLatency(t *testing.T, requests *atomic.Int32, rank respons
 	p := &Plane{bucket: statebucket.NewStore(t.Context(), func(context.Context) (objectstore.Store, statebucket.Found, error) {
 		return far, statebucket.Found{Name: "far"}, nil
 	})}
-	p.heartbeat = &heartbeater{process: process, objects: p.bucket, clock: clk, logger: logger}
+	p.heartbeat = &heartbeater{process: process, objects: p.bucket, network: newNetwork(nil, clk), clock: clk, logger: logger}
 	engine := p.engine("", "", clk, logger)
 	engine.Providers = &provider.Registry{Direct: map[string]provider.Provider{"AWS::SQS::Queue": instant{}}}
 	engine.Facts = noFacts{}

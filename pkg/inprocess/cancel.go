@@ -1,30 +1,80 @@
 package inprocess
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"slices"
 
 	"github.com/slipway-cdk/slipway/pkg/clock"
+	"github.com/slipway-cdk/slipway/pkg/format"
+	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
 // Cancel requests the cancellation of a run. The process that executes the run sees the request before the run's next step. Cancel returns
-// run.ErrEnded if there is nothing left to cancel. Cancel also recovers any runs whose process has died, even if it returns run.ErrEnded.
+// run.ErrEnded if there is nothing left to cancel. Cancel also recovers the run's deployment if its process has died, even if it returns
+// run.ErrEnded. It gives the deployment up if its files are too damaged for that.
 func (p *Plane) Cancel(ctx context.Context, runID, by string) error {
-	switch err := p.Engine.Cancel(ctx, runID, by); {
-	case errors.Is(err, run.ErrEnded):
-		return cmp.Or(p.recoverDeadRuns(ctx), err)
-	case err != nil:
+	ended := p.Engine.Cancel(ctx, runID, by)
+	damaged := errors.Is(ended, objectstore.ErrNotFound) || format.IsRefused(ended)
+	if ended != nil && !errors.Is(ended, run.ErrEnded) && !damaged {
+		return ended
+	}
+	h, err := p.Engine.Log.Header(ctx, runID)
+	if err != nil {
+		return fmt.Errorf("reading the header of run %s: %w", runID, err)
+	}
+	if failure := p.recoverDeployment(ctx, h); failure != nil {
+		unknown, err := p.Engine.GiveUp(ctx, h.Root)
+		for _, d := range unknown {
+			p.notify(d.Error() + ". " + d.Next)
+		}
 		return err
 	}
-	if err := p.recoverDeadRuns(ctx); err != nil {
-		return err
+	if ended != nil {
+		return ended
 	}
 	return p.checkRecoverable(ctx, runID)
+}
+
+// recoverDeployment recovers the dead runs of the deployment that a run belongs to. If the process died before it started a stack's run,
+// it is the deployment that needs recovery.
+func (p *Plane) recoverDeployment(ctx context.Context, of runlog.Header) error {
+	return p.recoverDeadRuns(ctx, func(h runlog.Header) bool { return h.Root == of.Root })
+}
+
+// conclude implements plane.Capabilities.Conclude.
+func (p *Plane) conclude(ctx context.Context, runID string) (runs []runlog.Header, cancelled bool, err error) {
+	if p.Announce != nil {
+		if err := p.Announce(ctx); err != nil {
+			return nil, false, err
+		}
+	}
+	if err := p.recoverDeployment(ctx, runlog.Header{Root: runID}); err != nil {
+		return nil, false, err
+	}
+	if err := p.checkRecoverable(ctx, runID); err != nil {
+		return nil, false, err
+	}
+	if runs, err = p.Log().ListRuns(ctx, runlog.Filter{Root: runID}); err != nil {
+		return nil, false, err
+	}
+	for i, h := range runs {
+		if _, err := p.Engine.Settle(ctx, h.RunID); err != nil { // A closed run may still have its lock.
+			return nil, false, err
+		}
+		if runs[i], err = p.Log().Header(ctx, h.RunID); err != nil {
+			return nil, false, err
+		}
+		stop, err := p.Engine.Cancellation(ctx, h)
+		if err != nil {
+			return nil, false, err
+		}
+		cancelled = cancelled || stop != nil
+	}
+	return runs, cancelled, nil
 }
 
 // checkRecoverable returns an error if a run is open, no process is executing it, and this process can't recover it.
@@ -51,10 +101,8 @@ func (p *Plane) waitOrRecover(ctx context.Context, runID string) error {
 			return nil
 		}
 		if n%10 == 9 {
-			// Recover all runs whose process has died, not just this one. Each stack's run is started by a parent run that covers the whole
-			// deploy. If the process died before it started this stack's run, it is the parent that needs recovery.
 			if running, err := p.Running(ctx, h.Execution); err == nil && !running {
-				if err := p.recoverDeadRuns(ctx); err != nil {
+				if err := p.recoverDeployment(ctx, h); err != nil {
 					return err
 				}
 				if err := p.checkRecoverable(ctx, runID); err != nil {

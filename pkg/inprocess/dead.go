@@ -1,6 +1,7 @@
 package inprocess
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -10,77 +11,158 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/slipway-cdk/slipway/internal/core/interrupted"
+	"github.com/slipway-cdk/slipway/internal/model/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/asl"
 	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// SettleDead recovers the runs whose process has died, so that their results can be inspected. Submit does this automatically.
-func (p *Plane) SettleDead(ctx context.Context) error { return p.recoverDeadRuns(ctx) }
+// SettleDead recovers all runs whose process has died, so that their results can be inspected. Submit recovers those of its own stacks.
+func (p *Plane) SettleDead(ctx context.Context) error {
+	return p.recoverDeadRuns(ctx, func(runlog.Header) bool { return true })
+}
 
-// recoverDeadRuns recovers the runs whose process has died. A control plane finds such runs through Step Functions' failure events and a
-// periodic sweep. Without a control plane, the next Slipway command has to find them.
-//
-// A run's state machine execution is marked as ended only after the run is recovered. If this process dies too, another process can
-// therefore finish the recovery.
-func (p *Plane) recoverDeadRuns(ctx context.Context) error {
-	began := p.Clock.Now()
-	var dead []runlog.Header
+// recoverStacks implements plane.Capabilities.Recover.
+func (p *Plane) recoverStacks(ctx context.Context, stacks func(runlog.StackRef) bool) error {
+	return p.recoverDeadRuns(ctx, func(h runlog.Header) bool { return h.Kind == runlog.KindStack && stacks(outermost(h.Stack)) })
+}
+
+func outermost(stack runlog.StackRef) runlog.StackRef {
+	stack.Name = state.OutermostStack(stack.Name)
+	return stack
+}
+
+// clearTheWay recovers the interrupted runs of a command's stacks. Recovery changes resources, so a command that only reads reports them
+// instead. A failed search is only logged, because a run that needs a dead run's lock recovers that run too.
+func (p *Plane) clearTheWay(ctx context.Context, stacks func(runlog.StackRef) bool, readOnly bool) error {
+	var err error
+	if readOnly {
+		err = p.reportDeadRuns(ctx, stacks)
+	} else {
+		err = p.recoverStacks(ctx, stacks)
+	}
+	if unrecovered, ok := errors.AsType[diag.Diagnostics](err); ok {
+		return unrecovered
+	}
+	if err != nil {
+		p.logger().WarnContext(ctx, "the runs of ended processes could not be checked", "error", err)
+	}
+	return nil
+}
+
+func (p *Plane) reportDeadRuns(ctx context.Context, stacks func(runlog.StackRef) bool) error {
+	dead, err := p.Engine.Dead(ctx)
+	for _, h := range dead {
+		if h.Kind == runlog.KindStack && stacks(h.Stack) {
+			p.notify(interrupted.Notice(h))
+		}
+	}
+	return err
+}
+
+// deadRun is a run whose process has died.
+type deadRun struct {
+	// id is empty for a rollout, which needs no recovery because it is resumed later.
+	id string
+	// execution is empty if the process died before it started one for the run.
+	execution string
+}
+
+// findDeadRuns lists the runs whose process has died. A control plane finds such runs through Step Functions' failure events and a
+// periodic sweep. A run that can't be checked is left out.
+func (p *Plane) findDeadRuns(ctx context.Context) ([]deadRun, error) {
+	var open []runlog.Header
 	var looking errgroup.Group
 	looking.Go(func() (err error) {
-		dead, err = p.Engine.Dead(ctx)
+		open, err = p.Engine.Dead(ctx)
 		return err
 	})
 	running, err := p.executor.Store.List(ctx, asl.Query{Status: asl.StatusRunning})
-	searchErr := looking.Wait()
-	if err != nil {
-		return fmt.Errorf("looking for runs whose process is gone: %w", err)
+	if err := looking.Wait(); err != nil {
+		p.logger().WarnContext(ctx, "some open runs could not be checked", "error", err)
 	}
+	if err != nil {
+		return nil, fmt.Errorf("looking for runs whose process is gone: %w", err)
+	}
+	var dead []deadRun
 	for _, x := range running {
-		if p.Holder.Alive(ctx, x.Holder) {
-			continue
-		}
-		dead = nil
-		searchErr = errStaleSearch
 		var of struct {
 			RunID string `json:"runId"`
 		}
-		if err := json.Unmarshal(x.Input, &of); err != nil {
-			return fmt.Errorf("reading the input of execution %s: %w", x.ARN, err)
-		}
-		// A rollout (a deploy to several environments in steps) needs no recovery here, because it is resumed later.
-		if x.Machine != rolloutMachine {
-			if p.postponed(ctx, of.RunID) {
-				continue
-			}
-			if err := p.recoverRun(ctx, of.RunID); err != nil {
-				return err
-			}
-		}
-		if _, err := p.executor.Stop(ctx, x.ARN, "Slipway.ProcessEnded", "The process that ran this execution has ended."); err != nil {
-			return fmt.Errorf("ending execution %s: %w", x.ARN, err)
+		if !p.Holder.Alive(ctx, x.Holder) && (x.Machine == rolloutMachine || json.Unmarshal(x.Input, &of) == nil) {
+			dead = append(dead, deadRun{id: of.RunID, execution: x.ARN})
 		}
 	}
-	if errors.Is(searchErr, errStaleSearch) {
-		dead, searchErr = p.Engine.Dead(ctx)
-	}
-	// The remaining dead runs have no state machine execution, because their process died after it submitted them but before it started
-	// them.
-	for _, h := range dead {
-		if p.postponed(ctx, h.RunID) {
-			continue
-		}
-		if err := p.recoverRun(ctx, h.RunID); err != nil {
-			return err
+	for _, h := range open {
+		if !slices.ContainsFunc(dead, func(d deadRun) bool { return d.id == h.RunID }) {
+			dead = append(dead, deadRun{id: h.RunID})
 		}
 	}
-	if searchErr == nil {
-		p.lastSearch.Store(began.UnixNano())
-	}
-	return searchErr
+	return dead, nil
 }
 
-// postponed reports whether the recovery of a run must be left to another process, which has credentials for the run's accounts.
+// recoverDeadRuns recovers the dead runs that the caller wants, and returns the first failure among them. It also closes the dead runs
+// whose recovery changes no other resource. A failure does not keep it from recovering the other runs.
+//
+// An execution is marked as ended only after its run is recovered. If this process dies too, another one can therefore finish the recovery.
+func (p *Plane) recoverDeadRuns(ctx context.Context, wants func(runlog.Header) bool) error {
+	began := p.Clock.Now()
+	dead, failure := p.findDeadRuns(ctx)
+	for _, d := range dead {
+		if d.id != "" {
+			wanted, confined := p.reach(ctx, d.id, wants)
+			if !confined || p.postponed(ctx, d.id) {
+				continue
+			}
+			if err := p.recoverRun(ctx, d.id); err != nil {
+				p.logger().WarnContext(ctx, "an interrupted run could not be recovered", "run", d.id, "error", err)
+				if wanted && failure == nil {
+					failure = err
+				}
+				continue
+			}
+		}
+		if d.execution == "" {
+			continue
+		}
+		if _, err := p.executor.Stop(ctx, d.execution, "Slipway.ProcessEnded", "The process that ran this execution has ended."); err != nil && failure == nil {
+			failure = fmt.Errorf("ending execution %s: %w", d.execution, err)
+		}
+	}
+	if failure == nil {
+		p.lastSearch.Store(began.UnixNano())
+	}
+	return failure
+}
+
+// reach looks at the runs that the recovery of a run includes. wanted is true if the caller wants one of them. confined is true if none of
+// the others has begun to change a stack. A run that can't be read is left alone.
+func (p *Plane) reach(ctx context.Context, runID string, wants func(runlog.Header) bool) (wanted, confined bool) {
+	runs, err := p.included(ctx, runID)
+	if err != nil {
+		return false, errors.Is(err, runlog.ErrNotFound)
+	}
+	return slices.ContainsFunc(runs, wants), !slices.ContainsFunc(runs, func(h runlog.Header) bool { return hasBegun(h) && !wants(h) })
+}
+
+// included returns the runs that the recovery of a run includes.
+func (p *Plane) included(ctx context.Context, runID string) ([]runlog.Header, error) {
+	h, err := p.Log().Header(ctx, runID)
+	if err == nil && h.Kind != runlog.KindStack {
+		return p.Log().ListRuns(ctx, runlog.Filter{Root: runID, Open: true})
+	}
+	return []runlog.Header{h}, err
+}
+
+// hasBegun reports whether a run may have changed a stack without saving the result.
+func hasBegun(h runlog.Header) bool {
+	return h.Kind == runlog.KindStack && h.Status != runlog.StatusNew && h.Result == ""
+}
+
+// postponed reports whether the recovery of a run must be left to another process.
 func (p *Plane) postponed(ctx context.Context, runID string) bool {
 	err := p.recoverable(ctx, runID)
 	if err != nil {
@@ -89,10 +171,50 @@ func (p *Plane) postponed(ctx context.Context, runID string) bool {
 	return err != nil
 }
 
-// recoverable returns an error if this process lacks the credentials to recover a run. That happens if the run accessed another account
+// recoverable returns an error if this process can't recover a run now.
+func (p *Plane) recoverable(ctx context.Context, runID string) error {
+	if err := p.checkCredentials(ctx, runID); err != nil {
+		return err
+	}
+	return p.checkLocks(ctx, runID)
+}
+
+// checkLocks returns an error if the recovery of a run has to wait for a lock that it has lost. No command waits for that.
+func (p *Plane) checkLocks(ctx context.Context, runID string) error {
+	runs, _ := p.included(ctx, runID) // The recovery itself reports a run that can't be read.
+	for _, h := range runs {
+		if !hasBegun(h) {
+			continue
+		}
+		held, err := stackstate.New(p.States(), p.Log()).Of(h.State()).ReadLock(ctx)
+		if err == nil && held.Owner != h.Owner && !p.hasEnded(ctx, held) {
+			return diag.Diagnostics{{
+				Severity: diag.Error, Stack: h.Stack.Name, Summary: "run " + runID + " was interrupted, and can't be recovered yet",
+				Detail: "it has lost its lock, which is held by " + held.Who(), Next: "Run the command again when the stack is unlocked.",
+			}}
+		}
+	}
+	return nil
+}
+
+// hasEnded reports whether the holder of a lock is known to be a run without a process.
+func (p *Plane) hasEnded(ctx context.Context, held state.StandingLock) bool {
+	runID, ours := state.RunOfOwner(held.Owner)
+	if !ours {
+		return false
+	}
+	h, err := p.Log().Header(ctx, runID)
+	if err != nil {
+		return false
+	}
+	running, err := p.Running(ctx, h.Execution)
+	return err == nil && (!running || h.LockLost)
+}
+
+// checkCredentials returns an error if this process lacks the credentials to recover a run. That happens if the run accessed another account
 // through an AWS profile, and this process has no credentials for that account. Recovery has to ask AWS for the outcome of the run's
 // operations, or it would lose track of the resources that they created.
-func (p *Plane) recoverable(ctx context.Context, runID string) error {
+func (p *Plane) checkCredentials(ctx context.Context, runID string) error {
 	if p.Engine.Roles == nil {
 		return nil
 	}
@@ -117,19 +239,12 @@ func (p *Plane) recoverable(ctx context.Context, runID string) error {
 	return nil
 }
 
-// lastSearchTime returns when this process last searched for runs whose process had died. After that search, every run either had a live
-// process or had been recovered.
+// lastSearchTime returns when this process last searched for runs whose process had died.
 func (p *Plane) lastSearchTime() time.Time { return time.Unix(0, p.lastSearch.Load()) }
-
-// errStaleSearch means that a list of runs whose process has died is out of date, because some runs have been recovered since. The search
-// must be repeated.
-var errStaleSearch = errors.New("runs were recovered meanwhile")
 
 // recoverRun recovers a run whose process has died. It starts the recovery state machine for the run, and waits until that has finished.
 func (p *Plane) recoverRun(ctx context.Context, runID string) error {
-	if notice := p.notice.Load(); notice != nil {
-		(*notice)("Recovering run " + runID + ", whose process has ended. This waits for the operations that it has started.")
-	}
+	p.notify("Recovering run " + runID + ", whose process has ended. This waits for the operations that it has started.")
 	x, err := p.executor.Start(ctx, recoveryMachine, "", []byte(`{"runId":"`+runID+`"}`))
 	if err != nil {
 		return fmt.Errorf("recovering run %s: %w", runID, p.abandonCause(err))
@@ -137,8 +252,23 @@ func (p *Plane) recoverRun(ctx context.Context, runID string) error {
 	if x, err = p.executor.Wait(ctx, x.ARN); err != nil {
 		return fmt.Errorf("recovering run %s: %w", runID, p.abandonCause(err))
 	}
-	if x.Status != asl.StatusSucceeded {
-		return fmt.Errorf("recovering run %s: %s: %s", runID, x.Error, x.Cause)
+	if x.Status == asl.StatusSucceeded {
+		return nil
 	}
-	return nil
+	var cause struct{ ErrorMessage string }
+	_ = json.Unmarshal([]byte(x.Cause), &cause) // Only the cause of a function's error is JSON.
+	d := diag.Diagnostic{
+		Severity: diag.Error, Summary: "run " + runID + " was interrupted, and can't be recovered", Detail: cmp.Or(cause.ErrorMessage, x.Cause, x.Error),
+		Next: "Correct this and run the command again.",
+	}
+	if x.Error == run.ErrorUnreadable {
+		d.Next = "Give the run up with `slipway cancel " + runID + "`, which names the resources whose outcome stays unknown."
+	}
+	return diag.Diagnostics{d}
+}
+
+func (p *Plane) notify(message string) {
+	if notice := p.notice.Load(); notice != nil {
+		(*notice)(message)
+	}
 }

@@ -145,11 +145,13 @@ func (p *Plane) States() *state.Store { return p.Engine.States }
 
 // Capabilities implements plane.Plane.
 func (p *Plane) Capabilities() plane.Capabilities {
-	c := plane.Capabilities{Carry: p.Carry, SettleDead: p.SettleDead}
+	c := plane.Capabilities{Carry: p.Carry, SettleDead: p.SettleDead, Recover: p.recoverStacks}
 	c.TaskReport = func(ctx context.Context, runID string) (request.TaskReport, error) {
 		return run.TaskReport(ctx, p.Engine, runID)
 	}
+	c.Conclude = p.conclude
 	c.Dead = p.Engine.Dead
+	c.Revoke = p.Engine.Revoke
 	c.WatchDelays = func(notice func(string)) { p.notice.Store(&notice) }
 	if p.RolloutDir != "" {
 		r := p.rollouts()
@@ -202,12 +204,11 @@ func (p *Plane) Submit(ctx context.Context, asm *assembly.Assembly, stacks []*as
 			// Skip the search for runs whose process has died. That search was made moments ago, when this deploy's plan was computed.
 			return nil
 		}
-		if err := p.recoverDeadRuns(ctx); err != nil {
-			// This error is not fatal. If one of the unrecovered runs holds a lock that the new run needs, the recovery is tried again at
-			// that point.
-			p.logger().WarnContext(ctx, "the runs of an ended process could not be recovered", "error", err)
+		chosen := map[runlog.StackRef]bool{}
+		for _, s := range stacks {
+			chosen[outermost(submitter.Place(s))] = true
 		}
-		return nil
+		return p.clearTheWay(ctx, func(s runlog.StackRef) bool { return chosen[s] }, sub.ReadOnly)
 	})
 	req, err := submitter.Prepare(ctx, asm, stacks, sub)
 	known := before.Wait()
@@ -220,6 +221,8 @@ func (p *Plane) Submit(ctx context.Context, asm *assembly.Assembly, stacks []*as
 	if sub.Transient && sub.Command == runlog.CommandPlan && p.Transient != nil {
 		p.Transient(req.RunID)
 	}
+	req.ReadOnly = sub.ReadOnly
+	req.Reverts = sub.Reverts
 	h, err := p.Engine.Submit(ctx, req)
 	if err != nil {
 		return "", err
@@ -251,8 +254,14 @@ func (p *Plane) Wait(ctx context.Context, runID string) (runlog.Header, error) {
 		}
 		// The state machine execution has ended, but the run is still open. Keep polling until the recovery state machine closes the run. If
 		// this process has abandoned its runs, that won't happen, so return the reason instead.
+		if p.Fresh != nil && !p.Fresh() {
+			p.abandonRuns(suspension(janitorFunction))
+		}
 		if err := p.abandonCause(nil); err != nil {
 			return h, fmt.Errorf("waiting for run %s: %w", runID, err)
+		}
+		if err := p.checkLocks(ctx, runID); err != nil {
+			return h, err
 		}
 		if err := (clock.Real{}).Sleep(ctx, p.poll()); err != nil {
 			return h, err

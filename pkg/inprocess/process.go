@@ -93,3 +93,6 @@ func (p *Process) Close() error {
 	err := os.Remove(p.path(p.name))
 	return errors.Join(err, p.lock.Unlock())
 }
+
+// Abandon releases the lock and leaves the file, as a killed process does. Look then returns Dead instead of Unknown.
+func (p *Process) Abandon() error { return p.lock.Unlock() }

@@ -40,7 +40,7 @@ func (p *Plane) rollouts() rollouts {
 // state machine would retry for half an hour, which is too long for a user at a terminal.
 const maxFailures = 5
 
-var errSuspended = errors.New("this process was suspended or offline for too long, and another one may have taken over")
+var errSuspended = errors.New("this process was suspended or offline for too long, and others may have taken over its runs")
 
 // handle advances a rollout in this process. On a control plane, a Lambda function does the same work. After maxFailures failures in a row,
 // handle pauses the rollout and reports why.
@@ -115,7 +115,10 @@ func (r rollouts) Attend(ctx context.Context, id string) (bool, error) {
 				return err
 			}
 		}
-		return r.plane.recoverDeadRuns(ctx)
+		return r.plane.recoverDeadRuns(ctx, func(h runlog.Header) bool {
+			root, err := r.plane.Log().Header(ctx, h.Root)
+			return err == nil && (root.Audit == nil || root.Audit.Rollout == id) // A run of release 0.2.0 does not name its rollout.
+		})
 	})
 	return busy, r.plane.abandonCause(err)
 }

@@ -275,9 +275,9 @@ func TestAForcedUnlockStopsTheRun(t *testing.T) {
 		return call()
 	})})
 	asm := smallApp(t, "Shared")
-	h := submit(t, p, asm, run.Submission{Command: runlog.CommandDeploy})
-	if h.Result != runlog.ResultFailed {
-		t.Errorf("the run is %s", h.Result)
+	runID := must(p.Submit(ctx, asm, asm.Stacks, run.Submission{Command: runlog.CommandDeploy, Caller: "me"}))(t)
+	if _, err := p.Wait(ctx, runID); err == nil || !strings.Contains(err.Error(), "it has lost its lock, which is held by carol") {
+		t.Errorf("the command has ended with %v, want it to name the lock's holder", err)
 	}
 	lock, err := p.States().ReadLock(ctx, "Shared", p.region)
 	if err != nil || lock.Owner != "carol@laptop:4711" {

@@ -120,9 +120,10 @@ func TestAStackWhoseLastRunIsOfANewerFormatIsLeftAlone(t *testing.T) {
 	key := changeObject(t, p.engine.Objects, runs[0], "/plan.json", func(b []byte) []byte {
 		return bytes.Replace(b, []byte(`"version":1`), []byte(`"version":2`), 1)
 	})
-	h := submit(t, p, releasedApp(t, "cut"), run.Submission{Command: runlog.CommandDeploy})
-	if reported := describeRun(t, p, h); h.Result != runlog.ResultFailed || !strings.Contains(reported, key+" has the newer format version 2") {
-		t.Errorf("deploying it: %s", reported)
+	cut := releasedApp(t, "cut")
+	_, err = p.Submit(t.Context(), cut, cut.Stacks, run.Submission{Command: runlog.CommandDeploy, Caller: "me"})
+	if err == nil || !strings.Contains(err.Error(), key+" has the newer format version 2") {
+		t.Errorf("deploying it: %v", err)
 	}
 	if h := submit(t, p, releasedApp(t, "steady"), run.Submission{Command: runlog.CommandDeploy}); h.Result != runlog.ResultSucceeded {
 		t.Errorf("deploying another one: %s", describeRun(t, p, h))

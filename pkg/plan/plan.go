@@ -150,6 +150,8 @@ type StackView struct {
 	Pruned bool `json:"pruned,omitempty"`
 	// Outline describes how the changes would be applied. It is set only if the caller requested it.
 	Outline *Outline `json:"outline,omitempty"`
+	// StateETag is that of the state which an outermost stack was compared with. A control plane does not report it.
+	StateETag string `json:"-"`
 }
 
 // NestedView identifies the parent of a nested stack in a plan that is shown to users. The nested stack's name (StackView.Stack) has the

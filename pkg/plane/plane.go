@@ -72,6 +72,15 @@ type Capabilities struct {
 	Carry func(ctx context.Context, runID string) error
 	// SettleDead recovers the runs whose process has died.
 	SettleDead func(ctx context.Context) error
+	// Recover is like SettleDead, but changes only the stacks that it is told to. A nested stack counts as its outermost stack.
+	Recover func(ctx context.Context, stacks func(runlog.StackRef) bool) error
+	// Revoke fences a run whose lock is about to be removed by force.
+	Revoke func(ctx context.Context, runID string) error
+	// Successor returns nil unless this process has given up its runs because it was offline or suspended. It then closes the Plane, waits
+	// for the network, and returns a Plane that is a new process to all others.
+	Successor func(ctx context.Context) (Plane, error)
+	// Conclude recovers a deployment whose process has ended, and releases its locks. It returns its runs, and whether one was cancelled.
+	Conclude func(ctx context.Context, runID string) (runs []runlog.Header, cancelled bool, err error)
 	// Dead lists the runs whose process has died, without recovering them.
 	Dead func(ctx context.Context) ([]runlog.Header, error)
 	// TaskReport returns the result of a finished run whose command works on a stack's state instead of deploying it.

@@ -7,6 +7,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/aws/cfn"
 	"github.com/slipway-cdk/slipway/internal/model/stackstate"
+	"github.com/slipway-cdk/slipway/internal/testsupport/testwriter"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
@@ -52,7 +53,7 @@ func TestAFirstDeployLooksForTheStackInCloudFormation(t *testing.T) {
 			w.engine.CloudFormation = &c.cloudFormation
 			if c.exported {
 				at := runlog.StateAddress{StackRef: stackRef("App")}
-				if err := stackstate.New(w.engine.States, nil).Of(at).MarkExported(t.Context(), id); err != nil {
+				if err := testwriter.Of(t, stackstate.New(w.engine.States, nil).Of(at)).MarkExported(t.Context(), id); err != nil {
 					t.Fatal(err)
 				}
 			}

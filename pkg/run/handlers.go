@@ -132,7 +132,11 @@ func (e *Engine) HandleJanitor(ctx context.Context, payload []byte) ([]byte, err
 	return handle(ctx, payload, func(ctx context.Context, in SettleInput) (any, error) {
 		switch in.Action {
 		case ActionSettle:
-			return e.recoverRequested(ctx, in)
+			settled, err := e.recoverRequested(ctx, in)
+			if isDamage(err) {
+				err = &HandlerError{Name: ErrorUnreadable, Err: err}
+			}
+			return settled, err
 		case ActionSweep:
 			return e.Sweep(ctx)
 		}

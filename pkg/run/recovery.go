@@ -195,7 +195,7 @@ func (e *Engine) recoverLockHolder(ctx context.Context, held state.StandingLock)
 // recoverIfDead recovers a run whose execution has died. It returns whether the run has ended, or the number of seconds before the
 // recovery can continue. If it returns neither, the run is alive.
 func (e *Engine) recoverIfDead(ctx context.Context, h runlog.Header) (ended bool, wait int, err error) {
-	if h.Status != runlog.StatusClosed {
+	if h.Status != runlog.StatusClosed && !h.LockLost {
 		running, err := e.runs().Running(ctx, h)
 		if err != nil {
 			return false, 0, err
@@ -224,16 +224,23 @@ func (e *Engine) recoverBeforeRollback(ctx context.Context, req request.Request,
 	if err != nil {
 		return nil, err
 	}
-	if run, ours := state.RunOfOwner(held.Owner); ours && run == req.RunID {
+	holder, ours := state.RunOfOwner(held.Owner)
+	if ours && holder == req.RunID {
 		return nil, nil
-	}
-	free, wait, err := e.recoverLockHolder(ctx, held)
-	if err != nil || free {
-		return nil, err
 	}
 	d := diag.Diagnostic{
 		Severity: diag.Error, Summary: "stack " + s.Name + " can't be rolled back while another run has its lock",
 		Detail: "its lock is held by " + held.Who(), Next: "Wait for the end of that run, or cancel it, and roll back then.",
+	}
+	if ours && req.ReadOnly {
+		if h, err := e.runs().Header(ctx, holder); err == nil && h.Result != "" {
+			return nil, nil
+		}
+		return diag.Diagnostics{d}, nil
+	}
+	free, wait, err := e.recoverLockHolder(ctx, held)
+	if err != nil || free {
+		return nil, err
 	}
 	if wait > 0 {
 		d.Summary = "what an interrupted run has begun on stack " + s.Name + " is not recovered yet"

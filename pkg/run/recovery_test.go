@@ -227,9 +227,31 @@ func TestALostLockStopsTheRun(t *testing.T) {
 	w, m := interrupted(t)
 	w.unlock("App")
 	must(w.states.Acquire(context.Background(), "App", region, "golden@vm:1", "deploy"))(t)
-	w.failed(w.finish(m))
-	equal(t, run.ErrorLockLost, failure(m.failed), "it has failed with %s")
+	m.until(m.atNext)
+	_, err := m.plan()
+	equal(t, run.ErrorLockLost, failure(err), "it has failed with %s")
+	m.stop()
+	saved := must(w.states.ETag(t.Context(), "App", region))(t)
+	equal(t, false, must(w.settleOnce(w.engine, m.runID))(t).Settled, "the recovery has ended without the lock: %v")
+	equal(t, saved, must(w.states.ETag(t.Context(), "App", region))(t), "the state was written without the lock, as %s")
 	equal(t, "golden@vm:1", must(w.states.ReadLock(t.Context(), "App", region))(t).Owner, "the new holder's lock is that of %s")
+	w.unlock("App")
+	w.settle(w.engine, m.runID)
+	w.failed(w.header(m.runID))
+	equal(t, true, w.header(m.runID).LockLost, "the header records the lost lock: %v")
+}
+
+func TestARunOfAControlPlaneFirstRecoversAPredecessorThatWasUnlocked(t *testing.T) {
+	w, m := interrupted(t)
+	m.diesIn("Changed", runlog.OpSucceeded)
+	m.stop()
+	w.unlock("App")
+	w.clk.Advance(time.Hour)
+	w.engine = w.process("process-2")
+	w.engine.Wake = func(context.Context, string) error { return nil }
+	second := w.submitDeploy(before())
+	second.until(second.atNext)
+	equal(t, runlog.StatusClosed, w.header(m.runID).Status, "the predecessor is %s when its successor has a plan")
 }
 
 func TestARecoveredRollbackKeepsWhatItHasNotReverted(t *testing.T) {

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"time"
 
 	"golang.org/x/sync/errgroup"
 
@@ -16,7 +15,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/scheduler"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/statecmd"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/run/step"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -46,6 +44,9 @@ func (e stackRun) makePlan(ctx context.Context, h runlog.Header, req request.Req
 	}
 	held, err := e.awaitOwnApproval(ctx, h, req)
 	if held == nil && err == nil {
+		held, err = e.recoverPredecessor(ctx, h)
+	}
+	if held == nil && err == nil {
 		held, err = e.awaitLock(ctx, h, req)
 	}
 	if held != nil || err != nil {
@@ -61,14 +62,11 @@ func (e stackRun) makePlan(ctx context.Context, h runlog.Header, req request.Req
 	}
 	ctx = e.prefetchPlan(ctx, h)
 	// A late invocation may have taken the lock for a run that has ended. The process that ended the run did not see that lock.
-	now, err := e.runs().UncachedHeader(ctx, h.RunID)
-	switch {
-	case err != nil:
-		return step.Step{}, err
+	switch now, err := e.runs().CheckFence(ctx, h); {
 	case now.Result != "":
 		return e.finishClosed(ctx, now)
-	case now.Status == runlog.StatusSettling:
-		return step.Step{}, fmt.Errorf("run %s: %w", h.RunID, runlog.ErrFenced)
+	case err != nil:
+		return step.Step{}, err
 	}
 	var setHead errgroup.Group
 	setHead.Go(func() error { return e.Log.SetHead(ctx, h.Stack, h.RunID) })
@@ -163,123 +161,6 @@ func (e stackRun) conclude(ctx context.Context, h *runlog.Header) (runlog.Result
 
 // abandon has nothing to do, because the run of a stack prepares no other runs.
 func (e stackRun) abandon(context.Context, runlog.Header) error { return nil }
-
-// recoverRun recovers the open operations of a stack's run, merges their results into the state, and closes the run.
-func (e stackRun) recoverRun(ctx context.Context, h runlog.Header) (Settled, error) {
-	e.leaveQueue(ctx, h)
-	lock, err := e.states().Of(h.State()).Attach(ctx, h.Owner)
-	lockLost := errors.Is(err, state.ErrLockLost)
-	switch {
-	case lockLost:
-		// The run never had the lock, or the lock was removed by force. Its results still have to be merged, and the conditional save
-		// makes that safe.
-	case err != nil:
-		return Settled{}, err
-	default:
-		if err := lock.Renew(ctx); err != nil && !errors.Is(err, state.ErrLockLost) {
-			return Settled{}, err
-		}
-	}
-	var file planner.File
-	err = runstore.Get(ctx, e.Objects, runstore.PlanKey(h.RunID), &file)
-	if runstore.IsAbsent(err) {
-		return e.closeInterrupted(ctx, h) // the run died before it had a plan, so it changed nothing
-	}
-	if err != nil {
-		return Settled{}, err
-	}
-	if ctx, err = e.actingFor(ctx, h); err != nil {
-		return Settled{}, err
-	}
-	ops, err := e.runs().Operations(ctx, h.RunID)
-	if err != nil {
-		return Settled{}, err
-	}
-	if err := file.AddUndone(ops); err != nil {
-		return Settled{}, err
-	}
-	wait, err := e.executor().Recover(ctx, h, ops)
-	if err != nil {
-		return Settled{}, err
-	}
-	if wait > 0 {
-		return Settled{RunID: h.RunID, Seconds: int((wait + time.Second - 1) / time.Second)}, nil
-	}
-	if closed, s, err := e.closeDead(ctx, h); closed || err != nil {
-		return s, err
-	}
-	return e.mergeDead(ctx, h, file, ops, lockLost)
-}
-
-// closeDead closes a dead run whose work was done, with the result that the run itself would have stored. It does not do so without the
-// stack's lock, because another run may then be working on the stack.
-func (e stackRun) closeDead(ctx context.Context, h runlog.Header) (closed bool, s Settled, err error) {
-	done, err := scheduler.WorkDone(ctx, e.Objects, h)
-	if err != nil || !done {
-		return false, Settled{}, err
-	}
-	result, err := e.closer().Stack(ctx, &h)
-	if errors.Is(err, state.ErrLockLost) {
-		return false, Settled{}, nil
-	}
-	if err != nil {
-		return false, Settled{}, err
-	}
-	s, err = e.closeRecovered(ctx, h, result)
-	return true, s, err
-}
-
-// mergeDead merges the results of a dead run into the state, and closes the run.
-func (e stackRun) mergeDead(ctx context.Context, h runlog.Header, file planner.File, ops map[string]runlog.Op, lockLost bool) (Settled, error) {
-	l, err := workingstate.Load(ctx, e.states().Of(h.State()))
-	if err != nil {
-		return Settled{}, err
-	}
-	if lockLost && !h.AccountPrefix {
-		// Without the lock the state may have been moved, and what was loaded may be the state of another account.
-		at, err := e.states().Locate(ctx, h.Stack, h.Stack.Account)
-		if err != nil {
-			return Settled{}, err
-		}
-		if h.AccountPrefix = at.AccountPrefix; h.AccountPrefix {
-			return e.mergeDead(ctx, h, file, ops, lockLost)
-		}
-	}
-	file.Identity.Begin(l)
-	file.BeginAssets(l)
-	// Another process may have recovered the run in the meantime, and later runs may have changed the stack. If the state was loaded
-	// before those changes, the conditional save fails. If it was loaded after them, this check prevents the save.
-	if now, err := e.runs().UncachedHeader(ctx, h.RunID); err != nil || now.Result != "" {
-		if err != nil {
-			return Settled{}, err
-		}
-		return e.closeRecovered(ctx, now, now.Result)
-	}
-	if err := e.stateWriter().ApplyResults(ctx, &h, file, ops, l); err != nil {
-		return Settled{}, err
-	}
-	if err := e.stateWriter().Save(ctx, l, h, file.Interim(l)); err != nil {
-		return Settled{}, err
-	}
-	h.StateETag = l.StateETag
-	h.SidecarETag = l.SidecarETag
-	if file.Replay != nil {
-		if _, err := e.journal().Pop(ctx, h.State(), file.Replay, ops); err != nil {
-			return Settled{}, err
-		}
-	}
-	// A stack without state has nothing to roll back. It was destroyed after the run had lost its lock, or nothing was created.
-	if h.Command == runlog.CommandDeploy && l.Persisted != nil {
-		if err := (planner.NestedJournals{Objects: e.Objects, Runs: e.runs(), Journal: e.journal()}).Write(ctx, ops); err != nil {
-			return Settled{}, err
-		}
-		if err := e.journal().AppendInterrupted(ctx, h, file.Plan, file.Initial, ops); err != nil {
-			return Settled{}, err
-		}
-	}
-	e.closer().Verdict(&h, file, ops)
-	return e.closeInterrupted(ctx, h)
-}
 
 // actingFor returns the context for the AWS calls of a stack's run, with the role from its request.
 func (e stackRun) actingFor(ctx context.Context, h runlog.Header) (context.Context, error) {

@@ -20,6 +20,10 @@ type Submission struct {
 	Detach bool
 	// Transient is true for a plan run that only the submitting process uses. A mode need not store such a run.
 	Transient bool
+	// ReadOnly is true if the user's command changes nothing. Interrupted runs are then reported instead of recovered.
+	ReadOnly bool
+	// Reverts limits a rollback to the runs whose IDs begin with one of these prefixes. A control plane does not support it.
+	Reverts []string
 	// Parameters are the values of template parameters, by assembly.Stack.ID and parameter name. NoEcho values are in plain text here.
 	// They are moved into the run's vault before anything is stored.
 	Parameters map[string]map[string]string

@@ -60,7 +60,7 @@ func (e *Engine) deadAmong(ctx context.Context, choose func(open []runlog.Header
 	for _, h := range choose(listed) {
 		// Check the execution before reading the header. An execution that has ended writes nothing more, so the header is then final.
 		running, err := e.runs().Running(ctx, h)
-		if err == nil && running {
+		if err == nil && running && !h.LockLost {
 			continue
 		}
 		if err == nil {
@@ -94,6 +94,8 @@ func (e *Engine) isAbandoned(ctx context.Context, h runlog.Header) (bool, error)
 	switch {
 	case h.Status == runlog.StatusClosed:
 		return false, nil
+	case h.LockLost:
+		return true, nil
 	case h.Status != runlog.StatusNew:
 		// The run may have started since its execution was checked.
 		running, err := e.runs().Running(ctx, h)

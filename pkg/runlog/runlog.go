@@ -151,6 +151,8 @@ type Header struct {
 	Audit *Audit `json:"audit,omitempty"`
 	// Cause is the error that ended the run's execution early, if that is known.
 	Cause string `json:"cause,omitempty"`
+	// LockLost is true if the run's lock was removed by force. Its recovery then sends no update and no delete.
+	LockLost bool `json:"lockLost,omitempty"`
 	// Waiting says what the run waits for. It is nil while the run works or waits for AWS.
 	Waiting *Waiting `json:"waiting,omitempty"`
 	// StateETag is the ETag of the stack's state file, as this run last saved it. In a closed run, it is empty if the run has left no state.

@@ -314,7 +314,7 @@ func TestAnEntryOfTheIndexRegionIsNotReplacedFromAnotherRegion(t *testing.T) {
 }
 
 func TestAnUpdateOfTheIndexWaitsOnlyBetweenAttempts(t *testing.T) {
-	for conflicts, want := range []time.Duration{0, 100 * time.Millisecond, 300 * time.Millisecond} {
+	for conflicts, limit := range []time.Duration{0, 20 * time.Millisecond, 60 * time.Millisecond} {
 		t.Run(fmt.Sprint(conflicts, " conflicts"), func(t *testing.T) {
 			s, f, clk := newStore(t)
 			other := &Store{Objects: f.Store, Clock: clk}
@@ -323,7 +323,9 @@ func TestAnUpdateOfTheIndexWaitsOnlyBetweenAttempts(t *testing.T) {
 				f.hooks[n] = func() { updateExports(t, other, "B", "eu-west-1", map[string]any{"Y": n}) }
 			}
 			updateExports(t, s, "A", "eu-west-1", map[string]any{"X": "1"})
-			wantEqual(t, "the delay on the fake clock", want, clk.Now().Sub(start))
+			if delay := clk.Now().Sub(start); delay > limit || (delay == 0) != (limit == 0) {
+				t.Errorf("the delay on the fake clock is %s, want a pause of up to %s", delay, limit)
+			}
 		})
 	}
 }

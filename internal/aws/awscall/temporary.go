@@ -1,8 +1,11 @@
 package awscall
 
 import (
+	"errors"
 	"net/http"
 	"strings"
+
+	smithyhttp "github.com/aws/smithy-go/transport/http"
 )
 
 // Temporary reports whether AWS has throttled a request or responded with a server error. The same request can succeed later.
@@ -25,4 +28,16 @@ func Rejected(err error) bool {
 	}
 	status := Status(err)
 	return status >= http.StatusMultipleChoices && status != http.StatusRequestTimeout && status != http.StatusTooManyRequests && !Temporary(err)
+}
+
+// Unanswered reports whether a request got no response, for example because the network is down. AWS may have carried it out.
+func Unanswered(err error) bool {
+	_, ok := errors.AsType[*smithyhttp.RequestSendError](err)
+	return ok
+}
+
+// Final reports whether an error says itself that the request must not be repeated. The SDK's retryer looks for the same method.
+func Final(err error) bool {
+	var says interface{ RetryableError() bool }
+	return errors.As(err, &says) && !says.RetryableError()
 }

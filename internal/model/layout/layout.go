@@ -32,6 +32,10 @@ type Entry struct {
 	// UnneededOnceEnded is true if the file serves only to continue or recover a run. The run's result can then be written without waiting
 	// for this file to be stored.
 	UnneededOnceEnded bool
+	// Optional is true if no other file refers to the file, and recovery does not read it. A run goes on if its write has failed.
+	Optional bool
+	// Trails is true if no later write has to wait for the file.
+	Trails bool
 	// Immutable files never change until they are deleted, and every process caches them.
 	Immutable bool
 

@@ -63,7 +63,7 @@ var (
 		Contents: "the [rollback journal](#rollback-journal)",
 	})
 	DeploymentEvents = add(Entry{
-		Pattern: "{prefix...}/{stack}/{region}/deployments/{run}.jsonl", Order: Note, Retention: WhileNeeded,
+		Pattern: "{prefix...}/{stack}/{region}/deployments/{run}.jsonl", Order: Note, Optional: true, Trails: true, Retention: WhileNeeded,
 		Contents: "the [events](#events) of one of the last 20 runs",
 	})
 	DeploymentIndex = add(Entry{
@@ -279,11 +279,11 @@ var (
 		Contents: "a template",
 	})
 	Audit = add(Entry{
-		Pattern: "slipway/audit/{time...}-{run}.json", Order: Note,
+		Pattern: "slipway/audit/{time...}-{run}.json", Order: Note, Optional: true,
 		Contents: "an audit record, in folders by year, month and day",
 	})
 	AuditOfRead = add(Entry{
-		Pattern: "slipway/audit-reads/{time...}-{run}.json", Order: Note,
+		Pattern: "slipway/audit-reads/{time...}-{run}.json", Order: Note, Optional: true,
 		Contents: "the same, for a command that only reads",
 	})
 )
@@ -301,7 +301,7 @@ var (
 		Contents: "one version of an operation's intent and result",
 	})
 	LogEvent = add(Entry{
-		Pattern: LogPrefix + "runs/{run}/events/{event}.json", Order: Note, Retention: WithLog,
+		Pattern: LogPrefix + "runs/{run}/events/{event}.json", Order: Note, Optional: true, Retention: WithLog,
 		Contents: "a later event",
 	})
 	LogEnd = add(Entry{

@@ -53,17 +53,17 @@ func (f Files) loadExported(ctx context.Context) (stackID, etag string, err erro
 }
 
 // MarkExported records the CloudFormation stack that now has the stack's resources. It is idempotent.
-func (f Files) MarkExported(ctx context.Context, stackID string) error {
-	before, etag, err := f.loadExported(ctx)
+func (w Writer) MarkExported(ctx context.Context, stackID string) error {
+	before, etag, err := w.loadExported(ctx)
 	if err != nil || before == stackID {
 		return err
 	}
 	body, err := json.Marshal(exportedFile{Version: exportedVersion, StackID: stackID})
 	if err == nil {
-		_, err = f.store.Objects.Put(ctx, f.exportedKey(), body, objectstore.Condition{IfMatch: etag, IfNoneMatch: etag == ""})
+		_, err = w.store.Objects.Put(ctx, w.exportedKey(), body, objectstore.Condition{IfMatch: etag, IfNoneMatch: etag == ""})
 	}
 	if err != nil {
-		return fmt.Errorf("writing %s: %w", f.exportedKey(), err)
+		return fmt.Errorf("writing %s: %w", w.exportedKey(), err)
 	}
 	return nil
 }

@@ -10,6 +10,8 @@ import (
 
 // Files gives access to the files of one stack: its state, its sidecar (Slipway's metadata about the state), its lock, the queue for that
 // lock, its rollback journal and its history. The methods of the same names on state.Store describe the details.
+//
+// Changing the files takes a Writer. Only the history also gets the runs that never had the lock.
 type Files struct {
 	runlog.StateAddress
 	bucket Bucket
@@ -30,31 +32,6 @@ func (f Files) JournalKey() string { return f.store.JournalKey(f.Name, f.Region)
 
 // QueuePrefix returns the key prefix of the lock's queue. The queue has one object for each run that waits for the lock.
 func (f Files) QueuePrefix() string { return f.store.QueuePrefix(f.Name, f.Region) }
-
-// Save writes the state if the stored state still has the given ETag, and returns the new ETag.
-func (f Files) Save(ctx context.Context, rec *state.Record, etag string) (string, error) {
-	return f.store.Save(ctx, rec, etag)
-}
-
-// SaveWithSidecar writes the sidecar (Slipway's metadata file for the state) and then the state. That order is safe if the process crashes.
-func (f Files) SaveWithSidecar(ctx context.Context, save state.Save) (state.Saved, error) {
-	return f.store.SaveWithSidecar(ctx, save)
-}
-
-// SaveSidecar writes only the sidecar (Slipway's metadata file for the state), and leaves the state unchanged.
-func (f Files) SaveSidecar(ctx context.Context, sidecar *state.Sidecar, etag string) (string, error) {
-	return f.store.SaveSidecar(ctx, sidecar, etag)
-}
-
-// SaveRetainedAssets records the assets used by retained resources, which still exist after the state is deleted.
-func (f Files) SaveRetainedAssets(ctx context.Context, assets state.RetainedAssets) error {
-	return f.store.SaveRetainedAssets(ctx, f.Name, f.Region, assets)
-}
-
-// ReplaceJournal writes the whole rollback journal if it still has this ETag.
-func (f Files) ReplaceJournal(ctx context.Context, j *state.Journal, etag string) (string, error) {
-	return f.store.ReplaceJournal(ctx, j, etag)
-}
 
 // Refactoring reports whether `cdkd refactor` has begun to move resources to or from the stack and has not finished.
 func (f Files) Refactoring(ctx context.Context) (bool, error) {
@@ -99,34 +76,14 @@ func (f Files) ETag(ctx context.Context) (string, error) {
 	return f.store.ETag(ctx, f.Name, f.Region)
 }
 
-// Delete removes the state if it still has this ETag.
-func (f Files) Delete(ctx context.Context, etag string) error {
-	return f.store.Delete(ctx, f.Name, f.Region, etag)
-}
-
 // LoadSidecar returns the sidecar (Slipway's metadata file for the state) and its ETag, or state.ErrNotFound.
 func (f Files) LoadSidecar(ctx context.Context) (*state.Sidecar, string, error) {
 	return f.store.LoadSidecar(ctx, f.Name, f.Region)
 }
 
-// DeleteSidecar removes the sidecar (Slipway's metadata file for the state) if it still has this ETag.
-func (f Files) DeleteSidecar(ctx context.Context, etag string) error {
-	return f.store.DeleteSidecar(ctx, f.Name, f.Region, etag)
-}
-
 // LoadJournal returns the rollback journal and its ETag, or state.ErrNotFound.
 func (f Files) LoadJournal(ctx context.Context) (*state.Journal, string, error) {
 	return f.store.LoadJournal(ctx, f.Name, f.Region)
-}
-
-// AppendSegment adds a segment, which describes one failed deploy, to the rollback journal.
-func (f Files) AppendSegment(ctx context.Context, seg state.Segment) error {
-	return f.store.AppendSegment(ctx, f.Name, f.Region, seg)
-}
-
-// DeleteJournal removes the rollback journal if it still has this ETag.
-func (f Files) DeleteJournal(ctx context.Context, etag string) error {
-	return f.store.DeleteJournal(ctx, f.Name, f.Region, etag)
 }
 
 // LoadInstance returns the stack's instance ID, if an interrupted first deploy has saved one. Generated resource names are derived from
@@ -135,31 +92,10 @@ func (f Files) LoadInstance(ctx context.Context) (state.InstanceFile, error) {
 	return f.store.LoadInstance(ctx, f.Name, f.Region)
 }
 
-// DeleteInstance removes the file in which a first deploy saves the stack's instance ID, the ID from which generated resource names are
-// derived.
-func (f Files) DeleteInstance(ctx context.Context) error {
-	return f.store.DeleteInstance(ctx, f.Name, f.Region)
-}
-
-// DeleteTokens removes the file that holds cdkd's idempotency tokens for create requests.
-func (f Files) DeleteTokens(ctx context.Context) error {
-	return f.store.DeleteTokens(ctx, f.Name, f.Region)
-}
-
-// KeepRetained records the resources that a destroy has retained.
-func (f Files) KeepRetained(ctx context.Context, kept []state.Retained) error {
-	return f.store.KeepRetained(ctx, f.Name, f.Region, kept)
-}
-
 // PrefixOf returns the key prefix under which cdkd, another deploy tool, has recorded that it stores this stack. It returns "" if cdkd has
 // recorded none.
 func (f Files) PrefixOf(ctx context.Context) (string, error) {
 	return f.store.PrefixOf(ctx, f.Name, f.Region)
-}
-
-// Unregister deletes the marker object in which cdkd, another deploy tool, has recorded the key prefix of this stack.
-func (f Files) Unregister(ctx context.Context) error {
-	return f.store.Unregister(ctx, f.Name, f.Region)
 }
 
 // Acquire takes the lock, or returns a *state.LockedError.
@@ -201,11 +137,6 @@ func (f Files) LoadDeploymentEvents(ctx context.Context, runID string) ([]state.
 // DeploymentIDs lists the runs in the deployment history, oldest first.
 func (f Files) DeploymentIDs(ctx context.Context) ([]string, error) {
 	return f.store.DeploymentIDs(ctx, f.Name, f.Region)
-}
-
-// ForgetDeployments removes the run with the ID newest, and all earlier runs, from the stack's deployment history.
-func (f Files) ForgetDeployments(ctx context.Context, newest string) error {
-	return f.store.ForgetDeployments(ctx, f.Name, f.Region, newest)
 }
 
 // AheadOfPlan prefetches the files that a plan reads.

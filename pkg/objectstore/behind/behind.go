@@ -14,10 +14,14 @@
 // After a crash, the store therefore looks as if the process had crashed slightly earlier, apart from documents that no head refers to. The
 // one exception is that a run may have a stored result but lack the records of its last scheduling decisions. Those records are no longer
 // needed at that point.
+//
+// The same holds if a background write fails for good, for example during an outage. Later writes may refer to the missing object, so the
+// store stops: every later write fails with that error. Only deletions, and files that package layout calls optional, may fail alone.
 package behind
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -80,6 +84,7 @@ type Store struct {
 // writer performs the background writes.
 type writer struct {
 	// Lost, if set, is called when another process turns out to have written to a run. From then on, all writes of that run are synchronous.
+	// It is also called for the run whose failed write has stopped the store.
 	Lost func(run string)
 
 	to       objectstore.Store
@@ -114,7 +119,9 @@ type writer struct {
 	batch *hold
 	// private is the set of runs that have written a file that only they read (kind Private).
 	private map[string]bool
-	// failed holds the error of a background write until that error is returned to a caller.
+	// stopped is the error of the write that has stopped the store.
+	stopped error
+	// failed holds the conflict of a background write until that error is returned to a caller.
 	failed error
 	// failures has the error of each run's first failed write.
 	failures map[string]error
@@ -183,12 +190,14 @@ func (s *Store) Put(ctx context.Context, key string, body []byte, cond objectsto
 	switch {
 	case ctx.Err() != nil:
 		return "", ctx.Err()
+	case s.stopped != nil:
+		return "", s.stopped
 	case cond.IfNoneMatch && (of != nil || s.written[key]), cond.IfMatch != "" && (of == nil || of.tag != cond.IfMatch):
 		return "", objectstore.ErrPrecondition
 	case kind == Lock && s.renewed(run, key, body):
 		return of.tag, nil
 	}
-	w := &write{key: key, run: run, kind: kind, body: body, cond: cond, of: of}
+	w := &write{key: key, run: run, kind: kind, body: body, cond: cond, of: of, late: kind == Note && layout.Lookup(key).Trails}
 	switch {
 	case kind == Last, kind == Own && cond.IfMatch != "":
 		s.follow(w)
@@ -297,7 +306,7 @@ func (s *Store) Delete(ctx context.Context, key string, cond objectstore.Conditi
 	case Note, Own, Last:
 		behind = cond == (objectstore.Condition{}) && !s.takenOver[run] && (run == "" || !s.runCreatedAt[run].IsZero())
 	}
-	if behind {
+	if behind && s.stopped == nil {
 		defer s.mu.Unlock()
 		s.follow(w)
 		s.begin(ctx, w)
@@ -336,7 +345,7 @@ func (s *writer) Amend(ctx context.Context, key string, change func() error, ren
 	if of == nil || s.takenOver[run] {
 		return false, nil
 	}
-	if err := ctx.Err(); err != nil {
+	if err := cmp.Or(ctx.Err(), s.stopped); err != nil {
 		return true, err
 	}
 	if err := change(); err != nil {
@@ -362,10 +371,12 @@ func (s *writer) Flush(ctx context.Context) error {
 
 // Failure returns the error of a run's first failed background write, or nil. Flush returns that error only once, possibly to another
 // caller. A caller that needs its run to be stored must therefore call Failure after Flush.
+//
+// Once the store has stopped, Failure returns the cause for every run, and for "".
 func (s *writer) Failure(run string) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.failures[run]
+	return cmp.Or(s.stopped, s.failures[run])
 }
 
 // FlushAll is like Flush, but also waits for the runs that Apart has excluded from the ordering of writes. Like Flush, it does not wait for
@@ -409,11 +420,11 @@ func (s *writer) await(ctx context.Context, which func(*write) bool) error {
 	return nil
 }
 
-// takeError returns and clears the error of a background write.
+// takeError returns and clears the conflict of a background write. The error that has stopped the store is never cleared.
 func (s *writer) takeError() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	err := s.failed
+	err := cmp.Or(s.stopped, s.failed)
 	s.failed = nil
 	return err
 }

@@ -2,6 +2,7 @@ package behind
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -46,6 +47,8 @@ type write struct {
 	seq, after int
 	// follows is true if the write also waits for earlier writes to other keys. Otherwise it waits only for writes to its own key.
 	follows bool
+	// late is layout.Entry.Trails of the key.
+	late bool
 	// hasResult is true if this write stores a run's root object (its head) after the run has ended, so that the object contains the run's
 	// result. The run's final event repeats that result.
 	hasResult bool
@@ -68,7 +71,9 @@ type write struct {
 // trails reports whether w may be stored late, which means that later writes need not wait for it. There is one exception. If w stores a
 // run's final event, a later write of that run's root object still waits for w.
 func (w *write) trails() bool {
-	return w.kind == Last || w.kind == Listed || w.kind == Own && w.cond.IfMatch != "" || w.removes && w.kind != Lock
+	endsExecution := w.kind == Own && w.cond.IfMatch != ""
+	cleansUp := w.removes && w.kind != Lock
+	return w.late || w.kind == Last || w.kind == Listed || endsExecution || cleansUp
 }
 
 // needs reports whether w has to wait for the earlier write o.
@@ -203,7 +208,7 @@ func (s *writer) predecessors(w *write) []*write {
 	})
 }
 
-// waitForAll waits until the writes have ended. It ignores their errors, because each error is reported to the run that made the write.
+// waitForAll waits until the writes have ended. Their failures reach later writes through writer.stopped and writer.takenOver.
 func waitForAll(writes []*write) {
 	for _, w := range writes {
 		_ = w.wait(context.Background())
@@ -223,7 +228,7 @@ func (s *writer) perform(ctx context.Context, w *write) {
 	s.capacity <- struct{}{}
 	defer func() { <-s.capacity }()
 	s.mu.Lock()
-	err := w.err
+	err := cmp.Or(w.err, s.stopped)
 	if err == nil && s.takenOver[w.run] && (w.removes || w.kind == Head || w.kind == Last) {
 		err = errTakenOver
 	}
@@ -234,8 +239,8 @@ func (s *writer) perform(ctx context.Context, w *write) {
 		if etag, err = s.try(ctx, w); err == nil || errors.Is(err, objectstore.ErrPrecondition) || n == tries {
 			break
 		}
-		// Don't retry, because the S3 client has already tried to renew its credentials.
-		if awscall.Code(err) == "ExpiredToken" {
+		// The S3 client has already tried to renew expired credentials.
+		if awscall.Code(err) == "ExpiredToken" || awscall.Final(err) {
 			break
 		}
 		if err = s.clock.Sleep(ctx, pause); err != nil {
@@ -306,15 +311,19 @@ func (s *writer) recordResult(w *write, etag string, err error) {
 		if w.kind == Own && !w.cond.IfNoneMatch {
 			delete(s.owned, w.key)
 		}
-	case err != nil && w.kind == Lock:
+	case err == nil || layout.Lookup(w.key).Optional:
+	case !errors.Is(err, errTakenOver):
+		first = s.stopped == nil
+		s.stopped = cmp.Or(s.stopped, err)
+	case w.kind == Lock:
 		s.failed = err
 		if s.owned[w.key] == w.of {
 			delete(s.guards, w.run)
 			delete(s.owned, w.key)
 		}
-	case err != nil && (w.kind == Own || w.kind == Note):
-		// Ignore the failed write. Readers can do without objects of the kinds Own and Note, so the run can continue.
-	case err != nil:
+	case w.kind == Own:
+		// Another process has ended the execution. The run's head shows whether it has also taken the run over.
+	default:
 		first = !s.takenOver[w.run]
 		s.takenOver[w.run] = true
 		if first {

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/aws/awscall"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 )
@@ -392,6 +393,12 @@ func (m *machine[C]) afterFailure(ctx context.Context, c *Call[C], pos *position
 	}
 	if transient(failure.Kind) && pos.Stumbles < maxTries {
 		return wait, nil
+	}
+	if awscall.Unanswered(failure) {
+		// Nothing says that the operation has failed, so the engine must not delete a new resource or start over.
+		undecided := *failure
+		undecided.Undecided = true
+		return 0, &undecided
 	}
 	return 0, failure
 }

@@ -65,6 +65,9 @@ type Request struct {
 	ShowPlan bool `json:"showPlan,omitempty"`
 	// ShownIn is PlanRun for a run that starts from state which its own deployment may have changed. It limits only what the run deletes.
 	ShownIn string `json:"shownIn,omitempty"`
+	// ReadOnly and Reverts are those of run.Submission.
+	ReadOnly bool     `json:"readOnly,omitempty"`
+	Reverts  []string `json:"reverts,omitempty"`
 	// Again lists the nested stacks that run even if their resources are unchanged. A deployment sets it for the runs of its stacks.
 	Again []string `json:"again,omitempty"`
 	// DeferCleanup makes a deploy delete nothing and keep the exports that the template drops. Cleanup marks the second run of the same

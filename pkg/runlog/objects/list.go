@@ -6,11 +6,13 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
@@ -56,6 +58,20 @@ func readEntry(prefix, key string) (listed, error) {
 		countdown: parts[0], runID: parts[1], root: parts[2], key: key,
 		stack: runlog.StackRef{Account: parts[3], Region: parts[4], Name: parts[5]},
 	}, nil
+}
+
+// unreadable returns the header that a listing shows for a run whose run.json is damaged or has a newer format. The run counts as open,
+// so that nothing of it is collected.
+func (l listed) unreadable(cause error) runlog.Header {
+	left, _ := strconv.ParseInt(l.countdown, 10, 64) // An invalid time sorts the run first.
+	h := runlog.Header{
+		RunID: l.runID, Root: l.root, Kind: runlog.KindDeployment, Stack: l.stack, Status: runlog.StatusOpen,
+		CreatedAt: time.Unix(lastSecond, -left).UTC(), Failure: &runlog.Failure{Summary: "the run can't be read", Detail: cause.Error()},
+	}
+	if l.stack.Name != "" {
+		h.Kind = runlog.KindStack
+	}
+	return h
 }
 
 func (l listed) matches(f runlog.Filter) bool {
@@ -150,6 +166,8 @@ func (s *Store) headers(ctx context.Context, entries []listed, f runlog.Filter) 
 			switch {
 			case errors.Is(err, runlog.ErrNotFound):
 				return nil
+			case format.IsRefused(err):
+				doc.Header = l.unreadable(err)
 			case err != nil:
 				return fmt.Errorf("reading run %s: %w", l.runID, err)
 			case f.Open && doc.Header.Status == runlog.StatusClosed:

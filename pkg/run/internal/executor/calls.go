@@ -45,6 +45,9 @@ func (e Executor) callProvider(ctx context.Context, o Invocation, input runstore
 	if c == nil {
 		return op, err
 	}
+	if o.lockLost && c.changesExisting(op) {
+		return e.observe(ctx, o, c, op)
+	}
 	if c.req.Release != nil && op.Status == runlog.OpRunning {
 		// The operation may have been included in this wave before its next poll is due.
 		if left, err := e.sleep(ctx, c.req.Release, op.NotBefore.Sub(e.Clock.Now())); left || err != nil {
@@ -190,7 +193,7 @@ func (e Executor) handleCallError(ctx context.Context, o Invocation, c *provider
 	return e.fail(ctx, c.provider, c.req, failedCall{
 		op: op, route: c.route, before: c.before, creates: creates,
 		recorded: c.input.Recordable(), until: c.until, newAccess: c.input.NewAccess, written: c.input.Written,
-		byCloudControl: c.byCloudControl, replaceable: c.input.Replaceable,
+		byCloudControl: c.byCloudControl, replaceable: c.input.Replaceable, lockLost: o.lockLost,
 	}, err)
 }
 

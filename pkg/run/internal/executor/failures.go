@@ -39,6 +39,8 @@ type failedCall struct {
 	byCloudControl bool
 	// replaceable is Replaceable of runstore.OperationInput.
 	replaceable bool
+	// lockLost is true if what a create has left behind must only be recorded, and not deleted.
+	lockLost bool
 }
 
 // fail returns the operation as failed, after deleting any resource that a failed create has left behind. If that resource can't be
@@ -84,7 +86,7 @@ func (e Executor) fail(ctx context.Context, p provider.Provider, req provider.Re
 	}
 	op.PhysicalID = ""
 	op.After = nil
-	if perr.PhysicalID != "" && e.removeRemnant(ctx, p, req, perr.PhysicalID, call.until) != nil {
+	if perr.PhysicalID != "" && (call.lockLost || e.removeRemnant(ctx, p, req, perr.PhysicalID, call.until) != nil) {
 		if ctx.Err() != nil {
 			return op, fmt.Errorf("%s %s: %w", op.Action, op.LogicalID, ctx.Err())
 		}

@@ -60,6 +60,8 @@ type Invocation struct {
 	Slice time.Duration
 	// released is closed when an operation that is only waiting for AWS should return. It may be nil.
 	released <-chan struct{}
+	// lockLost is true if the run is recovered without its lock. Only creates are then sent again, to learn their IDs.
+	lockLost bool
 	// link is true if the operation follows another one in the same invocation.
 	link bool
 	// resumed is true if an earlier invocation has begun the attempt, and so may have sent its request.

@@ -17,10 +17,12 @@ const (
 	recoverySlice = 4 * time.Minute
 	// concurrentRecoveries is how many operations Recover executes at once.
 	concurrentRecoveries = 20
+	// holderCheck is how often the holder of a lease is checked after a forced unlock. It may look alive only until its heartbeat lapses.
+	holderCheck = 10 * time.Second
 )
 
 // Recover finishes the open operations of an interrupted run concurrently, and updates them in ops. If an operation is still leased or
-// still in progress, Recover returns how long to wait before the next call.
+// still in progress, Recover returns how long to wait before the next call. If the run has lost its lock, Recover sends no update and no delete.
 func (e Executor) Recover(ctx context.Context, h runlog.Header, ops map[string]runlog.Op) (time.Duration, error) {
 	var open []runlog.Op
 	for _, id := range slices.Sorted(maps.Keys(ops)) {
@@ -34,6 +36,9 @@ func (e Executor) Recover(ctx context.Context, h runlog.Header, ops map[string]r
 	g.SetLimit(concurrentRecoveries)
 	for _, op := range open {
 		if left := e.leaseLeft(ctx, h.RunID, op); left > 0 {
+			if h.LockLost {
+				left = min(left, holderCheck)
+			}
 			mu.Lock()
 			wait = max(wait, left)
 			mu.Unlock()
@@ -81,5 +86,5 @@ func (e Executor) recover(ctx context.Context, h runlog.Header, op runlog.Op) (r
 		return runlog.Op{}, err
 	}
 	input.Attempt = op.Attempt
-	return e.Execute(ctx, Invocation{RunID: h.RunID, Wave: op.Wave, Epoch: h.Epoch, RunStatus: runlog.StatusSettling, Slice: recoverySlice}, input)
+	return e.Execute(ctx, Invocation{RunID: h.RunID, Wave: op.Wave, Epoch: h.Epoch, RunStatus: runlog.StatusSettling, Slice: recoverySlice, lockLost: h.LockLost}, input)
 }

@@ -98,6 +98,12 @@ func (l Locker) Take(ctx context.Context, r Run) (Result, error) {
 	return result, nil
 }
 
+// TakeAgain makes one attempt to take a lock that a run has lost. The run goes ahead of the line, because the state lacks its results.
+func (l Locker) TakeAgain(ctx context.Context, r Run) (Result, error) {
+	held, wait, err := l.acquire(ctx, r)
+	return Result{Taken: err == nil && held == nil && wait == 0, Held: held, Seconds: wait}, err
+}
+
 // Waiting describes the wait for a lock that was not taken. It names the holder's run only if this engine's log has it.
 func (l Locker) Waiting(ctx context.Context, result Result) runlog.Waiting {
 	why := runlog.Waiting{For: runlog.ForLock, Place: result.Ahead + 1}

@@ -78,7 +78,11 @@ func (h *handover) markExported(ctx context.Context) error {
 	if err != nil || s == nil {
 		return err
 	}
-	return h.root.Files().MarkExported(ctx, s.ID)
+	files, err := h.root.Writer(ctx)
+	if err != nil {
+		return err
+	}
+	return files.MarkExported(ctx, s.ID)
 }
 
 // begin adds the marker to each state, after checking that the names of the new stacks are free.

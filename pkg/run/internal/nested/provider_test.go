@@ -6,6 +6,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/model/stackstate"
 	"github.com/slipway-cdk/slipway/internal/testsupport/memory"
+	"github.com/slipway-cdk/slipway/internal/testsupport/testwriter"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/provider"
@@ -27,7 +28,7 @@ func TestANestedStackExistsAsLongAsItsState(t *testing.T) {
 	if done, err := p.result(t.Context(), req, runlog.Header{Stack: ref.StackRef, Command: runlog.CommandRollback}); err != nil || !done.Done {
 		t.Errorf("it was taken back to nothing: %+v, %v", done, err)
 	}
-	if _, err := p.States.Of(ref).Save(t.Context(), &state.Record{StackName: ref.Name, Region: ref.Region, Outputs: map[string]any{"O": "v"}}, ""); err != nil {
+	if _, err := testwriter.Of(t, p.States.Of(ref)).Save(t.Context(), &state.Record{StackName: ref.Name, Region: ref.Region, Outputs: map[string]any{"O": "v"}}, ""); err != nil {
 		t.Fatal(err)
 	}
 	if found, err := p.Read(t.Context(), req); err != nil || found.Attributes["Outputs.O"] != "v" {

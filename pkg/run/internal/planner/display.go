@@ -11,6 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
@@ -78,6 +79,9 @@ func Views(ctx context.Context, objects objectstore.Store, runID string) ([]plan
 	var file File
 	if runstore.IsAbsent(err) && runstore.Get(ctx, objects, runstore.PlanKey(runID), &file) == nil && len(file.Display.Changes) > 0 {
 		return []plan.StackView{{Changes: file.Display.Changes}}, nil
+	}
+	for i, v := range views.Views {
+		views.Views[i].StateETag = views.Bindings[runstore.StackID(runlog.StackRef{Account: v.Account, Region: v.Region, Name: v.Stack})].StateETag
 	}
 	return views.Views, err
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
+	"github.com/slipway-cdk/slipway/internal/model/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
@@ -38,10 +39,21 @@ type NestedJournals struct {
 	Objects objectstore.Store
 	Runs    runstore.Runs
 	Journal workingstate.Journal
+	// Parent is the writer of the run that needs the journals.
+	Parent stackstate.Writer
 }
 
-func (planner Planner) nestedJournals() NestedJournals {
-	return NestedJournals{Objects: planner.Objects, Runs: planner.Runs, Journal: planner.Journal}
+// journalReverted writes the changes of a nested stack's run to its journal, for the run that is about to revert them.
+func (planner Planner) journalReverted(ctx context.Context, runID, reverted string) error {
+	h, err := planner.Runs.Header(ctx, runID)
+	if err != nil {
+		return err
+	}
+	files, err := planner.Runs.Writer(ctx, planner.States.Of(h.State()), h)
+	if err != nil {
+		return err
+	}
+	return NestedJournals{Objects: planner.Objects, Runs: planner.Runs, Journal: planner.Journal, Parent: files}.writeRun(ctx, reverted, false)
 }
 
 // Write writes the rollback journals of all nested stacks that the given operations have created or updated, recursively.
@@ -95,7 +107,7 @@ func (p NestedJournals) writeRun(ctx context.Context, runID string, deep bool) e
 		seg.PreviousOutputs = &file.Before.Outputs
 		seg.PreviousReads = &file.Before.Reads
 	}
-	return p.Journal.Append(ctx, h, seg)
+	return p.Journal.Append(ctx, p.Parent.Nested(h.State()), seg)
 }
 
 // setRestoredValues stores in f the outputs and cross-stack reads that a nested stack has after a complete rollback. If the rollback

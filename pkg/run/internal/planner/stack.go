@@ -207,7 +207,7 @@ func (planner Planner) Stack(ctx context.Context, req request.Request, s request
 			passed = *s.Passed
 		}
 		if passed.Of != "" {
-			if err := planner.nestedJournals().writeRun(ctx, passed.Of, false); err != nil {
+			if err := planner.journalReverted(ctx, req.RunID, passed.Of); err != nil {
 				return nil, nil, err
 			}
 		}
@@ -216,6 +216,9 @@ func (planner Planner) Stack(ctx context.Context, req request.Request, s request
 			return p, append(warnings, typeDiags...).InStack(s.Name), nil
 		}
 		of := passed.Deployments
+		if s.Passed == nil {
+			of = req.Reverts
+		}
 		if of == nil {
 			of = []string{cmp.Or(passed.Of, passed.Deployment)}
 		}

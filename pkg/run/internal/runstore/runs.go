@@ -36,9 +36,9 @@ func (r Runs) Header(ctx context.Context, runID string) (runlog.Header, error) {
 	return h, nil
 }
 
-// UncachedHeader reads a run's header from the store, even if this process has cached it. Use it for a check that must see a fence that is
+// uncachedHeader reads a run's header from the store, even if this process has cached it. Use it for a check that must see a fence that is
 // already stored.
-func (r Runs) UncachedHeader(ctx context.Context, runID string) (h runlog.Header, err error) {
+func (r Runs) uncachedHeader(ctx context.Context, runID string) (h runlog.Header, err error) {
 	if r.Uncached != nil {
 		h, err = r.Uncached(ctx, runID)
 	} else {
@@ -81,4 +81,18 @@ func (r Runs) Running(ctx context.Context, h runlog.Header) (bool, error) {
 		return false, nil
 	}
 	return held.Owner == h.Owner, err
+}
+
+// Writer returns the writer of a stack's files, or state.ErrLockLost unless the run holds the stack's lock.
+func (r Runs) Writer(ctx context.Context, files stackstate.Files, h runlog.Header) (stackstate.Writer, error) {
+	return files.Writer(ctx, r.fence(h))
+}
+
+// CheckFence is the check of stackstate.Writer, for a run that has just taken its lock.
+func (r Runs) CheckFence(ctx context.Context, h runlog.Header) (runlog.Header, error) {
+	return r.fence(h).CheckFence(ctx)
+}
+
+func (r Runs) fence(h runlog.Header) stackstate.Fence {
+	return stackstate.Fence{Run: h, Read: r.uncachedHeader}
 }

@@ -33,3 +33,11 @@ const CodeUnresolvable = "Unresolvable"
 
 // CodeNotInvoked is the error code of an operation whose function has never run.
 const CodeNotInvoked = "NotInvoked"
+
+// ReasonNotRepeated is the reason of an update or a delete that a recovery has not sent again. It may have taken effect.
+const ReasonNotRepeated = "its outcome is unknown, because the run has lost its lock"
+
+// NotRepeated reports whether the operation has ended with ReasonNotRepeated.
+func NotRepeated(op runlog.Op) bool {
+	return op.Status == runlog.OpSkipped && op.Reason == ReasonNotRepeated
+}

@@ -49,8 +49,7 @@ func (c Closer) Stack(ctx context.Context, h *runlog.Header) (runlog.Result, err
 	if err := runstore.Get(ctx, c.Objects, runstore.PlanKey(h.RunID), &file); err != nil {
 		return "", err
 	}
-	lock, err := c.States.Of(h.State()).Attach(ctx, h.Owner)
-	if err != nil {
+	if err := c.Attach(ctx, *h); err != nil {
 		return "", err
 	}
 	ws, err := workingstate.Load(ctx, c.States.Of(h.State()))
@@ -62,7 +61,7 @@ func (c Closer) Stack(ctx context.Context, h *runlog.Header) (runlog.Result, err
 	if _, ws.JournalETag, err = c.States.Of(h.State()).LoadJournal(ctx); err != nil && !state.IsNotFound(err) {
 		return "", err
 	}
-	if err := c.confirmLock(ctx, lock, ws, *h); err != nil {
+	if err := c.confirmLock(ctx, ws, *h); err != nil {
 		return "", err
 	}
 	ops, err := c.Runs.Operations(ctx, h.RunID)

@@ -47,7 +47,7 @@ func (c Closer) finishReplay(ctx context.Context, h *runlog.Header, req request.
 			return result, err
 		}
 	}
-	left, err := c.Journal.Pop(ctx, h.State(), file.Replay, ops)
+	left, err := c.Journal.Pop(ctx, c.Files, file.Replay, ops)
 	if err != nil || left > 0 || !file.Replay.Initial || !ws.Empty() || ws.Group.HasLeftovers() {
 		return result, err
 	}
@@ -84,17 +84,17 @@ func (c Closer) finishEmptyStack(ctx context.Context, h *runlog.Header, ws *work
 // deleteStackFiles deletes the rollback journal, the state and the sidecar of an empty stack, in that order. A journal does not name its
 // account, so one that outlived the other two would be taken for the journal of the next stack at this address.
 func (c Closer) deleteStackFiles(ctx context.Context, h *runlog.Header, ws *workingstate.State) error {
-	if err := ws.SaveRetainedAssets(ctx, c.States.Of(h.State())); err != nil {
+	if err := ws.SaveRetainedAssets(ctx, c.Files); err != nil {
 		return err
 	}
-	if err := c.deleteInstanceFiles(ctx, ws, h.State()); err != nil {
+	if err := c.deleteInstanceFiles(ctx, ws); err != nil {
 		return err
 	}
 	if err := c.dropJournal(ctx, h, ws); err != nil {
 		return err
 	}
 	if ws.Persisted != nil {
-		if err := c.States.Of(h.State()).Delete(ctx, ws.StateETag); err != nil {
+		if err := c.Files.Delete(ctx, ws.StateETag); err != nil {
 			return err
 		}
 		ws.StateETag = ""
@@ -102,18 +102,18 @@ func (c Closer) deleteStackFiles(ctx context.Context, h *runlog.Header, ws *work
 	if ws.SidecarETag == "" {
 		return nil
 	}
-	return c.States.Of(h.State()).DeleteSidecar(ctx, ws.SidecarETag)
+	return c.Files.DeleteSidecar(ctx, ws.SidecarETag)
 }
 
 // deleteInstanceFiles deletes the token and instance files that cdkd stores next to a state. It runs before the state is deleted.
-func (c Closer) deleteInstanceFiles(ctx context.Context, ws *workingstate.State, ref runlog.StateAddress) error {
+func (c Closer) deleteInstanceFiles(ctx context.Context, ws *workingstate.State) error {
 	if ws.Persisted == nil {
 		return nil
 	}
 	var both errgroup.Group
-	both.Go(func() error { return c.States.Of(ref).DeleteTokens(ctx) })
+	both.Go(func() error { return c.Files.DeleteTokens(ctx) })
 	if ws.Persisted.StackInstanceID != "" {
-		both.Go(func() error { return c.States.Of(ref).DeleteInstance(ctx) })
+		both.Go(func() error { return c.Files.DeleteInstance(ctx) })
 	}
 	return both.Wait()
 }
@@ -127,7 +127,7 @@ func (c Closer) dropJournal(ctx context.Context, h *runlog.Header, ws *workingst
 	if err := c.dropNested(ctx, h.State(), ws.Record); err != nil {
 		return err
 	}
-	return c.States.Of(h.State()).DeleteJournal(ctx, ws.JournalETag)
+	return c.Files.DeleteJournal(ctx, ws.JournalETag)
 }
 
 // retained returns the resources that a destroy has retained.
@@ -158,9 +158,9 @@ func (c Closer) reportDestroyed(ctx context.Context, h *runlog.Header, ws *worki
 	if ws.Persisted == nil {
 		return
 	}
-	problems := []error{c.States.Of(h.State()).Unregister(ctx)}
+	problems := []error{c.Files.Unregister(ctx)}
 	if ws.Persisted.StackInstanceID != "" && (len(kept) > 0 || !ws.Group.Preview) {
-		problems = append(problems, c.States.Of(h.State()).KeepRetained(ctx, kept))
+		problems = append(problems, c.Files.KeepRetained(ctx, kept))
 	}
 	for _, err := range problems {
 		if err != nil {

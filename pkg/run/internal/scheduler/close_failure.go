@@ -53,7 +53,7 @@ func (c Closer) finishFailure(ctx context.Context, h *runlog.Header, file planne
 			return err
 		}
 	}
-	return c.States.Of(h.State()).AppendSegment(ctx, seg)
+	return c.Journal.Replace(ctx, c.Files, seg)
 }
 
 // completeRollback reverts the adoption of orphans, and the new imports of the reverted runs. Neither is an operation, so the rollback's
@@ -100,5 +100,5 @@ func (c Closer) finishCancelled(ctx context.Context, h runlog.Header, file plann
 	if err := c.pending().Write(ctx, ops); err != nil {
 		return err
 	}
-	return c.Journal.AppendInterrupted(ctx, h, file.Plan, file.Initial, ops)
+	return c.Journal.AppendInterrupted(ctx, c.Files, h, file.Plan, file.Initial, ops)
 }

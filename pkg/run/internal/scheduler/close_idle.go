@@ -2,11 +2,8 @@ package scheduler
 
 import (
 	"context"
-	"errors"
 	"slices"
-	"sync/atomic"
 
-	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/planner"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
@@ -19,12 +16,8 @@ import (
 // reason, the stack is unchanged and the run must continue in the normal way.
 func (c Closer) Idle(ctx context.Context, h runlog.Header, req request.Request, file planner.File, record string) (_ runlog.Header, ok bool) {
 	ctx = req.Stacks[0].Acting(ctx, h.RunID)
-	files := &readOnly{}
-	states := c.States.Through(func(objects objectstore.Store) objectstore.Store {
-		files.Store = objects
-		return files
-	})
-	c.States, c.Journal.States = states, states
+	var attempted func() bool
+	c.States, c.Files, attempted = c.States.DryRun(h.State())
 	ws, err := workingstate.Load(ctx, c.States.Of(h.State()))
 	if err != nil || ws.StateETag != record || len(ws.Cleanup) > 0 {
 		return h, false
@@ -35,24 +28,5 @@ func (c Closer) Idle(ctx context.Context, h runlog.Header, req request.Request, 
 	h.Diagnostics = slices.Clone(file.Warnings)
 	c.Verdict(&h, file, nil)
 	err = c.finishDeploy(ctx, &h, req, file, nil, ws)
-	return h, err == nil && !files.writeAttempted.Load()
-}
-
-// readOnly is a store that rejects writes and records that one was attempted.
-type readOnly struct {
-	objectstore.Store
-	writeAttempted atomic.Bool
-}
-
-var errUnlocked = errors.New("that needs the lock of the stack")
-
-// Put implements objectstore.Store.
-func (s *readOnly) Put(ctx context.Context, key string, _ []byte, cond objectstore.Condition) (string, error) {
-	return "", s.Delete(ctx, key, cond)
-}
-
-// Delete implements objectstore.Store.
-func (s *readOnly) Delete(context.Context, string, objectstore.Condition) error {
-	s.writeAttempted.Store(true)
-	return errUnlocked
+	return h, err == nil && !attempted()
 }

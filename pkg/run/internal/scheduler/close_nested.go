@@ -17,7 +17,7 @@ import (
 
 // pending returns the writer of the rollback journals of nested stacks.
 func (c Closer) pending() planner.NestedJournals {
-	return planner.NestedJournals{Objects: c.Objects, Runs: c.Runs, Journal: c.Journal}
+	return planner.NestedJournals{Objects: c.Objects, Runs: c.Runs, Journal: c.Journal, Parent: c.Files}
 }
 
 // countNested adds up the counts of the runs of nested stacks.
@@ -49,7 +49,7 @@ func (c Closer) dropNested(ctx context.Context, ref runlog.StateAddress, rec *st
 		_, etag, err := c.States.Of(inner).LoadJournal(ctx)
 		switch {
 		case err == nil:
-			err = c.States.Of(inner).DeleteJournal(ctx, etag)
+			err = c.Files.Nested(inner).DeleteJournal(ctx, etag)
 		case state.IsNotFound(err):
 			err = nil
 		}

@@ -32,11 +32,7 @@ func (c Closer) leaveGroup(ctx context.Context, h runlog.Header, name string) er
 	return stackgroup.Index{Objects: c.Objects, States: c.States}.Update(ctx, func(all stackgroup.Groups) error {
 		all.Remove(name, h.Stack)
 		// The lock is confirmed after the index is read, so that a suspended process can't remove the entry of a later deploy.
-		lock, err := c.States.Of(h.State()).Attach(ctx, h.Owner)
-		if err != nil {
-			return err
-		}
-		return lock.Renew(ctx)
+		return c.Files.Confirm(ctx)
 	})
 }
 

@@ -2,6 +2,7 @@ package scheduler
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -33,6 +34,15 @@ type StateWriter struct {
 	Unsaved int
 	// ReadsLock is true if every read of a lock reaches the store. A process that carries a whole run may remember its lock instead.
 	ReadsLock bool
+
+	// Files is set by Attach.
+	Files stackstate.Writer
+}
+
+// Attach lets w write for a run. It returns state.ErrLockLost unless the run holds the lock of its stack.
+func (w *StateWriter) Attach(ctx context.Context, h runlog.Header) (err error) {
+	w.Files, err = w.Runs.Writer(ctx, w.States.Of(h.State()), h)
+	return err
 }
 
 // renewAfter is the age at which a lock is renewed even if nothing else requires that. A process that remembers its lock learns of a
@@ -46,26 +56,26 @@ const (
 // while another run worked on the stack stops here. If it is suspended later, the ETags keep it from overwriting that run's files.
 //
 // The files that the run has saved itself need no such proof. It is then enough that the lock was just read or written.
-func (w StateWriter) confirmLock(ctx context.Context, lock *state.Lock, ws *workingstate.State, h runlog.Header) error {
+func (w StateWriter) confirmLock(ctx context.Context, ws *workingstate.State, h runlog.Header) error {
 	own := ws.StateETag != "" && ws.StateETag == h.StateETag && ws.SidecarETag == h.SidecarETag && ws.JournalETag == ""
 	maxAge := renewRememberedAfter
 	if w.ReadsLock {
 		maxAge = renewAfter
 	}
-	if left := time.UnixMilli(lock.Info().ExpiresAt).Sub(w.Clock.Now()); own && left > state.LockTTL-maxAge {
+	if own && w.Clock.Now().Sub(w.Files.Confirmed()) < maxAge {
 		return nil
 	}
-	return lock.Renew(ctx)
+	return w.Files.Confirm(ctx)
 }
 
 // Save saves the state if it has changed. If the save has created the state file, Save checks that the run was not fenced meanwhile.
 func (w StateWriter) Save(ctx context.Context, ws *workingstate.State, h runlog.Header, gen state.Generation) error {
-	saved, err := ws.Save(ctx, w.States.Of(h.State()), w.Clock.Now(), h.RunID, gen)
+	saved, err := ws.Save(ctx, w.Files, w.Clock.Now(), h.RunID, gen)
 	if err != nil || !saved.First {
 		return err
 	}
 	if ws.Claimed {
-		if err := w.States.Of(h.State()).DeleteInstance(ctx); err != nil {
+		if err := w.Files.DeleteInstance(ctx); err != nil {
 			return err
 		}
 	}
@@ -104,11 +114,11 @@ func (w StateWriter) Due(ws *workingstate.State, planned int) bool {
 //
 // The state is not simply deleted, because the process that fenced the run may already rely on it.
 func (w StateWriter) checkFirstSave(ctx context.Context, ws *workingstate.State, h runlog.Header, existed bool) error {
-	now, err := w.Runs.UncachedHeader(ctx, h.RunID)
-	if err != nil {
+	now, err := w.Files.CheckFence(ctx)
+	fenced := errors.Is(err, runlog.ErrFenced)
+	if err != nil && !fenced {
 		return err
 	}
-	fenced := now.Status != h.Status || now.Epoch != h.Epoch
 	removed := fenced && !existed && now.Status == runlog.StatusClosed && now.StateETag != ws.StateETag
 	if !fenced && h.StateETag == "" {
 		return nil
@@ -123,7 +133,7 @@ func (w StateWriter) checkFirstSave(ctx context.Context, ws *workingstate.State,
 		}
 	}
 	if len(ws.Record.Resources) != len(ws.Persisted.Resources) {
-		if ws.StateETag, err = w.States.Of(h.State()).Save(ctx, ws.Record, ws.StateETag); err != nil {
+		if ws.StateETag, err = w.Files.Save(ctx, ws.Record, ws.StateETag); err != nil {
 			return fmt.Errorf("reverting a part of the state of stack %s: %w", h.Stack.Name, err)
 		}
 		ws.Persisted = ws.Record
@@ -133,7 +143,7 @@ func (w StateWriter) checkFirstSave(ctx context.Context, ws *workingstate.State,
 		return nil
 	}
 	if ws.Empty() {
-		if err := w.States.Of(h.State()).Delete(ctx, ws.StateETag); err != nil {
+		if err := w.Files.Delete(ctx, ws.StateETag); err != nil {
 			return fmt.Errorf("reverting the state of stack %s: %w", h.Stack.Name, err)
 		}
 	}

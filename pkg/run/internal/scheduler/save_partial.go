@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/retry"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
@@ -13,11 +14,13 @@ import (
 )
 
 // recordPartialUpdates records which properties have already changed for each update whose run ended between two attempts. The executor
-// does this only after the last attempt.
+// does this only after the last attempt. The properties of an update with an unknown outcome are marked as unsettled.
 func (w StateWriter) recordPartialUpdates(ctx context.Context, h runlog.Header, ops map[string]runlog.Op, ws *workingstate.State) error {
 	for _, id := range slices.Sorted(maps.Keys(ops)) {
 		op := ops[id]
-		if !runstore.MayHaveUpdated(op) || !retry.Due(op) {
+		unknown := runstore.NotRepeated(op) && op.Action == string(plan.ActionUpdate)
+		betweenAttempts := runstore.MayHaveUpdated(op) && retry.Due(op)
+		if !unknown && !betweenAttempts {
 			continue
 		}
 		in, err := w.Waves.Operation(ctx, h.RunID, op.Wave, id)
@@ -28,7 +31,11 @@ func (w StateWriter) recordPartialUpdates(ctx context.Context, h runlog.Header, 
 		if err != nil {
 			return err
 		}
-		if current := ws.Record.Resources[op.LogicalID]; workingstate.SameResource(current, before) {
+		switch current := ws.Record.Resources[op.LogicalID]; {
+		case !workingstate.SameResource(current, before):
+		case unknown:
+			ws.Unsettle(op, in.Recordable())
+		default:
 			found, err := w.Live.Read(ctx, h.Stack, current, provider.Request{})
 			if err == nil && found.Properties == nil {
 				continue

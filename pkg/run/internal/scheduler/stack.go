@@ -51,15 +51,14 @@ type StackTurn struct {
 
 // Decide confirms the lock, folds results, saves the state, and chooses the next wave.
 func (s *StackTurn) Decide(ctx context.Context) (step.Step, error) {
-	lock, err := s.States.Of(s.Header.State()).Attach(ctx, s.Header.Owner)
-	if err != nil {
+	if err := s.Writer.Attach(ctx, s.Header); err != nil {
 		return step.Step{}, err
 	}
 	s.inputs = map[string]runstore.OperationInput{}
 	if err := s.begin(ctx); err != nil {
 		return step.Step{}, err
 	}
-	if err := s.Writer.confirmLock(ctx, lock, s.working, s.Header); err != nil {
+	if err := s.Writer.confirmLock(ctx, s.working, s.Header); err != nil {
 		return step.Step{}, err
 	}
 	if s.Number == 1 {

@@ -53,7 +53,11 @@ func PruneEvents(ctx context.Context, s *Session) error {
 		s.Again(0)
 		return nil
 	}
-	return st.Files().ForgetDeployments(ctx, ids[0])
+	files, err := st.Writer(ctx)
+	if err != nil {
+		return err
+	}
+	return files.ForgetDeployments(ctx, ids[0])
 }
 
 // prunable selects the runs to prune among those that have ended and still have events. Run IDs start with a timestamp, so they sort by

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/model/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/lock"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
@@ -149,4 +150,32 @@ func (r Runner) release(ctx context.Context, h runlog.Header, refs []runlog.Stat
 		}
 	}
 	return nil
+}
+
+// Writer returns the writer of the stack's files. It fails if the run has lost the stack's lock.
+func (st *Stack) Writer(ctx context.Context) (stackstate.Writer, error) {
+	return st.session.Planner.Runs.Writer(ctx, st.Files(), st.session.header)
+}
+
+// pendingWriter returns the writer for a change that the task file has recorded. Such a change has to be completed, so a lock that was
+// removed by force is taken again.
+func (s *Session) pendingWriter(ctx context.Context, at runlog.StateAddress) (stackstate.Writer, error) {
+	files := s.Planner.States.Of(at)
+	w, err := s.Planner.Runs.Writer(ctx, files, s.header)
+	if !errors.Is(err, state.ErrLockLost) {
+		return w, err
+	}
+	r := lock.RunOf(s.header)
+	r.Stack = at
+	if _, err := s.runner.Locker.TakeAgain(ctx, r); err != nil {
+		return w, err
+	}
+	if w, err = s.Planner.Runs.Writer(ctx, files, s.header); err != nil {
+		return w, err
+	}
+	now, err := w.CheckFence(ctx)
+	if now.Status == runlog.StatusClosed {
+		err = errors.Join(err, s.runner.Unlock(ctx, now))
+	}
+	return w, err
 }

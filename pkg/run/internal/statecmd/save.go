@@ -161,14 +161,16 @@ func (s *Session) loadUnchanged(ctx context.Context) ([]*workingstate.State, err
 
 // write applies a change, or the part of it that an interrupted turn has left.
 func (s *Session) write(ctx context.Context, c change, l *workingstate.State) error {
-	files := s.Planner.States.Of(c.Stack)
+	files, err := s.pendingWriter(ctx, c.Stack)
+	if err != nil {
+		return err
+	}
 	name := c.Stack.Name
 	region := c.Stack.Region
 	var exports map[string]any
 	if c.Record != nil {
 		exports = c.Record.ResolvedExports()
 	}
-	var err error
 	if c.Record == nil {
 		err = remove(ctx, s.Planner.Objects, files, l)
 	} else if l.StateETag == c.From {
@@ -195,7 +197,7 @@ func (s *Session) write(ctx context.Context, c change, l *workingstate.State) er
 }
 
 // remove deletes the files of a stack, except for its history.
-func remove(ctx context.Context, objects objectstore.Store, files stackstate.Files, l *workingstate.State) error {
+func remove(ctx context.Context, objects objectstore.Store, files stackstate.Writer, l *workingstate.State) error {
 	if err := l.SaveRetainedAssets(ctx, files); err != nil {
 		return err
 	}

@@ -307,8 +307,13 @@ func (c *scrubbing) journal(ctx context.Context) (changed bool, err error) {
 			scrub("", nil, c.outputs, &seg.PreviousOutputs.Outputs)
 		}
 	}
-	if changed && !c.DryRun {
-		_, err = c.stack.Files().ReplaceJournal(ctx, j, etag)
+	if !changed || c.DryRun {
+		return changed, nil
 	}
+	files, err := c.stack.Writer(ctx)
+	if err != nil {
+		return false, err
+	}
+	_, err = files.ReplaceJournal(ctx, j, etag)
 	return changed, err
 }

@@ -204,7 +204,7 @@ func (ws *State) assetsNeedWrite(use *state.AssetUse) bool {
 
 // SaveRetainedAssets must be called before the state and the sidecar are deleted. It stores the assets of the resources that outlive
 // them, which include all that are still in the state. It sends no request if there are none.
-func (ws *State) SaveRetainedAssets(ctx context.Context, files stackstate.Files) error {
+func (ws *State) SaveRetainedAssets(ctx context.Context, files stackstate.Writer) error {
 	use, err := ws.storedAssets()
 	if err != nil {
 		return err

@@ -9,7 +9,6 @@ import (
 	"github.com/slipway-cdk/slipway/internal/model/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/plan"
-	"github.com/slipway-cdk/slipway/pkg/run/acting"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -28,28 +27,32 @@ type Journal struct {
 
 // Append adds a run's segment to the stack's rollback journal. It is idempotent. If the run already has a segment that one is kept, because
 // it says what the run had done when it failed.
-//
-// It returns runlog.ErrFenced if another process has ended the run that ctx acts for. A later run may then have removed the segment, and
+func (j Journal) Append(ctx context.Context, files stackstate.Writer, seg state.Segment) error {
+	return writeSegment(ctx, files, seg, false)
+}
+
+// Replace is like Append, but replaces the segment that the run already has.
+func (j Journal) Replace(ctx context.Context, files stackstate.Writer, seg state.Segment) error {
+	return writeSegment(ctx, files, seg, true)
+}
+
+// writeSegment returns runlog.ErrFenced if another process has taken the writer's run over. A later run may then have removed the segment, and
 // writing it again would offer to roll back changes that are long settled.
-func (j Journal) Append(ctx context.Context, h runlog.Header, seg state.Segment) error {
-	files := j.States.Of(h.State())
+func writeSegment(ctx context.Context, files stackstate.Writer, seg state.Segment, replace bool) error {
 	journal, etag, err := files.LoadJournal(ctx)
 	if state.IsNotFound(err) {
-		journal = &state.Journal{StackName: h.Stack.Name, Region: h.Stack.Region}
+		journal = &state.Journal{StackName: files.Name, Region: files.Region}
 	} else if err != nil {
 		return err
 	}
-	if slices.ContainsFunc(journal.Segments, func(old state.Segment) bool { return old.RunID == h.RunID }) {
+	sameRun := func(old state.Segment) bool { return old.RunID == seg.RunID }
+	if !replace && slices.ContainsFunc(journal.Segments, sameRun) {
 		return nil
 	}
-	writer, err := j.Runs.UncachedHeader(ctx, acting.Of(ctx).RunID)
-	if err != nil {
+	if _, err := files.CheckFence(ctx); err != nil {
 		return err
 	}
-	if writer.Result != "" {
-		return fmt.Errorf("run %s: %w", writer.RunID, runlog.ErrFenced)
-	}
-	journal.Segments = append(journal.Segments, seg)
+	journal.Segments = append(slices.DeleteFunc(journal.Segments, sameRun), seg)
 	_, err = files.ReplaceJournal(ctx, journal, etag)
 	return err
 }
@@ -142,7 +145,7 @@ func (j Journal) failed(ctx context.Context, h runlog.Header, op runlog.Op, befo
 
 // AppendInterrupted adds the segment of an interrupted deploy. It lists only the completed operations, and is not written if there are
 // none.
-func (j Journal) AppendInterrupted(ctx context.Context, h runlog.Header, of plan.Plan, initial bool, ops map[string]runlog.Op) error {
+func (j Journal) AppendInterrupted(ctx context.Context, files stackstate.Writer, h runlog.Header, of plan.Plan, initial bool, ops map[string]runlog.Op) error {
 	seg, err := j.Segment(ctx, h, of, initial, ops, state.ReasonInterrupted)
 	if err != nil {
 		return err
@@ -151,12 +154,12 @@ func (j Journal) AppendInterrupted(ctx context.Context, h runlog.Header, of plan
 	if len(seg.Operations) == 0 {
 		return nil
 	}
-	return j.Append(ctx, h, seg)
+	return j.Append(ctx, files, seg)
 }
 
 // Pop removes the segments that have been rolled back completely from the journal, and returns how many are left. It is idempotent, and
 // keeps a segment that another process has added in the meantime.
-func (j Journal) Pop(ctx context.Context, ref runlog.StateAddress, r *plan.Replay, ops map[string]runlog.Op) (int, error) {
+func (j Journal) Pop(ctx context.Context, files stackstate.Writer, r *plan.Replay, ops map[string]runlog.Op) (int, error) {
 	open := map[plan.SegmentID]bool{}
 	for i, id := range r.Segments {
 		for _, entry := range r.Entries {
@@ -166,7 +169,7 @@ func (j Journal) Pop(ctx context.Context, ref runlog.StateAddress, r *plan.Repla
 		}
 	}
 	for range 5 {
-		journal, etag, err := j.States.Of(ref).LoadJournal(ctx)
+		journal, etag, err := files.LoadJournal(ctx)
 		if state.IsNotFound(err) {
 			return 0, nil
 		}
@@ -181,10 +184,10 @@ func (j Journal) Pop(ctx context.Context, ref runlog.StateAddress, r *plan.Repla
 		if len(journal.Segments) == n {
 			return n, nil
 		}
-		_, err = j.States.Of(ref).ReplaceJournal(ctx, journal, etag)
+		_, err = files.ReplaceJournal(ctx, journal, etag)
 		if err == nil || !errors.Is(err, state.ErrModified) {
 			return len(journal.Segments), err
 		}
 	}
-	return 0, fmt.Errorf("taking replayed segments out of the rollback journal of stack %s: %w", ref.Name, state.ErrModified)
+	return 0, fmt.Errorf("taking replayed segments out of the rollback journal of stack %s: %w", files.Name, state.ErrModified)
 }

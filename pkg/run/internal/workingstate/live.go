@@ -70,16 +70,30 @@ func AfterFailedUpdate(before *state.Resource, recorded, sent, live map[string]a
 		after.Properties = appliedProperties(before.Properties, before.ObservedProperties, recorded, sent, live)
 	case provider.IsNotFound(readErr) || provider.IsUnsupported(readErr):
 	default:
-		for _, name := range collections.UnionKeys(before.Properties, recorded) {
-			if !reflect.DeepEqual(before.Properties[name], recorded[name]) && !slices.Contains(after.UnsettledProperties, name) {
-				after.UnsettledProperties = append(slices.Clip(after.UnsettledProperties), name)
-			}
-		}
+		after = unsettled(after, recorded)
 	}
 	if reflect.DeepEqual(&after, before) {
 		return nil
 	}
 	return &after
+}
+
+// unsettled returns an entry in which the properties that differ from those of an update are marked as unsettled.
+func unsettled(r state.Resource, recorded map[string]any) state.Resource {
+	for _, name := range collections.UnionKeys(r.Properties, recorded) {
+		if !reflect.DeepEqual(r.Properties[name], recorded[name]) && !slices.Contains(r.UnsettledProperties, name) {
+			r.UnsettledProperties = append(slices.Clip(r.UnsettledProperties), name)
+		}
+	}
+	return r
+}
+
+// Unsettle records that an update may have taken effect or may still do so. The next deploy sends its properties and secrets, whichever
+// values the template has.
+func (ws *State) Unsettle(op runlog.Op, recorded map[string]any) {
+	ws.Record.Resources[op.LogicalID] = new(unsettled(*ws.Record.Resources[op.LogicalID], recorded))
+	ws.Changed = true
+	ws.invalidateDigests(op)
 }
 
 // appliedProperties returns the properties of a resource after an update that may have been applied in part. It starts from before, and

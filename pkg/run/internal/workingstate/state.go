@@ -173,7 +173,7 @@ type Saved struct{ First, Existed bool }
 
 // Save writes the sidecar and then the state. It writes only the sidecar if the state is unchanged, and nothing if both are. gen is what
 // the sidecar will store about this state.
-func (ws *State) Save(ctx context.Context, files stackstate.Files, now time.Time, runID string, gen state.Generation) (Saved, error) {
+func (ws *State) Save(ctx context.Context, files stackstate.Writer, now time.Time, runID string, gen state.Generation) (Saved, error) {
 	var done Saved
 	assets, err := ws.assetsToSave()
 	if err != nil {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/model/stackstate"
 	"github.com/slipway-cdk/slipway/internal/testsupport/memory"
+	"github.com/slipway-cdk/slipway/internal/testsupport/testwriter"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
@@ -20,9 +21,9 @@ func TestASaveThatLosesARaceKeepsThePendingDeletionsOfTheWinner(t *testing.T) {
 		}
 	}
 	stack := runlog.StackRef{Account: "111111111111", Region: "eu-west-1", Name: "S"}
-	files := stackstate.New(&state.Store{Objects: &memory.Objects{}}, nil).Of(runlog.StateAddress{StackRef: stack})
+	files := testwriter.Of(t, stackstate.New(&state.Store{Objects: &memory.Objects{}}, nil).Of(runlog.StateAddress{StackRef: stack}))
 	load := func() *State {
-		ws, err := Load(ctx, files)
+		ws, err := Load(ctx, files.Files)
 		must(ws, err)
 		return ws
 	}

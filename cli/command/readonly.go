@@ -1,0 +1,74 @@
+package command
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/slipway-cdk/slipway/internal/core/interrupted"
+	"github.com/slipway-cdk/slipway/pkg/clock"
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/plane"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+)
+
+// reportInterrupted names the interrupted runs of the stacks that a listing shows.
+func (env *environment) reportInterrupted(ctx context.Context, p Plane, shown func(runlog.Header) bool) {
+	findDead := p.Capabilities().Dead
+	if findDead == nil {
+		return
+	}
+	dead, _ := findDead(ctx) // A run that can't be checked is listed as it is stored.
+	for _, h := range dead {
+		if h.Kind == runlog.KindStack && shown(h) {
+			env.streams.Notice("%s", interrupted.Notice(h))
+		}
+	}
+}
+
+// readOnlyPlane reports the interrupted runs that its Plane would recover.
+type readOnlyPlane struct {
+	Plane
+	env *environment
+}
+
+// Capabilities implements Plane.
+func (p readOnlyPlane) Capabilities() plane.Capabilities {
+	can := p.Plane.Capabilities()
+	can.Recover = func(ctx context.Context, stacks func(runlog.StackRef) bool) error {
+		p.env.reportInterrupted(ctx, p.Plane, func(h runlog.Header) bool { return stacks(h.Stack) })
+		return nil
+	}
+	return can
+}
+
+// deadCheck is how often a watcher checks that the run's process is alive.
+const deadCheck = 2 * time.Second
+
+// Wait implements Plane.
+func (p readOnlyPlane) Wait(ctx context.Context, runID string) (runlog.Header, error) {
+	can := p.Plane.Capabilities()
+	if can.Recover == nil {
+		return p.Plane.Wait(ctx, runID)
+	}
+	for {
+		h, err := p.Log().Header(ctx, runID)
+		if err != nil {
+			return h, fmt.Errorf("reading the header of run %s: %w", runID, err)
+		}
+		if h.Status == runlog.StatusClosed {
+			return h, nil
+		}
+		dead, _ := can.Dead(ctx) // A run that can't be checked counts as alive.
+		if slices.ContainsFunc(dead, func(d runlog.Header) bool { return d.RunID == h.Root }) {
+			return h, diag.Diagnostics{{
+				Severity: diag.Error, Summary: "the run was interrupted", Detail: "its process has ended, and the state may lack what it has created, changed or deleted",
+				Next: "Run its command again, or recover it with `slipway cancel " + runID + "`.",
+			}}
+		}
+		if err := (clock.Real{}).Sleep(ctx, deadCheck); err != nil {
+			return h, err
+		}
+	}
+}
