@@ -15,11 +15,10 @@ import (
 func (pl *executionHost) enableWriteBehind() {
 	pl.writer = pl.w.process(pl.p.name + " writes")
 	pl.writer.machine = pl
-	pl.writer.noDelays = true
 	pl.writer.writesBehind = true
 	pl.adopt(pl.writer)
 	pl.writeBehind = behind.New(functionroles.Guard{Errorf: pl.w.denied}.Objects(pl.w.objectsOf(pl.writer)), pl.writer, writeorder.Kind)
-	pl.writeBehind.Lost = pl.logCache.Lost
+	pl.writeBehind.Lost = pl.loseRun
 	pl.log = &objects.Store{Objects: pl.writeBehind, Clock: pl.writer, Mark: pl.w.writeIDGenerator(pl.writer, pl.p.name)}
 }
 

@@ -164,6 +164,7 @@ func (c *cloud) get(typ, id string) *liveResource { return c.live[typ+" "+id] }
 
 func (c *cloud) change(ctx context.Context, t *liveResource, props map[string]any) {
 	c.w.watchChange(ctx)
+	c.w.watchExisting(ctx, t)
 	c.checkImports(t.typ, props)
 	c.checkSentSecret(t.typ, props)
 	c.mutations++
@@ -172,6 +173,7 @@ func (c *cloud) change(ctx context.Context, t *liveResource, props map[string]an
 
 func (c *cloud) remove(ctx context.Context, t *liveResource) {
 	c.w.watchChange(ctx)
+	c.w.watchExisting(ctx, t)
 	c.w.noteCleanup(t)
 	if t.name != "" {
 		c.freed[t.typ+" "+t.name] = c.w.s.time()

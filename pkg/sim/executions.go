@@ -232,7 +232,7 @@ func (pl *executionHost) runHandler(ctx context.Context, inv *process, function 
 		if function == rolloutFunction {
 			defer inv.ignorePanicIfDead()
 		}
-		body, err := pl.handler(e, inv, function)(ctx, payload)
+		body, err := pl.handler(e, inv, function)(context.WithValue(ctx, functionKey{}, function), payload)
 		var failed *run.HandlerError
 		if errors.As(err, &failed) {
 			err = &asl.FunctionError{Type: failed.Name, Message: failed.Error()}

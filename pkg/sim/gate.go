@@ -38,6 +38,9 @@ type process struct {
 	reads, writes []runlog.StackRef
 	// writesBehind is true for the background writer of a --direct process. It writes on behalf of all other callers in that process.
 	writesBehind bool
+	// unreachable is the key of an object for which every call fails until unreachableUntil.
+	unreachable      string
+	unreachableUntil time.Time
 	// moving is true while the process moves a stack's state to S3 keys with an account prefix, and holds the stack's lock under those
 	// keys.
 	moving bool

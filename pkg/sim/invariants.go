@@ -122,7 +122,8 @@ func ownerIn(body []byte) string {
 // watchOp checks that a run starts to create, update or delete a resource only while it holds the lock of the resource's stack.
 func (w *world) watchOp(runID string, op runlog.Op) {
 	h, err := w.log.Header(context.Background(), runID)
-	if err != nil || h.Kind != runlog.KindStack || op.Status != runlog.OpIntent || op.Lease.Holder == "" || w.forced[environmentOf(h.Stack).qualify(h.Stack.Name)] {
+	_, lostLock := w.unlocked[runID]
+	if err != nil || h.Kind != runlog.KindStack || op.Status != runlog.OpIntent || op.Lease.Holder == "" || lostLock {
 		return
 	}
 	held, err := w.storeAt(h.State()).ReadLock(context.Background(), h.Stack.Name, h.Stack.Region)

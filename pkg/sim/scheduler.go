@@ -41,6 +41,8 @@ type scheduler struct {
 	// eagerSweep is true if the janitor (the scheduled recovery job) runs whenever a stack's run has finished and is about to release its
 	// lock. sweepDue is set when the janitor must start for that reason.
 	eagerSweep, sweepDue bool
+	// unlockDue is set by diesBeforeUnlock.
+	unlockDue bool
 }
 
 // maxSteps is the number of steps after which a simulation counts as stuck and is stopped. For comparison, a simulation with 50 queued runs
@@ -256,6 +258,12 @@ func (s *scheduler) release(chosen *gate) {
 	v := verdict{step: len(s.steps)}
 	if !chosen.idle {
 		v.fault = s.faults.decide(chosen)
+		if v.fault == None && s.meetsOutage(chosen) {
+			v.fault = Broken
+		}
+		if v.fault == None && s.diesBeforeUnlock(chosen) {
+			v.fault = CrashBefore
+		}
 		if s.delayForSweep(chosen) && v.fault == None && s.faults.take(Late) {
 			v.fault = Late
 			s.sweepDue = true
@@ -316,6 +324,10 @@ func (s *scheduler) drain() {
 // delay postpones a call. The delay lasts for some seconds, or until every lease has expired, or until a later phase of the simulation.
 func (s *scheduler) delay(g *gate) {
 	g.late = true
+	if g.p.writesBehind { // The HTTP client gives a request up after a minute.
+		g.until = s.now.Add(time.Duration(1+s.faults.rng.IntN(60)) * time.Second)
+		return
+	}
 	g.p.zombie = !g.p.host
 	switch s.faults.rng.IntN(6) {
 	case 0, 1:

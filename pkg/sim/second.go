@@ -12,10 +12,8 @@ import (
 
 // forceUnlock removes a stack's lock, like a user who believes that the lock's holder is dead and runs force-unlock. Sometimes another
 // tool takes the lock immediately.
-func (w *world) forceUnlock() {
-	rng := w.s.faults.rng
-	s := w.stacks[rng.IntN(len(w.stacks))]
-	taken := rng.IntN(2) == 0
+func (w *world) forceUnlock(s *stack) {
+	taken := w.s.faults.rng.IntN(2) == 0
 	store := w.storeOf(s)
 	held, err := store.ReadLock(context.Background(), s.name, s.env.region)
 	if err != nil || w.guardsMove(s, held) {
@@ -26,6 +24,7 @@ func (w *world) forceUnlock() {
 	if runID, ours := state.RunOfOwner(held.Owner); ours {
 		if h, err := w.log.Header(context.Background(), runID); err == nil && h.Status != runlog.StatusClosed {
 			w.s.met[LostLock] = true
+			w.unlocked[runID] = w.unlocked[runID] || h.Status != runlog.StatusSettling
 			// The lock may be held by a deploy of a stack with the same name in another account. Mark that stack as force-unlocked too.
 			w.forced[environmentOf(h.Stack).qualify(h.Stack.Name)] = true
 		}

@@ -142,6 +142,8 @@ type world struct {
 	onDelete func(runID string, t *liveResource)
 	// forced is the set of force-unlocked stacks, keyed by stack ID.
 	forced map[string]bool
+	// unlocked has the runs whose lock was removed by force. The value is true if their recovery had not begun by then.
+	unlocked map[string]bool
 	// otherToolStacks is the set of stacks that another tool is currently working on.
 	otherToolStacks map[string]bool
 	// touched is the set of resources that have been changed by cdkd, another CDK deploy tool, which second.go simulates.
@@ -185,7 +187,8 @@ func newWorld(seed uint64, opts Options) *world {
 	w := &world{
 		seed: seed, log: &memory.RunLog{}, executions: asl.NewMemoryStore(), hosts: map[string]*executionHost{},
 		rng: rand.New(rand.NewPCG(seed, 1)), published: map[string]bool{}, creates: map[string]int{},
-		forced: map[string]bool{}, otherToolStacks: map[string]bool{}, touched: map[string]bool{}, seen: map[string]int64{},
+		unlocked: map[string]bool{},
+		forced:   map[string]bool{}, otherToolStacks: map[string]bool{}, touched: map[string]bool{}, seen: map[string]int64{},
 		shown:     map[string]*shownPlan{},
 		secrets:   secrets{renamed: map[string]string{}, sealed: map[string]string{}, purged: map[string]bool{}},
 		approvals: approvals{given: map[string]bool{}},
@@ -389,7 +392,14 @@ func (w *world) injectFaultsBetweenSteps() {
 		synctest.Wait()
 	}
 	if f.happens(ForceUnlock) {
-		w.forceUnlock()
+		w.forceUnlock(w.stacks[f.rng.IntN(len(w.stacks))])
+	}
+	if w.s.unlockDue {
+		w.s.unlockDue = false
+		for _, s := range w.stacks {
+			w.forceUnlock(s)
+		}
+		w.abort()
 	}
 	if f.happens(SecondWriter) {
 		w.secondWriter()
