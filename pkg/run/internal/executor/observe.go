@@ -2,8 +2,8 @@ package executor
 
 import (
 	"context"
+	"time"
 
-	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/retry"
@@ -30,6 +30,11 @@ func (e Executor) observe(ctx context.Context, o Invocation, c *providerCall, op
 		return notRepeated(op), nil
 	}
 	_, err := c.provider.Read(ctx, c.request())
+	for n := 0; n < maxObservations && !provider.IsNotFound(err) && !provider.IsUnsupported(err); n++ {
+		if e.Clock.Sleep(ctx, time.Second<<n) == nil {
+			_, err = c.provider.Read(ctx, c.request())
+		}
+	}
 	switch {
 	case ctx.Err() != nil:
 		return op, interrupted(op, ctx.Err())
@@ -38,8 +43,6 @@ func (e Executor) observe(ctx context.Context, o Invocation, c *providerCall, op
 		return failed(op, &provider.Error{Kind: provider.KindFailed, Message: "the run lost its lock after it had deleted the old resource"}), nil
 	case provider.IsNotFound(err):
 		return e.finishStage(ctx, o, c, op, provider.Progress{Done: true, PhysicalID: c.req.PhysicalID})
-	case !provider.IsUnsupported(err) && op.Doubts < maxObservations:
-		return retry.UnknownOutcome(op, err, e.Clock.Now(), clock.Wall(e.Clock)), nil
 	}
 	return notRepeated(op), nil
 }
