@@ -2,7 +2,7 @@
 // writes the queue's messages to that table.
 //
 // The context changes the app: -c visibility=90, -c deadLetters=true and -c queueName=orders.
-import { App, CfnOutput, Duration, RemovalPolicy, Stack } from "aws-cdk-lib";
+import { App, CfnOutput, Duration, Stack } from "aws-cdk-lib";
 import { AttributeType, BillingMode, Table } from "aws-cdk-lib/aws-dynamodb";
 import { Code, Function as LambdaFunction, Runtime } from "aws-cdk-lib/aws-lambda";
 import { SqsEventSource } from "aws-cdk-lib/aws-lambda-event-sources";
@@ -15,7 +15,6 @@ const data = new Stack(app, "OrdersData");
 const table = new Table(data, "Orders", {
   partitionKey: { name: "id", type: AttributeType.STRING },
   billingMode: BillingMode.PAY_PER_REQUEST,
-  removalPolicy: RemovalPolicy.DESTROY,
 });
 
 const service = new Stack(app, "OrdersService");
