@@ -73,7 +73,7 @@ func (f *importFlags) call(ctx context.Context) (t taskCall, question string, er
 	case f.Migrate:
 		t, question = migration(f.handover)
 		return t, question, nil
-	case f.handover != tasks.HandoverInput{}:
+	case f.handover.Name != "" || f.handover.Abort:
 		return t, "", usage("--abort and --cfn-stack-name belong to --migrate-from-cloudformation", "Add that flag.")
 	}
 	resources := mapping.Resources{}

@@ -21,7 +21,7 @@ func newMigrate(env *environment, global *globalFlags) *cobra.Command {
 	var share string
 	cmd := &cobra.Command{
 		Use:   "migrate [STACK…]",
-		Short: "Check CloudFormation stacks, or migrate one to Slipway",
+		Short: "Check CloudFormation stacks, or migrate them to Slipway",
 		Long: `Migrate takes over a CloudFormation stack with its nested stacks. It sets every resource to Retain, and then deletes
 the CloudFormation stack. It needs the app, and the values of NoEcho parameters. If it is interrupted, run it again.
 The opposite is "slipway export".
@@ -31,10 +31,10 @@ properties that Slipway resolves with those in AWS, and lists what a migration w
 CloudFormation stack or a glob; the default is every stack in the region. It exits with 1 unless all are ready.`,
 		Example: `  slipway migrate --check
   slipway migrate --check Data --share report.json
-  slipway migrate Data --direct`,
+  slipway migrate --all --direct`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if check {
-				for _, flag := range []string{"abort", "cfn-stack-name", "parameters", "parameters-file"} {
+				for _, flag := range []string{"all", "abort", "cfn-stack-name", "parameters", "parameters-file"} {
 					if cmd.Flags().Changed(flag) {
 						return usage("--check does not take --"+flag, "Leave it out, and name the stacks as CloudFormation does.")
 					}
@@ -44,8 +44,11 @@ CloudFormation stack or a glob; the default is every stack in the region. It exi
 			if share != "" {
 				return usage("--share belongs to --check", "Add that flag.")
 			}
+			if handover.All {
+				return env.handOverAll(cmd.Context(), args, f, tasks.Migrate, handover)
+			}
 			if len(args) > 1 {
-				return usage("migrate works on one stack at a time", "Name one, or add --check.")
+				return usage("migrate works on one stack at a time", "Name one, or use --all or --check.")
 			}
 			t, question := migration(handover)
 			return env.changeOwners(cmd.Context(), global, args, f, t, question, nil)
@@ -57,6 +60,7 @@ CloudFormation stack or a glob; the default is every stack in the region. It exi
 	grouped(cmd.Flags(), groupOutput, func(fs *pflag.FlagSet) {
 		fs.StringVar(&share, "share", "", "save the result of --check in `FILE`, without names, IDs or values")
 	})
+	handoverAllFlag(cmd, &handover)
 	handoverFlags(cmd, &handover)
 	f.register(cmd)
 	return cmd

@@ -45,17 +45,23 @@ func (env *environment) changeOwners(ctx context.Context, global *globalFlags, s
 				return err
 			}
 		}
-		t.asm = d.asm
-		t.stacks = d.stacks
-		t.parameters = d.parameters
-		t.options.Tags = d.tags
-		t.options.SkipAssets = true
-		t.options.StackNameTag = d.stackNameTag
+		t = t.on(d)
 		if t.command == tasks.Import {
 			return changeState(ctx, env, plane, t, f.task, question, views.Imports)
 		}
 		return changeState(ctx, env, plane, t, f.task, question, views.Edits)
 	})
+}
+
+// on returns the call for the selected stacks of an app.
+func (t taskCall) on(d desired) taskCall {
+	t.asm = d.asm
+	t.stacks = d.stacks
+	t.parameters = d.parameters
+	t.options.Tags = d.tags
+	t.options.SkipAssets = true
+	t.options.StackNameTag = d.stackNameTag
+	return t
 }
 
 // handoverFlags registers the flags for a migration from or to CloudFormation.

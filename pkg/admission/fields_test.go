@@ -75,7 +75,7 @@ var harmlessFields = map[string]string{
 	"it is a detail of a command that a rule must name, within that rule's stacks and role": `request.Options: revertFailed orphans
 		tasks.ImportInput: resources byName tags
 		tasks.Selector: called identifier tags
-		tasks.HandoverInput: abort custom
+		tasks.HandoverInput: abort custom all after
 		tasks.OrphanInput: resources
 		tasks.RefactorInput: moves
 		tasks.MoveInput: from to

@@ -148,6 +148,8 @@ type StackView struct {
 	Preview string `json:"preview,omitempty"`
 	// Pruned is true if a deploy destroys the stack, because the app no longer has it.
 	Pruned bool `json:"pruned,omitempty"`
+	// Duplicate is true if the deploy creates a second copy of a stack that CloudFormation manages.
+	Duplicate bool `json:"duplicate,omitempty"`
 	// Outline describes how the changes would be applied. It is set only if the caller requested it.
 	Outline *Outline `json:"outline,omitempty"`
 	// StateETag is that of the state which an outermost stack was compared with. A control plane does not report it.

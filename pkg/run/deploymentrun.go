@@ -45,20 +45,25 @@ func (e deploymentRun) makePlan(ctx context.Context, h runlog.Header, req reques
 	if held, err := e.resumeAtGate(ctx, &h, req); held != nil || err != nil {
 		return *cmp.Or(held, &step.Step{}), err
 	}
-	order := req
 	planned := req
 	if req.Options.AssetsOnly {
-		order.Stacks, planned.Stacks = nil, nil
+		planned.Stacks = nil
 	}
 	planned.Options.Outline = req.Options.Outline || demandsApproval(req) // the outline shows whether an approved plan is stale
 	// Plan every stack before any of them is changed. That way a destroy also finds damaged state first.
-	plans, diags, err := e.planner().All(ctx, planned)
+	plans, diags, err := e.planner().Deployable(ctx, &planned)
 	if err != nil {
 		return step.Step{}, err
 	}
 	if diags.HasErrors() {
 		return e.refuse(ctx, h, diags)
 	}
+	if !req.Options.AssetsOnly {
+		req.Stacks = planned.Stacks
+		req.Assets = planned.Assets
+	}
+	order := req
+	order.Stacks = planned.Stacks
 	warnings := diags
 	req.Slots = planner.SlotOwners(plans)
 	var cleanups map[string][]string
@@ -121,6 +126,7 @@ func (e deploymentRun) makePlan(ctx context.Context, h runlog.Header, req reques
 		own.Root = h.Root
 		own.Stacks = []request.Stack{s}
 		own.Assets = nil
+		own.Links = nil
 		own.After = ""
 		own.Audit = nil
 		own.Forecast = plans[i].Forecast
@@ -192,11 +198,14 @@ func (e deploymentRun) prepare(ctx context.Context, req request.Request, planned
 
 // openPlan executes a plan run. It stores the redacted plans and closes the run, and changes no stack.
 func (e deploymentRun) openPlan(ctx context.Context, h runlog.Header, req request.Request) (step.Step, error) {
-	planAll := e.planner().All
+	var plans []*planner.Stack
+	var diags diag.Diagnostics
+	var err error
 	if req.Options.AssetsOnly {
-		planAll = e.planner().Readiness
+		plans, diags, err = e.planner().Readiness(ctx, req)
+	} else {
+		plans, diags, err = e.planner().Deployable(ctx, &req)
 	}
-	plans, diags, err := planAll(ctx, req)
 	if err != nil {
 		return step.Step{}, err
 	}

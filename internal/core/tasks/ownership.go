@@ -42,6 +42,10 @@ type HandoverInput struct {
 	Abort bool `json:"abort,omitempty"`
 	// Custom allows the export of a stack to CloudFormation although the stack has custom resources. CloudFormation recreates those.
 	Custom bool `json:"custom,omitempty"`
+	// All is true if the whole app is handed over. A stack that neither tool has deployed is then skipped.
+	All bool `json:"all,omitempty"`
+	// After names the stacks that a dry run assumes to be handed over first.
+	After []string `json:"after,omitempty"`
 }
 
 // OrphanInput is the input of Orphan, which makes a stack stop managing resources without deleting them. Each resource is given as a

@@ -10,6 +10,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
 	"github.com/slipway-cdk/slipway/internal/model/restore"
+	"github.com/slipway-cdk/slipway/internal/model/stacklinks"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/construct"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -43,6 +44,8 @@ type Request struct {
 	Stacks []Stack `json:"stacks"`
 	// App lists all stacks of a deployment's cloud assembly, sorted. It is empty without Options.Group and Options.Context.
 	App []runlog.StackRef `json:"app,omitempty"`
+	// Links are those between all stacks of the cloud assembly. The runs of single stacks have none.
+	Links []stacklinks.Link `json:"links,omitempty"`
 	// Assets are the assets to publish for the stacks.
 	Assets    []Asset   `json:"assets,omitempty"`
 	Options   Options   `json:"options"`

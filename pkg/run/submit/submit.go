@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/core/audit"
+	"github.com/slipway-cdk/slipway/internal/model/stacklinks"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/run"
@@ -86,6 +87,9 @@ func (d Desk) Prepare(ctx context.Context, asm *assembly.Assembly, stacks []*ass
 		templates = append(templates, req.Stacks[i].TemplateKey) // the key has the digest of the template without its secrets
 	}
 	req.Audit.Assembly = runstore.Digest(templates...)
+	if asm != nil {
+		req.Links = stacklinks.Of(asm.Stacks, d.Place)
+	}
 	err = d.describeApp(ctx, &req, asm, stacks)
 	return req, err
 }

@@ -49,6 +49,9 @@ func openHandover(ctx context.Context, s *statecmd.Session, command string) (con
 		return nil, nil, err
 	}
 	ctx, h.in.Name, h.mark = h.root.Context(ctx), cmp.Or(h.in.Name, h.root.Name), h.root.Working.Persisted.Handover()
+	if !s.DryRun {
+		h.in.After = nil
+	}
 	h.cfn = cfn.Driver{Service: cloudFormation(ctx, s), Attempt: "slipway-" + s.Request.RunID, Begun: h.memo.Begun}
 	switch {
 	case h.cfn.Service == nil:

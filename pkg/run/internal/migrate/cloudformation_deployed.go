@@ -6,6 +6,7 @@ import (
 	"context"
 	"maps"
 	"slices"
+	"strings"
 
 	"golang.org/x/sync/errgroup"
 
@@ -26,17 +27,19 @@ type deployed struct {
 	// stacks and ids, the physical IDs of their resources, are keyed by Slipway's names for the stacks.
 	stacks map[string]*cfn.Stack
 	ids    map[string]map[string]string
+	// gone names the stacks of CloudFormation that count as deleted already.
+	gone []string
 }
 
 func newDeployed(s *statecmd.Session, service cfn.Service, name string, root *cfn.Stack) deployed {
-	return deployed{newAdopter(s), service, map[string]*cfn.Stack{name: root}, map[string]map[string]string{}}
+	return deployed{adopter: newAdopter(s), cfn: service, stacks: map[string]*cfn.Stack{name: root}, ids: map[string]map[string]string{}}
 }
 
 // buildState builds the state of each stack, with its marker. It returns no stacks if the migration has already been completed.
 func (h *handover) buildState(ctx context.Context) (family []*statecmd.Stack, err error) {
 	old, err := h.cfn.Stack(ctx, h.in.Name)
 	switch {
-	case err != nil, old == nil && h.root.Working.Persisted != nil:
+	case err != nil, old == nil && (h.root.Working.Persisted != nil || h.in.All):
 		return nil, err
 	case old == nil:
 		return nil, h.root.Refusal("", "CloudFormation has no stack "+h.in.Name+" in "+h.root.Region, "Name it with --cfn-stack-name, if it is called otherwise.")
@@ -45,10 +48,14 @@ func (h *handover) buildState(ctx context.Context) (family []*statecmd.Stack, er
 	case old.Protected:
 		return nil, protected(h.root, old)
 	}
+	if err := h.checkReaders(ctx, old); err != nil {
+		return nil, err
+	}
 	if err := h.LockOwners(ctx); err != nil {
 		return nil, err
 	}
 	from := newDeployed(h.Session, h.cfn.Service, h.root.Name, old)
+	from.gone = h.in.After
 	walk := drafter{Session: h.Session, Deployed: from.read, Prepare: from.prepare, Claim: from.FromCloudFormation}
 	root, err := walk.Stack(ctx, h.root)
 	if err != nil {
@@ -199,7 +206,9 @@ func (from deployed) exportsInUse(ctx context.Context, d *stackDraft) (diag.Diag
 	seen := map[string]bool{}
 	for i, export := range exports {
 		for _, importer := range importers[i] {
-			if !seen[importer] {
+			// The name of a nested stack begins with that of its parent.
+			gone := slices.ContainsFunc(from.gone, func(name string) bool { return strings.HasPrefix(importer+"-", name+"-") })
+			if !seen[importer] && !gone {
 				seen[importer] = true
 				inUse = append(inUse, d.Refusal("", "CloudFormation's stack "+importer+" imports "+export,
 					"Migrate "+importer+" first. CloudFormation can't delete a stack while its exports are in use.")...)

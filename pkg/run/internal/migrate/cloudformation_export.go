@@ -21,7 +21,7 @@ func ToCloudFormation(ctx context.Context, s *statecmd.Session) error {
 		return err
 	}
 	if h.root.Working.Persisted == nil {
-		if there, err := h.cfn.Stack(ctx, h.in.Name); err != nil || !there.Steady() {
+		if there, err := h.cfn.Stack(ctx, h.in.Name); err != nil || (!there.Steady() && !h.in.All) {
 			return cmp.Or(err, h.root.RequireDeployed())
 		}
 		h.report(nil, false, nil) // The stack has already been exported.

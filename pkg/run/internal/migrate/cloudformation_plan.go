@@ -150,10 +150,16 @@ func (h *handover) blockers(d *stackDraft) (refused diag.Diagnostics) {
 			add(id, "CloudFormation imports one level of nested stacks", "Move its resources up with `slipway refactor` first.")
 		}
 	}
-	for _, read := range d.Facts.ImportedFrom {
-		if state.OutermostStack(read.SourceStack) != h.root.Name {
-			add("", "CloudFormation would not find the export "+read.ExportName, "Export stack "+state.OutermostStack(read.SourceStack)+" first.")
+	needs := func(stack, value string) {
+		if source := state.OutermostStack(stack); source != h.root.Name && !slices.Contains(h.in.After, source) {
+			add("", "CloudFormation would not find the "+value, "Export stack "+source+" first.")
 		}
+	}
+	for _, read := range d.Facts.ImportedFrom {
+		needs(read.SourceStack, "export "+read.ExportName)
+	}
+	for _, read := range d.Facts.OutputsFrom {
+		needs(read.SourceStack, "output "+read.OutputName+" of stack "+read.SourceStack)
 	}
 	for _, old := range d.Working.Cleanup {
 		add(old.LogicalID, old.Resource.PhysicalID+" awaits its deletion", "Deploy the stack first.")

@@ -25,7 +25,7 @@ func (planner Planner) checkCloudFormation(ctx context.Context, req request.Requ
 	for i, s := range req.Stacks {
 		if plans[i].isNew {
 			group.Go(func() error {
-				diags, err := planner.checkNewStack(s.Acting(ctx, req.RunID), s, req.Options)
+				diags, err := planner.checkNewStack(s.Acting(ctx, req.RunID), s, req.Options, plans[i])
 				plans[i].inCloudFormation = inAccount(s, diags.InStack(s.Name))
 				return err
 			})
@@ -45,13 +45,13 @@ func InCloudFormation(plans []*Stack) (diags diag.Diagnostics) {
 
 // checkNewStack refuses a stack that was exported to CloudFormation, and warns if CloudFormation has a stack of the same name. In both
 // cases the deploy would create a second copy of every resource.
-func (planner Planner) checkNewStack(ctx context.Context, s request.Stack, o request.Options) (diag.Diagnostics, error) {
+func (planner Planner) checkNewStack(ctx context.Context, s request.Stack, o request.Options, p *Stack) (diag.Diagnostics, error) {
 	files := planner.States.Of(s.State())
 	service := planner.CloudFormation.CloudFormation(ctx, nil)
 	var warnings diag.Diagnostics
 	if !o.NoCloudFormation {
 		ctx = files.SnapshotExported(ctx)
-		warnings = planner.checkStackName(ctx, s, o)
+		warnings = planner.checkStackName(ctx, s, o, p)
 	}
 	exported, err := files.ExportedTo(ctx)
 	if err != nil {
@@ -67,7 +67,7 @@ func (planner Planner) checkNewStack(ctx context.Context, s request.Stack, o req
 }
 
 // checkStackName warns if CloudFormation has a stack of the same name.
-func (planner Planner) checkStackName(ctx context.Context, s request.Stack, o request.Options) diag.Diagnostics {
+func (planner Planner) checkStackName(ctx context.Context, s request.Stack, o request.Options, p *Stack) diag.Diagnostics {
 	switch existing, err := planner.CloudFormation.CloudFormation(ctx, nil).Stack(ctx, s.Name); {
 	case err != nil && !o.Lenient: // a diff often runs with few permissions, and creates nothing
 		return diag.Diagnostics{{
@@ -81,6 +81,7 @@ func (planner Planner) checkStackName(ctx context.Context, s request.Stack, o re
 			Next: "Put the context value " + stackgroup.ContextKey + " into the stack's name.",
 		}}
 	case existing != nil && !existing.Empty():
+		p.View.Duplicate = true
 		return diag.Diagnostics{{
 			Severity: diag.Warning, Summary: "CloudFormation already has a stack named " + s.Name + " in this account and region",
 			Detail: "Slipway has no state for it, so this deploy creates a second copy of its resources",

@@ -21,6 +21,7 @@ func ViewsToStore(req request.Request, plans []*Stack) runstore.PlanViews {
 		Bindings: map[string]runstore.PlanBinding{}, Deletions: map[string][]runstore.PlannedDeletion{}, Outside: map[string]map[string]string{},
 	}
 	for i, root := range plans {
+		views.LeftOut = append(views.LeftOut, root.leftOut...)
 		views.Bindings[runstore.StackID(req.Stacks[i].StackRef)] = root.Binding
 		for _, p := range append([]*Stack{root}, root.Children...) {
 			views.Views = append(views.Views, p.View)

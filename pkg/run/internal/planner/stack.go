@@ -126,6 +126,8 @@ type Stack struct {
 	importers []resolver.Importer
 	// outside has the digests of the values from outside the stack. It is nil unless an approval concerns the plan.
 	outside map[string]string
+	// leftOut is set in the first plan of a deployment. It has the stacks that stay with CloudFormation.
+	leftOut []runlog.StackRef
 	// ownLeftovers are the physical IDs that leftByDeployment returns.
 	ownLeftovers []string
 	// compared is true if the template was compared with the state. diags are the diagnostics of that, and sidecarETag is the version of the

@@ -1,6 +1,9 @@
 package runstore
 
-import "github.com/slipway-cdk/slipway/pkg/plan"
+import (
+	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+)
 
 // PlanBinding records the inputs of a plan that was shown. A run that is bound to the plan is refused if its inputs differ.
 type PlanBinding struct {
@@ -23,6 +26,8 @@ type PlanViews struct {
 	Deletions map[string][]PlannedDeletion `json:"deletions,omitempty"`
 	// Outside has the digests of the values that each stack has read from outside, by StackID. Only a plan for an approval has them.
 	Outside map[string]map[string]string `json:"outside,omitempty"`
+	// LeftOut are the stacks of the request that stay with CloudFormation.
+	LeftOut []runlog.StackRef `json:"leftOut,omitempty"`
 }
 
 // PlannedDeletion is an existing resource that a plan deletes or may delete.

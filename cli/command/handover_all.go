@@ -1,0 +1,136 @@
+package command
+
+import (
+	"context"
+	"slices"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/internal/core/tasks"
+	"github.com/slipway-cdk/slipway/internal/model/stacklinks"
+	"github.com/slipway-cdk/slipway/pkg/assembly"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+)
+
+func handoverAllFlag(cmd *cobra.Command, in *tasks.HandoverInput) {
+	grouped(cmd.Flags(), groupSelection, func(fs *pflag.FlagSet) {
+		fs.BoolVar(&in.All, "all", false, "all stacks of the app, in the right order")
+	})
+}
+
+// handOverAll migrates or exports a whole app, one stack at a time. It checks all stacks before it changes one. The run of a stack that was
+// handed over earlier changes nothing, so the command can be repeated.
+func (env *environment) handOverAll(ctx context.Context, args []string, f ownershipFlags, command runlog.Command, in tasks.HandoverInput) error {
+	if len(args) > 0 || in.Abort || in.Name != "" {
+		return usage("--all excludes the name of a stack, --abort and --cfn-stack-name", "Use those for one stack at a time.")
+	}
+	return env.withPlane(ctx, env.global, func(plane Plane) error {
+		d, err := env.desired(ctx, plane, nil, *env.global, f.app, selectionFlags{All: true}, f.values)
+		if err != nil {
+			return err
+		}
+		d.stacks = stacklinks.SourcesFirst(d.stacks, func(s *assembly.Stack) runlog.StackRef { return targetOf(s, env.home) })
+		h := appHandover{env: env, plane: plane, in: in, call: taskCall{command: command, changes: !f.task.DryRun}.on(d), manager: "CloudFormation"}
+		h.call.options.WaitForLock = int(f.task.WaitForLock.Seconds())
+		question := "Migrate these to CloudFormation?"
+		if command == tasks.Migrate {
+			slices.Reverse(d.stacks)
+			h.manager = "Slipway"
+			question = "Migrate these, and delete their stacks in CloudFormation?"
+		}
+		out, due, err := h.check(ctx, d.stacks)
+		if err != nil {
+			return err
+		}
+		if out.stops() {
+			env.streams.Notice("Nothing was changed.")
+			return out.end(env, f.task.JSON)
+		}
+		w := env.streams.Out
+		if f.task.JSON {
+			w = env.streams.Err
+		}
+		if !views.Edits(w, *out.Report) || f.task.DryRun {
+			env.streams.Notice("Nothing was changed.")
+			return out.end(env, f.task.JSON)
+		}
+		if !f.task.Yes {
+			env.streams.Diagnostics(out.Header.Diagnostics)
+			if err := env.confirm(ctx, question); err != nil {
+				return err
+			}
+		}
+		if out, err = h.execute(ctx, due); err != nil {
+			return err
+		}
+		return out.end(env, f.task.JSON)
+	})
+}
+
+// appHandover is the migration or export of several stacks. manager is the tool that gets them.
+type appHandover struct {
+	env     *environment
+	plane   Plane
+	call    taskCall
+	in      tasks.HandoverInput
+	manager string
+}
+
+// edits is the outcome of several runs.
+type edits struct{ taskOutcome[tasks.EditReport] }
+
+func (e *edits) stops() bool { return e.interrupted || e.Header.Result == runlog.ResultFailed }
+
+func (e *edits) add(next taskOutcome[tasks.EditReport]) {
+	found := slices.Concat(e.Header.Diagnostics, headerDiagnostics(next.Header))
+	if !e.stops() {
+		e.Header = next.Header
+	}
+	e.Header.Diagnostics = found
+	e.dryRun = next.dryRun
+	e.interrupted = next.interrupted
+	if e.Report == nil {
+		e.Report = &tasks.EditReport{Edits: []tasks.Edit{}}
+	}
+	if next.Report != nil {
+		e.Report.Edits = append(e.Report.Edits, next.Report.Edits...)
+	}
+}
+
+// check makes a dry run for each stack, and returns the calls that carry them out.
+func (h appHandover) check(ctx context.Context, stacks []*assembly.Stack) (all edits, due []taskCall, err error) {
+	assumed := h.in
+	for _, s := range stacks {
+		t := h.call
+		t.stacks = []*assembly.Stack{s}
+		t.parameters = map[string]map[string]string{s.ID: t.parameters[s.ID]}
+		t.input = assumed
+		t.dryRun = true
+		out, err := runTask[tasks.EditReport](ctx, h.env, h.plane, t)
+		if all.add(out); err != nil || out.interrupted {
+			return all, nil, err
+		}
+		assumed.After = append(assumed.After, s.Name)
+		t.input = h.in
+		t.dryRun = false
+		t.seen = out.seen
+		due = append(due, t)
+	}
+	return all, due, nil
+}
+
+func (h appHandover) execute(ctx context.Context, due []taskCall) (all edits, err error) {
+	for _, t := range due {
+		out, err := runTask[tasks.EditReport](ctx, h.env, h.plane, t)
+		if all.add(out); err != nil || all.stops() {
+			h.env.streams.Notice("The command has stopped at %s. Run it again to continue from there.", subject(t.stacks))
+			return all, err
+		}
+		if len(out.Report.Edits) > 0 {
+			h.env.streams.Notice("%s now manages %s.", h.manager, subject(t.stacks))
+		}
+	}
+	return all, nil
+}

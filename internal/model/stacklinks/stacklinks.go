@@ -1,0 +1,96 @@
+// Package stacklinks finds out which stacks of an app use which others.
+package stacklinks
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"slices"
+
+	"github.com/slipway-cdk/slipway/pkg/assembly"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+)
+
+// Link says that one stack depends on another, or reads a value from it.
+type Link struct {
+	Reader runlog.StackRef `json:"reader"`
+	Source runlog.StackRef `json:"source"`
+}
+
+// Of returns the links in the manifest, and those that a template makes with a literal name. The CDK declares no dependency for a reference
+// that is written by hand. place returns where a stack is deployed.
+func Of(stacks []*assembly.Stack, place func(*assembly.Stack) runlog.StackRef) (links []Link) {
+	inApp := map[runlog.StackRef]bool{}
+	exporters := map[runlog.StackRef]runlog.StackRef{} // The name in the key is that of the export.
+	for _, s := range stacks {
+		at := place(s)
+		inApp[at] = true
+		for _, export := range valuesOf[struct{ Name string }](s.Template, "Export") {
+			exporters[runlog.StackRef{Account: at.Account, Region: at.Region, Name: export.Name}] = at
+		}
+	}
+	seen := map[Link]bool{}
+	for _, s := range stacks {
+		at := place(s)
+		sources := OutputSources(s.Template, at)
+		for _, d := range s.Dependencies() {
+			sources = append(sources, place(d))
+		}
+		for _, name := range valuesOf[string](s.Template, "Fn::ImportValue") {
+			sources = append(sources, exporters[runlog.StackRef{Account: at.Account, Region: at.Region, Name: name}])
+		}
+		for _, source := range sources {
+			if link := (Link{Reader: at, Source: source}); inApp[source] && source != at && !seen[link] {
+				seen[link] = true
+				links = append(links, link)
+			}
+		}
+	}
+	return links
+}
+
+// OutputSources returns the stacks of the reader's account that a JSON template names in Fn::GetStackOutput.
+func OutputSources(template []byte, reader runlog.StackRef) (sources []runlog.StackRef) {
+	type reference struct {
+		StackName       string
+		Region, RoleArn any
+	}
+	for _, r := range valuesOf[reference](template, "Fn::GetStackOutput") {
+		if region, _ := r.Region.(string); r.RoleArn == nil {
+			sources = append(sources, runlog.StackRef{Account: reader.Account, Region: cmp.Or(region, reader.Region), Name: r.StackName})
+		}
+	}
+	return sources
+}
+
+// valuesOf returns the values of a key that have the type T, anywhere in a JSON document. It does not decode the rest, because every deploy
+// calls it for all templates of the app.
+func valuesOf[T any](document []byte, key string) (values []T) {
+	for _, after := range bytes.Split(document, []byte(`"`+key+`"`))[1:] {
+		var v T
+		if text, isKey := bytes.CutPrefix(bytes.TrimSpace(after), []byte(":")); isKey && json.NewDecoder(bytes.NewReader(text)).Decode(&v) == nil {
+			values = append(values, v)
+		}
+	}
+	return values
+}
+
+// SourcesFirst sorts stacks so that each comes after those that it uses.
+func SourcesFirst(stacks []*assembly.Stack, place func(*assembly.Stack) runlog.StackRef) []*assembly.Stack {
+	sources := map[runlog.StackRef][]runlog.StackRef{}
+	for _, l := range Of(stacks, place) {
+		sources[l.Reader] = append(sources[l.Reader], l.Source)
+	}
+	depths := map[runlog.StackRef]int{}
+	var depth func(runlog.StackRef) int
+	depth = func(s runlog.StackRef) int {
+		if depths[s] == 0 {
+			depths[s] = 1 // This ends a cycle.
+			for _, source := range sources[s] {
+				depths[s] = max(depth(source)+1, depths[s])
+			}
+		}
+		return depths[s]
+	}
+	return slices.SortedStableFunc(slices.Values(stacks), func(a, b *assembly.Stack) int { return depth(place(a)) - depth(place(b)) })
+}
