@@ -32,14 +32,41 @@ func (env *environment) synthesize(ctx context.Context, plane Plane, a appFlags,
 	opts.Notice = func(text string) { env.streams.Notice("%s", text) }
 	defer env.streams.Waiting("Synthesizing the app", env.clock)()
 	command, ready, err := synth.FindApp(opts)
-	if err != nil || ready || command == "" {
+	if err != nil || command == "" {
 		return synth.Run(ctx, opts)
 	}
-	run := func() (*assembly.Assembly, error) { return env.runApp(ctx, command, opts, a.meanwhile) }
-	if env.ownOutput != nil {
-		return env.ownOutput.synthesize(ctx, run)
+	if err := env.lockAssembly(ctx, opts, ready); err != nil {
+		return nil, err
 	}
-	return run()
+	if ready {
+		return synth.Run(ctx, opts)
+	}
+	opts.Output = env.assembly.Dir
+	run := func() (*assembly.Assembly, error) { return env.runApp(ctx, command, opts, a.meanwhile) }
+	var asm *assembly.Assembly
+	if env.ownOutput != nil {
+		asm, err = env.ownOutput.synthesize(ctx, run)
+	} else {
+		asm, err = run()
+	}
+	if err != nil {
+		return nil, err
+	}
+	return asm, env.assembly.Written()
+}
+
+// lockAssembly locks the directory of the app's assembly until the command ends. ready is true if the assembly is only read.
+func (env *environment) lockAssembly(ctx context.Context, opts synth.Options, ready bool) error {
+	dir, err := synth.AssemblyDir(opts)
+	switch {
+	case err != nil:
+		return err
+	case ready:
+		return env.assembly.Read(ctx, dir, opts.Notice)
+	case opts.Output != "" || env.leavesAssembly:
+		return env.assembly.Write(ctx, dir, opts.Notice)
+	}
+	return env.assembly.WriteAnywhere(dir, opts.Notice)
 }
 
 // synthOptions returns the options for running the app without showing its output.

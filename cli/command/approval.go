@@ -1,10 +1,12 @@
 package command
 
 import (
+	"context"
 	"fmt"
 
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
 // The levels that --require-approval and diff --fail-on take, as in the CDK.
@@ -37,4 +39,20 @@ func reachesLevel(level string, list []plan.StackView) bool {
 	default:
 		return views.CountPlan(list).Any() || len(risks.NotCompared) > 0
 	}
+}
+
+// duplicatesToApprove returns the stacks of CloudFormation that a deploy would copy, if a person is there to be asked.
+func (env *environment) duplicatesToApprove(list []plan.StackView, f changeFlags) (names []string) {
+	attended := env.streams.InTerminal && (!f.Yes || f.keepsStateful == "watch")
+	for _, v := range list {
+		if v.Duplicate && attended {
+			names = append(names, v.Stack)
+		}
+	}
+	return names
+}
+
+func (env *environment) approveDuplicates(ctx context.Context, p planned, f changeFlags, names []string) error {
+	env.streams.Notice("This creates a second copy of %s, which CloudFormation manages. `slipway migrate` takes over the original instead.", abridged(names))
+	return env.approve(ctx, p, f, change{command: runlog.CommandDeploy})
 }

@@ -181,7 +181,10 @@ func (env *environment) executeChange(ctx context.Context, plane Plane, asm *ass
 	}
 	if f.DryRun {
 		if f.JSON {
-			return views.WriteJSON(env.streams.Out, views.ResultDocument{Result: runlog.ResultSucceeded, Runs: []views.RunDocument{}, Plan: p.views, ExecutionRole: c.role})
+			return views.WriteJSON(env.streams.Out, views.ResultDocument{
+				Result: runlog.ResultSucceeded, Runs: []views.RunDocument{}, Plan: p.views, ExecutionRole: c.role,
+				Simulated: env.streams.Simulated,
+			})
 		}
 		return nil
 	}
@@ -189,6 +192,8 @@ func (env *environment) executeChange(ctx context.Context, plane Plane, asm *ass
 	// again. That is safe, because the run can't make changes that are not in the plan.
 	if atRisk := statefulAtRisk(p.views, c); f.keepsStateful != "" && len(atRisk) > 0 {
 		err = env.approveStateful(ctx, p, f, atRisk)
+	} else if duplicates := env.duplicatesToApprove(p.views, f); len(duplicates) > 0 {
+		err = env.approveDuplicates(ctx, p, f, duplicates)
 	} else if !f.Yes && reachesLevel(f.cdkCompat.RequireApproval, p.views) {
 		err = env.approve(ctx, p, f, c)
 	}
@@ -261,7 +266,10 @@ func (env *environment) approve(ctx context.Context, p planned, f changeFlags, c
 		}
 		list := diag.Diagnostics{d}
 		env.streams.Diagnostics(list)
-		doc := views.ResultDocument{Result: runlog.ResultFailed, Runs: []views.RunDocument{}, Plan: p.views, Error: views.FirstError(list), Diagnostics: list, ExecutionRole: c.role}
+		doc := views.ResultDocument{
+			Result: runlog.ResultFailed, Runs: []views.RunDocument{}, Plan: p.views, Error: views.FirstError(list), Diagnostics: list, ExecutionRole: c.role,
+			Simulated: env.streams.Simulated,
+		}
 		if err := views.WriteJSON(env.streams.Out, doc); err != nil {
 			return err
 		}

@@ -3,6 +3,7 @@ package command
 import (
 	"context"
 	"maps"
+	"path/filepath"
 	"slices"
 
 	"github.com/spf13/cobra"
@@ -81,7 +82,7 @@ func (env *environment) desiredFromPlan(ctx context.Context, plane Plane, global
 	global.Account = file.OnlyAccount
 	if f.app.App != "" {
 		d.asm, err = env.synthesize(ctx, plane, f.app, global)
-	} else if d.asm, err = assembly.Read(file.Assembly); err != nil {
+	} else if d.asm, err = env.readAssembly(ctx, file.Assembly); err != nil {
 		err = diag.Diagnostics{{
 			Severity: diag.Error, Summary: "the cloud assembly of the plan can't be read", Detail: err.Error(),
 			Next: "Bring " + file.Assembly + " along with the plan, or name it with --app.",
@@ -106,4 +107,15 @@ func (env *environment) desiredFromPlan(ctx context.Context, plane Plane, global
 		maps.Copy(d.parameters[s.ID], given[s.ID])
 	}
 	return d, err
+}
+
+func (env *environment) readAssembly(ctx context.Context, dir string) (*assembly.Assembly, error) {
+	dir, err := filepath.Abs(dir)
+	if err == nil {
+		err = env.assembly.Read(ctx, dir, func(text string) { env.streams.Notice("%s", text) })
+	}
+	if err != nil {
+		return nil, err
+	}
+	return assembly.Read(dir)
 }

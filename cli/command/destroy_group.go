@@ -25,7 +25,7 @@ func (env *environment) destroyGroup(ctx context.Context, plane Plane, args []st
 	if err := cmp.Or(stackgroup.Spec{Name: f.Group}.Check(runlog.CommandDestroy), env.awaitSetupChecks(ctx, plane)); err != nil {
 		return err
 	}
-	g, stacks, err := env.stacksOfGroup(ctx, plane, f.Group, !f.change.DryRun)
+	g, stacks, err := env.stacksOfGroup(ctx, plane, f.Group, env.selectorOfScope(), !f.change.DryRun)
 	if err != nil {
 		return err
 	}
@@ -38,21 +38,24 @@ func (env *environment) destroyGroup(ctx context.Context, plane Plane, args []st
 		if !f.change.JSON {
 			return nil
 		}
-		return views.WriteJSON(env.streams.Out, views.ResultDocument{Result: runlog.ResultSucceeded, Runs: []views.RunDocument{}, Diagnostics: warning})
+		return views.WriteJSON(env.streams.Out, views.ResultDocument{
+			Result: runlog.ResultSucceeded, Runs: []views.RunDocument{}, Diagnostics: warning,
+			Simulated: env.streams.Simulated,
+		})
 	}
 	c := f.asChange(plane)
 	c.options.Group = stackgroup.Spec{Name: g.Name, Preview: g.Preview}
 	return env.change(ctx, plane, nil, stacks, f.change, c)
 }
 
-// stacksOfGroup returns a stack group and its stacks, filtered by --account, with dependencies first. If recoverFirst is true, it first
+// stacksOfGroup returns a stack group and its selected stacks, with dependencies first. If recoverFirst is true, it first
 // recovers interrupted runs, so that the plan includes the resources that those runs created.
-func (env *environment) stacksOfGroup(ctx context.Context, plane Plane, name string, recoverFirst bool) (stackgroup.Group, []*assembly.Stack, error) {
+func (env *environment) stacksOfGroup(ctx context.Context, plane Plane, name string, among selector, recoverFirst bool) (stackgroup.Group, []*assembly.Stack, error) {
 	if recoverDead := plane.Capabilities().Recover; recoverFirst && recoverDead != nil {
 		groups, err := stackgroup.Index{Objects: plane.States().Objects, States: statesOf(plane)}.Read(ctx)
 		if err == nil {
 			err = recoverDead(ctx, func(stack runlog.StackRef) bool {
-				return slices.ContainsFunc(groups[name].Stacks, func(e stackgroup.Entry) bool { return e.StackRef == stack })
+				return among.has(stack) && slices.ContainsFunc(groups[name].Stacks, func(e stackgroup.Entry) bool { return e.StackRef == stack })
 			})
 		}
 		if err != nil {
@@ -65,14 +68,13 @@ func (env *environment) stacksOfGroup(ctx context.Context, plane Plane, name str
 	}
 	var stacks []*assembly.Stack
 	for _, e := range found[0].Stacks {
-		if cmp.Or(env.scope.account, e.Account) == e.Account {
-			s := stackAt(e.StackRef)
-			s.ID = e.String()
-			s.DependsOn = e.DependsOn
-			stacks = append(stacks, s)
-		}
+		s := stackAt(e.StackRef)
+		s.ID = e.String()
+		s.DependsOn = e.DependsOn
+		stacks = append(stacks, s)
 	}
-	return found[0], stacks, nil
+	stacks, err = among.choose(stacks)
+	return found[0], stacks, err
 }
 
 // warnOfDeleteRetained warns that --delete-retained has no effect. It prints nothing if all the stacks belong to a preview (a group of

@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/slipway-cdk/slipway/cli/internal/outdir"
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -18,7 +19,7 @@ import (
 // detachedRunner returns a function that executes a run in a background process, `slipway runs carry`. The process has its own Unix
 // session, so that it outlives the terminal. It inherits the environment and logs to a file in dir. where holds the flags, such as --local,
 // that make the process use the same mode and state as this command.
-func detachedRunner(dir string, where ...string) inprocess.Carrier {
+func detachedRunner(assembly *outdir.Lease, dir string, where ...string) inprocess.Carrier {
 	return func(_ context.Context, runID string) (<-chan struct{}, error) {
 		exe, err := os.Executable()
 		if err != nil {
@@ -40,6 +41,7 @@ func detachedRunner(dir string, where ...string) inprocess.Carrier {
 		if err := cmd.Start(); err != nil {
 			return nil, err
 		}
+		assembly.Share(cmd.Process.Pid)
 		ended := make(chan struct{})
 		go func() {
 			defer close(ended)
@@ -88,7 +90,9 @@ func newRunsExecute(env *environment, global *globalFlags) *cobra.Command {
 // detached prints the ID of a run that was started with --detach, and explains how to follow the run.
 func (env *environment) detached(runID string, c change, f changeFlags, stacks []string) error {
 	if f.JSON {
-		return views.WriteJSON(env.streams.Out, views.NewStartedDocument(runID, c.command, stacks))
+		doc := views.NewStartedDocument(runID, c.command, stacks)
+		doc.Simulated = env.streams.Simulated
+		return views.WriteJSON(env.streams.Out, doc)
 	}
 	env.streams.Text("Started run %s.", runID)
 	env.streams.Notice("Follow it with `slipway runs watch %s`, or stop it with `slipway cancel %s`.", runID, runID)

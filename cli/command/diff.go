@@ -104,6 +104,7 @@ Use diff for a quick look or as a check in CI. Use "slipway plan" to save the ch
 				switch {
 				case f.JSON:
 					doc := views.DiffDocument{
+						Simulated:   env.streams.Simulated,
 						Differences: views.CountPlan(p.views).Any(), PermissionsBroadened: risks.MayBroaden(), Destructive: risks.MayDestroy(),
 						Stacks: p.views, Diagnostics: p.warnings,
 					}

@@ -36,8 +36,8 @@ To see what changed in the app instead, use "slipway diff".
 --accept makes the live values the baseline, and adds the properties that the baseline lacks. The next deploy
 finds no change. --revert updates the resources to their baselines. It never creates or replaces a resource.
 
---all checks every stack that has state. With a control plane it checks every stack of the app. If an account has no
-credentials, its stacks are reported and the others are checked.
+--all checks every stack that has state. With a control plane, and with --accept or --revert beside a cdk.json, it
+takes only the stacks of the app. If an account has no credentials, its stacks are reported and the others are checked.
 
 The exit code is 1 if there is drift and you passed neither --accept nor --revert. It is 2 if a resource could not be
 read, accepted or reverted.`,
@@ -110,6 +110,14 @@ func (env *environment) unnamedStacks(ctx context.Context, plane Plane, global g
 	for _, ref := range refs {
 		if state.OutermostStack(ref.Name) == ref.Name {
 			stacks = append(stacks, stackAt(ref.StackRef))
+		}
+	}
+	if len(stacks) > 0 && (f.Accept || f.Revert) {
+		if stacks, err = env.selectorOfApp(ctx, plane).choose(stacks); err != nil {
+			return nil, err
+		}
+		if len(stacks) == 0 {
+			return nil, usage("no stack of this app has been deployed here"+env.scope.String(), "Name the stacks.")
 		}
 	}
 	switch {

@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/slipway-cdk/slipway/cli/internal/outdir"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
@@ -44,6 +45,8 @@ type globalFlags struct {
 	deploys bool
 	// login caches the command's credentials. It may be nil.
 	login *login
+	// assembly is the command's lock on its cloud assembly, which a detached run inherits. It may be nil.
+	assembly *outdir.Lease
 }
 
 // login caches credentials, so that a command signs in to each profile only once.

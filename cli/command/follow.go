@@ -129,7 +129,10 @@ func (env *environment) report(ctx context.Context, plane Plane, root runlog.Hea
 	env.streams.Diagnostics(env.warned.others(root, outcomes))
 
 	if json {
-		doc := views.ResultDocument{Result: root.Result, Runs: []views.RunDocument{}, Cancelled: root.Cancelled(), WaitedMs: waited.Milliseconds()}
+		doc := views.ResultDocument{
+			Result: root.Result, Runs: []views.RunDocument{}, Cancelled: root.Cancelled(), WaitedMs: waited.Milliseconds(),
+			Simulated: env.streams.Simulated,
+		}
 		doc.SynthesisMs = watch.synthesis().Milliseconds()
 		explained := false
 		for _, o := range outcomes {

@@ -75,7 +75,9 @@ func (env *environment) collectPreviews(ctx context.Context, plane Plane, f gcFl
 // destroyExpired destroys an expired preview with an ordinary destroy run. That run checks the expiry again while holding each stack's
 // lock. The plan and the result go to standard error, because the gc command treats them as progress output.
 func (env *environment) destroyExpired(ctx context.Context, plane Plane, name string, f gcFlags) error {
-	g, stacks, err := env.stacksOfGroup(ctx, plane, name, true)
+	among := env.selectorOfScope()
+	among.scope.region = "" // A preview expires in all its regions.
+	g, stacks, err := env.stacksOfGroup(ctx, plane, name, among, true)
 	switch {
 	case err != nil:
 		return err

@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/slipway-cdk/slipway/cli/internal/outdir"
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/feature/diagnosis"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/isolated"
@@ -74,6 +75,11 @@ type environment struct {
 	app appFlags
 	// addressed caches the CDK app's stacks and resources, after the app was run to look up a name or a construct path.
 	addressed *addressedApp
+	// command is the name of the command, such as "runs list".
+	command string
+	// assembly is the lock on the cloud assembly. leavesAssembly is true if a later command is meant to find it in its usual directory.
+	assembly       outdir.Lease
+	leavesAssembly bool
 	// ownOutput detects files that the CDK app itself writes, so that they don't trigger another deploy. It is set only while the watch
 	// command runs an app.
 	ownOutput *ownOutput
@@ -114,6 +120,7 @@ func execute(ctx context.Context, env *environment, args []string) int {
 	env.streams.Asking = env.waited.pause
 	ctx, env.stop = context.WithCancelCause(ctx)
 	defer env.stop(nil)
+	defer env.assembly.Release()
 	root := newRoot(env)
 	yieldToStack(root, args)
 	root.SetArgs(args)
@@ -141,7 +148,7 @@ func (env *environment) exitCode(ctx context.Context, cmd *cobra.Command, err er
 	}
 	env.streams.Diagnostics(list)
 	if wantsJSON(cmd) {
-		if err := views.WriteJSON(env.streams.Out, failureDocument(cmd, list)); err != nil {
+		if err := views.WriteJSON(env.streams.Out, env.failureDocument(cmd, list)); err != nil {
 			env.streams.Diagnostics(diag.From(err))
 		}
 	}
@@ -157,10 +164,13 @@ func problems(cmd *cobra.Command, err error) diag.Diagnostics {
 	return list
 }
 
-func failureDocument(cmd *cobra.Command, list diag.Diagnostics) any {
+func (env *environment) failureDocument(cmd *cobra.Command, list diag.Diagnostics) any {
 	first := *views.FirstError(list)
 	if cmd.Annotations[jsonShape] == jsonResult {
-		return views.ResultDocument{Result: runlog.ResultFailed, Runs: []views.RunDocument{}, Error: &first, Diagnostics: list}
+		return views.ResultDocument{
+			Result: runlog.ResultFailed, Runs: []views.RunDocument{}, Error: &first, Diagnostics: list,
+			Simulated: env.streams.Simulated,
+		}
 	}
 	return views.FailureDocument{Error: first, Diagnostics: list}
 }

@@ -2,11 +2,18 @@ package command
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
 
 	"github.com/slipway-cdk/slipway/internal/feature/resume"
+	"github.com/slipway-cdk/slipway/internal/model/layout"
+	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/local"
 	"github.com/slipway-cdk/slipway/pkg/plane"
 	"github.com/slipway-cdk/slipway/pkg/statebucket"
@@ -25,7 +32,7 @@ func openPlane(ctx context.Context, g globalFlags) (p Plane, err error) {
 	case g.Local:
 		p, err = local.Open(ctx, local.Options{
 			Dir: g.LocalDir, Region: g.Region, Speed: g.SandboxSpeed, Eventual: g.SandboxEventual, ImageBuilder: os.Getenv(imageBuilder),
-			Carrier: detachedRunner(g.LocalDir, "--local", "--local-dir="+g.LocalDir, fmt.Sprint("--sandbox-speed=", g.SandboxSpeed),
+			Carrier: detachedRunner(g.assembly, g.LocalDir, "--local", "--local-dir="+g.LocalDir, fmt.Sprint("--sandbox-speed=", g.SandboxSpeed),
 				fmt.Sprint("--sandbox-eventual=", g.SandboxEventual), "--region="+g.Region),
 		})
 	case g.Direct:
@@ -63,7 +70,11 @@ func (env *environment) withPlane(ctx context.Context, g *globalFlags, f func(Pl
 	if can.WatchUploads != nil {
 		can.WatchUploads(func() (func(done, total int64), func()) { return env.streams.Upload(env.clock.Now) })
 	}
-	return f(plane)
+	err = f(plane)
+	if err == nil || errors.As(err, new(exitError)) {
+		env.saySimulated()
+	}
+	return err
 }
 
 // withOptionalPlane is for commands that can work without a Plane (the backend that executes commands). With --local or --direct, it still
@@ -100,4 +111,25 @@ func processDir() string {
 		return ".slipway"
 	}
 	return filepath.Join(cache, "slipway")
+}
+
+// checkStatePrefix refuses to create state where the bucket's lifecycle rules delete it. Other commands only warn, so that state which is
+// already there can be moved.
+func (env *environment) checkStatePrefix(cmd *cobra.Command, g globalFlags) error {
+	for _, expiring := range append(layout.StateBucket.ExpiringPrefixes(), layout.LogPrefix) {
+		if !g.Direct || !strings.HasPrefix(g.StatePrefix+"/", expiring) {
+			continue
+		}
+		d := diag.Diagnostic{
+			Severity: diag.Error, Summary: "--state-prefix is below " + expiring + ", where objects expire",
+			Next: "Choose another prefix, and copy any objects of this one there with `aws s3 sync`.",
+		}
+		if slices.Contains([]string{"deploy", "watch", "rollout run", "import", "migrate", "state push"}, commandName(cmd)) {
+			return diag.Diagnostics{d}
+		}
+		d.Severity = diag.Warning
+		env.streams.Diagnostics(diag.Diagnostics{d})
+		break
+	}
+	return nil
 }

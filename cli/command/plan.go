@@ -86,6 +86,7 @@ This policy refuses to delete data:
 		fs.BoolVar(&fail, "fail", false, "exit with 1 when there are differences")
 	})
 	jsonFlag(cmd, &asJSON, "print the plan as one JSON document, in the format of the file")
+	cmd.PreRun = func(*cobra.Command, []string) { env.leavesAssembly = out != "" }
 	beforeDeploy(env, global, cmd, func(ctx context.Context, plane Plane, d desired, c change) error {
 		file, err := env.planFile(ctx, plane, d, c)
 		if err != nil {

@@ -65,7 +65,7 @@ func TestARollbackOfNamedStacksNeedsNoStateAccess(t *testing.T) {
 	if err != nil || len(stacks) != 2 || stacks[1].Name != "api" || stacks[1].Region != "eu-west-1" || stacks[1].Account == "" {
 		t.Errorf("got %+v and error %v, want two stacks, the second being api in eu-west-1 with an account", stacks, err)
 	}
-	if _, err := (scope{}).onlyJournaled(context.Background(), plane, false); err == nil || !strings.Contains(err.Error(), "no stack was named") {
+	if _, err := (scope{}).onlyJournaled(context.Background(), plane, selector{}, false); err == nil || !strings.Contains(err.Error(), "no stack was named") {
 		t.Errorf("got %v, want the error that no stack was named", err)
 	}
 }

@@ -11,7 +11,9 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
 	"github.com/slipway-cdk/slipway/internal/model/addrs"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/run"
@@ -37,9 +39,10 @@ func newRollback(env *environment, global *globalFlags) *cobra.Command {
 updated ones, and switches back to the original resource after a replacement. It can't restore a deleted resource, and
 reports that. To revert a deploy that succeeded, deploy the previous version instead.
 
-It reads the stack's rollback journal, which Slipway and cdkd share, and needs no app. It is safe to run again.
-Without a STACK it rolls back the only stack that has changes to revert. If a resource is left behind, the result is
-PARTIAL. Changes that could not be reverted stay in the journal for another attempt.`,
+It reads the stack's rollback journal, which Slipway and cdkd share, and is safe to run again. With a STACK it needs
+no app. Without one it rolls back the only stack that has changes to revert; beside a cdk.json, only the app's stacks
+count. If a resource is left behind, the result is PARTIAL.
+Changes that could not be reverted stay in the journal for another attempt.`,
 		Example: `  # Roll back the last failed deploy of a stack
   slipway rollback guestbook-web --local
 
@@ -59,7 +62,7 @@ PARTIAL. Changes that could not be reverted stay in the journal for another atte
 				}
 				stacks, err := env.eachStack(ctx, finder, args, scope.journaled)
 				if len(args) == 0 {
-					stacks, err = env.scope.onlyJournaled(ctx, finder, f.RevertFailed)
+					stacks, err = env.scope.onlyJournaled(ctx, finder, env.selectorOfApp(ctx, plane), f.RevertFailed)
 				}
 				if err != nil {
 					return err
@@ -95,16 +98,11 @@ PARTIAL. Changes that could not be reverted stay in the journal for another atte
 	return cmd
 }
 
-// journals lists the stacks that have a rollback journal. It first recovers the named stacks, or all stacks in the scope if none is named.
-func (s scope) journals(ctx context.Context, plane Plane, names ...string) ([]runlog.StateAddress, error) {
+// journals lists the stacks that have a rollback journal. It first recovers the selected stacks.
+func (s scope) journals(ctx context.Context, plane Plane, selected func(runlog.StackRef) bool) ([]runlog.StateAddress, error) {
 	if recoverDead := plane.Capabilities().Recover; recoverDead != nil {
 		// An interrupted deploy has no rollback journal until the run is recovered.
-		err := recoverDead(ctx, func(stack runlog.StackRef) bool {
-			named := slices.ContainsFunc(names, func(name string) bool { return state.OutermostStack(name) == stack.Name })
-			inScope := cmp.Or(s.account, stack.Account) == stack.Account && cmp.Or(s.region, stack.Region) == stack.Region
-			return inScope && (named || len(names) == 0)
-		})
-		if err != nil {
+		if err := recoverDead(ctx, selected); err != nil {
 			return nil, err
 		}
 	}
@@ -115,11 +113,20 @@ func (s scope) journals(ctx context.Context, plane Plane, names ...string) ([]ru
 // onlyJournaled chooses the stack to roll back if the user names none: the single stack whose rollback journal (its list of changes to
 // revert) has work left. After a complete rollback, the journal still lists the operations that failed. Those count as work only with
 // --revert-failed.
-func (s scope) onlyJournaled(ctx context.Context, plane Plane, revertFailed bool) ([]*assembly.Stack, error) {
+func (s scope) onlyJournaled(ctx context.Context, plane Plane, among selector, revertFailed bool) ([]*assembly.Stack, error) {
 	if plane.Capabilities().Reports != nil {
 		return s.named(ctx, plane, nil)
 	}
-	journals, err := s.journals(ctx, plane)
+	var candidates []runlog.StackRef // An interrupted deploy that is not selected has no journal yet, but has to be listed too.
+	journals, err := s.journals(ctx, plane, func(stack runlog.StackRef) bool {
+		if s.has(stack) && !among.has(stack) {
+			candidates = append(candidates, stack)
+		}
+		return among.has(stack)
+	})
+	if err != nil {
+		return nil, err
+	}
 	journals = slices.DeleteFunc(journals, func(at runlog.StateAddress) bool {
 		if state.OutermostStack(at.Name) != at.Name {
 			return true // a nested stack is rolled back with its parent
@@ -130,13 +137,16 @@ func (s scope) onlyJournaled(ctx context.Context, plane Plane, revertFailed bool
 		}
 		return !revertFailed && unread == nil && len(j.Segments) > 0 && !slices.ContainsFunc(j.Segments, incomplete)
 	})
-	if err != nil || len(journals) == 0 {
+	candidates = append(candidates, identities(journals)...)
+	slices.SortFunc(candidates, stackgroup.Compare)
+	stacks, err := among.choose(collections.Map(slices.Compact(candidates), stackAt))
+	if err != nil || len(stacks) == 0 {
 		return nil, err
 	}
-	if slices.ContainsFunc(journals, func(at runlog.StateAddress) bool { return at.Name != journals[0].Name }) {
-		return nil, severalJournals(identities(journals))
+	if slices.ContainsFunc(stacks, func(s *assembly.Stack) bool { return s.Name != stacks[0].Name }) {
+		return nil, severalJournals(refsOf(stacks))
 	}
-	return []*assembly.Stack{stackAt(journals[0].StackRef)}, unambiguous(journals[0].Name, identities(journals))
+	return stacks[:1], unambiguous(stacks[0].Name, refsOf(stacks))
 }
 
 // journaled returns those of the named stacks that have a rollback journal (a list of the changes that a failed deploy left to revert).
@@ -144,7 +154,9 @@ func (s scope) journaled(ctx context.Context, plane Plane, names []string) ([]*a
 	if plane.Capabilities().Reports != nil {
 		return s.named(ctx, plane, names)
 	}
-	journals, err := s.journals(ctx, plane, names...)
+	journals, err := s.journals(ctx, plane, func(stack runlog.StackRef) bool {
+		return s.has(stack) && slices.ContainsFunc(names, func(name string) bool { return state.OutermostStack(name) == stack.Name })
+	})
 	if err != nil {
 		return nil, err
 	}
@@ -206,7 +218,10 @@ func severalJournals(refs []runlog.StackRef) error {
 // nothingToRollBack reports that no stack needs a rollback, which counts as success.
 func (env *environment) nothingToRollBack(names []string, asJSON bool) error {
 	if asJSON {
-		return views.WriteJSON(env.streams.Out, views.ResultDocument{Result: runlog.ResultSucceeded, Runs: []views.RunDocument{}})
+		return views.WriteJSON(env.streams.Out, views.ResultDocument{
+			Result: runlog.ResultSucceeded, Runs: []views.RunDocument{},
+			Simulated: env.streams.Simulated,
+		})
 	}
 	if len(names) == 0 {
 		env.streams.Text("There is nothing to roll back: no failed deploy has left changes.")

@@ -138,6 +138,7 @@ func (env *environment) beginRollout(ctx context.Context, p Plane, f *rolloutRun
 	if err := p.Capabilities().Rollouts.Begin(ctx, o, secrets, asm); err != nil {
 		return err
 	}
+	env.assembly.Release() // The rollout has its own copy.
 	r := views.NewRolloutDocument(o.ID)
 	if f.Detach {
 		return env.leaveRollout(ctx, p, r, "has started", "")

@@ -99,6 +99,7 @@ func (env *environment) leaveRollout(ctx context.Context, p Plane, r *views.Roll
 		}
 	}
 	if env.json {
+		r.Simulated = env.streams.Simulated
 		return views.WriteJSON(env.streams.Out, r)
 	}
 	env.streams.Notice("`slipway runs watch %s` follows it.", r.ID)

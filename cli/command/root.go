@@ -52,6 +52,13 @@ put {"context": {"slipway": {"mode": "direct"}}} into cdk.json.`,
 			if err := global.check(env.getenv); err != nil {
 				return err
 			}
+			if err := env.checkStatePrefix(cmd, *global); err != nil {
+				return err
+			}
+			global.assembly = &env.assembly
+			env.streams.Simulated = global.Local
+			env.command = commandName(cmd)
+			env.reports.Simulated = global.Local
 			env.scope = scopeOf(cmd, global)
 			env.requests = savedRequestsOf(cmd, global)
 			return prepareInstallation(cmd, global)

@@ -48,6 +48,7 @@ events, what the rollout is waiting for, and the plans that an approval would re
 					doc.Next = request.complete(cmd.Root(), doc.Next)
 				}
 				if asJSON {
+					doc.Simulated = env.streams.Simulated
 					return views.WriteJSON(env.streams.Out, doc)
 				}
 				env.streams.RunDetail(doc)

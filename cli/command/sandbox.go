@@ -2,6 +2,7 @@ package command
 
 import (
 	"context"
+	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -45,4 +46,21 @@ func (env *environment) withSimulation(ctx context.Context, global *globalFlags,
 		return err
 	}
 	return env.withPlane(ctx, &g, func(p Plane) error { return f(p, p.Capabilities().Simulation) })
+}
+
+// The output of these commands in the sandbox could be mistaken for a result in AWS. That of listings is data, which scripts read.
+var (
+	resultCommands = []string{
+		"diff", "plan", "deploy", "watch", "destroy", "rollback", "publish-assets", "drift", "import", "orphan", "refactor", "scrub", "diagnose", "gc",
+		"runs show", "runs watch", "runs approve", "state mv", "state rm", "state push", "state restore", "rollout run", "rollout retry", "rollout revert",
+	}
+	listingCommands = []string{"outputs", "events", "runs list", "state list", "state show", "rollout list"}
+)
+
+// saySimulated ends the text that a command prints in the sandbox. A JSON document has a key instead.
+func (env *environment) saySimulated() {
+	listing := slices.Contains(listingCommands, env.command) && env.streams.Out.Terminal
+	if !env.json && !env.streams.Quiet && (listing || slices.Contains(resultCommands, env.command)) {
+		env.streams.SaySimulated()
+	}
 }

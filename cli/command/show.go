@@ -29,6 +29,8 @@ To show a stack, use "slipway state show". To show a run, use "slipway runs show
 				return views.WriteJSON(env.streams.Out, file)
 			}
 			env.streams.Plan(env.streams.Out, file.Plan, views.Detail)
+			env.streams.Simulated = file.Simulated
+			env.streams.SaySimulated()
 			target := "AWS"
 			if file.Simulated {
 				target = "the simulated AWS"

@@ -53,6 +53,7 @@ template. Other commands synthesize by themselves, so use synth to read a templa
 		ValidArgsFunction: cobra.NoFileCompletions,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			ctx := cmd.Context()
+			env.leavesAssembly = true
 			return env.withOptionalPlane(ctx, global, func(plane Plane) error {
 				asm, err := env.synthesize(ctx, plane, f.app, *global)
 				if err != nil {

@@ -133,7 +133,10 @@ func (o taskOutcome[R]) end(env *environment, asJSON bool) error {
 	found := headerDiagnostics(o.Header)
 	env.streams.Diagnostics(found)
 	if asJSON {
-		doc := views.TaskDocument[R]{Result: o.Header.Result, RunID: o.Header.RunID, DryRun: o.dryRun, Report: o.Report, Error: views.FirstError(found), Diagnostics: found}
+		doc := views.TaskDocument[R]{
+			Result: o.Header.Result, RunID: o.Header.RunID, DryRun: o.dryRun, Report: o.Report, Error: views.FirstError(found), Diagnostics: found,
+			Simulated: env.streams.Simulated,
+		}
 		if err := views.WriteJSON(env.streams.Out, doc); err != nil {
 			return err
 		}

@@ -69,6 +69,7 @@ func (env *environment) redeploy(ctx context.Context, f deployFlags, global glob
 				env.streams.Diagnostics(diag.From(err))
 			}
 		}
+		env.assembly.Release()
 		env.streams.Notice("Waiting for a change in %s. Ctrl-C ends the watch.", files.Root)
 		stop := logs.show(ctx)
 		changed, err := changes.Next(ctx)

@@ -60,6 +60,8 @@ type ResultDocument struct {
 	// ExecutionRole has the results of checking the execution role's IAM policies. Only the bootstrap command sets it, and only together
 	// with the Plan field.
 	ExecutionRole []finding.Check `json:"executionRole,omitempty"`
+	// Simulated is true in the sandbox.
+	Simulated bool `json:"simulated,omitempty"`
 }
 
 // FailureDocument is the --json output of a failed command, except for commands that print a ResultDocument.
@@ -77,6 +79,8 @@ type DiffDocument struct {
 	Destructive bool             `json:"destructive"`
 	Stacks      []plan.StackView `json:"stacks"`
 	Diagnostics diag.Diagnostics `json:"diagnostics,omitempty"`
+	// Simulated is true in the sandbox.
+	Simulated bool `json:"simulated,omitempty"`
 }
 
 // Outcome is the result of one stack's run.
@@ -215,6 +219,8 @@ func (s *Streams) ResultAfter(waited time.Duration, root runlog.Header, list []O
 	if len(list) > 1 {
 		s.Out.printWrapped(fmt.Sprintf("%s  %s in %s: %s", p.bold(plural(len(listed), "stack")), endingWord(p, root), Elapsed(cmp.Or(waited, Duration(root))), CountsLine(total)+rolledBackStacks(list)), tailIndent)
 	}
+	s.SaySimulated()
+	s.saidSimulated = true
 }
 
 // rolledBack reports whether a deploy failed and then started a rollback.

@@ -26,6 +26,8 @@ type RolloutDocument struct {
 	// environments that the rollout deploys before the approval step.
 	Reverted []string         `json:"reverted,omitempty"`
 	Events   []eventlog.Event `json:"events"`
+	// Simulated is true in the sandbox.
+	Simulated bool `json:"simulated,omitempty"`
 }
 
 // AlarmDocument is the JSON form of a simulated CloudWatch alarm, with the alarm state that the user has set.

@@ -127,6 +127,8 @@ type RunDetailDocument struct {
 	Runs []StackRunDocument `json:"runs"`
 	// Next is the suggested next step, if there is one.
 	Next string `json:"next,omitempty"`
+	// Simulated is true in the sandbox.
+	Simulated bool `json:"simulated,omitempty"`
 }
 
 // CancelDocument is what cancel prints with --json.
@@ -139,6 +141,8 @@ type CancelDocument struct {
 type StartedDocument struct {
 	Result string       `json:"result"` // always "STARTED"
 	Runs   []StartedRun `json:"runs"`
+	// Simulated is true in the sandbox.
+	Simulated bool `json:"simulated,omitempty"`
 }
 
 // StartedRun is a detached run, which continues after the command exits.

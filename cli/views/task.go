@@ -22,6 +22,8 @@ type TaskDocument[R any] struct {
 	Report      *R               `json:"report,omitempty"`
 	Error       *ErrorDocument   `json:"error,omitempty"`
 	Diagnostics diag.Diagnostics `json:"diagnostics,omitempty"`
+	// Simulated is true in the sandbox.
+	Simulated bool `json:"simulated,omitempty"`
 }
 
 // Edits prints a command's changes to the stored state of stacks, one per line. It returns true if there are any.

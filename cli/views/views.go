@@ -84,6 +84,9 @@ type Streams struct {
 	log *pipeWriter
 	// unfiltered is the writer that Err had before Filter was called.
 	unfiltered io.Writer
+	// Simulated is true if the command's result comes from the sandbox. saidSimulated is true if the latest result has said so.
+	Simulated     bool
+	saidSimulated bool
 }
 
 // NewStreams returns the Streams for this process, and reads its settings with getenv. NO_COLOR disables colours (https://no-color.org).

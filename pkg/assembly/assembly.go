@@ -4,6 +4,7 @@ package assembly
 
 import (
 	"cmp"
+	"sync"
 
 	"github.com/slipway-cdk/slipway/pkg/construct"
 )
@@ -25,6 +26,8 @@ type Assembly struct {
 
 	files     files
 	documents []string
+	// templates has a function for each path that ReadTemplate was called with.
+	templates *sync.Map
 }
 
 // Stack is one deployable stack.

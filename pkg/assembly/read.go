@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"path/filepath"
 	"strings"
+	"sync"
 
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -26,7 +27,7 @@ func Read(dir string) (*Assembly, error) {
 }
 
 func read(root string, from files, partial bool) (*Assembly, error) {
-	r := reader{root: root, files: from, partial: partial, asm: &Assembly{Dir: root, files: from}, visited: map[string]bool{}}
+	r := reader{root: root, files: from, partial: partial, asm: &Assembly{Dir: root, files: from, templates: &sync.Map{}}, visited: map[string]bool{}}
 	if _, err := r.directory(root, ""); err != nil {
 		return nil, err
 	}

@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"path/filepath"
 	"strings"
+	"sync"
 
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/input"
@@ -14,8 +15,16 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
-// ReadTemplate reads a template of the assembly by its absolute path. Like Stack.Template, the result is JSON in UTF-8.
-func (a *Assembly) ReadTemplate(path string) ([]byte, error) { return a.files.template(path) }
+// ReadTemplate reads a template of the assembly by its absolute path. Like Stack.Template, the result is JSON in UTF-8. Each file is read
+// once, so that a deploy gets the template that its plan has had. The caller must not change the result.
+func (a *Assembly) ReadTemplate(path string) ([]byte, error) {
+	if a.templates == nil {
+		return a.files.template(path)
+	}
+	stored, _ := a.templates.LoadOrStore(path, sync.OnceValues(func() ([]byte, error) { return a.files.template(path) }))
+	read, _ := stored.(func() ([]byte, error))
+	return read()
+}
 
 func (r *reader) readTemplate(path string) ([]byte, error) {
 	b, err := r.files.template(path)

@@ -13,6 +13,7 @@ import (
 
 	"github.com/tailscale/hujson"
 
+	"github.com/slipway-cdk/slipway/internal/util/dirlock"
 	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/internal/util/texts"
 )
@@ -21,6 +22,7 @@ import (
 // read again first. The result is formatted like the output of the CDK CLI, except that a file with comments keeps its comments and
 // layout.
 func saveContext(path string, found map[string]any) error {
+	defer dirlock.Lock(filepath.Dir(path))()
 	var values map[string]any
 	written, err := readOptional(path, &values)
 	if err != nil {

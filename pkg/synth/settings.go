@@ -126,3 +126,15 @@ func FindApp(opts Options) (app string, ready bool, err error) {
 func (s *session) namedApp() string {
 	return cmp.Or(s.opts.App, s.env.get("SLIPWAY_APP"), s.env.get("CDKD_APP"), string(s.context.command.App))
 }
+
+// AssemblyDir returns the absolute path of the directory from which Run would read the assembly.
+func AssemblyDir(opts Options) (string, error) {
+	s, err := newSession(opts)
+	if err != nil {
+		return "", err
+	}
+	if dir, ready := s.existingAssembly(); ready {
+		return dir, nil
+	}
+	return s.outDir, nil
+}

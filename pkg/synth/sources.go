@@ -17,7 +17,7 @@ func Sources(opts Options) (filewatch.Files, error) {
 		return filewatch.Files{}, err
 	}
 	if dir, ok := s.existingAssembly(); ok {
-		return filewatch.Files{Root: dir, Include: []string{"**"}}, nil
+		return filewatch.Files{Root: dir, Include: []string{"**"}, Exclude: []string{"*.lock", ".slipway-*"}}, nil
 	}
 	files := filewatch.Files{
 		Root: s.workDir, Include: []string{"**"},

@@ -8,10 +8,12 @@ type GitLabCounts struct {
 	Create int `json:"create"`
 	Update int `json:"update"`
 	Delete int `json:"delete"`
+	// Simulated is true in the sandbox.
+	Simulated bool `json:"simulated,omitempty"`
 }
 
 // GitLab counts the planned changes. As in Terraform, a replacement counts as one create and one delete.
 func (r *Report) GitLab() GitLabCounts {
 	c := views.CountPlan(r.Plans)
-	return GitLabCounts{Create: c.Create + c.Replace, Update: c.Update, Delete: c.Delete + c.Replace}
+	return GitLabCounts{Create: c.Create + c.Replace, Update: c.Update, Delete: c.Delete + c.Replace, Simulated: r.Simulated}
 }

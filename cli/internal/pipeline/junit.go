@@ -68,6 +68,9 @@ func (s *testSuite) add(c testCase) {
 // failed command never leaves a passing report.
 func (r *Report) JUnit(w io.Writer, checkout fs.FS) error {
 	doc := testSuites{Name: r.Command}
+	if r.Simulated {
+		doc.Name += " (simulated)"
+	}
 	for _, run := range r.runs() {
 		doc.Suites = append(doc.Suites, run.suite(checkout))
 	}

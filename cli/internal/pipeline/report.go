@@ -26,6 +26,8 @@ import (
 type Report struct {
 	// Command is the command's name, such as "slipway deploy".
 	Command string
+	// Simulated is true if the command ran in the sandbox.
+	Simulated bool
 	// Plans is nil if the command computed no plan.
 	Plans []plan.StackView
 	// Run is the header of the finished run. It is zero if the command did not follow a run to its end.

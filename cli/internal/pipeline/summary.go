@@ -50,6 +50,9 @@ func (r *Report) markdown(room int, as style) string {
 	default:
 		fmt.Fprintf(s, "\n### %s: %s\n\n", r.Command, views.CountPlan(r.Plans))
 	}
+	if r.Simulated {
+		s.WriteString("**This was simulated in a local sandbox, without AWS.**\n\n")
+	}
 	s.WriteString(r.previewLine())
 	var problems, stacks, outputs, allowed []string
 	names := r.stacks()

@@ -99,9 +99,13 @@ func (r *Report) Trace(of Tracing) []byte {
 	for i := range spans {
 		spans[i].TraceID, spans[i].Kind, spans[i].End = traceID, kindInternal, max(spans[i].Start, spans[i].End)
 	}
+	environment := ""
+	if r.Simulated {
+		environment = "simulated"
+	}
 	type object = map[string]any
 	body, _ := json.Marshal(object{"resourceSpans": []object{{ // Strings and numbers can't fail to encode.
-		"resource":   object{"attributes": attributes("service.name", cmp.Or(of.Service, "slipway"), "service.version", of.Version)},
+		"resource":   object{"attributes": attributes("service.name", cmp.Or(of.Service, "slipway"), "service.version", of.Version, "deployment.environment.name", environment)},
 		"scopeSpans": []object{{"scope": object{"name": "slipway"}, "spans": spans}},
 	}}})
 	return append(body, '\n')
