@@ -39,7 +39,7 @@ func (u user) killAfter(t *testing.T, text string, args ...string) {
 
 func TestAHalfMigratedAppKeepsItsTable(t *testing.T) {
 	w := newWorld(t)
-	u := userOf(t, w.prefix)
+	u := userOf(t, w.prefix).with("SLIPWAY_STATE_BUCKET=" + w.descriptor.StateBucket)
 	app := "App" + randomHex(3)
 	reader := func(value string) string {
 		return `{"Resources": {"P": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Value": ` + value + `}}}}`
