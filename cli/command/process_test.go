@@ -3,6 +3,7 @@ package command
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"io"
@@ -65,7 +66,7 @@ type process struct {
 	ended  bool
 }
 
-// begin starts a command in the project.
+// begin starts a command in the project. SLIPWAY_TEST_RELEASE names another program, to compare with an earlier release.
 func (p project) begin(args ...string) *process {
 	p.Helper()
 	exe, err := os.Executable()
@@ -75,7 +76,7 @@ func (p project) begin(args ...string) *process {
 	if !slices.Contains(args, "--local=false") {
 		args = append(args, "--local")
 	}
-	x := &process{project: p, cmd: exec.Command(exe, args...), done: make(chan struct{})}
+	x := &process{project: p, cmd: exec.Command(cmp.Or(os.Getenv("SLIPWAY_TEST_RELEASE"), exe), args...), done: make(chan struct{})}
 	x.wrote = sync.NewCond(&x.mu)
 	x.cmd.Dir, x.cmd.Stdout = p.dir, &x.stdout
 	x.cmd.Env = append(os.Environ(), processTest+"=1", "HOME="+p.dir)

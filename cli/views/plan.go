@@ -225,7 +225,12 @@ func (p planPrinter) heading(c diff.Change) []string {
 	if c.RetainedID != "" && c.Leftover == "" {
 		note(Clean(c.RetainedID))
 	}
-	if c.DeleteFirst {
+	switch {
+	case len(c.DeletedBefore) > 0 && c.Action == diff.ActionReplace:
+		note("a part of " + Clean(c.DeletedBefore[0]) + ": deleted before it and created after it")
+	case len(c.DeletedBefore) > 0:
+		note("deleted before the change of " + Clean(c.DeletedBefore[0]))
+	case c.DeleteFirst:
 		note("the old one is deleted before the new one is created")
 	}
 	name := c.LogicalID

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/model/budget"
+	"github.com/slipway-cdk/slipway/internal/model/physical"
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
@@ -121,6 +122,7 @@ func (d *differ) visit(r *template.Resource) {
 		desired = map[string]any{}
 	}
 	desired = d.maskSecrets(id, WithStackTags(d.in.lookup(r.Type), desired, d.in.StackTags), marks)
+	desired = physical.AsRecorded(d.in.recorded(id), desired)
 	d.result.Desired[id] = desired
 	change := Change{
 		LogicalID: id, Type: r.Type,
@@ -156,9 +158,10 @@ func (d *differ) visit(r *template.Resource) {
 		d.propagate(&change, r)
 	}
 	d.predictNested(change)
-	if change.Action == ActionReplace {
+	if !d.followWhole(&change, was) && change.Action == ActionReplace {
 		d.replacement(&change, was)
 	}
+	d.predictRef(change, desired)
 	if change.Action == ActionUpdate {
 		d.tableUpdate(&change, was.Properties, desired)
 		d.diags = append(d.diags, updateWarnings(change, provider.Route(was.ProvisionedBy), was.Properties, desired)...)
@@ -435,6 +438,8 @@ func (d *differ) finish() {
 			})
 		}
 	}
+	d.orderRemovals()
+	d.markEmptying()
 	refused := d.renames()
 	d.diags = append(d.diags, refused...)
 	d.diags = append(d.diags, d.renamed(refused)...)

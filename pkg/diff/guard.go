@@ -2,13 +2,10 @@ package diff
 
 import (
 	"fmt"
-	"maps"
-	"slices"
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/internal/model/slot"
-	"github.com/slipway-cdk/slipway/internal/util/scalar"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/schema"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -39,7 +36,7 @@ func (d *differ) replacement(c *Change, was *state.Resource) {
 	oldType := d.in.lookup(was.ResourceType)
 	c.Stateful = stateful(oldType, was.ResourceType)
 	c.Retain = c.UpdateReplacePolicy == "Retain"
-	if c.OldType != "" {
+	if c.OldType != "" && resourcetype.Canonical(c.OldType) != resourcetype.Canonical(c.Type) {
 		return
 	}
 	c.DeleteFirst = oldType != nil && oldType.DeleteBeforeCreate
@@ -103,11 +100,12 @@ func (d *differ) renames() diag.Diagnostics {
 		return key
 	}
 	for _, c := range d.result.Changes {
-		if c.Action != ActionDelete {
+		if c.Action != ActionDelete || c.DeleteFirst {
 			continue
 		}
 		if name := customName(identityOf(c.Type), d.in.Record.Resources[c.LogicalID].Properties); name != "" {
-			leaving[c.Type+name] = append(leaving[c.Type+name], c.LogicalID)
+			name = resourcetype.Canonical(c.Type) + name
+			leaving[name] = append(leaving[name], c.LogicalID)
 		}
 	}
 	if len(leaving) == 0 {
@@ -119,7 +117,7 @@ func (d *differ) renames() diag.Diagnostics {
 			continue
 		}
 		key := identityOf(c.Type)
-		for _, old := range leaving[c.Type+customName(key, d.result.Desired[c.LogicalID])] {
+		for _, old := range leaving[resourcetype.Canonical(c.Type)+customName(key, d.result.Desired[c.LogicalID])] {
 			diags = append(diags, diag.Diagnostic{
 				Severity: diag.Error, LogicalID: c.LogicalID, Path: "Properties." + key[0],
 				Summary: fmt.Sprintf("%s takes the name of %s, which leaves the template", c.LogicalID, old),
@@ -129,137 +127,6 @@ func (d *differ) renames() diag.Diagnostics {
 		}
 	}
 	return diags
-}
-
-// collision checks whether the names of the old and the desired resource conflict in AWS. It returns the property that holds the
-// conflicting name, or "" if no conflict is known.
-func collision(t *schema.Type, old, desired map[string]any) string {
-	key := identity(t)
-	if name := customName(key, desired); name == "" || name != customName(key, old) {
-		return ""
-	}
-	return key[0]
-}
-
-// FixedName returns the property that holds a resource's custom name, such as QueueName, and a string for comparing such names. Two
-// resources of one type get the same string if AWS treats them as the same resource. Both results are "" if AWS generates the name, or if
-// the name is not known yet.
-func FixedName(t *schema.Type, properties map[string]any) (property, name string) {
-	key := identity(t)
-	if name = customName(key, properties); name == "" {
-		return "", ""
-	}
-	return key[0], name
-}
-
-// customName builds a string by which the custom names of two resources can be compared. It joins the values of the properties listed in
-// key, such as QueueName. Two resources get the same string only if their names are equal. The result is "" if AWS generates the name, or
-// if the name is not known yet.
-func customName(key []string, properties map[string]any) string {
-	if len(key) == 0 || properties[key[0]] == nil {
-		return ""
-	}
-	var name strings.Builder
-	for _, property := range key {
-		value := properties[property]
-		part, known := scalar.Format(value)
-		if value != nil && !known {
-			return ""
-		}
-		fmt.Fprintf(&name, "\x00%t%s", value != nil, part)
-	}
-	return name.String()
-}
-
-// identity lists the properties that together make a resource unique in AWS, such as a queue's QueueName. It lists only properties that a
-// template can set, and the name comes first.
-//
-// If a template can set every part of the schema's primary identifier, the list consists of those parts. Otherwise it starts with the
-// create-only property that names the resource. It continues with the properties that say where that name must be unique: the other parts
-// of the identifier or the ARN, and the create-only names of parent resources.
-//
-// The list is empty for resource types whose names need not be unique, such as an ECS task definition's family or a Lambda layer's name.
-func identity(t *schema.Type) []string {
-	if t == nil {
-		return nil
-	}
-	if key := resourcetype.Of(t.Name).UniqueBy; key != nil {
-		return key
-	}
-	settable := func(path string) bool { return t.Properties[path] != nil && !t.IsReadOnly([]string{path}) }
-	var key []string
-	whole := len(t.PrimaryIdentifier) > 0
-	for _, path := range t.PrimaryIdentifier {
-		if settable(path) {
-			key = append(key, path)
-		} else {
-			whole = false
-		}
-	}
-	if whole {
-		slices.SortStableFunc(key, func(a, b string) int { return nameRank(a) - nameRank(b) })
-		return key
-	}
-	name := nameProperty(t)
-	if name == "" {
-		return nil
-	}
-	fields := arnFields(t.ARN)
-	for _, property := range slices.Sorted(maps.Keys(t.Properties)) {
-		inARN := slices.Contains(fields, property) || slices.Contains(fields, property+"Name") || slices.Contains(fields, property+"Id")
-		scopes := strings.HasSuffix(property, "Name") && t.Replacement([]string{property}) == schema.ReplaceAlways
-		if (inARN || scopes) && !slices.Contains(key, property) {
-			key = append(key, property)
-		}
-	}
-	key = slices.DeleteFunc(key, func(property string) bool { return property == name })
-	return append([]string{name}, key...)
-}
-
-// nameProperty returns the create-only property that uniquely names a resource of the type, or "".
-func nameProperty(t *schema.Type) string {
-	short := t.Name[strings.LastIndex(t.Name, ":")+1:]
-	fields := arnFields(t.ARN)
-	for _, name := range []string{short + "Name", "Name"} {
-		if t.Properties[name] == nil || t.Replacement([]string{name}) != schema.ReplaceAlways {
-			continue
-		}
-		if slices.Contains(fields, name) || slices.Contains(fields, short+"Name") || identifies(t, name, short+"Name", "Name") {
-			return name
-		}
-	}
-	return ""
-}
-
-// nameRank returns a sort key that puts a resource's name property before its other identifying properties.
-func nameRank(property string) int {
-	if strings.HasSuffix(property, "Name") {
-		return 0
-	}
-	return 1
-}
-
-func identifies(t *schema.Type, names ...string) bool {
-	named := func(id []string) bool { return len(id) == 1 && slices.Contains(names, id[0]) }
-	isAttribute := func(name string) bool { return t.Attributes[name] != nil }
-	return slices.ContainsFunc(t.AdditionalIdentifiers, named) || slices.ContainsFunc(names, isAttribute)
-}
-
-// arnFields lists the names of the placeholders in an ARN pattern, such as "Region" for ${Region}.
-func arnFields(arn string) []string {
-	var out []string
-	for {
-		_, rest, found := strings.Cut(arn, "${")
-		if !found {
-			return out
-		}
-		field, after, closed := strings.Cut(rest, "}")
-		if !closed {
-			return out
-		}
-		out = append(out, field)
-		arn = after
-	}
 }
 
 // Stateful reports whether deleting a deployed resource loses data.
@@ -277,7 +144,7 @@ func Coexist(a, b *state.Resource) bool { return CoexistAmong(nil, a, b) }
 // CoexistAmong reports whether two resources with the same logical ID can exist at the same time. Their type must allow it, and they must
 // not share a custom name. The types parameter supplies the schemas from the account's CloudFormation registry.
 func CoexistAmong(types schema.Registered, a, b *state.Resource) bool {
-	if a.ResourceType != b.ResourceType {
+	if resourcetype.Canonical(a.ResourceType) != resourcetype.Canonical(b.ResourceType) {
 		return true
 	}
 	t, _ := types.Lookup(a.ResourceType)

@@ -50,6 +50,9 @@ func (e *evaluation) named(name, path string) any {
 		return e.fail(path, "unknown parameter "+name, e.refersOutside(name))
 	}
 	r, problem := e.resource(name, path, name)
+	if r.Pending && r.KnownRef != "" {
+		return r.KnownRef
+	}
 	if problem != nil {
 		return problem
 	}

@@ -37,6 +37,8 @@ type Resource struct {
 	Observed map[string]any
 	// Pending is true if the resource does not exist yet or will be replaced. Ref and Fn::GetAtt then resolve to Unknown.
 	Pending bool
+	// KnownRef is the Ref of a pending resource, if the template determines it.
+	KnownRef string
 }
 
 // Pseudo holds the pseudo parameters of one stack.

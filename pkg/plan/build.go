@@ -84,7 +84,7 @@ func Build(in Input) Plan {
 	ops := forward(in)
 	first, left := deletedFirst(ops, in.Leftovers)
 	in.Leftovers = left
-	p.Operations = slices.Concat(first, ops, cleanup(in))
+	p.Operations = slices.Concat(first, withEarlyDeletes(ops, in), cleanup(in))
 	return p
 }
 
@@ -122,7 +122,7 @@ func forward(in Input) []Operation {
 			Speculative: c.Speculative, Policy: c.DeletionPolicy,
 		}
 		switch {
-		case c.Action == diff.ActionCreate:
+		case c.Action == diff.ActionCreate, c.Action == diff.ActionReplace && len(c.DeletedBefore) > 0:
 			op.Action = ActionCreate
 		case c.Action == diff.ActionUpdate:
 			op.Action = ActionUpdate
@@ -187,7 +187,7 @@ func cleanup(in Input) []Operation {
 				ID: id + OldSuffix, Action: ActionDelete, LogicalID: id, Type: change.Type,
 				Policy: change.UpdateReplacePolicy, PhysicalID: physicalID(in.Record, id), Speculative: true,
 			})
-		case change.Action == diff.ActionDelete:
+		case change.Action == diff.ActionDelete && len(change.DeletedBefore) == 0:
 			c.add(removal(id, change.Type, change.DeletionPolicy, change.Retain, in.Record))
 		}
 	}

@@ -134,8 +134,15 @@ func BuildReplay(in ReplayInput) Replay {
 		for _, op := range slices.Backward(seg.FailedOperations) {
 			r.failed(i, op)
 		}
+		early := map[string]bool{}
+		for _, op := range seg.Operations {
+			early[op.LogicalID] = early[op.LogicalID] || op.DeletedFirst
+		}
 		for _, op := range slices.Backward(seg.Operations) {
-			r.completed(i, op)
+			// restore reverts the create that has followed an early delete.
+			if op.ChangeType != state.ChangeCreate || !early[op.LogicalID] {
+				r.completed(i, op)
+			}
 		}
 	}
 	r.out.Plan.Operations = arrange(r.reverts, r.order())
@@ -222,6 +229,8 @@ func (r *replay) completed(segment int, op state.CompletedOperation) {
 	skip := func(fate Fate, reason string) { r.entry(segment, id, op.ResourceType, false, fate, reason) }
 	orphan := slices.Contains(r.in.Orphans, id)
 	switch {
+	case op.ChangeType == state.ChangeDelete && op.DeletedFirst && op.PreviousState != nil && !orphan:
+		r.restore(segment, id, op.PreviousState)
 	case op.ChangeType == state.ChangeDelete && current == nil:
 		skip(EntryLost, reasonDeleted)
 	case op.ChangeType == state.ChangeDelete:
@@ -246,6 +255,38 @@ func (r *replay) completed(segment int, op state.CompletedOperation) {
 	}
 }
 
+// restore plans to create a resource that was deleted early, in place of its successor. A stateful successor is kept, unless the rollback
+// deletes what it depends on.
+func (r *replay) restore(segment int, id string, was *state.Resource) {
+	current := r.now[id]
+	losesWhole := slices.ContainsFunc(r.reverts, func(u *revertGroup) bool { return u.deletion() != "" && slices.Contains(was.Dependencies, u.node) })
+	if current != nil && !losesWhole && diff.Stateful(current) {
+		r.entry(segment, id, was.ResourceType, false, EntryReverted, "it exists again")
+		return
+	}
+	if path := Unrestorable(was); path != "" {
+		r.entry(segment, id, was.ResourceType, false, EntryLost, redactedReason(path))
+		return
+	}
+	var clears *Operation
+	if current != nil {
+		r.planRevert(segment, Undone{LogicalID: id, Type: current.ResourceType, Action: ActionCreate, PhysicalID: current.PhysicalID}, "", oldExists, "")
+		clears = r.reverts[len(r.reverts)-1].first()
+		r.reverts = r.reverts[:len(r.reverts)-1]
+	}
+	reason := ""
+	if diff.Stateful(was) {
+		reason = emptied(id, id).Reason
+		r.out.Plan.Irreversible = append(r.out.Plan.Irreversible, emptied(id, id))
+	}
+	r.now[id] = was
+	r.planRevert(segment, Undone{LogicalID: id, Type: was.ResourceType, Action: ActionReplace, Before: was}, was.DeletionPolicy, oldMissing, reason)
+	u := r.reverts[len(r.reverts)-1]
+	u.restores = true
+	u.clears = clears
+	u.uses = dependenciesOf(was, current)
+}
+
 // update plans the rollback of an update or a replacement.
 func (r *replay) update(segment int, op state.CompletedOperation, current *state.Resource) {
 	id := op.LogicalID
@@ -261,9 +302,9 @@ func (r *replay) update(segment int, op state.CompletedOperation, current *state
 	case op.PhysicalID != "" && current.PhysicalID != op.PhysicalID:
 		skip(EntryLost, "the state has another resource under its logical ID: "+current.PhysicalID)
 		return
-	case replaced(op):
+	case replaced(op), op.DeletedFirst && !reflect.DeepEqual(current.Properties, was.Properties):
 		undone.Action = ActionReplace
-		if !r.in.Lives(was) {
+		if op.DeletedFirst || !r.in.Lives(was) {
 			old = oldGone
 			if !diff.CoexistAmong(r.in.Types, current, was) {
 				old = oldConflicts
@@ -388,7 +429,10 @@ func (r *replay) planRevert(segment int, undone Undone, policy string, old oldSt
 		ops[1].Type = r.now[undone.LogicalID].ResourceType
 	}
 	r.out.Undone[of] = undone
-	r.reverts = append(r.reverts, &revertGroup{node: undone.LogicalID, segment: segment, ops: ops, allowsDependencyDeletes: undone.Failed && undone.Action == ActionUpdate})
+	r.reverts = append(r.reverts, &revertGroup{
+		node: undone.LogicalID, segment: segment, ops: ops, allowsDependencyDeletes: undone.Failed && undone.Action == ActionUpdate,
+		uses: dependenciesOf(r.now[undone.LogicalID]),
+	})
 	r.entry(segment, undone.LogicalID, undone.Type, undone.Failed, EntryUndone, reason)
 	entry := &r.out.Entries[len(r.out.Entries)-1]
 	for _, op := range ops {

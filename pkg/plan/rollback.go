@@ -2,9 +2,11 @@ package plan
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/graph"
+	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
 // Outcome has the facts about an operation's result that a rollback needs.
@@ -20,6 +22,8 @@ type Outcome struct {
 	Stateful bool
 	// UpdateReplacePolicy is the policy of the replacement.
 	UpdateReplacePolicy string
+	// Entries has the resource's entries from before and after the operation. Either may be nil.
+	Entries [2]*state.Resource
 }
 
 // BuildRollback plans the rollback of a run. Every forward operation that changed something is reverted by an operation "{id}.undo", in
@@ -56,14 +60,23 @@ func BuildRollback(p Plan, done map[string]Outcome) Plan {
 		if op.Phase == PhaseForward && op.Action != ActionDelete {
 			changed[op.ID] = true
 		}
+		if strings.HasSuffix(op.ID, FirstSuffix) {
+			changed[op.LogicalID] = true
+		}
 	}
 	order := p.graph().Contract(func(id string) bool { return changed[id] })
 	var undos []*revertGroup
 	for _, op := range slices.Backward(p.Operations) {
-		if !changed[op.ID] {
+		o := done[op.ID]
+		if strings.HasSuffix(op.ID, FirstSuffix) && o.Succeeded {
+			if o.Stateful {
+				undo.Irreversible = append(undo.Irreversible, emptied(op.ID, op.LogicalID))
+			}
+			undos = append(undos, restoration(op, o, done[op.LogicalID]))
+		}
+		if !changed[op.ID] || done[op.ID+FirstSuffix].Succeeded {
 			continue
 		}
-		o := done[op.ID]
 		old := oldExists
 		switch {
 		case o.Gone:
@@ -78,10 +91,37 @@ func BuildRollback(p Plan, done map[string]Outcome) Plan {
 		}
 		undos = append(undos, &revertGroup{
 			node: op.ID, ops: revertOperations(op, op.ID+UndoSuffix, old, o.UpdateReplacePolicy), allowsDependencyDeletes: !o.Succeeded && !o.Gone,
+			uses: dependenciesOf(o.Entries[:]...),
 		})
 	}
 	undo.Operations = arrange(undos, order)
 	return undo
+}
+
+// restoration reverts an early delete, together with the create that may have followed it.
+func restoration(early Operation, deleted, created Outcome) *revertGroup {
+	early.Action = ActionReplace
+	u := &revertGroup{
+		node: early.LogicalID, ops: revertOperations(early, early.ID+UndoSuffix, oldMissing, ""),
+		restores: true, uses: dependenciesOf(deleted.Entries[0], created.Entries[1]),
+	}
+	if created.Succeeded {
+		create := Operation{ID: early.LogicalID, Action: ActionCreate, LogicalID: early.LogicalID, Type: early.Type}
+		if after := created.Entries[1]; after != nil {
+			create.Type = after.ResourceType
+		}
+		u.clears = &revertOperations(create, create.ID+UndoSuffix, oldExists, "")[0]
+	}
+	return u
+}
+
+func dependenciesOf(entries ...*state.Resource) (ids []string) {
+	for _, r := range entries {
+		if r != nil {
+			ids = append(ids, r.Dependencies...)
+		}
+	}
+	return ids
 }
 
 func irreversible(op Operation, done map[string]Outcome) string {
@@ -171,6 +211,11 @@ type revertGroup struct {
 	// allowsDependencyDeletes is true if the rollback may delete the resources that this resource depends on, even if it fails to revert
 	// this resource. It is set when the change to revert is an update that had itself failed.
 	allowsDependencyDeletes bool
+	// restores is true if ops creates a resource that was deleted early. clears, which may be nil, deletes its successor first.
+	restores bool
+	clears   *Operation
+	// uses has the logical IDs that the resource depends on. follows has the last operation that reverts its change in a later run.
+	uses, follows []string
 }
 
 func (u *revertGroup) first() *Operation { return &u.ops[0] }
@@ -197,6 +242,7 @@ func arrange(undos []*revertGroup, order *graph.Graph) []Operation {
 	for _, u := range undos {
 		for i, other := range byNode[u.node] {
 			if other == u && i > 0 {
+				u.follows = []string{byNode[u.node][i-1].last().ID}
 				u.first().DependsOn = appendNew(u.first().DependsOn, byNode[u.node][i-1].last().ID)
 			}
 		}
@@ -223,6 +269,9 @@ func arrange(undos []*revertGroup, order *graph.Graph) []Operation {
 				}
 				switch d.first().Action {
 				case ActionDelete, ActionForget:
+					if u.deletion() != "" && d.segment == u.segment {
+						break // orderRestores puts it before u.
+					}
 					d.first().After = appendNew(d.first().After, u.first().ID)
 				default:
 					d.first().DependsOn = appendNew(d.first().DependsOn, u.first().ID)
@@ -235,7 +284,7 @@ func arrange(undos []*revertGroup, order *graph.Graph) []Operation {
 	for _, u := range undos {
 		ops = append(ops, u.ops...)
 	}
-	return ops
+	return orderRestores(undos, ops)
 }
 
 // dependents returns the rollback steps that u must wait for, because their resources depend on u's resource. It returns at most one step

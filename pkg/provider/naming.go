@@ -139,7 +139,11 @@ func withName(req Request) Request {
 		props = map[string]any{}
 	}
 	if req.NameEnd != "" {
-		props[rule.Property] = StableName(rule, req.Stack, req.LogicalID, req.NameEnd, props)
+		stack := req.Stack
+		if req.BalancedName {
+			stack = resourcetype.StackInName(rule, stack, req.LogicalID, req.NameEnd)
+		}
+		props[rule.Property] = StableName(rule, stack, req.LogicalID, req.NameEnd, props)
 	} else {
 		props[rule.Property] = GeneratedName(rule, req.Stack, req.LogicalID, req.NameSuffix, props)
 	}

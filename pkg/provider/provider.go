@@ -90,6 +90,10 @@ type Request struct {
 	// The suffix differs between accounts, regions and stacks, and changes each time the resource is recreated. It is empty in older
 	// stacks, which have no instance ID.
 	NameEnd string
+	// BalancedName is true if a generated name shortens the stack's name where it would otherwise lose the logical ID.
+	BalancedName bool
+	// Yielding has the physical IDs of the stack's resources of this type that give up something unique in the same run, such as a priority.
+	Yielding []string
 	// WantAttributes lists the attributes of this resource that the template references.
 	WantAttributes []string
 	// AlsoRead lists further properties that Read must return in full. By default, Read skips a property that needs a separate API call,

@@ -83,6 +83,13 @@ func (s *Sandbox) get(ctx context.Context, caller Caller, in directInput) (Direc
 	if err != nil {
 		return DirectResource{}, err
 	}
+	if in.Type == secretType {
+		arn, _, err := s.findSecret(ctx, caller, in.Identifier)
+		if err != nil {
+			return DirectResource{}, err
+		}
+		in.Identifier = arn
+	}
 	r, model, err := s.read(ctx, routeDirect, caller, in.Type, in.Identifier, in.Known)
 	if err != nil {
 		return DirectResource{}, err

@@ -30,14 +30,7 @@ func (s *Sandbox) SecretString(ctx context.Context, caller Caller, id string) (s
 // SecretVersion is like SecretString, but selects a version by staging label or version ID. If both are empty, it returns AWSCURRENT.
 // Simulated secrets have the labels AWSCURRENT and AWSPREVIOUS.
 func (s *Sandbox) SecretVersion(ctx context.Context, caller Caller, id, stage, versionID string) (string, error) {
-	arn := ""
-	found, err := s.versioned(ctx, caller, secretType, "", func(r resourceRow, model map[string]any) bool {
-		selected := model["Name"] == id || r.identifier == id || strings.HasPrefix(id, "arn:") && isSuffix(r.identifier, id)
-		if selected {
-			arn = r.identifier
-		}
-		return selected
-	})
+	arn, found, err := s.findSecret(ctx, caller, id)
 	if err != nil {
 		return "", fmt.Errorf("reading a simulated secret: %w", err)
 	}
@@ -51,6 +44,19 @@ func (s *Sandbox) SecretVersion(ctx context.Context, caller Caller, id, stage, v
 		}
 	}
 	return "", apiError(codeNotFound, "Secrets Manager can't find the specified secret value%s.", forStage(stage))
+}
+
+// findSecret returns the ARN and the versions of the secret with a name or ARN. If there is none, it returns id.
+func (s *Sandbox) findSecret(ctx context.Context, caller Caller, id string) (string, []version, error) {
+	arn := id
+	found, err := s.versioned(ctx, caller, secretType, "", func(r resourceRow, model map[string]any) bool {
+		selected := model["Name"] == id || r.identifier == id || (strings.HasPrefix(id, "arn:") && isSuffix(r.identifier, id))
+		if selected {
+			arn = r.identifier
+		}
+		return selected
+	})
+	return arn, found, err
 }
 
 func forStage(stage string) string {

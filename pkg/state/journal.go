@@ -79,14 +79,16 @@ type PreviousReads struct {
 
 // CompletedOperation is a change that was made. Properties are redacted as in the state.
 type CompletedOperation struct {
-	LogicalID     string                     `json:"logicalId"`
-	ChangeType    string                     `json:"changeType"`
-	ResourceType  string                     `json:"resourceType"`
-	ProvisionedBy string                     `json:"provisionedBy,omitempty"`
-	PreviousState *Resource                  `json:"previousState,omitempty"`
-	PhysicalID    string                     `json:"physicalId,omitempty"`
-	Properties    map[string]any             `json:"properties,omitzero"`
-	Extra         map[string]json.RawMessage `json:"-"`
+	LogicalID     string         `json:"logicalId"`
+	ChangeType    string         `json:"changeType"`
+	ResourceType  string         `json:"resourceType"`
+	ProvisionedBy string         `json:"provisionedBy,omitempty"`
+	PreviousState *Resource      `json:"previousState,omitempty"`
+	PhysicalID    string         `json:"physicalId,omitempty"`
+	Properties    map[string]any `json:"properties,omitzero"`
+	// DeletedFirst is true if PreviousState was deleted to make way for another change. A rollback creates it again. Only Slipway writes it.
+	DeletedFirst bool                       `json:"slipwayDeletedFirst,omitempty"`
+	Extra        map[string]json.RawMessage `json:"-"`
 }
 
 // FailedOperation is a change that was attempted and failed. AttemptedProperties is nil if the properties could not even be resolved

@@ -7,6 +7,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/internal/model/slot"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/schema"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -83,7 +84,7 @@ func Keys(region string, r *state.Resource) []string {
 		// Many stacks may declare this setting. For example, the CDK adds API Gateway's account settings to every stack with an API.
 		return nil
 	}
-	prefix := r.ResourceType + " " + state.Region(region) + " "
+	prefix := resourcetype.Canonical(r.ResourceType) + " " + state.Region(region) + " "
 	var keys []string
 	for _, s := range slot.Of(state.Region(region), r.ResourceType, r.Properties) {
 		if s.Shared {
@@ -95,6 +96,12 @@ func Keys(region string, r *state.Resource) []string {
 	}
 	if resourcetype.Of(r.ResourceType).Identity.NotUnique {
 		return keys
+	}
+	if facts := resourcetype.Of(r.ResourceType); facts.Identity.IsRandomARN && facts.ReadByName {
+		// Release 0.4.0 could import such a resource with its name as the physical ID.
+		if name := Text(r.Properties["Name"]); name != "" && strings.Contains(r.PhysicalID, name) {
+			keys = append(keys, prefix+name)
+		}
 	}
 	t, known := schema.Lookup(r.ResourceType)
 	if !known || len(t.PrimaryIdentifier) == 0 {
@@ -113,4 +120,34 @@ func Keys(region string, r *state.Resource) []string {
 		keys = append(keys, strings.TrimSuffix(prefix, "|"))
 	}
 	return slices.Compact(keys)
+}
+
+// Same reports whether two entries of one account and region are known to mean one resource.
+func Same(region string, a, b *state.Resource) bool {
+	if !strings.Contains(a.PhysicalID, b.PhysicalID) && !strings.Contains(b.PhysicalID, a.PhysicalID) {
+		return false
+	}
+	if a.PhysicalID != b.PhysicalID && strings.HasPrefix(a.PhysicalID, "arn:") == strings.HasPrefix(b.PhysicalID, "arn:") {
+		return false
+	}
+	if resourcetype.Canonical(a.ResourceType) != resourcetype.Canonical(b.ResourceType) || provider.Namesakes(a.ResourceType, a.Properties, b.Properties) {
+		return false
+	}
+	keys := Keys(region, a)
+	return slices.ContainsFunc(Keys(region, b), func(key string) bool { return slices.Contains(keys, key) })
+}
+
+// AsRecorded returns desired properties that name the resource's parent as its entry does, if the physical ID proves that it is the same
+// parent. The new spelling would otherwise replace the resource with itself. was may be nil.
+func AsRecorded(was *state.Resource, desired map[string]any) map[string]any {
+	if was == nil {
+		return desired
+	}
+	facts := resourcetype.Of(was.ResourceType)
+	id, _ := desired[facts.ParentByID].(string)
+	byName := was.Properties[facts.ParentByName]
+	if id == "" || byName == nil || Text(desired["Name"]) != Text(was.Properties["Name"]) || !slices.Contains(strings.Split(was.PhysicalID, "|"), id) {
+		return desired
+	}
+	return collections.Merge(collections.Omit(desired, facts.ParentByID), map[string]any{facts.ParentByName: byName})
 }

@@ -225,3 +225,15 @@ func Text(v any) string {
 	}
 	return strings.Join(collections.Map(list, Text), ",")
 }
+
+// Unreadable returns the sorted names of the given properties that are write-only, in whole or in part.
+func Unreadable(t *schema.Type, properties map[string]any) (names []string) {
+	for _, path := range t.WriteOnly {
+		name, rest, _ := strings.Cut(path, "/")
+		field, _, _ := strings.Cut(rest, "/")
+		if object, isObject := properties[name].(map[string]any); properties[name] != nil && (field == "" || !isObject || object[field] != nil) {
+			names = append(names, name)
+		}
+	}
+	return collections.SortUnique(names)
+}

@@ -30,6 +30,14 @@ type Facts struct {
 	// HashedLogicalID is true if the CDK derives the logical ID from a hash of the resource's content, as it does for a Lambda version. The
 	// logical ID then changes on purpose whenever the content changes.
 	HashedLogicalID bool
+	// SameAs is another type that describes the same resources.
+	SameAs string
+	// ParentByID and ParentByName are two properties that name the same parent. The physical ID contains the value of the first.
+	ParentByID, ParentByName string
+	// Contested is a property whose value one resource can take over from another that gives it up in the same deploy.
+	Contested string
+	// PublishedBy is the type whose create takes a snapshot of this resource. Until then, deleting this one has no effect on users.
+	PublishedBy string
 
 	// Ref and Fn::GetAtt. The formats of ARNs are from https://docs.aws.amazon.com/service-authorization/latest/reference/.
 
@@ -253,4 +261,6 @@ type Facts struct {
 	// ContentOnly is true for the CDK's custom resources that change the contents of another resource but never its settings. For example,
 	// Custom::CDKBucketDeployment only changes a bucket's objects.
 	ContentOnly bool
+	// EmptiesIfTagged is set if a Delete empties the store that this resource is a part of. It is the tag that the store must have.
+	EmptiesIfTagged string
 }

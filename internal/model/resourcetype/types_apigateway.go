@@ -23,8 +23,9 @@ var apigatewayTypes = []Facts{
 		HashedLogicalID: true,
 	},
 	{
-		Type:   "AWS::ApiGateway::Method",
-		IDFrom: []string{"RestApiId", "ResourceId", "HttpMethod"},
+		Type:        "AWS::ApiGateway::Method",
+		PublishedBy: "AWS::ApiGateway::Deployment",
+		IDFrom:      []string{"RestApiId", "ResourceId", "HttpMethod"},
 		Removals: []Removal{{
 			Source: Source{Documentation, "the handler may delete and put a method, but not patch it", registry, true},
 			Resets: values{"ApiKeyRequired": false, "AuthorizationType": "NONE"},
@@ -41,7 +42,8 @@ var apigatewayTypes = []Facts{
 		Removals: []Removal{{Source: removal, Resets: values{"ValidateRequestBody": false, "ValidateRequestParameters": false}}},
 	},
 	{
-		Type: "AWS::ApiGateway::Resource",
+		Type:        "AWS::ApiGateway::Resource",
+		PublishedBy: "AWS::ApiGateway::Deployment",
 		ComparedWith: []Source{
 			recorded("4df2823b", "apigateway/concurrent_duplicate_resource_creation_exactly_one_wins").about(nameTakenError),
 		},

@@ -3,6 +3,7 @@ package resourcetype
 var dynamodbTypes = []Facts{
 	{
 		Type:       "AWS::DynamoDB::GlobalTable",
+		SameAs:     "AWS::DynamoDB::Table",
 		Name:       NameRule{Property: "TableName", MaxLen: 255},
 		SharesID:   true,
 		ARN:        ARN{"Arn", "dynamodb", "table/{id}"},

@@ -81,9 +81,10 @@ var ec2Types = []Facts{
 	{Type: "AWS::EC2::NetworkInterfaceAttachment", Sets: Setter{"InstanceId", []string{"NetworkInterfaces"}}},
 	{Type: "AWS::EC2::NetworkInterfacePermission", Access: Access{Grants: "use of a network interface", Grantee: "AwsAccountId"}},
 	{
-		Type:    "AWS::EC2::Route",
-		IDFrom:  []string{"RouteTableId", "DestinationCidrBlock/DestinationIpv6CidrBlock/DestinationPrefixListId"},
-		Network: Network{Routes: true},
+		Type:     "AWS::EC2::Route",
+		UniqueBy: []string{"DestinationCidrBlock", "RouteTableId"},
+		IDFrom:   []string{"RouteTableId", "DestinationCidrBlock/DestinationIpv6CidrBlock/DestinationPrefixListId"},
+		Network:  Network{Routes: true},
 	},
 	{
 		Type:         "AWS::EC2::RouteTable",

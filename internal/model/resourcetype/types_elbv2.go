@@ -15,7 +15,7 @@ var elbv2Types = []Facts{
 		},
 		TLSSettings: []string{"AlpnPolicy", "MutualAuthentication", "SslPolicy"},
 	},
-	{Type: "AWS::ElasticLoadBalancingV2::ListenerRule", IDAttributes: []string{"RuleArn"}, NotReadBack: []Unverified{{"Order", ignored}}},
+	{Type: "AWS::ElasticLoadBalancingV2::ListenerRule", Contested: "Priority", IDAttributes: []string{"RuleArn"}, NotReadBack: []Unverified{{"Order", ignored}}},
 	{
 		Type: "AWS::ElasticLoadBalancingV2::LoadBalancer",
 		Name: NameRule{

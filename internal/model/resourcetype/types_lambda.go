@@ -3,6 +3,7 @@ package resourcetype
 var lambdaTypes = []Facts{
 	{
 		Type:               "AWS::Lambda::Alias",
+		UniqueBy:           []string{"Name", "FunctionName"},
 		ARNIsOfPart:        true,
 		NotReadBack:        []Unverified{{"ProvisionedConcurrencyConfig", scaled}},
 		Policies:           Policies{ShiftsTraffic: true},
@@ -22,6 +23,7 @@ var lambdaTypes = []Facts{
 	},
 	{
 		Type:         "AWS::Lambda::EventSourceMapping",
+		UniqueBy:     []string{"EventSourceArn", "FunctionName", "Topics", "Queues", "AmazonManagedKafkaEventSourceConfig", "DocumentDBEventSourceConfig"},
 		IDAttributes: []string{"Id"},
 		ReplacedOnChange: []string{
 			"AmazonManagedKafkaEventSourceConfig/ConsumerGroupId", "SelfManagedKafkaEventSourceConfig/ConsumerGroupId",
@@ -71,7 +73,7 @@ var lambdaTypes = []Facts{
 		Slots:    []Slot{{On: "TargetFunctionArn Qualifier?"}},
 		Network:  Network{CreatedWithoutRoutes: true},
 	},
-	{Type: "AWS::Lambda::Version", IDAttributes: []string{"FunctionArn"}, ARNIsOfPart: true, HashedLogicalID: true},
+	{Type: "AWS::Lambda::Version", Contested: "FunctionName", IDAttributes: []string{"FunctionArn"}, ARNIsOfPart: true, HashedLogicalID: true},
 }
 
 // functionFailsLate reports whether a new function can end up in the Failed state. A function is Pending while Lambda creates its network

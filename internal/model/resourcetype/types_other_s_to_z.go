@@ -13,9 +13,10 @@ var otherTypesSToZ = []Facts{
 	{Type: "AWS::SageMaker::Domain", UpdatedInPlace: []string{"SubnetIds"}},
 	{Type: "AWS::SageMaker::EndpointPolicy", Slots: []Slot{{On: "EndpointArn"}}},
 	{
-		Type:   "AWS::Scheduler::Schedule",
-		Unsent: []string{"Target.EventBridgePutEventsV2Parameters", "Target.EventBridgePutRawEventsParameters"},
-		Name:   NameRule{Property: "Name", MaxLen: 64},
+		Type:     "AWS::Scheduler::Schedule",
+		UniqueBy: []string{"Name", "GroupName"},
+		Unsent:   []string{"Target.EventBridgePutEventsV2Parameters", "Target.EventBridgePutRawEventsParameters"},
+		Name:     NameRule{Property: "Name", MaxLen: 64},
 		Removals: []Removal{{
 			Source: replaces("UpdateSchedule", "scheduler/latest/APIReference"),
 			Resets: values{"GroupName": "default", "ScheduleExpressionTimezone": "UTC", "State": "ENABLED"},
@@ -25,6 +26,7 @@ var otherTypesSToZ = []Facts{
 	{Type: "AWS::SecretsManager::RotationSchedule", Slots: []Slot{{On: "SecretId"}}},
 	{
 		Type:         "AWS::SecretsManager::Secret",
+		UniqueBy:     []string{"Name"},
 		Name:         NameRule{Property: "Name", MaxLen: 512},
 		IDAttributes: []string{"Id"},
 		Safeguards:   []Safeguard{part("ReplicaRegions.*.Region", "replica in")},

@@ -16,6 +16,8 @@ var route53Types = []Facts{
 	{Type: "AWS::Route53::QueryLoggingConfig", Slots: []Slot{{On: "HostedZoneId", Global: true}}},
 	{
 		Type:             "AWS::Route53::RecordSet",
+		ParentByID:       "HostedZoneId",
+		ParentByName:     "HostedZoneName",
 		IDFrom:           []string{"HostedZoneId", "Name", "Type"},
 		ReplacedOnChange: []string{"Name"},
 		ComparedWith: []Source{

@@ -98,21 +98,30 @@ type handlersApp struct {
 	s3         *sdk.Client
 }
 
-func newHandlersApp(t *testing.T) *handlersApp {
+// synthesizeHandlers runs a script of examples/handlers, and prepares the account.
+func synthesizeHandlers(t *testing.T, script string) *handlersApp {
 	t.Helper()
 	skipWithoutFunctions(t)
 	cfg := emulators.Config(t)
 	a := &handlersApp{t: t, assemblies: t.TempDir(), cfg: cfg, s3: s3.NewClient(cfg, "")}
-	a.user = a.assume("handlers-deployer", `"Action": "*"`)
-	node := exec.CommandContext(t.Context(), "node", "--import", "tsx", "../handlers/synth.ts", a.assemblies, account)
+	a.user = a.assume("handlers-"+script, `"Action": "*"`)
+	node := exec.CommandContext(t.Context(), "node", "--import", "tsx", "../handlers/"+script+".ts", a.assemblies, account)
 	node.Dir = "../../../examples/orders"
 	node.Env = append(os.Environ(), "NODE_PATH=node_modules", "CDK_VALIDATION=false")
 	if out, err := node.CombinedOutput(); err != nil {
 		t.Fatalf("synthesizing the app, which needs `npm ci` in examples/orders: %v\n%s", err, out)
 	}
-	succeeds(a.s3.CreateBucket(t.Context(), &sdk.CreateBucketInput{Bucket: new("handlers-shared")}))(t)
 	for _, in := range []string{region, readerRegion} {
 		a.user.with("AWS_REGION="+in).must(t, "bootstrap", "--bucket-only", "--assets", "--state-bucket", handlersBucket, "--yes")
+	}
+	return a
+}
+
+func newHandlersApp(t *testing.T) *handlersApp {
+	t.Helper()
+	a := synthesizeHandlers(t, "synth")
+	succeeds(a.s3.CreateBucket(t.Context(), &sdk.CreateBucketInput{Bucket: new("handlers-shared")}))(t)
+	for _, in := range []string{region, readerRegion} {
 		succeeds(a.ssm(in).PutParameter(t.Context(), &ssm.PutParameterInput{Name: new("/taken-by-the-test"), Value: new("theirs"), Type: "String"}))(t)
 	}
 	return a

@@ -35,13 +35,7 @@ func listenerRule() kind {
 			return direct.Found{}, err
 		},
 		Facets: []facet{
-			{Properties: []string{"Priority"}, Created: true, Put: func(ctx context.Context, c *call) error {
-				if r, err := getRule(ctx, c); err != nil || aws.ToString(r.Priority) == c.Text("Priority") {
-					return err
-				}
-				values := map[string]any{"RulePriorities": []any{map[string]any{"RuleArn": c.PhysicalID, "Priority": c.Properties["Priority"]}}}
-				return direct.Err(direct.Submit(ctx, c.Client.SetRulePriorities, &elb.SetRulePrioritiesInput{}, values, nil))
-			}},
+			{Properties: []string{"Priority"}, Created: true, Put: putPriority},
 			{Properties: []string{"Actions", "Conditions", "Transforms"}, Created: true, Put: func(ctx context.Context, c *call) error {
 				values := c.Changes("Actions", "Conditions", "Transforms")
 				// If Actions is unchanged, the request might contain only Transforms, and ModifyRule is not known to accept such a request.
@@ -75,4 +69,26 @@ func getRule(ctx context.Context, c *call) (*types.Rule, error) {
 		return nil, err
 	}
 	return direct.Sole(out.Rules, "rule", c.PhysicalID)
+}
+
+// putPriority changes the priority of a rule. If a rule of the same deploy still has the new one, the two swap in one request.
+func putPriority(ctx context.Context, c *call) error {
+	r, err := getRule(ctx, c)
+	if err != nil || aws.ToString(r.Priority) == c.Text("Priority") {
+		return err
+	}
+	priorities := []any{map[string]any{"RuleArn": c.PhysicalID, "Priority": c.Properties["Priority"]}}
+	for _, other := range c.Yielding {
+		if other == c.PhysicalID || path.Dir(other) != path.Dir(c.PhysicalID) { // The ARN of a rule begins with the IDs of its listener.
+			continue
+		}
+		out, err := c.Client.DescribeRules(ctx, &elb.DescribeRulesInput{RuleArns: []string{other}})
+		if err != nil && awscall.Code(err) != "RuleNotFound" {
+			return err
+		}
+		if err == nil && len(out.Rules) == 1 && aws.ToString(out.Rules[0].Priority) == c.Text("Priority") {
+			priorities = append(priorities, map[string]any{"RuleArn": other, "Priority": aws.ToString(r.Priority)})
+		}
+	}
+	return direct.Err(direct.Submit(ctx, c.Client.SetRulePriorities, &elb.SetRulePrioritiesInput{}, map[string]any{"RulePriorities": priorities}, nil))
 }

@@ -2,6 +2,7 @@ package lambda
 
 import (
 	"context"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -74,7 +75,7 @@ func publishVersion(ctx context.Context, c *call) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	if n, err := strconv.Atoi(aws.ToString(out.Version)); err == nil && n <= last {
+	if n, err := strconv.Atoi(aws.ToString(out.Version)); err == nil && n <= last && !slices.Contains(c.Yielding, aws.ToString(out.FunctionArn)) {
 		return "", &provider.Error{
 			Kind: provider.KindAlreadyExists, Code: "AlreadyExists",
 			Message: "the function has not changed since its version " + aws.ToString(out.Version) + ", so that there is no other one to publish",

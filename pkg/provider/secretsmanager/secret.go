@@ -10,6 +10,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/secretsmanager/types"
 	"github.com/aws/smithy-go"
 
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
@@ -104,7 +105,7 @@ func describe(ctx context.Context, c *call, id string) (*secretsmanager.Describe
 		return nil, err
 	}
 	if out.DeletedDate != nil {
-		return nil, direct.NotFound("secret", id)
+		return nil, &provider.Error{Kind: provider.KindNotFound, Code: resourcetype.CodeNameReserved, Message: "secret " + id + " is scheduled for deletion"}
 	}
 	return out, nil
 }
@@ -258,5 +259,5 @@ func readSecret(ctx context.Context, c *call) (direct.Live, error) {
 	if len(regions) > 0 {
 		properties["ReplicaRegions"] = regions
 	}
-	return direct.Live{Properties: properties, Attributes: map[string]any{"Id": c.PhysicalID}}, nil
+	return direct.Live{Properties: properties, Attributes: map[string]any{"Id": aws.ToString(out.ARN)}}, nil
 }

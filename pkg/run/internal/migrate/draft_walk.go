@@ -136,6 +136,7 @@ func (w *drafter) gather(ctx context.Context, d *stackDraft) error {
 		return err
 	}
 	var problems diag.Diagnostics
+	identity.BalancedNames = l.BalancedNames()
 	d.Facts, d.Template, problems, err = s.Planner.Facts.Gather(ctx, s.Request, d.Requested, d.Template, l, identity.Pseudo(resolver.PseudoOf(d.Requested, l.Persisted)), w.earlier)
 	if d.Undecided = d.Facts.Undecided; err != nil || d.Undecided != "" {
 		d.Template = nil

@@ -4,10 +4,12 @@ import (
 	"context"
 
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
+	"github.com/slipway-cdk/slipway/internal/model/physical"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/planner"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/statecmd"
+	"github.com/slipway-cdk/slipway/pkg/schema"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
@@ -35,5 +37,13 @@ func EntryForDeploy(ctx context.Context, p planner.Planner, in planner.Import) (
 		return nil, err
 	}
 	r, _, err := q.imported(f)
-	return r, err
+	if err != nil {
+		return nil, err
+	}
+	for _, name := range physical.Unreadable(q.Type, want.Plaintext) {
+		if !q.createOnly(name) && q.Type.Replacement([]string{name}) != schema.ReplaceMaybe && !q.maybeSecret(name) {
+			r.UnsettledProperties = append(r.UnsettledProperties, name)
+		}
+	}
+	return r, nil
 }

@@ -7,6 +7,8 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/model/customresource"
 	"github.com/slipway-cdk/slipway/internal/model/physical"
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
+	"github.com/slipway-cdk/slipway/internal/util/lazy"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
@@ -53,12 +55,20 @@ func (q *search) imported(f *found) (_ *state.Resource, differing []string, _ er
 	if !q.hasName(f) {
 		return nil, nil, q.refusal(f.PhysicalID+" has another name than the template gives it", "Give it its name in the app, or none.")
 	}
+	if resourcetype.Of(q.Type.Name).ValueInTemplate && f.Properties["Type"] == "SecureString" {
+		return nil, nil, q.refusal(f.PhysicalID+" is a SecureString, which a template can't describe", "Refer to it instead of declaring it.")
+	}
 	r, err := q.entry(f)
 	if err != nil {
 		return nil, nil, err
 	}
 	if err := q.refuseReplacement(r, f); err != nil {
 		return nil, nil, err
+	}
+	for _, name := range q.want.Unknown { // A rollback returns to these values.
+		if live := f.Properties[name]; live != nil && r.Properties[name] == nil && !q.maybeSecret(name) {
+			r.Properties[name] = secret.NewRedactor(q.hidden, q.named).Object(map[string]any{name: live})[name]
+		}
 	}
 	return r, append(q.reconcile(r, f), q.want.Unknown...), nil
 }
@@ -85,6 +95,14 @@ func (q *search) hasSecret(name string) bool {
 		}
 	}
 	return secret.HasReference(value) || slices.ContainsFunc(q.want.Marks, func(m intrinsic.Mark) bool { return len(m.Path) == 0 || m.Path[0] == name })
+}
+
+var secretName = lazy.Regexp(`(?i)password|secret|token|credential|privatekey|passphrase|authparameters|loginprofile`)
+
+// maybeSecret reports whether a property has a secret, is named like one, or comes from a handler that may return one.
+func (q *search) maybeSecret(name string) bool {
+	fields := slices.DeleteFunc(slices.Clone(q.Type.WriteOnly), func(path string) bool { return !strings.HasPrefix(path, name+"/") })
+	return q.hasSecret(name) || readsCustom(q.draft, q.want.Plaintext[name]) || slices.ContainsFunc(append(fields, name), secretName().MatchString)
 }
 
 // masked returns the properties and attributes of a live resource that are safe to store. Another tool wrote the resource, so a secret in

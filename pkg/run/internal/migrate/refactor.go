@@ -8,6 +8,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
 	"github.com/slipway-cdk/slipway/internal/model/customresource"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/provider"
@@ -120,6 +121,9 @@ func (r *refactoring) departed() (gone []location) {
 func (r *refactoring) claim(ctx context.Context, d *stackDraft, want *wantedResource) (*state.Resource, error) {
 	from, found := r.match(location{d.Stack, want.LogicalID}, want)
 	if !found {
+		from, found = r.matchPart(d, want)
+	}
+	if !found {
 		return nil, nil
 	}
 	moved := *from.recorded()
@@ -127,10 +131,16 @@ func (r *refactoring) claim(ctx context.Context, d *stackDraft, want *wantedReso
 	if customresource.StackID(&moved) == "" {
 		customresource.SetStackID(&moved, customresource.DerivedStackID(from.stack.Account, from.stack.Region, from.stack.Name))
 	}
-	if provider.IsCustom(want.Type) && secrets.HasMask(moved.Attributes) {
-		// After the move, a diff can't verify that the users of its secret response are unchanged. So the next deploy calls the handler
-		// again.
-		moved.UnsettledProperties = []string{"ServiceToken"}
+	if provider.IsCustom(want.Type) {
+		sealed, err := d.Places.Resealed(ctx, from.stack.StackRef, from.stack.Working.Masked, from.id)
+		if err != nil {
+			return nil, err
+		}
+		want.Digests = collections.Merge(want.Digests, sealed)
+		lost := sealed == nil && secrets.HasMask(moved.Attributes) // The next deploy has to ask the handler for its secret response.
+		if lost || customresource.HandlerChanges(&moved, want.Type, want.Record.Properties) || slices.Contains(want.Unknown, customresource.ServiceToken) {
+			customresource.MarkMoved(&moved)
+		}
 	}
 	before, err := d.Places.ForStack(ctx, from.stack.StackRef, from.stack.Working.Masked)
 	if err != nil {
@@ -169,6 +179,7 @@ func (r *refactoring) apply(ctx context.Context) error {
 		if d := r.drafts[st]; d != nil && len(d.Added) > 0 {
 			d.Apply(false) // Only a deploy changes which stack has an export.
 		}
+		report.Edits = append(report.Edits, st.LeaveParts(func(id string) bool { return !r.removedFromApp(location{st, id}) })...)
 		if st.Working.Changed {
 			if err := st.RequireIdle(ctx); err != nil {
 				return err

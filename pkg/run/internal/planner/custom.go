@@ -31,7 +31,7 @@ func (c *comparison) planCustomResources(context.Context) error {
 		case change.Action != diff.ActionUpdate || !provider.IsCustom(change.Type):
 		case !c.changesHandler(change, was):
 			c.result.Changes[i].MayReplace = true
-		case !options.AllowHandlerChange:
+		case !options.AllowHandlerChange && !customresource.HasMoved(was):
 			c.add(RefuseHandlerChange(change.LogicalID, was, change.Type, options.Severity()))
 		}
 	}

@@ -54,8 +54,8 @@ type comparison struct {
 // run executes the steps in order, until one adds an error to c.diags. A returned error is the failure of a store.
 func (c *comparison) run(ctx context.Context) error {
 	steps := []func(context.Context) error{
-		c.gather, c.prepareRestore, c.compareWithSlots, c.reportRestore, c.planCustomResources, c.orderRecreations, c.checkChanges,
-		c.buildOperations, c.readOutside, c.planOutputs, c.findAbsentLogGroups,
+		c.gather, c.prepareRestore, c.compareWithSlots, c.reportRestore, c.planCustomResources, c.orderRecreations, c.checkParts,
+		c.checkChanges, c.buildOperations, c.orderContested, c.warnOfUnread, c.readOutside, c.planOutputs, c.findAbsentLogGroups,
 	}
 	for _, next := range steps {
 		if err := next(ctx); err != nil || c.diags.HasErrors() {

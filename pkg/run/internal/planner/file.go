@@ -65,6 +65,8 @@ type File struct {
 	Pinned map[string]map[string]string `json:"pinned,omitempty"`
 	// Pending are the deletions that are not due. InUse and Held have parts of it, in the forms that all releases read.
 	Pending []PendingDeletion `json:"pending,omitempty"`
+	// Yielding has provider.Request.Yielding for each type.
+	Yielding map[string][]string `json:"yielding,omitempty"`
 	// InUse is the state.Sidecar.InUse after this deploy.
 	InUse map[string][]string `json:"inUse,omitempty"`
 	// Held is the cleanup of a nested stack, which waits for the parent's cleanup phase. Before has the nested stack's outputs and

@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/slipway-cdk/slipway/internal/model/physical"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/provider"
@@ -133,4 +134,27 @@ func (p *Stack) unshownImport(shown runstore.PlanViews) string {
 		}
 	}
 	return ""
+}
+
+// warnOfUnread says what an importing deploy does with the properties that AWS does not return.
+func (c *comparison) warnOfUnread(context.Context) error {
+	for _, change := range c.result.Changes {
+		t, known := c.facts.Types.Lookup(change.Type)
+		if change.Imported == "" || !known {
+			continue
+		}
+		sent := c.working.Persisted.Resources[change.LogicalID].UnsettledProperties
+		for _, name := range physical.Unreadable(t, c.result.Desired[change.LogicalID]) {
+			d := diag.Diagnostic{
+				Severity: diag.Warning, LogicalID: change.LogicalID, Path: "Properties." + name,
+				Summary: "the imported resource keeps its own " + name, Detail: "AWS does not return it, and the template's value is not sent",
+			}
+			if slices.Contains(sent, name) {
+				d.Summary = "a rollback can't restore the " + name + " of the imported resource"
+				d.Detail = "AWS does not return it, and this deploy sends the template's value"
+			}
+			c.add(diag.Diagnostics{d})
+		}
+	}
+	return nil
 }

@@ -25,6 +25,9 @@ type preflight struct {
 	freed map[name]bool
 	// unsure is true if the plans may lack a resource that their stacks own.
 	unsure bool
+	// plans are those of the deployment, and checked those whose names have been checked.
+	plans   []*Stack
+	checked map[*Stack]bool
 }
 
 // kind is a resource type in the scope in which AWS counts its resources and requires unique names.
@@ -46,11 +49,12 @@ func kindOf(v plan.StackView, typeName string) kind {
 func (planner Planner) newPreflight(ctx context.Context, req request.Request, plans []*Stack) (*preflight, error) {
 	s := &preflight{nameSearch: planner.names, named: map[name]string{}, grown: map[kind]int{}, freed: map[name]bool{}}
 	all := withNested(plans)
+	s.plans = all
+	s.checked = map[*Stack]bool{}
 	if !slices.ContainsFunc(all, func(p *Stack) bool { return slices.ContainsFunc(p.newNames, newName.exists) }) {
 		return s, nil
 	}
 	for _, p := range all {
-		s.noteFreed(p)
 		s.unsure = s.unsure || p.isUndecided() && p.Binding.StateETag != ""
 	}
 	for i := 0; i < len(plans) && !s.unsure; i++ {
@@ -103,6 +107,15 @@ func (s *preflight) noteFreed(p *Stack) {
 // checkNames returns an error for each custom name of a plan that is taken, and a warning for each type whose names could not be checked.
 func (s *preflight) checkNames(p *Stack) diag.Diagnostics {
 	var diags diag.Diagnostics
+	// Only this stack and the earlier ones can give a name up in time. Nested stacks run in any order.
+	if slices.ContainsFunc(p.newNames, newName.exists) {
+		for _, other := range s.plans {
+			if !other.View.Pruned && (s.checked[other] || familyID(other.ref()) == familyID(p.ref())) {
+				s.noteFreed(other)
+			}
+		}
+	}
+	s.checked[p] = true
 	unread := map[kind]bool{}
 	for _, n := range p.newNames {
 		other, twice := s.named[n.name]
@@ -120,6 +133,9 @@ func (s *preflight) checkNames(p *Stack) diag.Diagnostics {
 			d.Summary = "it is not known whether " + d.Summary
 			d.Detail = err.Error()
 			d.Next = "Allow that read to the role that deploys. The deploy goes on without this check, and does not import the resource."
+			if resourcetype.Of(n.typeName).StoresFiles {
+				d.Next = "Another account may own this name; choose another one then. If not, allow that read to the role that deploys."
+			}
 		case !n.exists() || s.unsure || s.freed[n.name] || s.freed[name{n.kind, id}]:
 			continue
 		}

@@ -89,6 +89,8 @@ func (c *comparison) startNameChecks(ctx context.Context) {
 // lookUpNames starts the lookups for the chosen changes. It leaves out names that are secret or not known yet.
 func (c *comparison) lookUpNames(ctx context.Context, s *nameSearch, wanted map[string]map[string]any, chosen func(diff.Change) bool) []newName {
 	var names []newName
+	reading := c.req.Options
+	reading.CloudFormation = nil // CloudFormation can't look a name up.
 	for _, change := range c.result.Changes {
 		t, known := c.facts.Types.Lookup(change.Type)
 		if !known || !chosen(change) {
@@ -100,7 +102,7 @@ func (c *comparison) lookUpNames(ctx context.Context, s *nameSearch, wanted map[
 			continue
 		}
 		n := newName{name: name{kindOf(c.plan.View, change.Type), fixed}, change: change, property: property, text: physical.Text(properties[property])}
-		route, err := c.route(c.req.Options, nil, change.LogicalID, change.Type, properties)
+		route, err := c.route(reading, nil, change.LogicalID, change.Type, properties)
 		if err != nil {
 			continue // checkRoutes reports it
 		}
@@ -163,6 +165,9 @@ func (s *nameSearch) find(ctx context.Context, v plan.StackView, r physical.Desc
 		return "", err
 	}
 	live, err := p.Read(ctx, provider.Request{Stack: v.Stack, Account: v.Account, Region: v.Region, Type: r.Type.Name, PhysicalID: ids[0], Previous: r.Properties})
+	if perr, ok := errors.AsType[*provider.Error](err); ok && perr.Code == resourcetype.CodeNameReserved {
+		return ids[0] + ", which is scheduled for deletion,", nil
+	}
 	if provider.IsNotFound(err) || provider.IsUnsupported(err) || provider.KindOf(err) == provider.KindInvalid {
 		return "", nil // The last two mean that this type can't be found by its name.
 	}

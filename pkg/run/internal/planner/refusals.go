@@ -18,7 +18,18 @@ import (
 // guardStateful reports the replacements that would lose data and the indexes that would be rebuilt, with the given severity.
 func guardStateful(changes []diff.Change, severity diag.Severity) diag.Diagnostics {
 	var diags diag.Diagnostics
+	for _, c := range changes {
+		if c.Stateful && len(c.DeletedBefore) > 0 {
+			diags = append(diags, diag.Diagnostic{
+				Severity: severity, LogicalID: c.LogicalID, Summary: fmt.Sprintf("%s (%s) is stateful or retained, and would be deleted", c.LogicalID, c.Type),
+				Detail: "it is a part of " + c.DeletedBefore[0] + ", which is deleted first", Next: "Pass --force-stateful-recreation if that is meant.",
+			})
+		}
+	}
 	for _, c := range diff.StatefulReplacements(changes) {
+		if len(c.DeletedBefore) > 0 {
+			continue
+		}
 		diags = append(diags, diag.Diagnostic{
 			Severity: severity, LogicalID: c.LogicalID,
 			Summary: fmt.Sprintf("%s (%s) would be replaced and its data lost", c.LogicalID, c.Type),

@@ -170,6 +170,9 @@ func (planner Planner) Stack(ctx context.Context, req request.Request, s request
 		return nil, warnings.InStack(s.Name), nil
 	}
 	identity, err := planner.Identities.Identify(ctx, s.State(), ws.Persisted, req.Options.StateFormat)
+	if err == nil {
+		identity.BalancedNames, err = planner.Identities.HasBalancedNames(ctx, s.State(), ws)
+	}
 	if err != nil {
 		diags, err := runstore.AsDiagnostics(err)
 		return nil, append(warnings, diags...).InStack(s.Name), err

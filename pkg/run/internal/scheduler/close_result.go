@@ -38,6 +38,11 @@ func (c Closer) Verdict(h *runlog.Header, file planner.File, ops map[string]runl
 		}
 		switch op.Status {
 		case runlog.OpSucceeded:
+			if ops[planned.ID+plan.FirstSuffix].Status == runlog.OpSucceeded {
+				op.Action = string(plan.ActionReplace)
+			} else if planned.ID == op.LogicalID+plan.FirstSuffix && ops[op.LogicalID].Status == runlog.OpSucceeded {
+				continue
+			}
 			if !plan.RoleOf(planned.ID).Old || !file.FinishesCleanup && deletesLeftover(planned, file.Plan) { // a replacement is counted once
 				count(&counts, op)
 			}

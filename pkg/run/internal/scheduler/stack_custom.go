@@ -26,7 +26,7 @@ func (s *StackTurn) handlerStackID(planned plan.Operation, before *state.Resourc
 
 // checkHandler refuses the change of a handler that the plan could not foresee.
 func (s *StackTurn) checkHandler(planned plan.Operation, before *state.Resource, properties map[string]any) error {
-	if s.Request.Options.AllowHandlerChange || !customresource.HandlerChanges(before, planned.Type, properties) {
+	if s.Request.Options.AllowHandlerChange || customresource.HasMoved(before) || !customresource.HandlerChanges(before, planned.Type, properties) {
 		return nil
 	}
 	return planner.RefuseHandlerChange(planned.LogicalID, before, planned.Type, diag.Error)

@@ -25,7 +25,7 @@ func (s *StackTurn) endInline(ctx context.Context, planned plan.Operation) (bool
 	}
 	current := s.before(planned)
 	if planned.Action == plan.ActionDelete {
-		if s.slotStillHeld(planned, current) || s.customStillUsed(planned, current) {
+		if s.stillOwned(planned, current) {
 			return true, s.end(ctx, planned, workingstate.ReasonUnchanged, current, nil)
 		}
 		if idle, err := s.nothingToFinish(ctx, planned); err != nil || current != nil && !idle {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
 	"github.com/slipway-cdk/slipway/internal/model/ownstack"
+	"github.com/slipway-cdk/slipway/internal/model/physical"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/format"
@@ -104,6 +105,8 @@ func (s *StackTurn) resolve(ctx context.Context, planned plan.Operation, link bo
 		in.Before = raw
 		in.Route = provider.Route(before.ProvisionedBy)
 	}
+	in.Yielding = s.yielding(planned)
+	in.BalancedName = s.File.Identity.BalancedNames
 	in.StackID = s.handlerStackID(planned, before)
 	in.OwnStack = planner.PrefersOwnStack(s.Request.Options, planned.LogicalID, planned.Type, before)
 	in.CloudControl = planner.PrefersCloudControl(s.Request.Options, planned.LogicalID, planned.Type)
@@ -122,7 +125,7 @@ func (s *StackTurn) resolve(ctx context.Context, planned plan.Operation, link bo
 		in.Wait, in.Signals = s.waitInRollback(planned), s.signalsAfterUndo(planned, before)
 		err := s.undoInput(ctx, planned, &in)
 		if err == nil {
-			err = s.setRollbackPolicy(ctx, &in)
+			err = errors.Join(s.followRecreated(&in), s.setRollbackPolicy(ctx, &in))
 		}
 		return in, err
 	}
@@ -148,6 +151,7 @@ func (s *StackTurn) resolve(ctx context.Context, planned plan.Operation, link bo
 	if known {
 		props = diff.WithStackTags(t, props, s.File.StackTags)
 	}
+	props = physical.AsRecorded(before, props)
 	compared, err := s.places.Conceal(ctx, &in, props, marks, before, resolver.Resolve)
 	if err != nil {
 		return in, err

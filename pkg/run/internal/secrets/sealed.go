@@ -139,3 +139,20 @@ func (pl *Places) RestoreAttributes(ctx context.Context, in *runstore.OperationI
 	}
 	return nil
 }
+
+// Resealed returns the encrypted attributes of a resource that moves into this stack, as an entry of its digests. masked has the digests of
+// the stack that it comes from. The result is nil if there are no attributes, or if they can't be decrypted.
+func (pl *Places) Resealed(ctx context.Context, from runlog.StackRef, masked map[string]string, id string) (map[string]string, error) {
+	stored := masked[id+"."+sealedPath]
+	if stored == "" {
+		return nil, nil
+	}
+	attributes, err := pl.Vault.openAttributes(ctx, from, stored)
+	if errors.Is(err, secret.ErrSealed) {
+		return nil, nil
+	}
+	if err == nil && from != pl.Stack.StackRef {
+		stored, err = pl.Vault.sealAttributes(ctx, pl.Stack.StackRef, attributes)
+	}
+	return map[string]string{sealedPath: stored}, err
+}

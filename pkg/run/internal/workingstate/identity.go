@@ -3,9 +3,12 @@ package workingstate
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/internal/model/stackstate"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -35,6 +38,8 @@ type Identity struct {
 	LogicalID string `json:"logicalId,omitempty"`
 	// Ends is true if the run destroys the stack, and so also its signal receiver.
 	Ends bool `json:"ends,omitempty"`
+	// BalancedNames is true below a root stack that release 0.5.0 or a later one has created. Users' policies depend on the names of the others.
+	BalancedNames bool `json:"balancedNames,omitempty"`
 }
 
 // Begin prepares a working state for a run. A state that has never been saved gets the identity that the plan was made with.
@@ -47,6 +52,9 @@ func (id Identity) Begin(ws *State) {
 	if ws.Persisted != nil || id.Version == 0 {
 		return
 	}
+	if id.BalancedNames {
+		ws.Sidecar.Extra = collections.Merge(ws.Sidecar.Extra, map[string]json.RawMessage{balancedNamesKey: json.RawMessage("true")})
+	}
 	ws.Record.Version = id.Version
 	ws.Record.StackInstanceID = id.Instance
 	ws.Record.StackIDFromInstance = id.StackID
@@ -57,6 +65,10 @@ func (id Identity) Begin(ws *State) {
 
 // Pseudo returns p with the stack ID that the stack has had since it was created.
 func (id Identity) Pseudo(p intrinsic.Pseudo) intrinsic.Pseudo {
+	if short := resourcetype.LimitedStackName(p.StackName); id.BalancedNames {
+		p.StackID = strings.Replace(p.StackID, p.StackName, short, 1)
+		p.StackName = short
+	}
 	switch {
 	case id.Signals != "":
 		p.StackID = id.Signals
@@ -98,4 +110,24 @@ func (f IdentityFinder) Identify(ctx context.Context, ref runlog.StateAddress, r
 		id.Instance = state.NewInstanceID()
 	}
 	return id, nil
+}
+
+const balancedNamesKey = "balancedNames"
+
+// HasBalancedNames returns Identity.BalancedNames. The policies of a control plane name its own resources by the earlier rule.
+func (f IdentityFinder) HasBalancedNames(ctx context.Context, at runlog.StateAddress, ws *State) (bool, error) {
+	root := state.OutermostStack(at.Name)
+	if ws.Persisted == nil && root != at.Name {
+		at.Name = root
+		var err error
+		if ws, err = Load(ctx, f.States.Of(at)); err != nil {
+			return false, err
+		}
+	}
+	return ws.BalancedNames() || (ws.Persisted == nil && !strings.HasPrefix(root, "SlipwayControlPlane")), nil
+}
+
+// BalancedNames reports what the stack's sidecar has recorded.
+func (ws *State) BalancedNames() bool {
+	return ws.Sidecar != nil && ws.Sidecar.Extra[balancedNamesKey] != nil
 }

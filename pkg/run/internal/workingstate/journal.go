@@ -5,10 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/model/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/retry"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -91,6 +93,11 @@ func (j Journal) Segment(ctx context.Context, h runlog.Header, of plan.Plan, ini
 				return seg, err
 			}
 			seg.FailedOperations = append(seg.FailedOperations, failed)
+			if op.Stage == retry.StageDeleted && before != nil {
+				seg.Operations = append(seg.Operations, state.CompletedOperation{
+					LogicalID: op.LogicalID, ChangeType: state.ChangeDelete, ResourceType: before.ResourceType, PreviousState: before, DeletedFirst: true,
+				})
+			}
 		}
 	}
 	return seg, nil
@@ -100,6 +107,7 @@ func completed(op runlog.Op, before *state.Resource) (state.CompletedOperation, 
 	done := state.CompletedOperation{
 		LogicalID: op.LogicalID, ChangeType: runstore.ChangeType(plan.Action(op.Action)), ResourceType: op.Type,
 		PhysicalID: op.PhysicalID, PreviousState: before,
+		DeletedFirst: before != nil && (op.Stage == retry.StageDeleted || strings.HasSuffix(op.OpID, plan.FirstSuffix)),
 	}
 	after, err := DecodeResource(op.After)
 	if before == nil && done.ChangeType == state.ChangeUpdate {

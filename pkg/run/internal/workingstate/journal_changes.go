@@ -57,7 +57,7 @@ func eachChange(types schema.Registered, r plan.Replay, rec *state.Record, visit
 		current := cmp.Or(reverted[op.ID], Entry(rec, op.LogicalID))
 		c.Stateful = op.Action == plan.ActionDelete && current != nil && diff.Stateful(current)
 		switch {
-		case undone.Action == plan.ActionReplace:
+		case undone.Action == plan.ActionReplace && op.Action != plan.ActionCreate:
 			c.Action, c.Changes = diff.ActionReplace, propertyChanges(types, current, undone.Before)
 			if current != nil {
 				c.Retain = current.UpdateReplacePolicy == "Retain"

@@ -2,6 +2,7 @@ package workingstate
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
@@ -9,6 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run/internal/retry"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
 // OutcomeOf returns what the planning of a rollback needs to know about an operation's result.
@@ -18,17 +20,14 @@ func OutcomeOf(op runlog.Op) (plan.Outcome, error) {
 		Touched:   runstore.MayHaveUpdated(op),
 		Gone:      op.Status == runlog.OpFailed && op.Action == string(plan.ActionReplace) && op.Stage == retry.StageDeleted,
 	}
-	if op.Action != string(plan.ActionReplace) {
-		return o, nil
-	}
-	was, err := DecodeResource(op.Before)
-	if err != nil {
+	was, after, err := beforeAndAfter(op)
+	o.Entries = [2]*state.Resource{was, after}
+	if op.Action != string(plan.ActionReplace) && !strings.HasSuffix(op.OpID, plan.FirstSuffix) {
 		return o, err
 	}
 	o.Stateful = was != nil && diff.Stateful(was)
-	replacement, err := DecodeResource(op.After)
-	if replacement != nil {
-		o.UpdateReplacePolicy = replacement.UpdateReplacePolicy
+	if after != nil {
+		o.UpdateReplacePolicy = after.UpdateReplacePolicy
 	}
 	return o, err
 }

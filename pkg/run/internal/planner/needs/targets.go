@@ -74,6 +74,10 @@ func (c *collector) own(r Resource) []target {
 // generatedPrefix returns what all generated names of a resource begin with, in every instance of its stack and after every replacement.
 func generatedPrefix(rule provider.NameRule, stack string, r Resource) string {
 	end := state.NameSuffix("", r.LogicalID, 0)
+	if short := resourcetype.StackInName(rule, stack, r.LogicalID, end); short != stack { // The names of older stacks begin with it too.
+		stack = short
+		r.LogicalID = ""
+	}
 	return strings.TrimSuffix(strings.TrimSuffix(provider.StableName(rule, stack, r.LogicalID, end, r.Properties), ".fifo"), "-"+end)
 }
 

@@ -1,0 +1,199 @@
+//go:build outsidedata
+
+package command
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
+	"github.com/slipway-cdk/slipway/internal/model/stackstate"
+	"github.com/slipway-cdk/slipway/internal/testsupport/outsidedata"
+	"github.com/slipway-cdk/slipway/pkg/assembly"
+	"github.com/slipway-cdk/slipway/pkg/format"
+	"github.com/slipway-cdk/slipway/pkg/local"
+	"github.com/slipway-cdk/slipway/pkg/sandbox"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// specimen is a resource in one of the CDK's test apps.
+type specimen struct {
+	app, stack, template, id string
+	size                     int
+}
+
+// specimens returns a resource of each type, from the smallest app that has one.
+func specimens(t *testing.T) map[string]specimen {
+	apps, err := filepath.Glob(filepath.Join(outsidedata.Corpus(t), "cdk-tests", "apps", "*"))
+	if err != nil || len(apps) == 0 {
+		t.Fatalf("%d apps, %v", len(apps), err)
+	}
+	smallest := map[string]specimen{}
+	for _, app := range apps {
+		asm, err := assembly.Read(app)
+		if err != nil {
+			continue
+		}
+		size := 0
+		for _, s := range asm.Stacks {
+			size += len(s.Template)
+		}
+		for _, s := range asm.Stacks {
+			var parsed struct {
+				Resources map[string]struct{ Type, Condition string }
+			}
+			file, err := asm.Rel(s.TemplatePath)
+			if errors.Join(err, json.Unmarshal(s.Template, &parsed)) != nil {
+				continue
+			}
+			for _, id := range slices.Sorted(maps.Keys(parsed.Resources)) {
+				r := parsed.Resources[id]
+				if best := smallest[r.Type]; inSandbox(r.Type) && r.Condition == "" && (best.size == 0 || size < best.size) {
+					smallest[r.Type] = specimen{app: app, stack: s.Name, template: file, id: id, size: size}
+				}
+			}
+		}
+	}
+	return smallest
+}
+
+func inSandbox(typeName string) bool {
+	return strings.HasPrefix(typeName, "AWS::") && !strings.HasPrefix(typeName, "AWS::CloudFormation::") && !resourcetype.IsMetadata(typeName)
+}
+
+// trial is a copy of an app with a sandbox of its own.
+type trial struct {
+	project
+	specimen
+}
+
+func newTrial(t *testing.T, s specimen, from, to string) trial {
+	p := project{t, t.TempDir()}
+	if err := os.CopyFS(filepath.Join(p.dir, to), os.DirFS(from)); err != nil {
+		t.Fatal(err)
+	}
+	return trial{p, s}
+}
+
+// try runs a command. problem is empty if it has succeeded, and refused is true if it has stopped before any operation.
+func (l trial) try(args ...string) (problem string, refused bool) {
+	if args[0] != "rollback" {
+		args = append(args, "--app", "app")
+	}
+	x := l.begin(append(args, "--yes")...)
+	<-x.done
+	said := x.stderr.String()
+	if x.cmd.ProcessState.ExitCode() == exitDone {
+		return "", false
+	}
+	lines := regexp.MustCompile(`(?m)(FAILED (create|update|replace|delete|cleanup).*|^Error: .*|could not revert.*|can't bring back.*)`).FindAllString(said, 4)
+	return "exit: " + strings.Join(lines, "; "), !strings.Contains(x.stdout.String(), "Plan:")
+}
+
+func (l trial) deploy(more ...string) (problem string, refused bool) {
+	return l.try(append([]string{"deploy", "**", "--skip-assets"}, more...)...)
+}
+
+// must skips the rest of a trial after a refusal, which satisfies the laws, and fails it after any other problem.
+func (l trial) must(problem string, refused bool) {
+	l.Helper()
+	if refused {
+		l.Skip("refused: " + problem)
+	}
+	l.succeeds(problem, refused)
+}
+
+func (l trial) succeeds(problem string, _ bool) {
+	l.Helper()
+	if problem != "" {
+		l.Fatal(problem)
+	}
+}
+
+func (l trial) rewrite(file string, edit func(text string) string) {
+	body, err := os.ReadFile(filepath.Join(l.dir, "app", file))
+	if err != nil {
+		l.Fatal(err)
+	}
+	l.write(file, edit(string(body)))
+}
+
+func (l trial) edit(change func(template, resources map[string]any)) {
+	l.rewrite(l.template, func(text string) string {
+		var template map[string]any
+		err := format.Unmarshal([]byte(text), &template)
+		resources, _ := template["Resources"].(map[string]any)
+		change(template, resources)
+		body, encoding := json.Marshal(template)
+		if err := errors.Join(err, encoding); err != nil {
+			l.Fatal(err)
+		}
+		return string(body)
+	})
+}
+
+// failAtTheEnd adds a resource that passes the plan, and fails after all others.
+func (l trial) failAtTheEnd() {
+	l.edit(func(_, resources map[string]any) {
+		all := slices.DeleteFunc(slices.Collect(maps.Keys(resources)), func(id string) bool {
+			r, _ := resources[id].(map[string]any)
+			return r["Condition"] != nil
+		})
+		resources["Late"] = map[string]any{"Type": "AWS::SNS::Topic", "DependsOn": all}
+		resources["Boom"] = json.RawMessage(`{"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Value": "v", "Tier": {"Ref": "Late"}}}`)
+	})
+}
+
+// inventory has the entries of all stacks by "stack.ID", and the live resources by their type and ID.
+type inventory struct {
+	entries map[string]*state.Resource
+	live    map[string]bool
+}
+
+func (l trial) inventory() inventory {
+	all := inventory{entries: map[string]*state.Resource{}, live: map[string]bool{}}
+	l.eachStack(func(plane *local.Plane, files stackstate.Files) error {
+		rec, _, err := files.Load(l.Context())
+		if err != nil {
+			return err
+		}
+		for id, r := range rec.Resources {
+			all.entries[files.Name+"."+id] = r
+		}
+		live, err := plane.Sandbox().List(l.Context(), sandbox.Filter{})
+		for _, r := range live {
+			all.live[r.Type+" "+r.Identifier] = true
+		}
+		return err
+	})
+	return all
+}
+
+func (i inventory) has(r *state.Resource) bool { return i.live[r.ResourceType+" "+r.PhysicalID] }
+
+// wantSound checks that every resource that existed before has an entry that exists now, and that none refers to a deleted one.
+func (l trial) wantSound(before inventory) {
+	l.Helper()
+	now := l.inventory()
+	for at, was := range before.entries {
+		r := now.entries[at]
+		if r == nil || (before.has(was) && !now.has(r)) {
+			l.Errorf("%s (%s) is gone", at, was.ResourceType)
+			continue
+		}
+		for _, id := range r.Dependencies {
+			used := before.entries[at[:strings.LastIndex(at, ".")+1]+id]
+			if used != nil && before.has(used) && !now.has(used) && strings.Contains(fmt.Sprint(r.Properties), used.PhysicalID) {
+				l.Errorf("%s (%s) refers to the deleted %s", at, r.ResourceType, used.PhysicalID)
+			}
+		}
+	}
+}

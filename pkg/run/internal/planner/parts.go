@@ -1,0 +1,106 @@
+package planner
+
+import (
+	"context"
+	"maps"
+	"slices"
+
+	"github.com/slipway-cdk/slipway/internal/model/customresource"
+	"github.com/slipway-cdk/slipway/internal/model/parts"
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/diff"
+	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// checkParts refuses a deploy that would lose a part of a resource which it deletes first, and warns of a Delete that may harm a resource
+// which has left the stack.
+func (c *comparison) checkParts(ctx context.Context) error {
+	var wholes []string
+	for i := range c.result.Changes {
+		change := &c.result.Changes[i]
+		if len(change.DeletedBefore) > 0 { // Its slot is deleted too, so nothing can take that over.
+			change.DeleteFirst = true
+			change.Retain = false
+			change.HeldBy = ""
+		}
+		if change.DeleteFirst && change.Action == diff.ActionReplace {
+			wholes = append(wholes, change.LogicalID)
+		}
+		if left := customresource.LeftBy(workingstate.Entry(c.working.Persisted, change.LogicalID)); left != "" && change.Action == diff.ActionDelete && !change.Retain {
+			c.add(diag.Diagnostics{{
+				Severity: diag.Warning, LogicalID: change.LogicalID, Summary: "the handler of " + change.LogicalID + " gets a Delete, which may affect " + left,
+				Detail: "that resource was moved or released without this custom resource", Next: "To send no Delete, release it with `slipway orphan`.",
+			}})
+		}
+	}
+	if len(wholes) == 0 || !c.req.Options.Replace || c.earlier == nil {
+		return nil
+	}
+	return c.refuseDistantParts(ctx, wholes)
+}
+
+// refuseDistantParts searches the stacks of the account and region for parts that the plan does not delete first.
+func (c *comparison) refuseDistantParts(ctx context.Context, wholes []string) error {
+	stacks, err := c.States.ListAccount(ctx, c.stack.Account)
+	if err != nil {
+		return err
+	}
+	handled := map[string]bool{}
+	for _, change := range c.result.Changes {
+		handled[change.LogicalID] = change.DeleteFirst
+	}
+	for _, at := range stacks {
+		if at.Region != c.stack.Region {
+			continue
+		}
+		rec, err := c.States.Of(at).Look(ctx)
+		if _, failed := runstore.AsDiagnostics(err); failed != nil && !state.IsNotFound(err) {
+			return failed
+		} else if err != nil {
+			continue
+		}
+		for _, id := range slices.Sorted(maps.Keys(rec.Resources)) {
+			i := slices.IndexFunc(wholes, func(whole string) bool {
+				return parts.IsDistantPart(rec.Resources[id], c.working.Persisted.Resources[whole])
+			})
+			if i >= 0 && (at.Name != c.stack.Name || !handled[id]) {
+				c.add(diag.Diagnostics{{
+					Severity: c.req.Options.Severity(), LogicalID: wholes[i], Summary: wholes[i] + " can't be deleted first, because " + at.Name + "/" + id + " is a part of it",
+					Detail: "Slipway recreates only the parts that refer to it in its own stack",
+					Next:   "Give the resource another name, or remove that part for one deploy.",
+				}})
+			}
+		}
+	}
+	return nil
+}
+
+// orderContested lets resources take over what others give up. The updates of such a type run one after another, because each may move
+// another resource out of its way.
+func (c *comparison) orderContested(context.Context) error {
+	file := &c.plan.file
+	last := map[string]string{}
+	for _, change := range c.result.Changes {
+		contested := resourcetype.Of(change.Type).Contested
+		moves := change.Action == diff.ActionUpdate && slices.ContainsFunc(change.Changes, func(pc diff.PropertyChange) bool { return pc.Path == contested })
+		if contested == "" || (!moves && change.Action != diff.ActionDelete) {
+			continue
+		}
+		file.Yielding = collections.Merge(file.Yielding)
+		file.Yielding[change.Type] = append(file.Yielding[change.Type], c.working.Persisted.Resources[change.LogicalID].PhysicalID)
+		i := slices.IndexFunc(file.Plan.Operations, func(op plan.Operation) bool { return op.ID == change.LogicalID })
+		if !moves || i < 0 {
+			continue
+		}
+		if before := last[change.Type]; before != "" && !file.Plan.WithDependents([]string{change.LogicalID})[before] {
+			file.Plan.Operations[i].DependsOn = collections.SortUnique(append(slices.Clone(file.Plan.Operations[i].DependsOn), before))
+		}
+		last[change.Type] = change.LogicalID
+	}
+	return nil
+}
