@@ -80,6 +80,9 @@ func newTrial(t *testing.T, s specimen, from, to string) trial {
 	if err := os.CopyFS(filepath.Join(p.dir, to), os.DirFS(from)); err != nil {
 		t.Fatal(err)
 	}
+	if err := os.Chmod(filepath.Join(p.dir, ".slipway", "vault.key"), 0o600); err != nil && !errors.Is(err, os.ErrNotExist) {
+		t.Fatal(err)
+	}
 	return trial{p, s}
 }
 

@@ -161,7 +161,10 @@ func releaseKeepsTheResource(l trial, before inventory) {
 		resources["Rest"] = map[string]any{"Type": "AWS::SNS::Topic"}
 		delete(template, "Outputs")
 	})
-	l.must(l.try("deploy", l.stack, "--exclusively", "--skip-assets"))
+	// AWS refuses to delete what a retained resource uses, as it does under CloudFormation.
+	if problem, refused := l.try("deploy", l.stack, "--exclusively", "--skip-assets"); !strings.Contains(problem, "HostedConfigurationVersion refers to it") {
+		l.must(problem, refused)
+	}
 	if before.has(was) && !l.inventory().has(was) {
 		l.Error("it was deleted")
 	}

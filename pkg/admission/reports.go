@@ -21,6 +21,8 @@ type Report struct {
 	Plans []plan.StackView `json:"plans,omitempty"`
 	// Outputs has the stack's outputs after its run.
 	Outputs map[string]any `json:"outputs,omitempty"`
+	// Failure is the detail of the run's failure, with the values that its header lacks.
+	Failure string `json:"failure,omitempty"`
 	// Task is the result of a command other than a deploy, such as `slipway state pull` or `slipway state list`.
 	Task request.TaskReport `json:"task,omitzero"`
 }
@@ -60,6 +62,11 @@ func (r *Reports) Planned(ctx context.Context, req run.Request, views []plan.Sta
 // Deployed implements run.Reports.
 func (r *Reports) Deployed(ctx context.Context, req run.Request, runID string, outputs map[string]any) error {
 	return r.write(ctx, req, Report{RunID: runID, Outputs: outputs})
+}
+
+// Failed writes the detail of a run's failure.
+func (r *Reports) Failed(ctx context.Context, req run.Request, runID, detail string) error {
+	return r.write(ctx, req, Report{RunID: runID, Failure: detail})
 }
 
 // Finished writes the result of a command such as `slipway state pull` to S3, as a Report for the caller.

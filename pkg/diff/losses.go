@@ -81,6 +81,11 @@ func (c Change) Losses() []Loss {
 		return nil
 	}
 	var losses []Loss
+	if by := resourcetype.Of(c.Type).GeneratedBy; by != "" && slices.ContainsFunc(c.Changes, func(pc PropertyChange) bool {
+		return strings.HasPrefix(pc.Path, by+".") || (pc.Path == by && (pc.New != nil || pc.Unknown))
+	}) {
+		losses = append(losses, Loss{Property: by, Summary: "generates a new secret value"})
+	}
 	for _, s := range resourcetype.Of(c.Type).Safeguards {
 		pattern := strings.Split(s.Path, ".")
 		var was, is []string

@@ -22,6 +22,8 @@ func MayPass(e *Error) bool {
 		// A custom resource's handler has failed. Only an access denial may go away by itself, because the handler's role may not have
 		// propagated yet.
 		return containsAny(message, denials)
+	case e.Kind == KindAccessDenied && strings.Contains(message, "because no identity-based policy allows"):
+		return false // The caller lacks the permission. With another kind, the service quotes the denial of a role that it was given.
 	}
 	return !slices.Contains(permanentCodes, e.Code) && !containsAny(e.Code, permanentWords) && !containsAny(message, permanentPhrases)
 }
@@ -58,15 +60,16 @@ var permanentCodes = []string{
 	"InvalidServiceToken", "InvalidServiceTimeout",
 	// Errors that Slipway itself raises.
 	"SameResource", "UnknownHandle", "HandlerNotReady", "HandlerCrashed", "InvalidResponse", "FinalSnapshot", "StackFailed", "StackUnfinished",
+	"NotDeleted",
 }
 
 // permanentWords are substrings of the many error codes for quotas and unsupported features.
-var permanentWords = []string{"Exceeded", "TooMany", "Insufficient", "Unsupported", "NotSupported", "NotUpdatable"}
+var permanentWords = []string{"Exceeded", "TooMany", "Unsupported", "NotSupported", "NotUpdatable"}
 
 // permanentPhrases are lowercase substrings of the messages of permanent errors.
 var permanentPhrases = []string{
 	// The caller itself lacks the permission.
-	"because no identity-based policy allows", "because no permissions boundary allows", "because no session policy allows",
+	"because no permissions boundary allows", "because no session policy allows",
 	"in a service control policy", "because no service control policy allows",
 	// A value that is too long, too large, or of the wrong type.
 	"failed to satisfy constraint", "must be between", "must be at least", "must be at most", "must be less than", "must be greater than",
@@ -81,6 +84,8 @@ var permanentPhrases = []string{
 	"could not unzip", "unable to parse", "could not parse", "reserved keys",
 	// A name that is taken.
 	"already exists", "already in use", "already taken", "already scheduled for deletion",
+	// A protection against deletes.
+	"deletion protection", "deletionprotection", "termination protection", "protected", "disableapitermination",
 	// Quotas.
 	"limit exceeded", "quota", "has been reached", "maximum number of",
 	// Unsupported features.

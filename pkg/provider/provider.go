@@ -71,6 +71,14 @@ type Request struct {
 	//   - The value is nil if the property was not set. There is no entry if its value was not read.
 	//   - If the rollback must also restore an attribute (see RestoredAttribute), the attribute's old value is stored under its name.
 	Former map[string]any
+	// Revision numbers the updates of a resource whose value has versions in AWS. Next is the number of this one. Restored is the number
+	// that a rollback or a revert returns to, and nil in any other update.
+	Revision struct {
+		Next     int
+		Restored *int
+	}
+	// Preview is true if the stack belongs to a preview, which must not take over anything.
+	Preview bool
 	// Wait says how long a create or update waits for the resource to stabilize.
 	Wait WaitMode
 	// UpdatePolicy and CreationPolicy are the template's resolved policies. They are set if the type's provider supports them.
@@ -174,6 +182,8 @@ type Progress struct {
 	// Warning is a message to report at the end of the run. The operation still counts as successful.
 	Warning string
 
+	// PolicyWritten is when a nested stack last wrote an IAM policy.
+	PolicyWritten time.Time
 	// OwnStack identifies the CloudFormation stack that now contains the resource. It is set if Request.OwnStack was set.
 	OwnStack *OwnStack
 	// Handle is set when Done is false. The caller passes it to Poll to continue the operation.

@@ -73,6 +73,9 @@ func (r refinement) matches(kind Kind, code, message string) bool {
 var unspecificKinds = []Kind{KindFailed, KindInvalid, KindUnavailable, KindTimeout}
 
 var refinements = []refinement{
+	// Terraform's AWS provider retries these two (lambda/function.go, secretsmanager/secret.go).
+	{to: KindThrottled, from: []Kind{KindInvalid}, phrases: []string{"throttled by EC2"}},
+	{to: KindRecentlyDeleted, from: []Kind{KindInvalid}, phrases: []string{"on the secret because it was deleted"}},
 	{
 		to: KindRecentlyDeleted, from: slices.Concat(unspecificKinds, []Kind{KindAlreadyExists, KindConflict, KindDependencyViolation}),
 		codes: []string{

@@ -10,6 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/secret"
 )
 
 // callerLog is a read-only view of the run log for a user of the control plane. Such a user may read each run's header (its status) and
@@ -26,7 +27,20 @@ func (f callerLog) Header(ctx context.Context, runID string) (h runlog.Header, e
 		h, err = f.Store.Header(ctx, runID)
 		return err
 	})
+	h.Failure = f.unmasked(ctx, runID, h.Failure)
 	return h, err
+}
+
+// unmasked returns a failure in AWS's words if this caller has requested the run, and otherwise as it is.
+func (f callerLog) unmasked(ctx context.Context, runID string, failure *runlog.Failure) *runlog.Failure {
+	if failure == nil || !strings.Contains(failure.Detail, secret.Mask) {
+		return failure
+	}
+	whole := *failure
+	if r, err := f.plane.report(ctx, runID); err == nil && r != nil {
+		whole.Detail = cmp.Or(r.Failure, whole.Detail)
+	}
+	return &whole
 }
 
 // Events implements runlog.Store.
@@ -35,6 +49,9 @@ func (f callerLog) Events(ctx context.Context, runID, after string) (events []ru
 		events, err = f.Store.Events(ctx, runID, after)
 		return err
 	})
+	for i, e := range events {
+		events[i].Failure = f.unmasked(ctx, cmp.Or(e.ChildRun, runID), e.Failure)
+	}
 	return events, err
 }
 

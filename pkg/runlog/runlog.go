@@ -153,6 +153,8 @@ type Header struct {
 	Cause string `json:"cause,omitempty"`
 	// LockLost is true if the run's lock was removed by force. Its recovery then sends no update and no delete.
 	LockLost bool `json:"lockLost,omitempty"`
+	// PolicyWritten is when the stacks that this one relies on last wrote an IAM policy. In a closed run, its own writes count too.
+	PolicyWritten time.Time `json:"policyWritten,omitzero"`
 	// Waiting says what the run waits for. It is nil while the run works or waits for AWS.
 	Waiting *Waiting `json:"waiting,omitempty"`
 	// StateETag is the ETag of the stack's state file, as this run last saved it. In a closed run, it is empty if the run has left no state.
@@ -243,6 +245,10 @@ type Op struct {
 	// Former is set for an update that adds properties to a resource. It holds the values that those properties had in AWS before the
 	// update (see provider.Request.Former).
 	Former json.RawMessage `json:"former,omitempty"`
+	// FullMessage is the message of Error with the values of properties, if those were masked for the callers of a control plane.
+	FullMessage string `json:"fullMessage,omitempty"`
+	// PolicyWritten is that of the header of ChildRun.
+	PolicyWritten time.Time `json:"policyWritten,omitzero"`
 	// Stage records how far an operation that takes several calls has got. For example, a replacement may already have deleted the old
 	// resource. Stage is "" until the first call has ended.
 	Stage  string           `json:"stage,omitempty"`

@@ -9,8 +9,6 @@ import (
 	"fmt"
 	"maps"
 	"math/rand/v2"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -41,15 +39,27 @@ var liveExceptions = map[string]struct{ problem, reason string }{
 	"AWS::DynamoDB::GlobalTable":    {"GlobalTableSettingsReplicationMode: must be one of", "AWS returns a value that the schema lacks"},
 	"AWS::ImageBuilder::Component":  {"SupportedOsVersions: needs at least", "AWS returns an invalid empty list at a create-only path"},
 	"AWS::Lambda::Function":         {"[Code] not found", "the record lacks a required property"},
+
+	"AWS::AutoScaling::AutoScalingGroup":      {"extraneous key [ResourceId]", "AWS returns fields that the schema lacks; the type has an SDK provider"},
+	"AWS::CE::AnomalySubscription":            {"Subscribers/*/Status", readOnlyInList},
+	"AWS::DynamoDB::Table":                    {"[KeySchema] not found", "the record lacks a required property"},
+	"AWS::EC2::Volume":                        {"iops is not supported", "the test changes the zone, which no volume can"},
+	"AWS::KinesisFirehose::DeliveryStream":    {"[CatalogConfiguration] not found", "AWS does not return a required create-only field"},
+	"AWS::Logs::LogGroup":                     {"RetentionInDays: must be one of", "AWS returns a value that the schema lacks"},
+	"AWS::Redshift::Cluster":                  {"[ClusterType] not found", "the record lacks a required property"},
+	"AWS::Route53Resolver::FirewallRuleGroup": {"FirewallRules/*/FirewallThreatProtectionId", readOnlyInList},
+	"AWS::SQS::Queue":                         {"DelaySeconds: must be a whole number", "the record has a value of the wrong type"},
+	"AWS::StepFunctions::StateMachine":        {"extraneous key [CreatedAt]", "the record has a field that the schema lacks"},
 }
+
+// readOnlyInList: the sandbox compares the models, and so refuses a new list without the read-only fields of the old items. The only report
+// of this error on AWS is about the path of a patch operation (carina-rs/carina#806). Copying the fields could give an item another's ID.
+const readOnlyInList = "no record shows whether AWS wants the read-only fields of a list's items back"
 
 // Each resource starts with properties that were recorded from the real Cloud Control. The resource must show no changes and no drift. The
 // sandbox must accept a patch that adds a tag, and a patch for each property that the resource's template declares.
 func TestRecordedLiveModelsCanBeUpdated(t *testing.T) {
-	data, err := os.ReadFile(filepath.Join(outsidedata.Corpus(t), "live-models", "records.jsonl"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	data := outsidedata.LiveModels(t)
 	s := newHarness(t, Options{}).s
 	counts := tally{}
 	excepted := map[string]bool{}

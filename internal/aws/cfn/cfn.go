@@ -47,6 +47,8 @@ type Connector interface {
 // Stack is a stack as CloudFormation describes it.
 type Stack struct {
 	ID, Name, Status string
+	// Reason explains the status.
+	Reason string
 	// Parent is the ID of a nested stack's parent.
 	Parent    string
 	Protected bool

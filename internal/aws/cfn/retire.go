@@ -103,7 +103,8 @@ func (d Driver) Remove(ctx context.Context, stack string) (done bool, err error)
 	if err != nil || s == nil || s.Busy() {
 		return err == nil && s == nil, err
 	}
-	if d.Begun[s.ID] != "" {
+	// CloudFormation cancels the delete if an export is in use. Otherwise the earlier status is a stale read, and the request is repeated.
+	if d.Begun[s.ID] != "" && (s.Status == "DELETE_FAILED" || strings.Contains(s.Reason, "in use by")) {
 		return false, d.failed(ctx, s.ID, "delete")
 	}
 	if err = d.Delete(ctx, s.ID); err == nil {

@@ -76,7 +76,7 @@ func AfterUpdate(before, after *state.Resource, drifted, unread []string) {
 		after.SetBaseline(nil, false, nil)
 		return
 	}
-	u := update{Subject: Subject{Resource: before}, sentBefore: before.ResolvedProperties(), sent: after.ResolvedProperties()}
+	u := update{Subject: Subject{Resource: before}, sentBefore: before.ResolvedProperties(), sent: after.ResolvedProperties(), readBefore: drifted != nil}
 	// An update can switch a resource from Cloud Control to a provider that calls the service's own API, or back. Cloud Control reads more
 	// properties than such a provider. After a switch, a property that is missing from the previously recorded values may therefore have
 	// been unread rather than unset.
@@ -100,6 +100,7 @@ func AfterUpdate(before, after *state.Resource, drifted, unread []string) {
 			put(baseline, name, u.baselineOf(name, was, now))
 		}
 	}
+	stillUnread = append(stillUnread, u.dropStale(baseline, live, drifted)...)
 	after.SetBaseline(baseline, true, stillUnread)
 }
 
@@ -108,6 +109,7 @@ func AfterUpdate(before, after *state.Resource, drifted, unread []string) {
 type update struct {
 	Subject
 	sentBefore, sent map[string]any
+	readBefore       bool
 }
 
 // baselineOf returns the new baseline of a property that may have drifted, given its old baseline (was) and its live value (now).
@@ -123,6 +125,8 @@ func (u update) baselineOf(name string, was, now any) any {
 		return u.mergeTags(name, was, now)
 	case written && slices.Contains(itemLists, name):
 		return u.mergeItems(name, was, now)
+	case written && u.readBefore && !slices.Contains(u.UnsettledProperties, name):
+		return keepDrift(u.sentBefore[name], sent, was, now)
 	case written:
 		return now
 	case slices.Contains(itemLists, name):

@@ -41,7 +41,7 @@ type CheckedResource struct {
 
 // CheckFinding is something that a user should know before a migration.
 type CheckFinding struct {
-	// Kind is one of "refused", "ref", "attribute", "output", "export", "property", "unchecked", "prepare" and "behavior".
+	// Kind is one of "refused", "ref", "attribute", "output", "export", "property", "unchecked", "prepare", "behavior" and "note".
 	Kind     string `json:"kind"`
 	Resource string `json:"resource,omitempty"`
 	Type     string `json:"type,omitempty"`
@@ -66,6 +66,7 @@ const (
 	FoundUnchecked = "unchecked"
 	FoundStep      = "prepare"
 	FoundBehavior  = "behavior"
+	FoundNote      = "note"
 )
 
 // These constants are the overall results of `migrate --check` for a stack, from the best to the worst.

@@ -74,11 +74,17 @@ func (d Described) Guesses(called string, route provider.Route) []string {
 		whole := strings.TrimSuffix(strings.SplitN(called, ":", 6)[5], ":*")
 		rest := whole[strings.IndexAny(whole, ":/")+1:]
 		guesses = []string{rest, "/" + rest, whole, Last(whole), called}
+		if name, revision, _ := strings.Cut(rest, ":"); revision != "" && d.identity().ARNHasRevision {
+			guesses = []string{name, called}
+		}
 		if d.identity().IsPath && strings.Contains(rest, "/") {
 			guesses = guesses[1:2]
 		}
 	case !isARN(called) && d.knownByARN():
 		guesses = []string{d.arn(called), called}
+	}
+	if declared := d.identifier(""); strings.Contains(declared, "|") && slices.Equal(slices.Sorted(strings.SplitSeq(declared, "|")), slices.Sorted(strings.SplitSeq(called, "_"))) {
+		return []string{declared} // CloudFormation joins the parts of some older types with "_".
 	}
 	if len(d.Type.PrimaryIdentifier) > 1 {
 		if route == provider.RouteCloudControl {

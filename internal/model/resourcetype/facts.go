@@ -75,6 +75,12 @@ type Facts struct {
 	// RestoredAttribute is the attribute that gets its previous value back when an update is rolled back, such as the LatestVersionNumber
 	// of a launch template.
 	RestoredAttribute string
+	// GeneratedBy is the property whose change overwrites the resource's value with a random one. AWS keeps the earlier versions.
+	GeneratedBy string
+	// Lingers is true if reads may still find the resource after its delete has succeeded.
+	Lingers bool
+	// OptionalLookup is the action of a lookup that a create can do without, because taking over an equal resource endangers no data.
+	OptionalLookup string
 	// AttributesChangedBy lists the attributes of this resource that other resources can change. The key is the other resource's type.
 	AttributesChangedBy map[string][]string
 

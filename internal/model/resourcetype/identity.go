@@ -14,6 +14,8 @@ type Identity struct {
 	IsQueueURL bool
 	// IsRandomARN is true if the physical ID is an ARN with a random suffix.
 	IsRandomARN bool
+	// ARNHasRevision is true if the ARN ends with the name, ":" and a number.
+	ARNHasRevision bool
 	// IsPath is true if a name that contains slashes must have a leading slash, as in "/a/b". The ARN omits that leading slash.
 	IsPath bool
 	// HasAliases is true if the service also accepts an alias for the resource, as KMS does for a key. An alias must not be stored as the

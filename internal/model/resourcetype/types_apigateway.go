@@ -84,7 +84,8 @@ var apigatewayTypes = []Facts{
 		},
 	},
 	{
-		Type: "AWS::ApiGateway::UsagePlanKey",
+		Type:     "AWS::ApiGateway::UsagePlanKey",
+		UniqueBy: []string{"KeyId", "UsagePlanId"},
 		ComparedWith: []Source{
 			recorded("4df2823b", "apigateway/concurrent_delete_usage_plan_key_double_delete_rejected").about(notFoundError),
 		},

@@ -8,6 +8,7 @@ var appsyncTypes = []Facts{
 		// SAM sets ApiKeyId: https://docs.aws.amazon.com/AWSCloudFormation/latest/TemplateReference/aws-resource-appsync-apikey.html
 		DocumentedInputs: []string{"ApiKeyId"},
 	},
+	{Type: "AWS::AppSync::ChannelNamespace", UniqueBy: []string{"Name", "ApiId"}},
 	{
 		Type:           "AWS::AppSync::DataSource",
 		IDFrom:         []string{"ApiId", "Name"},
@@ -51,6 +52,7 @@ var appsyncTypes = []Facts{
 	},
 	{
 		Type:           "AWS::AppSync::Resolver",
+		UniqueBy:       []string{"FieldName", "TypeName", "ApiId"},
 		IDFrom:         []string{"ApiId", "TypeName", "FieldName"},
 		RefIsAttribute: true,
 		Removals: []Removal{

@@ -36,6 +36,7 @@ var iamTypes = []Facts{
 	},
 	{
 		Type:          "AWS::IAM::ManagedPolicy",
+		UniqueBy:      []string{"ManagedPolicyName"},
 		Name:          NameRule{Property: "ManagedPolicyName", MaxLen: 128},
 		IDAttributes:  []string{"PolicyArn"},
 		AttachesTo:    []string{"Groups", "Roles", "Users"},
@@ -43,6 +44,7 @@ var iamTypes = []Facts{
 		Identity:      Identity{NameInARN: nameWithPath},
 		Access:        Access{AttachedByARN: true, RolesIn: "Roles"},
 	},
+	{Type: "AWS::IAM::OIDCProvider", UniqueBy: []string{"Url"}},
 	{
 		Type:   "AWS::IAM::Policy",
 		IDFrom: []string{"PolicyName"},

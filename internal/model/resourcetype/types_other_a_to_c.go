@@ -48,6 +48,7 @@ var otherTypesAToC = []Facts{
 	{Type: "AWS::AutoScalingPlans::ScalingPlan", HadIDAttribute: true},
 	{Type: "AWS::Backup::BackupSelection", RefIsAttribute: true},
 	{Type: "AWS::Backup::BackupVault", ARN: ARN{"BackupVaultArn", "backup", "backup-vault:{id}"}},
+	{Type: "AWS::Batch::JobDefinition", Identity: Identity{ARNHasRevision: true}},
 	{Type: "AWS::Bedrock::KnowledgeBasePolicy", Slots: []Slot{{On: "KnowledgeBaseId"}}},
 	{Type: "AWS::Bedrock::ResourcePolicy", Slots: []Slot{{On: "ResourceArn"}}},
 	{Type: "AWS::BedrockAgentCore::ResourcePolicy", Slots: []Slot{{On: "ResourceArn"}}},

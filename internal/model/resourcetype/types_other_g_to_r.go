@@ -96,6 +96,7 @@ var otherTypesGToR = []Facts{
 	{Type: "AWS::MediaPackageV2::OriginEndpointPolicy", Slots: []Slot{{On: "OriginEndpointName ChannelName ChannelGroupName"}}},
 	{Type: "AWS::MediaTailor::ChannelPolicy", Slots: []Slot{{On: "ChannelName"}}},
 	{Type: "AWS::MSK::BatchScramSecret", Slots: []Slot{{On: "ClusterArn"}}},
+	{Type: "AWS::MSK::Cluster", UniqueBy: []string{"ClusterName"}},
 	{Type: "AWS::MSK::ClusterPolicy", Slots: []Slot{{On: "ClusterArn"}}},
 	{Type: "AWS::Neptune::DBCluster", SnapshotNameLen: 63},
 	{Type: "AWS::NetworkFirewall::LoggingConfiguration", Slots: []Slot{{On: "FirewallArn"}}},

@@ -26,6 +26,7 @@ var otherTypesSToZ = []Facts{
 	{Type: "AWS::SecretsManager::RotationSchedule", Slots: []Slot{{On: "SecretId"}}},
 	{
 		Type:         "AWS::SecretsManager::Secret",
+		GeneratedBy:  "GenerateSecretString",
 		UniqueBy:     []string{"Name"},
 		Name:         NameRule{Property: "Name", MaxLen: 512},
 		IDAttributes: []string{"Id"},

@@ -3,7 +3,8 @@ package resourcetype
 var s3Types = []Facts{
 	{Type: "AWS::S3::AccessGrant", Access: Access{Grants: "S3 access grant", Grantee: "Grantee"}},
 	{
-		Type: "AWS::S3::Bucket",
+		Type:    "AWS::S3::Bucket",
+		Lingers: true,
 		Name: NameRule{
 			// https://docs.aws.amazon.com/AmazonS3/latest/userguide/bucketnamingrules.html
 			Property: "BucketName", MaxLen: 63, Lower: true, Unless: "BucketNamePrefix",

@@ -2,8 +2,9 @@ package resourcetype
 
 var snsTypes = []Facts{
 	{
-		Type:        "AWS::SNS::Subscription",
-		ARNIsOfPart: true,
+		Type:           "AWS::SNS::Subscription",
+		OptionalLookup: "sns:ListSubscriptionsByTopic",
+		ARNIsOfPart:    true,
 		Removals: []Removal{
 			{Source: handler("sns", "aws-sns-subscription"), Resets: values{"RawMessageDelivery": false}},
 			{Source: removal, Resets: values{"FilterPolicyScope": "MessageAttributes"}},

@@ -3,6 +3,7 @@ package resourcetype
 var sqsTypes = []Facts{
 	{
 		Type:       "AWS::SQS::Queue",
+		Lingers:    true,
 		Name:       NameRule{Property: "QueueName", MaxLen: 80, FifoProperty: "FifoQueue"},
 		Safeguards: []Safeguard{retention("MessageRetentionPeriod", "345600")},
 		Removals: []Removal{

@@ -30,13 +30,18 @@ type Snapshot struct {
 	Outside Outside `json:"outside,omitempty"`
 	// References has the values of the dynamic references to plain SSM parameters, by logical ID.
 	References map[string][]state.Resolved `json:"references,omitempty"`
+	// Revisions has each [Revision] that is not 0, by logical ID.
+	Revisions map[string]int `json:"revisions,omitempty"`
 }
 
 // Take returns a Snapshot of the stack whose state is rec. gen is Slipway's metadata about that version of the state, and may be nil.
 func Take(rec *state.Record, gen *state.Generation) Snapshot {
-	s := Snapshot{IDs: map[string]string{}, Outside: OutsideOf(gen), References: map[string][]state.Resolved{}}
+	s := Snapshot{IDs: map[string]string{}, Outside: OutsideOf(gen), References: map[string][]state.Resolved{}, Revisions: map[string]int{}}
 	for id, r := range rec.Resources {
 		s.IDs[id] = ID(r)
+		if n := Revision(r); n > 0 {
+			s.Revisions[id] = n
+		}
 		if resolved := r.Resolved(); len(resolved) > 0 {
 			s.References[id] = resolved
 		}

@@ -43,3 +43,15 @@ func folder(t testing.TB, name string) string {
 	}
 	return dir
 }
+
+// LiveModels returns the resources that were recorded on AWS, with a JSON object on each line.
+func LiveModels(t *testing.T) (lines []byte) {
+	for _, name := range []string{"records.jsonl", "more-records.jsonl"} {
+		body, err := os.ReadFile(filepath.Join(Corpus(t), "live-models", name))
+		if err != nil {
+			t.Fatal(err)
+		}
+		lines = append(lines, body...)
+	}
+	return lines
+}

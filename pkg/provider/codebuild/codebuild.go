@@ -80,6 +80,10 @@ func (r projects) putWebhook(ctx context.Context, c *call) error {
 		return nil
 	}
 	in := mapped.Object(c.Properties, "Triggers", "Webhook")
+	if scope := in["ScopeConfiguration"]; scope != nil {
+		// The API requires the field that CloudFormation fills in (aws/aws-cdk#31740).
+		in["ScopeConfiguration"] = direct.Filled(scope, map[string]any{"Scope": "GITHUB_ORGANIZATION"})
+	}
 	if err := r.Do(ctx, c, "CreateWebhook", in); err == nil || mapped.Unless(err, provider.KindAlreadyExists) != nil {
 		return err
 	}

@@ -3,6 +3,9 @@ package conformance
 import (
 	"slices"
 	"strings"
+
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 )
 
 // exemption says why some resource types can't obey one of the rules for providers that laws.go defines. docs/resource-types.md lists all
@@ -15,44 +18,18 @@ type exemption struct {
 	reason          string
 }
 
-// everything is a wildcard for the field exemption.subjects. It exempts all properties and API operations of a resource type from one of
-// the rules that providers must obey.
-const everything = "*"
-
 func exempt(l law, typeName, subject string) bool {
 	return slices.ContainsFunc(exemptions, func(e exemption) bool {
 		return e.law == l && slices.Contains(strings.Fields(e.types), strings.TrimPrefix(typeName, "AWS::")) &&
-			(e.subjects == everything || slices.Contains(strings.Fields(e.subjects), subject))
+			slices.Contains(strings.Fields(e.subjects), subject)
 	})
 }
 
-var exemptions = []exemption{
-	{
-		onlyWhatChanged, `AppSync::DataSource AppSync::FunctionConfiguration AppSync::Resolver CloudFront::Function CloudWatch::Alarm
-			Cognito::IdentityPool Cognito::IdentityPoolRoleAttachment Cognito::UserPool Cognito::UserPoolClient EC2::LaunchTemplate
-			Events::EventBus Events::Rule Glue::Job Lambda::EventInvokeConfig Route53::RecordSet Scheduler::Schedule WAFv2::WebACL`, everything,
-		"The API replaces the whole configuration, so an update sends every value of the template.",
-	},
-	{onlyWhatChanged, "SSM::Parameter StepFunctions::StateMachine", everything, "An update sends every value of the template, as AWS's handler does."},
-	{
-		onlyWhatChanged, "AppSync::ApiKey AppSync::GraphQLApi ElastiCache::SubnetGroup Lambda::Alias Lambda::Url RDS::DBSubnetGroup", everything,
-		"The API requires some values with every update, or no source says that it keeps those that it is not sent.",
-	},
-	{onlyWhatChanged, "ApiGateway::Method", "Integration", "The integration maps the parameters and responses, and is put again with them."},
-	{onlyWhatChanged, "ApiGatewayV2::Integration", "IntegrationType", "The API validates the other values against it."},
-	{onlyWhatChanged, "ApiGatewayV2::Route", "AuthorizationType", "The API takes an authorizer only with its type."},
-	{onlyWhatChanged, "ECS::Cluster", "CapacityProviders DefaultCapacityProviderStrategy", "The API requires both in one request."},
-	{onlyWhatChanged, "ElasticLoadBalancingV2::ListenerRule", "Conditions", "No source says that the API takes transforms without conditions or actions."},
-	{onlyWhatChanged, "IAM::Policy", everything, "A policy with another name is a new one, which the template's principals get with the template's document."},
-	{onlyWhatChanged, "KMS::Key", "EnableKeyRotation", "The call that sets the rotation period also enables the rotation."},
-	{onlyWhatChanged, "RDS::DBCluster RDS::DBInstance", "AllocatedStorage Iops StorageThroughput StorageType", "RDS takes the settings of the storage only together."},
-	{
-		onlyWhatChanged, "Pipes::Pipe", "RoleArn Enrichment EnrichmentParameters Target TargetParameters",
-		"Every update requires the role. A target or an enrichment is sent together with its parameters.",
-	},
-	{onlyWhatChanged, "DocDB::DBCluster", "ManageMasterUserPassword", "A cluster can't have both a password from the template and a managed one."},
-	{onlyWhatChanged, "EC2::VPNGatewayRoutePropagation IAM::UserToGroupAddition", everything, "Another gateway or group gets all of the template's route tables or users."},
+var exemptions = append(collections.Map(resourcetype.Resends, func(r resourcetype.Resend) exemption {
+	return exemption{onlyWhatChanged, r.Types, r.Sends, r.Reason}
+}), otherExemptions...)
 
+var otherExemptions = []exemption{
 	{changesApplied, "StepFunctions::StateMachine", "DefinitionS3Location", "A read does not download the object to compare the definition with it."},
 
 	{

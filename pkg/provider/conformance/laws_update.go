@@ -99,7 +99,9 @@ func (a *audit) watch(name string, to map[string]any) (writes []write, err error
 		return nil, err
 	}
 	a.checkDestruction(name, r.properties[name], to[name], writes)
+	before := a.entry
 	a.updateState(p, to)
+	a.checkStaleRead(name, before)
 	return writes, a.checkNoDiff("a change of "+name, p)
 }
 
@@ -186,31 +188,20 @@ func (a *audit) checkOutsideChanges() error {
 	}
 	a.all = append(a.all, outside)
 	for _, name := range a.c.singlyChangeable() {
-		if len(a.c.Change) < 2 || exempt(onlyWhatChanged, a.c.Type, everything) {
+		if len(a.c.Change) < 2 {
 			break
-		}
-		before, err := a.read(outside.id, outside.properties)
-		if err != nil {
-			return err
 		}
 		previous := declared
 		previous.properties = with(declared.properties, name, a.c.Change[name])
-		// This update sets one property back to the template's value. AWS may reject that value, because the other properties still have
-		// the values that were set outside the template. The error is ignored, because the check is only that those other properties stay
-		// unchanged.
-		a.withoutDelays(func() { _, _ = a.runStep(a.provider().Update, a.change(previous, declared.properties)) })
-		after, err := a.read(outside.id, outside.properties)
-		if err != nil {
-			return fmt.Errorf("after a change of %s alone: %w", name, err)
-		}
-		for _, other := range slices.Sorted(maps.Keys(a.c.Change)) {
-			if want := a.c.Change[other]; other != name && direct.Covers(a.c.Type, other, before[other], want) && !direct.Covers(a.c.Type, other, after[other], want) {
-				a.violates(onlyWhatChanged, other, "a change of %s sets it to %s", name, text(after[other]))
-			}
+		if err := a.keepsOthers(name, outside, a.change(previous, declared.properties)); err != nil {
+			return err
 		}
 		if err := changeOutside(); err != nil {
 			return fmt.Errorf("changing everything again after %s: %w", name, err)
 		}
+	}
+	if err := a.checkUndeclared(outside); err != nil {
+		return err
 	}
 	a.checkForeignAttachments(declared)
 	if a.expectGone(outside) == nil {

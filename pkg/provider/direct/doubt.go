@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 )
 
@@ -23,6 +24,8 @@ func (m *machine[C]) findCreated(ctx context.Context, c *Call[C], pos *position)
 			// itself rejects a duplicate name. The provider only loses the ability to recover from a lost response.
 			found = Found{}
 			pos.Unchecked = true
+		case resourcetype.Of(c.Type).OptionalLookup != "" && !c.Preview && m.errors.IsKind(err, provider.KindAccessDenied):
+			c.Warn("the resource may have existed before, because " + resourcetype.Of(c.Type).OptionalLookup + " is denied")
 		default:
 			return 0, err
 		}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 )
 
@@ -41,4 +42,23 @@ func (m *machine[C]) deleteOrConfirm(ctx context.Context, c *Call[C]) (gone bool
 		Kind: provider.KindFailed, Code: "NotDeleted", RequestID: failure.RequestID,
 		Message: "the resource still exists, although its delete fails with " + failure.Code + ": " + failure.Message,
 	}
+}
+
+// lingerTime is how long reads may find a deleted resource.
+// https://docs.aws.amazon.com/AWSSimpleQueueService/latest/APIReference/API_DeleteQueue.html
+const lingerTime = time.Minute
+
+// holdsName reports whether the next deploy could find the custom name of the deleted resource taken.
+func (m *machine[C]) holdsName(c *Call[C]) bool {
+	facts := resourcetype.Of(c.Type)
+	return facts.Lingers && c.Known(facts.Name.Property) != nil
+}
+
+// gone reports whether a delete that AWS has accepted is complete. Without Kind.Gone, a failed read is no reason to doubt that.
+func (m *machine[C]) gone(ctx context.Context, c *Call[C]) (bool, error) {
+	if m.kind.Gone != nil {
+		return m.kind.Gone(ctx, c)
+	}
+	_, err := m.read(ctx, c)
+	return err != nil || c.Since("lingers") > lingerTime, nil
 }

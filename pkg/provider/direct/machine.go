@@ -184,7 +184,7 @@ func (m *machine[C]) done(req provider.Request, pos position, live Live) provide
 	if pos.Operation == opDelete {
 		return provider.Progress{Done: true, PhysicalID: req.PhysicalID}
 	}
-	return provider.Progress{Done: true, PhysicalID: pos.ID, Attributes: live.Attributes, Observed: live.Properties, Unread: live.unread}
+	return provider.Progress{Done: true, PhysicalID: pos.ID, Attributes: live.Attributes, Observed: live.Properties, Unread: live.unread, Warning: pos.Notes[warningNote]}
 }
 
 // step makes the API calls of the operation's current phase, and moves pos to the next phase when this one is finished. If wait is
@@ -250,11 +250,11 @@ func (m *machine[C]) step(ctx context.Context, c *Call[C], pos *position) (live 
 			return live, 0, err
 		}
 		pos.Phase = phaseDone
-		if !gone && m.kind.Gone != nil {
+		if !gone && (m.kind.Gone != nil || m.holdsName(c)) {
 			pos.Phase = phaseGone
 		}
 	case phaseGone:
-		gone, err := m.kind.Gone(ctx, c)
+		gone, err := m.gone(ctx, c)
 		if err != nil {
 			return live, 0, err
 		}
@@ -275,7 +275,11 @@ func (m *machine[C]) facets(ctx context.Context, c *Call[C], pos *position) erro
 		if !f.due(c, pos.Operation) {
 			continue
 		}
-		switch err := f.Put(ctx, f.fill(c)); {
+		current, err := m.onLive(ctx, c, f)
+		if err != nil {
+			return err
+		}
+		switch err := f.Put(ctx, f.fill(current)); {
 		case errors.Is(err, ErrAgain) && pos.Rounds < maxRounds:
 			pos.Rounds++
 			pos.Phase = phaseStable
@@ -383,7 +387,13 @@ func (m *machine[C]) afterFailure(ctx context.Context, c *Call[C], pos *position
 			}
 			return 0, nil
 		}
-	case phaseUnknownOutcome, phaseUnmark, phaseDelete:
+	case phaseDelete:
+		// The calls that have prepared the delete may not be visible yet.
+		unexplained := failure.Kind == provider.KindInvalid || failure.Kind == provider.KindFailed
+		if unexplained && provider.MayPass(failure) && pos.Stumbles < maxTries {
+			return wait, nil
+		}
+	case phaseUnknownOutcome, phaseUnmark:
 	default:
 		// A new resource may not be visible yet, because of eventual consistency.
 		denied := m.kind.DeniedAtFirst && failure.Kind == provider.KindAccessDenied && provider.MayPass(failure)

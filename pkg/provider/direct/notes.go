@@ -61,3 +61,8 @@ func Broken(what string, reasons ...*string) error {
 	}
 	return &provider.Error{Kind: provider.KindTimeout, Code: "NotStabilized", Message: strings.Join(parts, ": ")}
 }
+
+const warningNote = "warning"
+
+// Warn sets the warning that a create or update ends with. It must not be secret.
+func (c *Call[C]) Warn(text string) { c.Note(warningNote, text) }

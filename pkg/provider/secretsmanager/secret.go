@@ -110,7 +110,7 @@ func describe(ctx context.Context, c *call, id string) (*secretsmanager.Describe
 	return out, nil
 }
 
-// putSecret updates a secret. It creates a new version if SecretString or GenerateSecretString has changed. The version's ID is the
+// putSecret updates a secret. It creates a new version if SecretString or GenerateSecretString has changed. The version's ID has the
 // operation's unique ID (Call.Mark). If that version already exists, an earlier attempt created it. Its value is then kept, even if this
 // attempt generated a different value.
 func putSecret(ctx context.Context, c *call) error {
@@ -123,16 +123,12 @@ func putSecret(ctx context.Context, c *call) error {
 	}
 	about := in.Description != nil || in.KmsKeyId != nil
 	if c.Changed("SecretString") || c.Changed("GenerateSecretString") {
-		var err error
-		if in.SecretString, err = value(ctx, c); err != nil {
+		if err := setValue(ctx, c, &in); err != nil {
 			return err
 		}
 	}
 	if in.SecretString == nil && !about {
 		return nil // The value was removed from the template, so the secret keeps its current value.
-	}
-	if in.SecretString != nil {
-		in.ClientRequestToken = aws.String(c.Mark())
 	}
 	_, err := c.Client.UpdateSecret(ctx, &in)
 	if in.SecretString == nil || !errorKinds.IsKind(err, provider.KindAlreadyExists) {

@@ -2,6 +2,7 @@ package stepfunctions
 
 import (
 	"context"
+	"slices"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/sfn"
@@ -54,16 +55,18 @@ func stateMachine() direct.Kind[clients] {
 					"TracingConfiguration":    map[string]any{"Enabled": false},
 				},
 				Put: func(ctx context.Context, c *call) error {
-					text, err := definition(ctx, c, c.Properties)
-					if err != nil {
-						return err
+					values := c.Changes(append([]string{"RoleArn"}, configurations...)...)
+					in := sfn.UpdateStateMachineInput{StateMachineArn: &c.PhysicalID}
+					if slices.ContainsFunc(definitionProperties, c.Changed) {
+						text, err := definition(ctx, c, c.Properties)
+						if err != nil {
+							return err
+						}
+						in.Definition = &text
+					} else {
+						values["RoleArn"] = c.Properties["RoleArn"]
 					}
-					in := sfn.UpdateStateMachineInput{StateMachineArn: &c.PhysicalID, Definition: &text}
-					if err := direct.Into(c.Properties, &in, nil, append([]string{"RoleArn"}, configurations...)...); err != nil {
-						return err
-					}
-					_, err = c.Client.UpdateStateMachine(ctx, &in)
-					return err
+					return direct.Err(direct.Submit(ctx, c.Client.UpdateStateMachine, &in, values, nil))
 				},
 			},
 			direct.TagsBy(clients.TagResource, clients.UntagResource, "ResourceArn", direct.ID),

@@ -5,6 +5,7 @@ import (
 	"context"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	sdk "github.com/aws/aws-sdk-go-v2/service/cloudformation"
@@ -74,6 +75,9 @@ func (c Client) Proposal(ctx context.Context, id string) (cfn.Proposal, error) {
 	if awscall.Code(err) == "ChangeSetNotFound" {
 		return cfn.Proposal{}, nil
 	}
+	if strings.Contains(p.Reason, "AWS::EarlyValidation") {
+		p.Reason += c.validationErrors(ctx, id)
+	}
 	for _, change := range changes {
 		r := change.ResourceChange
 		if r == nil || resourcetype.IsMetadata(aws.ToString(r.ResourceType)) {
@@ -135,4 +139,19 @@ func (c Client) ForbidReplacement(ctx context.Context, stack string) error {
 func (c Client) Publish(ctx context.Context, bucket, key string, body []byte) error {
 	_, err := c.S3.PutObject(ctx, &s3.PutObjectInput{Bucket: &bucket, Key: &key, Body: bytes.NewReader(body), ExpectedBucketOwner: &c.Account})
 	return WrapError("s3:PutObject in "+bucket, err)
+}
+
+// validationErrors returns the details of a change set's early validation, of which its status names only the hook.
+func (c Client) validationErrors(ctx context.Context, changeSet string) string {
+	out, err := c.API.DescribeEvents(ctx, &sdk.DescribeEventsInput{ChangeSetName: &changeSet, Filters: &types.EventFilter{FailedEvents: new(true)}})
+	if err != nil {
+		return " The details need cloudformation:DescribeEvents: " + err.Error()
+	}
+	var details strings.Builder
+	for _, e := range out.OperationEvents {
+		if e.ValidationStatusReason != nil {
+			details.WriteString(" " + aws.ToString(e.ValidationPath) + ": " + *e.ValidationStatusReason)
+		}
+	}
+	return details.String()
 }

@@ -71,7 +71,7 @@ func (c Client) Stack(ctx context.Context, name string) (*cfn.Stack, error) {
 	from := out.Stacks[0]
 	s := &cfn.Stack{
 		ID: aws.ToString(from.StackId), Name: aws.ToString(from.StackName), Status: string(from.StackStatus), Parent: aws.ToString(from.ParentId),
-		Protected: aws.ToBool(from.EnableTerminationProtection), Topics: from.NotificationARNs, Role: aws.ToString(from.RoleARN),
+		Protected: aws.ToBool(from.EnableTerminationProtection), Topics: from.NotificationARNs, Role: aws.ToString(from.RoleARN), Reason: aws.ToString(from.StackStatusReason),
 		Parameters: map[string]string{}, Resolved: map[string]string{}, Tags: map[string]string{}, Outputs: map[string]string{},
 	}
 	for _, p := range from.Parameters {
@@ -177,6 +177,8 @@ func (c Client) Failure(ctx context.Context, stack string) (logicalID, reason st
 			message := aws.ToString(e.ResourceStatusReason)
 			own := aws.ToString(e.PhysicalResourceId) == aws.ToString(e.StackId)
 			switch {
+			case own && message == "User Initiated" && e.ResourceStatus == types.ResourceStatusDeleteInProgress && reason == "":
+				// The delete has not failed, so the caller asks about the operation before it.
 			case own && message == "User Initiated":
 				return logicalID, reason, nil
 			case own && reason == "":

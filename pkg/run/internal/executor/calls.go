@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/model/customresource"
+	"github.com/slipway-cdk/slipway/internal/model/restore"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/plan"
@@ -241,7 +242,7 @@ func requestOf(in runstore.OperationInput, op runlog.Op) (provider.Request, *sta
 		BalancedName: in.BalancedName, Yielding: in.Yielding,
 		WantAttributes: in.WantAttributes, Wait: in.Wait, Repeat: in.Repeats,
 		UpdatePolicy: in.UpdatePolicy, CreationPolicy: in.CreationPolicy, Signals: in.Signals,
-		Undoing: in.Operation.Phase == plan.PhaseRollback,
+		Undoing: in.Operation.Phase == plan.PhaseRollback, Preview: in.Preview,
 	}
 	if len(in.Before) == 0 {
 		return req, nil, nil
@@ -252,6 +253,8 @@ func requestOf(in runstore.OperationInput, op runlog.Op) (provider.Request, *sta
 	}
 	req.Previous = before.Properties
 	req.Attributes = before.Attributes
+	req.Revision.Next = restore.Revision(before) + 1
+	req.Revision.Restored = in.Revision
 	if in.Attempted != nil {
 		req.Previous = in.Attempted
 	}

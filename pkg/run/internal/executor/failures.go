@@ -58,7 +58,7 @@ func (e Executor) fail(ctx context.Context, p provider.Provider, req provider.Re
 		op.Reason = runstore.ReasonReplicated
 		return op, nil
 	}
-	perr = secrets.RedactQuoted(perr, req.Schema(), req.Properties, req.Previous)
+	perr = secrets.RedactPasswords(perr, req.Schema(), req.Properties, req.Previous)
 	op.Young = retry.RecentlyWritten(call.written, op.StartedAt) && provider.MayPass(perr)
 	if perr.Kind == provider.KindPropagation && !call.newAccess && !op.Young {
 		// Nothing that the operation relies on is new, so eventual consistency is not the cause and a retry would not help.
@@ -78,6 +78,10 @@ func (e Executor) fail(ctx context.Context, p provider.Provider, req provider.Re
 	}
 	ended := func(op runlog.Op) runlog.Op {
 		op = failed(op, perr)
+		if public := secrets.RedactQuoted(perr, req.Schema(), req.Properties, req.Previous); e.PublicEvents && public.Message != op.Error.Message {
+			op.FullMessage = op.Error.Message
+			op.Error.Message = public.Message
+		}
 		op.Error.Source = logSource(call, perr)
 		return op
 	}
@@ -134,6 +138,7 @@ func failed(op runlog.Op, perr *provider.Error) runlog.Op {
 	op.Status = runlog.OpFailed
 	op.Handle = nil
 	op.NoEffect = perr.NoEffect
+	op.FullMessage = ""
 	message := perr.Message
 	if message == "" && perr.Err != nil {
 		message = perr.Err.Error()

@@ -33,6 +33,8 @@ type Executor struct {
 	States    stackstate.Bucket
 	Events    runstore.EventWriter
 	Logger    *slog.Logger
+	// PublicEvents is true if people who may not read the state can read the events.
+	PublicEvents bool
 	// Holder identifies this process in leases, and AtWork tracks the operations that it is executing.
 	Holder string
 	AtWork *AtWork

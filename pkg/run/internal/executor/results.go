@@ -8,6 +8,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/model/customresource"
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
+	"github.com/slipway-cdk/slipway/internal/model/restore"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/provider"
@@ -62,6 +63,7 @@ func (e Executor) succeeded(ctx context.Context, op runlog.Op, input runstore.Op
 	}
 	op.Status = runlog.OpSucceeded
 	op.Reason = p.Warning
+	op.PolicyWritten = p.PolicyWritten
 	if input.Operation.Action == plan.ActionDelete {
 		op.After = nil
 		return op, nil
@@ -81,6 +83,7 @@ func (e Executor) succeeded(ctx context.Context, op runlog.Op, input runstore.Op
 	}
 	if before != nil && input.Operation.Action == plan.ActionUpdate {
 		before.AfterUpdate(after)
+		restore.CountUpdate(after)
 		if after.Attributes == nil {
 			after.Attributes = before.Attributes
 		}
@@ -102,7 +105,7 @@ func (e Executor) succeeded(ctx context.Context, op runlog.Op, input runstore.Op
 			after.NoEchoAttributeNames = []string{name}
 		}
 	}
-	after.SetResolved(e.Sealing.Sent(ctx, input, after.Properties))
+	op.Reason = cmp.Or(op.Reason, e.Sealing.RecordSent(ctx, input, after))
 	recordBaseline(after, before, input, op, p)
 	raw, err := format.Marshal(after)
 	if err != nil {

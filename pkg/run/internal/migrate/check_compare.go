@@ -84,7 +84,7 @@ func (c *checker) compareResources(d *stackDraft, attached map[string][]*state.R
 		// The ID of a nested stack changes by design, and so do those that CloudFormation makes up. That matters only if they are used.
 		ownID := resourcetype.IsStack(want.Type) || listed.Read && want.Located.search.Derived() != ""
 		if ownID && referred[id] || listed.Read && !ownID {
-			c.compareRef(d, id)
+			c.compareRef(d, id, referred[id])
 		}
 		if listed.Read {
 			listed.NotCompared = c.compareProperties(d, want, attached[d.Added[id].PhysicalID])
@@ -104,11 +104,16 @@ func referredTo(d *stackDraft) map[string]bool {
 	return referred
 }
 
-func (c *checker) compareRef(d *stackDraft, id string) {
+func (c *checker) compareRef(d *stackDraft, id string, used bool) {
 	c.report.Compared.Refs++
 	ref, _ := intrinsic.Ref(d.Input.Scope, diff.Readable(d.Added[id]))
 	if actual := c.ids[d.Name][id]; physical.Text(ref) != actual {
-		c.differs(d, id, tasks.CheckFinding{Kind: tasks.FoundRef, Summary: "Ref is not CloudFormation's physical ID", Slipway: ref, Actual: actual})
+		f := tasks.CheckFinding{Kind: tasks.FoundRef, Summary: "Ref is not CloudFormation's physical ID", Slipway: ref, Actual: actual}
+		if !used {
+			f.Kind = tasks.FoundNote
+			f.Summary += ", but nothing uses it"
+		}
+		c.differs(d, id, f)
 	}
 }
 
@@ -146,7 +151,12 @@ func (c *checker) compareProperties(d *stackDraft, want *wantedResource, depende
 		// A secret such as the user name "postgres" is also redacted inside other values.
 		onlyRedacted := jsonvalue.Contains(found.Actual, secret.Mask) && satisfies(want.Located.live.Properties[name], declared.Properties[name])
 		if !hidden(name) && !onlyRedacted {
-			c.differs(d, want.LogicalID, tasks.CheckFinding{Kind: tasks.FoundProperty, Path: found.Path, Summary: "the live value differs", Slipway: found.Expected, Actual: found.Actual})
+			f := tasks.CheckFinding{Kind: tasks.FoundProperty, Path: found.Path, Summary: "the live value differs", Slipway: found.Expected, Actual: found.Actual}
+			if found.Expected != nil && drift.AlikeAt(found.Path, found.Expected, found.Actual) {
+				f.Kind = tasks.FoundNote
+				f.Summary = "AWS spells the value differently"
+			}
+			c.differs(d, want.LogicalID, f)
 		}
 	}
 	return notCompared

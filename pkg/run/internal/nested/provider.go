@@ -74,7 +74,7 @@ func (p Provider) begin(ctx context.Context, req provider.Request) (provider.Pro
 	h := runlog.Header{
 		RunID: child.RunID, Kind: runlog.KindStack, Command: child.Command, Stack: child.Stacks[0].StackRef, AccountPrefix: child.Stacks[0].AccountPrefix,
 		Root: child.Root, Parent: a.RunID, Owner: state.Owner(child.Caller, child.RunID),
-		Status: runlog.StatusNew, CreatedAt: p.Clock.Now().UTC(),
+		Status: runlog.StatusNew, CreatedAt: p.Clock.Now().UTC(), PolicyWritten: in.PolicyWritten,
 	}
 	h = p.Runs.WithExecutionName(h)
 	if _, err := p.Runs.CreateRun(ctx, h); err != nil && !errors.Is(err, runlog.ErrExists) {
@@ -134,6 +134,7 @@ func (p Provider) result(ctx context.Context, req provider.Request, h runlog.Hea
 		return provider.Progress{}, asProviderError(err)
 	}
 	done.Attributes = Attributes(rec)
+	done.PolicyWritten = h.PolicyWritten
 	return done, nil
 }
 

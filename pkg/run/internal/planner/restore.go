@@ -155,14 +155,10 @@ func (s *ownerSearch) obstacle(ctx context.Context, r *state.Resource) (string, 
 // sent again, even if the comparison finds no change.
 func (c *comparison) pinReferences(version map[string][]state.Resolved) {
 	for _, id := range slices.Sorted(maps.Keys(version)) {
-		pinned := map[string]string{}
-		for _, was := range version[id] {
-			pinned[was.Text] = was.Value
-		}
 		if c.plan.file.Pinned == nil {
 			c.plan.file.Pinned = map[string]map[string]string{}
 		}
-		c.plan.file.Pinned[id] = pinned
+		c.plan.file.Pinned[id] = restore.Pins(version[id])
 		current := c.working.Record.Resources[id]
 		if current == nil || c.reusable.Entries[id] != nil {
 			continue

@@ -11,6 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/model/customresource"
 	"github.com/slipway-cdk/slipway/internal/model/ownstack"
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
+	"github.com/slipway-cdk/slipway/internal/model/restore"
 	"github.com/slipway-cdk/slipway/pkg/construct"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan"
@@ -58,8 +59,14 @@ type OperationInput struct {
 	Role *acting.Role `json:"role,omitempty"`
 	// Properties are the resolved desired properties.
 	Properties map[string]any `json:"properties,omitempty"`
-	// Pinned has the values that a revert gives the strings with dynamic references to plain SSM parameters.
+	// Pinned has the values that a rollback or a revert gives the strings with dynamic references to plain SSM parameters.
 	Pinned map[string]string `json:"pinned,omitempty"`
+	// Revision is the restore.Revision that a rollback or a revert returns to.
+	Revision *int `json:"revision,omitempty"`
+	// Preview is passed on in provider.Request.
+	Preview bool `json:"preview,omitempty"`
+	// PolicyWritten is set for a nested stack, whose run inherits it.
+	PolicyWritten time.Time `json:"policyWritten,omitzero"`
 	// Schema describes a type that only the account knows.
 	Schema *schema.Type `json:"schema,omitempty"`
 	// Before is the resource's current entry in the state. It is absent for a create.
@@ -186,6 +193,8 @@ func InputOf(ctx context.Context) OperationInput {
 // Restore fills in the input that restores a resource to an earlier entry in the state.
 func (in *OperationInput) Restore(was *state.Resource) {
 	in.Properties = was.Properties
+	in.Pinned = restore.Pins(was.Resolved())
+	in.Revision = new(restore.Revision(was))
 	in.Dependencies = was.Dependencies
 	in.DeletionPolicy = was.DeletionPolicy
 	in.UpdateReplacePolicy = was.UpdateReplacePolicy

@@ -107,6 +107,12 @@ func (c Closer) Stack(ctx context.Context, h *runlog.Header) (runlog.Result, err
 		err = c.finishDeploy(ctx, h, req, file, ops, ws)
 	}
 	h.StateETag = ws.StateETag
+	for _, planned := range file.Plan.Operations {
+		h.PolicyWritten = later(h.PolicyWritten, policyWritten(planned, ops[planned.ID]))
+	}
+	if result == runlog.ResultFailed || h.Command != runlog.CommandDeploy { // Otherwise the report has the outputs.
+		c.reportFailure(ctx, h, req)
+	}
 	warnOfOperations(h, ops)
 	nameRetained(h, file, ops, ws)
 	if len(file.Held) == 0 && !(req.DeferCleanup && result == runlog.ResultSucceeded) {

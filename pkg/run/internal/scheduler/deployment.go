@@ -135,6 +135,9 @@ func (t *DeploymentTurn) startStack(ctx context.Context, planned plan.Operation,
 	if _, known := t.Ops[planned.ID]; known {
 		return nil
 	}
+	if err := t.passPolicyTime(ctx, planned, child); err != nil {
+		return err
+	}
 	op := t.Ended(planned, runlog.OpRunning, "")
 	op.FinishedAt = time.Time{}
 	op.ChildRun = child.RunID
@@ -261,6 +264,7 @@ func (t *DeploymentTurn) CheckChild(ctx context.Context, opID string, child runl
 // endStack records the end of a stack's run.
 func (t *DeploymentTurn) endStack(ctx context.Context, op runlog.Op, child runlog.Header) error {
 	op.FinishedAt = t.Clock.Now()
+	op.PolicyWritten = child.PolicyWritten
 	// clear the error of an earlier attempt to start it
 	op.Status = runlog.OpSucceeded
 	op.Error = nil

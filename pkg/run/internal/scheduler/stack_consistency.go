@@ -1,7 +1,9 @@
 package scheduler
 
 import (
+	"context"
 	"encoding/json"
+	"errors"
 	"reflect"
 	"time"
 
@@ -25,20 +27,42 @@ type recentWrites struct {
 
 func (w *recentWrites) add(more recentWrites) {
 	w.access = w.access || more.access
-	if more.at.After(w.at) {
-		w.at = more.at
-	}
-	if more.policy.After(w.policy) {
-		w.policy = more.policy
-	}
+	w.at = later(w.at, more.at)
+	w.policy = later(w.policy, more.policy)
 }
 
-// NotBefore implements plan.Delays. It returns when an operation may run code under the IAM policies that this run has written.
+func later(a, b time.Time) time.Time {
+	if b.After(a) {
+		return b
+	}
+	return a
+}
+
+// NotBefore implements plan.Delays. It returns when an operation may run code under the IAM policies that this deployment has written.
 func (s *StackTurn) NotBefore(planned plan.Operation) time.Time {
 	if !planned.RunsCode() {
 		return time.Time{}
 	}
-	return s.accessWrites(planned.ID).policy.Add(clock.Wall(s.Clock)(plan.PolicyDelay))
+	return s.policyBefore(planned).Add(clock.Wall(s.Clock)(plan.PolicyDelay))
+}
+
+func (s *StackTurn) policyBefore(planned plan.Operation) time.Time {
+	return later(s.Header.PolicyWritten, s.accessWrites(planned.ID).policy)
+}
+
+// passPolicyTime tells a stack's run that has not begun when the stacks that it depends on last wrote a policy, if that still matters.
+func (t *DeploymentTurn) passPolicyTime(ctx context.Context, planned plan.Operation, child runlog.Header) error {
+	known := child.PolicyWritten
+	for _, d := range planned.DependsOn {
+		child.PolicyWritten = later(child.PolicyWritten, t.Ops[d].PolicyWritten)
+	}
+	if child.Status != runlog.StatusNew || child.PolicyWritten.Equal(known) || t.Clock.Now().Sub(child.PolicyWritten) > plan.PolicyDelay {
+		return nil
+	}
+	if _, err := t.Runs.UpdateHeader(ctx, child); !errors.Is(err, runlog.ErrConflict) {
+		return err
+	}
+	return nil // Another invocation of this turn has started the run.
 }
 
 // policyWritten returns when an operation changed the permissions of a role, or the zero time if it did not.
@@ -51,7 +75,10 @@ func policyWritten(planned plan.Operation, op runlog.Op) time.Time {
 		}
 		return kept
 	}
-	if !planned.HoldsPolicy() || planned.Action == plan.ActionUpdate && reflect.DeepEqual(permissions(op.Before), permissions(op.After)) {
+	if !planned.HoldsPolicy() || !changed(op) || planned.Action == plan.ActionDelete {
+		return op.PolicyWritten
+	}
+	if planned.Action == plan.ActionUpdate && reflect.DeepEqual(permissions(op.Before), permissions(op.After)) {
 		return time.Time{}
 	}
 	return op.FinishedAt
@@ -70,9 +97,6 @@ func (s *StackTurn) writesBefore(planned plan.Operation) recentWrites {
 			w.add(recentWrites{at: op.FinishedAt})
 		}
 	}
-	if planned.Action == plan.ActionDelete {
-		w.at = time.Time{} // a delete depends only on other deletes
-	}
 	return w
 }
 
@@ -89,7 +113,7 @@ func (s *StackTurn) accessWrites(id string) recentWrites {
 	var w recentWrites
 	for _, d := range s.byID[id].DependsOn {
 		for _, writer := range append([]string{d}, s.attached[d]...) {
-			if op := s.Ops[writer]; runstore.GrantsAccess(op.Type) && changed(op) {
+			if op := s.Ops[writer]; (runstore.GrantsAccess(op.Type) || !op.PolicyWritten.IsZero()) && changed(op) {
 				w.add(recentWrites{access: true, at: op.FinishedAt, policy: policyWritten(s.byID[writer], op)})
 			}
 		}

@@ -93,8 +93,15 @@ func (s *StackTurn) resolve(ctx context.Context, planned plan.Operation, link bo
 	in.Origin = s.File.Display.Origins[planned.LogicalID]
 	if !plan.RoleOf(planned.ID).Undo {
 		in.Pinned = s.File.Pinned[planned.LogicalID]
+		if version := s.Request.Stacks[0].Restore.Of(in.Stack).Version; version != nil {
+			in.Revision = new(version.Revisions[planned.LogicalID])
+		}
 	}
+	in.Preview = s.Request.Options.Group.Preview
 	written := s.writesBefore(planned)
+	if in.Nested() {
+		in.PolicyWritten = s.policyBefore(planned)
+	}
 	in.NewAccess, in.Written, in.Uncounted = written.access, written.at, retry.Freed(s.Ops[planned.ID], s.Ops)
 	before := s.before(planned)
 	if before != nil {

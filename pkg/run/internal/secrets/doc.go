@@ -23,7 +23,7 @@
 //  3. Scheduling. When an operation is ready, [Places.Conceal] marks the secret values in its properties, and [Vault.Seal] replaces them
 //     with vault references. The wave's input can then be stored.
 //  4. Execution. [Vault.Reveal] puts the values into the provider's request, and wraps the provider so that its responses and errors
-//     are redacted. [RedactQuoted] also removes ordinary property values from error messages.
+//     are redacted. [RedactQuoted] also removes ordinary property values from the errors that all callers of a control plane can read.
 //  5. Results. [Vault.ConcealAttributes] moves the secret attributes of a response into the vault, and [Places.RevealAttributes] reads
 //     them back for later operations. The state gets "***" for each place and secret attribute, and the sidecar gets its digest.
 //     The sidecar also gets the attributes of a custom resource, encrypted. [Places.OpenSealed] reads them in later runs.
@@ -48,6 +48,6 @@
 //     resources and two checks of a plan.
 //   - sealed.go: the encrypted attributes in the sidecar.
 //   - relay.go: secret outputs between stacks.
-//   - references.go, references_plain.go, resolvers.go: dynamic references and their cache.
+//   - references.go, references_plain.go, references_sent.go, resolvers.go: dynamic references and their cache.
 //   - redactor.go, redactor_reveal.go: reading and updating a live resource outside of a deploy.
 package secrets

@@ -15,7 +15,7 @@ import (
 // shortestQuote is the minimum length of a value that is redacted in messages. A shorter value could be an ordinary word.
 const shortestQuote = 6
 
-// RedactQuoted redacts the property values that a service's error message quotes from the request. Events, run headers and logs must not
+// RedactQuoted redacts the property values that a service's error message quotes from the request. A control plane's events must not
 // contain property values, whether or not they are secret. To keep the message useful, it leaves names and identifiers, which events show
 // anyway, references to other resources, and enum values.
 func RedactQuoted(perr *provider.Error, t *schema.Type, properties ...map[string]any) *provider.Error {
@@ -98,3 +98,17 @@ func maskWord(message, text string) string {
 }
 
 func wordRune(r rune) bool { return r != utf8.RuneError && (unicode.IsLetter(r) || unicode.IsDigit(r)) }
+
+// RedactPasswords is RedactQuoted for the properties that are secrets although the template has them in clear text.
+func RedactPasswords(perr *provider.Error, t *schema.Type, properties ...map[string]any) *provider.Error {
+	var passwords []any
+	for _, p := range properties {
+		EachText(p, nil, func(at secret.Path, text string) {
+			named := func(suffix string) bool { return strings.HasSuffix(at[len(at)-1], suffix) }
+			if slices.ContainsFunc([]string{"Password", "Secret", "SecretString", "Token", "PrivateKey"}, named) {
+				passwords = append(passwords, text)
+			}
+		})
+	}
+	return RedactQuoted(perr, t, map[string]any{"": passwords})
+}

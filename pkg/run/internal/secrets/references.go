@@ -48,7 +48,8 @@ func inReferences(expression, resolved, current any) any {
 // with every update anyway.
 func lastObserved(in runstore.OperationInput, t *schema.Type) func(property string, now any) any {
 	var before state.Resource
-	if len(in.Before) > 0 && runstore.Unmarshal(in.Before, &before) != nil {
+	// After a failed update, the resource may no longer have the observed values.
+	if in.Attempted != nil || runstore.Unmarshal(in.Before, &before) != nil {
 		before.ObservedProperties = nil
 	}
 	return func(property string, now any) any {

@@ -53,6 +53,9 @@ func (vault Vault) Reveal(ctx context.Context, p provider.Provider, input runsto
 		named = resolved.Secrets
 		req.Properties = inReferences(expressions, resolved.Value, req.Properties).(map[string]any)
 		if req.Previous != nil {
+			if req.Previous, err = vault.withUnchanged(ctx, input, req.Schema(), req.Previous, resolved.Value.(map[string]any)); err != nil {
+				return nil, req, err
+			}
 			req.Previous = sentBefore(req.Previous, expressions, resolved.Value.(map[string]any), lastObserved(input, req.Schema()))
 		}
 	}

@@ -227,6 +227,13 @@ func (c *driftCheck) approved(fingerprint string) bool {
 // acceptOrRevert accepts a finding, or queues its revert.
 func (c *driftCheck) acceptOrRevert(st *Stack, seen *observation, index int) {
 	properties := drift.Properties(seen.Differences)
+	if len(properties) > 0 && c.Request.Command != tasks.DriftAccept {
+		for _, name := range seen.subject.AwayFromTemplate(properties) {
+			d := c.diagnostic(st, seen.LogicalID, "the revert gives "+name+" its accepted value, which is not the template's", "", "To get another value, set it in AWS and pass --accept.")
+			d.Severity = diag.Warning
+			c.Note(d)
+		}
+	}
 	switch {
 	case seen.Status == tasks.Deleted:
 		c.skip(st, seen.Finding, "it was deleted", "", "To recreate it, run `"+c.driftProgress.Report.Stacks[index].ForgetCommand(seen.LogicalID)+"` and deploy again.")

@@ -30,6 +30,8 @@ type Stack struct {
 	Parameters []string
 	// These say whether it uses Fn::GetAZs, Fn::ImportValue, macros, private types, and cfn-init or cfn-signal.
 	Zones, Imports, Macros, PrivateTypes, Signals bool
+	// Preview is true if its destroy also deletes the log groups that its functions have created.
+	Preview bool
 	// Templates are the URLs of nested templates that are not in the app.
 	Templates []string
 }
@@ -165,24 +167,13 @@ func (c *collector) sdkActions(r Resource) []string {
 		listed = slices.Concat(listed, permissions.Occasional(r.Type), permissions.On(permissions.Interfaces, r.Type))
 	}
 	actions := collections.Map(listed, func(n permissions.Need) string { return n.Action })
-	for _, action := range permissions.Handlers(r.Type) {
-		if action == passRole && !resourcetype.Of(r.Type).Access.IsRole && len(c.ownRoles(r)) > 0 || c.wholeLife && dependent(r, action) {
-			actions = append(actions, action)
-		}
+	if slices.Contains(permissions.Handlers(r.Type), passRole) && !resourcetype.Of(r.Type).Access.IsRole && len(c.ownRoles(r)) > 0 {
+		actions = append(actions, passRole)
+	}
+	if c.wholeLife {
+		actions = append(actions, dependentActions(r)...)
 	}
 	return c.ofOperation(r, actions)
-}
-
-// dependent reports whether an action of a type's handlers is one that the service checks during the SDK provider's calls.
-func dependent(r Resource, action string) bool {
-	switch action {
-	case "iam:CreateServiceLinkedRole":
-		return true
-	case "lambda:GetLayerVersion":
-		return r.Properties["Layers"] != nil
-	}
-	inNetwork := slices.ContainsFunc([]string{"VpcConfig", "VpcId", "Subnets", "SubnetId", "SubnetIds"}, func(name string) bool { return r.Properties[name] != nil })
-	return inNetwork && strings.HasPrefix(action, "ec2:Describe")
 }
 
 var creating = lazy.Regexp(`:(Create|Tag|Untag|AddTags|PassRole)`)

@@ -37,6 +37,9 @@ func (c *collector) stack() {
 	for _, address := range c.Templates {
 		need(c.named(resourcetype.S3Bucket, bucketOf(address)), "s3:GetObject", "s3:GetObjectVersion")
 	}
+	if c.Preview {
+		need([]target{{c.arn("logs", c.Region, c.Account, "log-group:/aws/lambda/*")}}, "logs:DeleteLogGroup")
+	}
 	if c.Zones {
 		need(anywhere(), "ec2:DescribeAvailabilityZones", "ec2:DescribeSubnets")
 	}

@@ -38,7 +38,7 @@ func (c *collector) targetsOf(r Resource, action string) []target {
 	}
 	service, _, _ := strings.Cut(action, ":")
 	unscoped := slices.ContainsFunc(strings.Fields(scope.Unscoped), func(part string) bool { return strings.Contains(action, part) })
-	if len(scope.ARNs) == 0 || !strings.HasPrefix(scope.ARNs[0], service+":") || unscoped || dependent(r, action) {
+	if len(scope.ARNs) == 0 || !strings.HasPrefix(scope.ARNs[0], service+":") || unscoped || action == "lambda:GetLayerVersion" {
 		return anywhere()
 	}
 	return c.own(r)

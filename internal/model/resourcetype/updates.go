@@ -1,0 +1,87 @@
+package resourcetype
+
+// Replacing describes an API whose update replaces a whole configuration. Its provider sends the live values of the properties that the
+// template has not changed. The strings are lists of names, separated by spaces.
+type Replacing struct {
+	// Open has the objects whose fields are settings of their own. Any other property is sent whole when it changes.
+	Open string
+	// Linked has the groups of properties that express one setting, so that AWS derives one from another.
+	Linked []string
+	// Derived has the properties that a read computes or that identify the resource. They are never sent back.
+	Derived string
+}
+
+var appSyncCode = Replacing{
+	Linked: []string{
+		"Code CodeS3Location", "RequestMappingTemplate RequestMappingTemplateS3Location", "ResponseMappingTemplate ResponseMappingTemplateS3Location",
+		"FunctionVersion Runtime", "Kind PipelineConfig",
+	},
+}
+
+var replacing = map[string]Replacing{
+	"AWS::ApiGatewayV2::Integration":      {},
+	"AWS::ApiGatewayV2::Route":            {},
+	"AWS::AppSync::ApiKey":                {},
+	"AWS::AppSync::DataSource":            {},
+	"AWS::AppSync::FunctionConfiguration": appSyncCode,
+	"AWS::AppSync::GraphQLApi":            {},
+	"AWS::AppSync::Resolver":              appSyncCode,
+	"AWS::CloudFront::Distribution":       {Open: "DistributionConfig", Linked: []string{"Aliases CNAMEs", "Origins CustomOrigin S3Origin"}, Derived: "ConnectionMode"},
+	"AWS::CloudFront::Function":           {Derived: "AutoPublish FunctionMetadata"},
+	"AWS::CloudWatch::Alarm":              {},
+	"AWS::Cognito::IdentityPool":          {},
+
+	"AWS::Cognito::IdentityPoolRoleAttachment": {},
+	"AWS::Cognito::UserPool": {Open: "LambdaConfig Policies", Linked: []string{
+		"EmailVerificationMessage EmailVerificationSubject SmsVerificationMessage VerificationMessageTemplate", "PreTokenGeneration PreTokenGenerationConfig",
+	}},
+	"AWS::Cognito::UserPoolClient": {Linked: []string{
+		"TokenValidityUnits AccessTokenValidity", "TokenValidityUnits IdTokenValidity", "TokenValidityUnits RefreshTokenValidity",
+	}},
+	"AWS::ECS::Cluster":              {},
+	"AWS::ElastiCache::SubnetGroup":  {},
+	"AWS::Events::EventBus":          {},
+	"AWS::Events::Rule":              {},
+	"AWS::Glue::Job":                 {Linked: []string{"WorkerType MaxCapacity AllocatedCapacity", "NumberOfWorkers MaxCapacity AllocatedCapacity"}, Derived: "AllocatedCapacity MaxCapacity"},
+	"AWS::Lambda::Alias":             {Linked: []string{"FunctionVersion RoutingConfig"}},
+	"AWS::Lambda::EventInvokeConfig": {},
+	"AWS::Lambda::Url":               {},
+	"AWS::RDS::DBSubnetGroup":        {},
+	"AWS::Route53::RecordSet":        {Derived: "Name Type SetIdentifier HostedZoneId HostedZoneName"},
+	"AWS::SSM::Parameter":            {},
+	"AWS::Scheduler::Schedule":       {Derived: "GroupName"},
+	"AWS::WAFv2::WebACL":             {},
+}
+
+// ReplacingOf reports whether an update of the type replaces a whole configuration.
+func ReplacingOf(typeName string) (Replacing, bool) {
+	r, found := replacing[typeName]
+	return r, found
+}
+
+// Resend says that an SDK provider sends the template's value of some properties when others change, which undoes drift in them.
+type Resend struct {
+	// Types lacks the prefix "AWS::". It and the next two fields are lists of names, separated by spaces.
+	Types string
+	// When has the properties that cause it, besides those in Sends. It is "*" for all but the tags.
+	When, Sends string
+	Reason      string
+}
+
+// Resends has the exemptions from the rule that an update changes only what its plan shows. The plan warns of each.
+var Resends = []Resend{
+	{"ApiGateway::Method", "MethodResponses RequestParameters", "Integration", "The integration maps the parameters and responses, and is put again with them."},
+	{"DocDB::DBCluster", "MasterUserPassword", "ManageMasterUserPassword", "A cluster can't have both a password from the template and a managed one."},
+	{"EC2::LaunchTemplate", "VersionDescription", "LaunchTemplateData", "A new version has the template's data."},
+	{"EC2::VPNGatewayRoutePropagation", "VpnGatewayId", "RouteTableIds", "Another gateway gets all of the template's route tables."},
+	{"ElasticLoadBalancingV2::ListenerRule", "Transforms", "Conditions", "No source says that the API takes transforms without conditions or actions."},
+	{"Glue::Job", "*", "AllocatedCapacity MaxCapacity", "A read computes the capacity from the workers, and an update refuses both together."},
+	{"IAM::Policy", "PolicyName Groups Roles Users", "PolicyDocument", "Each principal gets the template's document."},
+	{"IAM::UserToGroupAddition", "GroupName", "Users", "Another group gets all of the template's users."},
+	{"KMS::Key", "RotationPeriodInDays", "EnableKeyRotation", "The call that sets the rotation period also enables the rotation."},
+	{"Pipes::Pipe", "*", "RoleArn", "Every update requires the role."},
+	{"Pipes::Pipe", "", "Enrichment EnrichmentParameters", "An enrichment is sent together with its parameters."},
+	{"Pipes::Pipe", "", "Target TargetParameters", "A target is sent together with its parameters."},
+	{"RDS::DBCluster RDS::DBInstance", "", "AllocatedStorage Iops StorageThroughput StorageType", "RDS takes the settings of the storage only together."},
+	{"StepFunctions::StateMachine", "EncryptionConfiguration LoggingConfiguration TracingConfiguration", "RoleArn", "An update requires the definition or the role."},
+}

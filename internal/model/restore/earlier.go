@@ -1,0 +1,36 @@
+package restore
+
+import (
+	"encoding/json"
+	"strconv"
+
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// A template does not determine everything that a resource had. Rollbacks and reverts take the rest from its earlier entry.
+
+// Pins returns the values that the strings with references to plain SSM parameters had.
+func Pins(references []state.Resolved) map[string]string {
+	pins := map[string]string{}
+	for _, was := range references {
+		pins[was.Text] = was.Value
+	}
+	return pins
+}
+
+const revisionField = "slipwayRevision"
+
+// Revision counts the updates of a resource whose value has versions in AWS. It is 0 for other resources.
+func Revision(r *state.Resource) int {
+	n, _ := strconv.Atoi(string(r.Extra[revisionField]))
+	return n
+}
+
+// CountUpdate advances the revision.
+func CountUpdate(r *state.Resource) {
+	if resourcetype.Of(r.ResourceType).GeneratedBy != "" {
+		r.Extra = collections.Merge(r.Extra, map[string]json.RawMessage{revisionField: json.RawMessage(strconv.Itoa(Revision(r) + 1))})
+	}
+}
