@@ -47,7 +47,7 @@ func TestACancelledRunIsReportedAndCanBeRolledBack(t *testing.T) {
 // not started by then.
 const failingLine = `{"Resources": {
 	"First": {"Type": "AWS::Logs::LogGroup", "Properties": {"LogGroupName": "taken"}},
-	"Twin": {"Type": "AWS::Logs::LogGroup", "Properties": {"LogGroupName": {"Ref": "First"}}, "Metadata": {"aws:cdk:path": "Line/<b>Twin ##[error]x/Resource"}},
+	"Twin": {"Type": "AWS::Logs::LogGroup", "Properties": {"LogGroupName": {"Fn::Select": [6, {"Fn::Split": [":", {"Fn::GetAtt": ["First", "Arn"]}]}]}}, "Metadata": {"aws:cdk:path": "Line/<b>Twin ##[error]x/Resource"}},
 	"Behind": {"Type": "AWS::SQS::Queue", "DependsOn": "Twin"},
 	"Apart": {"Type": "AWS::SQS::Queue", "DependsOn": "First"}}}`
 

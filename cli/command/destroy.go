@@ -18,6 +18,7 @@ type destroyFlags struct {
 	DeleteRetained   bool
 	FromState        bool
 	Group            string
+	preview          bool
 	// deleteRetainedGiven is true if --delete-retained was passed explicitly.
 	deleteRetainedGiven bool
 }
@@ -64,7 +65,10 @@ A preview is always destroyed with everything that it has created, including ret
 			ctx := cmd.Context()
 			f.deleteRetainedGiven = cmd.Flags().Changed("delete-retained")
 			return env.withPlane(ctx, global, func(plane Plane) error {
-				if cmd.Flags().Changed("group") {
+				if f.preview = cmd.Flags().Changed("preview"); f.preview && cmd.Flags().Changed("group") {
+					return usage("--preview and --group exclude each other", "A preview is a group of its own.")
+				}
+				if f.preview || cmd.Flags().Changed("group") {
 					return env.destroyGroup(ctx, plane, args, *f)
 				}
 				asm, stacks, err := env.stacksToDestroy(ctx, plane, args, *global, *f)
@@ -78,6 +82,7 @@ A preview is always destroyed with everything that it has created, including ret
 	f.selection.register(cmd.Flags(), "the stacks that depend on them")
 	grouped(cmd.Flags(), groupSelection, func(fs *pflag.FlagSet) {
 		fs.StringVar(&f.Group, "group", "", "destroy the group or preview `NAME`, without running the app")
+		fs.StringVar(&f.Group, "preview", "", "destroy the preview `NAME`, without running the app")
 		fs.BoolVar(&f.FromState, "from-state", false, "find the named stacks in the state, without running the app")
 	})
 	f.change.register(cmd, "destroy")

@@ -18,8 +18,8 @@ import (
 func (env *environment) destroyGroup(ctx context.Context, plane Plane, args []string, f destroyFlags) error {
 	switch {
 	case f.Group == "":
-		return usage("--group needs a name", "")
-	case len(args) > 0 || f.selection.All || f.selection.Exclusively || f.FromState:
+		return usage("--group needs a name, and so does --preview", "")
+	case len(args) > 0 || (f.selection.All && !f.preview) || f.selection.Exclusively || f.FromState:
 		return usage("--group selects the stacks by itself", "Leave out the names of stacks, --all, --exclusively and --from-state.")
 	}
 	if err := cmp.Or(stackgroup.Spec{Name: f.Group}.Check(runlog.CommandDestroy), env.awaitSetupChecks(ctx, plane)); err != nil {
@@ -42,6 +42,9 @@ func (env *environment) destroyGroup(ctx context.Context, plane Plane, args []st
 			Result: runlog.ResultSucceeded, Runs: []views.RunDocument{}, Diagnostics: warning,
 			Simulated: env.streams.Simulated,
 		})
+	}
+	if f.preview && !g.Preview {
+		return usage("group "+g.Name+" is not a preview", "To destroy it, pass --group "+g.Name+".")
 	}
 	c := f.asChange(plane)
 	c.options.Group = stackgroup.Spec{Name: g.Name, Preview: g.Preview}

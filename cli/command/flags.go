@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/slipway-cdk/slipway/cli/internal/outdir"
+	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
@@ -155,6 +156,7 @@ func (g *globalFlags) check(getenv func(string) string) error {
 
 // appFlags select the CDK app and control its synthesis.
 type appFlags struct {
+	preview      stackgroup.Spec
 	App          string
 	Context      []string
 	Output       string

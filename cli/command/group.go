@@ -60,7 +60,7 @@ func (f groupFlags) resolve(fs *pflag.FlagSet, app *appFlags, wholeApp bool) (gr
 		return group, "", err
 	}
 	if f.Prune && !wholeApp {
-		return group, "", usage("--prune needs all stacks of the app", "Pass --all, and name no stack.")
+		return group, "", usage("--prune needs all stacks of the app", "Pass --all, and name no stack. Or leave out --prune, and remove a stack with `slipway destroy STACK`.")
 	}
 	values, err := synth.ParseContext(app.Context)
 	return group, stackgroup.ContextDigest(values), err
@@ -71,6 +71,16 @@ func (a *appFlags) inPreview(group stackgroup.Spec) {
 	if group.Preview {
 		a.Context = append(a.Context, stackgroup.ContextKey+"="+group.Name)
 	}
+}
+
+// registerPreview adds --preview to a command that only runs the app.
+func (a *appFlags) registerPreview(fs *pflag.FlagSet) {
+	grouped(fs, groupSelection, func(fs *pflag.FlagSet) {
+		fs.Func("preview", "give the app the name of the preview `NAME`", func(name string) error {
+			a.preview = stackgroup.Spec{Name: name, Preview: true, Seconds: 1}
+			return a.preview.Check(runlog.CommandDeploy)
+		})
+	})
 }
 
 // groupSetting returns the group that is configured in cdk.json, or "".

@@ -157,7 +157,7 @@ func TestAGroupIsPrunedAfterItsImportersHaveMoved(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newGroupWorld(t)
-			w.synth("Data", exportsQueue, "Api<Data", importsQueue)
+			w.synth("Data", exportsQueue, "Api<Data", importsQueue, "Other", oneQueue)
 			w.expect(0, deployShop)
 			w.synth(after...)
 			w.expect(1, "diff --fail-on destructive --group shop --prune", "not in the app any more", "!still deployed")
@@ -193,7 +193,7 @@ func TestAGroupIsNotPrunedUnlessItIsKnownToBeSafe(t *testing.T) {
 	w.expect(1, "deploy --all --group shop --prune", "approval is needed")
 	w.write("keep.cel", `command != "destroy"`)
 	w.expect(1, pruneShop+" --policy "+filepath.Join(w.app, "keep.cel"), "keep")
-	w.expect(1, pruneShop+" -c env=dev", "last deployed with other context")
+	w.expect(1, pruneShop+" -c env=dev", "deployed with other context")
 	w.expect(0, deployShop+" -c env=dev")
 	w.expect(1, pruneShop+" -c env=dev", "stack Data was deployed with other context")
 	w.expect(0, deployShop)

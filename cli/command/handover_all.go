@@ -109,7 +109,8 @@ func (h appHandover) check(ctx context.Context, stacks []*assembly.Stack) (all e
 		t.input = assumed
 		t.dryRun = true
 		out, err := runTask[tasks.EditReport](ctx, h.env, h.plane, t)
-		if all.add(out); err != nil || out.interrupted {
+		all.add(out)
+		if err != nil || out.interrupted {
 			return all, nil, err
 		}
 		assumed.After = append(assumed.After, s.Name)
@@ -124,7 +125,8 @@ func (h appHandover) check(ctx context.Context, stacks []*assembly.Stack) (all e
 func (h appHandover) execute(ctx context.Context, due []taskCall) (all edits, err error) {
 	for _, t := range due {
 		out, err := runTask[tasks.EditReport](ctx, h.env, h.plane, t)
-		if all.add(out); err != nil || all.stops() {
+		all.add(out)
+		if err != nil || all.stops() {
 			h.env.streams.Notice("The command has stopped at %s. Run it again to continue from there.", subject(t.stacks))
 			return all, err
 		}

@@ -28,6 +28,7 @@ func newList(env *environment, global *globalFlags) *cobra.Command {
 		ValidArgsFunction: cobra.NoFileCompletions,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			ctx := cmd.Context()
+			f.app.inPreview(f.app.preview)
 			return env.withOptionalPlane(ctx, global, func(plane Plane) error {
 				asm, err := env.synthesize(ctx, plane, f.app.withoutFindings(), *global)
 				if err != nil {
@@ -58,5 +59,6 @@ func newList(env *environment, global *globalFlags) *cobra.Command {
 	})
 	jsonFlag(cmd, &f.JSON, "print the stacks as one JSON document")
 	f.app.register(cmd.Flags())
+	f.app.registerPreview(cmd.Flags())
 	return cmd
 }

@@ -7,10 +7,12 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/input"
 	"github.com/slipway-cdk/slipway/pkg/limits"
+	"github.com/slipway-cdk/slipway/pkg/synth"
 )
 
 // ownershipFlags are the flags that import, orphan, export and refactor share.
@@ -39,6 +41,16 @@ func (env *environment) changeOwners(ctx context.Context, global *globalFlags, s
 		d, err := env.desired(ctx, plane, stacks, *global, f.app, selectionFlags{All: several && len(stacks) == 0, Exclusively: !several}, f.values)
 		if err != nil {
 			return err
+		}
+		if in, refactors := t.input.(*tasks.RefactorInput); refactors {
+			departed, err := env.departedStacks(ctx, plane, d, in.Moves, len(stacks) == 0)
+			if err != nil {
+				return err
+			}
+			if d.stacks = append(d.stacks, departed...); len(departed) > 0 {
+				values, _ := synth.ParseContext(f.app.Context) // The synthesis has checked it.
+				in.Context = stackgroup.ContextDigest(values)
+			}
 		}
 		if resolve != nil {
 			if err := resolve(plane, d); err != nil {

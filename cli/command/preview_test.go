@@ -16,6 +16,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/plane"
 	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/sandbox"
 )
 
 const (
@@ -109,12 +110,20 @@ func TestAPreviewKeepsWhatItHasNotCreated(t *testing.T) {
 
 func TestAPreviewKeepsWhatAnotherStackHasTakenOver(t *testing.T) {
 	w := newGroupWorld(t)
-	w.synth("App", templateWith(guardedTable("kept")))
+	w.synth("App", strings.ReplaceAll(templateWith(guardedTable("kept")), "true", "false"))
 	w.expect(0, deployPreview)
-	w.synth("App", oneQueue)
-	w.expect(0, deployPreview)
+	p, _, err := w.plane.Engine.Providers.For("AWS::DynamoDB::Table", "", nil)
+	byHand := provider.Request{Account: sandbox.DefaultAccount, Region: localRegion, Type: "AWS::DynamoDB::Table", PhysicalID: "kept", Token: "by-hand"}
+	if err == nil {
+		_, err = p.Delete(t.Context(), byHand)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
 	w.synth("Permanent", templateWith(guardedTable("kept")))
-	w.expect(0, "import Permanent --resource Table=kept --yes")
+	w.expect(0, "deploy --yes")
+	w.synth("App", oneQueue)
+	w.expect(1, deployPreview, "no longer the resource that the preview has created")
 	w.expect(0, destroyPreview)
 	w.wantLive("kept")
 }

@@ -189,7 +189,7 @@ func TestEveryDocumentThatIsPrintedFitsItsSchema(t *testing.T) {
 		"Conditions": {"Taken": {"Fn::Equals": [{"Ref": "Name"}, "taken"]}}, "Resources": {
 		"First": {"Type": "AWS::Logs::LogGroup", "Properties": {"LogGroupName": "taken"}, "Metadata": {"aws:cdk:path": "Line/First/Resource"}},
 		"Other": {"Type": "AWS::SQS::Queue", "Condition": "Taken"},
-		"Twin": {"Type": "AWS::Logs::LogGroup", "Condition": "Taken", "DependsOn": "Other", "Properties": {"LogGroupName": {"Ref": "First"}}},
+		"Twin": {"Type": "AWS::Logs::LogGroup", "Condition": "Taken", "DependsOn": "Other", "Properties": {"LogGroupName": {"Fn::Select": [6, {"Fn::Split": [":", {"Fn::GetAtt": ["First", "Arn"]}]}]}}},
 		"Behind": {"Type": "AWS::ApiGateway::ClientCertificate", "DependsOn": "First"},
 		"Last": {"Type": "AWS::ApiGateway::ClientCertificate", "DependsOn": "Behind"}}}`)
 	unseen, runID := maps.Clone(documents), ""

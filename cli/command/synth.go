@@ -53,6 +53,7 @@ template. Other commands synthesize by themselves, so use synth to read a templa
 		ValidArgsFunction: cobra.NoFileCompletions,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			ctx := cmd.Context()
+			f.app.inPreview(f.app.preview)
 			env.leavesAssembly = true
 			return env.withOptionalPlane(ctx, global, func(plane Plane) error {
 				asm, err := env.synthesize(ctx, plane, f.app, *global)
@@ -95,6 +96,7 @@ template. Other commands synthesize by themselves, so use synth to read a templa
 	})
 	jsonFlag(cmd, &f.JSON, "print directory and stacks as one JSON document")
 	f.app.register(cmd.Flags())
+	f.app.registerPreview(cmd.Flags())
 	return cmd
 }
 

@@ -247,7 +247,11 @@ func (s *Streams) RolloutResult(r *RolloutDocument, asJSON bool) error {
 	reverted := true
 	for _, revert := range r.Reverts {
 		if revert.Error == "" {
-			s.Text("%s", texts.JoinNonEmpty(" ", revert.Environment+" is back at version "+revert.Version+".", revert.Note))
+			verb := " is back at version "
+			if strings.HasPrefix(revert.Note, eventlog.MissingStacks) {
+				verb = " has returned only in part to version "
+			}
+			s.Text("%s", texts.JoinNonEmpty(" ", revert.Environment+verb+revert.Version+".", revert.Note))
 			continue
 		}
 		reverted = false

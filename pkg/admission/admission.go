@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/core/audit"
+	"github.com/slipway-cdk/slipway/internal/core/tasks"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/run"
@@ -198,7 +199,7 @@ func (a *uploadAdmission) submitted(ctx context.Context, s Submission, sub run.S
 	if err != nil {
 		return run.Request{}, err
 	}
-	stacks, err := s.stacksIn(asm)
+	stacks, err := s.stacksIn(asm, sub.Command)
 	if err != nil {
 		return run.Request{}, err
 	}
@@ -242,8 +243,8 @@ func (s Submission) describedStacks() []*assembly.Stack {
 	return out
 }
 
-// stacksIn finds the submission's stacks in the assembly.
-func (s Submission) stacksIn(asm *assembly.Assembly) ([]*assembly.Stack, error) {
+// stacksIn finds the submission's stacks in the assembly. A refactor may also describe stacks that have left the app.
+func (s Submission) stacksIn(asm *assembly.Assembly, command runlog.Command) ([]*assembly.Stack, error) {
 	wanted := map[string]bool{}
 	for _, d := range s.Stacks {
 		wanted[d.ID] = true
@@ -251,6 +252,12 @@ func (s Submission) stacksIn(asm *assembly.Assembly) ([]*assembly.Stack, error) 
 	var out []*assembly.Stack
 	for _, stack := range asm.Stacks {
 		if wanted[stack.ID] {
+			out = append(out, stack)
+			delete(wanted, stack.ID)
+		}
+	}
+	for _, stack := range s.describedStacks() {
+		if command == tasks.Refactor && wanted[stack.ID] && stack.Name != "" {
 			out = append(out, stack)
 			delete(wanted, stack.ID)
 		}

@@ -122,7 +122,7 @@ func (g *Grant) RequestFrom(ctx context.Context, asm *assembly.Assembly, s Submi
 	sub.Commit = s.Commit
 	sub.Options.SkipAssets = true
 	a.startAudit(s.Caller, sub)
-	stacks, err := s.stacksIn(asm)
+	stacks, err := s.stacksIn(asm, sub.Command)
 	if err != nil {
 		return run.Request{}, err
 	}

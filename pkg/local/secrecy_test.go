@@ -104,6 +104,7 @@ func TestNoPropertyValueIsInHistoriesEventsHeadersLogsOrErrors(t *testing.T) {
 		Dir: dir, WrapProvider: f.decorator(),
 		Logger: slog.New(slog.NewJSONHandler(&logs, &slog.HandlerOptions{Level: slog.LevelDebug})),
 	})
+	p.Engine.Plane = "plane" // The rule is for a control plane, whose callers can all read the events.
 	keepHistories(t, p)
 	// Make the write of one event fail, so that the engine writes a log message that the test can check for leaked values.
 	p.engine.Log = &lossyLog{Store: p.engine.Log}

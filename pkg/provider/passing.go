@@ -61,6 +61,8 @@ var permanentCodes = []string{
 	// Errors that Slipway itself raises.
 	"SameResource", "UnknownHandle", "HandlerNotReady", "HandlerCrashed", "InvalidResponse", "FinalSnapshot", "StackFailed", "StackUnfinished",
 	"NotDeleted",
+	// A store that has content.
+	"RepositoryNotEmptyException", "BucketNotEmpty",
 }
 
 // permanentWords are substrings of the many error codes for quotas and unsupported features.

@@ -182,6 +182,8 @@ type Progress struct {
 	// Warning is a message to report at the end of the run. The operation still counts as successful.
 	Warning string
 
+	// Mark is that of Snapshot.
+	Mark string
 	// PolicyWritten is when a nested stack last wrote an IAM policy.
 	PolicyWritten time.Time
 	// OwnStack identifies the CloudFormation stack that now contains the resource. It is set if Request.OwnStack was set.
@@ -203,6 +205,8 @@ type Snapshot struct {
 	Unread []string
 	// Unstable is true if the last change of the resource is still in progress, or has failed. Only a Read with WaitFull reports it.
 	Unstable bool
+	// Mark is the tag that names the operation which has created the resource. It is read only for a preview.
+	Mark string
 }
 
 // Provider creates, updates, deletes and reads the resources of one or more resource types.

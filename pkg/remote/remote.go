@@ -169,7 +169,7 @@ func (p *Plane) Submit(ctx context.Context, asm *assembly.Assembly, stacks []*as
 	}
 	for _, stack := range stacks {
 		d := admission.Stack{ID: stack.ID}
-		if !sub.Deploys() {
+		if !sub.Deploys() || stack.Template == nil {
 			d = admission.Stack{
 				ID: stack.ID, Name: stack.Name, DisplayName: stack.DisplayName, Account: stack.Account, Region: stack.Region,
 				DependsOn: stack.DependsOnAmong(stacks), TerminationProtection: stack.TerminationProtection,

@@ -73,7 +73,8 @@ func (p *Plane) retryThrottled(ctx context.Context, call func() error) error {
 	var began time.Time
 	for pause := time.Second; ; pause = min(2*pause, maxPause) {
 		err := call()
-		limit, message := maxThrottledWait, "AWS throttles the requests to the control plane, or responds with server errors. This command is waiting."
+		limit := maxThrottledWait
+		message := "AWS throttles the requests to the control plane, or responds with server errors. This command is waiting."
 		if awscall.Unanswered(err) {
 			limit, message = maxOfflineWait, "This machine is offline. The control plane goes on, and this command waits for up to 30 minutes."
 		} else if !awscall.Temporary(err) {

@@ -75,6 +75,9 @@ func (e deploymentRun) makePlan(ctx context.Context, h runlog.Header, req reques
 			return step.Step{}, err
 		}
 		order.Stacks, cleanups = resolver.OrderByExports(order.Stacks, planner.Exchanges(plans))
+		if req.Options.Group.PruneLater {
+			order.Stacks = planner.WithoutPrunes(order.Stacks, cleanups)
+		}
 	}
 	if h.Command != runlog.CommandDeploy && !req.Options.AssetsOnly {
 		// Both calls read the state of every stack in the bucket.
@@ -100,7 +103,7 @@ func (e deploymentRun) makePlan(ctx context.Context, h runlog.Header, req reques
 	if held != nil || err != nil {
 		return *cmp.Or(held, &step.Step{}), errors.Join(err, showing())
 	}
-	order.Stacks = scheduler.ShareKeys(order.Stacks, h.Command, planner.Occupants(plans))
+	order.Stacks = scheduler.ShareKeys(order.Stacks, h.Command, planner.Occupants(plans[:min(len(plans), len(order.Stacks))]))
 	children := map[string]string{}
 	readers := map[string]bool{}
 	for _, id := range slices.Concat(slices.Collect(maps.Values(cleanups))...) {

@@ -120,7 +120,7 @@ func TestAnUpdateThatWasPlannedAsAReplacementIsNotRevertedByADeletion(t *testing
 		r := object{
 			"Place": association(subnet), "Dead": topic(object{"FifoTopic": fifo}),
 			"Sub": object{"Type": "AWS::SNS::Subscription", "Properties": object{
-				"TopicArn": ref("Place"), "Protocol": "sqs", "Endpoint": "arn:aws:sqs:eu-west-1:1:q",
+				"TopicArn": "arn:aws:sns:eu-west-1:1:t", "Protocol": "sqs", "Endpoint": ref("Place"),
 				"RedrivePolicy": object{"deadLetterTargetArn": att("Dead", "TopicArn")},
 			}},
 		}

@@ -110,6 +110,9 @@ func (r *Report) changeRows(as style) (losses, others []string) {
 			action := string(c.Action)
 			into := &losses
 			switch {
+			case c.Imported != "":
+				action = "import"
+				into = &others
 			case c.Action == diff.ActionNone && !c.RecordOnly:
 				continue
 			case c.Action == diff.ActionNone:
@@ -123,6 +126,9 @@ func (r *Report) changeRows(as style) (losses, others []string) {
 				action += ", stays in AWS"
 			case c.Stateful:
 				action += ", <strong>stateful</strong>"
+			}
+			if v.Pruned {
+				action += ", its stack is pruned"
 			}
 			if as.comment && c.Action == diff.ActionReplace {
 				into = &replacements

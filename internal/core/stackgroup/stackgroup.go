@@ -37,6 +37,8 @@ type Spec struct {
 	Seconds int64 `json:"seconds,omitempty"`
 	// Prune tells a deploy to destroy any stack that is in the group but no longer in the app.
 	Prune bool `json:"prune,omitempty"`
+	// PruneLater makes the deploy only plan and check its prunes.
+	PruneLater bool `json:"pruneLater,omitempty"`
 	// Change lets a deploy move stacks out of the group that they currently belong to.
 	Change bool `json:"change,omitempty"`
 	// IfExpired makes a destroy fail unless the group is a preview (a temporary group of stacks) that has expired.
@@ -123,4 +125,13 @@ type Status struct {
 	// State is "active" or "expired". After `slipway gc --delete` has tried to destroy the expired stacks, it is "destroyed" or "failed".
 	State  string   `json:"state"`
 	Stacks []string `json:"stacks"`
+}
+
+// NothingInCommon is the refusal of a prune that looks like the deploy of another app, or of another variant.
+func NothingInCommon(group, stack string) diag.Diagnostic {
+	return diag.Diagnostic{
+		Severity: diag.Error, Summary: "stack " + stack + " of group " + group + " was deployed without any stack of this app, so it is not pruned",
+		Detail: "it may belong to another app or variant, which needs a group of its own",
+		Next:   "If you have renamed it, keep its resources with `slipway refactor --move " + stack + ".ID=NEW.ID`. Then run `slipway destroy " + stack + "`.",
+	}
 }

@@ -59,6 +59,8 @@ type RefactorInput struct {
 	Moves []Move `json:"moves,omitempty"`
 	// Only restricts the refactor to the listed Moves. If it is true, no other moves are inferred.
 	Only bool `json:"only,omitempty"`
+	// Context is the digest of the app's context. Moves are inferred from a stack that has left the app only if it had the same.
+	Context string `json:"context,omitempty"`
 }
 
 // Move holds the old and the new location of a resource, each as "Stack.LogicalID". An empty Account or Region is a wildcard.

@@ -59,6 +59,9 @@ func (rd Reader) explain(r *timeline.Run, op *timeline.Op) finding {
 	case provider.IsCustom(op.Type) && e.Kind == provider.KindTimeout:
 		return finding{"handler-silent", "its handler never responded",
 			"Read the handler's log. It must send a response on every code path, and in a VPC it needs a route to S3.", rd.handlerLog(r, op)}
+	case provider.IsCustom(op.Type) && e.Kind == provider.KindFailed && op.Action == string(plan.ActionDelete):
+		return finding{"handler", "its handler has failed",
+			"Read the handler's log. If its Delete can't succeed, `slipway state rm` removes the resource without calling it.", rd.handlerLog(r, op)}
 	case provider.IsCustom(op.Type) && e.Kind == provider.KindFailed:
 		return finding{"handler", "its handler has failed", "Read the handler's log; --no-rollback keeps a log group that is new.", rd.handlerLog(r, op)}
 	case e.Kind == provider.KindAccessDenied, !known && deniedAction.MatchString(e.Message):

@@ -8,16 +8,18 @@ import (
 // These constants are for code that has to supply a type name: to list resources, to add a resource to the state, or to build an ARN for a
 // policy. Code that is given a type name must look up the type's Facts instead of comparing the name with these constants.
 const (
-	DynamoDBTable  = "AWS::DynamoDB::Table"
-	ECRRepository  = "AWS::ECR::Repository"
-	EventsRule     = "AWS::Events::Rule"
-	IAMRole        = "AWS::IAM::Role"
-	LambdaFunction = "AWS::Lambda::Function"
-	LogGroup       = "AWS::Logs::LogGroup"
-	S3Bucket       = "AWS::S3::Bucket"
-	Secret         = "AWS::SecretsManager::Secret"
-	SSMParameter   = "AWS::SSM::Parameter"
-	Stack          = "AWS::CloudFormation::Stack"
+	DynamoDBTable       = "AWS::DynamoDB::Table"
+	ECRRepository       = "AWS::ECR::Repository"
+	EventsRule          = "AWS::Events::Rule"
+	KMSKey              = "AWS::KMS::Key"
+	WaitConditionHandle = "AWS::CloudFormation::WaitConditionHandle"
+	IAMRole             = "AWS::IAM::Role"
+	LambdaFunction      = "AWS::Lambda::Function"
+	LogGroup            = "AWS::Logs::LogGroup"
+	S3Bucket            = "AWS::S3::Bucket"
+	Secret              = "AWS::SecretsManager::Secret"
+	SSMParameter        = "AWS::SSM::Parameter"
+	Stack               = "AWS::CloudFormation::Stack"
 )
 
 // Referenced returns the resource type that a dynamic reference reads. The service is "ssm", "ssm-secure" or "secretsmanager".

@@ -34,3 +34,8 @@ func CountUpdate(r *state.Resource) {
 		r.Extra = collections.Merge(r.Extra, map[string]json.RawMessage{revisionField: json.RawMessage(strconv.Itoa(Revision(r) + 1))})
 	}
 }
+
+// MayStartEmpty reports whether an app misses nothing if a revert creates a stateful resource of this type anew.
+func MayStartEmpty(typeName string) bool {
+	return resourcetype.Of(typeName).ValueInTemplate || resourcetype.IsLogGroup(typeName) || resourcetype.IsStack(typeName)
+}

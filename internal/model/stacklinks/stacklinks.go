@@ -56,7 +56,8 @@ func OutputSources(template []byte, reader runlog.StackRef) (sources []runlog.St
 		Region, RoleArn any
 	}
 	for _, r := range valuesOf[reference](template, "Fn::GetStackOutput") {
-		if region, _ := r.Region.(string); r.RoleArn == nil {
+		if r.RoleArn == nil {
+			region, _ := r.Region.(string)
 			sources = append(sources, runlog.StackRef{Account: reader.Account, Region: cmp.Or(region, reader.Region), Name: r.StackName})
 		}
 	}

@@ -30,7 +30,8 @@ func (u user) killAfter(t *testing.T, text string, args ...string) {
 	defer cmd.Process.Kill() //nolint:errcheck // it may have ended
 	var said []string
 	for lines := bufio.NewScanner(pipe); lines.Scan(); {
-		if said = append(said, lines.Text()); strings.Contains(lines.Text(), text) {
+		said = append(said, lines.Text())
+		if strings.Contains(lines.Text(), text) {
 			return
 		}
 	}

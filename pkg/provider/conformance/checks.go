@@ -15,6 +15,7 @@ import (
 	"github.com/aws/smithy-go"
 	smithyhttp "github.com/aws/smithy-go/transport/http"
 
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/provider"
@@ -430,6 +431,14 @@ func (l *life) checkCalls() error {
 			continue
 		}
 		to := with(l.c.Properties, name, l.c.Change[name])
+		limit := l.c.Calls.Update
+		if _, replaces := resourcetype.ReplacingOf(l.c.Type); replaces { // Such an update begins with a whole read.
+			reset()
+			if _, err := l.read(r.id, r.properties); err != nil {
+				return err
+			}
+			limit += len(l.wire.Calls())
+		}
 		reset()
 		// If the emulator ignores the change, the provider keeps rereading the resource. The "change" check reports that problem.
 		if _, err := l.runStep(l.provider().Update, l.change(r, to)); notApplied(err) {
@@ -437,7 +446,7 @@ func (l *life) checkCalls() error {
 		} else if err != nil {
 			return fmt.Errorf("changing %s: %w", name, err)
 		}
-		if err := count("changing "+name, l.c.Calls.Update); err != nil {
+		if err := count("changing "+name, limit); err != nil {
 			return err
 		}
 		r.properties = to

@@ -220,8 +220,5 @@ write-only properties, and changes that AWS may normalize, such as a name for an
 }
 
 func subjects(names string) string {
-	if names == everything {
-		return "all"
-	}
 	return quoted(strings.Fields(names)...)
 }

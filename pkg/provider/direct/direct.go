@@ -163,6 +163,7 @@ type Live struct {
 	Attributes map[string]any
 	// unread lists the properties that the read skipped to save an API call (see Call.Asks).
 	unread []string
+	mark   string
 }
 
 // Call is the argument of a Kind's functions. It has the request for one resource, with defaults filled in for removed properties. It also

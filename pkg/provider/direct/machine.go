@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/aws/awscall"
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 )
@@ -102,7 +103,7 @@ func (m *machine[C]) Read(ctx context.Context, req provider.Request) (provider.S
 	if err != nil {
 		return provider.Snapshot{}, m.errors.wrap(err)
 	}
-	found := provider.Snapshot{PhysicalID: req.PhysicalID, Properties: live.Properties, Attributes: live.Attributes, Unread: live.unread}
+	found := provider.Snapshot{PhysicalID: req.PhysicalID, Properties: live.Properties, Attributes: live.Attributes, Unread: live.unread, Mark: live.mark}
 	if req.Wait == provider.WaitFull && req.Properties == nil {
 		level, err := m.level(ctx, m.call(req, &position{ID: req.PhysicalID}))
 		found.Unstable = err != nil || level < Settled
@@ -184,7 +185,8 @@ func (m *machine[C]) done(req provider.Request, pos position, live Live) provide
 	if pos.Operation == opDelete {
 		return provider.Progress{Done: true, PhysicalID: req.PhysicalID}
 	}
-	return provider.Progress{Done: true, PhysicalID: pos.ID, Attributes: live.Attributes, Observed: live.Properties, Unread: live.unread, Warning: pos.Notes[warningNote]}
+	return provider.Progress{Done: true, PhysicalID: pos.ID, Attributes: live.Attributes, Observed: live.Properties, Unread: live.unread, Mark: live.mark,
+		Warning: pos.Notes[warningNote]}
 }
 
 // step makes the API calls of the operation's current phase, and moves pos to the next phase when this one is finished. If wait is
@@ -334,9 +336,15 @@ func (m *machine[C]) level(ctx context.Context, c *Call[C]) (Level, error) {
 
 func (m *machine[C]) read(ctx context.Context, c *Call[C]) (Live, error) {
 	c.skipped = map[string]bool{}
+	if c.Preview && c.Known(resourcetype.Of(c.Type).Name.Property) != nil {
+		c.AlsoRead = append(slices.Clip(c.AlsoRead), tagProperty(c.Type))
+	}
 	live, err := m.kind.Read(ctx, c)
 	if err != nil {
 		return Live{}, err
+	}
+	if c.Preview {
+		live.mark = TagsOf(live.Properties[tagProperty(c.Type)])[markKey]
 	}
 	live.Properties = withoutMark(m.kind.Type, live.Properties)
 	for _, name := range slices.Sorted(maps.Keys(c.skipped)) {

@@ -17,7 +17,7 @@ import (
 func (m *machine[C]) onLive(ctx context.Context, c *Call[C], f Facet[C]) (*Call[C], error) {
 	rules, replaces := resourcetype.ReplacingOf(c.Type)
 	keeps := slices.ContainsFunc(f.Properties, func(name string) bool { return !c.Changed(name) || listed(rules.Open, name) })
-	if !replaces || !keeps || !f.Created || c.Creating() {
+	if !replaces || !keeps || !f.Created || c.Creating() || c.UpdatePolicy != nil { // Under an UpdatePolicy, CodeDeploy changes the live values.
 		return c, nil
 	}
 	reading := *c

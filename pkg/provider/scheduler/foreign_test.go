@@ -98,11 +98,11 @@ func TestAMovedScheduleDoesNotAdoptAForeignOne(t *testing.T) {
 		t.Errorf("onto another one: %+v, %v, %v", p, err, s.calls)
 	}
 	s = &existingSchedule{description: mark("operation", "")}
-	if p, err := s.provider(t).Update(t.Context(), move(nil)); err != nil || !p.Done || strings.Join(s.calls, ", ") != "POST, GET new, DELETE default, GET new" {
+	if p, err := s.provider(t).Update(t.Context(), move(nil)); err != nil || !p.Done || strings.Join(s.calls, ", ") != "GET default, POST, GET new, DELETE default, GET new" {
 		t.Errorf("onto what an earlier call has made: %+v, %v, %v", p, err, s.calls)
 	}
 	s = &existingSchedule{}
-	if _, err := s.provider(t).Update(t.Context(), move(map[string]any{"Description": strings.Repeat("x", maxDescription)})); !provider.IsImmutable(err) || len(s.calls) > 0 {
+	if _, err := s.provider(t).Update(t.Context(), move(map[string]any{"Description": strings.Repeat("x", maxDescription)})); !provider.IsImmutable(err) || strings.Join(s.calls, ", ") != "GET default" {
 		t.Errorf("with no room for the mark: %v, %v", err, s.calls)
 	}
 }

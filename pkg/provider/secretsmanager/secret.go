@@ -130,7 +130,7 @@ func putSecret(ctx context.Context, c *call) error {
 	if in.SecretString == nil && !about {
 		return nil // The value was removed from the template, so the secret keeps its current value.
 	}
-	_, err := c.Client.UpdateSecret(ctx, &in)
+	err := writeVersion(ctx, c, &in)
 	if in.SecretString == nil || !errorKinds.IsKind(err, provider.KindAlreadyExists) {
 		return err
 	}

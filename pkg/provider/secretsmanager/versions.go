@@ -42,12 +42,26 @@ func nextVersion(c *call, stages map[string][]string) string {
 }
 
 // replacedBy returns the hash of the version that an undone update has replaced with id. It returns "" if none of them has written id.
-func replacedBy(c *call, id string) (hash string) {
-	var revision int
-	if _, err := fmt.Sscanf(id, "slipway-%d-%12s", &revision, &hash); err != nil || revision <= *c.Revision.Restored || revision > c.Revision.Next {
-		return ""
+func replacedBy(c *call, id string, labels []string) (hash string) {
+	for _, record := range append([]string{id}, labels...) {
+		var revision int
+		if _, err := fmt.Sscanf(record, "slipway-%d-%12s", &revision, &hash); err == nil && revision > *c.Revision.Restored && revision <= c.Revision.Next {
+			return hash
+		}
 	}
-	return hash
+	return ""
+}
+
+// writeVersion sends an update. Some emulators choose the ID of its version themselves, which then gets the requested one as a label.
+func writeVersion(ctx context.Context, c *call, in *secretsmanager.UpdateSecretInput) error {
+	out, err := c.Client.UpdateSecret(ctx, in)
+	if err == nil && in.SecretString != nil && out.VersionId != nil && *out.VersionId != *in.ClientRequestToken {
+		_, err = c.Client.UpdateSecretVersionStage(ctx, &secretsmanager.UpdateSecretVersionStageInput{
+			SecretId: in.SecretId, VersionStage: in.ClientRequestToken, MoveToVersionId: out.VersionId,
+		})
+		return errorKinds.Unless(err, provider.KindAccessDenied)
+	}
+	return err
 }
 
 // restoreVersion makes the version from before the undone updates the current one. It returns false if the template's value has to be sent
@@ -73,7 +87,7 @@ func restoreVersion(ctx context.Context, c *call, stages map[string][]string) (s
 	case err != nil:
 		c.Warn("the secret keeps its new value, because secretsmanager:UpdateSecretVersionStage or secretsmanager:ListSecretVersionIds is denied")
 	default:
-		c.Warn("the secret keeps its current version, because the undone deploy is not known to have replaced another one with it")
+		c.Warn("the secret keeps its current version, because the reverted deploy is not known to have replaced another one with it")
 	}
 	return true, nil
 }
@@ -85,7 +99,7 @@ func earlierVersion(ctx context.Context, c *call, stages map[string][]string) (s
 		byHash[shortHash(id)] = id
 	}
 	id := currentVersion(stages)
-	for hash := replacedBy(c, id); hash != ""; hash = replacedBy(c, id) {
+	for hash := replacedBy(c, id, stages[id]); hash != ""; hash = replacedBy(c, id, stages[id]) {
 		if byHash[hash] == "" {
 			pages := secretsmanager.NewListSecretVersionIdsPaginator(c.Client, &secretsmanager.ListSecretVersionIdsInput{SecretId: &c.PhysicalID, IncludeDeprecated: new(true)})
 			all, err := awscall.All(ctx, pages, func(out *secretsmanager.ListSecretVersionIdsOutput) []types.SecretVersionsListEntry {

@@ -69,7 +69,7 @@ func TestADistributionWithoutAnIPv6Setting(t *testing.T) {
 	}
 	for _, c := range [][3]string{{`"IPV6Enabled": false,`, "false", "true"}, {`"Comment": "c",`, "true", "true"}, {`"Comment": "c",`, "false", "false"}} {
 		live := exchange{"GET", "", "<R><DistributionConfig><IsIPV6Enabled>" + c[1] + "</IsIPV6Enabled></DistributionConfig></R>"}
-		runScript(t, updating("AWS::CloudFront::Distribution", "E", config(c[0]), config("")), "", live, exchange{"PUT", "<IsIPV6Enabled>" + c[2], "<R></R>"}, live)
+		runScript(t, updating("AWS::CloudFront::Distribution", "E", config(c[0]), config("")), "", live, live, exchange{"PUT", "<IsIPV6Enabled>" + c[2], "<R></R>"}, live)
 	}
 }
 

@@ -124,6 +124,7 @@ func TestJSONServicesAreSentWhatTheyAccept(t *testing.T) {
 		req := updating("AWS::SSM::Parameter", "p", `{"Tier":"Advanced","Value":"2"}`, `{"Tier":"Standard","Value":"1"}`)
 		req.Undoing = true
 		runScript(t, req, provider.KindInvalid,
+			exchange{"GetParameter", "", `{"Parameter": {}}`}, exchange{"ListTagsForResource", "", "{}"}, exchange{"DescribeParameters", "", "{}"},
 			exchange{"GetParameter", "", "{}"}, exchange{"PutParameter", `"Tier":"Advanced"`, jsonError("ValidationError")})
 	})
 	t.Run("a quota of DynamoDB is not throttling", func(t *testing.T) {

@@ -130,7 +130,7 @@ func TestUpdatesMatchTheRecordedBehaviorOfAWS(t *testing.T) {
 	t.Run("a change that the service would drop is refused", func(t *testing.T) {
 		req := updating("AWS::Cognito::IdentityPool", "p", `{"DeveloperProviderName":"one"}`,
 			`{"DeveloperProviderName":"two","AllowUnauthenticatedIdentities":true}`)
-		runScript(t, req, provider.KindInvalid, people)
+		runScript(t, req, provider.KindInvalid, people, people)
 	})
 	// Changing DeveloperProviderName back to its value in AWS is allowed. The request must repeat the pool's name and tags, because
 	// UpdateIdentityPool clears omitted fields.
@@ -138,7 +138,7 @@ func TestUpdatesMatchTheRecordedBehaviorOfAWS(t *testing.T) {
 	t.Run("its rollback is not, and repeats name and tags", func(t *testing.T) {
 		req := updating("AWS::Cognito::IdentityPool", "p", `{"DeveloperProviderName":"two"}`,
 			`{"DeveloperProviderName":"one","AllowUnauthenticatedIdentities":true}`)
-		runScript(t, req, "", people, exchange{"UpdateIdentityPool", `"IdentityPoolName":"n","IdentityPoolTags":{"a":"1"}`, "{}"}, people)
+		runScript(t, req, "", people, people, exchange{"UpdateIdentityPool", `"IdentityPoolName":"n","IdentityPoolTags":{"a":"1"}`, "{}"}, people)
 	})
 	// An update of a user pool client also sends the unchanged properties.
 	// Recorded check: update-user-pool-client-reflects-changes
@@ -146,6 +146,7 @@ func TestUpdatesMatchTheRecordedBehaviorOfAWS(t *testing.T) {
 		req := updating("AWS::Cognito::UserPoolClient", "p|c", `{"ExplicitAuthFlows":["F"]}`,
 			`{"ExplicitAuthFlows":["F"],"IdTokenValidity":2}`)
 		runScript(t, req, "",
+			exchange{"DescribeUserPoolClient", "", `{"UserPoolClient":{"ClientId":"c"}}`},
 			exchange{"UpdateUserPoolClient", `"ExplicitAuthFlows":["F"]`, "{}"},
 			exchange{"DescribeUserPoolClient", "", `{"UserPoolClient":{"ClientId":"c"}}`})
 	})

@@ -14,11 +14,11 @@ func TestRemovedSettingsAreNotReset(t *testing.T) {
 	})
 	t.Run("a later update of the pool repeats its protection", func(t *testing.T) {
 		req := updating("AWS::Cognito::UserPool", "p", `{"UserPoolName":"a"}`, `{"UserPoolName":"b"}`)
-		runScript(t, req, "", pool, exchange{"UpdateUserPool", `"DeletionProtection":"ACTIVE"`, "{}"}, pool)
+		runScript(t, req, "", pool, pool, exchange{"UpdateUserPool", `"DeletionProtection":"ACTIVE"`, "{}"}, pool)
 	})
 	t.Run("a later update of the pool repeats its tier", func(t *testing.T) {
 		req := updating("AWS::Cognito::UserPool", "p", `{"UserPoolName":"a"}`, `{"UserPoolName":"b"}`)
-		runScript(t, req, "", pool, exchange{"UpdateUserPool", `"UserPoolTier":"LITE"`, "{}"}, pool)
+		runScript(t, req, "", pool, pool, exchange{"UpdateUserPool", `"UserPoolTier":"LITE"`, "{}"}, pool)
 	})
 	t.Run("a repository stays immutable", func(t *testing.T) {
 		req := updating("AWS::ECR::Repository", "r",

@@ -46,6 +46,7 @@ func TestAnUpdateSendsWhatTheServiceNeeds(t *testing.T) {
 			`{"AdminCreateUserConfig":{"AllowAdminCreateUserOnly":true,"UnusedAccountValidityDays":7},
 				"Policies":{"PasswordPolicy":{"TemporaryPasswordValidityDays":7}}}`)
 		runScript(t, req, provider.KindInvalid,
+			exchange{"DescribeUserPool", "", `{"UserPool":{"Id":"p"}}`}, exchange{"GetUserPoolMfaConfig", "", "{}"},
 			exchange{"DescribeUserPool", "", `{"UserPool":{"Id":"p"}}`},
 			exchange{"UpdateUserPool", `"AdminCreateUserConfig":{"AllowAdminCreateUserOnly":true}`, jsonError("ValidationException no")})
 	})

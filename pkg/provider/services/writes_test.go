@@ -107,8 +107,8 @@ func TestWhatARemovalAndItsRollbackSend(t *testing.T) {
 func TestARouteKeepsItsAuthorizerUntilItsTypeIsNone(t *testing.T) {
 	const route, guarded = "AWS::ApiGatewayV2::Route", `{"ApiId":"a","AuthorizationType":"JWT","AuthorizerId":"z","AuthorizationScopes":["s"]}`
 	read := exchange{"GetRoute", "", "{}"}
-	runScript(t, updating(route, "r", guarded, `{"ApiId":"a"}`), "", exchange{"UpdateRoute", "!authoriz", "{}"}, read)
-	runScript(t, updating(route, "r", guarded, `{"ApiId":"a","AuthorizationType":"NONE"}`), "", exchange{"UpdateRoute", `NONE "authorizerId":""`, "{}"}, read)
+	runScript(t, updating(route, "r", guarded, `{"ApiId":"a"}`), "", read, exchange{"UpdateRoute", "!authoriz", "{}"}, read)
+	runScript(t, updating(route, "r", guarded, `{"ApiId":"a","AuthorizationType":"NONE"}`), "", read, exchange{"UpdateRoute", `NONE "authorizerId":""`, "{}"}, read)
 }
 
 // If a type's CloudFormation delete handler has no write permissions, CloudFormation changes nothing when it deletes the resource. The SDK

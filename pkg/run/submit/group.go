@@ -57,18 +57,16 @@ func (d Desk) pruned(ctx context.Context, req run.Request) ([]stackgroup.Entry, 
 	if refused := all.Admits(req.Options.Group, nil); refused != nil {
 		return nil, refused
 	}
-	if g.Context != req.Options.Context {
-		return nil, diag.Diagnostics{{
-			Severity: diag.Error, Summary: stackgroup.Title(g.Name, g.Preview) + " was last deployed with other context, so it is not pruned",
-			Detail: "an app can have other stacks under other context",
-			Next:   "Pass the same --context values as then, or deploy without --prune. Give each context a group of its own.",
-		}}
-	}
 	names := stackgroup.Names(req.App)
+	related := g.Preview || slices.ContainsFunc(g.Stacks, func(e stackgroup.Entry) bool { return names[e.Name] })
 	places := map[[2]string]bool{}
 	for _, s := range req.Stacks {
 		places[[2]string{s.Account, s.Region}] = true
 	}
 	g.Stacks = slices.DeleteFunc(g.Stacks, func(e stackgroup.Entry) bool { return names[e.Name] || !places[[2]string{e.Account, e.Region}] })
-	return index.Members(ctx, g)
+	members, err := index.Members(ctx, g)
+	if err == nil && len(members) > 0 && !related {
+		return nil, diag.Diagnostics{stackgroup.NothingInCommon(g.Name, members[0].Name)}
+	}
+	return members, err
 }

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/core/audit"
+	"github.com/slipway-cdk/slipway/internal/core/tasks"
 	"github.com/slipway-cdk/slipway/internal/model/stacklinks"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
@@ -77,6 +78,9 @@ func (d Desk) Prepare(ctx context.Context, asm *assembly.Assembly, stacks []*ass
 	app := d.appAssets(asm, stacks)
 	var templates []string
 	for i, s := range stacks {
+		if s.Template == nil && sub.Command == tasks.Refactor {
+			continue // The stack has left the app.
+		}
 		req.Stacks[i].AssetNames = d.usableAssets(s, req.Stacks[i].Parameters, app)
 		if req.Stacks[i].TemplateKey, req.Stacks[i].Defaults, err = d.Engine.KeepSealed(ctx, req.RunID, s.Template, "template of stack "+s.Name); err != nil {
 			return req, err

@@ -3,6 +3,7 @@ package objects
 import (
 	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/pkg/objectstore/behind"
+	"strings"
 )
 
 // Kind classifies an object key of the run log for package objectstore/behind, which performs writes in the background. The kind determines
@@ -10,6 +11,8 @@ import (
 func Kind(key string) (k behind.Kind, run string) {
 	entry := layout.Lookup(key)
 	switch {
+	case strings.HasPrefix(entry.Group(key), "rollout"):
+		// A rollout's status consists of its events, so it has to learn of a failed write and repeat it.
 	case entry == layout.LogList, entry == layout.LogOpen:
 		if listed, err := readEntry(entry.Prefix(), key); err == nil {
 			return behind.Kind(entry.Order), listed.runID

@@ -31,6 +31,8 @@ type job struct {
 	approved *replaylog.Plan
 	// preview is true for a plan that is shown to approvers.
 	preview bool
+	// prunes is true for the repetition of a deploy that makes its prunes.
+	prunes bool
 }
 
 // errNeedsNewRun means that the current attempt at a deploy, destroy or plan can't finish, and must be repeated under a new run ID.

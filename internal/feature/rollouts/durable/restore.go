@@ -118,12 +118,14 @@ func (t *turn) restorationOfReturn(ctx context.Context, w builtin.Work) (version
 	if len(out.Moves) == 0 {
 		return out, nil
 	}
+	w.Targets = slices.Concat(w.Targets, out.Givers)
 	denied := t.checkWorkAllowed(ctx, w.Task(tasks.Refactor, nil))
 	if denied != nil && unlessFailure(denied) == nil {
 		for _, m := range out.Moves {
 			out.Obstacles = append(out.Obstacles, m.To.String()+" has moved to "+m.From.String()+", and the admission policy does not allow the refactor that moves it back")
 		}
 		out.Moves = nil
+		out.Givers = nil
 	}
 	return out, unlessFailure(denied)
 }
@@ -156,6 +158,9 @@ func (t *turn) pendingMoves(ctx context.Context, w builtin.Work) ([]versions.Mov
 func (t *turn) specsOf(ctx context.Context, j job) (map[runlog.StackRef]*restore.Spec, error) {
 	if j.work.Command != runlog.CommandDeploy && (!j.preview || j.work.Of != runlog.CommandDeploy) {
 		return nil, nil
+	}
+	if j.prunes {
+		return t.pinnedSpecs(ctx, j.work)
 	}
 	r, err := t.restoration(ctx, j.work)
 	if err != nil || !j.preview {

@@ -18,6 +18,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/versions"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
+	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/rollout"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -163,7 +164,7 @@ func (t *turn) revert(ctx context.Context) (*step, error) {
 		}
 		if failed != nil {
 			for _, one := range affected {
-				t.endReturn(one, failed)
+				t.endReturn(one, failed, nil)
 			}
 		}
 		t.j.Pending = nil
@@ -173,10 +174,13 @@ func (t *turn) revert(ctx context.Context) (*step, error) {
 
 // endReturn emits the event that says whether one environment was reverted. failed is nil on success. If the user started this rollout only
 // to revert, the rollout ends after its last environment.
-func (t *turn) endReturn(r spec.Return, failed *spec.Failure) {
+func (t *turn) endReturn(r spec.Return, failed *spec.Failure, missing []runlog.StackRef) {
 	e := eventlog.Event{Type: eventlog.RevertSucceeded, Data: rollout.Data{Environment: r.Environment}, Version: r.To}
 	if len(r.Left) > 0 {
 		e.Message = "These stacks are newer than that version, and stay until you destroy them: " + stackNames(r.Left) + "."
+	}
+	if len(missing) > 0 {
+		e.Message = texts.JoinNonEmpty(" ", eventlog.MissingStacks+stackNames(missing)+".", e.Message)
 	}
 	if failed != nil {
 		e.Type = eventlog.RevertFailed
@@ -327,8 +331,33 @@ func (t *turn) deployReturn(ctx context.Context) error {
 			record.Versions[0].Left = true
 		}
 	})
+	if err != nil {
+		return err
+	}
+	missing, err := t.missingAfter(ctx, r)
 	if err == nil {
-		t.endReturn(r, nil)
+		t.endReturn(r, nil, missing)
 	}
 	return err
+}
+
+// missingAfter returns the stacks that a version has deployed to an environment, and that don't exist after the return to it.
+func (t *turn) missingAfter(ctx context.Context, r spec.Return) (missing []runlog.StackRef, _ error) {
+	source, err := t.Order(ctx, r.To)
+	if err != nil {
+		return nil, err
+	}
+	for _, target := range source.Targets() {
+		if target.Environment != r.Environment || has(r.Targets, target.Place) || !source.DeploysFrom(nil, target) {
+			continue
+		}
+		now, err := t.observe(ctx, target.Place)
+		if unlessFailure(err) != nil {
+			return nil, err
+		}
+		if now.record == nil {
+			missing = append(missing, target.Place)
+		}
+	}
+	return missing, nil
 }

@@ -85,6 +85,7 @@ func (t *turn) stepJobs(ctx context.Context, work []builtin.Work) ([]job, error)
 				return nil, err
 			}
 		}
+		t.postponePrune(&j)
 		jobs = append(jobs, j)
 	}
 	return jobs, nil
@@ -96,6 +97,9 @@ func (t *turn) startingStates(ctx context.Context, j job) ([]observed, error) {
 	return readAll(j.work.Targets, func(target spec.Target) (observed, error) {
 		if !j.work.Changes() {
 			return t.observe(ctx, target.Place)
+		}
+		if j.work.Returning && target.Stack.Removed { // The plan lacks a newer stack that gives a resource back.
+			return t.freshness().check(ctx, target.Place, nil)
 		}
 		return t.freshness().check(ctx, target.Place, j.approved)
 	})
@@ -128,7 +132,7 @@ func (t *turn) submit(ctx context.Context, j job, p *replaylog.Job, states []obs
 	case req.Options.Task != nil && j.work.Changes():
 		req.Options.Task.Seen = seen
 	case j.approved == nil || req.Options.Task != nil:
-	case asPlanned:
+	case asPlanned && !j.prunes:
 		req.PlanRun = j.approved.Run
 	case j.work.Command == runlog.CommandDeploy:
 		// This rollout changed a stack after the plan was approved, so the deploy can't follow the plan exactly. The approved plan then only
@@ -236,12 +240,12 @@ func (t *turn) claimAll(ctx context.Context, w builtin.Work, req run.Request, st
 				r.App = app
 				r.Push(versions.Version{
 					ID: w.Version, Commit: audit.Commit(w.Commit), Target: target, Options: w.StepOptions, Began: t.j.Pending.Since,
-					Rank:   t.order.Rank(),
+					Rank: t.order.Rank(), Found: before.states().WithData(),
 					Before: states[i].Content, Fingerprint: states[i].fingerprint, Overwrote: changed, Assets: stacks[target.Place].AssetNames,
 				})
 				return err
 			}
-		} else if w.Returning {
+		} else if w.Returning && !target.Stack.Removed {
 			push = func(r *versions.Record) error {
 				r.Observe(before.states(), t.order.Rank(), false)
 				changed, err := t.changed(ctx, r, states[i])
@@ -269,7 +273,7 @@ func (t *turn) claimAll(ctx context.Context, w builtin.Work, req run.Request, st
 // recordResult stores the result of a finished run in each stack's version record (the list of versions that rollouts have deployed to it).
 // If no approver has seen the run's plan, recordResult also emits the plan's warnings as events.
 func (t *turn) recordResult(ctx context.Context, j job, p *replaylog.Job, h runlog.Header) error {
-	if j.work.Command == runlog.CommandPlan || j.work.Options.Task != nil && h.Result != runlog.ResultFailed {
+	if j.prunes || j.work.Command == runlog.CommandPlan || j.work.Options.Task != nil && h.Result != runlog.ResultFailed {
 		return nil
 	}
 	succeeded, err := t.succeededStacks(ctx, j.work, h)

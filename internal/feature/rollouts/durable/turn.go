@@ -130,7 +130,7 @@ func (t *turn) execute(ctx context.Context, c rollout.Call) (any, error) {
 		return nil, spec.Failf("program_too_long", "%s: the program has made %d calls", c.At, maxCalls)
 	}
 	if c.Kind == rollout.KindReport {
-		if err := t.report(c); err != nil {
+		if err := t.report(ctx, c); err != nil {
 			return nil, err
 		}
 		return t.record(c, rollout.Accepted()) // The event is only queued here. It is delivered later.
@@ -155,7 +155,7 @@ func (t *turn) execute(ctx context.Context, c rollout.Call) (any, error) {
 }
 
 // report emits an event on behalf of the rollout's Starlark program.
-func (t *turn) report(c rollout.Call) error {
+func (t *turn) report(ctx context.Context, c rollout.Call) error {
 	e, err := c.Event()
 	if err != nil {
 		return spec.Failf("program_failed", "%s: %v", c.At, err)
@@ -167,6 +167,9 @@ func (t *turn) report(c rollout.Call) error {
 			t.emit(eventlog.Event{Type: rollout.StepFailed, Data: problems[0]})
 			return &spec.Failure{Reason: problems[0].Reason, Message: problems[0].Error}
 		}
+	}
+	if err := t.pruneBefore(ctx, e); err != nil {
+		return err
 	}
 	t.emit(eventlog.Event{Type: e.Type, Data: e.Data})
 	return nil

@@ -247,3 +247,6 @@ func (s *Summary) CloseOut(reason, message string) []Event {
 	}
 	return out
 }
+
+// MissingStacks begins the note of a revert after which the environment lacks stacks.
+const MissingStacks = "These stacks of that version are not deployed: "

@@ -77,7 +77,7 @@ func (s Site) Request(ctx context.Context, o *spec.Order, w builtin.Work, runID 
 	w.Options.DeleteRetained = s.Accounts == nil && (w.Command == runlog.CommandDestroy || w.Of == runlog.CommandDestroy)
 	stacks := spec.Among(asm, w.Targets...)
 	for _, t := range w.Targets {
-		if t.Stack.Removed {
+		if t.Stack.Removed && len(spec.Among(asm, t)) == 0 {
 			stacks = append(stacks, &assembly.Stack{ID: t.Stack.ID, Name: t.Stack.Name, DisplayName: t.Stack.Path, Account: t.Place.Account, Region: t.Place.Region})
 		}
 	}

@@ -150,6 +150,15 @@ type Revert struct {
 // Open reports whether any entry of Returns is still to be deployed. r may be nil.
 func (r *Revert) Open() bool { return r != nil && r.Next < len(r.Returns) }
 
+// Prune is a deploy step whose prune waits for the success of the top-level entry of the flow with the index Stage.
+type Prune struct {
+	Stage       int            `json:"stage"`
+	Environment string         `json:"environment"`
+	Services    []string       `json:"services"`
+	Options     map[string]any `json:"options"`
+	Approved    *Plan          `json:"approved,omitempty"`
+}
+
 // Head is the part of a rollout's replay log that is overwritten instead of appended to. For example, it says what the rollout is waiting
 // for, and how many events have been delivered.
 type Head struct {
@@ -159,6 +168,7 @@ type Head struct {
 	// Revert is the progress of redeploying earlier versions. After a stage with "on_failure: revert" has failed, the revert begins once
 	// the rollout's steps have ended. A rollout started by `slipway rollout revert` runs no steps, only the revert.
 	Revert *Revert `json:"revert,omitempty"`
+	Prunes []Prune `json:"prunes,omitempty"`
 	// Logged is how many of the rollout's events have been copied to the run log (the store of each run's status and events).
 	Logged int `json:"logged"`
 	// Sent is the number of events whose delivery to the callback URL has succeeded or been abandoned.

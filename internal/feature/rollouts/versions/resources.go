@@ -75,11 +75,7 @@ func (r *Record) Observe(family Family, rank string, reverted bool) {
 func (r *Record) rememberedResources() map[string]bool {
 	ids := map[string]bool{}
 	for _, v := range r.All() {
-		for _, snapshot := range v.Stacks {
-			for _, id := range snapshot.IDs {
-				ids[id] = true
-			}
-		}
+		maps.Copy(ids, v.resources())
 	}
 	return ids
 }

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/internal/model/restore"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -43,7 +44,9 @@ type Restoration struct {
 	// Moves lists the resources whose stack or logical ID has changed since the earlier version. They are moved back before the deploy, as
 	// `slipway refactor` would move them.
 	Moves []Move
-	// Obstacles describes the resources that have moved since the earlier version and can't be moved back.
+	// Givers are the stacks that the revert does not deploy, and that a move takes a resource from.
+	Givers []spec.Target
+	// Obstacles describes the resources that can't be moved back, and the data that the revert leaves.
 	Obstacles []string
 }
 
@@ -96,14 +99,24 @@ func Restoring(id string, returning, others []Current) Restoration {
 		switch {
 		case len(found) == 0 && retained[key].Resource != nil:
 			out.Specs[to.Outermost()].Retain(to.Name, to.LogicalID, retained[key].Resource)
-		case len(found) != 1 || had[key] != 1 || found[0] == to || !movable(resources[found[0]]):
-		case out.Specs[found[0].Outermost()] == nil:
-			out.Obstacles = append(out.Obstacles, fmt.Sprintf("%s has moved to %s, whose stack stays as it is, so the revert creates another", to, found[0]))
+		case len(found) != 1 || had[key] != 1 || found[0] == to:
+		case out.Specs[found[0].Outermost()] != nil && !movable(resources[found[0]]):
 		case resources[to] != nil || wanted[found[0]] != "":
 			out.Obstacles = append(out.Obstacles, fmt.Sprintf("%s has moved to %s and can't move back, because another resource needs one of these logical IDs", to, found[0]))
 		default:
 			out.Moves = append(out.Moves, Move{From: found[0], To: to, Resource: resources[found[0]]})
 		}
+	}
+	for _, s := range others {
+		if len(s.Record.Versions) > 0 && slices.ContainsFunc(out.Moves, func(m Move) bool { return m.From.Outermost() == s.Record.Stack }) {
+			giver := s.Record.Versions[0].Target
+			_, inVersion := s.Record.Find(id)
+			giver.Stack.Removed = !inVersion
+			out.Givers = append(out.Givers, giver)
+		}
+	}
+	for _, s := range returning {
+		out.Obstacles = append(out.Obstacles, s.abandoned(wanted, had)...)
 	}
 	return out
 }

@@ -91,9 +91,10 @@ func Undo(stacks []Observed, from string) (returns []spec.Return, left []runlog.
 		}
 	}
 	for _, id := range slices.Sorted(maps.Keys(to)) {
-		returns = append(returns, returnsTo(to[id], id, left)...)
+		pruned := slices.DeleteFunc(slices.Clone(stacks), func(s Observed) bool { return s.Content != "" || s.Index(id) != 0 })
+		returns = append(returns, returnsTo(append(to[id], pruned...), id, left)...)
 	}
-	return returns, left
+	return withBaselineOfLeft(returns, stacks), left
 }
 
 // Restore returns the deployments that revert stacks to the given version. The deployments cover every stack whose record lists that
@@ -115,7 +116,19 @@ func Restore(stacks []Observed, to string) []spec.Return {
 			left = append(left, s.Stack)
 		}
 	}
-	return returnsTo(remembering, to, left)
+	return withBaselineOfLeft(returnsTo(remembering, to, left), stacks)
+}
+
+// withBaselineOfLeft adds the states of the newer stacks, from which a revert may take resources back.
+func withBaselineOfLeft(returns []spec.Return, stacks []Observed) []spec.Return {
+	for _, r := range returns {
+		for _, s := range stacks {
+			if slices.Contains(r.Left, s.Stack) {
+				r.Baseline[s.Stack.String()] = s.Content
+			}
+		}
+	}
+	return returns
 }
 
 // oneTimeOptions lists the options that grant a permission for a single deploy. A revert does not reuse them.

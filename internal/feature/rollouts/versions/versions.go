@@ -76,6 +76,8 @@ type Version struct {
 	Untouched bool `json:"untouched,omitempty"`
 	// Before is a digest of the stack's state, taken before the deploy.
 	Before string `json:"before,omitempty"`
+	// Found has the resources with data that the stack had before the deploy.
+	Found []string `json:"found,omitempty"`
 	// Unhealthy is true if the deploy succeeded, but its stage (a group of rollout steps) failed afterwards.
 	Unhealthy bool `json:"unhealthy,omitempty"`
 	// Left is true if the app's other stacks were reverted from this version, but this stack stayed at it because it had no earlier

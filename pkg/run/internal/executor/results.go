@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 
+	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
 	"github.com/slipway-cdk/slipway/internal/model/customresource"
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/internal/model/restore"
@@ -96,6 +97,9 @@ func (e Executor) succeeded(ctx context.Context, op runlog.Op, input runstore.Op
 	if resourcetype.IsStack(input.Operation.Type) && plan.RoleOf(input.Operation.ID).Undo && len(p.Attributes) == 0 {
 		// No deploy of this nested stack has resolved its outputs yet, so the next deploy must update it.
 		after.UnsettledProperties = []string{"TemplateURL"}
+	}
+	if p.Mark != "" && input.Creates() {
+		stackgroup.SetMark(after, p.Mark)
 	}
 	customresource.SetStackID(after, input.StackID)
 	after.SetConstructPath(input.Origin.ConstructPath)

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
 	"github.com/slipway-cdk/slipway/internal/model/customresource"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
@@ -59,7 +60,7 @@ func Refactor(ctx context.Context, s *statecmd.Session) (err error) {
 		return err
 	}
 	if !in.Only {
-		r.index(r.departed())
+		r.index(slices.DeleteFunc(r.departed(), func(p location) bool { return r.inOtherVariant(p, in.Context) }))
 	}
 	for r.begin() {
 		if err := r.draft(ctx, r.claim); err != nil {
@@ -77,13 +78,15 @@ func (r *refactoring) draft(ctx context.Context, claim func(context.Context, *st
 	r.drafts = map[*statecmd.Stack]*stackDraft{}
 	walk := drafter{Session: r.session, Claim: claim}
 	for _, st := range r.roots {
-		root, err := walk.Stack(ctx, st)
-		if err != nil {
-			return err
-		}
-		for _, d := range root.Family() {
-			r.stacks = append(r.stacks, d.Stack)
-			r.drafts[d.Stack] = d
+		if st.TemplateKey != "" { // Otherwise the stack has left the app.
+			root, err := walk.Stack(ctx, st)
+			if err != nil {
+				return err
+			}
+			for _, d := range root.Family() {
+				r.stacks = append(r.stacks, d.Stack)
+				r.drafts[d.Stack] = d
+			}
 		}
 		recorded, err := r.session.Family(ctx, st)
 		if err != nil {
@@ -102,6 +105,21 @@ func (r *refactoring) removedFromApp(p location) bool {
 	return !slices.ContainsFunc(r.stacks, func(parent *statecmd.Stack) bool {
 		inside := parent.Account == p.stack.Account && parent.Region == p.stack.Region && strings.HasPrefix(p.stack.Name, parent.Name+"~")
 		return inside && r.drafts[parent] != nil && r.drafts[parent].Template == nil
+	})
+}
+
+// inOtherVariant reports whether a location is in a stack that the app lacks, and that may never have been part of it under this context.
+func (r *refactoring) inOtherVariant(p location, digest string) bool {
+	names := map[string]bool{}
+	for st := range r.drafts {
+		names[st.Name] = true
+	}
+	return slices.ContainsFunc(r.roots, func(root *statecmd.Stack) bool {
+		if r.drafts[root] != nil || root.Name != state.OutermostStack(p.stack.Name) {
+			return false
+		}
+		app := stackgroup.AppOf(root.Working.Sidecar)
+		return app == nil || app.Context != digest || app.Unrelated(names)
 	})
 }
 

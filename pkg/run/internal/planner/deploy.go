@@ -54,7 +54,7 @@ type comparison struct {
 // run executes the steps in order, until one adds an error to c.diags. A returned error is the failure of a store.
 func (c *comparison) run(ctx context.Context) error {
 	steps := []func(context.Context) error{
-		c.gather, c.prepareRestore, c.compareWithSlots, c.reportRestore, c.planCustomResources, c.orderRecreations, c.checkParts,
+		c.gather, c.prepareRestore, c.compareWithSlots, c.reportRestore, c.planCustomResources, c.orderRecreations, c.checkParts, c.checkPreview,
 		c.checkChanges, c.buildOperations, c.orderContested, c.warnOfUnread, c.readOutside, c.planOutputs, c.findAbsentLogGroups,
 	}
 	for _, next := range steps {
@@ -90,6 +90,9 @@ func (c *comparison) gather(ctx context.Context) error {
 		return err
 	}
 	if expanded, err = c.withReceiver(expanded); err != nil {
+		return err
+	}
+	if expanded, err = c.asPreview(expanded); err != nil {
 		return err
 	}
 	p.file.TemplateKey = c.stack.TemplateKey

@@ -47,7 +47,7 @@ func (p *Stack) planMembership(req request.Request, s request.Stack, command run
 		switch {
 		case spec.Name != "" && other:
 			return refuse("does not belong to "+stackgroup.Title(spec.Name, spec.Preview), "", "Run the command again.")
-		case s.Part.Pruned && exists && was.Context != req.Options.Context:
+		case s.Part.Pruned && exists && !was.Preview && was.Context != req.Options.Context:
 			return refuse("was deployed with other context, so it is not pruned", "the app may still have it under that context",
 				"Give each context a group of its own. If the app no longer has the stack, run `slipway destroy "+s.Name+"`.")
 		}

@@ -10,6 +10,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
+	"github.com/slipway-cdk/slipway/internal/model/physical"
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -17,6 +18,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/secret"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
@@ -103,7 +105,7 @@ func (planner Planner) dropTakenOver(ctx context.Context, s request.Stack, lefto
 	var mu sync.Mutex
 	var reads errgroup.Group
 	reads.SetLimit(concurrentReads)
-	for _, at := range stacks {
+	for _, at := range slices.DeleteFunc(stacks, func(at runlog.StateAddress) bool { return at.StackRef == s.StackRef }) {
 		reads.Go(func() error {
 			rec, err := planner.States.Of(at).Look(ctx)
 			if state.IsNotFound(err) || onlyLogs && state.IsDamaged(err) {
@@ -112,16 +114,20 @@ func (planner Planner) dropTakenOver(ctx context.Context, s request.Stack, lefto
 			if err != nil {
 				return err
 			}
-			owned := (&workingstate.State{Record: rec}).TrackedKeys()
+			owned := slices.Collect(maps.Values(rec.Resources))
+			for _, o := range rec.Orphans {
+				owned = append(owned, o.Resource)
+			}
 			for _, r := range rec.Resources {
-				if name, _ := resourcetype.ImplicitLogGroup(r.ResourceType, r.PhysicalID, r.Properties); name != "" && at.StackRef != s.StackRef {
-					owned[stackgroup.Key(resourcetype.LogGroup, name)] = true
+				if name, _ := resourcetype.ImplicitLogGroup(r.ResourceType, r.PhysicalID, r.Properties); name != "" {
+					owned = append(owned, planner.logGroup(name))
 				}
 			}
 			mu.Lock()
 			defer mu.Unlock()
-			maps.DeleteFunc(leftovers, func(key string, old state.OldHalf) bool {
-				return owned[key] && (at.Region == s.Region || resourcetype.SpansRegions(old.Resource.ResourceType))
+			maps.DeleteFunc(leftovers, func(_ string, old state.OldHalf) bool {
+				return (at.Region == s.Region || resourcetype.SpansRegions(old.Resource.ResourceType)) &&
+					slices.ContainsFunc(owned, func(r *state.Resource) bool { return physical.Same(s.Region, r, old.Resource) })
 			})
 			return nil
 		})

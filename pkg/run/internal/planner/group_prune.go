@@ -77,11 +77,10 @@ func (planner Planner) checkPruned(ctx context.Context, req request.Request, pla
 				Severity: req.Options.Severity(), Stack: s.Name, Summary: "stack " + readers[s.StackRef] + " still reads an output of " + s.Name,
 				Next: "Remove the reference, or deploy without --prune.",
 			})
-		case req.Options.Context != "" && p.current != nil && (p.app == nil || p.app.Unrelated(names)):
-			diags = append(diags, diag.Diagnostic{
-				Severity: diag.Warning, Stack: s.Name, Summary: "the stack is pruned, but it was last deployed without any stack of this app",
-				Next: "If another app uses the group name " + req.Options.Group.Name + " too, choose another one.",
-			})
+		case req.Options.Context != "" && p.current != nil && !req.Options.Group.Preview && isStranger(p, plans[:first], names):
+			d := stackgroup.NothingInCommon(req.Options.Group.Name, s.Name)
+			d.Severity = req.Options.Severity()
+			diags = append(diags, d)
 		}
 	}
 	return diags, nil
@@ -104,4 +103,22 @@ func (planner Planner) OrderPruned(ctx context.Context, stacks []request.Stack) 
 		pruned[i].DependsOn = append(collections.Map(stacks[:first], request.Stack.ID), dependents[s.ID()]...)
 	}
 	return slices.Concat(stacks[:first], pruned), nil
+}
+
+// isStranger reports whether a pruned stack has never been synthesized together with a stack of the app.
+func isStranger(p *Stack, deployed []*Stack, names map[string]bool) bool {
+	return (p.app == nil || p.app.Unrelated(names)) && !slices.ContainsFunc(deployed, func(other *Stack) bool {
+		return other.app != nil && slices.Contains(slices.Concat(other.app.Siblings, other.app.Left), p.ref())
+	})
+}
+
+// WithoutPrunes returns the stacks of a deploy that leaves its prunes to a later one. Its deferred cleanups no longer wait for them.
+func WithoutPrunes(stacks []request.Stack, cleanups map[string][]string) []request.Stack {
+	first := deployedCount(stacks)
+	for id, readers := range cleanups {
+		cleanups[id] = slices.DeleteFunc(readers, func(reader string) bool {
+			return slices.ContainsFunc(stacks[first:], func(s request.Stack) bool { return s.ID() == reader })
+		})
+	}
+	return stacks[:first]
 }

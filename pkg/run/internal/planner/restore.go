@@ -212,8 +212,7 @@ func (c *comparison) reportRestore(context.Context) error {
 // checkRecreated warns if a resource that a revert creates takes the place of one that had data, or that still exists.
 func (c *comparison) checkRecreated(change diff.Change, version *restore.Snapshot) {
 	id := change.LogicalID
-	// The template has the whole content of an SSM parameter, so a new one is not empty.
-	stateful := diff.Stateful(&state.Resource{ResourceType: change.Type}) && !resourcetype.Of(change.Type).ValueInTemplate
+	stateful := diff.Stateful(&state.Resource{ResourceType: change.Type}) && !restore.MayStartEmpty(change.Type)
 	switch {
 	case stateful && version == nil:
 		c.differs(id, "it is created empty, because the version has no record of its resources; `slipway import` can bring a retained one back")

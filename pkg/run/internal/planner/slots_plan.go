@@ -57,6 +57,7 @@ func (planner Planner) All(ctx context.Context, req request.Request) ([]*Stack, 
 	for _, p := range withNested(plans) {
 		p.slots.between, diags = req.Slots, append(diags, p.slots.errors...)
 	}
+	planner.blamePreviews(ctx, req, diags)
 	return plans, diags, nil
 }
 

@@ -198,6 +198,11 @@ func (planner Planner) Stack(ctx context.Context, req request.Request, s request
 			return nil, diags.InStack(s.Name), err
 		}
 		diags := append(checkProtection(ws, s, req.Options), p.destroy(ws, req.Options.DeleteRetained)...)
+		spared, err := planner.spareForeign(ctx, s, ws, p)
+		if err != nil {
+			return nil, nil, err
+		}
+		diags = slices.Concat(diags, spared, warnOfDestroy(ws, p.View.Changes))
 		diags = append(diags, planner.checkOwnStackRemovals(req.Options, p, ws.Cleanup)...)
 		diags = append(diags, planner.checkDeleteOptions(req.Options, ws, p.View.Changes, nestedRun)...)
 		if earlier != nil {

@@ -103,7 +103,7 @@ type OperationInput struct {
 	Format int `json:"format,omitempty"`
 	// FinalSnapshot is the name of the snapshot to take before the resource is deleted. It is empty for no snapshot.
 	FinalSnapshot string `json:"finalSnapshot,omitempty"`
-	// Dispose is true if a destroy deletes a resource that its preview has created, whatever protects it.
+	// Dispose is true if the operation deletes a resource that its preview has created, whatever protects it.
 	Dispose bool `json:"dispose,omitempty"`
 	// NewAccess is true if a role, policy or key that the resource relies on was created or changed a moment ago.
 	NewAccess bool `json:"newAccess,omitempty"`

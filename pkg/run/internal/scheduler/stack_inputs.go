@@ -110,6 +110,7 @@ func (s *StackTurn) resolve(ctx context.Context, planned plan.Operation, link bo
 			return in, fmt.Errorf("encoding the state of %s: %w", planned.LogicalID, err)
 		}
 		in.Before = raw
+		in.Dispose = (planned.Action == plan.ActionDelete || planned.DeleteFirst) && s.working.Group.Disposable(stackgroup.KeyOf(before))
 		in.Route = provider.Route(before.ProvisionedBy)
 	}
 	in.Yielding = s.yielding(planned)
@@ -122,7 +123,6 @@ func (s *StackTurn) resolve(ctx context.Context, planned plan.Operation, link bo
 		why := fmt.Sprintf("it is %s (%s) now, and the plan deletes a resource of type %s", before.PhysicalID, before.ResourceType, planned.Type)
 		return in, intrinsic.InResource(diag.Errorf("another process has replaced the resource during the run", why), planned.LogicalID)
 	case planned.Action == plan.ActionDelete || planned.Action == plan.ActionForget:
-		in.Dispose = s.Header.Command == runlog.CommandDestroy && before != nil && s.working.Group.Disposable(stackgroup.KeyOf(before))
 		in.FinalSnapshot, in.Signals = s.finalSnapshot(planned, before, ""), s.signalsAfterUndo(planned, before)
 		return in, nil
 	case plan.RoleOf(planned.ID).Undo:
@@ -253,7 +253,7 @@ func (s *StackTurn) finalSnapshot(planned plan.Operation, before *state.Resource
 		policy = updateReplacePolicy
 	}
 	deletes := planned.Action == plan.ActionDelete || planned.Action == plan.ActionReplace && planned.DeleteFirst
-	if !deletes || policy != planner.PolicySnapshot || before == nil || s.Request.Options.SkipFinalSnapshot {
+	if !deletes || policy != planner.PolicySnapshot || before == nil || s.Request.Options.SkipFinalSnapshot || s.working.Group.Disposable(stackgroup.KeyOf(before)) {
 		return ""
 	}
 	return provider.FinalSnapshotName(before.ResourceType, before.PhysicalID, s.Header.RunID)

@@ -17,31 +17,31 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// sentField has keyed digests of the secrets that a resource was sent, by the string with the dynamic reference. The digest of "" shows
+// sentField has keyed digests of the secrets that a resource was sent, by the path of the dynamic reference. The digest of "" shows
 // whether the key is still the same.
 const sentField = "slipwaySent"
 
 // secretDigests returns the digests of the secrets that the properties refer to now.
 func (vault Vault) secretDigests(ctx context.Context, in runstore.OperationInput, physicalID string) (map[string]string, error) {
 	values := map[string]any{}
-	EachText(in.Properties, nil, func(_ secret.Path, text string) {
+	EachText(in.Properties, nil, func(at secret.Path, text string) {
 		if !secret.HasReference(text) {
 			return
 		}
 		sent := withPinned(map[string]any{"": text}, in.Pinned)
 		resolved, err := vault.Resolvers.of(vault.Secrets, in.Root, in.Role).Resolve(ctx, secret.Where{Account: in.Account, Region: in.Region}, sent)
 		if err == nil && len(resolved.Secrets) > 0 {
-			values[text] = resolved.Value
+			values[at.Key()] = resolved.Value
 			values[""] = ""
 		}
 	})
 	digests := map[string]string{}
-	for text, value := range values {
-		digest, err := vault.Digest(ctx, runlog.StackRef{Account: in.Account, Region: in.Region}, physicalID+text, value)
+	for path, value := range values {
+		digest, err := vault.Digest(ctx, runlog.StackRef{Account: in.Account, Region: in.Region}, physicalID+path, value)
 		if err != nil {
 			return nil, err
 		}
-		digests[text] = digest
+		digests[path] = digest
 	}
 	return digests, nil
 }
@@ -90,8 +90,8 @@ func (vault Vault) withUnchanged(ctx context.Context, in runstore.OperationInput
 		same := slices.Contains(unreadable, at[0])
 		if sent, _ := secret.At(plain, at); !secret.HasReference(sent) {
 			same = sent == value && in.Attempted == nil
-		} else if was[text] != "" && was[""] == now[""] {
-			same = was[text] == now[text]
+		} else if was[at.Key()] != "" && was[""] == now[""] {
+			same = was[at.Key()] == now[at.Key()]
 		}
 		if same {
 			previous = secret.ReplaceIn(previous, at, value)

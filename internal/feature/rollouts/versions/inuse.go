@@ -1,0 +1,60 @@
+package versions
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/slipway-cdk/slipway/internal/model/restore"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
+	"github.com/slipway-cdk/slipway/pkg/diff"
+)
+
+// WithData returns the sorted restore.ID of each resource whose data an app would miss.
+func (f Family) WithData() (ids []string) {
+	for _, rec := range f {
+		for _, r := range rec.Resources {
+			if diff.Stateful(r) && !restore.MayStartEmpty(r.ResourceType) {
+				ids = append(ids, restore.ID(r))
+			}
+		}
+	}
+	return collections.SortUnique(ids)
+}
+
+func (v Version) resources() map[string]bool {
+	ids := map[string]bool{}
+	for _, snapshot := range v.Stacks {
+		for _, id := range snapshot.IDs {
+			ids[id] = true
+		}
+	}
+	return ids
+}
+
+// abandoned describes the resources with data that a revert takes out of use, although the reverted rollout has not brought them.
+// wanted has the resources of the earlier version by address, and had counts them.
+func (s Current) abandoned(wanted map[Address]string, had map[resourceKey]int) (reasons []string) {
+	if len(s.Record.Versions) == 0 || len(wanted) == 0 {
+		return nil
+	}
+	latest := s.Record.Versions[0]
+	own := latest.resources()
+	older := collections.Set(latest.Found)
+	for _, v := range s.Record.Versions[1:] {
+		maps.Copy(older, v.resources())
+	}
+	withData := collections.Set(s.Family.WithData())
+	for name, rec := range s.Family {
+		for logicalID, r := range rec.Resources {
+			id := restore.ID(r)
+			brought := !older[id] && (own[id] || len(own) == 0)
+			if at := s.address(name, logicalID); withData[id] && had[s.keyOf(id)] == 0 && !brought {
+				reasons = append(reasons, fmt.Sprintf("%s leaves %s, which is in use, for %s", at, id, cmp.Or(wanted[at], "nothing")))
+			}
+		}
+	}
+	slices.Sort(reasons)
+	return reasons
+}

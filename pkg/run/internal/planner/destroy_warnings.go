@@ -1,0 +1,39 @@
+package planner
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/diff"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
+)
+
+// warnOfDestroy names the deletes that will fail after others have succeeded, and those that make retained data unreadable.
+func warnOfDestroy(ws *workingstate.State, changes []diff.Change) (diags diag.Diagnostics) {
+	deleted := map[string]bool{}
+	for _, c := range changes {
+		deleted[c.LogicalID] = deleted[c.LogicalID] || (!c.Retain && c.Leftover == "")
+	}
+	for _, id := range slices.Sorted(maps.Keys(ws.Record.Resources)) {
+		r := ws.Record.Resources[id]
+		for _, name := range slices.Sorted(maps.Keys(r.Properties)) {
+			if _, on := resourcetype.Unprotected(r.Properties[name]); on && deleted[id] && !ws.Group.Preview && resourcetype.MayProtect(r.ResourceType, name) {
+				diags = append(diags, diag.Diagnostic{
+					Severity: diag.Warning, LogicalID: id, Path: "Properties." + name, Summary: id + " was deployed with deletion protection",
+					Detail: "its delete fails after the resources that use it are gone", Next: "Deploy it without the protection first.",
+				})
+			}
+		}
+		for _, used := range r.Dependencies {
+			if !deleted[id] && deleted[used] && diff.Stateful(r) && ws.Record.Resources[used].ResourceType == resourcetype.KMSKey {
+				diags = append(diags, diag.Diagnostic{
+					Severity: diag.Warning, LogicalID: used, Summary: "the key " + used + " is deleted, and the retained " + id + " uses it",
+					Detail: "its data can't be read without the key", Next: "Deploy the key with RemovalPolicy.RETAIN first.",
+				})
+			}
+		}
+	}
+	return diags
+}

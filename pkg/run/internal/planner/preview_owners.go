@@ -1,0 +1,203 @@
+package planner
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
+	"github.com/slipway-cdk/slipway/internal/model/parts"
+	"github.com/slipway-cdk/slipway/internal/model/physical"
+	"github.com/slipway-cdk/slipway/internal/model/slot"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
+	"github.com/slipway-cdk/slipway/internal/util/texts"
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/diff"
+	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
+	"github.com/slipway-cdk/slipway/pkg/run/request"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/schema"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// A preview owns only what it has created. It does not own a setting that it would overwrite, or a later resource of the same name.
+
+// checkPreview refuses a deploy of a preview that would change something which it does not own.
+func (c *comparison) checkPreview(ctx context.Context) error {
+	if !c.req.Options.Group.Preview {
+		return nil
+	}
+	wanted := c.wantedSlots()
+	touched := map[string]state.OldHalf{}
+	for _, change := range c.result.Changes {
+		if change.Action == diff.ActionNone {
+			continue
+		}
+		if was := c.working.Record.Resources[change.LogicalID]; was != nil {
+			touched[stackgroup.KeyOf(was)] = state.OldHalf{LogicalID: change.LogicalID, Resource: was}
+		}
+		if err := c.refuseOverwrite(ctx, change, wanted[change.LogicalID]); err != nil {
+			return err
+		}
+	}
+	for _, old := range c.pending {
+		touched[stackgroup.KeyOf(old.Resource)] = old
+	}
+	lost, err := c.lostByPreview(ctx, c.stack, touched)
+	for _, key := range lost {
+		id := touched[key].LogicalID
+		c.add(diag.Diagnostics{{
+			Severity: c.req.Options.Severity(), LogicalID: id, Summary: key + " is no longer the resource that the preview has created",
+			Next: "Run `slipway state rm " + c.stack.Name + " " + id + "`, and put the preview's name into the resource's name.",
+		}})
+	}
+	refused, err := runstore.AsDiagnostics(err)
+	c.add(refused)
+	return err
+}
+
+// refuseOverwrite reads the slots that a resource would newly fill.
+func (c *comparison) refuseOverwrite(ctx context.Context, change diff.Change, w wantedSlot) error {
+	all := slot.Of(c.stack.Region, w.Type, w.Properties)
+	t, known := c.facts.Types.Lookup(w.Type)
+	for _, s := range all {
+		if !known || s.Pending || s.Shared || s.Secret || len(s.Parts) == 0 || change.TakesOver != "" || c.ownsSlot(s) {
+			continue
+		}
+		properties, _ := slot.Without(w.Properties, slices.DeleteFunc(slices.Clone(all), func(other slot.Slot) bool { return other.Same(s) || len(other.Parts) == 0 }))
+		route, err := c.route(c.req.Options, nil, change.LogicalID, w.Type, properties)
+		if err != nil {
+			continue // checkRoutes reports it
+		}
+		described := physical.Described{Type: t, Account: c.stack.Account, Region: c.stack.Region, Properties: properties}
+		entry := &state.Resource{ResourceType: w.Type, PhysicalID: cmp.Or(described.Name(), s.Parts[0]), Properties: properties, ProvisionedBy: string(route)}
+		d := diag.Diagnostic{
+			Severity: c.req.Options.Severity(), LogicalID: change.LogicalID, Summary: "the preview would overwrite the " + s.String(),
+			Detail: "its destroy could not bring that back", Next: "Give the preview a target of its own, or leave the resource out of previews.",
+		}
+		switch _, err := c.Live.Read(ctx, c.stack.StackRef, entry, provider.Request{}); {
+		case provider.IsThrottled(err) || provider.IsUnavailable(err):
+			return err
+		case provider.KindOf(err) == provider.KindAccessDenied:
+			d.Detail = "it is not known to be unset: " + err.Error()
+			fallthrough
+		case err == nil:
+			c.add(diag.Diagnostics{d})
+		}
+	}
+	return nil
+}
+
+// ownsSlot reports whether the stack has a slot already, or its target.
+func (c *comparison) ownsSlot(s slot.Slot) bool {
+	for _, r := range c.working.Record.Resources {
+		if r.PhysicalID == s.Parts[0] || r.Attributes["Arn"] == any(s.Parts[0]) || slices.ContainsFunc(slot.Of(c.stack.Region, r.ResourceType, r.Properties), s.Same) {
+			return true
+		}
+	}
+	return false
+}
+
+// lostByPreview returns the sorted keys of those resources that another stack owns now, or that somebody has created anew. Only a custom
+// name can come back in that way.
+func (planner Planner) lostByPreview(ctx context.Context, s request.Stack, resources map[string]state.OldHalf) (lost []string, _ error) {
+	named := maps.Clone(resources)
+	maps.DeleteFunc(named, func(_ string, old state.OldHalf) bool {
+		t, _ := schema.Lookup(old.Resource.ResourceType)
+		_, name := diff.FixedName(t, old.Resource.Properties)
+		return name == "" || slot.Occupies(t.Name)
+	})
+	unclaimed := maps.Clone(named)
+	if err := planner.dropTakenOver(ctx, s, unclaimed); err != nil {
+		return nil, err
+	}
+	for _, key := range slices.Sorted(maps.Keys(named)) {
+		r := unclaimed[key].Resource
+		if r == nil {
+			lost = append(lost, key)
+			continue
+		}
+		live, err := planner.Live.Read(ctx, s.StackRef, r, provider.Request{Preview: true})
+		switch {
+		case provider.IsThrottled(err) || provider.IsUnavailable(err):
+			return nil, err
+		case err == nil && !stackgroup.SameInstance(r, live.Attributes, live.Mark):
+			lost = append(lost, key)
+		}
+	}
+	return lost, nil
+}
+
+// spareForeign keeps the destroy of a preview from deleting what is not its own, and the parts of that.
+func (planner Planner) spareForeign(ctx context.Context, s request.Stack, ws *workingstate.State, p *Stack) (diag.Diagnostics, error) {
+	if !ws.Group.Preview {
+		return nil, nil
+	}
+	all := map[string]state.OldHalf{}
+	for _, old := range ws.AllUnused() {
+		if !strings.HasSuffix(old.LogicalID, logsSuffix) {
+			all[stackgroup.KeyOf(old.Resource)] = state.OldHalf{LogicalID: old.LogicalID, Resource: old.Resource}
+		}
+	}
+	for id, r := range ws.Record.Resources {
+		all[stackgroup.KeyOf(r)] = state.OldHalf{LogicalID: id, Resource: r}
+	}
+	lost, err := planner.lostByPreview(ctx, s, all)
+	if err != nil {
+		return runstore.AsDiagnostics(err)
+	}
+	spared := sharedSettings(ws.Record)
+	for ids := collections.Map(lost, func(key string) string { return all[key].LogicalID }); len(ids) > 0; ids = ids[1:] {
+		if !spared[ids[0]] {
+			spared[ids[0]] = true
+			ids = append(ids, parts.Of(ws.Record.Resources, ids[0])...)
+		}
+	}
+	var warnings diag.Diagnostics
+	for i, op := range p.file.Plan.Operations {
+		if spared[strings.TrimSuffix(op.LogicalID, logsSuffix)] {
+			p.file.Plan.Operations[i].Action = plan.ActionForget
+			p.file.Plan.Operations[i].Retain = true
+			warnings = append(warnings, diag.Diagnostic{
+				Severity: diag.Warning, LogicalID: op.LogicalID, Summary: op.PhysicalID + " stays in AWS", Detail: "something outside the preview has or uses it now",
+			})
+		}
+	}
+	for i, change := range p.View.Changes {
+		if spared[strings.TrimSuffix(change.LogicalID, logsSuffix)] {
+			p.View.Changes[i].Retain = true
+			p.View.Changes[i].HeldBy = "another owner"
+		}
+	}
+	return warnings, nil
+}
+
+// blamePreviews adds to each error the preview whose stack or resource is in the way. A failed read only costs that advice.
+func (planner Planner) blamePreviews(ctx context.Context, req request.Request, diags diag.Diagnostics) {
+	if !diags.HasErrors() {
+		return
+	}
+	groups, _ := planner.groups().Read(ctx)
+	for _, g := range groups.Sorted() {
+		for i, d := range diags {
+			if g.Preview && g.Name != req.Options.Group.Name && d.Severity == diag.Error && !strings.Contains(d.Next, "--group "+g.Name) &&
+				slices.ContainsFunc(g.Stacks, func(e stackgroup.Entry) bool { return e.Name != d.Stack && planner.causes(ctx, e.StackRef, d) }) {
+				diags[i].Next = texts.JoinNonEmpty(" ", "Preview "+g.Name+" is in the way, and `slipway destroy --group "+g.Name+"` removes it.", d.Next)
+			}
+		}
+	}
+}
+
+func (planner Planner) causes(ctx context.Context, stack runlog.StackRef, d diag.Diagnostic) bool {
+	key, _, taken := strings.Cut(d.Detail, " already exists")
+	if !taken {
+		return slices.Contains(strings.FieldsFunc(d.Summary+" "+d.Detail, func(r rune) bool { return strings.ContainsRune(" ,./~()", r) }), stack.Name)
+	}
+	found, _ := stackgroup.Inspect(ctx, planner.States, []runlog.StackRef{stack})
+	return found[0].Member.Created[key]
+}
