@@ -103,6 +103,9 @@ caller policy from its users, groups and roles first.`,
 			if f.Assets && (f.Destroy || global.Local) {
 				return usage("--assets creates storage in AWS, so it can't be combined with --destroy or --local", "")
 			}
+			if f.BucketOnly && f.Destroy {
+				return usage("--destroy never deletes the state bucket", "Leave out --bucket-only to remove a control plane.")
+			}
 			if f.BucketOnly && global.Local {
 				return usage("--bucket-only creates a bucket in AWS, so it can't be combined with --local", "The simulated AWS needs no state bucket.")
 			}

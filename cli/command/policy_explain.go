@@ -105,8 +105,11 @@ func explanationOf(policy admission.Policy, ask admission.Ask) views.Explanation
 		}
 		doc.Allowed = true
 		doc.Rule = i + 1
-		if a := rule.Approval; a != nil && policyfile.Changes(doc.Command) {
+	}
+	for _, a := range policy.Approvals(ask) {
+		if policyfile.Changes(doc.Command) {
 			doc.Approval = &views.ExplainedApproval{By: a.By, When: a.When}
+			doc.Approvals = append(doc.Approvals, *doc.Approval)
 		}
 	}
 	if role, _ := policy.Decide(ask); role != nil {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
@@ -49,7 +50,9 @@ type ExplanationDocument struct {
 	Rule int `json:"rule,omitempty"`
 	// Role is the ARN of the execution role. If it is empty, the control plane's Lambda functions use their own permissions.
 	Role string `json:"role,omitempty"`
-	// Approval is the approval that the matching admission rule requires.
+	// Approvals are all the approvals that the request needs.
+	Approvals []ExplainedApproval `json:"approvals,omitempty"`
+	// Approval is the last of them.
 	Approval *ExplainedApproval `json:"approval,omitempty"`
 	Rules    []ExplainedRule    `json:"rules"`
 }
@@ -99,4 +102,7 @@ func (s *Streams) Explanation(d ExplanationDocument) {
 		}
 	}
 	s.Text("  approval: %s", approval)
+	for _, a := range d.Approvals[:max(len(d.Approvals)-1, 0)] {
+		s.Text("  and by %s, for every %s", strings.Join(a.By, " or "), texts.JoinNonEmpty(" ", strings.Join(a.When, " or "), "change"))
+	}
 }

@@ -359,7 +359,8 @@ func (a *uploadAdmission) request(ctx context.Context, asm *assembly.Assembly, s
 		if no != nil {
 			denied = append(denied, *no)
 		}
-		roles[s.ID], approvals[i] = rule.role(ask).assumedBy(ask.Who), rule.Approval.toRequest()
+		roles[s.ID] = rule.role(ask).assumedBy(ask.Who)
+		approvals[i] = toRequest(a.policy.Approvals(ask)...)
 		if i < maxAuditedStacks {
 			a.audit.Stacks = append(a.audit.Stacks, runlog.AuditedStack{StackRef: ask.Stack, Role: cmp.Or(roles[s.ID], &run.Role{}).ARN})
 		}

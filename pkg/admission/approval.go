@@ -3,11 +3,16 @@ package admission
 import (
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/core/approval"
+	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
 	"github.com/slipway-cdk/slipway/internal/util/userfile"
+	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
 )
 
@@ -65,14 +70,42 @@ func (a Approval) ttl() time.Duration {
 	return life
 }
 
-// toRequest converts a rule's approval settings to the struct that the deploy engine stores with a run. It returns nil if a is nil.
-func (a *Approval) toRequest() *request.Approval {
-	if a == nil {
+// Approvals returns the approvals that an allowed request needs: that of the rule which allows it, and those of the earlier rules that
+// would allow it without its options and its role. Asking for more thus never means less review.
+func (p Policy) Approvals(a Ask) (needed []*Approval) {
+	deciding := slices.Index(p.Explain(a), "")
+	a.Role = ""
+	a.Options = run.Options{Group: stackgroup.Spec{Preview: a.Options.Group.Preview}}
+	for i, reason := range p.Explain(a)[:deciding+1] {
+		if reason == "" && p.Rules[i].Approval != nil {
+			needed = append(needed, p.Rules[i].Approval)
+		}
+	}
+	return needed
+}
+
+// toRequest returns what makes the deploy engine wait if any of the approvals is due, or nil if there is none.
+func toRequest(approvals ...*Approval) *request.Approval {
+	if len(approvals) == 0 {
 		return nil
 	}
-	return &request.Approval{
-		Destructive: slices.Contains(a.When, WhenDestructive), Broadening: slices.Contains(a.When, WhenBroadening), Seconds: int(a.ttl().Seconds()),
+	merged := &request.Approval{Seconds: math.MaxInt}
+	always := slices.ContainsFunc(approvals, func(a *Approval) bool { return len(a.When) == 0 })
+	for _, a := range approvals {
+		merged.Destructive = !always && (merged.Destructive || slices.Contains(a.When, WhenDestructive))
+		merged.Broadening = !always && (merged.Broadening || slices.Contains(a.When, WhenBroadening))
+		merged.Seconds = min(merged.Seconds, int(a.ttl().Seconds()))
 	}
+	return merged
+}
+
+// dueFor returns those of the approvals that a stack's plans need. Without such a one, as for a state command, it returns all.
+func dueFor(approvals []*Approval, plans []plan.StackView) []*Approval {
+	due := slices.DeleteFunc(slices.Clone(approvals), func(a *Approval) bool { return !approval.IsDue(*toRequest(a), plans) })
+	if len(due) == 0 || len(plans) == 0 {
+		return approvals
+	}
+	return due
 }
 
 // isRequester reports whether an approver is the same principal that requested the run. The ID of a role session has the form

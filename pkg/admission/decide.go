@@ -108,7 +108,7 @@ func (a Ask) conditions() []condition {
 }
 
 // Explain returns one string per rule: the first reason why the rule does not allow the request, or "" if the rule allows it. The first
-// rule that allows a request determines the execution role and the approval requirement.
+// rule that allows a request determines the execution role.
 func (p Policy) Explain(a Ask) []string {
 	reasons := make([]string, len(p.Rules))
 	conditions := a.conditions()

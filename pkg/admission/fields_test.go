@@ -49,7 +49,7 @@ var harmlessFields = map[string]string{
 		tasks.RestoreInput: stack
 		tasks.Move: from to account region`,
 	"a rule must allow a preview, its life and the destroy of each pruned stack, and the rest only selects or refuses": `request.Options: group context
-		stackgroup.Spec: name preview seconds prune change ifExpired
+		stackgroup.Spec: name preview seconds prune pruneLater change ifExpired
 		stackview.Query: group`,
 	"the rules of the run that it names decide": `admission.Submission: run decision
 		approval.Decision: verdict comment`,
@@ -66,7 +66,7 @@ var harmlessFields = map[string]string{
 		approval.Decision: digest
 		plan.Policy: name cel
 		tasks.DriftInput: skipAbsent approved
-		tasks.RefactorInput: only`,
+		tasks.RefactorInput: only context`,
 	"the caller's template could do the same, and the plan shows it": `admission.Submission: parameters
 		admission.Options: parameters strict ignoreErrors
 		request.Options: tags stackNameTag disableValidation relaxVpcRoutes allowHandlerChange`,

@@ -80,7 +80,7 @@ func (a *uploadAdmission) admitGroup(ctx context.Context, req *run.Request) erro
 			refused = append(refused, *no)
 		case s.Part.Pruned:
 			s.Role = rule.role(deploy.forStack(*s)).assumedBy(deploy.Who)
-			s.Approval = rule.Approval.toRequest()
+			s.Approval = toRequest(a.policy.Approvals(deploy.forStack(*s))...)
 		case group.Preview:
 			s.Part.Limit = &stackgroup.Limit{Stacks: rule.Stacks, Accounts: rule.Accounts, Max: rule.Previews.MaxCount}
 			if len(rule.Accounts) == 0 {

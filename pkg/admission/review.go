@@ -45,9 +45,9 @@ func (a *uploadAdmission) review(ctx context.Context, sub Submission) (approval.
 	if err != nil {
 		return approval.Request{}, fmt.Errorf("reading the header of run %s: %w", sub.Run, err)
 	}
-	var mine []runlog.StackRef
+	var mine, completed []runlog.StackRef
 	asked, err := approval.Update(ctx, engine.Objects, sub.Run, func(asked approval.Request) (_ []runlog.Review, err error) {
-		if mine, err = a.reviewable(req, asked); err != nil {
+		if mine, completed, err = a.reviewable(req, asked); err != nil {
 			return nil, err
 		}
 		review := runlog.Review{
@@ -69,6 +69,9 @@ func (a *uploadAdmission) review(ctx context.Context, sub Submission) (approval.
 		case review.Approved && decision.Digest != "" && decision.Digest != digestOf(sub.Run, mine):
 			return nil, rejection("the approval is not for the plan that you would approve now", "the admission policy has changed which stacks you may review",
 				"Read the plan again, and then decide.")
+		}
+		if review.Approved {
+			review.Stacks = slices.DeleteFunc(review.Stacks, func(s runlog.StackRef) bool { return !slices.Contains(completed, s) })
 		}
 		return []runlog.Review{review}, nil
 	})
@@ -93,8 +96,8 @@ func digestOf(runID string, stacks []runlog.StackRef) string {
 }
 
 // reviewable returns the stacks that the caller may review. It uses the current policy, so that an approver who has been removed from the
-// policy can't approve runs that were already waiting.
-func (a *uploadAdmission) reviewable(req run.Request, asked approval.Request) (mine []runlog.StackRef, err error) {
+// policy can't approve runs that were already waiting. completed has those that need nobody else after this caller.
+func (a *uploadAdmission) reviewable(req run.Request, asked approval.Request) (mine, completed []runlog.StackRef, err error) {
 	from, _ := parseUploadKey(req.From) // an error can be ignored, because an invalid key yields a caller that no rule matches
 	me := a.uploadKey.who.Principal
 	why := "it needs no approval"
@@ -103,22 +106,33 @@ func (a *uploadAdmission) reviewable(req run.Request, asked approval.Request) (m
 		if slices.ContainsFunc(req.Stacks, func(other run.StackRequest) bool { return other.StackRef == s && other.Part.Pruned }) {
 			ask.Command = runlog.CommandDestroy
 		}
-		rule, no := a.policy.ruleFor(ask)
+		due := dueFor(a.policy.Approvals(ask), planrisk.Family(asked.Plans, s))
+		gives := func(who string) func(*Approval) bool {
+			return func(needed *Approval) bool {
+				return matches(needed.By, who) && !needed.isRequester(who, from.who.Principal)
+			}
+		}
 		switch {
-		case no != nil || rule.Approval == nil:
+		case len(due) == 0:
 			why = "the admission policy has changed since the run was admitted, so the run has to be cancelled and started again"
-		case !matches(rule.Approval.By, me):
+		case !slices.ContainsFunc(due, func(needed *Approval) bool { return matches(needed.By, me) }):
 			why = "the admission policy does not name " + me + " as an approver of stack " + s.Name
-		case rule.Approval.isRequester(me, from.who.Principal):
+		case !slices.ContainsFunc(due, gives(me)):
 			why = "you requested it, or another session of your role did"
 		default:
 			mine = append(mine, s)
+			for _, earlier := range asked.Reviews {
+				due = slices.DeleteFunc(due, gives(earlier.Principal))
+			}
+			if len(slices.DeleteFunc(due, gives(me))) == 0 {
+				completed = append(completed, s)
+			}
 		}
 	}
 	// A command that edits the state shows its changes as one document (asked.Task.Body), which can't be split by stack. The reviewer of such
 	// a command must therefore be allowed to review all of its stacks.
 	if len(mine) == 0 || len(asked.Task.Body) > 0 && len(mine) < len(asked.Stacks) {
-		return nil, rejection("you may not review run "+req.RunID, why, "Ask an approver whom the admission policy names.")
+		return nil, nil, rejection("you may not review run "+req.RunID, why, "Ask an approver whom the admission policy names.")
 	}
-	return mine, nil
+	return mine, completed, nil
 }

@@ -263,3 +263,17 @@ func TestAnApprovedRunSurvivesAFailureOfEachWrite(t *testing.T) {
 		})
 	}
 }
+
+func TestAnOptionAddsTheApprovalOfTheRuleThatAllowsIt(t *testing.T) {
+	const policy = `{"version": 1, "rules": [{"principals": ["*"], "stacks": ["*"], "approval": {"by": ["AROAOPS:*"]}},
+		{"principals": ["*"], "stacks": ["*"], "options": ["*"], "approval": {"by": ["AIDAADMIN"]}}]}`
+	inCompany(t, 1000, policy, func(c *company) {
+		id := c.request(ann, "web", two("one"), run.Submission{Command: runlog.CommandDeploy, Options: run.Options{Replace: true}})
+		c.waiting(id)
+		must(c.review(admin, id, approval.Approve))(c)
+		time.Sleep(time.Hour)
+		c.waiting(id)
+		must(c.review(olivia, id, approval.Approve))(c)
+		c.succeeds(id)
+	})
+}

@@ -39,7 +39,7 @@ func (e *Engine) approvePlans(ctx context.Context, h *runlog.Header, req request
 		return nil, err
 	}
 	asked := e.newApproval(req, func(s request.Stack) bool {
-		return planner.NeedsApproval(*s.Approval, planrisk.Family(first.Views, s.StackRef))
+		return approval.IsDue(*s.Approval, planrisk.Family(first.Views, s.StackRef))
 	})
 	asked.Plans = first.Views
 	if why := (planfile.File{Plan: first.Views}).CheckFresh(now.Views); why != nil {

@@ -10,7 +10,9 @@ import (
 	"slices"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/core/planrisk"
 	"github.com/slipway-cdk/slipway/internal/model/layout"
+	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/plan"
@@ -134,4 +136,13 @@ func write(ctx context.Context, objects objectstore.Store, runID string, r Reque
 		return fmt.Errorf("writing the approval of run %s: %w", runID, err)
 	}
 	return nil
+}
+
+// IsDue reports whether an admission rule demands an approval for the plans of a stack and its nested stacks. An import always needs one.
+func IsDue(rule request.Approval, views []plan.StackView) bool {
+	risks := planrisk.Of(views)
+	imports := slices.ContainsFunc(views, func(v plan.StackView) bool {
+		return slices.ContainsFunc(v.Changes, func(c diff.Change) bool { return c.Imported != "" })
+	})
+	return imports || (!rule.Destructive && !rule.Broadening) || (rule.Destructive && risks.MayDestroy()) || (rule.Broadening && risks.MayBroaden())
 }

@@ -9,55 +9,18 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// bypassWarnings warns if a caller could avoid the approval that rule i requires, by using another rule that requires none. The first rule
-// that allows a request decides, so there are two ways:
-//   - An earlier rule allows some of the same requests.
-//   - A later rule allows an option or a role that rule i does not, so a request that uses it skips rule i.
+// bypassWarnings warns if an earlier rule without an approval allows some of the requests for which rule i requires one.
 func bypassWarnings(p admission.Policy, i int, own string) (found diag.Diagnostics) {
 	strict := p.Rules[i]
-	if strict.Approval == nil {
-		return nil
-	}
-	for j, lax := range p.Rules {
-		if lax.Approval != nil || (lax.Previews == nil) != (strict.Previews == nil) || !rulesOverlap(strict, lax, own) {
-			continue
-		}
-		name := RuleName(p, i)
-		other := RuleName(p, j)
-		if j < i {
-			found = append(found, warning(other+" shadows the approval of "+name,
+	for j, lax := range p.Rules[:i] {
+		if strict.Approval != nil && lax.Approval == nil && (lax.Previews == nil) == (strict.Previews == nil) && rulesOverlap(strict, lax, own) {
+			other := RuleName(p, j)
+			found = append(found, warning(other+" shadows the approval of "+RuleName(p, i),
 				"the first rule that allows a request decides, so a request that both rules allow needs no approval",
 				"Narrow or remove "+other+", unless it is an intended exception."))
-		} else if extra := allowedOnlyBy(lax, strict); extra != "" {
-			found = append(found, warning(other+" lets callers avoid the approval of "+name,
-				"only the rule without an approval allows "+extra+", so it decides such a request", "Narrow or remove "+other+"."))
 		}
 	}
 	return found
-}
-
-// allowedOnlyBy describes an option or a role that rule a allows and rule b does not, or returns "".
-func allowedOnlyBy(a, b admission.Rule) string {
-	for _, option := range a.Options {
-		switch {
-		case slices.Contains(b.Options, "*") || slices.Contains(b.Options, option):
-		case option == "*":
-			return "every option"
-		default:
-			return "the option " + option
-		}
-	}
-	for _, role := range a.Roles {
-		if !slices.ContainsFunc(b.Roles, func(r admission.Role) bool { return r.ARN == role.ARN }) && mayDeployTo(b, accountOf(role.ARN)) {
-			return "the role " + role.ARN
-		}
-	}
-	return ""
-}
-
-// mayDeployTo reports whether an admission rule lists an execution role in the given account. It is also true if the rule lists no roles.
-func mayDeployTo(r admission.Rule, account string) bool {
-	return len(r.Roles) == 0 || slices.ContainsFunc(r.Roles, func(role admission.Role) bool { return accountOf(role.ARN) == account })
 }
 
 // rulesOverlap reports whether both rules allow some request that changes a stack.

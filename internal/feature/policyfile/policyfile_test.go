@@ -27,8 +27,8 @@ func TestCheckFindsErrorsAndLikelyMistakes(t *testing.T) {
 	}{
 		{name: "an approval alone", rules: prod},
 		{name: "the first policy before it", rules: first + "," + prod, says: "rule 1 shadows the approval of rule 2"},
-		{name: "the first policy after it", rules: prod + "," + first, says: "rule 2 lets callers avoid the approval of rule 1"},
-		{name: "a later rule with another role", rules: with(prod, `"options": ["*"]`) + "," + first, says: "the role arn:"},
+		{name: "the first policy after it", rules: prod + "," + first},
+		{name: "a later rule with another role", rules: with(prod, `"options": ["*"]`) + "," + first},
 		{name: "a later rule that allows no more", rules: prod + `, {"principals": ["*"], "stacks": ["*"]}`},
 		{name: "patterns that meet", rules: `{"principals": ["AROADEV:ann"], "stacks": ["web-*"]},` + prod, says: "shadows"},
 		{name: "other stacks", rules: `{"principals": ["*"], "stacks": ["*-dev"]},` + prod},

@@ -51,7 +51,8 @@ func BucketRegion(ctx context.Context, client API, bucket, owner string) (string
 		}
 		return "", fmt.Errorf("finding the region of bucket %s: the response does not name it", bucket)
 	}
-	if response, ok := errors.AsType[*smithyhttp.ResponseError](err); ok && response.HTTPStatusCode() == http.StatusMovedPermanently {
+	// Where an opt-in region is involved, S3 reports the wrong region with 400 (aws/aws-cli#9113).
+	if response, ok := errors.AsType[*smithyhttp.ResponseError](err); ok && slices.Contains([]int{http.StatusMovedPermanently, http.StatusBadRequest}, response.HTTPStatusCode()) {
 		if region := response.Response.Header.Get("X-Amz-Bucket-Region"); region != "" {
 			return region, nil
 		}

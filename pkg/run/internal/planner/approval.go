@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"github.com/slipway-cdk/slipway/internal/core/approval"
-	"github.com/slipway-cdk/slipway/internal/core/planrisk"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/plan"
@@ -23,12 +22,6 @@ type Unapproved struct {
 }
 
 func (*Unapproved) Error() string { return "the plan needs an approval" }
-
-// NeedsApproval reports whether an admission rule demands an approval for the plans of a stack and its nested stacks.
-func NeedsApproval(rule request.Approval, views []plan.StackView) bool {
-	risks := planrisk.Of(views)
-	return !rule.Destructive && !rule.Broadening || rule.Destructive && risks.MayDestroy() || rule.Broadening && risks.MayBroaden()
-}
 
 // checkApproved is checkShown under an admission rule's approval. A stack that an approver has seen is held to the plan that was
 // approved. Any other stack is judged by the rule again, and the error is *Unapproved if it needs an approval now.
@@ -52,7 +45,7 @@ func (planner Planner) checkApproved(ctx context.Context, h runlog.Header, req r
 	refused, err := planner.checkShown(ctx, h, req, p)
 	view := p.View
 	view.Changes = slices.DeleteFunc(slices.Clone(view.Changes), func(c diff.Change) bool { return slices.Contains(p.ownLeftovers, c.Leftover) })
-	if err != nil || approvedIn != "" || !NeedsApproval(*s.Approval, []plan.StackView{view}) {
+	if err != nil || approvedIn != "" || !approval.IsDue(*s.Approval, []plan.StackView{view}) {
 		return refused, err
 	}
 	if refused != nil && s.ExpectedState != nil { // a rollout's own approvers have seen another plan
