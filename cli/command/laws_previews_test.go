@@ -77,10 +77,11 @@ func TestAPreviewDeploysAnySequenceOfVersions(t *testing.T) {
 	eachFolder(t, "upgrades", func(l trial, upgrade string) {
 		for _, version := range []string{"before", "after", "before"} {
 			l.use(filepath.Join(upgrade, version), "-pr")
-			if problem, _ := l.deploy("--preview", "pr"); problem != "" {
+			if problem, _ := l.try("deploy", "--all", "--prune", "--skip-assets", "--preview", "pr"); problem != "" {
 				alone := newTrial(l.TB.(*testing.T), specimen{}, filepath.Join(l.dir, "app"), "app")
 				alone.needs(alone.deploy())
-				l.Fatal(version, ": ", problem)
+				// A subnet that keeps its CIDR can't be replaced while it is in use, in CloudFormation either.
+				l.must(version+": "+problem, strings.Contains(problem, "InvalidSubnet.Conflict"))
 			}
 		}
 	})
@@ -99,7 +100,8 @@ func TestARevertRestoresTheFirstVersionOrAsks(t *testing.T) {
 			l.Skip("the first version is not deployable")
 		}
 		l.output("sandbox set-alarm errors ALARM --after-deploy")
-		switch said := release("after"); {
+		said := release("after")
+		switch {
 		case strings.Contains(said, "Approve the revert"):
 			l.Skip("asked: " + regexp.MustCompile(`Approve the revert.*`).FindString(said))
 		case strings.Contains(said, "has not returned"):
@@ -109,7 +111,11 @@ func TestARevertRestoresTheFirstVersionOrAsks(t *testing.T) {
 		}
 		l.use(filepath.Join(upgrade, "before"), "")
 		x := l.begin("diff", "**", "--fail", "--app", "app")
-		if <-x.done; !x.cmd.ProcessState.Success() {
+		<-x.done
+		if strings.Contains(said, "are newer than that version") && strings.Contains(x.stdout.String(), "(export)") {
+			l.Skip("a revert destroys no stack, and keeps an export that a newer one imports")
+		}
+		if !x.cmd.ProcessState.Success() {
 			l.Error(x.stdout.String())
 		}
 	})

@@ -1,6 +1,7 @@
 package sandbox
 
 import (
+	"cmp"
 	"database/sql"
 )
 
@@ -122,7 +123,14 @@ func (d *deletion) cascade() error {
 				}
 			case rel.outlives[kind] || rel.outlives[referenceKind{d.o.typeName, dep.typeName, dep.path}]:
 			case rel.blocksDeletion(kind, dep.required):
-				d.blocking = append(d.blocking, dep)
+				user, err := byID(d.o.tx, dep.id)
+				if err != nil {
+					return err
+				}
+				// A name such as that of a data source means something only within its API.
+				if api := getString(row.model, "ApiId"); api == "" || cmp.Or(getString(user.model, "ApiId"), api) == api {
+					d.blocking = append(d.blocking, dep)
+				}
 			}
 		}
 	}
