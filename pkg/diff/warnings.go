@@ -1,6 +1,7 @@
 package diff
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"slices"
@@ -85,7 +86,7 @@ func resent(c Change, desired map[string]any) (names []string) {
 	}
 	for _, r := range resourcetype.Resends {
 		if slices.Contains(strings.Fields(r.Types), strings.TrimPrefix(c.Type, "AWS::")) &&
-			slices.ContainsFunc(strings.Fields(r.When+" "+r.Sends), func(name string) bool { return changed[name] }) {
+			slices.ContainsFunc(strings.Fields(cmp.Or(r.When, r.Sends)), func(name string) bool { return changed[name] }) {
 			names = append(names, strings.Fields(r.Sends)...)
 		}
 	}

@@ -16,7 +16,7 @@ func (u update) dropStale(baseline, live map[string]any, drifted []string) (unkn
 		was := t.normalize(path, u.sentBefore[name])
 		is := t.normalize(path, u.sent[name])
 		now := t.normalize(path, live[name])
-		if text(was) == text(is) || now == nil || redacted(now) || (is == nil && (off(now) || resourcetype.Of(u.ResourceType).Kept(name))) {
+		if text(was) == text(is) || now == nil || redacted(now) || (is == nil && resourcetype.Of(u.ResourceType).Kept(name)) {
 			continue
 		}
 		asBefore := t.same(name, u.ObservedProperties[name], live[name]) || (was != nil && covers(was, now))

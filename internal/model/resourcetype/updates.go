@@ -7,7 +7,7 @@ type Replacing struct {
 	Open string
 	// Linked has the groups of properties that express one setting, so that AWS derives one from another.
 	Linked []string
-	// Derived has the properties that a read computes or that identify the resource. They are never sent back.
+	// Derived has the properties that a read computes or lacks, or that identify the resource. They are never sent back.
 	Derived string
 }
 
@@ -26,7 +26,7 @@ var replacing = map[string]Replacing{
 	"AWS::AppSync::FunctionConfiguration": appSyncCode,
 	"AWS::AppSync::GraphQLApi":            {},
 	"AWS::AppSync::Resolver":              appSyncCode,
-	"AWS::CloudFront::Distribution":       {Open: "DistributionConfig", Linked: []string{"Aliases CNAMEs", "Origins CustomOrigin S3Origin"}, Derived: "ConnectionMode"},
+	"AWS::CloudFront::Distribution":       {Open: "DistributionConfig", Linked: []string{"Aliases CNAMEs", "Origins CustomOrigin S3Origin"}, Derived: "CNAMEs ConnectionMode CustomOrigin S3Origin"},
 	"AWS::CloudFront::Function":           {Derived: "AutoPublish FunctionMetadata"},
 	"AWS::CloudWatch::Alarm":              {},
 	"AWS::Cognito::IdentityPool":          {},
@@ -34,6 +34,7 @@ var replacing = map[string]Replacing{
 	"AWS::Cognito::IdentityPoolRoleAttachment": {},
 	"AWS::Cognito::UserPool": {Open: "LambdaConfig Policies", Linked: []string{
 		"EmailVerificationMessage EmailVerificationSubject SmsVerificationMessage VerificationMessageTemplate", "PreTokenGeneration PreTokenGenerationConfig",
+		"EnabledMfas MfaConfiguration",
 	}},
 	"AWS::Cognito::UserPoolClient": {Linked: []string{
 		"TokenValidityUnits AccessTokenValidity", "TokenValidityUnits IdTokenValidity", "TokenValidityUnits RefreshTokenValidity",
@@ -63,7 +64,7 @@ func ReplacingOf(typeName string) (Replacing, bool) {
 type Resend struct {
 	// Types lacks the prefix "AWS::". It and the next two fields are lists of names, separated by spaces.
 	Types string
-	// When has the properties that cause it, besides those in Sends. It is "*" for all but the tags.
+	// When has the properties that cause it. It is "*" for all but the tags, and "" for those in Sends.
 	When, Sends string
 	Reason      string
 }
@@ -72,11 +73,12 @@ type Resend struct {
 var Resends = []Resend{
 	{"ApiGateway::Method", "MethodResponses RequestParameters", "Integration", "The integration maps the parameters and responses, and is put again with them."},
 	{"DocDB::DBCluster", "MasterUserPassword", "ManageMasterUserPassword", "A cluster can't have both a password from the template and a managed one."},
-	{"EC2::LaunchTemplate", "VersionDescription", "LaunchTemplateData", "A new version has the template's data."},
+	{"EC2::LaunchTemplate", "", "LaunchTemplateData VersionDescription", "A new version has the template's data and description."},
 	{"EC2::VPNGatewayRoutePropagation", "VpnGatewayId", "RouteTableIds", "Another gateway gets all of the template's route tables."},
 	{"ElasticLoadBalancingV2::ListenerRule", "Transforms", "Conditions", "No source says that the API takes transforms without conditions or actions."},
 	{"Glue::Job", "*", "AllocatedCapacity MaxCapacity", "A read computes the capacity from the workers, and an update refuses both together."},
 	{"IAM::Policy", "PolicyName Groups Roles Users", "PolicyDocument", "Each principal gets the template's document."},
+	{"IAM::Policy", "PolicyName", "Groups Roles Users", "A policy with another name is a new one, which the template's principals get."},
 	{"IAM::UserToGroupAddition", "GroupName", "Users", "Another group gets all of the template's users."},
 	{"KMS::Key", "RotationPeriodInDays", "EnableKeyRotation", "The call that sets the rotation period also enables the rotation."},
 	{"Pipes::Pipe", "*", "RoleArn", "Every update requires the role."},
@@ -84,4 +86,5 @@ var Resends = []Resend{
 	{"Pipes::Pipe", "", "Target TargetParameters", "A target is sent together with its parameters."},
 	{"RDS::DBCluster RDS::DBInstance", "", "AllocatedStorage Iops StorageThroughput StorageType", "RDS takes the settings of the storage only together."},
 	{"StepFunctions::StateMachine", "EncryptionConfiguration LoggingConfiguration TracingConfiguration", "RoleArn", "An update requires the definition or the role."},
+	{"StepFunctions::StateMachine", "EncryptionConfiguration", "Definition DefinitionS3Location DefinitionString", "A new key requires the definition."},
 }

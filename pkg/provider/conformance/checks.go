@@ -459,7 +459,11 @@ func (l *life) checkCalls() error {
 	if _, err := l.runStep(l.provider().Delete, l.removal(l.c.Type, r)); err != nil {
 		return err
 	}
-	return count("the deletion", l.c.Calls.Delete)
+	limit := l.c.Calls.Delete
+	if resourcetype.Of(l.c.Type).Lingers { // A read confirms that its name is free.
+		limit++
+	}
+	return count("the deletion", limit)
 }
 
 func notApplied(err error) bool {

@@ -22,7 +22,8 @@ func (a *audit) checkStaleRead(name string, before *state.Resource) {
 	drift.AfterUpdate(before, &stale, []string{}, nil)
 	subject := drift.Subject{Resource: &stale}
 	found, _ := subject.Compare(a.entry.ObservedProperties)
-	if !slices.Contains(drift.Properties(found), name) {
+	kept := stale.Properties[name] == nil && resourcetype.Of(a.c.Type).Kept(name) // A deploy does not reset it.
+	if kept || !slices.Contains(drift.Properties(found), name) {
 		return
 	}
 	restored := subject.Revert(a.entry.ObservedProperties, []string{name}).Desired[name]

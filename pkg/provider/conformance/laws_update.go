@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/provider"
@@ -173,6 +174,11 @@ func removes(was, is any) bool {
 // checkOutsideChanges first changes every property outside the template, as somebody might in the AWS console. An update of one property
 // must then leave the others as they are. The delete must not detach anything that the template does not have.
 func (a *audit) checkOutsideChanges() error {
+	// A change of a property that identifies the resource would make another one.
+	rules, _ := resourcetype.ReplacingOf(a.c.Type)
+	defer func(all map[string]any) { a.c.Change = all }(a.c.Change)
+	a.c.Change = collections.Omit(a.c.Change, strings.Fields(rules.Derived)...)
+	bound := slices.DeleteFunc(slices.Collect(maps.Keys(a.c.Change)), func(name string) bool { return exempt(onlyWhatChanged, a.c.Type, name) })
 	declared := a.resource()
 	outside := declared
 	outside.properties = maps.Clone(declared.properties)
@@ -188,7 +194,7 @@ func (a *audit) checkOutsideChanges() error {
 	}
 	a.all = append(a.all, outside)
 	for _, name := range a.c.singlyChangeable() {
-		if len(a.c.Change) < 2 {
+		if len(bound) < 2 {
 			break
 		}
 		previous := declared

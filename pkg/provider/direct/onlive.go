@@ -17,7 +17,7 @@ import (
 func (m *machine[C]) onLive(ctx context.Context, c *Call[C], f Facet[C]) (*Call[C], error) {
 	rules, replaces := resourcetype.ReplacingOf(c.Type)
 	keeps := slices.ContainsFunc(f.Properties, func(name string) bool { return !c.Changed(name) || listed(rules.Open, name) })
-	if !replaces || !keeps || !f.Created || c.Creating() || c.UpdatePolicy != nil { // Under an UpdatePolicy, CodeDeploy changes the live values.
+	if !replaces || !keeps || c.Creating() || c.UpdatePolicy != nil { // Under an UpdatePolicy, CodeDeploy changes the live values.
 		return c, nil
 	}
 	reading := *c
@@ -61,7 +61,7 @@ func (o overlay) object(path []string, was, is, live map[string]any) map[string]
 	for name, now := range live {
 		at := append(slices.Clip(path), name)
 		switch {
-		case blank(now), listed(o.Derived, name), o.followsAnother(name, was, is, live):
+		case blank(now), listed(o.Derived, name), o.followsAnother(name, was, is):
 		case listed(o.Open, name):
 			if fields := o.object(at, Filled(was[name], nil), Filled(is[name], nil), Filled(now, nil)); len(fields) > 0 {
 				out[name] = fields
@@ -73,34 +73,36 @@ func (o overlay) object(path []string, was, is, live map[string]any) map[string]
 	return out
 }
 
-// followsAnother reports whether AWS derives a property from one that changes, or from one that it does not return.
-func (o overlay) followsAnother(name string, was, is, live map[string]any) bool {
+// followsAnother reports whether AWS derives a property from one that changes, or from one that is always the template's.
+func (o overlay) followsAnother(name string, was, is map[string]any) bool {
 	return slices.ContainsFunc(o.Linked, func(group string) bool {
 		return listed(group, name) && slices.ContainsFunc(strings.Fields(group), func(other string) bool {
-			return !Same("", "", was[other], is[other]) || (is[other] != nil && (live[other] == nil || listed(o.Derived, other)))
+			return !Same("", "", was[other], is[other]) || (is[other] != nil && listed(o.Derived, other))
 		})
 	})
 }
 
-// hasDrifted reports whether the live value is to be sent. In doubt, the template's is, because a read may lack some of its fields.
+// hasDrifted reports whether the live value is to be sent. A field that is only missing is no reason, because a read may lack it.
 func (o overlay) hasDrifted(path []string, declared, live any) bool {
-	switch fields := Parsed(declared).(type) {
-	case nil:
-		return true
+	unread := false
+	jsonvalue.Walk(declared, path, func(at []string, _ any) { unread = unread || o.writeOnly(at) })
+	_, isObject := declared.(map[string]any)
+	return declared == nil || (isObject && Covers("", "", live, declared)) || (contradicts(declared, live) && (!unread || o.writeOnly(path)))
+}
+
+// contradicts reports whether a live value has something else in the place of a declared one.
+func contradicts(declared, live any) bool {
+	if live == nil {
+		return false
+	}
+	switch want := Parsed(declared).(type) {
 	case map[string]any:
 		now := Filled(Parsed(live), nil)
-		drifted := false
-		for name := range collections.Merge(fields, now) {
-			at := append(slices.Clip(path), name)
-			if fields[name] != nil && now[name] == nil && o.writeOnly(at) {
-				return false
-			}
-			drifted = drifted || (!blank(now[name]) && o.hasDrifted(at, fields[name], now[name]))
-		}
-		return drifted
+		names := slices.Collect(maps.Keys(want))
+		otherChoice := len(want) == 1 && len(now) == 1 && now[names[0]] == nil
+		return otherChoice || slices.ContainsFunc(names, func(name string) bool { return contradicts(want[name], now[name]) })
 	case []any:
-		return !Covers("", "", live, fields) && !Covers("", "", fields, live) &&
-			(len(jsonvalue.Items(Parsed(live))) != len(fields) || differ(path, fields, live, func([]string) bool { return true }))
+		return !slices.EqualFunc(want, jsonvalue.Items(Parsed(live)), func(a, b any) bool { return !contradicts(a, b) })
 	}
 	return Text(declared) != Text(live)
 }

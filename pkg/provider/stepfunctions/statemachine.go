@@ -57,7 +57,7 @@ func stateMachine() direct.Kind[clients] {
 				Put: func(ctx context.Context, c *call) error {
 					values := c.Changes(append([]string{"RoleArn"}, configurations...)...)
 					in := sfn.UpdateStateMachineInput{StateMachineArn: &c.PhysicalID}
-					if slices.ContainsFunc(definitionProperties, c.Changed) {
+					if slices.ContainsFunc(definitionProperties, c.Changed) || c.Changed("EncryptionConfiguration") {
 						text, err := definition(ctx, c, c.Properties)
 						if err != nil {
 							return err
