@@ -47,7 +47,8 @@ func (env *environment) changeOwners(ctx context.Context, global *globalFlags, s
 			if err != nil {
 				return err
 			}
-			if d.stacks = append(d.stacks, departed...); len(departed) > 0 {
+			d.stacks = append(d.stacks, departed...)
+			if len(departed) > 0 {
 				values, _ := synth.ParseContext(f.app.Context) // The synthesis has checked it.
 				in.Context = stackgroup.ContextDigest(values)
 			}

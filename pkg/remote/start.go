@@ -76,7 +76,8 @@ func (p *Plane) retryThrottled(ctx context.Context, call func() error) error {
 		limit := maxThrottledWait
 		message := "AWS throttles the requests to the control plane, or responds with server errors. This command is waiting."
 		if awscall.Unanswered(err) {
-			limit, message = maxOfflineWait, "This machine is offline. The control plane goes on, and this command waits for up to 30 minutes."
+			limit = maxOfflineWait
+			message = "This machine is offline. The control plane goes on, and this command waits for up to 30 minutes."
 		} else if !awscall.Temporary(err) {
 			return err
 		}

@@ -122,3 +122,14 @@ var passedTo = map[string]string{
 	"Events": "events.amazonaws.com", "IAM": "ec2.amazonaws.com", "Lambda": "lambda.amazonaws.com", "S3": "s3.amazonaws.com",
 	"Scheduler": "scheduler.amazonaws.com", "StepFunctions": "states.amazonaws.com",
 }
+
+// IsEncryptionKey reports whether other resources' data can't be read without a resource of the type.
+func IsEncryptionKey(typeName string) bool {
+	return typeName == "AWS::KMS::Key" || typeName == "AWS::KMS::ReplicaKey"
+}
+
+// IsSharedSetting reports whether a region or an account has only one resource of the type, which all its stacks share.
+func IsSharedSetting(typeName string, primaryIdentifier []string) bool {
+	byAccount := slices.Contains([]string{"AccountId", "RegistryId"}, strings.Join(primaryIdentifier, "|")) && typeName != "AWS::Organizations::Account"
+	return byAccount || Of(typeName).Identity.IsRegionSetting || slices.ContainsFunc(Of(typeName).Slots, func(s Slot) bool { return s.On == "" })
+}

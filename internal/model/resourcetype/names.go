@@ -11,7 +11,6 @@ const (
 	DynamoDBTable       = "AWS::DynamoDB::Table"
 	ECRRepository       = "AWS::ECR::Repository"
 	EventsRule          = "AWS::Events::Rule"
-	KMSKey              = "AWS::KMS::Key"
 	WaitConditionHandle = "AWS::CloudFormation::WaitConditionHandle"
 	IAMRole             = "AWS::IAM::Role"
 	LambdaFunction      = "AWS::Lambda::Function"

@@ -100,7 +100,9 @@ func contradicts(declared, live any) bool {
 		now := Filled(Parsed(live), nil)
 		names := slices.Collect(maps.Keys(want))
 		otherChoice := len(want) == 1 && len(now) == 1 && now[names[0]] == nil
-		return otherChoice || slices.ContainsFunc(names, func(name string) bool { return contradicts(want[name], now[name]) })
+		return otherChoice || slices.ContainsFunc(names, func(name string) bool {
+			return contradicts(want[name], now[name]) || (now[name] == nil && now[name+"Base64"] != nil)
+		})
 	case []any:
 		return !slices.EqualFunc(want, jsonvalue.Items(Parsed(live)), func(a, b any) bool { return !contradicts(a, b) })
 	}

@@ -50,7 +50,8 @@ func (s Current) abandoned(wanted map[Address]string, had map[resourceKey]int) (
 		for logicalID, r := range rec.Resources {
 			id := restore.ID(r)
 			brought := !older[id] && (own[id] || len(own) == 0)
-			if at := s.address(name, logicalID); withData[id] && had[s.keyOf(id)] == 0 && !brought {
+			at := s.address(name, logicalID)
+			if withData[id] && had[s.keyOf(id)] == 0 && !brought {
 				reasons = append(reasons, fmt.Sprintf("%s leaves %s, which is in use, for %s", at, id, cmp.Or(wanted[at], "nothing")))
 			}
 		}

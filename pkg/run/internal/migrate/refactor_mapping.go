@@ -50,7 +50,7 @@ func (r *refactoring) find(m tasks.Move, text string) (location, diag.Diagnostic
 	}
 	d := diag.Diagnostic{
 		Severity: diag.Error, Stack: name, LogicalID: id, Summary: "stack " + name + " is not among those that are refactored",
-		Next: "Select it too. A stack that is given up stays in the app, empty, until its resources have moved.",
+		Next: "Select it too.",
 	}
 	if len(matching) > 1 {
 		var candidates []string

@@ -27,7 +27,7 @@ func warnOfDestroy(ws *workingstate.State, changes []diff.Change) (diags diag.Di
 			}
 		}
 		for _, used := range r.Dependencies {
-			if !deleted[id] && deleted[used] && diff.Stateful(r) && ws.Record.Resources[used].ResourceType == resourcetype.KMSKey {
+			if !deleted[id] && deleted[used] && diff.Stateful(r) && resourcetype.IsEncryptionKey(ws.Record.Resources[used].ResourceType) {
 				diags = append(diags, diag.Diagnostic{
 					Severity: diag.Warning, LogicalID: used, Summary: "the key " + used + " is deleted, and the retained " + id + " uses it",
 					Detail: "its data can't be read without the key", Next: "Deploy the key with RemovalPolicy.RETAIN first.",

@@ -2,7 +2,6 @@ package planner
 
 import (
 	"maps"
-	"slices"
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
@@ -77,10 +76,8 @@ func (c *comparison) forgetRetention() (foreign map[string]bool) {
 }
 
 func (c *comparison) isSharedSetting(typeName string) bool {
-	facts := resourcetype.Of(typeName)
 	t, known := c.facts.Types.Lookup(typeName)
-	byAccount := known && slices.Contains([]string{"AccountId", "RegistryId"}, strings.Join(t.PrimaryIdentifier, "|")) && !strings.HasSuffix(typeName, "::Account")
-	return byAccount || facts.Identity.IsRegionSetting || slices.ContainsFunc(facts.Slots, func(s resourcetype.Slot) bool { return s.On == "" })
+	return known && resourcetype.IsSharedSetting(typeName, t.PrimaryIdentifier)
 }
 
 // sharedSettings returns the region's settings that a preview of release 0.4.0 has overwritten, and the resources that those use.

@@ -65,7 +65,8 @@ func (id Identity) Begin(ws *State) {
 
 // Pseudo returns p with the stack ID that the stack has had since it was created.
 func (id Identity) Pseudo(p intrinsic.Pseudo) intrinsic.Pseudo {
-	if short := resourcetype.LimitedStackName(p.StackName); id.BalancedNames {
+	if id.BalancedNames {
+		short := resourcetype.LimitedStackName(p.StackName)
 		p.StackID = strings.Replace(p.StackID, p.StackName, short, 1)
 		p.StackName = short
 	}
