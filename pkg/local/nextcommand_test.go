@@ -160,6 +160,9 @@ func (v victim) runAndCheck(t *testing.T, c nextCommand) {
 	if !slices.Contains(c.codes, cmd.ProcessState.ExitCode()) && !unbegun {
 		t.Errorf("%s ends with %d:\n%s", c.name, cmd.ProcessState.ExitCode(), out)
 	}
+	if c.name == "diff" {
+		return // A command that only reads recovers nothing.
+	}
 	p := openPlane(t, Options{Dir: v.dir})
 	checkRunsClosed(t, p, c.name)
 	for line := range strings.Lines(liveDiffers(t, p)) {

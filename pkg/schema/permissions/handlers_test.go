@@ -132,6 +132,7 @@ func TestEveryWriteOfAProviderIsAHandlersOrExplained(t *testing.T) {
 // ownWrites explains the write actions that an SDK provider calls but CloudFormation's handlers do not.
 var ownWrites = []explanation{
 	{"", "", "iam:PassRole|codedeploy:RegisterApplicationRevision", checked},
+	{"SecretsManager::Secret", "", "secretsmanager:UpdateSecretVersionStage", "a rollback restores the earlier version"},
 	{"ApiGateway::Method|ApiGatewayV2::Api", "", "apigateway:(PATCH|TagResource|UntagResource)", otherCall},
 	{"AutoScaling::AutoScalingGroup", "", "ec2:CreateTags", checked},
 	{"AutoScaling::AutoScalingGroup", "", "autoscaling:TerminateInstanceInAutoScalingGroup", "a rolling update replaces instances"},

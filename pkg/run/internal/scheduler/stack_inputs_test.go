@@ -6,6 +6,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/planner"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
@@ -34,6 +35,7 @@ func TestADeletionTakesTheSnapshotThatItsPolicyAsksFor(t *testing.T) {
 		{"a run that skips them", op(plan.ActionDelete, planner.PolicySnapshot, false), before, "", true, false},
 	} {
 		s := turnAt(1, nil)
+		s.working = &workingstate.State{}
 		s.Request.Options.SkipFinalSnapshot = c.skip
 		if got := s.finalSnapshot(c.op, c.before, c.replace); (got != "") != c.want {
 			t.Errorf("%s: finalSnapshot = %q, want a snapshot = %t", c.name, got, c.want)
