@@ -190,7 +190,8 @@ const markedTemplate = `{
 			"RedrivePolicy": {"deadLetterTargetArn": {"Fn::GetAtt": ["MarkerDead", "Arn"]}, "maxReceiveCount": 777}}},
 		"MarkerDead": {"Type": "AWS::SQS::Queue", "Properties": {"QueueName": "marker-dead"}},
 		"MarkerValue": {"Type": "AWS::SSM::Parameter", "Properties": {"Name": "marker-value", "Type": "String", "Value": {"Ref": "MarkerWord"}}}},
-	"Outputs": {"MarkerArn": {"Value": {"Fn::GetAtt": ["MarkerDead", "Arn"]}, "Export": {"Name": "marker-export"}}}}`
+	"Outputs": {"MarkerName": {"Value": {"Fn::Select": [4, {"Fn::Split": ["/", {"Ref": "MarkerQueue"}]}]}},
+		"MarkerArn": {"Value": {"Fn::GetAtt": ["MarkerDead", "Arn"]}, "Export": {"Name": "marker-export"}}}}`
 
 func TestTheCheckOfAMigration(t *testing.T) {
 	a := newAccount(t, newEmulators(t).url(t, "ministack"))
