@@ -269,4 +269,6 @@ type Facts struct {
 	ContentOnly bool
 	// EmptiesIfTagged is set if a Delete empties the store that this resource is a part of. It is the tag that the store must have.
 	EmptiesIfTagged string
+	// ManagesStore is true for the CDK's custom resources whose Delete deletes a stateful resource, such as the replica of a table.
+	ManagesStore bool
 }
