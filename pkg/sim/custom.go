@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/model/customresource"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 )
 
@@ -137,6 +138,9 @@ func (d *custom) Delete(ctx context.Context, req provider.Request) (provider.Pro
 
 // Poll implements provider.Provider.
 func (d *custom) Poll(_ context.Context, req provider.Request, h provider.Handle) (provider.Progress, error) {
+	if h.Provider == customresource.UpdateLookup || h.Provider == customresource.DeleteLookup {
+		return d.storedResponse(req)
+	}
 	var data handleData
 	if err := json.Unmarshal(h.Data, &data); err != nil {
 		return provider.Progress{}, err
@@ -148,6 +152,18 @@ func (d *custom) Poll(_ context.Context, req provider.Request, h provider.Handle
 		return &provider.Error{Kind: provider.KindTimeout, Code: "NoResponse", Message: "the handler has not responded"}
 	})
 	return orZero(d.response(req, &request{ready: data.Ready}), err)
+}
+
+// storedResponse returns the response to a request if the handler has already sent it.
+func (d *custom) storedResponse(req provider.Request) (provider.Progress, error) {
+	var out provider.Progress
+	err := d.c.call(d.p, provides, "custom.Poll", req.LogicalID+" "+req.Token, sdkFaults, func() error {
+		if known := d.c.tokens["custom "+req.Token]; known != nil {
+			out = d.response(req, known)
+		}
+		return nil
+	})
+	return orZero(out, err)
 }
 
 // Read implements provider.Provider.

@@ -22,6 +22,8 @@ var bugSeeds = savedSeeds{
 	565:        "pkg/objectstore/behind.TestAStateIsDeletedOnlyAfterTheRunLogIsStored",
 	1193:       "pkg/run/internal/runstore.TestAnExportOutlastsItsStepButNotItsDeadline",
 	1584:       "pkg/run.TestASecretIsSentAgainAfterItsUpdateHasFailed",
+	7310430:    "pkg/run.TestARecoveryWithoutItsLockRecordsAHandlersReplacement",
+	7311600:    "pkg/run.TestANestedStackThatAnAbortedDestroyHasDeletedLeavesItsParent",
 	1798382814: "pkg/run/internal/runstore.TestTheInputOfALinkNeedsTheEntryOfEveryOperationBeforeIt",
 	1798408572: "pkg/run.TestAFailedUpdateWhoseResourceCannotBeReadIsSentAgain",
 	1798500047: "pkg/run.TestARollbackNeverSendsThePlaceholderOfASecretWhoseDigestIsLost",

@@ -15,6 +15,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/model/customresource"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 )
 
@@ -154,8 +155,15 @@ func (c *Cloud) Poll(_ context.Context, req provider.Request, h provider.Handle)
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	var key string
-	if err := json.Unmarshal(h.Data, &key); err != nil {
-		return provider.Progress{}, err
+	switch h.Provider {
+	case customresource.UpdateLookup:
+		key = "update " + req.Token
+	case customresource.DeleteLookup:
+		key = "delete " + req.Token
+	default:
+		if err := json.Unmarshal(h.Data, &key); err != nil {
+			return provider.Progress{}, err
+		}
 	}
 	o, ok := c.outcomes[key]
 	if !ok {

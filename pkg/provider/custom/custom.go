@@ -20,6 +20,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/sns"
 	"github.com/google/uuid"
 
+	"github.com/slipway-cdk/slipway/internal/model/customresource"
 	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/provider"
@@ -141,6 +142,14 @@ func (p *Provider) Delete(ctx context.Context, req provider.Request) (provider.P
 
 // Poll implements provider.Provider.
 func (p *Provider) Poll(ctx context.Context, req provider.Request, h provider.Handle) (provider.Progress, error) {
+	switch h.Provider {
+	case customresource.UpdateLookup:
+		progress, _, err := p.fetchResponse(ctx, req, requestUpdate)
+		return progress, err
+	case customresource.DeleteLookup:
+		progress, _, err := p.fetchResponse(ctx, req, requestDelete)
+		return progress, err
+	}
 	var at handle
 	if h.Provider != providerName || h.Version != handleVersion || json.Unmarshal(h.Data, &at) != nil || at.Request == "" {
 		return provider.Progress{}, &provider.Error{

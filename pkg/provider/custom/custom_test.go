@@ -18,6 +18,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/aws/smithy-go"
 
+	"github.com/slipway-cdk/slipway/internal/model/customresource"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 )
@@ -99,6 +100,23 @@ func TestARepeatedStepIsOneRequest(t *testing.T) {
 	}
 	if err := h.provider().Clean(t.Context(), request("one", nil)); err != nil || len(h.responses) != 0 {
 		t.Errorf("%d responses are left, %v", len(h.responses), err)
+	}
+}
+
+func TestALookupReturnsTheStoredResponseAndInvokesNoHandler(t *testing.T) {
+	h := newHandlers(inline)
+	req := request("one", nil)
+	req.PhysicalID = "thing-0"
+	lookup := provider.Handle{Provider: customresource.UpdateLookup}
+	if got, err := h.provider().Poll(t.Context(), req, lookup); err != nil || got.Done || len(h.events) != 0 {
+		t.Fatalf("without a response, got %+v, %v and %d requests", got, err, len(h.events))
+	}
+	want, err := runStep(t, h, req, update)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got, err := h.provider().Poll(t.Context(), req, lookup); err != nil || !got.Done || got.PhysicalID != want.PhysicalID || len(h.events) != 1 {
+		t.Errorf("got %+v, %v and %d requests; want %+v and one request", got, err, len(h.events), want)
 	}
 }
 

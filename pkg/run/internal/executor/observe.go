@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/model/customresource"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/retry"
@@ -11,7 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// maxObservations is how often a resource is read again in case its delete is in progress. The pauses add up to half a minute.
+// maxObservations is how often an outcome is looked for again in case the request is in progress. The pauses add up to half a minute.
 const maxObservations = 5
 
 // changesExisting reports whether the call's next request may update or delete a resource. The polls of most providers do so too, because
@@ -23,28 +24,54 @@ func (c *providerCall) changesExisting(op runlog.Op) bool {
 }
 
 // observe ends an update or a delete of a run that has lost its lock, without sending it again. A later run may have decided to keep the
-// resource as it is. A delete has succeeded if the resource is gone. Any other outcome stays unknown.
+// resource as it is. A delete has succeeded if the resource is gone, and an update if a handler has reported a replacement. Any other
+// outcome stays unknown.
 func (e Executor) observe(ctx context.Context, o Invocation, c *providerCall, op runlog.Op) (runlog.Op, error) {
-	if c.input.Operation.Action == plan.ActionUpdate {
-		op.Masked = c.input.Secrets.Changed()
-		return notRepeated(op), nil
-	}
-	_, err := c.provider.Read(ctx, c.request())
-	for n := 0; n < maxObservations && !provider.IsNotFound(err) && !provider.IsUnsupported(err); n++ {
+	progress, final := c.outcome(ctx)
+	for n := 0; n < maxObservations && !final; n++ {
 		if e.Clock.Sleep(ctx, time.Second<<n) == nil {
-			_, err = c.provider.Read(ctx, c.request())
+			progress, final = c.outcome(ctx)
 		}
 	}
+	updates := c.input.Operation.Action == plan.ActionUpdate
 	switch {
 	case ctx.Err() != nil:
 		return op, interrupted(op, ctx.Err())
-	case provider.IsNotFound(err) && c.deleting:
+	case updates && (!progress.Done || progress.PhysicalID == c.req.PhysicalID):
+		// Even a successful update says nothing about the current properties, because a later run may have changed them.
+		op.Masked = c.input.Secrets.Changed()
+		return notRepeated(op), nil
+	case !progress.Done:
+		return notRepeated(op), nil
+	case c.deleting:
 		op.Stage = retry.StageDeleted
 		return failed(op, &provider.Error{Kind: provider.KindFailed, Message: "the run lost its lock after it had deleted the old resource"}), nil
-	case provider.IsNotFound(err):
-		return e.finishStage(ctx, o, c, op, provider.Progress{Done: true, PhysicalID: c.req.PhysicalID})
 	}
-	return notRepeated(op), nil
+	op.PhysicalID = progress.PhysicalID
+	return e.finishStage(ctx, o, c, op, progress)
+}
+
+// outcome finds out, only by reading, whether the call's update or delete has succeeded. final is false if it may yet succeed.
+func (c *providerCall) outcome(ctx context.Context) (progress provider.Progress, final bool) {
+	req := c.request()
+	updates := c.input.Operation.Action == plan.ActionUpdate
+	if provider.IsCustom(req.Type) && req.OwnStack == nil {
+		lookup := provider.Handle{Provider: customresource.DeleteLookup}
+		if updates {
+			lookup.Provider = customresource.UpdateLookup
+		}
+		progress, err := c.provider.Poll(ctx, req, lookup)
+		if err != nil {
+			return provider.Progress{}, provider.KindOf(err) == provider.KindFailed
+		}
+		return progress, progress.Done
+	}
+	if updates {
+		return provider.Progress{}, true
+	}
+	_, err := c.provider.Read(ctx, req)
+	gone := provider.IsNotFound(err)
+	return provider.Progress{Done: gone, PhysicalID: req.PhysicalID}, gone || provider.IsUnsupported(err)
 }
 
 func notRepeated(op runlog.Op) runlog.Op {

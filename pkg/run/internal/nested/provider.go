@@ -119,6 +119,16 @@ func (p Provider) Poll(ctx context.Context, req provider.Request, childHandle pr
 func (p Provider) result(ctx context.Context, req provider.Request, h runlog.Header) (provider.Progress, error) {
 	in := runstore.InputOf(ctx)
 	done := provider.Progress{Done: true, PhysicalID: PhysicalID(acting.Of(ctx).Stack, req.LogicalID)}
+	if in.Operation.Action == plan.ActionDelete && h.Result == runlog.ResultFailed {
+		// The run may have been interrupted after it had deleted the state. The nested stack is gone then.
+		left, err := p.unfinished(ctx, in, h.State())
+		if err != nil {
+			return provider.Progress{}, asProviderError(err)
+		}
+		if !left {
+			return done, nil
+		}
+	}
 	mustComplete := in.Operation.Action == plan.ActionDelete || h.Command == runlog.CommandRollback
 	if h.Result == runlog.ResultFailed || mustComplete && h.Result == runlog.ResultPartial {
 		return provider.Progress{}, p.failure(ctx, in, h)
