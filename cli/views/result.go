@@ -3,6 +3,7 @@ package views
 import (
 	"cmp"
 	"fmt"
+	"os"
 	"slices"
 	"strings"
 	"time"
@@ -158,13 +159,13 @@ func (s *Streams) FailuresAmong(list []runlog.Event, stacks *addrs.Set) {
 	for _, e := range list {
 		name := Clean(e.LogicalID)
 		if e.Stack != "" && e.Type == runlog.OpFail {
-			name = Clean(stacks.Label(addrs.OfEvent(e))) + "/" + name
+			name = Clean(stacks.Address(addrs.Resource{Stack: addrs.OfEvent(e), LogicalID: e.LogicalID, Path: e.ConstructPath}))
 		}
 		s.Err.printWrapped("  "+p.red("FAILED "+Clean(cmp.Or(e.Action, "publish")))+" "+texts.JoinNonEmpty("  ", name, Clean(e.ResourceType)), 2)
 		if e.Error != nil {
 			s.Err.printWrapped(indent(strings.TrimSpace(CleanLines(errorLines(e.Error))), "    "), 0)
 		}
-		if where := inApp(e.Origin); where != "" {
+		if where := Clean(e.SourceIn(os.DirFS("."))); where != "" {
 			s.Err.printWrapped("    "+p.dim("at "+where), 3)
 		}
 	}
