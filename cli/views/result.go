@@ -196,6 +196,7 @@ func (s *Streams) ResultAfter(waited time.Duration, root runlog.Header, list []O
 		_, _ = fmt.Fprintln(s.Out)
 	}
 	listed := map[runlog.StackRef]bool{}
+	shown := 0
 	for _, o := range list {
 		h := o.Header
 		title := "Stack "
@@ -204,20 +205,25 @@ func (s *Streams) ResultAfter(waited time.Duration, root runlog.Header, list []O
 			title = "Cleanup of stack "
 		}
 		listed[h.Stack], total = true, addCounts(total, h.Counts)
+		outputs, isNews := s.watch.news(o)
+		if !isNews && len(list) > 1 {
+			continue
+		}
+		shown++
 		line := p.bold(title+stackTitle(h.Stack.Name)) + " " + p.dim("("+Clean(stacks.Environment(h.Stack))+")") + "  " + endingWord(p, h)
 		if !h.Failure.NotBegun() {
 			took := Duration(h)
-			if len(list) == 1 {
+			if len(list) == 1 || s.watch.isBrief() {
 				took = cmp.Or(waited, took)
 			}
 			line += " in " + Elapsed(took) + ": " + OutcomeLine(h)
 		}
 		s.Out.printWrapped(line, tailIndent)
 		if h.Command == runlog.CommandDeploy && !cleanup {
-			s.Outputs(o.Outputs, "  ")
+			s.Outputs(outputs, "  ")
 		}
 	}
-	if len(list) > 1 {
+	if len(list) > 1 && (shown != 1 || root.Result != runlog.ResultSucceeded) {
 		s.Out.printWrapped(fmt.Sprintf("%s  %s in %s: %s", p.bold(plural(len(listed), "stack")), endingWord(p, root), Elapsed(cmp.Or(waited, Duration(root))), CountsLine(total)+rolledBackStacks(list)), tailIndent)
 	}
 	s.SaySimulated()
