@@ -1,23 +1,18 @@
 package console
 
 import (
-	"cmp"
 	"context"
-	"errors"
 	"maps"
 	"net/http"
 	"slices"
 
-	"github.com/slipway-cdk/slipway/internal/feature/stackview"
+	"github.com/slipway-cdk/slipway/internal/feature/runchanges"
 	"github.com/slipway-cdk/slipway/internal/feature/timeline"
 	"github.com/slipway-cdk/slipway/internal/model/addrs"
 	"github.com/slipway-cdk/slipway/internal/model/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/construct"
-	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/format"
-	"github.com/slipway-cdk/slipway/pkg/objectstore"
-	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/schema"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -29,7 +24,7 @@ func (s *Server) stackRuns(ctx context.Context, id string) (list []timeline.Run,
 	defer release()
 	for _, r := range w.Runs {
 		if r.Kind == runlog.KindStack {
-			list = append(list, timeline.Run{Header: r.Header, PlanRun: r.PlanRun})
+			list = append(list, timeline.Run{Header: r.Header})
 		}
 	}
 	return list, err
@@ -66,28 +61,18 @@ func valueText(v any) string {
 	return string(text)
 }
 
-// diff returns the redacted property changes of a run, keyed by "{run}/{logical ID}". A control plane shows them to the caller that
-// requested the plan, and to callers who may read the stack's state.
+// diff returns the redacted property changes of a run, keyed by "{run}/{logical ID}".
 func (s *Server) diff(ctx context.Context, r *http.Request) (any, error) {
-	runs, err := s.stackRuns(ctx, r.PathValue("id"))
+	w, release, err := s.watch(ctx, r.PathValue("id"))
+	defer release()
+	if err != nil {
+		return nil, err
+	}
+	byRun, err := runchanges.Read(ctx, s.plane, w.Runs, w.changes)
 	if err != nil {
 		return nil, err
 	}
 	out := map[string][]difference{}
-	planRun := ""
-	read := map[string][]plan.StackView{}
-	byRun := map[string][]diff.Change{}
-	for _, run := range runs {
-		// PlanRun is the ID of the run that computed a stack's plan. It is empty for a nested stack, so keep the ID from an earlier stack
-		// in the list.
-		planRun = cmp.Or(run.PlanRun, planRun)
-		if byRun[run.RunID], err = s.changesOf(ctx, run, planRun, read); err != nil {
-			return nil, err
-		}
-	}
-	if err := s.fetchChanges(ctx, r.PathValue("id"), byRun); err != nil {
-		return nil, err
-	}
 	for runID, changes := range byRun {
 		for _, c := range changes {
 			key := runID + "/" + c.LogicalID
@@ -97,58 +82,6 @@ func (s *Server) diff(ctx context.Context, r *http.Request) (any, error) {
 		}
 	}
 	return out, nil
-}
-
-// fetchChanges fetches from the control plane any property changes that are missing from byRun. It sends one request for each per-stack
-// run that changes properties.
-func (s *Server) fetchChanges(ctx context.Context, id string, byRun map[string][]diff.Change) error {
-	w, release := s.runs.acquire(id)
-	defer release()
-	if s.can.Queries == nil || w.Timeline == nil {
-		return nil
-	}
-	var unasked []string
-	for _, run := range w.Runs {
-		_, asked := w.changes[run.RunID]
-		if !asked && byRun[run.RunID] == nil && slices.ContainsFunc(run.Ops, func(op *timeline.Op) bool { return len(op.Properties) > 0 }) {
-			unasked = append(unasked, run.RunID)
-		}
-	}
-	for some := range slices.Chunk(unasked, stackview.MaxReads) {
-		response, err := s.view(ctx, stackview.Query{Subject: stackview.Changes, Runs: some})
-		if err != nil {
-			return err
-		}
-		for _, runID := range some {
-			w.changes[runID] = response.Changes[runID]
-		}
-	}
-	maps.Copy(byRun, w.changes)
-	return nil
-}
-
-// changesOf returns the planned changes of the one stack that the given run deploys. The argument read caches the plans that have already
-// been read.
-func (s *Server) changesOf(ctx context.Context, run timeline.Run, planRun string, read map[string][]plan.StackView) ([]diff.Change, error) {
-	from := run.RunID
-	if s.can.Reports != nil {
-		if from = planRun; from == "" {
-			return nil, nil
-		}
-	}
-	if _, asked := read[from]; !asked {
-		views, err := s.plane.PlanViews(ctx, from)
-		if err != nil && !errors.Is(err, objectstore.ErrNotFound) && !errors.As(err, new(diag.Diagnostics)) {
-			return nil, err
-		}
-		read[from] = views
-	}
-	for _, v := range read[from] {
-		if from == run.RunID || run.Stack == (runlog.StackRef{Account: v.Account, Region: v.Region, Name: v.Stack}) {
-			return v.Changes, nil
-		}
-	}
-	return nil, nil
 }
 
 // stateRow is one row in the table of a stack's state: a resource, an output or an explanatory note. Properties are not shown, because
