@@ -65,7 +65,8 @@ A preview is always destroyed with everything that it has created, including ret
 			ctx := cmd.Context()
 			f.deleteRetainedGiven = cmd.Flags().Changed("delete-retained")
 			return env.withPlane(ctx, global, func(plane Plane) error {
-				if f.preview = cmd.Flags().Changed("preview"); f.preview && cmd.Flags().Changed("group") {
+				f.preview = cmd.Flags().Changed("preview")
+				if f.preview && cmd.Flags().Changed("group") {
 					return usage("--preview and --group exclude each other", "A preview is a group of its own.")
 				}
 				if f.preview || cmd.Flags().Changed("group") {
