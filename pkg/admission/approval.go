@@ -10,6 +10,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/core/approval"
 	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
+	"github.com/slipway-cdk/slipway/internal/model/sessionname"
 	"github.com/slipway-cdk/slipway/internal/util/userfile"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/run"
@@ -111,9 +112,10 @@ func dueFor(approvals []*Approval, plans []plan.StackView) []*Approval {
 // isRequester reports whether an approver is the same principal that requested the run. The ID of a role session has the form
 // "AROA…:session-name". Callers can usually choose that name, so it is ignored unless TrustSessionNames is set.
 func (a Approval) isRequester(approver, requester string) bool {
-	if !a.TrustSessionNames {
-		approver, _, _ = strings.Cut(approver, ":")
-		requester, _, _ = strings.Cut(requester, ":")
+	approver, approverSession, _ := strings.Cut(approver, ":")
+	requester, requesterSession, _ := strings.Cut(requester, ":")
+	if a.TrustSessionNames && sessionname.DifferentPeople(approverSession, requesterSession) {
+		return false
 	}
 	return strings.EqualFold(approver, requester)
 }
