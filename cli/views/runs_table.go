@@ -99,7 +99,7 @@ func wideRuns(rows []runRow) []string {
 	return columns(table, 0)
 }
 
-// narrowRuns lays out the cells of a fixed width as a table, and the others as text below each row.
+// narrowRuns lays out the cells of a fixed width as a table, and the others as text below each row. It omits the duration.
 func narrowRuns(rows []runRow, width int) []string {
 	table := [][]string{{"RUN", "COMMAND", "REQUESTED", "STATE"}}
 	for _, r := range rows {
@@ -114,7 +114,7 @@ func narrowRuns(rows []runRow, width int) []string {
 	}
 	for i, r := range rows {
 		what := texts.JoinNonEmpty(": ", texts.JoinNonEmpty(" in ", r.stacks, r.region), r.changes)
-		who := texts.JoinNonEmpty(", ", labelled("by ", r.by), labelled("commit ", r.commit), labelled("took ", r.took))
+		who := texts.JoinNonEmpty(", ", labelled("by ", r.by), labelled("commit ", r.commit))
 		if text := texts.JoinNonEmpty("; ", what, who); text != "" {
 			lines[i+1] += "\n" + wrap("  "+text, width, 2)
 		}

@@ -19,6 +19,7 @@ type watchMemory struct {
 // BeginWatchedDeploy is called before each deploy of a watch. The first deploy prints as usual. A later one is Quiet, except that it prints
 // the resources that it changes. It omits the stacks, outputs and warnings that are the same as before. Quiet and Verbose turn this off.
 func (s *Streams) BeginWatchedDeploy() {
+	s.saidSimulated = false
 	switch {
 	case s.watch != nil:
 		s.Quiet = true

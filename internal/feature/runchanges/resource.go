@@ -1,6 +1,7 @@
 package runchanges
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -72,8 +73,8 @@ func search(ctx context.Context, log timeline.Log, headers []runlog.Header, addr
 	for _, run := range runs {
 		for _, op := range run.Ops {
 			began := op.Status != timeline.Pending && op.Status != timeline.Skipped
-			if began && !isPartOfAnother(run, op) && matched[resourceKey{run.Stack, op.LogicalID}] {
-				found[run.RunID] = append(found[run.RunID], Resource{op.LogicalID, op.ConstructPath, op.Action, op.Properties})
+			if path, ok := matched[resourceKey{run.Stack, op.LogicalID}]; ok && began && !isPartOfAnother(run, op) {
+				found[run.RunID] = append(found[run.RunID], Resource{op.LogicalID, cmp.Or(op.ConstructPath, path), op.Action, op.Properties})
 			}
 		}
 	}
@@ -85,10 +86,10 @@ type resourceKey struct {
 	logicalID string
 }
 
-// match returns the resources that an address names in any run. The events of state commands have no construct paths, so those runs are
-// found by the logical IDs that the other runs give.
-func match(runs []*timeline.Run, address string) (map[resourceKey]bool, error) {
-	matched := map[resourceKey]bool{}
+// match returns the construct path of each resource that an address names in any run. The events of state commands have no paths, so
+// those runs are found by the logical IDs that the other runs give.
+func match(runs []*timeline.Run, address string) (map[resourceKey]string, error) {
+	matched := map[resourceKey]string{}
 	for _, run := range runs {
 		var list []addrs.Resource
 		for _, op := range run.Ops {
@@ -100,7 +101,8 @@ func match(runs []*timeline.Run, address string) (map[resourceKey]bool, error) {
 			return nil, err
 		}
 		for _, r := range found {
-			matched[resourceKey{r.Stack, r.LogicalID}] = true
+			key := resourceKey{r.Stack, r.LogicalID}
+			matched[key] = cmp.Or(matched[key], r.Path)
 		}
 	}
 	return matched, nil
