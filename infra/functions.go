@@ -140,7 +140,7 @@ func newFunction(s settings, storage stores, found archives, of functionSpec, un
 		// logs:CreateLogGroup is left out, so that a function can't recreate its log group while the stack is being deleted.
 		{Sid: "Log", Action: []string{"logs:CreateLogStream", "logs:PutLogEvents"}, Resource: []any{log.AttrArn()}},
 		tracing(),
-	}, s.stateAccess(layout.Role(of.name)), uploadsAccess(storage, layout.Role(of.name)), s.selfProtection(), may)
+	}, s.stateAccess(layout.Role(of.name)), uploadsAccess(storage, layout.Role(of.name)), responseBucketAccess(layout.Role(of.name)), s.selfProtection(), may)
 	role := newRole(s, of.id+"Role", lambdaService, "Slipway: "+of.description, may...)
 	add(role, append(under, s.networkUse(of.name))...)
 	code := awss3assets.NewAsset(s.stack, jsii.String(of.id+"Code"), &awss3assets.AssetProps{Path: jsii.String(found[of.name])})

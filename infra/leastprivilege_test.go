@@ -174,6 +174,7 @@ var unrecorded = []struct{ principal, action, resource, why string }{
 	{"rollout", "sts:SetSourceIdentity", "*", "it assumes roles with the same code as the planner, whose call is recorded"},
 	{"planner", "ecr:DescribeRepositories", "*", "checks the repository of a container image; the recording has no images"},
 	{"*", "s3:GetObject", "*/cdkd-bootstrap/*", "finds Slipway's own asset storage; the recorded control plane uses the CDK's"},
+	{"*", "s3:*", "*:slipway-responses-*", "uses the response bucket of another region as the recording uses the state bucket"},
 	{"*", "s3:*", "*:cdkd-assets-*", "uses Slipway's own asset storage as the recording uses the CDK's"},
 	{"planner", "s3:GetObjectVersion", "*/uploads/*", "reads the rest of an archive of more than 1 MiB; the recording has only small ones"},
 	{"rollout", "s3:GetObjectVersion", "*/uploads/*", "as the planner"},
