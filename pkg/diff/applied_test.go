@@ -130,7 +130,9 @@ func checkApplied(typ *schema.Type, old, desired map[string]any, changes []diff.
 	entries := valuediff.Of(stored, valuediff.Options{Verbose: true})
 	got := canonical(apply(old, true, entries)).(map[string]any)
 	want := canonical(jsonvalue.Map(desired, func(leaf any) any {
-		if unknown, ok := leaf.(intrinsic.Unknown); ok && unknown.Draft != "" {
+		unknown, _ := leaf.(intrinsic.Unknown)
+		whole := func(pc diff.PropertyChange) bool { return pc.Unknown && pc.Draft == any(unknown.Draft) }
+		if strings.Contains(unknown.Draft, "(known after deploy") || slices.ContainsFunc(changes, whole) {
 			return unknown.Draft
 		}
 		return diff.Redact(leaf, false)

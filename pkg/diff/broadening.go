@@ -129,7 +129,7 @@ func (t transition) shares() bool {
 // gains returns the grants that a change adds, and the restrictions that it removes.
 func (all transitions) gains(t transition) []remainder {
 	// Every secret is masked as "***", so the values can't show that a secret differs.
-	secretChanged := slices.ContainsFunc(t.Changes, func(pc PropertyChange) bool { return hasMask(pc.Old) || hasMask(pc.New) })
+	secretChanged := changesSecret(t.Change)
 	m := matcher{
 		comparable: func(text string) bool { return isKnown(text) && !strings.Contains(text, Mask) },
 		unchanged:  func(text string) bool { return isKnown(text) && (!secretChanged || !strings.Contains(text, Mask)) },
@@ -154,6 +154,10 @@ func (all transitions) gains(t transition) []remainder {
 // isKnown reports whether the text of a value determines what the deploy sends to AWS, apart from secrets.
 func isKnown(text string) bool {
 	return !strings.Contains(text, dynamicReference) && !strings.Contains(text, unknownPrefix)
+}
+
+func changesSecret(c Change) bool {
+	return slices.ContainsFunc(c.Changes, func(pc PropertyChange) bool { return hasMask(pc.Old) || hasMask(pc.New) })
 }
 
 func hasMask(v any) bool { return strings.Contains(readable(v), Mask) }

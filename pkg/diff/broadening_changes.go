@@ -2,6 +2,7 @@ package diff
 
 import (
 	"cmp"
+	"fmt"
 	"maps"
 	"regexp"
 	"slices"
@@ -61,6 +62,9 @@ func AccessChanges(
 				out = append(out, c)
 			}
 		}
+		if len(t.before.grants) > 0 && mayHavePlaintext(t.Change, rec.Resources[t.LogicalID].Properties, desired[t.LogicalID]) {
+			t.before.grants = nil // a loss would quote the old grant
+		}
 		named = append(named, transition{Change: t.Change, before: n.access(t.before), after: n.access(t.after)})
 	}
 	// Losses are found by names, and not by values. Access to a resource is then not lost merely because its ARN is unknown.
@@ -68,7 +72,37 @@ func AccessChanges(
 	for _, t := range named {
 		out = append(out, byName.losses(t, label)...)
 	}
-	return merged(out)
+	return withoutMoves(merged(out), label)
+}
+
+// withoutMoves drops a loss that another resource of the plan grants again, as after a change of a logical ID. The gain stays, because the
+// two only read alike, and says where it comes from.
+func withoutMoves(changes []AccessChange, label func(string) string) []AccessChange {
+	gains := map[string]int{}
+	var out []AccessChange
+	for _, c := range changes {
+		i, regained := gains[c.key()]
+		switch {
+		case c.Gains:
+			gains[c.key()] = len(out)
+		case regained && out[i].Note == "" && out[i].LogicalID != c.LogicalID:
+			out[i].Note = "until now granted by ${" + label(c.LogicalID) + "}"
+			continue
+		}
+		out = append(out, c)
+	}
+	return out
+}
+
+// key is the same for changes that describe the same access.
+func (c AccessChange) key() string {
+	return fmt.Sprintf("%q %q %q %q %q", c.Who, c.Actions, c.On, c.If, c.Note)
+}
+
+// mayHavePlaintext reports whether a resource involves a secret that its state does not mask, as a state that cdkd has written doesn't.
+func mayHavePlaintext(c Change, recorded, desired map[string]any) bool {
+	masks := strings.Count(readable(recorded), Mask)
+	return masks < strings.Count(readable(desired), Mask) || (masks == 0 && changesSecret(c))
 }
 
 func (a access) empty() bool { return len(a.grants)+len(a.limits)+len(a.boundaries) == 0 }
@@ -174,7 +208,7 @@ func merged(changes []AccessChange) []AccessChange {
 		for _, c := range changes {
 			rest := c
 			*field(&rest) = nil
-			key := comparisonKey([]any{rest.LogicalID, rest.Gains, collections.AnyList(rest.Who), collections.AnyList(rest.Actions), collections.AnyList(rest.On), rest.If, rest.Note})
+			key := fmt.Sprint(c.LogicalID, c.Gains, rest.key())
 			terms := *field(&c)
 			i, found := at[key]
 			if !found {

@@ -43,6 +43,9 @@ func TestAccessChangesSayWhoGainsAndLosesWhat(t *testing.T) {
 	trusting := func(services string) string {
 		return `"R":{"Type":"AWS::IAM::Role","Properties":{"AssumeRolePolicyDocument":{"Statement":{"Effect":"Allow","Action":"sts:AssumeRole","Principal":{"Service":` + services + `}}}}}`
 	}
+	caller := func(id string) string {
+		return `"` + id + `":{"Type":"AWS::Lambda::Permission","Properties":{"Action":"lambda:InvokeFunction","Principal":"p","FunctionName":"f"}}`
+	}
 	const get, both, all = `"s3:GetObject"`, `["s3:GetObject","s3:PutObject"]`, `"*"`
 	const deny, secure = `{"Effect":"Deny","Action":"s3:PutObject","Resource":"*"}`, `"*","Condition":{"Bool":{"aws:SecureTransport":"true"}}`
 	for _, c := range []struct {
@@ -62,6 +65,7 @@ func TestAccessChangesSayWhoGainsAndLosesWhat(t *testing.T) {
 		{"a removed condition", policy(allow(get, secure)), policy(allow(get, all)), []string{"${Role} gains s3:GetObject on *"}},
 		{"a new Deny", policy(allow(get, all)), policy(allow(get, all), deny), []string{"${Role} loses s3:PutObject on * - a new Deny"}},
 		{"a removed Deny", policy(allow(get, all), deny), policy(allow(get, all)), []string{"${Role} gains s3:PutObject on * - a Deny is removed"}},
+		{"a permission gets another logical ID", caller("Old"), caller("New"), []string{"p gains lambda:InvokeFunction on f - until now granted by ${Old}"}},
 		{"another trusted service", trusting(`"a"`), trusting(`"b"`), []string{"Service: b gains sts:AssumeRole on ${R}", "Service: a loses sts:AssumeRole on ${R}"}},
 		{"fewer ports and addresses", ingress("80", "443", "0.0.0.0/0"), ingress("443", "443", "10.0.0.0/8"),
 			[]string{"0.0.0.0/0 loses ingress tcp 80-443 on ${G} - keeps ingress tcp 443 from 10.0.0.0/8"}},
@@ -98,6 +102,16 @@ func TestOneSecretDoesNotCoverAnother(t *testing.T) {
 		if found, _ := documentChange(before, decode(t, `{"Statement":[{"Effect":"Allow",`+first+`},`+second+`]}`)); len(found) != 1 {
 			t.Errorf("%s: got %+v, want one broadening change", first, found)
 		}
+	}
+}
+
+func TestALossQuotesNoSecretThatTheStateHasInPlaintext(t *testing.T) {
+	trust := func(id string) map[string]any {
+		return decode(t, `{"Statement":{"Effect":"Allow","Action":"sts:AssumeRole","Principal":"p","Condition":{"StringEquals":{"sts:ExternalId":"`+id+`"}}}}`)
+	}
+	_, changes := documentChange(trust("marker"), trust(Mask))
+	if text := strings.Join(collections.Map(changes, sentence), "\n"); strings.Contains(text, "marker") || !strings.Contains(text, Mask) {
+		t.Errorf("got %s", text)
 	}
 }
 

@@ -133,14 +133,14 @@ func (c *comparer) display(l leaf) PropertyChange {
 	if l.hadOld {
 		pc.Old = Redact(l.old, secret)
 	}
-	switch later, unknown := l.new.(intrinsic.Unknown); {
+	switch _, unknown := l.new.(intrinsic.Unknown); {
 	case unknown:
 		pc.Unknown = true
-		if !secret {
-			pc.Draft = later.Draft
-		}
 	case !l.gone:
 		pc.New = Redact(l.new, secret)
+	}
+	if !secret {
+		pc.Draft = draftOf(l.new)
 	}
 	return pc
 }

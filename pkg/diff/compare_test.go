@@ -44,11 +44,11 @@ func TestAnAlignmentCausesNoReplacement(t *testing.T) {
 
 func TestADraftHasTheKnownPartsOfAString(t *testing.T) {
 	const placeholder = "(known after deploy: New.Arn)"
-	for expression, want := range map[string]string{
+	for expression, want := range map[string]any{
 		`{"Fn::Join":["-",["a",{"Ref":"AWS::Region"},{"Fn::GetAtt":["New","Arn"]}]]}`: "a-eu-west-1-" + placeholder,
 		`{"Fn::Sub":["${A} ${!B} ${New.Arn}",{"A":"a"}]}`:                             "a ${B} " + placeholder,
 		`{"Fn::Base64":{"Fn::Sub":"echo ${New.Arn}"}}`:                                base64.StdEncoding.EncodeToString([]byte("echo " + placeholder)),
-		`{"Fn::GetAtt":["New","Arn"]}`:                                                "",
+		`{"Fn::GetAtt":["New","Arn"]}`:                                                nil,
 	} {
 		parameter := func(value string) string {
 			return `"P":{"Type":"AWS::SSM::Parameter","Properties":{"Type":"String","Value":` + value + `}}`

@@ -95,8 +95,9 @@ type PropertyChange struct {
 	// Unknown is true if the new value is known only after the deploy. NewRefs lists the references that the new value depends on.
 	Unknown bool     `json:"unknown,omitempty"`
 	NewRefs []string `json:"newRefs,omitempty"`
-	// Draft is set for an unknown string whose other parts are known. It has "(known after deploy: …)" in place of each unknown part.
-	Draft string `json:"draft,omitempty"`
+	// Draft is set if the new value has a string that is partly known. It is that value with "(known after deploy: …)" in place of each
+	// unknown part, and not of the whole string.
+	Draft any `json:"draft,omitempty"`
 	// Replacement says whether this property change requires replacing the resource.
 	Replacement schema.Replacement `json:"replacement,omitempty"`
 	// Cause is the resource whose replacement or update causes this property to change. It is "" if the property was changed directly.

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/internal/util/scalar"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/template"
@@ -27,6 +28,27 @@ func (d *differ) withDrafts(r *template.Resource, desired map[string]any) map[st
 	// A resolver of its own keeps drafts from using up the template's limit on work.
 	dr := drafter{resolver: intrinsic.NewResolver(d.scope), conditions: d.in.Conditions, secrets: &comparer{secrets: d.secrets[r.LogicalID]}}
 	return dr.fill(nil, r.Properties, desired).(map[string]any)
+}
+
+// draftOf returns the PropertyChange.Draft of a value, or nil. Within an object or a list it leaves out a Base64-encoded draft, which
+// would pass for a known value.
+func draftOf(v any) any {
+	if whole, unknown := v.(intrinsic.Unknown); unknown && whole.Draft != "" {
+		return whole.Draft
+	}
+	drafted := func(leaf any) bool {
+		unknown, _ := leaf.(intrinsic.Unknown)
+		return strings.Contains(unknown.Draft, unknownPrefix)
+	}
+	if !jsonvalue.Any(v, drafted) {
+		return nil
+	}
+	return jsonvalue.Map(v, func(leaf any) any {
+		if drafted(leaf) {
+			return readable(leaf)
+		}
+		return Redact(leaf, false)
+	})
 }
 
 // fill follows a resolved value and its expression in the template together. It returns a copy of the value, with drafts.

@@ -164,7 +164,8 @@ func cut(text string, keep, width int) string {
 
 // commonPrefix returns the number of characters with which both texts begin.
 func commonPrefix(a, b string) int {
-	x, y := []rune(a), []rune(b)
+	x := []rune(a)
+	y := []rune(b)
 	n := 0
 	for n < len(x) && n < len(y) && x[n] == y[n] {
 		n++

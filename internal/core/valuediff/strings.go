@@ -48,7 +48,8 @@ func (o Options) insideStrings(c change) []Entry {
 	switch {
 	case oldEncoded == c.hadOld && newEncoded == c.hasNew:
 		e.Note = "decoded from Base64"
-		old, is = plainOld, plainNew
+		old = plainOld
+		is = plainNew
 	case !strings.Contains(old+is, "\n"):
 		return nil
 	}

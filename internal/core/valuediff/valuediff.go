@@ -119,9 +119,9 @@ func (o Options) changeOf(pc diff.PropertyChange) change {
 	_, c.position = splitPosition(pc.Path)
 	if pc.Unknown {
 		c.later = unknownText(pc.NewRefs)
-		if pc.Draft != "" {
-			c.new = pc.Draft
-		}
+	}
+	if pc.Draft != nil {
+		c.new = pc.Draft
 	}
 	if o.hides(c.label, c.old) {
 		c.old = diff.Mask

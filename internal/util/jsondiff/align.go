@@ -75,7 +75,8 @@ func around(fixed []Pair, from, to Pair, fill func(from, to Pair) []Pair) []Pair
 // Common returns the positions of a longest common subsequence of two lists. It prefers items that stay at their position.
 func Common(old, new []string) []Pair {
 	var head, tail []Pair
-	from, to := Pair{}, Pair{len(old), len(new)}
+	from := Pair{}
+	to := Pair{len(old), len(new)}
 	for from.Old < to.Old && from.New < to.New && old[from.Old] == new[from.New] {
 		head = append(head, from)
 		from = Pair{from.Old + 1, from.New + 1}

@@ -81,19 +81,21 @@ func (e Edit) item(p Pair, old, new []any) Edit {
 	switch was, is := strconv.Itoa(p.Old), strconv.Itoa(p.New); {
 	case p.New == None:
 		item = e.child(was, was)
-		item.Old, item.HadOld = old[p.Old], true
+		item.Old = old[p.Old]
 	case p.Old == None:
 		item = e.child(is, is)
-		item.New, item.HasNew = new[p.New], true
+		item.New = new[p.New]
 	default:
 		item = e.child(was, is)
-		item.Old, item.HadOld = old[p.Old], true
-		item.New, item.HasNew = new[p.New], true
+		item.Old = old[p.Old]
+		item.New = new[p.New]
 		if name, same := SameName(item.Old, item.New); same && name != "" {
 			item.Label = e.Label + "[" + name + "]"
 		}
 	}
 	item.Item = true
+	item.HadOld = p.Old != None
+	item.HasNew = p.New != None
 	return item
 }
 
