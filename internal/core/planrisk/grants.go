@@ -11,32 +11,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/plan"
 )
 
-// Grant is an IAM or security group change in human-readable form. Its values refer to resources by construct path.
-type Grant struct {
-	// Resource identifies the resource that grants the access, by construct path or else by logical ID.
-	Resource string
-	diff.Broadening
-}
-
 // unknownValue matches the placeholder that diff.Redact writes for a value that is unknown at plan time.
 var unknownValue = regexp.MustCompile(`\(known after deploy: ([^()]*)\)`)
-
-// Grants returns the IAM and security group changes of a stack. A value that is unknown until the deploy is written in the CDK's notation,
-// such as ${Orders.Arn}.
-func Grants(v plan.StackView) []Grant {
-	if len(v.Broadened) == 0 {
-		return nil
-	}
-	labels := labelsOf(v)
-	var grants []Grant
-	for _, b := range v.Broadened {
-		for _, text := range []*string{&b.Allows, &b.To, &b.On, &b.If, &b.Holder} {
-			*text = labels.named(*text)
-		}
-		grants = append(grants, Grant{cmp.Or(labels[b.LogicalID], b.LogicalID), b})
-	}
-	return grants
-}
 
 // Access returns who gains and who loses which actions on what in a stack, with the gains first. A resource with a broadening change always
 // has a gain. If the plan does not say what exactly, as the plans of release 0.4.0 don't, the gain is the whole statement.

@@ -6,15 +6,16 @@ import (
 	"net/http"
 	"slices"
 
+	"github.com/slipway-cdk/slipway/internal/core/planview"
+	"github.com/slipway-cdk/slipway/internal/core/valuediff"
 	"github.com/slipway-cdk/slipway/internal/feature/runchanges"
 	"github.com/slipway-cdk/slipway/internal/feature/timeline"
 	"github.com/slipway-cdk/slipway/internal/model/addrs"
 	"github.com/slipway-cdk/slipway/internal/model/stackstate"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/construct"
-	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
-	"github.com/slipway-cdk/slipway/pkg/schema"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
@@ -32,25 +33,15 @@ func (s *Server) stackRuns(ctx context.Context, id string) (list []timeline.Run,
 
 // difference is a changed property. The values are strings, because a browser would round large numbers.
 type difference struct {
-	Path     string `json:"path"`
-	Old      string `json:"old"`
-	New      string `json:"new"`
-	Replaces bool   `json:"replaces"`
-	// MayReplace is true if the resource may be replaced, depending on the new value.
-	MayReplace bool `json:"mayReplace,omitempty"`
-	// Cause identifies another resource that this property refers to. The property changes because that resource changes.
-	Cause string `json:"cause,omitempty"`
-}
-
-func differenceOf(p diff.PropertyChange) difference {
-	d := difference{
-		Path: p.Path, Old: valueText(p.Old), New: valueText(p.New), Cause: p.Cause,
-		Replaces: p.Replacement == schema.ReplaceAlways, MayReplace: p.Replacement == schema.ReplaceMaybe,
-	}
-	if p.Unknown {
-		d.New = "(known after the deploy)"
-	}
-	return d
+	Path string `json:"path"`
+	Old  string `json:"old"`
+	New  string `json:"new"`
+	// Lines takes the place of Old and New for a list, a script or a large value.
+	Lines []valuediff.Line `json:"lines,omitempty"`
+	// Note, Effect and Because are those of [planview.Property].
+	Note    string `json:"note,omitempty"`
+	Effect  string `json:"effect,omitempty"`
+	Because string `json:"because,omitempty"`
 }
 
 func valueText(v any) string {
@@ -74,10 +65,9 @@ func (s *Server) diff(ctx context.Context, r *http.Request) (any, error) {
 	}
 	out := map[string][]difference{}
 	for runID, changes := range byRun {
-		for _, c := range changes {
-			key := runID + "/" + c.LogicalID
-			for _, p := range c.Changes {
-				out[key] = append(out[key], differenceOf(p))
+		for id, properties := range planview.Properties(changes, fullValues) {
+			if len(properties) > 0 {
+				out[runID+"/"+id] = collections.Map(properties, differenceOf)
 			}
 		}
 	}
