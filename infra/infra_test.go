@@ -80,7 +80,7 @@ func TestFunctionsAreWhatLambdaRuns(t *testing.T) {
 		variables, _ := at(p, "Environment.Variables").(map[string]any)
 		given := func(name string) string {
 			v := strings.NewReplacer("[AWS::Partition]", "aws", "[AWS::Region]", "eu-west-1", "[AWS::AccountId]", "111122223333", "[JournalDays]", "90", "[StateFormat]", "16",
-				"[AccountConcurrency]", "1000", "[ConcurrencyLimit]", "0").Replace(rendered(variables[name]))
+				"[AccountConcurrency]", "1000", "[ConcurrencyLimit]", "0", "[NotificationTopicArn]", "arn:aws:sns:eu-west-1:111122223333:deploys").Replace(rendered(variables[name]))
 			return strings.ReplaceAll(v, "[NamePrefix]", "slipway")
 		}
 		env, err := controlplane.ReadEnvironment(func(name string) string {
@@ -90,7 +90,7 @@ func TestFunctionsAreWhatLambdaRuns(t *testing.T) {
 			return given(name)
 		})
 		if err != nil || env.RunStateMachine.Resource != "stateMachine:slipway-run" || env.VaultKey != "[Vault.Arn]" || env.TableName != "[RunLog]" || env.UploadsBucket != "[Uploads]" ||
-			env.StateBucket != "[StateBucketName]" || env.StateBucketRegion != "[StateBucketRegion]" || env.JournalRetention == 0 || env.Limit != 500 {
+			env.StateBucket != "[StateBucketName]" || env.StateBucketRegion != "[StateBucketRegion]" || env.JournalRetention == 0 || env.Limit != 500 || env.NotificationTopic == "" {
 			t.Errorf("%s: the environment is %+v: %v", id, env, err)
 		}
 	}

@@ -151,6 +151,8 @@ var unrecorded = []struct{ principal, action, resource, why string }{
 	{"*", "kms:*", "*:key/state", "S3 asks for the use of a key of the team's own, on behalf of the function"},
 	{"*", "kms:*", "*:key/table", "DynamoDB asks for the use of a key of the team's own, on behalf of the function"},
 	{"*", "kms:*", "*:key/uploads", "S3 asks for the use of a key of the team's own, on behalf of the function"},
+	{"*", "sns:Publish", "*NotificationTopicArn*", "the recorded control plane has no topic; TestAQueueThatSubscribesToTheTopicGetsTheRequestForAnApproval checks the call"},
+	{"rollout", "s3:PutObject", "*/slipway/notifications/*", "it stores an approval request that it could not send; no send of the recording fails"},
 	{"janitor", "sqs:SendMessage", "*", "Lambda sends what the function was told and could not do"},
 	{"rollout", "sqs:SendMessage", "*", "Lambda sends what the function was told and could not do"},
 	{"trigger", "sqs:SendMessage", "*", "Lambda sends what the function was told and could not do"},

@@ -181,6 +181,9 @@ func (a *uploadAdmission) submission(ctx context.Context) (run.Request, error) {
 		ShowPlan: s.ShowPlan,
 	}
 	a.startAudit(s.Caller, sub)
+	if s.Detach {
+		a.audit.Options = collections.SortUnique(append(a.audit.Options, audit.Detach))
+	}
 	if s.Command == runlog.CommandPlan && !slices.Contains([]runlog.Command{runlog.CommandDeploy, runlog.CommandDestroy, runlog.CommandRollback}, s.Of) {
 		return run.Request{}, rejection("the submission does not say what to plan", "", "")
 	}

@@ -3,10 +3,13 @@ package remote_test
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/aws/descriptor"
+	"github.com/slipway-cdk/slipway/internal/core/audit"
 	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
 	"github.com/slipway-cdk/slipway/internal/feature/schedule"
 	"github.com/slipway-cdk/slipway/internal/model/layout"
@@ -39,6 +42,24 @@ func TestTheHeaderOfALargeRefusalFitsAnItem(t *testing.T) {
 	}
 	w.failed(id, fmt.Sprintf("the run has %d more", 4*300-(len(h.Diagnostics)-1)))
 	w.failed(id, "web-3/")
+}
+
+func TestTheAuditRecordSaysThatNobodyFollowsADetachedRun(t *testing.T) {
+	w := newWorld(t)
+	w.policy(policyOf())
+	asm := w.synthesized(webApp())
+	for protocol, want := range map[int]bool{descriptor.Groups: false, descriptor.Detach: true} {
+		caller := w.as(ann)
+		caller.Protocol = protocol
+		id, err := caller.Submit(w.ctx, asm, asm.Stacks, run.Submission{Command: runlog.CommandDeploy, Detach: true})
+		if err != nil {
+			t.Fatal(err)
+		}
+		events := w.events(id)
+		if end := events[len(events)-1]; end.Result != runlog.ResultFailed || slices.Contains(end.Audit.Options, audit.Detach) != want {
+			t.Errorf("with protocol %d the run ends as %s with the options %q, want a failure with detach: %t", protocol, end.Result, end.Audit.Options, want)
+		}
+	}
 }
 
 func TestAPreviewExpiresWithTheCurrentExternalIDOfItsRole(t *testing.T) {
