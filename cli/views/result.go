@@ -77,7 +77,9 @@ type DiffDocument struct {
 	// PermissionsBroadened is true if a change may grant additional permissions, or if a stack could not be compared.
 	PermissionsBroadened bool `json:"permissionsBroadened"`
 	// Destructive is true if a resource may be deleted, replaced or orphaned.
-	Destructive bool             `json:"destructive"`
+	Destructive bool `json:"destructive"`
+	// Stateful is true if the app may lose data or the use of it.
+	Stateful    bool             `json:"stateful"`
 	Stacks      []plan.StackView `json:"stacks"`
 	Diagnostics diag.Diagnostics `json:"diagnostics,omitempty"`
 	// Simulated is true in the sandbox.
