@@ -133,7 +133,9 @@ func (env *environment) addChanges(ctx context.Context, plane Plane, doc *views.
 		for i, o := range r.Operations {
 			if op := run.Op(o.Operation); op != nil {
 				r.Operations[i].ConstructPath = op.ConstructPath
-				r.Operations[i].Properties = op.Properties
+				if len(op.Properties) > 0 {
+					r.Operations[i].Properties = &op.Properties
+				}
 			}
 		}
 		if view, ok := values.View(run); ok {

@@ -97,8 +97,8 @@ type OperationDocument struct {
 	Reason        string          `json:"reason,omitempty"`
 	Error         *runlog.OpError `json:"error,omitempty"`
 	ConstructPath string          `json:"constructPath,omitempty"`
-	// Properties are the names of the changed top-level properties.
-	Properties []string `json:"properties,omitempty"`
+	// Properties are the names of the changed top-level properties. It is a pointer, so that the struct stays comparable.
+	Properties *[]string `json:"properties,omitempty"`
 }
 
 // StackRunDocument is the JSON form of one stack's part of a deployment. Its resource operations are listed in the order in which they
@@ -262,8 +262,8 @@ func (s *Streams) operations(list []OperationDocument, withProperties bool) {
 		if o.Attempt > 1 {
 			detail = strings.TrimSuffix(fmt.Sprintf("attempt %d: %s", o.Attempt, detail), ": ")
 		}
-		if withProperties {
-			detail = texts.JoinNonEmpty("; ", strings.Join(o.Properties, ", "), detail)
+		if withProperties && o.Properties != nil {
+			detail = texts.JoinNonEmpty("; ", strings.Join(*o.Properties, ", "), detail)
 		}
 		name := construct.Origin{ConstructPath: o.ConstructPath}.Label(o.LogicalID)
 		if s.Verbose && name != o.LogicalID {

@@ -95,9 +95,15 @@ func (s surroundings) ofReplacement(c diff.Change) DataRisk {
 	}
 	certain := c.Action == diff.ActionReplace && !c.Speculative
 	retained := c.Retain || c.MayReplace && c.UpdateReplacePolicy == "Retain" && !c.DeleteFirst
-	replaced, moves, stays, is := "is replaced", "moves", "stays", "is"
+	replaced := "is replaced"
+	moves := "moves"
+	stays := "stays"
+	is := "is"
 	if !certain {
-		replaced, moves, stays, is = "may be replaced", "would move", "would stay", "would be"
+		replaced = "may be replaced"
+		moves = "would move"
+		stays = "would stay"
+		is = "would be"
 	}
 	fate := is + " " + deletion(c.UpdateReplacePolicy)
 	if retained {

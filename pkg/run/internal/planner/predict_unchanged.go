@@ -55,6 +55,7 @@ func (p *Stack) hideUnchanged(expected predictedChanges) {
 	}
 	p.View.Changes = shown
 	p.View.Broadened = slices.DeleteFunc(p.View.Broadened, func(b diff.Broadening) bool { return hidden[b.LogicalID] })
+	p.View.Access = slices.DeleteFunc(p.View.Access, func(a diff.AccessChange) bool { return hidden[a.LogicalID] })
 	p.View.Outputs = slices.DeleteFunc(slices.Clone(p.View.Outputs), func(c diff.OutputChange) bool { return c.Unknown && expected.keptOutputs[c.Name] })
 }
 
