@@ -17,9 +17,7 @@ import (
 // Diagnostics prints errors and warnings on Err, each with its summary, cause, location and next step.
 func (s *Streams) Diagnostics(list diag.Diagnostics) {
 	for _, d := range list {
-		if d.Severity != diag.Warning || !s.watch.repeats(d.Error()) {
-			s.diagnostic(d)
-		}
+		s.diagnostic(d)
 		if s.Told != nil {
 			s.Told(d)
 		}

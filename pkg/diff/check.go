@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/model/budget"
-	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/graph"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
@@ -161,7 +160,7 @@ func problem(r *template.Resource, t *schema.Type, p schema.Problem) diag.Diagno
 func overridden(r *template.Resource, t *schema.Type, properties map[string]any) diag.Diagnostics {
 	var diags diag.Diagnostics
 	for _, name := range t.ReadOnly {
-		if properties[name] == nil || t.Properties[name] == nil || slices.Contains(resourcetype.Of(r.Type).HonoredInputs, name) {
+		if properties[name] == nil || t.Properties[name] == nil {
 			continue
 		}
 		diags = append(diags, diag.Diagnostic{

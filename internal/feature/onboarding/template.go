@@ -5,7 +5,6 @@ import (
 	"path"
 	"strings"
 
-	"github.com/slipway-cdk/slipway/internal/feature/executionrole"
 	"github.com/slipway-cdk/slipway/internal/feature/storage"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
@@ -86,14 +85,16 @@ func (r Request) roleResource() (object, error) {
 	}
 	trust := Trust{PlaneAccount: r.PlaneAccount, PlaneRoles: r.trustedRoles(nil), ExternalID: anyExternalID, SourceIdentity: true}
 	rolePath, name := path.Split("/" + r.RoleName)
-	definition := executionrole.Definition{
-		Partition: anyPartition, Account: anyAccount, Name: name, Path: rolePath,
-		Trust: trust.document(anyPartition), Policies: sorted(collections.Map(r.Policies, inAnyAccount)),
+	properties := object{
+		"RoleName": name, "Path": rolePath, "Description": roleDescription,
+		"AssumeRolePolicyDocument": trust.document(anyPartition),
+		"ManagedPolicyArns":        sorted(collections.Map(r.Policies, inAnyAccount)),
+		"Policies":                 []any{object{"PolicyName": inlinePolicyName, "PolicyDocument": BasePolicy(anyPartition, anyAccount)}},
 	}
 	if r.Boundary != "" && r.Boundary != None {
-		definition.Boundary = inAnyAccount(r.Boundary)
+		properties["PermissionsBoundary"] = inAnyAccount(r.Boundary)
 	}
-	role := r.resource("AWS::IAM::Role", definition.Properties())
+	role := r.resource("AWS::IAM::Role", properties)
 	role["Condition"] = "HasRole"
 	return role, nil
 }

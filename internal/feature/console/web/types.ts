@@ -153,10 +153,9 @@ export interface Difference {
   path: string;
   old: string;
   new: string;
-  lines?: { op: "+" | "-" | " " | "…"; text: string }[];
-  note?: string;
-  effect?: string;
-  because?: string;
+  replaces: boolean;
+  mayReplace?: boolean;
+  cause?: string;
 }
 
 export interface Recorded {
@@ -232,24 +231,20 @@ export interface Change {
   name: string;
   type: string;
   action: string;
-  logicalId?: string;
   data?: string;
   notes?: string[];
   properties?: Difference[];
-  destructive?: boolean;
-  followers?: Change[];
 }
 
 export interface Permission {
   stack: string;
   name: string;
   type: string;
-  gains: boolean;
-  who: string[];
-  actions: string[];
-  on?: string[];
+  allows: string;
+  to?: string;
+  on?: string;
   if?: string;
-  note?: string;
+  holder?: string;
 }
 
 export interface Deployed {

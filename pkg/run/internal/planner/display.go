@@ -34,9 +34,6 @@ func (o *origins) of(logicalID string) construct.Origin {
 	return construct.NewOrigin(workingstate.Entry(o.record, logicalID).ConstructPath(), "")
 }
 
-// label returns the name that a plan shows for a resource.
-func (o *origins) label(logicalID string) string { return o.of(logicalID).Label(logicalID) }
-
 // locate sets the origin of each diagnostic's resource.
 func (o *origins) locate(list diag.Diagnostics) diag.Diagnostics {
 	for i, d := range list {
@@ -45,7 +42,7 @@ func (o *origins) locate(list diag.Diagnostics) diag.Diagnostics {
 	return list
 }
 
-// display adds the data that is only shown to users: the origins of resources, the property changes and the changes of access.
+// display adds the data that is only shown to users: the origins of resources and the property changes.
 func (p *Stack) display(from *origins, planRun string) {
 	d := runstore.Display{PlanRun: planRun, Origins: map[string]construct.Origin{}}
 	for i, c := range p.View.Changes {
@@ -60,9 +57,6 @@ func (p *Stack) display(from *origins, planRun string) {
 		}
 	}
 	p.file.Display = d
-	if p.wanted != nil {
-		p.View.Access = diff.AccessChanges(p.View.Changes, p.current, p.wanted, p.file.Dependencies, from.label)
-	}
 	p.nameRetained()
 }
 

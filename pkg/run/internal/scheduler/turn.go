@@ -260,15 +260,13 @@ func (t *Turn) Skip(ctx context.Context, next plan.Wave, byID map[string]plan.Op
 	for _, id := range next.Skip {
 		planned := byID[id]
 		reason := "something it depends on was not done"
-		failed, known := byID[next.Because[id]]
-		name := t.File.Display.Label(failed.LogicalID)
-		switch {
+		switch failed, known := byID[next.Because[id]]; {
 		case known && next.Stopped[id]:
-			reason = "the run had stopped: " + name + " failed"
+			reason = "the run had stopped: " + failed.LogicalID + " failed"
 		case known && t.Stop != nil:
-			reason = "it depends on " + name + ", which did not finish before the run was cancelled"
+			reason = "it depends on " + failed.LogicalID + ", which did not finish before the run was cancelled"
 		case known:
-			reason = "it depends on " + name + ", which failed"
+			reason = "it depends on " + failed.LogicalID + ", which failed"
 		case t.Stop != nil:
 			reason = reasonCancelled
 		}
