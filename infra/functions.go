@@ -78,7 +78,7 @@ func newFunctions(s settings, storage stores, undelivered awssqs.CfnQueue, found
 			// The timeout is 600 seconds, because the planner may have to plan thousands of resources, or spend four minutes recovering an
 			// interrupted run.
 			600, 0,
-		}, []condition{s.stateKeyUse(), s.tableKeyUse(), s.uploadsKeyUse("kms:Decrypt", "kms:GenerateDataKey")},
+		}, []condition{s.stateKeyUse(), s.tableKeyUse(), s.uploadsKeyUse("kms:Decrypt", "kms:GenerateDataKey"), s.topicUse()},
 			withAll(slices.Concat(planFacts(), findAssetStorage(), listRuns(storage, dynamo.OpenIndex, dynamo.RunsIndex))...)...),
 		provisioner: newFunction(s, storage, found, functionSpec{
 			"Provisioner", "provisioner", "Performs one operation on one resource", 512,
@@ -104,7 +104,7 @@ func newFunctions(s settings, storage stores, undelivered awssqs.CfnQueue, found
 			"Janitor", "janitor", "Recovers runs whose execution was interrupted", 1769,
 			// The janitor needs the longest timeout. It recovers operations in batches of twenty, and each batch may take four minutes.
 			maxTimeout, 0,
-		}, []condition{s.stateKeyUse(), s.tableKeyUse(), s.uploadsKeyUse("kms:GenerateDataKey")},
+		}, []condition{s.stateKeyUse(), s.tableKeyUse(), s.uploadsKeyUse("kms:GenerateDataKey"), s.topicUse()},
 			withAll(append(listRuns(storage, dynamo.OpenIndex, dynamo.RunsIndex), s.startRuns(), sendDeadLetters(undelivered))...)...),
 		trigger: newFunction(s, storage, found, functionSpec{
 			"Trigger", "trigger", "Starts a deployment for each assembly that is uploaded to an inbox", 256,
@@ -140,7 +140,7 @@ func newFunction(s settings, storage stores, found archives, of functionSpec, un
 		// logs:CreateLogGroup is left out, so that a function can't recreate its log group while the stack is being deleted.
 		{Sid: "Log", Action: []string{"logs:CreateLogStream", "logs:PutLogEvents"}, Resource: []any{log.AttrArn()}},
 		tracing(),
-	}, s.stateAccess(layout.Role(of.name)), uploadsAccess(storage, layout.Role(of.name)), s.selfProtection(), may)
+	}, s.stateAccess(layout.Role(of.name)), uploadsAccess(storage, layout.Role(of.name)), responseBucketAccess(layout.Role(of.name)), s.selfProtection(), may)
 	role := newRole(s, of.id+"Role", lambdaService, "Slipway: "+of.description, may...)
 	add(role, append(under, s.networkUse(of.name))...)
 	code := awss3assets.NewAsset(s.stack, jsii.String(of.id+"Code"), &awss3assets.AssetProps{Path: jsii.String(found[of.name])})
@@ -152,6 +152,7 @@ func newFunction(s settings, storage stores, found archives, of functionSpec, un
 		Environment: &awslambda.CfnFunction_EnvironmentProperty{Variables: map[string]any{
 			controlplane.PlaneNameVariable:          s.prefix,
 			controlplane.EventBusVariable:           s.eventBus,
+			controlplane.NotificationTopicVariable:  s.notificationTopic,
 			controlplane.StateBucketVariable:        s.stateBucket,
 			controlplane.StateBucketRegionVariable:  s.stateBucketRegion,
 			controlplane.UploadsBucketVariable:      storage.uploads.Ref(),

@@ -80,7 +80,7 @@ func TestFunctionsAreWhatLambdaRuns(t *testing.T) {
 		variables, _ := at(p, "Environment.Variables").(map[string]any)
 		given := func(name string) string {
 			v := strings.NewReplacer("[AWS::Partition]", "aws", "[AWS::Region]", "eu-west-1", "[AWS::AccountId]", "111122223333", "[JournalDays]", "90", "[StateFormat]", "16",
-				"[AccountConcurrency]", "1000", "[ConcurrencyLimit]", "0").Replace(rendered(variables[name]))
+				"[AccountConcurrency]", "1000", "[ConcurrencyLimit]", "0", "[NotificationTopicArn]", "arn:aws:sns:eu-west-1:111122223333:deploys").Replace(rendered(variables[name]))
 			return strings.ReplaceAll(v, "[NamePrefix]", "slipway")
 		}
 		env, err := controlplane.ReadEnvironment(func(name string) string {
@@ -90,7 +90,7 @@ func TestFunctionsAreWhatLambdaRuns(t *testing.T) {
 			return given(name)
 		})
 		if err != nil || env.RunStateMachine.Resource != "stateMachine:slipway-run" || env.VaultKey != "[Vault.Arn]" || env.TableName != "[RunLog]" || env.UploadsBucket != "[Uploads]" ||
-			env.StateBucket != "[StateBucketName]" || env.StateBucketRegion != "[StateBucketRegion]" || env.JournalRetention == 0 || env.Limit != 500 {
+			env.StateBucket != "[StateBucketName]" || env.StateBucketRegion != "[StateBucketRegion]" || env.JournalRetention == 0 || env.Limit != 500 || env.NotificationTopic == "" {
 			t.Errorf("%s: the environment is %+v: %v", id, env, err)
 		}
 	}
@@ -201,7 +201,10 @@ func TestEachRoleReachesItsOwnResources(t *testing.T) {
 	f := readTemplate(t)
 	const bucket = "arn:[AWS::Partition]:s3:::[StateBucketName]"
 	const states = "arn:[AWS::Partition]:states:[AWS::Region]:[AWS::AccountId]:"
+	const regional = "arn:[AWS::Partition]:s3:::slipway-responses-[AWS::AccountId]-*"
+	const responses = regional + "/custom-resource-responses/*"
 	all := map[string]string{
+		regional: " ListBucket ListBucketVersions", responses: " GetObject DeleteObject DeleteObjectVersion",
 		bucket + "/slipway/runs/*/vault/*": " DeleteObjectVersion",
 		bucket:                             " ListBucket", bucket + "/cdkd/*": " GetObject PutObject DeleteObject", bucket + "/slipway/*": " GetObject PutObject DeleteObject",
 		bucket + "/_cdkd-registry/*": " GetObject DeleteObject", bucket + "/custom-resource-responses/*": " GetObject DeleteObject DeleteObjectVersion",
@@ -215,6 +218,7 @@ func TestEachRoleReachesItsOwnResources(t *testing.T) {
 		return both
 	}
 	one := map[string]string{
+		regional: all[regional], responses: all[responses],
 		bucket: " ListBucket ListBucketVersions" + encryption, bucket + "/slipway/runs/*": " GetObject PutObject DeleteObject", bucket + "/custom-resource-responses/*": " GetObject DeleteObject DeleteObjectVersion",
 	}
 	roles := map[string]string{"arn:[AWS::Partition]:iam::*:role/[ExecutionRoleNames]": " AssumeRole TagSession SetSourceIdentity"}
@@ -249,7 +253,7 @@ func TestEachRoleReachesItsOwnResources(t *testing.T) {
 		{"PlannerRole", "sts", roles}, {"ProvisionerRole", "sts", roles}, {"PublisherRole", "sts", roles}, {"JanitorRole", "sts", roles},
 		{"JanitorRole", "s3", with(all, map[string]string{uploads + "/uploads/*/reports/*": " PutObject", bucket: " ListBucket ListBucketVersions" + encryption, uploads: encryption})},
 		{"ProvisionerRole", "s3", with(one, map[string]string{bucket + "/slipway/keys/digest*": " GetObject PutObject"})},
-		{"ResponsesRole", "s3", map[string]string{bucket + "/custom-resource-responses/*": " PutObject"}},
+		{"ResponsesRole", "s3", map[string]string{bucket + "/custom-resource-responses/*": " PutObject", responses: " PutObject"}},
 		{"ResponsesRole", "kms", map[string]string{"[StateBucketKeyArn]": " GenerateDataKey"}},
 		{"PlannerRole", "states", describe},
 		{"JanitorRole", "states", with(describe, map[string]string{states + "stateMachine:[NamePrefix]-run": " StartExecution"})},

@@ -45,6 +45,8 @@ func check(app awscdk.App) {
 			[]string{"PlannerRole"}},
 		{`^Resource::arn:<AWS::Partition>:s3:::(cdk-\*|cdkd)-assets-<AWS::AccountId>-\*(/\*)?$`, "The asset buckets of this account alone, in any region: Slipway's own, and those of CDK's bootstrap with any qualifier.",
 			[]string{"PlannerRole", "PublisherRole"}},
+		{`^Resource::arn:<AWS::Partition>:s3:::slipway-responses-<AWS::AccountId>-\*(/` + layout.ResponsesPrefix + `\*)?$`, "The response buckets of this account alone, in any region.",
+			[]string{"PlannerRole", "ProvisionerRole", "JanitorRole", "ResponsesRole"}},
 		{`^Resource::arn:<AWS::Partition>:ecr:\*:<AWS::AccountId>:repository/(cdk-\*|cdkd)-container-assets-<AWS::AccountId>-\*$`, "The image repositories of this account alone, in any region: Slipway's own, and those of CDK's bootstrap with any qualifier.",
 			[]string{"PlannerRole", "PublisherRole"}},
 		{`^Resource::arn:<AWS::Partition>:s3:::<Uploads>/` + layout.CallerFolder.Key("<aws:userid>") + `\*$`, "The wildcard covers only the caller's own prefix.",

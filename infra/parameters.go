@@ -36,6 +36,9 @@ type parameters struct {
 
 	// eventBus is the name of the EventBridge bus that receives events about runs, or empty.
 	eventBus *string
+	// notificationTopic is the ARN of the SNS topic that receives messages for people, or empty.
+	notificationTopic    *string
+	hasNotificationTopic awscdk.CfnCondition
 	// executionRoles is the name pattern, including the path, of the roles that the functions may assume.
 	executionRoles *string
 	// These are the optional customer managed KMS keys.
@@ -88,6 +91,8 @@ func newParameters(scope constructs.Construct) parameters {
 	p.subnets = list("SubnetIds", "The VPC subnets for the functions (optional). They need a route to AWS services.")
 	p.securityGroups = list("SecurityGroupIds", "The security groups of the functions in a VPC.")
 	p.alarmTopic = text("AlarmTopicArn", "The SNS topic for alarms (optional).", "^(arn:[a-z-]+:sns:.+)?$", "")
+	p.notificationTopic = text("NotificationTopicArn", "A standard SNS topic for approval requests, expiring previews and failed runs that nobody follows (optional).",
+		`^(arn:[a-z-]+:sns:[a-z0-9-]+:[0-9]{12}:[\w-]{1,256})?$`, "")
 	p.journalDays = number("JournalDays", "The number of days to keep a finished run and its events. 0 keeps them forever.", 90, 0, 36500).ValueAsString()
 	p.stateFormat = number("StateFormat", "The version of cdkd's state format for new stacks. Use the highest version that every cdkd in your team can read.",
 		state.DefaultVersion, state.OldestNewVersion, state.DefaultVersion).ValueAsString()
@@ -112,6 +117,7 @@ func newParameters(scope constructs.Construct) parameters {
 	hasPath := condition("HasRolePath", awscdk.Fn_ConditionNot(awscdk.Fn_ConditionEquals(path, jsii.String("/"))))
 	p.rolePath = awscdk.Token_AsString(when(hasPath, path), nil)
 	p.hasAlarmTopic = condition("HasAlarmTopic", given(p.alarmTopic))
+	p.hasNotificationTopic = condition("HasNotificationTopic", given(p.notificationTopic))
 	p.hasStateKey = condition("HasStateBucketKey", given(p.stateKey))
 	p.hasTableKey = condition("HasTableKey", given(p.tableKey))
 	p.hasUploadsKey = condition("HasUploadsKey", given(p.uploadsKey))

@@ -1,9 +1,11 @@
 package main
 
 import (
+	"github.com/aws/aws-cdk-go/awscdk/v2"
 	"github.com/aws/aws-cdk-go/awscdk/v2/awsiam"
 	"github.com/aws/jsii-runtime-go"
 
+	"github.com/slipway-cdk/slipway/internal/feature/storage"
 	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/pkg/controlplane"
 )
@@ -21,10 +23,28 @@ func newResponseURLRole(s settings, fns functions) awsiam.CfnRole {
 	role := newRoleFor(s, "ResponsesRole",
 		statement{Sid: "Assume", Principal: map[string]any{"AWS": trusted}, Action: []string{"sts:AssumeRole"}},
 		"Slipway: signs the URLs for the responses of custom resources",
-		s.stateAccess(layout.Responses)...)
+		append(s.stateAccess(layout.Responses), responseBucketAccess(layout.Responses)...)...)
 	add(role, keyUse(s.hasStateKey, "state-key", s.stateKey, "s3", "kms:GenerateDataKey"))
 	for _, fn := range callers {
 		fn.AddPropertyOverride(jsii.String("Environment.Variables."+controlplane.ResponsesRoleVariable), role.AttrArn())
 	}
 	return role
+}
+
+// responseBucketAccess returns a role's access to the buckets that receive the responses of custom resources outside the state bucket's
+// region. Anybody can create a bucket with such a name, so the statements require this account as its owner.
+func responseBucketAccess(role layout.Role) []statement {
+	buckets := bucketARN(storage.ResponseBucketName(*awscdk.Aws_ACCOUNT_ID(), "*"))
+	objects := []any{buckets + "/" + layout.ResponsesPrefix + "*"}
+	own := map[string]any{"StringEquals": map[string]any{"aws:ResourceAccount": awscdk.Aws_ACCOUNT_ID()}}
+	switch role {
+	case layout.Responses:
+		return []statement{{Sid: "RegionalResponses", Action: []string{"s3:PutObject"}, Resource: objects, Condition: own}}
+	case layout.Planner, layout.Provisioner, layout.Janitor:
+		return []statement{
+			{Sid: "ResponseBuckets", Action: []string{"s3:ListBucket", "s3:ListBucketVersions"}, Resource: []any{buckets}, Condition: own},
+			{Sid: "RegionalResponses", Action: []string{"s3:GetObject", "s3:DeleteObject", "s3:DeleteObjectVersion"}, Resource: objects, Condition: own},
+		}
+	}
+	return nil
 }

@@ -27,7 +27,7 @@ func newRolloutFunction(s settings, storage stores, undelivered awssqs.CfnQueue,
 		// allows for that process, which may use almost 1 GB before it is killed. In one invocation, the script may start new calls for
 		// three minutes. The timeout leaves five more minutes for the last call to finish.
 		"Rollout", "rollout", "Admits rollouts and decisions, and advances rollouts by replay", 1769, maxTimeout, 0,
-	}, []condition{s.stateKeyUse(), s.tableKeyUse(), s.uploadsKeyUse("kms:Decrypt", "kms:GenerateDataKey")},
+	}, []condition{s.stateKeyUse(), s.tableKeyUse(), s.uploadsKeyUse("kms:Decrypt", "kms:GenerateDataKey"), s.topicUse()},
 		runLogAccess(storage, []string{"dynamodb:GetItem", "dynamodb:PutItem", "dynamodb:Query"}), secretsKeyUse(storage, "kms:GenerateDataKey", "kms:Decrypt"),
 		s.assumeExecutionRoles(), s.notify(), sendDeadLetters(undelivered),
 		// A rollout can watch CloudWatch alarms for a while after a deploy. It reads them with this Lambda function's own permissions,

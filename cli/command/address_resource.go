@@ -9,8 +9,10 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/feature/stackview"
 	"github.com/slipway-cdk/slipway/internal/model/addrs"
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
+	"github.com/slipway-cdk/slipway/internal/util/lazy"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/construct"
 	"github.com/slipway-cdk/slipway/pkg/limits"
@@ -61,8 +63,10 @@ type deployedResources struct {
 	unused map[string]bool
 	// complete is true if the unused field lists every retained or replaced resource. It is false if the command uses a control plane,
 	// because the CLI then can't read the file that lists those resources (the stack's sidecar file). In that case, a name without "/" or
-	// "." might be the ID of a resource that is missing from the list, so it is never treated as a construct path.
+	// "." might be the ID of a resource that is missing from the list, so it is treated as a construct path only if it is in named.
 	complete bool
+	// named has the single words that a control plane has confirmed to name only a resource in use.
+	named map[string]bool
 }
 
 // mayBeID reports whether an address has the form of a logical ID or a resource's name.
@@ -72,7 +76,9 @@ func mayBeID(address string) bool { return !strings.ContainsAny(address, "/.") }
 // unreadable state: the run reports that error later, and an address that is already a logical ID works without the state.
 func (env *environment) readResources(ctx context.Context, plane Plane, stacks []*assembly.Stack, addresses []string) deployedResources {
 	d := deployedResources{unused: map[string]bool{}, complete: plane.Capabilities().Reports == nil}
+	described := env.describeResources(ctx, plane, stacks, addresses, &d)
 	if !slices.ContainsFunc(addresses, func(address string) bool { return d.complete || !mayBeID(address) }) {
+		d.list = described
 		return d
 	}
 	var read func(ref runlog.StackRef, stackPath string)
@@ -104,6 +110,30 @@ func (env *environment) readResources(ctx context.Context, plane Plane, stacks [
 		read(targetOf(s, env.home), env.pathOf(s))
 	}
 	return d
+}
+
+// generatedID matches the logical IDs that the CDK generates, which end in a hash.
+var generatedID = lazy.Regexp(`[0-9A-F]{8}$`)
+
+// describeResources requests the resources of the only stack from a control plane, and fills in d.named. It sends the request only if an
+// address is a single word that may be a construct's name. After an error, such a word remains a logical ID.
+func (env *environment) describeResources(ctx context.Context, plane Plane, stacks []*assembly.Stack, addresses []string, d *deployedResources) (list []addrs.Resource) {
+	queries := plane.Capabilities().Queries
+	mayBeName := func(address string) bool { return mayBeID(address) && !generatedID().MatchString(address) }
+	if queries == nil || len(stacks) != 1 || !slices.ContainsFunc(addresses, mayBeName) {
+		return nil
+	}
+	ref := targetOf(stacks[0], env.home)
+	response, err := queries.View(ctx, stackview.Query{Subject: stackview.Details, Stacks: []runlog.StackRef{ref}})
+	if err != nil || response.Details == nil {
+		return nil
+	}
+	d.named = map[string]bool{}
+	for _, r := range response.Details.Resources {
+		list = append(list, addrs.Resource{Stack: ref, StackPath: env.pathOf(stacks[0]), LogicalID: r.LogicalID, Path: r.Path})
+		d.named[r.Name] = r.Name != ""
+	}
+	return list
 }
 
 // pathOf returns the construct path of a stack in the app, or its display name if the app has not been read.
@@ -143,7 +173,7 @@ func (d *deployedResources) keepCleanup(ctx context.Context, plane Plane, within
 // isLiteral reports whether a resource name from the command line must be used as it is, instead of being looked up as a construct path.
 // That is so if it is, or might be, the ID of a retained or replaced resource.
 func (d *deployedResources) isLiteral(address string) bool {
-	return d.unused[address] || !d.complete && mayBeID(address)
+	return d.unused[address] || (!d.complete && mayBeID(address) && !d.named[address])
 }
 
 // logicalIDs converts resource addresses, such as construct paths, to logical IDs. It searches only the stack that the name argument

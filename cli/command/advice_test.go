@@ -55,5 +55,5 @@ func TestSkippedOperationsShowTheReason(t *testing.T) {
 	p := newProject(t)
 	p.write("line.template.json", failingLine)
 	_, errs := p.piped(exitFailed, "deploy --yes --concurrency 1 --app app")
-	errs.has("`slipway diagnose 2", "line/Behind (AWS::SQS::Queue): it depends on Twin, which failed", "line/Apart (AWS::SQS::Queue): the run had stopped: Twin failed")
+	errs.has("`slipway diagnose 2", "line/Behind (AWS::SQS::Queue): it depends on <b>Twin ##[error]x, which failed", "line/Apart (AWS::SQS::Queue): the run had stopped: <b>Twin ##[error]x failed")
 }

@@ -9,21 +9,24 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// The levels that --require-approval and diff --fail-on take, as in the CDK.
+// The levels that --require-approval and diff --fail-on take. All but "stateful" are the CDK's.
 const (
 	approveNever       = "never"
 	approveAnyChange   = "any-change"
 	approveBroadening  = "broadening"
 	approveDestructive = "destructive"
+	approveStateful    = "stateful"
 )
+
+const chooseLevel = "Choose any-change, broadening, destructive, stateful or never."
 
 // checkLevel returns an error if a flag's value is not a valid approval level. An empty value selects the flag's default.
 func checkLevel(flag, level string) error {
 	switch level {
-	case "", approveNever, approveAnyChange, approveBroadening, approveDestructive:
+	case "", approveNever, approveAnyChange, approveBroadening, approveDestructive, approveStateful:
 		return nil
 	}
-	return usage(fmt.Sprintf("%s can't be %q", flag, level), "Choose any-change, broadening, destructive or never.")
+	return usage(fmt.Sprintf("%s can't be %q", flag, level), chooseLevel)
 }
 
 // reachesLevel reports whether the plans have, or may have, a change of the kind that level names. The level is a value of
@@ -36,6 +39,8 @@ func reachesLevel(level string, list []plan.StackView) bool {
 		return risks.MayBroaden()
 	case approveDestructive:
 		return risks.MayDestroy()
+	case approveStateful:
+		return risks.MayLoseData()
 	default:
 		return views.CountPlan(list).Any() || len(risks.NotCompared) > 0
 	}

@@ -59,6 +59,7 @@ func newBootstrap(env *environment, global *globalFlags) *cobra.Command {
 and then deploys the control plane's own stack with --direct. It needs neither CloudFormation nor cdk bootstrap.
 Run it again to upgrade, or to complete an interrupted installation. It refuses to install an older release than
 the current one, unless you pass --allow-downgrade. For --direct you need only --bucket-only.
+In a region other than the state bucket's, bootstrap also creates a bucket for the responses of custom resources.
 To prepare another account for an existing control plane, use "slipway onboard".
 
 Other tools may share an existing bucket, so bootstrap lists its changes to one and asks. Without consent it uses the
@@ -73,9 +74,10 @@ version, which needs Go and Node.js.
 The control plane deploys stacks under an execution role with the IAM policies that you name. There is no default.
 Bootstrap warns of missing permissions before it creates anything.
 
---destroy removes the control plane. It keeps the state bucket, the run log, the uploads, the key for secrets and the
-asset storage. A bucket that has only the functions of control planes is deleted with the last of them. Detach the
-caller policy from its users, groups and roles first.`,
+--destroy removes the control plane, after it has named the open runs and the previews. It keeps the state bucket, the
+run log, the uploads, the key for secrets, the asset storage and the response buckets. A bucket that has only the
+functions of control planes is deleted with the last of them. Detach the caller policy from its users, groups and
+roles first.`,
 		Example: `  # Install or upgrade
   slipway bootstrap --execution-policy arn:aws:iam::111122223333:policy/deploy
 
@@ -120,6 +122,9 @@ caller policy from its users, groups and roles first.`,
 			}
 			if global.Local {
 				return env.bootstrapLocal(ctx, *global, f)
+			}
+			if err := env.offerStorageOnly(ctx, *global, f); err != nil {
+				return err
 			}
 			return env.bootstrap(ctx, *global, f)
 		},
@@ -177,7 +182,7 @@ func (env *environment) newInstallation(ctx context.Context, f *bootstrapFlags) 
 		return nil, err
 	}
 	var err error
-	in.asm, err = env.planeAssembly(ctx, f.Assembly)
+	in.asm, err = env.planeAssembly(ctx, f)
 	return in, err
 }
 
@@ -271,6 +276,9 @@ func (env *environment) bootstrap(ctx context.Context, g globalFlags, f *bootstr
 		if err := env.prepareStorage(ctx, cfg, objects, in); err != nil {
 			return err
 		}
+		if err := env.prepareResponseBucket(ctx, cfg, in); err != nil {
+			return err
+		}
 		if f.BucketOnly {
 			return nil
 		}
@@ -299,6 +307,9 @@ func (env *environment) bootstrap(ctx context.Context, g globalFlags, f *bootstr
 			if err := env.prepareBucket(ctx, cfg, in, bucket); err != nil {
 				return err
 			}
+		}
+		if f.Destroy {
+			env.warnOfUnfinishedWork(ctx, cfg, plane, in.name)
 		}
 		bootstrap.Redirect(in.asm.Stacks[0], assets.Name)
 		if err := env.install(ctx, plane, in); err != nil || f.change.DryRun {

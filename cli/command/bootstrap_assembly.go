@@ -16,8 +16,8 @@ import (
 )
 
 // planeAssembly returns the control plane's cloud assembly. It uses the assembly that the user specified, or else the assembly installed
-// with the program. Otherwise it builds the assembly from the program's source.
-func (env *environment) planeAssembly(ctx context.Context, named string) (*assembly.Assembly, error) {
+// with the program. Otherwise it builds the assembly from the program's source, after a question at a terminal.
+func (env *environment) planeAssembly(ctx context.Context, f *bootstrapFlags) (*assembly.Assembly, error) {
 	program, err := os.Executable()
 	if err != nil {
 		return nil, fmt.Errorf("finding slipway itself: %w", err)
@@ -26,7 +26,7 @@ func (env *environment) planeAssembly(ctx context.Context, named string) (*assem
 	if err != nil {
 		return nil, err
 	}
-	asm, err := bootstrap.FindAssembly(named, program, workDir)
+	asm, err := bootstrap.FindAssembly(f.Assembly, program, workDir)
 	if !errors.Is(err, bootstrap.ErrNoAssembly) {
 		return asm, err
 	}
@@ -34,10 +34,14 @@ func (env *environment) planeAssembly(ctx context.Context, named string) (*assem
 	if err != nil {
 		return nil, err
 	}
-	dir, err := planebuild.Builder{
+	builder := planebuild.Builder{
 		Program: built.Read(), Release: releaseName(), Clones: []string{planebuild.CompiledIn(), workDir},
 		Cache: cache, Progress: env.streams.Notice,
-	}.Assembly(ctx)
+	}
+	if env.streams.InTerminal && !f.change.Yes {
+		builder.Confirm = env.streams.Ask
+	}
+	dir, err := builder.Assembly(ctx)
 	if err != nil {
 		return nil, err
 	}

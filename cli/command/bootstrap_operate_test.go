@@ -104,7 +104,7 @@ func TestTheExecutionRoleHasTheBoundaryAndBothStacksAreProtected(t *testing.T) {
 	}
 	var inline []struct{ PolicyDocument iampolicy.Document }
 	text, err := json.Marshal(o.resource("SlipwayExecutionRole", "Role").Properties["Policies"])
-	if err := errors.Join(err, json.Unmarshal(text, &inline)); err != nil || len(inline) != 1 {
+	if err := errors.Join(err, json.Unmarshal(text, &inline)); err != nil || len(inline) != 2 {
 		t.Fatalf("the inline policies are %s: %v", text, err)
 	}
 	write := iampolicy.Call{Action: "s3:PutObject", Resource: "arn:aws:s3:::cdkd-state-123456789012/slipway/policy.json"}

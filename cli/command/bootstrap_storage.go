@@ -4,6 +4,7 @@ package command
 
 import (
 	"context"
+	"net/http"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 
@@ -19,6 +20,48 @@ import (
 
 // assetStorageParameter is the stack parameter that selects where the control plane publishes assets.
 const assetStorageParameter = "AssetStorage"
+
+// offerStorageOnly asks a user of --direct whether the storage is enough, and then sets --bucket-only and --assets. It does not ask if a
+// flag shows that a control plane is meant.
+func (env *environment) offerStorageOnly(ctx context.Context, g globalFlags, f *bootstrapFlags) error {
+	meantPlane := f.Destroy || f.NoRole || f.AllowDowngrade || len(f.Policies)+len(f.Parameters) > 0 || f.Assembly+f.RolePath+f.Boundary+f.Standby != ""
+	if !g.Direct || f.BucketOnly || meantPlane {
+		return nil
+	}
+	env.streams.Notice("--direct needs no control plane, only what `slipway bootstrap --bucket-only --assets` creates.")
+	if f.change.Yes || !env.streams.InTerminal {
+		return nil
+	}
+	yes, err := env.streams.Ask(ctx, "Set up only the state bucket and the asset storage?")
+	if yes {
+		f.BucketOnly = true
+		f.Assets = true
+	}
+	return err
+}
+
+// prepareResponseBucket creates the bucket for the responses of custom resources, unless the state bucket is in the same region. Only
+// handlers without a route to the internet need it, so a denial is a warning.
+func (env *environment) prepareResponseBucket(ctx context.Context, cfg aws.Config, in *installation) error {
+	if in.region == in.bucket.Region {
+		return nil
+	}
+	bucket := storage.ResponseBucket(in.account, in.region)
+	err := env.prepareBucket(ctx, cfg, in, bucket)
+	switch {
+	case awscall.Status(err) == http.StatusForbidden:
+		env.streams.Diagnostics(diag.Diagnostics{{
+			Severity: diag.Warning, Summary: "custom resources in isolated subnets of " + in.region + " can't respond without bucket " + bucket.Name,
+			Detail: err.Error(), Next: "If you have such resources, allow s3:ListBucket and s3:CreateBucket on that bucket, and repeat the command.",
+		}})
+		return nil
+	case err == nil && !in.f.change.DryRun:
+		env.streams.Notice("Custom resources in %s respond to bucket %s.", in.region, bucket.Name)
+	case err == nil:
+		env.streams.Notice("Custom resources in %s would respond to bucket %s.", in.region, bucket.Name)
+	}
+	return err
+}
 
 // prepareStorage creates Slipway's own asset storage if the user requests it, or if the command installs a new control plane. An upgrade
 // keeps the control plane's current storage.
@@ -70,6 +113,7 @@ func (in *installation) getsOwnStorage() (bool, error) {
 
 func (env *environment) prepareBucket(ctx context.Context, cfg aws.Config, in *installation, bucket storage.Bucket) error {
 	bucket.Tags = in.tags()
+	bucket.Clock = env.clock
 	p, err := bucket.Plan(ctx, cfg)
 	if err != nil {
 		return err

@@ -253,6 +253,8 @@ func (env *environment) approve(ctx context.Context, p planned, f changeFlags, c
 		env.streams.Security(env.streams.Err, p.views)
 	case f.cdkCompat.RequireApproval == approveDestructive:
 		env.streams.Destructive(env.streams.Err, views.RisksOf(p.views))
+	case f.cdkCompat.RequireApproval == approveStateful:
+		env.streams.Stateful(env.streams.Err, views.RisksOf(p.views))
 	}
 	if !env.streams.InTerminal {
 		d := diag.Diagnostic{

@@ -12,7 +12,9 @@ import (
 func TestProfilesWorkAsInTheAWSCLI(t *testing.T) {
 	var requests []string
 	sts := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		requests = append(requests, r.FormValue("DurationSeconds")+" "+r.FormValue("TokenCode"))
+		if r.FormValue("Action") != "GetCallerIdentity" { // It only names the session.
+			requests = append(requests, r.FormValue("DurationSeconds")+" "+r.FormValue("TokenCode"))
+		}
 		_, _ = fmt.Fprintf(w, `<%[1]sResponse><%[1]sResult><Credentials><AccessKeyId>a</AccessKeyId><SecretAccessKey>b</SecretAccessKey>
 			<SessionToken>c</SessionToken><Expiration>2999-01-01T00:00:00Z</Expiration></Credentials></%[1]sResult></%[1]sResponse>`, r.FormValue("Action"))
 	}))

@@ -35,7 +35,7 @@ func (f *diffFlags) failLevels(fs *pflag.FlagSet) ([]string, error) {
 	switch {
 	case slices.Contains(levels, ""):
 		// An empty value may come from an unset variable in a CI pipeline. Reject it, so that it does not silently turn --fail-on off.
-		return nil, usage("--fail-on needs a value", "Choose any-change, broadening, destructive or never.")
+		return nil, usage("--fail-on needs a value", chooseLevel)
 	case len(levels) > 0 && fs.Changed("fail"):
 		return nil, usage("--fail and --fail-on exclude each other", "Leave out --fail. It is short for --fail-on any-change.")
 	case f.Fail:
@@ -68,8 +68,8 @@ Use diff for a quick look or as a check in CI. Use "slipway plan" to save the ch
   # In a pipeline: exit code 1 when there is any difference
   slipway diff --all --fail --json --local
 
-  # Exit code 1 only when a resource would be deleted or replaced
-  slipway diff --all --fail-on destructive --local`,
+  # Exit code 1 only when the app may lose data, or move to an empty resource
+  slipway diff --all --fail-on stateful --local`,
 		ValidArgsFunction: cobra.NoFileCompletions,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			ctx := cmd.Context()
@@ -106,7 +106,7 @@ Use diff for a quick look or as a check in CI. Use "slipway plan" to save the ch
 					doc := views.DiffDocument{
 						Simulated:   env.streams.Simulated,
 						Differences: views.CountPlan(p.views).Any(), PermissionsBroadened: risks.MayBroaden(), Destructive: risks.MayDestroy(),
-						Stacks: p.views, Diagnostics: p.warnings,
+						Stateful: risks.MayLoseData(), Stacks: p.views, Diagnostics: p.warnings,
 					}
 					if err := views.WriteJSON(env.streams.Out, doc); err != nil {
 						return err
@@ -123,6 +123,9 @@ Use diff for a quick look or as a check in CI. Use "slipway plan" to save the ch
 				if slices.Contains(reached, approveDestructive) {
 					env.streams.Destructive(env.streams.Err, risks)
 				}
+				if slices.Contains(reached, approveStateful) {
+					env.streams.Stateful(env.streams.Err, risks)
+				}
 				return exitError{exitFailed}
 			})
 		},
@@ -130,7 +133,7 @@ Use diff for a quick look or as a check in CI. Use "slipway plan" to save the ch
 	f.selection.register(cmd.Flags(), "their dependencies")
 	grouped(cmd.Flags(), groupRun, func(fs *pflag.FlagSet) {
 		fs.BoolVar(&f.Fail, "fail", false, "exit with 1 when there are differences")
-		fs.StringArrayVar(&f.FailOn, "fail-on", nil, "exit with 1 on `WHAT`: any-change, broadening, destructive, never; may be repeated")
+		fs.StringArrayVar(&f.FailOn, "fail-on", nil, "exit with 1 on `WHAT`: any-change, broadening, destructive, stateful, never; may be repeated")
 		fs.BoolVar(&f.SecurityOnly, "security-only", false, "show only IAM and security group changes")
 		fallbackFlag(fs, &f.NoCloudFormation)
 		validationFlag(fs, &f.DisableValidation)

@@ -51,9 +51,11 @@ plane must allow the command "events".`,
 				if err != nil {
 					return err
 				}
-				family, err := withNested(ctx, plane.Log(), header)
-				if err != nil {
-					return err
+				family := []runlog.Header{header}
+				if header.Kind != runlog.KindDeployment {
+					if family, err = withNested(ctx, plane.Log(), header); err != nil {
+						return err
+					}
 				}
 				var list []runlog.Event
 				for _, h := range family {
@@ -81,7 +83,7 @@ plane must allow the command "events".`,
 				}
 				env.streams.RunHeading(heading)
 				env.streams.EventTree(header.Stack.Name, list)
-				if header.Command == runlog.CommandPlan {
+				if header.Kind == runlog.KindDeployment || header.Command == runlog.CommandPlan {
 					env.streams.Diagnostics(header.Diagnostics)
 				}
 				for i, h := range earlier {
@@ -103,7 +105,7 @@ plane must allow the command "events".`,
 	return cmd
 }
 
-// findRun returns the run whose ID is runID. If runID is empty, it returns the stack's latest run, and also a short list of the stack's
+// findRun returns the stack's run that runID identifies. If runID is empty, it returns the stack's latest run, and also a short list of the stack's
 // other runs, newest first.
 func (s scope) findRun(ctx context.Context, log runlog.Store, stack, runID string) (runlog.Header, []runlog.Header, error) {
 	runs, err := log.ListRuns(ctx, runlog.Filter{Stack: s.filter(stack), Limit: listedRuns})
@@ -119,15 +121,7 @@ func (s scope) findRun(ctx context.Context, log runlog.Store, stack, runID strin
 		}
 	}
 	if runID != "" {
-		h, err := log.Header(ctx, runID)
-		if errors.Is(err, runlog.ErrNotFound) || err == nil && (h.Stack.Name != stack || !(scope{account: s.account}).has(h.Stack)) {
-			return h, nil, diag.Diagnostics{{
-				Severity: diag.Error, Stack: stack,
-				Summary: fmt.Sprintf("stack %q has no run %q", stack, runID),
-				Next:    "`slipway events " + stack + "` shows the latest run and names the others.",
-			}}
-		}
-		return h, nil, err
+		return s.runOfStack(ctx, log, stack, runID)
 	}
 	if len(changes) == 0 {
 		if h, err := s.rejectedPlan(ctx, log, stack); err != nil || h.RunID != "" {
@@ -151,6 +145,40 @@ func (s scope) findRun(ctx context.Context, log runlog.Store, stack, runID strin
 	at := max(slices.IndexFunc(changes, func(h runlog.Header) bool { return h.Command != tasks.Drift }), 0)
 	others := slices.Concat(changes[:at], changes[at+1:])
 	return changes[at], others[:min(len(others), maxOtherRuns)], nil
+}
+
+// runOfStack returns the stack's part of the run that word identifies, which may be a deployment. If the stack has further runs in that
+// deployment, it returns them too.
+func (s scope) runOfStack(ctx context.Context, log runlog.Store, stack, word string) (runlog.Header, []runlog.Header, error) {
+	isOfStack := func(ref runlog.StackRef) bool { return ref.Name == stack && (scope{account: s.account}).has(ref) }
+	missing := diag.Diagnostics{{
+		Severity: diag.Error, Stack: stack,
+		Summary: fmt.Sprintf("stack %q has no run %q", stack, word),
+		Next:    "`slipway events " + stack + "` shows the latest run and names the others.",
+	}}
+	h, err := s.resolveRun(ctx, log, word)
+	if errors.Is(err, errNoRun) {
+		return h, nil, missing
+	}
+	if err != nil || isOfStack(h.Stack) {
+		return h, nil, err
+	}
+	parts, err := log.ListRuns(ctx, runlog.Filter{Root: h.RunID})
+	if err != nil {
+		return h, nil, fmt.Errorf("listing the runs of %s: %w", h.RunID, err)
+	}
+	sortByStartTime(parts)
+	if parts = slices.DeleteFunc(parts, func(part runlog.Header) bool { return !isOfStack(part.Stack) }); len(parts) > 0 {
+		at := max(slices.IndexFunc(parts, func(part runlog.Header) bool { return s.has(part.Stack) }), 0)
+		return parts[at], slices.Concat(parts[:at], parts[at+1:]), nil
+	}
+	// A plan, and a deployment that was refused, have no run for each stack.
+	requested := h.Audit != nil && slices.ContainsFunc(h.Audit.Stacks, func(a runlog.AuditedStack) bool { return isOfStack(a.StackRef) })
+	if !requested && !slices.ContainsFunc(h.Diagnostics, func(d diag.Diagnostic) bool { return s.isErrorFor(d, stack) }) {
+		return h, nil, missing
+	}
+	h.Stack.Name = stack
+	return h, nil, nil
 }
 
 // rejectedPlan returns the latest run that tried to compute a plan and failed with an error in the given stack. For a stack that was never

@@ -25,7 +25,7 @@ type cdkFlags struct {
 // register adds the flags that `cdk deploy` also has. The flag --no-execute is stored in *dryRun.
 func (h *cdkFlags) register(cmd *cobra.Command, dryRun *bool) {
 	grouped(cmd.Flags(), groupRun, func(fs *pflag.FlagSet) {
-		fs.StringVar(&h.RequireApproval, "require-approval", approveAnyChange, "ask before `WHAT`: any-change, broadening (of permissions and network access), destructive, never")
+		fs.StringVar(&h.RequireApproval, "require-approval", approveAnyChange, "ask before `WHAT`: any-change, broadening (of permissions and network access), destructive, stateful, never")
 	})
 	grouped(cmd.Flags(), groupRun, func(fs *pflag.FlagSet) {
 		fs.StringArrayVarP(&h.Tags, "tags", "t", nil, "tag the stacks with `KEY=VALUE`; may be repeated")

@@ -45,7 +45,7 @@ func TestAFailedDeployIsReportedInEveryWay(t *testing.T) {
 	printed{t, out.text + log}.has("## [error]x").lacks("##[")
 	printed{t, annotation}.has("line/Twin::create <b>Twin ##[error]x failed%0A").lacks("\n::")
 	p.file("summary.md").has("slipway deploy: FAILED", "&lt;b&gt;Twin").lacks("<b>")
-	p.file("out/junit.xml").has(`name="create &lt;b&gt;Twin ##[error]x"`, "<failure", `<skipped message="it depends on Twin`, "delete First (rollback)")
+	p.file("out/junit.xml").has(`name="create &lt;b&gt;Twin ##[error]x"`, "<failure", `<skipped message="it depends on &lt;b&gt;Twin`, "delete First (rollback)")
 	p.file("plan.json").has(`"create": 4`)
 	p.file("trace.json").has(`"name":"deploy line"`, `"error.type"`)
 

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"reflect"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/spf13/pflag"
@@ -48,6 +49,9 @@ func (env *environment) auditedRuns(ctx context.Context, plane Plane, f *runsLis
 		return nil, usage("--since must be longer ago than --until, and neither can be negative", "")
 	}
 	filter := f.audit.filter
+	if filter.Commit == audit.ShortCommit(filter.Commit) {
+		filter.Commit = strings.TrimSuffix(filter.Commit, "-dirty") // The list prints that after the beginning of a hash.
+	}
 	now := env.clock.Now()
 	filter.Since = now.Add(-cmp.Or(f.audit.since, f.audit.until+defaultAuditPeriod))
 	if f.audit.until > 0 {

@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/internal/model/addrs"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
@@ -19,44 +20,46 @@ type runsListFlags struct {
 	Limit int
 	JSON  bool
 	audit auditFlags
+	// resource is the address of a resource or a construct.
+	resource string
 }
 
 func newRunsList(env *environment, global *globalFlags) *cobra.Command {
 	f := &runsListFlags{}
 	cmd := &cobra.Command{
-		Use:     "list",
+		Use:     "list [RESOURCE]",
 		Aliases: []string{"ls"},
 		Short:   "List the runs, newest first",
 		Long: `List shows deploys, destroys and other changes with their stacks, newest first. With --stack it shows the runs of one
 stack. With --all it also shows the runs of single stacks, and runs that only plan, read, approve or cancel.
 
+With a RESOURCE it shows the runs that have changed it, and the names of the changed properties. RESOURCE is a construct
+path as a plan prints it, or a logical ID. "slipway runs show" has the values.
+
 --by, --approved-by, --with-role, --with-option, --commit, --assembly, --since and --until search the audit trail, which also
 has the runs that have expired from the run log.`,
 		Example: `  slipway runs list --local
   slipway runs list --stack guestbook-web --limit 5 --json --local
+  # Who has changed a queue, and when
+  slipway runs list guestbook-web/Queue --local
   # What ann has deployed in the last year
   slipway runs list --by ann --since 365d --local`,
-		Args:              noArguments,
+		Args:              argumentsBetween(0, 1),
 		ValidArgsFunction: cobra.NoFileCompletions,
-		RunE: func(cmd *cobra.Command, _ []string) error {
+		RunE: func(cmd *cobra.Command, args []string) error {
 			ctx := cmd.Context()
 			if f.Limit < 1 {
 				return usage("--limit must be at least 1", "")
 			}
 			return env.withPlane(ctx, global, func(plane Plane) error {
-				stack := runlog.StackRef{}
-				if f.Stack != "" {
-					// Don't filter by region, because the user may have passed --region only to say where the control plane is.
-					env.scope.region = ""
-					within, name, err := env.lookUpStack(ctx, plane, f.Stack)
-					if err != nil {
-						return err
-					}
-					env.scope = within
-					stack = runlog.StackRef{Region: within.region, Name: name}
+				stack, err := env.selectRuns(ctx, plane, f, args)
+				if err != nil {
+					return err
 				}
 				list := env.loggedRuns
-				if f.audit.given() {
+				if f.resource != "" {
+					list = env.resourceRuns
+				} else if f.audit.given() {
 					list = env.auditedRuns
 				}
 				entries, err := list(ctx, plane, f, stack)
@@ -66,6 +69,10 @@ has the runs that have expired from the run log.`,
 				env.reportInterrupted(ctx, plane, func(h runlog.Header) bool { return stack.Name == "" || h.Stack.Name == stack.Name })
 				if f.JSON {
 					return views.WriteJSON(env.streams.Out, entries)
+				}
+				if f.resource != "" && len(entries) == 0 {
+					env.streams.Notice("No run has changed a resource named %s. Give its path as a plan prints it, or its logical ID.", f.resource)
+					return nil
 				}
 				env.streams.RunTable(entries)
 				return nil
@@ -82,14 +89,48 @@ has the runs that have expired from the run log.`,
 	return cmd
 }
 
-// loggedRuns returns the newest runs of the run log.
-func (env *environment) loggedRuns(ctx context.Context, plane Plane, f *runsListFlags, stack runlog.StackRef) ([]views.RunEntry, error) {
-	filter := runlog.Filter{Stack: stack, Limit: max(listedRuns, f.Limit)}
-	all, err := plane.Log().ListRuns(ctx, filter)
+// selectRuns returns the stack whose runs are listed, if any, and sets f.resource. The argument and --stack each take a stack or a resource.
+func (env *environment) selectRuns(ctx context.Context, plane Plane, f *runsListFlags, args []string) (runlog.StackRef, error) {
+	if len(args) > 0 {
+		f.resource = args[0]
+		if a := addrs.ParseStack(f.resource); f.Stack == "" && !a.IsPath() && isKnownStack(ctx, plane, a.Name+a.Nested) {
+			f.Stack = f.resource
+			f.resource = ""
+		}
+	}
+	if f.Stack == "" {
+		return runlog.StackRef{}, nil
+	}
+	// Don't filter by region, because the user may have passed --region only to say where the control plane is.
+	env.scope.region = ""
+	within, name, err := env.lookUpStack(ctx, plane, f.Stack)
+	if err != nil {
+		return runlog.StackRef{}, err
+	}
+	if f.resource == "" && addrs.ParseStack(f.Stack).IsPath() && !isKnownStack(ctx, plane, name) && !f.audit.given() {
+		f.resource = f.Stack
+		return runlog.StackRef{}, nil
+	}
+	env.scope = within
+	return runlog.StackRef{Region: within.region, Name: name}, nil
+}
+
+// recentRuns returns the newest runs of a stack, or of all stacks, newest first. It reads at least listedRuns of them.
+func recentRuns(ctx context.Context, plane Plane, stack runlog.StackRef, limit int) ([]runlog.Header, error) {
+	all, err := plane.Log().ListRuns(ctx, runlog.Filter{Stack: stack, Limit: max(listedRuns, limit)})
 	if err != nil {
 		return nil, fmt.Errorf("listing the runs: %w", err)
 	}
 	newestFirst(all)
+	return all, nil
+}
+
+// loggedRuns returns the newest runs of the run log.
+func (env *environment) loggedRuns(ctx context.Context, plane Plane, f *runsListFlags, stack runlog.StackRef) ([]views.RunEntry, error) {
+	all, err := recentRuns(ctx, plane, stack, f.Limit)
+	if err != nil {
+		return nil, err
+	}
 	children := map[string][]runlog.Header{}
 	for _, h := range all {
 		if h.Kind == runlog.KindStack {

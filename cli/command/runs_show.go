@@ -12,7 +12,9 @@ import (
 
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/feature/diagnosis"
+	"github.com/slipway-cdk/slipway/internal/feature/runchanges"
 	"github.com/slipway-cdk/slipway/internal/feature/timeline"
+	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
@@ -21,7 +23,8 @@ func newRunsShow(env *environment, global *globalFlags) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "show RUN",
 		Short: "Show the progress or the result of a run or a rollout",
-		Long: `Show prints who requested and approved a run, and its progress or result: every stack with its operations and failures.
+		Long: `Show prints who requested and approved a run, and its progress or result, and its diff. A control plane shows the values
+to the caller who planned the run, and to callers who may use "state pull". --verbose lists every operation.
 For the root cause of a failure, use "slipway diagnose". To follow a run in progress, use "slipway runs watch".
 
 RUN is a run ID, a prefix or suffix of one, or a stack, which means its latest run. For a rollout, it prints the
@@ -43,6 +46,9 @@ events, what the rollout is waiting for, and the plans that an approval would re
 				doc, err := describeRun(ctx, plane.Log(), h, env.home)
 				if err != nil {
 					return err
+				}
+				if err := env.addChanges(ctx, plane, &doc); err != nil {
+					env.streams.Diagnostics(diag.Diagnostics{{Severity: diag.Warning, Summary: "the run's diff can't be read", Detail: err.Error()}})
 				}
 				if request, known := env.requests.load(h.Root); known {
 					doc.Next = request.complete(cmd.Root(), doc.Next)
@@ -98,6 +104,53 @@ func describeRun(ctx context.Context, log runlog.Store, h runlog.Header, home di
 		doc.Runs = append(doc.Runs, views.NewStackRunDocument(s, ops))
 	}
 	return doc, nil
+}
+
+// addChanges adds a run's diff to its description, and to each operation the construct path and the names of the changed properties.
+func (env *environment) addChanges(ctx context.Context, plane Plane, doc *views.RunDetailDocument) (err error) {
+	if doc.Command == runlog.CommandPlan {
+		doc.Plan, err = runchanges.Plans(ctx, plane, doc.RunID)
+		return err
+	}
+	if len(doc.Runs) == 0 {
+		return nil
+	}
+	past := timeline.New(doc.RunID)
+	if err := past.Refresh(ctx, plane.Log()); err != nil {
+		return err
+	}
+	byID := map[string]*timeline.Run{}
+	for _, run := range past.Runs {
+		byID[run.RunID] = run
+	}
+	values, err := runchanges.Read(ctx, plane, past.Runs, runchanges.Values{})
+	lacking := false
+	for _, r := range doc.Runs {
+		run := byID[r.RunID]
+		if run == nil {
+			continue
+		}
+		for i, o := range r.Operations {
+			if op := run.Op(o.Operation); op != nil {
+				r.Operations[i].ConstructPath = op.ConstructPath
+				if len(op.Properties) > 0 {
+					r.Operations[i].Properties = &op.Properties
+				}
+			}
+		}
+		if view, ok := values.View(run); ok {
+			doc.Plan = append(doc.Plan, view)
+		}
+		lacking = lacking || values.Lacks(run)
+	}
+	switch {
+	case err != nil || !lacking:
+	case plane.Capabilities().Reports != nil:
+		env.streams.Notice("The properties' values have expired, or they need the command state-pull in your admission rule.")
+	default:
+		env.streams.Notice("The properties' values are no longer stored.")
+	}
+	return err
 }
 
 // nextStep returns the suggested next step for a run. The stacks argument holds the runs of the individual stacks.

@@ -18,7 +18,8 @@ func newStateList(env *environment, global *globalFlags) *cobra.Command {
 		Use:     "list",
 		Aliases: []string{"ls"},
 		Short:   "List the deployed stacks",
-		Long:    "List shows the deployed stacks. A control plane lists the stacks for which its admission policy has a rule for you.",
+		Long: `List shows the deployed stacks, with the status that their latest deploy, destroy or rollback has left. A control plane
+lists the stacks for which its admission policy has a rule for you.`,
 		Example: `  slipway state list --local
   slipway state list --json --local`,
 		Args: noArguments,
@@ -29,9 +30,16 @@ func newStateList(env *environment, global *globalFlags) *cobra.Command {
 				if err != nil {
 					return err
 				}
-				env.reportInterrupted(ctx, plane, func(h runlog.Header) bool { return cmp.Or(env.scope.account, h.Stack.Account) == h.Stack.Account })
+				interrupted := map[runlog.StackRef]bool{}
+				env.reportInterrupted(ctx, plane, func(h runlog.Header) bool {
+					interrupted[h.Stack] = true
+					return cmp.Or(env.scope.account, h.Stack.Account) == h.Stack.Account
+				})
 				entries := []views.StateEntry{}
 				for _, e := range list {
+					if interrupted[runlog.StackRef{Account: e.Account, Region: e.Region, Name: e.Stack}] {
+						e.Status = stacklist.Interrupted
+					}
 					entries = append(entries, views.StateEntry(e))
 				}
 				if asJSON {
@@ -56,5 +64,5 @@ func (env *environment) listStacks(ctx context.Context, plane Plane) ([]stacklis
 	if err != nil {
 		return nil, err
 	}
-	return stacklist.Describe(ctx, states, refs)
+	return stacklist.Describe(ctx, states, plane.Log(), refs)
 }

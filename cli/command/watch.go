@@ -22,6 +22,8 @@ your own development stacks. To follow a deploy that is already running, use "sl
 Unlike cdk watch it does not hotswap: every change is a full deploy. It asks only before it deletes or replaces a
 stateful resource, and it does so even with --yes.
 
+After the first deploy it prints only what has changed. --verbose prints every plan and result in full.
+
 With --direct it shows the logs of the deployed Lambda functions between deploys, unless you pass --no-logs.
 
 "watch" in cdk.json says which files count ("include") and which don't ("exclude").`
@@ -60,7 +62,11 @@ func (env *environment) redeploy(ctx context.Context, f deployFlags, global glob
 	if f.Logs && !f.NoLogs && !f.change.DryRun {
 		logs = env.newWatchedLogs()
 	}
+	waiting := "Waiting for a change in " + files.Root + ". Ctrl-C ends the watch."
 	for {
+		if !f.change.DryRun {
+			env.streams.BeginWatchedDeploy()
+		}
 		if err := deploy(ctx, logs); err != nil {
 			if ctx.Err() != nil {
 				return err
@@ -70,7 +76,8 @@ func (env *environment) redeploy(ctx context.Context, f deployFlags, global glob
 			}
 		}
 		env.assembly.Release()
-		env.streams.Notice("Waiting for a change in %s. Ctrl-C ends the watch.", files.Root)
+		env.streams.Notice("%s", waiting)
+		waiting = "Waiting for a change."
 		stop := logs.show(ctx)
 		changed, err := changes.Next(ctx)
 		stop()
@@ -79,6 +86,6 @@ func (env *environment) redeploy(ctx context.Context, f deployFlags, global glob
 		}
 		env.waited.restart()
 		own.edited[changed] = true
-		env.streams.Notice("%s has changed.", changed)
+		env.streams.Notice("%s has changed. Synthesizing and deploying…", changed)
 	}
 }

@@ -3,11 +3,13 @@ package views
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/charmbracelet/x/ansi"
 
 	"github.com/slipway-cdk/slipway/internal/core/planrisk"
+	"github.com/slipway-cdk/slipway/internal/core/planview"
 	"github.com/slipway-cdk/slipway/internal/model/addrs/planaddrs"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/plan"
@@ -19,36 +21,45 @@ type Risks struct{ planrisk.Risks }
 // RisksOf finds the risks in the plans of all stacks.
 func RisksOf(list []plan.StackView) Risks { return Risks{planrisk.Of(list)} }
 
-// deletesData reports whether a change deletes a stateful resource from AWS, alone or as part of a replacement.
-func deletesData(c diff.Change) bool {
-	return c.Stateful && !c.Retain && (c.Action == diff.ActionDelete || c.Action == diff.ActionReplace)
-}
-
-// losses returns the names of the stateful resources that will be deleted.
-func (r Risks) losses() (names []string) {
-	for _, c := range r.Destructive {
-		if deletesData(c.Change) {
-			names = append(names, stackTitle(c.Stack)+"/"+Clean(c.Label(c.LogicalID)))
+// dataAtRisk returns the names of the stateful resources that will be deleted, and those of the other resources whose data is at risk.
+func (r Risks) dataAtRisk() (deleted, others []string) {
+	for _, risk := range r.Stateful {
+		name := stackTitle(risk.Stack) + "/" + Clean(risk.Label(risk.LogicalID))
+		if risk.Deletes && risk.Action != diff.ActionUpdate {
+			deleted = append(deleted, name)
+		} else {
+			others = append(others, name)
 		}
 	}
-	return names
+	return deleted, others
 }
 
-// namedLosses is the maximum number of resource names in the warning that stateful resources will be deleted. The limit hides nothing,
-// because the printed plan marks each of those deletions.
+// namedLosses is the maximum number of resource names in a sentence of dataSummary. The limit hides nothing, because the printed plan
+// marks each of those resources.
 const namedLosses = 5
 
-// lossWarning returns a sentence that lists the stateful resources to be deleted, or "" if there are none.
-func (r Risks) lossWarning() string {
-	names := r.losses()
-	if len(names) == 0 {
-		return ""
+// dataSummary ends a plan with the resources whose data is at risk, because the start of a long plan has scrolled off the screen.
+func (p planPrinter) dataSummary(list []plan.StackView) {
+	r := RisksOf(list)
+	named := func(names []string) string {
+		text := strings.Join(names[:min(len(names), namedLosses)], ", ")
+		if len(names) > namedLosses {
+			text += " and " + plural(len(names)-namedLosses, "other")
+		}
+		return text
 	}
-	named := strings.Join(names[:min(len(names), namedLosses)], ", ")
-	if len(names) > namedLosses {
-		named += " and " + plural(len(names)-namedLosses, "other")
+	deleted, others := r.dataAtRisk()
+	if len(deleted) > 0 {
+		p.line(p.red("This deletes " + plural(len(deleted), "stateful resource") + ": " + named(deleted) + "."))
 	}
-	return "This deletes " + plural(len(names), "stateful resource") + ": " + named + "."
+	if len(others) > 0 {
+		p.line(p.yellow("The app may lose data, or the use of it: " + named(others) + "."))
+	}
+	// A plan without a command is rebuilt from a past run. It may be incomplete, and does not say which resources are stateful.
+	rebuilt := slices.ContainsFunc(list, func(v plan.StackView) bool { return v.Command == "" })
+	if r.MayDestroy() && !r.MayLoseData() && !rebuilt {
+		p.line("No stateful resource is deleted or replaced.")
+	}
 }
 
 // Broadened returns the number of new permissions in the given plans.
@@ -58,21 +69,24 @@ func Broadened(list []plan.StackView) int { return RisksOf(list).Broadened }
 
 // Security prints only the IAM and security group changes of plans. It also lists the stacks that could not be compared.
 func (s *Streams) Security(to Stream, list []plan.StackView) {
-	p := planPrinter{to: to, palette: to.palette(), width: to.Width(), style: Detail, verbose: s.Verbose}
+	p := s.planPrinter(to, Detail)
 	among := planaddrs.Set(list)
+	var all []planview.Access
 	for _, v := range list {
-		if len(v.Broadened) > 0 {
+		access := planview.OfStack(v, planview.Options{}).Access
+		all = append(all, access...)
+		if len(access) > 0 {
 			heading := p.bold("Stack " + title(v))
 			if among.SeveralAccounts() {
 				heading += p.dim(" (" + Clean(among.Environment(planaddrs.Stack(v))) + ")")
 			}
 			p.line(heading)
-			p.broadened(v)
+			p.access(access)
 			p.line("")
 		}
 	}
 	r := RisksOf(list)
-	total := plural(r.Broadened, "new permission")
+	total := accessCounts(all)
 	for _, n := range r.NotCompared {
 		p.line(p.bold("Stack " + stackTitle(n.Stack)))
 		p.line("  not compared: " + Clean(n.Why))
@@ -86,17 +100,17 @@ func (s *Streams) Security(to Stream, list []plan.StackView) {
 
 // Destructive prints one line for each destructive change, and one for each existing stack that could not be compared.
 func (s *Streams) Destructive(to Stream, r Risks) {
-	p := planPrinter{to: to, palette: to.palette(), width: to.Width()}
+	p := s.planPrinter(to, Summary)
+	reasons := map[[3]string]planrisk.DataRisk{}
+	for _, risk := range r.Stateful {
+		reasons[[3]string{risk.Stack, risk.LogicalID, risk.Leftover}] = risk
+	}
 	p.line(p.bold("Destructive changes"))
 	for _, c := range r.Destructive {
 		impact := "will be deleted"
-		var losses []string
-		for _, loss := range c.Losses() {
-			losses = append(losses, Clean(loss.Summary))
-		}
-		switch {
-		case len(losses) > 0:
-			impact = "is updated, which " + strings.Join(losses, " and ")
+		switch risk := reasons[[3]string{c.Stack, c.LogicalID, c.Leftover}]; {
+		case risk.Reason != "":
+			impact = p.risk(risk.Reason, risk.Deletes)
 		case c.Action == diff.ActionUpdate, c.Action == diff.ActionReplace && c.Speculative:
 			impact = "may be replaced"
 		case c.Action == diff.ActionReplace:
@@ -105,9 +119,6 @@ func (s *Streams) Destructive(to Stream, r Risks) {
 			impact = "will be removed from the stack and stay in AWS"
 		case c.Speculative:
 			impact = "may be deleted"
-		}
-		if deletesData(c.Change) {
-			impact += "  " + p.dataLoss(c.Change)
 		}
 		p.line("  " + stackTitle(c.Stack) + "/" + p.bold(Clean(c.Label(c.LogicalID))) + "  " + p.dim(Clean(cmp.Or(c.OldType, c.Type))) + "  " + impact)
 	}
@@ -118,38 +129,64 @@ func (s *Streams) Destructive(to Stream, r Risks) {
 	}
 }
 
-// dataLoss returns the warning label for a change that deletes a stateful resource.
-func (p planPrinter) dataLoss(c diff.Change) string {
-	policy := c.DeletionPolicy
-	if c.Action == diff.ActionReplace || c.Leftover != "" && c.UpdateReplacePolicy != "" {
-		policy = c.UpdateReplacePolicy
+// risk paints a text about data that is at risk.
+func (p planPrinter) risk(text string, deletes bool) string {
+	if deletes {
+		return p.red(Clean(text))
 	}
-	if policy == "Snapshot" {
-		return p.red("(stateful: its policy asks for a final snapshot)")
-	}
-	return p.red("(stateful: its data is deleted)")
+	return p.yellow(Clean(text))
 }
 
-// broadened prints a stack's IAM and security group changes, with one table for each affected resource.
-func (p planPrinter) broadened(v plan.StackView) {
-	resource := ""
-	for i, g := range planrisk.Grants(v) {
-		if i == 0 {
-			p.line("  " + p.yellow("!") + " IAM and security group changes: " + plural(len(v.Broadened), "new permission"))
-		}
-		if g.LogicalID != resource {
-			resource = g.LogicalID
-			p.line("    " + p.bold(Clean(g.Resource)))
-		}
-		mark := p.yellow("＋")
-		for _, row := range [][2]string{{"allows", g.Allows}, {"to", g.To}, {"on", g.On}, {"if", g.If}, {"for", g.Holder}} {
-			if row[1] != "" {
-				head := "      " + mark + " " + p.dim(pad(row[0], 8))
-				_, _ = fmt.Fprintln(p.to, hanging(head, Clean(row[1]), p.width))
-				mark = "  "
-			}
+// accessCounts returns a text such as "2 new permissions, 1 removed".
+func accessCounts(list []planview.Access) string {
+	gains := 0
+	for _, a := range list {
+		if a.Gains {
+			gains++
 		}
 	}
+	if gains == len(list) {
+		return plural(gains, "new permission")
+	}
+	return fmt.Sprintf("%s, %d removed", plural(gains, "new permission"), len(list)-gains)
+}
+
+// access prints a stack's IAM and security group changes, as one sentence each.
+func (p planPrinter) access(list []planview.Access) {
+	if len(list) > 0 {
+		p.line("  " + p.yellow("!") + " IAM and security group changes: " + accessCounts(list))
+	}
+	for _, a := range list {
+		mark := p.dim("− ")
+		if a.Gains {
+			mark = p.yellow("＋")
+		}
+		text := a.Sentence()
+		if p.verbose {
+			text += "  [" + a.LogicalID + "]"
+		}
+		p.list("    "+mark+" ", Clean(text))
+	}
+}
+
+// pipeWidth is the width at which a long list in a plan is wrapped if the output is not a terminal.
+const pipeWidth = 160
+
+// list prints a text with lists beside a heading. In a pipe, it breaks the text only between items, so that a search finds each item.
+func (p planPrinter) list(head, text string) {
+	if p.width > 0 {
+		_, _ = fmt.Fprintln(p.to, hanging(head, text, p.width))
+		return
+	}
+	line := head
+	for i, item := range strings.SplitAfter(text, ", ") {
+		if i > 0 && ansi.StringWidth(line+item) > pipeWidth {
+			p.line(strings.TrimRight(line, " "))
+			line = pad("", ansi.StringWidth(head))
+		}
+		line += item
+	}
+	p.line(line)
 }
 
 // hanging puts text beside a heading, and wraps the text with a hanging indent. A width of 0 means no limit.

@@ -17,7 +17,9 @@ import (
 // Diagnostics prints errors and warnings on Err, each with its summary, cause, location and next step.
 func (s *Streams) Diagnostics(list diag.Diagnostics) {
 	for _, d := range list {
-		s.diagnostic(d)
+		if d.Severity != diag.Warning || !s.watch.repeats(d.Error()) {
+			s.diagnostic(d)
+		}
 		if s.Told != nil {
 			s.Told(d)
 		}

@@ -1,7 +1,6 @@
 package views
 
 import (
-	"cmp"
 	"fmt"
 	"io"
 	"strings"
@@ -87,7 +86,7 @@ func (l *Live) Failures() []runlog.Event { return l.p.failures }
 // finished formats a line that is printed once and never redrawn, such as the result of an operation.
 func (l *Live) finished(ln line) string {
 	mark, paint := l.style(ln.tone)
-	parts := []string{paint(mark + " " + pad(ln.verb, verbWidth)), cmp.Or(ln.path, ln.name)}
+	parts := []string{paint(mark + " " + pad(ln.verb, verbWidth)), ln.name}
 	if ln.took != "" {
 		parts = append(parts, l.palette.dim(ln.took))
 	}
@@ -98,8 +97,8 @@ func (l *Live) finished(ln line) string {
 	if fits := ansi.StringWidth(strings.Join(parts, "  ")+"  "+ln.kind) < l.to.Width(); ln.kind != "" && (fits || ln.tone != toneGood || l.p.verbose) {
 		parts = append(parts, l.palette.dim(ln.kind))
 	}
-	if ln.path != "" && l.p.verbose {
-		parts = append(parts, l.palette.dim(ln.name))
+	if ln.logicalID != "" {
+		parts = append(parts, l.palette.dim(ln.logicalID))
 	}
 	return strings.Join(parts, "  ")
 }
@@ -148,11 +147,11 @@ func (l *Live) block(width, height int) []string {
 	}
 	name := 0
 	for _, f := range shown {
-		name = max(name, ansi.StringWidth(f.label))
+		name = max(name, ansi.StringWidth(f.name))
 	}
 	name = min(name, max(10, width/2)) // limit the name's width, to leave room for the rest of the line
 	for _, f := range shown {
-		text := fmt.Sprintf("  %s  %s  %s", l.palette.dim(pad(Elapsed(l.now.Sub(f.since)), 7)), pad(f.verb, verbWidth), pad(fitEnd(f.label, name), name))
+		text := fmt.Sprintf("  %s  %s  %s", l.palette.dim(pad(Elapsed(l.now.Sub(f.since)), 7)), pad(f.verb, verbWidth), pad(fitEnd(f.name, name), name))
 		if f.message != "" {
 			text += "  " + f.message
 		}

@@ -83,8 +83,8 @@ func (v *Plain) print(ln line) {
 	if ln.detail != "" {
 		b.WriteString(": " + ln.detail)
 	}
-	if ln.path != "" {
-		b.WriteString("  [" + ln.path + "]")
+	if ln.logicalID != "" {
+		b.WriteString("  [" + ln.logicalID + "]")
 	}
 	_, _ = fmt.Fprintln(v.to, b.String())
 }

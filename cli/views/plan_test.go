@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/golden"
+	"github.com/slipway-cdk/slipway/pkg/construct"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/schema"
@@ -102,4 +103,48 @@ func TestCountPlan(t *testing.T) {
 	if got := CountPlan(nil).String(); got != "no changes, 0 unchanged" {
 		t.Errorf("an empty plan is %q", got)
 	}
+}
+
+// everydayPlan renews a function's version, grants it access, and adds a VPC.
+func everydayPlan() []plan.StackView {
+	at := func(path, typeName string, action diff.Action, changes ...diff.PropertyChange) diff.Change {
+		return diff.Change{
+			LogicalID: strings.ReplaceAll(path, "/", "") + "1A2B3C4D", Type: "AWS::" + typeName, Action: action, Changes: changes,
+			Origin: construct.NewOrigin("Shop/"+path+"/Resource", ""),
+		}
+	}
+	previous := at("Worker/CurrentVersion", "Lambda::Version", diff.ActionDelete)
+	previous.LogicalID = "WorkerCurrentVersion99999999"
+	changes := []diff.Change{
+		at("Vpc", "EC2::VPC", diff.ActionCreate, diff.PropertyChange{Path: "CidrBlock", New: "10.0.0.0/16"}),
+		at("Worker/Policy", "IAM::Policy", diff.ActionUpdate,
+			diff.PropertyChange{Path: "PolicyDocument.Statement.0.Action.1", Item: true, New: "sqs:DeleteMessage"},
+			diff.PropertyChange{Path: "PolicyDocument.Statement.0.Action.2", Item: true, Old: "sqs:PurgeQueue"}),
+		at("Worker/CurrentVersion", "Lambda::Version", diff.ActionCreate),
+		at("Worker/Live", "Lambda::Alias", diff.ActionUpdate,
+			diff.PropertyChange{Path: "FunctionVersion", Old: "1", Unknown: true, NewRefs: []string{"WorkerCurrentVersion1A2B3C4D.Version"}}),
+		previous,
+	}
+	for _, name := range strings.Split("ABCDEF", "") {
+		changes = append(changes, at("Vpc/Subnet"+name, "EC2::Subnet", diff.ActionCreate))
+	}
+	access := func(gains bool, action string) diff.AccessChange {
+		return diff.AccessChange{LogicalID: "WorkerPolicy1A2B3C4D", Gains: gains, Who: []string{"${Worker/Role}"}, Actions: []string{action}, On: []string{"${Jobs.Arn}"}}
+	}
+	return []plan.StackView{{
+		Stack: "Shop", Region: "eu-west-1", Command: "deploy", Changes: changes,
+		Access: []diff.AccessChange{access(false, "sqs:PurgeQueue"), access(true, "sqs:DeleteMessage")},
+	}}
+}
+
+func TestVerboseUnfoldsAPlanAndAddsLogicalIDs(t *testing.T) {
+	s, out, _ := buffers()
+	s.Plan(s.Out, everydayPlan(), Detail)
+	if strings.Contains(out.String(), "1A2B3C4D") {
+		t.Errorf("the plan has a logical ID:\n%s", out)
+	}
+	out.WriteString("---\n")
+	s.Verbose = true
+	s.Plan(s.Out, everydayPlan(), Detail)
+	golden.Check(t, "testdata/folded.golden", out.String())
 }

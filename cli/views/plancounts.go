@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/core/planrisk"
+	"github.com/slipway-cdk/slipway/internal/core/planview"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 )
@@ -32,7 +33,6 @@ func CountPlan(list []plan.StackView) PlanCounts {
 		case planrisk.Undecided(v) != "":
 			c.Undecided++
 		}
-		resources := 0
 		for _, ch := range v.Changes {
 			switch ch.Action {
 			case diff.ActionCreate:
@@ -48,26 +48,14 @@ func CountPlan(list []plan.StackView) PlanCounts {
 					c.Delete++
 				}
 			case diff.ActionNone:
-				if !ch.RecordOnly {
-					continue
+				if ch.RecordOnly {
+					c.Record++
 				}
-				c.Record++
-			}
-			resources++
-		}
-		for _, o := range v.Outputs {
-			if outputDiffers(o, resources) {
-				c.Outputs++
 			}
 		}
+		c.Outputs += len(planview.Outputs(v))
 	}
 	return c
-}
-
-// outputDiffers reports whether a stack output counts as changed. If the output's new value is unknown until the deploy, it counts only if
-// the plan also changes at least one resource.
-func outputDiffers(o diff.OutputChange, resourceChanges int) bool {
-	return !(o.Kind == "modify" && o.Unknown && resourceChanges == 0)
 }
 
 // Any reports whether the plan changes anything, even if only the state or an output.

@@ -45,7 +45,6 @@ type opKey struct{ run, logicalID, action string }
 type activeOp struct {
 	key     opKey
 	name    string
-	label   string
 	kind    string
 	verb    string
 	message string
@@ -147,10 +146,12 @@ func (p *progress) take(e runlog.Event) (l line, ok bool) {
 		return line{at: e.Time, tone: toneWarn, verb: "rolling back", name: p.stackName(e), detail: Clean(e.Message)}, true
 	case runlog.WaitingForLock, runlog.RunningMacros:
 		return line{at: e.Time, tone: toneWarn, verb: "waiting", name: "stack " + p.stackName(e), detail: Clean(e.Message)}, true
+	case runlog.WaitingForIAM:
+		return line{at: e.Time, tone: toneQuiet, verb: "waiting", name: "stack " + p.stackName(e), detail: Clean(e.Message)}, true
 	case runlog.ApprovalRequested, runlog.Queued:
 		return line{at: e.Time, tone: toneWarn, verb: "waiting", name: string(e.Command), detail: Clean(e.Message)}, true
 	case runlog.Warned:
-		return line{at: e.Time, tone: toneWarn, verb: "warning", name: p.name(e), detail: Clean(e.Message)}, true
+		return line{at: e.Time, tone: toneWarn, verb: "warning", name: p.name(e), detail: Clean(warningText(e))}, true
 	case runlog.StackFinished:
 		if p.runs[e.ChildRun] != nil {
 			// Print nothing here. The stack's own child run emits a RUN_FINISHED event, and the stack's result is printed for that event.
@@ -173,7 +174,7 @@ func (p *progress) start(e runlog.Event) {
 	if p.inFlight[k] != nil || p.done[k] > 0 && e.Attempt <= p.done[k]-1 {
 		return
 	}
-	p.inFlight[k] = &activeOp{key: k, name: p.name(e), label: p.label(e), kind: Clean(e.ResourceType), verb: present(e.Action), since: e.Time}
+	p.inFlight[k] = &activeOp{key: k, name: p.name(e), kind: Clean(e.ResourceType), verb: present(e.Action), since: e.Time}
 }
 
 func (p *progress) end(e runlog.Event) {
@@ -231,38 +232,44 @@ func (p *progress) rollingBack() bool {
 	return false
 }
 
-// name returns an operation's display name: "stack/LogicalID", or the asset's name.
+// name returns the display name of an event's resource, asset or stack. A resource is named as in the plan, after its stack unless the
+// view has only that stack.
 func (p *progress) name(e runlog.Event) string {
 	if stack, ok := addrs.OfOperation(e.Subject()); ok {
 		return Clean(p.names.Label(stack))
 	}
-	stack := cmp.Or(p.names.Label(addrs.OfEvent(e)), p.names.Label(p.run(e).stack))
+	stack := addrs.OfEvent(e)
+	if stack.Name == "" {
+		stack = p.run(e).stack
+	}
+	_, planned := p.expected[p.plannedAs(stack)]
 	switch {
 	case e.LogicalID == "":
-		return Clean(stack)
-	case stack == "" || p.run(e).deployment:
+		return Clean(p.names.Label(stack))
+	case p.oneStack && planned:
+		return Clean(e.Label(e.LogicalID))
+	case e.ConstructPath == "" && (stack.Name == "" || p.run(e).deployment):
 		return Clean(e.LogicalID)
-	default:
-		return Clean(stack + "/" + e.LogicalID)
 	}
+	return Clean(p.names.Address(addrs.Resource{Stack: stack, LogicalID: e.LogicalID, Path: e.ConstructPath}))
 }
 
-// label is like name, but uses the construct path instead of the logical ID if the path is known.
-func (p *progress) label(e runlog.Event) string {
-	if _, planned := p.expected[p.plannedAs(addrs.OfEvent(e))]; p.oneStack && planned && e.LogicalID != "" {
-		return Clean(e.Label(e.LogicalID))
+// warningText returns a warning's message without the resource or stack at its start, which the line has already named.
+func warningText(e runlog.Event) string {
+	for _, where := range []string{texts.JoinNonEmpty("/", e.Stack, e.LogicalID), e.LogicalID} {
+		for _, separator := range []string{": ", " Properties."} {
+			if rest, ok := strings.CutPrefix(e.Message, where+separator); ok {
+				return rest
+			}
+		}
 	}
-	if e.ConstructPath == "" {
-		return p.name(e)
-	}
-	first, _, _ := strings.Cut(e.ConstructPath, "/")
-	return Clean(texts.JoinNonEmpty("/", p.names.Account(addrs.OfEvent(e)), first, e.Label(e.LogicalID)))
+	return e.Message
 }
 
 func (p *progress) opLine(e runlog.Event, t tone, verb string) line {
 	l := line{at: e.Time, tone: t, verb: Clean(verb), name: p.name(e), kind: Clean(e.ResourceType), detail: Clean(e.Message)}
-	if e.ConstructPath != "" || p.oneStack {
-		l.path = p.label(e)
+	if p.verbose && e.Label(e.LogicalID) != e.LogicalID {
+		l.logicalID = Clean(e.LogicalID)
 	}
 	if p.verbose || e.Type == runlog.OpRetain {
 		l.detail = texts.JoinNonEmpty(", ", l.detail, Clean(e.PhysicalID))
@@ -349,10 +356,11 @@ type line struct {
 	tone   tone
 	verb   string
 	name   string
-	path   string
 	kind   string
 	took   string
 	detail string
+	// logicalID is set only in verbose mode, and only if it differs from the name.
+	logicalID string
 }
 
 // present and past return an action's participles, such as "creating" and "created".

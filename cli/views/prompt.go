@@ -18,17 +18,19 @@ func (s *Streams) Ask(ctx context.Context, question string) (bool, error) {
 
 func isYes(line string) bool { return strings.EqualFold(line, "y") || strings.EqualFold(line, "yes") }
 
-// Approve is like Ask, but the answer "d" prints the plans in detail and asks again. The prompt starts with the number of stateful
+// Approve is like Ask, but the answer "d" prints the plans as Verbose does, and asks again. The prompt starts with the number of stateful
 // resources to be deleted, because the plan may have been redirected to a file or scrolled off the screen.
 func (s *Streams) Approve(ctx context.Context, question string, plans []plan.StackView) (bool, error) {
-	if lost := RisksOf(plans).losses(); len(lost) > 0 {
+	if lost, _ := RisksOf(plans).dataAtRisk(); len(lost) > 0 {
 		question = plural(len(lost), "stateful resource") + " will be deleted. " + question
 	}
 	line, err := s.ask(ctx, question+" [y/N] (d: details)", len(question))
 	if !strings.EqualFold(line, "d") && !strings.EqualFold(line, "details") {
 		return isYes(line), err
 	}
-	s.Plan(s.Err, plans, Detail)
+	details := s.planPrinter(s.Err, Detail)
+	details.verbose = true
+	details.plan(plans)
 	return s.Ask(ctx, question)
 }
 

@@ -3,6 +3,7 @@ package views
 import (
 	"cmp"
 	"fmt"
+	"os"
 	"slices"
 	"strings"
 	"time"
@@ -76,7 +77,9 @@ type DiffDocument struct {
 	// PermissionsBroadened is true if a change may grant additional permissions, or if a stack could not be compared.
 	PermissionsBroadened bool `json:"permissionsBroadened"`
 	// Destructive is true if a resource may be deleted, replaced or orphaned.
-	Destructive bool             `json:"destructive"`
+	Destructive bool `json:"destructive"`
+	// Stateful is true if the app may lose data or the use of it.
+	Stateful    bool             `json:"stateful"`
 	Stacks      []plan.StackView `json:"stacks"`
 	Diagnostics diag.Diagnostics `json:"diagnostics,omitempty"`
 	// Simulated is true in the sandbox.
@@ -158,13 +161,13 @@ func (s *Streams) FailuresAmong(list []runlog.Event, stacks *addrs.Set) {
 	for _, e := range list {
 		name := Clean(e.LogicalID)
 		if e.Stack != "" && e.Type == runlog.OpFail {
-			name = Clean(stacks.Label(addrs.OfEvent(e))) + "/" + name
+			name = Clean(stacks.Address(addrs.Resource{Stack: addrs.OfEvent(e), LogicalID: e.LogicalID, Path: e.ConstructPath}))
 		}
 		s.Err.printWrapped("  "+p.red("FAILED "+Clean(cmp.Or(e.Action, "publish")))+" "+texts.JoinNonEmpty("  ", name, Clean(e.ResourceType)), 2)
 		if e.Error != nil {
 			s.Err.printWrapped(indent(strings.TrimSpace(CleanLines(errorLines(e.Error))), "    "), 0)
 		}
-		if where := inApp(e.Origin); where != "" {
+		if where := Clean(e.SourceIn(os.DirFS("."))); where != "" {
 			s.Err.printWrapped("    "+p.dim("at "+where), 3)
 		}
 	}
@@ -195,6 +198,7 @@ func (s *Streams) ResultAfter(waited time.Duration, root runlog.Header, list []O
 		_, _ = fmt.Fprintln(s.Out)
 	}
 	listed := map[runlog.StackRef]bool{}
+	shown := 0
 	for _, o := range list {
 		h := o.Header
 		title := "Stack "
@@ -203,20 +207,25 @@ func (s *Streams) ResultAfter(waited time.Duration, root runlog.Header, list []O
 			title = "Cleanup of stack "
 		}
 		listed[h.Stack], total = true, addCounts(total, h.Counts)
+		outputs, isNews := s.watch.news(o)
+		if !isNews && len(list) > 1 {
+			continue
+		}
+		shown++
 		line := p.bold(title+stackTitle(h.Stack.Name)) + " " + p.dim("("+Clean(stacks.Environment(h.Stack))+")") + "  " + endingWord(p, h)
 		if !h.Failure.NotBegun() {
 			took := Duration(h)
-			if len(list) == 1 {
+			if len(list) == 1 || s.watch.isBrief() {
 				took = cmp.Or(waited, took)
 			}
 			line += " in " + Elapsed(took) + ": " + OutcomeLine(h)
 		}
 		s.Out.printWrapped(line, tailIndent)
 		if h.Command == runlog.CommandDeploy && !cleanup {
-			s.Outputs(o.Outputs, "  ")
+			s.Outputs(outputs, "  ")
 		}
 	}
-	if len(list) > 1 {
+	if len(list) > 1 && (shown != 1 || root.Result != runlog.ResultSucceeded) {
 		s.Out.printWrapped(fmt.Sprintf("%s  %s in %s: %s", p.bold(plural(len(listed), "stack")), endingWord(p, root), Elapsed(cmp.Or(waited, Duration(root))), CountsLine(total)+rolledBackStacks(list)), tailIndent)
 	}
 	s.SaySimulated()

@@ -7,7 +7,13 @@ import (
 	"strings"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/core/audit"
+	"github.com/slipway-cdk/slipway/internal/feature/runchanges"
 	"github.com/slipway-cdk/slipway/internal/model/addrs"
+	"github.com/slipway-cdk/slipway/internal/model/addrs/planaddrs"
+	"github.com/slipway-cdk/slipway/internal/util/texts"
+	"github.com/slipway-cdk/slipway/pkg/construct"
+	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
@@ -36,6 +42,8 @@ type RunEntry struct {
 	Waiting *runlog.Waiting `json:"waiting,omitempty"`
 	// Audit says who requested the run. In a list of runs, the child run of a single stack shows the requester of the whole deployment.
 	Audit *runlog.Audit `json:"audit,omitempty"`
+	// Resources is set by `slipway runs list RESOURCE`. It says what the run has done to the resources that the address names.
+	Resources []runchanges.Resource `json:"resources,omitempty"`
 
 	stacks []runlog.StackRef
 }
@@ -78,16 +86,19 @@ func NewRunEntry(h runlog.Header) RunEntry {
 
 // OperationDocument is one operation of a stack's run.
 type OperationDocument struct {
-	Operation  string          `json:"operation"`
-	LogicalID  string          `json:"logicalId"`
-	Type       string          `json:"type"`
-	Action     string          `json:"action"`
-	Status     runlog.OpStatus `json:"status"`
-	Attempt    int             `json:"attempt"`
-	PhysicalID string          `json:"physicalId,omitempty"`
-	DurationMs int64           `json:"durationMs"`
-	Reason     string          `json:"reason,omitempty"`
-	Error      *runlog.OpError `json:"error,omitempty"`
+	Operation     string          `json:"operation"`
+	LogicalID     string          `json:"logicalId"`
+	Type          string          `json:"type"`
+	Action        string          `json:"action"`
+	Status        runlog.OpStatus `json:"status"`
+	Attempt       int             `json:"attempt"`
+	PhysicalID    string          `json:"physicalId,omitempty"`
+	DurationMs    int64           `json:"durationMs"`
+	Reason        string          `json:"reason,omitempty"`
+	Error         *runlog.OpError `json:"error,omitempty"`
+	ConstructPath string          `json:"constructPath,omitempty"`
+	// Properties are the names of the changed top-level properties. It is a pointer, so that the struct stays comparable.
+	Properties *[]string `json:"properties,omitempty"`
 }
 
 // StackRunDocument is the JSON form of one stack's part of a deployment. Its resource operations are listed in the order in which they
@@ -125,6 +136,8 @@ func NewStackRunDocument(h runlog.Header, ops []runlog.Op) StackRunDocument {
 type RunDetailDocument struct {
 	RunEntry
 	Runs []StackRunDocument `json:"runs"`
+	// Plan has the changes that the run has planned, for each stack whose values the caller may read.
+	Plan []plan.StackView `json:"plan,omitempty"`
 	// Next is the suggested next step, if there is one.
 	Next string `json:"next,omitempty"`
 	// Simulated is true in the sandbox.
@@ -169,10 +182,16 @@ func RunSummary(h runlog.Header) string {
 	return text + ", " + strings.ToLower(stateOf(NewRunEntry(h)))
 }
 
+// dryRunState replaces SUCCEEDED for a run that only showed its changes.
+const dryRunState = "DRY RUN"
+
 // stateOf returns a finished run's result, or an unfinished run's status.
 func stateOf(e RunEntry) string {
 	switch e.Status {
 	case runlog.StatusClosed:
+		if audit.IsDryRun(e.Audit) && e.Result == runlog.ResultSucceeded {
+			return dryRunState
+		}
 		return runlog.Ending(e.Result, e.ended().Failure)
 	case runlog.StatusNew:
 		return cmp.Or(waitingState(e.Waiting), "WAITING")
@@ -198,33 +217,8 @@ func waitingState(w *runlog.Waiting) string {
 	return ""
 }
 
-// RunTable prints one line for each run.
-func (s *Streams) RunTable(list []RunEntry) {
-	if len(list) == 0 {
-		s.Notice("There are no runs.")
-		return
-	}
-	var stacks []runlog.StackRef
-	for _, e := range list {
-		stacks = append(stacks, e.stacks...)
-	}
-	var rows [][]string
-	among := addrs.Of(stacks...)
-	for _, e := range list {
-		took := "-"
-		if !e.FinishedAt.IsZero() && !e.StartedAt.IsZero() {
-			took = Elapsed(e.FinishedAt.Sub(e.StartedAt))
-		}
-		changes := CountsLine(e.Counts)
-		if e.Counts == (runlog.Counts{}) && (e.Status != runlog.StatusClosed || e.Command == runlog.CommandPlan) {
-			changes = "-"
-		}
-		rows = append(rows, []string{e.RunID, string(e.Command), e.labels(among), formatTime(e.CreatedAt), requester(e.Audit), took, stateOf(e), changes})
-	}
-	s.table([]string{"run", "command", "stacks", "requested", "by", "took", "state", "changes"}, rows)
-}
-
-// RunDetail prints one run with its stacks and operations.
+// RunDetail prints one run with its stacks, their operations and its diff. For a stack that has succeeded, the diff replaces the operations
+// unless Verbose is set.
 func (s *Streams) RunDetail(d RunDetailDocument) {
 	p := s.Out.palette()
 	s.Out.printWrapped(fmt.Sprintf("%s  %s, requested %s: %s", p.bold("Run "+Clean(d.RunID)), d.Command, formatTime(d.CreatedAt), s.state(d.RunEntry)), 2)
@@ -234,36 +228,56 @@ func (s *Streams) RunDetail(d RunDetailDocument) {
 	for _, r := range d.Runs {
 		if r.RunID != d.RunID {
 			where := among.Environment(runlog.StackRef{Account: r.Account, Region: r.Region})
-			_, _ = fmt.Fprintf(s.Out, "\n%s (%s)  %s: %s\n", p.bold("Stack "+stackTitle(strings.Join(r.Stacks, ", "))), Clean(where), s.state(r.RunEntry), CountsLine(r.Counts))
+			title := p.bold("Stack " + stackTitle(strings.Join(r.Stacks, ", ")))
+			s.Out.printWrapped(fmt.Sprintf("\n%s (%s)  %s: %s", title, Clean(where), s.state(r.RunEntry), CountsLine(r.Counts)), tailIndent)
 			_, _ = fmt.Fprintf(s.Out, "  %s\n", p.dim("run "+Clean(r.RunID)))
 			s.cause(r.RunEntry, "  ")
 		}
-		var rows [][]string
-		for _, o := range r.Operations {
-			took := ""
-			detail := o.Reason
-			if o.DurationMs > 0 {
-				took = Elapsed(time.Duration(o.DurationMs) * time.Millisecond)
-			}
-			if o.Error != nil {
-				detail = ErrorText(o.Error)
-			}
-			if o.Attempt > 1 {
-				detail = strings.TrimSuffix(fmt.Sprintf("attempt %d: %s", o.Attempt, detail), ": ")
-			}
-			rows = append(rows, []string{"  " + string(o.Status), o.Action, o.LogicalID, took, o.Type, detail})
+		inDiff := slices.ContainsFunc(d.Plan, func(v plan.StackView) bool { return slices.Contains(r.stacks, planaddrs.Stack(v)) })
+		if !inDiff || r.Result != runlog.ResultSucceeded || s.Verbose {
+			s.operations(r.Operations, !inDiff)
 		}
-		if len(rows) > 0 {
-			s.table([]string{"  status", "action", "logical id", "took", "type", "detail"}, rows)
-		}
+	}
+	if len(d.Plan) > 0 {
+		_, _ = fmt.Fprintln(s.Out)
+		s.Plan(s.Out, d.Plan, Detail)
 	}
 	if d.Next != "" {
 		s.Out.printWrapped("\n"+CleanLines(s.hint(d.Next)), 2)
 	}
 }
 
+// operations prints a table of a stack's operations. withProperties adds the names of the changed properties.
+func (s *Streams) operations(list []OperationDocument, withProperties bool) {
+	var rows [][]string
+	for _, o := range list {
+		took := ""
+		detail := o.Reason
+		if o.DurationMs > 0 {
+			took = Elapsed(time.Duration(o.DurationMs) * time.Millisecond)
+		}
+		if o.Error != nil {
+			detail = ErrorText(o.Error)
+		}
+		if o.Attempt > 1 {
+			detail = strings.TrimSuffix(fmt.Sprintf("attempt %d: %s", o.Attempt, detail), ": ")
+		}
+		if withProperties && o.Properties != nil {
+			detail = texts.JoinNonEmpty("; ", strings.Join(*o.Properties, ", "), detail)
+		}
+		name := construct.Origin{ConstructPath: o.ConstructPath}.Label(o.LogicalID)
+		if s.Verbose && name != o.LogicalID {
+			name += " [" + o.LogicalID + "]"
+		}
+		rows = append(rows, []string{"  " + string(o.Status), o.Action, name, took, o.Type, detail})
+	}
+	if len(rows) > 0 {
+		s.table([]string{"  status", "action", "resource", "took", "type", "detail"}, rows)
+	}
+}
+
 func (s *Streams) state(e RunEntry) string {
-	if e.Status == runlog.StatusClosed {
+	if e.Status == runlog.StatusClosed && stateOf(e) != dryRunState {
 		return endingWord(s.Out.palette(), e.ended())
 	}
 	return s.Out.palette().cyan(stateOf(e))

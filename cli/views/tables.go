@@ -91,9 +91,9 @@ func (s *Streams) StateTable(list []StateEntry) {
 			n = "newer format"
 		}
 		lock := cmp.Or(e.LockedBy, "-")
-		rows = append(rows, []string{e.Stack, e.Region, n, formatTime(e.LastModified), lock})
+		rows = append(rows, []string{e.Stack, e.Region, n, formatTime(e.LastModified), cmp.Or(e.Status, "-"), lock})
 	}
-	s.tableWithAccounts([]string{"stack", "region", "resources", "last modified", "locked by"}, rows, func(i int) string { return list[i].Account })
+	s.tableWithAccounts([]string{"stack", "region", "resources", "last modified", "status", "locked by"}, rows, func(i int) string { return list[i].Account })
 }
 
 func formatTime(t time.Time) string {

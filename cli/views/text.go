@@ -129,6 +129,7 @@ func CountsLine(c runlog.Counts) string {
 	add(c.Updated, "updated")
 	add(c.Replaced, "replaced")
 	add(c.Deleted, "deleted")
+	add(c.Retained, "left in AWS")
 	add(c.Failed, "failed")
 	add(c.Skipped, "skipped")
 	if len(parts) == 0 {
@@ -147,5 +148,6 @@ func addCounts(a, b runlog.Counts) runlog.Counts {
 	a.Unchanged += b.Unchanged
 	a.Failed += b.Failed
 	a.Skipped += b.Skipped
+	a.Retained += b.Retained
 	return a
 }

@@ -2,7 +2,6 @@ package views
 
 import (
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/slipway-cdk/slipway/cli/internal/timeleft"
@@ -30,7 +29,7 @@ func SetStacks(view ProgressView, known *addrs.Set) {
 // Progress returns the view that shows a run's progress. On an interactive terminal, it returns a Live view, which redraws in place.
 // Otherwise it returns a Plain view, which only appends lines. The callback "left" estimates the run's remaining time.
 func (s *Streams) Progress(title string, expect Expectation, left func(time.Time) timeleft.Estimate) ProgressView {
-	m := verbosity{quiet: s.Quiet, verbose: s.Verbose && !s.Quiet, left: left}
+	m := verbosity{quiet: s.Quiet && !s.watch.isBrief(), verbose: s.Verbose && !s.Quiet, left: left, watch: s.watch}
 	if s.Live {
 		v := NewLive(s.Err, title, expect)
 		v.p.verbosity = m
@@ -46,6 +45,7 @@ func (s *Streams) Progress(title string, expect Expectation, left func(time.Time
 type verbosity struct {
 	quiet, verbose bool
 	left           func(time.Time) timeleft.Estimate
+	watch          *watchMemory
 
 	// oneStack is true if the plan has a single stack, so labels can omit its name.
 	oneStack bool
@@ -57,9 +57,17 @@ type verbosity struct {
 }
 
 // shows reports whether the progress display prints a line for an event. In quiet mode it prints only warnings, waits and the start of a
-// rollback. It omits even failures, because the final result lists them.
+// rollback. It omits even failures, because the final result lists them. A brief deploy of a watch adds the changed resources.
 func (m *verbosity) shows(e runlog.Event) bool {
-	return !m.quiet || slices.Contains([]runlog.EventType{runlog.Warned, runlog.WaitingForLock, runlog.ApprovalRequested, runlog.Queued, runlog.RollbackStarted}, e.Type)
+	switch e.Type {
+	case runlog.Warned:
+		return !m.watch.repeats(e.Stack + " " + e.Message)
+	case runlog.WaitingForLock, runlog.WaitingForIAM, runlog.ApprovalRequested, runlog.Queued, runlog.RollbackStarted:
+		return true
+	case runlog.OpDone, runlog.OpRetain, runlog.OpRetry, runlog.RunningMacros:
+		return !m.quiet
+	}
+	return !m.quiet && !m.watch.isBrief()
 }
 
 // timeLeft returns text such as "about 3 min left", or "" if there is no estimate.

@@ -84,6 +84,8 @@ type Streams struct {
 	log *pipeWriter
 	// unfiltered is the writer that Err had before Filter was called.
 	unfiltered io.Writer
+	// watch is nil unless the command is a watch.
+	watch *watchMemory
 	// Simulated is true if the command's result comes from the sandbox. saidSimulated is true if the latest result has said so.
 	Simulated     bool
 	saidSimulated bool

@@ -94,7 +94,7 @@ func TestTheApprovalPromptCanShowDetails(t *testing.T) {
 	for typed, want := range map[string]bool{"d\ny\n": true, "details\nd\n": false} {
 		s, _, errs := buffers()
 		s.In = iotest.OneByteReader(strings.NewReader(typed))
-		if yes, err := s.Approve(t.Context(), "Deploy?", bigPlan()); err != nil || yes != want || !strings.Contains(errs.String(), `"maxReceiveCount": 3`) {
+		if yes, err := s.Approve(t.Context(), "Deploy?", bigPlan()); err != nil || yes != want || !strings.Contains(errs.String(), `TableName: "t"`) {
 			t.Errorf("input %q: got %t and error %v, want %t after the plan's details:\n%s", typed, yes, err, want, errs)
 		}
 	}

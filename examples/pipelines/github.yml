@@ -1,11 +1,15 @@
 # .github/workflows/deploy.yml: the differences of every pull request, and a deploy of main, through a control plane.
-# Variables of the repository: AWS_REGION, PLAN_ROLE and DEPLOY_ROLE (outputs of roles.yaml), SLIPWAY_VERSION (a tag such as v0.4.0).
+# Variables of the repository: AWS_REGION, PLAN_ROLE and DEPLOY_ROLE (outputs of roles.yaml), SLIPWAY_VERSION (a tag after v0.4.0).
 name: deploy
 
 on:
   pull_request:
   push:
     branches: [main]
+  # A deploy that puts data at risk stops. Read its plan, and then run the workflow by hand.
+  workflow_dispatch:
+    inputs:
+      approve: {type: boolean, description: Deploy even if the app may lose data}
 
 permissions: {}
 
@@ -34,10 +38,10 @@ jobs:
         with:
           role-to-assume: ${{ vars.PLAN_ROLE }}
           aws-region: ${{ vars.AWS_REGION }}
-      - run: slipway diff --all
+      - run: slipway diff --all --fail-on stateful
 
   deploy:
-    if: github.event_name == 'push'
+    if: github.event_name != 'pull_request'
     runs-on: ubuntu-latest
     # The role trusts this environment: limit it to main in the repository's settings.
     environment: production
@@ -60,7 +64,9 @@ jobs:
           role-to-assume: ${{ vars.DEPLOY_ROLE }}
           aws-region: ${{ vars.AWS_REGION }}
       # With exec the signal of a cancelled job reaches Slipway, which cancels the run.
-      - run: exec slipway deploy --all --yes --wait-for-lock 30m --junit reports/junit.xml --trace reports/trace.json
+      - run: exec slipway deploy --all --require-approval "$LEVEL" --wait-for-lock 30m --junit reports/junit.xml --trace reports/trace.json
+        env:
+          LEVEL: ${{ inputs.approve && 'never' || 'stateful' }}
       - uses: actions/upload-artifact@v5
         if: always()
         with: {name: reports, path: reports}

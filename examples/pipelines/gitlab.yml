@@ -1,5 +1,11 @@
 # .gitlab-ci.yml: the differences of every merge request, and a deploy of the default branch, through a control plane.
-# Variables of the project: AWS_REGION, PLAN_ROLE and DEPLOY_ROLE (outputs of roles.yaml), SLIPWAY_VERSION (a tag such as v0.4.0).
+# Variables of the project: AWS_REGION, PLAN_ROLE and DEPLOY_ROLE (outputs of roles.yaml), SLIPWAY_VERSION (a tag after v0.4.0).
+variables:
+  APPROVAL_LEVEL:
+    description: A deploy that puts data at risk stops. Read its plan, and then run a pipeline by hand with "never".
+    value: stateful
+    options: [stateful, never]
+
 workflow:
   rules:
     - if: $CI_PIPELINE_SOURCE == "merge_request_event"
@@ -29,7 +35,7 @@ diff:
     - if: $CI_PIPELINE_SOURCE == "merge_request_event"
   variables: {AWS_ROLE_ARN: $PLAN_ROLE}
   script:
-    - slipway diff --all --gitlab-report reports/plan.json
+    - slipway diff --all --fail-on stateful --gitlab-report reports/plan.json
   artifacts:
     reports: {terraform: reports/plan.json}
 
@@ -41,7 +47,7 @@ deploy:
   resource_group: production
   variables: {AWS_ROLE_ARN: $DEPLOY_ROLE}
   script:
-    - slipway deploy --all --yes --wait-for-lock 30m --junit reports/junit.xml
+    - slipway deploy --all --require-approval "$APPROVAL_LEVEL" --wait-for-lock 30m --junit reports/junit.xml
   artifacts:
     when: always
     reports: {junit: reports/junit.xml}

@@ -17,6 +17,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/core/audit"
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/run"
@@ -180,6 +181,9 @@ func (a *uploadAdmission) submission(ctx context.Context) (run.Request, error) {
 		ShowPlan: s.ShowPlan,
 	}
 	a.startAudit(s.Caller, sub)
+	if s.Detach {
+		a.audit.Options = collections.SortUnique(append(a.audit.Options, audit.Detach))
+	}
 	if s.Command == runlog.CommandPlan && !slices.Contains([]runlog.Command{runlog.CommandDeploy, runlog.CommandDestroy, runlog.CommandRollback}, s.Of) {
 		return run.Request{}, rejection("the submission does not say what to plan", "", "")
 	}
@@ -348,6 +352,10 @@ func (a *uploadAdmission) request(ctx context.Context, asm *assembly.Assembly, s
 		Engine: d.Engine, Account: cmp.Or(a.account, d.Account), Region: region, RunID: a.runID,
 		Accounts: &submit.Accounts{ByStack: roles}, OwnStorage: d.OwnStorage,
 	}
+	group, err := a.impliedPreview(ctx, sub, collections.Map(stacks, desk.Place))
+	if err != nil {
+		return run.Request{}, err
+	}
 	var denied diag.Diagnostics
 	approvals := make([]*request.Approval, len(stacks))
 	for i, s := range stacks {
@@ -355,6 +363,7 @@ func (a *uploadAdmission) request(ctx context.Context, asm *assembly.Assembly, s
 			return run.Request{}, rejection("the submission names an invalid stack", clip(s.Name)+": "+why, "Synthesize the app again.")
 		}
 		ask := Ask{Who: a.uploadKey.who, Command: sub.Command, Of: sub.Of, Stack: desk.Place(s), Options: sub.Options, Role: role, Own: d.Account}
+		ask.Options.Group = group
 		rule, no := a.policy.ruleFor(ask)
 		if no != nil {
 			denied = append(denied, *no)
@@ -378,6 +387,7 @@ func (a *uploadAdmission) request(ctx context.Context, asm *assembly.Assembly, s
 	req.From = a.ref.Key
 	req.Audit = a.audit
 	req.RoleAsked = role
+	req.Options.Group = group
 	for i := range stacks {
 		req.Stacks[i].Approval = approvals[i]
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/core/approval"
 	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
+	"github.com/slipway-cdk/slipway/internal/model/sessionname"
 	"github.com/slipway-cdk/slipway/internal/util/userfile"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/run"
@@ -17,10 +18,12 @@ import (
 )
 
 // These are the valid values of Approval.When, which selects the deploys that need approval. "destructive" selects those that delete or
-// replace resources, or put data at risk. "broadening" selects those with IAM or security group changes that may grant more access.
+// replace resources, or put data at risk. "stateful" selects those through which the app may lose data or the use of it. "broadening"
+// selects those with IAM or security group changes that may grant more access.
 const (
 	WhenDestructive = "destructive"
 	WhenBroadening  = "broadening"
+	whenStateful    = "stateful"
 )
 
 const (
@@ -35,8 +38,8 @@ type Approval struct {
 	// By lists the principals who may approve. They are identified by aws:userid, as in Rule.Principals. Requesters can never approve their
 	// own runs.
 	By []string `json:"by"`
-	// When lists the kinds of plans that need approval: "destructive", "broadening" (IAM or security group changes that may grant more
-	// access), or both. If the list is empty, every change needs approval.
+	// When lists the kinds of plans that need approval: "destructive", "stateful" (the app may lose data or the use of it), or "broadening"
+	// (IAM or security group changes that may grant more access). If the list is empty, every change needs approval.
 	When []string `json:"when,omitempty"`
 	// Expires is how long a run waits for the approval, such as "4h". The default is 24 hours, and the maximum is 168 hours.
 	Expires string `json:"expires,omitempty"`
@@ -50,8 +53,9 @@ func (a Approval) check() error {
 		return errors.New(`"by" names no principal, so nobody could approve`)
 	}
 	for _, when := range a.When {
-		if when != WhenDestructive && when != WhenBroadening {
-			return fmt.Errorf(`"when" can't have %q: use %q or %q, or leave it out to approve every change`, when, WhenDestructive, WhenBroadening)
+		if when != WhenDestructive && when != whenStateful && when != WhenBroadening {
+			return fmt.Errorf(`"when" can't have %q: use %q, %q or %q, or leave it out to approve every change`,
+				when, WhenDestructive, whenStateful, WhenBroadening)
 		}
 	}
 	if life := a.ttl(); life < time.Minute || life > maxApprovalTTL {
@@ -93,6 +97,7 @@ func toRequest(approvals ...*Approval) *request.Approval {
 	always := slices.ContainsFunc(approvals, func(a *Approval) bool { return len(a.When) == 0 })
 	for _, a := range approvals {
 		merged.Destructive = !always && (merged.Destructive || slices.Contains(a.When, WhenDestructive))
+		merged.Stateful = !always && (merged.Stateful || slices.Contains(a.When, whenStateful))
 		merged.Broadening = !always && (merged.Broadening || slices.Contains(a.When, WhenBroadening))
 		merged.Seconds = min(merged.Seconds, int(a.ttl().Seconds()))
 	}
@@ -111,9 +116,10 @@ func dueFor(approvals []*Approval, plans []plan.StackView) []*Approval {
 // isRequester reports whether an approver is the same principal that requested the run. The ID of a role session has the form
 // "AROA…:session-name". Callers can usually choose that name, so it is ignored unless TrustSessionNames is set.
 func (a Approval) isRequester(approver, requester string) bool {
-	if !a.TrustSessionNames {
-		approver, _, _ = strings.Cut(approver, ":")
-		requester, _, _ = strings.Cut(requester, ":")
+	approver, approverSession, _ := strings.Cut(approver, ":")
+	requester, requesterSession, _ := strings.Cut(requester, ":")
+	if a.TrustSessionNames && sessionname.DifferentPeople(approverSession, requesterSession) {
+		return false
 	}
 	return strings.EqualFold(approver, requester)
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
@@ -56,10 +57,43 @@ func (a Ask) previewConditions() []condition {
 			{func(r Rule) bool { return r.Previews != nil }, "it does not allow previews", none + "previews"},
 			{func(r Rule) bool { return r.Previews != nil && group.Life() <= r.Previews.maxTTL() }, "it does not allow " + long, none + long},
 		}
-	case group.Preview && a.Command == runlog.CommandDestroy, !Changes(a.Command):
+	case group.Preview && removesChanges(a.Command), !Changes(a.Command):
 		return nil
 	}
 	return []condition{{func(r Rule) bool { return r.Previews == nil }, "it is only for previews", none + describeCommand(a) + " outside a preview"}}
+}
+
+// removesChanges reports whether a command only removes what deploys have done.
+func removesChanges(command runlog.Command) bool {
+	return command == runlog.CommandDestroy || command == runlog.CommandRollback
+}
+
+// impliedPreview returns the group under which a request is judged. A destroy or rollback of stacks by name counts as one of their preview,
+// if they all belong to the same one and no other rule allows the command. That choice ignores the options and the role, so that neither
+// can select a rule without an approval.
+func (a *uploadAdmission) impliedPreview(ctx context.Context, sub run.Submission, stacks []runlog.StackRef) (stackgroup.Spec, error) {
+	command := sub.Command
+	if command == runlog.CommandPlan {
+		command = sub.Of
+	}
+	denied := func(stack runlog.StackRef) bool {
+		_, no := a.policy.ruleFor(Ask{Who: a.uploadKey.who, Command: command, Stack: stack, Own: a.admitter.Account})
+		return no != nil
+	}
+	if !removesChanges(command) || sub.Options.Group != (stackgroup.Spec{}) || !slices.ContainsFunc(stacks, denied) {
+		return sub.Options.Group, nil
+	}
+	e := a.admitter.Engine
+	all, err := stackgroup.Index{Objects: e.Objects, States: stackstate.New(e.States, e.Log)}.Read(ctx)
+	for _, g := range all.Sorted() {
+		outside := func(stack runlog.StackRef) bool {
+			return !slices.ContainsFunc(g.Stacks, func(member stackgroup.Entry) bool { return member.StackRef == stack })
+		}
+		if g.Preview && !slices.ContainsFunc(stacks, outside) {
+			return stackgroup.Spec{Name: g.Name, Preview: true}, nil
+		}
+	}
+	return stackgroup.Spec{}, err
 }
 
 // admitGroup checks what a deploy of a named group of stacks does to stacks that it does not deploy. If it prunes (destroys) a stack that

@@ -114,7 +114,7 @@ func (a *uploadAdmission) listStacks(ctx context.Context) ([]stacklist.Entry, er
 	if err != nil {
 		return nil, err
 	}
-	return stacklist.Describe(ctx, states, slices.DeleteFunc(all, func(at runlog.StateAddress) bool {
+	return stacklist.Describe(ctx, states, a.admitter.Engine.Log, slices.DeleteFunc(all, func(at runlog.StateAddress) bool {
 		outermost := at.Named(state.OutermostStack(at.Name)).StackRef
 		return !a.policy.covers(Ask{Who: a.uploadKey.who, Stack: outermost, Own: a.admitter.Account})
 	}))

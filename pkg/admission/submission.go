@@ -85,6 +85,8 @@ type Submission struct {
 	Commit string `json:"commit,omitempty"`
 	// ShowPlan asks the deploy to return the plan that it computes. It has no effect if the deploy applies an earlier plan (PlanRun).
 	ShowPlan bool `json:"showPlan,omitempty"`
+	// Detach is true if the caller won't follow the run, so that its failure has to be announced. It needs descriptor.Detach.
+	Detach bool `json:"detach,omitempty"`
 	// Decision is the reviewer's approval or rejection, if Command is tasks.Approve.
 	Decision *approval.Decision `json:"decision,omitempty"`
 	// Search selects the audit records to return, if Command is tasks.Audit.

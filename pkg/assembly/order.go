@@ -4,29 +4,53 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/model/outputrefs"
 	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
 // order sorts stacks so that each comes after its dependencies. Independent stacks keep their order. It takes O(stacks × (stacks + edges))
 // time, which is acceptable because apps have only tens of stacks.
+//
+// A stack also comes after the stacks of other accounts whose outputs it reads, unless those references form a cycle.
 func order(stacks []*Stack) ([]*Stack, error) {
 	placed := make(map[*Stack]bool, len(stacks))
 	out := make([]*Stack, 0, len(stacks))
+	producers := producersInOtherAccounts(stacks)
+	ready := func(s *Stack) bool { return !placed[s] && allPlaced(s.deps, placed) }
 	for len(out) < len(stacks) {
-		var next *Stack
-		for _, s := range stacks {
-			if !placed[s] && allPlaced(s.deps, placed) {
-				next = s
-				break
-			}
+		next := slices.IndexFunc(stacks, func(s *Stack) bool { return ready(s) && allPlaced(producers[s], placed) })
+		if next < 0 {
+			next = slices.IndexFunc(stacks, ready)
 		}
-		if next == nil {
+		if next < 0 {
 			return nil, cycleError(stacks, placed)
 		}
-		placed[next] = true
-		out = append(out, next)
+		placed[stacks[next]] = true
+		out = append(out, stacks[next])
 	}
 	return out, nil
+}
+
+// producersInOtherAccounts returns for each stack the stacks of other accounts whose outputs it reads. These are the only references for
+// which the CDK declares no dependency.
+func producersInOtherAccounts(stacks []*Stack) map[*Stack][]*Stack {
+	ref := func(s *Stack) runlog.StackRef {
+		return runlog.StackRef{Account: s.Account, Region: s.Region, Name: s.Name}
+	}
+	byRef := map[runlog.StackRef]*Stack{}
+	for _, s := range stacks {
+		byRef[ref(s)] = s
+	}
+	producers := map[*Stack][]*Stack{}
+	for _, s := range stacks {
+		for _, source := range outputrefs.Sources(s.Template, ref(s)) {
+			if p := byRef[source]; p != nil && p.Account != s.Account {
+				producers[s] = append(producers[s], p)
+			}
+		}
+	}
+	return producers
 }
 
 func allPlaced(stacks []*Stack, placed map[*Stack]bool) bool {

@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/aws/descriptor"
+	"github.com/slipway-cdk/slipway/internal/feature/storage"
 	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/asset"
@@ -63,11 +64,13 @@ func (in Installation) Guards() []iampolicy.Statement {
 	for _, prefix := range []string{layout.PolicyKey, layout.RunFolder.Prefix(), layout.RolloutFolder.Prefix(), layout.ResponsesPrefix} {
 		secrets.Resource = append(secrets.Resource, "arn:"+asset.PartitionOf(in.Region)+":s3:::"+in.StateBucket+"/"+prefix+"*")
 	}
+	responses := iampolicy.Statement{Sid: GuardSid + "Responses", Effect: "Deny", NotAction: []string{"s3:List*", "s3:GetBucket*"}}
+	responses.Resource = []string{"arn:" + asset.PartitionOf(in.Region) + ":s3:::" + storage.ResponseBucketName(in.Account, "*")}
 	// The KMS key is matched by its alias, because its ID is not known before installation. The execution role can't escape this Deny by
 	// removing the alias. Removing an alias requires a permission on the key, which this statement also denies
 	// (https://docs.aws.amazon.com/kms/latest/developerguide/alias-access.html).
 	key := iampolicy.Statement{Sid: GuardSid + "Key", Effect: "Deny", Action: []string{"kms:*"}, Resource: []string{in.regional("kms", "key/*")}}
-	return []iampolicy.Statement{in.Guard(), secrets, key.If("ForAnyValue:StringEquals", "kms:ResourceAliases", "alias/"+in.Plane+"-vault")}
+	return []iampolicy.Statement{in.Guard(), secrets, responses, key.If("ForAnyValue:StringEquals", "kms:ResourceAliases", "alias/"+in.Plane+"-vault")}
 }
 
 func (in Installation) regional(service, resource string) string {

@@ -23,7 +23,10 @@ func TestTheGuardDeniesChangesToTheControlPlaneOnly(t *testing.T) {
 		"ssm:PutParameter parameter/slipway/control-plane": false, "events:DisableRule rule/SlipwayControlPlane-Sweep-0123456789ab": false,
 		"s3:GetObject state/slipway/policy.json": false, "s3:GetObjectVersion state/slipway/runs/a/request.json": false,
 		"s3:GetObject state/custom-resource-responses/a.json": false, "s3:DeleteObject state/slipway/audit/a.json": false,
-		"kms:ScheduleKeyDeletion key/slipway-vault": false, "kms:Decrypt key/slipway-vault": false,
+		"s3:GetObject slipway-responses-111122223333-us-west-2/custom-resource-responses/a.json": false,
+		"s3:PutObject slipway-responses-111122223333-us-west-2/custom-resource-responses/a.json": false,
+		"s3:PutBucketPolicy slipway-responses-111122223333-us-west-2":                            false,
+		"kms:ScheduleKeyDeletion key/slipway-vault":                                              false, "kms:Decrypt key/slipway-vault": false,
 
 		"kms:Decrypt key/mine": true, "events:DisableRule rule/Sweep": true, "s3:GetObject state/slipway/templates/a.json": true,
 		"s3:GetObject state/cdkd/a": true, "s3:PutObject state-of-mine/a": true, "s3:PutObject slipway-111122223333-logs/a": true,

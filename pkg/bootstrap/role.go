@@ -12,11 +12,13 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws/arn"
 
 	"github.com/slipway-cdk/slipway/internal/aws/descriptor"
+	"github.com/slipway-cdk/slipway/internal/feature/executionrole"
 	"github.com/slipway-cdk/slipway/internal/feature/installed"
 	"github.com/slipway-cdk/slipway/internal/feature/policyfile"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/admission"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
+	"github.com/slipway-cdk/slipway/pkg/asset"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/iampolicy"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
@@ -77,7 +79,10 @@ func (r ExecutionRole) Stack(planeStack string) (*assembly.Stack, error) {
 		trusted = append(trusted, map[string]any{"Fn::GetStackOutput": map[string]any{"StackName": planeStack, "OutputName": output}})
 	}
 	outputs := map[string]any{"RoleArn": map[string]any{"Value": map[string]any{"Fn::GetAtt": []any{"Role", "Arn"}}}}
-	guards := []any{map[string]any{"PolicyName": "protect-control-plane", "PolicyDocument": iampolicy.New(r.Guards()...)}}
+	var guards []executionrole.InlinePolicy
+	if r.StateBucket != "" {
+		guards = append(guards, executionrole.InlinePolicy{PolicyName: "protect-control-plane", PolicyDocument: iampolicy.New(r.Guards()...)})
+	}
 	if s := r.Standby; s != nil {
 		text, err := json.Marshal(s)
 		if err != nil {
@@ -86,30 +91,24 @@ func (r ExecutionRole) Stack(planeStack string) (*assembly.Stack, error) {
 		outputs[installed.StandbyOutput] = map[string]any{"Value": string(text)}
 		trusted = append(trusted, collections.AnyList(s.Roles)...)
 		standby := Installation{Plane: s.Plane, Account: r.Account, Region: s.Region, StateBucket: s.StateBucket}
-		guards = append(guards, map[string]any{"PolicyName": "protect-standby", "PolicyDocument": iampolicy.New(standby.Guards()...)})
+		guards = append(guards, executionrole.InlinePolicy{PolicyName: "protect-standby", PolicyDocument: iampolicy.New(standby.Guards()...)})
 	}
-	properties := map[string]any{
-		"RoleName": RoleName(r.Plane, r.Region), "Description": "Slipway works on stacks of this account under this role",
-		"AssumeRolePolicyDocument": iampolicy.New(iampolicy.Statement{
+	role := executionrole.Definition{
+		Partition: asset.PartitionOf(r.Region), Account: r.Account, Name: RoleName(r.Plane, r.Region), Boundary: r.Boundary,
+		Trust: iampolicy.New(iampolicy.Statement{
 			Effect: "Allow", Principal: map[string]any{"AWS": trusted}, Action: []string{"sts:AssumeRole", "sts:TagSession", "sts:SetSourceIdentity"},
 		}),
-		"ManagedPolicyArns": map[string]any{"Ref": PoliciesParameter},
+		Policies: map[string]any{"Ref": PoliciesParameter}, Guards: guards,
 	}
-	if r.Boundary != "" {
-		properties["PermissionsBoundary"] = r.Boundary
-	}
-	if r.StateBucket != "" {
-		properties["Policies"] = guards
-	}
-	if r.Path != "" && r.Path != "/" {
-		properties["Path"] = r.Path
+	if r.Path != "/" {
+		role.Path = r.Path
 	}
 	template, err := json.Marshal(map[string]any{
 		"Description": "Slipway: the role under which the control plane " + r.Plane + " works on stacks of its own account",
 		"Parameters": map[string]any{PoliciesParameter: map[string]any{
 			"Type": "CommaDelimitedList", "Description": "The IAM policies that say what stacks may be made of.",
 		}},
-		"Resources": map[string]any{"Role": map[string]any{"Type": "AWS::IAM::Role", "Properties": properties}},
+		"Resources": map[string]any{"Role": map[string]any{"Type": "AWS::IAM::Role", "Properties": role.Properties()}},
 		"Outputs":   outputs,
 	})
 	if err != nil {

@@ -55,3 +55,10 @@ func TestANestedStackMayHaveTheLogicalIDsOfItsParent(t *testing.T) {
 		t.Errorf("%v, want %v", got, want)
 	}
 }
+
+func TestANoteUnderALogicalIDIsNotAPath(t *testing.T) {
+	tree := NewTree([]Note{{Path: "/Shop/Jobs/Resource", LogicalID: "Jobs1"}, {Path: "Jobs1", LogicalID: "Jobs1"}, {Path: "Gone", LogicalID: "Gone"}})
+	if jobs, gone := tree.Of("Jobs1").ConstructPath, tree.Of("Gone").ConstructPath; jobs != "Shop/Jobs/Resource" || gone != "" {
+		t.Errorf("the paths are %q and %q", jobs, gone)
+	}
+}

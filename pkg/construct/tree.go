@@ -44,7 +44,8 @@ func NewTree(notes []Note) *Tree {
 	}
 	root := emptyTree()
 	for _, n := range notes {
-		if n.LogicalID == "" {
+		// The CDK's integ-runner files notes under a logical ID. They must not take the place of the resource's path.
+		if n.LogicalID == "" || n.Path == n.LogicalID {
 			continue
 		}
 		t := nearest(stacks, n.Path, root)

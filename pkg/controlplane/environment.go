@@ -37,6 +37,8 @@ const (
 	UploadsBucketVariable = "UPLOADS_BUCKET"
 	// EventBusVariable holds the name of the EventBridge bus that receives events about runs. If it is not set, no events are sent.
 	EventBusVariable = "EVENT_BUS"
+	// NotificationTopicVariable holds the ARN of the SNS topic that receives messages for people. If it is not set, none are sent.
+	NotificationTopicVariable = "NOTIFICATION_TOPIC_ARN"
 	// PlaneNameVariable holds the control plane's name, which is used as a CloudWatch metric dimension.
 	PlaneNameVariable = "PLANE_NAME"
 	// ResponsesRoleVariable is the ARN of the role that is used to presign the response URLs of custom resources.
@@ -65,6 +67,8 @@ type Environment struct {
 	UploadsBucket   string
 	EventBus        string // optional
 	RunStateMachine arn.ARN
+	// NotificationTopic is the ARN of the SNS topic for approval requests, expiring previews and failed runs, or "".
+	NotificationTopic string
 	// RolloutStateMachine is the ARN of the state machine that executes rollouts (staged deploys to several environments). Only the Lambda
 	// function that handles rollouts receives it.
 	RolloutStateMachine string
@@ -91,7 +95,7 @@ func ReadEnvironment(get func(string) string) (Environment, error) {
 		StateBucket: get(StateBucketVariable), StateBucketRegion: get(StateBucketRegionVariable), TableName: get(TableNameVariable),
 		VaultKey: get(VaultKeyVariable), UploadsBucket: get(UploadsBucketVariable), ResponsesRole: get(ResponsesRoleVariable),
 		JournalRetention: defaultRunLogDays * 24 * time.Hour, RolloutStateMachine: get(RolloutStateMachineVariable),
-		EventBus: get(EventBusVariable), OwnStorage: get(AssetStorageVariable) == descriptor.OwnStorage,
+		EventBus: get(EventBusVariable), NotificationTopic: get(NotificationTopicVariable), OwnStorage: get(AssetStorageVariable) == descriptor.OwnStorage,
 		FunctionName: get("AWS_LAMBDA_FUNCTION_NAME"), LogStream: get("AWS_LAMBDA_LOG_STREAM_NAME"),
 	}
 	var errs []error
@@ -106,6 +110,9 @@ func ReadEnvironment(get func(string) string) (Environment, error) {
 			errs = append(errs, fmt.Errorf("the environment variable %s is not the ARN of a state machine", RunStateMachineVariable))
 		}
 		e.RunStateMachine = machine
+	}
+	if e.NotificationTopic != "" && !arn.IsARN(e.NotificationTopic) {
+		errs = append(errs, fmt.Errorf("the environment variable %s is not the ARN of a topic", NotificationTopicVariable))
 	}
 	if v := get(JournalDaysVariable); v != "" {
 		days, err := strconv.Atoi(v)

@@ -2,60 +2,45 @@ package controlplane
 
 import (
 	"context"
-	"errors"
-	"log/slog"
 	"slices"
 	"sync"
-	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/aws/arn"
 	"github.com/aws/aws-sdk-go-v2/service/eventbridge"
-	"github.com/aws/aws-sdk-go-v2/service/eventbridge/types"
+	"github.com/aws/aws-sdk-go-v2/service/sns"
 
-	"github.com/slipway-cdk/slipway/internal/core/tasks"
-	"github.com/slipway-cdk/slipway/internal/util/texts"
-	"github.com/slipway-cdk/slipway/pkg/format"
+	"github.com/slipway-cdk/slipway/internal/feature/notify"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/runlog/dynamo"
 )
 
-const (
-	// noticeSource is the source of the EventBridge events about runs.
-	noticeSource = "slipway"
-	// noticeTime is how long a run waits for EventBridge to accept an event.
-	noticeTime = 5 * time.Second
-	// noticeTries is the number of attempts to send an event that EventBridge rejects.
-	noticeTries = 3
-)
-
-var noticeTypes = map[runlog.EventType]string{
-	runlog.RunStarted: "Run Started", runlog.ApprovalRequested: "Approval Requested", runlog.RunFinished: "Run Finished",
-}
-
-// notifyingRunLog wraps the DynamoDB store of run events, and also notifies EventBridge when a run starts or ends. If a Lambda invocation
-// crashes before it has marked the run as finished, the retry stores the run's final event again. EventBridge may therefore be notified
-// twice, but a crash never loses a notification.
+// notifyingRunLog wraps the DynamoDB store of run events, and also sends the notifications for those events. If a Lambda invocation
+// crashes before it has marked the run as finished, the retry stores the run's final event again. A notification may therefore be sent
+// twice, but a crash never loses one.
 type notifyingRunLog struct {
 	*dynamo.Store
-	bus bus
+	notifier *notify.Notifier
 }
 
 // Append implements runlog.Store.
 func (n notifyingRunLog) Append(ctx context.Context, events ...runlog.Event) error {
-	if err := n.Store.Append(ctx, events...); err != nil {
-		return err
+	err := n.Store.Append(ctx, events...)
+	events = slices.Clone(events)
+	if err != nil {
+		// The run waits for its approval even without the event, and does not emit it again.
+		events = slices.DeleteFunc(events, func(e runlog.Event) bool { return e.Type != runlog.ApprovalRequested })
 	}
 	if sent, ok := ctx.Value(notificationQueueKey{}).(*notificationQueue); ok {
-		events := slices.Clone(events)
-		sent.start(func() { n.bus.notify(context.WithoutCancel(ctx), events) })
+		sent.start(func() { n.notifier.RunEvents(context.WithoutCancel(ctx), events) })
 	} else {
-		n.bus.notify(ctx, events)
+		n.notifier.RunEvents(ctx, events)
 	}
-	return nil
+	return err
 }
 
-// UpdateHeader implements runlog.Store. It stores a run's status, but first waits until this Lambda invocation has sent its EventBridge
-// events. If it stored the status first and then crashed, the retry would see the new status and would never send the events.
+// UpdateHeader implements runlog.Store. It stores a run's status, but first waits until this Lambda invocation has sent its
+// notifications. If it stored the status first and then crashed, the retry would see the new status and would never send them.
 func (n notifyingRunLog) UpdateHeader(ctx context.Context, h runlog.Header) (runlog.Header, error) {
 	if sent, ok := ctx.Value(notificationQueueKey{}).(*notificationQueue); ok {
 		sent.wait()
@@ -63,7 +48,7 @@ func (n notifyingRunLog) UpdateHeader(ctx context.Context, h runlog.Header) (run
 	return n.Store.UpdateHeader(ctx, h)
 }
 
-// notificationQueue delivers the EventBridge notifications of one invocation in the background, in order. It is safe for concurrent use.
+// notificationQueue delivers the notifications of one invocation in the background, in order. It is safe for concurrent use.
 type notificationQueue struct {
 	mu sync.Mutex
 	// last is closed once all notifications queued so far have been sent. It is nil until the first notification is queued.
@@ -72,7 +57,7 @@ type notificationQueue struct {
 
 type notificationQueueKey struct{}
 
-// sendInBackground returns a context in which EventBridge notifications are sent asynchronously. The handler must call the returned wait
+// sendInBackground returns a context in which notifications are sent asynchronously. The handler must call the returned wait
 // function before it finishes, because Lambda freezes the process after the invocation.
 func sendInBackground(ctx context.Context) (background context.Context, wait func()) {
 	s := &notificationQueue{}
@@ -103,67 +88,34 @@ func (s *notificationQueue) wait() {
 	}
 }
 
-// bus is an EventBridge event bus.
-type bus struct {
-	put func(context.Context, *eventbridge.PutEventsInput, ...func(*eventbridge.Options)) (*eventbridge.PutEventsOutput, error)
-	// name is the name of the event bus. machine is the ARN of the control plane's Step Functions state machine. Each event includes that
-	// ARN, so that an EventBridge rule can tell which control plane sent the event.
-	name, machine string
-	logger        *slog.Logger
-}
-
-// notifyOfRuns enables EventBridge events for runs, if a bus is configured.
+// notifyOfRuns enables the notifications about runs, if a bus or a topic is configured.
 func (p *Plane) notifyOfRuns(cfg aws.Config) {
-	if p.env.EventBus != "" {
-		p.events = new(p.bus(cfg))
-		p.Engine.Log = notifyingRunLog{p.log, *p.events}
+	if p.notifier = p.newNotifier(cfg); p.notifier != nil {
+		p.Engine.Log = notifyingRunLog{p.log, p.notifier}
 	}
 }
 
-func (p *Plane) bus(cfg aws.Config) bus {
-	return bus{eventbridge.NewFromConfig(cfg).PutEvents, p.env.EventBus, p.env.RunStateMachine.String(), p.Engine.Logger}
+// newNotifier returns nil if neither a bus nor a topic is configured.
+func (p *Plane) newNotifier(cfg aws.Config) *notify.Notifier {
+	if p.env.EventBus == "" && p.env.NotificationTopic == "" {
+		return nil
+	}
+	n := &notify.Notifier{
+		Bus: p.env.EventBus, PutEvents: eventbridge.NewFromConfig(cfg).PutEvents,
+		Machine: p.env.RunStateMachine, Objects: p.Engine.Objects, Runs: p.log, Clock: p.clock, Logger: p.Engine.Logger,
+	}
+	if topic, err := arn.Parse(p.env.NotificationTopic); err == nil {
+		n.Topic = p.env.NotificationTopic
+		n.Publish = sns.NewFromConfig(cfg, func(o *sns.Options) { o.Region = topic.Region }).Publish
+	}
+	return n
 }
 
-// AnnounceApproval sends an "Approval Requested" event to EventBridge. Use it for an approval that is not part of a single deploy, such as
-// a manual step between the deploys of a rollout. It does nothing if no event bus is configured. It logs errors instead of returning them.
+// AnnounceApproval sends an "Approval Requested" event to EventBridge, and for a rollout also a message to the notification topic. Use it
+// for an approval that is not part of a single deploy, such as a manual step between the deploys of a rollout. It does nothing if neither
+// is configured. It logs errors instead of returning them.
 func (p *Plane) AnnounceApproval(ctx context.Context, cfg aws.Config, detail any) {
-	if p.env.EventBus == "" {
-		return
+	if n := p.newNotifier(cfg); n != nil {
+		n.RolloutApproval(ctx, detail)
 	}
-	b := p.bus(cfg)
-	if err := b.send(ctx, noticeTypes[runlog.ApprovalRequested], p.clock.Now(), detail); err != nil && b.logger != nil {
-		b.logger.WarnContext(ctx, "the approval request could not be sent to EventBridge", "error", texts.Clip(err.Error(), maxMessage))
-	}
-}
-
-// notify forwards some of a run's events to EventBridge: its start, its end and its approval requests. It skips read-only commands such as
-// plan. It logs errors instead of returning them, so that a run still releases its stack's lock if the event bus is unavailable.
-func (b bus) notify(ctx context.Context, events []runlog.Event) {
-	for _, e := range events {
-		if noticeTypes[e.Type] == "" || e.Command == runlog.CommandPlan || e.Command == tasks.StateList || e.Command == tasks.StackView || e.Command == tasks.Audit {
-			continue
-		}
-		if err := b.send(ctx, noticeTypes[e.Type], e.Time, e); err != nil && b.logger != nil {
-			b.logger.WarnContext(ctx, "the run's event could not be sent to EventBridge", "runId", e.RunID, "error", texts.Clip(err.Error(), maxMessage))
-		}
-	}
-}
-
-func (b bus) send(ctx context.Context, detailType string, at time.Time, e any) error {
-	ctx, cancel := context.WithTimeout(ctx, noticeTime)
-	defer cancel()
-	detail, err := format.Marshal(e)
-	if err != nil {
-		return err
-	}
-	for range noticeTries {
-		out, err := b.put(ctx, &eventbridge.PutEventsInput{Entries: []types.PutEventsRequestEntry{{
-			EventBusName: &b.name, Source: aws.String(noticeSource), DetailType: &detailType, Detail: aws.String(string(detail)),
-			Resources: []string{b.machine}, Time: &at,
-		}}})
-		if err != nil || out.FailedEntryCount == 0 {
-			return err
-		}
-	}
-	return errors.New("EventBridge rejected the event")
 }

@@ -2,7 +2,6 @@ package controlplane
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"net/http"
 	"slices"
@@ -12,34 +11,11 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
 	"github.com/aws/aws-sdk-go-v2/service/eventbridge"
 
+	"github.com/slipway-cdk/slipway/internal/feature/notify"
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeaws"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/runlog/dynamo"
 )
-
-func TestEventBridgeIsNotifiedWhenRunsStartAndEnd(t *testing.T) {
-	var notices []string
-	calls := 0
-	b := bus{name: "team", put: func(_ context.Context, in *eventbridge.PutEventsInput, _ ...func(*eventbridge.Options)) (*eventbridge.PutEventsOutput, error) {
-		if calls++; calls == 2 {
-			return &eventbridge.PutEventsOutput{FailedEntryCount: 1}, nil
-		}
-		var e runlog.Event
-		entry := in.Entries[0]
-		err := json.Unmarshal([]byte(*entry.Detail), &e)
-		notices = append(notices, *entry.EventBusName+" "+*entry.Source+" "+*entry.DetailType+" "+e.Stack+string(e.Result))
-		return &eventbridge.PutEventsOutput{}, err
-	}}
-	b.notify(t.Context(), []runlog.Event{
-		{Type: runlog.RunFinished, Command: runlog.CommandPlan},
-		{Type: runlog.RunStarted, Command: runlog.CommandDeploy, Stack: `"Web"`},
-		{Type: runlog.Planned, Command: runlog.CommandDeploy},
-		{Type: runlog.RunFinished, Command: runlog.CommandDeploy, Result: runlog.ResultFailed},
-	})
-	if want := []string{`team slipway Run Started "Web"`, "team slipway Run Finished FAILED"}; !slices.Equal(notices, want) {
-		t.Errorf("%q, want %q", notices, want)
-	}
-}
 
 func TestAHeaderIsUpdatedOnlyAfterTheNoticesBeforeIt(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
@@ -48,8 +24,8 @@ func TestAHeaderIsUpdatedOnlyAfterTheNoticesBeforeIt(t *testing.T) {
 		cloud := fakeaws.New()
 		cfg := (&service{}).config()
 		cfg.HTTPClient = &http.Client{Transport: cloud}
-		log := notifyingRunLog{Store: &dynamo.Store{Client: dynamodb.NewFromConfig(cfg), Table: "t"}}
-		log.bus.put = func(_ context.Context, in *eventbridge.PutEventsInput, _ ...func(*eventbridge.Options)) (*eventbridge.PutEventsOutput, error) {
+		log := notifyingRunLog{Store: &dynamo.Store{Client: dynamodb.NewFromConfig(cfg), Table: "t"}, notifier: &notify.Notifier{Bus: "team"}}
+		log.notifier.PutEvents = func(_ context.Context, in *eventbridge.PutEventsInput, _ ...func(*eventbridge.Options)) (*eventbridge.PutEventsOutput, error) {
 			<-responses
 			notices = append(notices, *in.Entries[0].DetailType)
 			return &eventbridge.PutEventsOutput{}, nil

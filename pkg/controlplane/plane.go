@@ -12,6 +12,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/sfn"
 
 	"github.com/slipway-cdk/slipway/internal/feature/accounts"
+	"github.com/slipway-cdk/slipway/internal/feature/notify"
 	"github.com/slipway-cdk/slipway/pkg/asset"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/internal/wiring"
@@ -32,8 +33,8 @@ type Plane struct {
 	log     *dynamo.Store
 	clock   clock.Clock
 	machine executions
-	// events publishes to EventBridge. It is nil if no event bus is configured.
-	events *bus
+	// notifier is nil if neither an event bus nor a notification topic is configured.
+	notifier *notify.Notifier
 }
 
 // ForAssets is like New, for the Lambda functions that never change resources, such as the one that publishes assets. Pass it to ServeOn.

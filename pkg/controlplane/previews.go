@@ -34,10 +34,10 @@ func (p *Plane) withPreviews(ctx context.Context, response []byte, sweepErr erro
 	return json.Marshal(fields)
 }
 
-// announceExpiry sends the event "Preview Expiring", if the control plane has an event bus.
+// announceExpiry sends the notifications for a preview that expires soon.
 func (p *Plane) announceExpiry(ctx context.Context, detail schedule.Expiring) error {
-	if p.events == nil {
+	if p.notifier == nil {
 		return nil
 	}
-	return p.events.send(ctx, "Preview Expiring", p.clock.Now(), detail)
+	return p.notifier.PreviewExpiring(ctx, detail)
 }

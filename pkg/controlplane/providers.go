@@ -3,11 +3,13 @@
 package controlplane
 
 import (
+	"context"
 	"log/slog"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 
 	"github.com/slipway-cdk/slipway/internal/aws/connections"
+	"github.com/slipway-cdk/slipway/internal/feature/responsestore"
 	"github.com/slipway-cdk/slipway/pkg/provider/custom"
 )
 
@@ -24,7 +26,9 @@ func New(cfg aws.Config, env Environment, logger *slog.Logger) *Plane {
 	cfg = connections.Configure(cfg)
 	p, accounts := withoutProviders(cfg, env, logger)
 	bucket := responses(cfg, env, p.bucket)
-	p.Engine.Providers = accounts.Providers(p.clock, bucket)
-	p.Engine.CustomCleaner = &custom.Provider{Responses: bucket}
+	store := responsestore.Store{Config: cfg, StateBucket: func(context.Context) (*custom.Bucket, error) { return bucket, nil }}
+	p.Engine.Providers = accounts.Providers(p.clock, store)
+	p.Engine.CustomCleaner = &custom.Provider{Responses: store}
+	p.Engine.Lookups.Responses = store
 	return p
 }

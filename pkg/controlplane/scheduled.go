@@ -32,8 +32,12 @@ func (p *Plane) checkDrift(ctx context.Context) ([]byte, error) {
 	return json.Marshal(schedule.Result{Started: slices.Concat(started, more)})
 }
 
-// sweep finds and recovers interrupted runs, and then resumes any unfinished scheduled jobs.
+// sweep finds and recovers interrupted runs, and then resumes any unfinished scheduled jobs. It first sends the notifications that have
+// failed before, because a recovery can use up the invocation.
 func (p *Plane) sweep(ctx context.Context, payload []byte) ([]byte, error) {
+	if p.notifier != nil {
+		p.notifier.Resend(ctx)
+	}
 	out, sweepErr := p.expire(ctx, p.Engine.HandleJanitor, payload)
 	out, sweepErr = p.withPreviews(ctx, out, sweepErr)
 	_, err := schedule.Continue(ctx, p.Engine, p.env.Account(), p.env.JournalRetention)

@@ -126,7 +126,7 @@ func TestALargeStackThatIsRenamedPlans(t *testing.T) {
 	if len(result.Changes) != 2*n || diags.HasErrors() {
 		t.Errorf("%d changes, %v", len(result.Changes), diags)
 	}
-	want := fmt.Sprintf("%d more resources", n-maxWarnings)
+	want := fmt.Sprintf("%d more resources", n/2-maxWarnings) // The queues and the parameters are stateful.
 	if last := diags[len(diags)-1].Summary; len(diags) != maxWarnings+1 || !strings.Contains(last, want) {
 		t.Errorf("%d warnings, the last is %q, want %q", len(diags), last, want)
 	}

@@ -4,6 +4,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
+	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
@@ -28,88 +31,133 @@ type Broadening struct {
 	Holder string `json:"holder,omitempty"`
 }
 
-// Broadened returns the permissions that the changes add, compared with the stack's state. The result is in the order of the changes. The
-// last parameter holds the desired properties by logical ID, with secrets masked.
+// Broadened returns the statements and rules through which the changes add permissions, compared with the stack's state. The result is in
+// the order of the changes. The last parameter holds the desired properties by logical ID, with secrets masked.
 //
-// Broadened does not evaluate policies. Like the CDK, it compares whole statements and rules, so removing an action from a statement makes
-// the statement count as new. A grant that can't be compared before the deploy also counts as new. See
-// internal/tools/difforacle/decisions.md for how the results are checked against the CDK.
+// A statement or rule is listed whole, unless the old ones provably allow everything that it allows. [AccessChanges] says which part of it
+// is new. A grant that can't be compared before the deploy counts as new. See internal/tools/difforacle/decisions.md for how the results
+// are checked against the CDK.
 func Broadened(changes []Change, rec *state.Record, desired map[string]map[string]any) []Broadening {
 	var out []Broadening
-	reader := &accessReader{rec: rec}
-	for _, c := range changes {
-		if c.RecordOnly || c.Action == ActionNone {
-			continue
-		}
-		var before, after access
-		if rec != nil && rec.Resources[c.LogicalID] != nil {
-			before = reader.read(rec.Resources[c.LogicalID].ResourceType, rec.Resources[c.LogicalID].Properties)
-		}
-		if c.Action == ActionDelete {
-			// Deleting a resource broadens access if the resource has a restriction, such as a Deny. Two kinds of deletion are skipped.
-			//
-			// A retained resource stays in AWS, so its restrictions still apply. That is not so if another resource overwrites it (HeldBy).
-			//
-			// The old resource from an earlier replacement (Leftover) was already checked when it was replaced. The state no longer has its
-			// properties.
-			if c.Retain && c.HeldBy == "" || c.Leftover != "" {
-				continue
-			}
-			before.boundaries = nil
-		} else {
-			after = reader.read(c.Type, desired[c.LogicalID])
-		}
-		if c.Action == ActionReplace {
-			// A replacement is a new resource. The permissions of its inline policies and rules therefore count as new, even if they are the
-			// same.
-			before.grants = slices.DeleteFunc(before.grants, func(e accessEntry) bool { return len(e.targets) == 0 })
-		}
-		secretChanged := slices.ContainsFunc(c.Changes, func(pc PropertyChange) bool { return hasMask(pc.Old) || hasMask(pc.New) })
-		for _, b := range slices.Concat(
-			unmatched(after.grants, before.grants, secretChanged),
-			unmatched(before.limits, after.limits, secretChanged),
-			unmatched(before.boundaries, after.boundaries, secretChanged),
-		) {
-			b.LogicalID = c.LogicalID
-			b.Type = c.Type
+	all := transitionsOf(changes, rec, func(id string) map[string]any { return withoutDrafts(desired[id]) })
+	for _, t := range all.list {
+		for _, gain := range all.gains(t) {
+			b := gain.entry.Broadening
+			b.LogicalID = t.LogicalID
+			b.Type = t.Type
+			b.Holder = strings.Join(gain.targets, ", ")
 			out = append(out, b)
 		}
 	}
 	return out
 }
 
-// unmatched returns the policy statements and security group rules that are in entries but not in others. It also returns one that is in
-// both if, in entries, it is attached to an additional target, such as another role.
-//
-// Every secret is masked as "***", so the values can't show that a secret differs. If secretChanged is true, masked values never match.
-func unmatched(entries, others []accessEntry, secretChanged bool) []Broadening {
-	comparable := func(text string) bool {
-		return !strings.Contains(text, dynamicReference) && !(secretChanged && strings.Contains(text, Mask))
-	}
-	// All statements and rules of one resource are attached to the same targets, such as the same roles. It is therefore enough to collect
-	// the targets of others[0].
-	keys := map[string]bool{}
-	targets := map[string]bool{}
-	for _, e := range others {
-		keys[e.key] = comparable(e.key)
-	}
-	if len(others) > 0 {
-		for _, target := range others[0].targets {
-			targets[target] = comparable(target)
+// withoutDrafts keeps the texts of a Broadening in the form that users' policies expect: an unknown value is one placeholder.
+func withoutDrafts(properties map[string]any) map[string]any {
+	return jsonvalue.Map(properties, func(leaf any) any {
+		if unknown, ok := leaf.(intrinsic.Unknown); ok {
+			return intrinsic.Unknown{Refs: unknown.Refs}
 		}
+		return leaf
+	}).(map[string]any)
+}
+
+// transition is the access that one resource defines before and after its change.
+type transition struct {
+	Change
+	before, after access
+}
+
+// transitions are those of one stack.
+type transitions struct {
+	list []transition
+	// had and has list the grants of the changed identity-based policies before and after the changes, by the identity that they are
+	// attached to. With them, a statement that moves between two policies of a role is neither gained nor lost.
+	had, has map[string][]accessEntry
+}
+
+func transitionsOf(changes []Change, rec *state.Record, desired func(logicalID string) map[string]any) transitions {
+	var list []transition
+	reader := &accessReader{rec: rec}
+	for _, c := range changes {
+		// A retained resource stays in AWS, so its statements still apply. That is not so if another resource overwrites it (HeldBy).
+		//
+		// The old resource from an earlier replacement (Leftover) was already checked when it was replaced. The state no longer has its
+		// properties.
+		stays := c.Action == ActionDelete && ((c.Retain && c.HeldBy == "") || c.Leftover != "")
+		if c.RecordOnly || c.Action == ActionNone || stays {
+			continue
+		}
+		t := transition{Change: c}
+		if rec != nil && rec.Resources[c.LogicalID] != nil {
+			t.before = reader.read(rec.Resources[c.LogicalID].ResourceType, rec.Resources[c.LogicalID].Properties)
+		}
+		if c.Action == ActionDelete {
+			t.before.boundaries = nil
+		} else {
+			t.after = reader.read(c.Type, desired(c.LogicalID))
+		}
+		list = append(list, t)
 	}
-	var out []Broadening
-	for _, e := range entries {
-		affected := e.targets
-		if keys[e.key] {
-			if affected = slices.DeleteFunc(slices.Clone(affected), func(target string) bool { return targets[target] }); len(affected) == 0 {
-				continue
+	return indexed(list)
+}
+
+func indexed(list []transition) transitions {
+	all := transitions{list: list, had: map[string][]accessEntry{}, has: map[string][]accessEntry{}}
+	add := func(byTarget map[string][]accessEntry, grants []accessEntry) {
+		for _, e := range grants {
+			for _, target := range e.targets {
+				byTarget[target] = append(byTarget[target], e)
 			}
 		}
-		e.Holder = strings.Join(affected, ", ")
-		out = append(out, e.Broadening)
 	}
-	return out
+	for _, t := range list {
+		if resourcetype.Of(t.Type).Access.RolesIn != "" && t.OldType == "" {
+			add(all.had, t.before.grants)
+			add(all.has, t.after.grants)
+		}
+	}
+	return all
+}
+
+// shares reports whether the grants of a resource reach only the identities that it lists. A managed policy can also be attached elsewhere.
+func (t transition) shares() bool {
+	facts := resourcetype.Of(t.Type).Access
+	return facts.RolesIn != "" && !facts.AttachedByARN
+}
+
+// gains returns the grants that a change adds, and the restrictions that it removes.
+func (all transitions) gains(t transition) []remainder {
+	// Every secret is masked as "***", so the values can't show that a secret differs.
+	secretChanged := changesSecret(t.Change)
+	m := matcher{
+		comparable: func(text string) bool { return isKnown(text) && !strings.Contains(text, Mask) },
+		unchanged:  func(text string) bool { return isKnown(text) && (!secretChanged || !strings.Contains(text, Mask)) },
+	}
+	granted := t.before.grants
+	if t.Action == ActionReplace {
+		// A replacement is a new resource. The permissions of its inline policies and rules therefore count as new, even if they are the
+		// same.
+		granted = slices.DeleteFunc(slices.Clone(granted), func(e accessEntry) bool { return len(e.targets) == 0 })
+	}
+	var elsewhere map[string][]accessEntry
+	if t.shares() {
+		elsewhere = all.had
+	}
+	return slices.Concat(
+		m.uncovered(t.after.grants, granted, elsewhere),
+		m.uncovered(t.before.limits, t.after.limits, nil),
+		m.uncovered(t.before.boundaries, t.after.boundaries, nil),
+	)
+}
+
+// isKnown reports whether the text of a value determines what the deploy sends to AWS, apart from secrets.
+func isKnown(text string) bool {
+	return !strings.Contains(text, dynamicReference) && !strings.Contains(text, unknownPrefix)
+}
+
+func changesSecret(c Change) bool {
+	return slices.ContainsFunc(c.Changes, func(pc PropertyChange) bool { return hasMask(pc.Old) || hasMask(pc.New) })
 }
 
 func hasMask(v any) bool { return strings.Contains(readable(v), Mask) }

@@ -30,8 +30,17 @@ type access struct {
 type accessEntry struct {
 	// Broadening describes the entry to the user.
 	Broadening
-	// key is used to compare entries. It includes everything that affects what the entry allows, even details that the user is not shown.
-	key string
+	permission
+	// kind has everything else that affects what the entry allows, even details that the user is not shown. Only entries of one kind can
+	// cover each other.
+	kind string
+	// condition is the Condition of a statement, and traffic is what a security group rule matches.
+	condition any
+	traffic   *traffic
+	// unreadable is the name of the property, if the entry stands for a policy that can't be analyzed.
+	unreadable string
+	// property is the top-level property that has the statement.
+	property string
 	// targets are the identities or resources that the entry is attached to. It is empty for an inline policy or rule.
 	targets []string
 }
@@ -47,7 +56,7 @@ func (r *accessReader) read(typ string, properties map[string]any) access {
 	a := accessOf(typ, properties)
 	for _, arn := range jsonvalue.Items(properties["ManagedPolicyArns"]) {
 		if r.denies(readable(arn)) {
-			a.boundaries = append(a.boundaries, entryOf(Broadening{Allows: "no longer denied: what policy " + readable(arn) + " denies"}, "detached", arn))
+			a.boundaries = append(a.boundaries, boundary(lifted+"what policy "+readable(arn)+" denies", "policy", arn))
 		}
 	}
 	return a
@@ -89,8 +98,11 @@ func (a *access) grant(b Broadening, compared ...any) {
 	a.grants = append(a.grants, entryOf(b, compared...))
 }
 
-func (a *access) limit(b Broadening, compared ...any) {
-	a.limits = append(a.limits, entryOf(b, compared...))
+// boundary returns the entry of a policy that restricts an identity. removal describes the policy's removal.
+func boundary(removal, noun string, policy any) accessEntry {
+	e := entryOf(Broadening{Allows: removal}, noun, policy)
+	e.actions = []string{"what " + noun + " " + readable(policy) + " denies"}
+	return e
 }
 
 // walk searches v recursively for policy statements, managed policies and security group rules. "property" is the resource's top-level
@@ -146,8 +158,14 @@ func (a *access) unreadable(property string, v any) {
 	if _, unknown := v.(intrinsic.Unknown); unknown {
 		what += " " + readable(v)
 	}
-	a.grant(Broadening{Allows: "not compared: " + what}, property, v)
-	a.limit(Broadening{Allows: "not compared: the previous " + what}, property, v)
+	grant := entryOf(Broadening{Allows: "not compared: " + what}, property, v)
+	grant.actions = []string{"what " + property + " allows"}
+	grant.unreadable = property
+	a.grants = append(a.grants, grant)
+	limit := entryOf(Broadening{Allows: "not compared: the previous " + what}, property, v)
+	limit.actions = []string{"what the previous " + property + " denies"}
+	limit.unreadable = property
+	a.limits = append(a.limits, limit)
 }
 
 func (a *access) statement(property string, v any) {
@@ -156,42 +174,62 @@ func (a *access) statement(property string, v any) {
 		a.unreadable(property, v)
 		return
 	}
-	b := Broadening{Allows: element(s, "Action"), To: element(s, "Principal"), On: element(s, "Resource"), If: readable(s["Condition"])}
-	labelled := func(label string) Broadening {
-		with := b
-		with.Allows = label + b.Allows
-		return with
+	// An element such as NotAction is not split into its values. It is a part of the entry's kind, and so has to stay the same.
+	rest := collections.Omit(s, "Sid", "Action", "Principal", "Resource", "Condition")
+	for _, name := range []string{"NotAction", "NotPrincipal", "NotResource"} {
+		rest[name] = asSet(s[name])
 	}
-	compared := maps.Clone(s)
-	exception := false
-	for _, name := range []string{"Action", "Principal", "Resource"} {
-		compared[name] = asSet(s[name])
-		compared["Not"+name] = asSet(s["Not"+name])
-		exception = exception || s["Not"+name] != nil
-	}
-	// The CDK treats a statement with NotAction, NotPrincipal or NotResource as having the opposite effect. Slipway counts such a statement
-	// as both granting and restricting access. The user must then approve both adding it and removing it, so Slipway asks for approval in
-	// every case in which the CDK would.
+	e := entryOf(Broadening{Allows: element(s, "Action"), To: element(s, "Principal"), On: element(s, "Resource"), If: readable(s["Condition"])}, property, rest)
+	e.permission = permission{who: terms(s, "Principal"), actions: terms(s, "Action"), on: terms(s, "Resource")}
+	e.condition = s["Condition"]
+	e.property = property
 	if s["Effect"] == "Deny" {
-		a.limit(labelled("no longer denied: "), property, compared)
-		if exception {
-			a.grant(labelled("new Deny with an exception: "), property, compared)
-		}
+		e.Allows = lifted + e.Allows
+		a.limits = append(a.limits, e)
 		return
 	}
-	a.grant(b, property, compared)
-	if exception {
-		a.limit(labelled("removed Allow with an exception: "), property, compared)
+	a.grants = append(a.grants, e)
+}
+
+const (
+	// negated begins the text of an element such as NotAction.
+	negated = "not: "
+	// lifted begins Broadening.Allows for a Deny that is removed.
+	lifted = "no longer denied: "
+)
+
+// terms returns the values of a statement's element, such as its actions. A principal has the form "Service: sns.amazonaws.com". A missing
+// element is one empty term.
+func terms(s map[string]any, name string) []string {
+	if v, not := s["Not"+name]; not && s[name] == nil {
+		return []string{negated + readable(asSet(v))}
 	}
+	var list []string
+	if principals, ok := s[name].(map[string]any); ok {
+		for _, kind := range slices.Sorted(maps.Keys(principals)) {
+			for _, principal := range jsonvalue.Items(principals[kind]) {
+				list = append(list, kind+": "+readable(principal))
+			}
+		}
+	} else {
+		list = collections.Map(jsonvalue.Items(s[name]), readable)
+	}
+	if len(list) == 0 {
+		return []string{""}
+	}
+	return list
 }
 
 // element formats a statement element, such as Action, or its negated form, such as NotAction.
 func element(s map[string]any, name string) string {
 	if v, not := s["Not"+name]; not {
-		return "not: " + readable(v)
+		return negated + readable(v)
 	}
 	return readable(s[name])
 }
+
+// noEgress is the rule with which the CDK displaces the default egress rule of a security group. No packet matches it.
+var noEgress = Broadening{Allows: "egress icmp 252-86", To: "255.255.255.255/32"}
 
 // rule adds a rule of a security group.
 func (a *access) rule(direction string, v any) {
@@ -213,23 +251,35 @@ func (a *access) rule(direction string, v any) {
 	for _, name := range []string{"CidrIp", "CidrIpv6", "SourceSecurityGroupId", "SourceSecurityGroupName", "DestinationSecurityGroupId", "SourcePrefixListId", "DestinationPrefixListId"} {
 		peer = cmp.Or(peer, readable(rule[name]))
 	}
-	a.grant(Broadening{Allows: strings.TrimSpace(direction + " " + protocol + " " + ports), To: peer}, direction, collections.Omit(rule, "Description", "GroupId", "GroupName"))
+	b := Broadening{Allows: strings.TrimSpace(direction + " " + protocol + " " + ports), To: peer}
+	if b == noEgress {
+		return
+	}
+	e := entryOf(b, direction, collections.Omit(rule, "Description", "GroupId", "GroupName", "IpProtocol", "FromPort", "ToPort", "CidrIp", "CidrIpv6"))
+	e.traffic = &traffic{
+		protocol: readable(rule["IpProtocol"]), from: readable(rule["FromPort"]), to: readable(rule["ToPort"]),
+		block: readable(rule["CidrIp"]) + readable(rule["CidrIpv6"]),
+	}
+	if direction == "egress" {
+		e.who, e.on = e.on, e.who
+	}
+	a.grants = append(a.grants, e)
 }
 
-// entryOf returns an access entry that is displayed as b. The remaining arguments form the key by which entries are compared.
+// entryOf returns an access entry that is displayed as b. The remaining arguments form its kind.
 func entryOf(b Broadening, compared ...any) accessEntry {
-	return accessEntry{Broadening: b, key: comparisonKey(compared)}
+	return accessEntry{Broadening: b, permission: permission{who: []string{b.To}, actions: []string{b.Allows}, on: []string{b.On}}, kind: comparisonKey(compared)}
 }
 
 // comparisonKey returns a string that is the same for equivalent values, such as 443 and "443". A value that is not known until the deploy
-// becomes "?", which never matches a deployed value.
+// becomes its placeholder.
 func comparisonKey(v any) string {
 	var parts []string
 	switch v := v.(type) {
 	case nil:
 		return ""
 	case intrinsic.Unknown:
-		return "?"
+		return `"` + readable(v) + `"`
 	case []any:
 		for _, item := range v {
 			parts = append(parts, comparisonKey(item))
@@ -257,7 +307,8 @@ func asSet(v any) any {
 	return slices.SortedFunc(slices.Values(jsonvalue.Items(v)), func(a, b any) int { return cmp.Compare(readable(a), readable(b)) })
 }
 
-// readable formats a value for display. List items are separated by commas, and an unknown value is "(known after deploy: …)".
+// readable formats a value for display. List items are separated by commas, and an unknown value is its draft, or else
+// "(known after deploy: …)".
 func readable(v any) string {
 	var parts []string
 	switch v := v.(type) {
@@ -271,7 +322,14 @@ func readable(v any) string {
 			parts = append(parts, k+": "+readable(v[k]))
 		}
 		return strings.Join(parts, "; ")
+	case intrinsic.Unknown:
+		if strings.Contains(v.Draft, unknownPrefix) {
+			return v.Draft
+		}
 	}
 	s, _ := scalar.Format(Redact(v, false))
 	return s
 }
+
+// unknownPrefix begins the placeholder that Redact writes for a value that is not known until the deploy.
+const unknownPrefix = "(known after deploy: "

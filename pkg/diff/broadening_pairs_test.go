@@ -8,14 +8,14 @@ import (
 )
 
 // The test data records whether the CDK considers each change to broaden access. `make test-diff-oracle` checks those verdicts against
-// @aws-cdk/cloudformation-diff.
+// @aws-cdk/cloudformation-diff. Slipway may differ only for a pair that says why it allows nothing new.
 func TestWhateverTheCDKCallsBroadeningSlipwayDoesToo(t *testing.T) {
 	var file struct {
 		Shared map[string]json.RawMessage
 		Pairs  []struct {
-			Name          string
-			CDK, Slipway  bool
-			Before, After map[string]json.RawMessage
+			Name, NothingNew string
+			CDK, Slipway     bool
+			Before, After    map[string]json.RawMessage
 		}
 	}
 	body, err := os.ReadFile("../../internal/tools/difforacle/broadening.json")
@@ -46,7 +46,7 @@ func TestWhateverTheCDKCallsBroadeningSlipwayDoesToo(t *testing.T) {
 			continue
 		}
 		found := Broadened(result.Changes, rec, result.Desired)
-		if got := len(found) > 0; got != pair.Slipway || pair.CDK && !got {
+		if got := len(found) > 0; got != pair.Slipway || (pair.CDK && !got) != (pair.NothingNew != "") {
 			t.Errorf("%s: found %+v, want broadening %v; the CDK says %v", pair.Name, found, pair.Slipway, pair.CDK)
 		}
 		if pair.CDK {

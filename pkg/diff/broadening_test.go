@@ -26,8 +26,7 @@ func TestBroadenedListsNewPermissions(t *testing.T) {
 		{"a Deny that goes", "AWS::S3::BucketPolicy", document(`[` + denied + `]`), document(`[]`), []Broadening{{Allows: "no longer denied: not: s3:GetObject", To: "AWS: *", On: "*"}}},
 		{"a Deny that goes with its resource", "AWS::S3::BucketPolicy", document(`[` + denied + `]`), ``, []Broadening{{Allows: "no longer denied: not: s3:GetObject", To: "AWS: *", On: "*"}}},
 		{"a new Deny", "AWS::S3::BucketPolicy", document(`[]`), document(`[{"Effect":"Deny","Action":"s3:*"}]`), nil},
-		{"a new Deny with an exception, as in the CDK", "AWS::S3::BucketPolicy", document(`[]`), document(`[` + denied + `]`),
-			[]Broadening{{Allows: "new Deny with an exception: not: s3:GetObject", To: "AWS: *", On: "*"}}},
+		{"a new Deny with an exception", "AWS::S3::BucketPolicy", document(`[]`), document(`[` + denied + `]`), nil},
 		{"only the new holders are named", "AWS::IAM::Policy", `{"Roles":["a"],"PolicyDocument":{"Statement":` + read + `}}`, `{"Roles":["a","b"],"Users":["a"],"PolicyDocument":{"Statement":` + read + `}}`,
 			[]Broadening{{Allows: "s3:GetObject", On: "*", Holder: "Roles: b, Users: a"}}},
 		{"a removed permissions boundary", "AWS::IAM::User", `{"PermissionsBoundary":"arn:p"}`, `{}`, []Broadening{{Allows: "no longer limited by permissions boundary arn:p"}}},
@@ -42,8 +41,7 @@ func TestBroadenedListsNewPermissions(t *testing.T) {
 		{"a way in", "AWS::EC2::SecurityGroup", `{"SecurityGroupEgress":[]}`, `{"SecurityGroupEgress":[],"SecurityGroupIngress":[{"IpProtocol":"tcp","FromPort":80,"ToPort":443,"CidrIp":"0.0.0.0/0"}]}`,
 			[]Broadening{{Allows: "ingress tcp 80-443", To: "0.0.0.0/0"}}},
 		{"a rule of its own", "AWS::EC2::SecurityGroupIngress", ``, `{"IpProtocol":"tcp","FromPort":22,"ToPort":22,"SourceSecurityGroupId":"sg-1"}`, []Broadening{{Allows: "ingress tcp 22", To: "sg-1"}}},
-		{"the rule that lets nothing out, as in the CDK", "AWS::EC2::SecurityGroup", ``, `{"SecurityGroupEgress":[{"IpProtocol":"icmp","FromPort":252,"ToPort":86,"CidrIp":"255.255.255.255/32"}]}`,
-			[]Broadening{{Allows: "egress icmp 252-86", To: "255.255.255.255/32"}}},
+		{"the rule that lets nothing out", "AWS::EC2::SecurityGroup", ``, `{"SecurityGroupEgress":[{"IpProtocol":"icmp","FromPort":252,"ToPort":86,"CidrIp":"255.255.255.255/32"}]}`, nil},
 		{"a queue", "AWS::SQS::Queue", ``, `{"QueueName":"q"}`, nil},
 	} {
 		properties := func(text string) (p map[string]any) {

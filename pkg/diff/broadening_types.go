@@ -17,8 +17,8 @@ func (a *access) ofType(typ string, p map[string]any) {
 		p := collections.Omit(p, "Tags")
 		a.grant(Broadening{Allows: facts.Grants, To: readable(p[facts.Grantee]), On: readable(collections.Omit(p, facts.Grantee))}, typ, p)
 	}
-	if boundary := p["PermissionsBoundary"]; boundary != nil {
-		a.boundaries = append(a.boundaries, entryOf(Broadening{Allows: "no longer limited by permissions boundary " + readable(boundary)}, boundary))
+	if policy := p["PermissionsBoundary"]; policy != nil {
+		a.boundaries = append(a.boundaries, boundary("no longer limited by permissions boundary "+readable(policy), "permissions boundary", policy))
 	}
 	switch facts.Form {
 	case resourcetype.FunctionPermission:

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/model/budget"
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/graph"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
@@ -160,7 +161,7 @@ func problem(r *template.Resource, t *schema.Type, p schema.Problem) diag.Diagno
 func overridden(r *template.Resource, t *schema.Type, properties map[string]any) diag.Diagnostics {
 	var diags diag.Diagnostics
 	for _, name := range t.ReadOnly {
-		if properties[name] == nil || t.Properties[name] == nil {
+		if properties[name] == nil || t.Properties[name] == nil || slices.Contains(resourcetype.Of(r.Type).HonoredInputs, name) {
 			continue
 		}
 		diags = append(diags, diag.Diagnostic{

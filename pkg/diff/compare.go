@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/util/collections"
+	"github.com/slipway-cdk/slipway/internal/util/jsondiff"
 	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/schema"
@@ -16,6 +17,10 @@ type leaf struct {
 	path         []string
 	old, new     any
 	hadOld, gone bool // "hadOld" is true if there was an old value; "gone" is true if there is no new value
+	// oldPath, label and item describe the way through lists, as the fields of jsondiff.Edit do.
+	oldPath []string
+	label   string
+	item    bool
 }
 
 // comparer compares the properties of one resource.
@@ -24,60 +29,48 @@ type comparer struct {
 	t *schema.Type
 	// secrets lists the property paths whose values derive from secrets.
 	secrets []secretPlace
-	leaves  []leaf
 }
 
 // properties compares the properties in sorted key order. The state stores exactly what was sent to AWS, so a key that only one side
 // has is a difference, at any depth.
 func (c *comparer) properties(old, desired map[string]any) []leaf {
-	c.leaves = nil
-	for _, key := range collections.UnionKeys(old, desired) {
-		c.field([]string{key}, old, desired, key)
-	}
-	return c.leaves
+	return collections.Map(jsondiff.Comparer{Equal: c.equal, Pair: c.pair}.Edits(old, desired), func(e jsondiff.Edit) leaf {
+		return leaf{path: e.Path, old: e.Old, new: e.New, hadOld: e.HadOld, gone: !e.HasNew, oldPath: e.OldPath, label: e.Label, item: e.Item}
+	})
 }
 
-func (c *comparer) field(path []string, old, desired map[string]any, key string) {
-	was, had := old[key]
-	is, has := desired[key]
+// pair says which items of two lists are compared with each other.
+func (c *comparer) pair(path []string, old, desired []any) []jsondiff.Pair {
 	switch {
-	case had && has:
-		c.value(path, was, is)
-	case had:
-		c.leaves = append(c.leaves, leaf{path: path, old: was, hadOld: true, gone: true})
-	default:
-		c.leaves = append(c.leaves, leaf{path: path, new: is})
+	case c.unordered(path, old, desired):
+		return c.pairSet(path, old, desired)
+	case c.itemsDecideReplacement(path, old, desired), c.differsOnlyInUnknowns(path, old, desired):
+		return c.pairInPlace(path, old, desired)
 	}
+	return jsondiff.Align(old, desired)
 }
 
-// value finds the differences between two values at a path.
-func (c *comparer) value(path []string, old, desired any) {
-	if c.equal(path, old, desired) {
-		return
-	}
-	switch was := old.(type) {
-	case map[string]any:
-		if is, ok := desired.(map[string]any); ok {
-			for _, key := range collections.UnionKeys(was, is) {
-				c.field(join(path, key), was, is, key)
-			}
-			return
-		}
-	case []any:
-		if is, ok := desired.([]any); ok {
-			if c.unordered(path, was, is) {
-				c.set(path, was, is)
-			} else {
-				c.sequence(path, was, is)
-			}
-			return
-		}
-	}
-	c.leaves = append(c.leaves, leaf{path: path, old: old, new: desired, hadOld: true})
+// itemsDecideReplacement reports whether only some fields of a list's items require a replacement. An alignment could then turn a change
+// of another field into a removed and an added item, and so replace the resource.
+func (c *comparer) itemsDecideReplacement(path []string, old, desired []any) bool {
+	return c.t != nil && c.verdict(leaf{path: path, old: old, new: desired}) != c.t.Replacement(path)
 }
 
-// sequence compares ordered lists. It skips their common prefix and suffix, and compares the rest by position.
-func (c *comparer) sequence(path []string, old, desired []any) {
+// differsOnlyInUnknowns reports whether a list may turn out to be unchanged. Each unknown value must then be compared with the value at its
+// own position, so that every difference has a cause (see Change.Speculative).
+func (c *comparer) differsOnlyInUnknowns(path []string, old, desired []any) bool {
+	same := len(old) == len(desired) && intrinsic.HasUnknown(desired) != nil
+	jsonvalue.Walk(desired, slices.Clip(path), func(at []string, is any) {
+		if _, unknown := is.(intrinsic.Unknown); same && !unknown {
+			was, _ := jsonvalue.At(old, at[len(path):])
+			same = c.equal(at, was, is)
+		}
+	})
+	return same
+}
+
+// pairInPlace skips the common prefix and suffix of two ordered lists, and pairs the rest by position.
+func (c *comparer) pairInPlace(path []string, old, desired []any) []jsondiff.Pair {
 	start := 0
 	for start < len(old) && start < len(desired) && c.equal(join(path, strconv.Itoa(start)), old[start], desired[start]) {
 		start++
@@ -87,63 +80,69 @@ func (c *comparer) sequence(path []string, old, desired []any) {
 		c.equal(join(path, strconv.Itoa(len(desired)-1-end)), old[len(old)-1-end], desired[len(desired)-1-end]) {
 		end++
 	}
-	var was, is []int
-	for i := start; i < len(old)-end; i++ {
-		was = append(was, i)
-	}
-	for i := start; i < len(desired)-end; i++ {
-		is = append(is, i)
-	}
-	c.pairs(path, old, desired, was, is)
+	return jsondiff.ByPosition(len(old)-end, len(desired)-end)[start:]
 }
 
-// set compares unordered lists. It first pairs equal items, then items with the same identifying field (see sameIdentity). It pairs the
-// remaining items by position.
-func (c *comparer) set(path []string, old, desired []any) {
-	was, is := c.unmatched(path, old, desired)
-	var restWas []int
-	for _, i := range was {
-		j := slices.IndexFunc(is, func(j int) bool { return sameIdentity(old[i], desired[j]) })
+// pairSet pairs the items of unordered lists. It skips equal items, and then pairs items with the same name. It aligns the remaining items
+// as it would those of an ordered list.
+func (c *comparer) pairSet(path []string, old, desired []any) []jsondiff.Pair {
+	unmatched, is := c.unmatched(path, old, desired)
+	var pairs []jsondiff.Pair
+	var was []int
+	for _, i := range unmatched {
+		j := slices.IndexFunc(is, func(j int) bool {
+			_, same := jsondiff.SameName(old[i], desired[j])
+			return same
+		})
 		if j < 0 {
-			restWas = append(restWas, i)
+			was = append(was, i)
 			continue
 		}
-		c.value(join(path, strconv.Itoa(is[j])), old[i], desired[is[j]])
+		pairs = append(pairs, jsondiff.Pair{Old: i, New: is[j]})
 		is = slices.Delete(is, j, j+1)
 	}
-	c.pairs(path, old, desired, restWas, is)
+	restOld := collections.Map(was, func(i int) any { return old[i] })
+	restDesired := collections.Map(is, func(j int) any { return desired[j] })
+	rest := jsondiff.ByPosition(len(was), len(is))
+	if !c.itemsDecideReplacement(path, old, desired) && !c.differsOnlyInUnknowns(path, restOld, restDesired) {
+		rest = jsondiff.Align(restOld, restDesired)
+	}
+	for _, p := range rest {
+		if p.Old != jsondiff.None {
+			p.Old = was[p.Old]
+		}
+		if p.New != jsondiff.None {
+			p.New = is[p.New]
+		}
+		pairs = append(pairs, p)
+	}
+	return pairs
 }
 
-// pairs compares selected items of two lists: old[was[0]] with desired[is[0]], old[was[1]] with desired[is[1]], and so on. If "was" is
-// longer than "is", its remaining items count as removed. If "is" is longer, its remaining items count as added.
-func (c *comparer) pairs(path []string, old, desired []any, was, is []int) {
-	for n := range max(len(was), len(is)) {
-		switch {
-		case n >= len(is):
-			c.leaves = append(c.leaves, leaf{path: join(path, strconv.Itoa(was[n])), old: old[was[n]], hadOld: true, gone: true})
-		case n >= len(was):
-			c.leaves = append(c.leaves, leaf{path: join(path, strconv.Itoa(is[n])), new: desired[is[n]]})
-		default:
-			c.value(join(path, strconv.Itoa(is[n])), old[was[n]], desired[is[n]])
-		}
+// display converts a difference to the PropertyChange that is shown to the user.
+func (c *comparer) display(l leaf) PropertyChange {
+	secret := c.secret(l.path)
+	pc := PropertyChange{Path: dotted(l.path), NewRefs: intrinsic.HasUnknown(l.new), Item: l.item}
+	if was := dotted(l.oldPath); was != pc.Path {
+		pc.OldPath = was
 	}
-}
-
-// sameIdentity reports whether two list items have the same value in a common identifying field, such as Key or Name.
-func sameIdentity(a, b any) bool {
-	m, okA := a.(map[string]any)
-	n, okB := b.(map[string]any)
-	if !okA || !okB {
-		return false
+	// A label quotes the names of items, which may be secret wherever the property has a secret.
+	if l.label != pc.Path && !c.secret(l.path[:1]) {
+		pc.Label = l.label
 	}
-	for _, key := range []string{"Key", "Name", "Id", "ID", "SID", "IndexName", "AttributeName", "Device", "DeviceName", "RuleName"} {
-		x, hasX := m[key].(string)
-		y, hasY := n[key].(string)
-		if hasX || hasY {
-			return hasX && hasY && x == y
-		}
+	if l.hadOld {
+		pc.Old = Redact(l.old, secret)
 	}
-	return false
+	switch _, unknown := l.new.(intrinsic.Unknown); {
+	case unknown:
+		pc.Unknown = true
+	case !l.gone:
+		pc.New = Redact(l.new, secret)
+	}
+	if !secret {
+		pc.Draft = draftOf(l.new)
+	}
+	return pc
 }
 
 // verdict decides whether a changed value requires replacing the resource: always, maybe or never. For an object or a list, it returns the

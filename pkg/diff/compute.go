@@ -122,7 +122,7 @@ func (d *differ) visit(r *template.Resource) {
 		desired = map[string]any{}
 	}
 	desired = d.maskSecrets(id, WithStackTags(d.in.lookup(r.Type), desired, d.in.StackTags), marks)
-	desired = physical.AsRecorded(d.in.recorded(id), desired)
+	desired = d.withDrafts(r, physical.AsRecorded(d.in.recorded(id), desired))
 	d.result.Desired[id] = desired
 	change := Change{
 		LogicalID: id, Type: r.Type,
@@ -318,22 +318,6 @@ func (c *comparer) decide(old, desired map[string]any, cause func(refs []string)
 		changes = append(changes, pc)
 	}
 	return action, changes
-}
-
-// display converts a difference to the PropertyChange that is shown to the user.
-func (c *comparer) display(l leaf) PropertyChange {
-	secret := c.secret(l.path)
-	pc := PropertyChange{Path: dotted(l.path), NewRefs: intrinsic.HasUnknown(l.new)}
-	if l.hadOld {
-		pc.Old = Redact(l.old, secret)
-	}
-	switch _, unknown := l.new.(intrinsic.Unknown); {
-	case unknown:
-		pc.Unknown = true
-	case !l.gone:
-		pc.New = Redact(l.new, secret)
-	}
-	return pc
 }
 
 // causeOf explains why a property value is not known until the deploy. The value belongs to the resource "reader", and refs lists what the

@@ -9,26 +9,45 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// conditional handles an update for which only the AWS service can tell, during the deploy, whether a replacement is needed. It decides
-// whether such a replacement is allowed. The user must consent as for any other replacement, for example with --force-stateful-recreation.
-// Without consent the update is still attempted, because the service may apply it in place.
-func (d *differ) conditional(change *Change, was *state.Resource, desired map[string]any) {
-	if change.Action != ActionUpdate || d.in.ServiceDecides == nil || anythingMayChange(change.Type) {
-		return
+// MayNeedReplacement reports whether an update among the result's changes may turn out to need a replacement. Change.MayReplace is true if
+// the deploy is also allowed to make that replacement.
+func (r Result) MayNeedReplacement(c Change) bool {
+	return r.differ != nil && r.differ.mayForceReplacement(c) >= 0
+}
+
+// mayForceReplacement returns the index of the first changed property for which only the deploy can tell whether it replaces the resource,
+// or -1. Either a create-only property may get another value, or the AWS service decides whether it can make the change in place.
+func (d *differ) mayForceReplacement(c Change) int {
+	if c.Action != ActionUpdate || d.in.ServiceDecides == nil || anythingMayChange(c.Type) {
+		return -1
 	}
-	t := d.in.lookup(change.Type)
-	i := slices.IndexFunc(change.Changes, func(pc PropertyChange) bool {
-		if pc.Replacement != schema.ReplaceMaybe || t == nil || !d.mayDiffer(change.LogicalID, pc) {
+	desired := d.result.Desired[c.LogicalID]
+	return slices.IndexFunc(c.Changes, func(pc PropertyChange) bool {
+		if pc.Replacement != schema.ReplaceMaybe || !d.mayDiffer(c.LogicalID, pc) {
 			return false
 		}
-		if t.Replacement(strings.Split(pc.Path, ".")) == schema.ReplaceAlways || t.Provisionable && !t.Updatable {
+		t := UnderUpdatePolicy(d.in.lookup(c.Type), d.in.Template.Resources[c.LogicalID], d.resolver)
+		if t == nil {
+			return false
+		}
+		path := strings.Split(pc.Path, ".")
+		stated, _ := specialCaseReplacement(t, path, d.in.recorded(c.LogicalID).Properties, desired)
+		if moreSevere(stated, t.Replacement(path)) == schema.ReplaceAlways || t.Provisionable && !t.Updatable {
 			return len(pc.NewRefs) > 0
 		}
-		return d.in.ServiceDecides(change.LogicalID, desired)
+		return d.in.ServiceDecides(c.LogicalID, desired)
 	})
+}
+
+// conditional handles an update that may turn out to need a replacement. It decides whether such a replacement is allowed. The user must
+// consent as for any other replacement, for example with --force-stateful-recreation. Without consent the update is still attempted,
+// because the service may apply it in place.
+func (d *differ) conditional(change *Change, was *state.Resource, desired map[string]any) {
+	i := d.mayForceReplacement(*change)
 	if i < 0 {
 		return
 	}
+	t := d.in.lookup(change.Type)
 	retained := change.UpdateReplacePolicy == "Retain" && !t.DeleteBeforeCreate
 	name := collision(t, was.Properties, desired)
 	warning := diag.Diagnostic{

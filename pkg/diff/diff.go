@@ -82,13 +82,22 @@ type Change struct {
 // show values derived from a NoEcho parameter as "***".
 type PropertyChange struct {
 	// Path is the dot-separated path within the resource's Properties, such as "Tags.0.Value". Adding or removing a whole object or list
-	// counts as one change.
+	// counts as one change. The position of a removed item is that in the old list, and every other position is that in the new list.
 	Path string `json:"path"`
-	Old  any    `json:"old,omitempty"`
-	New  any    `json:"new,omitempty"`
+	// OldPath is the path within the old properties. It is set only if it differs, because an item of a list has moved.
+	OldPath string `json:"oldPath,omitempty"`
+	// Label is the path with the names of list items in place of their positions, such as "Tags[env].Value". It is set only if it differs.
+	Label string `json:"label,omitempty"`
+	// Item is true if the value is an item of a list.
+	Item bool `json:"item,omitempty"`
+	Old  any  `json:"old,omitempty"`
+	New  any  `json:"new,omitempty"`
 	// Unknown is true if the new value is known only after the deploy. NewRefs lists the references that the new value depends on.
 	Unknown bool     `json:"unknown,omitempty"`
 	NewRefs []string `json:"newRefs,omitempty"`
+	// Draft is set if the new value has a string that is partly known. It is that value with "(known after deploy: …)" in place of each
+	// unknown part, and not of the whole string.
+	Draft any `json:"draft,omitempty"`
 	// Replacement says whether this property change requires replacing the resource.
 	Replacement schema.Replacement `json:"replacement,omitempty"`
 	// Cause is the resource whose replacement or update causes this property to change. It is "" if the property was changed directly.

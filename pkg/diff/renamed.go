@@ -5,19 +5,19 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// renamed warns about resources whose logical ID has probably changed: one resource is deleted, and another with the same type and
+// renamed warns about stateful resources whose logical ID has probably changed: one resource is deleted, and another with the same type and
 // properties is created. Like CloudFormation, the plan still performs both actions. The warning alerts a user who only moved a construct,
-// before data or a name is lost. Pairs already rejected by d.renames are skipped.
+// before data is lost. Other resources, such as roles, often have the same properties by chance. Pairs already rejected by d.renames are
+// skipped.
 func (d *differ) renamed(refused diag.Diagnostics) diag.Diagnostics {
 	leaving := map[string]*removedResources{}
 	for _, c := range d.result.Changes {
-		if c.Action == ActionDelete {
+		if c.Action == ActionDelete && stateful(d.in.lookup(c.Type), c.Type) {
 			if leaving[c.Type] == nil {
 				leaving[c.Type] = &removedResources{comparer: &comparer{t: d.in.lookup(c.Type)}, record: d.in.Record, equal: map[string][]string{}, taken: map[string]bool{}}
 			}
@@ -34,7 +34,7 @@ func (d *differ) renamed(refused diag.Diagnostics) diag.Diagnostics {
 	var diags diag.Diagnostics
 	more := 0
 	for _, c := range d.result.Changes {
-		if c.Action != ActionCreate || leaving[c.Type] == nil || known[c.LogicalID] || resourcetype.Of(c.Type).HashedLogicalID {
+		if c.Action != ActionCreate || leaving[c.Type] == nil || known[c.LogicalID] {
 			continue
 		}
 		old := leaving[c.Type].find(d.result.Desired[c.LogicalID])
@@ -67,8 +67,6 @@ func (d *differ) removal(id string) string {
 	switch was := d.in.Record.Resources[id]; {
 	case Retained(was.DeletionPolicy):
 		return "stays in AWS, outside the stack"
-	case !stateful(d.in.lookup(was.ResourceType), was.ResourceType):
-		return "deleted"
 	case DeletionPolicy(was) == "Snapshot":
 		return "deleted after a final snapshot"
 	}

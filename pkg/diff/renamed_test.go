@@ -9,16 +9,18 @@ import (
 
 func TestARenamedResourceIsPointedOut(t *testing.T) {
 	const role = `{"Type":"AWS::IAM::Role","Properties":{"AssumeRolePolicyDocument":{"Version":"2012-10-17"}}}`
-	fn := func(role string) string {
-		return `{"Type":"AWS::Lambda::Function","Properties":{"Code":{"ZipFile":"x"},"Role":{"Fn::GetAtt":["` + role + `","Arn"]}}}`
+	const key = `{"Type":"AWS::KMS::Key","Properties":{"Description":"jobs"}}`
+	queue := func(key string) string {
+		return `{"Type":"AWS::SQS::Queue","Properties":{"DelaySeconds":5,"KmsMasterKeyId":{"Fn::GetAtt":["` + key + `","Arn"]}}}`
 	}
 	for _, tt := range []struct{ name, from, to, want string }{
 		{"another logical ID", `{"Q":{"Type":"AWS::SQS::Queue","Properties":{"DelaySeconds":5}}}`,
 			`{"Qb":{"Type":"AWS::SQS::Queue","Properties":{"DelaySeconds":"5"}}}`, "Qb looks like Q"},
 		{"data is lost", `{"B":{"Type":"AWS::S3::Bucket","Properties":{"Tags":[{"Key":"a","Value":"b"}]}}}`,
 			`{"Bb":{"Type":"AWS::S3::Bucket","Properties":{"Tags":[{"Key":"a","Value":"b"}]}}}`, "with its data"},
-		{"everything moves together", `{"R":` + role + `,"F":` + fn("R") + `}`, `{"Ra":` + role + `,"Fa":` + fn("Ra") + `}`,
-			"Ra looks like R\nFa looks like F"},
+		{"everything moves together", `{"K":` + key + `,"Q":` + queue("K") + `}`, `{"Ka":` + key + `,"Qa":` + queue("Ka") + `}`,
+			"Ka looks like K\nQa looks like Q"},
+		{"a type that is not stateful", `{"TaskRole":` + role + `}`, `{"ExecutionRole":` + role + `}`, ""},
 		{"each old one once", `{"Q":{"Type":"AWS::SQS::Queue","Properties":{"DelaySeconds":5}}}`,
 			`{"A":{"Type":"AWS::SQS::Queue","Properties":{"DelaySeconds":5}},"B":{"Type":"AWS::SQS::Queue","Properties":{"DelaySeconds":5}}}`, "A looks like Q"},
 		{"other properties", `{"Q":{"Type":"AWS::SQS::Queue","Properties":{"DelaySeconds":5}}}`,

@@ -17,6 +17,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/aws/connections"
 	"github.com/slipway-cdk/slipway/internal/feature/accounts"
+	"github.com/slipway-cdk/slipway/internal/feature/responsestore"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/alarms"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/alarms/cloudwatch"
 	"github.com/slipway-cdk/slipway/pkg/asl"
@@ -147,8 +148,9 @@ func open(ctx context.Context, opts Options, network *network) (*Plane, error) {
 	p.opts = opts
 	p.accounts = clients
 	engine := p.engine(account, opts.Bucket.Prefix, clk, logger)
-	engine.Providers = wrapProviders(clients.Providers(clk, responses{plane: p}), opts.WrapProvider)
-	engine.CustomCleaner = &custom.Provider{Responses: responses{plane: p}}
+	responses := responsestore.Store{Config: cfg, StateBucket: p.responses}
+	engine.Providers = wrapProviders(clients.Providers(clk, responses), opts.WrapProvider)
+	engine.CustomCleaner = &custom.Provider{Responses: responses}
 	storage := accounts.NewAssetStorage(clients, !opts.CDKStorage)
 	engine.AssetTargets = storage
 	engine.Assets = &asset.Publisher{
@@ -164,6 +166,7 @@ func open(ctx context.Context, opts Options, network *network) (*Plane, error) {
 		Bucket: asset.AtMost(asset.Uploads, storage), Images: &image.Publisher{Registry: clients.Registry(), Source: &image.Builder{Command: opts.ImageBuilder}},
 	}
 	clients.Connect(engine, templates{plane: p}, clk, "")
+	engine.Lookups.Responses = responses
 	p.Plane = p.inProcess(engine)
 	p.Account, p.Region, p.Carrier, p.OwnStorage = account, cfg.Region, p.withFlushBeforeDetach(opts.Carrier), !opts.CDKStorage
 	p.RolloutDir = filepath.Join(opts.Dir, "rollouts")
@@ -359,50 +362,10 @@ func (t templates) URL(ctx context.Context, key string) (string, error) {
 }
 
 // responses gives access to the objects in the state bucket to which custom resource handlers upload their responses.
-type responses struct{ plane *Plane }
-
-var _ custom.ExpiringResponses = responses{}
-
-func (r responses) bucket(ctx context.Context) (*custom.Bucket, error) {
-	found, err := r.plane.bucket.Found(ctx)
+func (p *Plane) responses(ctx context.Context) (*custom.Bucket, error) {
+	found, err := p.bucket.Found(ctx)
 	if err != nil {
 		return nil, err
 	}
-	return &custom.Bucket{Client: s3.NewClient(r.plane.cfg, found.Region), Name: found.Name, Owner: found.Owner}, nil
-}
-
-// URL implements custom.Responses.
-func (r responses) URL(ctx context.Context, key string) (string, error) {
-	b, err := r.bucket(ctx)
-	if err != nil {
-		return "", err
-	}
-	return b.URL(ctx, key)
-}
-
-// ExpiringURL implements custom.ExpiringResponses.
-func (r responses) ExpiringURL(ctx context.Context, key string) (string, time.Time, error) {
-	b, err := r.bucket(ctx)
-	if err != nil {
-		return "", time.Time{}, err
-	}
-	return b.ExpiringURL(ctx, key)
-}
-
-// Get implements custom.Responses.
-func (r responses) Get(ctx context.Context, key string) ([]byte, bool, error) {
-	b, err := r.bucket(ctx)
-	if err != nil {
-		return nil, false, err
-	}
-	return b.Get(ctx, key)
-}
-
-// Delete implements custom.Responses.
-func (r responses) Delete(ctx context.Context, key string) error {
-	b, err := r.bucket(ctx)
-	if err != nil {
-		return err
-	}
-	return b.Delete(ctx, key)
+	return &custom.Bucket{Client: s3.NewClient(p.cfg, found.Region), Name: found.Name, Owner: found.Owner}, nil
 }

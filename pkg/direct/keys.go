@@ -1,13 +1,19 @@
 package direct
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"fmt"
 
 	"github.com/aws/aws-sdk-go-v2/service/kms"
 	"github.com/aws/aws-sdk-go-v2/service/ssm"
 
+	"github.com/slipway-cdk/slipway/internal/aws/awscall"
 	"github.com/slipway-cdk/slipway/internal/aws/descriptor"
+	"github.com/slipway-cdk/slipway/internal/model/layout"
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/secret"
 )
 
@@ -26,6 +32,10 @@ func (p *Plane) sealer(ctx context.Context) (secret.Sealer, error) {
 	d, err := descriptor.Read(ctx, ssm.NewFromConfig(p.cfg, func(o *ssm.Options) { o.Region = p.planeRegion }), p.plane)
 	switch {
 	case errors.Is(err, descriptor.ErrNoPlane):
+	case awscall.Denied(err):
+		if err := requireNoControlPlaneKey(ctx, p.bucket, p.plane, err); err != nil {
+			return nil, err
+		}
 	case err != nil:
 		return nil, err
 	case d.StateBucket == found.Name && d.VaultKey != "":
@@ -36,4 +46,21 @@ func (p *Plane) sealer(ctx context.Context) (secret.Sealer, error) {
 	cfg := p.cfg.Copy()
 	cfg.Region = found.Region
 	return &secret.SSMKeys{Client: ssm.NewFromConfig(cfg), Name: KeysParameter(found.Name)}, nil
+}
+
+// requireNoControlPlaneKey returns an error if a control plane has stored a key in the state bucket. It replaces the search for a control
+// plane if that is denied, which IAM does even if the account has none.
+func requireNoControlPlaneKey(ctx context.Context, bucket objectstore.Store, plane string, denied error) error {
+	_, err := bucket.Get(ctx, layout.DigestKey.Key(""))
+	if errors.Is(err, objectstore.ErrNotFound) {
+		return nil
+	}
+	if err != nil {
+		return fmt.Errorf("looking for the key of a control plane: %w", err)
+	}
+	return fmt.Errorf("%w: %w", denied, diag.Diagnostics{{
+		Severity: diag.Error, Summary: "the key for secrets can't be found",
+		Detail: "a control plane has encrypted secrets in this state bucket, and reading the name of its key is denied",
+		Next:   "Allow ssm:GetParameter on " + descriptor.Parameter(cmp.Or(plane, descriptor.DefaultName)) + ", and kms:GenerateDataKey and kms:Decrypt on the key.",
+	}})
 }

@@ -14,7 +14,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/credentials"
 
-	"github.com/slipway-cdk/slipway/internal/feature/onboarding"
+	"github.com/slipway-cdk/slipway/internal/feature/executionrole"
 	"github.com/slipway-cdk/slipway/internal/model/stackstate"
 	"github.com/slipway-cdk/slipway/internal/testsupport/memory"
 	"github.com/slipway-cdk/slipway/pkg/admission"
@@ -186,7 +186,7 @@ func TestABoundaryThatBlocksPublishingIsReportedBeforeOnboarding(t *testing.T) {
 	cfg := attachedtest.IAM{Policies: map[string]string{
 		all: `{"Effect":"Allow","Action":"*","Resource":"*"}`, noImages: `{"Effect":"Allow","NotAction":"ecr:*","Resource":"*"}`,
 	}}.Config(t)
-	p := Proposal{ARN: "arn:aws:iam::" + prodAccount + ":role/r", Inline: onboarding.BasePolicy("aws", prodAccount), Policies: []string{all}, Region: "eu-west-1"}
+	p := Proposal{ARN: "arn:aws:iam::" + prodAccount + ":role/r", Inline: executionrole.BasePolicy("aws", prodAccount), Policies: []string{all}, Region: "eu-west-1"}
 	wantChecks(t, ProposedRole(t.Context(), cfg, p), "ok may do")
 	p.Boundary = noImages
 	wantChecks(t, ProposedRole(t.Context(), cfg, p), "ok may do", "warning ecr:PutImage")

@@ -13,6 +13,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/iam"
 	"golang.org/x/sync/errgroup"
 
+	"github.com/slipway-cdk/slipway/internal/feature/executionrole"
 	"github.com/slipway-cdk/slipway/internal/model/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/admission"
 	"github.com/slipway-cdk/slipway/pkg/bootstrap"
@@ -169,7 +170,7 @@ func ExecutionPolicies(ctx context.Context, cfg aws.Config, account, role string
 		}
 		return x.checks
 	}
-	g := iampolicy.Grants{Policies: x.managed(ctx, policies...)}
+	g := iampolicy.Grants{Policies: append(x.managed(ctx, policies...), executionrole.BasePolicy(direct.Partition(cfg.Region), account))}
 	if len(x.checks) == 0 {
 		x.checkGrants("a role with "+strings.Join(policies, ", "), g, grants.Session{Role: arn, Account: account, Region: cfg.Region}, nil)
 	}

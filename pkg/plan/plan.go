@@ -136,6 +136,8 @@ type StackView struct {
 	Outputs []diff.OutputChange `json:"outputs,omitempty"`
 	// Broadened lists the IAM and security group changes that may allow more than before.
 	Broadened []diff.Broadening `json:"broadened,omitempty"`
+	// Access says who gains and who loses which actions on what. It is not set for a destroy.
+	Access []diff.AccessChange `json:"access,omitempty"`
 	// Unchanged counts the resources that stay as they are.
 	Unchanged int `json:"unchanged"`
 	// Undecided says why the stack's changes can't be computed until another stack is deployed. If it is set, no changes are listed.

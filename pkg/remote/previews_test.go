@@ -133,3 +133,39 @@ func TestAnExpiredPreviewIsAnnouncedAndItsDestroyIsRetried(t *testing.T) {
 		t.Errorf("the destroy has the audit record %+v and the counts %+v, want a delete by the schedule", h.Audit, h.Counts)
 	}
 }
+
+func TestARuleForPreviewsAllowsDestroyAndRollbackOfItsStacksByName(t *testing.T) {
+	w := newWorld(t)
+	byName := stackgroup.Spec{}
+	w.inGroup(ann, "deploy", byName, "web-prod", "")
+	w.policy(policyOf(strings.Replace(previewRule, `"destroy"`, `"destroy", "rollback"`, 1)))
+	w.inGroup(ann, "deploy", previewOf("a", 1), "web-a web-a2", "")
+	for _, command := range []runlog.Command{"rollback", "destroy"} {
+		w.inGroup(ann, command, byName, "web-prod", "outside a preview")
+		w.inGroup(ann, command, byName, "web-a web-prod", "outside a preview")
+		w.inGroup(mallory, command, byName, "web-a", "no rule")
+		w.inGroup(ann, command, byName, "web-a", "")
+	}
+	w.inGroup(ann, "rollback", previewOf("a", 0), "web-prod", "don't apply to rollback")
+	if got := w.stateKeys(); len(got) != 2 {
+		t.Errorf("the states are %q, want those of web-a2 and web-prod", got)
+	}
+	w.policy(policyOf(previewRule))
+	w.inGroup(ann, "rollback", byName, "web-a2", "allows rollback")
+
+	// An index that wrongly lists a permanent stack does not open it to the rule.
+	w.policy(policyOf(strings.Replace(previewRule, `"destroy"`, `"destroy", "rollback"`, 1)))
+	e := w.plane.Engine
+	err := stackgroup.Index{Objects: e.Objects, States: stackstate.New(e.States, e.Log)}.Update(w.ctx, func(all stackgroup.Groups) error {
+		permanent := all["a"].Stacks[0]
+		permanent.Name = "web-prod"
+		all.Join(stackgroup.Joining{Spec: previewOf("a", 1), Stack: permanent})
+		return nil
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, command := range []runlog.Command{"rollback", "destroy"} {
+		w.inGroup(ann, command, byName, "web-prod", "does not belong to preview a")
+	}
+}

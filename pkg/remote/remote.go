@@ -159,6 +159,7 @@ func (p *Plane) Submit(ctx context.Context, asm *assembly.Assembly, stacks []*as
 		s.Commit = sub.Commit
 		s.ShowPlan = sub.ShowPlan
 	}
+	s.Detach = sub.Detach && p.Protocol >= descriptor.Detach
 	if p.Protocol < descriptor.Groups {
 		s.Options.Context = ""
 		if s.Options.Group != (stackgroup.Spec{}) {

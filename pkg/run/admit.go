@@ -182,7 +182,7 @@ func (e *Engine) admitRequest(ctx context.Context, h runlog.Header, upload prove
 	}
 	if err == nil && !recorded && h.Status == runlog.StatusNew {
 		var stored runlog.Header
-		if stored, err = e.Log.UpdateHeader(ctx, h); err == nil {
+		if stored, err = e.runs().UpdateHeader(ctx, h); err == nil {
 			invocationOf(ctx).handOn(stored)
 		}
 	}

@@ -95,6 +95,45 @@ func TestARoleReadsWhatTheSameDeploymentPublishes(t *testing.T) {
 	}
 }
 
+// noRoles is an STS that denies every role.
+type noRoles struct{}
+
+func (noRoles) AssumeRole(context.Context, string, string, string) (string, error) {
+	return "access is denied", nil
+}
+
+func TestAStackCountsAsTheExecutionRoleOfItsAccountAndRegion(t *testing.T) {
+	for name, c := range map[string]struct {
+		account, region, roleOf string
+		want                    bool
+	}{
+		"its own":                    {account, region, "Data", true},
+		"that of another account":    {"333333333333", region, "Data", false},
+		"that of another region":     {account, "ap-south-1", "Data", false},
+		"in a role of another stack": {account, region, "Other", false},
+	} {
+		w := newWorld(t, name)
+		w.engine.Lookups.Roles = noRoles{}
+		withRole := func(roleName string) object {
+			trusted := "arn:${AWS::Partition}:iam::" + c.account + ":role/cdk-hnb659fds-cfn-exec-role-" + c.account + "-" + c.region
+			statement := object{"Effect": "Allow", "Action": []any{"sts:AssumeRole"}, "Principal": object{"AWS": object{"Fn::Sub": trusted}}}
+			role := object{"Type": "AWS::IAM::Role", "Properties": object{"RoleName": roleName, "AssumeRolePolicyDocument": object{"Statement": []any{statement}}}}
+			return object{"Resources": object{"Role": role}, "Outputs": object{"Id": object{"Value": "shared"}}}
+		}
+		w.succeeded(w.deployStack("Data", withRole("reader")))
+		w.succeeded(w.deployStack("Other", withRole("other")))
+		h := w.deploy(passingOn(outputOf("Data", "RoleArn", "arn:aws:iam::"+account+":role/"+w.record(c.roleOf).Resources["Role"].PhysicalID)))
+		if !c.want {
+			w.failed(h, says("can't be read"))
+			continue
+		}
+		w.succeeded(h)
+		if got := w.record("App").Outputs["Id"]; got != "shared" {
+			w.Errorf("the output is read as %v", got)
+		}
+	}
+}
+
 func TestAReferenceOfAnotherRegionIsResolvedThere(t *testing.T) {
 	w := newWorld(t)
 	record := `{"version": 8, "stackName": "Far", "region": "us-east-1", "resources": {}, "lastModified": 1,

@@ -60,7 +60,7 @@ func (e *Engine) repeatDecision(ctx context.Context, h runlog.Header, stored sch
 	h.Decision = stored.Decision
 	h.Phase = string(stored.Phase)
 	h.Waves = stored.Waves
-	if _, err := e.Log.UpdateHeader(ctx, h); err != nil && !errors.Is(err, runlog.ErrConflict) {
+	if _, err := e.runs().UpdateHeader(ctx, h); err != nil && !errors.Is(err, runlog.ErrConflict) {
 		return step.Step{}, fmt.Errorf("updating the header of run %s: %w", h.RunID, err)
 	}
 	return stored.Step, nil
@@ -92,7 +92,7 @@ func (e *Engine) commitDecision(ctx context.Context, t *scheduler.Turn, next ste
 		return step.Step{}, err
 	}
 	t.Header.Decision, t.Header.Phase, t.Header.Waves = t.Number, string(t.Decision.Phase), t.Decision.Waves
-	stored, err := e.Log.UpdateHeader(ctx, t.Header)
+	stored, err := e.runs().UpdateHeader(ctx, t.Header)
 	switch {
 	case errors.Is(err, runlog.ErrConflict):
 		// A duplicate invocation has advanced the header, or the run was fenced. A fence must win.

@@ -360,7 +360,7 @@ func (e deploymentRun) neverStarted(ctx context.Context, h runlog.Header, why *r
 	h.Status, h.Epoch = runlog.StatusSettling, h.Epoch+1
 	h.Diagnostics = append(h.Diagnostics, d)
 	h.Failure = firstFailure(diag.Diagnostics{d})
-	if _, err := e.Log.UpdateHeader(ctx, h); err != nil {
+	if _, err := e.runs().UpdateHeader(ctx, h); err != nil {
 		if errors.Is(err, runlog.ErrConflict) {
 			return nil
 		}

@@ -21,6 +21,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
+// maxNamedStacks limits how many stacks the message of an approval request names.
+const maxNamedStacks = 20
+
 func demandsApproval(req request.Request) bool {
 	return slices.ContainsFunc(req.Stacks, func(s request.Stack) bool { return s.Approval != nil })
 }
@@ -121,6 +124,9 @@ func (e *Engine) awaitApproval(ctx context.Context, h *runlog.Header, req reques
 	var names []string
 	for _, s := range asked.Unreviewed() {
 		names = append(names, s.Name)
+	}
+	if more := len(names) - maxNamedStacks; more > 0 {
+		names = append(names[:maxNamedStacks], fmt.Sprintf("and %d more", more))
 	}
 	expires := asked.Expires.Format(time.RFC3339)
 	now := e.Clock.Now()

@@ -44,7 +44,7 @@ func (e *Engine) markOpen(ctx context.Context, h runlog.Header, file planner.Fil
 	h.Diagnostics = file.Warnings
 	h.Waiting = nil
 	h.StartedAt = e.Clock.Now().UTC()
-	stored, err := e.Log.UpdateHeader(ctx, h)
+	stored, err := e.runs().UpdateHeader(ctx, h)
 	if errors.Is(err, runlog.ErrConflict) {
 		stored, err = e.runs().Header(ctx, h.RunID)
 		switch {
@@ -130,7 +130,7 @@ func (e *Engine) setResult(ctx context.Context, h runlog.Header, result runlog.R
 	if h.Failure == nil && result == runlog.ResultFailed {
 		h.Failure = firstFailure(h.Diagnostics)
 	}
-	stored, err := e.Log.UpdateHeader(ctx, h)
+	stored, err := e.runs().UpdateHeader(ctx, h)
 	if errors.Is(err, runlog.ErrConflict) {
 		if now, again := e.runs().Header(ctx, h.RunID); again == nil && now.Result != "" {
 			return now, nil
@@ -182,7 +182,7 @@ func (e *Engine) closeHeader(ctx context.Context, h runlog.Header, result runlog
 		}
 		h.Diagnostics = append(h.Diagnostics, warnings...)
 		h.Status = runlog.StatusClosed
-		stored, err := e.Log.UpdateHeader(ctx, h)
+		stored, err := e.runs().UpdateHeader(ctx, h)
 		if err == nil {
 			return stored, nil
 		}

@@ -36,7 +36,7 @@ func (e *Engine) Revoke(ctx context.Context, runID string) error {
 
 func (e *Engine) recordLostLock(ctx context.Context, h *runlog.Header) error {
 	h.LockLost = true
-	stored, err := e.Log.UpdateHeader(ctx, *h)
+	stored, err := e.runs().UpdateHeader(ctx, *h)
 	if err != nil {
 		return fmt.Errorf("recording that run %s has lost its lock: %w", h.RunID, err)
 	}

@@ -130,7 +130,7 @@ func (e *Engine) fence(ctx context.Context, h runlog.Header) (runlog.Header, err
 			return h, nil
 		}
 		h.Status, h.Epoch = runlog.StatusSettling, h.Epoch+1
-		stored, err := e.Log.UpdateHeader(ctx, h)
+		stored, err := e.runs().UpdateHeader(ctx, h)
 		if err == nil {
 			return stored, nil
 		}

@@ -206,6 +206,7 @@ func TestAChangedPolicyGetsTimeBeforeCodeRunsUnderIt(t *testing.T) {
 	}
 	h := w.succeeded(w.deploy(app("a", "1", "")))
 	same(w, "the delays of a new function and of a custom resource", [2]time.Duration{0, 10 * time.Second}, [2]time.Duration{after(h, "Fn"), after(h, "Files")})
+	same(w, "the events that explain the delay", 1, len(w.events(h.RunID, runlog.WaitingForIAM)))
 	same(w, "the delay of new code under a new policy", 10*time.Second, after(w.succeeded(w.deploy(app("b", "2", ""))), "Fn"))
 	same(w, "the delay of new code under the same policy", 0, after(w.succeeded(w.deploy(app("b", "3", "other"))), "Fn"))
 }

@@ -35,7 +35,7 @@ func (e *Engine) waitAtGate(ctx context.Context, h runlog.Header, req request.Re
 		}
 	}
 	if e.reportWait(ctx, &h, req, why) {
-		if _, err := e.Log.UpdateHeader(ctx, h); err != nil {
+		if _, err := e.runs().UpdateHeader(ctx, h); err != nil {
 			return nil, fmt.Errorf("recording what run %s waits for: %w", h.RunID, err)
 		}
 	}

@@ -36,6 +36,8 @@ const (
 	StackFinished  EventType = "STACK_FINISHED"
 	// WaitingForLock reports that the stack is locked. Message has the lock's owner and this run's place in the queue.
 	WaitingForLock EventType = "WAITING_FOR_LOCK"
+	// WaitingForIAM reports that the run only waits for a changed IAM policy to take effect. Message says for how long.
+	WaitingForIAM EventType = "WAITING_FOR_IAM"
 	// ApprovalRequested reports that a run is waiting for an approval. Message has the details.
 	ApprovalRequested EventType = "APPROVAL_REQUESTED"
 	// Queued reports that a run is waiting for capacity or for an earlier run. Message has the details.

@@ -100,6 +100,8 @@ type Counts struct {
 	Unchanged int `json:"unchanged"`
 	Failed    int `json:"failed"`
 	Skipped   int `json:"skipped"`
+	// Retained counts the resources that have left the stack and stay in AWS. It is omitted if there are none.
+	Retained int `json:"retained,omitempty"`
 }
 
 // Failure describes the first error that made a run end as FAILED or PARTIAL.

@@ -3,10 +3,8 @@ package pipeline
 import (
 	"fmt"
 
+	"github.com/slipway-cdk/slipway/internal/core/planview"
 	"github.com/slipway-cdk/slipway/internal/util/lazy"
-	"github.com/slipway-cdk/slipway/internal/util/texts"
-	"github.com/slipway-cdk/slipway/pkg/diff"
-	"github.com/slipway-cdk/slipway/pkg/format"
 )
 
 // CommentMarker is the first line of a pull request comment. A workflow uses the marker to find the comment that it posted earlier.
@@ -15,11 +13,8 @@ const CommentMarker = "<!-- slipway -->"
 // commentLimit is below the 65,536 characters that GitHub allows in a comment.
 const commentLimit = 60_000
 
-// At most shownValues properties are shown for a resource. Each old or new value is truncated to valueBytes bytes.
-const (
-	shownValues = 12
-	valueBytes  = 120
-)
+// shownValues is the maximum number of properties whose values are shown for a resource.
+const shownValues = 12
 
 // Comment returns the Markdown for a pull request comment. More people can read such a comment than the CI job's log. So if values is
 // false, the comment omits property values, and shows stack outputs only for a preview (a group of temporary stacks). If values is true, it
@@ -52,29 +47,18 @@ func (r *Report) previewLine() string {
 // its template as plain text. The plan already redacts the secrets that Slipway knows about.
 var secretName = lazy.Regexp(`(?i)passw|secret|token|credential|(private|api|access).?key|://[^/@\s]+:[^/@\s]+@`)
 
-// valuesCell shows the old and the new value of each changed property.
-func valuesCell(changes []diff.PropertyChange) string {
+func looksSecret(path, text string) bool {
+	return secretName().MatchString(path) || secretName().MatchString(text)
+}
+
+// valuesCell shows each changed property on one line.
+func valuesCell(properties []planview.Property) string {
 	var lines []string
-	for _, p := range changes[:min(len(changes), shownValues)] {
-		next := valueText(p.Path, p.New)
-		if p.Unknown {
-			next = "(known after the deploy)"
-		}
-		lines = append(lines, texts.Clip(p.Path, valueBytes)+": "+valueText(p.Path, p.Old)+" → "+next)
+	for _, p := range properties[:min(len(properties), shownValues)] {
+		lines = append(lines, p.Title()+": "+p.Brief())
 	}
-	if more := len(changes) - shownValues; more > 0 {
+	if more := len(properties) - shownValues; more > 0 {
 		lines = append(lines, fmt.Sprintf("and %d more", more))
 	}
 	return code(lines...)
-}
-
-func valueText(name string, value any) string {
-	if value == nil {
-		return "(none)"
-	}
-	text, err := format.Marshal(value)
-	if err != nil || secretName().MatchString(name) || secretName().Match(text) {
-		return "***"
-	}
-	return texts.Clip(string(text), valueBytes)
 }

@@ -85,7 +85,7 @@ func TestTheSummaryEscapesUserText(t *testing.T) {
 	if !slices.Equal(got, want) || !strings.Contains(text, "Denied: "+views.Clean(specialCharacters)) {
 		t.Errorf("elements %v of:\n%s", got, text)
 	}
-	if !regexp.MustCompile(`(?s)FAILED.*Problems \(2\).*stateful.*stays in AWS.*IAM and security group changes.*Queue`).MatchString(text) || strings.Contains(text, "a value") {
+	if !regexp.MustCompile(`(?s)FAILED.*Problems \(2\).*data at risk.*stays in AWS.*IAM and security group changes.*Queue`).MatchString(text) || strings.Contains(text, "a value") {
 		t.Errorf("the order is wrong, or a value is shown:\n%s", text)
 	}
 }
@@ -228,7 +228,7 @@ func TestACommentEscapesUserTextAndFitsGitHubsLimit(t *testing.T) {
 		if !slices.Equal(got, want) || strings.Contains(outsideCode, "@") || strings.Contains(text, "hunter2") {
 			t.Errorf("got the elements %v, want %v and neither a mention nor a secret:\n%s", got, want, text)
 		}
-		if !regexp.MustCompile(`(?s)stateful.*Kept.*IAM.*Queue.*Outputs`).MatchString(text) {
+		if !regexp.MustCompile(`(?s)data at risk.*Kept.*IAM.*Queue.*Outputs`).MatchString(text) {
 			t.Errorf("want the replacement first and the outputs last, got:\n%s", text)
 		}
 		r.Plans = slices.Repeat(r.Plans, 1000)

@@ -9,10 +9,9 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/cli/views"
-	"github.com/slipway-cdk/slipway/internal/core/planrisk"
+	"github.com/slipway-cdk/slipway/internal/core/planview"
 	"github.com/slipway-cdk/slipway/internal/model/addrs/planaddrs"
 	"github.com/slipway-cdk/slipway/internal/util/texts"
-	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
@@ -72,75 +71,68 @@ func (r *Report) markdown(room int, as style) string {
 			outputs = append(outputs, row(code(names.Label(h.Stack)), code(name), code(fmt.Sprint(o.Outputs[name]))))
 		}
 	}
-	for _, v := range r.Plans {
-		for _, b := range planrisk.Grants(v) {
-			allowed = append(allowed, row(code(names.Label(planaddrs.Stack(v))+"/"+b.Resource), code(b.Allows), code(b.To), code(b.On), code(b.If), code(b.Holder)))
+	var destructive, others []string
+	options := planview.Options{NewProperties: as.values, NoValues: as.hidesValues(), Hide: looksSecret}
+	for _, view := range planview.Of(r.Plans, options) {
+		stack := code(names.Label(planaddrs.Stack(view.Plan)))
+		if view.Plan.Pruned {
+			stack += " (pruned)"
+		}
+		destructive = append(destructive, changeRows(stack, view.Destructive, as)...)
+		others = append(others, changeRows(stack, view.Others, as)...)
+		for _, a := range view.Access {
+			allowed = append(allowed, row(stack, code(a.Who...), a.Verb(), code(a.Actions...), code(a.On...), code(a.If, a.Note)))
 		}
 	}
 	for _, n := range views.RisksOf(r.Plans).NotCompared {
-		allowed = append(allowed, row(code(n.Stack), code("not compared: "+n.Why), "", "", "", ""))
+		allowed = append(allowed, row(code(n.Stack), "", "", code("not compared: "+n.Why), "", ""))
 	}
-	losses, others := r.changeRows(as)
 	s.table("Problems", problems, "", "where", "what")
 	s.table("Stacks", stacks, "stack", "region", "result", "resources")
-	s.table("Planned replacements and deletions", losses, "action", "stack", "resource", "type", "properties")
-	s.table("IAM and security group changes", allowed, "by", "what", "to", "on", "if", "for")
+	s.table("Planned replacements and deletions", destructive, "action", "stack", "resource", "type", "properties")
+	s.table("IAM and security group changes", allowed, "stack", "who", "", "what", "on", "if")
 	s.table("Planned changes", others, "action", "stack", "resource", "type", "properties")
 	s.table("Outputs", outputs, "stack", "name", "value")
 	return s.String()
 }
 
-// changeRows returns the table rows for the planned changes. The result losses has the rows for replacements and deletions, and the result
-// others has all remaining rows. In a pull request comment, replacements come before deletions, and each stack's rows are sorted by
-// construct path.
-func (r *Report) changeRows(as style) (losses, others []string) {
-	var replacements []string
-	names := r.stacks()
-	for _, v := range r.Plans {
-		if as.comment {
-			v.Changes = slices.SortedStableFunc(slices.Values(v.Changes), func(a, b diff.Change) int { return cmp.Compare(a.ConstructPath, b.ConstructPath) })
+// changeRows returns a row for each resource, followed by the rows of the changes that are folded under it.
+func changeRows(stack string, list []planview.Resource, as style) (rows []string) {
+	cell := pathsCell
+	if as.values {
+		cell = valuesCell
+	}
+	for _, r := range list {
+		action := r.Action
+		if r.Risk != "" {
+			action += ", <strong>data at risk</strong>"
 		}
-		for _, c := range v.Changes {
-			var paths []string
-			for _, p := range c.Changes {
-				if c.Action == diff.ActionUpdate || c.Action == diff.ActionReplace {
-					paths = append(paths, p.Path)
-				}
-			}
-			action := string(c.Action)
-			into := &losses
-			switch {
-			case c.Imported != "":
-				action = "import"
-				into = &others
-			case c.Action == diff.ActionNone && !c.RecordOnly:
-				continue
-			case c.Action == diff.ActionNone:
-				action = "record"
-				into = &others
-			case as.comment && c.Action == diff.ActionUpdate && c.MayReplace:
-				action += ", may replace"
-			case c.Action != diff.ActionReplace && c.Action != diff.ActionDelete:
-				into = &others
-			case c.Retain:
-				action += ", stays in AWS"
-			case c.Stateful:
-				action += ", <strong>stateful</strong>"
-			}
-			if v.Pruned {
-				action += ", its stack is pruned"
-			}
-			if as.comment && c.Action == diff.ActionReplace {
-				into = &replacements
-			}
-			properties := code(strings.Join(paths, ", "))
-			if as.values {
-				properties = valuesCell(c.Changes)
-			}
-			*into = append(*into, row(action, code(names.Label(planaddrs.Stack(v))), code(c.Label(""), c.LogicalID), code(c.Type), properties))
+		rows = append(rows, row(action, stack, code(r.Name, r.Risk, notes(r)), code(r.Type), cell(r.Properties)))
+		listed, counted := r.Listed()
+		for _, f := range listed {
+			rows = append(rows, row("↳ "+f.Action, stack, code(f.Name, notes(f)), code(f.Type), cell(f.Properties)))
+		}
+		for _, c := range counted {
+			rows = append(rows, row("↳ "+c.Action, stack, code(c.Text), "", ""))
 		}
 	}
-	return append(replacements, losses...), others
+	return rows
+}
+
+func notes(r planview.Resource) string {
+	if len(r.Notes) == 0 {
+		return ""
+	}
+	return "(" + strings.Join(r.Notes, "; ") + ")"
+}
+
+// pathsCell names the changed properties without their values.
+func pathsCell(properties []planview.Property) string {
+	var paths []string
+	for _, p := range properties {
+		paths = append(paths, p.Title())
+	}
+	return code(strings.Join(slices.Compact(paths), ", "))
 }
 
 type summary struct {
@@ -178,6 +170,7 @@ func row(cells ...string) string {
 // code escapes each text, wraps it in <code>, and joins them with <br>. It emits no newline, because an empty line would end the HTML
 // block.
 func code(cells ...string) string {
+	cells = slices.Clone(cells)
 	for i, text := range cells {
 		text = texts.Clip(views.Clean(text), cellBytes)
 		cells[i] = ""

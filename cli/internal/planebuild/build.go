@@ -34,6 +34,8 @@ type Builder struct {
 	Cache string
 	// Progress receives one sentence before each slow step.
 	Progress func(format string, args ...any)
+	// Confirm, if set, is asked before a build starts.
+	Confirm func(ctx context.Context, question string) (bool, error)
 }
 
 // Assembly returns the directory of the control plane's cloud assembly. It builds the assembly first if the cache does not have it. It is
@@ -48,6 +50,9 @@ func (b Builder) Assembly(ctx context.Context) (string, error) {
 		return dir, nil
 	}
 	if err := checkTools(); err != nil {
+		return "", err
+	}
+	if err := b.confirm(ctx); err != nil {
 		return "", err
 	}
 	// The work directory is in the cache so that the result can be renamed into place.
@@ -78,6 +83,20 @@ func (b Builder) Assembly(ctx context.Context) (string, error) {
 		return "", fmt.Errorf("storing the control plane's assembly: %w", err)
 	}
 	return dir, nil
+}
+
+func (b Builder) confirm(ctx context.Context) error {
+	if b.Confirm == nil {
+		return nil
+	}
+	yes, err := b.Confirm(ctx, "The control plane has to be built from its source once, which can take 10 minutes. Build it now?")
+	if err != nil || yes {
+		return err
+	}
+	return diag.Diagnostics{{
+		Severity: diag.Error, Summary: "the control plane was not built", Detail: "it was not approved",
+		Next: "For --direct, run `slipway bootstrap --bucket-only --assets`, which builds nothing. Otherwise " + installPackageAdvice,
+	}}
 }
 
 func complete(dir string) bool {

@@ -116,6 +116,12 @@ func (w *world) builds() {
 	}
 }
 
+func TestADeclinedBuildDoesNotStart(t *testing.T) {
+	w := newWorld(t)
+	w.builder.Confirm = func(context.Context, string) (bool, error) { return false, nil }
+	w.refuses("it was not approved")
+}
+
 func (w *world) refuses(why string) {
 	w.Helper()
 	_, err := w.builder.Assembly(w.Context())

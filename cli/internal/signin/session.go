@@ -46,17 +46,21 @@ type session struct {
 	// rejected is true if AWS has reported the current credentials as expired.
 	rejected  bool
 	attempted time.Time
+	// attemptedForURL is when the credentials were last renewed for a presigned URL.
+	attemptedForURL time.Time
 }
 
 // Retrieve implements aws.CredentialsProvider.
 func (s *session) Retrieve(ctx context.Context) (c aws.Credentials, err error) {
-	margin := requestMargin
-	if awscall.IsPresigning(ctx) {
-		margin = urlMargin
-	}
-	c, ok := s.cached(margin)
+	forURL := awscall.IsPresigning(ctx)
+	c, ok := s.cached(forURL)
 	if !ok {
 		c, err = s.renew(ctx)
+		if forURL {
+			s.mu.Lock()
+			s.attemptedForURL = s.clock.Now()
+			s.mu.Unlock()
+		}
 	}
 	if used, ok := ctx.Value(signerKey{}).(*signer); ok && err == nil {
 		*used = signer{s, c}
@@ -64,10 +68,19 @@ func (s *session) Retrieve(ctx context.Context) (c aws.Credentials, err error) {
 	return c, err
 }
 
-func (s *session) cached(margin time.Duration) (aws.Credentials, bool) {
+// cached returns the current credentials, and false if they should be renewed first. Only a renewal for a URL starts the pause for URLs,
+// because the first credentials of a credential_process may come from its own cache and be about to expire.
+func (s *session) cached(forURL bool) (aws.Credentials, bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.clock.Now().Sub(s.attempted) < renewalPause {
+	margin := requestMargin
+	attempted := s.attempted
+	if forURL {
+		// A new session of one hour is good enough, although it has slightly less than urlMargin left.
+		margin = urlMargin - renewalPause
+		attempted = s.attemptedForURL
+	}
+	if s.clock.Now().Sub(attempted) < renewalPause {
 		margin = 0
 	}
 	return s.current, s.validFor(margin)

@@ -1,6 +1,6 @@
 // Package signin loads the user's AWS configuration so that profiles work as in the AWS CLI, and keeps the credentials valid while a
 // command runs. The SDK reads the files and calls STS and SSO. This package handles the points where the SDK differs from the AWS CLI: the
-// endpoint and session duration for those calls, MFA, and the detection of an expired login.
+// endpoint and session duration for those calls, MFA, and the detection of an expired login. It also gives role sessions stable names.
 package signin
 
 import (
@@ -85,11 +85,20 @@ func (l *loader) role(o *stscreds.AssumeRoleOptions) {
 		return
 	}
 	client = l.withEndpoint(client)
+	var named *namedRole
+	if o.RoleSessionName == "" {
+		named = newNamedRole(client)
+		client = named.source
+	}
 	o.Client = client
 	o.Duration = l.duration(o.RoleARN)
 	if device != "" {
 		l.needsCode = true
 		o.Client = &mfaClient{client: client, device: device, askCode: l.askCode}
+	}
+	if named != nil {
+		named.next = o.Client
+		o.Client = named
 	}
 }
 
@@ -97,6 +106,9 @@ func (l *loader) webIdentity(o *stscreds.WebIdentityRoleOptions) {
 	if client, ok := o.Client.(*sts.Client); ok {
 		o.Client = l.withEndpoint(client)
 		o.Duration = l.duration(o.RoleARN)
+		if o.RoleSessionName == "" {
+			o.Client = &namedWebIdentity{next: o.Client}
+		}
 	}
 }
 

@@ -24,9 +24,9 @@ func TestTheConfiguredEndpointAndDurationApplyToAProfilesCalls(t *testing.T) {
 	l := &loader{settings: aws.Config{BaseEndpoint: new(endpoint), ConfigSources: []any{
 		config.SharedConfig{RoleARN: "outer", Source: &config.SharedConfig{RoleARN: "inner", RoleDurationSeconds: new(15 * time.Minute)}},
 	}}}
-	outer := stscreds.AssumeRoleOptions{RoleARN: "outer", Client: sts.New(sts.Options{})}
+	outer := stscreds.AssumeRoleOptions{RoleARN: "outer", RoleSessionName: "ann", Client: sts.New(sts.Options{})}
 	l.role(&outer)
-	inner := stscreds.WebIdentityRoleOptions{RoleARN: "inner", Client: sts.New(sts.Options{BaseEndpoint: new(own)})}
+	inner := stscreds.WebIdentityRoleOptions{RoleARN: "inner", RoleSessionName: "ann", Client: sts.New(sts.Options{BaseEndpoint: new(own)})}
 	l.webIdentity(&inner)
 	portal := ssocreds.Options{Client: sso.New(sso.Options{})}
 	l.ssoRole(&portal)

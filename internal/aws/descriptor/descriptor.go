@@ -68,8 +68,11 @@ type Descriptor struct {
 }
 
 // Protocol is the version of the format in which callers submit requests to a control plane. This release writes it to Descriptor.Protocol.
-// Version 1 added git commits, approvals and queries. RolloutSettings and Groups describe the later versions.
-const Protocol = Groups
+// Version 1 added git commits, approvals and queries. The following constants describe the later versions.
+const Protocol = Detach
+
+// Detach is the first protocol version in which a request says that its command won't follow the run.
+const Detach = 4
 
 // Groups is the first version of the control plane's request format that supports three features: named sets of stacks (groups), groups
 // that expire (previews), and a digest of the CDK context.

@@ -144,5 +144,6 @@ func IsDue(rule request.Approval, views []plan.StackView) bool {
 	imports := slices.ContainsFunc(views, func(v plan.StackView) bool {
 		return slices.ContainsFunc(v.Changes, func(c diff.Change) bool { return c.Imported != "" })
 	})
-	return imports || (!rule.Destructive && !rule.Broadening) || (rule.Destructive && risks.MayDestroy()) || (rule.Broadening && risks.MayBroaden())
+	always := !rule.Destructive && !rule.Stateful && !rule.Broadening
+	return imports || always || (rule.Destructive && risks.MayDestroy()) || (rule.Stateful && risks.MayLoseData()) || (rule.Broadening && risks.MayBroaden())
 }

@@ -25,6 +25,9 @@ import (
 // Prefix is the S3 key prefix of the audit records. Read-only commands use a different prefix.
 var Prefix = layout.Audit.Prefix()
 
+// Detach is among a record's options if a control plane's caller has not followed the run.
+const Detach = "detach"
+
 // reads lists the read-only commands.
 var reads = []runlog.Command{tasks.StatePull, tasks.StateVersions, tasks.StateList, tasks.StackView, tasks.Audit}
 

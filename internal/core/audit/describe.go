@@ -9,13 +9,19 @@ import (
 	"github.com/slipway-cdk/slipway/internal/util/lazy"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
+
+const dryRunOption = "dryRun"
+
+// IsDryRun reports whether a record, which may be nil, is of a state command that only showed its changes.
+func IsDryRun(a *runlog.Audit) bool { return a != nil && slices.Contains(a.Options, dryRunOption) }
 
 // OptionNames returns the JSON names of the options that are set, sorted. It leaves out the values, which can be users' data.
 func OptionNames(o request.Options) []string {
 	var names []string
 	if o.Task != nil && o.Task.DryRun {
-		names = append(names, "dryRun")
+		names = append(names, dryRunOption)
 	}
 	o.Task = nil
 	// Don't list Outline among the options that the user set, because the CLI sets it automatically.
@@ -49,4 +55,13 @@ func Commit(text string) string {
 		return text
 	}
 	return ""
+}
+
+// shortHash is the length to which git abbreviates a hash by default.
+const shortHash = 7
+
+// ShortCommit abbreviates a commit's hash, and keeps the suffix "-dirty".
+func ShortCommit(commit string) string {
+	hash, _, _ := strings.Cut(commit, "-")
+	return hash[:min(len(hash), shortHash)] + commit[len(hash):]
 }

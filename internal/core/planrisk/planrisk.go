@@ -17,6 +17,10 @@ type Risks struct {
 	Broadened int
 	// Destructive are the changes that delete, replace or orphan a resource, or may do so.
 	Destructive []StackChange
+	// Stateful are those of the destructive changes through which the app may lose data or the use of it.
+	Stateful []DataRisk
+	// Duplicates are the stacks that CloudFormation manages, and that the deploy creates a second time.
+	Duplicates []string
 	// NotCompared lists the stacks that the deploy may change, but whose changes can't be computed in advance.
 	NotCompared []NotCompared
 }
@@ -45,6 +49,13 @@ func Of(list []plan.StackView) Risks {
 			if c.Destructive() {
 				r.Destructive = append(r.Destructive, StackChange{stack, c})
 			}
+		}
+		for _, risk := range DataRisks(v) {
+			risk.Stack = stack
+			r.Stateful = append(r.Stateful, risk)
+		}
+		if v.Duplicate {
+			r.Duplicates = append(r.Duplicates, stack)
 		}
 		if why := Undecided(v); why != "" {
 			if action := actionInParent(v, list); action != diff.ActionNone {
@@ -82,7 +93,12 @@ func (r Risks) MayBroaden() bool { return r.Broadened > 0 || len(r.NotCompared) 
 
 // MayDestroy reports whether the deploy may delete, replace or orphan a resource.
 func (r Risks) MayDestroy() bool {
-	return len(r.Destructive) > 0 || slices.ContainsFunc(r.NotCompared, func(n NotCompared) bool { return !n.New })
+	return len(r.Destructive) > 0 || r.hidesDeployedStack()
+}
+
+// hidesDeployedStack reports whether a stack that may have resources could not be compared.
+func (r Risks) hidesDeployedStack() bool {
+	return slices.ContainsFunc(r.NotCompared, func(n NotCompared) bool { return !n.New })
 }
 
 // AtRisk returns the names of the resources whose destructive changes satisfy the predicate. It also returns the names of the deployed

@@ -46,7 +46,7 @@ type Entry struct {
 	// stacks are destroyed when the app is not available.
 	DependsOn []string `json:"dependsOn,omitempty"`
 	// Role is the IAM role that the control plane chose for this stack when it accepted the deploy. It is set only in a preview (a group
-	// that expires).
+	// that expires). It has no external ID, unless release 0.4.0 has stored it: that comes from the admission policy when the role is used.
 	Role *acting.Role `json:"role,omitempty"`
 }
 
@@ -140,7 +140,10 @@ func (all Groups) Join(j Joining) {
 	}
 	g.Stacks[at].DependsOn = j.Stack.DependsOn
 	if g.Preview && j.Plane != "" {
-		g.Stacks[at].Role = j.Stack.Role
+		g.Stacks[at].Role = nil
+		if role := j.Stack.Role; role != nil {
+			g.Stacks[at].Role = &acting.Role{ARN: role.ARN}
+		}
 	}
 	all[g.Name] = g
 }

@@ -181,9 +181,10 @@ func (b *AssetStorage) client(ctx context.Context, at ownedBucket) (*sdk.Client,
 // regionInName finds the region in the name that the CDK gives an asset bucket.
 var regionInName = lazy.Regexp(`^cdk-[a-z0-9]+-assets-[0-9]{12}-([a-z0-9-]+)$`)
 
-// findBucket asks S3 for the region of a bucket, and caches a client for that region.
+// findBucket asks S3 for the region of a bucket, and caches a client for that region. It sends the request to the target's region,
+// because the bucket's account may not have enabled the region of this process.
 func (b *AssetStorage) findBucket(ctx context.Context, t asset.Target) (*sdk.Client, error) {
-	region, err := s3.BucketRegion(ctx, s3.NewClient(b.aws.Config(t.Account, b.aws.Base.Region), ""), t.Bucket, t.Account)
+	region, err := s3.BucketRegion(ctx, s3.NewClient(b.aws.Config(t.Account, cmp.Or(t.Region, b.aws.Base.Region)), ""), t.Bucket, t.Account)
 	if awscall.Status(err) == http.StatusNotFound {
 		return nil, b.missing(ctx, t)
 	}

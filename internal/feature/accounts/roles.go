@@ -213,7 +213,7 @@ func isDenied(err error) bool {
 
 // newSessions returns a cache of role sessions. It calls STS with the credentials and the region of cfg.
 func newSessions(cfg aws.Config, clk clock.Clock) *sessions {
-	return &sessions{client: sts.NewFromConfig(cfg), clock: clk}
+	return &sessions{client: roleAssumer{sts.NewFromConfig(cfg)}, clock: clk}
 }
 
 // Check implements run.Roles. It tries to get credentials for the stack that ctx names. It returns a diagnostic if the stack's IAM role or

@@ -24,8 +24,8 @@ func TestTheDryRunOfAStateCommandIsShownAsAPlan(t *testing.T) {
 			`[{"stack":"Web","name":"Q","type":"T","action":"forget","notes":["q-1"]}]`, "null",
 		},
 		tasks.EventsPrune: {`{"pruned":["a","b"]}`, `[{"stack":"the run log","name":"a, b","type":"events","action":"delete"}]`, "null"},
-		tasks.DriftAccept: {drifted, "null", `[{"stack":"Web","name":"Q","type":"T","action":"accept","properties":[{"path":"Delay","old":"1","new":"2","replaces":false}]}]`},
-		tasks.DriftRevert: {drifted, "null", `[{"stack":"Web","name":"Q","type":"T","action":"revert","properties":[{"path":"Delay","old":"2","new":"1","replaces":false}]}]`},
+		tasks.DriftAccept: {drifted, "null", `[{"stack":"Web","name":"Q","type":"T","action":"accept","properties":[{"path":"Delay","old":"1","new":"2"}]}]`},
+		tasks.DriftRevert: {drifted, "null", `[{"stack":"Web","name":"Q","type":"T","action":"revert","properties":[{"path":"Delay","old":"2","new":"1"}]}]`},
 	} {
 		p, err := dryRunOf(command, []byte(c.report))
 		got, _ := json.Marshal([][]change{p.Destructive, p.Others})

@@ -12,6 +12,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/feature/stacklist"
 	"github.com/slipway-cdk/slipway/internal/feature/stackview"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -350,7 +351,7 @@ func (a *activity) needingAttention(r row, runs *history, now time.Time) (list [
 // that stack.
 func (a *activity) failedInAStack(root runlog.Header) bool {
 	for _, h := range a.headers {
-		if h.Root == root.RunID && h.Kind == runlog.KindStack && h.Result == runlog.ResultFailed && doing[h.Command] != "" && !h.Failure.NotBegun() {
+		if h.Root == root.RunID && h.Kind == runlog.KindStack && h.Result == runlog.ResultFailed && stacklist.Deploys(h.Command) && !h.Failure.NotBegun() {
 			return true
 		}
 	}

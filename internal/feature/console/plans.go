@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/core/planrisk"
+	"github.com/slipway-cdk/slipway/internal/core/planview"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/review"
 	"github.com/slipway-cdk/slipway/internal/model/addrs"
 	"github.com/slipway-cdk/slipway/internal/model/addrs/planaddrs"
@@ -50,17 +51,24 @@ type change struct {
 	Name   string `json:"name"`
 	Type   string `json:"type"`
 	Action string `json:"action"`
-	// Data says what happens to the data of a stateful resource. It is set only for destructive changes.
+	// LogicalID is shown when the user points at the name.
+	LogicalID string `json:"logicalId,omitempty"`
+	// Data says how the app may lose data or the use of it.
 	Data       string       `json:"data,omitempty"`
 	Notes      []string     `json:"notes,omitempty"`
 	Properties []difference `json:"properties,omitempty"`
+	// Destructive is true if this change is destructive. A harmless one is listed with those if it has a destructive follower.
+	Destructive bool `json:"destructive,omitempty"`
+	// Followers are the changes that only follow from this one.
+	Followers []change `json:"followers,omitempty"`
 }
 
-// permission is an IAM or security group change that may allow more than before.
+// permission says who gains or loses access.
 type permission struct {
 	Stack string `json:"stack"`
-	Name  string `json:"name"`
-	diff.Broadening
+	// Name is the resource that has the policy or rule.
+	Name string `json:"name"`
+	diff.AccessChange
 }
 
 // plans returns the plans for a rollout's pending approval. On a control plane, each call starts a Step Functions execution, so the page
@@ -89,87 +97,47 @@ func byRisk(p review.Plan) stepPlan {
 	}
 	var stateful, stateless []change
 	among := planaddrs.Set(p.Stacks)
-	for _, v := range p.Stacks {
-		stack := addrs.Title(among.Label(planaddrs.Stack(v)))
-		for _, c := range v.Changes {
-			switch shown := resourceChange(stack, c); {
-			case shown.Data != "":
-				stateful = append(stateful, shown)
-			case c.Destructive():
-				stateless = append(stateless, shown)
-			case c.Action != diff.ActionNone || c.RecordOnly:
-				out.Others = append(out.Others, shown)
+	for _, view := range planview.Of(p.Stacks, fullValues) {
+		stack := addrs.Title(among.Label(planaddrs.Stack(view.Plan)))
+		for _, r := range view.Destructive {
+			if r.Risk != "" {
+				stateful = append(stateful, resourceChange(stack, r))
+			} else {
+				stateless = append(stateless, resourceChange(stack, r))
 			}
 		}
-		for _, g := range planrisk.Grants(v) {
-			out.Permissions = append(out.Permissions, permission{stack, g.Resource, g.Broadening})
+		for _, a := range view.Access {
+			out.Permissions = append(out.Permissions, permission{stack, a.Resource, a.AccessChange})
 		}
-		resourcesChange := slices.ContainsFunc(v.Changes, func(c diff.Change) bool { return c.Action != diff.ActionNone || c.RecordOnly })
-		for _, o := range v.Outputs {
-			// The plan marks an output as modified if its new value is unknown. Hide such an output if no resource changes, because it will
-			// then keep its current value.
-			if o.Kind != "modify" || !o.Unknown || resourcesChange {
-				out.Others = append(out.Others, outputChange(stack, o))
-			}
+		for _, r := range view.Others {
+			out.Others = append(out.Others, resourceChange(stack, r))
+		}
+		for _, o := range view.Outputs {
+			out.Others = append(out.Others, outputChange(stack, o))
 		}
 	}
 	out.Destructive = slices.Concat(stateful, stateless)
 	return out
 }
 
-func resourceChange(stack string, c diff.Change) change {
-	out := change{
-		Stack: stack, Name: c.Label(c.LogicalID), Type: c.Type, Action: string(c.Action), Data: effectOnData(c),
-		Properties: collections.Map(c.Changes, differenceOf),
+// fullValues is how the console views a plan. It cuts no value, because it has no --verbose. The page collapses what is long.
+var fullValues = planview.Options{FullValues: true, NewProperties: true}
+
+func resourceChange(stack string, r planview.Resource) change {
+	return change{
+		Stack: stack, Name: r.Name, Type: r.Type, Action: r.Action, LogicalID: r.LogicalID, Data: r.Risk, Notes: r.Notes,
+		Properties: collections.Map(r.Properties, differenceOf), Destructive: r.Destructive,
+		Followers: collections.Map(r.Followers, func(f planview.Resource) change { return resourceChange("", f) }),
 	}
-	note := func(applies bool, text string) {
-		if applies {
-			out.Notes = append(out.Notes, text)
-		}
-	}
-	note(c.OldType != "" && c.OldType != c.Type, "its type was "+c.OldType)
-	note(c.Imported != "", "imports the existing "+c.Imported)
-	note(c.Adopted, "reuses the resource that an earlier run left in AWS")
-	note(c.TakesOver != "", "takes over from "+c.TakesOver+", which is not deleted")
-	note(c.SharedWith != "", "shared with "+c.SharedWith)
-	note(c.RecordOnly, "only the state changes")
-	note(c.Leftover != "", "no longer in use: "+c.Leftover)
-	note(len(c.RebuiltIndexes) > 0, "deletes and rebuilds the index "+strings.Join(c.RebuiltIndexes, ", "))
-	note(c.MayReplace, "its handler may replace it")
-	note(c.Speculative, "only if its new value differs")
-	note(c.HeldBy != "", "held by "+c.HeldBy)
-	note(c.Retain, "the old resource stays in AWS")
-	note(c.DeleteFirst, "the old resource is deleted before the replacement is created")
-	for _, loss := range c.Losses() {
-		out.Notes = append(out.Notes, loss.Summary)
-	}
-	return out
 }
 
-// effectOnData says what a destructive change does to the data of a stateful resource. It returns "" for any other change.
-func effectOnData(c diff.Change) string {
-	policy := c.DeletionPolicy
-	if c.Action == diff.ActionReplace || c.Leftover != "" && c.UpdateReplacePolicy != "" {
-		policy = c.UpdateReplacePolicy
-	}
-	switch {
-	case !c.Destructive() || !c.Stateful && len(c.RebuiltIndexes) == 0:
-		return ""
-	case c.Action == diff.ActionUpdate:
-		return "its data may be affected"
-	case c.Retain:
-		return "the stack loses its data"
-	case policy == "Snapshot":
-		return "its policy asks for a final snapshot"
-	}
-	return "its data is deleted"
+func differenceOf(p planview.Property) difference {
+	return difference{Path: p.Path, Old: p.Old, New: p.New, Lines: p.Lines, Note: p.Note, Effect: p.Effect, Because: p.Because}
 }
 
 func outputChange(stack string, o diff.OutputChange) change {
-	value := differenceOf(diff.PropertyChange{Path: "Value", Old: o.Old, New: o.New, Unknown: o.Unknown})
-	if o.Withheld {
-		value.Old = "(withheld: it may be a secret)"
-	}
+	value := difference{Path: "Value"}
+	value.Old, value.New = planview.OutputValues(o, 0)
 	action := map[string]string{"add": "create", "modify": "update", "remove": "delete"}[o.Kind]
 	out := change{Stack: stack, Name: o.Name, Type: "output", Action: action, Properties: []difference{value}}
 	if o.Export {

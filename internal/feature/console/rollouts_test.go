@@ -84,14 +84,24 @@ func TestPlansPutTheRiskiestChangesFirst(t *testing.T) {
 			Step: rollout.Data{Environment: "eu"}, Stale: []string{"a hotfix"},
 			Warnings: []string{"The changes of Later are not known before the deploy: it imports from Data", "it is slow. Wait."},
 			Destructive: []change{
-				{Stack: "Data", Name: "Table", Action: "replace", Data: "its data is deleted", Properties: []difference{{Path: "Name", New: `"b"`, Replaces: true}}},
-				{Stack: "Data", Name: "Bucket", Action: "delete", Data: "the stack loses its data", Notes: []string{"the old resource stays in AWS"}},
-				{Stack: "Data", Name: "Database", Action: "delete", Data: "its policy asks for a final snapshot"},
-				{Stack: "Web", Name: "Topic", Action: "delete"},
+				{Stack: "Data", Name: "Database", LogicalID: "Database", Action: "delete", Destructive: true, Data: "It is deleted after a final snapshot."},
+				{
+					Stack: "Data", Name: "Table", LogicalID: "Table", Action: "replace", Destructive: true,
+					Data:       "It is replaced, and the old resource is deleted with its data.",
+					Properties: []difference{{Path: "Name", New: `"b"`, Effect: "forces replacement"}},
+				},
+				{
+					Stack: "Data", Name: "Bucket", LogicalID: "Bucket", Action: "delete", Destructive: true,
+					Data: "It leaves the stack and stays in AWS.", Notes: []string{"stays in AWS: DeletionPolicy"},
+				},
+				{Stack: "Web", Name: "Topic", LogicalID: "Topic", Action: "delete", Destructive: true},
 			},
-			Permissions: []permission{{"Web", "Role", grant}},
+			Permissions: []permission{{"Web", "Role", diff.AccessChange{LogicalID: "Role1A", Gains: true, Who: []string{"${Role}"}, Actions: []string{"s3:*"}}}},
 			Others: []change{
-				{Stack: "Web", Name: "Role", Action: "update", Properties: []difference{{Path: "Size", Old: "9007199254740993", New: "(known after the deploy)"}}},
+				{
+					Stack: "Web", Name: "Role", LogicalID: "Role1A", Action: "update",
+					Properties: []difference{{Path: "Size", Old: "9007199254740993", New: "(known after deploy)"}},
+				},
 				{Stack: "Web", Name: "Url", Type: "output", Action: "update", Properties: []difference{{Path: "Value", Old: "(withheld: it may be a secret)", New: `"b"`}}},
 			},
 		},

@@ -2,9 +2,9 @@ package console
 
 import (
 	"cmp"
-	"strings"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/feature/stacklist"
 	"github.com/slipway-cdk/slipway/internal/feature/stackview"
 	"github.com/slipway-cdk/slipway/internal/feature/timeline"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -34,18 +34,11 @@ type lock struct {
 	Expired bool   `json:"expired,omitempty"`
 }
 
-// These maps give the status to display for a stack, by command. The map "doing" applies while the command runs, and the map "done" applies
-// after it has succeeded.
-var (
-	doing = map[runlog.Command]string{runlog.CommandDeploy: "deploying", runlog.CommandDestroy: "destroying", runlog.CommandRollback: "rolling back"}
-	done  = map[runlog.Command]string{runlog.CommandDestroy: "destroyed", runlog.CommandRollback: "rolled back"}
-)
-
 // lastDeploy returns the newest deploy, destroy or rollback that has begun. If the stack has no such run, it returns the newest run that
 // changed the stack in another way, such as an import.
 func (a *activity) lastDeploy(s *history) *runlog.Header {
 	return cmp.Or(
-		first(s.own, func(h runlog.Header) bool { return doing[h.Command] != "" && h.Status != runlog.StatusNew }),
+		first(s.own, func(h runlog.Header) bool { return stacklist.Deploys(h.Command) && h.Status != runlog.StatusNew }),
 		first(s.own, func(h runlog.Header) bool {
 			return h.Result == runlog.ResultSucceeded && purposeOf(a.root(h)) == changing
 		}),
@@ -81,20 +74,12 @@ func (a *activity) rowOf(e stackview.Entry, s *history, listed, now time.Time) r
 }
 
 func (a *activity) statusAfter(h runlog.Header) string {
-	switch {
-	case h.Result == runlog.ResultSucceeded:
-		return cmp.Or(done[h.Command], "deployed")
-	case h.Result != "":
-		return strings.ToLower(runlog.Ending(h.Result, h.Failure))
-	case a.abandoned[h.RunID] || a.abandoned[h.Root]:
-		return "interrupted"
-	}
-	return doing[h.Command]
+	return stacklist.StatusAfter(h, a.abandoned[h.RunID] || a.abandoned[h.Root])
 }
 
 func (a *activity) lockOf(e stackview.Entry, s *history, listed, now time.Time) *lock {
 	if h := first(s.own, func(h runlog.Header) bool {
-		return doing[h.Command] != "" && (h.Status == runlog.StatusOpen || h.Status == runlog.StatusSettling)
+		return stacklist.Deploys(h.Command) && (h.Status == runlog.StatusOpen || h.Status == runlog.StatusSettling)
 	}); h != nil {
 		return &lock{Owner: h.Owner, Run: h.RunID, Since: millis(h.StartedAt)}
 	}

@@ -4,11 +4,11 @@ import (
 	"context"
 	"fmt"
 	"net/http"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/core/audit"
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
 	"github.com/slipway-cdk/slipway/internal/feature/timeline"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
@@ -91,7 +91,7 @@ func purposeOf(h runlog.Header) purpose {
 	case runlog.CommandCancel, tasks.Approve, tasks.StateList, tasks.StackView, tasks.Audit:
 		return query
 	}
-	if h.Audit != nil && slices.Contains(h.Audit.Options, "dryRun") {
+	if audit.IsDryRun(h.Audit) {
 		return dryRun
 	}
 	return changing

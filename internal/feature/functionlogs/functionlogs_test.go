@@ -158,3 +158,13 @@ func TestTheGroupsOfAStack(t *testing.T) {
 		t.Errorf("Groups = %v, %v; want %v", got, err, want)
 	}
 }
+
+func TestEventsWithoutAnIDAreEachShownOnce(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWatcher("a")
+		for _, message := range []string{"one", "two", "two"} {
+			w.events["a"] = append(w.events["a"], Event{Message: message, Time: time.Now()})
+		}
+		w.expect(t, 10, "A one", "A two", "A two")
+	})
+}

@@ -4,6 +4,7 @@ package functionlogs
 import (
 	"context"
 	"errors"
+	"fmt"
 	"maps"
 	"slices"
 	"time"
@@ -122,7 +123,13 @@ func (t *Tail) poll(ctx context.Context, g *group) {
 		}
 		return
 	}
+	equal := map[Event]int{}
 	for _, e := range events {
+		if e.ID == "" {
+			// Some emulators send no ID. A response begins at a whole millisecond, so equal events have the same number in every response.
+			equal[e]++
+			e.ID = fmt.Sprintf("%d %d %s", e.Time.UnixMilli(), equal[e], e.Message)
+		}
 		if _, shown := g.seen[e.ID]; !shown {
 			g.seen[e.ID] = e.Time
 			t.Show(g.label, e)

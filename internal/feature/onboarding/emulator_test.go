@@ -16,6 +16,7 @@ import (
 	s3types "github.com/aws/aws-sdk-go-v2/service/s3/types"
 	"github.com/aws/aws-sdk-go-v2/service/sts"
 
+	"github.com/slipway-cdk/slipway/internal/feature/executionrole"
 	"github.com/slipway-cdk/slipway/pkg/assetstore"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/emulators"
@@ -118,7 +119,7 @@ func TestAnAccountIsOnboardedChangedAndReverted(t *testing.T) {
 func TestAnInterruptedOnboardingIsCompleted(t *testing.T) {
 	e := newEmulated(t)
 	e.apply(e.full, createsAll)
-	_, err := iam.NewFromConfig(e.cfg).DeleteRolePolicy(t.Context(), &iam.DeleteRolePolicyInput{RoleName: &e.bare.Qualifier, PolicyName: new(inlinePolicyName)})
+	_, err := iam.NewFromConfig(e.cfg).DeleteRolePolicy(t.Context(), &iam.DeleteRolePolicyInput{RoleName: &e.bare.Qualifier, PolicyName: new(executionrole.InlinePolicyName)})
 	e.must(err)
 	_, err = store.NewClient(e.cfg, "").DeleteBucketTagging(t.Context(), &s3.DeleteBucketTaggingInput{Bucket: &e.storage.Bucket})
 	e.must(err)

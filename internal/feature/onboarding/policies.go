@@ -10,7 +10,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws/arn"
 
 	"github.com/slipway-cdk/slipway/internal/feature/accounts"
-	"github.com/slipway-cdk/slipway/internal/model/ownstack"
+	"github.com/slipway-cdk/slipway/internal/feature/executionrole"
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/assetstore"
@@ -196,48 +196,10 @@ func normalized(s iampolicy.Statement) iampolicy.Statement {
 	return s
 }
 
-// inlinePolicyName is the name of the role's inline policy, whose document BasePolicy returns.
-const inlinePolicyName = "slipway"
-
-// BasePolicy returns the permissions that Slipway itself needs in the execution role. They let Slipway call Cloud Control and
-// CloudFormation, check whether CloudFormation already has a stack, and publish assets to this account's storage in any region. The
-// permissions to change the resources themselves must come from the role's other policies.
-func BasePolicy(partition, account string) iampolicy.Document {
-	var buckets, objects, repositories []string
-	for _, s := range []assetstore.Storage{assetstore.CDKNames("*", account, "*"), assetstore.OwnNames(account, "*")} {
-		bucket := "arn:" + partition + ":s3:::" + s.Bucket
-		buckets = append(buckets, bucket)
-		objects = append(objects, bucket+"/*")
-		repositories = append(repositories, "arn:"+partition+":ecr:*:"+account+":repository/"+s.Repository)
-	}
-	return iampolicy.New(
-		iampolicy.Allow("CloudControl", []string{
-			"cloudformation:CreateResource", "cloudformation:UpdateResource", "cloudformation:DeleteResource",
-			"cloudformation:GetResource", "cloudformation:GetResourceRequestStatus",
-		}, "*"),
-		iampolicy.Allow("OwnStacks", ownstack.Actions(), "arn:"+partition+":cloudformation:*:"+account+":stack/"+ownstack.Prefix+"*"),
-		iampolicy.Allow("FindStacks", []string{"cloudformation:DescribeStacks"}, "arn:"+partition+":cloudformation:*:"+account+":stack/*"),
-		iampolicy.Allow("Zones", []string{"ec2:DescribeAvailabilityZones"}, "*"),
-		iampolicy.Allow("FindAssetBuckets", []string{"s3:ListBucket", "s3:GetEncryptionConfiguration"}, buckets...).If("StringEquals", "aws:ResourceAccount", account),
-		iampolicy.Allow("PublishAssets", []string{"s3:GetObject", "s3:PutObject"}, objects...).If("StringEquals", "aws:ResourceAccount", account),
-		iampolicy.Allow("LogInToRegistries", []string{"ecr:GetAuthorizationToken"}, "*"),
-		iampolicy.Allow("PublishImages", imageActions(), repositories...),
-	)
-}
-
 // guardOf returns the Deny statements of an execution role's inline policy that keep the role from changing the control plane's own
 // resources.
 func guardOf(inline iampolicy.Document) []iampolicy.Statement {
 	return slices.DeleteFunc(slices.Clone(inline.Statement), func(s iampolicy.Statement) bool { return !strings.HasPrefix(s.Sid, bootstrap.GuardSid) })
-}
-
-// imageActions returns the actions that are needed to check a repository and push to it
-// (https://docs.aws.amazon.com/AmazonECR/latest/userguide/image-push-iam.html).
-func imageActions() []string {
-	return []string{
-		"ecr:DescribeRepositories", "ecr:BatchGetImage", "ecr:GetDownloadUrlForLayer", "ecr:BatchCheckLayerAvailability",
-		"ecr:InitiateLayerUpload", "ecr:UploadLayerPart", "ecr:CompleteLayerUpload", "ecr:PutImage",
-	}
 }
 
 // PublishCalls returns the AWS API calls that are needed to publish a file asset and an image asset to s.
@@ -247,7 +209,7 @@ func PublishCalls(partition, account, region string, s assetstore.Storage) []iam
 		{Action: "s3:ListBucket", Resource: bucket}, {Action: "s3:GetObject", Resource: bucket + "/asset.zip"},
 		{Action: "s3:PutObject", Resource: bucket + "/asset.zip"}, {Action: "ecr:GetAuthorizationToken", Resource: "*"},
 	}
-	for _, action := range imageActions() {
+	for _, action := range executionrole.ImageActions() {
 		calls = append(calls, iampolicy.Call{Action: action, Resource: "arn:" + partition + ":ecr:" + region + ":" + account + ":repository/" + s.Repository})
 	}
 	for i := range calls {

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/slipway-cdk/slipway/internal/feature/accounts"
+	"github.com/slipway-cdk/slipway/internal/feature/executionrole"
 	"github.com/slipway-cdk/slipway/pkg/assetstore"
 	"github.com/slipway-cdk/slipway/pkg/bootstrap"
 	"github.com/slipway-cdk/slipway/pkg/iampolicy"
@@ -124,7 +125,7 @@ func examplePolicy(t *testing.T) iampolicy.Document {
 }
 
 func TestTheRolePublishesToAssetStorageOnly(t *testing.T) {
-	base, cdk := BasePolicy("aws", prodAccount), assetstore.CDKNames("team1", prodAccount, "eu-west-1")
+	base, cdk := executionrole.BasePolicy("aws", prodAccount), assetstore.CDKNames("team1", prodAccount, "eu-west-1")
 	for _, c := range []struct {
 		name, owner string
 		policy      iampolicy.Document

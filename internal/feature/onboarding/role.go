@@ -17,6 +17,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/iam/types"
 
 	"github.com/slipway-cdk/slipway/internal/aws/awscall"
+	"github.com/slipway-cdk/slipway/internal/feature/executionrole"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/admission"
 	"github.com/slipway-cdk/slipway/pkg/asset"
@@ -37,8 +38,6 @@ type Role struct {
 	Base iampolicy.Document
 	Tags map[string]string
 }
-
-const roleDescription = "Slipway deploys the stacks of this account under this role"
 
 // Rule returns a rule for the control plane's admission policy, which says who may deploy which stacks. The rule lets all callers deploy to
 // the account with this role. Rule returns nil if the role trusts no control plane.
@@ -129,7 +128,7 @@ func (c roleClient) wanted(ctx context.Context, r Request, have *existingRole) (
 	if r.Local != nil {
 		guard = r.Local.Guards()
 	}
-	want.Base = BasePolicy(c.partition, r.Account)
+	want.Base = executionrole.BasePolicy(c.partition, r.Account)
 	want.Base.Statement = append(want.Base.Statement, guard...)
 	if r.PlaneAccount != "" {
 		want.PlaneAccount = r.PlaneAccount
@@ -231,7 +230,7 @@ func differences(have, want *Role) []string {
 		lines = append(lines, "gets the tag "+*tag.Key+"="+*tag.Value)
 	}
 	if !samePolicy(have.Base, want.Base) {
-		lines = append(lines, "gets the inline policy "+inlinePolicyName+": publish files and images, call Cloud Control")
+		lines = append(lines, "gets the inline policy "+executionrole.InlinePolicyName+": publish files and images, call Cloud Control")
 	}
 	if guard := guardOf(want.Base); !samePolicy(iampolicy.New(guardOf(have.Base)...), iampolicy.New(guard...)) {
 		lines = append(lines, "is denied changes to the control plane and its state bucket")
@@ -286,7 +285,7 @@ func (c roleClient) read(ctx context.Context) (*existingRole, error) {
 	for _, policy := range attached {
 		have.Policies = append(have.Policies, aws.ToString(policy.PolicyArn))
 	}
-	inline, err := c.GetRolePolicy(ctx, &iam.GetRolePolicyInput{RoleName: &c.name, PolicyName: aws.String(inlinePolicyName)})
+	inline, err := c.GetRolePolicy(ctx, &iam.GetRolePolicyInput{RoleName: &c.name, PolicyName: aws.String(executionrole.InlinePolicyName)})
 	if awscall.Code(err) == "NoSuchEntity" {
 		return have, nil
 	}
@@ -313,7 +312,7 @@ func (c roleClient) create(ctx context.Context, nameWithPath string, want *Role)
 	}
 	in := &iam.CreateRoleInput{
 		RoleName: &c.name, Path: aws.String("/" + strings.TrimSuffix(nameWithPath, c.name)), AssumeRolePolicyDocument: aws.String(string(trust)),
-		Description: aws.String(roleDescription),
+		Description: aws.String(executionrole.Description),
 		Tags:        newTags(nil, ownTags(want.Tags)),
 	}
 	if want.Boundary != "" {
@@ -375,7 +374,7 @@ func (c roleClient) updatePolicies(ctx context.Context, have, want *Role) error 
 	if !samePolicy(have.Base, want.Base) {
 		base, err := want.Base.JSON()
 		if err == nil {
-			_, err = c.PutRolePolicy(ctx, &iam.PutRolePolicyInput{RoleName: &c.name, PolicyName: aws.String(inlinePolicyName), PolicyDocument: aws.String(string(base))})
+			_, err = c.PutRolePolicy(ctx, &iam.PutRolePolicyInput{RoleName: &c.name, PolicyName: aws.String(executionrole.InlinePolicyName), PolicyDocument: aws.String(string(base))})
 		}
 		if err != nil {
 			return err

@@ -135,18 +135,11 @@ func (b bucket) read(ctx context.Context) (found, error) {
 }
 
 func (b bucket) create(ctx context.Context) (diag.Diagnostics, error) {
-	p, err := storage.Bucket{Name: b.Name, Region: b.Region, Account: b.Account, Tags: b.tags}.Plan(ctx, b.cfg)
+	p, err := storage.Bucket{Name: b.Name, Region: b.Region, Account: b.Account, Tags: b.tags, FinalTags: ownTags(b.tags)}.Plan(ctx, b.cfg)
 	if err != nil {
 		return nil, err
 	}
-	warnings, err := p.Apply(ctx)
-	if err != nil {
-		return warnings, err
-	}
-	_, err = b.client.PutBucketTagging(ctx, &s3.PutBucketTaggingInput{
-		Bucket: &b.Name, ExpectedBucketOwner: &b.Account, Tagging: &s3types.Tagging{TagSet: storage.BucketTags(ownTags(b.tags))},
-	})
-	return warnings, err
+	return p.Apply(ctx)
 }
 
 func (b bucket) delete(ctx context.Context, withAssets bool) error {

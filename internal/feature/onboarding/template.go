@@ -5,6 +5,7 @@ import (
 	"path"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/feature/executionrole"
 	"github.com/slipway-cdk/slipway/internal/feature/storage"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
@@ -85,16 +86,14 @@ func (r Request) roleResource() (object, error) {
 	}
 	trust := Trust{PlaneAccount: r.PlaneAccount, PlaneRoles: r.trustedRoles(nil), ExternalID: anyExternalID, SourceIdentity: true}
 	rolePath, name := path.Split("/" + r.RoleName)
-	properties := object{
-		"RoleName": name, "Path": rolePath, "Description": roleDescription,
-		"AssumeRolePolicyDocument": trust.document(anyPartition),
-		"ManagedPolicyArns":        sorted(collections.Map(r.Policies, inAnyAccount)),
-		"Policies":                 []any{object{"PolicyName": inlinePolicyName, "PolicyDocument": BasePolicy(anyPartition, anyAccount)}},
+	definition := executionrole.Definition{
+		Partition: anyPartition, Account: anyAccount, Name: name, Path: rolePath,
+		Trust: trust.document(anyPartition), Policies: sorted(collections.Map(r.Policies, inAnyAccount)),
 	}
 	if r.Boundary != "" && r.Boundary != None {
-		properties["PermissionsBoundary"] = inAnyAccount(r.Boundary)
+		definition.Boundary = inAnyAccount(r.Boundary)
 	}
-	role := r.resource("AWS::IAM::Role", properties)
+	role := r.resource("AWS::IAM::Role", definition.Properties())
 	role["Condition"] = "HasRole"
 	return role, nil
 }

@@ -3,10 +3,12 @@ package planpolicy
 import (
 	"encoding/json"
 
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
 // unknown is the placeholder for a value that is not known until the deploy.
@@ -30,18 +32,33 @@ type stack struct {
 
 // change is one change in a policy's input. All its fields are always present, so a policy need not test them with has().
 type change struct {
-	LogicalID           string                `json:"logicalId"`
-	Type                string                `json:"type"`
-	Action              diff.Action           `json:"action"`
-	Destructive         bool                  `json:"destructive"`
-	Speculative         bool                  `json:"speculative"`
-	Leftover            string                `json:"leftover"`
-	Stateful            bool                  `json:"stateful"`
-	Retain              bool                  `json:"retain"`
-	DeletionPolicy      string                `json:"deletionPolicy"`
-	UpdateReplacePolicy string                `json:"updateReplacePolicy"`
-	Changes             []diff.PropertyChange `json:"changes"`
-	Properties          any                   `json:"properties"`
+	LogicalID           string      `json:"logicalId"`
+	Type                string      `json:"type"`
+	Action              diff.Action `json:"action"`
+	Destructive         bool        `json:"destructive"`
+	Speculative         bool        `json:"speculative"`
+	Leftover            string      `json:"leftover"`
+	Stateful            bool        `json:"stateful"`
+	Retain              bool        `json:"retain"`
+	DeletionPolicy      string      `json:"deletionPolicy"`
+	UpdateReplacePolicy string      `json:"updateReplacePolicy"`
+	Changes             []property  `json:"changes"`
+	Properties          any         `json:"properties"`
+}
+
+// property is a diff.PropertyChange without the fields that only serve its display.
+type property struct {
+	Path        string             `json:"path"`
+	Old         any                `json:"old,omitempty"`
+	New         any                `json:"new,omitempty"`
+	Unknown     bool               `json:"unknown,omitempty"`
+	NewRefs     []string           `json:"newRefs,omitempty"`
+	Replacement schema.Replacement `json:"replacement,omitempty"`
+	Cause       string             `json:"cause,omitempty"`
+}
+
+func propertyOf(pc diff.PropertyChange) property {
+	return property{Path: pc.Path, Old: pc.Old, New: pc.New, Unknown: pc.Unknown, NewRefs: pc.NewRefs, Replacement: pc.Replacement, Cause: pc.Cause}
 }
 
 // variables returns the variables that a policy's CEL expression can use, such as "changes" and "stack", as decoded JSON values.
@@ -54,7 +71,7 @@ func variables(view plan.StackView, properties map[string]map[string]any) (value
 		in.Changes = append(in.Changes, change{
 			LogicalID: c.LogicalID, Type: c.Type, Action: c.Action, Destructive: c.Destructive(), Speculative: c.Speculative, Leftover: c.Leftover,
 			Stateful: c.Stateful, Retain: c.Retain, DeletionPolicy: c.DeletionPolicy, UpdateReplacePolicy: c.UpdateReplacePolicy,
-			Changes: append([]diff.PropertyChange{}, c.Changes...), Properties: known(properties[c.LogicalID]),
+			Changes: collections.Map(c.Changes, propertyOf), Properties: known(properties[c.LogicalID]),
 		})
 	}
 	body, err := json.Marshal(in)

@@ -70,8 +70,10 @@ func beyond(approved, now plan.StackView) string {
 // covers reports whether a change is an approved one, or what is left of it.
 func covers(was, now diff.Change) bool {
 	for _, p := range now.Changes {
-		i := slices.IndexFunc(was.Changes, func(q diff.PropertyChange) bool { return q.Path == p.Path && !q.Unknown && !p.Unknown })
-		if i >= 0 && !reflect.DeepEqual(was.Changes[i].New, p.New) {
+		// A list can lose an item and gain another at the same position, so a path can occur twice.
+		approved := slices.DeleteFunc(slices.Clone(was.Changes), func(q diff.PropertyChange) bool { return q.Path != p.Path })
+		same := func(q diff.PropertyChange) bool { return q.Unknown || p.Unknown || reflect.DeepEqual(q.New, p.New) }
+		if len(approved) > 0 && !slices.ContainsFunc(approved, same) {
 			return false
 		}
 	}

@@ -50,6 +50,9 @@ func (p Previews) Expire(ctx context.Context) (started []string, failures []erro
 	if err != nil {
 		return nil, []error{err}
 	}
+	if err := p.dropExternalIDs(ctx, all); err != nil {
+		failures = append(failures, fmt.Errorf("removing external IDs from the index of groups: %w", err))
+	}
 	for _, g := range all.Sorted() {
 		if !g.Preview || g.Plane != p.Engine.Plane || len(started) == maxStarts {
 			continue
@@ -153,9 +156,7 @@ func (p Previews) start(ctx context.Context, g stackgroup.Group) (string, error)
 		},
 	}
 	for _, m := range members {
-		if m.Role != nil && m.Role.SourceIdentity != "" {
-			m.Role.SourceIdentity = run.Schedule
-		}
+		m.Role, _ = currentRole(policy, m)
 		req.Stacks = append(req.Stacks, run.StackRequest{StackRef: m.StackRef, DisplayName: m.Name, DependsOn: m.DependsOn, Role: m.Role})
 		req.Audit.Stacks = append(req.Audit.Stacks, runlog.AuditedStack{StackRef: m.StackRef, Role: cmp.Or(m.Role, &run.Role{}).ARN})
 	}

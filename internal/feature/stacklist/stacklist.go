@@ -23,6 +23,9 @@ type Entry struct {
 	StatePrefix  string    `json:"statePrefix,omitempty"`
 	Resources    int       `json:"resources"`
 	LastModified time.Time `json:"lastModified"`
+	// Status is deployed, deploying, destroying, rolling back, rolled back, failed, partial, cancelled or interrupted. It is omitted if it is
+	// not known.
+	Status string `json:"status,omitempty"`
 	// LockedBy is the owner of the stack's lock, or "" if it is not locked.
 	LockedBy string `json:"lockedBy,omitempty"`
 	// Damaged is true if the state file is not valid.
@@ -34,14 +37,17 @@ type Entry struct {
 // concurrentReads is how many stacks are read at once.
 const concurrentReads = 16
 
-// Describe reads the state and the lock of each stack. It leaves out a stack that has been destroyed since it was listed.
-func Describe(ctx context.Context, states stackstate.Bucket, stacks []runlog.StateAddress) ([]Entry, error) {
+// Describe reads the state, the lock and the history of each stack. It leaves out a stack that has been destroyed since it was listed.
+func Describe(ctx context.Context, states stackstate.Bucket, log stackstate.Runs, stacks []runlog.StateAddress) ([]Entry, error) {
 	entries := make([]Entry, len(stacks))
 	var group errgroup.Group
 	group.SetLimit(concurrentReads)
 	for i, at := range stacks {
 		group.Go(func() (err error) {
 			entries[i], err = describe(ctx, states.Of(at), at.StackRef)
+			if e := &entries[i]; err == nil && e.Stack != "" && !e.Damaged && !e.Newer {
+				e.Status = statusOf(ctx, states.Of(at), log, e.LockedBy)
+			}
 			return err
 		})
 	}

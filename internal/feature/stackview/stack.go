@@ -12,6 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/model/stackstate"
 	"github.com/slipway-cdk/slipway/internal/util/lazy"
 	"github.com/slipway-cdk/slipway/internal/util/scalar"
+	"github.com/slipway-cdk/slipway/pkg/construct"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -46,6 +47,9 @@ type Resource struct {
 	Path       string `json:"path,omitempty"`
 	PhysicalID string `json:"physicalId,omitempty"`
 	ARN        string `json:"arn,omitempty"`
+	// Name is the name under which a plan shows the resource. It is empty if that is also the ID of a retained or replaced resource, and in
+	// the response of release 0.4.0 or earlier.
+	Name string `json:"name,omitempty"`
 }
 
 // Value is an output, an export or a parameter.
@@ -103,12 +107,15 @@ func (r Reader) details(ctx context.Context, ref runlog.StackRef) (*Stack, error
 		s.Modified = time.UnixMilli(rec.LastModified).UTC()
 	}
 	deployed, err := r.deployedWith(ctx, files, rec)
-	s.note(err)
+	complete := s.note(err)
 	if p := deployed.generation.TerminationProtection; p != nil {
 		s.Protected = *p
 	}
 	declared := cmp.Or(deployed.template, &template.Template{})
 	s.Description, s.Resources, s.Parameters = declared.Description, resourcesOf(rec), parametersOf(deployed.generation, declared)
+	if complete {
+		s.nameResources(rec.Orphans, deployed.cleanup)
+	}
 	s.Outputs, s.Exports = outputsOf(rec, declared)
 	for _, i := range rec.Imports {
 		s.Imports = append(s.Imports, Import{Name: i.ExportName, Stack: r.visible(ref.Account, i.SourceRegion, i.SourceStack)})
@@ -120,6 +127,28 @@ func (r Reader) details(ctx context.Context, ref runlog.StackRef) (*Stack, error
 		s.withholdValues()
 	}
 	return s, nil
+}
+
+// nameResources sets the Name of each resource.
+func (s *Stack) nameResources(orphans []state.Orphan, cleanup []state.OldHalf) {
+	taken := map[string]bool{}
+	take := func(logicalID string, r *state.Resource) {
+		taken[logicalID] = true
+		if r != nil {
+			taken[r.PhysicalID] = true
+		}
+	}
+	for _, o := range orphans {
+		take(o.LogicalID, o.Resource)
+	}
+	for _, old := range cleanup {
+		take(old.LogicalID, old.Resource)
+	}
+	for i, r := range s.Resources {
+		if name := construct.NewOrigin(r.Path, "").Label(""); !taken[name] {
+			s.Resources[i].Name = name
+		}
+	}
 }
 
 // note adds a non-fatal error to s.Notes. It returns true if err is nil.
@@ -153,7 +182,7 @@ func (s *Stack) readWithNestedStacks(ctx context.Context, files stackstate.Files
 func (s *Stack) withholdValues() {
 	s.Description = ""
 	for i, res := range s.Resources {
-		s.Resources[i] = Resource{LogicalID: res.LogicalID, Type: res.Type, Path: res.Path}
+		s.Resources[i] = Resource{LogicalID: res.LogicalID, Type: res.Type, Path: res.Path, Name: res.Name}
 	}
 	for _, list := range [][]Value{s.Outputs, s.Parameters, s.Exports} {
 		for i, v := range list {

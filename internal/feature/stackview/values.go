@@ -30,12 +30,17 @@ var plainName = lazy.Regexp(`^[\w-]{1,100}$`)
 type deployed struct {
 	generation state.Generation
 	template   *template.Template
+	// cleanup has the old resources that await deletion, whichever tool wrote the state.
+	cleanup []state.OldHalf
 }
 
 func (r Reader) deployedWith(ctx context.Context, files stackstate.Files, rec *state.Record) (d deployed, err error) {
 	sidecar, _, err := files.LoadSidecar(ctx)
 	if err != nil && !state.IsNotFound(err) {
 		return d, err
+	}
+	if sidecar != nil {
+		d.cleanup = sidecar.Cleanup
 	}
 	digest, err := state.Digest(rec)
 	if err != nil {

@@ -15,7 +15,9 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
 
 	"github.com/slipway-cdk/slipway/internal/aws/awscall"
+	"github.com/slipway-cdk/slipway/internal/aws/bucketcall"
 	"github.com/slipway-cdk/slipway/internal/model/layout"
+	"github.com/slipway-cdk/slipway/pkg/clock"
 	store "github.com/slipway-cdk/slipway/pkg/objectstore/s3"
 )
 
@@ -23,7 +25,9 @@ import (
 type Bucket struct {
 	Name, Region, Account string
 	// Tags are applied only when the bucket is created.
-	Tags      map[string]string
+	Tags map[string]string
+	// FinalTags, if set, replace the bucket's tags after all settings are applied. They can mark a bucket as complete.
+	FinalTags map[string]string
 	Versioned bool
 	// Prefixes are the key prefixes that Slipway writes to. If the list is empty, Slipway uses the whole bucket, as it does with an asset
 	// bucket.
@@ -35,6 +39,8 @@ type Bucket struct {
 	// RunDays is how many days the files that record Slipway's runs are kept. It takes effect only if it is greater than Days, or is
 	// Forever.
 	RunDays int32
+	// Clock times the retries. Nil means the real clock.
+	Clock clock.Clock
 }
 
 // Forever is the value of Bucket.RunDays that keeps the files of runs indefinitely.
@@ -71,7 +77,11 @@ func (b Bucket) Plan(ctx context.Context, cfg aws.Config) (*Plan, error) {
 	}
 	p := &Plan{
 		Resource: "bucket " + b.Name, New: c.isNew, create: c.create,
-		settings: []setting{c.publicAccess, c.policy, c.encryption, c.versioning, c.lifecycle},
+		settings:  []setting{c.publicAccess, c.policy, c.encryption, c.versioning, c.lifecycle},
+		transient: c.transient, clock: cmp.Or[clock.Clock](b.Clock, clock.Real{}),
+	}
+	if len(b.FinalTags) > 0 {
+		p.finish = c.putFinalTags
 	}
 	return p, p.read(ctx)
 }
@@ -86,21 +96,24 @@ func DeniedByOrganization(ctx context.Context, client *s3.Client, bucket string)
 	return nil
 }
 
-// create creates the bucket. It includes the tags in the CreateBucket request, because policies that require tags check the aws:RequestTag
-// condition key.
 func (c bucketClient) create(ctx context.Context) error {
-	in := &s3.CreateBucketInput{Bucket: &c.Name, ObjectOwnership: types.ObjectOwnershipBucketOwnerEnforced}
-	configuration := types.CreateBucketConfiguration{Tags: BucketTags(c.Tags)}
-	if c.Region != "us-east-1" { // S3 rejects this region as a location constraint.
-		configuration.LocationConstraint = types.BucketLocationConstraint(c.Region)
-	}
-	if configuration.LocationConstraint != "" || len(c.Tags) > 0 {
-		in.CreateBucketConfiguration = &configuration
-	}
-	_, err := c.CreateBucket(ctx, in)
+	in := s3.CreateBucketInput{Bucket: &c.Name, ObjectOwnership: types.ObjectOwnershipBucketOwnerEnforced}
+	err := bucketcall.Create(ctx, c.Client, in, BucketTags(c.Tags))
 	if awscall.Code(err) == "BucketAlreadyOwnedByYou" { // an earlier attempt created the bucket, but its response was lost
 		return nil
 	}
+	return err
+}
+
+// transient reports whether an error will go away by itself. For a short time, S3 may also not find a bucket that it has just created.
+func (c bucketClient) transient(err error) bool {
+	return bucketcall.Busy(err) || c.isNew && awscall.Code(err) == "NoSuchBucket"
+}
+
+func (c bucketClient) putFinalTags(ctx context.Context) error {
+	_, err := c.PutBucketTagging(ctx, &s3.PutBucketTaggingInput{
+		Bucket: &c.Name, ExpectedBucketOwner: &c.Account, Tagging: &types.Tagging{TagSet: BucketTags(c.FinalTags)},
+	})
 	return err
 }
 

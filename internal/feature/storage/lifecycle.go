@@ -132,6 +132,9 @@ func describe(r types.LifecycleRule) string {
 // versionRules returns the lifecycle rules that expire old versions of Slipway's own files. If ofState is true, the rules also cover state
 // files.
 func (b Bucket) versionRules(ofState bool) (rules []types.LifecycleRule) {
+	if !b.Versioned {
+		return nil
+	}
 	prefixes := []string{layout.SlipwayPrefix, layout.ResponsesPrefix}
 	if ofState {
 		prefixes = append(prefixes, layout.DefaultPrefix+"/")

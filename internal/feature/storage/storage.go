@@ -1,4 +1,4 @@
-// Package storage creates and configures the state bucket, asset buckets and image repositories for the bootstrap and onboard commands.
+// Package storage creates and configures the state bucket, response buckets, asset buckets and image repositories for the bootstrap and onboard commands.
 //
 // The package reads the current configuration before it writes. A Plan lists the settings that a resource lacks, and nothing changes until
 // the plan is applied. An existing resource may be shared with other tools, so the caller must get the user's consent before changing it.
@@ -7,8 +7,10 @@ package storage
 import (
 	"context"
 	"fmt"
+	"time"
 
 	"github.com/slipway-cdk/slipway/internal/aws/awscall"
+	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
@@ -38,7 +40,15 @@ type Plan struct {
 
 	create   func(context.Context) error
 	settings []setting
+	// finish, if set, is the last step of Apply.
+	finish func(context.Context) error
+	// transient, if set, selects the errors after which a step is repeated. clock times the pauses.
+	transient func(error) bool
+	clock     clock.Clock
 }
+
+// maxPause is the longest pause before a step is repeated. The pauses double up to it, so they add up to about a minute.
+const maxPause = 32 * time.Second
 
 // read reads each setting of an existing resource, and lists the changes that it needs in p.Changes or p.Manual. Settings that need no
 // change are removed from p.settings.
@@ -69,33 +79,66 @@ func (p *Plan) read(ctx context.Context) error {
 // each setting again, to preserve any edit made while the user was reviewing the plan.
 func (p *Plan) Apply(ctx context.Context) (warnings diag.Diagnostics, err error) {
 	if p.New {
-		if err := p.create(ctx); err != nil {
+		if err := p.retry(ctx, p.create); err != nil {
 			return nil, fmt.Errorf("creating %s: %w", p.Resource, err)
 		}
 	}
-	for i, read := range p.settings {
-		change, err := read(ctx)
-		switch {
-		case err != nil:
-			return warnings, fmt.Errorf("reading the settings of %s: %w", p.Resource, err)
-		case change == nil:
-			continue
-		case !p.New && change.Action != p.Changes[i].Action:
-			return warnings, fmt.Errorf("somebody else has changed %s meanwhile; repeat the command", p.Resource)
-		case change.write == nil:
-			warnings = append(warnings, p.ManualWarning(*change))
-			continue
+	for i := range p.settings {
+		err := p.retry(ctx, func(ctx context.Context) error {
+			more, err := p.applySetting(ctx, i)
+			warnings = append(warnings, more...)
+			return err
+		})
+		if err != nil {
+			return warnings, err
 		}
-		switch err := change.write(ctx); {
-		case awscall.Denied(err):
-			warning := p.ManualWarning(*change)
-			warning.Detail = err.Error()
-			warnings = append(warnings, warning)
-		case err != nil:
-			return warnings, fmt.Errorf("setting up %s: could not %s: %w", p.Resource, change.Action, err)
+	}
+	if p.finish != nil {
+		if err := p.retry(ctx, p.finish); err != nil {
+			return warnings, fmt.Errorf("setting up %s: %w", p.Resource, err)
 		}
 	}
 	return warnings, nil
+}
+
+// applySetting reads the setting with index i, and changes it if that is needed.
+func (p *Plan) applySetting(ctx context.Context, i int) (warnings diag.Diagnostics, err error) {
+	change, err := p.settings[i](ctx)
+	switch {
+	case err != nil:
+		return nil, fmt.Errorf("reading the settings of %s: %w", p.Resource, err)
+	case change == nil:
+		return nil, nil
+	case !p.New && change.Action != p.Changes[i].Action:
+		return nil, fmt.Errorf("somebody else has changed %s meanwhile; repeat the command", p.Resource)
+	case change.write == nil:
+		return diag.Diagnostics{p.ManualWarning(*change)}, nil
+	}
+	switch err := change.write(ctx); {
+	case awscall.Denied(err):
+		warning := p.ManualWarning(*change)
+		warning.Detail = err.Error()
+		return diag.Diagnostics{warning}, nil
+	case err != nil:
+		return nil, fmt.Errorf("setting up %s: could not %s: %w", p.Resource, change.Action, err)
+	}
+	return nil, nil
+}
+
+// retry repeats a step while its error is transient, for about a minute.
+func (p *Plan) retry(ctx context.Context, step func(context.Context) error) error {
+	for pause := time.Second; ; pause *= 2 {
+		err := step(ctx)
+		if p.transient == nil || !p.transient(err) {
+			return err
+		}
+		if pause > maxPause {
+			return fmt.Errorf("%w; repeat the command in a few minutes", err)
+		}
+		if err := p.clock.Sleep(ctx, pause); err != nil {
+			return err
+		}
+	}
 }
 
 // Warning returns a warning about a change that was not made. The argument next tells the user what to do about it.

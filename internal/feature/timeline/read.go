@@ -90,6 +90,17 @@ func (c *Timeline) Refresh(ctx context.Context, log Log) error {
 	return failure
 }
 
+// Alone reads the operations of one run, without its child runs.
+func Alone(ctx context.Context, log Log, h runlog.Header) (*Run, error) {
+	c := New(h.RunID)
+	events, err := log.Events(ctx, h.RunID, "")
+	if err != nil {
+		return nil, fmt.Errorf("reading the events of run %s: %w", h.RunID, err)
+	}
+	c.merge(c.Runs[0], poll{header: h, events: events})
+	return c.Runs[0], nil
+}
+
 func (c *Timeline) merge(r *Run, l poll) {
 	if l.header.Status != r.Status || l.header.Result != r.Result || !reflect.DeepEqual(l.header.Waiting, r.Waiting) {
 		c.Revision++

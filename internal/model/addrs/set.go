@@ -4,6 +4,7 @@ import (
 	"maps"
 	"regexp"
 	"slices"
+	"strings"
 
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
@@ -85,6 +86,15 @@ func (s *Set) Label(ref runlog.StackRef) string {
 		return ref.String()
 	}
 	return ref.Account + "/" + ref.Name
+}
+
+// Address returns the text with which to display a resource: its construct path without an ending such as "/Resource", or else its
+// stack and logical ID. The account comes first if the set spans several accounts. Find accepts the result.
+func (s *Set) Address(r Resource) string {
+	if !strings.Contains(r.Path, "/") || strings.HasPrefix(r.Path, "…") { // construct.NewOrigin has truncated a path that begins like that
+		return s.Label(r.Stack) + "/" + r.LogicalID
+	}
+	return strings.TrimSuffix(s.Label(r.Stack), r.Stack.Name) + short(r.Path)
 }
 
 // Environment returns the stack's region, or "account, region" if the set spans several accounts.

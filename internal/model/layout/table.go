@@ -423,6 +423,14 @@ var (
 		Pattern:  "slipway/schedules/{name}/{job}.json",
 		Contents: "how far a control plane's drift checks or its collection of old runs have got",
 	})
+	_ = add(Entry{
+		Pattern: "slipway/notifications/",
+		Access:  Access{Rollout: Write},
+	})
+	Notification = add(Entry{
+		Pattern: "slipway/notifications/{name}/{hash}.json", Retention: WhileNeeded,
+		Contents: "a [notification](approvals.md#notifications) that has not been sent yet",
+	})
 	Paces = add(Entry{
 		Pattern:  "slipway/paces/{account}.json",
 		Contents: "the rate limits of an account's services",

@@ -98,6 +98,8 @@ type Facts struct {
 	// ValueInTemplate is true if the template's Value property is the resource's entire content, as it is for an SSM parameter. The Value
 	// attribute then returns that content.
 	ValueInTemplate bool
+	// HonoredInputs are the properties whose value AWS takes from the template, although the registry calls them read-only.
+	HonoredInputs []string
 	// ReadByName is true if a template can read the resource's content by the resource's Name. For example, a dynamic reference reads an
 	// SSM parameter or a secret that way.
 	ReadByName bool
@@ -269,4 +271,6 @@ type Facts struct {
 	ContentOnly bool
 	// EmptiesIfTagged is set if a Delete empties the store that this resource is a part of. It is the tag that the store must have.
 	EmptiesIfTagged string
+	// ManagesStore is true for the CDK's custom resources whose Delete deletes a stateful resource, such as the replica of a table.
+	ManagesStore bool
 }

@@ -51,6 +51,8 @@ var otherTypesSToZ = []Facts{
 	},
 	{Type: "AWS::ServiceDiscovery::Service", IDAttributes: []string{"Id"}, ARN: ARN{"Arn", "servicediscovery", "service/{id}"}},
 	{Type: "AWS::Signer::ProfilePermission", Access: Access{Grants: "use of a signing profile", Grantee: "Principal"}},
+	// https://github.com/aws-cloudformation/cloudformation-coverage-roadmap/issues/1911
+	{Type: "AWS::Signer::SigningProfile", HonoredInputs: []string{"ProfileName"}},
 	{Type: "AWS::SMSVOICE::ResourcePolicy", Slots: []Slot{{On: "ResourceArn"}}},
 	{
 		Type: "AWS::SSM::Parameter",

@@ -2,11 +2,10 @@
 package stacklinks
 
 import (
-	"bytes"
-	"cmp"
-	"encoding/json"
 	"slices"
 
+	"github.com/slipway-cdk/slipway/internal/model/outputrefs"
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
@@ -18,25 +17,25 @@ type Link struct {
 }
 
 // Of returns the links in the manifest, and those that a template makes with a literal name. The CDK declares no dependency for a reference
-// that is written by hand. place returns where a stack is deployed.
+// that is written by hand, or that crosses accounts. place returns where a stack is deployed.
 func Of(stacks []*assembly.Stack, place func(*assembly.Stack) runlog.StackRef) (links []Link) {
 	inApp := map[runlog.StackRef]bool{}
 	exporters := map[runlog.StackRef]runlog.StackRef{} // The name in the key is that of the export.
 	for _, s := range stacks {
 		at := place(s)
 		inApp[at] = true
-		for _, export := range valuesOf[struct{ Name string }](s.Template, "Export") {
+		for _, export := range jsonvalue.ValuesOf[struct{ Name string }](s.Template, "Export") {
 			exporters[runlog.StackRef{Account: at.Account, Region: at.Region, Name: export.Name}] = at
 		}
 	}
 	seen := map[Link]bool{}
 	for _, s := range stacks {
 		at := place(s)
-		sources := OutputSources(s.Template, at)
+		sources := outputrefs.Sources(s.Template, at)
 		for _, d := range s.Dependencies() {
 			sources = append(sources, place(d))
 		}
-		for _, name := range valuesOf[string](s.Template, "Fn::ImportValue") {
+		for _, name := range jsonvalue.ValuesOf[string](s.Template, "Fn::ImportValue") {
 			sources = append(sources, exporters[runlog.StackRef{Account: at.Account, Region: at.Region, Name: name}])
 		}
 		for _, source := range sources {
@@ -47,33 +46,6 @@ func Of(stacks []*assembly.Stack, place func(*assembly.Stack) runlog.StackRef) (
 		}
 	}
 	return links
-}
-
-// OutputSources returns the stacks of the reader's account that a JSON template names in Fn::GetStackOutput.
-func OutputSources(template []byte, reader runlog.StackRef) (sources []runlog.StackRef) {
-	type reference struct {
-		StackName       string
-		Region, RoleArn any
-	}
-	for _, r := range valuesOf[reference](template, "Fn::GetStackOutput") {
-		if r.RoleArn == nil {
-			region, _ := r.Region.(string)
-			sources = append(sources, runlog.StackRef{Account: reader.Account, Region: cmp.Or(region, reader.Region), Name: r.StackName})
-		}
-	}
-	return sources
-}
-
-// valuesOf returns the values of a key that have the type T, anywhere in a JSON document. It does not decode the rest, because every deploy
-// calls it for all templates of the app.
-func valuesOf[T any](document []byte, key string) (values []T) {
-	for _, after := range bytes.Split(document, []byte(`"`+key+`"`))[1:] {
-		var v T
-		if text, isKey := bytes.CutPrefix(bytes.TrimSpace(after), []byte(":")); isKey && json.NewDecoder(bytes.NewReader(text)).Decode(&v) == nil {
-			values = append(values, v)
-		}
-	}
-	return values
 }
 
 // SourcesFirst sorts stacks so that each comes after those that it uses.

@@ -200,7 +200,7 @@ func (g *Gateway) send(w http.ResponseWriter, r *http.Request, sent []byte, deni
 		if err != nil {
 			return false, err
 		}
-		g.guard.rememberSession(sent, credentials)
+		g.guard.rememberSession(s.AccessKey, sent, credentials)
 		body = bytes.NewReader(credentials)
 	}
 	for name, values := range answer.Header {

@@ -1,6 +1,7 @@
 package bridge
 
 import (
+	"cmp"
 	"context"
 	"encoding/xml"
 	"errors"
@@ -18,7 +19,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/emulators/faultproxy"
 	"github.com/slipway-cdk/slipway/pkg/iampolicy"
-	"github.com/slipway-cdk/slipway/pkg/iampolicy/attached"
 	"github.com/slipway-cdk/slipway/pkg/iampolicy/calls"
 )
 
@@ -37,6 +37,8 @@ type session struct {
 	role string
 	ends time.Time
 	tags map[string]string
+	// sourceIdentity is that of the request for the session, or that of the session which has sent the request.
+	sourceIdentity string
 }
 
 // denial is the error response to an AWS call that IAM does not allow. If the code field is empty, the service's usual access denied error
@@ -69,9 +71,10 @@ func (s *status) WriteHeader(code int) {
 
 // caller identifies the role that signed a request, and the account that the request goes to.
 type caller struct {
-	role, account string
-	ends          time.Time // when the credentials expire; zero for a function's own credentials
-	tags          map[string]string
+	role, account  string
+	ends           time.Time // when the credentials expire; zero for a function's own credentials
+	tags           map[string]string
+	sourceIdentity string
 }
 
 // signer identifies the IAM role that signed a request. The "function" argument is the Lambda function that sent the request, or "" for any
@@ -87,7 +90,7 @@ func (g *guard) signer(ctx context.Context, r *http.Request, function string) (c
 	switch {
 	case known:
 		role, err := arn.Parse(assumed.role)
-		return caller{role: assumed.role, account: role.AccountID, ends: assumed.ends, tags: assumed.tags}, err == nil, err
+		return caller{role: assumed.role, account: role.AccountID, ends: assumed.ends, tags: assumed.tags, sourceIdentity: assumed.sourceIdentity}, err == nil, err
 	case function == "" || !accountID.MatchString(s.AccessKey):
 		return c, false, nil
 	}
@@ -117,6 +120,15 @@ func (g *guard) authorize(r *http.Request, body []byte, function string, c *Call
 	if err != nil {
 		c.Unread = err.Error()
 	}
+	if err == nil {
+		no, err := g.checkTrust(r, body, by, signed)
+		if err != nil {
+			c.Unread = err.Error()
+		}
+		if no != nil {
+			return func(int) *denial { return no }
+		}
+	}
 	if !signed {
 		return pass
 	}
@@ -126,6 +138,7 @@ func (g *guard) authorize(r *http.Request, body []byte, function string, c *Call
 		c.Unread = err.Error()
 		return pass
 	}
+	needs = by.chained(needs)
 	absent := versioned(calls.Absent(r, in))
 	known := by.context(r, g.clock.Now())
 	var late *denial
@@ -173,42 +186,15 @@ func (g *guard) allows(ctx context.Context, by caller, needs []iampolicy.Call, k
 			}
 		}
 		if !allowed {
-			return &denial{message: fmt.Sprintf("User: %s is not authorized to perform: %s on resource: %s", by.role, need.Action, need.Resource)}, nil
+			return by.denied(need), nil
 		}
 	}
 	return nil, nil
 }
 
-// trusted reports whether an AssumeRole call is allowed. That depends on the target role's trust policy and on the caller's own policies.
-// The own argument is the result of evaluating the caller's policies.
-func (g *guard) trusted(ctx context.Context, by caller, need iampolicy.Call, own iampolicy.Decision, body []byte) (bool, error) {
-	if own.By != nil && !own.Allowed {
-		return false, nil // an explicit deny overrides the trust policy
-	}
-	target, err := g.roles.read(ctx, need.Resource)
-	if errors.Is(err, attached.ErrNoRole) {
-		return false, nil // STS returns AccessDenied if the role does not exist
-	}
-	if err != nil {
-		return false, err
-	}
-	if form, err := url.ParseQuery(string(body)); err == nil {
-		maps.Copy(need.Context, assumeRoleContext(form))
-	}
-	to, err := arn.Parse(need.Resource)
-	if err != nil {
-		return false, err
-	}
-	trust, err := target.Trust.Trusts(need.Action, by.role, "arn:"+to.Partition+":iam::"+by.account+":root", need.Context)
-	if err != nil {
-		return false, fmt.Errorf("the trust policy of %s: %w", need.Resource, err)
-	}
-	return trust == iampolicy.TrustNamed && to.AccountID == by.account || trust != iampolicy.TrustNone && own.Allowed, nil
-}
-
 // rememberSession stores the temporary credentials in an AssumeRole response, so that later requests with that access key can be attributed
-// to the role. It ignores all other responses.
-func (g *guard) rememberSession(sent, received []byte) {
+// to the role. It ignores all other responses. signer is the access key of the request.
+func (g *guard) rememberSession(signer string, sent, received []byte) {
 	form, err := url.ParseQuery(string(sent))
 	var out struct {
 		Credentials struct {
@@ -221,7 +207,10 @@ func (g *guard) rememberSession(sent, received []byte) {
 	}
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	g.sessions[out.Credentials.AccessKeyID] = session{role: form.Get("RoleArn"), ends: out.Credentials.Expiration, tags: sessionTags(form)}
+	g.sessions[out.Credentials.AccessKeyID] = session{
+		role: form.Get("RoleArn"), ends: out.Credentials.Expiration, tags: sessionTags(form),
+		sourceIdentity: cmp.Or(g.sessions[signer].sourceIdentity, form.Get("SourceIdentity")),
+	}
 }
 
 // presigned reports whether a request is signed in its URL.

@@ -2,6 +2,7 @@ package bridge
 
 import (
 	"context"
+	"crypto/rand"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -46,6 +47,14 @@ var guardedRoles = map[string][2]string{
 		`{"Effect":"Allow","Action":"s3:PutObject","Resource":"arn:aws:s3:::state/responses/*"}`,
 		`{"Effect":"Allow","Principal":{"AWS":"arn:aws:iam::` + guarded + `:role/worker"},"Action":"sts:AssumeRole"}`,
 	},
+	"chaining": {
+		`{"Effect":"Allow","Action":"sts:*","Resource":"*"}`,
+		`{"Effect":"Allow","Principal":{"AWS":"arn:aws:iam::` + guarded + `:root"},"Action":["sts:AssumeRole","sts:SetSourceIdentity"]}`,
+	},
+	"plain": {
+		`{"Effect":"Allow","Action":"s3:*","Resource":"*"}`,
+		`{"Effect":"Allow","Principal":{"AWS":"arn:aws:iam::` + guarded + `:root"},"Action":"sts:AssumeRole"}`,
+	},
 	"stranger": {
 		`{"Effect":"Allow","Action":"s3:*","Resource":"*"}`,
 		`{"Effect":"Allow","Principal":{"AWS":"arn:aws:iam::` + guarded + `:role/other"},"Action":"sts:AssumeRole"}`,
@@ -63,7 +72,13 @@ func permissive(w http.ResponseWriter, r *http.Request) {
 		return url.PathEscape(`{"Version":"2012-10-17","Statement":[` + guardedRoles[form.Get("RoleName")][i] + `]}`)
 	}
 	switch form.Get("Action") {
+	case "CreateRole", "UpdateAssumeRolePolicy":
+		result("")
 	case "GetRole":
+		if _, exists := guardedRoles[form.Get("RoleName")]; !exists {
+			http.Error(w, "<R><Error><Code>NoSuchEntity</Code></Error></R>", http.StatusNotFound)
+			return
+		}
 		result("<Role><AssumeRolePolicyDocument>" + policy(1) + "</AssumeRolePolicyDocument></Role>")
 	case "ListRolePolicies":
 		result("<PolicyNames><member>own</member></PolicyNames><IsTruncated>false</IsTruncated>")
@@ -72,7 +87,7 @@ func permissive(w http.ResponseWriter, r *http.Request) {
 	case "ListAttachedRolePolicies":
 		result("<IsTruncated>false</IsTruncated>")
 	case "AssumeRole":
-		result("<Credentials><AccessKeyId>ASIA1</AccessKeyId><SecretAccessKey>s</SecretAccessKey><SessionToken>t</SessionToken><Expiration>" +
+		result("<Credentials><AccessKeyId>ASIA" + rand.Text() + "</AccessKeyId><SecretAccessKey>s</SecretAccessKey><SessionToken>t</SessionToken><Expiration>" +
 			time.Now().Add(time.Hour).UTC().Format(time.RFC3339) + "</Expiration></Credentials>")
 	default:
 		switch {

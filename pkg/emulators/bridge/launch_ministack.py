@@ -39,12 +39,17 @@ EXPECTED = [
     ("ministack.services.glue", "_create_job", ["data"]),
     ("ministack.services.glue", "_arn", ["resource_type", "name"]),
     ("ministack.services.cloudwatch", "_validate_alarm_tag_arn", ["arn", "is_json", "is_cbor"]),
+    ("ministack.services.s3", "region_mismatch_error", ["method", "bucket", "key", "headers", "query_params", "signed", "home"]),
+    ("ministack.services.s3", "_error", ["code", "message", "status", "resource", "extra", "headers"]),
     ("ministack.app", "main", []),
     ("hypercorn.asyncio", "serve", ["app", "config", "shutdown_trigger", "mode"]),
 ]
 
 # The longest that Lambda lets a function run, and time for a process to start, in seconds.
 PATIENCE = 900 + 60
+
+# Every account has these commercial regions. The others are opt-in regions.
+DEFAULT_REGIONS = re.compile(r"us-(east|west)-[12]|eu-west-[123]|(ap-south|ca-central|eu-central|eu-north|sa-east)-1|ap-northeast-[123]|ap-southeast-[12]")
 
 
 def check():
@@ -225,6 +230,20 @@ def tag_dashboards(cloudwatch: Any) -> None:
     cloudwatch._validate_alarm_tag_arn = validate
 
 
+def reject_opt_in_redirects(s3: Any) -> None:
+    """Reports the wrong region with 400 where an opt-in region is involved, as S3 does (aws/aws-cli#9113). MiniStack always sends 301."""
+    theirs = s3.region_mismatch_error
+
+    def mismatch(method: str, bucket: str, key: str, headers: Any, query_params: Any, signed: str, home: str) -> Any:
+        if all(DEFAULT_REGIONS.fullmatch(r) or r.startswith(("cn-", "us-gov-")) for r in (signed, home)):
+            return theirs(method, bucket, key, headers, query_params, signed, home)
+        message = f"The {home} location constraint is incompatible for the region specific endpoint this request was sent to."
+        status, sent, body = s3._error("IllegalLocationConstraintException", message, 400, headers={"x-amz-bucket-region": home})
+        return status, sent, b"" if method == "HEAD" else body
+
+    s3.region_mismatch_error = mismatch
+
+
 def serve_with_uvicorn() -> None:
     """Replaces MiniStack's HTTP server. Hypercorn parses HTTP in Python, which takes more time than MiniStack's services do."""
 
@@ -254,6 +273,7 @@ def main():
     trim_documentdb_values(importlib.import_module("ministack.services.documentdb"))
     tag_new_jobs(importlib.import_module("ministack.services.glue"))
     tag_dashboards(importlib.import_module("ministack.services.cloudwatch"))
+    reject_opt_in_redirects(importlib.import_module("ministack.services.s3"))
     registry_at("http://127.0.0.1:" + os.environ["GATEWAY_PORT"])
     services = importlib.import_module("ministack.services.lambda_svc")
     # MiniStack keeps every new and every changed function pending for half a second; the suites make hundreds.

@@ -37,14 +37,14 @@ func installArgs(t *testing.T, plane string) []string {
 
 // bootstrap installs a control plane as users do, and reads its descriptor (the SSM parameter that describes it). It also creates the CDK's
 // bootstrap bucket, for the assets of the stacks that the tests deploy.
-func bootstrap(t *testing.T, cfg aws.Config, plane string) (controlplane.Descriptor, error) {
+func bootstrap(t *testing.T, cfg aws.Config, plane string, flags ...string) (controlplane.Descriptor, error) {
 	t.Helper()
 	assets := "cdk-hnb659fds-assets-" + account + "-" + region
 	var owned *s3types.BucketAlreadyOwnedByYou
 	if _, err := s3.NewClient(cfg, "").CreateBucket(t.Context(), &sdk.CreateBucketInput{Bucket: &assets}); err != nil && !errors.As(err, &owned) {
 		return controlplane.Descriptor{}, err
 	}
-	if _, err := changes(t, plane, runlog.ResultSucceeded, installArgs(t, plane)...); err != nil {
+	if _, err := changes(t, plane, runlog.ResultSucceeded, append(installArgs(t, plane), flags...)...); err != nil {
 		return controlplane.Descriptor{}, err
 	}
 	return controlplane.ReadDescriptor(t.Context(), ssm.NewFromConfig(cfg), plane)

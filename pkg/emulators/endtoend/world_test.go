@@ -100,7 +100,7 @@ func newWorld(t *testing.T) *world {
 	cfg := emulators.Config(t)
 	deployed.once.Do(func() {
 		deployed.prefix = "t" + randomHex(4)
-		deployed.descriptor, deployed.err = bootstrap(t, cfg, deployed.prefix)
+		deployed.descriptor, deployed.err = bootstrap(t, cfg, deployed.prefix, "--parameter", "NotificationTopicArn="+notificationTopic(t, cfg, deployed.prefix))
 	})
 	if deployed.err != nil {
 		t.Fatalf("installing the control plane: %v", deployed.err)

@@ -59,7 +59,7 @@ func Of(r *http.Request, body []byte, in Place) ([]iampolicy.Call, error) {
 		return q.s3()
 	case "lambda":
 		return q.lambda()
-	case "sts", "ec2", "cloudformation":
+	case "sts", "ec2", "cloudformation", "sns":
 		return q.form(s.Service)
 	}
 	return q.target()
@@ -178,6 +178,8 @@ func (q request) form(service string) ([]iampolicy.Call, error) {
 		// The stack's ARN ends in an ID that is not known in advance, so "*" stands in for the ID. CreateChangeSet also needs permission on the
 		// template's macros. Those are left out, because the request does not list them.
 		return call(service+":"+action, q.arn(service, "stack/"+form.Get("StackName")+"/*")), nil
+	case "sns:Publish":
+		return call("sns:Publish", form.Get("TopicArn")), nil
 	case "ec2:DescribeAvailabilityZones":
 		return call("ec2:DescribeAvailabilityZones", "*"), nil
 	default:

@@ -311,13 +311,13 @@ func TestAKeyThatS3CannotHoldIsRefusedWithoutACall(t *testing.T) {
 
 func TestTheRegionOfABucketIsReadFromAnyRegion(t *testing.T) {
 	named := http.Header{"X-Amz-Bucket-Region": {"us-west-2"}}
-	for _, a := range []response{{status: 200, header: named}, {status: 301, header: named}} {
+	for _, a := range []response{{status: 200, header: named}, {status: 301, header: named}, {status: 400, header: named}} {
 		s, _, _ := newScriptedStore(t, a)
 		if region, err := s3.BucketRegion(t.Context(), s.Client, "b", owner); err != nil || region != "us-west-2" {
 			t.Errorf("after %d: %q, %v", a.status, region, err)
 		}
 	}
-	for _, a := range []response{{status: 404}, {status: 403, header: named}, {status: 200}} {
+	for _, a := range []response{{status: 404}, {status: 400}, {status: 403, header: named}, {status: 200}} {
 		s, _, _ := newScriptedStore(t, a)
 		if region, err := s3.BucketRegion(t.Context(), s.Client, "b", owner); err == nil {
 			t.Errorf("after %d: %q", a.status, region)

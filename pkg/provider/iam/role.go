@@ -11,16 +11,19 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/iam"
 
 	"github.com/slipway-cdk/slipway/internal/aws/awscall"
+	"github.com/slipway-cdk/slipway/internal/model/cdktrust"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
 func role() direct.Kind[*iam.Client] {
+	createRole := withTrust((*iam.Client).CreateRole, func(in *iam.CreateRoleInput) *string { return in.AssumeRolePolicyDocument })
+	updateTrust := withTrust((*iam.Client).UpdateAssumeRolePolicy, func(in *iam.UpdateAssumeRolePolicyInput) *string { return in.PolicyDocument })
 	return direct.Kind[*iam.Client]{
 		Type: "AWS::IAM::Role", Identity: direct.ByName,
 		Unhandled:  map[string]string{"MaxSigninSessionDuration": "newer than the provider"},
 		CreateOnly: []string{"RoleName", "Path"},
-		Create:     direct.CreateNamed((*iam.Client).CreateRole, "RoleName", "Path", "AssumeRolePolicyDocument", "Description", "MaxSessionDuration", "PermissionsBoundary"),
+		Create:     direct.CreateNamed(createRole, "RoleName", "Path", "AssumeRolePolicyDocument", "Description", "MaxSessionDuration", "PermissionsBoundary"),
 		Find: func(ctx context.Context, c *call) (direct.Found, error) {
 			out, err := c.Client.GetRole(ctx, &iam.GetRoleInput{RoleName: aws.String(c.Text("RoleName"))})
 			if err != nil {
@@ -29,7 +32,7 @@ func role() direct.Kind[*iam.Client] {
 			return direct.Found{ID: *out.Role.RoleName, Tags: tagMap(out.Role.Tags)}, nil
 		},
 		Facets: []direct.Facet[*iam.Client]{
-			{Properties: []string{"AssumeRolePolicyDocument"}, Created: true, Put: direct.PutByID((*iam.Client).UpdateAssumeRolePolicy, "RoleName",
+			{Properties: []string{"AssumeRolePolicyDocument"}, Created: true, Put: direct.PutByID(updateTrust, "RoleName",
 				direct.Renames{"AssumeRolePolicyDocument": "PolicyDocument"}, "AssumeRolePolicyDocument")},
 			{
 				Properties: []string{"Description", "MaxSessionDuration"}, Created: true,
@@ -119,7 +122,7 @@ func readRole(ctx context.Context, c *call) (direct.Live, error) {
 	}
 	r := out.Role
 	properties := direct.From(c.Type, r, nil)
-	properties["AssumeRolePolicyDocument"] = direct.ParseDocument(r.AssumeRolePolicyDocument)
+	properties["AssumeRolePolicyDocument"] = cdktrust.Named(direct.ParseDocument(r.AssumeRolePolicyDocument))
 	properties["Tags"] = direct.TagModel(tagMap(r.Tags))
 	delete(properties, "PermissionsBoundary")
 	if r.PermissionsBoundary != nil {

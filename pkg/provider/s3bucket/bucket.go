@@ -10,6 +10,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
 
 	"github.com/slipway-cdk/slipway/internal/aws/awscall"
+	"github.com/slipway-cdk/slipway/internal/aws/bucketcall"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
@@ -41,22 +42,11 @@ func createBucket(ctx context.Context, c *call) (string, error) {
 	if err := checkRules(c); err != nil {
 		return "", err
 	}
-	in := s3.CreateBucketInput{
-		Bucket:                    aws.String(c.Text("BucketName")),
-		CreateBucketConfiguration: &types.CreateBucketConfiguration{Tags: direct.TagList(c.Tags(), tag)},
-		ObjectOwnership:           types.ObjectOwnership(ownership(c)),
-	}
-	if c.Region != "us-east-1" { // us-east-1 is the default, and S3 rejects it as a location constraint.
-		in.CreateBucketConfiguration.LocationConstraint = types.BucketLocationConstraint(c.Region)
-	}
-	if len(in.CreateBucketConfiguration.Tags) == 0 && in.CreateBucketConfiguration.LocationConstraint == "" {
-		in.CreateBucketConfiguration = nil
-	}
+	in := s3.CreateBucketInput{Bucket: aws.String(c.Text("BucketName")), ObjectOwnership: types.ObjectOwnership(ownership(c))}
 	if c.Text("ObjectLockEnabled") == "true" {
 		in.ObjectLockEnabledForBucket = aws.Bool(true)
 	}
-	_, err := c.Client.CreateBucket(ctx, &in)
-	return *in.Bucket, err
+	return *in.Bucket, bucketcall.Create(ctx, c.Client, in, direct.TagList(c.Tags(), tag))
 }
 
 // findBucket looks a bucket up by name. A bucket in another region, or one that the account can't read, counts as somebody else's.

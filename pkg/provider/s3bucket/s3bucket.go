@@ -9,6 +9,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
 
 	"github.com/slipway-cdk/slipway/internal/aws/awscall"
+	"github.com/slipway-cdk/slipway/internal/aws/bucketcall"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
@@ -53,7 +54,7 @@ func absent(err error, codes ...string) error {
 func busy(put func(ctx context.Context, c *call) error) func(ctx context.Context, c *call) error {
 	return func(ctx context.Context, c *call) error {
 		err := put(ctx, c)
-		if awscall.Code(err) == "OperationAborted" {
+		if bucketcall.Busy(err) {
 			return &provider.Error{Kind: provider.KindConflict, Code: "OperationAborted", Message: "another change of the bucket is under way", Err: err}
 		}
 		return err

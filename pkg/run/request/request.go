@@ -100,8 +100,9 @@ type Request struct {
 
 // Approval is the approval that an admission rule demands for a stack.
 type Approval struct {
-	// Destructive and Broadening limit it to plans of these kinds. If both are false, every plan needs it.
+	// Destructive, Stateful and Broadening limit it to plans of these kinds. If all are false, every plan needs it.
 	Destructive bool `json:"destructive,omitempty"`
+	Stateful    bool `json:"stateful,omitempty"`
 	Broadening  bool `json:"broadening,omitempty"`
 	// Seconds is how long the run waits for it.
 	Seconds int `json:"seconds"`

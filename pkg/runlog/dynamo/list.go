@@ -12,6 +12,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
 	"github.com/slipway-cdk/slipway/internal/aws/awscall"
+	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
@@ -199,10 +200,28 @@ func (s *Store) headers(ctx context.Context, keys []map[string]types.AttributeVa
 			continue
 		}
 		h, err := s.header(ctx, item)
+		if why, refused := errors.AsType[diag.Diagnostics](err); refused && textOf(item, "object") != "" {
+			h, err = summaryOf(item, why)
+		}
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", textOf(k, "pk"), err)
 		}
 		out = append(out, h)
 	}
 	return out, nil
+}
+
+// summaryOf returns what an item's attributes say about a header that is stored in S3. The callers of a control plane can't read such a
+// header, and it must not keep them from listing the other runs.
+func summaryOf(item map[string]types.AttributeValue, why diag.Diagnostics) (h runlog.Header, err error) {
+	created, runID, _ := strings.Cut(textOf(item, "created"), "#")
+	h = runlog.Header{
+		RunID: runID, Root: textOf(item, "root"), Kind: runlog.KindStack, Status: runlog.Status(textOf(item, "status")), Diagnostics: why,
+		Stack: runlog.StackRef{Account: textOf(item, "account"), Region: textOf(item, "region"), Name: textOf(item, "stack")},
+	}
+	if h.Stack.Name == "" {
+		h.Kind = runlog.KindDeployment
+	}
+	h.CreatedAt, err = time.Parse(time.RFC3339Nano, created)
+	return h, err
 }

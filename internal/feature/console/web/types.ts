@@ -153,9 +153,10 @@ export interface Difference {
   path: string;
   old: string;
   new: string;
-  replaces: boolean;
-  mayReplace?: boolean;
-  cause?: string;
+  lines?: { op: "+" | "-" | " " | "…"; text: string }[];
+  note?: string;
+  effect?: string;
+  because?: string;
 }
 
 export interface Recorded {
@@ -231,20 +232,24 @@ export interface Change {
   name: string;
   type: string;
   action: string;
+  logicalId?: string;
   data?: string;
   notes?: string[];
   properties?: Difference[];
+  destructive?: boolean;
+  followers?: Change[];
 }
 
 export interface Permission {
   stack: string;
   name: string;
   type: string;
-  allows: string;
-  to?: string;
-  on?: string;
+  gains: boolean;
+  who: string[];
+  actions: string[];
+  on?: string[];
   if?: string;
-  holder?: string;
+  note?: string;
 }
 
 export interface Deployed {

@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"github.com/slipway-cdk/slipway/internal/aws/cfn"
+	"github.com/slipway-cdk/slipway/internal/model/outputrefs"
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
-	"github.com/slipway-cdk/slipway/internal/model/stacklinks"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -62,7 +62,7 @@ func outputSources(ctx context.Context, service cfn.Service, reader runlog.Stack
 	if err != nil {
 		return nil, err
 	}
-	sources := stacklinks.OutputSources(body, reader)
+	sources := outputrefs.Sources(body, reader)
 	for _, id := range t.Order {
 		if reader.Name = ids[id]; reader.Name != "" && resourcetype.IsStack(t.Resources[id].Type) {
 			nested, err := outputSources(ctx, service, reader)

@@ -78,6 +78,11 @@ func (planner Planner) acrossStacks(ctx context.Context, req request.Request, pl
 		}
 		diags = append(diags, inAccount(s, more)...)
 	}
+	for _, p := range all {
+		if expected, found := pr.changes[runstore.StackID(p.ref())]; found {
+			p.hideUnchanged(expected)
+		}
+	}
 	more, err := planner.checkApp(ctx, req, plans)
 	return plans, append(diags, more...), err
 }

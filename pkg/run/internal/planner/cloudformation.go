@@ -24,8 +24,12 @@ func (planner Planner) checkCloudFormation(ctx context.Context, req request.Requ
 	group.SetLimit(checksAtOnce)
 	for i, s := range req.Stacks {
 		if plans[i].isNew {
+			options := req.Options
+			if s.Approval != nil && s.Approval.Stateful {
+				options.NoCloudFormation = false // The admission rule asks about a duplicate, whatever the caller has seen or chosen.
+			}
 			group.Go(func() error {
-				diags, err := planner.checkNewStack(s.Acting(ctx, req.RunID), s, req.Options, plans[i])
+				diags, err := planner.checkNewStack(s.Acting(ctx, req.RunID), s, options, plans[i])
 				plans[i].inCloudFormation = inAccount(s, diags.InStack(s.Name))
 				return err
 			})

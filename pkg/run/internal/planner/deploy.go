@@ -56,6 +56,7 @@ func (c *comparison) run(ctx context.Context) error {
 	steps := []func(context.Context) error{
 		c.gather, c.prepareRestore, c.compareWithSlots, c.reportRestore, c.planCustomResources, c.orderRecreations, c.checkParts, c.checkPreview,
 		c.checkChanges, c.buildOperations, c.orderContested, c.warnOfUnread, c.readOutside, c.planOutputs, c.findAbsentLogGroups,
+		c.checkResponseRegion,
 	}
 	for _, next := range steps {
 		if err := next(ctx); err != nil || c.diags.HasErrors() {

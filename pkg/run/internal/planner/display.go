@@ -34,6 +34,9 @@ func (o *origins) of(logicalID string) construct.Origin {
 	return construct.NewOrigin(workingstate.Entry(o.record, logicalID).ConstructPath(), "")
 }
 
+// label returns the name that a plan shows for a resource.
+func (o *origins) label(logicalID string) string { return o.of(logicalID).Label(logicalID) }
+
 // locate sets the origin of each diagnostic's resource.
 func (o *origins) locate(list diag.Diagnostics) diag.Diagnostics {
 	for i, d := range list {
@@ -42,7 +45,7 @@ func (o *origins) locate(list diag.Diagnostics) diag.Diagnostics {
 	return list
 }
 
-// display adds the data that is only shown to users: the origins of resources and the property changes.
+// display adds the data that is only shown to users: the origins of resources, the property changes and the changes of access.
 func (p *Stack) display(from *origins, planRun string) {
 	d := runstore.Display{PlanRun: planRun, Origins: map[string]construct.Origin{}}
 	for i, c := range p.View.Changes {
@@ -57,6 +60,9 @@ func (p *Stack) display(from *origins, planRun string) {
 		}
 	}
 	p.file.Display = d
+	if p.wanted != nil {
+		p.View.Access = diff.AccessChanges(p.View.Changes, p.current, p.wanted, p.file.Dependencies, from.label)
+	}
 	p.nameRetained()
 }
 

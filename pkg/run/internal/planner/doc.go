@@ -43,7 +43,7 @@
 //   - Options of a deploy: imports.go and recreate.go.
 //   - When resources are deleted: pending.go decides. leftovers.go, exports.go, deferred_cleanup.go and inuse*.go find the resources and
 //     their users.
-//   - Between stacks: predict.go follows changed values, and claims.go lists what a run must claim.
+//   - Between stacks: predict*.go follow changed values, and claims.go lists what a run must claim.
 //   - Values that cross stacks: secrets.go, written.go. outside.go binds them to an approval.
 //   - Reverts and the other deploys of rollouts: restore.go.
 //   - Groups, pruning, previews and stacks that have left the app: group*.go.

@@ -43,11 +43,12 @@ func (p *Stack) planMembership(req request.Request, s request.Stack, command run
 	refuse := func(summary, detail, next string) diag.Diagnostics {
 		return diag.Diagnostics{{Severity: diag.Error, Summary: "stack " + s.Name + " " + summary, Detail: detail, Next: next}}
 	}
+	removes := command == runlog.CommandDestroy || command == runlog.CommandRollback
+	if removes && s.Passed == nil && spec.Name != "" && other {
+		return refuse("does not belong to "+stackgroup.Title(spec.Name, spec.Preview), "", "Run the command again.")
+	}
 	if command == runlog.CommandDestroy && s.Passed == nil {
-		switch {
-		case spec.Name != "" && other:
-			return refuse("does not belong to "+stackgroup.Title(spec.Name, spec.Preview), "", "Run the command again.")
-		case s.Part.Pruned && exists && !was.Preview && was.Context != req.Options.Context:
+		if s.Part.Pruned && exists && !was.Preview && was.Context != req.Options.Context {
 			return refuse("was deployed with other context, so it is not pruned", "the app may still have it under that context",
 				"Give each context a group of its own. If the app no longer has the stack, run `slipway destroy "+s.Name+"`.")
 		}

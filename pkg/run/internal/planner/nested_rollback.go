@@ -57,6 +57,7 @@ func (planner Planner) planRevertedAndGone(ctx context.Context, req request.Requ
 	}
 	gone.View.Changes = append(reverted.View.Changes, gone.View.Changes...)
 	gone.View.Broadened = append(reverted.View.Broadened, gone.View.Broadened...)
+	gone.View.Access = append(reverted.View.Access, gone.View.Access...)
 	for _, inner := range reverted.nested {
 		if at := slices.IndexFunc(gone.nested, func(n nestedStack) bool { return n.logicalID == inner.logicalID }); at >= 0 {
 			gone.nested[at].reverts = inner.reverts

@@ -38,6 +38,8 @@ type prediction struct {
 	again []string
 	// exports has the exports that change or may change, by the ID of their stack.
 	exports map[string]map[string]schema.Replacement
+	// changes has the changes of the stacks that could be compared, by their ID.
+	changes map[string]predictedChanges
 }
 
 // replacements has the effect on each resource that is or may be replaced, by the ID of the outermost stack and the resource's path.
@@ -61,6 +63,7 @@ type predicted struct {
 func predict(plans []*Stack) *prediction {
 	pr := &prediction{
 		published: map[string]predicted{}, replacements: replacements{}, all: replacements{}, exports: map[string]map[string]schema.Replacement{},
+		changes: map[string]predictedChanges{},
 	}
 	for _, p := range plans {
 		alone := len(plans) == 1 && len(p.Children) == 0 && (len(p.exported) == 0 || len(p.Outputs.Changes)+len(p.Outputs.Failed) == 0)
@@ -113,6 +116,7 @@ func (pr *prediction) compare(p *Stack, parameters map[string]predicted) map[str
 	// An export that can't be resolved may be dropped.
 	maps.DeleteFunc(exports, func(name string, _ schema.Replacement) bool { return len(set.Failed) == 0 || set.Exports[name] })
 	pr.noteOutputs(p, set.Changes, outputs)
+	pr.changes[runstore.StackID(p.ref())] = newPredictedChanges(result, set, outputs)
 	return outputs
 }
 
@@ -151,10 +155,7 @@ func (pr *prediction) noteReplacements(p *Stack, result diff.Result) {
 		effect := schema.ReplaceAlways
 		if c.Action != diff.ActionReplace {
 			effect = schema.ReplaceMaybe
-			possible := c.MayReplace || slices.ContainsFunc(c.Changes, func(pc diff.PropertyChange) bool {
-				return pc.Replacement == schema.ReplaceMaybe && result.Effect(pc.NewRefs) != schema.ReplaceNever
-			})
-			if !possible {
+			if !result.MayNeedReplacement(c) {
 				continue
 			}
 		}

@@ -249,7 +249,7 @@ func (planner Planner) Stack(ctx context.Context, req request.Request, s request
 		p.file.Replay = &replay
 		p.View.Changes = workingstate.ReplayChanges(p.file.Facts.Types, replay, ws.Persisted)
 		p.View.Replay = replay.Entries
-		p.View.Broadened = workingstate.ReplayBroadened(p.file.Facts.Types, replay, ws.Persisted)
+		p.View.Broadened, p.View.Access = workingstate.ReplayAccess(p.file.Facts.Types, replay, ws.Persisted, from.label)
 		diags = append(diags, planner.checkDeleteOptions(req.Options, ws, p.View.Changes, nestedRun)...)
 		if earlier != nil {
 			p.nested = nestedInReplay(replay)

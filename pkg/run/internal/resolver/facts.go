@@ -52,6 +52,14 @@ type Lookups struct {
 	Roles Roles
 	// Permissions checks a rehearsal against the role's policies. The sandbox has none, and leaves it nil.
 	Permissions Permissions
+	// Responses knows where the handlers of custom resources respond. The sandbox has no network, and leaves it nil.
+	Responses Responses
+}
+
+// Responses checks the bucket that receives the responses of the context's stack.
+type Responses interface {
+	// CheckRegion returns a warning if the bucket is in another region than the stack, and otherwise nil.
+	CheckRegion(ctx context.Context) *diag.Diagnostic
 }
 
 // Permissions evaluates the policies of the role that deploys the context's stack.

@@ -13,8 +13,8 @@ import (
 )
 
 // references looks up the values that one stack reads from others. It tries what the deployment is about to publish, then the state bucket,
-// and last CloudFormation. An export is visible in one account and region. An output is visible in one account, and to whoever can assume a
-// role of that account.
+// and last CloudFormation. An export is visible in one account and region. An output is visible in one account, and to whoever a role of that
+// account trusts.
 type references struct {
 	Gatherer
 	req      request.Request
@@ -114,7 +114,7 @@ func (r references) output(ctx context.Context, o intrinsic.StackOutput) error {
 	planned, together := r.earlier.outputs[outputKey(of, o.Output)]
 	v := planned.value
 	if together {
-		// The deployment may be about to create the role. The stack's own run assumes it.
+		// The deployment may be about to create the role. The stack's own run checks that the role trusts it.
 		f.Reads = append(f.Reads, planned.by)
 		f.planned[outputKeyOf(o.Key())] = true
 		if _, hidden := r.earlier.Secret(of, OutputName(o.Stack, o.Region, o.Output)); hidden && o.RoleARN != "" {
@@ -143,23 +143,26 @@ func (r references) currentOutput(ctx context.Context, o intrinsic.StackOutput, 
 		Severity: diag.Error, Summary: fmt.Sprintf("stack %s in %s has no output %s", o.Stack, o.Region, o.Output),
 		Detail: "the template reads it with Fn::GetStackOutput, in account " + of.Account, Next: "Deploy that stack first, or correct the name.",
 	}
-	if err := r.assume(ctx, o); err != nil {
-		return r.keepOutput(ctx, o, err)
-	}
 	files, err := r.States.Find(ctx, of)
 	if err != nil {
 		return nil, err
 	}
 	rec, err := files.Look(ctx)
-	if state.IsNotFound(err) {
+	absent := state.IsNotFound(err)
+	if err != nil && !absent {
+		return nil, err
+	}
+	if absent || !r.trustedBy(rec, o.RoleARN) {
+		if err := r.assume(ctx, o); err != nil {
+			return r.keepOutput(ctx, o, err)
+		}
+	}
+	if absent {
 		v, err := r.external(ctx, o, missing)
 		if err != nil && o.RoleARN == "" {
 			return r.keepOutput(ctx, o, err)
 		}
 		return v, err
-	}
-	if err != nil {
-		return nil, err
 	}
 	if err := r.refusePreview(o.Stack, rec.Preview()); err != nil {
 		return nil, err

@@ -3,8 +3,12 @@ package resolver
 import (
 	"cmp"
 	"context"
+	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/model/cdktrust"
+	"github.com/slipway-cdk/slipway/internal/model/physical"
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/internal/util/lazy"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
@@ -103,6 +107,19 @@ func (r references) accountOf(o intrinsic.StackOutput) (string, error) {
 	}}
 }
 
+// trustedBy reports whether the producer's state has the role of a reference, and that role trusts the CDK's execution role of the reading
+// stack. STS can't decide that, because Slipway never acts as that role. Only the account and region for which the stack was admitted count.
+// The role in the manifest does not, because the caller writes the manifest.
+func (r references) trustedBy(producer *state.Record, role string) bool {
+	for _, entry := range producer.Resources {
+		if role != "" && entry.PhysicalID == physical.Last(role) && resourcetype.Of(entry.ResourceType).Access.IsRole {
+			known := !slices.Contains(entry.UnsettledProperties, cdktrust.Property)
+			return known && cdktrust.Trusts(entry.Properties[cdktrust.Property], r.stack.Account, r.stack.Region)
+		}
+	}
+	return false
+}
+
 // assume checks that the stack may assume the role that a reference names. The state bucket may hold the other account's state, and
 // the role is what permits the stack to read it.
 func (r references) assume(ctx context.Context, o intrinsic.StackOutput) error {
@@ -115,7 +132,8 @@ func (r references) assume(ctx context.Context, o intrinsic.StackOutput) error {
 	}
 	return diag.Diagnostics{{
 		Severity: diag.Error, Summary: "the output " + o.Output + " of stack " + o.Stack + " in " + o.Region + " can't be read", Detail: denied,
-		Next: "Check that the role exists, and that it allows sts:AssumeRole to the role or user that deploys this stack.",
+		Next: "Deploy stack " + o.Stack + " first, with the same state bucket. Its role must trust the CDK's execution role of account " +
+			r.stack.Account + " in " + r.stack.Region + ", or allow sts:AssumeRole to the role or user that deploys this stack.",
 	}}
 }
 

@@ -28,6 +28,7 @@ type EventWriter struct {
 func (w EventWriter) Write(ctx context.Context, events ...runlog.Event) {
 	now := w.Clock.Now().UTC()
 	for i := range events {
+		events[i] = boundedEvent(events[i])
 		events[i].Version = runlog.EventVersion
 		events[i].Origin = cmp.Or(events[i].Origin, w.Origins[events[i].LogicalID])
 		if events[i].Time.IsZero() {

@@ -28,6 +28,9 @@ type Display struct {
 	PlanRun string        `json:"planRun,omitempty"`
 }
 
+// Label returns the name under which the plan shows a resource.
+func (d Display) Label(logicalID string) string { return d.Origins[logicalID].Label(logicalID) }
+
 // OutlineEvents adds a plan's outline to the event that announces the plan. Operations that don't fit go into further events.
 func (d Display) OutlineEvents(first runlog.Event, p plan.Plan) []runlog.Event {
 	first.Total = len(p.Operations)

@@ -174,6 +174,6 @@ func add(a, b runlog.Counts) runlog.Counts {
 	return runlog.Counts{
 		Created: a.Created + b.Created, Updated: a.Updated + b.Updated, Replaced: a.Replaced + b.Replaced,
 		Deleted: a.Deleted + b.Deleted, Unchanged: a.Unchanged + b.Unchanged,
-		Failed: a.Failed + b.Failed, Skipped: a.Skipped + b.Skipped,
+		Failed: a.Failed + b.Failed, Skipped: a.Skipped + b.Skipped, Retained: a.Retained + b.Retained,
 	}
 }

@@ -46,6 +46,9 @@ func (c Closer) Verdict(h *runlog.Header, file planner.File, ops map[string]runl
 			if !plan.RoleOf(planned.ID).Old || !file.FinishesCleanup && deletesLeftover(planned, file.Plan) { // a replacement is counted once
 				count(&counts, op)
 			}
+			if planned.Action == plan.ActionForget && !plan.RoleOf(planned.ID).Old && slices.Contains(file.Retained, op.LogicalID) {
+				counts.Retained++
+			}
 		case runlog.OpFailed:
 			counts.Failed++
 			if first.OpID == "" || op.FinishedAt.Before(first.FinishedAt) {
@@ -66,7 +69,7 @@ func (c Closer) Verdict(h *runlog.Header, file planner.File, ops map[string]runl
 	h.Counts = counts
 	if h.Failure == nil && first.Error != nil {
 		h.Failure = &runlog.Failure{
-			Summary:   fmt.Sprintf("%s %s (%s) failed", verb(plan.Action(first.Action)), first.LogicalID, first.Type),
+			Summary:   fmt.Sprintf("%s %s (%s) failed", verb(plan.Action(first.Action)), file.Display.Label(first.LogicalID), first.Type),
 			Detail:    failureDetail(first.Error),
 			LogicalID: first.LogicalID,
 		}

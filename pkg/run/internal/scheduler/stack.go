@@ -125,6 +125,7 @@ func (s *StackTurn) Decide(ctx context.Context) (step.Step, error) {
 	case s.followed > 0:
 		return s.waitForNested(next.Wait), nil
 	}
+	s.reportPolicyDelay(ctx, next)
 	return s.waitForResources(next), nil
 }
 

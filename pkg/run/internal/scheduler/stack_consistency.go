@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"reflect"
 	"time"
 
@@ -44,6 +45,16 @@ func (s *StackTurn) NotBefore(planned plan.Operation) time.Time {
 		return time.Time{}
 	}
 	return s.policyBefore(planned).Add(clock.Wall(s.Clock)(plan.PolicyDelay))
+}
+
+// reportPolicyDelay says why a run waits although none of its operations is in flight.
+func (s *StackTurn) reportPolicyDelay(ctx context.Context, next plan.Wave) {
+	if next.Delayed == 0 || len(s.Unended()) > 0 {
+		return
+	}
+	ev := runstore.RunEvent(s.Header, s.Number, runlog.WaitingForIAM)
+	ev.Message = fmt.Sprintf("an IAM change needs up to %.0f s to take effect", plan.PolicyDelay.Seconds())
+	s.Events.Write(ctx, ev)
 }
 
 func (s *StackTurn) policyBefore(planned plan.Operation) time.Time {

@@ -260,13 +260,15 @@ func (t *Turn) Skip(ctx context.Context, next plan.Wave, byID map[string]plan.Op
 	for _, id := range next.Skip {
 		planned := byID[id]
 		reason := "something it depends on was not done"
-		switch failed, known := byID[next.Because[id]]; {
+		failed, known := byID[next.Because[id]]
+		name := t.File.Display.Label(failed.LogicalID)
+		switch {
 		case known && next.Stopped[id]:
-			reason = "the run had stopped: " + failed.LogicalID + " failed"
+			reason = "the run had stopped: " + name + " failed"
 		case known && t.Stop != nil:
-			reason = "it depends on " + failed.LogicalID + ", which did not finish before the run was cancelled"
+			reason = "it depends on " + name + ", which did not finish before the run was cancelled"
 		case known:
-			reason = "it depends on " + failed.LogicalID + ", which failed"
+			reason = "it depends on " + name + ", which failed"
 		case t.Stop != nil:
 			reason = reasonCancelled
 		}

@@ -18,10 +18,11 @@ func ReplayChanges(types schema.Registered, r plan.Replay, rec *state.Record) []
 	return out
 }
 
-// ReplayBroadened lists the IAM and security group changes of a replay that may allow more than before. A rollback of several deploys
-// passes through the state between them, so each step counts.
-func ReplayBroadened(types schema.Registered, r plan.Replay, rec *state.Record) []diff.Broadening {
-	var out []diff.Broadening
+// ReplayAccess lists the IAM and security group changes of a replay: those that may allow more than before, and all gains and losses. A
+// rollback of several deploys passes through the state between them, so each step counts. label names a resource.
+func ReplayAccess(
+	types schema.Registered, r plan.Replay, rec *state.Record, label func(logicalID string) string,
+) (broadened []diff.Broadening, access []diff.AccessChange) {
 	step := &state.Record{Resources: map[string]*state.Resource{}}
 	if rec != nil {
 		maps.Copy(step.Resources, rec.Resources)
@@ -31,13 +32,16 @@ func ReplayBroadened(types schema.Registered, r plan.Replay, rec *state.Record) 
 			step.Resources[c.LogicalID] = from
 		}
 		desired := map[string]map[string]any{}
+		dependencies := map[string][]string{}
 		if to != nil {
+			dependencies[c.LogicalID] = to.Dependencies
 			c.Type = to.ResourceType
 			desired[c.LogicalID] = to.Properties
 		}
-		out = append(out, diff.Broadened([]diff.Change{c}, step, desired)...)
+		broadened = append(broadened, diff.Broadened([]diff.Change{c}, step, desired)...)
+		access = append(access, diff.AccessChanges([]diff.Change{c}, step, desired, dependencies, label)...)
 	})
-	return out
+	return broadened, access
 }
 
 // eachChange calls visit for each change of a replay, with the resource's entry before and after it. Either may be nil.

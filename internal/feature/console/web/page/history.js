@@ -24,7 +24,7 @@ function RunDiff({ run }) {
     type: op.type ?? "",
     action: op.action,
     notes: op.status === "succeeded" ? undefined : [op.status],
-    properties: diff.value?.[keyOf(run.id, op.logicalId)] ?? op.properties?.map((path) => ({ path, old: "", new: "", replaces: false })),
+    properties: diff.value?.[keyOf(run.id, op.logicalId)] ?? op.properties?.map((path) => ({ path, old: "", new: "" })),
   }));
   const withheld = diff.value && ops.some((op) => op.properties && !diff.value?.[keyOf(run.id, op.logicalId)]);
   const { created, updated, replaced, deleted } = run.counts;

@@ -6,32 +6,50 @@ import { actionLabel, html, joined, lastWord, shortType } from "./parts.js";
 /** How many harmless changes a plan shows until the user asks for all. */
 const othersShown = 50;
 
+/** @param {NonNullable<Difference["lines"]>[number]} line */
+function changedLine({ op, text }) {
+  if (op === "+") return html`<ins class="good">+ ${text}</ins>`;
+  if (op === "-") return html`<del class="bad">− ${text}</del>`;
+  return html`<small>${op} ${text}</small>`;
+}
+
 /** @param {Difference} d @param {string} action */
 function property(d, action) {
-  if (!d.old && !d.new) return html`<li class="property"><code>${d.path}</code></li>`; // its values are withheld
-  const replaces = action !== "create" && (d.replaces ? "forces replacement" : d.mayReplace && "may force replacement");
-  return html`<li class="property">
-    <span><code>${d.path}</code> ${replaces && html`<small class="toned warn">${replaces}</small>`} ${d.cause && html`<small>because of ${d.cause}</small>`}</span>
+  const remark = joined("; ", d.note, d.because && `because ${d.because}`);
+  const title = html`<span><code>${d.path}</code> ${d.effect && html`<small class="toned warn">${d.effect}</small>`} ${remark && html`<small>${remark}</small>`}</span>`;
+  if (d.lines) return html`<li class="property">${title}<span class="lines">${d.lines.map(changedLine)}</span></li>`;
+  if (!d.old && !d.new) return html`<li class="property">${title}</li>`; // its values are withheld
+  return html`<li class="property">${title}
     <span>${d.old ? html`<del class="bad">${d.old}</del>` : action !== "create" && html`<small>not set</small>`}</span>
     <span>${d.new ? html`<ins class="good">${d.new}</ins>` : html`<small>removed</small>`}</span></li>`;
 }
 
-/** @param {Change | Permission} of */
-const resource = ({ name, type, stack }) => html`<b>${name}</b> <small>${joined(" in ", shortType(type), stack)}</small>`;
-
-/** The properties of a new resource are folded, because they only repeat the template. @param {Change} c */
-export function change(c) {
-  const heading = html`<span class="action">${actionLabel(c.action)}</span> ${resource(c)}${" "}
-    ${c.data && html`<span class="badge bad">stateful: ${c.data}</span>`} ${c.notes && html`<small>(${c.notes.join("; ")})</small>`}`;
-  if (!c.properties) return html`<li class="plain">${heading}</li>`;
-  return html`<li><details open=${c.action !== "create"}><summary>${heading}</summary><ol>${c.properties.map((d) => property(d, c.action))}</ol></details></li>`;
+/**
+ * The properties of a new resource are collapsed, because they only repeat the template. So are those of a follower.
+ * @param {Change} c @param {boolean} follows @returns {unknown}
+ */
+function entry(c, follows) {
+  const heading = html`<span class="action">${actionLabel(c.action)}</span> <b title=${c.logicalId}>${c.name}</b>${" "}
+    <small>${joined(" in ", shortType(c.type), c.stack)}</small> ${c.notes && html`<small>(${c.notes.join("; ")})</small>`}
+    ${c.data && html`<span class="risk toned bad">${c.data}</span>`}`;
+  const followers =
+    c.followers && html`<ol class="followers" aria-label="Changes that follow">${c.followers.map((f) => entry(f, true))}</ol>`;
+  if (!c.properties) return html`<li><div class="plain">${heading}</div>${followers}</li>`;
+  return html`<li><details open=${c.action !== "create" && !follows}><summary>${heading}</summary>
+    <ol>${c.properties.map((d) => property(d, c.action))}</ol></details>${followers}</li>`;
 }
+
+/** @param {Change} c */
+export const change = (c) => entry(c, false);
 
 /** @param {Permission} p */
 function permission(p) {
-  const scope = Object.entries({ to: p.to, on: p.on, if: p.if, for: p.holder }).filter(([, text]) => text);
-  return html`<li class="plain"><b class="action toned warn">+ allow</b> ${resource(p)}${" "}
-    <ins class="warn">${p.allows}</ins>${scope.map(([word, text]) => html` <small>${word}</small> <code>${text}</code>`)}</li>`;
+  const scope = Object.entries({ on: p.on?.join(", "), if: p.if }).filter(([, text]) => text);
+  const actions = p.actions.join(", ");
+  return html`<li class="plain"><b class="action toned ${p.gains ? "warn" : "idle"}">${p.gains ? "+ access" : "− access"}</b>${" "}
+    <b>${p.who.join(", ")}</b> ${p.gains ? html`gains <ins class="warn">${actions}</ins>` : html`loses <code>${actions}</code>`}
+    ${scope.map(([word, text]) => html` ${word} <code>${text}</code>`)}${" "}
+    <small>(${joined("; ", p.note, `${p.name} in ${p.stack}`)})</small></li>`;
 }
 
 /** @param {string} title @param {string} shade @param {unknown[]} [items] */
@@ -70,7 +88,9 @@ export function Plan({ plan, subject = subjectOfStep(plan) }) {
 
 /** Counts the risks of all plans, because the last plan may be far below the buttons. @param {StepPlan[]} plans */
 export function risks(plans) {
-  const destructive = plans.flatMap((p) => p.destructive ?? []);
+  const destructive = plans
+    .flatMap((p) => p.destructive ?? [])
+    .flatMap((c) => (c.followers ? [c, ...c.followers].filter((each) => each.destructive) : [c]));
   /** @type {[unknown[], string, string][]} */
   const kinds = [
     [plans.filter((p) => p.stale), "bad", "stale plan"],

@@ -61,8 +61,13 @@ function useOfStacks(run, what) {
 /** @param {{ task: Task, change?: Partial<Difference> }} row */
 function diffCells({ task: { op, stack }, change }) {
   if (!change) return [actionLabel(op.action), html`${op.name} <small>${shortType(op.type)} in ${stack}</small>`, "", ""];
-  const path = html`<code class="inner">${change.path}</code> ${change.replaces && html`<small class="toned warn">replaces</small>`}`;
-  return ["", path, change.old && html`<del class="bad">${change.old}</del>`, change.new && html`<ins class="good">${change.new}</ins>`];
+  const remark = html`<small class="toned warn">${change.effect}</small> <small>${change.note}</small>`;
+  /** @param {string} op */
+  const lines = (op) => change.lines?.flatMap((line) => (line.op === op ? [line.text.trim()] : [])).join(" ");
+  const before = change.old || lines("-");
+  const after = change.new || lines("+");
+  const path = html`<code class="inner">${change.path}</code> ${remark}`;
+  return ["", path, before && html`<del class="bad">${before}</del>`, after && html`<ins class="good">${after}</ins>`];
 }
 
 /** @param {Tab} props */

@@ -101,7 +101,10 @@ test("the stacks of two accounts, and every tab of one by keys alone", async () 
     page.on("response", (r) => responses.push(r.text().catch(() => "")));
     await page.locator('.stacks[aria-busy="false"]').waitFor();
     assert.match(await page.locator("header").innerText(), /accounts 111122223333, 444455556666\s/);
-    assert.match(await page.getByLabel("Needs attention").innerText(), /failed\s+Dev-Api.*creating MailOutbox.*drifted\s+ProdUs-Api/s);
+    assert.match(
+      await page.getByLabel("Needs attention").innerText(),
+      /failed\s+Dev-Api.*creating Api\/Mail\/Outbox.*drifted\s+ProdUs-Api/s,
+    );
     assert.match(await page.getByRole("row", { name: "Prod-Api" }).innerText(), /deployed.*[0-9a-f]{8} Archive old orders\W+in sync/s);
     await screenshots(page, "stacks");
 
@@ -271,7 +274,7 @@ test("the plans of two regions, an alarm, the approval of the revert, a retry, a
     await openWaiting();
     assert.match(
       await plan("production / deploy in us").innerText(),
-      /Destructive.*delete\s+Receipts.*its data is deleted.*IAM.*Checkout\/Policy.*kms:Decrypt.*Other.*MemorySize\s+256\s+768/s,
+      /Destructive.*delete\s+Receipts.*deleted with its data.*IAM.*gains kms:Decrypt.*Checkout\/Policy.*Other.*MemorySize\s+256\s+768/s,
     );
     assert.match(await plan("production / deploy in us").innerText(), /Account \d{12}, region us-east-2/);
     await examine(page, "rollout");

@@ -49,8 +49,21 @@ const button = (page, name) => page.getByRole("button", { name });
 
 test("plans that are stale, failed, withheld, long or oddly named are loaded once, and keys alone approve them", async () => {
   const changes = [
-    ...Array.from({ length: 60 }, (_, i) => ({ logicalId: `Part${i}`, action: "create", changes: [{ path: "Name", new: `part-${i}` }] })),
-    { logicalId: text, action: "replace", stateful: true, changes: [{ path: text, old: text, new: "b", replacement: "always" }] },
+    ...Array.from({ length: 60 }, (_, i) => ({
+      logicalId: `Part${100 + i}`,
+      action: "create",
+      changes: [{ path: "Name", new: `part-${i}` }],
+    })),
+    {
+      logicalId: text,
+      action: "replace",
+      stateful: true,
+      changes: [
+        { path: text, old: text, new: "b", replacement: "always" },
+        { path: "Rules.1", item: true, new: text },
+      ],
+    },
+    { logicalId: "Reader", action: "update", speculative: true, changes: [{ path: "Source", old: "a", unknown: true, cause: text }] },
   ].map((c) => ({ type: "AWS::S3::Bucket", ...c }));
   const stacks = [{ stack: text, changes, broadened: [{ logicalId: "Role", type: "AWS::IAM::Role", allows: text, on: text }] }];
   const plans = [
@@ -65,8 +78,11 @@ test("plans that are stale, failed, withheld, long or oddly named are loaded onc
     await page.getByRole("link", { name: "Rollouts" }).press("Enter");
     await page.getByRole("link", { name: "flow.yaml" }).press("Enter");
     const shown = await page.getByRole("region", { name: `deploy in ${text}` }).innerText();
-    assert.match(shown, /Stale.*Destructive.*its data is deleted.*forces replacement.*IAM.*Warnings.*Part49\b/s);
-    assert.doesNotMatch(shown, /Part50|part-0/);
+    assert.match(
+      shown,
+      /Stale.*Destructive.*deleted with its data.*forces replacement.*Rules\s+\+ "<img.*update\s+Reader.*if Source changes.*IAM.*Warnings.*Part149\b/s,
+    );
+    assert.doesNotMatch(shown, /Part150|part-0/);
     assert.equal(await page.locator("#x").count(), 0);
     assert.ok((await page.getByRole("region", { name: "deploy in us" }).innerText()).includes(`replaces anything. ${text}`));
     assert.match(await page.getByRole("region", { name: "deploy in ap" }).innerText(), /details are not shown/);
@@ -79,16 +95,16 @@ test("plans that are stale, failed, withheld, long or oddly named are loaded onc
     await press(page, "Tab Tab Tab o k Tab Tab Tab");
     await Promise.all([page.waitForResponse(/plans$/), press(page, "Enter")]);
     await page.getByText("Checked at").waitFor();
-    await press(page, "Tab Tab Enter");
+    await press(page, "Tab Tab Tab Enter");
     await page.getByText('"part-0"').waitFor();
-    await press(page, "Shift+Tab Shift+Tab Shift+Tab Shift+Tab");
+    await press(page, "Shift+Tab Shift+Tab Shift+Tab Shift+Tab Shift+Tab");
     const question = page.waitForEvent("dialog").then((dialog) => dialog.accept().then(() => dialog.message()));
     const [decision] = await Promise.all([page.waitForRequest(/decision$/), press(page, "Enter")]);
     assert.match(await question, /stale/);
     assert.deepEqual(decision.postDataJSON(), { reply: "a", comment: "ok", result: "approve" });
     assert.equal(queries.requests, 2);
     await button(page, "Show all 60 changes").press("Enter");
-    await page.getByText("Part59").waitFor();
+    await page.getByText("Part159").waitFor();
   });
 });
 

@@ -1,0 +1,90 @@
+//go:build !localonly
+
+package command
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/ssm"
+
+	"github.com/slipway-cdk/slipway/internal/aws/descriptor"
+	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/remote"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+)
+
+// warnOfUnfinishedWork names the open runs and the previews of the control plane that is about to be removed. An error is only a warning,
+// because a broken control plane must be removable too.
+func (env *environment) warnOfUnfinishedWork(ctx context.Context, cfg aws.Config, plane Plane, name string) {
+	d, err := descriptor.Read(ctx, ssm.NewFromConfig(cfg), name)
+	if errors.Is(err, descriptor.ErrNoPlane) {
+		return
+	}
+	if err != nil {
+		env.streams.Diagnostics(notListed("open runs and previews", "ssm:GetParameter", err))
+		return
+	}
+	env.streams.Diagnostics(openRunsWarning(ctx, remote.Connect(cfg, d, "").Log()))
+	env.streams.Diagnostics(previewsWarning(ctx, stackgroup.Index{Objects: plane.States().Objects, States: statesOf(plane)}, d.StateMachine))
+}
+
+// openRunsWarning names the commands that have not ended.
+func openRunsWarning(ctx context.Context, log runlog.Store) diag.Diagnostics {
+	open, err := log.ListRuns(ctx, runlog.Filter{Open: true})
+	if err != nil {
+		return notListed("open runs", "dynamodb:Query and dynamodb:BatchGetItem", err)
+	}
+	children := map[string][]runlog.Header{}
+	for _, h := range open {
+		if h.Kind == runlog.KindStack {
+			children[h.Root] = append(children[h.Root], h)
+		}
+	}
+	var names []string
+	for _, h := range open {
+		if h.Root == h.RunID && !changesNothing(h) {
+			what := append([]string{string(h.Command)}, runEntry(h, children[h.RunID]).Stacks...)
+			names = append(names, fmt.Sprintf("%s (%s)", h.RunID, strings.Join(what, " ")))
+		}
+	}
+	if len(names) == 0 {
+		return nil
+	}
+	return diag.Diagnostics{{
+		Severity: diag.Warning, Summary: "open runs would stop without a rollback, and keep their locks", Detail: strings.Join(names, ", "),
+		Next: "Wait for them first, or end them with `slipway cancel RUN`.",
+	}}
+}
+
+// previewsWarning names the previews that a control plane would destroy when they expire. machine is the ARN of its run state machine.
+func previewsWarning(ctx context.Context, index stackgroup.Index, machine string) diag.Diagnostics {
+	groups, err := index.Read(ctx)
+	if err != nil {
+		return notListed("previews", "s3:GetObject", err)
+	}
+	var names []string
+	for _, g := range groups.Sorted() {
+		if g.Preview && g.Plane == machine {
+			names = append(names, g.Name)
+		}
+	}
+	if len(names) == 0 {
+		return nil
+	}
+	return diag.Diagnostics{{
+		Severity: diag.Warning, Summary: "previews would no longer be destroyed when they expire", Detail: strings.Join(names, ", "),
+		Next: "Destroy them first with `slipway destroy --preview NAME`, or later with `slipway gc --previews --delete --direct`.",
+	}}
+}
+
+func notListed(what, actions string, err error) diag.Diagnostics {
+	return diag.Diagnostics{{
+		Severity: diag.Warning, Summary: "the control plane's " + what + " could not be listed", Detail: err.Error(),
+		Next: "Listing them needs " + actions + ". The command goes on without this check.",
+	}}
+}

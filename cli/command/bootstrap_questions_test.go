@@ -1,0 +1,129 @@
+package command
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+
+	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/local"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+)
+
+func TestBucketOnlyCanNotBeDestroyed(t *testing.T) {
+	server := httptest.NewServer(bareAccount{T: t})
+	defer server.Close()
+	env, _, errs := environmentAt(t, server)
+	code := execute(t.Context(), env, []string{"bootstrap", "--bucket-only", "--destroy", "--yes"})
+	if code != exitFailed || !strings.Contains(errs.String(), "never deletes the state bucket") {
+		t.Errorf("exit code %d:\n%s", code, errs)
+	}
+}
+
+func TestBootstrapWithDirectOffersTheStorageAlone(t *testing.T) {
+	server := httptest.NewServer(bareAccount{T: t})
+	defer server.Close()
+	for name, c := range map[string]struct {
+		flags                      bootstrapFlags
+		direct, terminal, wantOnly bool
+		answer                     string
+	}{
+		"accepted":            {direct: true, terminal: true, wantOnly: true},
+		"declined":            {direct: true, terminal: true, answer: "n"},
+		"without --direct":    {terminal: true},
+		"without a terminal":  {direct: true},
+		"with --yes":          {direct: true, terminal: true, flags: bootstrapFlags{change: changeFlags{Yes: true}}},
+		"with --destroy":      {direct: true, terminal: true, flags: bootstrapFlags{Destroy: true}},
+		"with a role's flags": {direct: true, terminal: true, flags: bootstrapFlags{Policies: []string{"arn:aws:iam::aws:policy/PowerUserAccess"}}},
+	} {
+		env, _, _ := environmentAt(t, server)
+		env.streams.InTerminal = c.terminal
+		env.streams.In = strings.NewReader(cmp.Or(c.answer, "y") + "\n")
+		err := env.offerStorageOnly(t.Context(), globalFlags{Direct: c.direct}, &c.flags)
+		if err != nil || c.flags.BucketOnly != c.wantOnly || c.flags.Assets != c.wantOnly {
+			t.Errorf("%s: --bucket-only is %t and --assets is %t, %v", name, c.flags.BucketOnly, c.flags.Assets, err)
+		}
+	}
+}
+
+func TestADeniedResponseBucketIsOnlyAWarning(t *testing.T) {
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.Method == http.MethodHead {
+			w.WriteHeader(http.StatusNotFound)
+			return
+		}
+		http.Error(w, "<Error><Code>AccessDenied</Code></Error>", http.StatusForbidden)
+	}))
+	defer server.Close()
+	env, _, errs := environmentAt(t, server)
+	in := &installation{f: &bootstrapFlags{}, account: "111122223333", region: "eu-west-1"}
+	in.bucket.Region = "us-east-1"
+	cfg, err := awsConfig(t.Context(), globalFlags{})
+	if err == nil {
+		err = env.prepareResponseBucket(t.Context(), cfg, in)
+	}
+	if err != nil || !strings.Contains(errs.String(), "s3:CreateBucket") {
+		t.Errorf("the error is %v, want a warning that names the action:\n%s", err, errs)
+	}
+}
+
+// listedRunsOnly is a run log that can only list.
+type listedRunsOnly struct {
+	runlog.Store
+	open []runlog.Header
+	err  error
+}
+
+func (l listedRunsOnly) ListRuns(_ context.Context, f runlog.Filter) ([]runlog.Header, error) {
+	if !f.Open {
+		return nil, errors.New("the closed runs are listed too")
+	}
+	return l.open, l.err
+}
+
+func TestTheRemovalOfAControlPlaneNamesItsOpenRunsAndPreviews(t *testing.T) {
+	plane, err := local.Open(t.Context(), local.Options{Dir: t.TempDir()})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer plane.Close() //nolint:errcheck // the directory is temporary
+	index := stackgroup.Index{Objects: plane.States().Objects, States: statesOf(plane)}
+	err = index.Update(t.Context(), func(all stackgroup.Groups) error {
+		for name, machine := range map[string]string{"pr-1": "ours", "pr-2": "ours", "pr-3": "theirs", "pr-4": ""} {
+			all[name] = stackgroup.Group{Name: name, Preview: true, Plane: machine}
+		}
+		return nil
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	open := []runlog.Header{
+		{RunID: "a", Root: "a", Kind: runlog.KindDeployment, Command: runlog.CommandDeploy},
+		{RunID: "b", Root: "a", Kind: runlog.KindStack, Command: runlog.CommandDeploy, Stack: runlog.StackRef{Name: "Web"}},
+		{RunID: "c", Root: "c", Kind: runlog.KindDeployment, Command: runlog.CommandPlan},
+	}
+	for i, c := range []struct {
+		got  diag.Diagnostics
+		want string
+	}{
+		{previewsWarning(t.Context(), index, "ours"), "warning: pr-1, pr-2"},
+		{previewsWarning(t.Context(), index, "idle"), ""},
+		{openRunsWarning(t.Context(), listedRunsOnly{open: open}), "warning: a (deploy Web)"},
+		{openRunsWarning(t.Context(), listedRunsOnly{}), ""},
+		{openRunsWarning(t.Context(), listedRunsOnly{err: errors.New("the table is lost")}), "warning: the table is lost"},
+	} {
+		got := ""
+		for _, d := range c.got {
+			got += fmt.Sprintf("%s: %s", d.Severity, d.Detail)
+		}
+		if got != c.want {
+			t.Errorf("case %d: got %q, want %q", i, got, c.want)
+		}
+	}
+}

@@ -1,0 +1,105 @@
+//go:build outsidedata
+
+package command
+
+import (
+	"html"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/slipway-cdk/slipway/cli/internal/pipeline"
+	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/internal/core/planrisk"
+	"github.com/slipway-cdk/slipway/internal/testsupport/outsidedata"
+	"github.com/slipway-cdk/slipway/pkg/diff"
+	"github.com/slipway-cdk/slipway/pkg/format"
+	"github.com/slipway-cdk/slipway/pkg/plan"
+)
+
+// TestFoldingHidesNoRisk compares what people read with the JSON of the same plan, for every upgrade.
+func TestFoldingHidesNoRisk(t *testing.T) {
+	upgrades, err := filepath.Glob(filepath.Join(outsidedata.Corpus(t), "cdk-tests", "upgrades", "*"))
+	if err != nil || len(upgrades) == 0 {
+		t.Fatalf("%d upgrades, %v", len(upgrades), err)
+	}
+	for _, upgrade := range upgrades {
+		t.Run(filepath.Base(upgrade), func(t *testing.T) {
+			t.Parallel()
+			l := trial{project: project{t, t.TempDir()}}
+			l.use(filepath.Join(upgrade, "before"), "")
+			l.needs(l.deploy())
+			x := l.begin("diff", "**", "--app", filepath.Join(upgrade, "after"), "--json")
+			<-x.done
+			if x.cmd.ProcessState.ExitCode() != exitDone {
+				t.Skip("refused: " + x.stderr.String())
+			}
+			var document views.DiffDocument
+			if err := format.Unmarshal(x.stdout.Bytes(), &document); err != nil {
+				t.Fatal(err)
+			}
+			for _, v := range document.Stacks {
+				for name, text := range renderings(v) {
+					for _, words := range missingFrom(text, v) {
+						t.Errorf("the %s of %s has no line with %q:\n%s", name, v.Stack, words, text)
+					}
+				}
+			}
+		})
+	}
+}
+
+// renderings returns each default view of a plan as plain text, with one line for each resource and each change of access.
+func renderings(v plan.StackView) map[string]string {
+	list := []plan.StackView{v}
+	all := map[string]string{}
+	for name, style := range map[string]views.PlanStyle{"plan": views.Summary, "diff": views.Detail} {
+		var out strings.Builder
+		s := &views.Streams{Out: views.Stream{Writer: &out}}
+		s.Plan(s.Out, list, style)
+		// A wrapped line goes on with the indentation of the properties, so those join their resource's line too.
+		all[name] = regexp.MustCompile(`\n {7}([^ ↳])`).ReplaceAllString(out.String(), " $1")
+	}
+	report := pipeline.Report{Plans: list}
+	// Without the stack's cell, the row of a resource begins with its action and its name, as in the terminal.
+	comment := regexp.MustCompile(`(?m)^(<tr><td>[^<,]+)(, <strong>.*?)?</td><td>.*?</td>`).ReplaceAllString(report.Comment(false), "$1")
+	all["comment"] = html.UnescapeString(regexp.MustCompile(`<[^>]*>`).ReplaceAllString(comment, " "))
+	return all
+}
+
+// missingFrom returns the risks of a plan that a text does not show, each as the words that one line should have. Every destructive change
+// needs a line of its own.
+func missingFrom(text string, v plan.StackView) (missing [][]string) {
+	lines := strings.Split(regexp.MustCompile(` +`).ReplaceAllString(text, " "), "\n")
+	risks := map[[2]string]string{}
+	for _, risk := range planrisk.DataRisks(v) {
+		risks[[2]string{risk.LogicalID, risk.Leftover}] = risk.Reason
+	}
+	lineWith := func(words []string) int {
+		i := slices.IndexFunc(lines, func(line string) bool {
+			return !slices.ContainsFunc(words, func(word string) bool { return !strings.Contains(line, word) })
+		})
+		if i < 0 {
+			missing = append(missing, words)
+		}
+		return i
+	}
+	for _, a := range planrisk.Access(v) {
+		lineWith(slices.Concat(a.Who, a.Actions, a.On, []string{a.If, map[bool]string{true: " gains ", false: " loses "}[a.Gains]}))
+	}
+	for _, c := range v.Changes {
+		if c.Action != diff.ActionDelete && c.Action != diff.ActionReplace && !c.Destructive() {
+			continue
+		}
+		words := []string{" " + string(c.Action) + " " + c.Label(c.LogicalID) + " ", " " + c.Type}
+		if c.Action != diff.ActionUpdate {
+			words = append(words, risks[[2]string{c.LogicalID, c.Leftover}])
+		}
+		if i := lineWith(words); i >= 0 {
+			lines = slices.Delete(lines, i, i+1)
+		}
+	}
+	return missing
+}

@@ -1,0 +1,158 @@
+package planrisk
+
+import (
+	"cmp"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
+	"github.com/slipway-cdk/slipway/pkg/diff"
+	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// DataRisk is a change through which an app may lose data, or the use of it.
+type DataRisk struct {
+	StackChange
+	// Reason follows the resource's name in a sentence, such as "is deleted with its data". It may quote the template.
+	Reason string
+	// Deletes is true if a stateful resource, or its content, is or may be deleted from AWS.
+	Deletes bool
+	// Empty is true if the app moves to an empty resource, or may do so. Reason says that too.
+	Empty bool
+}
+
+// MayLoseData reports whether the app may lose data or the use of it. That is the approval level "stateful".
+func (r Risks) MayLoseData() bool {
+	return len(r.Stateful) > 0 || len(r.Duplicates) > 0 || r.hidesDeployedStack()
+}
+
+// DataRisks returns the changes of one stack through which the app may lose data or the use of it, in the order of the plan.
+func DataRisks(v plan.StackView) (risks []DataRisk) {
+	around := surroundings{rollback: v.Command == string(runlog.CommandRollback), created: map[string]bool{}, adopted: map[string]bool{}}
+	for _, c := range v.Changes {
+		if c.Adopted {
+			around.adopted[c.LogicalID] = true
+		} else if c.Action == diff.ActionCreate {
+			around.created[resourcetype.Canonical(c.Type)] = true
+		}
+	}
+	for _, c := range v.Changes {
+		var risk DataRisk
+		switch c.Action {
+		case diff.ActionDelete:
+			risk = around.ofRemoval(c)
+		case diff.ActionReplace:
+			risk = around.ofReplacement(c)
+		case diff.ActionUpdate:
+			risk = around.ofUpdate(c)
+		}
+		if risk.Reason != "" {
+			risk.StackChange = StackChange{v.Stack, c}
+			risks = append(risks, risk)
+		}
+	}
+	return risks
+}
+
+// surroundings is what the rest of a stack's plan means for one change.
+type surroundings struct {
+	// rollback is true if a replacement switches back to the original resource.
+	rollback bool
+	// created has the types of the new resources. adopted has the logical IDs that get an earlier resource back.
+	created, adopted map[string]bool
+}
+
+func (s surroundings) ofRemoval(c diff.Change) DataRisk {
+	facts := resourcetype.Of(c.Type)
+	// The app has already left the old resource of an earlier replacement, so retaining it changes nothing.
+	unused := c.Leftover != "" && !s.adopted[c.LogicalID]
+	if !c.Stateful && !facts.ManagesStore || c.HeldBy != "" || c.Retain && unused {
+		return DataRisk{}
+	}
+	risk := DataRisk{Deletes: !c.Retain, Empty: c.Leftover == "" && s.created[resourcetype.Canonical(c.Type)] && s.startsEmpty(c)}
+	switch {
+	case c.Retain:
+		risk.Reason = "leaves the stack and stays in AWS"
+	case facts.EmptiesIfTagged != "":
+		risk.Reason = "is deleted, which empties its bucket or repository"
+	case c.Leftover != "":
+		risk.Reason = "is " + deletion(cmp.Or(c.UpdateReplacePolicy, c.DeletionPolicy))
+	default:
+		risk.Reason = "is " + deletion(c.DeletionPolicy)
+	}
+	if risk.Empty {
+		risk.Reason += ", and the app may move to a new, empty resource"
+	}
+	return risk
+}
+
+// ofReplacement also describes an update that may turn out to be a replacement.
+func (s surroundings) ofReplacement(c diff.Change) DataRisk {
+	// The plan of a rollback does not mark a retained resource as stateful.
+	if !c.Stateful && !statefulType(cmp.Or(c.OldType, c.Type)) || c.HeldBy != "" {
+		return DataRisk{}
+	}
+	certain := c.Action == diff.ActionReplace && !c.Speculative
+	retained := c.Retain || c.MayReplace && c.UpdateReplacePolicy == "Retain" && !c.DeleteFirst
+	replaced := "is replaced"
+	moves := "moves"
+	stays := "stays"
+	is := "is"
+	if !certain {
+		replaced = "may be replaced"
+		moves = "would move"
+		stays = "would stay"
+		is = "would be"
+	}
+	fate := is + " " + deletion(c.UpdateReplacePolicy)
+	if retained {
+		fate = stays + " in AWS"
+	}
+	risk := DataRisk{Deletes: !retained, Empty: s.startsEmpty(c), Reason: replaced + ", and the old resource " + fate}
+	if risk.Empty {
+		risk.Reason = replaced + ": the app " + moves + " to a new, empty resource, and the old one " + fate
+	}
+	return risk
+}
+
+func (s surroundings) ofUpdate(c diff.Change) DataRisk {
+	var effects []string
+	for _, index := range c.RebuiltIndexes {
+		effects = append(effects, "deletes and rebuilds the index "+index)
+	}
+	for _, loss := range c.Losses() {
+		effects = append(effects, loss.Summary)
+	}
+	var risk DataRisk
+	if c.MayReplace {
+		risk = s.ofReplacement(c)
+	}
+	switch {
+	case len(effects) == 0:
+	case risk.Reason == "":
+		risk.Reason = "is updated, which " + strings.Join(effects, " and ")
+	default:
+		risk.Reason += "; its update " + strings.Join(effects, " and ")
+	}
+	return risk
+}
+
+// startsEmpty reports whether a new resource lacks the content of the one whose place it takes.
+func (s surroundings) startsEmpty(c diff.Change) bool {
+	facts := resourcetype.Of(c.Type)
+	stateful := statefulType(cmp.Or(c.OldType, c.Type)) || facts.ManagesStore
+	return stateful && !s.rollback && !facts.ValueInTemplate && !resourcetype.IsStack(c.Type)
+}
+
+func statefulType(typeName string) bool {
+	return diff.Stateful(&state.Resource{ResourceType: typeName})
+}
+
+// deletion says how a stateful resource is deleted under a DeletionPolicy or an UpdateReplacePolicy.
+func deletion(policy string) string {
+	if policy == "Snapshot" {
+		return "deleted after a final snapshot"
+	}
+	return "deleted with its data"
+}

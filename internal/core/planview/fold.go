@@ -1,0 +1,140 @@
+package planview
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/internal/util/collections"
+)
+
+// fold moves each change that only follows from another one under the change at the start of its chain. Three kinds of change follow:
+//
+//   - An update or a replacement whose properties change only through references follows the first resource that it refers to.
+//   - A new resource follows the new resource whose construct contains it, as a subnet follows its VPC.
+//   - A deletion follows the new resource of the same path and type. That is how the CDK renews a version or a deployment.
+//
+// A change that puts data at risk never follows. The list must be sorted by risk, and the followers then are too.
+func fold(list []Resource) []Resource {
+	leaders := leadersOf(list)
+	roots := make([]int, len(list))
+	for i := range roots {
+		roots[i] = -1
+	}
+	var rootOf func(i int) int
+	rootOf = func(i int) int {
+		if roots[i] < 0 {
+			roots[i] = i // This ends a cycle, which a rollback of several deploys can have.
+			roots[i] = rootOf(leaders[i])
+		}
+		return roots[i]
+	}
+	for i, r := range list {
+		if root := rootOf(i); root != i {
+			list[root].Followers = append(list[root].Followers, r.asFollower())
+		}
+	}
+	var folded []Resource
+	for i, r := range list {
+		if roots[i] == i {
+			folded = append(folded, r)
+		}
+	}
+	return folded
+}
+
+// leadersOf returns for each change the index of the change that it follows, or else its own index.
+func leadersOf(list []Resource) []int {
+	byID := map[string]int{}
+	created := map[string]int{}
+	for i, r := range list {
+		if !r.leftover {
+			byID[r.LogicalID] = i
+		}
+		if r.Action == Create {
+			created[r.Name] = i
+		}
+	}
+	leaders := make([]int, len(list))
+	for i, r := range list {
+		var leader int
+		var found bool
+		switch {
+		case r.Risk != "":
+		case r.cause != "":
+			leader, found = byID[r.cause]
+		case r.Action == Create && len(r.Notes) == 0:
+			for path := r.Name; !found && strings.Contains(path, "/"); {
+				path = path[:strings.LastIndexByte(path, '/')]
+				leader, found = created[path]
+			}
+		case r.Action == Delete && !r.leftover:
+			leader, found = created[r.Name]
+			found = found && list[leader].Type == r.Type
+		}
+		leaders[i] = i
+		if found {
+			leaders[i] = leader
+		}
+	}
+	return leaders
+}
+
+// asFollower adds the note that says why the change follows.
+func (r Resource) asFollower() Resource {
+	switch {
+	case r.cause != "":
+		paths := collections.SortUnique(collections.Map(r.Properties, func(p Property) string { return p.Path }))
+		why := "if " + strings.Join(paths[:min(len(paths), namedPaths)], " or ")
+		if len(paths) > namedPaths {
+			why += " or another property"
+		}
+		r.Notes = append([]string{why + " changes"}, slices.DeleteFunc(r.Notes, func(note string) bool { return note == speculative })...)
+	case r.Action == Delete:
+		r.Notes = append([]string{"the previous one"}, r.Notes...)
+	}
+	return r
+}
+
+const (
+	// namedPaths is the number of properties that the note of a follower names.
+	namedPaths = 2
+	// namedFollowers is the number of creates, and that of updates, up to which they are listed instead of counted.
+	namedFollowers = 5
+)
+
+// Count stands for the followers of one action that are not listed.
+type Count struct {
+	Action string
+	// Text counts them by type, such as "6 more: 4 EC2::Subnet, 2 EC2::Route".
+	Text string
+}
+
+// Listed returns the followers that get a line each, and the counts of the others. Only creates and updates are ever counted. An update
+// is listed if it is destructive or changes access.
+func (r Resource) Listed() (listed []Resource, counted []Count) {
+	minor := func(f Resource) bool {
+		return f.Action == Create || (f.Action == Update && !f.Destructive && !f.changesAccess)
+	}
+	total := map[string]int{}
+	types := map[string]map[string]int{Create: {}, Update: {}}
+	for _, f := range r.Followers {
+		if minor(f) {
+			total[f.Action]++
+			types[f.Action][strings.TrimPrefix(f.Type, "AWS::")]++
+		}
+	}
+	listed = slices.DeleteFunc(slices.Clone(r.Followers), func(f Resource) bool { return minor(f) && total[f.Action] > namedFollowers })
+	for _, action := range []string{Update, Create} {
+		if total[action] <= namedFollowers {
+			continue
+		}
+		counts := types[action]
+		names := slices.SortedFunc(maps.Keys(counts), func(a, b string) int { return cmp.Or(cmp.Compare(counts[b], counts[a]), cmp.Compare(a, b)) })
+		parts := collections.Map(names, func(name string) string { return fmt.Sprint(counts[name], " ", name) })
+		counted = append(counted, Count{action, fmt.Sprintf("%d more: %s", total[action], strings.Join(parts, ", "))})
+	}
+	return listed, counted
+}

@@ -1,0 +1,182 @@
+// Package planview arranges a plan for the people who review it. The terminal, the Markdown reports and the console all show this view, and
+// differ only in its layout.
+//
+// The view names each resource once, by its construct path. Risks come first. A change that only follows from another one is folded under
+// its cause. Folding leaves out values, but never a deletion, a replacement or a change of access.
+//
+// All texts may quote the template, so the caller must escape them.
+package planview
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/internal/core/planrisk"
+	"github.com/slipway-cdk/slipway/internal/core/valuediff"
+	"github.com/slipway-cdk/slipway/internal/util/texts"
+	"github.com/slipway-cdk/slipway/pkg/diff"
+	"github.com/slipway-cdk/slipway/pkg/plan"
+)
+
+// Options say how much the view has.
+type Options struct {
+	// Unfolded gives every change a place of its own.
+	Unfolded bool
+	// FullValues cuts no value.
+	FullValues bool
+	// NewProperties adds the properties of new resources, which only repeat the template.
+	NewProperties bool
+	// NoValues keeps physical IDs and property values out of notes, risks and paths. It is for a caller that shows no values.
+	NoValues bool
+	// Hide is passed on as [valuediff.Options.Hide].
+	Hide func(path, text string) bool
+}
+
+// Stack is the view of one stack. Its fields are in the order in which they are shown.
+type Stack struct {
+	// Plan is the plan that the view shows.
+	Plan plan.StackView
+	// Destructive has the resources whose change, or one of its followers, is destructive. Those that put data at risk come first.
+	Destructive []Resource
+	Access      []Access
+	Others      []Resource
+	Outputs     []diff.OutputChange
+}
+
+// Access says who gains or loses which actions on what.
+type Access struct {
+	diff.AccessChange
+	// Resource is the name of the resource that has the policy or rule.
+	Resource string
+}
+
+// Of returns the views of the stacks. The stacks that put data at risk come first, and the order is otherwise kept.
+func Of(list []plan.StackView, o Options) []Stack {
+	var atRisk, rest []Stack
+	for _, v := range list {
+		if s := OfStack(v, o); len(s.Destructive) > 0 && s.Destructive[0].Risk != "" {
+			atRisk = append(atRisk, s)
+		} else {
+			rest = append(rest, s)
+		}
+	}
+	return append(atRisk, rest...)
+}
+
+// OfStack returns the view of one stack.
+func OfStack(v plan.StackView, o Options) Stack {
+	s := Stack{Plan: v, Outputs: Outputs(v)}
+	d := newDescriber(v, o)
+	for _, change := range planrisk.Access(v) {
+		d.changesAccess[change.LogicalID] = true
+		s.Access = append(s.Access, Access{change, d.name(change.LogicalID)})
+	}
+	var resources []Resource
+	for _, c := range v.Changes {
+		if changed(c) {
+			resources = append(resources, d.resource(c))
+		}
+	}
+	sortByRisk(resources)
+	if !o.Unfolded {
+		resources = fold(resources)
+		sortByRisk(resources)
+	}
+	for _, r := range resources {
+		if r.rank() <= rankUncertain {
+			s.Destructive = append(s.Destructive, r)
+		} else {
+			s.Others = append(s.Others, r)
+		}
+	}
+	return s
+}
+
+func changed(c diff.Change) bool { return c.Action != diff.ActionNone || c.RecordOnly }
+
+// Outputs returns the outputs of a stack that change. An output whose new value is unknown keeps its value unless a resource changes.
+func Outputs(v plan.StackView) []diff.OutputChange {
+	if slices.ContainsFunc(v.Changes, changed) {
+		return v.Outputs
+	}
+	return slices.DeleteFunc(slices.Clone(v.Outputs), func(o diff.OutputChange) bool { return o.Kind == "modify" && o.Unknown })
+}
+
+// OutputValues returns the old and the new value of an output, each on one line. A value that does not exist is empty. The width is that
+// of [valuediff.Pair].
+func OutputValues(o diff.OutputChange, width int) (before, after string) {
+	before, after = valuediff.Pair(o.Old, o.New, width)
+	if o.Withheld {
+		before = "(withheld: it may be a secret)"
+	}
+	if o.Unknown {
+		after = "(known after deploy)"
+	}
+	return before, after
+}
+
+// Verb returns "gains" or "loses".
+func (a Access) Verb() string {
+	if a.Gains {
+		return "gains"
+	}
+	return "loses"
+}
+
+// Sentence returns a text such as "${Worker/Role} gains sqs:SendMessage on ${Jobs.Arn}".
+func (a Access) Sentence() string {
+	part := func(before, text, after string) string {
+		if text == "" {
+			return ""
+		}
+		return before + text + after
+	}
+	return texts.JoinNonEmpty(" ", strings.Join(a.Who, ", "), a.Verb(), strings.Join(a.Actions, ", "),
+		part("on ", strings.Join(a.On, ", "), ""), part("if ", a.If, ""), part("(", a.Note, ")"))
+}
+
+// These are the ranks of changes, from the riskiest to the most harmless.
+const (
+	rankDeletesData = iota
+	rankRisksData
+	rankReplace
+	rankDelete
+	rankUncertain // an update that may turn out to be destructive
+	rankUpdate
+	rankCreate
+	rankRecord
+)
+
+// rank returns the rank of the resource's change, or that of its riskiest follower.
+func (r Resource) rank() int {
+	own := r.ownRank()
+	if len(r.Followers) > 0 {
+		return min(own, r.Followers[0].ownRank())
+	}
+	return own
+}
+
+func (r Resource) ownRank() int {
+	switch {
+	case r.DeletesData:
+		return rankDeletesData
+	case r.Risk != "":
+		return rankRisksData
+	case r.Action == Replace:
+		return rankReplace
+	case r.Action == Delete:
+		return rankDelete
+	case r.Destructive:
+		return rankUncertain
+	case r.Action == Update:
+		return rankUpdate
+	case r.Action == Record:
+		return rankRecord
+	}
+	return rankCreate
+}
+
+func sortByRisk(list []Resource) {
+	slices.SortStableFunc(list, func(a, b Resource) int { return cmp.Or(cmp.Compare(a.rank(), b.rank()), cmp.Compare(a.Name, b.Name)) })
+}

@@ -1,0 +1,328 @@
+package planview
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/internal/core/planrisk"
+	"github.com/slipway-cdk/slipway/internal/core/valuediff"
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
+	"github.com/slipway-cdk/slipway/pkg/diff"
+	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/schema"
+	"github.com/slipway-cdk/slipway/pkg/template"
+)
+
+// These are the words for what happens to a resource. Import and Record change only the state.
+const (
+	Create  = "create"
+	Update  = "update"
+	Replace = "replace"
+	Delete  = "delete"
+	Import  = "import"
+	Record  = "record"
+)
+
+// Resource is the change of one resource.
+type Resource struct {
+	// Name is the construct path within the stack, or the logical ID of a resource that has no path.
+	Name      string
+	LogicalID string
+	Type      string
+	Action    string
+	// Destructive is the result of [diff.Change.Destructive].
+	Destructive bool
+	// Risk is a sentence that says how the app may lose data or the use of it. It is empty for most changes.
+	Risk string
+	// DeletesData is true if the data is, or may be, deleted from AWS.
+	DeletesData bool
+	// Notes qualify the action, such as "stays in AWS: DeletionPolicy".
+	Notes      []string
+	Properties []Property
+	// Followers are the changes that are folded under this one, with the riskiest first. They have no followers of their own.
+	Followers []Resource
+
+	// cause is the logical ID of the resource that the whole change follows from, if there is one.
+	cause string
+	// leftover is true for a resource that the stack no longer uses. Another change may have the same logical ID.
+	leftover      bool
+	changesAccess bool
+}
+
+// Property is a changed property.
+type Property struct {
+	valuediff.Entry
+	// Effect is "forces replacement", "may force replacement" or empty.
+	Effect string
+	// Because is set if the value changes only through what it refers to, such as "Orders is replaced".
+	Because string
+	// InAccess is true for a part of a policy whose change the stack's Access describes.
+	InAccess bool
+}
+
+// Title returns the property's path and its effect, such as "QueueName (forces replacement)".
+func (p Property) Title() string {
+	if p.Effect == "" {
+		return p.Path
+	}
+	return p.Path + " (" + p.Effect + ")"
+}
+
+// Brief describes the change in one line. It gives the cause in place of the values if there is one.
+func (p Property) Brief() string {
+	if p.Because != "" {
+		return "may change, because " + p.Because
+	}
+	return p.Summary
+}
+
+// describer words the changes of one stack.
+type describer struct {
+	Options
+	preview bool
+	// byID has the changes by logical ID. The change of a leftover is there only if its logical ID has no other.
+	byID          map[string]diff.Change
+	risks         map[[2]string]planrisk.DataRisk
+	changesAccess map[string]bool
+	// renewed has the new versions and deployments that take the place of one with the same path.
+	renewed map[string]bool
+}
+
+func newDescriber(v plan.StackView, o Options) describer {
+	d := describer{
+		Options: o, preview: v.Preview != "",
+		byID: make(map[string]diff.Change, len(v.Changes)), risks: map[[2]string]planrisk.DataRisk{}, changesAccess: map[string]bool{},
+		renewed: map[string]bool{},
+	}
+	deleted := map[string]bool{}
+	for _, c := range v.Changes {
+		if c.Action == diff.ActionDelete && c.ConstructPath != "" {
+			deleted[c.ConstructPath] = true
+		}
+	}
+	for _, c := range v.Changes {
+		if c.Action == diff.ActionCreate && deleted[c.ConstructPath] && resourcetype.Of(c.Type).HashedLogicalID {
+			d.renewed[c.LogicalID] = true
+		}
+		if _, seen := d.byID[c.LogicalID]; !seen || c.Leftover == "" {
+			d.byID[c.LogicalID] = c
+		}
+	}
+	for _, risk := range planrisk.DataRisks(v) {
+		d.risks[[2]string{risk.LogicalID, risk.Leftover}] = risk
+	}
+	return d
+}
+
+// name names a logical ID, a reference such as "Role.Arn", or a value of another stack.
+func (d describer) name(ref string) string {
+	id, _, _ := strings.Cut(ref, ".")
+	if c, ok := d.byID[id]; ok {
+		return c.Label(id) + ref[len(id):]
+	}
+	return planrisk.ValueSource(ref)
+}
+
+// withRenewals gives a cause to each property that moves on to a new version or deployment. The CDK renews those by itself, so the
+// author has not changed the reference.
+func (d describer) withRenewals(c diff.Change) diff.Change {
+	other := func(ref string) bool {
+		id, _, _ := strings.Cut(ref, ".")
+		return !d.renewed[id]
+	}
+	renews := func(pc diff.PropertyChange) bool {
+		return pc.Cause == "" && pc.Unknown && pc.Old != nil && len(pc.NewRefs) > 0 && !slices.ContainsFunc(pc.NewRefs, other)
+	}
+	if !slices.ContainsFunc(c.Changes, renews) {
+		return c
+	}
+	c.Changes = collections.Map(c.Changes, func(pc diff.PropertyChange) diff.PropertyChange {
+		if renews(pc) {
+			pc.Cause, _, _ = strings.Cut(pc.NewRefs[0], ".")
+		}
+		return pc
+	})
+	return c
+}
+
+func (d describer) resource(c diff.Change) Resource {
+	r := Resource{
+		Name: c.Label(c.LogicalID), LogicalID: c.LogicalID, Type: c.Type, Action: string(c.Action), Destructive: c.Destructive(),
+		leftover: c.Leftover != "", changesAccess: d.changesAccess[c.LogicalID],
+	}
+	if c.Action == diff.ActionNone {
+		r.Action = Record
+		if c.Imported != "" {
+			r.Action = Import
+		}
+	}
+	if risk, ok := d.risks[[2]string{c.LogicalID, c.Leftover}]; ok {
+		r.Risk = "It " + risk.Reason + "."
+		r.DeletesData = risk.Deletes
+		if d.NoValues && (len(c.Losses()) > 0 || len(c.RebuiltIndexes) > 0) {
+			r.Risk = "Its update may delete data, or weakens its protection."
+		}
+	}
+	if c.Action != diff.ActionCreate || d.NewProperties {
+		r.Properties = d.properties(d.withRenewals(c))
+	}
+	if len(r.Properties) > 0 && !slices.ContainsFunc(r.Properties, func(p Property) bool { return p.Because == "" }) {
+		r.cause = r.Properties[0].Cause
+	}
+	r.Notes = d.notes(c)
+	return r
+}
+
+// Properties returns the changed properties of each change of a stack, by logical ID.
+func Properties(changes []diff.Change, o Options) map[string][]Property {
+	d := newDescriber(plan.StackView{Changes: changes}, o)
+	all := map[string][]Property{}
+	for _, c := range changes {
+		all[c.LogicalID] = append(all[c.LogicalID], d.properties(c)...)
+	}
+	return all
+}
+
+func (d describer) properties(c diff.Change) []Property {
+	changes := c.Changes
+	if c.OldType != "" && c.OldType != c.Type && len(changes) == 0 {
+		changes = []diff.PropertyChange{{Path: "Type", Old: c.OldType, New: c.Type, Replacement: schema.ReplaceAlways}}
+	}
+	var list []Property
+	for _, e := range d.entries(changes) {
+		p := Property{Entry: e, InAccess: d.changesAccess[c.LogicalID] && inPolicy(e)}
+		if c.Action == diff.ActionCreate && e.New != "" {
+			p.Summary = e.New
+		}
+		if c.Action == diff.ActionReplace || c.MayReplace {
+			p.Effect = effects[e.Replacement]
+		}
+		if e.Cause != "" && replacesValue(e) {
+			p.Because = d.name(e.Cause) + " " + cmp.Or(causes[d.byID[e.Cause].Action], "changes")
+		}
+		list = append(list, p)
+	}
+	return list
+}
+
+func (d describer) entries(changes []diff.PropertyChange) []valuediff.Entry {
+	if !d.NoValues {
+		return valuediff.Of(changes, valuediff.Options{Verbose: d.FullValues, Name: d.name, Hide: d.Hide})
+	}
+	// The path of an entry can quote a value, such as a key within a JSON string. The path of a change can't.
+	var entries []valuediff.Entry
+	for _, pc := range changes {
+		for _, e := range valuediff.Of([]diff.PropertyChange{pc}, valuediff.Options{}) {
+			e.Path = pc.Path
+			entries = append(entries, e)
+		}
+	}
+	return entries
+}
+
+var (
+	effects = map[schema.Replacement]string{schema.ReplaceAlways: "forces replacement", schema.ReplaceMaybe: "may force replacement"}
+	causes  = map[diff.Action]string{diff.ActionReplace: "is replaced", diff.ActionUpdate: "is updated", diff.ActionCreate: "is created"}
+)
+
+// replacesValue reports whether each new value of an entry takes the place of an old one. Otherwise the template has gained or lost a
+// reference, which is a change of its own.
+func replacesValue(e valuediff.Entry) bool {
+	if len(e.Lines) == 0 {
+		return e.Old != "" && e.New != ""
+	}
+	balance := 0
+	for _, line := range e.Lines {
+		if line.Position > 0 && line.Op == valuediff.Added {
+			balance++
+		} else if line.Position > 0 && line.Op == valuediff.Removed {
+			balance--
+		}
+	}
+	return balance == 0 && e.More == 0
+}
+
+// inPolicy reports whether an entry is within the statements of a policy document, or contains them.
+func inPolicy(e valuediff.Entry) bool {
+	return strings.Contains(e.Path, ".Statement") ||
+		slices.ContainsFunc(e.Lines, func(line valuediff.Line) bool { return strings.Contains(line.Text, `"Statement": [`) })
+}
+
+// speculative is the note of a change that the deploy may find to be unnecessary.
+const speculative = "only if its new value differs"
+
+func (d describer) notes(c diff.Change) (notes []string) {
+	add := func(text string) { notes = append(notes, text) }
+	physical := func(id string) string {
+		if d.NoValues {
+			return "resource"
+		}
+		return id
+	}
+	switch {
+	case c.Imported != "":
+		add("imports the existing " + physical(c.Imported))
+	case c.Adopted:
+		add("reused: an earlier run left it in AWS")
+	case c.TakesOver != "":
+		add("takes over from " + d.name(c.TakesOver) + ", which is not deleted")
+	case c.SharedWith != "":
+		add("shared with " + d.name(c.SharedWith) + ", no call to AWS")
+	case c.RecordOnly:
+		add("policies or dependencies only, no call to AWS")
+	}
+	if c.Leftover != "" {
+		add("no longer in use: " + physical(c.Leftover))
+	}
+	if c.MayReplace && template.IsCustomResource(c.Type) {
+		add("may replace: its handler decides")
+	} else if c.MayReplace {
+		add("may replace: the deploy decides")
+	}
+	if c.Action == diff.ActionReplace && c.OldType == "" && !namesReplacement(c) {
+		add("it can't be updated in place")
+	}
+	if c.Speculative {
+		add(speculative)
+	}
+	if kept := d.retention(c); kept != "" {
+		add(kept)
+	}
+	if c.RetainedID != "" && c.Leftover == "" && !d.NoValues {
+		add(c.RetainedID)
+	}
+	switch {
+	case len(c.DeletedBefore) > 0 && c.Action == diff.ActionReplace:
+		add("a part of " + d.name(c.DeletedBefore[0]) + ": deleted before it and created after it")
+	case len(c.DeletedBefore) > 0:
+		add("deleted before the change of " + d.name(c.DeletedBefore[0]))
+	case c.DeleteFirst:
+		add("the old one is deleted before the new one is created")
+	}
+	return notes
+}
+
+// retention says why a resource stays in AWS, or why it does not despite its policy.
+func (d describer) retention(c diff.Change) string {
+	switch {
+	case c.HeldBy != "":
+		return "stays in AWS: held by " + d.name(c.HeldBy)
+	case c.Retain && c.Action == diff.ActionReplace:
+		return "the old one stays in AWS: UpdateReplacePolicy"
+	case c.Retain && c.Leftover != "":
+		return "stays in AWS: UpdateReplacePolicy"
+	case c.Retain:
+		return "stays in AWS: DeletionPolicy"
+	case d.preview && diff.Retained(c.DeletionPolicy):
+		return "a preview retains nothing"
+	case c.Action == diff.ActionDelete && diff.Retained(c.DeletionPolicy):
+		return "its DeletionPolicy would keep it in AWS; a simulated account keeps nothing"
+	}
+	return ""
+}
+
+func namesReplacement(c diff.Change) bool {
+	return slices.ContainsFunc(c.Changes, func(pc diff.PropertyChange) bool { return pc.Replacement != schema.ReplaceNever })
+}

@@ -1,0 +1,174 @@
+package valuediff
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/internal/util/texts"
+)
+
+// These limits apply unless Options.Verbose is set. The widths are in characters.
+const (
+	valueWidth = 60
+	lineWidth  = 160
+	mostLines  = 30
+)
+
+// finish names the unknown values of an entry, shortens it, and adds its summary.
+func (o Options) finish(e Entry) Entry {
+	e.Old = o.named(e.Old)
+	e.New = o.named(e.New)
+	for i, line := range e.Lines {
+		e.Lines[i].Text = o.named(line.Text)
+	}
+	width := valueWidth
+	if o.Verbose {
+		width = 0
+	}
+	e.Old, e.New = cutPair(e.Old, e.New, width)
+	e.Summary = summary(e, width)
+	if !o.Verbose {
+		e.Lines, e.More = firstLines(e.Lines)
+		e.Lines = cutLines(e.Lines)
+	}
+	return e
+}
+
+func summary(e Entry, width int) string {
+	switch {
+	case e.Kind == List && len(e.Lines) == 1:
+		return map[Op]string{Added: "adds ", Removed: "removes "}[e.Lines[0].Op] + cut(e.Lines[0].Text, 0, width)
+	case e.Kind == List:
+		return counts(e.Lines, "item")
+	case e.Kind == Text:
+		return counts(e.Lines, "line")
+	case e.Kind == Value && len(e.Lines) > 0:
+		e.Old, e.New = cutPair(flattened(e.Lines, Removed), flattened(e.Lines, Added), width)
+	}
+	if e.Old == "" && e.New == "" {
+		return e.Note
+	}
+	values := cmp.Or(e.Old, "(not set)") + " → " + cmp.Or(e.New, "(removed)")
+	if e.Note != "" {
+		values += " (" + e.Note + ")"
+	}
+	return values
+}
+
+// counts returns a text such as "4 items added, 1 removed".
+func counts(lines []Line, noun string) string {
+	var parts []string
+	for _, op := range []Op{Added, Removed} {
+		n := count(lines, op)
+		if n == 0 {
+			continue
+		}
+		if n > 1 && noun != "" {
+			noun += "s"
+		}
+		parts = append(parts, texts.JoinNonEmpty(" ", fmt.Sprint(n), noun, map[Op]string{Added: "added", Removed: "removed"}[op]))
+		noun = ""
+	}
+	return strings.Join(parts, ", ")
+}
+
+// count returns the number of items or lines of text that are added, or that are removed.
+func count(lines []Line, op Op) (n int) {
+	for _, line := range lines {
+		if line.Op == op && line.Position > 0 {
+			n++
+		}
+	}
+	return n
+}
+
+// flattened puts the indented lines of a value on one line.
+func flattened(lines []Line, op Op) string {
+	var text strings.Builder
+	for _, line := range lines {
+		if line.Op == op {
+			text.WriteString(strings.TrimSpace(line.Text))
+		}
+	}
+	return text.String()
+}
+
+// firstLines returns at most mostLines lines, and the number of the others. Removed lines leave up to half of the room to added ones.
+func firstLines(lines []Line) (first []Line, more int) {
+	if len(lines) <= mostLines {
+		return lines, 0
+	}
+	added := len(slices.DeleteFunc(slices.Clone(lines), func(l Line) bool { return l.Op != Added }))
+	room := mostLines - min(added, mostLines/2)
+	for _, line := range lines {
+		if len(first) < mostLines && (line.Op == Added || room > 0) {
+			first = append(first, line)
+			if line.Op != Added {
+				room--
+			}
+		}
+	}
+	return first, len(lines) - len(first)
+}
+
+// cutLines cuts long lines. A changed line keeps the place where it differs from the most similar line of the other side.
+func cutLines(lines []Line) []Line {
+	out := slices.Clone(lines)
+	for i, line := range lines {
+		shared := 0
+		for _, other := range lines {
+			if opposite := (line.Op == Added && other.Op == Removed) || (line.Op == Removed && other.Op == Added); opposite {
+				shared = max(shared, commonPrefix(line.Text, other.Text))
+			}
+		}
+		out[i].Text = cut(line.Text, shared, lineWidth)
+	}
+	return out
+}
+
+// Pair returns two values on one line each. A value that is longer than width is cut, but never at the place where the two first differ. A
+// width of 0 means no limit. The text of a nil value is empty.
+func Pair(old, new any, width int) (string, string) {
+	text := func(v any) string {
+		if v == nil {
+			return ""
+		}
+		return oneLine(v)
+	}
+	return cutPair(text(old), text(new), width)
+}
+
+func cutPair(a, b string, width int) (string, string) {
+	shared := commonPrefix(a, b)
+	if strings.HasPrefix(b, unknownPrefix) {
+		return cut(a, shared, width), b
+	}
+	return cut(a, shared, width), cut(b, shared, width)
+}
+
+// cut shortens a text to width characters, which include the one at the index keep. A width of 0 means no limit.
+func cut(text string, keep, width int) string {
+	const narrowest = 8 // leaves room for two ellipses around the kept character
+	runes := []rune(text)
+	if width <= 0 || len(runes) <= width {
+		return text
+	}
+	width = max(width, narrowest)
+	if keep > width*2/3 {
+		text = "…" + string(runes[keep-width/3:])
+	}
+	return texts.Fit(text, width)
+}
+
+// commonPrefix returns the number of characters with which both texts begin.
+func commonPrefix(a, b string) int {
+	x := []rune(a)
+	y := []rune(b)
+	n := 0
+	for n < len(x) && n < len(y) && x[n] == y[n] {
+		n++
+	}
+	return n
+}

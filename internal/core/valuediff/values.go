@@ -1,0 +1,122 @@
+package valuediff
+
+import (
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
+	"github.com/slipway-cdk/slipway/pkg/diff"
+)
+
+// entries describes one change in the most specific way that fits its values.
+func (o Options) entries(c change) []Entry {
+	if entries := o.insideStrings(c); entries != nil {
+		return entries
+	}
+	e := c.entry(Value)
+	var removed, added []string
+	if c.hadOld {
+		removed = indented(c.old)
+	}
+	if draft, _ := c.new.(string); c.later != "" && !strings.Contains(draft, unknownPrefix) {
+		added = []string{c.later}
+	} else if c.hasNew {
+		added = indented(c.new)
+	}
+	// A value that is only added or removed can't look like another, so a JSON string is shown as the document that it holds.
+	if document, ok := parseDocument(c.old); ok && !c.hasNew {
+		removed = indented(document)
+	} else if document, ok := parseDocument(c.new); ok && !c.hadOld {
+		added = indented(document)
+	}
+	switch same := slices.Equal(removed, added); {
+	case same && jsonvalue.Contains(c.new, diff.Mask):
+		e.Note = "a secret changes"
+	case same:
+		e.Note = "set again"
+	case c.item:
+		var was int
+		e.Kind = List
+		e.Path, _ = splitPosition(c.label)
+		e.OldPath, was = splitPosition(c.oldPath)
+		e.Lines = append(block(Removed, was+1, removed), block(Added, c.position+1, added)...)
+		return []Entry{e}
+	}
+	if len(removed) > 1 || len(added) > 1 {
+		e.Lines = append(block(Removed, 1, removed), block(Added, 1, added)...)
+	} else {
+		e.Old = strings.Join(removed, "")
+		e.New = strings.Join(added, "")
+	}
+	return []Entry{e}
+}
+
+func (c change) entry(kind Kind) Entry {
+	return Entry{Path: c.label, OldPath: c.oldPath, Kind: kind, Cause: c.cause}
+}
+
+// block returns the lines of one value.
+func block(op Op, position int, texts []string) []Line {
+	var lines []Line
+	for _, text := range texts {
+		lines = append(lines, Line{Op: op, Text: text, Position: position})
+		position = 0
+	}
+	return lines
+}
+
+func oneLine(v any) string {
+	text, err := jsonvalue.Encode(v, "")
+	if err != nil {
+		return fmt.Sprint(v)
+	}
+	return strings.TrimSuffix(string(text), "\n")
+}
+
+// indented returns a value as lines of JSON. An object or a list that fits on one line stays there.
+func indented(v any) []string {
+	short := oneLine(v)
+	if utf8.RuneCountInString(short) <= valueWidth {
+		return []string{short}
+	}
+	var lines []string
+	add := func(label string, inner any) {
+		if len(lines) > 0 {
+			lines[len(lines)-1] += ","
+		}
+		for _, line := range indented(inner) {
+			lines = append(lines, "  "+label+line)
+			label = ""
+		}
+	}
+	switch v := v.(type) {
+	case map[string]any:
+		for _, key := range slices.Sorted(maps.Keys(v)) {
+			add(oneLine(key)+": ", v[key])
+		}
+		return slices.Concat([]string{"{"}, lines, []string{"}"})
+	case []any:
+		for _, item := range v {
+			add("", item)
+		}
+		return slices.Concat([]string{"["}, lines, []string{"]"})
+	}
+	return []string{short}
+}
+
+// parseDocument returns the object or list that a string holds as JSON.
+func parseDocument(v any) (document any, ok bool) {
+	text, _ := v.(string)
+	text = strings.TrimSpace(text)
+	if (!strings.HasPrefix(text, "{") && !strings.HasPrefix(text, "[")) || !json.Valid([]byte(text)) {
+		return nil, false
+	}
+	decoder := json.NewDecoder(strings.NewReader(text))
+	decoder.UseNumber()
+	err := decoder.Decode(&document)
+	return document, err == nil
+}

@@ -1,0 +1,176 @@
+// Package notify sends a control plane's notifications: events to its EventBridge bus, and messages for people to its SNS topic.
+//
+// A notification may arrive twice. One that asks somebody to act is stored if it can't be sent, and the janitor's sweep sends it again. A
+// failed send never delays a run by more than seconds, and never fails it.
+//
+// The files are:
+//   - notify.go: what is sent, and where.
+//   - messages.go: the texts for people.
+//   - outbox.go: the notifications that have not been sent yet.
+package notify
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"log/slog"
+	"slices"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/aws/arn"
+	"github.com/aws/aws-sdk-go-v2/service/eventbridge"
+	"github.com/aws/aws-sdk-go-v2/service/eventbridge/types"
+	"github.com/aws/aws-sdk-go-v2/service/sns"
+
+	"github.com/slipway-cdk/slipway/internal/core/tasks"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/review"
+	"github.com/slipway-cdk/slipway/internal/feature/schedule"
+	"github.com/slipway-cdk/slipway/internal/util/texts"
+	"github.com/slipway-cdk/slipway/pkg/clock"
+	"github.com/slipway-cdk/slipway/pkg/format"
+	"github.com/slipway-cdk/slipway/pkg/objectstore"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+)
+
+const (
+	// source is the source of the EventBridge events.
+	source = "slipway"
+	// sendTime is how long a run waits for EventBridge or SNS to accept a notification.
+	sendTime = 5 * time.Second
+	// putTries is the number of attempts to send an event that EventBridge rejects.
+	putTries = 3
+	// maxError is how many bytes of an error are logged.
+	maxError = 1000
+)
+
+var detailTypes = map[runlog.EventType]string{
+	runlog.RunStarted: "Run Started", runlog.ApprovalRequested: "Approval Requested", runlog.RunFinished: "Run Finished",
+}
+
+// quietCommands only read, and cause no notifications.
+var quietCommands = []runlog.Command{runlog.CommandPlan, tasks.StateList, tasks.StackView, tasks.Audit}
+
+// Notifier sends the notifications of one control plane. It is safe for concurrent use.
+type Notifier struct {
+	// Bus is the name of the event bus, and Topic is the ARN of the SNS topic. Each may be empty.
+	Bus, Topic string
+	PutEvents  func(context.Context, *eventbridge.PutEventsInput, ...func(*eventbridge.Options)) (*eventbridge.PutEventsOutput, error)
+	Publish    func(context.Context, *sns.PublishInput, ...func(*sns.Options)) (*sns.PublishOutput, error)
+	// Machine is the control plane's state machine for runs. Each event has its ARN, so that a rule can tell control planes apart.
+	Machine arn.ARN
+	// Objects is the state bucket.
+	Objects objectstore.Store
+	Runs    runlog.Store
+	Clock   clock.Clock
+	Logger  *slog.Logger
+}
+
+// notification is either an event for the bus, or a message for the topic.
+type notification struct {
+	Time       time.Time       `json:"time"`
+	DetailType string          `json:"detailType,omitempty"`
+	Detail     json.RawMessage `json:"detail,omitempty"`
+	message
+	// Waiting is the run whose approval is requested. The notification is obsolete once that run no longer waits.
+	Waiting string `json:"waiting,omitempty"`
+}
+
+// RunEvents sends the notifications for a run's start, its approval requests and its end, and ignores the other events.
+func (n *Notifier) RunEvents(ctx context.Context, events []runlog.Event) {
+	for _, e := range events {
+		if detailTypes[e.Type] == "" || slices.Contains(quietCommands, e.Command) {
+			continue
+		}
+		both := notification{Time: e.Time, DetailType: detailTypes[e.Type]}
+		switch {
+		case e.Type == runlog.ApprovalRequested:
+			both.message = n.approvalMessage(e)
+			both.Waiting = e.RunID
+		case failedUnfollowed(e):
+			both.message = n.failureMessage(e)
+		}
+		n.announce(ctx, both, e, e.Time.Add(maxAge))
+	}
+}
+
+// RolloutApproval sends the notifications for the approval step of a rollout. Only a review.Notice has a message for the topic.
+func (n *Notifier) RolloutApproval(ctx context.Context, detail any) {
+	both := notification{Time: n.Clock.Now(), DetailType: detailTypes[runlog.ApprovalRequested]}
+	until := both.Time.Add(maxAge)
+	if notice, ok := detail.(review.Notice); ok {
+		both.message = n.rolloutMessage(notice)
+		if !notice.Until.IsZero() {
+			until = notice.Until
+		}
+	}
+	n.announce(ctx, both, detail, until)
+}
+
+// PreviewExpiring sends the notifications for a preview that expires soon. It returns an error if the bus has not accepted the event, so
+// that the preview is announced again before it is destroyed. A failure of the topic does not keep a preview alive.
+func (n *Notifier) PreviewExpiring(ctx context.Context, preview schedule.Expiring) error {
+	now := n.Clock.Now()
+	if n.Bus != "" {
+		detail, err := format.Marshal(preview)
+		if err == nil {
+			err = n.send(ctx, notification{Time: now, DetailType: "Preview Expiring", Detail: detail})
+		}
+		if err != nil {
+			return err
+		}
+	}
+	if n.Topic != "" {
+		n.sendOrStore(ctx, notification{Time: now, message: n.previewMessage(preview)}, preview.Expires)
+	}
+	return nil
+}
+
+// announce sends an event, and its message if it has one. Only what has a message is worth sending later, up to the given time.
+func (n *Notifier) announce(ctx context.Context, both notification, detail any, until time.Time) {
+	if both.Text == "" {
+		until = time.Time{}
+	} else if n.Topic != "" {
+		n.sendOrStore(ctx, notification{Time: both.Time, message: both.message, Waiting: both.Waiting}, until)
+	}
+	if n.Bus == "" {
+		return
+	}
+	body, err := format.Marshal(detail)
+	if err != nil {
+		n.warn(ctx, "an event could not be encoded", err)
+		return
+	}
+	n.sendOrStore(ctx, notification{Time: both.Time, DetailType: both.DetailType, Detail: body, Waiting: both.Waiting}, until)
+}
+
+func (n *Notifier) send(ctx context.Context, what notification) error {
+	ctx, cancel := context.WithTimeout(ctx, sendTime)
+	defer cancel()
+	if what.DetailType == "" {
+		if _, err := n.Publish(ctx, &sns.PublishInput{TopicArn: &n.Topic, Subject: &what.Subject, Message: &what.Text}); err != nil {
+			return fmt.Errorf("publishing %q to the notification topic: %w", what.Subject, err)
+		}
+		return nil
+	}
+	for range putTries {
+		out, err := n.PutEvents(ctx, &eventbridge.PutEventsInput{Entries: []types.PutEventsRequestEntry{{
+			EventBusName: &n.Bus, Source: aws.String(source), DetailType: &what.DetailType, Detail: aws.String(string(what.Detail)),
+			Resources: []string{n.Machine.String()}, Time: &what.Time,
+		}}})
+		if err != nil {
+			return fmt.Errorf("sending %q to EventBridge: %w", what.DetailType, err)
+		}
+		if out.FailedEntryCount == 0 {
+			return nil
+		}
+	}
+	return errors.New("EventBridge rejected the event " + what.DetailType)
+}
+
+func (n *Notifier) warn(ctx context.Context, text string, err error) {
+	if n.Logger != nil {
+		n.Logger.WarnContext(ctx, text, "error", texts.Clip(err.Error(), maxError))
+	}
+}
