@@ -31,7 +31,7 @@ func (env *environment) handOverAll(ctx context.Context, args []string, f owners
 		if err != nil {
 			return err
 		}
-		d.stacks = stacklinks.SourcesFirst(d.stacks, func(s *assembly.Stack) runlog.StackRef { return targetOf(s, env.home) })
+		d.stacks = stacklinks.SourcesFirst(env.withoutEmpty(d.stacks), func(s *assembly.Stack) runlog.StackRef { return targetOf(s, env.home) })
 		h := appHandover{env: env, plane: plane, in: in, call: taskCall{command: command, changes: !f.task.DryRun}.on(d), manager: "CloudFormation"}
 		h.call.options.WaitForLock = int(f.task.WaitForLock.Seconds())
 		question := "Migrate these to CloudFormation?"

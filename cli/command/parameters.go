@@ -84,6 +84,9 @@ func (f parameterFlags) resolve(ctx context.Context, stacks []*assembly.Stack) (
 func assign(list []given, stacks []*assembly.Stack) (map[string]map[string]string, error) {
 	declared := make(map[string][]string, len(stacks))
 	for _, s := range stacks {
+		if template.IsEmpty(s.Template) {
+			continue
+		}
 		t, err := template.Parse(s.Template)
 		if err != nil {
 			return nil, diag.From(err).InStack(s.Name)

@@ -43,7 +43,7 @@ the earlier versions of the files, so rotate every secret that scrub finds.`,
 				if err != nil {
 					return err
 				}
-				t := taskCall{command: tasks.Scrub, asm: d.asm, stacks: d.stacks, parameters: d.parameters, options: run.Options{Tags: d.tags}}
+				t := taskCall{command: tasks.Scrub, asm: d.asm, stacks: env.withoutEmpty(d.stacks), parameters: d.parameters, options: run.Options{Tags: d.tags}}
 				found := false
 				err = changeState(ctx, env, plane, t, f.taskFlags, "Replace these secrets?", func(w io.Writer, r tasks.EditReport) bool {
 					found = views.Edits(w, r)

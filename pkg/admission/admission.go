@@ -357,7 +357,7 @@ func (a *uploadAdmission) request(ctx context.Context, asm *assembly.Assembly, s
 		return run.Request{}, err
 	}
 	var denied diag.Diagnostics
-	approvals := make([]*request.Approval, len(stacks))
+	approvals := map[runlog.StackRef]*request.Approval{}
 	for i, s := range stacks {
 		if why := whyInvalid(desk.Place(s)); why != "" {
 			return run.Request{}, rejection("the submission names an invalid stack", clip(s.Name)+": "+why, "Synthesize the app again.")
@@ -369,7 +369,7 @@ func (a *uploadAdmission) request(ctx context.Context, asm *assembly.Assembly, s
 			denied = append(denied, *no)
 		}
 		roles[s.ID] = rule.role(ask).assumedBy(ask.Who)
-		approvals[i] = toRequest(a.policy.Approvals(ask)...)
+		approvals[ask.Stack] = toRequest(a.policy.Approvals(ask)...)
 		if i < maxAuditedStacks {
 			a.audit.Stacks = append(a.audit.Stacks, runlog.AuditedStack{StackRef: ask.Stack, Role: cmp.Or(roles[s.ID], &run.Role{}).ARN})
 		}
@@ -388,8 +388,8 @@ func (a *uploadAdmission) request(ctx context.Context, asm *assembly.Assembly, s
 	req.Audit = a.audit
 	req.RoleAsked = role
 	req.Options.Group = group
-	for i := range stacks {
-		req.Stacks[i].Approval = approvals[i]
+	for i, s := range req.Stacks {
+		req.Stacks[i].Approval = approvals[s.StackRef]
 	}
 	err = a.admitGroup(ctx, &req)
 	return req, err

@@ -1,6 +1,7 @@
 package admission
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -11,6 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/run"
+	"github.com/slipway-cdk/slipway/pkg/run/submit"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/upload"
 )
@@ -62,8 +64,13 @@ func (a *uploadAdmission) inbox(ctx context.Context) (run.Request, error) {
 	if err != nil {
 		return req, err
 	}
-	for i := range stacks {
-		req.Stacks[i].Warnings = warnings[i]
+	desk := submit.Desk{Account: cmp.Or(a.account, a.admitter.Account), Region: req.Region}
+	byStack := map[runlog.StackRef]diag.Diagnostics{}
+	for i, s := range stacks {
+		byStack[desk.Place(s)] = warnings[i]
+	}
+	for i, s := range req.Stacks {
+		req.Stacks[i].Warnings = byStack[s.StackRef]
 	}
 	if body, err := fs.ReadFile(arch.reader.FS(), upload.OptionsFile); err == nil && len(req.Stacks) > 0 {
 		if twice := userfile.DuplicateKey(body); twice != nil {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
 	"github.com/slipway-cdk/slipway/internal/model/stackstate"
+	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/internal/util/userfile"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/run"
@@ -96,12 +97,13 @@ func (a *uploadAdmission) impliedPreview(ctx context.Context, sub run.Submission
 	return stackgroup.Spec{}, err
 }
 
-// admitGroup checks what a deploy of a named group of stacks does to stacks that it does not deploy. If it prunes (destroys) a stack that
-// has left the group, a rule must allow destroying that stack. If the group is a preview, the deploy postpones the expiry of all its
-// stacks, so the caller needs a rule for each of them.
+// admitGroup checks what a deploy does to stacks that it does not deploy. If it prunes (destroys) a stack that is empty or has left its
+// group, a rule must allow destroying that stack. If the group is a preview, the deploy postpones the expiry of all its stacks, so the
+// caller needs a rule for each of them.
 func (a *uploadAdmission) admitGroup(ctx context.Context, req *run.Request) error {
 	group := req.Options.Group
-	if group.Name == "" || !(run.Submission{Command: req.Command, Of: req.Of}).Deploys() {
+	prunes := slices.ContainsFunc(req.Stacks, func(s run.StackRequest) bool { return s.Part.Pruned })
+	if (group.Name == "" && !prunes) || !(run.Submission{Command: req.Command, Of: req.Of}).Deploys() {
 		return nil
 	}
 	deploy := Ask{Who: a.uploadKey.who, Command: req.Command, Of: req.Of, Options: req.Options, Role: req.RoleAsked, Own: a.admitter.Account}
@@ -110,6 +112,9 @@ func (a *uploadAdmission) admitGroup(ctx context.Context, req *run.Request) erro
 		s := &req.Stacks[i]
 		rule, no := a.policy.ruleFor(deploy.forStack(*s))
 		switch {
+		case no != nil && s.Part.Emptied:
+			no.Detail = texts.JoinNonEmpty("; ", "the stack has no resources any more, so the deploy would destroy it", no.Detail)
+			refused = append(refused, *no)
 		case no != nil:
 			refused = append(refused, *no)
 		case s.Part.Pruned:
@@ -122,6 +127,8 @@ func (a *uploadAdmission) admitGroup(ctx context.Context, req *run.Request) erro
 			}
 		}
 		if s.Part.Pruned && i < maxAuditedStacks {
+			// An empty stack is listed already, with the role of a deploy.
+			a.audit.Stacks = slices.DeleteFunc(a.audit.Stacks, func(listed runlog.AuditedStack) bool { return listed.StackRef == s.StackRef })
 			a.audit.Stacks = append(a.audit.Stacks, runlog.AuditedStack{StackRef: s.StackRef, Role: cmp.Or(s.Role, &run.Role{}).ARN})
 		}
 	}

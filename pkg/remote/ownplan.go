@@ -23,7 +23,7 @@ func (p *Plane) ownPlan(ctx context.Context, runID string) (runlog.Header, []pla
 			case err != nil:
 				return h, nil, err
 			case r != nil:
-				return h, r.Plans, nil
+				return h, append([]plan.StackView{}, r.Plans...), nil // A deploy that skips all its stacks has an empty plan.
 			case h.Status == runlog.StatusClosed && h.Epoch == 0:
 				return h, nil, nil
 			case h.Status == runlog.StatusOpen || h.Status == runlog.StatusClosed:

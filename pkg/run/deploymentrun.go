@@ -130,6 +130,7 @@ func (e deploymentRun) makePlan(ctx context.Context, h runlog.Header, req reques
 		own.Stacks = []request.Stack{s}
 		own.Assets = nil
 		own.Links = nil
+		own.Skipped = nil
 		own.After = ""
 		own.Audit = nil
 		own.Forecast = plans[i].Forecast
@@ -150,7 +151,7 @@ func (e deploymentRun) makePlan(ctx context.Context, h runlog.Header, req reques
 	case req.ShowPlan || req.Audit != nil && req.Audit.Rollout != "":
 		file.Warnings = warnings // no plan run has reported them
 	default:
-		file.Warnings = append(planner.InCloudFormation(plans), planner.UncheckedNames(plans)...)
+		file.Warnings = slices.Concat(planner.EmptyStacks(req), planner.InCloudFormation(plans), planner.UncheckedNames(plans))
 	}
 	e.readsOfNext(h, 1).startEarly(ctx)
 	if err := runstore.PutOnce(ctx, e.Objects, runstore.PlanKey(h.RunID), &file); err != nil {

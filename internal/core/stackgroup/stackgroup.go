@@ -107,8 +107,10 @@ func (l Limit) counts(g Group) bool {
 
 // Part holds the app and group information for one stack in a request.
 type Part struct {
-	// Pruned is true if the stack was removed from the app and this deploy destroys it.
+	// Pruned is true if the stack was removed from the app, or is empty, and this deploy destroys it.
 	Pruned bool `json:"pruned,omitempty"`
+	// Emptied is true if the app still has the stack, but without resources.
+	Emptied bool `json:"emptied,omitempty"`
 	// DependsOn lists the stacks that this stack depends on in the CDK app, including those that are not selected for this deploy.
 	DependsOn []string `json:"dependsOn,omitempty"`
 	// App describes the CDK app that contains the stack. It is set during planning, and is saved with the stack when the stack is deployed.

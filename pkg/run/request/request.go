@@ -42,6 +42,8 @@ type Request struct {
 	Region string `json:"region"`
 	// Stacks are the selected stacks in dependency order. A stack's own run has exactly one.
 	Stacks []Stack `json:"stacks"`
+	// Skipped are the selected stacks that a deploy leaves out, because they have no resources and are not deployed.
+	Skipped []runlog.StackRef `json:"skipped,omitempty"`
 	// App lists all stacks of a deployment's cloud assembly, sorted. It is empty without Options.Group and Options.Context.
 	App []runlog.StackRef `json:"app,omitempty"`
 	// Links are those between all stacks of the cloud assembly. The runs of single stacks have none.

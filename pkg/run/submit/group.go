@@ -1,7 +1,6 @@
 package submit
 
 import (
-	"cmp"
 	"context"
 	"slices"
 
@@ -11,7 +10,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/run"
-	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
 // describeApp adds the stacks of the whole assembly to the request of a deploy, and appends the stacks that it prunes.
@@ -41,8 +39,8 @@ func (d Desk) describeApp(ctx context.Context, req *run.Request, asm *assembly.A
 		req.Stacks = append(req.Stacks, run.StackRequest{
 			StackRef: e.StackRef, DisplayName: e.Name, DependsOn: e.DependsOn, Role: role, Part: stackgroup.Part{Pruned: true},
 		})
-		req.Audit.Stacks = append(req.Audit.Stacks, runlog.AuditedStack{StackRef: e.StackRef, Role: cmp.Or(role, &run.Role{}).ARN})
 	}
+	req.Audit.Stacks = audited(req.Stacks)
 	return err
 }
 

@@ -19,6 +19,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
 // Desk prepares the requests for one engine.
@@ -50,7 +51,8 @@ type Accounts struct {
 }
 
 // Prepare builds the request of a deployment of the given stacks, which must be in dependency order. It stores the templates and secrets,
-// but not the request, which run.Engine.Submit stores. It is idempotent.
+// but not the request, which run.Engine.Submit stores. It is idempotent. Stacks without resources come last in the request of a
+// deploy, or are left out.
 func (d Desk) Prepare(ctx context.Context, asm *assembly.Assembly, stacks []*assembly.Stack, sub run.Submission) (run.Request, error) {
 	command := sub.Command
 	if command == runlog.CommandPlan {
@@ -59,6 +61,7 @@ func (d Desk) Prepare(ctx context.Context, asm *assembly.Assembly, stacks []*ass
 	if err := sub.Options.Group.Check(command); err != nil {
 		return run.Request{}, err
 	}
+	stacks, empty := splitEmpty(stacks, sub)
 	stacks, redirects, err := d.redirected(ctx, stacks, sub)
 	if err != nil {
 		return run.Request{}, err
@@ -67,10 +70,11 @@ func (d Desk) Prepare(ctx context.Context, asm *assembly.Assembly, stacks []*ass
 	if err != nil {
 		return req, err
 	}
-	req.Audit = &runlog.Audit{Name: sub.Caller, Commit: audit.Commit(sub.Commit), Options: audit.OptionNames(sub.Options)}
-	for _, s := range req.Stacks {
-		req.Audit.Stacks = append(req.Audit.Stacks, runlog.AuditedStack{StackRef: s.StackRef, Role: cmp.Or(s.Role, &run.Role{}).ARN})
+	d.bypassEmpty(&req, stacks, empty)
+	if err := d.addEmpty(ctx, &req, empty); err != nil {
+		return req, err
 	}
+	req.Audit = &runlog.Audit{Name: sub.Caller, Commit: audit.Commit(sub.Commit), Options: audit.OptionNames(sub.Options), Stacks: audited(req.Stacks)}
 	if !sub.Deploys() {
 		return req, nil
 	}
@@ -78,8 +82,9 @@ func (d Desk) Prepare(ctx context.Context, asm *assembly.Assembly, stacks []*ass
 	app := d.appAssets(asm, stacks)
 	var templates []string
 	for i, s := range stacks {
-		if s.Template == nil && sub.Command == tasks.Refactor {
-			continue // The stack has left the app.
+		if sub.Command == tasks.Refactor && (s.Template == nil || template.IsEmpty(s.Template)) {
+			req.Stacks[i].Part.Emptied = s.Template != nil
+			continue // The stack has left the app, or all its resources have.
 		}
 		req.Stacks[i].AssetNames = d.usableAssets(s, req.Stacks[i].Parameters, app)
 		if req.Stacks[i].TemplateKey, req.Stacks[i].Defaults, err = d.Engine.KeepSealed(ctx, req.RunID, s.Template, "template of stack "+s.Name); err != nil {
@@ -96,6 +101,14 @@ func (d Desk) Prepare(ctx context.Context, asm *assembly.Assembly, stacks []*ass
 	}
 	err = d.describeApp(ctx, &req, asm, stacks)
 	return req, err
+}
+
+// audited returns the stacks of a request as its audit record lists them.
+func audited(stacks []run.StackRequest) (list []runlog.AuditedStack) {
+	for _, s := range stacks {
+		list = append(list, runlog.AuditedStack{StackRef: s.StackRef, Role: cmp.Or(s.Role, &run.Role{}).ARN})
+	}
+	return list
 }
 
 // Place returns a stack's account, region and name. An environment-agnostic stack gets d.Account and d.Region.

@@ -49,7 +49,7 @@ func twoStacks() []*assembly.Stack {
 		},
 		{
 			ID: "B", Name: "B", DisplayName: "App/B", Account: "222222222222", Region: "us-east-1", DependsOn: []string{"A"},
-			Template: []byte(`{"Resources":{}}`), Assets: []assembly.Asset{code},
+			Template: []byte(`{"Resources":{"Q":{"Type":"AWS::SQS::Queue"}}}`), Assets: []assembly.Asset{code},
 		},
 	}
 }

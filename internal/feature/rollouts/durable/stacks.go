@@ -168,6 +168,12 @@ func (t *turn) request(ctx context.Context, w builtin.Work, runID string) (run.R
 	hasOthers := slices.ContainsFunc(req.Stacks, func(s request.Stack) bool { return !places[s.StackRef] && !s.Part.Pruned })
 	for _, target := range w.Targets {
 		s := stacks[target.Place]
+		if slices.Contains(req.Skipped, target.Place) {
+			continue
+		}
+		if s != nil && s.Part.Emptied && s.Part.Pruned && !w.Returning { // A revert would need the stack.
+			return req, spec.Failf("step_invalid", "stack %s has no resources any more: leave it out of the deploy step, and remove it with a destroy step", s.Name)
+		}
 		if s == nil || hasOthers {
 			return req, spec.Failf("stack_not_found", "the assembly does not have the stack %s as the rollout describes it", target.Place.Name)
 		}
@@ -241,7 +247,7 @@ func (t *turn) claimAll(ctx context.Context, w builtin.Work, req run.Request, st
 				r.Push(versions.Version{
 					ID: w.Version, Commit: audit.Commit(w.Commit), Target: target, Options: w.StepOptions, Began: t.j.Pending.Since,
 					Rank: t.order.Rank(), Found: before.states().WithData(),
-					Before: states[i].Content, Fingerprint: states[i].fingerprint, Overwrote: changed, Assets: stacks[target.Place].AssetNames,
+					Before: states[i].Content, Fingerprint: states[i].fingerprint, Overwrote: changed, Assets: cmp.Or(stacks[target.Place], &request.Stack{}).AssetNames,
 				})
 				return err
 			}

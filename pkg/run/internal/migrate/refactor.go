@@ -78,7 +78,7 @@ func (r *refactoring) draft(ctx context.Context, claim func(context.Context, *st
 	r.drafts = map[*statecmd.Stack]*stackDraft{}
 	walk := drafter{Session: r.session, Claim: claim}
 	for _, st := range r.roots {
-		if st.TemplateKey != "" { // Otherwise the stack has left the app.
+		if st.TemplateKey != "" { // Otherwise the stack has left the app, or is empty.
 			root, err := walk.Stack(ctx, st)
 			if err != nil {
 				return err
@@ -115,7 +115,7 @@ func (r *refactoring) inOtherVariant(p location, digest string) bool {
 		names[st.Name] = true
 	}
 	return slices.ContainsFunc(r.roots, func(root *statecmd.Stack) bool {
-		if r.drafts[root] != nil || root.Name != state.OutermostStack(p.stack.Name) {
+		if r.drafts[root] != nil || root.Part.Emptied || root.Name != state.OutermostStack(p.stack.Name) {
 			return false
 		}
 		app := stackgroup.AppOf(root.Working.Sidecar)

@@ -31,6 +31,7 @@ func (planner Planner) predicting(ctx context.Context, req request.Request) ([]*
 			return nil, nil, err
 		}
 	}
+	diags = append(EmptyStacks(req), diags...)
 	if !diags.HasErrors() {
 		diags = append(diags, suggestMoves(plans)...)
 		diags = append(diags, destinations.problems(plans)...)

@@ -46,6 +46,6 @@
 //   - Between stacks: predict*.go follow changed values, and claims.go lists what a run must claim.
 //   - Values that cross stacks: secrets.go, written.go. outside.go binds them to an approval.
 //   - Reverts and the other deploys of rollouts: restore.go.
-//   - Groups, pruning, previews and stacks that have left the app: group*.go.
+//   - Groups, pruning, previews and stacks that have left the app: group*.go. Stacks without resources: empty.go.
 //   - Nested stacks: nested*.go. Slots: slots*.go.
 package planner

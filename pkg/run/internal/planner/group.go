@@ -44,6 +44,13 @@ func (p *Stack) planMembership(req request.Request, s request.Stack, command run
 		return diag.Diagnostics{{Severity: diag.Error, Summary: "stack " + s.Name + " " + summary, Detail: detail, Next: next}}
 	}
 	removes := command == runlog.CommandDestroy || command == runlog.CommandRollback
+	if removes && s.Passed == nil && s.Part.Emptied {
+		p.file.Group.Leaves = ws.Group.Name
+		if other {
+			return checkEmptiedMember(s, was, spec)
+		}
+		return nil
+	}
 	if removes && s.Passed == nil && spec.Name != "" && other {
 		return refuse("does not belong to "+stackgroup.Title(spec.Name, spec.Preview), "", "Run the command again.")
 	}

@@ -32,6 +32,9 @@ func (planner Planner) planPruned(ctx context.Context, req request.Request, comm
 	req.Command = runlog.CommandPlan
 	req.Of = runlog.CommandDestroy
 	plans, diags, err := planner.inOrder(ctx, req, runlog.CommandDestroy)
+	for _, p := range plans {
+		p.destroyedLast = true
+	}
 	for _, p := range withNested(plans) {
 		var withdrawn diff.OutputSet
 		for name := range p.exported {
@@ -70,13 +73,20 @@ func (planner Planner) checkPruned(ctx context.Context, req request.Request, pla
 	for i, s := range req.Stacks[first:] {
 		_, wasShown := shown.Bindings[runstore.StackID(s.StackRef)]
 		switch p := plans[first+i]; {
+		case planRun != "" && !wasShown && s.Part.Emptied:
+			diags = append(diags, notShown(req, s, "", "the run would destroy stack "+s.Name+", and the plan that was shown does not", "it has been deployed since")...)
 		case planRun != "" && !wasShown:
 			diags = append(diags, notShown(req, s, "", "the run would prune stack "+s.Name+", and the plan that was shown does not", "it has joined the group since")...)
 		case readers[s.StackRef] != "":
-			diags = append(diags, diag.Diagnostic{
+			d := diag.Diagnostic{
 				Severity: req.Options.Severity(), Stack: s.Name, Summary: "stack " + readers[s.StackRef] + " still reads an output of " + s.Name,
 				Next: "Remove the reference, or deploy without --prune.",
-			})
+			}
+			if s.Part.Emptied {
+				d.Next = "Remove the reference, or keep a resource in the stack."
+			}
+			diags = append(diags, d)
+		case s.Part.Emptied: // It is a stack of this app.
 		case req.Options.Context != "" && p.current != nil && !req.Options.Group.Preview && isStranger(p, plans[:first], names):
 			d := stackgroup.NothingInCommon(req.Options.Group.Name, s.Name)
 			d.Severity = req.Options.Severity()

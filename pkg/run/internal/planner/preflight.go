@@ -110,7 +110,7 @@ func (s *preflight) checkNames(p *Stack) diag.Diagnostics {
 	// Only this stack and the earlier ones can give a name up in time. Nested stacks run in any order.
 	if slices.ContainsFunc(p.newNames, newName.exists) {
 		for _, other := range s.plans {
-			if !other.View.Pruned && (s.checked[other] || familyID(other.ref()) == familyID(p.ref())) {
+			if !other.destroyedLast && (s.checked[other] || familyID(other.ref()) == familyID(p.ref())) {
 				s.noteFreed(other)
 			}
 		}

@@ -101,10 +101,15 @@ func checkProtection(ws *workingstate.State, s request.Stack, o request.Options)
 	if o.RemoveProtection || ws.Group.Preview || !ws.Protected(s.TerminationProtection) {
 		return nil
 	}
-	return diag.Diagnostics{{
+	d := diag.Diagnostic{
 		Severity: diag.Error, Summary: "stack " + s.Name + " is protected against termination",
 		Next: "Set terminationProtection to false in the app and deploy it, or pass --remove-protection.",
-	}}
+	}
+	if s.Part.Emptied {
+		d.Severity = o.Severity()
+		d.Next = "Keep a resource in the stack, or run `slipway destroy " + s.Name + " --remove-protection`."
+	}
+	return diag.Diagnostics{d}
 }
 
 // checkStackName refuses a new stack whose name is not valid in CloudFormation. It skips existing stacks, which keep their names, and

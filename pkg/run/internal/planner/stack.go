@@ -126,6 +126,8 @@ type Stack struct {
 	importers []resolver.Importer
 	// outside has the digests of the values from outside the stack. It is nil unless an approval concerns the plan.
 	outside map[string]string
+	// destroyedLast is true for a stack that a deploy destroys after it has deployed the others.
+	destroyedLast bool
 	// leftOut is set in the first plan of a deployment. It has the stacks that stay with CloudFormation.
 	leftOut []runlog.StackRef
 	// ownLeftovers are the physical IDs that leftByDeployment returns.

@@ -1,0 +1,24 @@
+package template
+
+import (
+	"encoding/json"
+
+	"github.com/slipway-cdk/slipway/pkg/diag"
+)
+
+const summaryNoResources = "the template has no Resources"
+
+// IsEmpty reports whether Parse rejects a template only because it has no resources. The CDK writes such a template for a stack without
+// constructs. A malformed template is not empty, and neither is one with a macro, which may add resources.
+func IsEmpty(data []byte) bool {
+	var outline struct{ Resources map[string]struct{} }
+	if json.Unmarshal(data, &outline) != nil || len(outline.Resources) > 0 {
+		return false
+	}
+	_, err := Parse(data)
+	if err == nil {
+		return false
+	}
+	problems := diag.From(err)
+	return len(problems) == 1 && problems[0].Summary == summaryNoResources
+}
