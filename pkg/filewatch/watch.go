@@ -61,6 +61,41 @@ func matchesAny(patterns []string, rel string) bool {
 	})
 }
 
+// mayHaveBelow reports whether a selected file can be in a directory or below it.
+func (f Files) mayHaveBelow(dir string) bool {
+	rel, _ := f.relative(dir)
+	if rel == "." {
+		return true
+	}
+	leadsThere := func(pattern string) bool { return leadsThrough(pattern, rel) }
+	return !matchesAny(f.Exclude, rel) && (matchesAny(f.Include, rel) || slices.ContainsFunc(f.Include, leadsThere))
+}
+
+// leadsThrough reports whether the start of a pattern, up to one of its slashes, matches a directory. A pattern can't be cut inside braces
+// or brackets, so those count as "**" if they contain a slash.
+func leadsThrough(pattern, dir string) bool {
+	var depth, segment int
+	for i := 0; i < len(pattern); i++ {
+		switch pattern[i] {
+		case '\\':
+			i++
+		case '{', '[':
+			depth++
+		case '}', ']':
+			depth = max(depth-1, 0)
+		case '/':
+			if depth > 0 {
+				return doublestar.MatchUnvalidated(pattern[:segment]+"**", dir)
+			}
+			if doublestar.MatchUnvalidated(pattern[:i], dir) {
+				return true
+			}
+			segment = i + 1
+		}
+	}
+	return false
+}
+
 // Watcher waits for files to change. It also reports changes that happen between two calls of Next.
 type Watcher struct {
 	files  Files
@@ -80,7 +115,8 @@ func Open(files Files) (*Watcher, error) {
 	return w, nil
 }
 
-// add watches a directory and its subdirectories, except for excluded ones. It ignores directories that have been deleted in the meantime.
+// add watches a directory and its subdirectories, except for those that can't contain a selected file. On macOS each file of a watched
+// directory costs a file descriptor. add ignores directories that have been deleted in the meantime.
 func (w *Watcher) add(dir string) error {
 	err := filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error {
 		switch {
@@ -90,8 +126,7 @@ func (w *Watcher) add(dir string) error {
 			return err
 		case !d.IsDir():
 			return nil
-		}
-		if rel, _ := w.files.relative(path); rel != "." && matchesAny(w.files.Exclude, rel) {
+		case !w.files.mayHaveBelow(path):
 			return filepath.SkipDir
 		}
 		if err := w.events.Add(path); err != nil && !errors.Is(err, fs.ErrNotExist) {

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"slices"
+	"strings"
 	"testing"
 	"time"
 )
@@ -74,5 +76,44 @@ func TestAChangeIsReportedAfterAQuietPeriod(t *testing.T) {
 func TestAMissingDirectoryCannotBeWatched(t *testing.T) {
 	if _, err := Open(Files{Root: filepath.Join(t.TempDir(), "gone"), Include: []string{"**"}}); err == nil {
 		t.Error("a directory that does not exist is watched")
+	}
+}
+
+func TestOnlyDirectoriesThatCanContainASelectedFileAreWatched(t *testing.T) {
+	root := t.TempDir()
+	for _, dir := range []string{"lib/deep", "src/a/handler", "src/a/test", "venv/lib"} {
+		if err := os.MkdirAll(filepath.Join(root, dir), 0o755); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for include, want := range map[string]string{
+		"app.py":                  ".",
+		"lib":                     ". lib lib/deep",
+		"lib/**":                  ". lib lib/deep",
+		"lib/stack.ts":            ". lib",
+		"lib/**/*.py":             ". lib lib/deep",
+		"src/*/handler/*.ts":      ". src src/a src/a/handler",
+		"{lib,src}/*.ts":          ". lib src",
+		"src/{a/handler,b}/*.ts":  ". src src/a src/a/handler",
+		"{lib/deep,other}/app.py": ". lib lib/deep src src/a src/a/handler venv venv/lib",
+		"**/*.ts":                 ". lib lib/deep src src/a src/a/handler venv venv/lib",
+	} {
+		files := Files{Root: root, Include: []string{include}, Exclude: []string{"**/test"}}
+		w, err := Open(files)
+		if err != nil {
+			t.Fatal(err)
+		}
+		var watched []string
+		for _, dir := range w.events.WatchList() {
+			rel, _ := files.relative(dir)
+			watched = append(watched, rel)
+		}
+		slices.Sort(watched)
+		if got := strings.Join(watched, " "); got != want {
+			t.Errorf("for %s the watched directories are %q, want %q", include, got, want)
+		}
+		if err := w.Close(); err != nil {
+			t.Fatal(err)
+		}
 	}
 }
