@@ -11,11 +11,12 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"time"
 
 	"modernc.org/sqlite"
 	sqlite3 "modernc.org/sqlite/lib"
+
+	"github.com/slipway-cdk/slipway/internal/util/fileurl"
 )
 
 // BusyTimeout is how long one statement waits for another process's write before it fails with SQLITE_BUSY.
@@ -68,13 +69,7 @@ func dsn(abs string) string {
 	return fileURL(abs, q)
 }
 
-func fileURL(abs string, q url.Values) string {
-	p := filepath.ToSlash(abs)
-	if !strings.HasPrefix(p, "/") {
-		p = "/" + p
-	}
-	return (&url.URL{Scheme: "file", Path: p, OmitHost: true, RawQuery: q.Encode()}).String()
-}
+func fileURL(abs string, q url.Values) string { return fileurl.Of(abs) + "?" + q.Encode() }
 
 // IsBusy reports whether err is SQLite's "another connection holds the lock": the statement had no effect and may be retried.
 func IsBusy(err error) bool { return hasCode(err, sqlite3.SQLITE_BUSY, sqlite3.SQLITE_LOCKED) }

@@ -10,6 +10,7 @@ import (
 
 	_ "modernc.org/sqlite" // the database/sql driver "sqlite"
 
+	"github.com/slipway-cdk/slipway/internal/util/fileurl"
 	"github.com/slipway-cdk/slipway/pkg/localdb"
 	"github.com/slipway-cdk/slipway/pkg/localdir"
 )
@@ -85,12 +86,16 @@ func openDatabase(ctx context.Context, dir string) (*database, error) {
 	if err := CheckDatabase(ctx, dir); err != nil {
 		return nil, err
 	}
+	file, err := filepath.Abs(filepath.Join(dir, DatabaseName))
+	if err != nil {
+		return nil, fmt.Errorf("opening the sandbox database: %w", err)
+	}
 	// The file contains deployed secrets.
-	if err := localdb.Private(filepath.Join(dir, DatabaseName)); err != nil {
+	if err := localdb.Private(file); err != nil {
 		return nil, fmt.Errorf("creating the sandbox database: %w", err)
 	}
 	const pragmas = "?_pragma=busy_timeout(20000)&_pragma=journal_mode(WAL)&_pragma=synchronous(NORMAL)&_pragma=temp_store(MEMORY)"
-	name := "file:" + filepath.Join(dir, DatabaseName) + pragmas
+	name := fileurl.Of(file) + pragmas
 	// Only the writing connection gets a large cache, because every write invalidates the readers' caches. WAL checkpoints are also made
 	// less frequent. Random keys spread the writes across many index pages, and frequent checkpoints would copy the same page many times.
 	write, err := sql.Open("sqlite", name+"&_pragma=cache_size(-12000)&_pragma=wal_autocheckpoint(8000)")

@@ -1,0 +1,17 @@
+package command
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+)
+
+func TestTheSandboxStaysInADirectoryWhoseNameHasCharactersOfAURL(t *testing.T) {
+	t.Parallel()
+	p := newProject(t)
+	parent := t.TempDir()
+	p.begin("deploy", "--yes", "--app", "app", "--local-dir", filepath.Join(parent, "C# 100%41")).end(exitDone)
+	if entries, err := os.ReadDir(parent); err != nil || len(entries) != 1 {
+		t.Errorf("the parent directory has %v, want only the sandbox's directory: %v", entries, err)
+	}
+}
