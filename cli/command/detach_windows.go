@@ -1,8 +1,12 @@
 package command
 
-import "syscall"
+import (
+	"syscall"
 
-// ownSession takes a process out of the console's group, so that Ctrl-C does not reach it.
+	"golang.org/x/sys/windows"
+)
+
+// ownSession gives a process a hidden console of its own, so that it survives Ctrl-C and the closing of the user's console.
 func ownSession() *syscall.SysProcAttr {
-	return &syscall.SysProcAttr{CreationFlags: syscall.CREATE_NEW_PROCESS_GROUP}
+	return &syscall.SysProcAttr{CreationFlags: windows.CREATE_NEW_PROCESS_GROUP | windows.CREATE_NO_WINDOW}
 }

@@ -103,7 +103,7 @@ func NewStreams(in, out, errs *os.File, getenv func(string) string) *Streams {
 		return Stream{
 			Writer:   f,
 			Terminal: terminal,
-			Color:    terminal && !dumb && !colourless,
+			Color:    terminal && !dumb && !colourless && enableEscapes(f),
 			Size: func() (int, int) {
 				w, h, err := term.GetSize(fd)
 				if err != nil {
@@ -114,7 +114,7 @@ func NewStreams(in, out, errs *os.File, getenv func(string) string) *Streams {
 		}
 	}
 	s := &Streams{Out: stream(out), Err: stream(errs), In: in, InTerminal: term.IsTerminal(int(in.Fd()))}
-	s.Live = s.Err.Terminal && !dumb && !ci
+	s.Live = s.Err.Terminal && !dumb && !ci && enableEscapes(errs)
 	if !s.Out.Terminal {
 		s.Out.Writer = &pipeWriter{to: out}
 	}

@@ -83,15 +83,22 @@ func (p *Process) Look(name string) Liveness {
 		return Alive
 	}
 	// The process is dead, so its file is no longer needed.
-	_ = os.Remove(path)
-	_ = l.Unlock()
+	_ = removeAndUnlock(l, os.Remove)
 	return Dead
 }
 
 // Close deletes this process's lock file and releases the lock. Other processes then no longer see this one as alive.
-func (p *Process) Close() error {
-	err := os.Remove(p.path(p.name))
-	return errors.Join(err, p.lock.Unlock())
+func (p *Process) Close() error { return removeAndUnlock(p.lock, os.Remove) }
+
+// removeAndUnlock deletes a lock's file before it releases the lock, so that a clean exit never looks like a death. Windows can't delete
+// an open file, so the deletion is repeated afterwards. A file that stays is not an error: it only says that its process has ended.
+func removeAndUnlock(lock *flock.Flock, remove func(string) error) error {
+	stays := remove(lock.Path()) != nil
+	err := lock.Unlock()
+	if stays {
+		_ = remove(lock.Path())
+	}
+	return err
 }
 
 // Abandon releases the lock and leaves the file, as a killed process does. Look then returns Dead instead of Unknown.

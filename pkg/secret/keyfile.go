@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"runtime"
 	"sync"
 )
 
@@ -86,7 +87,8 @@ func readKeys(path string) ([]byte, error) {
 	if err != nil {
 		return nil, fmt.Errorf("reading the key file: %w", err)
 	}
-	if info.Mode().Perm()&0o077 != 0 {
+	// Windows has no such modes, and Go reports 0666 for every writable file. The file inherits the access list of its directory there.
+	if runtime.GOOS != "windows" && info.Mode().Perm()&0o077 != 0 {
 		return nil, fmt.Errorf("the key file %s may be read by others: its mode is %v, not 0600", path, info.Mode().Perm())
 	}
 	keys, err := os.ReadFile(path)

@@ -126,7 +126,8 @@ func (s *session) appEnv() ([]string, func(), error) {
 		set["CDK_CONTEXT_JSON"] = ""
 		set["CONTEXT_OVERFLOW_LOCATION_ENV"] = file
 	}
-	env := make([]string, 0, len(s.env)+len(set))
+	// On Windows, Python writes to a pipe in a legacy code page. The user's own setting comes later in the list, and therefore wins.
+	env := []string{"PYTHONIOENCODING=utf-8"}
 	for _, e := range s.env {
 		name, _, _ := strings.Cut(e, "=")
 		if _, ours := set[name]; !ours {

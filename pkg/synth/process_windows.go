@@ -1,10 +1,18 @@
 package synth
 
 import (
+	"cmp"
 	"context"
+	"os"
 	"os/exec"
+	"syscall"
 )
 
+// shell runs a command as Node.js does for the CDK CLI. cmd.exe does not understand Go's quoting of arguments, so the command line is
+// written here. With /s, cmd.exe removes the outer quotes and leaves the command as it is.
 func shell(ctx context.Context, command string) *exec.Cmd {
-	return exec.CommandContext(ctx, "cmd", "/C", command)
+	program := cmp.Or(os.Getenv("ComSpec"), "cmd.exe")
+	cmd := exec.CommandContext(ctx, program)
+	cmd.SysProcAttr = &syscall.SysProcAttr{CmdLine: syscall.EscapeArg(program) + ` /d /s /c "` + command + `"`}
+	return cmd
 }

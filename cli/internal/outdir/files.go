@@ -2,16 +2,13 @@ package outdir
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
-	"runtime"
 	"strconv"
 	"strings"
 	"sync"
 	"sync/atomic"
-	"syscall"
 )
 
 const writerFile = "synth.lock"
@@ -77,21 +74,4 @@ func holderOf(file, process string) *holder {
 	}
 	remove(file)
 	return nil
-}
-
-func exists(pid int) bool {
-	p, err := os.FindProcess(pid)
-	if err != nil {
-		return false
-	}
-	defer p.Release() //nolint:errcheck // it only frees a handle
-	if runtime.GOOS == "windows" {
-		return true
-	}
-	// A container without an init process keeps the entry of a detached process that has ended.
-	if stat, _ := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid)); strings.Contains(string(stat), ") Z ") {
-		return false
-	}
-	err = p.Signal(syscall.Signal(0))
-	return err == nil || errors.Is(err, os.ErrPermission)
 }

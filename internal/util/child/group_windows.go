@@ -3,11 +3,16 @@ package child
 import (
 	"os/exec"
 	"strconv"
+	"syscall"
 )
 
 // Group arranges for a command and its child processes to be stopped when the command's context is done. Call it before the command
-// starts.
+// starts. The command gets its own process group, so that Ctrl-C reaches only Slipway, which decides what to stop.
 func Group(cmd *exec.Cmd) {
+	if cmd.SysProcAttr == nil {
+		cmd.SysProcAttr = &syscall.SysProcAttr{}
+	}
+	cmd.SysProcAttr.CreationFlags |= syscall.CREATE_NEW_PROCESS_GROUP
 	cmd.Cancel = func() error {
 		Kill(cmd)
 		return cmd.Process.Kill()
