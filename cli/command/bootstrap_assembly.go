@@ -3,6 +3,7 @@
 package command
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -26,7 +27,7 @@ func (env *environment) planeAssembly(ctx context.Context, f *bootstrapFlags) (*
 	if err != nil {
 		return nil, err
 	}
-	asm, err := bootstrap.FindAssembly(f.Assembly, program, workDir)
+	asm, err := bootstrap.FindAssembly(cmp.Or(f.Assembly, env.packagedAssembly), program, workDir)
 	if !errors.Is(err, bootstrap.ErrNoAssembly) {
 		return asm, err
 	}

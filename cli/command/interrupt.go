@@ -7,6 +7,7 @@ import (
 	"os/signal"
 	"sync/atomic"
 	"syscall"
+	"time"
 
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/pkg/run"
@@ -25,26 +26,41 @@ type interrupts struct {
 }
 
 // interruptible returns a context that is cancelled by the first Ctrl-C or SIGTERM. The command can then stop its work, or tell the user
-// which work continues. A second signal makes the command return at once, and a third exits the process unconditionally.
-func interruptible(ctx context.Context) (context.Context, *interrupts, func()) {
+// which work continues. A second signal makes the command return at once, and a third exits the process unconditionally. Signals that
+// follow another within the duration echo don't count.
+func interruptible(ctx context.Context, echo time.Duration) (context.Context, *interrupts, func()) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	in := &interrupts{again: make(chan struct{})}
 	signals := make(chan os.Signal, 3)
 	signal.Notify(signals, os.Interrupt, syscall.SIGTERM)
 	// A closed pipe must not end a deploy. SIGPIPE is caught instead of ignored, because child processes would inherit an ignored signal.
 	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE)
+	next := withoutEchoes(signals, echo, time.Now)
 	go func() {
-		<-signals
+		next()
 		cancel(errInterrupted)
-		<-signals
+		next()
 		if !in.awaited.Load() {
 			os.Exit(exitInterrupted)
 		}
 		close(in.again)
-		<-signals
+		next()
 		os.Exit(exitInterrupted)
 	}()
 	return ctx, in, func() { signal.Stop(signals) }
+}
+
+// withoutEchoes returns a function that waits for the next signal. It skips the signals that arrive within echo of the last one that counted.
+func withoutEchoes(signals <-chan os.Signal, echo time.Duration, now func() time.Time) (next func()) {
+	var last time.Time
+	return func() {
+		for range signals {
+			if at := now(); at.Sub(last) >= echo {
+				last = at
+				return
+			}
+		}
+	}
 }
 
 // cancelOnInterrupt cancels a run on the first Ctrl-C. On the second Ctrl-C, it stops following the run by calling the leave callback, and

@@ -1,4 +1,4 @@
 package command
 
 // leadsProcessGroup returns false, because Windows has no job control.
-func leadsProcessGroup() bool { return false }
+func leadsProcessGroup(int) bool { return false }

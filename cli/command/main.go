@@ -30,16 +30,18 @@ const (
 func Main() int {
 	isolated.Serve()
 	saveMemory()
+	started := readLaunch()
 	env := &environment{
-		streams:  views.NewStreams(os.Stdin, os.Stdout, os.Stderr, os.Getenv),
-		getenv:   os.Getenv,
-		clock:    clock.Real{},
-		open:     openPlane,
-		evidence: ownEvidence,
-		waited:   startStopwatch(clock.Real{}),
-		atPrompt: leadsProcessGroup(),
+		streams:          views.NewStreams(os.Stdin, os.Stdout, os.Stderr, os.Getenv),
+		getenv:           os.Getenv,
+		clock:            clock.Real{},
+		open:             openPlane,
+		evidence:         ownEvidence,
+		waited:           startStopwatch(clock.Real{}),
+		atPrompt:         leadsProcessGroup(started.pid),
+		packagedAssembly: started.assembly,
 	}
-	ctx, interrupts, stop := interruptible(context.Background())
+	ctx, interrupts, stop := interruptible(context.Background(), started.echo)
 	env.interrupts = interrupts
 	defer stop()
 	defer env.streams.KeepAlive(env.clock)()
@@ -83,7 +85,9 @@ type environment struct {
 	// ownOutput detects files that the CDK app itself writes, so that they don't trigger another deploy. It is set only while the watch
 	// command runs an app.
 	ownOutput *ownOutput
-	// atPrompt is true if the process leads its own process group, which indicates an interactive shell instead of a script.
+	// packagedAssembly is the directory of the control plane's assembly, if that was installed with npm.
+	packagedAssembly string
+	// atPrompt is true if the command leads its own process group, which indicates an interactive shell instead of a script.
 	atPrompt bool
 	// advised is true once the user was told how to speed up the app.
 	advised bool

@@ -57,7 +57,7 @@ func scriptCommand(args []string, in, out, errs *os.File) int {
 			return f, err
 		},
 	}
-	ctx, interrupts, stop := interruptible(context.Background())
+	ctx, interrupts, stop := interruptible(context.Background(), 0)
 	env.interrupts = interrupts
 	var stdout bytes.Buffer
 	env.streams.Out.Writer = io.MultiWriter(env.streams.Out.Writer, &stdout)
