@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -89,11 +90,14 @@ func (b *Builder) image(ctx context.Context, a assembly.Asset) (*Image, error) {
 	archive.Close()
 	defer os.Remove(archive.Name())
 	tag := localTag(a.ID)
+	var settings assembly.ImageBuild
 	switch {
 	case len(a.Executable) > 0:
 		tag, err = b.runAssetCommand(ctx, a)
 	default:
-		err = b.build(ctx, a, tag, archive.Name())
+		if settings, err = assembly.ReadImageBuild(a); err == nil {
+			err = b.build(ctx, a, settings, tag, archive.Name())
+		}
 	}
 	if err != nil {
 		return nil, err
@@ -103,15 +107,24 @@ func (b *Builder) image(ctx context.Context, a assembly.Asset) (*Image, error) {
 			return nil, fmt.Errorf("taking it from the builder: %w", err)
 		}
 	}
-	return FromArchive(ctx, archive.Name(), b.TempDir)
+	i, err := FromArchive(ctx, archive.Name(), b.TempDir)
+	if err != nil {
+		return nil, err
+	}
+	// Some builders, such as podman, build every platform and keep only one of them under the tag.
+	wanted := slices.Compact(slices.Sorted(strings.SplitSeq(settings.Platform, ",")))
+	if have := max(len(i.platforms), 1); have < len(wanted) {
+		i.Close()
+		return nil, fmt.Errorf("%w: %s has saved %d of %s", errPlatforms, b.command(), have, clip(settings.Platform))
+	}
+	return i, nil
 }
 
+// errPlatforms is wrapped by the error for a built image that has fewer platforms than its asset names.
+var errPlatforms = errors.New("it lacks a platform")
+
 // build builds an asset's directory, unless the builder already has the image.
-func (b *Builder) build(ctx context.Context, a assembly.Asset, tag, archive string) error {
-	settings, err := assembly.ReadImageBuild(a)
-	if err != nil {
-		return err
-	}
+func (b *Builder) build(ctx context.Context, a assembly.Asset, settings assembly.ImageBuild, tag, archive string) error {
 	if err := checkDirectory(a.Path, settings.File); err != nil {
 		return err
 	}
@@ -130,7 +143,7 @@ func (b *Builder) build(ctx context.Context, a assembly.Asset, tag, archive stri
 			return err
 		}
 	}
-	err = b.builder(ctx, b.idleTimeout(), process{
+	err := b.builder(ctx, b.idleTimeout(), process{
 		line: buildArguments(tag, settings, more...), dir: a.Path, hide: settings.Args,
 		// BuildKit's attestations turn an image into an image index, which Lambda rejects.
 		env: []string{"BUILDX_NO_DEFAULT_ATTESTATIONS=1"},
@@ -275,6 +288,8 @@ func explained(a assembly.Asset, err error) error {
 		d.Next = "Start Docker, or name another builder in CDK_DOCKER: podman, finch, nerdctl or buildx."
 	case errors.Is(err, child.ErrSilent):
 		d.Next = "Check that the builder responds and what the build is waiting for, then deploy again."
+	case errors.Is(err, errPlatforms):
+		d.Next = "Use Docker with the containerd image store, which keeps several platforms under one tag, or give the asset one platform."
 	case len(a.Executable) > 0:
 		d.Next = "Run its command by hand, or synthesize the app again."
 	default:

@@ -46,7 +46,7 @@ func (f Folder) Push(ctx context.Context, at Place, i *Image) error {
 			return fmt.Errorf("storing layer %s: %w", l.Digest, err)
 		}
 	}
-	for _, document := range [][]byte{i.Config, i.Manifest} {
+	for _, document := range i.Documents() {
 		if err := files.Put(ctx, registry, blobKey(at, digestOf(document).Hex), bytes.NewReader(document), int64(len(document))); err != nil {
 			return err
 		}

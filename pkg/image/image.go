@@ -35,10 +35,14 @@ type Open func(ctx context.Context, l Layer) (io.ReadCloser, error)
 
 // Image is a container image whose layers are read on demand. Close it when it is no longer needed.
 type Image struct {
-	// Manifest and Config hold the image's manifest and configuration byte for byte, because their digests identify the image.
+	// Manifest and Config hold the image's manifest and configuration byte for byte, because their digests identify the image. For an
+	// image with several platforms, Manifest is the index of their manifests, and Config is nil.
 	Manifest, Config []byte
 	// Layers are the distinct layers, in the order of the manifest.
 	Layers []Layer
+
+	// platforms has the image for each platform if Manifest is an index.
+	platforms []*Image
 
 	parsed v1.Manifest
 	open   Open
@@ -69,6 +73,33 @@ func New(manifest, config []byte, open Open) (*Image, error) {
 		}
 	}
 	return i, nil
+}
+
+// newIndex creates an image for several platforms from its index and the images that the index lists.
+func newIndex(index []byte, mediaType types.MediaType, platforms []*Image, open Open) *Image {
+	i := &Image{Manifest: index, platforms: platforms, parsed: v1.Manifest{MediaType: mediaType}, open: open}
+	seen := map[string]bool{}
+	for _, p := range platforms {
+		for _, l := range p.Layers {
+			if !seen[l.Digest] {
+				seen[l.Digest] = true
+				i.Layers = append(i.Layers, l)
+			}
+		}
+	}
+	return i
+}
+
+// Documents returns the image's configurations and manifests. Each comes after those that it refers to, so Manifest is the last.
+func (i *Image) Documents() [][]byte {
+	if len(i.platforms) == 0 {
+		return [][]byte{i.Config, i.Manifest}
+	}
+	var documents [][]byte
+	for _, p := range i.platforms {
+		documents = append(documents, p.Documents()...)
+	}
+	return append(documents, i.Manifest)
 }
 
 // Close removes the image's temporary files.

@@ -47,8 +47,9 @@ func Layout(images map[string]*Image) (map[string][]byte, error) {
 		index.Manifests = append(index.Manifests, v1.Descriptor{
 			MediaType: mediaType, Size: int64(len(i.Manifest)), Digest: digest, Annotations: map[string]string{refName: id},
 		})
-		files[LayoutBlob(digest.String())] = i.Manifest
-		files[LayoutBlob(digestOf(i.Config).String())] = i.Config
+		for _, document := range i.Documents() {
+			files[LayoutBlob(Digest(document))] = document
+		}
 	}
 	body, err := json.Marshal(index)
 	if err != nil {
@@ -123,7 +124,11 @@ func FromLayout(assembly fs.FS, id string, open Open) (*Image, error) {
 	}, open)
 }
 
-// FromDigest loads the image whose manifest has the given digest. It uses the callback "read" to fetch the manifest and the configuration.
+// maxPlatforms is the number of platforms that an image may have. It bounds the documents that an uploaded index can make us read.
+const maxPlatforms = 64
+
+// FromDigest loads the image whose manifest or index has the given digest. It uses the callback "read" to fetch the manifests and
+// configurations.
 func FromDigest(digest string, read func(digest string) ([]byte, error), open Open) (*Image, error) {
 	document := func(digest string) ([]byte, error) {
 		body, err := read(digest)
@@ -132,13 +137,38 @@ func FromDigest(digest string, read func(digest string) ([]byte, error), open Op
 		}
 		return body, err
 	}
-	manifest, err := document(digest)
+	body, err := document(digest)
 	if err != nil {
 		return nil, err
 	}
+	index, err := v1.ParseIndexManifest(bytes.NewReader(body))
+	if err != nil || !index.MediaType.IsIndex() {
+		return fromManifest(body, document, open)
+	}
+	if n := len(index.Manifests); n == 0 || n > maxPlatforms {
+		return nil, fmt.Errorf("its index %s has %d platforms, and must have 1 to %d", digest, n, maxPlatforms)
+	}
+	platforms := make([]*Image, len(index.Manifests))
+	for n, d := range index.Manifests {
+		manifest, err := document(d.Digest.String())
+		if err != nil {
+			return nil, err
+		}
+		if platforms[n], err = fromManifest(manifest, document, open); err != nil {
+			return nil, err
+		}
+	}
+	return newIndex(body, index.MediaType, platforms, open), nil
+}
+
+// fromManifest loads the image for one platform.
+func fromManifest(manifest []byte, document func(digest string) ([]byte, error), open Open) (*Image, error) {
 	var parsed v1.Manifest
 	if err := json.Unmarshal(manifest, &parsed); err != nil {
-		return nil, fmt.Errorf("its manifest %s can't be read: %w", digest, err)
+		return nil, fmt.Errorf("its manifest %s can't be read: %w", Digest(manifest), err)
+	}
+	if parsed.MediaType.IsIndex() {
+		return nil, fmt.Errorf("its index lists another index, %s", Digest(manifest))
 	}
 	config, err := document(parsed.Config.Digest.String())
 	if err != nil {

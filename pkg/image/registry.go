@@ -90,10 +90,6 @@ func (r Remote) Push(ctx context.Context, at Place, i *Image) error {
 	if err != nil {
 		return err
 	}
-	from, err := i.v1Image(ctx)
-	if err != nil {
-		return err
-	}
 	if r.Slots != nil {
 		select {
 		case r.Slots <- struct{}{}:
@@ -102,7 +98,7 @@ func (r Remote) Push(ctx context.Context, at Place, i *Image) error {
 			return ctx.Err()
 		}
 	}
-	if err = remote.Write(tag, from, options...); err == nil {
+	if err = write(ctx, tag, i, options); err == nil {
 		return nil
 	}
 	if ctx.Err() == nil {
@@ -113,6 +109,23 @@ func (r Remote) Push(ctx context.Context, at Place, i *Image) error {
 		}
 	}
 	return registryError(ctx, at, err)
+}
+
+// write pushes an image. The images for several platforms are pushed by their digests, and then their index gets the tag.
+func write(ctx context.Context, ref name.Reference, i *Image, options []remote.Option) error {
+	if len(i.platforms) == 0 {
+		from, err := i.v1Image(ctx)
+		if err != nil {
+			return err
+		}
+		return remote.Write(ref, from, options...)
+	}
+	for _, p := range i.platforms {
+		if err := write(ctx, ref.Context().Digest(Digest(p.Manifest)), p, options); err != nil {
+			return err
+		}
+	}
+	return remote.Put(ref, core{image: i}, options...)
 }
 
 // registryError converts an error from a registry to an error for the user.

@@ -109,7 +109,7 @@ func (b *imageUpload) image(ctx context.Context, a assembly.Asset) (string, erro
 		return "", fmt.Errorf("uploading image %s: %w", a.ID, err)
 	}
 	n := uploadedImage{Version: uploadedImageVersion, Manifest: image.Digest(i.Manifest)}
-	for _, document := range [][]byte{i.Config, i.Manifest} {
+	for _, document := range i.Documents() {
 		if _, err := b.plane.Uploads.File(ctx, b.key(image.Digest(document)), bytes.NewReader(document), int64(len(document)), image.Digest(document), nil); err != nil {
 			return "", err
 		}
@@ -142,7 +142,10 @@ func (b *imageUpload) uploadedDigest(ctx context.Context, id string) (string, er
 		// it.
 		return "", failed
 	}
-	parts := []string{n.Manifest, image.Digest(i.Config)}
+	var parts []string
+	for _, document := range i.Documents() {
+		parts = append(parts, image.Digest(document))
+	}
 	for _, l := range i.Layers {
 		parts = append(parts, l.Digest)
 	}

@@ -1,7 +1,9 @@
 package remote_test
 
 import (
+	"archive/tar"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"log"
@@ -21,6 +23,8 @@ import (
 	"github.com/google/go-containerregistry/pkg/name"
 	"github.com/google/go-containerregistry/pkg/registry"
 	v1 "github.com/google/go-containerregistry/pkg/v1"
+	"github.com/google/go-containerregistry/pkg/v1/empty"
+	"github.com/google/go-containerregistry/pkg/v1/layout"
 	"github.com/google/go-containerregistry/pkg/v1/random"
 	"github.com/google/go-containerregistry/pkg/v1/remote"
 	"github.com/google/go-containerregistry/pkg/v1/tarball"
@@ -219,6 +223,55 @@ func TestAnImageThatIsInterruptedAtEveryLayerArrivesOnce(t *testing.T) {
 	}
 	r.has(t, "images-"+w.account(), "server", want)
 	w.sentNothing(before)
+}
+
+func TestAnImageForTwoPlatformsArrivesWithBoth(t *testing.T) {
+	dir := t.TempDir()
+	path, err := layout.Write(dir, empty.Index)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for seed, architecture := range []string{"amd64", "arm64"} {
+		i, _ := archived(t, int64(seed))
+		if err := path.AppendImage(i, layout.WithPlatform(v1.Platform{OS: "linux", Architecture: architecture})); err != nil {
+			t.Fatal(err)
+		}
+	}
+	var archive strings.Builder
+	files := tar.NewWriter(&archive)
+	if err := errors.Join(files.AddFS(os.DirFS(dir)), files.Close()); err != nil {
+		t.Fatal(err)
+	}
+	w, r := newImageWorld(t)
+	asm := w.synthesized(imageApp(archive.String()))
+	me := w.as(ann)
+	me.Images = &image.Builder{Command: "no-such-builder", TempDir: t.TempDir()}
+	for range 2 {
+		id, err := me.Submit(w.ctx, asm, asm.Stacks, run.Submission{Command: runlog.CommandDeploy})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if h := w.header(id); h.Result != runlog.ResultSucceeded {
+			t.Fatalf("got %s, want SUCCEEDED: %v", h.Result, h.Failure)
+		}
+		me.Images = nil // the second deploy must find the uploaded image
+	}
+	ref, err := name.NewTag(r.host + "/images-" + w.account() + ":server")
+	if err != nil {
+		t.Fatal(err)
+	}
+	index, err := remote.Index(ref)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if listed, err := index.IndexManifest(); err != nil || len(listed.Manifests) != 2 {
+		t.Errorf("the registry has %+v, %v; want two platforms", listed, err)
+	}
+	for digest, n := range r.layers {
+		if n != 1 || len(r.layers) != 8 {
+			t.Errorf("%s has arrived %d times among %d; want six layers and two configurations once each", digest, n, len(r.layers))
+		}
+	}
 }
 
 // sentNothing checks that no assembly or image has been uploaded since the bucket call with the given index. Only the deploy request and
