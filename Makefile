@@ -146,6 +146,10 @@ test-race: ## run the tests of the concurrent packages under the race detector; 
 test-console: build .cache/standin $(CONSOLE)/node_modules ## drive the console in Chromium, from PATH or CHROMIUM=FILE
 	node --test --test-concurrency=1 $(CONSOLE)/test/*.test.js
 
+.PHONY: test-images
+test-images: ## build images with podman, publish them and their archives to a registry, and pull them; needs podman, docker-registry, bzip2, xz and zstd
+	SLIPWAY_TEST_PODMAN=1 $(GO_TEST) -count=1 -v -run '^TestPodman' ./pkg/image
+
 test-diff-oracle: ## compare verdicts on replacement and broadening with cloudformation-diff and the registry schemas; DATA=DIR
 	sh internal/tools/difforacle/run.sh $(if $(DATA),'$(DATA)/corpus')
 

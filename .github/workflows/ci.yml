@@ -87,6 +87,16 @@ jobs:
             **/testdata/fuzz
             **/testdata/rapid
 
+  images:
+    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
+    runs-on: ubuntu-latest
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v5
+      - uses: ./.github/actions/setup
+      - run: sudo apt-get update && sudo apt-get install -y podman docker-registry bzip2 xz-utils zstd
+      - run: make test-images
+
   packages:
     if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch' || github.ref_type == 'tag'
     needs: ci
