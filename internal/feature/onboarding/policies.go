@@ -30,6 +30,8 @@ type Trust struct {
 	// Principals are the ARNs of the IAM roles and users that may assume the execution role themselves, to deploy without a control plane
 	// (--direct).
 	Principals []string
+	// PrincipalsSourceIdentity is true if Principals may call sts:SetSourceIdentity. STS demands that of a session that has a source identity.
+	PrincipalsSourceIdentity bool
 }
 
 // These are the Sids of the trust policy's statements. When `slipway onboard` runs again, it finds the statements by their Sids to read the
@@ -128,7 +130,11 @@ func (t Trust) documentWith(partition string, tagging []string) iampolicy.Docume
 		}
 	}
 	if len(t.Principals) > 0 {
-		statements = append(statements, ourTags(allow(sidPrincipals, t.Principals, "sts:AssumeRole", "sts:TagSession")))
+		actions := []string{"sts:AssumeRole", "sts:TagSession"}
+		if t.PrincipalsSourceIdentity {
+			actions = append(actions, "sts:SetSourceIdentity")
+		}
+		statements = append(statements, ourTags(allow(sidPrincipals, t.Principals, actions...)))
 	}
 	return iampolicy.New(statements...)
 }
@@ -140,6 +146,7 @@ func trustOf(d iampolicy.Document) Trust {
 		switch s.Sid {
 		case sidPrincipals:
 			t.Principals = principalsOf(s)
+			t.PrincipalsSourceIdentity = slices.Contains(s.Action, "sts:SetSourceIdentity")
 		case sidIdentity:
 			t.SourceIdentity = true
 		case sidPlane:

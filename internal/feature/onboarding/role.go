@@ -137,15 +137,17 @@ func (c roleClient) wanted(ctx context.Context, r Request, have *existingRole) (
 		want.PlaneRoles = r.trustedRoles(want.PlaneRoles)
 	}
 	want.Tags = collections.Merge(want.Tags, r.Tags)
+	// Allow sts:SetSourceIdentity if the role is new, or if nobody has edited its trust policy since onboarding wrote it. An edited
+	// trust policy is never replaced, so the permission can't be added to it.
+	unedited := have == nil || samePolicy(have.trustPolicy, have.document(c.partition))
 	if want.PlaneAccount != "" {
 		want.ExternalID = cmp.Or(r.ExternalID, want.ExternalID, rand.Text())
-		// Allow sts:SetSourceIdentity if the role is new, or if nobody has edited its trust policy since onboarding wrote it. An edited
-		// trust policy is never replaced, so the permission can't be added to it.
-		want.SourceIdentity = want.SourceIdentity || have == nil || samePolicy(have.trustPolicy, have.document(c.partition))
+		want.SourceIdentity = want.SourceIdentity || unedited
 	}
 	if len(r.Principals) > 0 {
 		want.Principals = c.principalARNs(r.Principals)
 	}
+	want.PrincipalsSourceIdentity = len(want.Principals) > 0 && (want.PrincipalsSourceIdentity || unedited)
 	if len(r.Policies) > 0 {
 		want.Policies = sorted(r.Policies)
 	}
@@ -156,7 +158,7 @@ func (c roleClient) wanted(ctx context.Context, r Request, have *existingRole) (
 	case want.PlaneAccount == "" && (r.ExternalID != "" || len(r.PlaneRoles) > 0):
 		return nil, problem("the role trusts no control plane", "--external-id and --control-plane-roles apply to a control plane only", "Add --trust ACCOUNT.")
 	case have != nil && c.sameTrust(want.Trust, have.Trust):
-	case have != nil && !samePolicy(have.trustPolicy, have.document(c.partition)):
+	case !unedited:
 		return nil, problem("the trust policy of role "+have.ARN+" was changed outside Slipway", "replacing it would discard that change",
 			"Edit the trust policy in IAM, or remove the role with --destroy and onboard the account again.")
 	case want.PlaneAccount == "" && len(want.Principals) == 0:
@@ -214,6 +216,9 @@ func differences(have, want *Role) []string {
 	}
 	if want.SourceIdentity && !have.SourceIdentity {
 		lines = append(lines, "lets the control plane set the source identity of its sessions")
+	}
+	if want.PrincipalsSourceIdentity && !have.PrincipalsSourceIdentity && len(have.Principals) > 0 {
+		lines = append(lines, "accepts the source identity of the principals that it trusts")
 	}
 	list := func(have, want []string, added, removed string) {
 		for _, one := range without(want, have) {

@@ -55,6 +55,29 @@ func TestTheRuleHasTheSourceIdentityIfTheTrustPolicyAllowsIt(t *testing.T) {
 	}
 }
 
+func TestATrustedPrincipalMayHaveASourceIdentity(t *testing.T) {
+	const ci = "arn:aws:iam::" + planeAccount + ":role/ci"
+	created := wantedRole(t, Request{Account: prodAccount, Principals: []string{ci}}, nil)
+	released := Trust{Principals: []string{ci}}
+	edited := released.document("aws")
+	edited.Statement[0] = edited.Statement[0].If("StringLike", "aws:RequestTag/slipway:stack", "web-*")
+	for name, c := range map[string]struct {
+		policy           iampolicy.Document
+		allowed, changed bool
+	}{
+		"a new role":             {created.document("aws"), true, false},
+		"a role of 0.4.0":        {released.document("aws"), true, true},
+		"an edited trust policy": {edited, false, false},
+	} {
+		have := existing(t, *created, c.policy)
+		want := wantedRole(t, Request{Account: prodAccount}, have)
+		trust, err := stored(t, want.document("aws")).Trusts("sts:SetSourceIdentity", ci, "arn:aws:iam::"+planeAccount+":root", nil)
+		if changes := differences(&have.Role, want); err != nil || (trust != iampolicy.TrustNone) != c.allowed || (len(changes) > 0) != c.changed {
+			t.Errorf("%s: the trust is %v, and the changes are %q: %v", name, trust, changes, err)
+		}
+	}
+}
+
 func TestARoleInTheControlPlanesAccountKeepsItsGuard(t *testing.T) {
 	local := &bootstrap.Installation{Plane: "slipway", Account: planeAccount, Region: "eu-west-1", StateBucket: "state"}
 	created := wantedRole(t, Request{Account: planeAccount, PlaneAccount: planeAccount, Local: local}, nil)
