@@ -29,6 +29,8 @@ func lossOf(s resourcetype.Safeguard, was, is []string) string {
 	switch {
 	case s.Part != "":
 		return deletedPart(s.Part, was, is)
+	case s.Expires != "":
+		return newExpiry(s.Expires, was, is)
 	case s.On != nil:
 		return lostProtection(name, s.On, was, is)
 	}
@@ -59,6 +61,14 @@ func lostProtection(name string, on, was, is []string) string {
 		default:
 			return "turns off " + name
 		}
+	}
+	return ""
+}
+
+// newExpiry does not interpret the rules, so it reports every change except their removal.
+func newExpiry(what string, was, is []string) string {
+	if slices.ContainsFunc(is, func(rules string) bool { return rules != "" && !slices.Contains(was, rules) }) {
+		return "changes when " + what + " expire"
 	}
 	return ""
 }

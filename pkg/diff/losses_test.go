@@ -9,6 +9,13 @@ func TestAnUpdateThatLosesDataOrASafeguardIsDestructive(t *testing.T) {
 	index := func(names ...string) string {
 		return `"GlobalSecondaryIndexes":[{"IndexName":"` + strings.Join(names, `"},{"IndexName":"`) + `"}]`
 	}
+	rules := func(list string) string { return `"LifecycleConfiguration":{"Rules":[` + list + `]}` }
+	expires := func(id, days string) string {
+		return `{"Id":"` + id + `","Status":"Enabled","ExpirationInDays":` + days + `}`
+	}
+	const lowered = "lowers LifecycleConfiguration.Rules.ExpirationInDays from "
+	const images = `"LifecyclePolicy":{"LifecyclePolicyText":"{\"rules\":[{\"rulePriority\":1,\"action\":{\"type\":\"expire\"},` +
+		`\"selection\":{\"tagStatus\":\"any\",\"countType\":\"imageCountMoreThan\",\"countNumber\":5}}]}"}`
 	const recovered = `{"Region":"eu-west-1","PointInTimeRecoverySpecification":{"PointInTimeRecoveryEnabled":true}}`
 	for _, c := range []struct{ name, typeName, from, to, want string }{
 		{"a lower retention", "Logs::LogGroup", `"RetentionInDays":30`, `"RetentionInDays":7`, "lowers RetentionInDays from 30 to 7"},
@@ -20,6 +27,13 @@ func TestAnUpdateThatLosesDataOrASafeguardIsDestructive(t *testing.T) {
 		{"a retention from a dynamic reference", "Kinesis::Stream", `"RetentionPeriodHours":48`, `"RetentionPeriodHours":"{{resolve:ssm:a}}"`, "may lower RetentionPeriodHours"},
 		{"versioning that is removed", "S3::Bucket", `"VersioningConfiguration":{"Status":"Enabled"}`, ``, "turns off VersioningConfiguration.Status"},
 		{"versioning that is added", "S3::Bucket", ``, `"VersioningConfiguration":{"Status":"Enabled"}`, ""},
+		{"a first expiration", "S3::Bucket", ``, rules(expires("a", "30")), lowered + "unlimited to 30"},
+		{"an earlier expiration", "S3::Bucket", rules(expires("a", "30")), rules(expires("a", "7")), lowered + "30 to 7"},
+		{"one more expiration", "S3::Bucket", rules(expires("b", "7")), rules(expires("a", "30") + "," + expires("b", "7")), lowered + "unlimited to 30"},
+		{"one expiration less", "S3::Bucket", rules(expires("a", "30") + "," + expires("b", "7")), rules(expires("b", "7")), ""},
+		{"a later expiration", "S3::Bucket", rules(expires("a", "7")), rules(expires("a", "30")), ""},
+		{"fewer images", "ECR::Repository", images, strings.Replace(images, "5", "3", 1), "changes when images expire"},
+		{"no more rules for images", "ECR::Repository", images, ``, ""},
 		{"a key that is disabled", "KMS::Key", ``, `"Enabled":false`, "turns off Enabled"},
 		{"an index that is removed", "DynamoDB::Table", index("a", "b"), index("b"), "deletes the global secondary index a"},
 		{"an index that is renamed", "DynamoDB::Table", index("a"), index("b"), "deletes the global secondary index a"},

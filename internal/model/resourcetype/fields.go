@@ -32,9 +32,10 @@ type Write struct {
 	Properties        map[string]any
 }
 
-// Safeguard is a setting whose change can lose data or turn off a protection. There are three kinds:
+// Safeguard is a setting whose change can lose data or turn off a protection. There are four kinds:
 //   - If On is set, the setting enables a protection.
 //   - If Part is set, the setting lists parts of the resource that store data.
+//   - If Expires is set, the setting is a document with rules that delete data.
 //   - Otherwise, the setting is a retention period.
 type Safeguard struct {
 	// Path is the setting's dot-separated property path. "*" stands for every item of a list.
@@ -45,6 +46,8 @@ type Safeguard struct {
 	On []string
 	// Part is set if the setting lists parts of the resource that store data. It says in words what kind of part they are.
 	Part string
+	// Expires says in words what the setting's rules delete.
+	Expires string
 }
 
 // Unlimited is the value of a retention period that never ends.
@@ -55,6 +58,8 @@ func retention(path, unset string) Safeguard { return Safeguard{Path: path, Unse
 func protection(path, unset string, on ...string) Safeguard {
 	return Safeguard{Path: path, Unset: unset, On: on}
 }
+
+func expiry(path, what string) Safeguard { return Safeguard{Path: path, Expires: what} }
 
 func part(path, what string) Safeguard { return Safeguard{Path: path, Part: what} }
 

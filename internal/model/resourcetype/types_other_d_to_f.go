@@ -53,6 +53,7 @@ var otherTypesDToF = []Facts{
 		ComparedWith: []Source{
 			recorded("4df2823b", "ecr/lifecycle_policy_round_trip").about("the error for a missing lifecycle policy"),
 		},
+		Safeguards:       []Safeguard{expiry("LifecyclePolicy.LifecyclePolicyText", "images")},
 		InitiallyUnset:   []string{"LifecyclePolicy", "RepositoryPolicyText"},
 		AllSettersListed: true,
 		Attribute:        repositoryAttribute,

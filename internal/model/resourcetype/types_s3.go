@@ -10,8 +10,13 @@ var s3Types = []Facts{
 			Property: "BucketName", MaxLen: 63, Lower: true, Unless: "BucketNamePrefix",
 			Reserved: []string{"^sthree-", "^amzn-s3-demo-", "-s3alias$"},
 		},
-		SharesID:   true,
-		Safeguards: []Safeguard{protection("VersioningConfiguration.Status", "Suspended", "Enabled")},
+		SharesID: true,
+		Safeguards: []Safeguard{
+			protection("VersioningConfiguration.Status", "Suspended", "Enabled"),
+			retention("LifecycleConfiguration.Rules.*.ExpirationInDays", Unlimited),
+			retention("LifecycleConfiguration.Rules.*.NoncurrentVersionExpiration.NoncurrentDays", Unlimited),
+			expiry("LifecycleConfiguration.Rules.*.ExpirationDate", "objects"),
+		},
 		Removals: []Removal{
 			{Source: compared("s3-bucket", 4401), Kept: "PublicAccessBlockConfiguration", Resets: values{
 				"BucketEncryption": Described("SSE-S3"), "OwnershipControls": Described("none, which enables ACLs"),
