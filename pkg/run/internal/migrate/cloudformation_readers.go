@@ -64,7 +64,8 @@ func outputSources(ctx context.Context, service cfn.Service, reader runlog.Stack
 	}
 	sources := outputrefs.Sources(body, reader)
 	for _, id := range t.Order {
-		if reader.Name = ids[id]; reader.Name != "" && resourcetype.IsStack(t.Resources[id].Type) {
+		reader.Name = ids[id]
+		if reader.Name != "" && resourcetype.IsStack(t.Resources[id].Type) {
 			nested, err := outputSources(ctx, service, reader)
 			if err != nil {
 				return nil, err
