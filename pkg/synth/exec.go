@@ -51,10 +51,8 @@ func (s *session) exec(ctx context.Context, what, line string) error {
 	cmd.Stdout = out
 	cmd.Stderr = out
 	cmd.WaitDelay = cmp.Or(s.opts.Grace, defaultGrace)
-	child.Group(cmd)
-	err = cmd.Run()
+	err = child.RunInForeground(ctx, cmd)
 	if ctx.Err() != nil {
-		child.Kill(cmd)
 		return fmt.Errorf("the %s was stopped: %w", what, ctx.Err())
 	}
 	switch {
