@@ -26,6 +26,13 @@ func TestACheckReportsWhatAMigrationWouldMeet(t *testing.T) {
 		"another property":       {func(w *world, _ *stack) { w.cloud.Live["data"].Properties["BucketName"] = "other" }, tasks.VerdictDiffers, tasks.FoundProperty},
 		"a deleted resource":     {func(w *world, _ *stack) { delete(w.cloud.Live, "data") }, tasks.VerdictBlocked, tasks.FoundRefusal},
 		"no stack":               {func(_ *world, s *stack) { s.Name = "Other" }, tasks.VerdictBlocked, tasks.FoundRefusal},
+		"an emulator's BootstrapVersion": {func(w *world, s *stack) {
+			body := outerTemplate()
+			body["Parameters"] = object{"BootstrapVersion": object{"Type": "AWS::SSM::Parameter::Value<String>", "Default": "/cdk-bootstrap/hnb659fds/version"}}
+			body["Rules"] = object{"Check": object{"Assertions": []any{object{"Assert": object{"Fn::Equals": []any{object{"Ref": "BootstrapVersion"}, "34"}}}}}}
+			s.Body = w.encode(body)
+			s.Parameters = map[string]string{"BootstrapVersion": "34"}
+		}, tasks.VerdictReady, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newWorld(t)

@@ -148,13 +148,19 @@ func (from deployed) load(ctx context.Context, d *stackDraft) (missing []string,
 	d.Requested.NotificationARNs = old.Topics
 	d.Requested.Parameters = map[string]string{}
 	d.Requested.NoEcho = map[string]string{}
+	readByDefault := template.SSMParameters(d.Template, nil)
 	for _, name := range slices.Sorted(maps.Keys(d.Template.Parameters)) {
 		p := d.Template.Parameters[name]
+		_, fromSSM := p.SSMType()
+		_, resolved := old.Resolved[name]
 		switch defaultValue, has := scalar.Text(p.Default); {
 		case given[name] != "":
 			d.Requested.NoEcho[name] = given[name]
 		case p.NoEcho:
 			missing = append(missing, name)
+		case fromSSM && !resolved && has && !slices.Contains(readByDefault, defaultValue):
+			// CloudFormation returns both the name and the value of an SSM parameter. Some emulators return only the value, in place of the
+			// name. The default then serves for a parameter that is never read, such as the CDK's BootstrapVersion.
 		case !has || defaultValue != old.Parameters[name]:
 			d.Requested.Parameters[name] = old.Parameters[name]
 		}
