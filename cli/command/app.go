@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/spf13/cobra"
+
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/model/addrs"
 	"github.com/slipway-cdk/slipway/internal/model/findings"
@@ -15,6 +17,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/synth"
 )
 
@@ -72,6 +75,7 @@ func (env *environment) lockAssembly(ctx context.Context, opts synth.Options, re
 // synthOptions returns the options for running the app without showing its output.
 func (env *environment) synthOptions(ctx context.Context, plane Plane, a appFlags, g globalFlags) (opts synth.Options, err error) {
 	opts = synth.Options{App: a.App, Output: a.Output, Account: g.Account, Region: g.Region, Env: a.environment(), Needed: a.needed}
+	opts.StackName = env.templateStack
 	if opts.Context, err = synth.ParseContext(a.Context); err != nil {
 		return opts, err
 	}
@@ -89,6 +93,17 @@ func (env *environment) synthOptions(ctx context.Context, plane Plane, a appFlag
 	}
 	env.lookups(&opts, plane, g)
 	return opts, nil
+}
+
+// firstStackName returns the name of the stack in a command's first argument, or "" if that is a pattern or is not a stack.
+func firstStackName(cmd *cobra.Command, args []string) string {
+	if len(args) == 0 || !strings.Contains(cmd.Use, "STACK") {
+		return ""
+	}
+	if name := addrs.ParseStack(args[0]).Name; state.ValidStackName(name) {
+		return name
+	}
+	return ""
 }
 
 // withDefaultEnvironment returns the stack selection options with the default account and region filled in. These defaults apply to environment-agnostic

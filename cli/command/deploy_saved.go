@@ -80,6 +80,9 @@ func decidedByPlan(cmd *cobra.Command, args []string) (name string) {
 // a shell command.
 func (env *environment) desiredFromPlan(ctx context.Context, plane Plane, global globalFlags, file planfile.File, f deployFlags) (d desired, err error) {
 	global.Account = file.OnlyAccount
+	if len(file.Stacks) == 1 {
+		env.templateStack = file.Stacks[0]
+	}
 	if f.app.App != "" {
 		d.asm, err = env.synthesize(ctx, plane, f.app, global)
 	} else if d.asm, err = env.readAssembly(ctx, file.Assembly); err != nil {

@@ -167,7 +167,7 @@ type appFlags struct {
 
 func (a *appFlags) register(fs *pflag.FlagSet) {
 	grouped(fs, groupApp, func(fs *pflag.FlagSet) {
-		fs.StringVarP(&a.App, "app", "a", "", "`command` that runs the app, or directory of a cloud assembly (env SLIPWAY_APP, \"app\" in cdk.json)")
+		fs.StringVarP(&a.App, "app", "a", "", "`command` that runs the app, or a cloud assembly or template file (env SLIPWAY_APP, \"app\" in cdk.json)")
 		fs.StringArrayVarP(&a.Context, "context", "c", nil, "context for the app as `key=value`; may be repeated")
 		fs.StringVarP(&a.Output, "output", "o", "", "`directory` that the app writes its assembly to (default \"cdk.out\")")
 		fs.BoolVar(&a.Strict, "strict", false, "fail if a construct reports a warning")

@@ -77,6 +77,8 @@ type environment struct {
 	app appFlags
 	// addressed caches the CDK app's stacks and resources, after the app was run to look up a name or a construct path.
 	addressed *addressedApp
+	// templateStack names the stack if the app is a template file. If it is empty, the file names the stack.
+	templateStack string
 	// command is the name of the command, such as "runs list".
 	command string
 	// assembly is the lock on the cloud assembly. leavesAssembly is true if a later command is meant to find it in its usual directory.

@@ -65,8 +65,16 @@ func (f *flowFlags) order(ctx context.Context, flow string) (o *spec.Order, err 
 	if o.Policies, err = readPolicies(ctx, f.Policies); err != nil {
 		return nil, err
 	}
+	spec.ExpandTypes(o.Flow, func(short string) bool { return len(o.Drivers) > 0 && driverHandles(ctx, *o, short) })
 	o.Functions, err = f.functions()
 	return o, err
+}
+
+// driverHandles reports whether one of a rollout's drivers may have registered a step type. A driver that fails is reported later.
+func driverHandles(ctx context.Context, o spec.Order, stepType string) bool {
+	o.Flow = map[string]any{"environments": map[string]any{}, "steps": []any{map[string]any{"type": stepType}}}
+	problems, _ := engineProblems(ctx, o, false, func(string) {})
+	return !slices.ContainsFunc(problems, func(d rollout.Data) bool { return d.Reason == spec.UnsupportedType })
 }
 
 func (f *flowFlags) functions() (map[string]spec.Function, error) {

@@ -34,7 +34,8 @@ put {"context": {"slipway": {"mode": "direct"}}} into cdk.json.`,
 		SilenceUsage:      true,
 		SilenceErrors:     true,
 		CompletionOptions: cobra.CompletionOptions{DisableDefaultCmd: true},
-		PersistentPreRunE: func(cmd *cobra.Command, _ []string) error {
+		PersistentPreRunE: func(cmd *cobra.Command, args []string) error {
+			env.templateStack = firstStackName(cmd, args)
 			env.streams.Verbose, env.json = global.Verbose, wantsJSON(cmd)
 			// Look up --quiet by name, because diff and synth define their own --quiet flag with a wider meaning.
 			env.streams.Quiet, _ = cmd.Flags().GetBool("quiet")
@@ -86,6 +87,8 @@ put {"context": {"slipway": {"mode": "direct"}}} into cdk.json.`,
 	addReportFlags(root, env)
 	addStateAccountFlag(root, global)
 	mergeCommands(root)
+	env.acceptLatest(commandAt(root, "runs approve"), global)
+	env.acceptLatest(commandAt(root, "runs reject"), global)
 	root.SetHelpCommandGroupID(other)
 	root.SetHelpFunc(func(cmd *cobra.Command, _ []string) { env.streams.Help(helpText(cmd)) })
 	root.SetUsageFunc(func(cmd *cobra.Command) error { env.streams.Help(helpText(cmd)); return nil })

@@ -71,8 +71,9 @@ func nextStep(stack tasks.CheckedStack) string {
 	case tasks.VerdictIncomplete:
 		return "A part could not be checked. Resolve the `unchecked` findings, and check again."
 	}
+	command := "run `slipway migrate " + stack.Stack + "`. Without a CDK app, pass its template file with --app."
 	if slices.ContainsFunc(stack.Findings, func(f tasks.CheckFinding) bool { return f.Kind == tasks.FoundStep }) {
-		return "Take the `prepare` steps, and then run `slipway migrate " + stack.Stack + "`."
+		return "Take the `prepare` steps, and then " + command
 	}
-	return "To migrate it, run `slipway migrate " + stack.Stack + "`."
+	return "To migrate it, " + command
 }

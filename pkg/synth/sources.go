@@ -5,12 +5,15 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/util/lazy"
 	"github.com/slipway-cdk/slipway/pkg/filewatch"
 )
 
+var globSyntax = lazy.Regexp(`[*?!\\\[\]{}]`)
+
 // Sources returns the files to watch, so that a change to any of them triggers another deploy. The "watch" key of cdk.json selects the
 // files, and the default is the app's whole directory. Like cdk watch, Sources excludes the app's output, hidden files and installed
-// packages. For an existing assembly, it returns all of the assembly's files.
+// packages. For an existing assembly, it returns all of the assembly's files, and for a template file only that file.
 func Sources(opts Options) (filewatch.Files, error) {
 	s, err := newSession(opts)
 	if err != nil {
@@ -18,6 +21,9 @@ func Sources(opts Options) (filewatch.Files, error) {
 	}
 	if dir, ok := s.existingAssembly(); ok {
 		return filewatch.Files{Root: dir, Include: []string{"**"}, Exclude: []string{"*.lock", ".slipway-*"}}, nil
+	}
+	if file, ok := s.templateFile(); ok {
+		return filewatch.Files{Root: filepath.Dir(file), Include: []string{globSyntax().ReplaceAllString(filepath.Base(file), "?")}}, nil
 	}
 	files := filewatch.Files{
 		Root: s.workDir, Include: []string{"**"},

@@ -1,6 +1,6 @@
 // Package synth synthesizes a CDK app into a cloud assembly. It runs the app's command, performs the context lookups that the app
 // requests, and runs the app again until no context is missing. If it is given a directory instead of a command, it uses that as an
-// existing assembly.
+// existing assembly. If it is given a CloudFormation template, it writes an assembly with one stack.
 package synth
 
 import (
@@ -30,9 +30,11 @@ const DefaultOutput = "cdk.out"
 
 // Options say which app to synthesize and how.
 type Options struct {
-	// App is the command that runs the app, or the directory of an existing assembly. If it is empty, Run falls back to the environment
-	// variables SLIPWAY_APP and CDKD_APP, and then to "app" in cdk.json.
+	// App is the command that runs the app, the directory of an existing assembly, or a template file. If it is empty, Run falls back to the
+	// environment variables SLIPWAY_APP and CDKD_APP, and then to "app" in cdk.json.
 	App string
+	// StackName names the stack of a template file. The default is derived from the path of the file.
+	StackName string
 	// WorkDir is where cdk.json and cdk.context.json are and where the app runs; "" is the current directory.
 	WorkDir string
 	// Output is the directory that the app writes to, relative to WorkDir. It defaults to "output" in cdk.json, and then to DefaultOutput.
@@ -88,6 +90,9 @@ func Run(ctx context.Context, opts Options) (*assembly.Assembly, error) {
 	}
 	if dir, ok := s.existingAssembly(); ok {
 		return readExistingAssembly(ctx, dir)
+	}
+	if file, ok := s.templateFile(); ok {
+		return s.assemble(ctx, file)
 	}
 	if opts.Notice != nil {
 		for _, name := range s.context.conflictingKeys() {
@@ -161,7 +166,7 @@ func newSession(opts Options) (*session, error) {
 			Severity: diag.Error,
 			Summary:  "no app to synthesize",
 			Detail:   "--app is not given, SLIPWAY_APP is not set, and " + filepath.Join(s.workDir, "cdk.json") + " names no \"app\"",
-			Next:     `Give one of the three: --app "node app.js", SLIPWAY_APP, or {"app": "…"} in cdk.json. A directory such as cdk.out is taken as a ready assembly.`,
+			Next:     `Give one of the three: --app "node app.js", SLIPWAY_APP, or {"app": "…"} in cdk.json. A directory such as cdk.out is taken as a ready assembly, and a CloudFormation template as an app with one stack.`,
 		}}
 	}
 	s.outDir = s.path(cmp.Or(opts.Output, s.context.command.Output, DefaultOutput))

@@ -11,6 +11,7 @@ import (
 	"slices"
 
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/rollout"
 )
 
@@ -57,10 +58,10 @@ func findings(o *spec.Order) []finding {
 // The Starlark engine finds some of the same problems, but words them differently. Use Merge to combine both lists without duplicates.
 func Problems(o *spec.Order) []rollout.Data { return Merge(o, nil) }
 
-// Merge combines the problems that the Starlark engine found with the results of Problems. The engine's problems come first, unchanged,
-// and duplicates of them are dropped.
+// Merge combines the problems that the Starlark engine found with the results of Problems. The engine's problems come first, with a
+// suggestion for an unknown step type, and duplicates of them are dropped.
 func Merge(o *spec.Order, engine []rollout.Data) []rollout.Data {
-	merged := slices.Clone(engine)
+	merged := collections.Map(engine, suggestType)
 	for _, f := range findings(o) {
 		if f.sameAs == nil || !slices.ContainsFunc(engine, f.sameAs) {
 			merged = append(merged, f.Data)

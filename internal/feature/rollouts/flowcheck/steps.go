@@ -122,6 +122,15 @@ func checkNames(o *spec.Order, steps []step) []finding {
 	return out
 }
 
+// suggestType adds the built-in type that was probably meant to the problem of a step with an unknown type.
+func suggestType(problem rollout.Data) rollout.Data {
+	if problem.Reason == spec.UnsupportedType && problem.StepType != spec.StageType { // A nested stage is not misspelled.
+		last := problem.StepType[strings.LastIndexByte(problem.StepType, '.')+1:]
+		problem.Error += didYouMean(nearMiss(last, slices.Sorted(maps.Keys(spec.ShortTypes))...))
+	}
+	return problem
+}
+
 // mentions returns a predicate that matches the problems whose message contains the given text.
 func mentions(text string) func(rollout.Data) bool {
 	return func(d rollout.Data) bool { return strings.Contains(d.Error, text) }
