@@ -7,6 +7,8 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/internal/model/nameconflict"
+	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -101,7 +103,10 @@ Use diff for a quick look or as a check in CI. Use "slipway plan" to save the ch
 				if f.Quiet && !f.JSON && !f.SecurityOnly {
 					p.views = slices.DeleteFunc(p.views, views.Unchanged)
 				}
+				conflict := slices.ContainsFunc(p.warnings, nameconflict.Is)
 				switch {
+				case f.JSON && conflict:
+					return nameconflict.WithSeverity(p.warnings, diag.Error)
 				case f.JSON:
 					doc := views.DiffDocument{
 						Simulated:   env.streams.Simulated,
@@ -116,6 +121,12 @@ Use diff for a quick look or as a check in CI. Use "slipway plan" to save the ch
 					env.streams.Security(env.streams.Out, p.views)
 				default:
 					env.streams.Plan(env.streams.Out, p.views, views.Detail)
+				}
+				if conflict {
+					return diag.Diagnostics{{
+						Severity: diag.Error, Summary: "a deploy would be refused", Detail: "a new resource needs a custom name that an old one still has",
+						Next: "Follow the advice in the warning above.",
+					}}
 				}
 				if len(reached) == 0 {
 					return nil

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/model/nameconflict"
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/internal/model/slot"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -65,9 +66,8 @@ func (d *differ) replacement(c *Change, was *state.Resource) {
 		d.diags = append(d.diags, diag.Diagnostic{
 			Severity: diag.Error, LogicalID: c.LogicalID, Path: "Properties." + name,
 			Summary: fmt.Sprintf("%s has to be replaced but keeps its custom name", c.LogicalID),
-			Detail: fmt.Sprintf("%s can't be changed in place, and a new %s can't be created while the old one has the same %s",
-				strings.Join(replacementCauses(c.Changes), ", "), c.Type, name),
-			Next: next,
+			Detail:  strings.Join(replacementCauses(c.Changes), ", ") + " can't be changed in place, and " + nameconflict.Reason(c.Type, name),
+			Next:    next,
 		})
 	}
 }
@@ -121,7 +121,7 @@ func (d *differ) renames() diag.Diagnostics {
 			diags = append(diags, diag.Diagnostic{
 				Severity: diag.Error, LogicalID: c.LogicalID, Path: "Properties." + key[0],
 				Summary: fmt.Sprintf("%s takes the name of %s, which leaves the template", c.LogicalID, old),
-				Detail:  fmt.Sprintf("a new %s can't be created while the old one has the same %s", c.Type, key[0]),
+				Detail:  nameconflict.Reason(c.Type, key[0]),
 				Next:    fmt.Sprintf("Run `slipway refactor` if it is the same resource. Else keep the logical ID %s, change %s, or remove the old one in a deploy of its own first.", old, key[0]),
 			})
 		}

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/slipway-cdk/slipway/internal/model/budget"
+	"github.com/slipway-cdk/slipway/internal/model/nameconflict"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
@@ -161,7 +162,7 @@ func (c *comparison) compare(ctx context.Context) error {
 		} else if swapped {
 			continue
 		}
-		if c.add(append(found, more...)) {
+		if c.add(append(found, nameconflict.WithSeverity(more, o.Severity())...)) {
 			return nil
 		}
 		imported, err := imports.next(ctx)
