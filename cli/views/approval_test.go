@@ -24,16 +24,18 @@ func TestThePromptCountsTheStatefulResourcesThatAreDeleted(t *testing.T) {
 }
 
 func TestAChangeKnownOnlyAtDeployTimeIsARisk(t *testing.T) {
-	update := func(r schema.Replacement) []plan.StackView {
-		return []plan.StackView{{Changes: []diff.Change{{Action: diff.ActionUpdate, Speculative: true, Changes: []diff.PropertyChange{{Replacement: r}}}}}}
+	update := func(r schema.Replacement, mayReplace bool) []plan.StackView {
+		changes := []diff.PropertyChange{{Replacement: r}}
+		return []plan.StackView{{Changes: []diff.Change{{Action: diff.ActionUpdate, Speculative: true, MayReplace: mayReplace, Changes: changes}}}}
 	}
 	for _, c := range []struct {
 		name               string
 		plans              []plan.StackView
 		broadens, destroys bool
 	}{
-		{"an update in place", update(schema.ReplaceNever), false, false},
-		{"an update that may replace", update(schema.ReplaceMaybe), false, true},
+		{"an update in place", update(schema.ReplaceNever, false), false, false},
+		{"an update that may replace", update(schema.ReplaceMaybe, true), false, true},
+		{"an update that fails if it needs a replacement", update(schema.ReplaceMaybe, false), false, false},
 		{"an update of a custom resource", []plan.StackView{{Changes: []diff.Change{{Action: diff.ActionUpdate, MayReplace: true}}}}, false, true},
 		{"a speculative deletion", []plan.StackView{{Changes: []diff.Change{{Action: diff.ActionDelete, Speculative: true}}}}, false, true},
 		{"a stack that waits for another", []plan.StackView{{Undecided: "why"}}, true, true},
