@@ -75,6 +75,10 @@ func TestRunsAreApprovedAndRejectedThroughAControlPlane(t *testing.T) {
 		u.refused("runs approve "+id+" --yes", "another session of your role")
 		u.who = "AIDAOPS"
 		u.refused("runs approve "+id, "can't prompt")
+		// "latest" finds the run. It is ambiguous where the release has left other runs waiting, and the error then names the run.
+		if _, stdout, stderr := u.try("runs approve latest --dry-run --json"); !strings.Contains(stdout, id) {
+			t.Errorf("latest does not find run %s:\n%s%s", id, stdout, stderr)
+		}
 		shown := u.run("runs approve "+id+" --dry-run --json", `"status": "WAITING"`, `"logicalId": "Tracker"`)
 		u.check(shapes.CheckPrinted("reviewed", []byte(shown)))
 		u.run("runs approve "+id+" --yes", "requested by  AROADEV:ann", "Tracker")
