@@ -46,7 +46,13 @@ build: ## build bin/slipway
 install: ## put slipway where go install puts programs
 	$(GO) install $(STAMP) -ldflags '$(LDFLAGS) -s -w' ./cli/slipway
 
-packages: synth ## archives, deb and rpm in dist/packages; needs goreleaser 2 and syft; TARGETS=linux_amd64,… builds only these
+.PHONY: npm
+npm: build ## pack bin/slipway as npm packages in dist/packages/npm, without the control plane
+	rm -rf dist/packages/npm
+	node cli/packaging/npm/pack.mjs --version "$$(VERSION='$(VERSION)' sh cli/packaging/version.sh)" --out dist/packages/npm \
+		"$$($(GO) env GOOS)_$$($(GO) env GOARCH)=$(BIN)"
+
+packages: synth ## archives, deb, rpm and npm packages in dist/packages; needs goreleaser 2 and syft; TARGETS=linux_amd64,… builds only these
 	VERSION='$(VERSION)' TARGETS='$(TARGETS)' sh cli/packaging/build.sh
 
 demo: ## deploy, change and destroy a TypeScript app in the simulated AWS
@@ -150,6 +156,10 @@ test-console: build .cache/standin $(CONSOLE)/node_modules ## drive the console 
 test-images: ## build images with podman, publish them and their archives to a registry, and pull them; needs podman, docker-registry, bzip2, xz and zstd
 	SLIPWAY_TEST_PODMAN=1 $(GO_TEST) -count=1 -v -run '^TestPodman' ./pkg/image
 
+.PHONY: test-launcher
+test-launcher: ## install the npm packages with a script as their program, and check the launcher's arguments, signals and exit codes
+	node --test cli/packaging/npm/packages.test.mjs
+
 test-diff-oracle: ## compare verdicts on replacement and broadening with cloudformation-diff and the registry schemas; DATA=DIR
 	sh internal/tools/difforacle/run.sh $(if $(DATA),'$(DATA)/corpus')
 
@@ -187,8 +197,14 @@ test-apps: ## compare six CDK apps with cdk synth, and deploy them with --local,
 	SLIPWAY_TEST_APPS=$(CURDIR)/examples/apps PACKAGES=./pkg/emulators/endtoend GO_TEST_ARGS='-v -run TestApps/$(APP)' pkg/emulators/run.sh ministack
 
 test-packages: TARGETS = linux_$(shell $(GO) env GOARCH)
-test-packages: packages ## deploy and bootstrap from each package for this machine; needs dpkg-deb and bsdtar
+test-packages: packages $(DEMO_APP)/node_modules ## deploy and bootstrap from each package for this machine; needs dpkg-deb and bsdtar
+	SLIPWAY_TEST_NPM=1 $(MAKE) --no-print-directory test-launcher
 	SLIPWAY_TEST_PACKAGES=$(CURDIR)/dist/packages PACKAGES=./pkg/emulators/endtoend GO_TEST_ARGS='-v -run TestAPackage' pkg/emulators/run.sh ministack
+
+.PHONY: test-npm
+test-npm: export SLIPWAY_TEST_NPM = 1
+test-npm: test-launcher $(DEMO_APP)/node_modules ## the npm part of test-packages, without a release build
+	PACKAGES=./pkg/emulators/endtoend GO_TEST_ARGS='-v -run TestAPackageFromNpm' pkg/emulators/run.sh ministack
 
 # The commits of releases 0.2.0, 0.3.0 and 0.4.0.
 FROM = f579eef b9e4acb0 9c4ed2a0

@@ -37,6 +37,23 @@ jobs:
             .cache/tools
       - run: .ci/run ${{ matrix.part }}
 
+  desktop:
+    strategy:
+      fail-fast: false
+      matrix:
+        system: [windows-latest, macos-latest]
+    runs-on: ${{ matrix.system }}
+    timeout-minutes: 60
+    defaults:
+      run:
+        shell: bash
+    steps:
+      - run: git config --global core.autocrlf false # The release is built from files with Unix line endings.
+      - uses: actions/checkout@v5
+      - uses: ./.github/actions/setup
+      - run: go build -o bin/ ./cli/slipway
+      - run: .ci/desktop "bin/slipway$(go env GOEXE)"
+
   vulnerabilities:
     runs-on: ubuntu-latest
     timeout-minutes: 30
@@ -122,3 +139,36 @@ jobs:
         run: |
           make packages
           gh release create "$GITHUB_REF_NAME" --draft --verify-tag --notes "See CHANGELOG.md." dist/packages/slipway_*.{tar.gz,zip,deb,rpm,json} dist/packages/checksums.txt
+      - if: github.ref_type == 'tag'
+        uses: actions/upload-artifact@v4
+        with:
+          name: npm
+          path: dist/packages/npm
+          if-no-files-found: error
+
+  # npm never gives a version number back, so the environment should require a reviewer. CONTRIBUTING.md says how to set it up.
+  npm:
+    if: github.event_name == 'push' && github.ref_type == 'tag'
+    needs: [packages, desktop]
+    runs-on: ubuntu-latest
+    timeout-minutes: 30
+    environment: npm
+    permissions:
+      contents: read
+      id-token: write # for the packages' provenance
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 22
+          registry-url: https://registry.npmjs.org
+      - uses: actions/download-artifact@v5
+        with:
+          name: npm
+          path: dist/npm
+      - run: cli/packaging/npm/publish.sh dist/npm "${GITHUB_REF_NAME#v}"
+        env:
+          NODE_AUTH_TOKEN: ${{ secrets.NPM_TOKEN }}
+          NPM_CONFIG_PROVENANCE: "true"
