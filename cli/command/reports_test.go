@@ -104,12 +104,12 @@ func pipelineExample(t *testing.T, name string) []byte {
 }
 
 // runner returns a test project, and a function that runs a CI job's script in that project. In the script, the slipway command uses the
-// sandbox, and the installers are stubs.
+// sandbox, and npm is a stub that installs that command.
 func runner(t *testing.T) (p project, script func(lines ...string)) {
 	p, bin := newProject(t), t.TempDir()
 	exe, _ := os.Executable()
-	download := "tar -czf slipway_1.2.3_linux_amd64.tar.gz -C " + forShell(bin) + " slipway && sha256sum *.tar.gz >checksums.txt"
-	for name, text := range map[string]string{"slipway": "exec " + forShell(exe) + ` "$@"`, "npm": "", "curl": download} {
+	install := "mkdir -p node_modules/.bin && ln -sf " + forShell(filepath.Join(bin, "slipway")) + " node_modules/.bin"
+	for name, text := range map[string]string{"slipway": "exec " + forShell(exe) + ` "$@"`, "npm": install} {
 		if err := os.WriteFile(filepath.Join(bin, name), []byte("#!/bin/sh\n"+text), 0o700); err != nil {
 			t.Fatal(err)
 		}
@@ -118,7 +118,7 @@ func runner(t *testing.T) (p project, script func(lines ...string)) {
 		cmd := exec.Command("sh", "-ec", strings.Join(lines, "\n"))
 		cmd.Dir = p.dir
 		cmd.Env = append(os.Environ(), processTest+"=1", "SLIPWAY_LOCAL=1", "SLIPWAY_APP=app", "HOME="+p.dir, "TMPDIR="+p.dir, "PATH="+bin+":"+os.Getenv("PATH"),
-			"SLIPWAY_VERSION=v1.2.3", "CI_PROJECT_DIR="+p.dir, "GITHUB_PATH="+filepath.Join(bin, "path"))
+			"CI_PROJECT_DIR="+p.dir, "LEVEL=stateful", "APPROVAL_LEVEL=stateful")
 		if out, err := cmd.CombinedOutput(); err != nil {
 			t.Fatalf("the script %q failed: %v\n%s", lines, err, out)
 		}

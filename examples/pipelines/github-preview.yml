@@ -1,5 +1,6 @@
 # .github/workflows/preview.yml: a preview of every pull request, through a control plane. See docs/previews.md.
-# Variables of the repository: AWS_REGION, PLAN_ROLE (an output of roles.yaml), PREVIEW_ACCOUNT, SLIPWAY_VERSION (a tag such as v0.4.0).
+# Variables of the repository: AWS_REGION, PLAN_ROLE (an output of roles.yaml), PREVIEW_ACCOUNT.
+# npm ci installs Slipway, which is a development dependency of the app.
 name: preview
 
 on:
@@ -21,29 +22,21 @@ jobs:
     env:
       PREVIEW: web-pr-${{ github.event.number }}
       SLIPWAY_ACCOUNT: ${{ vars.PREVIEW_ACCOUNT }}
-      SLIPWAY_VERSION: ${{ vars.SLIPWAY_VERSION }}
     steps:
-      - if: github.event.action != 'closed'
-        uses: actions/checkout@v5
-        with: {persist-credentials: false}
-      - name: Install Slipway
-        run: |
-          cd "$(mktemp -d)"
-          package="slipway_${SLIPWAY_VERSION#v}_linux_amd64.tar.gz"
-          curl -fsSL --remote-name-all "https://github.com/slipway-cdk/slipway/releases/download/$SLIPWAY_VERSION/{$package,checksums.txt}"
-          sha256sum --check --ignore-missing checksums.txt
-          tar -xzf "$package"
-          echo "$PWD" >>"$GITHUB_PATH"
-      - if: github.event.action != 'closed'
-        run: npm ci
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+          # The branch of a closed request may be gone.
+          ref: ${{ github.event.action == 'closed' && github.event.repository.default_branch || '' }}
+      - run: npm ci
       - uses: aws-actions/configure-aws-credentials@v5
         with:
           role-to-assume: ${{ vars.PLAN_ROLE }}
           aws-region: ${{ vars.AWS_REGION }}
       - if: github.event.action != 'closed'
-        run: exec slipway deploy --all --prune --preview "$PREVIEW" --expires 3d --yes --wait-for-lock 30m --markdown comment.md
+        run: exec node_modules/.bin/slipway deploy --all --prune --preview "$PREVIEW" --expires 3d --yes --wait-for-lock 30m --markdown comment.md
       - if: github.event.action == 'closed'
-        run: exec slipway destroy --group "$PREVIEW" --yes --wait-for-lock 30m --markdown comment.md
+        run: exec node_modules/.bin/slipway destroy --group "$PREVIEW" --yes --wait-for-lock 30m --markdown comment.md
       - name: Update the comment
         if: ${{ !cancelled() && hashFiles('comment.md') != '' }}
         env:

@@ -1,5 +1,6 @@
 # .github/workflows/deploy.yml: the differences of every pull request, and a deploy of main, through a control plane.
-# Variables of the repository: AWS_REGION, PLAN_ROLE and DEPLOY_ROLE (outputs of roles.yaml), SLIPWAY_VERSION (a tag after v0.4.0).
+# Variables of the repository: AWS_REGION, PLAN_ROLE and DEPLOY_ROLE (outputs of roles.yaml).
+# npm ci installs Slipway, which is a development dependency of the app.
 name: deploy
 
 on:
@@ -13,9 +14,6 @@ on:
 
 permissions: {}
 
-env:
-  SLIPWAY_VERSION: ${{ vars.SLIPWAY_VERSION }}
-
 jobs:
   diff:
     # A fork gets no token.
@@ -25,20 +23,12 @@ jobs:
     steps:
       - uses: actions/checkout@v5
         with: {persist-credentials: false}
-      - name: Install Slipway
-        run: |
-          cd "$(mktemp -d)"
-          package="slipway_${SLIPWAY_VERSION#v}_linux_amd64.tar.gz"
-          curl -fsSL --remote-name-all "https://github.com/slipway-cdk/slipway/releases/download/$SLIPWAY_VERSION/{$package,checksums.txt}"
-          sha256sum --check --ignore-missing checksums.txt
-          tar -xzf "$package"
-          echo "$PWD" >>"$GITHUB_PATH"
       - run: npm ci
       - uses: aws-actions/configure-aws-credentials@v5
         with:
           role-to-assume: ${{ vars.PLAN_ROLE }}
           aws-region: ${{ vars.AWS_REGION }}
-      - run: slipway diff --all --fail-on stateful
+      - run: node_modules/.bin/slipway diff --all --fail-on stateful
 
   deploy:
     if: github.event_name != 'pull_request'
@@ -50,21 +40,13 @@ jobs:
     steps:
       - uses: actions/checkout@v5
         with: {persist-credentials: false}
-      - name: Install Slipway
-        run: |
-          cd "$(mktemp -d)"
-          package="slipway_${SLIPWAY_VERSION#v}_linux_amd64.tar.gz"
-          curl -fsSL --remote-name-all "https://github.com/slipway-cdk/slipway/releases/download/$SLIPWAY_VERSION/{$package,checksums.txt}"
-          sha256sum --check --ignore-missing checksums.txt
-          tar -xzf "$package"
-          echo "$PWD" >>"$GITHUB_PATH"
       - run: npm ci
       - uses: aws-actions/configure-aws-credentials@v5
         with:
           role-to-assume: ${{ vars.DEPLOY_ROLE }}
           aws-region: ${{ vars.AWS_REGION }}
-      # With exec the signal of a cancelled job reaches Slipway, which cancels the run.
-      - run: exec slipway deploy --all --require-approval "$LEVEL" --wait-for-lock 30m --junit reports/junit.xml --trace reports/trace.json
+      # With exec, and without npx, the signal of a cancelled job reaches Slipway, which cancels the run.
+      - run: exec node_modules/.bin/slipway deploy --all --require-approval "$LEVEL" --wait-for-lock 30m --junit reports/junit.xml --trace reports/trace.json
         env:
           LEVEL: ${{ inputs.approve && 'never' || 'stateful' }}
       - uses: actions/upload-artifact@v5

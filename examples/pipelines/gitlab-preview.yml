@@ -1,6 +1,7 @@
 # Include this file in .gitlab-ci.yml for a preview of every merge request, through a control plane. See docs/previews.md.
-# Variables of the project: AWS_REGION, PLAN_ROLE (an output of roles.yaml), PREVIEW_ACCOUNT, SLIPWAY_VERSION (a tag such as v0.4.0),
+# Variables of the project: AWS_REGION, PLAN_ROLE (an output of roles.yaml), PREVIEW_ACCOUNT,
 # and COMMENT_TOKEN (a masked project access token with the role Reporter and the scope api).
+# npm ci installs Slipway, which is a development dependency of the app.
 # A fork's own pipeline can't assume the role. Never run a fork's pipeline in this project, because it can change this file.
 .preview: &preview
   stage: deploy
@@ -8,14 +9,6 @@
   id_tokens:
     ID_TOKEN: {aud: sts.amazonaws.com}
   before_script:
-    - |
-      cd "$(mktemp -d)"
-      package="slipway_${SLIPWAY_VERSION#v}_linux_amd64.tar.gz"
-      curl -fsSL --remote-name-all "https://github.com/slipway-cdk/slipway/releases/download/$SLIPWAY_VERSION/{$package,checksums.txt}"
-      sha256sum --check --ignore-missing checksums.txt
-      tar -xzf "$package"
-      export PATH="$PWD:$PATH"
-      cd "$CI_PROJECT_DIR"
     - apt-get update -qq && apt-get install -qq jq
     - export AWS_ROLE_SESSION_NAME=gitlab AWS_WEB_IDENTITY_TOKEN_FILE="$(mktemp)"
     - printf %s "$ID_TOKEN" > "$AWS_WEB_IDENTITY_TOKEN_FILE"
@@ -45,7 +38,7 @@ preview:
   environment: {name: preview/$CI_MERGE_REQUEST_IID, on_stop: destroy-preview}
   script:
     - npm ci
-    - slipway deploy --all --prune --preview "$PREVIEW" --expires 3d --yes --wait-for-lock 30m --markdown comment.md
+    - node_modules/.bin/slipway deploy --all --prune --preview "$PREVIEW" --expires 3d --yes --wait-for-lock 30m --markdown comment.md
 
 # GitLab starts this job when the merge request is merged or closed.
 destroy-preview:
@@ -59,4 +52,8 @@ destroy-preview:
     <<: *variables
     GIT_STRATEGY: none
   script:
-    - slipway destroy --group "$PREVIEW" --yes --wait-for-lock 30m --markdown comment.md
+    # The request's branch may be gone, so Slipway comes from the default branch.
+    - main=$(mktemp -d)
+    - git clone --depth 1 "$CI_REPOSITORY_URL" "$main"
+    - (cd "$main" && npm ci)
+    - $main/node_modules/.bin/slipway destroy --group "$PREVIEW" --yes --wait-for-lock 30m --markdown comment.md

@@ -1,5 +1,6 @@
 # .gitlab-ci.yml: the differences of every merge request, and a deploy of the default branch, through a control plane.
-# Variables of the project: AWS_REGION, PLAN_ROLE and DEPLOY_ROLE (outputs of roles.yaml), SLIPWAY_VERSION (a tag after v0.4.0).
+# Variables of the project: AWS_REGION, PLAN_ROLE and DEPLOY_ROLE (outputs of roles.yaml).
+# npm ci installs Slipway, which is a development dependency of the app.
 variables:
   APPROVAL_LEVEL:
     description: A deploy that puts data at risk stops. Read its plan, and then run a pipeline by hand with "never".
@@ -17,14 +18,6 @@ workflow:
   id_tokens:
     ID_TOKEN: {aud: sts.amazonaws.com}
   before_script:
-    - |
-      cd "$(mktemp -d)"
-      package="slipway_${SLIPWAY_VERSION#v}_linux_amd64.tar.gz"
-      curl -fsSL --remote-name-all "https://github.com/slipway-cdk/slipway/releases/download/$SLIPWAY_VERSION/{$package,checksums.txt}"
-      sha256sum --check --ignore-missing checksums.txt
-      tar -xzf "$package"
-      export PATH="$PWD:$PATH"
-      cd "$CI_PROJECT_DIR"
     - npm ci
     - export AWS_ROLE_SESSION_NAME=gitlab AWS_WEB_IDENTITY_TOKEN_FILE="$(mktemp)"
     - printf %s "$ID_TOKEN" > "$AWS_WEB_IDENTITY_TOKEN_FILE"
@@ -35,7 +28,7 @@ diff:
     - if: $CI_PIPELINE_SOURCE == "merge_request_event"
   variables: {AWS_ROLE_ARN: $PLAN_ROLE}
   script:
-    - slipway diff --all --fail-on stateful --gitlab-report reports/plan.json
+    - node_modules/.bin/slipway diff --all --fail-on stateful --gitlab-report reports/plan.json
   artifacts:
     reports: {terraform: reports/plan.json}
 
@@ -47,7 +40,7 @@ deploy:
   resource_group: production
   variables: {AWS_ROLE_ARN: $DEPLOY_ROLE}
   script:
-    - slipway deploy --all --require-approval "$APPROVAL_LEVEL" --wait-for-lock 30m --junit reports/junit.xml
+    - node_modules/.bin/slipway deploy --all --require-approval "$APPROVAL_LEVEL" --wait-for-lock 30m --junit reports/junit.xml
   artifacts:
     when: always
     reports: {junit: reports/junit.xml}
