@@ -22,6 +22,7 @@ import (
 // Bucket stores objects. Implementations must be safe for concurrent use.
 type Bucket interface {
 	// Exists reports whether the object exists. A missing bucket is an error, unless the implementation creates buckets on demand.
+	// Slipway's implementations don't count an empty zip archive, so that the next deploy replaces it.
 	Exists(ctx context.Context, bucket, key string) (bool, error)
 	// Put stores size bytes of body atomically, so that a crash leaves no partial object. It may read body more than once.
 	Put(ctx context.Context, bucket, key string, body io.ReadSeeker, size int64) error
@@ -69,6 +70,7 @@ type Location struct {
 // Outcome reports what Publish did.
 type Outcome struct {
 	Status Status `json:"status"`
+	// Reason says why the asset was skipped, or is a warning about an asset that was published.
 	Reason string `json:"reason,omitempty"`
 	// Bytes is the size of the object, 0 when nothing was written.
 	Bytes        int64      `json:"bytes,omitempty"`
@@ -126,6 +128,7 @@ func (p *Publisher) Publish(ctx context.Context, a assembly.Asset, env Env) (Out
 		if err != nil {
 			return Outcome{}, fmt.Errorf("asset %s: the role of destination %s: %w", label(a), d.ID, err)
 		}
+		ctx = contenttype.With(ctx, contentType(a))
 		out.Destinations = append(out.Destinations, loc)
 		ok, err := p.Bucket.Exists(ctx, loc.Bucket, loc.Key)
 		if err != nil {
@@ -150,13 +153,20 @@ func (p *Publisher) Publish(ctx context.Context, a assembly.Asset, env Env) (Out
 		if _, err := body.Seek(0, io.SeekStart); err != nil {
 			return Outcome{}, fmt.Errorf("asset %s: reading its source: %w", label(a), err)
 		}
-		if err := p.Bucket.Put(contenttype.With(loc.ctx, contentType(a)), loc.Bucket, loc.Key, body, size); err != nil {
+		if err := p.Bucket.Put(loc.ctx, loc.Bucket, loc.Key, body, size); err != nil {
 			return Outcome{}, fmt.Errorf("asset %s: writing %s to bucket %s: %w", label(a), loc.Key, loc.Bucket, err)
 		}
 	}
-	out.Status = Published
-	out.Bytes = size
-	return out, nil
+	return published(a, size, out.Destinations), nil
+}
+
+// published returns the outcome of an upload. An empty archive is uploaded, because a template may deploy an empty directory on purpose.
+func published(a assembly.Asset, size int64, to []Location) Outcome {
+	out := Outcome{Status: Published, Bytes: size, Destinations: to}
+	if contenttype.IsEmptyZip(contentType(a), size) {
+		out.Reason = "the archive of " + label(a) + " is empty; if its bundling was interrupted, delete " + a.Path + " and deploy again"
+	}
+	return out
 }
 
 func contentType(a assembly.Asset) string {

@@ -141,6 +141,28 @@ func TestPublishKeepsAnExistingObject(t *testing.T) {
 	}
 }
 
+func TestAnEmptyArchiveNeverCountsAsPublished(t *testing.T) {
+	p := Publisher{Bucket: LocalBucket{Dir: t.TempDir()}}
+	publish := func(a assembly.Asset, want Status, warns bool) {
+		t.Helper()
+		if out, err := p.Publish(t.Context(), a, env); err != nil || out.Status != want || strings.Contains(out.Reason, "is empty") != warns {
+			t.Errorf("got %+v, %v; want %s, and a warning: %t", out, err, want, warns)
+		}
+	}
+	a := assembly.Asset{ID: "code", Path: t.TempDir(), Packaging: "zip", Destinations: []assembly.Destination{{Bucket: "b", Key: "code.zip"}}}
+	publish(a, Published, true)
+	publish(a, Published, true)
+	text := filepath.Join(a.Path, "a.txt")
+	put(t, text, strings.Repeat("a", 22), 0o644)
+	publish(a, Published, false)
+	publish(a, Present, false)
+
+	// Another file of the same size is not an empty archive.
+	a = assembly.Asset{ID: "text", Path: text, Packaging: "file", Destinations: []assembly.Destination{{Bucket: "b", Key: "a.txt"}}}
+	publish(a, Published, false)
+	publish(a, Present, false)
+}
+
 func TestPublishWritesEveryDestinationThatIsMissing(t *testing.T) {
 	store := LocalBucket{Dir: t.TempDir()}
 	put(t, filepath.Join(store.Dir, "one", "k"), "old", 0o644)

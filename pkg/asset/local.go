@@ -9,6 +9,8 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+
+	"github.com/slipway-cdk/slipway/internal/model/contenttype"
 )
 
 // LocalBucket stores objects as files at {Dir}/{bucket}/{key}. A bucket is created with its first object.
@@ -19,7 +21,7 @@ type LocalBucket struct {
 var _ Bucket = LocalBucket{}
 
 // Exists implements Bucket.
-func (b LocalBucket) Exists(_ context.Context, bucket, key string) (bool, error) {
+func (b LocalBucket) Exists(ctx context.Context, bucket, key string) (bool, error) {
 	path, err := b.path(bucket, key)
 	if err != nil {
 		return false, err
@@ -31,7 +33,7 @@ func (b LocalBucket) Exists(_ context.Context, bucket, key string) (bool, error)
 	if err != nil {
 		return false, err
 	}
-	return info.Mode().IsRegular(), nil
+	return info.Mode().IsRegular() && !contenttype.IsEmptyZip(contenttype.From(ctx), info.Size()), nil
 }
 
 // Put implements Bucket.

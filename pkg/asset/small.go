@@ -2,8 +2,8 @@ package asset
 
 import (
 	"context"
+	"errors"
 	"io"
-	"os"
 
 	"github.com/slipway-cdk/slipway/internal/model/contenttype"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
@@ -35,24 +35,31 @@ func (p *Publisher) createSmall(ctx context.Context, a assembly.Asset, env Env) 
 	if _, err := body.Seek(0, io.SeekStart); err != nil {
 		return Outcome{}, false
 	}
-	created, err := (*p.Create)(contenttype.With(ctx, contentType(a)), loc, body, size)
-	if !created {
-		return Outcome{Status: Present, Destinations: []Location{loc}}, err == nil
+	ctx = contenttype.With(ctx, contentType(a))
+	created, err := (*p.Create)(ctx, loc, body, size)
+	if err != nil {
+		return Outcome{}, false
 	}
-	return Outcome{Status: Published, Bytes: size, Destinations: []Location{loc}}, true
+	if created {
+		return published(a, size, []Location{loc}), true
+	}
+	if contentType(a) == contenttype.Zip {
+		// The response does not say whether the existing archive is empty. A role that may not look has to assume that it is not.
+		if there, err := p.Bucket.Exists(ctx, loc.Bucket, loc.Key); err == nil && !there {
+			return Outcome{}, false
+		}
+	}
+	return Outcome{Status: Present, Destinations: []Location{loc}}, true
 }
 
+var errLarge = errors.New("the source is not small")
+
 func isSmall(source string) bool {
-	files, err := Files(source)
 	var total int64
-	for _, f := range files {
-		info, err := os.Stat(f.Path)
-		if err != nil {
-			return false
+	return eachFile(source, func(_ File, size int64) error {
+		if total += size; total > smallSource {
+			return errLarge
 		}
-		if total += info.Size(); total > smallSource {
-			return false
-		}
-	}
-	return err == nil
+		return nil
+	}) == nil
 }

@@ -1,12 +1,9 @@
 package asset
 
 import (
-	"archive/zip"
 	"context"
-	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"os"
 
 	"github.com/slipway-cdk/slipway/pkg/assembly"
@@ -67,24 +64,6 @@ func (p *Publisher) fetch(ctx context.Context, a assembly.Asset) (body io.ReadSe
 		return nil, 0, nil, fmt.Errorf("reading its source: %w", err)
 	}
 	return f, size, cleanup, nil
-}
-
-// writeZipOf is like writeZip, but reads the files from a Source instead of the disk.
-func writeZipOf(ctx context.Context, w io.Writer, files []File, read Copy) error {
-	z := zip.NewWriter(w)
-	for _, f := range files {
-		to, err := entry(z, f.Name, f.Mode)
-		if err != nil {
-			return err
-		}
-		if err := read(ctx, to, f.Path); err != nil {
-			if errors.Is(err, fs.ErrNotExist) {
-				return fmt.Errorf("%v", err) //nolint:errorlint // not wrapped, because callers would take fs.ErrNotExist to mean that the asset's whole source is missing
-			}
-			return err
-		}
-	}
-	return z.Close()
 }
 
 func notAFile(a assembly.Asset) error {

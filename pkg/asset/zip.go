@@ -1,7 +1,6 @@
 package asset
 
 import (
-	"archive/zip"
 	"context"
 	"errors"
 	"fmt"
@@ -12,12 +11,9 @@ import (
 	"slices"
 	"strings"
 	"syscall"
-	"time"
-)
 
-// zipTime is the modification time of every entry, so that the same content always produces the same bytes. It is the earliest time that
-// the zip format supports. The CDK CLI uses the same value.
-var zipTime = time.Date(1980, 1, 1, 0, 0, 0, 0, time.UTC)
+	"github.com/slipway-cdk/slipway/internal/util/zipper"
+)
 
 // zipped writes a zip archive of source to a temporary file. The returned cleanup function removes that file.
 func zipped(ctx context.Context, source, tempDir string) (body io.ReadSeeker, size int64, cleanup func(), err error) {
@@ -53,16 +49,31 @@ func writeZip(ctx context.Context, w io.Writer, source string) error {
 	if err != nil {
 		return err
 	}
-	z := zip.NewWriter(w)
-	for _, f := range files {
-		if err := ctx.Err(); err != nil {
-			return err
-		}
-		if err := addFile(z, f); err != nil {
-			return err
-		}
+	return writeZipOf(ctx, w, files, copyFile)
+}
+
+// writeZipOf writes a zip archive of files whose content the function "read" provides.
+func writeZipOf(ctx context.Context, w io.Writer, files []File, read Copy) error {
+	entries := make([]zipper.File, len(files))
+	for i, f := range files {
+		entries[i] = zipper.File{Name: f.Name, Mode: PortableMode(f.Mode), Copy: func(w io.Writer) error { return read(ctx, w, f.Path) }}
 	}
-	return z.Close()
+	err := zipper.Write(ctx, w, entries)
+	if errors.Is(err, fs.ErrNotExist) {
+		return fmt.Errorf("%v", err) //nolint:errorlint // not wrapped, because callers would take fs.ErrNotExist to mean that the asset's whole source is missing
+	}
+	return err
+}
+
+// copyFile is the Copy function for files on the disk.
+func copyFile(_ context.Context, w io.Writer, path string) error {
+	r, err := os.Open(path)
+	if err != nil {
+		return err
+	}
+	defer r.Close()
+	_, err = io.Copy(w, r)
+	return err
 }
 
 // File is one file of an asset.
@@ -75,24 +86,33 @@ type File struct {
 
 // Files returns the files that an asset's source holds, sorted by name. Symbolic links are followed.
 func Files(source string) ([]File, error) {
-	info, err := os.Stat(source)
-	if err != nil {
-		return nil, err
-	}
-	if !info.IsDir() {
-		return []File{{Name: filepath.Base(source), Path: source, Mode: info.Mode()}}, nil
-	}
 	var files []File
-	if err := walk(source, "", nil, &files); err != nil {
+	err := eachFile(source, func(f File, _ int64) error {
+		files = append(files, f)
+		return nil
+	})
+	if err != nil {
 		return nil, err
 	}
 	slices.SortFunc(files, func(a, b File) int { return strings.Compare(a.Name, b.Name) })
 	return files, nil
 }
 
-// walk collects the files of a directory tree, following symbolic links. The "above" parameter holds the real paths of the parent
+// eachFile calls visit with each file of an asset's source and its size. It stops at the first error.
+func eachFile(source string, visit func(f File, size int64) error) error {
+	info, err := os.Stat(source)
+	if err != nil {
+		return err
+	}
+	if !info.IsDir() {
+		return visit(File{Name: filepath.Base(source), Path: source, Mode: info.Mode()}, info.Size())
+	}
+	return walk(source, "", nil, visit)
+}
+
+// walk visits the files of a directory tree, following symbolic links. The "above" parameter holds the real paths of the parent
 // directories, and is used to detect cycles.
-func walk(dir, prefix string, above []string, files *[]File) error {
+func walk(dir, prefix string, above []string, visit func(File, int64) error) error {
 	realPath, err := filepath.EvalSymlinks(dir)
 	if err != nil {
 		return err
@@ -114,11 +134,13 @@ func walk(dir, prefix string, above []string, files *[]File) error {
 		case err != nil:
 			return err
 		case info.IsDir():
-			if err := walk(path, prefix+e.Name()+"/", above, files); err != nil {
+			if err := walk(path, prefix+e.Name()+"/", above, visit); err != nil {
 				return err
 			}
 		case info.Mode().IsRegular():
-			*files = append(*files, File{Name: prefix + e.Name(), Path: path, Mode: info.Mode()})
+			if err := visit(File{Name: prefix + e.Name(), Path: path, Mode: info.Mode()}, info.Size()); err != nil {
+				return err
+			}
 		}
 	}
 	return nil
@@ -127,27 +149,6 @@ func walk(dir, prefix string, above []string, files *[]File) error {
 // dangles reports whether the error of following a symbolic link means that the link has no target.
 func dangles(err error) bool {
 	return errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR) || errors.Is(err, syscall.ELOOP)
-}
-
-func addFile(z *zip.Writer, f File) error {
-	w, err := entry(z, f.Name, f.Mode)
-	if err != nil {
-		return err
-	}
-	r, err := os.Open(f.Path)
-	if err != nil {
-		return err
-	}
-	defer r.Close()
-	_, err = io.Copy(w, r)
-	return err
-}
-
-// entry adds a file header to a zip archive, and returns the writer for the file's content.
-func entry(z *zip.Writer, name string, mode fs.FileMode) (io.Writer, error) {
-	h := &zip.FileHeader{Name: name, Method: zip.Deflate, Modified: zipTime}
-	h.SetMode(PortableMode(mode))
-	return z.CreateHeader(h)
 }
 
 // PortableMode reduces a file's mode to whether it is executable. The other bits depend on the umask of the machine that checked out the

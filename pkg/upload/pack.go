@@ -1,7 +1,6 @@
 package upload
 
 import (
-	"archive/zip"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -13,17 +12,12 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
-	"time"
 
+	"github.com/slipway-cdk/slipway/internal/util/zipper"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/asset"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
-
-// entryTime is the timestamp of every entry, so that identical files produce identical archives. It is the earliest time that the zip
-// format supports.
-var entryTime = time.Date(1980, 1, 1, 0, 0, 0, 0, time.UTC)
 
 // Package is a cloud assembly that is ready to be packed. Its file list and its digest have already been computed.
 type Package struct {
@@ -207,31 +201,21 @@ func entryOf(name, path string) (Entry, error) {
 
 // WriteTo writes the archive. It returns an error if a file has changed since it was hashed.
 func (p *Package) WriteTo(w io.Writer) (int64, error) {
-	count := &counter{w: w}
-	z := zip.NewWriter(count)
-	to, err := begin(z, Entry{Path: IndexFile, Mode: 0o644})
-	if err == nil {
-		_, err = to.Write(p.index)
-	}
+	files := []zipper.File{{Name: IndexFile, Mode: 0o644, Copy: func(to io.Writer) error {
+		_, err := to.Write(p.index)
+		return err
+	}}}
 	for _, e := range p.entries {
-		if err == nil {
-			err = p.add(z, e)
-		}
+		files = append(files, zipper.File{Name: e.Path, Mode: e.Mode, Copy: func(to io.Writer) error { return p.copy(to, e) }})
 	}
-	if err == nil {
-		err = z.Close()
-	}
-	if err != nil {
+	count := &counter{w: w}
+	if err := zipper.Write(context.Background(), count, files); err != nil { // io.WriterTo has no context
 		return count.n, fmt.Errorf("packing the cloud assembly: %w", err)
 	}
 	return count.n, nil
 }
 
-func (p *Package) add(z *zip.Writer, e Entry) error {
-	to, err := begin(z, e)
-	if err != nil {
-		return err
-	}
+func (p *Package) copy(to io.Writer, e Entry) error {
 	f, err := os.Open(p.paths[e.Path])
 	if err != nil {
 		return err
@@ -245,18 +229,6 @@ func (p *Package) add(z *zip.Writer, e Entry) error {
 		return fmt.Errorf("%s has changed while it was packed", filepath.FromSlash(e.Path))
 	}
 	return nil
-}
-
-// begin starts an entry. Files that are already compressed are stored without compression.
-func begin(z *zip.Writer, e Entry) (io.Writer, error) {
-	h := &zip.FileHeader{Name: e.Path, Method: zip.Deflate, Modified: entryTime}
-	for _, ext := range []string{".zip", ".jar", ".gz", ".png", ".jpg", ".woff2"} {
-		if strings.HasSuffix(e.Path, ext) {
-			h.Method = zip.Store
-		}
-	}
-	h.SetMode(e.Mode)
-	return z.CreateHeader(h)
 }
 
 type counter struct {

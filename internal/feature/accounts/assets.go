@@ -120,14 +120,14 @@ func (b *AssetStorage) Exists(ctx context.Context, bucket, key string) (bool, er
 	if err != nil {
 		return false, err
 	}
-	_, err = client.HeadObject(ctx, &sdk.HeadObjectInput{Bucket: &bucket, Key: &key, ExpectedBucketOwner: &owner})
+	object, err := client.HeadObject(ctx, &sdk.HeadObjectInput{Bucket: &bucket, Key: &key, ExpectedBucketOwner: &owner})
 	if awscall.Status(err) == http.StatusNotFound {
 		return false, nil // The object is missing, not the bucket: b.client has already verified that the bucket exists.
 	}
 	if err != nil {
 		return false, fmt.Errorf("looking for an object in bucket %s: %w", bucket, err)
 	}
-	return true, nil
+	return !contenttype.IsEmptyZip(contenttype.From(ctx), aws.ToInt64(object.ContentLength)), nil
 }
 
 // Put implements asset.Bucket. It is idempotent, because the key contains the hash of the content.

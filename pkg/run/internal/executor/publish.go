@@ -3,6 +3,7 @@ package executor
 import (
 	"context"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/assembly"
@@ -75,7 +76,7 @@ func assetEvent(op runlog.Op) runlog.EventType {
 	switch {
 	case op.Status == runlog.OpFailed:
 		return runlog.AssetFailed
-	case op.Reason != "" && op.Reason != AlreadyThere:
+	case op.Reason != "" && op.Reason != AlreadyThere && !strings.HasPrefix(op.Reason, publishedBut):
 		return runlog.AssetSkipped
 	}
 	return runlog.AssetPublished
@@ -83,6 +84,9 @@ func assetEvent(op runlog.Op) runlog.EventType {
 
 // AlreadyThere is the reason of an asset's operation if every destination already had the asset.
 const AlreadyThere = "already there"
+
+// publishedBut begins the reason of an asset's operation if the asset was published with a warning. Any other reason says why it was skipped.
+const publishedBut = "published, but "
 
 // publishAsset finds an operation's asset in the request, publishes it, and returns the operation with its result.
 func (e Executor) publishAsset(ctx context.Context, req request.Request, input runstore.OperationInput, op runlog.Op) runlog.Op {
@@ -96,8 +100,11 @@ func (e Executor) publishAsset(ctx context.Context, req request.Request, input r
 		}
 		op.Status = runlog.OpSucceeded
 		op.Reason = outcome.Reason
-		if outcome.Status == asset.Present {
+		switch {
+		case outcome.Status == asset.Present:
 			op.Reason = AlreadyThere
+		case outcome.Status == asset.Published && outcome.Reason != "":
+			op.Reason = publishedBut + outcome.Reason
 		}
 		return op
 	}
