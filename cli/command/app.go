@@ -82,6 +82,7 @@ func (env *environment) synthOptions(ctx context.Context, plane Plane, a appFlag
 	// As with the CDK CLI, validation errors don't fail the synthesis. Slipway decides afterwards whether they are fatal, because that depends
 	// on the selected stacks and the flags.
 	opts.Context = merged(map[string]any{"@aws-cdk/core:failSynthOnValidationErrors": false}, opts.Context)
+	g.cdk.applyTo(&opts, env.getenv)
 	// Without a home directory, the optional ~/.cdk.json is skipped.
 	opts.HomeDir, _ = os.UserHomeDir()
 	if plane != nil {
@@ -227,6 +228,11 @@ func (env *environment) desired(ctx context.Context, plane Plane, args []string,
 	}
 	if err = env.awaitSetupChecks(ctx, plane); err != nil {
 		return d, err
+	}
+	if selection.patterns != nil {
+		if args, err = selection.patterns(d.asm); err != nil {
+			return d, err
+		}
 	}
 	opts := assembly.SelectOptions{All: selection.All, Exclusively: selection.Exclusively, OtherAccounts: selection.otherAccounts}
 	if d.stacks, err = env.chooseWithStages(ctx, plane, d.asm, args, opts); err != nil {

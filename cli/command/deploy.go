@@ -2,6 +2,7 @@ package command
 
 import (
 	"context"
+	"errors"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -24,6 +25,8 @@ type deployFlags struct {
 	Plan                    string
 	NoCloudFormation        bool
 	NoRollback              bool
+	NoPreviousParameters    bool
+	IgnoreNoStacks          bool
 	Replace                 bool
 	RelaxVPCRoutes          bool
 	ForceStatefulRecreation bool
@@ -142,6 +145,9 @@ the Stages of pipelines, and "**" includes them.`,
 				return err
 			}
 			global.deploys = true
+			if f.IgnoreNoStacks {
+				f.selection.patterns = unlessNoStacks(args)
+			}
 			group, contextDigest, err := f.group.resolve(cmd.Flags(), &f.app, f.selection.All && len(args) == 0)
 			if err != nil {
 				return err
@@ -150,6 +156,9 @@ the Stages of pipelines, and "**" includes them.`,
 				began := env.clock.Now()
 				return env.withPlane(ctx, global, func(plane Plane) error {
 					d, err := env.desired(ctx, plane, args, *global, env.forDeploy(plane, args, f.app, f.selection, f.change.inspect != nil), f.selection, f.values)
+					if errors.Is(err, errNoStacks) {
+						return env.nothingToDeploy()
+					}
 					if err != nil {
 						return err
 					}
@@ -177,7 +186,7 @@ the Stages of pipelines, and "**" includes them.`,
 							Concurrency: f.change.Concurrency, NoRollback: f.NoRollback, ForceStatefulRecreation: f.ForceStatefulRecreation,
 							Replace: f.Replace, RelaxVPCRoutes: f.RelaxVPCRoutes, Wait: wait, RecreateVia: via, AllowHandlerChange: f.AllowHandlerChange,
 							Group: group, Context: contextDigest,
-							Recreate: recreate, ImportExisting: f.ImportExisting,
+							Recreate: recreate, ImportExisting: f.ImportExisting, NoPreviousParameters: f.NoPreviousParameters,
 							DisableValidation: f.DisableValidation, BuildImages: f.BuildImages, SkipAssets: f.SkipAssets, Stacks: f.Stacks,
 						},
 					})
@@ -204,6 +213,7 @@ the Stages of pipelines, and "**" includes them.`,
 	f.change.cdkCompat.register(cmd, &f.change.DryRun)
 	grouped(cmd.Flags(), groupRun, func(fs *pflag.FlagSet) {
 		fs.BoolVar(&f.NoRollback, "no-rollback", false, "keep the changes of a failed deploy, so that the next deploy continues from there")
+		fs.BoolVar(&f.NoPreviousParameters, "no-previous-parameters", false, "give parameters that you don't pass their defaults, not the values of the last deploy")
 		fs.BoolVar(&f.Replace, "replace", false, "allow replacing resources that have a custom name; the old resource is deleted first")
 		fs.BoolVar(&f.RelaxVPCRoutes, "relax-vpc-routes", false, "create functions and roles without waiting for VPC routes that only DependsOn names")
 		fs.BoolVar(&f.NoWait, "no-wait", false, "don't wait for databases, gateways and load balancers to stabilize")
@@ -226,7 +236,10 @@ the Stages of pipelines, and "**" includes them.`,
 	grouped(cmd.Flags(), groupOutput, func(fs *pflag.FlagSet) {
 		fs.BoolVar(&f.NoLogs, "no-logs", false, "don't show the logs of the deployed functions while watching with --direct")
 	})
-	hidden(cmd.Flags(), func(fs *pflag.FlagSet) { fs.BoolVar(&f.Logs, "logs", true, "the opposite of --no-logs") })
+	hidden(cmd.Flags(), func(fs *pflag.FlagSet) {
+		fs.BoolVar(&f.Logs, "logs", true, "the opposite of --no-logs")
+		fs.BoolVar(&f.IgnoreNoStacks, "ignore-no-stacks", false, "succeed if the app has no stacks")
+	})
 	f.values.register(cmd.Flags())
 	f.change.policies.register(cmd.Flags())
 	f.app.register(cmd.Flags())

@@ -26,6 +26,7 @@ type diffFlags struct {
 	Quiet             bool
 	SecurityOnly      bool
 	Recursive         bool
+	ImportExisting    bool
 	DisableValidation bool
 	NoCloudFormation  bool
 	JSON              bool
@@ -40,7 +41,7 @@ func (f *diffFlags) failLevels(fs *pflag.FlagSet) ([]string, error) {
 		return nil, usage("--fail-on needs a value", chooseLevel)
 	case len(levels) > 0 && fs.Changed("fail"):
 		return nil, usage("--fail and --fail-on exclude each other", "Leave out --fail. It is short for --fail-on any-change.")
-	case f.Fail:
+	case f.Fail && len(levels) == 0:
 		levels = []string{approveAnyChange}
 	}
 	for i, level := range levels {
@@ -92,7 +93,7 @@ Use diff for a quick look or as a check in CI. Use "slipway plan" to save the ch
 				p, err := env.plan(ctx, plane, d.asm, d.stacks, change{command: runlog.CommandDeploy, parameters: d.parameters, options: run.Options{
 					Lenient: true, Recursive: f.Recursive, DisableValidation: f.DisableValidation, NoCloudFormation: f.NoCloudFormation,
 					StateAccount: env.scope.stateAccount, Tags: merged(d.tags, env.settings.tags), StackNameTag: d.stackNameTag,
-					Group: group, Context: contextDigest,
+					Group: group, Context: contextDigest, ImportExisting: f.ImportExisting,
 				}})
 				if err != nil {
 					return err
@@ -146,6 +147,7 @@ Use diff for a quick look or as a check in CI. Use "slipway plan" to save the ch
 		fs.BoolVar(&f.Fail, "fail", false, "exit with 1 when there are differences")
 		fs.StringArrayVar(&f.FailOn, "fail-on", nil, "exit with 1 on `WHAT`: any-change, broadening, destructive, stateful, never; may be repeated")
 		fs.BoolVar(&f.SecurityOnly, "security-only", false, "show only IAM and security group changes")
+		fs.BoolVar(&f.ImportExisting, "import-existing-resources", false, "show what a deploy with this flag would import")
 		fallbackFlag(fs, &f.NoCloudFormation)
 		validationFlag(fs, &f.DisableValidation)
 		fs.BoolVar(&f.Recursive, "recursive", false, "has no effect; nested stacks are always compared")

@@ -21,6 +21,7 @@ type driftFlags struct {
 	taskFlags
 	app                 appFlags
 	All, Accept, Revert bool
+	Fail                bool
 }
 
 func newDrift(env *environment, global *globalFlags) *cobra.Command {
@@ -72,6 +73,7 @@ read, accepted or reverted.`,
 		fs.BoolVar(&f.Accept, "accept", false, "make the live values the baseline")
 		fs.BoolVar(&f.Revert, "revert", false, "update the resources to their baselines")
 	})
+	hidden(cmd.Flags(), func(fs *pflag.FlagSet) { fs.BoolVar(&f.Fail, "fail", true, "exit with 1 if there is drift") })
 	f.app.register(cmd.Flags())
 	return cmd
 }
@@ -162,7 +164,7 @@ func (env *environment) drift(ctx context.Context, plane Plane, stacks []*assemb
 		return err
 	}
 	env.streams.DriftAdvice(*report)
-	if report.Drifted() == 0 {
+	if report.Drifted() == 0 || !f.Fail {
 		return err
 	}
 	return exitError{exitFailed}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/cli/internal/outdir"
 	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
+	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
@@ -41,6 +42,7 @@ type globalFlags struct {
 	// PlaneRegion is the control plane's region. It defaults to Region.
 	PlaneRegion string
 	Verbose     bool
+	cdk         cdkGlobals
 	// deploys is true for a command that begins by running the CDK app. The checks that are made on connecting to AWS or to a control plane
 	// can then run in the background while the app synthesizes.
 	deploys bool
@@ -182,6 +184,8 @@ type selectionFlags struct {
 	Exclusively bool
 	// otherAccounts is true if --account does not exclude the stacks of other accounts from the selection. The scrub command sets it.
 	otherAccounts bool
+	// patterns, if set, returns the patterns that select the stacks, for a command that has to see the app first.
+	patterns func(*assembly.Assembly) ([]string, error)
 }
 
 func (s *selectionFlags) register(fs *pflag.FlagSet, others string) {

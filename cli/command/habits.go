@@ -16,7 +16,7 @@ import (
 type cdkFlags struct {
 	RequireApproval string
 	OutputsFile     string
-	// Progress is "bar" for a view that is redrawn in place, or "events" for plain lines.
+	// Progress is "bar" for a view that is redrawn in place, "events" for plain lines, or "errors-only" for --quiet.
 	Progress string
 	// Tags are additional stack tags, as KEY=VALUE.
 	Tags []string
@@ -34,28 +34,13 @@ func (h *cdkFlags) register(cmd *cobra.Command, dryRun *bool) {
 		fs.StringVarP(&h.OutputsFile, "outputs-file", "O", "", "write the outputs of the deployed stacks into `FILE`, as JSON")
 	})
 	hidden(cmd.Flags(), func(fs *pflag.FlagSet) {
-		fs.StringVar(&h.Progress, "progress", "", "bar or events")
+		fs.StringVar(&h.Progress, "progress", "", "bar, events or errors-only")
 		fs.BoolVar(dryRun, "no-execute", false, "--dry-run")
 		fs.BoolP("force", "f", false, "has no effect; a deploy always compares every resource")
 		for _, name := range []string{"hotswap", "hotswap-fallback"} {
 			fs.Bool(name, false, "deploy, but ask before deleting or replacing a stateful resource")
 		}
 	})
-}
-
-// addCDKGlobalFlags adds the CDK CLI's global flags --version and --ci.
-func addCDKGlobalFlags(root *cobra.Command, streams *views.Streams) {
-	root.Version = releaseName()
-	hidden(root.Flags(), func(fs *pflag.FlagSet) { fs.Bool("version", false, "slipway version") })
-	ci := false
-	rest := root.PersistentPreRunE
-	for _, cmd := range root.Commands() {
-		hidden(cmd.Flags(), func(fs *pflag.FlagSet) { fs.BoolVar(&ci, "ci", false, "progress as lines") })
-	}
-	root.PersistentPreRunE = func(cmd *cobra.Command, args []string) error {
-		streams.Live = streams.Live && !ci
-		return rest(cmd, args)
-	}
 }
 
 // hidden adds flags that the help omits, because they duplicate other flags.
@@ -75,8 +60,10 @@ func (h *cdkFlags) check(streams *views.Streams) error {
 	}
 	switch h.Progress {
 	case "", "bar", "events":
+	case "errors-only":
+		streams.Quiet = true
 	default:
-		return usage(fmt.Sprintf("--progress can't be %q", h.Progress), "Choose bar or events.")
+		return usage(fmt.Sprintf("--progress can't be %q", h.Progress), "Choose bar, events or errors-only.")
 	}
 	streams.Live = streams.Live && h.Progress != "events"
 	return nil

@@ -98,7 +98,7 @@ type appRequest struct {
 // These flags of the user's command are always remembered (in an appRequest), so that the commands that Slipway suggests can repeat them.
 var (
 	stackFlags   = []string{"all", "exclusively"}
-	requestFlags = []string{"app", "context", "parameters", "parameters-file", "group", "preview", "expires"}
+	requestFlags = []string{"app", "context", "parameters", "parameters-file", "group", "preview", "expires", "no-lookups", "no-previous-parameters"}
 )
 
 func commandName(cmd *cobra.Command) string { return strings.TrimPrefix(cmd.CommandPath(), "slipway ") }
@@ -145,7 +145,7 @@ func (r appRequest) complete(root *cobra.Command, message string) string {
 func (r appRequest) completeCommand(root *cobra.Command, line string) string {
 	target, rest, err := root.Find(strings.Fields(line)[1:])
 	// A saved plan already specifies its app.
-	if err != nil || target.Flags().Lookup("app") == nil || hasFlag(rest, "help") || hasFlag(rest, "plan") {
+	if err != nil || !takesApp(target) || hasFlag(rest, "help") || hasFlag(rest, "plan") {
 		return line
 	}
 	words := append([]string{line}, r.stacksFor(commandName(target), rest)...)

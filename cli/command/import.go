@@ -18,7 +18,7 @@ import (
 type importFlags struct {
 	ownershipFlags
 	Resources, Tags []string
-	Mapping         string
+	Mapping, Inline string
 	Auto, Migrate   bool
 	handover        tasks.HandoverInput
 }
@@ -60,13 +60,16 @@ To take over a whole CloudFormation stack, use "slipway migrate".`,
 		fs.BoolVar(&f.Auto, "auto", false, "also find the other resources by their custom names")
 		fs.BoolVar(&f.Migrate, "migrate-from-cloudformation", false, "the same as slipway migrate")
 	})
+	hidden(cmd.Flags(), func(fs *pflag.FlagSet) {
+		fs.StringVar(&f.Inline, "resource-mapping-inline", "", "the JSON of --resource-mapping")
+	})
 	handoverFlags(cmd, &f.handover)
 	f.register(cmd)
 	return cmd
 }
 
 func (f *importFlags) call(ctx context.Context) (t taskCall, question string, err error) {
-	selects := len(f.Resources)+len(f.Tags) > 0 || f.Mapping != ""
+	selects := len(f.Resources)+len(f.Tags) > 0 || f.Mapping != "" || f.Inline != ""
 	switch {
 	case f.Migrate && (selects || f.Auto):
 		return t, "", usage("--migrate-from-cloudformation takes the whole stack", "Leave out the flags that select resources.")
@@ -81,6 +84,9 @@ func (f *importFlags) call(ctx context.Context) (t taskCall, question string, er
 		return t, "", err
 	}
 	tags, err := mapping.Tags(f.Tags...)
+	if f.Inline != "" {
+		err = cmp.Or(err, resources.AddFile([]byte(f.Inline)))
+	}
 	for _, pair := range f.Resources {
 		err = cmp.Or(err, resources.Add(pair))
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/slipway-cdk/slipway/cli/internal/cdkcli"
 	"github.com/slipway-cdk/slipway/cli/internal/outdir"
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/feature/diagnosis"
@@ -128,8 +129,9 @@ func execute(ctx context.Context, env *environment, args []string) int {
 	defer env.stop(nil)
 	defer env.assembly.Release()
 	root := newRoot(env)
-	yieldToStack(root, args)
-	root.SetArgs(args)
+	env.global.cdk.line = cdkcli.Rewrite(root, args)
+	yieldToStack(root, env.global.cdk.line.Args)
+	root.SetArgs(env.global.cdk.line.Args)
 	cmd, err := root.ExecuteContextC(ctx)
 	return env.reports.write(ctx, env.streams, env.exitCode(ctx, cmd, err))
 }

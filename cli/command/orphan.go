@@ -11,13 +11,14 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
 	"github.com/slipway-cdk/slipway/internal/model/addrs"
+	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/limits"
 )
 
 func newOrphan(env *environment, global *globalFlags) *cobra.Command {
 	f := &ownershipFlags{}
 	cmd := &cobra.Command{
-		Use:   "orphan STACK RESOURCE…",
+		Use:   "orphan [STACK] RESOURCE…",
 		Short: "Remove resources from a stack without deleting them",
 		Long: `Orphan removes resources from a stack's state, either all of them or none. They stay in AWS, and the resources that
 refer to them keep their values. Remove them from the app before the next deploy, or import them again.
@@ -25,22 +26,64 @@ refer to them keep their values. Remove them from the app before the next deploy
 Orphan reads the app, so it can remove a construct with everything in it. Use "slipway state rm" if you have no app,
 or to remove the state of a whole stack.
 
-RESOURCE is a logical ID, NESTED/ID in a nested stack, or a construct path.`,
-		Example: `  slipway orphan Data Data/Logs --local
+RESOURCE is a logical ID, NESTED/ID in a nested stack, or a construct path. You can leave out STACK if every
+RESOURCE is a full construct path in the same stack.`,
+		Example: `  slipway orphan Data/Logs --local
   slipway orphan Data Logs6819BB44 JobsDF1CC2D4 --yes --json`,
-		Args: argumentsBetween(2, limits.Resources),
+		Args: func(cmd *cobra.Command, args []string) error {
+			if len(args) == 1 && strings.Contains(args[0], "/") {
+				return nil
+			}
+			return argumentsBetween(2, limits.Resources)(cmd, args)
+		},
 		RunE: func(cmd *cobra.Command, args []string) error {
 			ctx := cmd.Context()
 			in := &tasks.OrphanInput{}
 			t := taskCall{command: tasks.Orphan, input: in}
+			var resources []string
+			f.patterns = func(asm *assembly.Assembly) (stack []string, err error) {
+				stack, resources, err = env.splitOrphanArguments(asm, args)
+				return stack, err
+			}
 			return env.changeOwners(ctx, global, args[:1], *f, t, "Remove these from the stack? They stay in AWS.", func(plane Plane, d desired) (err error) {
-				in.Resources, err = env.resolveOrphans(ctx, plane, d, args[1:])
+				in.Resources, err = env.resolveOrphans(ctx, plane, d, resources)
 				return err
 			})
 		},
 	}
 	f.register(cmd)
 	return cmd
+}
+
+// splitOrphanArguments returns the pattern of the stack, and the addresses of the resources. If the first argument is not a stack, it takes
+// the arguments as the CDK CLI does: each is a construct path that begins with the path of its stack.
+func (env *environment) splitOrphanArguments(asm *assembly.Assembly, args []string) (stack, resources []string, _ error) {
+	_, _, notAStack := assembly.Select(asm, args[:1], env.withDefaultEnvironment(assembly.SelectOptions{}))
+	if notAStack == nil && len(args) == 1 {
+		return nil, nil, usage(args[0]+" is a stack, and no resource of it is named", "Add the resources. `slipway state rm` removes the state of a whole stack.")
+	}
+	owner := stackOfPath(asm, args[0])
+	if notAStack == nil || owner == nil {
+		return args[:1], args[1:], nil
+	}
+	for _, path := range args {
+		if stackOfPath(asm, path) != owner {
+			return nil, nil, usage(path+" is not a construct path in stack "+owner.DisplayName, "Orphan the resources of one stack at a time, and give each its full path.")
+		}
+		resources = append(resources, strings.TrimPrefix(path, "/"))
+	}
+	return []string{owner.ID}, resources, nil
+}
+
+// stackOfPath returns the innermost stack that contains a construct, or nil.
+func stackOfPath(asm *assembly.Assembly, path string) (owner *assembly.Stack) {
+	for _, s := range asm.Stacks {
+		inside, ok := strings.CutPrefix(strings.TrimPrefix(path, "/"), s.DisplayName+"/")
+		if ok && inside != "" && (owner == nil || len(s.DisplayName) > len(owner.DisplayName)) {
+			owner = s
+		}
+	}
+	return owner
 }
 
 // resolveOrphans returns the logical IDs of the deployed resources that match the addresses. A construct path matches every resource in

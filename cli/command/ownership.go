@@ -9,6 +9,7 @@ import (
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
+	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/input"
 	"github.com/slipway-cdk/slipway/pkg/limits"
@@ -20,6 +21,10 @@ type ownershipFlags struct {
 	task   taskFlags
 	app    appFlags
 	values parameterFlags
+	// patterns is selectionFlags.patterns.
+	patterns func(*assembly.Assembly) ([]string, error)
+	// additional names further deployed stacks from which a refactor may take resources.
+	additional []string
 }
 
 func (f *ownershipFlags) register(cmd *cobra.Command) {
@@ -38,12 +43,13 @@ type resolver func(Plane, desired) error
 func (env *environment) changeOwners(ctx context.Context, global *globalFlags, stacks []string, f ownershipFlags, t taskCall, question string, resolve resolver) error {
 	return env.withPlane(ctx, global, func(plane Plane) error {
 		several := t.command == tasks.Refactor
-		d, err := env.desired(ctx, plane, stacks, *global, f.app, selectionFlags{All: several && len(stacks) == 0, Exclusively: !several}, f.values)
+		selection := selectionFlags{All: several && len(stacks) == 0, Exclusively: !several, patterns: f.patterns}
+		d, err := env.desired(ctx, plane, stacks, *global, f.app, selection, f.values)
 		if err != nil {
 			return err
 		}
 		if in, refactors := t.input.(*tasks.RefactorInput); refactors {
-			departed, err := env.departedStacks(ctx, plane, d, in.Moves, len(stacks) == 0)
+			departed, err := env.departedStacks(ctx, plane, d, in.Moves, f.additional, len(stacks) == 0)
 			if err != nil {
 				return err
 			}

@@ -20,6 +20,7 @@ func newRefactor(env *environment, global *globalFlags) *cobra.Command {
 	in := &tasks.RefactorInput{}
 	var file string
 	var moves []string
+	var revert bool
 	cmd := &cobra.Command{
 		Use:   "refactor [STACK…]",
 		Short: "Rename or move resources without replacing them",
@@ -29,7 +30,7 @@ ID without the app, use "slipway state mv".
 
 It pairs a removed resource with a new one if only these two have the same custom name or the same properties.
 Name other pairs with --move, or in a file: {"STACK.ID": "STACK.ID"}, or the override file of cdk refactor.
---move also takes construct paths. A nested stack is named PARENT~LOGICALID.`,
+Both also take construct paths. A nested stack is named PARENT~LOGICALID.`,
 		Example: `  slipway refactor --dry-run --local
   slipway refactor --move Web.TableCD117FA1=Data.Entries3E0F8A2B --yes`,
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -39,6 +40,15 @@ Name other pairs with --move, or in a file: {"STACK.ID": "STACK.ID"}, or the ove
 			})
 			if err != nil {
 				return err
+			}
+			if revert && file == "" {
+				return usage("--revert needs --override-file", "Name the file of the refactor that you want to revert.")
+			}
+			for i, m := range in.Moves {
+				if revert {
+					in.Moves[i].From = m.To
+					in.Moves[i].To = m.From
+				}
 			}
 			for _, pair := range moves {
 				from, to, _ := strings.Cut(pair, "=")
@@ -58,6 +68,10 @@ Name other pairs with --move, or in a file: {"STACK.ID": "STACK.ID"}, or the ove
 		fs.StringArrayVar(&moves, "move", nil, "move a resource, as `STACK.ID=STACK.ID` or with construct paths; may be repeated")
 		fs.StringVar(&file, "override-file", "", "JSON `FILE` with resources to move")
 		fs.BoolVar(&in.Only, "only-mapped", false, "move only the resources that you name")
+	})
+	hidden(cmd.Flags(), func(fs *pflag.FlagSet) {
+		fs.BoolVar(&revert, "revert", false, "move the resources of --override-file in the other direction")
+		fs.StringArrayVar(&f.additional, "additional-stack-name", nil, "also take resources from this deployed stack")
 	})
 	f.register(cmd)
 	return cmd

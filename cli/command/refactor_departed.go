@@ -16,7 +16,7 @@ import (
 
 // departedStacks returns the deployed stacks that may have left the app, so that a refactor can take resources from them. The refactor
 // itself ignores those of another variant of the app.
-func (env *environment) departedStacks(ctx context.Context, plane Plane, d desired, moves []tasks.Move, search bool) ([]*assembly.Stack, error) {
+func (env *environment) departedStacks(ctx context.Context, plane Plane, d desired, moves []tasks.Move, named []string, search bool) ([]*assembly.Stack, error) {
 	account, region, err := plane.Identity(ctx)
 	if err != nil {
 		return nil, err
@@ -28,6 +28,11 @@ func (env *environment) departedStacks(ctx context.Context, plane Plane, d desir
 	if search {
 		if found, err = env.formerSiblings(ctx, plane, own); err != nil {
 			return nil, err
+		}
+	}
+	for _, name := range named {
+		for _, s := range own {
+			found = append(found, runlog.StackRef{Account: s.Account, Region: s.Region, Name: name})
 		}
 	}
 	for _, m := range moves {

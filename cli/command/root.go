@@ -1,13 +1,12 @@
 package command
 
 import (
-	"cmp"
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
+	"github.com/slipway-cdk/slipway/cli/internal/cdkcli"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
@@ -36,18 +35,22 @@ put {"context": {"slipway": {"mode": "direct"}}} into cdk.json.`,
 		CompletionOptions: cobra.CompletionOptions{DisableDefaultCmd: true},
 		PersistentPreRunE: func(cmd *cobra.Command, args []string) error {
 			env.templateStack = firstStackName(cmd, args)
-			env.streams.Verbose, env.json = global.Verbose, wantsJSON(cmd)
-			// Look up --quiet by name, because diff and synth define their own --quiet flag with a wider meaning.
-			env.streams.Quiet, _ = cmd.Flags().GetBool("quiet")
+			env.readOutputFlags(cmd)
 			env.mode, global.login = modeFlagsOf(cmd), &login{end: env.stop}
 			if env.streams.InTerminal {
 				global.login.ask = func(question string) (string, error) { return env.streams.AskText(cmd.Context(), question) }
 			}
 			env.streams.CompleteCommands = func(message string) string { return env.mode.complete(requestOf(cmd).complete(cmd.Root(), message)) }
+			if err := global.cdk.line.Refusal; err != nil {
+				return err
+			}
 			if err := global.choose(cmd.Flags()); err != nil {
 				return err
 			}
 			if err := env.applySettings(cmd, global); err != nil {
+				return err
+			}
+			if err := global.cdk.applyNetwork(env.streams); err != nil {
 				return err
 			}
 			if err := global.check(env.getenv); err != nil {
@@ -83,7 +86,7 @@ put {"context": {"slipway": {"mode": "direct"}}} into cdk.json.`,
 	group("Set up", newBootstrap(env, global), newOnboard(env, global), newPolicy(env, global), newDoctor(env, global), newSandbox(env, global))
 	const other = "Other"
 	group(other, newVersion(env), newSchema(env), newCompletion(env))
-	addCDKGlobalFlags(root, env.streams)
+	addCDKGlobalFlags(root, env)
 	addReportFlags(root, env)
 	addStateAccountFlag(root, global)
 	mergeCommands(root)
@@ -98,9 +101,17 @@ put {"context": {"slipway": {"mode": "direct"}}} into cdk.json.`,
 		if args := cmd.Flags().Args(); cmd.HasSubCommands() && cmd.Use == cmd.Name() && len(args) > 0 {
 			return cmd.Args(cmd, args) // Report the unknown command instead of its unknown flags.
 		}
-		return usage(err.Error(), cmp.Or(unsupportedFlagAdvice(err), "`"+cmd.CommandPath()+" --help` lists the flags."))
+		return usage(err.Error(), "`"+cmd.CommandPath()+" --help` lists the flags.")
 	})
 	return root
+}
+
+// readOutputFlags applies the flags that say how much a command prints, and in which form.
+func (env *environment) readOutputFlags(cmd *cobra.Command) {
+	env.streams.Verbose = env.global.Verbose
+	env.json = wantsJSON(cmd)
+	// Look up --quiet by name, because diff and synth define their own --quiet flag with a wider meaning.
+	env.streams.Quiet, _ = cmd.Flags().GetBool("quiet")
 }
 
 // subcommandsOnly makes cmd a command group. Without a subcommand, it shows its help. An unknown subcommand causes an error that suggests
@@ -117,8 +128,8 @@ func subcommandsOnly(cmd *cobra.Command) {
 		}
 		// Set cobra's default edit distance explicitly, because cobra applies the default only in its own error messages.
 		cmd.SuggestionsMinimumDistance = 2
-		if !cmd.HasParent() && slices.Contains([]string{"init", "context", "docs", "notices", "acknowledge", "flags"}, args[0]) {
-			d.Next = "Use `cdk " + args[0] + "`. Slipway deploys the same projects as the CDK CLI."
+		if advice := cdkcli.CommandAdvice(args[0]); advice != "" && !cmd.HasParent() {
+			d.Next = advice
 		} else if near := cmd.SuggestionsFor(args[0]); len(near) > 0 {
 			d.Next = "Did you mean " + strings.Join(near, " or ") + "?"
 		}

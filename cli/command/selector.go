@@ -26,9 +26,9 @@ func (env *environment) selectorOfScope() selector {
 	return selector{env: env, scope: env.scope, app: func() (map[runlog.StackRef]bool, error) { return nil, nil }}
 }
 
-// selectorOfApp also selects only what `deploy --all` would deploy, if the working directory has a cdk.json.
+// selectorOfApp also selects only what `deploy --all` would deploy, if the working directory has a cdk.json or --app is given.
 func (env *environment) selectorOfApp(ctx context.Context, plane Plane) selector {
-	if _, err := os.Stat("cdk.json"); err != nil {
+	if _, err := os.Stat("cdk.json"); err != nil && env.app.App == "" {
 		return env.selectorOfScope()
 	}
 	return selector{env: env, scope: env.scope, app: sync.OnceValues(func() (map[runlog.StackRef]bool, error) {

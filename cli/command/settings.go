@@ -34,10 +34,13 @@ func (a appliedSettings) profileAndRegion() string {
 }
 
 func describeSetting(key string, s synth.Setting) string {
+	if isVariable(s) {
+		return s.File + "=" + s.Values[0]
+	}
 	return fmt.Sprintf("%q: %q in %s", key, s.Values[0], s.File)
 }
 
-// applySettings applies the settings of cdk.json that no flag or environment variable overrides, and warns of those that Slipway ignores.
+// applySettings applies the CDK_ variables and the settings of cdk.json that nothing overrides, and warns of those that Slipway ignores.
 func (env *environment) applySettings(cmd *cobra.Command, g *globalFlags) error {
 	command, _, _ := strings.Cut(commandName(cmd), " ")
 	if slices.Contains([]string{"slipway", "help", "version", "schema", "completion", "show"}, command) || cmd.Hidden {
@@ -45,12 +48,16 @@ func (env *environment) applySettings(cmd *cobra.Command, g *globalFlags) error 
 	}
 	home, _ := os.UserHomeDir() // Without a home directory, there is no ~/.cdk.json.
 	settings, err := synth.ReadSettings("", home)
-	hasApp := cmd.Flags().Lookup("app") != nil
+	hasApp := takesApp(cmd)
 	if err != nil {
 		if !hasApp && (g.Local || command == "doctor" || command == "sandbox") {
 			// Ignore the invalid settings. These commands change nothing in AWS, and the user may need them while the project is broken.
 			return nil
 		}
+		return err
+	}
+	inherited, err := env.inherit(cmd, &settings)
+	if err != nil {
 		return err
 	}
 	if err := env.applyMode(cmd, g, settings); err != nil {
@@ -62,11 +69,10 @@ func (env *environment) applySettings(cmd *cobra.Command, g *globalFlags) error 
 	if hasApp {
 		env.warnOfDuplicateKeys(home)
 	}
-	if slices.Contains([]string{"deploy", "watch", "plan", "rehearse"}, command) {
-		if err := env.applyDeploySettings(cmd, &settings); err != nil {
-			return err
-		}
-	} else if hasApp {
+	if err := inherited.apply(); err != nil {
+		return err
+	}
+	if hasApp && cmd.Flag("tags") == nil {
 		if env.settings.tags, err = parseTags(settings.Flags["tags"].Values); err != nil {
 			return err
 		}
@@ -135,33 +141,6 @@ func (env *environment) applyProfileAndRegion(cmd *cobra.Command, g *globalFlags
 	}
 	if place := env.settings.profileAndRegion(); place != "" {
 		env.streams.Notice("Using %s.", place)
-	}
-	return nil
-}
-
-func (env *environment) applyDeploySettings(cmd *cobra.Command, settings *synth.Settings) error {
-	detached, _ := cmd.Flags().GetBool("detach")
-	for _, pair := range [][2]string{{"tags", "tags"}, {"outputsFile", "outputs-file"}, {"requireApproval", "require-approval"}, {"progress", "progress"}} {
-		key := pair[0]
-		flag := cmd.Flags().Lookup(pair[1])
-		s, ok := settings.Flags[key]
-		switch {
-		case !ok || flag == nil || flag.Changed:
-			continue
-		case key == "outputsFile" && detached:
-			settings.Ignored = append(settings.Ignored, `"outputsFile" in `+s.File+" with --detach")
-			continue
-		case key == "requireApproval":
-			if err := checkLevel(`"requireApproval" in `+s.File, s.Values[0]); err != nil {
-				return err
-			}
-			env.settings.requireApproval = describeSetting(key, s)
-		}
-		for _, value := range s.Values {
-			if err := flag.Value.Set(value); err != nil {
-				return fmt.Errorf("applying %q of %s: %w", key, s.File, err)
-			}
-		}
 	}
 	return nil
 }

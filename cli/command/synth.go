@@ -31,10 +31,10 @@ type synthDocument struct {
 func newSynth(env *environment, global *globalFlags) *cobra.Command {
 	f := &synthFlags{}
 	cmd := &cobra.Command{
-		Use:     "synth [STACK]",
+		Use:     "synth [STACK…]",
 		Aliases: []string{"synthesize"},
 		Short:   "Run the app and write its cloud assembly",
-		Long: `Synth runs the app, performs its context lookups, and writes the cloud assembly. With a STACK it prints that stack's
+		Long: `Synth runs the app, performs its context lookups, and writes the cloud assembly. With one STACK it prints that stack's
 template. Other commands synthesize by themselves, so use synth to read a template or to build an assembly once.`,
 		Example: `  # Write cdk.out and list its stacks
   slipway synth
@@ -44,12 +44,6 @@ template. Other commands synthesize by themselves, so use synth to read a templa
 
   # Print one template
   slipway synth Prod/Web --app "go run ."`,
-		Args: func(cmd *cobra.Command, args []string) error {
-			if len(args) > 1 {
-				return oneArgument("a STACK")(cmd, args)
-			}
-			return nil
-		},
 		ValidArgsFunction: cobra.NoFileCompletions,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			ctx := cmd.Context()

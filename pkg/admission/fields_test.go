@@ -70,7 +70,7 @@ var harmlessFields = map[string]string{
 		tasks.RefactorInput: only context`,
 	"the caller's template could do the same, and the plan shows it": `admission.Submission: parameters
 		admission.Options: parameters strict ignoreErrors
-		request.Options: tags stackNameTag disableValidation relaxVpcRoutes allowHandlerChange`,
+		request.Options: tags stackNameTag disableValidation relaxVpcRoutes allowHandlerChange noPreviousParameters`,
 	"it changes how or when an allowed change is made, and not which": `request.Options: concurrency stacks wait waitForLock cloudControl cloudFormation stateFormat buildImages`,
 	"it only applies to a plan, which changes nothing":                `request.Options: lenient recursive outline rehearse`,
 	"it is a detail of a command that a rule must name, within that rule's stacks and role": `request.Options: revertFailed orphans

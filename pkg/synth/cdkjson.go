@@ -44,9 +44,6 @@ type command struct {
 	// Output is the directory that the app writes to.
 	Output string `json:"output"`
 	// If PathMetadata or VersionReporting is false, the app omits the corresponding metadata from its templates.
-	//
-	// The CDK has a third such setting, "assetMetadata". Slipway deliberately ignores it, because it needs that metadata to find the
-	// templates of nested stacks.
 	PathMetadata     any `json:"pathMetadata"`
 	VersionReporting any `json:"versionReporting"`
 }

@@ -22,8 +22,8 @@ type Setting struct {
 
 // Settings are the settings of cdk.json and ~/.cdk.json that are not about running the app.
 type Settings struct {
-	// Flags holds the configured settings by name. The possible names are "profile", "region", "tags", "outputsFile", "requireApproval",
-	// "progress" and "mode". The value of "mode" comes from context.slipway.mode.
+	// Flags holds the configured settings by their keys, such as "profile" and "requireApproval". A boolean or a number is held as text.
+	// The value of "mode" comes from context.slipway.mode.
 	Flags map[string]Setting
 	// Ignored describes each setting that has no effect in Slipway, such as `"roleArn" in cdk.json`.
 	Ignored []string
@@ -31,6 +31,12 @@ type Settings struct {
 
 var (
 	flagSettings = []string{"profile", "region", "tags", "outputsFile", "requireApproval", "progress"}
+	// scalarSettings are strings, booleans or numbers, and networkSettings are strings. With a value of another type, they are ignored.
+	scalarSettings = []string{
+		"rollback", "lookups", "assetMetadata", "debug", "debugApp", "ignoreNoStacks",
+		"notices", "toolkitStackName", "assetParallelism", "assetPrebuild", "assetBuildConcurrency",
+	}
+	networkSettings = []string{"proxy", "caBundlePath"}
 	// appSettings lists the keys of cdk.json that are about running the app. The functions Run and Sources read them.
 	appSettings = []string{"app", "build", "output", "context", "watch", "pathMetadata", "versionReporting"}
 )
@@ -53,6 +59,7 @@ func (s *Settings) read(path, name string, readElsewhere []string) error {
 		return err
 	}
 	for _, key := range slices.Sorted(maps.Keys(file)) {
+		text, isScalar := scalarValue(file[key])
 		switch {
 		case key == "context":
 			var context struct{ Slipway struct{ Mode string } }
@@ -68,11 +75,25 @@ func (s *Settings) read(path, name string, readElsewhere []string) error {
 			if len(values) > 0 {
 				s.Flags[key] = Setting{Values: values, File: name}
 			}
+		case slices.Contains(scalarSettings, key) && isScalar, slices.Contains(networkSettings, key) && file[key][0] == '"':
+			s.Flags[key] = Setting{Values: []string{text}, File: name}
 		default:
 			s.Ignored = append(s.Ignored, fmt.Sprintf("%q in %s", key, name))
 		}
 	}
 	return nil
+}
+
+func scalarValue(raw json.RawMessage) (text string, ok bool) {
+	var value any
+	if json.Unmarshal(raw, &value) != nil {
+		return "", false
+	}
+	switch value.(type) {
+	case string, bool, float64:
+		return fmt.Sprint(value), true
+	}
+	return "", false
 }
 
 func settingValues(key string, raw json.RawMessage) ([]string, error) {
@@ -124,7 +145,7 @@ func FindApp(opts Options) (app string, ready bool, err error) {
 }
 
 func (s *session) namedApp() string {
-	return cmp.Or(s.opts.App, s.env.get("SLIPWAY_APP"), s.env.get("CDKD_APP"), string(s.context.command.App))
+	return cmp.Or(s.opts.App, s.env.get("SLIPWAY_APP"), s.env.get("CDKD_APP"), s.env.get("CDK_APP"), string(s.context.command.App))
 }
 
 // AssemblyDir returns the absolute path of the directory from which Run would read the assembly.

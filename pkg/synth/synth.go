@@ -31,8 +31,10 @@ const DefaultOutput = "cdk.out"
 // Options say which app to synthesize and how.
 type Options struct {
 	// App is the command that runs the app, the directory of an existing assembly, or a template file. If it is empty, Run falls back to the
-	// environment variables SLIPWAY_APP and CDKD_APP, and then to "app" in cdk.json.
+	// environment variables SLIPWAY_APP, CDKD_APP and CDK_APP, and then to "app" in cdk.json.
 	App string
+	// Build is a command that runs before the app. It defaults to "build" in cdk.json.
+	Build string
 	// StackName names the stack of a template file. The default is derived from the path of the file.
 	StackName string
 	// WorkDir is where cdk.json and cdk.context.json are and where the app runs; "" is the current directory.
@@ -66,6 +68,8 @@ type Options struct {
 	Grace time.Duration
 	// Lookup performs the app's context lookups, several at a time. If it is nil, no lookups are available.
 	Lookup Lookup
+	// NoLookups makes it an error if the app requests context that it was not given.
+	NoLookups bool
 	// Needed selects the stacks whose assets the caller needs. The CDK app may then skip bundling for the other stacks. That leaves an
 	// incomplete cloud assembly on disk, which a later call of assembly.Read would reject. If Needed is nil, all assets are bundled.
 	Needed func(*assembly.Assembly) ([]*assembly.Stack, error)
@@ -103,7 +107,7 @@ func Run(ctx context.Context, opts Options) (*assembly.Assembly, error) {
 		account, region := opts.Identify(ctx)
 		s.opts.Account, s.region = cmp.Or(opts.Account, account), cmp.Or(s.region, region)
 	}
-	if build := string(s.context.command.Build); strings.TrimSpace(build) != "" {
+	if build := cmp.Or(opts.Build, string(s.context.command.Build)); strings.TrimSpace(build) != "" {
 		if err := s.exec(ctx, "build", build); err != nil {
 			return nil, err
 		}
@@ -124,6 +128,14 @@ func Run(ctx context.Context, opts Options) (*assembly.Assembly, error) {
 			continue
 		}
 		missing := keys(asm.Missing)
+		if opts.NoLookups {
+			return nil, diag.Diagnostics{{
+				Severity: diag.Error,
+				Summary:  "the app needs context that " + contextFile + " lacks, and lookups are turned off",
+				Detail:   strings.Join(slices.Sorted(maps.Keys(missing)), ", "),
+				Next:     "Run `slipway synth --lookups` with credentials for the account, and commit " + contextFile + ".",
+			}}
+		}
 		// If the app requests the same lookups as last time, running it again would not help.
 		if before != nil && maps.Equal(before, missing) {
 			return nil, noProgress(missing, failures)

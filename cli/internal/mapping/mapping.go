@@ -105,8 +105,11 @@ func Move(pair string) (tasks.Move, error) {
 	return m, nil
 }
 
-// Moves parses a mapping of the form {"STACK.ID": "STACK.ID"}. The mapping is either the whole document, or the value of "resources" in
-// {"environments": [{"account", "region", "resources"}]}.
+// isAddress reports whether text is "STACK.ID" or a construct path.
+func isAddress(text string) bool { return location.MatchString(text) || strings.Contains(text, "/") }
+
+// Moves parses a mapping of the form {"STACK.ID": "STACK.ID"}, in which either side may be a construct path. The mapping is either the
+// whole document, or the value of "resources" in {"environments": [{"account", "region", "resources"}]}.
 func Moves(body []byte) (moves []tasks.Move, err error) {
 	text, err := input.JSON(body)
 	if err != nil {
@@ -128,11 +131,12 @@ func Moves(body []byte) (moves []tasks.Move, err error) {
 			if json.Unmarshal(value, &to) != nil {
 				return fmt.Errorf("%s must be a string", from)
 			}
-			m, err := Move(from + "=" + to)
-			m.Account = e.Account
-			m.Region = e.Region
+			m := tasks.Move{From: strings.TrimSpace(from), To: strings.TrimSpace(to), Account: e.Account, Region: e.Region}
+			if !isAddress(m.From) || !isAddress(m.To) {
+				return fmt.Errorf("%q is not STACK.ID=STACK.ID, or a pair of construct paths", from+"="+to)
+			}
 			moves = append(moves, m)
-			return err
+			return nil
 		})
 		if err != nil {
 			return nil, err

@@ -16,6 +16,8 @@ type Options struct {
 	Concurrency int `json:"concurrency,omitempty"`
 	// NoRollback keeps the changes of a failed deploy.
 	NoRollback bool `json:"noRollback,omitempty"`
+	// NoPreviousParameters gives the parameters that have no value in the request their defaults, instead of the values of the last deploy.
+	NoPreviousParameters bool `json:"noPreviousParameters,omitempty"`
 	// ForceStatefulRecreation allows the replacement of a stateful resource.
 	ForceStatefulRecreation bool `json:"forceStatefulRecreation,omitempty"`
 	// AllowHandlerChange lets a custom resource get another ServiceToken or type name. The new handler gets an Update, and nothing is deleted.

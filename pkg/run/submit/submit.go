@@ -18,6 +18,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
+	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
@@ -145,6 +146,9 @@ func (d Desk) request(ctx context.Context, stacks []*assembly.Stack, sub run.Sub
 		}
 		if key := sub.Options.StackNameTag; key != "" {
 			r.Tags = collections.Merge(map[string]string{key: s.Name}, r.Tags)
+		}
+		if sub.Options.NoPreviousParameters {
+			r.Inherits = &request.Inherited{}
 		}
 		if sub.Deploys() {
 			var err error
