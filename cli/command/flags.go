@@ -36,7 +36,9 @@ type globalFlags struct {
 	SandboxSpeed float64
 	// SandboxEventual makes the simulated AWS eventually consistent.
 	SandboxEventual bool
-	Region          string
+	// SandboxMakeUpMissing lets the simulated AWS make up the values that its account lacks.
+	SandboxMakeUpMissing bool
+	Region               string
 	// Plane is the name of the control plane.
 	Plane string
 	// PlaneRegion is the control plane's region. It defaults to Region.
@@ -104,6 +106,7 @@ func (g *globalFlags) register(fs *pflag.FlagSet, getenv func(string) string) {
 		fs.StringVar(&g.LocalDir, "local-dir", cmp.Or(getenv("SLIPWAY_LOCAL_DIR"), ".slipway"), "`directory` of the simulated AWS and its state (env SLIPWAY_LOCAL_DIR)")
 		fs.Float64Var(&g.SandboxSpeed, "sandbox-speed", 0, "run the simulated AWS at `N` times real time; 0 is instant")
 		fs.BoolVar(&g.SandboxEventual, "sandbox-eventual", false, "simulate eventual consistency")
+		fs.BoolVar(&g.SandboxMakeUpMissing, "sandbox-make-up-missing", false, "with --local: make up missing SSM parameters, secrets and exports")
 		fs.StringVar(&g.Plane, "plane", cmp.Or(getenv("SLIPWAY_PLANE"), defaultPlane), "`name` of the control plane in your account (env SLIPWAY_PLANE)")
 		fs.BoolVar(&g.Direct, "direct", on("SLIPWAY_DIRECT"), "deploy to AWS from this machine, with your own credentials (env SLIPWAY_DIRECT=1)")
 		fs.StringVar(&g.StateBucket, "state-bucket", "", "with --direct: the state `bucket` (env SLIPWAY_STATE_BUCKET, CDKD_STATE_BUCKET; default cdkd-state-ACCOUNT)")

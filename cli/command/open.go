@@ -32,8 +32,9 @@ func openPlane(ctx context.Context, g globalFlags) (p Plane, err error) {
 	case g.Local:
 		p, err = local.Open(ctx, local.Options{
 			Dir: g.LocalDir, Region: g.Region, Speed: g.SandboxSpeed, Eventual: g.SandboxEventual, ImageBuilder: os.Getenv(imageBuilder),
+			MakeUpMissing: g.SandboxMakeUpMissing,
 			Carrier: detachedRunner(g.assembly, g.LocalDir, "--local", "--local-dir="+g.LocalDir, fmt.Sprint("--sandbox-speed=", g.SandboxSpeed),
-				fmt.Sprint("--sandbox-eventual=", g.SandboxEventual), "--region="+g.Region),
+				fmt.Sprint("--sandbox-eventual=", g.SandboxEventual), fmt.Sprint("--sandbox-make-up-missing=", g.SandboxMakeUpMissing), "--region="+g.Region),
 		})
 	case g.Direct:
 		p, err = openDirect(ctx, g)

@@ -1,7 +1,6 @@
 package diff
 
 import (
-	"github.com/slipway-cdk/slipway/internal/model/madeup"
 	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/schema"
@@ -13,11 +12,6 @@ import (
 // strict.
 func outOfBounds(in *Input, r *template.Resource, t *schema.Type, properties map[string]any, p schema.Problem) diag.Diagnostics {
 	value, _ := jsonvalue.At(properties, p.Path)
-	// When it deploys to the simulated AWS of --local, Slipway makes up values for missing parameters and imports. Don't report those
-	// values, even if they violate the schema.
-	if in.Closed && madeup.Is(value) {
-		return nil
-	}
 	if was := in.recorded(r.LogicalID); was != nil && was.ResourceType == r.Type {
 		if before, _ := jsonvalue.At(was.Properties, p.Path); before != nil && (&comparer{t: t}).equal(p.Path, before, value) {
 			return nil
@@ -29,5 +23,8 @@ func outOfBounds(in *Input, r *template.Resource, t *schema.Type, properties map
 		return diag.Diagnostics{d}
 	}
 	d.Next = "Correct the value. If AWS takes it all the same, pass --disable-validation."
+	if in.Closed {
+		d.Next = "Correct the value. The sandbox refuses every value that the schema forbids, even if AWS may accept it."
+	}
 	return diag.Diagnostics{d}
 }

@@ -71,7 +71,7 @@ func TestAValueThatAWSMayAcceptIsOnlyAWarning(t *testing.T) {
 			t.Errorf("%s in AWS: %v", name, diags)
 		}
 		in.Closed = true
-		if diags := Check(in); !diags.HasErrors() {
+		if diags := Check(in); !diags.HasErrors() || strings.Contains(diags[0].Next, "--disable-validation") {
 			t.Errorf("%s in an account that goes by the schemas: %v", name, diags)
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/model/budget"
+	"github.com/slipway-cdk/slipway/internal/model/madeup"
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/graph"
@@ -43,7 +44,7 @@ func Check(in Input) diag.Diagnostics {
 		properties := resolved[r.LogicalID].properties
 		diags = append(diags, resolved[r.LogicalID].problems...)
 		blocks.add(r, properties)
-		options := schema.Options{Lenient: true, Opaque: opaque}
+		options := schema.Options{Lenient: true, Opaque: in.unchecked}
 		for _, p := range schema.Validate(t, properties, options) {
 			switch p.Kind {
 			case schema.ProblemEnum, schema.ProblemPattern, schema.ProblemRange:
@@ -121,7 +122,11 @@ func resolveAll(in Input, g *graph.Graph, resolver *intrinsic.Resolver) (resolve
 	return resolved, nil
 }
 
-func opaque(v any) bool {
+// unchecked reports whether a value is accepted anywhere, because it is not known yet or the sandbox has made it up.
+func (in *Input) unchecked(v any) bool {
+	if in.Scope != nil && in.Scope.Pseudo.Simulated && madeup.Is(v) {
+		return true
+	}
 	if _, unknown := v.(intrinsic.Unknown); unknown {
 		return true
 	}

@@ -39,7 +39,7 @@ func (n *networks) add(r *template.Resource, properties map[string]any) {
 		return
 	}
 	written, known := properties["CidrBlock"].(string)
-	if !known || strings.Contains(written, dynamicReference) {
+	if !known || n.in.unchecked(written) || strings.Contains(written, dynamicReference) {
 		// The CIDR block is not known yet. If this resource adds an IPv4 block to the VPC, note that not all of the VPC's blocks are known.
 		// An unknown subnet block or IPv6 block does not matter here.
 		n.open[vpc] = n.open[vpc] || !network.DividesVPC && (properties["CidrBlock"] != nil || properties["Ipv4IpamPoolId"] != nil)

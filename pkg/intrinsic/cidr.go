@@ -25,11 +25,11 @@ func (e *evaluation) cidr(arg any, path string) any {
 	}
 	n, ok := parseInteger(count)
 	if !ok || n < 1 || n > 256 {
-		return e.fail(item(path, 1), "the count is not a whole number from 1 to 256", foundNumber(n, ok))
+		return e.failOn(count, item(path, 1), "the count is not a whole number from 1 to 256", foundNumber(n, ok), block, bits)
 	}
 	hostBits, ok := parseInteger(bits)
 	if !ok || hostBits < 1 || hostBits > 128 {
-		return e.fail(item(path, 2), "the number of host bits is out of range", "it is a whole number from 1 to 32, or 128 for IPv6")
+		return e.failOn(bits, item(path, 2), "the number of host bits is out of range", "it is a whole number from 1 to 32, or 128 for IPv6", block, count)
 	}
 	if unknown, stop := blocked(block); stop {
 		if _, bad := unknown.(failed); bad {
@@ -40,7 +40,7 @@ func (e *evaluation) cidr(arg any, path string) any {
 	s, isText := scalar.Format(block)
 	prefix, err := netip.ParsePrefix(s)
 	if !isText || err != nil {
-		return e.fail(item(path, 0), "the IP block is not in CIDR notation", "found "+kindOf(block))
+		return e.failOn(block, item(path, 0), "the IP block is not in CIDR notation", "found "+kindOf(block), count, bits)
 	}
 	if !e.fits(prefix, n, hostBits, path) {
 		return failed{}

@@ -49,7 +49,7 @@ func (e *evaluation) findInMap(arg any, path string) any {
 	if hasFallback {
 		return e.value(fallback, child(item(path, 3), "DefaultValue"))
 	}
-	return e.fail(path, problem, e.suggest(missing, slices.Sorted(maps.Keys(among))))
+	return e.failOn(missing, path, problem, e.suggest(missing, slices.Sorted(maps.Keys(among))), names)
 }
 
 // lookupMapping finds a value in the mappings. If the lookup fails, it returns the missing key and the object that lacks the key.
@@ -193,7 +193,7 @@ func (e *evaluation) getStackOutput(arg any, path string) any {
 	case o.Stack == e.scope.Pseudo.StackName && o.Region == e.scope.Pseudo.Region && o.RoleARN == "":
 		return e.fail(path, "a stack can't read its own output", "refer to the resource instead")
 	case PartitionOf(o.Region) == "":
-		return e.fail(child(path, "Region"), "the region is not the name of a region", "")
+		return e.failOn(o.Region, child(path, "Region"), "the region is not the name of a region", "", o.Key())
 	}
 	key := o.Key()
 	e.marking.reads(OutputPrefix + key)

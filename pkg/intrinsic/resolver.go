@@ -53,6 +53,9 @@ type Pseudo struct {
 	StackName        string
 	StackID          string
 	NotificationARNs []string
+	// Simulated is true if the stack is in the sandbox. A function that fails on a value which the sandbox has made up then yields another
+	// made-up value.
+	Simulated bool `json:",omitempty"`
 }
 
 // Scope is everything that an expression may refer to.

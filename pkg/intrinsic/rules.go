@@ -30,6 +30,9 @@ func CheckRules(t *template.Template, params map[string]any, pseudo Pseudo, fact
 	for _, f := range facts {
 		maps.Copy(known, f)
 	}
+	if pseudo.Simulated {
+		params = withMadeUpUnknown(params)
+	}
 	var ds diag.Diagnostics
 	scope := &Scope{Template: t, Parameters: params, Pseudo: pseudo}
 	work := new(budget.Work)

@@ -3,6 +3,7 @@ package intrinsic
 import (
 	"encoding/base64"
 	"encoding/json"
+	"fmt"
 	"strconv"
 	"strings"
 
@@ -42,7 +43,7 @@ func (e *evaluation) join(arg any, path string) any {
 		return e.fail(item(path, 0), "the delimiter is not a string", "found "+kindOf(delimiter))
 	}
 	if !isList {
-		return e.fail(item(path, 1), "Fn::Join joins a list", "found "+kindOf(values))
+		return e.failOn(values, item(path, 1), "Fn::Join joins a list", "found "+kindOf(values), sep)
 	}
 	texts := make([]string, len(items))
 	for i, v := range items {
@@ -103,7 +104,7 @@ func (e *evaluation) selectItem(arg any, path string) any {
 	s, ok := scalar.Format(index)
 	n, err := strconv.Atoi(s)
 	if !ok || err != nil {
-		return e.fail(item(path, 0), "the index is not a whole number", "found "+kindOf(index))
+		return e.failOn(index, item(path, 0), "the index is not a whole number", "found "+kindOf(index), values)
 	}
 	items, ok := values.([]any)
 	if !ok {
@@ -111,10 +112,15 @@ func (e *evaluation) selectItem(arg any, path string) any {
 		case Unknown, failed:
 			return values
 		}
-		return e.fail(item(path, 1), "Fn::Select selects from a list", "found "+kindOf(values))
+		return e.failOn(values, item(path, 1), "Fn::Select selects from a list", "found "+kindOf(values), s)
 	}
 	if n < 0 || n >= len(items) {
-		return e.failf(path, "the index is out of range", "index %d, and the list has %d items", n, len(items))
+		const summary = "the index is out of range"
+		detail := fmt.Sprintf("index %d, and the list has %d items", n, len(items))
+		if _, written := list[1].([]any); written || n < 0 {
+			return e.fail(path, summary, detail)
+		}
+		return e.failOn(items, path, summary, detail, s)
 	}
 	if items[n] == nil {
 		return e.failf(path, "the selected item is null", "index %d", n)
@@ -149,7 +155,7 @@ func (e *evaluation) length(arg any, path string) any {
 	case Unknown, failed:
 		return v
 	default:
-		return e.fail(path, "Fn::Length counts a list", "found "+kindOf(v))
+		return e.failOn(v, path, "Fn::Length counts a list", "found "+kindOf(v))
 	}
 }
 
@@ -170,7 +176,7 @@ func (e *evaluation) toJSONString(arg any, path string) any {
 	switch v.(type) {
 	case map[string]any, []any:
 	default:
-		return e.fail(path, "Fn::ToJsonString takes an object or a list", "found "+kindOf(v))
+		return e.failOn(v, path, "Fn::ToJsonString takes an object or a list", "found "+kindOf(v))
 	}
 	if !e.withinLimit(budget.Text(length), path) {
 		return failed{}

@@ -45,7 +45,9 @@ type Options struct {
 	// Eventual makes the sandbox eventually consistent, with delays that are derived from Seed. If Seed is 0, a random seed is used.
 	Eventual bool
 	Seed     uint64
-	Logger   *slog.Logger
+	// MakeUpMissing makes the sandbox make up the SSM parameters, secrets, exports and stack outputs that its account lacks.
+	MakeUpMissing bool
+	Logger        *slog.Logger
 	// ImageBuilder is the command that builds container images, such as docker.
 	ImageBuilder string
 	// Carrier starts the background process in which a run continues after the command exits (--detach). If it is nil, runs can't be
@@ -154,9 +156,9 @@ func (p *Plane) connectSandbox(endpoint string, opts Options) {
 			Source:   &image.Builder{Command: opts.ImageBuilder}, Lenient: true,
 		},
 	}
-	account := facts{sandbox: p.sandbox}
+	account := facts{sandbox: p.sandbox, makeUpMissing: opts.MakeUpMissing}
 	e.Facts = account
-	e.Lookups = run.Lookups{Attributes: account, TypeSchemas: account, Inventory: account}
+	e.Lookups = run.Lookups{Attributes: account, TypeSchemas: account, Inventory: account, Simulated: true, MakeUpMissing: opts.MakeUpMissing}
 	e.Secrets = account
 	e.Closed = true
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/model/madeup"
 	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/sandbox"
 	"github.com/slipway-cdk/slipway/pkg/sandbox/published"
@@ -13,12 +14,16 @@ import (
 )
 
 // facts answers the engine's questions about an AWS account, such as its Availability Zones and SSM parameters, from the sandbox.
-type facts struct{ sandbox *sandbox.Sandbox }
+type facts struct {
+	sandbox       *sandbox.Sandbox
+	makeUpMissing bool
+}
 
 var (
 	_ run.Facts      = facts{}
 	_ run.Attributes = facts{}
 	_ secret.Source  = facts{}
+	_ madeup.Source  = facts{}
 )
 
 // Zones implements run.Facts: every simulated region has three zones.
@@ -32,10 +37,7 @@ func (f facts) SSMParameter(ctx context.Context, account, region, name string) (
 		return value, nil
 	}
 	value, err := f.sandbox.ParameterValue(ctx, sandbox.Caller{Account: account, Region: region}, name, "")
-	if err != nil {
-		return "", fmt.Errorf("the simulated account has no such parameter: %w", err)
-	}
-	return value, nil
+	return value, missing(err, "")
 }
 
 // TypeSchema returns the schema of a type that is registered in the sandbox.
@@ -75,13 +77,33 @@ func (f facts) Parameter(ctx context.Context, in secret.Where, name, version str
 		return secret.Parameter{Value: value}, nil
 	}
 	value, err := f.sandbox.ParameterValue(ctx, sandbox.Caller{Account: in.Account, Region: in.Region}, name, version)
-	return secret.Parameter{Value: value}, missing(err, version)
+	if err != nil {
+		value, err = f.orMadeUp(in, name, version, err)
+	}
+	return secret.Parameter{Value: value}, err
 }
 
 // SecretString implements secret.Source.
 func (f facts) SecretString(ctx context.Context, in secret.Where, id, stage, version string) (string, error) {
 	text, err := f.sandbox.SecretVersion(ctx, sandbox.Caller{Account: in.Account, Region: in.Region}, id, stage, version)
-	return text, missing(err, stage+version)
+	if err != nil {
+		return f.orMadeUp(in, id, stage+version, err)
+	}
+	return text, nil
+}
+
+// MakesUpValues implements madeup.Source.
+func (facts) MakesUpValues() {}
+
+// orMadeUp handles the error of reading a dynamic reference. If the account lacks the value, it makes one up or says how to get one.
+func (f facts) orMadeUp(in secret.Where, name, version string, err error) (string, error) {
+	switch err = missing(err, version); {
+	case !errors.Is(err, secret.ErrNotFound):
+		return "", err
+	case f.makeUpMissing:
+		return madeup.Missing(in.Account, in.Region, name+":"+version), nil
+	}
+	return "", fmt.Errorf("%w; to let the sandbox make up a value, pass %s", err, madeup.Flag)
 }
 
 // missing wraps secret.ErrNotFound if the simulated AWS has rejected the read of a secret or an SSM parameter. It returns other errors

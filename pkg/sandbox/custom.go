@@ -7,10 +7,11 @@ import (
 	"encoding/hex"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"strings"
 	"time"
 
-	"github.com/slipway-cdk/slipway/internal/model/partition"
+	"github.com/slipway-cdk/slipway/internal/model/madeup"
 	"github.com/slipway-cdk/slipway/pkg/format"
 )
 
@@ -88,6 +89,9 @@ func (s *Sandbox) invokeCustom(ctx context.Context, caller Caller, e CustomResou
 		default:
 			err = apiError(codeValidation, "RequestType must be Create, Update or Delete")
 		}
+		if err == nil && response.Status == statusSuccess {
+			err = c.writeExports()
+		}
 		if err != nil {
 			return err
 		}
@@ -128,7 +132,7 @@ func (c *customCall) failed(physical, format string, args ...any) CustomResource
 func (c *customCall) create() (CustomResourceResponse, error) {
 	physical := ""
 	c.s.withGenerator(func(m *generator) {
-		physical = strings.ToLower(word(c.event.ResourceType)) + "-" + m.random(lowerDigits, 16)
+		physical = strings.ToLower(word(c.event.ResourceType)) + "-" + m.madeUp(lowerDigits, 10)
 	})
 	gone, err := c.handlerGone()
 	if err != nil || gone {
@@ -203,26 +207,8 @@ func (c *customCall) delete() (CustomResourceResponse, error) {
 func (c *customCall) success(physical string) CustomResourceResponse {
 	data := map[string]any{}
 	for _, name := range c.event.WantAttributes {
-		data[name] = c.attribute(physical, name)
+		data[name] = madeup.From(physical, name)
 	}
+	maps.Copy(data, c.importedValues())
 	return CustomResourceResponse{Status: statusSuccess, PhysicalResourceID: physical, Data: data}
-}
-
-func (c *customCall) attribute(physical, name string) string {
-	sum := sha256.Sum256([]byte(physical + "\x00" + name))
-	random := hex.EncodeToString(sum[:8])
-	part := partition.Of(c.caller.Region)
-	label := strings.ToLower(strings.Map(func(r rune) rune {
-		if r == '.' || r == '/' || r == ':' || r == ' ' {
-			return '-'
-		}
-		return r
-	}, name))
-	switch {
-	case strings.HasSuffix(name, "Arn"), strings.HasSuffix(name, "ARN"):
-		return fmt.Sprintf("arn:%s:custom:%s:%s:%s/%s", part.Name, c.caller.Region, c.caller.Account, label, random)
-	case strings.HasSuffix(name, "Url"), strings.HasSuffix(name, "URL"), strings.HasSuffix(name, "Uri"):
-		return fmt.Sprintf("https://%s.custom.%s.%s", random, c.caller.Region, part.URLSuffix)
-	}
-	return label + "-" + random
 }

@@ -6,10 +6,12 @@ import (
 	"encoding/hex"
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/model/madeup"
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
@@ -160,7 +162,7 @@ func (s *Sandbox) submit(ctx context.Context, m mutation) (ProgressEvent, error)
 	}
 	if m.op == opCreate {
 		m.desired = withoutNulls(m.desired).(map[string]any)
-		if err := checkModel(t, m.desired); err != nil {
+		if err := checkModel(t, m.desired, nil); err != nil {
 			return ProgressEvent{}, err
 		}
 	}
@@ -197,13 +199,20 @@ func (s *Sandbox) submit(ctx context.Context, m mutation) (ProgressEvent, error)
 	return event, err
 }
 
-// checkModel validates properties against the type's schema, as Cloud Control does before it calls a handler.
-func checkModel(t *schema.Type, properties map[string]any) error {
+// checkModel validates properties against the type's schema, as Cloud Control does before it calls a handler. unsent has the
+// current properties in an update that sends only changes. A text that is the same there is not validated.
+func checkModel(t *schema.Type, properties, unsent map[string]any) error {
 	if len(t.Properties) == 0 && len(t.Attributes) == 0 && len(t.ReadOnly) == 0 {
 		// The schema is empty, so there is nothing to validate the properties against.
 		return nil
 	}
 	problems := schema.Validate(t, properties, schema.Options{Opaque: madeup.Is})
+	problems = slices.DeleteFunc(problems, func(p schema.Problem) bool {
+		was, _ := jsonvalue.At(unsent, p.Path)
+		is, _ := jsonvalue.At(properties, p.Path)
+		text, isText := is.(string)
+		return isText && was == text && p.Kind != schema.ProblemUnknown && p.Kind != schema.ProblemReadOnly
+	})
 	if len(problems) == 0 {
 		return nil
 	}

@@ -10,11 +10,13 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/slipway-cdk/slipway/internal/model/madeup"
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
 // fallback makes up a value for a property that has no rule in shapes.txt, the table of AWS's ID and attribute formats. The value is based
-// on the property's name, data type and constraints.
+// on the property's name, data type and constraints. A text whose format is a guess carries the mark of package madeup, unless the
+// constraints leave no room for it.
 func (m *generator) fallback(path string) any {
 	p := m.t.At(strings.Split(path, "/"))
 	if p == nil {
@@ -107,7 +109,11 @@ func (m *generator) generateValue(path string, p *schema.Property, depth int) an
 				break
 			}
 			// Generate each list item from the singular of the property name, such as "SubnetId" for "SubnetIds".
-			list = append(list, m.generateValue(strings.TrimSuffix(path, "s"), p.Elem, depth+1))
+			item := m.generateValue(strings.TrimSuffix(path, "s"), p.Elem, depth+1)
+			if text, ok := item.(string); ok {
+				item = m.marked(text, p.Elem) // the length of the list is a guess, even if the format of its items is not
+			}
+			list = append(list, item)
 		}
 		return list
 	case schema.KindMap, schema.KindJSON:
@@ -149,27 +155,16 @@ func (m *generator) text(path string, p *schema.Property) string {
 		}
 		return p.Enum[0]
 	}
-	least := 0
-	most := 1024
-	if p.MinLength != nil {
-		least = *p.MinLength
-	}
-	if p.MaxLength != nil {
-		most = *p.MaxLength
-	}
-	fits := func(s string) bool {
-		n := utf8.RuneCountInString(s)
-		return n >= least && n <= most && (p.Pattern == "" || matches(p.Pattern, s))
-	}
+	least, most := lengths(p)
 	candidates := m.candidates(path)
 	for _, c := range candidates {
-		if fits(c) {
+		if fits(c, p) {
 			return c
 		}
 	}
 	if p.Pattern != "" {
 		if s, ok := example(p.Pattern, least, most, m.rng); ok {
-			return s
+			return m.marked(s, p)
 		}
 	}
 	s := candidates[0]
@@ -182,19 +177,49 @@ func (m *generator) text(path string, p *schema.Property) string {
 	return s
 }
 
+// lengths returns the shortest and the longest text that a property allows.
+func lengths(p *schema.Property) (least, most int) {
+	most = 1024
+	if p.MinLength != nil {
+		least = *p.MinLength
+	}
+	if p.MaxLength != nil {
+		most = *p.MaxLength
+	}
+	return least, most
+}
+
+// fits reports whether a property allows a text.
+func fits(s string, p *schema.Property) bool {
+	least, most := lengths(p)
+	n := utf8.RuneCountInString(s)
+	return n >= least && n <= most && (len(p.Enum) == 0 || slices.Contains(p.Enum, s)) && (p.Pattern == "" || matches(p.Pattern, s))
+}
+
+// madeUp returns a new mark that ends in n random characters.
+func (m *generator) madeUp(alphabet string, n int) string { return madeup.Word + m.random(alphabet, n) }
+
+// marked appends a mark to a text that has none, if the property allows that.
+func (m *generator) marked(s string, p *schema.Property) string {
+	if longer := s + m.madeUp(lowerDigits, 6); !madeup.Is(s) && fits(longer, p) {
+		return longer
+	}
+	return s
+}
+
 // candidates returns values in the formats that a property's name suggests, most likely first.
 func (m *generator) candidates(path string) []string {
 	last := afterLast(path, "/")
 	kind := strings.ToLower(word(m.t.Name))
 	svc := strings.ToLower(service(m.t.Name))
-	random := m.random(lowerDigits, 12)
+	random := m.madeUp(lowerDigits, 6)
 	var out []string
 	has := func(suffixes ...string) bool {
 		return slices.ContainsFunc(suffixes, func(s string) bool { return strings.HasSuffix(last, s) })
 	}
 	switch {
 	case has("Arn", "ARN"):
-		out = append(out, m.arn(last))
+		out = append(out, m.arn(last, true), m.arn(last, false))
 	case has("Url", "URL", "Uri", "URI"):
 		out = append(out, m.expand("https://"+random+"."+svc+".{region}.{dns}"))
 	case has("DnsName", "DNSName", "DomainName", "Domain", "Endpoint", "Hostname", "HostName", "Dns", "DNS"), strings.HasPrefix(path, "Endpoint/Address"):
@@ -218,21 +243,25 @@ func (m *generator) candidates(path string) []string {
 	case has("HostedZoneId", "HostedZoneID"):
 		out = append(out, m.expand("Z{upper13}"))
 	case has("Id", "ID", "Identifier"):
-		out = append(out, m.expand(kind+"-{hex17}"), m.expand("{uuid}"), random[:10], strings.ToUpper(random[:10]), m.random(digits[1:], 12))
+		out = append(out, kind+"-"+m.madeUp(hexDigits, 11), m.expand(kind+"-{hex17}"), m.expand("{uuid}"), m.random(lowerDigits, 10), m.random(upperDigits, 10),
+			m.random(digits[1:], 12))
 	}
 	return append(out, kind+"-"+random, kind+random, kind+"_"+random, word(m.t.Name)+"-"+random, word(m.t.Name)+random, strings.ToUpper(kind+random),
 		"/"+kind+"/"+random, random, m.expand("{uuid}"), m.random(digits[1:], 12))
 }
 
 // arn generates an ARN attribute. The resource's own ARN follows the schema's ARN template. Any other ARN attribute gets a generic ARN of
-// the same service.
-func (m *generator) arn(name string) string {
+// the same service. If mark is true, the parts that are guesses get a mark.
+func (m *generator) arn(name string, mark bool) string {
 	kind := word(m.t.Name)
 	own := name == "Arn" || name == "ARN" || strings.EqualFold(name, kind+"Arn") || strings.EqualFold(name, "ResourceArn")
 	if !own || m.t.ARN == "" {
 		resource := strings.ToLower(kind)
 		if !own {
 			resource += "/" + strings.ToLower(strings.TrimSuffix(strings.TrimSuffix(name, "Arn"), "ARN"))
+		}
+		if mark {
+			resource += "-" + madeup.From(m.t.Name, name) // not random, so that equal names give equal ARNs
 		}
 		region := "{region}"
 		if isGlobal(m.t.Name) {
@@ -250,33 +279,39 @@ func (m *generator) arn(name string) string {
 		if end < 0 {
 			return text
 		}
-		text = text[:start] + m.variable(text[start+2:start+end]) + text[start+end+1:]
+		value, guessed := m.variable(text[start+2 : start+end])
+		if mark && guessed && !madeup.Is(value) {
+			value = m.madeUp(lowerDigits, 10)
+		}
+		text = text[:start] + value + text[start+end+1:]
 	}
 }
 
-// variable returns the value of a variable in a service's ARN template, such as "QueueName" or "ApiId".
-func (m *generator) variable(name string) string {
+// variable returns the value of a variable in a service's ARN template, such as "QueueName" or "ApiId". guessed is true if the value
+// only distinguishes the resource, and AWS probably has another one.
+func (m *generator) variable(name string) (value string, guessed bool) {
 	switch name {
 	case "Partition", "Region", "Account":
 		v, _ := m.builtin(strings.ToLower(name))
-		return v
+		return v, false
 	}
 	kind := word(m.t.Name)
 	for _, candidate := range []string{name, strings.ReplaceAll(name, "WithPath", ""), strings.TrimPrefix(name, kind), kind + name} {
 		for _, known := range slices.Sorted(maps.Keys(m.model)) {
 			if strings.EqualFold(known, candidate) {
 				if v := getString(m.model, known); v != "" && !strings.HasPrefix(v, "arn:") {
-					return v
+					return v, false
 				}
 			}
 		}
 		if _, ok := m.shape.find(candidate); ok {
 			if v := m.value(candidate, false); v != "" {
-				return v
+				return v, false
 			}
 		}
 	}
-	return m.distinct()
+	value = m.distinct()
+	return value, !strings.HasSuffix(name, "Name") && value != identifierOf(m.t, m.model)
 }
 
 // distinct returns a string that distinguishes the resource from others of its type: a part of its identifier that is not an ARN, or
@@ -287,5 +322,5 @@ func (m *generator) distinct() string {
 			return v
 		}
 	}
-	return m.random(lowerDigits, 16)
+	return m.madeUp(lowerDigits, 10)
 }

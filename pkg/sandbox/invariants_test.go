@@ -246,7 +246,7 @@ func (c invariantCheck) removal(at ...string) {
 	desired := format.Clone(c.declared)
 	parent, _ := jsonvalue.Field(desired, at[:len(at)-1]...)
 	delete(parent.(map[string]any), at[len(at)-1])
-	if checkModel(c.typ, desired) != nil || !c.update("removals", path, c.declared, desired) {
+	if checkModel(c.typ, desired, nil) != nil || !c.update("removals", path, c.declared, desired) {
 		return
 	}
 	if len(livemodel.Kept(c.typ, c.declared, desired)) > 0 {

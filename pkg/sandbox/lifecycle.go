@@ -132,7 +132,7 @@ func (o *operation) completeModel(desired, previous map[string]any, filled []str
 		m.sequence = o.sequence
 		row.filled, err = m.fill()
 		if len(o.t.PrimaryIdentifier) == 0 && getString(model, o.t.RefProperty) == "" {
-			row.identifier = strings.ToLower(word(o.typeName)) + "-" + m.random(lowerDigits, 12)
+			row.identifier = strings.ToLower(word(o.typeName)) + "-" + m.madeUp(lowerDigits, 6)
 		} else {
 			row.identifier = identifierOf(o.t, model)
 		}
@@ -176,6 +176,7 @@ func (o *operation) update() error {
 	}
 	before := public(o.t, row.model)
 	desired := o.desired
+	var unsent map[string]any
 	switch o.route {
 	case routeCloudControl:
 		if !o.t.Updatable {
@@ -194,6 +195,7 @@ func (o *operation) update() error {
 		desired = after
 	default:
 		before = row.model
+		unsent = row.model
 		desired = withoutNulls(desired).(map[string]any)
 		o.keepUnchanged(desired, row.model)
 		for _, path := range row.filled {
@@ -213,7 +215,7 @@ func (o *operation) update() error {
 	if changed := changedPaths(o.createOnly(), before, desired); len(changed) > 0 {
 		return apiError(codeNotUpdatable, "Invalid patch update: createOnlyProperties [%s] cannot be updated", pointers(changed))
 	}
-	if err := checkModel(o.t, o.callerProperties(desired, row.filled)); err != nil {
+	if err := checkModel(o.t, o.callerProperties(desired, row.filled), unsent); err != nil {
 		return err
 	}
 	if o.route == routeCloudControl {

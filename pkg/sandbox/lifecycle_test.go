@@ -15,6 +15,7 @@ import (
 	cctypes "github.com/aws/aws-sdk-go-v2/service/cloudcontrol/types"
 	"github.com/aws/aws-sdk-go-v2/service/sts"
 
+	"github.com/slipway-cdk/slipway/internal/model/madeup"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 )
 
@@ -322,7 +323,7 @@ func TestCustomResourceLifecycle(t *testing.T) {
 	event := CustomResourceEvent{RequestType: "Create", RequestID: "1", ServiceToken: m["Arn"].(string), LogicalResourceID: "L", ResourceType: "Custom::Thing",
 		ResourceProperties: map[string]any{"A": "x"}, WantAttributes: []string{"Name", "RoleArn"}}
 	first, err := c.InvokeCustomResource(bg, event)
-	if err != nil || first.Status != statusSuccess || !strings.HasPrefix(first.Data["RoleArn"].(string), "arn:aws:") || first.Data["Name"] == "" {
+	if err != nil || first.Status != statusSuccess || !madeup.Is(first.Data["RoleArn"]) || !madeup.Is(first.Data["Name"]) {
 		t.Fatalf("got %+v, %v, want SUCCESS with a RoleArn and a Name", first, err)
 	}
 	if again, err := c.InvokeCustomResource(bg, event); err != nil || again.PhysicalResourceID != first.PhysicalResourceID {

@@ -5,13 +5,14 @@ import (
 	"net/netip"
 
 	"github.com/slipway-cdk/slipway/internal/model/ipblock"
+	"github.com/slipway-cdk/slipway/internal/model/madeup"
 )
 
 // checkCIDR validates the CIDR block of a new VPC or subnet as EC2 does. The size must be valid, and a subnet must lie within its VPC
 // and not overlap another subnet. A VPC that the sandbox does not know may have any block.
 func (o *operation) checkCIDR(model map[string]any) (f failure, refused bool, err error) {
 	written := getString(model, "CidrBlock")
-	if written == "" || o.typeName != "AWS::EC2::VPC" && o.typeName != "AWS::EC2::VPCCidrBlock" && o.typeName != "AWS::EC2::Subnet" {
+	if written == "" || madeup.Is(written) || o.typeName != "AWS::EC2::VPC" && o.typeName != "AWS::EC2::VPCCidrBlock" && o.typeName != "AWS::EC2::Subnet" {
 		return failure{}, false, nil
 	}
 	block, ok := ipblock.Parse(written)
@@ -22,14 +23,14 @@ func (o *operation) checkCIDR(model map[string]any) (f failure, refused bool, er
 		return failure{}, false, nil
 	}
 	vpc := getString(model, "VpcId")
-	around, err := o.blocks(vpc, "AWS::EC2::VPC", "AWS::EC2::VPCCidrBlock")
+	around, partial, err := o.blocks(vpc, "AWS::EC2::VPC", "AWS::EC2::VPCCidrBlock")
 	if err != nil {
 		return failure{}, false, err
 	}
-	if len(around) > 0 && !ipblock.Within(block, around) {
+	if len(around) > 0 && !partial && !ipblock.Within(block, around) {
 		return fail(failureInvalidRequest, "The CIDR of the Subnet is invalid: it does not lie in its VPC (InvalidSubnet.Range)"), true, nil
 	}
-	others, err := o.blocks(vpc, "AWS::EC2::Subnet")
+	others, _, err := o.blocks(vpc, "AWS::EC2::Subnet")
 	if err != nil {
 		return failure{}, false, err
 	}
@@ -41,9 +42,9 @@ func (o *operation) checkCIDR(model map[string]any) (f failure, refused bool, er
 	return failure{}, false, nil
 }
 
-// blocks returns the IPv4 CIDR blocks of the existing resources of these types in a VPC.
-func (o *operation) blocks(vpc string, types ...string) ([]netip.Prefix, error) {
-	var found []netip.Prefix
+// blocks returns the IPv4 CIDR blocks of the existing resources of these types in a VPC. partial is true if one of them has a made-up
+// block, as a VPC from an IPAM pool does.
+func (o *operation) blocks(vpc string, types ...string) (found []netip.Prefix, partial bool, err error) {
 	for _, typeName := range types {
 		err := o.tx.rows(`SELECT json_extract(model, '$.CidrBlock') FROM resources
 			WHERE account = ? AND region = ? AND type = ? AND (gone IS NULL OR gone > ?) AND json_extract(model, '$.VpcId') = ?`,
@@ -53,11 +54,12 @@ func (o *operation) blocks(vpc string, types ...string) ([]netip.Prefix, error) 
 				if block, ok := ipblock.Parse(written.String); ok {
 					found = append(found, block)
 				}
+				partial = partial || madeup.Is(written.String)
 				return err
 			})
 		if err != nil {
-			return nil, err
+			return nil, false, err
 		}
 	}
-	return found, nil
+	return found, partial, nil
 }

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/model/madeup"
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
@@ -192,9 +193,9 @@ func (w *referenceWalk) text(r reference, s string) {
 }
 
 var (
-	idShape     = regexp.MustCompile(`^[a-z]+(-[a-z]+)?-[0-9a-f]{8,17}$`)
+	idShape     = regexp.MustCompile(`^[a-z]+(-[a-z]+)?-([0-9a-f]{8,17}|` + madeup.Word + `[0-9a-f]{11})$`)
 	uuidShape   = regexp.MustCompile(`^[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}$`)
-	randomInARN = regexp.MustCompile(`[0-9a-f]{16}|[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}|-[A-Za-z0-9]{6}$`)
+	randomInARN = regexp.MustCompile(madeup.Word + `[0-9a-f]{11}|[0-9a-f]{16}|[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}|-[A-Za-z0-9]{6}$`)
 )
 
 // globallyUnique reports whether a value can identify only one resource, like an ARN, an ID or a URL. A name such as "prod" is

@@ -8,10 +8,15 @@ import (
 	"strings"
 
 	"github.com/google/uuid"
+
+	"github.com/slipway-cdk/slipway/internal/model/madeup"
 )
 
 // secretType is the type of a secret of Secrets Manager.
 const secretType = "AWS::SecretsManager::Secret"
+
+// attachmentType is the type that links a secret to a database. Its identifier is that of the secret.
+const attachmentType = "AWS::SecretsManager::SecretTargetAttachment"
 
 // The staging labels that AWS keeps
 // (https://docs.aws.amazon.com/secretsmanager/latest/userguide/whats-in-a-secret.html#term_version).
@@ -40,10 +45,29 @@ func (s *Sandbox) SecretVersion(ctx context.Context, caller Caller, id, stage, v
 			continue
 		}
 		if text, ok := secretText(arn, v.model); ok {
-			return text, nil
+			return s.withConnection(ctx, caller, arn, text)
 		}
 	}
 	return "", apiError(codeNotFound, "Secrets Manager can't find the specified secret value%s.", forStage(stage))
+}
+
+// withConnection adds the keys that a SecretTargetAttachment writes into its secret, with made-up values
+// (https://docs.aws.amazon.com/secretsmanager/latest/userguide/reference_secret_json_structure.html).
+func (s *Sandbox) withConnection(ctx context.Context, caller Caller, arn, text string) (string, error) {
+	var fields map[string]json.RawMessage
+	if json.Unmarshal([]byte(text), &fields) != nil || fields == nil {
+		return text, nil
+	}
+	attached, err := s.versioned(ctx, caller, attachmentType, arn, func(resourceRow, map[string]any) bool { return true })
+	if err != nil || len(attached) == 0 {
+		return text, err
+	}
+	for _, key := range []string{"engine", "host", "port", "dbname", "dbInstanceIdentifier", "dbClusterIdentifier"} {
+		if fields[key] == nil {
+			fields[key] = json.RawMessage(encode(madeup.From(arn, key)))
+		}
+	}
+	return encode(fields), nil
 }
 
 // findSecret returns the ARN and the versions of the secret with a name or ARN. If there is none, it returns id.

@@ -10,6 +10,7 @@ import (
 	"sync"
 
 	"github.com/slipway-cdk/slipway/internal/model/budget"
+	"github.com/slipway-cdk/slipway/internal/model/madeup"
 	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
@@ -142,19 +143,37 @@ func (r *Resolver) value(ctx context.Context, in Where, ref intrinsic.DynamicRef
 		in.Region = arn[3]
 	}
 	isSecret := ref.Service == "secretsmanager"
-	whole, err := r.once(strings.Join([]string{in.Account, in.Region, strconv.FormatBool(isSecret), ref.Name, ref.Stage, ref.Version}, "\x00"), func() (Parameter, error) {
+	key := strings.Join([]string{in.Account, in.Region, strconv.FormatBool(isSecret), ref.Name, ref.Stage, ref.Version}, "\x00")
+	read := func() (Parameter, error) {
 		if isSecret {
 			text, err := r.Source.SecretString(ctx, in, ref.Name, ref.Stage, ref.Version)
 			return Parameter{Value: text, Secure: true}, err
 		}
 		return r.Source.Parameter(ctx, in, ref.Name, ref.Version)
-	})
+	}
+	whole, err := r.once(key, read)
 	whole.Secure = whole.Secure || ref.Service == "ssm-secure"
 	if err != nil || ref.JSONKey == "" {
 		return whole, err
 	}
-	whole.Value, err = jsonField(whole.Value, ref.JSONKey)
+	field, err := r.field(whole.Value, ref.JSONKey)
+	if err != nil {
+		// The secret may have gained the key since this run first read it. A SecretTargetAttachment adds the database's host, for example.
+		if whole, err = r.once(key+"\x00"+ref.JSONKey, read); err == nil {
+			field, err = r.field(whole.Value, ref.JSONKey)
+		}
+	}
+	whole.Value = field
 	return whole, err
+}
+
+// field is jsonField, except that a secret which the sandbox has made up has every key.
+func (r *Resolver) field(secret, key string) (string, error) {
+	value, err := jsonField(secret, key)
+	if _, simulated := r.Source.(madeup.Source); err != nil && simulated && madeup.Is(secret) && !json.Valid([]byte(secret)) {
+		return secret + "-" + madeup.From(key), nil
+	}
+	return value, err
 }
 
 // once calls read the first time that it sees a key, and returns the cached result afterwards. The only errors that it caches are

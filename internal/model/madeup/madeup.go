@@ -1,35 +1,52 @@
-// Package madeup recognizes the placeholder values that the sandbox (Slipway's simulated AWS) invents. The sandbox, and plans that target
-// it, use the package to avoid rejecting those values as invalid.
+// Package madeup creates and recognizes the values that the sandbox makes up because it does not know the real ones: the response of a
+// custom resource, an attribute of unknown format, or a value that the account lacks.
+//
+// Each such value contains a mark, which is the word "madeup" and at least six letters or digits. The mark travels with the value through
+// Fn::Join, parameters, outputs and state, so nothing else has to track it.
+//
+// One rule applies, and only in the sandbox: a function that fails on a made-up value yields another one, and a check that fails on one
+// passes. The real value might have worked. On AWS, the mark is ordinary text.
 package madeup
 
 import (
-	"strings"
-	"sync"
+	"crypto/sha256"
+	"fmt"
 
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/internal/util/lazy"
-	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
-var (
-	attributeForm  = lazy.Regexp(`^[a-z0-9_-]+-[0-9a-f]{16}$`)
-	identifierForm = lazy.Regexp(`^([a-z0-9]+)-(?:[a-z0-9]{12}|[0-9a-f]{17})$`)
-	typeWords      = sync.OnceValue(func() map[string]bool {
-		words := map[string]bool{}
-		for _, name := range schema.Names() {
-			words[strings.ToLower(name[strings.LastIndex(name, ":")+1:])] = true
-		}
-		// Real IDs begin with "subnet-" and "vpc-" too. Remove these two words, so that such IDs are not mistaken for placeholders.
-		delete(words, "subnet")
-		delete(words, "vpc")
-		return words
-	})
-)
+// Word begins a mark. At least six lowercase letters or digits must follow it.
+const Word = "madeup"
 
-// Is reports whether a value looks like a placeholder from the sandbox. The sandbox invents these for the attributes of
-// custom resources, and for identifiers whose real format it does not know. If a placeholder fails a schema's pattern,
-// the real value on AWS may still be valid.
+// Flag is the command-line flag that lets the sandbox make up the values that its account lacks.
+const Flag = "--sandbox-make-up-missing"
+
+const missingPrefix = "missing-"
+
+// Some services change the case of a name.
+var mark = lazy.Regexp(`(?i)` + Word + `[0-9a-z]{6}`)
+
+// Is reports whether a value is a string that contains a made-up value.
 func Is(value any) bool {
-	text, _ := value.(string)
-	identifier := identifierForm().FindStringSubmatch(text)
-	return attributeForm().MatchString(text) || identifier != nil && typeWords()[identifier[1]]
+	text, ok := value.(string)
+	return ok && mark().MatchString(text)
 }
+
+// In reports whether any string in a JSON value contains a made-up value.
+func In(value any) bool { return jsonvalue.Any(value, Is) }
+
+// From returns a made-up value that depends only on its arguments, so that a second deploy finds no change.
+func From(basis ...any) string {
+	sum := sha256.Sum256(fmt.Appendf(nil, "%q", basis))
+	return fmt.Sprintf("%s%x", Word, sum[:5])
+}
+
+// Missing returns the made-up value of a named SSM parameter, secret, export or output that an account lacks.
+func Missing(account, region, name string) string { return missingPrefix + From(account, region, name) }
+
+// HasMissing reports whether a value contains a result of Missing.
+func HasMissing(value any) bool { return jsonvalue.Contains(value, missingPrefix+Word) }
+
+// Source is implemented by the sandbox's source of secrets, and by no other.
+type Source interface{ MakesUpValues() }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/slipway-cdk/slipway/internal/model/madeup"
 	"github.com/slipway-cdk/slipway/internal/model/restore"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
@@ -43,6 +44,9 @@ func (c *comparison) readOutside(ctx context.Context) error {
 			continue
 		}
 		for _, resolved := range c.Sealing.Plain(ctx, c.req.VaultRun(), c.stack.Role, where, wanted) {
+			if c.facts.Pseudo.Simulated && madeup.HasMissing(resolved.Value) {
+				continue // a custom resource of an earlier stack may still write the parameter
+			}
 			digests["the dynamic reference in "+resolved.Text] = runstore.Digest(resolved.Value)
 		}
 	}

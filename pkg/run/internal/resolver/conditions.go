@@ -158,7 +158,9 @@ func (p *parameters) basis(ctx context.Context, name string, used []string, f *F
 			values[parameter] = v
 		}
 	}
-	return p.gatherer.Sealing.Digest(ctx, p.s.StackRef, "condition."+name, []any{expressions, values, p.t.Mappings, f.Pseudo})
+	pseudo := f.Pseudo
+	pseudo.Simulated = false // stored digests don't include it
+	return p.gatherer.Sealing.Digest(ctx, p.s.StackRef, "condition."+name, []any{expressions, values, p.t.Mappings, pseudo})
 }
 
 // undecided returns the reason why the template can't be planned while a parameter is unknown. That is so if the parameter decides which

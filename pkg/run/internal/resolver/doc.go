@@ -22,6 +22,7 @@
 //   - references.go: which exports and outputs a stack can see. references_external.go reads external stacks, and references_secret.go
 //     reads secret outputs.
 //   - references_stored.go, placeholder.go: recovering the deployed value of a reference that is out of scope.
+//   - madeup.go: the values that the sandbox makes up.
 //   - earlier.go: what earlier stacks will publish.
 //   - exports_guards.go, exports_order.go, exports_users.go: which exports may change, the order of stacks, and the importers that
 //     still use a replaced resource.

@@ -38,7 +38,7 @@ type Gatherer struct {
 	Sealing secrets.Vault
 }
 
-// Lookups are the optional requests that a plan makes to an account. Each field may be nil.
+// Lookups are the optional requests that a plan makes to an account. Each field may be empty.
 type Lookups struct {
 	// Attributes serves Fn::ValueOf. Without it, an assertion that needs that function is an error.
 	Attributes Attributes
@@ -54,6 +54,10 @@ type Lookups struct {
 	Permissions Permissions
 	// Responses knows where the handlers of custom resources respond. The sandbox has no network, and leaves it nil.
 	Responses Responses
+	// Simulated is true if the account is the sandbox. Functions and checks then don't fail on the values that it has made up.
+	Simulated bool
+	// MakeUpMissing supplies made-up values for the SSM parameters, exports and outputs that the sandbox lacks. It needs Simulated.
+	MakeUpMissing bool
 }
 
 // Responses checks the bucket that receives the responses of the context's stack.
@@ -127,6 +131,8 @@ type FactSet struct {
 	planned map[string]bool
 	// producers are the outputs in other stacks' state that values come from, by their intrinsic.Foreign names.
 	producers map[string]producer
+	// madeUp describes the values that the sandbox lacks and has made up.
+	madeUp []string
 
 	// pendingImports and pendingOutputs are the values that are unknown until another stack of the deployment has been deployed. They are
 	// only set in a plan that is displayed and not executed.
@@ -234,6 +240,7 @@ func (f FactSet) Generation(given map[string]string) state.Generation {
 // expanded, which all later steps must use. Problems with the template or its parameters are diagnostics. An error is a failure of a store.
 func (g Gatherer) Gather(ctx context.Context, req request.Request, s request.Stack, t *template.Template, ws *workingstate.State, pseudo intrinsic.Pseudo, earlier *EarlierStacks) (FactSet, *template.Template, diag.Diagnostics, error) {
 	pseudo.NotificationARNs = s.NotificationARNs
+	pseudo.Simulated = g.Lookups.Simulated
 	former := ws.Record.Former()
 	pseudo.StackName, pseudo.StackID = cmp.Or(former.StackName, pseudo.StackName), cmp.Or(former.StackID, pseudo.StackID)
 	f := FactSet{Pseudo: pseudo, Outside: restore.Outside{}, planned: map[string]bool{}}
@@ -280,6 +287,7 @@ func (g Gatherer) Gather(ctx context.Context, req request.Request, s request.Sta
 		return f, nil, nil, err
 	}
 	diags = append(diags, more...)
+	diags = append(diags, f.warnOfMadeUp(s)...)
 	f.noteOutside(t)
 	f.Types, more = g.Types(ctx, s.StackRef, liveTypes(t, f.Conditions))
 	return f, t, append(diags, more...), nil

@@ -2,6 +2,7 @@ package resolver
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
 	"github.com/slipway-cdk/slipway/internal/model/restore"
@@ -9,6 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/secrets"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
+	"github.com/slipway-cdk/slipway/pkg/secret"
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
@@ -33,11 +35,19 @@ func (g Gatherer) ssmParameters(ctx context.Context, req request.Request, s requ
 				err = nil
 			}
 		}
+		next := "Create the parameter, or give the template parameter another value."
+		if g.Lookups.Simulated && errors.Is(err, secret.ErrNotFound) {
+			next = g.Lookups.adviceForMissing("Deploy the stack that creates the parameter, or give the template parameter another value.")
+			if g.Lookups.MakeUpMissing {
+				text = f.makeUp(s, "the SSM parameter "+name)
+				err = nil
+			}
+		}
 		if err != nil {
 			return nil, diag.Diagnostics{{
 				Severity: diag.Error, Stack: s.Name, Path: "Parameters",
 				Summary: fmt.Sprintf("SSM parameter %s can't be read", name), Detail: err.Error(),
-				Next: "Create the parameter, or give the template parameter another value.",
+				Next: next,
 			}}
 		}
 		if planned {

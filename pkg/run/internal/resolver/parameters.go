@@ -166,8 +166,8 @@ func (p *parameters) wait(name, forWhom string) {
 
 // bind sets the parameters, the conditions and their digests in f. It also expands the template's loops and checks its Rules.
 func (p *parameters) bind(ctx context.Context, f *FactSet, ssm map[string]any) (diag.Diagnostics, error) {
-	bound, diags := p.bindable().BindParameters(p.texts, ssm)
-	if diags = append(diags, p.t.ZonesElsewhere(p.s.Region, bound)...); diags.HasErrors() {
+	bound, diags := p.bindValues(ssm)
+	if diags.HasErrors() {
 		return diags, nil
 	}
 	f.Parameters = map[string]any{}

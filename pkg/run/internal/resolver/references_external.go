@@ -54,6 +54,14 @@ func (r references) external(ctx context.Context, o intrinsic.StackOutput, missi
 	if v, ok := a.values[name]; ok {
 		return v, nil
 	}
+	if r.Lookups.Simulated && r.Lookups.MakeUpMissing {
+		if o.Stack == "" {
+			return r.facts.makeUp(r.stack, exportPhrase+name), nil
+		}
+		o.Output = name
+		return r.facts.makeUp(r.stack, outputKeyOf(o.Key())), nil
+	}
+	missing.Next = r.Lookups.adviceForMissing(missing.Next)
 	if a.err != nil {
 		missing.Detail += "; " + a.err.Error()
 	}

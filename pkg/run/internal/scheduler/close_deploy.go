@@ -44,6 +44,7 @@ func (c Closer) finishDeploy(ctx context.Context, h *runlog.Header, req request.
 	if err := (secrets.Relay{States: c.States, Vault: c.Sealing.Vault}).Publish(ctx, h.Root, ws, hidden); err != nil {
 		return err
 	}
+	c.warnOfMadeUp(ctx, h, req.Stacks[0].Role, file, ops, in, set.Changes)
 	outputs, warnings := diff.Carry(in, set)
 	h.Diagnostics = append(h.Diagnostics, warnings.InStack(h.Stack.Name)...)
 	outputs, lost := withoutDeleted(h, outputs, set, req.Forecast)

@@ -1,0 +1,102 @@
+package scheduler
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/internal/model/madeup"
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/diff"
+	"github.com/slipway-cdk/slipway/pkg/intrinsic"
+	"github.com/slipway-cdk/slipway/pkg/run/acting"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/planner"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/schema"
+	"github.com/slipway-cdk/slipway/pkg/secret"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// warnOfMadeUp reports where a deploy to the sandbox has only worked because of the rule for made-up values (package madeup). It finds
+// those places by evaluating the written resources and the changed outputs again without the rule. in has the stack's final state.
+func (c Closer) warnOfMadeUp(ctx context.Context, h *runlog.Header, role *acting.Role, file planner.File, ops map[string]runlog.Op, in diff.Input, outputs []diff.OutputChange) {
+	if !in.Scope.Pseudo.Simulated {
+		return
+	}
+	scope := *in.Scope
+	scope.Resources = workingstate.Readable(in.Record)
+	onAWS := scope
+	onAWS.Pseudo.Simulated = false
+	lenient := intrinsic.NewResolver(&scope)
+	strict := intrinsic.NewResolver(&onAWS)
+	failsFunction := func(expression any) bool {
+		if _, err := strict.Resolve(expression, ""); err == nil {
+			return false
+		}
+		_, err := lenient.Resolve(expression, "")
+		return err == nil
+	}
+
+	var unchecked, missing []string
+	where := secret.Where{Account: h.Stack.Account, Region: h.Stack.Region}
+	for _, id := range in.Template.Order {
+		entry := in.Record.Resources[id]
+		if op := ops[id]; entry == nil || op.Status != runlog.OpSucceeded || op.Reason == workingstate.ReasonUnchanged {
+			continue
+		}
+		if failsFunction(in.Template.Resources[id].Properties) || failsCheck(file.Facts.Types, entry) {
+			unchecked = append(unchecked, file.Display.Label(id))
+		}
+		if !resourcetype.IsStack(entry.ResourceType) { // a nested stack resolves the references that it is given
+			missing = append(missing, c.Sealing.MadeUp(ctx, h.Root, role, where, entry.Properties)...)
+		}
+	}
+	for _, change := range outputs {
+		if o := in.Template.Outputs[change.Name]; o != nil && change.Kind != "remove" && failsFunction(o.Value) {
+			unchecked = append(unchecked, "the output "+change.Name)
+		}
+	}
+
+	if len(missing) > 0 {
+		h.Diagnostics = append(h.Diagnostics, diag.Diagnostic{
+			Severity: diag.Warning, Stack: h.Stack.Name, Summary: "the sandbox has made up the values of dynamic references",
+			Detail: "on AWS, the deploy needs " + strings.Join(collections.SortUnique(missing), ", "),
+		})
+	}
+	if len(unchecked) > 0 {
+		h.Diagnostics = append(h.Diagnostics, diag.Diagnostic{
+			Severity: diag.Warning, Stack: h.Stack.Name, Summary: "the sandbox can't check values that it has made up",
+			Detail: "a function or a check fails on a made-up value in " + firstFew(unchecked) + "; on AWS, the real value decides",
+		})
+	}
+}
+
+// failsCheck reports whether a resource has a made-up value that its schema forbids, or that is not a valid CIDR block of a network.
+func failsCheck(types schema.Registered, entry *state.Resource) bool {
+	t, known := types.Lookup(entry.ResourceType)
+	if !known || !madeup.In(entry.Properties) {
+		return false
+	}
+	network := resourcetype.Of(entry.ResourceType).Network
+	if madeup.Is(entry.Properties["CidrBlock"]) && (network.IsVPC || network.ExtendsVPC || network.DividesVPC) {
+		return true
+	}
+	return slices.ContainsFunc(schema.Validate(t, entry.Properties, schema.Options{Lenient: true}), func(p schema.Problem) bool {
+		value, _ := jsonvalue.At(entry.Properties, p.Path)
+		return madeup.Is(value)
+	})
+}
+
+// firstFew joins names, and shortens a long list.
+func firstFew(names []string) string {
+	const most = 5
+	if len(names) <= most {
+		return strings.Join(names, ", ")
+	}
+	return fmt.Sprintf("%s and %d more", strings.Join(names[:most], ", "), len(names)-most)
+}
