@@ -45,8 +45,8 @@ func TestTheStateOfANestedStackIsUpToDate(t *testing.T) {
 		{"01-deploy", "01-deploy", "Parent: 3 same\n" + kid + ": 2 same\n"},
 		{"02-nochange", "01-deploy", "Parent: 3 same\n" + kid + ": 2 same\n"},
 		{"03-update", "03-update", "Parent: 3 same\n" + kid + ": 2 same\n"},
-		// The parent's SSM parameter reads an attribute of the nested stack, so updating the nested stack may change the parameter.
-		{"01-deploy", "03-update", "Parent: update KidNestedStackKidNestedStackResource09D9D03C TemplateURL update FromChild1190AF91 perhaps Value 1 same\n" +
+		// The parent's SSM parameter reads an output of the nested stack, which this update does not change.
+		{"01-deploy", "03-update", "Parent: update KidNestedStackKidNestedStackResource09D9D03C TemplateURL 2 same\n" +
 			kid + ": update TD925BC7E DisplayName 1 same\n"},
 	} {
 		t.Run(c.records+" with "+c.app, func(t *testing.T) {

@@ -141,6 +141,9 @@ func TestDeclaredPermissionsMatchTheCallsOfSDKProviders(t *testing.T) {
 		if err != nil || len(files) == 0 {
 			t.Fatalf("package %s has no source here: %v", dir, err)
 		}
+		if dir == "s3bucket" {
+			files = append(files, "../../../internal/aws/bucketcall/bucketcall.go") // The provider shares these calls with Slipway's own storage.
+		}
 		calls, listed := map[string]bool{}, map[string]bool{}
 		for _, file := range files {
 			if strings.HasSuffix(file, "_test.go") {
