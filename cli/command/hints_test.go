@@ -154,7 +154,9 @@ func TestEveryCommandThatAMessageQuotesExists(t *testing.T) {
 				t.Errorf("%s suggests %s, which is not a command", path, line)
 			}
 			for _, name := range flag.FindAllStringSubmatch(line, -1) {
-				if name[1] != "help" && cmd.Flag(name[1]) == nil {
+				translated := cdkcli.Rewrite(root, []string{cmd.Name(), "--" + name[1]})
+				acceptedForCDK := translated.Refusal == nil && len(translated.Given) > 0
+				if name[1] != "help" && cmd.Flag(name[1]) == nil && !acceptedForCDK {
 					t.Errorf("%s suggests %s, which has no flag --%s", path, line, name[1])
 				}
 			}
