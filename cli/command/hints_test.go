@@ -7,6 +7,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/slipway-cdk/slipway/cli/internal/cdkcli"
 )
 
 func TestASuggestedCommandGetsTheModeFlags(t *testing.T) {

@@ -99,7 +99,9 @@ func TestAPersonIsTheSameCallerInEveryCommand(t *testing.T) {
 		owners[got] = c.name
 	}
 	for _, unknown := range []string{web("no JSON"), keys("denied")} {
-		if sessionName(t, unknown) == sessionName(t, unknown) {
+		first := sessionName(t, unknown)
+		second := sessionName(t, unknown)
+		if first == second {
 			t.Errorf("two people whose identity is unknown are one caller with %s", unknown)
 		}
 	}

@@ -82,7 +82,7 @@ var dependentActions = map[string]string{
 }
 
 var (
-	called = regexp.MustCompile(`\bc\.Client\.(?:objects\.)?([A-Z]\w+)[(,]|\.New([A-Z]\w+)Paginator\(|(?:\(\*(?:\w+\.C|c)lient\)|\bclients)\.([A-Z]\w+)`)
+	called = regexp.MustCompile(`(?:\bc\.Client|:= client)\.(?:objects\.)?([A-Z]\w+)[(,]|\.New([A-Z]\w+)Paginator\(|(?:\(\*(?:\w+\.C|c)lient\)|\bclients)\.([A-Z]\w+)`)
 	typed  = regexp.MustCompile(`"(AWS::\w+::\w+)"`)
 	verbs  = regexp.MustCompile(`^apigateway:(Create|Get|Update|Delete|Put)\w+$`)
 )
