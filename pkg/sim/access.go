@@ -30,6 +30,8 @@ type accessLog struct {
 	// deadRuns lists, for each process, the runs whose Step Functions execution the process has found to have ended. The process may recover
 	// those runs.
 	deadRuns map[*process][]string
+	// lostLock lists the runs whose header says that they have lost their lock. A sweep recovers those even if their execution still runs.
+	lostLock []string
 	// partners links the run of a whole deploy command with the run of one of its stacks, if both use the same Step Functions execution and
 	// Lambda invocations. The ID of either run maps to the ID of the other.
 	partners map[string]string
@@ -91,6 +93,15 @@ func (a *accessLog) noteInline(c intercept.Call) {
 	a.partners[h.RunID], a.partners[h.Parent] = h.Parent, h.RunID
 }
 
+// noteLostLock watches for a store call that records that a run has lost its lock.
+func (a *accessLog) noteLostLock(c intercept.Call) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if h, _ := c.Entry.(runlog.Header); h.LockLost && !slices.Contains(a.lostLock, h.RunID) {
+		a.lostLock = append(a.lostLock, h.RunID)
+	}
+}
+
 // shareExecution reports whether two run IDs belong to the same Step Functions execution. They do if they are equal. They also do if one
 // run is a whole deploy command, and the other deploys one of its stacks without an execution of its own.
 func (a *accessLog) shareExecution(one, other string) bool {
@@ -143,7 +154,11 @@ func (a *accessLog) permissionsOf(p *process) permissions {
 	if p.action == run.ActionAdmit {
 		r.reads = append(r.reads, a.submitted[deploymentOf(p.runID)]...)
 	}
-	for _, id := range append([]string{p.runID}, a.deadRuns[p]...) {
+	runs := append([]string{p.runID}, a.deadRuns[p]...)
+	if p.action == "sweep" {
+		runs = append(runs, a.lostLock...)
+	}
+	for _, id := range runs {
 		req := a.requests[id]
 		r.reads = append(r.reads, req.Stacks...)
 		if req.Root != "" && req.Root != id || a.partners[id] != "" {

@@ -65,6 +65,7 @@ func (w *world) logOf(p *process) runlog.Store {
 	}
 	return intercept.RunLog(func(c intercept.Call, do func(runlog.Store) error) error {
 		w.access.noteInline(c)
+		w.access.noteLostLock(c)
 		var stale func() error
 		if c.Name == "list runs" {
 			stale = func() error { return do(w.lagging) }
