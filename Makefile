@@ -100,7 +100,7 @@ lint: lint-console
 lint-console: $(CONSOLE)/node_modules
 	cd $(CONSOLE) && npm run --silent lint
 
-api: ## compare the exported Go names with every release, and reject new ones without a reason; docs/compatibility.md
+api: ## compare the exported Go names with every release, and reject new ones without a reason; docs/maintainers/compatibility.md
 	$(GO) run ./internal/tools/api
 
 vuln: $(GOVULNCHECK) ## check the dependencies for known vulnerabilities; needs the internet
@@ -140,7 +140,7 @@ test-times: ## run the tests without cached results, and show the time of compil
 	@mkdir -p .cache
 	$(SAMPLED) $(GO) run ./internal/tools/testtimes .cache/test-times.txt $(GO_TEST) ./...
 
-test-data: ## run the tests on other projects' templates and state files, which are in DATA=DIR; docs/testing.md
+test-data: ## run the tests on other projects' templates and state files, which are in DATA=DIR; docs/maintainers/testing.md
 	.ci/data '$(DATA)' $(GO_TEST)
 
 test-race: ## run the tests of the concurrent packages under the race detector; SAMPLE=1 runs all of them, SEED=S another sample
@@ -221,7 +221,7 @@ test-install: ## go install the last commit from a Git URL and from a clone, the
 # These options count only on the command line, so that a variable of the environment can't confirm an account or raise the cost.
 given = $(if $(filter command line,$(origin $(1))),$(value $(1)))
 AWS_TEST_DIR = $(CURDIR)/.cache/test-aws
-test-aws: ## run the conformance cases and the comparison with CloudFormation on AWS, which costs money; ACCOUNT=ID confirms; docs/testing.md
+test-aws: ## run the conformance cases and the comparison with CloudFormation on AWS, which costs money; ACCOUNT=ID confirms; docs/maintainers/testing.md
 	@failed=0; for suite in conformance oracle; do \
 		(cd pkg/provider/$$suite && $(GO) test -tags emulators,lambda.norpc -vet=off -timeout 0 -run '^TestOnAnAccount$$' -args \
 			-aws.dir='$(AWS_TEST_DIR)' -aws.account='$(call given,ACCOUNT)' -aws.only='$(call given,ONLY)' \
@@ -268,7 +268,7 @@ bench-peer: build $(DEMO_APP)/node_modules ## measure deploys and edits on an em
 	pkg/emulators/python.sh
 	$(GO) run ./internal/tools/benchpeer -slipway $(BIN) -cdkd '$(CDKD)' -cdk '$(CDK)' -before '$(BEFORE)' -case '$(CASE)' -rounds $(ROUNDS)
 
-bench-plane: ## measure deploys through a model of the control plane, in virtual time; ROUNDS=N; ONLY=REGEXP; docs/performance.md
+bench-plane: ## measure deploys through a model of the control plane, in virtual time; ROUNDS=N; ONLY=REGEXP; docs/maintainers/performance.md
 	$(GO) run -tags lambda.norpc ./internal/tools/benchplane -rounds $(ROUNDS) -only '$(ONLY)'
 
 .PHONY: bench-company

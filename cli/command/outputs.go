@@ -51,7 +51,7 @@ The admission policy of a control plane must allow the command "state-pull".`,
 var outputName = regexp.MustCompile(`^[A-Za-z0-9]+$`)
 
 // storedOutputs returns the outputs in a stack's state. The state stores an exported value twice: under its output name and under its
-// export name (docs/state-format.md#outputs-and-exports). storedOutputs omits names such as "App:VpcId", which can only be export names. It
+// export name (docs/maintainers/state-format.md#outputs-and-exports). storedOutputs omits names such as "App:VpcId", which can only be export names. It
 // keeps alphanumeric names, which could be either.
 func storedOutputs(rec *state.Record) map[string]any {
 	outputs := map[string]any{}

@@ -24,7 +24,7 @@ func redactInstanceID(record []byte) []byte {
 }
 
 // stackOutputs reads a stack's outputs from its state. The state also stores each exported value a second time, under its export name
-// (docs/state-format.md#outputs-and-exports). stackOutputs omits those copies.
+// (docs/maintainers/state-format.md#outputs-and-exports). stackOutputs omits those copies.
 func stackOutputs(ctx context.Context, files stackstate.Files, template []byte) (map[string]any, error) {
 	rec, _, err := files.Load(ctx)
 	if errors.Is(err, state.ErrNotFound) {

@@ -200,7 +200,7 @@ var documents = map[string]struct {
 	"reviewed":  {views.ReviewDocument{}, []string{"runs approve", "runs reject"}},
 	"cancelled": {views.CancelDocument{}, []string{"cancel", "runs cancel"}},
 	"records":   {[]views.StateEntry{}, []string{"state list"}},
-	"record":    {json.RawMessage{}, []string{"state show", "state pull", "state browse"}}, // these commands print the state file as it is stored; see docs/compatibility.md
+	"record":    {json.RawMessage{}, []string{"state show", "state pull", "state browse"}}, // these commands print the state file as it is stored; see docs/maintainers/compatibility.md
 	"drift":     {views.TaskDocument[tasks.DriftReport]{}, []string{"drift"}},
 	"edits":     {views.TaskDocument[tasks.EditReport]{}, []string{"import", "migrate", "orphan", "export", "refactor", "state mv", "state rm", "state push", "state restore", "scrub"}},
 	"versions":  {views.TaskDocument[tasks.VersionsReport]{}, []string{"state versions"}},

@@ -178,7 +178,7 @@ func (r *reader) stack(dir, id string, a *artifact, byID map[string]*artifact) (
 }
 
 // parseEnvironment parses "aws://account/region". For an environment-agnostic stack, the CDK writes unknown-account and unknown-region.
-// These are returned as empty strings. Regions are lower case (docs/state-format.md#keys).
+// These are returned as empty strings. Regions are lower case (docs/maintainers/state-format.md#keys).
 func parseEnvironment(env string) (account, region string, err error) {
 	if env == "" {
 		return "", "", nil

@@ -31,7 +31,7 @@ type marker struct {
 	CreatedAt string `json:"createdAt"`
 }
 
-// MarkerKey returns the S3 key of the marker file that records the names of a region's asset storage (docs/state-format.md#keys).
+// MarkerKey returns the S3 key of the marker file that records the names of a region's asset storage (docs/maintainers/state-format.md#keys).
 func MarkerKey(region string) string { return layout.StorageMarker.Key(region) }
 
 // MarkerPrefix is the S3 key prefix shared by the marker files of all regions.

@@ -152,7 +152,7 @@ func propertyPathOf(path string) string {
 	return path
 }
 
-// recordedDependencies returns a resource's dependencies as the state stores them (docs/state-format.md#state-file).
+// recordedDependencies returns a resource's dependencies as the state stores them (docs/maintainers/state-format.md#state-file).
 func (in *Input) recordedDependencies(id string) []string {
 	var deps []string
 	seen := map[string]bool{id: true}

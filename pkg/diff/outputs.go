@@ -44,7 +44,7 @@ func Outputs(in Input) (changes []OutputChange, values map[string]any, unresolve
 	return set.Changes, set.Values, slices.Sorted(slices.Values(slices.Concat(set.Unknown, set.Failed)))
 }
 
-// EvaluateOutputs evaluates all outputs except those whose condition is false (docs/state-format.md#outputs-and-exports). It takes the Ref
+// EvaluateOutputs evaluates all outputs except those whose condition is false (docs/maintainers/state-format.md#outputs-and-exports). It takes the Ref
 // and Fn::GetAtt values of resources from in.Scope.Resources, or from the stack's state if that field is not set. To predict the outputs
 // after a deploy, pass the Result.Scope from Compute, which has that field set.
 func EvaluateOutputs(in Input) OutputSet {

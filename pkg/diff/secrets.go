@@ -156,7 +156,7 @@ func (c *comparer) matchesMask(recorded, desired any) bool {
 }
 
 // resolvedBefore reports whether a string in the state could be the template's string with its {{resolve:ssm:…}} references filled in.
-// cdkd, another tool that writes the same state format, stores the resolved value instead of the reference (docs/state-format.md#secrets).
+// cdkd, another tool that writes the same state format, stores the resolved value instead of the reference (docs/maintainers/state-format.md#secrets).
 // The two strings then differ even if the SSM parameter is unchanged, so this difference alone must not replace a resource.
 func resolvedBefore(recorded, desired any) bool {
 	was, okWas := recorded.(string)

@@ -153,7 +153,7 @@ for name in "$@"; do
 		stop
 		failed="$failed $name"
 		if [ -s "$SLIPWAY_TEST_VIOLATIONS" ]; then
-			echo "these requests to $name violate the API models; docs/testing.md#api-constraints says what to do:" >&2
+			echo "these requests to $name violate the API models; docs/maintainers/testing.md#api-constraints says what to do:" >&2
 			sort -u "$SLIPWAY_TEST_VIOLATIONS" >&2
 		fi
 		mkdir -p "$here/logs"

@@ -11,7 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
-// Attribute returns the value of Fn::GetAtt for a resource. It tries these sources in order (docs/state-format.md#physical-ids):
+// Attribute returns the value of Fn::GetAtt for a resource. It tries these sources in order (docs/maintainers/state-format.md#physical-ids):
 //
 //  1. the attribute with exactly that name in the state, which includes "Outputs.Name" of a nested stack;
 //  2. the attributes in the state, with the name read as a dotted path;

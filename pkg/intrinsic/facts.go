@@ -152,7 +152,7 @@ func (o StackOutput) Key() string {
 
 // getStackOutput evaluates Fn::GetStackOutput, which reads another stack's output, even across regions and accounts. Its argument has
 // StackName and OutputName, and optionally Region and RoleArn. Unlike an import, it is a weak reference: it does not keep the other stack
-// from changing the output (docs/state-format.md#outputs-and-exports).
+// from changing the output (docs/maintainers/state-format.md#outputs-and-exports).
 func (e *evaluation) getStackOutput(arg any, path string) any {
 	m, ok := arg.(map[string]any)
 	if !ok {

@@ -42,7 +42,7 @@ func lookupCases() []languageCase {
 	}
 }
 
-const docReferenceOutput = "docs/state-format.md#outputs-and-exports"
+const docReferenceOutput = "docs/maintainers/state-format.md#outputs-and-exports"
 
 func logicCases() []languageCase {
 	return []languageCase{

@@ -31,7 +31,7 @@ func URLSuffixOf(region string) string { return findPartition(region).URLSuffix 
 // stable across deploys. Some templates use the UUID, or the part after its fourth "-", as a unique suffix.
 //
 // cdkd, the tool whose state format Slipway shares, ends its stack IDs in "cdkd" instead, which breaks those templates
-// (docs/state-format.md#names). WithRecordedStackID keeps cdkd's ID for stacks that already use it.
+// (docs/maintainers/state-format.md#names). WithRecordedStackID keeps cdkd's ID for stacks that already use it.
 func PseudoFor(account, region, stack string) Pseudo {
 	p := Pseudo{AccountID: account, Region: region, Partition: PartitionOf(region), URLSuffix: URLSuffixOf(region), StackName: stack}
 	prefix := p.stackIDPrefix()

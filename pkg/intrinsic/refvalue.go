@@ -9,7 +9,7 @@ import (
 )
 
 // Ref returns the value of Ref for a resource: its physical ID, or the part or attribute that CloudFormation documents for the type
-// (docs/state-format.md#physical-ids; "Return values" of each type's page in
+// (docs/maintainers/state-format.md#physical-ids; "Return values" of each type's page in
 // https://docs.aws.amazon.com/AWSCloudFormation/latest/TemplateReference/aws-template-resource-type-ref.html). ok is false if the state
 // lacks the value.
 func Ref(scope *Scope, r Resource) (value any, ok bool) {

@@ -159,7 +159,7 @@ type StackView struct {
 }
 
 // NestedView identifies the parent of a nested stack in a plan that is shown to users. The nested stack's name (StackView.Stack) has the
-// form "{parent}~{logicalId}" (docs/state-format.md#nested-stacks).
+// form "{parent}~{logicalId}" (docs/maintainers/state-format.md#nested-stacks).
 type NestedView struct {
 	// Parent is the name of the parent stack, as in StackView.Stack. LogicalID is the logical ID of the nested stack in the parent's
 	// template.

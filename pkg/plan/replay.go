@@ -111,7 +111,7 @@ type Undone struct {
 }
 
 // BuildReplay plans the rollback of the changes in a rollback journal, by the rules of BuildRollback
-// (docs/state-format.md#rollback-journal). It reverts the newest deploy first. The rollback is idempotent, because it skips three kinds of
+// (docs/maintainers/state-format.md#rollback-journal). It reverts the newest deploy first. The rollback is idempotent, because it skips three kinds of
 // change: those that were already reverted, those whose resource is no longer in the state, and those whose logical ID now belongs to
 // another resource.
 //
@@ -461,5 +461,5 @@ func recordsEqual(a, b *state.Resource) bool {
 		slices.Equal(a.Dependencies, b.Dependencies) && reflect.DeepEqual(a.Properties, b.Properties)
 }
 
-// mask is what the state stores in place of a secret (docs/state-format.md#secrets).
+// mask is what the state stores in place of a secret (docs/maintainers/state-format.md#secrets).
 const mask = "***"

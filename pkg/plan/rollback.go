@@ -27,7 +27,7 @@ type Outcome struct {
 }
 
 // BuildRollback plans the rollback of a run. Every forward operation that changed something is reverted by an operation "{id}.undo", in
-// reverse dependency order (docs/state-format.md#rollback-journal;
+// reverse dependency order (docs/maintainers/state-format.md#rollback-journal;
 // https://docs.aws.amazon.com/AWSCloudFormation/latest/UserGuide/stack-failure-options.html).
 //
 //   - A created resource is deleted. With the DeletionPolicy Retain it stays in AWS and is only removed from the state.

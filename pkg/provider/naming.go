@@ -15,7 +15,7 @@ import (
 // Its fields are Property, MaxLen, Lower, Letter, Prefix, FifoProperty, Reserved and Unless.
 type NameRule = resourcetype.NameRule
 
-// NameRuleOf returns the rule by which Slipway generates physical names for a resource type (docs/state-format.md#names). Generated names
+// NameRuleOf returns the rule by which Slipway generates physical names for a resource type (docs/maintainers/state-format.md#names). Generated names
 // are deterministic and contain the stack's name. The second result is false if the AWS service chooses the names instead.
 func NameRuleOf(typeName string) (NameRule, bool) {
 	rule := resourcetype.Of(typeName).Name
@@ -30,7 +30,7 @@ var (
 // shortest is the minimum name length that every service accepts.
 const shortest = 3
 
-// GeneratedName returns the physical name "{stack}-{logicalId}" (docs/state-format.md#names). The name is sanitized, so it is valid for the
+// GeneratedName returns the physical name "{stack}-{logicalId}" (docs/maintainers/state-format.md#names). The name is sanitized, so it is valid for the
 // type whatever the stack is called. A name that is too long is truncated and ends in eight hex digits of the full name's SHA-256. A
 // non-empty suffix is added after the logical ID, so that a replacement's name differs from the old resource's.
 func GeneratedName(rule NameRule, stack, logicalID, suffix string, props map[string]any) string {

@@ -17,7 +17,7 @@ import (
 )
 
 // Route identifies the kind of provider that manages a resource: "sdk" for an SDK provider, "cc-api" for Cloud Control. The state stores
-// it as provisionedBy (docs/state-format.md#state-file). An existing resource keeps its route.
+// it as provisionedBy (docs/maintainers/state-format.md#state-file). An existing resource keeps its route.
 type Route string
 
 // These are the two kinds of provider that a state file can name in a resource's provisionedBy field.
@@ -158,7 +158,7 @@ type Handle struct {
 // Otherwise its Handle field holds the token with which to poll the operation.
 type Progress struct {
 	Done bool
-	// PhysicalID is the ID to store in the state (docs/state-format.md#physical-ids). If it is set before Done, it is recorded
+	// PhysicalID is the ID to store in the state (docs/maintainers/state-format.md#physical-ids). If it is set before Done, it is recorded
 	// immediately, so that a failed create can be cleaned up.
 	PhysicalID string
 	// Attributes are the values that Fn::GetAtt reads, by attribute name. A nested attribute may be stored under a dotted key or in a nested

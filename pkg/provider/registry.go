@@ -7,7 +7,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
-// Registry chooses the provider of a resource (docs/state-format.md#state-file). Custom resources have their own provider. A new resource
+// Registry chooses the provider of a resource (docs/maintainers/state-format.md#state-file). Custom resources have their own provider. A new resource
 // uses its type's SDK provider (code that calls the service's own API) if there is one, and otherwise Cloud Control. An existing resource
 // stays with whichever of the two created it.
 //

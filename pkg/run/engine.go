@@ -142,7 +142,7 @@ type Executions interface {
 	HolderAlive(ctx context.Context, holder string) bool
 }
 
-// NewRunID returns a run ID in cdkd's format (docs/state-format.md#events), such as "20261129T213124236Z-9d519276".
+// NewRunID returns a run ID in cdkd's format (docs/maintainers/state-format.md#events), such as "20261129T213124236Z-9d519276".
 func NewRunID(now time.Time) string {
 	var b [4]byte
 	_, _ = rand.Read(b[:]) // never fails

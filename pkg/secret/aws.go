@@ -51,7 +51,7 @@ func (a *AWS) Parameter(ctx context.Context, in Where, name, version string) (Pa
 	if out.Parameter == nil || out.Parameter.Value == nil {
 		return Parameter{}, ErrUnsuitable
 	}
-	// An unknown parameter type is treated as a secret (docs/state-format.md#secrets).
+	// An unknown parameter type is treated as a secret (docs/maintainers/state-format.md#secrets).
 	plain := out.Parameter.Type == ssmtypes.ParameterTypeString || out.Parameter.Type == ssmtypes.ParameterTypeStringList
 	return Parameter{Value: *out.Parameter.Value, Secure: !plain}, nil
 }

@@ -82,7 +82,7 @@ type cached struct {
 type Resolved struct {
 	Value any
 	// Secrets maps each resolved secret to the dynamic reference that produced it, such as "{{resolve:secretsmanager:db}}". A value is
-	// secret if it comes from Secrets Manager, ssm-secure or a SecureString parameter (docs/state-format.md#secrets).
+	// secret if it comes from Secrets Manager, ssm-secure or a SecureString parameter (docs/maintainers/state-format.md#secrets).
 	Secrets map[string]string
 }
 

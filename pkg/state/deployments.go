@@ -16,10 +16,10 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/objectstore/ahead"
 )
 
-// KeptDeployments is the number of runs per stack whose events are kept (docs/state-format.md#events).
+// KeptDeployments is the number of runs per stack whose events are kept (docs/maintainers/state-format.md#events).
 const KeptDeployments = 20
 
-// DeploymentEvent is one event of a run, stored as one line of deployments/{runId}.jsonl (docs/state-format.md#events). It never contains
+// DeploymentEvent is one event of a run, stored as one line of deployments/{runId}.jsonl (docs/maintainers/state-format.md#events). It never contains
 // resource properties.
 type DeploymentEvent struct {
 	Timestamp     string                     `json:"timestamp"` // ISO 8601 in UTC; see DeploymentTime
@@ -210,7 +210,7 @@ func (s *Store) indexDeployment(ctx context.Context, stack, region string, run D
 }
 
 // LoadDeployments returns the index of a stack's runs and its ETag. If the index is missing or damaged, it is rebuilt from the event files
-// (docs/state-format.md#events). The ETag is then "" for a missing index, and the stored file's ETag for a damaged one.
+// (docs/maintainers/state-format.md#events). The ETag is then "" for a missing index, and the stored file's ETag for a damaged one.
 func (s *Store) LoadDeployments(ctx context.Context, stack, region string) (*DeploymentIndex, string, error) {
 	obj, err := s.Objects.Get(ctx, s.stackKey(stack, region, layout.DeploymentIndex))
 	if err != nil && !errors.Is(err, objectstore.ErrNotFound) {

@@ -61,7 +61,7 @@ type orphanJSON struct {
 	State      *Resource `json:"state"`
 }
 
-// Encode renders state.json (docs/state-format.md#state-file) with an indent of two spaces, no trailing newline and no HTML escaping.
+// Encode renders state.json (docs/maintainers/state-format.md#state-file) with an indent of two spaces, no trailing newline and no HTML escaping.
 // Empty resources, outputs, properties and attributes are written as {}, and other empty fields are omitted. Encode writes the Version
 // field unchanged; only Store.Save updates that field.
 func (r *Record) Encode() ([]byte, error) {

@@ -89,7 +89,7 @@ func IsDamaged(err error) bool {
 }
 
 // Printable removes control characters, and invisible characters that reorder text, from s. Text that others wrote to a lock or to the
-// state must not control the terminal (docs/state-format.md#lock).
+// state must not control the terminal (docs/maintainers/state-format.md#lock).
 func Printable(s string) string {
 	return strings.Map(func(r rune) rune {
 		if unicode.IsControl(r) || unicode.Is(unicode.Cf, r) || r == '\u2028' || r == '\u2029' || r == unicode.ReplacementChar {

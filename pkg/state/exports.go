@@ -20,7 +20,7 @@ import (
 // IndexVersion is the format version of the exports index and of the deployments index. Files with a higher version are rejected.
 const IndexVersion = 1
 
-// ExportsIndex is exports.json, which maps output names to their values and stacks (docs/state-format.md#outputs-and-exports). Each region
+// ExportsIndex is exports.json, which maps output names to their values and stacks (docs/maintainers/state-format.md#outputs-and-exports). Each region
 // has an index. A stack is listed in the index of the region in which the deploy command ran, which may differ from the stack's region. The
 // index is only a cache of the state files, and no decision depends on it alone.
 type ExportsIndex struct {
@@ -124,7 +124,7 @@ func (s *Store) loadExports(ctx context.Context, region string, known Ref) (*Exp
 }
 
 // UpdateExports replaces a stack's entries in the exports index, a file that maps export names to stacks
-// (docs/state-format.md#outputs-and-exports). It uses the index of indexRegion, the region in which the command runs. A nil map removes the
+// (docs/maintainers/state-format.md#outputs-and-exports). It uses the index of indexRegion, the region in which the command runs. A nil map removes the
 // stack's entries. Nothing is written if the index is unchanged.
 //
 // After a conflict with a concurrent update, UpdateExports merges and retries, for up to eight attempts. The index is only a cache, so the

@@ -12,7 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
-// The versions of state.json that matter to a writer. docs/compatibility.md lists what each one added.
+// The versions of state.json that matter to a writer. docs/maintainers/compatibility.md lists what each one added.
 const (
 	// NewestVersion is the highest version that Slipway reads and writes.
 	NewestVersion = 18

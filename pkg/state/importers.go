@@ -20,7 +20,7 @@ type Unread struct {
 // the stack and of its nested stacks. The stack's own nested stacks don't count as importers.
 //
 // It reads every state file instead of the index, because a stale index could allow a stack to be deleted while another stack imports from
-// it (docs/state-format.md#outputs-and-exports). If a state file is damaged or has a newer format, only its imports are read. The second
+// it (docs/maintainers/state-format.md#outputs-and-exports). If a state file is damaged or has a newer format, only its imports are read. The second
 // result lists the stacks whose imports may not have been read completely.
 func (s *Store) FindImporters(ctx context.Context, stack, region string, exportNames []string) (found []Importer, unread []Unread, err error) {
 	return s.FindImportersIn(ctx, Scope{}, stack, region, exportNames)

@@ -13,11 +13,11 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 )
 
-// JournalVersion is the format version of the rollback journal (docs/state-format.md#rollback-journal). Files with a higher version are
+// JournalVersion is the format version of the rollback journal (docs/maintainers/state-format.md#rollback-journal). Files with a higher version are
 // rejected.
 const JournalVersion = 1
 
-// The reasons for adding a segment, which describes one failed deploy, to the rollback journal (docs/state-format.md#rollback-journal).
+// The reasons for adding a segment, which describes one failed deploy, to the rollback journal (docs/maintainers/state-format.md#rollback-journal).
 const (
 	ReasonNoRollback    = "no-rollback-failure"
 	ReasonInterrupted   = "interrupted"
@@ -34,7 +34,7 @@ const (
 	ChangeDelete = "DELETE"
 )
 
-// Journal is rollback-journal.json (docs/state-format.md#rollback-journal). It lists the changes of failed deploys that have been neither
+// Journal is rollback-journal.json (docs/maintainers/state-format.md#rollback-journal). It lists the changes of failed deploys that have been neither
 // rolled back nor completed. It has one segment for each failed attempt, newest last.
 type Journal struct {
 	JournalVersion int                        `json:"journalVersion"`
@@ -92,7 +92,7 @@ type CompletedOperation struct {
 }
 
 // FailedOperation is a change that was attempted and failed. AttemptedProperties is nil if the properties could not even be resolved
-// (docs/state-format.md#rollback-journal).
+// (docs/maintainers/state-format.md#rollback-journal).
 type FailedOperation struct {
 	LogicalID           string                     `json:"logicalId"`
 	ChangeType          string                     `json:"changeType"`

@@ -14,7 +14,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/format"
 )
 
-// pretty encodes v as cdkd writes its files: two spaces of indent, no trailing newline (docs/state-format.md#state-file).
+// pretty encodes v as cdkd writes its files: two spaces of indent, no trailing newline (docs/maintainers/state-format.md#state-file).
 func pretty(v any) ([]byte, error) {
 	line, err := format.Marshal(v)
 	if err != nil {

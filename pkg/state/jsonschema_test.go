@@ -19,6 +19,6 @@ func TestJSONSchemas(t *testing.T) {
 	o.Own[reflect.TypeFor[Superseded]()] = shapes.Of(t, supersededJSON{}, o)
 	record := shapes.Of(t, stateJSON{}, o)
 	record.Properties["resources"] = shapes.MapOf(resource)
-	record.Description = "docs/state-format.md#state-file explains the fields."
+	record.Description = "docs/maintainers/state-format.md#state-file explains the fields."
 	shapes.Keep(t, "record", "state show, state pull, state browse without MEMBER; the file of state push", record)
 }

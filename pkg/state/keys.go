@@ -10,7 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/clock"
 )
 
-// Region normalizes a region name to lowercase for use in keys (docs/state-format.md#keys).
+// Region normalizes a region name to lowercase for use in keys (docs/maintainers/state-format.md#keys).
 func Region(region string) string { return strings.ToLower(strings.TrimSpace(region)) }
 
 // ValidStackName reports whether CloudFormation accepts a stack name
@@ -19,7 +19,7 @@ func ValidStackName(name string) bool { return stackNamePattern().MatchString(na
 
 var stackNamePattern = lazy.Regexp(`^[A-Za-z][-A-Za-z0-9]{0,127}$`)
 
-// NestedStackName returns the name under which a nested stack's files are stored (docs/state-format.md#keys).
+// NestedStackName returns the name under which a nested stack's files are stored (docs/maintainers/state-format.md#keys).
 func NestedStackName(parent, logicalID string) string { return parent + "~" + logicalID }
 
 // OutermostStack returns the name of a nested stack's root stack. For any other stack it returns name.

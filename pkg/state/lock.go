@@ -15,10 +15,10 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 )
 
-// LockTTL is how long a lock is valid after it is acquired or renewed (docs/state-format.md#lock).
+// LockTTL is how long a lock is valid after it is acquired or renewed (docs/maintainers/state-format.md#lock).
 const LockTTL = 30 * time.Minute
 
-// LockInfo is the content of lock.json (docs/state-format.md#lock). Its times are Unix milliseconds.
+// LockInfo is the content of lock.json (docs/maintainers/state-format.md#lock). Its times are Unix milliseconds.
 type LockInfo struct {
 	Owner     string `json:"owner"`
 	Timestamp int64  `json:"timestamp"`
@@ -35,7 +35,7 @@ type StandingLock struct {
 	Stack  string
 	Region string
 	ETag   string
-	// Unreadable is true if the body is not a valid lock. The stack still counts as locked (docs/state-format.md#lock).
+	// Unreadable is true if the body is not a valid lock. The stack still counts as locked (docs/maintainers/state-format.md#lock).
 	Unreadable bool
 }
 

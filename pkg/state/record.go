@@ -1,7 +1,7 @@
 // Package state stores Slipway's data about each stack: the state (state.json, type Record), the lock, the sidecar, the rollback journal
 // and the exports index. The sidecar is a second file, for the data that has no field in state.json.
 //
-// Keys and JSON are in the format of cdkd, another tool that deploys CDK apps (docs/state-format.md), so the two tools can work on each
+// Keys and JSON are in the format of cdkd, another tool that deploys CDK apps (docs/maintainers/state-format.md), so the two tools can work on each
 // other's stacks. Writes of the state, the sidecar, the journal and the lock are conditional. The package makes no AWS calls itself. It
 // uses the objectstore.Store and the clock that it is given.
 package state

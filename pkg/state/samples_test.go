@@ -102,7 +102,7 @@ func checkRoundTrips(t *testing.T, root string) {
 					t.Fatalf("%s: unexpected error: %v", path, err)
 				}
 				// Only cdkd's orphan command writes an empty list of dependencies. It is equivalent to an absent list
-				// (docs/state-format.md#state-file).
+				// (docs/maintainers/state-format.md#state-file).
 				data = noDependencies.ReplaceAll(data, nil)
 				sameFile(t, path, data, got)
 			}

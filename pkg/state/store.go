@@ -41,7 +41,7 @@ type Ref struct {
 // Load returns a stack's state and its ETag, or ErrNotFound. It returns a *DamagedError for damaged state and a *VersionError for a newer
 // format.
 //
-// State in format version 1 is stored under an older key (docs/state-format.md#state-file). If the stack has only such state for this
+// State in format version 1 is stored under an older key (docs/maintainers/state-format.md#state-file). If the stack has only such state for this
 // region, Load returns it with the ETag "", and puts the old object's ETag in Record.LegacyETag.
 func (s *Store) Load(ctx context.Context, stack, region string) (*Record, string, error) {
 	data, etag, legacy, err := s.read(ctx, stack, region)

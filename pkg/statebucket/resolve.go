@@ -1,5 +1,5 @@
 // Package statebucket finds the S3 bucket that holds the stacks' state. It tries the same names in the same order as cdkd, another tool
-// that uses this state (docs/state-format.md#keys), so both tools find the same bucket. It also provides a store that can be used before
+// that uses this state (docs/maintainers/state-format.md#keys), so both tools find the same bucket. It also provides a store that can be used before
 // the search has finished.
 package statebucket
 

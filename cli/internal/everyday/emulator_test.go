@@ -60,7 +60,7 @@ func (e *emulators) url(t *testing.T, name string) string {
 		<-ended
 		// The emulator creates the violations file only if a request has violated an AWS API model.
 		if found, _ := os.ReadFile(violations); len(found) > 0 {
-			e.t.Errorf("these requests to %s violate the API models; docs/testing.md#api-constraints says what to do:\n%s", name, found)
+			e.t.Errorf("these requests to %s violate the API models; docs/maintainers/testing.md#api-constraints says what to do:\n%s", name, found)
 		}
 	})
 	for {

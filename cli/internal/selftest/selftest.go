@@ -57,7 +57,7 @@ type step struct {
 	resources string
 	want      runlog.Counts
 	// model is the expected overhead of the control plane for this step, in seconds, assuming warm Lambda functions. The number comes from
-	// the most similar scenario in docs/performance.md. It is 0 if no scenario there is similar.
+	// the most similar scenario in docs/maintainers/performance.md. It is 0 if no scenario there is similar.
 	model int
 }
 

@@ -216,7 +216,7 @@ func resourcesOf(rec *state.Record) (list []Resource) {
 
 var outputName = lazy.Regexp(`^[A-Za-z0-9]+$`)
 
-// outputsOf separates outputs from exports. The state stores both in one map (docs/state-format.md#outputs-and-exports).
+// outputsOf separates outputs from exports. The state stores both in one map (docs/maintainers/state-format.md#outputs-and-exports).
 func outputsOf(rec *state.Record, declared *template.Template) (outputs, exports []Value) {
 	for _, name := range slices.Sorted(maps.Keys(rec.Outputs)) {
 		v := Value{Name: name, Text: text(rec.Outputs[name])}

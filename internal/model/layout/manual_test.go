@@ -13,7 +13,7 @@ import (
 
 func TestTheManualListsTheStoredFiles(t *testing.T) {
 	const (
-		page   = root + "/docs/state-format.md"
+		page   = root + "/docs/maintainers/state-format.md"
 		marker = "<!-- The rest of this page is generated: SLIPWAY_TEST_UPDATE=1 go test ./internal/model/layout -->\n"
 	)
 	text, err := os.ReadFile(page)

@@ -158,7 +158,7 @@ var (
 	Groups = add(Entry{
 		Pattern:  "slipway/groups/{prefix...}/groups.json",
 		Access:   Access{Rollout: Read},
-		Contents: "the stacks of each [group](previews.md), and the expiry of each preview",
+		Contents: "the stacks of each [group](../previews.md), and the expiry of each preview",
 	})
 	RetainedAssets = add(Entry{
 		Pattern: RetainedAssetsPrefix + "{stack}.{region}.{hash}.json", Keeps: KeepsAssets,
@@ -394,7 +394,7 @@ var (
 	Policy = add(Entry{
 		Pattern:  PolicyKey,
 		Access:   Access{Rollout: Read},
-		Contents: "the [admission policy](admission.md)",
+		Contents: "the [admission policy](../admission.md)",
 	})
 	// DigestKey is created on first use. Provisioners use the key to compute digests of secret attributes, and rollouts use it to derive
 	// execution names.
@@ -417,7 +417,7 @@ var (
 	})
 	Queue = add(Entry{
 		Pattern:  "slipway/queues/{name}.json",
-		Contents: "the [queue](load.md) of a control plane",
+		Contents: "the [queue](../load.md) of a control plane",
 	})
 	Schedule = add(Entry{
 		Pattern:  "slipway/schedules/{name}/{job}.json",
@@ -429,7 +429,7 @@ var (
 	})
 	Notification = add(Entry{
 		Pattern: "slipway/notifications/{name}/{hash}.json", Retention: WhileNeeded,
-		Contents: "a [notification](approvals.md#notifications) that has not been sent yet",
+		Contents: "a [notification](../approvals.md#notifications) that has not been sent yet",
 	})
 	Paces = add(Entry{
 		Pattern:  "slipway/paces/{account}.json",

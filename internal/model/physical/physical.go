@@ -1,5 +1,5 @@
 // Package physical translates between the identifiers of a resource: the name or ARN that a user gives, the value of Ref, the primary
-// identifier that the registry and Cloud Control use, and the physical ID in the state (docs/state-format.md#physical-ids). The package
+// identifier that the registry and Cloud Control use, and the physical ID in the state (docs/maintainers/state-format.md#physical-ids). The package
 // does no I/O, so the caller must read the resource to confirm a guess.
 package physical
 

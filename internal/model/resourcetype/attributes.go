@@ -29,7 +29,7 @@ func (r Deployed) Recorded(names ...string) string {
 
 // DeriveAttribute derives an attribute from the physical ID, the account and the region, or returns nil. It covers only formats that AWS
 // documents (the "Resource types defined by" tables of https://docs.aws.amazon.com/service-authorization/latest/reference/). It accepts
-// both the services' own IDs and Cloud Control identifiers (docs/state-format.md#physical-ids).
+// both the services' own IDs and Cloud Control identifiers (docs/maintainers/state-format.md#physical-ids).
 func (f *Facts) DeriveAttribute(r Deployed, name string) any {
 	switch {
 	case f.IAMResource != "" && name == "Arn":

@@ -6,7 +6,7 @@ type Facts struct {
 	// Type is the name of the type, such as "AWS::S3::Bucket".
 	Type string
 
-	// Names and physical IDs (docs/state-format.md#names, docs/state-format.md#physical-ids).
+	// Names and physical IDs (docs/maintainers/state-format.md#names, docs/maintainers/state-format.md#physical-ids).
 
 	// Name is the rule by which Slipway generates a physical name when the template gives none. If Name is not set, the AWS service chooses
 	// the name.

@@ -15,7 +15,7 @@ const root = "../../.."
 var (
 	// cited matches a reference to a manual page in a comment, help text or message. Such a reference is a path from the repository root. The
 	// pattern skips URLs, because they point to other projects.
-	cited = regexp.MustCompile(`(?m)(?:^|[^/\w])docs/([a-z-]+\.md)(#[a-z0-9-]+)?`)
+	cited = regexp.MustCompile(`(?m)(?:^|[^/\w])docs/((?:[a-z-]+/)?[a-z-]+\.md)(#[a-z0-9-]+)?`)
 	// linked matches a Markdown link. Its target is relative to the page, which may be under docs/ or next to the code.
 	linked = regexp.MustCompile(`\]\(([^)\s]+)\)`)
 	// notAnchor are the characters that GitHub leaves out of a heading's anchor.
@@ -61,10 +61,10 @@ func TestEveryLinkOfTheManualResolves(t *testing.T) {
 	}
 }
 
-// docs/architecture.md lists only the top-level directories of internal/. The packages below them have package comments instead, as
+// docs/maintainers/architecture.md lists only the top-level directories of internal/. The packages below them have package comments instead, as
 // TestEveryPackageHasAComment checks.
 func TestTheArchitecturePageListsExactlyThePackages(t *testing.T) {
-	text := read(t, filepath.Join(root, "docs", "architecture.md"))
+	text := read(t, filepath.Join(root, "docs", "maintainers", "architecture.md"))
 	for _, pattern := range []string{"pkg/*", "pkg/run/internal/*", "internal/*"} {
 		paths, err := fs.Glob(os.DirFS(root), pattern)
 		if err != nil || len(paths) == 0 {

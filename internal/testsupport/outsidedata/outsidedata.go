@@ -1,4 +1,4 @@
-// Package outsidedata locates test data from other projects. The data is not in this repository; docs/testing.md says where it comes from.
+// Package outsidedata locates test data from other projects. The data is not in this repository; docs/maintainers/testing.md says where it comes from.
 //
 // A test that reads the data belongs in a file with the build tag "outsidedata". `make test-data DATA=DIR` runs the tests in those files.
 package outsidedata

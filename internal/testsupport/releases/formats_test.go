@@ -21,7 +21,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeaws"
 )
 
-// samples maps each stored format in docs/compatibility.md to patterns that find examples of it in a release's test data. Every pattern
+// samples maps each stored format in docs/maintainers/compatibility.md to patterns that find examples of it in a release's test data. Every pattern
 // must match at least one stored item (see the type entry). A pattern is a regular expression for the item's whole name. It may be followed
 // by a space and by text that the item must contain. For example, `s3:cdkd/.*/state.json "slipwayResolved"` finds the state files that have
 // that field.
@@ -142,7 +142,7 @@ const (
 )
 
 // notFormats matches the names of stored items that are not one of Slipway's formats. They need no row in the tables of
-// docs/compatibility.md.
+// docs/maintainers/compatibility.md.
 var notFormats = regexp.MustCompile(`^(` + strings.Join([]string{
 	// The app and its assets.
 	`file:project/(cdk.out|lookup)/.*`, `file:project/(flow.yaml|cancelled.yaml|trial.yaml|trial.json|environments.json)`, `ssm:/aws/service/.*`,
@@ -156,19 +156,19 @@ var notFormats = regexp.MustCompile(`^(` + strings.Join([]string{
 func TestEveryStoredFormatHasDataFromEachRelease(t *testing.T) {
 	versions, err := releases.Versions("testdata")
 	check(t, err)
-	page, err := os.ReadFile("../../../docs/compatibility.md")
+	page, err := os.ReadFile("../../../docs/maintainers/compatibility.md")
 	check(t, err)
 	rows := parseRows(t, string(page))
 	for name := range samples {
 		if !slices.ContainsFunc(rows, func(r row) bool { return r.format == name }) {
-			t.Errorf("docs/compatibility.md has no row %q; a released format stays in its table", name)
+			t.Errorf("docs/maintainers/compatibility.md has no row %q; a released format stays in its table", name)
 		}
 	}
 	for _, r := range rows {
 		for _, v := range r.versions {
 			// The test data of release 0.1.0 is in pkg/local, and does not cover every format.
 			if !slices.Contains(versions, v.since) && !slices.Contains([]string{"0.1.0", "cdkd", "unreleased"}, v.since) {
-				t.Errorf("the row %q names the release %s, which has no data: see docs/compatibility.md#test-data", r.format, v.since)
+				t.Errorf("the row %q names the release %s, which has no data: see docs/maintainers/compatibility.md#test-data", r.format, v.since)
 			}
 		}
 	}
@@ -185,7 +185,7 @@ func TestEveryStoredFormatHasDataFromEachRelease(t *testing.T) {
 			}
 			for _, e := range entries {
 				if !described[e.name] && !notFormats.MatchString(e.name) {
-					t.Errorf("no row of docs/compatibility.md describes %s", e.name)
+					t.Errorf("no row of docs/maintainers/compatibility.md describes %s", e.name)
 				}
 			}
 		})
@@ -218,7 +218,7 @@ func findSamples(t *testing.T, r row, version string, entries []entry) (found []
 	return found
 }
 
-// row describes one stored format, as listed in a table in docs/compatibility.md.
+// row describes one stored format, as listed in a table in docs/maintainers/compatibility.md.
 type row struct {
 	format, field string
 	// versions lists the format's versions, oldest first.

@@ -1,5 +1,5 @@
 // Package releases gives tests the data that released versions of Slipway have stored. The script make.sh writes that data, and
-// docs/compatibility.md explains when to run it.
+// docs/maintainers/compatibility.md explains when to run it.
 //
 // A release has one archive for each mode. An archive holds:
 //

@@ -115,7 +115,7 @@ func checkAdditions(dir, version string, added []string) error {
 	if err := checkReasons(added, string(list)); err != nil {
 		return fmt.Errorf(`%w
 The next release promises every name that was exported since %s. Unexport a new name, move it to an internal package, or add
-"NAME: REASON" to %s. See docs/compatibility.md.`, err, version, additionsFile)
+"NAME: REASON" to %s. See docs/maintainers/compatibility.md.`, err, version, additionsFile)
 	}
 	return nil
 }
@@ -124,7 +124,7 @@ func checkCompatible(version string, before, now []*types.Package) error {
 	if broken := breaks(before, now); len(broken) > 0 {
 		return fmt.Errorf(`%s
 Code that was written for %s must still compile. Leave a deprecated alias or wrapper where a name has moved or changed, and
-put new methods into a new interface. See docs/compatibility.md.`, strings.Join(broken, "\n"), version)
+put new methods into a new interface. See docs/maintainers/compatibility.md.`, strings.Join(broken, "\n"), version)
 	}
 	fmt.Printf("The exported names of the %d packages of %s are compatible.\n", len(before), version)
 	return nil

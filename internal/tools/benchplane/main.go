@@ -1,6 +1,6 @@
 // Command benchplane measures deploys through a model of the control plane. It runs the real command line, state machines, handlers and
 // stores in this process, on an in-memory AWS that has the latencies of latency.go. The target is the sandbox. Time is virtual, so the
-// results don't depend on the machine, and they leave out processor time. docs/performance.md explains the method and the columns.
+// results don't depend on the machine, and they leave out processor time. docs/maintainers/performance.md explains the method and the columns.
 //
 //	go run ./internal/tools/benchplane [-rounds 5] [-only 'serverless|no change'] [-modes warm] [-trace] [-json] [-distance 20ms] [-conflicts]
 //

@@ -15,7 +15,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/services"
 )
 
-// TestThePageOfResourceTypes checks that docs/resource-types.md is current.
+// TestThePageOfResourceTypes checks that docs/reference/resource-types.md is current.
 func TestThePageOfResourceTypes(t *testing.T) {
 	cases, err := Cases()
 	if err != nil {
@@ -28,7 +28,7 @@ func TestThePageOfResourceTypes(t *testing.T) {
 	if err := writeLaws(&b, coverage, cases); err != nil {
 		t.Fatal(err)
 	}
-	golden.Check(t, "../../../docs/resource-types.md", b.String())
+	golden.Check(t, "../../../docs/reference/resource-types.md", b.String())
 }
 
 // prose writes text in which ´ stands for a backquote.
@@ -76,7 +76,7 @@ func writeTypes(b *strings.Builder, coverage []direct.Coverage) {
 	prose(b, fmt.Sprintf(`# Resource types
 
 Slipway provisions %d resource types through their services' own APIs, with SDK providers. Every other type goes
-[through Cloud Control](templates.md#resource-types), which runs CloudFormation's own handler. This page lists the types with an SDK
+[through Cloud Control](../templates.md#resource-types), which runs CloudFormation's own handler. This page lists the types with an SDK
 provider, what happens to [removed settings](#removed-settings), and the [laws](#laws) that the providers obey.
 
 <!-- written by SLIPWAY_TEST_UPDATE=1 go test ./pkg/provider/conformance -->
@@ -94,7 +94,7 @@ a single error code, and says nothing about the rest of the provider. The permis
 | a peer's measurement | What another tool has measured on AWS, or what a user has reported. | %d |
 | documentation only | AWS's API reference and the type's schema. | %d |
 
-"SDK provider only" means that Cloud Control does not support the type. A [separate list](../pkg/provider/conformance/testdata/coverage.md)
+"SDK provider only" means that Cloud Control does not support the type. A [separate list](../../pkg/provider/conformance/testdata/coverage.md)
 names the properties that send a resource to Cloud Control.
 
 | Type | Route | Evidence |
@@ -148,7 +148,7 @@ var laws = []struct {
 	{onlyWhatChanged, "An update of one property leaves the others as they are in AWS, even if they have drifted."},
 	{changesApplied, "An update is read back. It fails with `" + direct.CodeNotApplied + "` if a changed property still has its previous value after five minutes."},
 	{foreignUntouched, "A create never adopts or changes a resource that existed before. A delete does not detach what others have attached."},
-	{noHiddenDestruction, "An update deletes or disables only what the plan shows. A lower retention is a [destructive change](plan-reference.md#destructive-changes)."},
+	{noHiddenDestruction, "An update deletes or disables only what the plan shows. A lower retention is a [destructive change](../plan-reference.md#destructive-changes)."},
 	{grantBeforeRevoke, "Access that both templates allow does not lapse between two calls."},
 	{deletionConfirmed, "A delete that gets a NotFound reads the resource, and is repeated while the resource exists."},
 	{noDiffAfterwards, "After a create or an update, `diff` and `drift` report nothing."},

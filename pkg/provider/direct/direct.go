@@ -69,7 +69,7 @@ type Kind[C any] struct {
 	// only to ByName.
 	Unmarkable bool
 
-	// Create creates the resource and returns its physical ID (docs/state-format.md#physical-ids). It makes one API call. Properties that
+	// Create creates the resource and returns its physical ID (docs/maintainers/state-format.md#physical-ids). It makes one API call. Properties that
 	// need another call belong in Facets.
 	Create func(ctx context.Context, c *Call[C]) (id string, err error)
 	// NeedsMark is true if the resource must never be created without the tag that identifies its create operation (Call.Mark). The

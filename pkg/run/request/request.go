@@ -38,7 +38,7 @@ type Request struct {
 	Command runlog.Command `json:"command"`
 	// Caller names the requester in the lock and the log, as "user@host".
 	Caller string `json:"caller"`
-	// Region is the caller's own region, which selects the exports index (docs/state-format.md#outputs-and-exports).
+	// Region is the caller's own region, which selects the exports index (docs/maintainers/state-format.md#outputs-and-exports).
 	Region string `json:"region"`
 	// Stacks are the selected stacks in dependency order. A stack's own run has exactly one.
 	Stacks []Stack `json:"stacks"`

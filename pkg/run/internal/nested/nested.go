@@ -43,7 +43,7 @@ func RunOf(parent, salt, token string) string {
 	return runstore.ChildRunID(parent+salt, token, runlog.StackRef{})
 }
 
-// PhysicalID returns the physical ID that a nested stack has in its parent's state (docs/state-format.md#nested-stacks).
+// PhysicalID returns the physical ID that a nested stack has in its parent's state (docs/maintainers/state-format.md#nested-stacks).
 func PhysicalID(parent runlog.StackRef, logicalID string) string {
 	return fmt.Sprintf("arn:cdkd-local:%s:%s:nested-stack/%s/%s", state.Region(parent.Region), parent.Account, parent.Name, logicalID)
 }

@@ -47,7 +47,7 @@ type nestedStack struct {
 }
 
 // nestedIn returns the nested stacks of a template with the values that it passes to them, and the nested stacks that are only in the state
-// (docs/state-format.md#nested-stacks).
+// (docs/maintainers/state-format.md#nested-stacks).
 func nestedIn(v *secrets.Places, rec *state.Record, result diff.Result) ([]nestedStack, diag.Diagnostics) {
 	var found []nestedStack
 	var diags diag.Diagnostics

@@ -27,7 +27,7 @@ type ExportGuard struct {
 }
 
 // Guard rejects a plan that removes or changes an export which another stack imported in its last deploy, because the importer would be
-// left with a stale value (docs/state-format.md#outputs-and-exports;
+// left with a stale value (docs/maintainers/state-format.md#outputs-and-exports;
 // https://docs.aws.amazon.com/AWSCloudFormation/latest/UserGuide/using-cfn-stack-exports.html). If the plan is only displayed, the error is
 // a warning. It is one in a revert too, which can't deploy a stack that is newer than its version: see Imported.
 //
@@ -220,7 +220,7 @@ func (g ExportGuard) GuardOwners(ctx context.Context, req request.Request, s req
 }
 
 // GuardDestroy rejects the destroy of a stack whose exports are still imported by a stack that is not destroyed with it
-// (docs/state-format.md#outputs-and-exports). It returns nothing for other commands.
+// (docs/maintainers/state-format.md#outputs-and-exports). It returns nothing for other commands.
 func (g ExportGuard) GuardDestroy(ctx context.Context, req request.Request) (diag.Diagnostics, error) {
 	if req.Command != runlog.CommandDestroy && req.Of != runlog.CommandDestroy {
 		return nil, nil

@@ -9,7 +9,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// Export writes the events of a finished stack run next to the stack's state, in cdkd's format (docs/state-format.md#events), so that both
+// Export writes the events of a finished stack run next to the stack's state, in cdkd's format (docs/maintainers/state-format.md#events), so that both
 // tools show the same history. It is best effort, like the events themselves. end is the terminal event, which the log may not list yet.
 func (w EventWriter) Export(ctx context.Context, h runlog.Header, end runlog.Event) {
 	if h.Kind != runlog.KindStack {
@@ -91,7 +91,7 @@ func cdkdEvents(h runlog.Header, events []runlog.Event) []state.DeploymentEvent 
 				continue
 			}
 			if undo {
-				// docs/state-format.md#events
+				// docs/maintainers/state-format.md#events
 				d.EventType = "ROLLBACK_" + d.EventType
 				d.PhysicalID = ""
 			}

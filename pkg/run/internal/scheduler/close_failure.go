@@ -35,7 +35,7 @@ func (c Closer) finishFailure(ctx context.Context, h *runlog.Header, file planne
 		return err
 	}
 	if rolledBack {
-		// The completed operations were reverted. The failed ones stay in the journal, as in cdkd (docs/state-format.md#rollback-journal).
+		// The completed operations were reverted. The failed ones stay in the journal, as in cdkd (docs/maintainers/state-format.md#rollback-journal).
 		seg.Operations = []state.CompletedOperation{}
 	}
 	if rolledBack && file.Initial && ws.Empty() && !ws.Group.HasLeftovers() {
@@ -91,7 +91,7 @@ func (c Closer) rollbackComplete(ctx context.Context, h *runlog.Header, ops map[
 }
 
 // finishCancelled writes the rollback journal of a cancelled deploy, so that `slipway rollback` can revert its changes or the next deploy
-// can continue from them (docs/state-format.md#rollback-journal). A deploy that was cancelled during its rollback keeps the journal that it
+// can continue from them (docs/maintainers/state-format.md#rollback-journal). A deploy that was cancelled during its rollback keeps the journal that it
 // wrote when the rollback began.
 func (c Closer) finishCancelled(ctx context.Context, h runlog.Header, file planner.File, ops map[string]runlog.Op) error {
 	if plan.Phase(h.Phase) == plan.PhaseRollback {

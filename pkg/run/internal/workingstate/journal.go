@@ -18,7 +18,7 @@ import (
 
 // Journal writes what a failed or interrupted run has done to its stack's rollback journal, and plans the rollback from it. The journal has
 // one segment for each such run. It is in cdkd's format, so that each tool can roll back the other's runs
-// (docs/state-format.md#rollback-journal).
+// (docs/maintainers/state-format.md#rollback-journal).
 type Journal struct {
 	States stackstate.Bucket
 	Runs   runstore.Runs
