@@ -103,7 +103,6 @@ func addStateAccountFlag(root *cobra.Command, global *globalFlags) {
 		grouped(cmd.Flags(), groupSelection, func(fs *pflag.FlagSet) {
 			fs.StringVar(&global.StateAccount, "state-account", "", "`ID` of the account that owns state which does not name its account")
 		})
-		unlistFlag(cmd.Flags().Lookup("state-account"), "It names the owner of [state without an account](compatibility.md#state-without-an-account).")
 	}
 }
 

@@ -32,10 +32,7 @@ func newEvents(env *environment, global *globalFlags) *cobra.Command {
 		Short: "Show the events of a stack's run, or prune old events",
 		Long: `Events lists the events of a stack's latest deploy or destroy, or of the run that --run names. For a stack that was
 never deployed, it shows the last plan that was refused. For a summary of a run over several stacks, use
-"slipway runs show". For the cause of a failure, use "slipway diagnose".
-
-With --direct or --cdkd it includes the runs of cdkd in the same bucket. For --cdkd the admission policy of a control
-plane must allow the command "events".`,
+"slipway runs show". For the cause of a failure, use "slipway diagnose".`,
 		Example: `  slipway events guestbook-web --local
   slipway events guestbook-web --run 20261129T213124236Z-9d519276 --json --local`,
 		Args:              oneArgument("the name of a STACK"),

@@ -109,7 +109,7 @@ func (g *globalFlags) register(fs *pflag.FlagSet, getenv func(string) string) {
 		fs.BoolVar(&g.SandboxMakeUpMissing, "sandbox-make-up-missing", false, "with --local: make up missing SSM parameters, secrets and exports")
 		fs.StringVar(&g.Plane, "plane", cmp.Or(getenv("SLIPWAY_PLANE"), defaultPlane), "`name` of the control plane in your account (env SLIPWAY_PLANE)")
 		fs.BoolVar(&g.Direct, "direct", on("SLIPWAY_DIRECT"), "deploy to AWS from this machine, with your own credentials (env SLIPWAY_DIRECT=1)")
-		fs.StringVar(&g.StateBucket, "state-bucket", "", "with --direct: the state `bucket` (env SLIPWAY_STATE_BUCKET, CDKD_STATE_BUCKET; default cdkd-state-ACCOUNT)")
+		fs.StringVar(&g.StateBucket, "state-bucket", "", "with --direct: the state `bucket` (env SLIPWAY_STATE_BUCKET; default cdkd-state-ACCOUNT)")
 		fs.StringVar(&g.StatePrefix, "state-prefix", "", "with --direct: key `prefix` of the state files (default \"cdkd\")")
 		fs.StringVar(&g.Profile, "profile", "", "AWS `profile` whose credentials are used (env AWS_PROFILE)")
 		fs.BoolVar(&g.CDKStorage, "use-cdk-bootstrap-assets", false, "with --direct: publish assets to the storage of cdk bootstrap")

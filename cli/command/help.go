@@ -63,16 +63,13 @@ func commandsHelp(b *strings.Builder, cmd *cobra.Command) {
 }
 
 func flagsHelp(b *strings.Builder, cmd *cobra.Command) {
-	headings := []string{groupSelection, groupRun, groupApp, groupOutput, groupMode, ""}
+	headings := []string{everydayHeading, groupSelection, groupRun, groupApp, groupOutput, groupMode, ""}
 	sets := map[string]*pflag.FlagSet{}
 	collect := func(f *pflag.Flag) {
-		if f.Hidden || f.Annotations[unlisted] != nil {
+		if !inHelp(cmd, f) {
 			return
 		}
-		heading := ""
-		if a := f.Annotations[flagGroup]; len(a) > 0 {
-			heading = a[0]
-		}
+		heading := headingOf(cmd, f)
 		if sets[heading] == nil {
 			sets[heading] = pflag.NewFlagSet("", pflag.ContinueOnError)
 		}

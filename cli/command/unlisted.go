@@ -11,8 +11,8 @@ import (
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 )
 
-// unlisted is the annotation for a released command or flag that still works but is hidden from the help. The annotation's value says what
-// to use instead, or what the flag is for.
+// unlisted is the annotation for a released command that still works but is hidden from the help. The annotation's value says what to use
+// instead.
 const unlisted = "unlisted"
 
 func commandAt(root *cobra.Command, path string) *cobra.Command {
@@ -23,13 +23,6 @@ func commandAt(root *cobra.Command, path string) *cobra.Command {
 // isListed reports whether the help shows a command.
 func isListed(cmd *cobra.Command) bool {
 	return cmd.IsAvailableCommand() && cmd.Annotations[unlisted] == ""
-}
-
-func unlistFlag(f *pflag.Flag, why string) {
-	if f.Annotations == nil {
-		f.Annotations = map[string][]string{}
-	}
-	f.Annotations[unlisted] = []string{why}
 }
 
 // mergeCommands hides commands that duplicate others, so that the help lists one command for each purpose.
@@ -44,9 +37,6 @@ func mergeCommands(root *cobra.Command) {
 		acceptRolloutIDs(commandAt(root, "runs "+verb), unlist("rollout "+verb, "runs "+verb))
 	}
 	acceptRolloutIDs(commandAt(root, "cancel"), unlist("rollout cancel", "cancel"))
-	for _, name := range []string{"detach", "plan", "watch"} {
-		unlistFlag(commandAt(root, "watch").Flags().Lookup(name), "It is a flag of `deploy`.")
-	}
 }
 
 // acceptRolloutIDs makes cmd accept a rollout ID as well as a run ID. If cmd is given a rollout ID, it runs forRollouts instead. The flags

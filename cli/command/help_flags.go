@@ -1,0 +1,61 @@
+package command
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+)
+
+// everydayHeading is the first heading of flags in the help of a command that everydayFlags names.
+const everydayHeading = "Everyday flags"
+
+// everydayFlags has the flags with which a command's help begins. A command with few flags needs no entry.
+var everydayFlags = map[string][]string{
+	"deploy":   {"all", "context", "direct", "dry-run", "exclusively", "local", "outputs-file", "parameters", "profile", "require-approval", "verbose", "yes"},
+	"watch":    {"all", "context", "direct", "exclusively", "local", "no-logs", "parameters", "profile", "verbose"},
+	"diff":     {"all", "context", "direct", "exclusively", "fail", "fail-on", "local", "parameters", "profile", "security-only", "verbose"},
+	"plan":     {"all", "context", "direct", "exclusively", "local", "out", "parameters", "policy", "profile"},
+	"rehearse": {"all", "context", "direct", "fail-at", "local", "parameters", "print-policy", "profile"},
+	"destroy":  {"all", "context", "direct", "dry-run", "exclusively", "local", "profile", "yes"},
+}
+
+// referenceFlags are the flags that only the manual's reference lists, because something else has superseded them, or because they exist
+// for users of cdk, cdkd or an earlier release. A key is "--NAME" for every command that has the flag, or "COMMAND --NAME".
+//
+// An entry changes only the help. In contrast, a flag that is defined with the function hidden is also left out of the commands that borrow
+// the flags of deploy.
+var referenceFlags = []string{
+	// These are superseded.
+	"deploy --watch", "deploy --no-logs", "watch --watch", "watch --detach", "watch --plan", "diff --recursive",
+	"import --migrate-from-cloudformation", "import --abort", "import --cfn-stack-name",
+	// This one is cdk's.
+	"--no-previous-parameters",
+	// These are cdkd's.
+	"--recreate-via-cc-api", "--recreate-via-sdk-provider", "--no-cfn-fallback", "--state-prefix", "--use-cdk-bootstrap-assets", "events --cdkd",
+	// This one is for the state of earlier releases.
+	"--state-account",
+}
+
+// subcommandPath returns a command's name as a user types it after "slipway", such as "state list".
+func subcommandPath(cmd *cobra.Command) string {
+	return strings.TrimPrefix(cmd.CommandPath(), "slipway ")
+}
+
+// inHelp reports whether a command's help shows one of its flags.
+func inHelp(cmd *cobra.Command, f *pflag.Flag) bool {
+	name := "--" + f.Name
+	return !f.Hidden && !slices.Contains(referenceFlags, name) && !slices.Contains(referenceFlags, subcommandPath(cmd)+" "+name)
+}
+
+// headingOf returns the heading under which a command's help shows a flag, or "" if the flag has none.
+func headingOf(cmd *cobra.Command, f *pflag.Flag) string {
+	if slices.Contains(everydayFlags[subcommandPath(cmd)], f.Name) {
+		return everydayHeading
+	}
+	if group := f.Annotations[flagGroup]; len(group) > 0 {
+		return group[0]
+	}
+	return ""
+}
