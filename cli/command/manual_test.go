@@ -20,7 +20,7 @@ import (
 )
 
 const (
-	manualPage  = "../../docs/cli.md"
+	manualPage  = "../../docs/reference/commands.md"
 	manualBegin = "<!-- written by SLIPWAY_TEST_UPDATE=1 go test ./cli/command -run TestTheManualListsCommandsAndFlags -->\n"
 	manualEnd   = "<!-- end -->\n"
 )
@@ -53,46 +53,85 @@ type manualFlag struct {
 	commands []string
 }
 
-// manualTables renders the manual's tables: the commands, the global flags, and each remaining flag with the commands that accept it.
+const flagTableHead = "\n|Flag|Description|\n|-|-|\n"
+
+// manualTables renders the manual's tables: the flags that commands share, each command with its own flags, and what the help leaves out.
 func manualTables(root *cobra.Command) string {
 	var b strings.Builder
-	var flags []*manualFlag
-	b.WriteString("\n### Commands\n\n|Command|Description|\n|-|-|\n")
-	visitCommands(root, func(cmd *cobra.Command) {
-		fmt.Fprintf(&b, "|`%s`|%s|\n", inCell(strings.TrimSuffix(strings.TrimPrefix(cmd.UseLine(), "slipway "), " [flags]")), cmd.Short)
-		name := strings.TrimPrefix(cmd.CommandPath(), "slipway ")
-		cmd.LocalNonPersistentFlags().VisitAll(func(f *pflag.Flag) { flags = addManualFlag(flags, f, name) })
-	})
-	b.WriteString("\n### Flags of every command\n\n|Flag|Description|\n|-|-|\n")
+	b.WriteString("\n### Flags of every command\n" + flagTableHead)
 	root.PersistentFlags().VisitAll(func(f *pflag.Flag) {
-		for _, global := range addManualFlag(nil, f, "") {
-			b.WriteString(global.cells() + "\n")
+		if inHelp(root, f) {
+			b.WriteString(flagCells(f) + "\n")
 		}
 	})
-	b.WriteString("\n### Other flags\n\n|Flag|Description|Commands|\n|-|-|-|\n")
-	slices.SortStableFunc(flags, func(x, y *manualFlag) int { return strings.Compare(x.flag.Name, y.flag.Name) })
-	for _, f := range flags {
-		fmt.Fprintf(&b, "%s%s|\n", f.cells(), strings.Join(f.commands, ", "))
-	}
-	return b.String() + unlistedTable(root) + "\n"
+	deploy := commandAt(root, "deploy")
+	shared, appFlags := manualRows(deploy)
+	b.WriteString("\n### Flags of the app\n" + flagTableHead + strings.Join(appFlags, ""))
+	visitCommands(root, func(cmd *cobra.Command) {
+		name := subcommandPath(cmd)
+		fmt.Fprintf(&b, "\n### slipway %s\n\n`%s`: %s.\n", name, strings.TrimSuffix(cmd.UseLine(), " [flags]"), cmd.Short)
+		rows, ofApp := manualRows(cmd)
+		if takesApp(cmd) {
+			b.WriteString("It takes the [flags of the app](#flags-of-the-app).\n")
+		}
+		rows = append(rows, without(ofApp, appFlags)...)
+		if sentence := borrowsFromDeploy[name]; sentence != "" {
+			b.WriteString(sentence + "\n")
+			rows = without(rows, shared)
+		}
+		if len(rows) > 0 {
+			b.WriteString(flagTableHead + strings.Join(rows, ""))
+		}
+	})
+	return b.String() + unlistedTables(root) + "\n"
 }
 
-func unlistedTable(root *cobra.Command) string {
-	var rows []string
+const takesPlanFlags = "It also takes the flags of [`deploy`](#slipway-deploy) that determine what is deployed."
+
+// borrowsFromDeploy has the sentence that stands for the flags which a command shares with deploy.
+var borrowsFromDeploy = map[string]string{
+	"plan": takesPlanFlags, "rehearse": takesPlanFlags,
+	"watch": "It also takes the flags of [`deploy`](#slipway-deploy), except `--detach` and `--plan`.",
+}
+
+func without(rows, others []string) []string {
+	return slices.DeleteFunc(rows, func(row string) bool { return slices.Contains(others, row) })
+}
+
+// manualRows returns the table rows of the flags in a command's help. The flags that control the app are returned separately.
+func manualRows(cmd *cobra.Command) (own, ofApp []string) {
+	cmd.LocalNonPersistentFlags().VisitAll(func(f *pflag.Flag) {
+		switch {
+		case !inHelp(cmd, f) || f.Name == "help" || f.Name == "json": // The page describes --json for all commands.
+		case slices.Contains(f.Annotations[flagGroup], groupApp):
+			ofApp = append(ofApp, flagCells(f)+"\n")
+		default:
+			own = append(own, flagCells(f)+"\n")
+		}
+	})
+	return own, ofApp
+}
+
+// unlistedTables renders the commands and flags that the help leaves out.
+func unlistedTables(root *cobra.Command) string {
+	var commands strings.Builder
+	var flags []*manualFlag
+	root.PersistentFlags().VisitAll(func(f *pflag.Flag) {
+		if !inHelp(root, f) {
+			flags = addManualFlag(flags, f, "all")
+		}
+	})
 	var visit func(*cobra.Command)
 	visit = func(cmd *cobra.Command) {
-		name := strings.TrimPrefix(cmd.CommandPath(), "slipway ")
 		if why := cmd.Annotations[unlisted]; why != "" {
-			rows = append(rows, fmt.Sprintf("|`%s`|%s|\n", name, why))
+			fmt.Fprintf(&commands, "|`%s`|%s|\n", subcommandPath(cmd), why)
+		}
+		if !isListed(cmd) {
+			return
 		}
 		cmd.LocalNonPersistentFlags().VisitAll(func(f *pflag.Flag) {
-			for _, why := range f.Annotations[unlisted] {
-				// This flag means the same in every command, so its row in the manual's table does not name a command.
-				if f.Name == "state-account" {
-					rows = append(rows, fmt.Sprintf("|`--%s`|%s|\n", f.Name, why))
-				} else {
-					rows = append(rows, fmt.Sprintf("|`%s --%s`|%s|\n", name, f.Name, why))
-				}
+			if !inHelp(cmd, f) && f.Name != "ci" { // Every command has --ci, and the page describes it once.
+				flags = addManualFlag(flags, f, subcommandPath(cmd))
 			}
 		})
 		for _, sub := range cmd.Commands() {
@@ -100,9 +139,13 @@ func unlistedTable(root *cobra.Command) string {
 		}
 	}
 	visit(root)
-	slices.Sort(rows)
-	return "\n### Unlisted commands and flags\n\nThese work, but the help leaves them out. The `rollout` commands also accept `latest`, or the end of an ID.\n\n" +
-		"|Command or flag|Note|\n|-|-|\n" + strings.Join(slices.Compact(rows), "")
+	slices.SortStableFunc(flags, func(x, y *manualFlag) int { return strings.Compare(x.flag.Name, y.flag.Name) })
+	text := "\n## Unlisted commands and flags\n\nThe help leaves these flags out. They work, but something else has superseded them, or they exist for " +
+		"[scripts that were written for cdk](#scripts-for-cdk), for [cdkd](cdkd.md), or for the state of an earlier release.\n\n|Flag|Description|Commands|\n|-|-|-|\n"
+	for _, f := range flags {
+		text += flagCells(f.flag) + strings.Join(f.commands, ", ") + "|\n"
+	}
+	return text + "\nThese commands work too. Those of `rollout` also accept `latest`, or the end of an ID.\n\n|Command|Note|\n|-|-|\n" + commands.String()
 }
 
 func inCell(text string) string { return strings.ReplaceAll(text, "|", `\|`) }
@@ -124,10 +167,6 @@ func visitCommands(cmd *cobra.Command, visit func(*cobra.Command)) {
 }
 
 func addManualFlag(flags []*manualFlag, f *pflag.Flag, command string) []*manualFlag {
-	// Skip --json, because the page describes it separately for all commands.
-	if f.Hidden || f.Annotations[unlisted] != nil || f.Name == "help" || f.Name == "json" {
-		return flags
-	}
 	i := slices.IndexFunc(flags, func(have *manualFlag) bool { return have.flag.Name == f.Name && have.flag.Usage == f.Usage })
 	if i < 0 {
 		return append(flags, &manualFlag{flag: f, commands: []string{command}})
@@ -136,19 +175,19 @@ func addManualFlag(flags []*manualFlag, f *pflag.Flag, command string) []*manual
 	return flags
 }
 
-func (f *manualFlag) cells() string {
-	value, usage := pflag.UnquoteUsage(f.flag)
-	name := "--" + f.flag.Name
+func flagCells(f *pflag.Flag) string {
+	value, usage := pflag.UnquoteUsage(f)
+	name := "--" + f.Name
 	if value != "" {
 		name += " " + value
 	}
 	if once, repeated := strings.CutSuffix(usage, "; may be repeated"); repeated {
 		name, usage = name+" …", once
 	}
-	if f.flag.Shorthand != "" {
-		name = "-" + f.flag.Shorthand + ", " + name
+	if f.Shorthand != "" {
+		name = "-" + f.Shorthand + ", " + name
 	}
-	if d := f.flag.DefValue; !slices.Contains([]string{"", "0", "0s", "[]", "false"}, d) {
+	if d := f.DefValue; !slices.Contains([]string{"", "0", "0s", "[]", "false"}, d) {
 		usage += " (default " + d + ")"
 	}
 	return fmt.Sprintf("|`%s`|%s|", inCell(name), inCell(usage))
@@ -182,11 +221,7 @@ func TestAdviceNamesCommandsThatExist(t *testing.T) {
 	for _, dir := range []string{".", "../../pkg", "../../internal/feature/rollouts", "../../functions", "../../infra"} {
 		eachText(t, dir, check)
 	}
-	pages, err := filepath.Glob("../../docs/*.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, page := range append(pages, "../../README.md") {
+	for _, page := range manualPages(t) {
 		text, err := os.ReadFile(page)
 		if err != nil {
 			t.Fatal(err)
@@ -198,6 +233,23 @@ func TestAdviceNamesCommandsThatExist(t *testing.T) {
 	if seen < 100 {
 		t.Errorf("only %d commands were found: the search misses some", seen)
 	}
+}
+
+// manualPages returns the paths of the README and of all pages under docs.
+func manualPages(t *testing.T) []string {
+	t.Helper()
+	pages := []string{"../../README.md"}
+	for _, pattern := range []string{"../../docs/*.md", "../../docs/*/*.md"} {
+		found, err := filepath.Glob(pattern)
+		if err != nil {
+			t.Fatal(err)
+		}
+		pages = append(pages, found...)
+	}
+	if len(pages) < 20 {
+		t.Fatalf("only %d pages were found", len(pages))
+	}
+	return pages
 }
 
 // placeholder matches the placeholders in a quoted message, such as STACK.

@@ -61,7 +61,7 @@ Use plan when the review and the deploy are separate steps. For a quick look, us
 
 A policy is an expression in CEL that is evaluated for every stack. True or an empty list allows the
 plan. False refuses it, and so does a list of changes, reasons or {logicalId, reason} objects.
-An unknown field or action is an error. docs/plan-reference.md describes the variables:
+An unknown field or action is an error. docs/reference/plan-policies.md describes the variables:
 
   command    "deploy" or "destroy"
   stack      {name, account, region}

@@ -73,15 +73,11 @@ func TestHelpTextsUsePlainWords(t *testing.T) {
 }
 
 func TestTheManualUsesPlainWords(t *testing.T) {
-	pages, err := filepath.Glob("../../docs/*.md")
-	if err != nil || len(pages) < 20 {
-		t.Fatalf("%d pages: %v", len(pages), err)
-	}
 	schemas, err := filepath.Glob("../schemas/*.json")
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, page := range append(append(pages, schemas...), "../../README.md") {
+	for _, page := range append(manualPages(t), schemas...) {
 		text, err := os.ReadFile(page)
 		if err != nil {
 			t.Fatal(err)

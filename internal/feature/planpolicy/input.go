@@ -15,7 +15,7 @@ import (
 const unknown = "(known after deploy)"
 
 // input holds the variables that a policy's CEL expression can use. typeCheck derives the valid field names from this struct and its
-// nested structs. docs/plan-reference.md describes the fields.
+// nested structs. docs/reference/plan-policies.md describes the fields.
 type input struct {
 	Command   string              `json:"command"`
 	Stack     stack               `json:"stack"`

@@ -2,6 +2,7 @@ package planpolicy
 
 import (
 	"os"
+	"path/filepath"
 	"reflect"
 	"regexp"
 	"strings"
@@ -95,7 +96,7 @@ func TestCorrectPoliciesOfEarlierReleasesKeepTheirResults(t *testing.T) {
 }
 
 func TestTheManualDescribesEveryFieldAndItsPoliciesPassTheCheck(t *testing.T) {
-	body, err := os.ReadFile("../../../docs/plan-reference.md")
+	body, err := os.ReadFile("../../../docs/reference/plan-policies.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -113,11 +114,17 @@ func TestTheManualDescribesEveryFieldAndItsPoliciesPassTheCheck(t *testing.T) {
 		}
 	}
 	described(typeOf(reflect.TypeFor[input](), ""))
-	guide, err := os.ReadFile("../../../docs/plans.md")
+	guides, err := filepath.Glob("../../../docs/*.md")
 	if err != nil {
 		t.Fatal(err)
 	}
-	body = append(body, guide...)
+	for _, path := range guides {
+		guide, err := os.ReadFile(path)
+		if err != nil {
+			t.Fatal(err)
+		}
+		body = append(body, guide...)
+	}
 	examples := regexp.MustCompile("(?s)```cel\n(.*?)```").FindAllSubmatch(body, -1)
 	if len(examples) == 0 {
 		t.Error("the manual has no example")

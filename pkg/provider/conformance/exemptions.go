@@ -8,7 +8,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 )
 
-// exemption says why some resource types can't obey one of the rules for providers that laws.go defines. docs/reference/resource-types.md lists all
+// exemption says why some resource types can't obey one of the rules for providers that laws.go defines. docs/maintainers/provider-laws.md lists all
 // exemptions.
 type exemption struct {
 	law law

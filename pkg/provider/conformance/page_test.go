@@ -15,7 +15,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/services"
 )
 
-// TestThePageOfResourceTypes checks that docs/reference/resource-types.md is current.
+// TestThePageOfResourceTypes checks that docs/reference/resource-types.md and docs/maintainers/provider-laws.md are current.
 func TestThePageOfResourceTypes(t *testing.T) {
 	cases, err := Cases()
 	if err != nil {
@@ -25,10 +25,12 @@ func TestThePageOfResourceTypes(t *testing.T) {
 	coverage := services.Coverage()
 	writeTypes(&b, coverage)
 	writeRemovals(&b)
+	golden.Check(t, "../../../docs/reference/resource-types.md", b.String())
+	b.Reset()
 	if err := writeLaws(&b, coverage, cases); err != nil {
 		t.Fatal(err)
 	}
-	golden.Check(t, "../../../docs/reference/resource-types.md", b.String())
+	golden.Check(t, "../../../docs/maintainers/provider-laws.md", b.String())
 }
 
 // prose writes text in which ´ stands for a backquote.
@@ -76,8 +78,9 @@ func writeTypes(b *strings.Builder, coverage []direct.Coverage) {
 	prose(b, fmt.Sprintf(`# Resource types
 
 Slipway provisions %d resource types through their services' own APIs, with SDK providers. Every other type goes
-[through Cloud Control](../templates.md#resource-types), which runs CloudFormation's own handler. This page lists the types with an SDK
-provider, what happens to [removed settings](#removed-settings), and the [laws](#laws) that the providers obey.
+[through Cloud Control](templates.md#resource-types), which runs CloudFormation's own handler. This page lists the types with an SDK
+provider, and says what happens to [removed settings](#removed-settings). The maintainers' pages have the
+[laws](../maintainers/provider-laws.md) that every provider obeys.
 
 <!-- written by SLIPWAY_TEST_UPDATE=1 go test ./pkg/provider/conformance -->
 
@@ -85,7 +88,7 @@ provider, what happens to [removed settings](#removed-settings), and the [laws](
 
 No SDK provider has run on AWS. The evidence of a type says what was compared with an outside source, and links to that source. That is often
 a single error code, and says nothing about the rest of the provider. The permissions of each type's handler are also
-[compared with the provider's calls](../pkg/schema/permissions/handlers_test.go).
+[compared with the provider's calls](../../pkg/schema/permissions/handlers_test.go).
 
 | Evidence | Meaning | Types with nothing stronger |
 |---|---|---|
@@ -148,18 +151,19 @@ var laws = []struct {
 	{onlyWhatChanged, "An update of one property leaves the others as they are in AWS, even if they have drifted."},
 	{changesApplied, "An update is read back. It fails with `" + direct.CodeNotApplied + "` if a changed property still has its previous value after five minutes."},
 	{foreignUntouched, "A create never adopts or changes a resource that existed before. A delete does not detach what others have attached."},
-	{noHiddenDestruction, "An update deletes or disables only what the plan shows. A lower retention is a [destructive change](../plan-reference.md#destructive-changes)."},
+	{noHiddenDestruction, "An update deletes or disables only what the plan shows. A lower retention is a [destructive change](../reference/plan-policies.md#destructive-changes)."},
 	{grantBeforeRevoke, "Access that both templates allow does not lapse between two calls."},
 	{deletionConfirmed, "A delete that gets a NotFound reads the resource, and is repeated while the resource exists."},
 	{noDiffAfterwards, "After a create or an update, `diff` and `drift` report nothing."},
 }
 
 func writeLaws(b *strings.Builder, coverage []direct.Coverage, cases []Case) error {
-	b.WriteString("\n## Laws\n\n`make test-providers` checks these laws for each type on an emulator.\n\n| Law | Meaning |\n|---|---|\n")
+	b.WriteString("# Laws of the SDK providers\n\n<!-- written by SLIPWAY_TEST_UPDATE=1 go test ./pkg/provider/conformance -->\n\n" +
+		"`make test-providers` checks these laws for each [resource type](../reference/resource-types.md) on an emulator.\n\n| Law | Meaning |\n|---|---|\n")
 	for _, l := range laws {
 		row(b, string(l.law), l.means)
 	}
-	b.WriteString("\n### Exemptions\n\n| Law | Types | Properties or calls | Reason |\n|---|---|---|---|\n")
+	b.WriteString("\n## Exemptions\n\n| Law | Types | Properties or calls | Reason |\n|---|---|---|---|\n")
 	var shared, stays []string
 	created := map[string]bool{}
 	updated := map[string]bool{}
@@ -203,7 +207,7 @@ func writeLaws(b *strings.Builder, coverage []direct.Coverage, cases []Case) err
 	fmt.Fprintf(b, "\nTypes that neither emulator can create and delete, so that no law is checked: %s.\n", cmp.Or(strings.Join(notCreated, ", "), "none"))
 	fmt.Fprintf(b, "Types that neither emulator can update, so that only their create and delete are checked: %s.\n", cmp.Or(strings.Join(notUpdated, ", "), "none"))
 	prose(b, `
-### What is not read back
+## What is not read back
 
 The read-back must never fail a correct update. It therefore skips rollbacks, deploys with ´--no-wait´, added and removed properties,
 write-only properties, and changes that AWS may normalize, such as a name for an ARN. It also skips these settings:
