@@ -132,7 +132,7 @@ func TestADowngradeNeedsAFlag(t *testing.T) {
 	o.run(exitDone, install("0.2.0")+" --destroy")
 }
 
-// This test follows the procedure in docs/recovery.md.
+// This test follows the procedure in docs/control-plane/operating.md.
 func TestALostTableIsRecreated(t *testing.T) {
 	o := operator{t, t.TempDir()}
 	install := "bootstrap --yes --no-execution-role --assembly " + o.release("0.3.0")

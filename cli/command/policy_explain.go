@@ -39,7 +39,7 @@ It exits with 1 if the request is refused.`,
 			ctx := cmd.Context()
 			ask := admission.Ask{Command: runlog.Command(args[1]), Role: role}
 			if ask.Options, err = policyfile.Options(args[1], options); err != nil {
-				return usage(err.Error(), "docs/admission.md lists the commands and options of rules.")
+				return usage(err.Error(), "docs/reference/admission.md lists the commands and options of rules.")
 			}
 			if ask.Command == runlog.CommandPlan || ask.Command == runlog.CommandCancel {
 				ask.Of = runlog.CommandDeploy

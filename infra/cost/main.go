@@ -1,5 +1,5 @@
-// Cost prints two tables: the cost of a deploy through the control plane, and the cost of an idle control plane. docs/self-hosting.md has
-// the first table.
+// Cost prints two tables: the cost of a deploy through the control plane, and the cost of an idle control plane. The first table is in
+// docs/control-plane/operating.md.
 //
 //	go run ./infra/cost infra/testdata/counts.json
 //

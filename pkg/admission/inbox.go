@@ -108,7 +108,7 @@ func (a *archive) options() (Options, error) {
 		err = decodeStrict(body, &o)
 	}
 	if err != nil {
-		return o, rejection(upload.OptionsFile+" in the upload can't be read", err.Error(), "Correct it. docs/admission.md lists its fields.")
+		return o, rejection(upload.OptionsFile+" in the upload can't be read", err.Error(), "Correct it. docs/reference/admission.md lists its fields.")
 	}
 	if !setsWaitForLock(body) {
 		o.Options.WaitForLock = run.MaxWaitForLock

@@ -34,7 +34,7 @@ func TestJSONSchemas(t *testing.T) {
 	options.Required, options.Properties["version"].Enum = []string{"version"}, []any{submissionVersion}
 	shapes.Keep(t, "inbox-file", "slipway.json in an archive for an inbox", options)
 
-	page, _ := os.ReadFile("../../docs/admission.md")
+	page, _ := os.ReadFile("../../docs/reference/admission.md")
 	documented := func(member string) string {
 		return strings.TrimPrefix(regexp.MustCompile("```json[^`]*\""+member+"\"[^`]*").FindString(string(page)), "```json")
 	}

@@ -224,7 +224,7 @@ func (x *checkRun) drift(ctx context.Context, objects objectstore.Store, d descr
 		})
 		if provider.IsNotFound(err) {
 			x.addCheck(name, Failed, id+" ("+r.ResourceType+") is gone",
-				"Run `slipway state rm "+bootstrap.StackName(x.Plane)+" "+id+" --force --direct`, and then `slipway bootstrap`. docs/recovery.md has the procedure.")
+				"Run `slipway state rm "+bootstrap.StackName(x.Plane)+" "+id+" --force --direct`, and then `slipway bootstrap`. docs/control-plane/operating.md has the procedure.")
 			drifted++
 			continue
 		}

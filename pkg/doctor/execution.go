@@ -146,7 +146,7 @@ func (x *checkRun) checkGrants(who string, g iampolicy.Grants, session grants.Se
 		findings, err = grants.Foreseen(g, session)
 	}
 	if err != nil {
-		x.addCheck(executionRole, Unknown, "what "+who+" may do is not understood: "+err.Error(), "Check its policies manually. docs/self-hosting.md lists the permissions that stacks need.")
+		x.addCheck(executionRole, Unknown, "what "+who+" may do is not understood: "+err.Error(), "Check its policies manually. docs/reference/permissions.md lists the permissions that stacks need.")
 		return
 	}
 	before := len(x.checks)

@@ -74,7 +74,7 @@ func (x *checkRun) permissionsAdvice(has bool) string {
 	if has {
 		return "`slipway doctor --print-caller-policy` prints what is needed."
 	}
-	return "docs/direct.md lists the bucket permissions that --direct needs."
+	return "docs/reference/permissions.md lists the bucket permissions that --direct needs."
 }
 
 // principal converts a caller's ARN to the ARN of the IAM user or role. The ARN of an assumed-role session omits the role's path, so the

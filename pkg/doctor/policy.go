@@ -84,7 +84,7 @@ func (x *checkRun) unboundedIAM(role string, g iampolicy.Grants) {
 	if len(open) > 0 {
 		x.addCheck(executionRole, Warning, role+" is allowed "+strings.Join(open, ", ")+" without a permissions boundary on the target, so a stack "+
 			"that is deployed under it can get around the control plane's protection",
-			"Allow these actions only under the condition iam:PermissionsBoundary, or deploy your stacks to other accounts. docs/control-plane.md explains why.")
+			"Allow these actions only under the condition iam:PermissionsBoundary, or deploy your stacks to other accounts. docs/control-plane/security.md explains why.")
 	}
 }
 

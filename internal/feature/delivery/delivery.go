@@ -79,7 +79,7 @@ func (p Plane) checkRule(ctx context.Context, check string, role layout.Role, ta
 		return unknown(check, err)
 	}
 	if name == "" {
-		return finding.Check{Name: check, Verdict: finding.Warning, Detail: "no such rule invokes " + p.function(role), Next: "docs/recovery.md says how to recreate it."}
+		return finding.Check{Name: check, Verdict: finding.Warning, Detail: "no such rule invokes " + p.function(role), Next: "docs/control-plane/operating.md says how to recreate it."}
 	}
 	rule, err := eventbridge.NewFromConfig(p.Config).DescribeRule(ctx, &eventbridge.DescribeRuleInput{Name: &name})
 	if err != nil {

@@ -394,7 +394,7 @@ var (
 	Policy = add(Entry{
 		Pattern:  PolicyKey,
 		Access:   Access{Rollout: Read},
-		Contents: "the [admission policy](../admission.md)",
+		Contents: "the [admission policy](../reference/admission.md)",
 	})
 	// DigestKey is created on first use. Provisioners use the key to compute digests of secret attributes, and rollouts use it to derive
 	// execution names.
@@ -417,7 +417,7 @@ var (
 	})
 	Queue = add(Entry{
 		Pattern:  "slipway/queues/{name}.json",
-		Contents: "the [queue](../load.md) of a control plane",
+		Contents: "the [queue](../control-plane/operating.md#the-queue) of a control plane",
 	})
 	Schedule = add(Entry{
 		Pattern:  "slipway/schedules/{name}/{job}.json",
@@ -429,7 +429,7 @@ var (
 	})
 	Notification = add(Entry{
 		Pattern: "slipway/notifications/{name}/{hash}.json", Retention: WhileNeeded,
-		Contents: "a [notification](../approvals.md#notifications) that has not been sent yet",
+		Contents: "a [notification](../control-plane/operating.md#notifications-and-events) that has not been sent yet",
 	})
 	Paces = add(Entry{
 		Pattern:  "slipway/paces/{account}.json",

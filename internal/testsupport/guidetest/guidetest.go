@@ -44,10 +44,14 @@ const (
 var SandboxPages = []string{
 	"README.md", "docs/getting-started.md", "docs/accounts.md", "docs/plans.md", "docs/drift-and-state.md", "docs/renaming.md",
 	"docs/recovery.md", "docs/rollouts.md", "docs/pipelines.md", "docs/previews.md",
+	"docs/control-plane/access.md",
 }
 
 // AWSPages lists the manual pages that have steps which must run against an AWS emulator.
-var AWSPages = []string{"docs/direct.md", "docs/from-cloudformation.md", "docs/accounts.md", "docs/self-hosting.md", "docs/pipelines.md"}
+var AWSPages = []string{
+	"docs/direct.md", "docs/from-cloudformation.md", "docs/accounts.md", "docs/pipelines.md",
+	"docs/control-plane/installing.md", "docs/control-plane/access.md", "docs/control-plane/operating.md",
+}
 
 // commandTimeout is how long a command may run before it is considered hung and is stopped.
 const commandTimeout = 8 * time.Minute

@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -26,10 +27,12 @@ import (
 
 const (
 	guideRegion = "eu-west-1"
-	// installGuide is the guide that installs a control plane. The guide's last steps remove the control plane again.
-	installGuide  = "docs/self-hosting.md"
-	pipelineGuide = "docs/pipelines.md"
+	// installGuide is the guide that installs a control plane.
+	installGuide = "docs/control-plane/installing.md"
 )
+
+// afterInstalling lists the guides that continue with the control plane of installGuide. The last one removes it.
+var afterInstalling = []string{"docs/control-plane/access.md", "docs/control-plane/operating.md"}
 
 var externalID = regexp.MustCompile(`"[A-Z2-7]{26}"`)
 
@@ -37,20 +40,18 @@ var externalID = regexp.MustCompile(`"[A-Z2-7]{26}"`)
 func TestTheGuidesShowWhatTheirCommandsPrint(t *testing.T) {
 	emulated.Require(t, emulated.MiniStack, "it has no accounts by access key")
 	for _, page := range guidetest.AWSPages {
-		if page == pipelineGuide {
+		if slices.Contains(afterInstalling, page) {
 			continue // This guide needs a control plane, so the subtest for installGuide runs it.
 		}
 		t.Run(filepath.Base(page), func(t *testing.T) {
 			t.Parallel()
 			r := newReader(t)
-			if page != installGuide {
-				r.Follow(r.page(page))
-				return
+			r.Follow(r.page(page))
+			if page == installGuide {
+				for _, next := range afterInstalling {
+					r.Follow(r.page(next))
+				}
 			}
-			install, remove, _ := strings.Cut(r.page(page), "\n## Remove\n")
-			r.Follow(install)
-			r.Follow(r.page(pipelineGuide))
-			r.Follow(remove)
 		})
 	}
 }

@@ -242,11 +242,11 @@ func TestWhatAResourceNeedsFollowsItsProperties(t *testing.T) {
 // SDK providers tag the resources that they create. An execution policy that lacks a tagging action causes no error until a deploy fails,
 // so the manual must list these actions.
 func TestTheManualNamesEveryTaggingAction(t *testing.T) {
-	manual, err := os.ReadFile("../../../docs/self-hosting.md")
+	manual, err := os.ReadFile("../../../docs/reference/permissions.md")
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, section, _ := strings.Cut(string(manual), "### Tags in an execution policy")
+	_, section, _ := strings.Cut(string(manual), "### Tags\n")
 	section, _, _ = strings.Cut(section, "\n## ")
 	want := map[string]bool{}
 	tags := regexp.MustCompile(`^[a-z0-9-]+:(Tag\w+|AddTags\w*|CreateOrUpdateTags|CreateTags|PutBucketTagging)$`)
