@@ -31,14 +31,14 @@ func TestAFailedCreateReportsOnlyItsOwnLeftoverResource(t *testing.T) {
 		read                           error
 		ours                           bool
 	}{
-		{"a free name", "AWS::Athena::WorkGroup", `{"Name":"w1"}`, "w1", free, true},
-		{"a taken name", "AWS::Athena::WorkGroup", `{"Name":"w1"}`, "w1", nil, false},
-		{"a name that the role may not read", "AWS::Athena::WorkGroup", `{"Name":"w1"}`, "w1", exception("AccessDeniedException"), false},
-		{"a name whose read keeps failing", "AWS::Athena::WorkGroup", `{"Name":"w1"}`, "w1", exception("ServiceInternalErrorException"), false},
+		{"a free name", "AWS::ECS::Cluster", `{"ClusterName":"w1"}`, "w1", free, true},
+		{"a taken name", "AWS::ECS::Cluster", `{"ClusterName":"w1"}`, "w1", nil, false},
+		{"a name that the role may not read", "AWS::ECS::Cluster", `{"ClusterName":"w1"}`, "w1", exception("AccessDeniedException"), false},
+		{"a name whose read keeps failing", "AWS::ECS::Cluster", `{"ClusterName":"w1"}`, "w1", exception("ServiceInternalErrorException"), false},
 		{"a free ARN", "AWS::SNS::Topic", `{"TopicName":"t1"}`, topic, free, true},
 		{"a taken ARN", "AWS::SNS::Topic", `{"TopicName":"t1"}`, topic, nil, false},
 		{"another ARN than was read", "AWS::SNS::Topic", `{"TopicName":"t1"}`, "arn:aws:sns:::x/t1", free, false},
-		{"a free URL", "AWS::SQS::Queue", `{"QueueName":"q"}`, queueURL, free, true},
+		{"a free custom name of a stateful resource", "AWS::SQS::Queue", `{"QueueName":"q"}`, queueURL, free, false},
 		{"a generated ID", "AWS::EC2::VPC", `{}`, "vpc-0a1b2c3d", nil, true},
 		{"a generated part", "AWS::ApiGateway::Resource", `{"RestApiId":"a1"}`, "a1|x7k2pq", nil, true},
 		{"an ID that is joined from properties", "AWS::ApiGateway::UsagePlanKey", `{"KeyId":"k1","UsagePlanId":"u1"}`, "k1:u1", free, false},
@@ -50,6 +50,38 @@ func TestAFailedCreateReportsOnlyItsOwnLeftoverResource(t *testing.T) {
 			s := &scripted{event: failedEvent(types.OperationCreate, types.HandlerErrorCodeThrottling, c.id), model: `{}`, readErr: c.read}
 			_, err := createToEnd(t, s, req)
 			if failure, ok := errors.AsType[*provider.Error](err); !ok || (failure.PhysicalID == c.id) != c.ours {
+				t.Errorf("got %#v, want a remnant: %t", err, c.ours)
+			}
+		})
+	}
+}
+
+func TestAFailedCreateKeepsAStatefulResourceThatSomebodyElseMayHaveCreated(t *testing.T) {
+	for _, c := range []struct {
+		name, properties, nameEnd, id string
+		code                          types.HandlerErrorCode
+		ours                          bool
+	}{
+		{"a custom name", `{"LogGroupName":"orders"}`, "0a1b2c3d4e5f", "orders", types.HandlerErrorCodeInvalidRequest, false},
+		{"a custom name in an older stack", `{"LogGroupName":"orders"}`, "", "orders", types.HandlerErrorCodeThrottling, false},
+		{"a creation that was accepted", `{"LogGroupName":"orders"}`, "0a1b2c3d4e5f", "orders", types.HandlerErrorCodeNotStabilized, true},
+		{"a generated name", `{}`, "0a1b2c3d4e5f", "/cdkd/Shop-Logs-0a1b2c3d4e5f", types.HandlerErrorCodeInvalidRequest, true},
+		{"a generated name in an older stack", `{}`, "", "/cdkd/Shop-Logs", types.HandlerErrorCodeInvalidRequest, true},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			req := provider.Request{
+				Account: queue.Account, Region: queue.Region, Stack: "Shop", LogicalID: "Logs", Type: "AWS::Logs::LogGroup",
+				Properties: object(t, c.properties), NameEnd: c.nameEnd,
+			}
+			s := &scripted{event: failedEvent(types.OperationCreate, c.code, c.id), readErr: exception("ResourceNotFoundException")}
+			named := provider.Named{Provider: with(s)}
+			progress, err := named.Create(t.Context(), req)
+			if err != nil {
+				t.Fatal(err)
+			}
+			_, err = named.Poll(t.Context(), req, *progress.Handle)
+			failure, ok := errors.AsType[*provider.Error](err)
+			if !ok || (failure.PhysicalID == c.id) != c.ours || strings.Contains(failure.Message, "does not delete it") == c.ours {
 				t.Errorf("got %#v, want a remnant: %t", err, c.ours)
 			}
 		})

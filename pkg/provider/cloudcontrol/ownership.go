@@ -7,6 +7,8 @@ import (
 	"strings"
 	"unicode"
 
+	"github.com/aws/aws-sdk-go-v2/service/cloudcontrol/types"
+
 	"github.com/slipway-cdk/slipway/internal/model/partition"
 	"github.com/slipway-cdk/slipway/internal/model/physical"
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
@@ -25,6 +27,29 @@ func created(req provider.Request, h handle, id string) bool {
 		return h.Name == nameFree
 	}
 	return generated(req, id)
+}
+
+// mayHaveOthersData reports whether the resource that a failed create names could be somebody else's, with their data in it. That a custom
+// name was free before the request does not exclude this. Somebody may have taken the name since, and hours can pass before an interrupted
+// run reads the failure. A resource that has failed to stabilize is the request's own, because the service has accepted its creation.
+func mayHaveOthersData(req provider.Request, id string, failure *provider.Error) bool {
+	if !req.Schema().Stateful || failure.Code == string(types.HandlerErrorCodeNotStabilized) {
+		return false
+	}
+	return strings.EqualFold(id, expectedIdentifier(req)) && !hasGeneratedName(req)
+}
+
+// hasGeneratedName reports whether the name in a request is the one that provider.Named generates for a resource without a custom name.
+func hasGeneratedName(req provider.Request) bool {
+	rule, ok := provider.NameRuleOf(req.Type)
+	if !ok {
+		return false
+	}
+	name := physical.Text(req.Properties[rule.Property])
+	if req.NameEnd != "" {
+		return strings.Contains(name, req.NameEnd)
+	}
+	return name == provider.GeneratedName(rule, req.Stack, req.LogicalID, req.NameSuffix, req.Properties)
 }
 
 // expectedIdentifier predicts a new resource's identifier from its properties, or returns "" if they don't determine it. A predicted ARN
