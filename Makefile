@@ -91,7 +91,7 @@ lint: $(GOLANGCI) $(ACTIONLINT) $(DEMO_APP)/node_modules ## static analysis of G
 	pkg/emulators/lint/.venv/bin/ruff check --no-cache $(TYPED_PYTHON)
 	pkg/emulators/lint/.venv/bin/mypy --strict --ignore-missing-imports --cache-dir pkg/emulators/lint/.venv/mypy $(TYPED_PYTHON)
 	shellcheck .ci/* $$(git ls-files '*.sh')
-	$(ACTIONLINT) .github/workflows/*.yml examples/pipelines/github*.yml
+	$(ACTIONLINT) .github/workflows/*.yml examples/pipelines/github*.yml examples/pipelines/direct/github*.yml
 	sh statemachine/validate.sh $(ASL_VALIDATOR_VERSION)
 
 .PHONY: lint-console test-console test-console-plane bench-console screenshots .cache/standin

@@ -261,7 +261,7 @@ func TestTheManualQuotesCurrentMessages(t *testing.T) {
 		t.Fatal(err)
 	}
 	var texts strings.Builder
-	for _, dir := range []string{".", "../../pkg"} {
+	for _, dir := range []string{".", "../internal", "../../pkg", "../../internal"} {
 		eachText(t, dir, func(_, text string) { texts.WriteString(text + "\n") })
 	}
 	rows := regexp.MustCompile("(?m)^\\| `([^`]+)` \\|").FindAllStringSubmatch(string(page), -1)

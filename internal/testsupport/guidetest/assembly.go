@@ -20,13 +20,20 @@ const (
 	assemblies = "internal/testsupport/guidetest/testdata"
 	// dirMark is the placeholder for the app's directory in a recorded assembly.
 	dirMark = "@APP@"
+	// recordedDir is the directory, beside the app, with the assembly of the command that is running.
+	recordedDir = "recorded"
 )
 
 var contextFlag = regexp.MustCompile(` -c \S+`)
 
-// unpackAssembly extracts a cloud assembly from the test data into the directory "recorded". It picks the assembly that was synthesized
+// copyAssembly returns an app command that copies an unpacked assembly instead of synthesizing one.
+func copyAssembly(dir string) string {
+	return `mkdir -p "$CDK_OUTDIR" && cp ` + dir + `/* "$CDK_OUTDIR"`
+}
+
+// unpackAssembly extracts a cloud assembly from the test data into a directory beside the app. It picks the assembly that was synthesized
 // from the current app.ts with the given context flags.
-func (r *Reader) unpackAssembly(contextFlags string) {
+func (r *Reader) unpackAssembly(contextFlags, dir string) {
 	sum := sha256.Sum256([]byte(r.file("app.ts") + contextFlags))
 	path := filepath.Join(Root(r.t), assemblies, fmt.Sprintf("%x.txtar", sum[:4]))
 	archive, err := txtar.ParseFile(path)
@@ -39,14 +46,14 @@ func (r *Reader) unpackAssembly(contextFlags string) {
 			err, assemblies, exampleApp)
 	}
 	for _, f := range archive.Files {
-		r.Save("recorded/"+f.Name, strings.ReplaceAll(string(f.Data), dirMark, r.Dir))
+		r.Save(dir+"/"+f.Name, strings.ReplaceAll(string(f.Data), dirMark, r.Dir))
 	}
 }
 
 // recordAssembly synthesizes the example CDK app. It returns an archive of those files of the cloud assembly that a deploy reads.
 func (r *Reader) recordAssembly(contextFlags string) *txtar.Archive {
 	modules := filepath.Join(Root(r.t), exampleApp, "node_modules")
-	if r.shell("ln -sfn "+quote(modules)+" node_modules && slipway synth --local -o real"+contextFlags) != 0 {
+	if r.shell("ln -sfn "+quote(modules)+" node_modules && slipway synth --local -o real"+contextFlags, "") != 0 {
 		r.t.Fatal(r.Output)
 	}
 	var manifest map[string]any

@@ -5,11 +5,12 @@
 //     Every line that the block shows must be in the command's output, apart from times and generated IDs. "…" matches anything. A command
 //     must exit with 0, unless "echo $?" follows it and shows another code. A run or rollout ID that the page has shown is replaced by the
 //     real one in later commands.
-//   - An sh block is run on AWS as one script, which must succeed.
-//   - A diff block edits app.ts.
+//   - An sh block is run on AWS as one script, which must succeed. A shell block is not run, because it installs something.
+//   - A diff block edits app.ts. If "slipway watch" follows it, the edit is made while the watch is running.
 //   - A block after a line that ends in "as `NAME`:" is saved under that name.
 //   - <!-- test: COMMAND --> runs a command against the sandbox, for a step that the page describes only in prose. <!-- aws: COMMAND -->
 //     does the same against AWS.
+//   - <!-- start: COMMAND # TEXT --> starts a command, and leaves it running once it has printed TEXT. <!-- kill: ANY TEXT --> kills it.
 //   - <!-- NAME: ARGUMENT --> calls one of the reader's Directives.
 //
 // The CDK takes seconds to start, so the app's assemblies are recorded in testdata.
@@ -42,14 +43,15 @@ const (
 
 // SandboxPages lists the manual pages whose steps run against the sandbox.
 var SandboxPages = []string{
-	"README.md", "docs/getting-started.md", "docs/accounts.md", "docs/plans.md", "docs/drift-and-state.md", "docs/renaming.md",
-	"docs/recovery.md", "docs/rollouts.md", "docs/pipelines.md", "docs/previews.md",
-	"docs/control-plane/access.md",
+	"README.md", "docs/getting-started.md", "docs/coming-from-cdk.md", "docs/everyday-work.md", "docs/keeping-data-safe.md",
+	"docs/troubleshooting.md", "docs/drift-and-state.md", "docs/pipelines.md", "docs/accounts.md",
+	"docs/control-plane/access.md", "docs/reference/assets-and-secrets.md", "docs/reference/flows.md",
+	"docs/reference/commands.md", "docs/reference/limits.md", "docs/reference/plan-policies.md", "docs/reference/templates.md",
 }
 
 // AWSPages lists the manual pages that have steps which must run against an AWS emulator.
 var AWSPages = []string{
-	"docs/direct.md", "docs/from-cloudformation.md", "docs/accounts.md", "docs/pipelines.md",
+	"docs/getting-started.md", "docs/from-cloudformation.md", "docs/accounts.md",
 	"docs/control-plane/installing.md", "docs/control-plane/access.md", "docs/control-plane/operating.md",
 }
 
@@ -87,6 +89,10 @@ type Reader struct {
 	compared int // compared is the number of output lines that have been compared with the manual.
 	// runIDs maps each example run ID in a manual page to the actual ID that the command printed.
 	runIDs map[string]string
+	// unedited is the text of app.ts before the page's most recent diff block.
+	unedited string
+	// background is the command that the most recent start directive has started.
+	background *process
 }
 
 // NewReader copies the example app into a new directory. The given program is available to the Reader's commands as "slipway".
@@ -187,17 +193,6 @@ func (s step) target() Target {
 	return AWS
 }
 
-// Saved returns the code block that a manual page tells the reader to save under the given file name.
-func Saved(t testing.TB, page, name string) string {
-	t.Helper()
-	list := steps(page)
-	i := slices.IndexFunc(list, func(s step) bool { return s.saveAs == name })
-	if i < 0 {
-		t.Fatalf("the page does not save %s", name)
-	}
-	return list[i].body
-}
-
 // Follow executes those steps in a page's text that run against the Reader's Target (the sandbox or an AWS emulator). The test fails unless
 // at least one line of output is compared with the page.
 func (r *Reader) Follow(page string) {
@@ -208,6 +203,10 @@ func (r *Reader) Follow(page string) {
 			if (s.directive == "aws") == (r.target == AWS) {
 				r.Run(s.argument)
 			}
+		case s.directive == "start":
+			r.startDirective(s.argument)
+		case s.directive == "kill":
+			r.background.kill()
 		case s.directive != "":
 			do, known := r.Directives[s.directive]
 			if !known {
@@ -233,14 +232,21 @@ func (r *Reader) Follow(page string) {
 	}
 }
 
-// edit applies a diff from a manual page to app.ts. The diff must remove exactly one line and add exactly one line.
+// edit applies a diff from a manual page to app.ts. The diff replaces one line or a part of it, removes one line, or appends one line.
 func (r *Reader) edit(diff string) {
-	before, after, ok := strings.Cut(strings.TrimPrefix(strings.TrimSpace(diff), "-"), "\n+")
-	source := r.file("app.ts")
-	if !ok || strings.Count(source, before) != 1 {
+	r.unedited = r.file("app.ts")
+	if added, ok := strings.CutPrefix(diff, "+"); ok {
+		r.Save("app.ts", r.unedited+added)
+		return
+	}
+	before, after, replaces := strings.Cut(strings.TrimPrefix(strings.TrimSpace(diff), "-"), "\n+")
+	if !replaces {
+		before += "\n"
+	}
+	if strings.Count(r.unedited, before) != 1 {
 		r.t.Fatalf("this diff does not apply to app.ts:\n%s", diff)
 	}
-	r.Save("app.ts", strings.Replace(source, before, after, 1))
+	r.Save("app.ts", strings.Replace(r.unedited, before, after, 1))
 }
 
 func (r *Reader) console(commands []string) {
@@ -258,7 +264,11 @@ func (r *Reader) console(commands []string) {
 				}
 			}
 		}
-		r.expect(runID.ReplaceAllStringFunc(command, func(id string) string { return cmp.Or(r.runIDs[id], id) }), code)
+		if strings.HasPrefix(command, "slipway watch ") {
+			r.watch(command)
+		} else {
+			r.expect(runID.ReplaceAllStringFunc(command, func(id string) string { return cmp.Or(r.runIDs[id], id) }), code)
+		}
 		r.compare(command, shown)
 	}
 }
@@ -297,22 +307,28 @@ func (r *Reader) expect(command string, code int) {
 // the CDK app.
 func (r *Reader) Try(command string) int {
 	withContext := strings.ReplaceAll(command, " --preview ", " -c slipway:preview=")
-	r.unpackAssembly(strings.Join(contextFlag.FindAllString(withContext, -1), ""))
-	code := r.shell(command, `SLIPWAY_APP=mkdir -p "$CDK_OUTDIR" && cp recorded/* "$CDK_OUTDIR"`)
+	r.unpackAssembly(strings.Join(contextFlag.FindAllString(withContext, -1), ""), recordedDir)
+	code := r.shell(command, copyAssembly(recordedDir))
 	r.t.Logf("$ %s\n%s", command, r.Output)
 	return code
 }
 
-func (r *Reader) shell(command string, env ...string) (code int) {
-	ctx, cancel := context.WithTimeout(r.t.Context(), commandTimeout)
-	defer cancel()
+// command prepares a shell command. If app is not empty, Slipway runs it in place of the app that cdk.json names.
+func (r *Reader) command(ctx context.Context, command, app string) *exec.Cmd {
 	cmd := exec.CommandContext(ctx, "sh", "-ec", command)
 	cmd.Dir = r.Dir
 	cmd.WaitDelay = time.Minute
-	cmd.Env = slices.Concat(env, r.Env, []string{
+	cmd.Env = slices.Concat([]string{"SLIPWAY_APP=" + app}, r.Env, []string{
 		"AWS_EC2_METADATA_DISABLED=true", "HOME=" + r.Dir, "TMPDIR=" + r.bin, "PATH=" + r.bin + ":" + os.Getenv("PATH"),
 		"GOGC=" + os.Getenv("GOGC"),
 	})
+	return cmd
+}
+
+func (r *Reader) shell(command, app string) (code int) {
+	ctx, cancel := context.WithTimeout(r.t.Context(), commandTimeout)
+	defer cancel()
+	cmd := r.command(ctx, command, app)
 	out, err := cmd.CombinedOutput()
 	if cmd.ProcessState == nil {
 		r.t.Fatal(err)

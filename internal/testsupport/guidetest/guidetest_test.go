@@ -58,8 +58,8 @@ func TestAReaderRunsTheStepsOfItsTargetAndReportsWrongOutput(t *testing.T) {
 func TestAShownRunIDStandsForTheRealOne(t *testing.T) {
 	const shown, printed = "20260101T000000000Z-aaaaaaaa", "20261226T110616222Z-1c36c711"
 	r := NewReader(t, AWS, "echo")
-	r.Follow("```console\n$ slipway started " + printed + "\nstarted " + shown + "\n$ slipway watch " + shown + "\n```\n")
-	if want := "watch " + printed + "\n"; r.Output != want {
+	r.Follow("```console\n$ slipway started " + printed + "\nstarted " + shown + "\n$ slipway runs watch " + shown + "\n```\n")
+	if want := "runs watch " + printed + "\n"; r.Output != want {
 		t.Errorf("the second command has printed %q, want %q", r.Output, want)
 	}
 }
@@ -69,9 +69,13 @@ func TestEveryConsoleBlockOfTheManualIsRun(t *testing.T) {
 	if err != nil || len(paths) == 0 {
 		t.Fatalf("%d pages: %v", len(paths), err)
 	}
+	nested, err := filepath.Glob(filepath.Join(Root(t), "docs", "*", "*.md"))
+	if err != nil {
+		t.Fatal(err)
+	}
 	pages := []string{"README.md"}
-	for _, path := range paths {
-		pages = append(pages, "docs/"+filepath.Base(path))
+	for _, path := range append(paths, nested...) {
+		pages = append(pages, filepath.ToSlash(path[len(Root(t))+1:]))
 	}
 	followed := map[Target][]string{Sandbox: SandboxPages, AWS: AWSPages}
 	for _, page := range pages {

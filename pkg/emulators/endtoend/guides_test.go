@@ -83,8 +83,6 @@ func newReader(t *testing.T) *reader {
 	if err := os.Symlink(requireEnv(t, planeVariable), filepath.Join(r.Dir, "infra", "cdk.out")); err != nil {
 		t.Fatal(err)
 	}
-	// installGuide has its reader save an IAM policy as stacks.json. The other guides assume that this file exists.
-	r.Save("stacks.json", guidetest.Saved(t, r.page(installGuide), "stacks.json"))
 	return r
 }
 

@@ -1,0 +1,41 @@
+# .github/workflows/deploy.yml: a deploy of main with the job's own role. See docs/pipelines.md.
+# Variables of the repository: AWS_REGION, and DEPLOY_ROLE (the output of role.yaml).
+# npm ci installs Slipway, which is a development dependency of the app.
+name: deploy
+
+on:
+  push:
+    branches: [main]
+  # A deploy that puts data at risk stops. Read its plan, and then run the workflow by hand.
+  workflow_dispatch:
+    inputs:
+      approve: {type: boolean, description: Deploy even if the app may lose data}
+
+permissions: {}
+
+env:
+  SLIPWAY_DIRECT: "1"
+
+jobs:
+  deploy:
+    runs-on: ubuntu-latest
+    # The role trusts this environment: limit it to main in the repository's settings.
+    environment: production
+    concurrency: {group: production, cancel-in-progress: false}
+    permissions: {contents: read, id-token: write}
+    steps:
+      - uses: actions/checkout@v5
+        with: {persist-credentials: false}
+      - run: npm ci
+      # The credentials last an hour. For longer deploys, raise role-duration-seconds here and MaxSessionDuration in role.yaml.
+      - uses: aws-actions/configure-aws-credentials@v5
+        with:
+          role-to-assume: ${{ vars.DEPLOY_ROLE }}
+          aws-region: ${{ vars.AWS_REGION }}
+      # With exec, and without npx, the signal of a cancelled job reaches Slipway, which cancels the run.
+      - run: exec node_modules/.bin/slipway deploy --all --require-approval "$LEVEL" --wait-for-lock 30m --junit reports/junit.xml
+        env:
+          LEVEL: ${{ inputs.approve && 'never' || 'stateful' }}
+      - uses: actions/upload-artifact@v5
+        if: always()
+        with: {name: reports, path: reports}

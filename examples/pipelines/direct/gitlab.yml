@@ -1,0 +1,30 @@
+# .gitlab-ci.yml: a deploy of the default branch with the job's own role. See docs/pipelines.md.
+# Create the OIDC provider for https://gitlab.com, protect the branch, and deploy role.yaml with these parameters:
+#   Issuer=gitlab.com Subject=project_path:acme/web:ref_type:branch:ref:main
+# Variables of the project: AWS_REGION, and DEPLOY_ROLE (the output of role.yaml).
+# npm ci installs Slipway, which is a development dependency of the app.
+variables:
+  APPROVAL_LEVEL:
+    description: A deploy that puts data at risk stops. Read its plan, and then run a pipeline by hand with "never".
+    value: stateful
+    options: [stateful, never]
+
+deploy:
+  stage: deploy
+  image: node:22
+  rules:
+    - if: $CI_COMMIT_BRANCH == $CI_DEFAULT_BRANCH
+  environment: production
+  resource_group: production
+  id_tokens:
+    ID_TOKEN: {aud: sts.amazonaws.com}
+  variables: {AWS_ROLE_ARN: $DEPLOY_ROLE, SLIPWAY_DIRECT: "1"}
+  before_script:
+    - npm ci
+    - export AWS_ROLE_SESSION_NAME=gitlab AWS_WEB_IDENTITY_TOKEN_FILE="$(mktemp)"
+    - printf %s "$ID_TOKEN" > "$AWS_WEB_IDENTITY_TOKEN_FILE"
+  script:
+    - node_modules/.bin/slipway deploy --all --require-approval "$APPROVAL_LEVEL" --wait-for-lock 30m --junit reports/junit.xml
+  artifacts:
+    when: always
+    reports: {junit: reports/junit.xml}
