@@ -107,7 +107,7 @@ func (env *environment) follower(plane Plane, title string, expect views.Expecta
 		renderers = append(renderers, &env.reports)
 	}
 	can := plane.Capabilities()
-	return &views.Follower{Log: plane.Log(), Clock: cmp.Or(can.Clock, env.clock), Every: can.FollowEvery, Renderers: renderers}, view
+	return &views.Follower{Log: plane.Log(), Clock: cmp.Or(can.Clock, env.clock), Every: can.FollowEvery, Renderers: renderers, Activity: can.Activity}, view
 }
 
 // report prints the result of a run, and returns an exitError unless the run succeeded. The stopwatch measures how long the user has

@@ -14,6 +14,7 @@ import (
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/feature/diagnosis"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/isolated"
+	"github.com/slipway-cdk/slipway/internal/util/activity"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -128,6 +129,7 @@ func execute(ctx context.Context, env *environment, args []string) int {
 	ctx, env.stop = context.WithCancelCause(ctx)
 	defer env.stop(nil)
 	defer env.assembly.Release()
+	ctx = activity.With(ctx, &activity.Board{Print: env.streams.PrintBuildLine})
 	root := newRoot(env)
 	env.global.cdk.line = cdkcli.Rewrite(root, args)
 	yieldToStack(root, env.global.cdk.line.Args)

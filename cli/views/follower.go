@@ -10,6 +10,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/slipway-cdk/slipway/internal/util/activity"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
@@ -56,6 +57,8 @@ type Follower struct {
 	Renderers []Renderer
 	// Notices optionally delivers extra lines to show between the events.
 	Notices <-chan string
+	// Activity optionally has the progress of the builds and uploads on this machine.
+	Activity *activity.Board
 	// Every is the optional minimum time between polls. Set it if Log reads over the network. Setting it also makes the Follower read
 	// several runs concurrently.
 	Every time.Duration
@@ -216,6 +219,7 @@ func (f *Follower) poll(ctx context.Context, root string, closed *runlog.Header)
 			f.add(e.ChildRun)
 		}
 	}
+	f.showActivity() // The output of a build precedes the event that ends it.
 	f.show(batch)
 	return header, err
 }

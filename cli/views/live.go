@@ -152,9 +152,7 @@ func (l *Live) block(width, height int) []string {
 	name = min(name, max(10, width/2)) // limit the name's width, to leave room for the rest of the line
 	for _, f := range shown {
 		text := fmt.Sprintf("  %s  %s  %s", l.palette.dim(pad(Elapsed(l.now.Sub(f.since)), 7)), pad(f.verb, verbWidth), pad(fitEnd(f.name, name), name))
-		if f.message != "" {
-			text += "  " + f.message
-		}
+		text = texts.JoinNonEmpty("  ", text, f.message, f.transfer)
 		lines = append(lines, text+"  "+l.palette.dim(f.kind))
 	}
 	if left := len(flights) - len(shown); left > 0 && room > 0 {

@@ -98,7 +98,7 @@ func (v *Plain) heartbeat(now time.Time) {
 			names = append(names, fmt.Sprintf("and %d more", len(flights)-i))
 			break
 		}
-		names = append(names, fmt.Sprintf("%s %s (%s)", f.verb, f.name, Elapsed(now.Sub(f.since))))
+		names = append(names, fmt.Sprintf("%s %s (%s)", f.verb, f.name, texts.JoinNonEmpty(", ", Elapsed(now.Sub(f.since)), f.transfer)))
 	}
 	text := fmt.Sprintf("%s  %s: still working, %d/%d done", now.UTC().Format(time.TimeOnly), Clean(v.title), ended, total)
 	text = texts.JoinNonEmpty(", ", text, v.p.timeLeft(now))

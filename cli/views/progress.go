@@ -49,6 +49,9 @@ type activeOp struct {
 	verb    string
 	message string
 	since   time.Time
+	// transfer describes the progress of an asset's upload, and is "" until that has begun.
+	transfer string
+	meter    meter
 }
 
 // Expectation maps each stack to its number of planned operations. To compute a stack's key, build an addrs.Set of all stacks in the plan,

@@ -32,8 +32,10 @@ type upload struct {
 	mu      sync.Mutex
 	maxSent int64
 	begun   bool
-	drawn   bool
-	logged  time.Time
+	meter   meter
+	// drawn is the line that is on the terminal.
+	drawn  string
+	logged time.Time
 }
 
 func (u *upload) sent(done, total int64) {
@@ -46,13 +48,15 @@ func (u *upload) sent(done, total int64) {
 	first := !u.begun
 	u.begun = true
 	text := fmt.Sprintf("Uploading %s…", size(total))
+	progress := u.meter.read(u.now(), done, total)
 	if done > 0 {
-		text = fmt.Sprintf("Uploading %s: %d %% done", size(total), done*100/max(total, 1))
+		text = "Uploading: " + progress
 	}
 	to := u.streams.Err
 	switch {
+	case text == u.drawn:
 	case u.streams.Live:
-		u.drawn = true
+		u.drawn = text
 		_, _ = fmt.Fprint(to, "\r"+fit(text, to.Width()-1)+"\x1b[K")
 	case total < uploadQuiet || u.streams.Quiet:
 	case first || u.now().Sub(u.logged) >= uploadEvery || done == total:
@@ -64,7 +68,7 @@ func (u *upload) sent(done, total int64) {
 func (u *upload) end() {
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	if u.drawn {
+	if u.drawn != "" {
 		_, _ = fmt.Fprint(u.streams.Err, "\r\x1b[K")
 	}
 }

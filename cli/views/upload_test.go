@@ -20,7 +20,8 @@ func TestALargeUploadIsLoggedAtIntervals(t *testing.T) {
 		sent(1, total) // a call that arrives out of order
 	}
 	end()
-	want := "Uploading 64 MB…\nUploading 64 MB: 31 % done\nUploading 64 MB: 62 % done\nUploading 64 MB: 93 % done\nUploading 64 MB: 100 % done\n"
+	want := "Uploading 64 MB…\nUploading: 20 MB of 64 MB, 4.0 MB/s\nUploading: 40 MB of 64 MB, 4.0 MB/s\n" +
+		"Uploading: 60 MB of 64 MB, 4.0 MB/s\nUploading: 64 MB of 64 MB, 4.0 MB/s\n"
 	if out.String() != want {
 		t.Errorf("it reads\n%s", out.String())
 	}
@@ -45,7 +46,7 @@ func TestATerminalShowsAnUploadInPlaceAndKeepsNothing(t *testing.T) {
 	sent(0, 5_000_000)
 	sent(2_500_000, 5_000_000)
 	end()
-	if want := "\rUploading 5.0 MB…\x1b[K\rUploading 5.0 MB: 50 % do…\x1b[K\r\x1b[K"; out.String() != want {
+	if want := "\rUploading 5.0 MB…\x1b[K\rUploading: 2.5 MB of 5.0 …\x1b[K\r\x1b[K"; out.String() != want {
 		t.Errorf("it writes %q", out.String())
 	}
 	if strings.Contains(out.String(), "\n") {

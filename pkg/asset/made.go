@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/util/activity"
 	"github.com/slipway-cdk/slipway/internal/util/child"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -34,7 +35,9 @@ func Check(a assembly.Asset) error {
 func Make(ctx context.Context, a assembly.Asset) (path string, err error) {
 	var printed strings.Builder
 	dir := filepath.Dir(a.Manifest)
-	last, err := child.Command{Line: a.Executable, Dir: dir, Stdout: &printed, Silence: child.SilentFor}.Run(ctx)
+	output := activity.Output(ctx, label(a), nil)
+	defer output.Close()
+	last, err := child.Command{Line: a.Executable, Dir: dir, Stdout: &printed, Output: output, Silence: child.SilentFor}.Run(ctx)
 	if ctx.Err() != nil {
 		return "", ctx.Err()
 	}

@@ -20,6 +20,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/feature/responsestore"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/alarms"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/alarms/cloudwatch"
+	"github.com/slipway-cdk/slipway/internal/util/activity"
 	"github.com/slipway-cdk/slipway/pkg/asl"
 	"github.com/slipway-cdk/slipway/pkg/asset"
 	"github.com/slipway-cdk/slipway/pkg/assetstore"
@@ -103,6 +104,8 @@ type Plane struct {
 	commit atomic.Pointer[func(context.Context)]
 	// retired is true once successor has closed the Plane.
 	retired atomic.Bool
+	// activity has the progress of builds and uploads.
+	activity activity.Board
 }
 
 var _ plane.Plane = (*Plane)(nil)
@@ -152,6 +155,7 @@ func open(ctx context.Context, opts Options, network *network) (*Plane, error) {
 	engine.Providers = wrapProviders(clients.Providers(clk, responses), opts.WrapProvider)
 	engine.CustomCleaner = &custom.Provider{Responses: responses}
 	storage := accounts.NewAssetStorage(clients, !opts.CDKStorage)
+	storage.Notes = filepath.Join(opts.Dir, "uploads")
 	engine.AssetTargets = storage
 	engine.Assets = &asset.Publisher{
 		Commands: true,
@@ -209,6 +213,7 @@ func (p *Plane) inProcess(engine *run.Engine) *inprocess.Plane {
 	return &inprocess.Plane{
 		Engine: engine, Holder: p.heartbeat, Fresh: p.heartbeat.Fresh, Announce: p.heartbeat.Begin, Glances: true, Clock: engine.Clock, Logger: engine.Logger, Poll: followEvery,
 		Executions: heartbeatExecutions{executions: records, heartbeat: p.heartbeat}, Transient: p.holdTransient,
+		Invoking: func(ctx context.Context, _ string) context.Context { return activity.With(ctx, &p.activity) },
 	}
 }
 
@@ -243,6 +248,7 @@ func (p *Plane) Capabilities() plane.Capabilities {
 	c.Ready = p.Ready
 	c.FollowEvery = followEvery
 	c.Remembers = true
+	c.Activity = &p.activity
 	c.Published = p.configuredAssetStorage
 	c.WarmUp = p.warmUp
 	c.FunctionLogs = p.functionLogs

@@ -26,6 +26,7 @@ import (
 	"github.com/klauspost/compress/zstd"
 	"github.com/ulikunitz/xz"
 
+	"github.com/slipway-cdk/slipway/internal/util/activity"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 )
 
@@ -130,8 +131,14 @@ func written(t *testing.T, body []byte) string {
 func published(t *testing.T, i *Image) (architectures string) {
 	t.Helper()
 	r, host := startRegistry(t, nil)
-	if err := r.Push(t.Context(), place, i); err != nil {
+	var board activity.Board
+	ctx, end := activity.Begin(activity.With(t.Context(), &board), activity.Task{})
+	defer end()
+	if err := r.Push(ctx, place, i); err != nil {
 		t.Fatal(err)
+	}
+	if shown, _ := board.Take(); shown[activity.Task{}] != (activity.Transfer{Done: i.Size(), Total: i.Size()}) {
+		t.Errorf("the progress of %d bytes is %v", i.Size(), shown)
 	}
 	got := must(remote.Get(must(name.NewTag(host + "/" + place.Repository + ":" + place.Tag))))
 	if got.MediaType.IsImage() {

@@ -15,6 +15,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/util/activity"
 	"github.com/slipway-cdk/slipway/internal/util/child"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -144,7 +145,7 @@ func (b *Builder) build(ctx context.Context, a assembly.Asset, settings assembly
 		}
 	}
 	err := b.builder(ctx, b.idleTimeout(), process{
-		line: buildArguments(tag, settings, more...), dir: a.Path, hide: settings.Args,
+		line: buildArguments(tag, settings, more...), dir: a.Path, hide: settings.Args, builds: cmp.Or(a.DisplayName, a.ID),
 		// BuildKit's attestations turn an image into an image index, which Lambda rejects.
 		env: []string{"BUILDX_NO_DEFAULT_ATTESTATIONS=1"},
 	})
@@ -179,7 +180,7 @@ func checkDirectory(dir, file string) error {
 // runAssetCommand runs an asset's command, and returns the image name that it prints.
 func (b *Builder) runAssetCommand(ctx context.Context, a assembly.Asset) (tag string, err error) {
 	var stdout bytes.Buffer
-	if err := b.start(ctx, b.idleTimeout(), process{line: a.Executable, dir: filepath.Dir(a.Manifest), stdout: &stdout}); err != nil {
+	if err := b.start(ctx, b.idleTimeout(), process{line: a.Executable, dir: filepath.Dir(a.Manifest), stdout: &stdout, builds: cmp.Or(a.DisplayName, a.ID)}); err != nil {
 		return "", fmt.Errorf("its command: %w", err)
 	}
 	tag = strings.TrimSpace(stdout.String())
@@ -247,11 +248,22 @@ type process struct {
 	stdout    io.Writer // may be nil
 	// hide lists the build arguments whose values must not be shown.
 	hide []assembly.Setting
+	// builds is the name of the asset that the command builds. If it is "", the output is not reported to the progress display.
+	builds string
 }
 
 // start runs a command and waits for it to exit. It stops the command if there has been no output for too long.
 func (b *Builder) start(ctx context.Context, silence time.Duration, p process) error {
-	last, err := child.Command{Line: p.line, Env: p.env, Dir: p.dir, Stdin: p.stdin, Stdout: p.stdout, Output: b.Output, Silence: silence}.Run(ctx)
+	output := b.Output
+	if output == nil {
+		output = io.Discard
+	}
+	if p.builds != "" {
+		shown := activity.Output(ctx, p.builds, func(line string) string { return masked(line, p.hide) })
+		defer shown.Close()
+		output = io.MultiWriter(shown, output)
+	}
+	last, err := child.Command{Line: p.line, Env: p.env, Dir: p.dir, Stdin: p.stdin, Stdout: p.stdout, Output: output, Silence: silence}.Run(ctx)
 	switch {
 	case errors.Is(err, child.ErrSilent):
 		return &failure{fmt.Errorf("%s %s has printed nothing for %s: %w", p.line[0], verb(p.line), silence, err), masked(last, p.hide)}

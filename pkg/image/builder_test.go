@@ -20,6 +20,7 @@ import (
 	"github.com/google/go-containerregistry/pkg/v1/random"
 	"github.com/google/go-containerregistry/pkg/v1/tarball"
 
+	"github.com/slipway-cdk/slipway/internal/util/activity"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
@@ -194,6 +195,20 @@ func TestAFailedBuildReportsItsLastOutput(t *testing.T) {
 	}
 	if strings.Contains(text, "sesame") || len(text) > 6000 {
 		t.Errorf("it says too much: %s", text)
+	}
+}
+
+func TestTheOutputOfABuildIsReportedWithoutSecrets(t *testing.T) {
+	b, _ := builder(t, "fail")
+	a := builds(t, "everything")
+	a.DisplayName = "Web/Image"
+	var board activity.Board
+	_, _ = b.Image(activity.With(t.Context(), &board), a)
+	if _, lines := board.Take(); len(lines) != 500 || lines[499] != (activity.Line{Name: "Web/Image", Text: "step 499 with ***"}) {
+		t.Errorf("got %q", lines)
+	}
+	if got := masked("#5 second line", []assembly.Setting{{Name: "SSH_KEY", Value: "first line\r\nsecond line"}}); got != "#5 ***" {
+		t.Errorf("a line of a secret is shown as %q", got)
 	}
 }
 

@@ -70,15 +70,17 @@ func hasNoImageStore(command string) bool {
 var secretWords = []string{"token", "secret", "password", "passwd", "pwd", "key", "auth", "credential"}
 
 // masked redacts the values of secret build arguments from a builder's output. An argument counts as secret if its name suggests a secret,
-// or if its value is a URL with credentials.
+// or if its value is a URL with credentials. Each line of a value is redacted by itself, because the text may be a single line.
 func masked(text string, args []assembly.Setting) string {
 	for _, a := range args {
 		secret := slices.ContainsFunc(secretWords, func(word string) bool { return strings.Contains(strings.ToLower(a.Name), word) })
 		if _, address, ok := strings.Cut(a.Value, "://"); ok && strings.Contains(address, "@") {
 			secret = true
 		}
-		if secret && len(a.Value) >= 4 {
-			text = strings.ReplaceAll(text, a.Value, "***")
+		for line := range strings.FieldsFuncSeq(a.Value, func(r rune) bool { return r == '\n' || r == '\r' }) {
+			if secret && len(line) >= 4 {
+				text = strings.ReplaceAll(text, line, "***")
+			}
 		}
 	}
 	return text

@@ -6,12 +6,14 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
+	"sync"
 
 	"github.com/google/go-containerregistry/pkg/authn"
 	"github.com/google/go-containerregistry/pkg/name"
 	"github.com/google/go-containerregistry/pkg/v1/remote"
 	"github.com/google/go-containerregistry/pkg/v1/remote/transport"
 
+	"github.com/slipway-cdk/slipway/internal/util/activity"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
@@ -86,6 +88,10 @@ func (r Remote) Has(ctx context.Context, at Place) (bool, error) {
 
 // Push implements Registry.
 func (r Remote) Push(ctx context.Context, at Place, i *Image) error {
+	if r.Transport == nil {
+		r.Transport = remote.DefaultTransport
+	}
+	r.Transport = &countingTransport{next: r.Transport, total: i.Size(), sent: activity.Sent(ctx)}
 	tag, options, err := r.open(ctx, at)
 	if err != nil {
 		return err
@@ -109,6 +115,30 @@ func (r Remote) Push(ctx context.Context, at Place, i *Image) error {
 		}
 	}
 	return registryError(ctx, at, err)
+}
+
+// countingTransport reports the progress of a push. Layers that the registry already has are not sent, so a push may end below its total.
+type countingTransport struct {
+	next  http.RoundTripper
+	total int64
+	sent  func(done, total int64)
+
+	mu   sync.Mutex
+	done int64
+}
+
+// RoundTrip implements http.RoundTripper.
+func (t *countingTransport) RoundTrip(r *http.Request) (*http.Response, error) {
+	if r.Method == http.MethodPatch && r.Body != nil && r.Body != http.NoBody {
+		r = r.WithContext(r.Context())
+		r.Body = activity.Count(r.Body, func(n int64) {
+			t.mu.Lock()
+			defer t.mu.Unlock()
+			t.done = min(t.done+n, t.total)
+			t.sent(t.done, t.total)
+		})
+	}
+	return t.next.RoundTrip(r)
 }
 
 // write pushes an image. The images for several platforms are pushed by their digests, and then their index gets the tag.

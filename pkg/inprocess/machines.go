@@ -27,12 +27,17 @@ const (
 	runExecutions       = "arn:aws:states:us-east-1:000000000000:execution:slipway-run:"
 )
 
-// machines loads the state machine definitions that ship with Slipway.
+// machines loads the state machine definitions that ship with Slipway. Lambda's time limit does not apply to builds and uploads here.
 var machines = sync.OnceValues(func() (map[string]*asl.Machine, error) {
-	return shipped.Machines(shipped.Names{
+	loaded, err := shipped.Machines(shipped.Names{
 		Planner: plannerFunction, Provisioner: provisionerFunction, Publisher: publisherFunction, Janitor: janitorFunction,
 		Run: runMachine, Settle: recoveryMachine, RolloutFunction: rolloutFunction, Rollout: rolloutMachine,
 	})
+	if err != nil {
+		return nil, err
+	}
+	loaded[runMachine] = loaded[runMachine].WithoutTimeout("Publish asset")
+	return loaded, nil
 })
 
 // ended is called when a state machine execution ends. If the execution was deploying one stack, ended wakes the parent run, which covers
@@ -78,7 +83,7 @@ func (f functions) Invoke(ctx context.Context, name string, payload []byte) ([]b
 	case provisionerFunction:
 		out, err = engine.HandleProvisioner(ctx, payload)
 	case publisherFunction:
-		out, err = engine.HandlePublisher(ctx, payload)
+		out, err = engine.HandleUntimedPublisher(ctx, payload)
 	case janitorFunction:
 		out, err = engine.HandleJanitor(ctx, payload)
 	case rolloutFunction:

@@ -13,6 +13,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/alarms"
 	"github.com/slipway-cdk/slipway/internal/feature/sandboxproviders"
+	"github.com/slipway-cdk/slipway/internal/util/activity"
 	"github.com/slipway-cdk/slipway/pkg/asset"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/image"
@@ -72,6 +73,9 @@ type Plane struct {
 	process *inprocess.Process
 	sandbox *sandbox.Sandbox
 	engine  *run.Engine
+
+	// activity has the output of builds.
+	activity *activity.Board
 
 	closing sync.Once
 	closed  error
@@ -136,9 +140,11 @@ func (p *Plane) open(ctx context.Context, opts Options) error {
 		Account: p.account,
 	})
 	p.connectSandbox(endpoint, opts)
+	p.activity = &activity.Board{}
 	p.Plane = &inprocess.Plane{
 		Engine: p.engine, Account: p.account, Region: p.region, Holder: p.process, Executions: &executions{db: p.db},
 		Clock: clk, Logger: opts.Logger, Carrier: opts.Carrier, Unwritable: p.unwritable, RolloutDir: filepath.Join(opts.Dir, localdir.Rollouts),
+		Invoking: func(ctx context.Context, _ string) context.Context { return activity.With(ctx, p.activity) },
 	}
 	return p.Start()
 }
@@ -169,6 +175,7 @@ func (p *Plane) Capabilities() plane.Capabilities {
 	c.Simulation = &plane.Simulation{List: p.sandbox.List, StartOver: p.StartOver, SetAlarm: alarms.Simulated{Objects: p.engine.Objects, Clock: p.engine.Clock}.Set}
 	c.Explain = p.Explain
 	c.Clock = p.time
+	c.Activity = p.activity
 	c.Published = func(context.Context) ([]unused.Storage, error) {
 		return []unused.Storage{unused.Folder{Dir: filepath.Join(p.dir, localdir.Assets)}}, nil
 	}

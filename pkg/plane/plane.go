@@ -12,6 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/alarms"
 	"github.com/slipway-cdk/slipway/internal/feature/stacklist"
 	"github.com/slipway-cdk/slipway/internal/feature/stackview"
+	"github.com/slipway-cdk/slipway/internal/util/activity"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -99,6 +100,8 @@ type Capabilities struct {
 	// WatchUploads registers a function, watch, that is called before each upload and returns two callbacks for that upload. The callback
 	// "sent" receives the uploaded and total byte counts. The callback "end" is called when the upload is over.
 	WatchUploads func(watch func() (sent func(done, total int64), end func()))
+	// Activity has the progress of the builds and uploads of runs, in a mode that publishes assets in this process.
+	Activity *activity.Board
 	// Explain takes an error that this Plane has returned, and adds the underlying cause if that is known. It also works after Close.
 	Explain func(error) error
 	// Published lists the S3 buckets and ECR repositories that hold only assets published through this Plane. This Plane stores the state

@@ -18,6 +18,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/slipway-cdk/slipway/internal/aws/descriptor"
+	"github.com/slipway-cdk/slipway/internal/aws/s3upload"
 	"github.com/slipway-cdk/slipway/internal/model/partition"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/objectstore/s3"
@@ -61,7 +62,7 @@ func Connect(cfg aws.Config, d descriptor.Descriptor, who string) *Plane {
 	bucket := s3.NewClient(cfg, d.Region)
 	p := &Plane{
 		Account: d.Account, Region: region, Who: who, Protocol: d.Protocol, Clock: clk, Reports: bucket,
-		Uploads: &upload.Client{API: bucket, Bucket: d.UploadsBucket, Owner: d.Account, Notes: incompleteUploadsDir()},
+		Uploads: &upload.Client{API: bucket, Bucket: d.UploadsBucket, Owner: d.Account, Notes: incompleteUploadsDir(), Patience: s3upload.Patience},
 		Runs:    &dynamo.Store{Client: dynamodb.NewFromConfig(cfg), Table: d.Table, Objects: unreachable{}, Clock: clk},
 		Start:   &machine{client: sfn.NewFromConfig(cfg), arn: d.StateMachine},
 		Console: func(execution string) string { return consoleLink(d, execution) },

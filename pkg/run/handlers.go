@@ -64,17 +64,23 @@ func withErrorName(err error) error {
 
 // handlerTimeout limits a call of a handler in every mode to Lambda's maximum timeout
 // (https://docs.aws.amazon.com/lambda/latest/dg/gettingstarted-limits.html). A process that was suspended for longer must not write any
-// more. An object that it has read may have been deleted and recreated since, which a conditional write can't detect.
+// more. An object that it has read may have been deleted and recreated since, which a conditional write can't detect. An untimed
+// publisher is exempt, because it writes only its own operation, and only while the run has the epoch that it was given.
 const handlerTimeout = 15 * time.Minute
 
-// handle decodes a payload, calls fn and encodes its response.
+// handle decodes a payload, calls fn for at most handlerTimeout, and encodes its response.
 func handle[In, Out any](ctx context.Context, payload []byte, fn func(context.Context, In) (Out, error)) ([]byte, error) {
+	ctx, cancel := context.WithTimeout(ctx, handlerTimeout)
+	defer cancel()
+	return handleUntimed(ctx, payload, fn)
+}
+
+// handleUntimed is handle without the time limit.
+func handleUntimed[In, Out any](ctx context.Context, payload []byte, fn func(context.Context, In) (Out, error)) ([]byte, error) {
 	var in In
 	if err := runstore.Unmarshal(payload, &in); err != nil {
 		return nil, &HandlerError{Name: ErrorBadRequest, Err: fmt.Errorf("reading the payload: %w", err)}
 	}
-	ctx, cancel := context.WithTimeout(ctx, handlerTimeout)
-	defer cancel()
 	out, err := fn(ctx, in)
 	if err != nil {
 		return nil, withErrorName(err)
@@ -125,6 +131,12 @@ func (e *Engine) HandleProvisioner(ctx context.Context, payload []byte) ([]byte,
 // HandlePublisher is the publisher function.
 func (e *Engine) HandlePublisher(ctx context.Context, payload []byte) ([]byte, error) {
 	return handle(ctx, payload, e.Publish)
+}
+
+// HandleUntimedPublisher is the publisher function outside Lambda, where a build or an upload may take any time. It renews the lease of
+// its operation, and stops if the run is cancelled.
+func (e *Engine) HandleUntimedPublisher(ctx context.Context, payload []byte) ([]byte, error) {
+	return handleUntimed(ctx, payload, func(ctx context.Context, in PublishInput) (OperationStatus, error) { return e.publish(ctx, in, true) })
 }
 
 // HandleJanitor is the janitor function. Its actions are settle and sweep.

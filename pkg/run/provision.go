@@ -36,6 +36,10 @@ func (e *Engine) Provision(ctx context.Context, in ProvisionInput) (OperationSta
 
 // Publish publishes one asset.
 func (e *Engine) Publish(ctx context.Context, in PublishInput) (OperationStatus, error) {
+	return e.publish(ctx, in, false)
+}
+
+func (e *Engine) publish(ctx context.Context, in PublishInput, untimed bool) (OperationStatus, error) {
 	input, err := e.itemInput(ctx, in.RunID, in.Wave, in.Op)
 	if err != nil {
 		return OperationStatus{}, err
@@ -44,7 +48,7 @@ func (e *Engine) Publish(ctx context.Context, in PublishInput) (OperationStatus,
 	if err != nil {
 		return OperationStatus{}, err
 	}
-	op, err := e.executor().Publish(ctx, executor.Invocation{RunID: in.RunID, Wave: in.Wave, Epoch: in.Epoch}, input, req)
+	op, err := e.executor().Publish(ctx, executor.Invocation{RunID: in.RunID, Wave: in.Wave, Epoch: in.Epoch, Untimed: untimed}, input, req)
 	return OperationStatus{Op: in.Op, Status: string(op.Status)}, err
 }
 

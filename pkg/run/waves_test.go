@@ -131,7 +131,7 @@ func TestEachOutcomeOfAnAssetIsReportedByName(t *testing.T) {
 		{"it is published", asset.Outcome{Status: asset.Published}, nil, runlog.AssetPublished, ""},
 		{"it is there", asset.Outcome{Status: asset.Present}, nil, runlog.AssetPublished, "already there"},
 		{"it is left out", asset.Outcome{Status: asset.Skipped, Reason: "there is no Docker"}, nil, runlog.AssetSkipped, "there is no Docker"},
-		{"it has a warning", asset.Outcome{Status: asset.Published, Reason: "it is empty"}, nil, runlog.AssetPublished, "published, but it is empty"},
+		{"it has a warning", asset.Outcome{Status: asset.Published, Reason: "it is empty"}, nil, runlog.AssetPublished, "it is empty"},
 		{"it fails", asset.Outcome{}, errors.New("the bucket is closed"), runlog.AssetFailed, ""},
 	} {
 		w := newWorld(t)

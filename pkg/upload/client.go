@@ -1,10 +1,8 @@
 package upload
 
 import (
+	"cmp"
 	"context"
-	"crypto/sha256"
-	"encoding/hex"
-	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -15,6 +13,7 @@ import (
 	sdk "github.com/aws/aws-sdk-go-v2/service/s3"
 
 	"github.com/slipway-cdk/slipway/internal/aws/awscall"
+	"github.com/slipway-cdk/slipway/internal/aws/s3upload"
 	"github.com/slipway-cdk/slipway/internal/util/lazy"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 )
@@ -47,6 +46,8 @@ type Client struct {
 	Parallel int
 	// TempDir is where archives are built. It defaults to the system's temporary directory.
 	TempDir string
+	// Patience is how long Upload and File repeat failed requests while they make no progress. Zero leaves retries to the SDK.
+	Patience time.Duration
 	// Clock defaults to the system clock.
 	Clock clock.Clock
 }
@@ -79,21 +80,20 @@ func (c *Client) Upload(ctx context.Context, key string, p *Package, sent func(d
 	}
 	defer os.Remove(file.Name())
 	defer file.Close()
-	sum := sha256.New()
-	size, err := p.WriteTo(io.MultiWriter(file, sum))
+	size, err := p.WriteTo(file)
 	if err != nil {
 		return Outcome{}, err
 	}
-	return c.send(ctx, key, file, size, hex.EncodeToString(sum.Sum(nil)), overwrite, sent)
+	return c.send(ctx, key, file, size, overwrite, sent)
 }
 
 // File is like Upload, but uploads a single file as it is. key must contain the file's SHA-256 digest.
-func (c *Client) File(ctx context.Context, key string, file io.ReaderAt, size int64, digest string, sent func(done, total int64)) (Outcome, error) {
+func (c *Client) File(ctx context.Context, key string, file io.ReaderAt, size int64, _ string, sent func(done, total int64)) (Outcome, error) {
 	there, overwrite, err := c.present(ctx, key)
 	if err != nil || there {
 		return Outcome{Present: there}, err
 	}
-	return c.send(ctx, key, file, size, digest, overwrite, sent)
+	return c.send(ctx, key, file, size, overwrite, sent)
 }
 
 // Has reports whether an object exists and will not soon be deleted by a lifecycle rule. The S3 key must contain a hash of the content,
@@ -104,19 +104,17 @@ func (c *Client) Has(ctx context.Context, key string) (bool, error) {
 }
 
 // send uploads a file in one request or in parts. With overwrite, it replaces an object that is about to expire.
-func (c *Client) send(ctx context.Context, key string, file io.ReaderAt, size int64, digest string, overwrite bool, sent func(done, total int64)) (Outcome, error) {
-	if sent == nil {
-		sent = func(int64, int64) {}
-	}
-	sent(0, size)
-	if size > c.partSize() {
-		return c.parts(ctx, key, file, size, digest, overwrite, sent)
-	}
-	if err := c.put(ctx, key, io.NewSectionReader(file, 0, size), size, overwrite); err != nil {
+func (c *Client) send(ctx context.Context, key string, file io.ReaderAt, size int64, overwrite bool, sent func(done, total int64)) (Outcome, error) {
+	u := c.uploader()
+	u.Patience = c.Patience
+	result, err := u.Put(ctx, s3upload.Object{
+		Key: key, Body: file, Size: size, IfAbsent: !overwrite, Progress: sent,
+		Exists: func(ctx context.Context) (bool, error) { return c.Has(ctx, key) },
+	})
+	if err != nil {
 		return Outcome{}, err
 	}
-	sent(size, size)
-	return Outcome{Bytes: size, Sent: size}, nil
+	return Outcome{Bytes: size, Sent: result.Sent}, nil
 }
 
 // Put uploads a small object to S3, unless an object with that key already exists.
@@ -173,41 +171,13 @@ func (c *Client) expires(expiration *string, stored time.Time) bool {
 }
 
 func (c *Client) put(ctx context.Context, key string, body io.ReadSeeker, size int64, overwrite bool) error {
-	_, err := c.API.PutObject(ctx, &sdk.PutObjectInput{
-		Bucket: &c.Bucket, Key: &key, ExpectedBucketOwner: &c.Owner,
-		Body: body, ContentLength: aws.Int64(size), IfNoneMatch: ifNoneMatch(overwrite),
-	})
-	if err != nil && !alreadyExists(err) {
-		return fmt.Errorf("uploading %s to bucket %s: %w", key, c.Bucket, err)
-	}
-	return nil
+	_, err := c.uploader().Put(ctx, s3upload.Object{Key: key, Body: s3upload.ReaderAt(body), Size: size, IfAbsent: !overwrite})
+	return err
 }
 
-// ifNoneMatch returns the value of the If-None-Match header for an upload. That is "*", which makes S3 reject the upload if the object
-// exists, or nil if overwrite is true.
-func ifNoneMatch(overwrite bool) *string {
-	if overwrite {
-		return nil
+func (c *Client) uploader() s3upload.Uploader {
+	return s3upload.Uploader{
+		API: c.API, Bucket: c.Bucket, Owner: c.Owner, Notes: c.Notes, Clock: c.Clock,
+		PartSize: cmp.Or(max(c.PartSize, 0), 16<<20), Parallel: max(c.Parallel, 0),
 	}
-	return aws.String("*")
 }
-
-// alreadyExists reports whether a write failed because the object exists. The object may have been written by another process, or by an
-// earlier attempt whose response was lost.
-func alreadyExists(err error) bool { return awscall.Status(err) == http.StatusPreconditionFailed }
-
-func (c *Client) partSize() int64 {
-	if c.PartSize > 0 {
-		return c.PartSize
-	}
-	return 16 << 20
-}
-
-func (c *Client) parallel() int {
-	if c.Parallel > 0 {
-		return c.Parallel
-	}
-	return 4
-}
-
-var errGone = errors.New("the upload that was begun is gone")

@@ -14,7 +14,6 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/aws/aws-sdk-go-v2/aws"
 	sdk "github.com/aws/aws-sdk-go-v2/service/s3"
 	smithyhttp "github.com/aws/smithy-go/transport/http"
 
@@ -133,53 +132,6 @@ func TestUploadResumesAfterAnInterruption(t *testing.T) {
 	}
 	if left, _ := os.ReadDir(c.Notes); len(left) != 0 {
 		t.Errorf("notes are left: %v", left)
-	}
-}
-
-func TestUploadRestartsIfItCannotResume(t *testing.T) {
-	for _, tt := range []struct {
-		name   string
-		change func(t *testing.T, c *Client, b *uploadtest.Bucket)
-	}{
-		{"when the parts are gone", func(t *testing.T, c *Client, b *uploadtest.Bucket) {
-			n, ok := c.loadResumeInfo("k")
-			if !ok {
-				t.Fatal("there is no note")
-			}
-			if _, err := b.AbortMultipartUpload(context.Background(), &sdk.AbortMultipartUploadInput{Key: aws.String("k"), UploadId: &n.UploadID, ExpectedBucketOwner: aws.String(owner)}); err != nil {
-				t.Fatal(err)
-			}
-		}},
-		{"when the parts are of another size", func(_ *testing.T, c *Client, _ *uploadtest.Bucket) { c.PartSize = 2 << 10 }},
-		{"when the note is damaged", func(t *testing.T, c *Client, _ *uploadtest.Bucket) {
-			if err := os.WriteFile(c.resumeFile("k"), []byte("{"), 0o600); err != nil {
-				t.Fatal(err)
-			}
-		}},
-	} {
-		t.Run(tt.name, func(t *testing.T) {
-			b := &uploadtest.Bucket{}
-			c := client(t, b)
-			p := large(t)
-			b.Fail = func(call, _ string) error {
-				if call == "CompleteMultipartUpload" {
-					return uploadtest.Status(http.StatusServiceUnavailable)
-				}
-				return nil
-			}
-			if _, err := c.Upload(context.Background(), "k", p, nil); err == nil {
-				t.Fatal("it has not failed")
-			}
-			b.Fail = nil
-			tt.change(t, c, b)
-			out, err := c.Upload(context.Background(), "k", p, nil)
-			if err != nil || out.Sent != out.Bytes {
-				t.Fatalf("got %+v, %v; want all bytes to be sent", out, err)
-			}
-			if _, ok := b.Body("k"); !ok {
-				t.Error("nothing was stored")
-			}
-		})
 	}
 }
 

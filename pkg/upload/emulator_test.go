@@ -4,8 +4,8 @@ package upload
 
 import (
 	"bytes"
+	"context"
 	"crypto/rand"
-	"crypto/sha256"
 	"encoding/hex"
 	"errors"
 	"os"
@@ -54,20 +54,11 @@ func TestUploadingAndReadingOnAnEmulator(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			key := "uploads/AIDAX:me/" + p.Digest + ".zip"
 			if name == "large" {
-				// Simulate an earlier attempt that uploaded only the first part.
-				n, err := c.resumeOrCreate(t.Context(), key, sumOf(t, p))
-				if err != nil {
-					t.Fatal(err)
-				}
-				var archive bytes.Buffer
-				if _, err := p.WriteTo(&archive); err != nil {
-					t.Fatal(err)
-				}
-				if _, err := api.UploadPart(t.Context(), &sdk.UploadPartInput{
-					Bucket: &bucket, Key: &key, UploadId: &n.UploadID, PartNumber: aws.Int32(1), ChecksumAlgorithm: types.ChecksumAlgorithmCrc32,
-					Body: bytes.NewReader(archive.Bytes()[:c.PartSize]),
-				}); err != nil {
-					t.Fatal(err)
+				interrupted := *c
+				interrupted.API = onlyFirstPart{api}
+				interrupted.Parallel = 1
+				if _, err := interrupted.Upload(t.Context(), key, p, nil); err == nil {
+					t.Fatal("the upload was not interrupted")
 				}
 			}
 			out, err := c.Upload(t.Context(), key, p, nil)
@@ -104,12 +95,12 @@ func TestUploadingAndReadingOnAnEmulator(t *testing.T) {
 
 func isNoUpload(err error) bool { return errors.Is(err, ErrNoUpload) }
 
-// sumOf returns the SHA-256 of the zip archive's bytes. This differs from Package.Digest, which is a hash of the list of files.
-func sumOf(t *testing.T, p *Package) string {
-	t.Helper()
-	sum := sha256.New()
-	if _, err := p.WriteTo(sum); err != nil {
-		t.Fatal(err)
+// onlyFirstPart interrupts an upload after its first part.
+type onlyFirstPart struct{ *sdk.Client }
+
+func (o onlyFirstPart) UploadPart(ctx context.Context, in *sdk.UploadPartInput, options ...func(*sdk.Options)) (*sdk.UploadPartOutput, error) {
+	if aws.ToInt32(in.PartNumber) > 1 {
+		return nil, errors.New("the network is unreachable")
 	}
-	return hex.EncodeToString(sum.Sum(nil))
+	return o.Client.UploadPart(ctx, in, options...)
 }

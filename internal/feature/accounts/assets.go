@@ -15,7 +15,9 @@ import (
 	sdk "github.com/aws/aws-sdk-go-v2/service/s3"
 
 	"github.com/slipway-cdk/slipway/internal/aws/awscall"
+	"github.com/slipway-cdk/slipway/internal/aws/s3upload"
 	"github.com/slipway-cdk/slipway/internal/model/contenttype"
+	"github.com/slipway-cdk/slipway/internal/util/activity"
 	"github.com/slipway-cdk/slipway/internal/util/lazy"
 	"github.com/slipway-cdk/slipway/pkg/asset"
 	"github.com/slipway-cdk/slipway/pkg/assetstore"
@@ -23,10 +25,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/objectstore/s3"
 	"github.com/slipway-cdk/slipway/pkg/run"
 )
-
-// maxAsset is the largest object that one PutObject accepts, in bytes
-// (https://docs.aws.amazon.com/AmazonS3/latest/userguide/upload-objects.html).
-const maxAsset = 5 << 30
 
 // checkTTL is how long a successful check of a bucket or repository is cached. The check is requested twice for each deploy: once
 // during planning and once when the deploy starts.
@@ -36,8 +34,13 @@ const checkTTL = time.Minute
 // must belong to the account that the context names (see run.Acting). If the context names none, it must belong to the process's own
 // account. The owner is checked because anyone can guess the name of a CDK asset bucket and create it first.
 type AssetStorage struct {
+	// Notes is the directory that records incomplete uploads, so that a later process can resume them. It is "" in a Lambda function.
+	Notes string
+
 	aws        *Accounts
 	ownStorage bool
+	// parts limits the concurrent parts of all uploads, so that they leave room on a slow line for other requests.
+	parts chan struct{}
 
 	mu      sync.Mutex
 	clients map[ownedBucket]*sdk.Client
@@ -48,7 +51,10 @@ type AssetStorage struct {
 // uses the asset storage of `slipway bootstrap --assets` instead of the CDK's. That decides which command is suggested in the error for a
 // missing bucket or repository.
 func NewAssetStorage(a *Accounts, ownStorage bool) *AssetStorage {
-	return &AssetStorage{aws: a, ownStorage: ownStorage, clients: map[ownedBucket]*sdk.Client{}, found: map[asset.Target]time.Time{}}
+	return &AssetStorage{
+		aws: a, ownStorage: ownStorage, parts: make(chan struct{}, asset.Uploads),
+		clients: map[ownedBucket]*sdk.Client{}, found: map[asset.Target]time.Time{},
+	}
 }
 
 type ownedBucket struct{ bucket, owner string }
@@ -132,35 +138,29 @@ func (b *AssetStorage) Exists(ctx context.Context, bucket, key string) (bool, er
 
 // Put implements asset.Bucket. It is idempotent, because the key contains the hash of the content.
 func (b *AssetStorage) Put(ctx context.Context, bucket, key string, body io.ReadSeeker, size int64) error {
-	return b.put(ctx, bucket, key, body, size, nil)
+	_, err := b.put(ctx, bucket, s3upload.Patience, s3upload.Object{Key: key, Body: s3upload.ReaderAt(body), Size: size})
+	return err
 }
 
-// Create uploads a file unless its key already exists. It implements asset.Publisher.Create.
+// Create uploads a file unless its key already exists. It implements asset.Publisher.Create. It does not wait for the end of an outage,
+// because the publisher falls back on Put.
 func (b *AssetStorage) Create(ctx context.Context, at asset.Location, body io.ReadSeeker, size int64) (created bool, err error) {
-	err = b.put(ctx, at.Bucket, at.Key, body, size, aws.String("*"))
-	if awscall.Status(err) == http.StatusPreconditionFailed {
-		return false, nil
-	}
-	return err == nil, err
+	result, err := b.put(ctx, at.Bucket, 0, s3upload.Object{Key: at.Key, Body: s3upload.ReaderAt(body), Size: size, IfAbsent: true})
+	return err == nil && !result.Existed, err
 }
 
-func (b *AssetStorage) put(ctx context.Context, bucket, key string, body io.ReadSeeker, size int64, ifNoneMatch *string) error {
-	if size > maxAsset {
-		return fmt.Errorf("an asset of %d bytes is larger than the %d that one upload takes", size, int64(maxAsset))
-	}
+func (b *AssetStorage) put(ctx context.Context, bucket string, patience time.Duration, o s3upload.Object) (s3upload.Result, error) {
 	owner := b.owner(ctx)
 	client, err := b.client(ctx, ownedBucket{bucket, owner})
 	if err != nil {
-		return err
+		return s3upload.Result{}, err
 	}
-	_, err = client.PutObject(ctx, &sdk.PutObjectInput{
-		Bucket: &bucket, Key: &key, Body: body, ContentLength: aws.Int64(size), ExpectedBucketOwner: &owner,
-		ContentType: aws.String(contenttype.From(ctx)), IfNoneMatch: ifNoneMatch,
-	})
-	if err != nil {
-		return fmt.Errorf("writing an object to bucket %s: %w", bucket, err)
-	}
-	return nil
+	o.ContentType = contenttype.From(ctx)
+	o.Progress = activity.Sent(ctx)
+	o.Exists = func(ctx context.Context) (bool, error) { return b.Exists(ctx, bucket, o.Key) }
+	return s3upload.Uploader{
+		API: client, Bucket: bucket, Owner: owner, Notes: b.Notes, AbortOnCancel: true, Slots: b.parts, Patience: patience, Clock: b.aws.Clock,
+	}.Put(ctx, o)
 }
 
 // client returns the client for a bucket's region. The first call for a bucket also verifies that it exists and has the expected owner.

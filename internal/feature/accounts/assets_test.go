@@ -36,6 +36,8 @@ func TestAnAssetOfTwoGigabytesTakesLittleMemory(t *testing.T) {
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("X-Amz-Bucket-Region", "eu-west-1")
 		switch {
+		case r.Method == http.MethodPost:
+			_, _ = io.WriteString(w, "<Result><UploadId>1</UploadId></Result>")
 		case r.Method == http.MethodPut:
 			n, _ := io.Copy(io.Discard, r.Body)
 			arrived.Add(n)

@@ -90,7 +90,7 @@ func BasePolicy(partition, account string) iampolicy.Document {
 		iampolicy.Allow("FindStacks", []string{"cloudformation:DescribeStacks"}, "arn:"+partition+":cloudformation:*:"+account+":stack/*"),
 		iampolicy.Allow("Zones", []string{"ec2:DescribeAvailabilityZones"}, "*"),
 		iampolicy.Allow("FindAssetBuckets", []string{"s3:ListBucket", "s3:GetEncryptionConfiguration"}, buckets...).If("StringEquals", "aws:ResourceAccount", account),
-		iampolicy.Allow("PublishAssets", []string{"s3:GetObject", "s3:PutObject"}, objects...).If("StringEquals", "aws:ResourceAccount", account),
+		iampolicy.Allow("PublishAssets", []string{"s3:GetObject", "s3:PutObject", "s3:AbortMultipartUpload"}, objects...).If("StringEquals", "aws:ResourceAccount", account),
 		iampolicy.Allow("LogInToRegistries", []string{"ecr:GetAuthorizationToken"}, "*"),
 		iampolicy.Allow("PublishImages", ImageActions(), repositories...),
 	)

@@ -10,6 +10,8 @@ type AtWork struct {
 	ops map[[2]string]int // invocations by run and operation; a message may be delivered twice
 	// awaited has, for each run whose current wave this process has scheduled, the conditions for ending that wave early.
 	awaited map[string]*awaited
+	// watches has the runs whose assets are being published without a time limit.
+	watches map[string]*cancellationWatch
 }
 
 // begin marks an operation as being executed until end is called.

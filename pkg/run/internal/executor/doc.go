@@ -9,6 +9,7 @@
 // # Files
 //
 //   - operation.go: Executor and the three steps. publish.go has the same steps for assets.
+//   - publish_attend.go: the lease and the cancellation of an asset that is published without a time limit.
 //   - runlog.go: the reads and writes of the run log, which both share.
 //   - calls.go and route.go: the provider calls, and the choice between an SDK provider and Cloud Control.
 //   - results.go: the state entry after a success, with credential.go for secret attributes and nested.go for nested stacks.

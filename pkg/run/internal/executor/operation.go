@@ -60,6 +60,8 @@ type Invocation struct {
 	RunStatus runlog.Status
 	// Slice is how long to poll the operation before leaving it to a later wave.
 	Slice time.Duration
+	// Untimed is true if publishing an asset may take any time.
+	Untimed bool
 	// released is closed when an operation that is only waiting for AWS should return. It may be nil.
 	released <-chan struct{}
 	// lockLost is true if the run is recovered without its lock. Only creates are then sent again, to learn their IDs.

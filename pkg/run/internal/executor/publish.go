@@ -2,10 +2,11 @@ package executor
 
 import (
 	"context"
+	"errors"
 	"fmt"
-	"strings"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/util/activity"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/asset"
 	"github.com/slipway-cdk/slipway/pkg/plan"
@@ -15,7 +16,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// publishLease is how long publishing an asset may take. It is the maximum timeout of a Lambda function.
+// publishLease is how long the lease of an asset lasts. It is the maximum timeout of a Lambda function. An untimed invocation renews it.
 const publishLease = 15 * time.Minute
 
 // Publisher publishes assets.
@@ -60,9 +61,31 @@ func (e Executor) publish(ctx context.Context, o Invocation, input runstore.Oper
 	if err != nil {
 		return op, err
 	}
-	op = e.publishAsset(ctx, req, input, op)
-	if ctx.Err() != nil {
+	var outcome asset.Outcome
+	var failure, stopped error
+	task := activity.Task{Run: o.RunID, Name: op.LogicalID}
+	work := func(ctx context.Context) {
+		ctx, end := activity.Begin(ctx, task)
+		defer end()
+		outcome, failure = e.publishAsset(ctx, req, input)
+	}
+	if o.Untimed {
+		op, stopped = e.attend(ctx, o, op, work)
+	} else {
+		work(ctx)
+	}
+	switch {
+	case ctx.Err() != nil:
 		return op, fmt.Errorf("publishing %s: %w", op.LogicalID, ctx.Err())
+	case stopped != nil && !errors.Is(stopped, errCancelled):
+		return op, fmt.Errorf("publishing %s: %w", op.LogicalID, stopped)
+	case failure == nil:
+		op = withOutcome(op, outcome)
+	case stopped != nil:
+		op.Status = runlog.OpSkipped
+		op.Reason = errCancelled.Error()
+	default:
+		op = failed(op, &provider.Error{Kind: provider.KindOf(failure), Err: failure})
 	}
 	op.Lease, op.FinishedAt = runlog.Lease{}, e.Clock.Now()
 	if op, err = e.record(ctx, o, input, op, assetEvent(op)); err != nil {
@@ -76,7 +99,7 @@ func assetEvent(op runlog.Op) runlog.EventType {
 	switch {
 	case op.Status == runlog.OpFailed:
 		return runlog.AssetFailed
-	case op.Reason != "" && op.Reason != AlreadyThere && !strings.HasPrefix(op.Reason, publishedBut):
+	case op.Reason != "" && op.Reason != AlreadyThere && op.Stage != stagePublished:
 		return runlog.AssetSkipped
 	}
 	return runlog.AssetPublished
@@ -85,30 +108,31 @@ func assetEvent(op runlog.Op) runlog.EventType {
 // AlreadyThere is the reason of an asset's operation if every destination already had the asset.
 const AlreadyThere = "already there"
 
-// publishedBut begins the reason of an asset's operation if the asset was published with a warning. Any other reason says why it was skipped.
-const publishedBut = "published, but "
+// stagePublished is the stage of an asset's operation that has uploaded the asset. Its reason is then a warning. Without this stage, a
+// reason says why nothing was uploaded.
+const stagePublished = "published"
 
-// publishAsset finds an operation's asset in the request, publishes it, and returns the operation with its result.
-func (e Executor) publishAsset(ctx context.Context, req request.Request, input runstore.OperationInput, op runlog.Op) runlog.Op {
-	for _, a := range req.Assets {
-		if "asset."+a.ID != op.OpID {
-			continue
-		}
-		outcome, err := e.publishFrom(input.Acting(ctx, req.RunID), req, a.Asset, asset.Env{Account: input.Account, Region: input.Region, Build: req.Options.BuildImages})
-		if err != nil {
-			return failed(op, &provider.Error{Kind: provider.KindOf(err), Err: err})
-		}
-		op.Status = runlog.OpSucceeded
-		op.Reason = outcome.Reason
-		switch {
-		case outcome.Status == asset.Present:
-			op.Reason = AlreadyThere
-		case outcome.Status == asset.Published && outcome.Reason != "":
-			op.Reason = publishedBut + outcome.Reason
-		}
-		return op
+// withOutcome returns an asset's operation after its publisher has succeeded.
+func withOutcome(op runlog.Op, outcome asset.Outcome) runlog.Op {
+	op.Status = runlog.OpSucceeded
+	op.Reason = outcome.Reason
+	switch outcome.Status {
+	case asset.Present:
+		op.Reason = AlreadyThere
+	case asset.Published:
+		op.Stage = stagePublished
 	}
-	return failed(op, &provider.Error{Kind: provider.KindInvalid, Message: "the request has no such asset"})
+	return op
+}
+
+// publishAsset finds an operation's asset in the request, and publishes it.
+func (e Executor) publishAsset(ctx context.Context, req request.Request, input runstore.OperationInput) (asset.Outcome, error) {
+	for _, a := range req.Assets {
+		if "asset."+a.ID == input.Operation.ID {
+			return e.publishFrom(input.Acting(ctx, req.RunID), req, a.Asset, asset.Env{Account: input.Account, Region: input.Region, Build: req.Options.BuildImages})
+		}
+	}
+	return asset.Outcome{}, &provider.Error{Kind: provider.KindInvalid, Message: "the request has no such asset"}
 }
 
 // publishFrom publishes an asset from the request's upload if it has one, and with Assets otherwise.

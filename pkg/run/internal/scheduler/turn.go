@@ -290,7 +290,9 @@ func (t *Turn) Held(mayRollBack bool) bool {
 	}
 	for _, planned := range t.Current().Operations {
 		op, known := t.Ops[planned.ID]
-		if !known || op.Status == runlog.OpSkipped && op.Reason == reasonCancelled || retry.Due(op) {
+		// A cancellation also stops the publishing of an asset, which then counts as skipped.
+		cancelled := op.Status == runlog.OpSkipped && (op.Reason == reasonCancelled || planned.Kind == plan.KindAsset)
+		if !known || cancelled || retry.Due(op) {
 			return true
 		}
 	}
