@@ -5,7 +5,6 @@ import (
 	"context"
 	"crypto/rand"
 	"crypto/sha256"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -174,8 +173,7 @@ func writeAssetApp(dir, stack, source string) (key string, err error) {
 	type object = map[string]any
 	id := fmt.Sprintf("%x", sha256.Sum256([]byte(stack)))
 	key = id + ".zip"
-	problems := []error{os.MkdirAll(dir, 0o755), os.Symlink(source, filepath.Join(dir, "asset."+id))}
-	for name, document := range map[string]object{
+	err = writeDocuments(dir, map[string]object{
 		"manifest.json": {"version": "48.0.0", "artifacts": object{
 			"assets": object{"type": "cdk:asset-manifest", "properties": object{"file": "assets.json"}},
 			stack: object{
@@ -189,9 +187,6 @@ func writeAssetApp(dir, stack, source string) (key string, err error) {
 		"template.json": {"Resources": object{"Location": object{
 			"Type": "AWS::SSM::Parameter", "Properties": object{"Type": "String", "Value": "s3://" + assetBucket + "/" + key},
 		}}},
-	} {
-		text, err := json.Marshal(document)
-		problems = append(problems, err, os.WriteFile(filepath.Join(dir, name), text, 0o644))
-	}
-	return key, errors.Join(problems...)
+	})
+	return key, errors.Join(err, os.Symlink(source, filepath.Join(dir, "asset."+id)))
 }

@@ -15,7 +15,8 @@
 // code. They use different commands to run the app. The "trips" benchmark counts the sequential round trips that Slipway needs for the same
 // app.
 //
-// The "assets" benchmark measures what a large directory asset adds to a deploy, beside CDK and BEFORE.
+// The "assets" benchmark measures what a large directory asset adds to a deploy, beside CDK and BEFORE. The "stacks" benchmark deploys
+// apps of 20 and 200 stacks, of which none or one has changed, beside BEFORE and CDKD.
 //
 // The command exits with 1 if the number of calls or a ratio of times has regressed. Ratios are checked only against a tool that was
 // measured in the same run.
@@ -86,7 +87,7 @@ func main() {
 	flag.StringVar(&b.cdk, "cdk", "", "the CDK CLI's program, a `file` for Node.js")
 	flag.StringVar(&b.before, "before", "", "a second Slipway `program` to compare with")
 	flag.StringVar(&b.calls, "calls", "", "write the requests of the case edit or trips to `file`")
-	only := flag.String("case", "", "measure only this case: stack, edit, source, init, trips or assets")
+	only := flag.String("case", "", "measure only this case: stack, edit, source, init, trips, assets or stacks")
 	flag.BoolVar(&b.farOnly, "far", false, "in the case stack, skip the rounds without added latency")
 	write := flag.String("write", "", "write what cdkd took to `file`, as the new baseline")
 	flag.Parse()
@@ -125,6 +126,7 @@ func (b bench) run(ctx context.Context, dir, only, write string) error {
 		"init":   func(ctx context.Context, s site) error { return b.compareFromSource(ctx, s, initCommand) },
 		"trips":  b.countTrips,
 		"assets": b.compareAssets,
+		"stacks": b.compareStacks,
 	}
 	names := slices.Sorted(maps.Keys(cases))
 	if only != "" && cases[only] == nil {
