@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -89,17 +90,30 @@ func transitionsOf(changes []Change, rec *state.Record, desired func(logicalID s
 			continue
 		}
 		t := transition{Change: c}
+		var had map[string]any
 		if rec != nil && rec.Resources[c.LogicalID] != nil {
-			t.before = reader.read(rec.Resources[c.LogicalID].ResourceType, rec.Resources[c.LogicalID].Properties)
+			had = rec.Resources[c.LogicalID].Properties
+			t.before = reader.read(rec.Resources[c.LogicalID].ResourceType, had)
 		}
 		if c.Action == ActionDelete {
 			t.before.boundaries = nil
 		} else {
-			t.after = reader.read(c.Type, desired(c.LogicalID))
+			t.after = reader.read(c.Type, withOpenPolicy(c.Type, had, desired(c.LogicalID)))
 		}
 		list = append(list, t)
 	}
 	return indexed(list)
+}
+
+// withOpenPolicy returns the desired properties. If they drop a policy without which the resource allows everything, it adds a policy that
+// says so.
+func withOpenPolicy(typ string, had, desired map[string]any) map[string]any {
+	name := resourcetype.Of(typ).Access.OpenWithout
+	if name == "" || had[name] == nil || desired[name] != nil {
+		return desired
+	}
+	everything := map[string]any{"Effect": "Allow", "Principal": "*", "Action": "*", "Resource": "*"}
+	return collections.Merge(desired, map[string]any{name: map[string]any{"Statement": []any{everything}}})
 }
 
 func indexed(list []transition) transitions {

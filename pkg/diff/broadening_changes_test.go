@@ -46,6 +46,9 @@ func TestAccessChangesSayWhoGainsAndLosesWhat(t *testing.T) {
 	caller := func(id string) string {
 		return `"` + id + `":{"Type":"AWS::Lambda::Permission","Properties":{"Action":"lambda:InvokeFunction","Principal":"p","FunctionName":"f"}}`
 	}
+	endpoint := func(properties string) string {
+		return `"E":{"Type":"AWS::EC2::VPCEndpoint","Properties":{"VpcId":"vpc-1","ServiceName":"s3"` + properties + `}}`
+	}
 	const get, both, all = `"s3:GetObject"`, `["s3:GetObject","s3:PutObject"]`, `"*"`
 	const deny, secure = `{"Effect":"Deny","Action":"s3:PutObject","Resource":"*"}`, `"*","Condition":{"Bool":{"aws:SecureTransport":"true"}}`
 	for _, c := range []struct {
@@ -54,6 +57,8 @@ func TestAccessChangesSayWhoGainsAndLosesWhat(t *testing.T) {
 	}{
 		{"an added action", policy(allow(get, objects("Data"))), policy(allow(both, objects("Data"))), []string{"${Role} gains s3:PutObject on ${Data.Arn}/*"}},
 		{"a removed action", policy(allow(both, all)), policy(allow(get, all)), []string{"${Role} loses s3:PutObject on *"}},
+		{"an endpoint loses its policy", endpoint(`,"PolicyDocument":{"Statement":{"Effect":"Allow","Principal":"*","Action":"s3:GetObject","Resource":"*"}}`), endpoint(""),
+			[]string{"* gains * on *"}},
 		{"a statement is split", policy(allow(both, all)), policy(allow(get, all), allow(`"s3:putobject"`, all)), nil},
 		{"a statement moves to another policy of the role", policy(allow(both, all)), named("Q", allow(both, all)), nil},
 		{"an action and a new bucket", policy(allow(get, objects("Data"))), `"New":{"Type":"AWS::S3::Bucket"},` + policy(allow(both, `[`+objects("Data")+`,`+objects("New")+`]`)),

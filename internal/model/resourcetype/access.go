@@ -21,6 +21,8 @@ type Access struct {
 	RolesIn string
 	// AttachedByARN is true if other resources attach the policy by listing its physical ID in ManagedPolicyArns.
 	AttachedByARN bool
+	// OpenWithout is the property of a policy without which the resource allows every request.
+	OpenWithout string
 }
 
 // GrantForm is a way in which properties grant access outside a policy document. The zero value means that they don't.

@@ -197,6 +197,7 @@ var ec2Types = []Facts{
 	{
 		Type:         "AWS::EC2::VPCEndpoint",
 		IDAttributes: []string{"Id"},
+		Access:       Access{OpenWithout: "PolicyDocument"},
 		Removals:     []Removal{{Source: unknown, Kept: "DnsOptions IpAddressType PrivateDnsEnabled"}},
 		ComparedWith: []Source{
 			recorded("abd08117", "cloudformation__ec2/deploy_ec2_interface_vpc_endpoint_dns_entries_match_getatt_and_delete").about(notFoundError),
