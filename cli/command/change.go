@@ -304,7 +304,8 @@ type planned struct {
 	warnings diag.Diagnostics
 }
 
-// plan computes a command's plan and prints its warnings. It returns the plan's errors without printing them.
+// plan computes a command's plan and prints its warnings. It returns the plan's errors without printing them, and then only
+// the ID of the run.
 func (env *environment) plan(ctx context.Context, plane Plane, asm *assembly.Assembly, stacks []*assembly.Stack, c change) (p planned, err error) {
 	err = resume.Repeat(ctx, plane, func() (err error) {
 		p, err = env.planOnce(ctx, plane, asm, stacks, c)
@@ -328,7 +329,7 @@ func (env *environment) planOnce(ctx context.Context, plane Plane, asm *assembly
 	}
 	if header.Result != runlog.ResultSucceeded {
 		env.requests.save(runID)
-		return planned{}, planFailureReason(header, stacks, c.parameters)
+		return planned{runID: runID}, planFailureReason(header, stacks, c.parameters)
 	}
 	found := withValues(planDiagnostics(header), stacks, c.parameters)
 	env.streams.Diagnostics(found)

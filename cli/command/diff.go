@@ -1,14 +1,13 @@
 package command
 
 import (
+	"context"
 	"slices"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"github.com/slipway-cdk/slipway/cli/views"
-	"github.com/slipway-cdk/slipway/internal/model/nameconflict"
-	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -96,19 +95,13 @@ Use diff for a quick look or as a check in CI. Use "slipway plan" to save the ch
 					Group: group, Context: contextDigest, ImportExisting: f.ImportExisting,
 				}})
 				if err != nil {
+					env.showRefused(ctx, plane, p.runID, f)
 					return err
 				}
 				defer env.reportExpiry(ctx, plane, group)
 				risks := views.RisksOf(p.views)
 				reached := slices.DeleteFunc(levels, func(level string) bool { return !reachesLevel(level, p.views) })
-				if f.Quiet && !f.JSON && !f.SecurityOnly {
-					p.views = slices.DeleteFunc(p.views, views.Unchanged)
-				}
-				conflict := slices.ContainsFunc(p.warnings, nameconflict.Is)
-				switch {
-				case f.JSON && conflict:
-					return nameconflict.WithSeverity(p.warnings, diag.Error)
-				case f.JSON:
+				if f.JSON {
 					doc := views.DiffDocument{
 						Simulated:   env.streams.Simulated,
 						Differences: views.CountPlan(p.views).Any(), PermissionsBroadened: risks.MayBroaden(), Destructive: risks.MayDestroy(),
@@ -117,17 +110,8 @@ Use diff for a quick look or as a check in CI. Use "slipway plan" to save the ch
 					if err := views.WriteJSON(env.streams.Out, doc); err != nil {
 						return err
 					}
-				case f.Quiet && !slices.ContainsFunc(p.views, func(v plan.StackView) bool { return !views.Unchanged(v) }):
-				case f.SecurityOnly:
-					env.streams.Security(env.streams.Out, p.views)
-				default:
-					env.streams.Plan(env.streams.Out, p.views, views.Detail)
-				}
-				if conflict {
-					return diag.Diagnostics{{
-						Severity: diag.Error, Summary: "a deploy would be refused", Detail: "a new resource needs a custom name that an old one still has",
-						Next: "Follow the advice in the warning above.",
-					}}
+				} else {
+					env.showDiff(p.views, f)
 				}
 				if len(reached) == 0 {
 					return nil
@@ -160,4 +144,30 @@ Use diff for a quick look or as a check in CI. Use "slipway plan" to save the ch
 	f.values.register(cmd.Flags())
 	f.app.register(cmd.Flags())
 	return cmd
+}
+
+// showDiff prints the differences as text.
+func (env *environment) showDiff(plans []plan.StackView, f *diffFlags) {
+	changed := slices.DeleteFunc(slices.Clone(plans), views.Unchanged)
+	switch {
+	case f.Quiet && len(changed) == 0:
+	case f.SecurityOnly:
+		env.streams.Security(env.streams.Out, plans)
+	case f.Quiet:
+		env.streams.Plan(env.streams.Out, changed, views.Detail)
+	default:
+		env.streams.Plan(env.streams.Out, plans, views.Detail)
+	}
+}
+
+// showRefused prints the differences that a refused plan has found. There are none if no stack could be compared, and a control plane of
+// release 0.4.0 reports none.
+func (env *environment) showRefused(ctx context.Context, plane Plane, runID string, f *diffFlags) {
+	if runID == "" || f.JSON {
+		return
+	}
+	if plans, err := plane.PlanViews(ctx, runID); err == nil && views.CountPlan(plans).Any() {
+		env.showDiff(plans, f)
+		env.streams.Notice("A deploy would be refused, and these changes may be incomplete.")
+	}
 }

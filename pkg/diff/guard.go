@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/slipway-cdk/slipway/internal/model/nameconflict"
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/internal/model/slot"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -66,7 +65,7 @@ func (d *differ) replacement(c *Change, was *state.Resource) {
 		d.diags = append(d.diags, diag.Diagnostic{
 			Severity: diag.Error, LogicalID: c.LogicalID, Path: "Properties." + name,
 			Summary: fmt.Sprintf("%s has to be replaced but keeps its custom name", c.LogicalID),
-			Detail:  strings.Join(replacementCauses(c.Changes), ", ") + " can't be changed in place, and " + nameconflict.Reason(c.Type, name),
+			Detail:  strings.Join(replacementCauses(c.Changes), ", ") + " can't be changed in place, and " + nameTaken(c.Type, name),
 			Next:    next,
 		})
 	}
@@ -121,7 +120,7 @@ func (d *differ) renames() diag.Diagnostics {
 			diags = append(diags, diag.Diagnostic{
 				Severity: diag.Error, LogicalID: c.LogicalID, Path: "Properties." + key[0],
 				Summary: fmt.Sprintf("%s takes the name of %s, which leaves the template", c.LogicalID, old),
-				Detail:  nameconflict.Reason(c.Type, key[0]),
+				Detail:  nameTaken(c.Type, key[0]),
 				Next:    fmt.Sprintf("Run `slipway refactor` if it is the same resource. Else keep the logical ID %s, change %s, or remove the old one in a deploy of its own first.", old, key[0]),
 			})
 		}
@@ -149,4 +148,9 @@ func CoexistAmong(types schema.Registered, a, b *state.Resource) bool {
 	}
 	t, _ := types.Lookup(a.ResourceType)
 	return t == nil || !t.DeleteBeforeCreate && collision(t, a.Properties, b.Properties) == ""
+}
+
+// nameTaken says why a resource can't be created. property is the one that has the custom name.
+func nameTaken(typeName, property string) string {
+	return "a new " + typeName + " can't be created while the old one has the same " + property
 }

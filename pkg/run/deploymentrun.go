@@ -217,11 +217,17 @@ func (e deploymentRun) openPlan(ctx context.Context, h runlog.Header, req reques
 	if err != nil {
 		return step.Step{}, err
 	}
-	if diags = append(diags, more...); diags.HasErrors() {
-		return e.refuse(ctx, h, diags)
+	diags = append(diags, more...)
+	if !diags.HasErrors() {
+		err = e.showPlans(ctx, req, planner.ViewsToStore(req, plans))
+	} else if req.Options.Lenient && len(plans) > 0 { // A diff shows the stacks that could be compared.
+		err = e.showPlans(ctx, req, runstore.PlanViews{Views: planner.ViewsToStore(req, plans).Views})
 	}
-	if err := e.showPlans(ctx, req, planner.ViewsToStore(req, plans)); err != nil {
+	if err != nil {
 		return step.Step{}, err
+	}
+	if diags.HasErrors() {
+		return e.refuse(ctx, h, diags)
 	}
 	h.Diagnostics = diags
 	if h, err = e.closeHeader(ctx, h, runlog.ResultSucceeded); err != nil {

@@ -7,7 +7,6 @@ import (
 	"slices"
 
 	"github.com/slipway-cdk/slipway/internal/model/budget"
-	"github.com/slipway-cdk/slipway/internal/model/nameconflict"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
@@ -19,6 +18,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run/internal/secrets"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/schema"
 	"github.com/slipway-cdk/slipway/pkg/secret"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -52,7 +52,7 @@ type comparison struct {
 	differences diag.Diagnostics
 }
 
-// run executes the steps in order, until one adds an error to c.diags. A returned error is the failure of a store.
+// run executes the steps in order, until an error in c.diags stops them. A returned error is the failure of a store.
 func (c *comparison) run(ctx context.Context) error {
 	steps := []func(context.Context) error{
 		c.gather, c.prepareRestore, c.compareWithSlots, c.reportRestore, c.planCustomResources, c.orderRecreations, c.checkParts, c.checkPreview,
@@ -60,11 +60,44 @@ func (c *comparison) run(ctx context.Context) error {
 		c.checkResponseRegion,
 	}
 	for _, next := range steps {
-		if err := next(ctx); err != nil || c.diags.HasErrors() {
+		if err := next(ctx); err != nil || c.stopped() {
 			return err
 		}
 	}
 	return nil
+}
+
+// isDiff reports whether the plan is only displayed, so that it is of use even if a deploy would be refused.
+func (c *comparison) isDiff() bool {
+	return c.req.Options.Lenient && c.req.Command == runlog.CommandPlan
+}
+
+// stopped reports whether an error ends the planning. A diff goes on once the changes are known. It holds back the errors of the first step
+// that has any, and drops those of later steps, which may only follow from them.
+func (c *comparison) stopped() bool {
+	if !c.diags.HasErrors() {
+		return false
+	}
+	if !c.isDiff() || c.result.Scope == nil || budget.Exceeded(c.diags) != nil {
+		return true
+	}
+	first := len(c.plan.lateErrors) == 0
+	found := c.diags
+	c.diags = nil
+	for _, d := range found {
+		if d.Severity != diag.Error {
+			c.diags = append(c.diags, d)
+		} else if first {
+			c.holdBack(d)
+		}
+	}
+	return false
+}
+
+// holdBack keeps an error until all stacks of the deployment are planned.
+func (c *comparison) holdBack(d diag.Diagnostic) {
+	from := &origins{tree: c.stack.Constructs, template: c.template, record: c.working.Persisted}
+	c.plan.lateErrors = append(c.plan.lateErrors, inAccount(c.stack, from.locate(diag.Diagnostics{d}).InStack(c.stack.Name))...)
 }
 
 func (c *comparison) add(more diag.Diagnostics) (failed bool) {
@@ -146,7 +179,7 @@ func (c *comparison) compare(ctx context.Context) error {
 			c.add(found)
 			return nil
 		}
-		if found = diff.Check(c.in); found.HasErrors() {
+		if found = diff.Check(c.in); found.HasErrors() && (!c.isDiff() || budget.Exceeded(found) != nil) {
 			c.add(found)
 			return nil
 		}
@@ -162,7 +195,10 @@ func (c *comparison) compare(ctx context.Context) error {
 		} else if swapped {
 			continue
 		}
-		if c.add(append(found, nameconflict.WithSeverity(more, o.Severity())...)) {
+		if !c.add(found) {
+			c.add(more) // It would repeat the errors of the check.
+		}
+		if c.stopped() {
 			return nil
 		}
 		imported, err := imports.next(ctx)

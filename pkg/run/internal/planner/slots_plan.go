@@ -23,8 +23,6 @@ import (
 type slotPlan struct {
 	// initial describes the plan before any edit of the state.
 	initial *stackSlots
-	// errors are held back until all stacks of the deployment are planned, because a later stack may give up the slot.
-	errors diag.Diagnostics
 	// between is the value for request.Request.Slots.
 	between []request.SlotHolder
 }
@@ -55,7 +53,7 @@ func (planner Planner) All(ctx context.Context, req request.Request) ([]*Stack, 
 	}
 	diags = append(diags, hiddenSlotConflicts(initial, req.Options.Severity())...)
 	for _, p := range withNested(plans) {
-		p.slots.between, diags = req.Slots, append(diags, p.slots.errors...)
+		p.slots.between, diags = req.Slots, append(diags, p.lateErrors...)
 	}
 	planner.blamePreviews(ctx, req, diags)
 	return plans, diags, nil
@@ -120,7 +118,7 @@ func (c *comparison) compareWithSlots(ctx context.Context) error {
 	search := c.slotSearch()
 	var edits []SlotEdit
 	for round := 1; ; round++ {
-		if err := c.compare(ctx); err != nil || c.diags.HasErrors() {
+		if err := c.compare(ctx); err != nil || c.stopped() {
 			return err
 		}
 		s := newStackSlots(c.stack.StackRef, c.working.Persisted, c.wantedSlots(), c.result.Changes)
@@ -146,13 +144,12 @@ func (c *comparison) compareWithSlots(ctx context.Context) error {
 }
 
 func (c *comparison) reportSlots(diags diag.Diagnostics) {
-	from := &origins{tree: c.stack.Constructs, template: c.template}
 	for _, d := range diags {
 		if d.Severity == diag.Error {
 			d.Severity = c.req.Options.Severity()
 		}
 		if d.Severity == diag.Error && c.owners != nil {
-			c.plan.slots.errors = append(c.plan.slots.errors, inAccount(c.stack, from.locate(diag.Diagnostics{d}))...)
+			c.holdBack(d) // A later stack may give up the slot.
 		} else {
 			c.diags = append(c.diags, d)
 		}

@@ -132,6 +132,8 @@ type Stack struct {
 	leftOut []runlog.StackRef
 	// ownLeftovers are the physical IDs that leftByDeployment returns.
 	ownLeftovers []string
+	// lateErrors are reported when all stacks of the deployment are planned.
+	lateErrors diag.Diagnostics
 	// compared is true if the template was compared with the state. diags are the diagnostics of that, and sidecarETag is the version of the
 	// sidecar that it used.
 	compared    bool
