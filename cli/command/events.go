@@ -165,7 +165,8 @@ func (s scope) runOfStack(ctx context.Context, log runlog.Store, stack, word str
 		return h, nil, fmt.Errorf("listing the runs of %s: %w", h.RunID, err)
 	}
 	sortByStartTime(parts)
-	if parts = slices.DeleteFunc(parts, func(part runlog.Header) bool { return !isOfStack(part.Stack) }); len(parts) > 0 {
+	parts = slices.DeleteFunc(parts, func(part runlog.Header) bool { return !isOfStack(part.Stack) })
+	if len(parts) > 0 {
 		at := max(slices.IndexFunc(parts, func(part runlog.Header) bool { return s.has(part.Stack) }), 0)
 		return parts[at], slices.Concat(parts[:at], parts[at+1:]), nil
 	}

@@ -2,9 +2,7 @@ package command
 
 import (
 	"context"
-	"fmt"
 	"os"
-	"strings"
 	"sync"
 
 	"github.com/slipway-cdk/slipway/internal/util/texts"
@@ -87,8 +85,5 @@ func (s selector) choose(candidates []*assembly.Stack) (chosen []*assembly.Stack
 // abridged joins the first names of a list, and counts the rest.
 func abridged(names []string) string {
 	const shown = 20
-	if len(names) > shown {
-		return fmt.Sprintf("%s and %d more", strings.Join(names[:shown], ", "), len(names)-shown)
-	}
-	return strings.Join(names, ", ")
+	return texts.FirstFew(names, shown)
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/core/drift"
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
 	"github.com/slipway-cdk/slipway/internal/model/addrs"
+	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
@@ -120,9 +121,9 @@ func (s *Streams) printNotCompared(w io.Writer, entries []tasks.NotCompared) {
 		fmt.Fprintln(w, "  Not compared:")
 	}
 	for _, g := range groups {
-		named := strings.Join(ids[g], ", ")
-		if more := len(ids[g]) - driftNames; more > 0 && !s.Verbose {
-			named = fmt.Sprintf("%s and %d more", strings.Join(ids[g][:driftNames], ", "), more)
+		named := texts.FirstFew(ids[g], driftNames)
+		if s.Verbose {
+			named = strings.Join(ids[g], ", ")
 		}
 		fmt.Fprintln(w, Clean(fmt.Sprintf("    %s  %s  %s (%s)", named, g.typeName, g.properties, g.reason)))
 	}

@@ -1,13 +1,13 @@
 package views
 
 import (
-	"fmt"
 	"strconv"
 	"strings"
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/feature/rehearsal"
 	"github.com/slipway-cdk/slipway/internal/model/addrs"
+	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
@@ -110,5 +110,5 @@ func abbreviatedList(ids []string) string {
 	if len(ids) <= maxNamedResources+1 {
 		return strings.Join(ids, ", ")
 	}
-	return fmt.Sprintf("%s and %d more", strings.Join(ids[:maxNamedResources], ", "), len(ids)-maxNamedResources)
+	return texts.FirstFew(ids, maxNamedResources)
 }

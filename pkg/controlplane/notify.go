@@ -90,7 +90,8 @@ func (s *notificationQueue) wait() {
 
 // notifyOfRuns enables the notifications about runs, if a bus or a topic is configured.
 func (p *Plane) notifyOfRuns(cfg aws.Config) {
-	if p.notifier = p.newNotifier(cfg); p.notifier != nil {
+	p.notifier = p.newNotifier(cfg)
+	if p.notifier != nil {
 		p.Engine.Log = notifyingRunLog{p.log, p.notifier}
 	}
 }

@@ -1,8 +1,9 @@
 package grants
 
 import (
-	"fmt"
 	"strings"
+
+	"github.com/slipway-cdk/slipway/internal/util/texts"
 )
 
 // maxListedActions is the maximum number of actions that a message lists for one purpose. The JSON output has all of them.
@@ -28,12 +29,7 @@ func Told(lacks []Lack) string {
 	}
 	parts := make([]string, 0, len(purposes))
 	for _, p := range purposes {
-		named := actions[p]
-		more := ""
-		if len(named) > maxListedActions {
-			named, more = named[:maxListedActions], fmt.Sprintf(" and %d more", len(named)-maxListedActions)
-		}
-		parts = append(parts, strings.Join(named, ", ")+more+" for "+p)
+		parts = append(parts, texts.FirstFew(actions[p], maxListedActions)+" for "+p)
 	}
 	return strings.Join(parts, "; ")
 }

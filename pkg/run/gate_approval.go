@@ -7,12 +7,12 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/core/approval"
 	"github.com/slipway-cdk/slipway/internal/core/planfile"
 	"github.com/slipway-cdk/slipway/internal/core/planrisk"
+	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/planner"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
@@ -125,9 +125,6 @@ func (e *Engine) awaitApproval(ctx context.Context, h *runlog.Header, req reques
 	for _, s := range asked.Unreviewed() {
 		names = append(names, s.Name)
 	}
-	if more := len(names) - maxNamedStacks; more > 0 {
-		names = append(names[:maxNamedStacks], fmt.Sprintf("and %d more", more))
-	}
 	expires := asked.Expires.Format(time.RFC3339)
 	now := e.Clock.Now()
 	switch rejection := asked.Rejection(); {
@@ -137,12 +134,12 @@ func (e *Engine) awaitApproval(ctx context.Context, h *runlog.Header, req reques
 		return nil, nil
 	case !asked.Pending(now):
 		return e.refuseAtGate(ctx, *h, diag.Diagnostics{{
-			Severity: diag.Error, Summary: "the request for approval has expired", Detail: "nobody approved " + strings.Join(names, ", ") + " by " + expires, Next: again,
+			Severity: diag.Error, Summary: "the request for approval has expired", Detail: "nobody approved " + texts.FirstFew(names, maxNamedStacks) + " by " + expires, Next: again,
 		}})
 	}
 	why := runlog.Waiting{For: runlog.ForApproval, ApprovalUntil: asked.Expires}
 	why.Reason = fmt.Sprintf("the admission policy demands an approval for %s; an approver can run `slipway runs approve %s` until %s",
-		strings.Join(names, ", "), h.RunID, expires)
+		texts.FirstFew(names, maxNamedStacks), h.RunID, expires)
 	return e.waitAtGate(ctx, *h, req, why, asked.Expires.Sub(now))
 }
 

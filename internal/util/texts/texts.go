@@ -2,6 +2,7 @@
 package texts
 
 import (
+	"fmt"
 	"path"
 	"slices"
 	"strings"
@@ -27,6 +28,14 @@ func Fit(s string, limit int) string {
 // JoinNonEmpty joins the non-empty parts. If the caller passes a slice as the variadic argument, the slice is modified.
 func JoinNonEmpty(separator string, parts ...string) string {
 	return strings.Join(slices.DeleteFunc(parts, func(part string) bool { return part == "" }), separator)
+}
+
+// FirstFew joins at most limit names with commas, and counts the rest.
+func FirstFew(names []string, limit int) string {
+	if len(names) <= limit {
+		return strings.Join(names, ", ")
+	}
+	return fmt.Sprintf("%s and %d more", strings.Join(names[:limit], ", "), len(names)-limit)
 }
 
 // EscapePointer escapes a key for use as a segment of a JSON Pointer (RFC 6901).

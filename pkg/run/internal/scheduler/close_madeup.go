@@ -2,7 +2,6 @@ package scheduler
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -10,6 +9,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
+	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
@@ -71,7 +71,7 @@ func (c Closer) warnOfMadeUp(ctx context.Context, h *runlog.Header, role *acting
 	if len(unchecked) > 0 {
 		h.Diagnostics = append(h.Diagnostics, diag.Diagnostic{
 			Severity: diag.Warning, Stack: h.Stack.Name, Summary: "the sandbox can't check values that it has made up",
-			Detail: "a function or a check fails on a made-up value in " + firstFew(unchecked) + "; on AWS, the real value decides",
+			Detail: "a function or a check fails on a made-up value in " + texts.FirstFew(unchecked, 5) + "; on AWS, the real value decides",
 		})
 	}
 }
@@ -90,13 +90,4 @@ func failsCheck(types schema.Registered, entry *state.Resource) bool {
 		value, _ := jsonvalue.At(entry.Properties, p.Path)
 		return madeup.Is(value)
 	})
-}
-
-// firstFew joins names, and shortens a long list.
-func firstFew(names []string) string {
-	const most = 5
-	if len(names) <= most {
-		return strings.Join(names, ", ")
-	}
-	return fmt.Sprintf("%s and %d more", strings.Join(names[:most], ", "), len(names)-most)
 }
