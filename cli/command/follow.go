@@ -15,6 +15,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/model/addrs/planaddrs"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/objectstore/ahead"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
@@ -254,7 +255,7 @@ func completeOutcomes(ctx context.Context, plane Plane, stacks []*assembly.Stack
 }
 
 // outcomeConcurrency is how many runs' outcomes are read concurrently.
-const outcomeConcurrency = 16
+const outcomeConcurrency = 64
 
 // readOutcomes reads the outcome of each given run that belongs to a stack, in the given order. The known map has the outcomes that were
 // already read, by run ID.
@@ -310,6 +311,11 @@ func readOutcome(ctx context.Context, plane Plane, stacks []*assembly.Stack, run
 func outputsOf(ctx context.Context, plane Plane, h runlog.Header, template []byte) (map[string]any, error) {
 	if reports := plane.Capabilities().Reports; reports != nil {
 		return reports.Outputs(ctx, h.RunID)
+	}
+	ctx = new(ahead.Shared).In(ctx) // The state is read only once.
+	left := statesOf(plane).Of(h.State())
+	if _, etag, err := left.Load(ctx); err == nil && etag == h.StateETag {
+		return stackOutputs(ctx, left, template)
 	}
 	files, err := statesOf(plane).Find(ctx, h.Stack)
 	if err != nil {

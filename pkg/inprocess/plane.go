@@ -182,7 +182,7 @@ func (p *Plane) Submit(ctx context.Context, asm *assembly.Assembly, stacks []*as
 	if p.Announce != nil {
 		before.Go(func() error { return p.Announce(ctx) })
 	}
-	if p.Glances {
+	if p.Glances && len(stacks) <= snapshotStacks {
 		for _, s := range stacks {
 			before.Go(func() error {
 				// Prefetch the stack's state from its most likely location. If an earlier release stored the state elsewhere, the planner
@@ -190,7 +190,7 @@ func (p *Plane) Submit(ctx context.Context, asm *assembly.Assembly, stacks []*as
 				at := runlog.StateAddress{StackRef: submitter.Place(s)}
 				at.AccountPrefix = at.Account != p.Account
 				files := stackstate.New(p.States(), p.Log()).Of(at)
-				if sub.Transient && sub.Of == runlog.CommandDeploy && !sub.Options.Lenient && len(stacks) <= snapshotStacks {
+				if sub.Transient && sub.Of == runlog.CommandDeploy && !sub.Options.Lenient {
 					files.Snapshot(ctx)
 				} else {
 					ahead.Wait(files.AheadOfPlan(ctx))

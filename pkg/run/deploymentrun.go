@@ -51,7 +51,12 @@ func (e deploymentRun) makePlan(ctx context.Context, h runlog.Header, req reques
 	}
 	planned.Options.Outline = req.Options.Outline || demandsApproval(req) // the outline shows whether an approved plan is stale
 	// Plan every stack before any of them is changed. That way a destroy also finds damaged state first.
-	plans, diags, err := e.planner().Deployable(ctx, &planned)
+	planning := e.planner()
+	planning.Reads = new(planner.Reads)
+	if inv := invocationOf(ctx); inv != nil {
+		inv.reads = planning.Reads
+	}
+	plans, diags, err := planning.Deployable(ctx, &planned)
 	if err != nil {
 		return step.Step{}, err
 	}
@@ -125,6 +130,9 @@ func (e deploymentRun) makePlan(ctx context.Context, h runlog.Header, req reques
 		s.Unchanged = h.Command == runlog.CommandDeploy && plans[i].Idle() && s.Displaces == ""
 		own := req
 		id := children[runstore.StackID(s.StackRef)]
+		if s.Unchanged && inline == "" {
+			file.Unchanged = append(file.Unchanged, id)
+		}
 		own.RunID = id
 		own.Root = h.Root
 		own.Stacks = []request.Stack{s}
@@ -237,7 +245,12 @@ func (e deploymentRun) openPlan(ctx context.Context, h runlog.Header, req reques
 }
 
 func (e deploymentRun) choose(ctx context.Context, t *scheduler.Turn) (step.Step, error) {
-	return e.deploymentTurn(t).Decide(ctx)
+	reads := invocationOf(ctx).readsOfPlan()
+	turn := e.deploymentTurn(t)
+	turn.EndUnchanged = func(ctx context.Context, h runlog.Header) (runlog.Header, error) {
+		return e.endUnchangedStack(ctx, h, reads)
+	}
+	return turn.Decide(ctx)
 }
 
 // deploymentTurn extends a turn so that it can track the child runs that its run has started.

@@ -29,6 +29,8 @@ type invocation struct {
 	header *runlog.Header
 	// planned is the deployment's plan of its only stack.
 	planned *planner.Stack
+	// reads has the objects that the deployment's plan has read.
+	reads *planner.Reads
 	// base is the context with which each step begins. prefetched has those of the steps whose reads have started early.
 	base       context.Context
 	prefetched map[stepID]context.Context
@@ -42,6 +44,15 @@ type invocationKey struct{}
 func invocationOf(ctx context.Context) *invocation {
 	inv, _ := ctx.Value(invocationKey{}).(*invocation)
 	return inv
+}
+
+// readsOfPlan returns the reads of the deployment's plan if this invocation has made it, and otherwise an empty set. No operation has run
+// since such a plan, because an invocation ends before a wave.
+func (inv *invocation) readsOfPlan() *planner.Reads {
+	if inv == nil || inv.reads == nil {
+		return new(planner.Reads)
+	}
+	return inv.reads
 }
 
 // handOn gives a header that was just written to the next step.

@@ -34,7 +34,8 @@ func (e stackRun) next(ctx context.Context, h runlog.Header, in PlannerInput) (s
 
 // makePlan takes the stack's lock, plans the stack and stores the plan.
 func (e stackRun) makePlan(ctx context.Context, h runlog.Header, req request.Request) (step.Step, error) {
-	if ended, err := e.endUnchanged(ctx, h, req); ended || err != nil {
+	if ended, err := e.endUnchanged(ctx, h, req, invocationOf(ctx).readsOfPlan()); ended.Result != "" || err != nil {
+		e.notifier().Notify(ctx, ended)
 		return step.Step{RunID: h.RunID, Kind: step.Ended}, err
 	}
 	if h.Inline && e.Alias != nil {
@@ -103,36 +104,6 @@ func (e stackRun) plannerOf(ctx context.Context) planner.Planner {
 		return e.planner().Reusing(inv.planned)
 	}
 	return e.planner()
-}
-
-// endUnchanged ends a deploy that has nothing to do and nothing to write, without taking the lock. It does so only if no other run holds
-// the lock or waits for it. It ignores problems, because the normal path finds and reports them under the lock.
-func (e stackRun) endUnchanged(ctx context.Context, h runlog.Header, req request.Request) (ended bool, err error) {
-	if !req.Stacks[0].Unchanged || h.Waiting.Kind() == runlog.ForApproval {
-		return false, nil
-	}
-	h.StartedAt = e.Clock.Now().UTC()
-	files := e.states().Of(h.State())
-	ctx = files.AheadOfPlan(files.AheadOfIdle(ctx))
-	waitForRole := e.prefetchRole(ctx, h.RunID, req.Stacks[0])
-	free := e.locker().Free(ctx, lock.RunOf(h))
-	waitForRole()
-	if !free {
-		return false, nil
-	}
-	etag, readErr := files.ETag(ctx)
-	file, diags, planErr := e.plannerOf(ctx).Run(ctx, h, req)
-	if errors.Join(readErr, planErr) != nil || diags.HasErrors() || !file.Idle() {
-		return false, nil
-	}
-	file.Warnings = diags
-	if h, ended = e.closer().Idle(files.AheadOfPlan(ctx), h, req, file, etag); !ended {
-		return false, nil
-	}
-	e.reportPlan(ctx, h, file)
-	_, err = e.closeHeader(ctx, h, runlog.ResultSucceeded)
-	e.notifier().Notify(ctx, h)
-	return true, err
 }
 
 func (e stackRun) choose(ctx context.Context, t *scheduler.Turn) (step.Step, error) {

@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/slipway-cdk/slipway/internal/util/fresh"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
@@ -62,7 +63,10 @@ func (f Files) LookupExport(ctx context.Context, name string) (found state.Expor
 		// Search under the account's prefix again at the end, in case the exporting stack has just been moved there.
 		stores = append(stores, stores[0])
 	}
-	for _, s := range stores {
+	for i, s := range stores {
+		if i > 0 && i == len(stores)-1 {
+			ctx = fresh.Reads(ctx)
+		}
 		if found, err = s.LookupExportIn(ctx, s.scope, f.Region, name, f.ref()); !state.IsNotFound(err) {
 			ref := runlog.StackRef{Account: f.Account, Region: found.ProducerRegion, Name: found.ProducerStack}
 			return found, runlog.StateAddress{StackRef: ref, AccountPrefix: s.prefixed}, err

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/objectstore/ahead"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
@@ -142,6 +143,11 @@ func (f Files) DeploymentIDs(ctx context.Context) ([]string, error) {
 // AheadOfPlan prefetches the files that a plan reads.
 func (f Files) AheadOfPlan(ctx context.Context) context.Context {
 	return f.store.AheadOfPlan(ctx, f.Name, f.Region)
+}
+
+// AheadOfUpdate prefetches those files of AheadOfPlan that the planner reads if the stack exists.
+func (f Files) AheadOfUpdate(ctx context.Context) context.Context {
+	return ahead.Read(ctx, f.store.Objects, f.store.StateKey(f.Name, f.Region), f.store.SidecarKey(f.Name, f.Region), f.store.JournalKey(f.Name, f.Region))
 }
 
 // AheadOfWork prefetches the files that a run reads while it holds the stack's lock.

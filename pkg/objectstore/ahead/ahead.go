@@ -27,7 +27,7 @@ func (s Store) Unwrap() objectstore.Store { return s.Store }
 // Read prefetches objects if the store supports it. The next Get of each key with the returned context uses the prefetched result.
 func Read(ctx context.Context, store objectstore.Store, keys ...string) context.Context {
 	return start(ctx, store, keys, func(key string) string { return key }, func(s objectstore.Store, key string, into *prefetch) {
-		into.object, into.err = s.Get(ctx, key)
+		into.object, into.err = get(ctx, s, key)
 	})
 }
 
@@ -78,11 +78,7 @@ func start(ctx context.Context, store objectstore.Store, keys []string, named fu
 		}
 		one := &prefetch{done: make(chan struct{}), fresh: fresh.Required(ctx)}
 		q.of[named(key)] = one
-		go func() {
-			defer close(one.done)
-			read(s.Store, key, one)
-			one.returned = true
-		}()
+		go one.run(func() { read(s.Store, key, one) })
 	}
 	return context.WithValue(ctx, prefetchesKey{}, q)
 }
@@ -104,6 +100,12 @@ type prefetch struct {
 	object   objectstore.Object
 	list     []objectstore.Info
 	err      error
+}
+
+func (one *prefetch) run(read func()) {
+	defer close(one.done)
+	read()
+	one.returned = true
 }
 
 func prefetchesOf(ctx context.Context) *prefetches {
@@ -139,7 +141,17 @@ func (s Store) Get(ctx context.Context, key string) (objectstore.Object, error) 
 			return o, err
 		}
 	}
-	return s.Store.Get(ctx, key)
+	return get(ctx, s.Store, key)
+}
+
+// get reads an object, or shares the result of another read if the context allows that.
+func get(ctx context.Context, store objectstore.Store, key string) (objectstore.Object, error) {
+	shared := sharedOf(ctx)
+	if shared == nil || fresh.Required(ctx) {
+		shared.forget(key)
+		return store.Get(ctx, key)
+	}
+	return shared.get(ctx, store, key)
 }
 
 // Head implements objectstore.Store.
@@ -183,11 +195,13 @@ func (one *prefetch) result(ctx context.Context) (objectstore.Object, error) {
 // Put implements objectstore.Store.
 func (s Store) Put(ctx context.Context, key string, body []byte, cond objectstore.Condition) (string, error) {
 	prefetchesOf(ctx).forget(key)
+	defer sharedOf(ctx).forget(key)
 	return s.Store.Put(ctx, key, body, cond)
 }
 
 // Delete implements objectstore.Store.
 func (s Store) Delete(ctx context.Context, key string, cond objectstore.Condition) error {
 	prefetchesOf(ctx).forget(key)
+	defer sharedOf(ctx).forget(key)
 	return s.Store.Delete(ctx, key, cond)
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/intercept"
 	"github.com/slipway-cdk/slipway/internal/testsupport/memory"
+	"github.com/slipway-cdk/slipway/internal/util/fresh"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/objectstore/ahead"
 	"github.com/slipway-cdk/slipway/pkg/objectstore/objectstoretest"
@@ -117,4 +118,40 @@ func TestACancelledPrefetchIsReadAgain(t *testing.T) {
 	if o, err := s.Get(context.WithoutCancel(step), "a"); err != nil || string(o.Body) != "A" {
 		t.Errorf("got %q, %v, want A", o.Body, err)
 	}
+}
+
+func TestSharedReadsAreRepeatedOnlyIfTheyMayBeWrong(t *testing.T) {
+	stands := &memory.Objects{}
+	var gets atomic.Int32
+	var failure error
+	s := ahead.Store{Store: intercept.Objects(func(c intercept.Call, do func(objectstore.Store) error) error {
+		if c.Name == "get" {
+			gets.Add(1)
+		}
+		if failure != nil {
+			return failure
+		}
+		return do(stands)
+	})}
+	ctx := new(ahead.Shared).In(t.Context())
+	check := func(ctx context.Context, when, want string, wantErr error, wantGets int32) {
+		t.Helper()
+		o, err := s.Get(ctx, "a")
+		if string(o.Body) != want || !errors.Is(err, wantErr) || gets.Load() != wantGets {
+			t.Errorf("%s: got %q and %v after %d requests, want %q and %v after %d", when, o.Body, err, gets.Load(), want, wantErr, wantGets)
+		}
+		clear(o.Body)
+	}
+	ahead.Wait(ahead.Read(ctx, s, "a"))
+	check(ctx, "after a prefetch", "", objectstore.ErrNotFound, 1)
+	if _, err := s.Put(ctx, "a", []byte("1"), objectstore.Condition{}); err != nil {
+		t.Fatal(err)
+	}
+	check(ctx, "after a write", "1", nil, 2)
+	check(ctx, "after a caller has changed its copy", "1", nil, 2)
+	check(fresh.Reads(ctx), "in a fresh read", "1", nil, 3)
+	failure = errors.New("unavailable")
+	check(ctx, "during an outage", "", failure, 4)
+	failure = nil
+	check(ctx, "after the outage", "1", nil, 5)
 }

@@ -2,10 +2,8 @@ package planner
 
 import (
 	"context"
-	"slices"
 
 	"github.com/slipway-cdk/slipway/pkg/diag"
-	"github.com/slipway-cdk/slipway/pkg/objectstore/ahead"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/resolver"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
@@ -88,7 +86,8 @@ func (planner Planner) acrossStacks(ctx context.Context, req request.Request, pl
 	return plans, append(diags, more...), err
 }
 
-// inOrder plans the stacks of a deployment in order. Each stack sees the values that earlier stacks will publish as pending.
+// inOrder returns the plans that the stacks of a deployment have if each sees what the earlier ones will publish. It plans them
+// concurrently, and plans a stack again if that has read a value too early or too late.
 func (planner Planner) inOrder(ctx context.Context, req request.Request, command runlog.Command) ([]*Stack, diag.Diagnostics, error) {
 	earlier := resolver.NoEarlierStacks()
 	pruned, diags, err := planner.planPruned(ctx, req, command, earlier)
@@ -98,52 +97,25 @@ func (planner Planner) inOrder(ctx context.Context, req request.Request, command
 	stacks := req.Stacks[:len(req.Stacks)-len(pruned)]
 	var plans []*Stack
 	if command != runlog.CommandRollback { // a rollback must recover an interrupted run before it reads the state
-		for _, s := range stacks {
-			ctx = planner.prefetch(ctx, s)
-		}
+		defer planner.prefetchAll(ctx, stacks)()
 	}
+	drafts := planner.drafts(ctx, req, stacks, command, earlier)
 	for i, s := range stacks {
-		ctx := s.Acting(ctx, req.RunID)
-		more, err := planner.checkRole(ctx, s)
-		if err != nil {
-			return nil, nil, err
+		if drafts[i] == nil || !earlier.Agrees(drafts[i].layer) {
+			drafts[i] = planner.draft(ctx, req, s, command, earlier)
 		}
-		if more.HasErrors() {
-			// The stack's account can't be read without the role.
-			diags = append(diags, inAccount(s, more)...)
-			planner.Facts.MarkPending(ctx, s, earlier)
-			continue
+		d := drafts[i]
+		if resolver.MacroStillRunning(d.err) != nil {
+			return nil, nil, runningMacros(drafts)
 		}
-		req.Forecast.Replacements = planner.predicted[familyID(s.StackRef)]
-		p, more, err := planner.Stack(ctx, req, s, command, earlier)
-		if running := resolver.MacroStillRunning(err); running != nil {
-			return nil, nil, planner.startOtherMacros(ctx, req, stacks[i+1:], running)
+		if d.err != nil {
+			return nil, nil, d.err
 		}
-		if err != nil {
-			return nil, nil, err
+		earlier.Merge(d.layer)
+		diags = append(diags, d.diags...)
+		if d.plan != nil {
+			plans = append(plans, d.plan)
 		}
-		undecided := p != nil && p.undecided != ""
-		if undecided {
-			p, more = notCompared(s, p)
-		}
-		diags = append(diags, inAccount(s, more)...)
-		if undecided || more.HasErrors() {
-			// The stack's outputs are unknown. Later stacks that read them must not fail because of that.
-			planner.Facts.MarkPending(ctx, s, earlier)
-		}
-		if undecided {
-			plans = append(plans, p)
-		}
-		if undecided || more.HasErrors() {
-			continue
-		}
-		plans = append(plans, p)
-		s.AccountPrefix = s.AccountPrefix || p.Occupant != "" // its nested stacks don't exist either
-		p.announce(s, earlier)
-		if more, err = planner.planNested(ctx, req, s, p, earlier); err != nil {
-			return nil, nil, err
-		}
-		diags = append(diags, inAccount(s, append(more, checkMoves(append([]*Stack{p}, p.Children...), req.Options)...))...)
 	}
 	if !diags.HasErrors() {
 		diags = append(diags, earlier.OpenClaims()...)
@@ -174,35 +146,6 @@ func Occupants(plans []*Stack) (accounts []string) {
 func (p *Stack) announce(s request.Stack, earlier *resolver.EarlierStacks) {
 	earlier.Add(s, p.Outputs, p.writes, p.View.Changes)
 	earlier.AddSecrets(s.StackRef, p.hidden, p.Outputs.Exports)
-}
-
-// prefetch starts reading the template and the state of a stack in the background.
-func (planner Planner) prefetch(ctx context.Context, s request.Stack) context.Context {
-	if s.TemplateKey != "" {
-		ctx = ahead.Read(ctx, planner.Objects, s.TemplateKey)
-	}
-	return planner.States.Of(s.State()).AheadOfPlan(ctx)
-}
-
-// startOtherMacros starts the macros of the stacks that are not planned yet, so that all macros run concurrently. It ignores errors, which
-// are reported when the stack is planned.
-func (planner Planner) startOtherMacros(ctx context.Context, req request.Request, stacks []request.Stack, running *resolver.MacroRunning) *resolver.MacroRunning {
-	all := &resolver.MacroRunning{Stacks: slices.Clone(running.Stacks), Wait: running.Wait}
-	for _, s := range stacks {
-		ctx := s.Acting(ctx, req.RunID)
-		if problem, err := planner.checkRole(ctx, s); err != nil || problem.HasErrors() {
-			continue
-		}
-		ws, _, _, err := planner.loadOwn(ctx, req, &s, false)
-		if err != nil {
-			continue
-		}
-		_, err = planner.Macros.Source(ctx, req, s, ws.Generation)
-		if other := resolver.MacroStillRunning(err); other != nil {
-			all.Stacks, all.Wait = append(all.Stacks, other.Stacks...), min(all.Wait, other.Wait)
-		}
-	}
-	return all
 }
 
 // checkRole checks the execution role of a stack. ctx must come from s.Acting.

@@ -24,6 +24,8 @@ type File struct {
 	Facts       resolver.FactSet `json:"facts"`
 	// Limit is the number of concurrent invocations that the control plane's queue has granted to a deployment. 0 means no limit.
 	Limit int `json:"limit,omitempty"`
+	// Unchanged has the IDs of the runs of a deployment's stacks whose plans have no operations.
+	Unchanged []string `json:"unchanged,omitempty"`
 	// Dependencies are the dependencies to store in each resource's state entry. Attributes are those that the template reads of it.
 	Dependencies map[string][]string `json:"dependencies,omitempty"`
 	Attributes   map[string][]string `json:"attributes,omitempty"`

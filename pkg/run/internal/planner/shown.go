@@ -72,10 +72,11 @@ func (planner Planner) checkShown(ctx context.Context, h runlog.Header, req requ
 	if planRun == "" || s.Passed != nil && h.Command != runlog.CommandDeploy { // the parent's run has checked the nested stack's removal
 		return nil, nil
 	}
-	var views runstore.PlanViews
-	if err := runstore.Get(ctx, planner.Objects, runstore.ViewsKey(planRun), &views); runstore.IsAbsent(err) {
+	views, err := planner.shownIn(ctx, planRun)
+	if runstore.IsAbsent(err) {
 		return notShown(req, s, "", "run "+planRun+" has no plan", "it ended without a plan, or it is not a plan run"), nil
-	} else if err != nil {
+	}
+	if err != nil {
 		return nil, err
 	}
 	key := runstore.StackID(s.StackRef)

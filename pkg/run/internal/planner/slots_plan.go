@@ -16,6 +16,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
@@ -30,7 +31,13 @@ type slotPlan struct {
 // All plans every stack of a deployment. If a slot moves between two stacks, it plans all stacks a second time, so that each plan accounts
 // for the others.
 func (planner Planner) All(ctx context.Context, req request.Request) ([]*Stack, diag.Diagnostics, error) {
-	planner.owners = &slotSearch{States: planner.States}
+	if planner.Reads == nil {
+		planner.Reads = new(Reads)
+	}
+	if req.Command != runlog.CommandRollback && req.Of != runlog.CommandRollback { // A rollback first recovers the stack's last run.
+		ctx = planner.Reads.In(ctx)
+	}
+	planner.owners = newSlotSearch(planner.States)
 	req.Slots = nil
 	planner.names = planner.newNameSearch()
 	defer planner.names.running.Wait()
@@ -105,7 +112,7 @@ func (planner Planner) slotSearch() *slotSearch {
 	if planner.owners != nil {
 		return planner.owners
 	}
-	return &slotSearch{States: planner.States}
+	return newSlotSearch(planner.States)
 }
 
 // slotRounds bounds the comparisons of one stack: as it is, after takeovers, and after slots were left to other owners.

@@ -21,16 +21,26 @@ import (
 const concurrentReads = 16
 
 // slotSearch finds the owners of slots in the state of an account's stacks. The first search in an account lists its stacks and reads the
-// state of each from S3. Later searches use the cached result. It is not safe for concurrent use.
+// state of each from S3. Later searches use the cached result. Owners may be called concurrently.
 type slotSearch struct {
 	States stackstate.Bucket
 
-	found    map[string][]request.SlotHolder
-	warnings map[string]diag.Diagnostics
+	// searching has a token during a search.
+	searching chan struct{}
+	found     map[string][]request.SlotHolder
+	warnings  map[string]diag.Diagnostics
+}
+
+func newSlotSearch(states stackstate.Bucket) *slotSearch {
+	return &slotSearch{
+		States: states, searching: make(chan struct{}, 1), found: map[string][]request.SlotHolder{}, warnings: map[string]diag.Diagnostics{},
+	}
 }
 
 // Owners returns the owners in an account, and a warning for each state that is damaged.
 func (s *slotSearch) Owners(ctx context.Context, account string) ([]request.SlotHolder, diag.Diagnostics, error) {
+	s.searching <- struct{}{}
+	defer func() { <-s.searching }()
 	if owners, done := s.found[account]; done {
 		return owners, s.warnings[account], nil
 	}
@@ -62,10 +72,6 @@ func (s *slotSearch) Owners(ctx context.Context, account string) ([]request.Slot
 	}
 	if err := group.Wait(); err != nil {
 		return nil, nil, err
-	}
-	if s.found == nil {
-		s.found = map[string][]request.SlotHolder{}
-		s.warnings = map[string]diag.Diagnostics{}
 	}
 	s.found[account], s.warnings[account] = slices.Concat(found...), slices.Concat(warnings...)
 	return s.found[account], s.warnings[account], nil

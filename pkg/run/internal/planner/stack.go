@@ -34,7 +34,7 @@ import (
 // rollback it recovers an interrupted run and writes the journals of nested stacks.
 //
 // The methods return problems with a stack as diagnostics. A returned error is transient, such as the failure of a store, and the call can
-// be retried. A Planner only holds its dependencies, and keeps nothing between calls.
+// be retried. A Planner only holds its dependencies, and keeps nothing but Reads between calls.
 type Planner struct {
 	Objects    objectstore.Store
 	States     stackstate.Bucket
@@ -57,6 +57,8 @@ type Planner struct {
 	ImportEntry func(context.Context, Planner, Import) (*state.Resource, error)
 	// RecoverFirst recovers an interrupted run of a stack before the stack's rollback journal is replayed.
 	RecoverFirst func(ctx context.Context, req request.Request, s request.Stack) (diag.Diagnostics, error)
+	// Reads, if set, keeps what the planner has read for its next call.
+	Reads *Reads
 	// Closed is true in the simulated AWS, which rejects everything that the schemas forbid. See diff.Input.Closed.
 	Closed bool
 

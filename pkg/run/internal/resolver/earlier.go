@@ -24,12 +24,10 @@ import (
 //
 // It is not safe for concurrent use. The methods that look up a single value accept a nil receiver, which has no values.
 type EarlierStacks struct {
-	exports map[string]PlannedExport   // by exportKey
-	outputs map[string]plannedOutput   // by outputKey
-	written map[string]Written         // SSM parameters and secrets, by NameOf
-	secrets map[string]PlannedSecret   // by secretKey
-	claims  map[string]diag.Diagnostic // by exportKey
-	custom  map[string]bool            // by runstore.StackID: whether the stack invokes a custom resource
+	own map[entryKey]*entry
+	// below is nil unless this is a Layer. read has what the layer has found below, with nil for an entry that is absent.
+	below *EarlierStacks
+	read  map[entryKey]*entry
 }
 
 // PlannedExport is what a deployment does with an export name in one account and region. The zero value means nothing.
@@ -52,11 +50,7 @@ type plannedOutput struct {
 
 // NoEarlierStacks returns an empty EarlierStacks, for the first stack of a deployment.
 func NoEarlierStacks() *EarlierStacks {
-	return &EarlierStacks{
-		exports: map[string]PlannedExport{}, outputs: map[string]plannedOutput{},
-		written: map[string]Written{}, custom: map[string]bool{}, secrets: map[string]PlannedSecret{},
-		claims: map[string]diag.Diagnostic{},
-	}
+	return &EarlierStacks{own: map[entryKey]*entry{}}
 }
 
 func exportKey(in runlog.StackRef, name string) string { return NameOf(in, "export", name) }
@@ -65,33 +59,33 @@ func outputKey(of runlog.StackRef, output string) string { return NameOf(of, of.
 
 // Export returns what the deployment does with an export name in the account and region of a stack.
 func (e *EarlierStacks) Export(in runlog.StackRef, name string) PlannedExport {
-	if e == nil {
-		return PlannedExport{}
-	}
-	return e.exports[exportKey(in, name)]
+	planned, _ := lookUp[PlannedExport](e, exportEntry, exportKey(in, name))
+	return planned
 }
 
 // Claim records that a stack takes an export name which a later stack of the deployment still has. rejection is the error to report if that
 // stack keeps the name.
 func (e *EarlierStacks) Claim(in runlog.StackRef, name string, rejection diag.Diagnostic) {
-	e.claims[exportKey(in, name)] = rejection
+	e.put(claimEntry, exportKey(in, name), rejection)
 }
 
 // OpenClaims returns the errors for the claimed names that no stack has given up.
 func (e *EarlierStacks) OpenClaims() (rejections diag.Diagnostics) {
-	for _, key := range slices.Sorted(maps.Keys(e.claims)) {
-		rejections = append(rejections, e.claims[key])
+	open := map[string]diag.Diagnostic{}
+	for key, claim := range e.own {
+		if rejection, ok := claim.value.(diag.Diagnostic); ok {
+			open[key.name] = rejection
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(open)) {
+		rejections = append(rejections, open[name])
 	}
 	return rejections
 }
 
 // ssmParameter returns what an earlier stack of the deployment writes to an SSM parameter in the account and region of s.
 func (e *EarlierStacks) ssmParameter(s request.Stack, name string) (Written, bool) {
-	if e == nil {
-		return Written{}, false
-	}
-	w, ok := e.written[NameOf(s.StackRef, resourcetype.SSMParameter, name)]
-	return w, ok
+	return lookUp[Written](e, writtenEntry, NameOf(s.StackRef, resourcetype.SSMParameter, name))
 }
 
 // mayWrite returns the ID of an earlier stack that s depends on and that invokes a custom resource, or "". A custom resource may create any
@@ -100,8 +94,12 @@ func (e *EarlierStacks) mayWrite(req request.Request, s request.Stack) string {
 	if e == nil {
 		return ""
 	}
+	dependencies := dependenciesOf(req.Stacks, s.ID())
 	for _, other := range req.Stacks {
-		if e.custom[runstore.StackID(other.StackRef)] && other.ID() != s.ID() && DependsOn(req.Stacks, s.ID(), other.ID()) {
+		if !dependencies[other.ID()] || other.ID() == s.ID() {
+			continue
+		}
+		if custom, _ := lookUp[bool](e, customEntry, runstore.StackID(other.StackRef)); custom {
 			return other.ID()
 		}
 	}
@@ -110,7 +108,7 @@ func (e *EarlierStacks) mayWrite(req request.Request, s request.Stack) string {
 
 // ReferredTo returns the IDs of the earlier stacks that write the SSM parameters and secrets in a stack's dynamic references.
 func (e *EarlierStacks) ReferredTo(s request.Stack, desired map[string]map[string]any) []string {
-	if e == nil || len(e.written) == 0 {
+	if e == nil {
 		return nil
 	}
 	var by []string
@@ -120,7 +118,7 @@ func (e *EarlierStacks) ReferredTo(s request.Stack, desired map[string]map[strin
 		}
 		refs, _ := intrinsic.DynamicReferences(desired[id], "") // malformed references are rejected when they are resolved
 		for _, ref := range refs {
-			if w, ok := e.written[NameOf(s.StackRef, resourcetype.Referenced(ref.Service), ref.Name)]; ok {
+			if w, ok := lookUp[Written](e, writtenEntry, NameOf(s.StackRef, resourcetype.Referenced(ref.Service), ref.Name)); ok {
 				by = append(by, w.By)
 			}
 		}
@@ -131,27 +129,31 @@ func (e *EarlierStacks) ReferredTo(s request.Stack, desired map[string]map[strin
 // Add records what a planned stack will publish.
 func (e *EarlierStacks) Add(s request.Stack, outputs diff.OutputSet, writes map[string]Written, changes []diff.Change) {
 	for name, v := range outputs.Values {
-		e.outputs[outputKey(s.StackRef, name)] = plannedOutput{by: s.ID(), value: v}
+		e.put(outputEntry, outputKey(s.StackRef, name), plannedOutput{by: s.ID(), value: v})
 	}
 	for _, name := range outputs.Unknown {
-		e.outputs[outputKey(s.StackRef, name)] = plannedOutput{by: s.ID(), pending: true}
+		e.put(outputEntry, outputKey(s.StackRef, name), plannedOutput{by: s.ID(), pending: true})
 	}
 	for _, c := range outputs.Changes {
 		if c.Kind != "remove" {
 			continue
 		}
 		key := exportKey(s.StackRef, c.Name)
-		delete(e.claims, key)
-		if e.exports[key].Owner == nil && !e.exports[key].pending {
-			e.exports[key] = PlannedExport{Gone: true}
+		e.put(claimEntry, key, nil)
+		if planned := e.Export(s.StackRef, c.Name); planned.Owner == nil && !planned.pending {
+			e.put(exportEntry, key, PlannedExport{Gone: true})
 		}
 	}
 	for name := range outputs.Exports {
 		v, known := outputs.Values[name]
-		e.exports[exportKey(s.StackRef, name)] = PlannedExport{Owner: &s, value: v, known: known, pending: !known}
+		e.put(exportEntry, exportKey(s.StackRef, name), PlannedExport{Owner: &s, value: v, known: known, pending: !known})
 	}
-	maps.Copy(e.written, writes)
-	e.custom[runstore.StackID(s.StackRef)] = callsCustom(changes)
+	for name, w := range writes {
+		e.put(writtenEntry, name, w)
+	}
+	if callsCustom(changes) {
+		e.put(customEntry, runstore.StackID(s.StackRef), true)
+	}
 }
 
 // MarkPending marks everything that a stack's template publishes as pending. It replaces EarlierStacks.Add for a stack that has no plan. It
@@ -166,24 +168,26 @@ func (g Gatherer) MarkPending(ctx context.Context, s request.Stack, earlier *Ear
 	}
 	resolver := intrinsic.NewResolver(&intrinsic.Scope{Template: t, Pseudo: intrinsic.PseudoFor(s.Account, s.Region, s.Name)})
 	for _, r := range t.Resources {
-		earlier.custom[runstore.StackID(s.StackRef)] = earlier.custom[runstore.StackID(s.StackRef)] || provider.IsCustom(r.Type)
+		if provider.IsCustom(r.Type) {
+			earlier.put(customEntry, runstore.StackID(s.StackRef), true)
+		}
 		if !resourcetype.Of(r.Type).ReadByName {
 			continue
 		}
 		if v, err := resolver.Resolve(r.Properties["Name"], "Properties.Name"); err == nil {
 			if name, ok := v.(string); ok {
-				earlier.written[NameOf(s.StackRef, r.Type, name)] = Written{By: s.ID()}
+				earlier.put(writtenEntry, NameOf(s.StackRef, r.Type, name), Written{By: s.ID()})
 			}
 		}
 	}
 	for name, o := range t.Outputs {
-		earlier.outputs[outputKey(s.StackRef, name)] = plannedOutput{by: s.ID(), pending: true}
+		earlier.put(outputEntry, outputKey(s.StackRef, name), plannedOutput{by: s.ID(), pending: true})
 		if o.ExportName == nil {
 			continue
 		}
 		if v, err := resolver.Resolve(o.ExportName, "Export.Name"); err == nil {
 			if export, ok := v.(string); ok {
-				earlier.exports[exportKey(s.StackRef, export)] = PlannedExport{pending: true}
+				earlier.put(exportEntry, exportKey(s.StackRef, export), PlannedExport{pending: true})
 			}
 		}
 	}
@@ -214,22 +218,21 @@ func callsCustom(changes []diff.Change) bool {
 
 // DependsOn reports whether a stack depends on another one, directly or not. Both are given by their IDs.
 func DependsOn(stacks []request.Stack, name, on string) bool {
-	seen := map[string]bool{}
-	var visit func(string) bool
-	visit = func(name string) bool {
-		if name == on {
-			return true
-		}
-		if seen[name] {
-			return false
-		}
-		seen[name] = true
-		for _, s := range stacks {
-			if s.ID() == name && slices.ContainsFunc(s.DependsOn, visit) {
-				return true
-			}
-		}
-		return false
+	return dependenciesOf(stacks, name)[on]
+}
+
+// dependenciesOf returns the IDs of a stack and of all that it depends on.
+func dependenciesOf(stacks []request.Stack, id string) map[string]bool {
+	direct := map[string][]string{}
+	for _, s := range stacks {
+		direct[s.ID()] = append(direct[s.ID()], s.DependsOn...)
 	}
-	return visit(name)
+	found := map[string]bool{}
+	for open := []string{id}; len(open) > 0; open = open[1:] {
+		if !found[open[0]] {
+			found[open[0]] = true
+			open = append(open, direct[open[0]]...)
+		}
+	}
+	return found
 }

@@ -111,7 +111,7 @@ func (r references) output(ctx context.Context, o intrinsic.StackOutput) error {
 	}
 	f := r.facts
 	of := runlog.StackRef{Account: account, Region: o.Region, Name: o.Stack}
-	planned, together := r.earlier.outputs[outputKey(of, o.Output)]
+	planned, together := lookUp[plannedOutput](r.earlier, outputEntry, outputKey(of, o.Output))
 	v := planned.value
 	if together {
 		// The deployment may be about to create the role. The stack's own run checks that the role trusts it.

@@ -102,20 +102,16 @@ type PlannedSecret struct {
 // AddSecrets records the secret outputs of a planned stack. exports says which of them are exports.
 func (e *EarlierStacks) AddSecrets(by runlog.StackRef, outputs secrets.Outputs, exports map[string]bool) {
 	for name, o := range outputs {
-		e.secrets[secretKey(by, OutputName(by.Name, by.Region, name))] = PlannedSecret{o, by}
+		e.put(secretEntry, secretKey(by, OutputName(by.Name, by.Region, name)), PlannedSecret{o, by})
 		if exports[name] {
-			e.secrets[secretKey(by, intrinsic.ExportPrefix+name)] = PlannedSecret{o, by}
+			e.put(secretEntry, secretKey(by, intrinsic.ExportPrefix+name), PlannedSecret{o, by})
 		}
 	}
 }
 
 // Secret returns the secret that a stack reads under an intrinsic.Foreign name, if an earlier stack of its account publishes it.
 func (e *EarlierStacks) Secret(reader runlog.StackRef, name string) (PlannedSecret, bool) {
-	if e == nil {
-		return PlannedSecret{}, false
-	}
-	p, ok := e.secrets[secretKey(reader, name)]
-	return p, ok
+	return lookUp[PlannedSecret](e, secretEntry, secretKey(reader, name))
 }
 
 // secretKey adds the scope to an intrinsic.Foreign name. The name of an output has its region already.

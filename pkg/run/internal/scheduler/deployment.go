@@ -25,6 +25,8 @@ type DeploymentTurn struct {
 	// RecoverRun recovers the run of a stack whose execution has died. NeverStarted fails a run whose execution could not be started.
 	RecoverRun   func(ctx context.Context, runID string) error
 	NeverStarted func(ctx context.Context, h runlog.Header, why *runlog.OpError) error
+	// EndUnchanged ends the run of a stack that has nothing to do, and then returns a closed header.
+	EndUnchanged func(ctx context.Context, h runlog.Header) (runlog.Header, error)
 	// Linger sleeps in real time, even if the clock is scaled.
 	Linger func(ctx context.Context, d time.Duration) error
 	// followed counts the stack runs in flight.
@@ -39,6 +41,9 @@ func (t *DeploymentTurn) Decide(ctx context.Context) (step.Step, error) {
 	}
 	again, err := t.followStacks(ctx)
 	if err != nil {
+		return step.Step{}, err
+	}
+	if err := t.endUnchangedStacks(ctx); err != nil {
 		return step.Step{}, err
 	}
 	var next plan.Wave
@@ -138,16 +143,25 @@ func (t *DeploymentTurn) startStack(ctx context.Context, planned plan.Operation,
 	if err := t.passPolicyTime(ctx, planned, child); err != nil {
 		return err
 	}
+	if err := t.Put(ctx, t.running(planned, child)); err != nil {
+		return err
+	}
+	t.reportStart(ctx, t.Ops[planned.ID], child)
+	return nil
+}
+
+// running builds the run log entry of a stack whose run has begun.
+func (t *DeploymentTurn) running(planned plan.Operation, child runlog.Header) runlog.Op {
 	op := t.Ended(planned, runlog.OpRunning, "")
 	op.FinishedAt = time.Time{}
 	op.ChildRun = child.RunID
-	if err := t.Put(ctx, op); err != nil {
-		return err
-	}
+	return op
+}
+
+func (t *DeploymentTurn) reportStart(ctx context.Context, op runlog.Op, child runlog.Header) {
 	about := t.About()
 	about.Stack, about.Account, about.Region = child.Stack.Name, child.Stack.Account, child.Stack.Region
-	t.Events.Operation(ctx, t.Header.RunID, about, t.Ops[planned.ID], runlog.StackStarted)
-	return nil
+	t.Events.Operation(ctx, t.Header.RunID, about, op, runlog.StackStarted)
 }
 
 // createCleanup creates the run of a deferred cleanup. The run is created only when it is due, so that a deployment which fails earlier
