@@ -265,7 +265,7 @@ func TestAssetsGoToTheBucketsRegionIfTheAccountOwnsIt(t *testing.T) {
 	if _, err := b.Exists(ctx, "foreign", "k"); err == nil {
 		t.Error("a bucket of another account was looked into")
 	}
-	if err := b.Put(ctx, "assets", "k", nil, 5<<30+1); err == nil {
+	if err := b.Put(ctx, "assets", "k", nil, 50<<40); err == nil {
 		t.Error("an asset that is too large was accepted")
 	}
 }

@@ -41,9 +41,10 @@ const (
 	defaultPartSize = 8 << 20
 	defaultParallel = 4
 
-	// maxRequest and maxParts are limits of S3 (https://docs.aws.amazon.com/AmazonS3/latest/userguide/qfacts.html).
+	// These are limits of S3 (https://docs.aws.amazon.com/AmazonS3/latest/userguide/qfacts.html).
 	maxRequest = 5 << 30
 	maxParts   = 10_000
+	maxObject  = maxParts * maxRequest
 )
 
 // Uploader uploads objects to one bucket. It is safe for concurrent use.
@@ -96,6 +97,9 @@ type Result struct {
 
 // Put uploads an object. S3 creates it atomically, so a failure leaves no partial object.
 func (u Uploader) Put(ctx context.Context, o Object) (Result, error) {
+	if o.Size > maxObject {
+		return Result{}, fmt.Errorf("%s has %d bytes, and S3 accepts at most %d", o.Key, o.Size, int64(maxObject))
+	}
 	u.PartSize = max(cmp.Or(u.PartSize, defaultPartSize), (o.Size+maxParts-1)/maxParts)
 	u.Parallel = cmp.Or(u.Parallel, defaultParallel)
 	u.Clock = cmp.Or[clock.Clock](u.Clock, clock.Real{})
