@@ -166,8 +166,11 @@ func (d *differ) visit(r *template.Resource) {
 		d.tableUpdate(&change, was.Properties, desired)
 		d.diags = append(d.diags, updateWarnings(change, provider.Route(was.ProvisionedBy), was.Properties, desired)...)
 	}
+	if was != nil {
+		change.PolicyChanges = policyChanges(was, change)
+	}
 	if change.Action == ActionNone && !change.RecordOnly {
-		change.RecordOnly = recordDiffers(was, change, deps)
+		change.RecordOnly = len(change.PolicyChanges) > 0 || !sameSet(was.Dependencies, deps)
 	}
 	if change.Action == ActionNone && !change.RecordOnly {
 		d.result.Unchanged++
@@ -176,12 +179,17 @@ func (d *differ) visit(r *template.Resource) {
 	d.changes[id] = change
 }
 
-// recordDiffers reports whether a resource's DeletionPolicy, UpdateReplacePolicy or dependencies differ between the state and the
-// template.
-func recordDiffers(was *state.Resource, change Change, deps []string) bool {
-	return !samePolicy(change.Type, was.DeletionPolicy, change.DeletionPolicy) ||
-		!samePolicy(change.Type, was.UpdateReplacePolicy, change.UpdateReplacePolicy) ||
-		!sameSet(was.Dependencies, deps)
+// policyChanges returns the policies of a resource that differ between the state and the template.
+func policyChanges(was *state.Resource, change Change) (changes []PolicyChange) {
+	for _, p := range []PolicyChange{
+		{"DeletionPolicy", was.DeletionPolicy, change.DeletionPolicy},
+		{"UpdateReplacePolicy", was.UpdateReplacePolicy, change.UpdateReplacePolicy},
+	} {
+		if !samePolicy(change.Type, p.Old, p.New) {
+			changes = append(changes, p)
+		}
+	}
+	return changes
 }
 
 // samePolicy reports whether two DeletionPolicy or UpdateReplacePolicy values are equivalent. An omitted policy equals Delete, except for

@@ -74,8 +74,18 @@ type Change struct {
 	// template otherwise. Each is "" if it is not specified.
 	DeletionPolicy      string `json:"deletionPolicy,omitempty"`
 	UpdateReplacePolicy string `json:"updateReplacePolicy,omitempty"`
+	// PolicyChanges lists the policies that differ between the state and the template.
+	PolicyChanges []PolicyChange `json:"policyChanges,omitempty"`
 	// Origin holds the resource's construct path and source location in the CDK app.
 	construct.Origin
+}
+
+// PolicyChange describes a changed DeletionPolicy or UpdateReplacePolicy. A value is "" if the policy is not specified.
+type PolicyChange struct {
+	// Policy is "DeletionPolicy" or "UpdateReplacePolicy".
+	Policy string `json:"policy"`
+	Old    string `json:"old,omitempty"`
+	New    string `json:"new,omitempty"`
 }
 
 // PropertyChange describes one changed property of a resource. Old and New are for display. They show dynamic references unresolved, and

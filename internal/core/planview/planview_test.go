@@ -89,6 +89,12 @@ func TestFolding(t *testing.T) {
 			[]diff.Change{at("A", "replace", edited), at("B", "update", refersTo("A"), resized), at("C", "update", added)},
 			[]string{"replace A", "update B", "update C"},
 		},
+		"a changed DeletionPolicy is not folded": {
+			[]diff.Change{at("A", "replace", edited), with(at("B", "update", refersTo("A")), func(c *diff.Change) {
+				c.PolicyChanges = []diff.PolicyChange{{Policy: "DeletionPolicy", Old: "Retain"}}
+			})},
+			[]string{"replace A", "update B"},
+		},
 		"data at risk is not folded": {
 			[]diff.Change{at("A", "replace", edited), with(at("B", "replace", refersTo("A")), asTable)},
 			[]string{"replace B", "replace A"},

@@ -168,7 +168,8 @@ func (d describer) resource(c diff.Change) Resource {
 	if c.Action != diff.ActionCreate || d.NewProperties {
 		r.Properties = d.properties(d.withRenewals(c))
 	}
-	if len(r.Properties) > 0 && !slices.ContainsFunc(r.Properties, func(p Property) bool { return p.Because == "" }) {
+	ownChange := len(c.PolicyChanges) > 0 || slices.ContainsFunc(r.Properties, func(p Property) bool { return p.Because == "" })
+	if len(r.Properties) > 0 && !ownChange {
 		r.cause = r.Properties[0].Cause
 	}
 	r.Notes = d.notes(c)
@@ -270,8 +271,13 @@ func (d describer) notes(c diff.Change) (notes []string) {
 		add("takes over from " + d.name(c.TakesOver) + ", which is not deleted")
 	case c.SharedWith != "":
 		add("shared with " + d.name(c.SharedWith) + ", no call to AWS")
+	case c.RecordOnly && len(c.PolicyChanges) > 0:
+		add("no call to AWS")
 	case c.RecordOnly:
 		add("policies or dependencies only, no call to AWS")
+	}
+	for _, p := range c.PolicyChanges {
+		add(p.Policy + " changes from " + cmp.Or(p.Old, "the default") + " to " + cmp.Or(p.New, "the default"))
 	}
 	if c.Leftover != "" {
 		add("no longer in use: " + physical(c.Leftover))
