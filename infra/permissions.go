@@ -237,10 +237,13 @@ func planFacts() []statement {
 	}
 }
 
-// findAssetStorage lets the planner function check that this account's S3 buckets and ECR repositories for assets exist. The planner needs
-// this permission only for stacks that have no execution role for it to assume.
+// findAssetStorage lets the planner function check that this account's S3 buckets and ECR repositories for assets exist, and which assets
+// they have. The planner needs this permission only for stacks that have no execution role for it to assume.
 func findAssetStorage() []statement {
-	return []statement{assetBuckets()[0], {Sid: "FindImageRepositories", Action: []string{"ecr:DescribeRepositories"}, Resource: imageRepositoryARNs()}}
+	return []statement{
+		assetBuckets()[0], imageRepositories()[0],
+		{Sid: "FindImageRepositories", Action: []string{"ecr:DescribeRepositories", "ecr:BatchGetImage"}, Resource: imageRepositoryARNs()},
+	}
 }
 
 // assetStorages returns name patterns for this account's asset buckets and image repositories, in any region. The patterns match those that

@@ -215,7 +215,14 @@ func (a *uploadAdmission) submitted(ctx context.Context, s Submission, sub run.S
 			return run.Request{}, err
 		}
 	}
-	return a.deploy(ctx, arch, asm, stacks, sub, s.Images, s.Region, s.Role)
+	req, err := a.deploy(ctx, arch, asm, stacks, sub, s.Images, s.Region, s.Role)
+	if err != nil {
+		return req, err
+	}
+	if sub.Command == runlog.CommandDeploy || (s.FindAssets && a.mayFindAssets(req)) {
+		err = a.admitter.locateSources(ctx, arch, &req)
+	}
+	return req, err
 }
 
 // uploaded opens the uploaded zip file that has the given SHA-256 digest, and reads the cloud assembly in it.
@@ -321,12 +328,12 @@ func rejectPlaintextSecrets(stacks []*assembly.Stack, parameters map[string]map[
 	return nil
 }
 
-// deploy builds the deploy engine's request for stacks from an uploaded cloud assembly. It first checks that the stacks' assets were
-// uploaded too.
+// deploy builds the deploy engine's request for stacks from an uploaded cloud assembly. An upload to an inbox must have the stacks'
+// assets too.
 func (a *uploadAdmission) deploy(ctx context.Context, arch *archive, asm *assembly.Assembly, stacks []*assembly.Stack, sub run.Submission, images map[string]string, region, role string) (run.Request, error) {
 	a.audit.Assembly = arch.reader.Digest()
-	if sub.Command == runlog.CommandDeploy && !sub.Options.SkipAssets {
-		if diags := arch.missingAssets(stacks, images); diags.HasErrors() {
+	if a.uploadKey.who.Inbox != "" && !sub.Options.SkipAssets {
+		if diags := arch.missingAssets(stacks); diags.HasErrors() {
 			return run.Request{}, diags
 		}
 	}

@@ -67,20 +67,19 @@ func (a *archive) assembly() (*assembly.Assembly, error) {
 }
 
 // missingAssets returns an error for each asset that the control plane would have to build itself: a container image, or a file that a
-// command generates, that the caller did not upload. separateImages has the images that were uploaded outside the archive.
-func (a *archive) missingAssets(stacks []*assembly.Stack, separateImages map[string]string) diag.Diagnostics {
+// command generates, that the caller did not upload.
+func (a *archive) missingAssets(stacks []*assembly.Stack) diag.Diagnostics {
 	var diags diag.Diagnostics
 	for _, s := range stacks {
 		for _, i := range s.Assets {
 			if err := asset.Check(i); err != nil && len(a.reader.Files(i.Path)) != 1 {
 				diags = append(diags, diag.From(err).InStack(s.Name)...)
 			}
-			if i.Kind != assembly.AssetImage || separateImages[i.ID] != "" {
+			if i.Kind != assembly.AssetImage {
 				continue
 			}
-			found, err := image.FromLayout(a.reader.FS(), i.ID, nil)
-			found.Close()
-			if err == nil || errors.Is(err, fs.ErrNotExist) && len(i.Executable) > 0 && len(a.reader.Files(i.Path)) == 1 {
+			err := a.missingImage(i)
+			if err == nil {
 				continue
 			}
 			d := diag.Diagnostic{
@@ -94,6 +93,16 @@ func (a *archive) missingAssets(stacks []*assembly.Stack, separateImages map[str
 		}
 	}
 	return diags
+}
+
+// missingImage returns nil if the archive has an image, in OCI's layout or as a tar file. The error wraps fs.ErrNotExist if it has neither.
+func (a *archive) missingImage(i assembly.Asset) error {
+	found, err := image.FromLayout(a.reader.FS(), i.ID, nil)
+	found.Close()
+	if errors.Is(err, fs.ErrNotExist) && len(i.Executable) > 0 && len(a.reader.Files(i.Path)) == 1 {
+		return nil
+	}
+	return err
 }
 
 // rootCause returns the S3 error that occurred while reading the archive, or err if there was none. The S3 error takes precedence because a
@@ -142,6 +151,8 @@ type source struct {
 	admitter *Desk
 	runID    string
 	from     run.Upload
+	// separate is true if the archive has only one asset. An archive without files then stands for an empty directory.
+	separate bool
 	// images lists the container images that were uploaded separately from the zip file. It maps an asset ID to the digest of the image's
 	// manifest.
 	images map[string]string
@@ -176,7 +187,7 @@ func (s *source) Files(ctx context.Context, path string) ([]asset.File, asset.Co
 		name := strings.TrimPrefix(e.Path, path+"/")
 		out = append(out, asset.File{Name: name, Path: e.Path, Mode: e.Mode})
 	}
-	if len(out) == 0 {
+	if len(out) == 0 && !s.separate {
 		return nil, nil, fmt.Errorf("%s in the upload: %w", path, fs.ErrNotExist)
 	}
 	return out, func(ctx context.Context, w io.Writer, path string) error {

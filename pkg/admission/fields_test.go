@@ -57,6 +57,7 @@ var harmlessFields = map[string]string{
 		admission.Options: version`,
 	"a rule that allows a deploy also allows its plan": `admission.Submission: showPlan`,
 	"it only adds a notification if the run fails":     `admission.Submission: detach`,
+	"it is ignored unless a rule allows the deploy":    `admission.Submission: findAssets`,
 	"it is only recorded, as something that the caller claims": `admission.Submission: caller commit
 		admission.Options: commit
 		admission.Stack: displayName`,

@@ -8,7 +8,8 @@
 // A run goes through these steps:
 //
 //  1. The caller uploads the packed assembly to uploads/{who}/assemblies/{digest}.zip, and the layers of its images to
-//     uploads/{who}/images/sha256/{digest}.
+//     uploads/{who}/images/sha256/{digest}. A file asset is in the assembly's archive or in one of its own. The caller may omit the
+//     assets that are already published.
 //  2. The caller uploads a Submission, which describes the command, to uploads/{who}/submissions/{run id}.json.
 //  3. The caller starts an execution with the input {"runId", "command", "upload": {"key"}}.
 //  4. In the state "Admit upload", the control plane verifies the submission and the archive, and checks them against the policy. It

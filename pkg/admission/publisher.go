@@ -1,12 +1,16 @@
 package admission
 
 import (
+	"cmp"
 	"context"
+	"errors"
+	"slices"
 
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/asset"
 	"github.com/slipway-cdk/slipway/pkg/image"
 	"github.com/slipway-cdk/slipway/pkg/run"
+	"github.com/slipway-cdk/slipway/pkg/run/request"
 )
 
 // Publisher publishes the assets in an uploaded cloud assembly, after the admission policy has accepted the upload. It does not read the
@@ -24,11 +28,53 @@ var _ run.UploadPublisher = (*Publisher)(nil)
 
 // PublishUpload implements run.UploadPublisher.
 func (p *Publisher) PublishUpload(ctx context.Context, req run.Request, a assembly.Asset, env asset.Env) (asset.Outcome, error) {
+	var admitted request.Asset
+	if i := slices.IndexFunc(req.Assets, func(r request.Asset) bool { return r.Asset.ID == a.ID && r.Asset.Path == a.Path }); i >= 0 {
+		admitted = req.Assets[i]
+	}
 	from := p.Desk.source(req)
-	to := &asset.Publisher{Bucket: p.Bucket, Source: from, TempDir: p.TempDir}
-	if p.Registry != nil {
-		to.Images = &image.Publisher{Registry: p.Registry, Source: images{source: from, tempDir: p.TempDir}}
+	if admitted.Source != nil {
+		from.from = *admitted.Source
+		from.separate = true
+	}
+	to := p.from(from, images{source: from, tempDir: p.TempDir})
+	if admitted.Omitted {
+		to = p.from(noSource{}, noSource{})
 	}
 	out, err := to.Publish(ctx, a, env)
+	if errors.Is(err, errNoSource) {
+		return out, rejection("the asset "+clip(cmp.Or(a.DisplayName, a.ID))+" is no longer at its destination",
+			"it was there when the deploy was planned, so it was not uploaded", request.NextForOmitted)
+	}
 	return out, asRejection(err)
 }
+
+// Published reports whether every destination of an asset has it. It writes nothing.
+func (p *Publisher) Published(ctx context.Context, a assembly.Asset, env asset.Env) (bool, error) {
+	_, err := p.from(noSource{}, noSource{}).Publish(ctx, a, env)
+	if _, noStorage := errors.AsType[*asset.MissingTargetError](err); noStorage || errors.Is(err, errNoSource) {
+		return false, nil
+	}
+	return err == nil, err
+}
+
+func (p *Publisher) from(files asset.Source, images image.Source) *asset.Publisher {
+	to := &asset.Publisher{Bucket: p.Bucket, Source: files, TempDir: p.TempDir}
+	if p.Registry != nil {
+		to.Images = &image.Publisher{Registry: p.Registry, Source: images}
+	}
+	return to
+}
+
+var errNoSource = errors.New("the source was not uploaded")
+
+// noSource is the source of an asset that was not uploaded. A publisher reads a source only if a destination lacks the asset.
+type noSource struct{}
+
+// Files implements asset.Source.
+func (noSource) Files(context.Context, string) ([]asset.File, asset.Copy, error) {
+	return nil, nil, errNoSource
+}
+
+// Image implements image.Source.
+func (noSource) Image(context.Context, assembly.Asset) (*image.Image, error) { return nil, errNoSource }

@@ -2,6 +2,7 @@ package admission
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"fmt"
 
@@ -19,6 +20,10 @@ type Report struct {
 	RunID string `json:"runId"`
 	// Plans lists the planned changes of each stack, with secrets redacted.
 	Plans []plan.StackView `json:"plans,omitempty"`
+	// Present has the IDs of the assets that the planned deploy need not upload (see Submission.FindAssets).
+	Present []string `json:"present,omitempty"`
+	// Unchecked is why the destination of an asset could not be checked, or "".
+	Unchecked string `json:"unchecked,omitempty"`
 	// Outputs has the stack's outputs after its run.
 	Outputs map[string]any `json:"outputs,omitempty"`
 	// Failure is the detail of the run's failure, with the values that its header lacks.
@@ -56,7 +61,11 @@ var _ run.Reports = (*Reports)(nil)
 
 // Planned implements run.Reports.
 func (r *Reports) Planned(ctx context.Context, req run.Request, views []plan.StackView) error {
-	return r.write(ctx, req, Report{RunID: req.RunID, Plans: views})
+	report := Report{RunID: req.RunID, Plans: views, Present: presentAssets(req)}
+	for _, a := range req.Assets {
+		report.Unchecked = cmp.Or(report.Unchecked, a.Unchecked)
+	}
+	return r.write(ctx, req, report)
 }
 
 // Deployed implements run.Reports.

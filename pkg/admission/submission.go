@@ -87,6 +87,8 @@ type Submission struct {
 	ShowPlan bool `json:"showPlan,omitempty"`
 	// Detach is true if the caller won't follow the run, so that its failure has to be announced. It needs descriptor.Detach.
 	Detach bool `json:"detach,omitempty"`
+	// FindAssets asks the plan of a deploy to report the assets that need no upload. It needs descriptor.OmittedAssets.
+	FindAssets bool `json:"findAssets,omitempty"`
 	// Decision is the reviewer's approval or rejection, if Command is tasks.Approve.
 	Decision *approval.Decision `json:"decision,omitempty"`
 	// Search selects the audit records to return, if Command is tasks.Audit.

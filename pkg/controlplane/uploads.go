@@ -3,6 +3,7 @@ package controlplane
 import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 
+	"github.com/slipway-cdk/slipway/internal/feature/accounts"
 	"github.com/slipway-cdk/slipway/pkg/admission"
 	"github.com/slipway-cdk/slipway/pkg/internal/wiring"
 	"github.com/slipway-cdk/slipway/pkg/objectstore/s3"
@@ -12,7 +13,7 @@ import (
 // connectUploads returns a function that connects the deployment engine to the bucket to which users upload cloud assemblies. The engine
 // can then accept uploads, publish their assets, and write results to the bucket for users to read. connectUploads returns nil if there is
 // no such bucket. The bucket is in the control plane's own account and region.
-func connectUploads(cfg aws.Config, env Environment, accounts *Accounts) func(*run.Engine) wiring.Uploads {
+func connectUploads(cfg aws.Config, env Environment, reach *Accounts) func(*run.Engine) wiring.Uploads {
 	if env.UploadsBucket == "" {
 		return nil
 	}
@@ -22,7 +23,9 @@ func connectUploads(cfg aws.Config, env Environment, accounts *Accounts) func(*r
 			Engine: e, Bucket: bucket, Name: env.UploadsBucket, Account: env.Account(), Region: cfg.Region, OwnStorage: env.OwnStorage,
 			Reports: &admission.Reports{API: bucket, Bucket: env.UploadsBucket, Account: env.Account()},
 		}
-		publisher := &admission.Publisher{Desk: admitter, Bucket: accounts.AssetBuckets(), Registry: accounts.Registry()}
+		publisher := &admission.Publisher{Desk: admitter, Bucket: reach.AssetBuckets(), Registry: reach.Registry()}
+		finder := &admission.Publisher{Bucket: accounts.ListedAssets(reach), Registry: publisher.Registry}
+		e.AssetPublished = finder.Published
 		return wiring.Uploads{Admitter: admitter, Reports: admitter.Reports, Publisher: publisher}
 	}
 }

@@ -13,7 +13,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
@@ -71,7 +71,7 @@ type Plane struct {
 	// Sealer encrypts the values of NoEcho parameters with the control plane's vault key. It is nil if there is no such key.
 	Sealer secret.Sealer
 	Clock  clock.Clock
-	// Images builds the container images of assets. Without it, only images that were uploaded before can be deployed.
+	// Images builds the container images of assets. Without it, only images that were uploaded or published before can be deployed.
 	Images image.Source
 	// Console returns the AWS console URL for an execution name. It may be nil.
 	Console func(execution string) string
@@ -85,17 +85,11 @@ type Plane struct {
 	// notice reports a delay to the user. It may be nil.
 	notice func(message string)
 
-	mu     sync.Mutex
-	packed map[*assembly.Assembly]packed
+	// planned is the latest plan run that has looked for assets, until a deploy uses it.
+	planned atomic.Pointer[earlierPlan]
 }
 
 var _ plane.Plane = (*Plane)(nil)
-
-// packed caches the upload package of a cloud assembly, because a plan and the following deploy upload the same files.
-type packed struct {
-	stacks string
-	pack   *upload.Package
-}
 
 // Identity returns the account and region that environment-agnostic stacks go to.
 func (p *Plane) Identity(context.Context) (account, region string, err error) {
@@ -149,7 +143,27 @@ func (p *Plane) Link(runID string, command runlog.Command) string {
 // Submit uploads a request and starts its execution. It returns once the control plane has created the run. The run may already have
 // ended: if the control plane rejects the request, it closes the run as failed and records the reason.
 func (p *Plane) Submit(ctx context.Context, asm *assembly.Assembly, stacks []*assembly.Stack, sub run.Submission) (string, error) {
-	s := admission.NewSubmission(run.NewRunID(p.Clock.Now()), sub.Command)
+	d, err := p.draft(stacks, sub)
+	switch {
+	case err != nil:
+		return "", err
+	case !sub.Deploys():
+		return p.send(ctx, d, nil)
+	case sub.Command == runlog.CommandDeploy && !sub.Options.SkipAssets:
+		return p.submitDeploy(ctx, asm, stacks, d)
+	}
+	return p.submitPlan(ctx, asm, stacks, d, sub)
+}
+
+// draft is a submission that has no run ID and no archive yet.
+type draft struct {
+	admission.Submission
+	// secrets are the values of NoEcho parameters. They are sealed for one run.
+	secrets map[string]map[string]string
+}
+
+func (p *Plane) draft(stacks []*assembly.Stack, sub run.Submission) (draft, error) {
+	s := admission.NewSubmission("", sub.Command)
 	s.Of = sub.Of
 	s.Options = sub.Options
 	s.PlanRun = sub.PlanRun
@@ -163,7 +177,7 @@ func (p *Plane) Submit(ctx context.Context, asm *assembly.Assembly, stacks []*as
 	if p.Protocol < descriptor.Groups {
 		s.Options.Context = ""
 		if s.Options.Group != (stackgroup.Spec{}) {
-			return "", diag.Diagnostics{{
+			return draft{}, diag.Diagnostics{{
 				Severity: diag.Error, Summary: "this control plane does not support groups and previews", Next: "Upgrade it with `slipway bootstrap`.",
 			}}
 		}
@@ -183,39 +197,51 @@ func (p *Plane) Submit(ctx context.Context, asm *assembly.Assembly, stacks []*as
 		}
 		s.Stacks = append(s.Stacks, d)
 	}
-	var archive *upload.Package
-	if sub.Deploys() {
-		if err := p.parameters(ctx, &s, stacks, sub); err != nil {
-			return "", err
-		}
-		var err error
-		if s.Command == runlog.CommandDeploy && !sub.Options.SkipAssets {
-			if s.Images, err = p.images(ctx, stacks); err != nil {
-				return "", err
-			}
-		}
-		if archive, err = p.pack(ctx, asm, stacks); err != nil {
-			return "", err
-		}
-		s.Assembly = archive.Digest
+	d := draft{Submission: s}
+	if !sub.Deploys() {
+		return d, nil
 	}
-	// The control plane reads nothing before its Step Functions execution is started. The request and the zipped assembly can therefore be
-	// uploaded concurrently.
-	var uploads errgroup.Group
-	uploads.Go(func() error { return p.putSubmission(ctx, s) })
-	var err error
-	if archive != nil {
-		err = p.upload(ctx, archive)
-	}
-	if err = cmp.Or(err, uploads.Wait()); err != nil {
+	err := p.parameters(&d, stacks, sub)
+	return d, err
+}
+
+// send submits a draft as a new run. archive is nil for a command that needs no cloud assembly.
+func (p *Plane) send(ctx context.Context, d draft, archive *upload.Package) (runID string, err error) {
+	s, err := p.stage(ctx, d, archive)
+	if err != nil {
 		return "", err
 	}
 	return s.RunID, p.admit(ctx, s)
 }
 
-// parameters adds the stacks' template parameter values to s, the request for the control plane. It encrypts the secret values.
-func (p *Plane) parameters(ctx context.Context, s *admission.Submission, stacks []*assembly.Stack, sub run.Submission) error {
-	secrets := map[string]map[string]string{}
+// stage gives a draft a run ID, and uploads it with its archive.
+func (p *Plane) stage(ctx context.Context, d draft, archive *upload.Package) (admission.Submission, error) {
+	s := d.Submission
+	s.RunID = run.NewRunID(p.Clock.Now())
+	if len(d.secrets) > 0 {
+		body, err := json.Marshal(d.secrets)
+		if err != nil {
+			return s, errors.New("encoding the values of NoEcho parameters has failed") // the encoder's error could quote the secret values
+		}
+		if s.Sealed, err = p.Sealer.Seal(ctx, body, admission.SubmissionKey(p.Who, s.RunID)); err != nil {
+			return s, fmt.Errorf("sealing the values of NoEcho parameters: %w", err)
+		}
+	}
+	if archive == nil {
+		return s, p.putSubmission(ctx, s)
+	}
+	s.Assembly = archive.Digest
+	// The control plane reads nothing before its Step Functions execution is started. The request and the zipped assembly can therefore be
+	// uploaded concurrently.
+	var uploads errgroup.Group
+	uploads.Go(func() error { return p.putSubmission(ctx, s) })
+	err := p.upload(ctx, archive)
+	return s, cmp.Or(err, uploads.Wait())
+}
+
+// parameters adds the stacks' template parameter values to a draft.
+func (p *Plane) parameters(s *draft, stacks []*assembly.Stack, sub run.Submission) error {
+	s.secrets = map[string]map[string]string{}
 	for _, stack := range stacks {
 		_, plaintext, err := run.DivideParameters(stack.Template, stack.Parameters)
 		if err != nil {
@@ -239,50 +265,16 @@ func (p *Plane) parameters(ctx context.Context, s *admission.Submission, stacks 
 			s.Parameters[stack.ID] = plain
 		}
 		if len(hidden) > 0 {
-			secrets[stack.ID] = hidden
+			s.secrets[stack.ID] = hidden
 		}
 	}
-	if len(secrets) == 0 {
-		return nil
-	}
-	if p.Sealer == nil {
+	if len(s.secrets) > 0 && p.Sealer == nil {
 		return diag.Diagnostics{{
 			Severity: diag.Error, Path: "Parameters", Summary: "a NoEcho parameter needs the control plane's vault key, and it has none",
 			Next: "Use a dynamic reference instead of the parameter, or add --direct.",
 		}}
 	}
-	body, err := json.Marshal(secrets)
-	if err != nil {
-		return errors.New("encoding the values of NoEcho parameters has failed") // the encoder's error could quote the secret values
-	}
-	if s.Sealed, err = p.Sealer.Seal(ctx, body, admission.SubmissionKey(p.Who, s.RunID)); err != nil {
-		return fmt.Errorf("sealing the values of NoEcho parameters: %w", err)
-	}
 	return nil
-}
-
-// pack collects the files of an assembly, and caches the result.
-func (p *Plane) pack(ctx context.Context, asm *assembly.Assembly, stacks []*assembly.Stack) (archive *upload.Package, err error) {
-	names := ""
-	for _, s := range stacks {
-		names += s.ID + "\n"
-	}
-	p.mu.Lock()
-	have, ok := p.packed[asm]
-	p.mu.Unlock()
-	if !ok || have.stacks != names {
-		have = packed{stacks: names}
-		if have.pack, err = upload.Gather(ctx, asm, stacks); err != nil {
-			return nil, err
-		}
-		p.mu.Lock()
-		if p.packed == nil {
-			p.packed = map[*assembly.Assembly]packed{}
-		}
-		p.packed[asm] = have
-		p.mu.Unlock()
-	}
-	return have.pack, nil
 }
 
 // upload uploads an archive, unless the bucket has it.

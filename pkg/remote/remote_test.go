@@ -89,8 +89,8 @@ func TestADeployThroughTheControlPlane(t *testing.T) {
 			t.Errorf("the operations are %+v, %v", ops, err)
 		}
 	}
-	// Planning and deploying use the same zipped cloud assembly, so it must have been uploaded only once.
-	if n := len(slices.DeleteFunc(w.bucket.Keys(), func(k string) bool { return !strings.HasSuffix(k, ".zip") })); n != 1 {
+	// The plan has uploaded an archive without the assets, and the deploy one with them.
+	if n := len(slices.DeleteFunc(w.bucket.Keys(), func(k string) bool { return !strings.HasSuffix(k, ".zip") })); n != 2 {
 		t.Errorf("%d archives were uploaded: %v", n, w.bucket.Keys())
 	}
 	w.checkNoSecret()

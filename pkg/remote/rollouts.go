@@ -4,6 +4,9 @@ import (
 	"bytes"
 	"context"
 	"fmt"
+	"sync"
+
+	"golang.org/x/sync/errgroup"
 
 	"github.com/slipway-cdk/slipway/internal/aws/descriptor"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/eventlog"
@@ -16,7 +19,12 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/plane"
 	"github.com/slipway-cdk/slipway/pkg/run"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/upload"
 )
+
+// environmentsAtOnce is the number of environments in which a new rollout's assets are looked for concurrently.
+const environmentsAtOnce = 8
 
 // rollouts is the client for rollouts. It only sends messages, because the control plane executes the rollouts.
 type rollouts struct{ plane *Plane }
@@ -40,14 +48,11 @@ func (r rollouts) Begin(ctx context.Context, o *spec.Order, secrets spec.Secrets
 	if asm != nil {
 		stacks := spec.Among(asm, o.Targets()...)
 		// This call only checks the assembly. It fails if the assembly contains secret parameter values in plaintext.
-		if err := p.parameters(ctx, &admission.Submission{}, stacks, run.Submission{}); err != nil {
+		if err := p.parameters(&draft{}, stacks, run.Submission{}); err != nil {
 			return err
 		}
-		if o.Origin.Images, err = p.images(ctx, stacks); err != nil {
-			return err
-		}
-		archive, err := p.pack(ctx, asm, stacks)
-		if err != nil {
+		var archive *upload.Package
+		if archive, o.Origin.Images, err = r.uploadAssets(ctx, o, asm, stacks); err != nil {
 			return err
 		}
 		if err := p.upload(ctx, archive); err != nil {
@@ -56,6 +61,61 @@ func (r rollouts) Begin(ctx context.Context, o *spec.Order, secrets spec.Secrets
 		o.Origin.Assembly = archive.Digest
 	}
 	return r.send(ctx, spec.Message{Rollout: o.ID, Caller: o.Caller, Order: o}, secrets)
+}
+
+// uploadAssets uploads the assets that any environment of a rollout lacks. Its results are those of Plane.uploadAll.
+func (r rollouts) uploadAssets(ctx context.Context, o *spec.Order, asm *assembly.Assembly, stacks []*assembly.Stack) (*upload.Package, map[string]string, error) {
+	p := r.plane
+	if !p.omitsAssets(stacks) {
+		return p.uploadAll(ctx, asm, stacks)
+	}
+	templates, err := upload.GatherTemplates(ctx, asm, nil)
+	if err == nil {
+		err = p.upload(ctx, templates) // once, before the concurrent runs need it
+	}
+	if err != nil {
+		return nil, nil, err
+	}
+	type environment struct{ account, region, role string }
+	targets := map[environment][]spec.Target{}
+	for _, t := range o.Targets() {
+		at := environment{t.Place.Account, t.Place.Region, t.Role}
+		targets[at] = append(targets[at], t)
+	}
+	var mu sync.Mutex
+	everywhere := map[string]bool{} // whether each environment so far has the asset
+	group, finding := errgroup.WithContext(ctx)
+	group.SetLimit(environmentsAtOnce)
+	for at, here := range targets {
+		stacks := spec.Among(asm, here...)
+		assets := assetsOf(stacks)
+		if len(assets) == 0 {
+			continue
+		}
+		group.Go(func() error {
+			d, err := p.draft(stacks, run.Submission{Command: runlog.CommandDeploy, Caller: o.Caller})
+			if err != nil {
+				return err
+			}
+			d.Account = at.account
+			d.Region = at.region
+			d.Role = at.role
+			d.Assembly = templates.Digest
+			found, err := p.findAssets(finding, d, nil)
+			mu.Lock()
+			defer mu.Unlock()
+			for _, a := range assets {
+				if soFar, seen := everywhere[a.ID]; soFar || !seen {
+					everywhere[a.ID] = found[a.ID]
+				}
+			}
+			return err
+		})
+	}
+	if err := group.Wait(); err != nil {
+		return nil, nil, err
+	}
+	return p.uploadLacking(ctx, asm, stacks, everywhere)
 }
 
 // Decide implements plane.Rollouts.

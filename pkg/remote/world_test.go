@@ -10,6 +10,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
@@ -42,6 +43,8 @@ type world struct {
 	plane  *local.Plane
 	bucket *uploadtest.Bucket
 	dir    string
+
+	mu sync.Mutex
 	// inputs has the input of each execution that was started from outside the control plane, by execution name.
 	inputs map[string]string
 }
@@ -61,7 +64,9 @@ func newWorld(t *testing.T) *world {
 	e := w.plane.Engine
 	desk := &admission.Desk{Engine: e, Bucket: w.bucket, Name: "uploads", Account: sandbox.DefaultAccount, Region: sandbox.DefaultRegion}
 	e.Admission = desk
-	e.Uploads = &admission.Publisher{Desk: desk, Bucket: asset.LocalBucket{Dir: filepath.Join(w.dir, "assets")}, TempDir: t.TempDir()}
+	publisher := &admission.Publisher{Desk: desk, Bucket: asset.LocalBucket{Dir: filepath.Join(w.dir, "assets")}, TempDir: t.TempDir()}
+	e.Uploads = publisher
+	e.AssetPublished = publisher.Published
 	desk.Reports = &admission.Reports{API: w.bucket, Bucket: "uploads", Account: sandbox.DefaultAccount}
 	e.Reports = desk.Reports
 	e.Queries = desk
@@ -70,7 +75,9 @@ func newWorld(t *testing.T) *world {
 
 // StartExecution implements remote.Starter. It returns when the execution has ended, so that no test has to poll.
 func (w *world) StartExecution(ctx context.Context, name string, input []byte) error {
+	w.mu.Lock()
 	w.inputs[name] = string(input)
+	w.mu.Unlock()
 	if err := w.plane.StartExecution(ctx, name, input); err != nil {
 		return err
 	}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/aws/cfn"
+	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/asset"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
@@ -73,6 +74,9 @@ type Engine struct {
 	Admission Admission
 	Uploads   UploadPublisher
 	Reports   Reports
+	// AssetPublished reports whether every destination has an asset whose source was not uploaded. If it is nil, plans report no asset as
+	// published, and a deploy notices a missing one only when it publishes.
+	AssetPublished func(ctx context.Context, a assembly.Asset, env asset.Env) (bool, error)
 	// TaskReports sends the report of a state command to its caller. It is nil where nothing is uploaded.
 	TaskReports statecmd.Reports
 	// Queries handles the uploads that need no stack run, such as approvals. It may be nil.

@@ -9,6 +9,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run/internal/planner"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
 // showPlans stores the redacted plans of a run, unless an earlier attempt has, and reports the stored ones to the caller.
@@ -18,6 +19,9 @@ func (e *Engine) showPlans(ctx context.Context, req request.Request, views runst
 	}
 	if e.Reports == nil || req.From == "" {
 		return nil
+	}
+	if req.Command == runlog.CommandPlan {
+		req.Assets = e.findOmitted(ctx, req)
 	}
 	if err := e.Reports.Planned(ctx, req, views.Views); err != nil {
 		return fmt.Errorf("reporting the plan of run %s: %w", req.RunID, err)

@@ -12,6 +12,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/util/zipper"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
@@ -30,6 +31,8 @@ type Package struct {
 	index   []byte
 	entries []Entry
 	paths   map[string]string // maps each path in the archive to the path on disk
+	// separate is the content of separateFile, or nil.
+	separate []byte
 }
 
 // Gather finds and hashes the files of a cloud assembly that are needed to deploy the given stacks. It includes those stacks' file assets.
@@ -39,15 +42,8 @@ type Package struct {
 // It returns diag.Diagnostics if the command that generates an asset fails, a file is missing, or the control plane would reject a path.
 func Gather(ctx context.Context, asm *assembly.Assembly, stacks []*assembly.Stack) (*Package, error) {
 	g := fileCollector{asm: asm, paths: map[string]string{}}
-	for _, path := range asm.Documents() {
-		if err := g.file(path); err != nil {
-			return nil, err
-		}
-	}
-	for _, s := range asm.Stacks {
-		if err := g.nested(s, s.NestedTemplates); err != nil {
-			return nil, err
-		}
+	if err := g.templates(); err != nil {
+		return nil, err
 	}
 	for _, s := range stacks {
 		for _, a := range s.Assets {
@@ -62,6 +58,23 @@ func Gather(ctx context.Context, asm *assembly.Assembly, stacks []*assembly.Stac
 type fileCollector struct {
 	asm   *assembly.Assembly
 	paths map[string]string
+	// separate is the content of separateFile, or nil.
+	separate []byte
+}
+
+// templates adds the manifests and templates of all stacks.
+func (g *fileCollector) templates() error {
+	for _, path := range g.asm.Documents() {
+		if err := g.file(path); err != nil {
+			return err
+		}
+	}
+	for _, s := range g.asm.Stacks {
+		if err := g.nested(s, s.NestedTemplates); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // file adds one file by its path on the disk.
@@ -135,7 +148,7 @@ func (g *fileCollector) asset(ctx context.Context, a assembly.Asset) error {
 // digest reads every file and builds the index.
 func (g *fileCollector) digest(ctx context.Context) (*Package, error) {
 	limits := DefaultLimits()
-	p := &Package{paths: g.paths, Files: len(g.paths)}
+	p := &Package{paths: g.paths, separate: g.separate}
 	names := slices.Sorted(maps.Keys(g.paths))
 	known := newNames()
 	for _, name := range names {
@@ -144,7 +157,7 @@ func (g *fileCollector) digest(ctx context.Context) (*Package, error) {
 		}
 		why := checkName(name, limits.Name)
 		switch {
-		case name == IndexFile || name == OptionsFile:
+		case name == IndexFile || name == OptionsFile || name == separateFile:
 			why = "has a name that uploads use themselves"
 		case why == "":
 			why = known.add(name)
@@ -162,6 +175,12 @@ func (g *fileCollector) digest(ctx context.Context) (*Package, error) {
 		p.Size += e.Size
 		p.entries = append(p.entries, e)
 	}
+	if g.separate != nil {
+		p.entries = append(p.entries, Entry{Path: separateFile, Size: int64(len(g.separate)), SHA256: digestOf(g.separate), Mode: 0o644})
+		slices.SortFunc(p.entries, func(a, b Entry) int { return strings.Compare(a.Path, b.Path) })
+		p.Size += int64(len(g.separate))
+	}
+	p.Files = len(p.entries)
 	if p.Size > limits.Total || p.Files > limits.Entries-1 {
 		return nil, notPackable(g.asm.Dir, fmt.Sprintf("has %d files with %d bytes, and the limit is %d files with %d bytes", p.Files, p.Size, limits.Entries-1, limits.Total))
 	}
@@ -216,6 +235,10 @@ func (p *Package) WriteTo(w io.Writer) (int64, error) {
 }
 
 func (p *Package) copy(to io.Writer, e Entry) error {
+	if e.Path == separateFile {
+		_, err := to.Write(p.separate)
+		return err
+	}
 	f, err := os.Open(p.paths[e.Path])
 	if err != nil {
 		return err

@@ -1,5 +1,6 @@
 // Package upload transfers a cloud assembly to a control plane, as one zip archive with the files that a deploy needs and an index of
 // their SHA-256 digests. The archive is named after the digest of its index, so a reader can verify any file without reading the rest.
+// A file asset is in that archive, or in an archive of its own that has the same format.
 //
 // Packing is deterministic: equal files give equal archives. The reader treats an archive as untrusted. It checks names, counts, sizes
 // and the zip structure against limits before it unpacks anything, and every error names the entry. If another tool zipped a cdk.out, the
@@ -54,6 +55,11 @@ func (x Index) encode() ([]byte, error) {
 func digestOf(index []byte) string {
 	sum := sha256.Sum256(index)
 	return hex.EncodeToString(sum[:])
+}
+
+func isDigest(s string) bool {
+	b, err := hex.DecodeString(s)
+	return err == nil && len(b) == sha256.Size
 }
 
 // Limits restrict the number and size of the files in an uploaded zip archive, which is not trusted.

@@ -69,7 +69,11 @@ type Descriptor struct {
 
 // Protocol is the version of the format in which callers submit requests to a control plane. This release writes it to Descriptor.Protocol.
 // Version 1 added git commits, approvals and queries. The following constants describe the later versions.
-const Protocol = Detach
+const Protocol = OmittedAssets
+
+// OmittedAssets is the first protocol version in which a plan reports the assets that are published, a deploy may omit those, and a file
+// asset may have an archive of its own.
+const OmittedAssets = 5
 
 // Detach is the first protocol version in which a request says that its command won't follow the run.
 const Detach = 4

@@ -450,7 +450,7 @@ var (
 	})
 	Archive = add(Entry{
 		Bucket: UploadsBucket, Pattern: UploadsPrefix + "{caller}/assemblies/{digest}.zip",
-		Contents: "a cloud assembly",
+		Contents: "a cloud assembly, or one of its file assets",
 	})
 	Layer = add(Entry{
 		Bucket: UploadsBucket, Pattern: UploadsPrefix + "{caller}/images/sha256/{digest}",
@@ -459,6 +459,10 @@ var (
 	Image = add(Entry{
 		Bucket: UploadsBucket, Pattern: UploadsPrefix + "{caller}/images/{asset}.json",
 		Contents: "which image was built for an asset",
+	})
+	DeployedAssets = add(Entry{
+		Bucket: UploadsBucket, Pattern: UploadsPrefix + "{caller}/deployed/{digest}",
+		Contents: "nothing; it marks a set of assets that the caller has deployed",
 	})
 	Submission = add(Entry{
 		Bucket: UploadsBucket, Pattern: UploadsPrefix + "{caller}/submissions/{run}.json",

@@ -42,6 +42,7 @@ func (n network) RoundTrip(r *http.Request) (*http.Response, error) {
 	s, latency := describe(r, body)
 	s.start = time.Now()
 	s.actor = n.actor
+	s.bytes = len(body)
 	defer func() { n.trace.add(s) }()
 
 	half := (latency + n.distance) / 2

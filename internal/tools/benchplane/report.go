@@ -51,12 +51,15 @@ type row struct {
 	PerResource      float64 `json:"storeRequestsPerResource"`
 	// CallerRequests counts the S3 and DynamoDB requests that the CLI itself sends when it deploys through a control plane.
 	CallerRequests int `json:"callerStoreRequests"`
+	// Uploaded is the megabytes in the bodies of those requests.
+	Uploaded   float64 `json:"uploadedMB"`
+	UploadGoal float64 `json:"uploadGoalMB,omitempty"`
 }
 
 func (d deployed) row(s scenario, m mode) row {
 	c := d.schedule
 	r := row{
-		Scenario: s.name, Mode: m, Resources: c.Resources, Changed: c.Operations,
+		Scenario: s.name, Mode: m, Resources: c.Resources, Changed: c.Operations, UploadGoal: s.uploadGoal,
 		Time: d.ended.Sub(d.began).Seconds(), Ideal: c.Ideal.Seconds(), Processor: d.processor.Seconds(),
 		Calls: c.Lost.Calls.Seconds(), Unnoticed: c.Lost.Unnoticed.Seconds(), Held: c.Lost.Held.Seconds(),
 	}
@@ -86,6 +89,7 @@ func (d deployed) row(s scenario, m mode) row {
 			r.OtherInvocations++
 		case isStore && s.actor == caller && m != direct:
 			r.CallerRequests++
+			r.Uploaded += float64(s.bytes) / 1e6
 		case s.kind == "s3":
 			r.S3++
 		case s.kind == "dynamodb":
@@ -114,16 +118,17 @@ func show(out io.Writer, rows []row, o options) error {
 			r.Scenario, r.Mode, r.Time, r.Ideal, r.Time-r.Ideal, goal, r.Before, r.Calls, r.Unnoticed, r.Held, r.After,
 			r.InWorkers, r.InPlanner, r.InStepFunctions, r.InCaller, r.Processor)
 	}
-	fmt.Fprintln(w, "\nscenario\tmode\tresources\texecutions\ttransitions\tplanners\tworkers\tS3\tDynamoDB\tper resource\ttransaction items\tcaller's requests\t")
+	fmt.Fprintln(w, "\nscenario\tmode\tresources\texecutions\ttransitions\tplanners\tworkers\tS3\tDynamoDB\tper resource\ttransaction items\tcaller's requests\tuploaded MB\t")
 	for _, r := range rows {
-		fmt.Fprintf(w, "%s\t%s\t%d\t%d\t%d\t%d\t%d\t%d\t%d\t%.1f\t%d\t%d\t\n", r.Scenario, r.Mode, r.Resources, r.Executions, r.Transitions,
-			r.PlannerInvocations, r.OtherInvocations, r.S3, r.DynamoDB, r.PerResource, r.TransactionItems, r.CallerRequests)
+		fmt.Fprintf(w, "%s\t%s\t%d\t%d\t%d\t%d\t%d\t%d\t%d\t%.1f\t%d\t%d\t%.3f\t\n", r.Scenario, r.Mode, r.Resources, r.Executions, r.Transitions,
+			r.PlannerInvocations, r.OtherInvocations, r.S3, r.DynamoDB, r.PerResource, r.TransactionItems, r.CallerRequests, r.Uploaded)
 	}
 	return w.Flush()
 }
 
 // figuresOf returns the measurements to compare with the recorded baseline. For each deploy, it returns the seconds beyond the ideal time.
-// If the deploy's Lambda functions were warm, it also returns the number of requests per resource.
+// If the deploy's Lambda functions were warm, it also returns the number of requests per resource, and the megabytes that were
+// uploaded if the scenario has a goal for them.
 func figuresOf(rows []row) (results []figures.Figure) {
 	for _, r := range rows {
 		name := fmt.Sprintf("%s, %s: ", r.Scenario, r.Mode)
@@ -144,6 +149,9 @@ func figuresOf(rows []row) (results []figures.Figure) {
 			requests.Goal = maxStoreRequests
 		}
 		results = append(results, requests)
+		if r.UploadGoal > 0 {
+			results = append(results, figures.Figure{Name: name + "MB uploaded", Value: r.Uploaded, Goal: r.UploadGoal, Slack: 0.1})
+		}
 	}
 	return results
 }

@@ -36,7 +36,7 @@ func TestTheFiguresHaveTheGoalsOfTheirScenarios(t *testing.T) {
 	var got []string
 	for _, f := range figuresOf([]row{
 		{Scenario: "large", Mode: warm, Time: 15, Ideal: 10, Goal: 13, Changed: 40, PerResource: 11},
-		{Scenario: "small", Mode: warm, Time: 3, Ideal: 1, Changed: 4, PerResource: 50},
+		{Scenario: "small", Mode: warm, Time: 3, Ideal: 1, Changed: 4, PerResource: 50, Uploaded: 2, UploadGoal: 1},
 		{Scenario: "large", Mode: cold, Time: 16, Ideal: 10, Changed: 40, PerResource: 50},
 	}) {
 		got = append(got, fmt.Sprintf("%s %g, goal %g", f.Name, f.Value, f.Goal))
@@ -46,6 +46,7 @@ func TestTheFiguresHaveTheGoalsOfTheirScenarios(t *testing.T) {
 		"large, warm: requests per resource 11, goal 10",
 		"small, warm: seconds over the ideal 2, goal 0",
 		"small, warm: requests per resource 50, goal 0",
+		"small, warm: MB uploaded 2, goal 1",
 		"large, cold: seconds over the ideal 6, goal 0",
 	}
 	if !slices.Equal(got, want) {

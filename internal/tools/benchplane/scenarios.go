@@ -36,6 +36,12 @@ type scenario struct {
 	// goal returns the longest time that the deploy should take, given the time that it would take without overhead. goal is nil if the
 	// scenario has no such limit.
 	goal func(ideal time.Duration) time.Duration
+	// uploadGoal is the most megabytes that the caller should upload to the control plane, or 0.
+	uploadGoal float64
+	// write, if set, writes the assembly before the deploy.
+	write func() error
+	// only, if set, is the one mode in which the scenario's session is deployed.
+	only mode
 }
 
 // sessions writes the assemblies under dir, and returns the scenarios grouped into sessions. A session is a list of scenarios that are
@@ -61,7 +67,7 @@ func sessions(dir string) ([][]scenario, error) {
 		{name: "first deploy", dir: first.Dir, operations: first.Live},
 		{name: "no change", dir: first.Dir, goal: func(time.Duration) time.Duration { return maxUnchanged }},
 		{name: "one function", dir: edited.Dir, operations: 1},
-	}), errors.Join(firstErr, editedErr)
+	}, assetSession(filepath.Join(dir, "large"))), errors.Join(firstErr, editedErr)
 }
 
 // measure deploys the chosen scenarios in each mode, and returns the median round of each.
@@ -80,6 +86,9 @@ func measure(t *testing.T, dir string, o options) ([]row, error) {
 		}
 		taken := map[string][]row{}
 		for _, m := range o.modes {
+			if only := session[0].only; only != "" && m != only {
+				continue
+			}
 			for round := range o.rounds {
 				var results []row
 				synctest.Test(t, func(*testing.T) { results, err = runSession(dir, session, m, round, o) })
@@ -122,6 +131,11 @@ func runSession(dir string, session []scenario, m mode, round int, o options) (r
 	}
 	defer func() { err = errors.Join(err, w.close()) }()
 	for _, s := range session {
+		if s.write != nil {
+			if err := s.write(); err != nil {
+				return nil, err
+			}
+		}
 		d, err := w.deploy(s)
 		if o.trace && (err != nil || o.only.MatchString(s.name)) {
 			fmt.Fprintf(os.Stderr, "=== %s, %s, round %d\n", s.name, m, round+1)

@@ -30,6 +30,8 @@ type span struct {
 	actor, kind, what string
 	// items is the number of items in a DynamoDB transaction, and 0 for anything else.
 	items int
+	// bytes is the size of a request's body.
+	bytes int
 }
 
 // trace collects spans. It is safe for concurrent use.

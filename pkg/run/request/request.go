@@ -212,7 +212,21 @@ func (s Stack) State() runlog.StateAddress {
 type Asset struct {
 	ID    string         `json:"id"`
 	Asset assembly.Asset `json:"asset"`
+	// Source is the archive with the source of a file asset, if that is not Request.Upload.
+	Source *Upload `json:"source,omitempty"`
+	// Omitted is true if the source was not uploaded. A deploy then needs the asset to be at its destinations, and a plan looks for it there.
+	Omitted bool `json:"omitted,omitempty"`
+	// Present is true once a run has found that it does not need the omitted source. Unchecked is why it could not find that out.
+	Present   bool   `json:"-"`
+	Unchecked string `json:"-"`
 }
+
+const (
+	// SummaryOmitted is the summary of the error of a deploy that has changed nothing, because it needs the source of an omitted asset.
+	SummaryOmitted = "an asset is neither published nor uploaded"
+	// NextForOmitted is the advice for an omitted asset that is missing.
+	NextForOmitted = "Deploy again, or start a new rollout. Both upload the assets that are missing."
+)
 
 // Nested is the template of a nested stack, with the templates of its own nested stacks.
 type Nested struct {

@@ -77,7 +77,9 @@ func New(cloud *fakeaws.Cloud, cfg aws.Config, imageDir string) (*Plane, error) 
 		return nil, err
 	}
 	p := &Plane{Plane: controlplane.New(cfg, env, slog.New(slog.DiscardHandler)), cloud: cloud}
-	p.Engine.Uploads.(*admission.Publisher).Registry = image.Folder{Dir: imageDir}
+	publisher := p.Engine.Uploads.(*admission.Publisher)
+	publisher.Registry = image.Folder{Dir: imageDir}
+	p.Engine.AssetPublished = publisher.Published
 	p.rollouts = hosted.New(p.Plane, cfg, env)
 	// Run the rollout's Starlark program in this process, because a child process would stall the test's virtual clock.
 	p.rollouts.Engine.Program = isolated.Here

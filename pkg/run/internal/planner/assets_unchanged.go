@@ -50,6 +50,21 @@ func AssetsToPublish(ctx context.Context, req request.Request, plans []*Stack) [
 	return slices.DeleteFunc(slices.Clone(req.Assets), func(a request.Asset) bool { return unchanged[a.ID] })
 }
 
+// markUnchanged sets Present for the omitted assets that AssetsToPublish leaves out.
+func markUnchanged(ctx context.Context, req *request.Request, plans []*Stack) {
+	if !slices.ContainsFunc(req.Assets, func(a request.Asset) bool { return a.Omitted }) {
+		return
+	}
+	toPublish := map[string]bool{}
+	for _, a := range AssetsToPublish(ctx, *req, plans) {
+		toPublish[a.ID] = true
+	}
+	req.Assets = slices.Clone(req.Assets)
+	for i, a := range req.Assets {
+		req.Assets[i].Present = a.Omitted && !toPublish[a.ID]
+	}
+}
+
 // isUnchanged reports whether every destination of an asset has a user and is not needed.
 func isUnchanged(ctx context.Context, a assembly.Asset, env asset.Env, users map[string][]string, needed map[string]bool) bool {
 	for _, to := range a.Destinations {

@@ -17,7 +17,16 @@ import (
 // A migrated reader would switch to the duplicate's empty resources, and a duplicate reader would work on the original's data.
 
 // Deployable is All for a deploy or its plan. It leaves out the stacks that have to stay with CloudFormation, and removes them from req.
+// In a plan run it also marks the omitted assets that the deploy won't look for.
 func (planner Planner) Deployable(ctx context.Context, req *request.Request) ([]*Stack, diag.Diagnostics, error) {
+	plans, diags, err := planner.withoutStaying(ctx, req)
+	if err == nil && !diags.HasErrors() && req.Command == runlog.CommandPlan {
+		markUnchanged(ctx, req, plans)
+	}
+	return plans, diags, err
+}
+
+func (planner Planner) withoutStaying(ctx context.Context, req *request.Request) ([]*Stack, diag.Diagnostics, error) {
 	plans, diags, err := planner.All(ctx, *req)
 	deploys := req.Command == runlog.CommandDeploy || req.Of == runlog.CommandDeploy
 	checked := planner.CloudFormation != nil && !req.Options.NoCloudFormation && !req.Options.Group.Preview
