@@ -2,6 +2,7 @@ package run
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/util/fresh"
@@ -15,8 +16,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// planAndImport is planAndClaim under the lock for imports, if the plan has imports. It plans again once it has that lock, because another
-// stack may have become the owner meanwhile. The run keeps the lock until its first decision has saved the imports in the state.
+// planAndImport is planAndClaim under the lock for imports, if the plan imports a resource or uses a retained one again. It plans again once
+// it has that lock, because another stack may have become the owner meanwhile. The run keeps the lock until its first decision has saved
+// those resources in the state.
 func (e stackRun) planAndImport(ctx context.Context, h runlog.Header, req request.Request) (_ planner.File, _ diag.Diagnostics, wait int, _ error) {
 	file, diags, wait, err := e.planAndClaim(ctx, h, req)
 	if err != nil || diags.HasErrors() || !file.Imports() {
@@ -53,8 +55,12 @@ func (e stackRun) unlockImports(ctx context.Context, h runlog.Header) error {
 	if runstore.IsAbsent(err) || format.IsRefused(err) {
 		return nil
 	}
-	if err != nil || !req.Options.ImportExisting {
+	if err != nil {
 		return err
+	}
+	restores := slices.ContainsFunc(req.Stacks, func(s request.Stack) bool { return s.Restore != nil })
+	if !req.Options.ImportExisting && !restores {
+		return nil
 	}
 	return e.release(ctx, statecmd.OwnersLock, h)
 }

@@ -113,9 +113,10 @@ func (im *importer) adopt(ctx context.Context, change diff.Change, physicalID st
 
 const wouldReplace = "the deploy would have to replace it"
 
-// Imports reports whether the run imports existing resources.
+// Imports reports whether the run adopts a resource that its state may not list, and that another stack could therefore import: one that
+// it imports itself, or a retained one that a rollout uses again.
 func (f File) Imports() bool {
-	return slices.ContainsFunc(f.Orphans, func(d workingstate.OrphanDecision) bool { return d.Imported })
+	return slices.ContainsFunc(f.Orphans, func(d workingstate.OrphanDecision) bool { return d.Resource != nil })
 }
 
 // unshownImport returns the logical ID of a resource that the plan imports and the shown plan did not, or "".
