@@ -106,19 +106,19 @@ func (e stackRun) mergeDead(ctx context.Context, h runlog.Header, file planner.F
 	if err := w.Save(ctx, l, h, file.Interim(l)); err != nil {
 		return Settled{}, err
 	}
-	h.StateETag = l.StateETag
-	h.SidecarETag = l.SidecarETag
 	if file.Replay != nil {
-		if _, err := e.journal().Pop(ctx, w.Files, file.Replay, ops); err != nil {
+		if _, err := e.journal().Pop(ctx, w.Files, l, file.Replay, ops); err != nil {
 			return Settled{}, err
 		}
 	}
+	h.StateETag = l.StateETag
+	h.SidecarETag = l.SidecarETag
 	// A stack without state has nothing to roll back. It was destroyed after the run had lost its lock, or nothing was created.
 	if h.Command == runlog.CommandDeploy && l.Persisted != nil {
 		if err := (planner.NestedJournals{Objects: e.Objects, Runs: e.runs(), Journal: e.journal(), Parent: w.Files}).Write(ctx, ops); err != nil {
 			return Settled{}, err
 		}
-		if err := e.journal().AppendInterrupted(ctx, w.Files, h, file.Plan, file.Initial, ops); err != nil {
+		if err := e.journal().AppendInterrupted(ctx, w.Files, l, file.Plan, file.Initial, ops); err != nil {
 			return Settled{}, err
 		}
 	}

@@ -107,7 +107,12 @@ func (p NestedJournals) writeRun(ctx context.Context, runID string, deep bool) e
 		seg.PreviousOutputs = &file.Before.Outputs
 		seg.PreviousReads = &file.Before.Reads
 	}
-	return p.Journal.Append(ctx, p.Parent.Nested(h.State()), seg)
+	files := p.Parent.Nested(h.State())
+	ws, err := workingstate.Load(ctx, files.Files)
+	if err != nil {
+		return err
+	}
+	return p.Journal.Append(ctx, files, ws.InSeries(seg))
 }
 
 // setRestoredValues stores in f the outputs and cross-stack reads that a nested stack has after a complete rollback. If the rollback

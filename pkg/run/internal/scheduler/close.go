@@ -96,7 +96,7 @@ func (c Closer) Stack(ctx context.Context, h *runlog.Header) (runlog.Result, err
 	rolledBack := plan.Phase(h.Phase) == plan.PhaseRollback
 	switch {
 	case cut != nil && h.Command == runlog.CommandDeploy:
-		err = c.finishCancelled(ctx, *h, file, ops)
+		err = c.finishCancelled(ctx, *h, file, ops, ws)
 	case h.Command == runlog.CommandDestroy:
 		err = c.finishDestroy(ctx, h, req, file, ops, ws)
 	case h.Command == runlog.CommandRollback:

@@ -100,7 +100,7 @@ func (c Closer) finishDeploy(ctx context.Context, h *runlog.Header, req request.
 		return nil // the parent stack deletes both rollback journals once it has succeeded too
 	}
 	c.reportOutputs(ctx, h, req, t, ws.Record.Outputs)
-	return c.dropJournal(ctx, h, ws)
+	return c.retireJournal(ctx, h, ws)
 }
 
 // indexExports writes the stack's current exports to the exports index. The state also has them, so an error is only a warning.

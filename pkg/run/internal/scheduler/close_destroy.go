@@ -47,7 +47,8 @@ func (c Closer) finishReplay(ctx context.Context, h *runlog.Header, req request.
 			return result, err
 		}
 	}
-	left, err := c.Journal.Pop(ctx, c.Files, file.Replay, ops)
+	left, err := c.Journal.Pop(ctx, c.Files, ws, file.Replay, ops)
+	h.SidecarETag = ws.SidecarETag
 	if err != nil || left > 0 || !file.Replay.Initial || !ws.Empty() || ws.Group.HasLeftovers() {
 		return result, err
 	}
@@ -78,7 +79,7 @@ func (c Closer) finishEmptyStack(ctx context.Context, h *runlog.Header, ws *work
 	}
 	h.StateETag = ws.StateETag
 	h.SidecarETag = ws.SidecarETag
-	return c.dropJournal(ctx, h, ws)
+	return c.retireJournal(ctx, h, ws)
 }
 
 // deleteStackFiles deletes the rollback journal, the state and the sidecar of an empty stack, in that order. A journal does not name its
@@ -116,6 +117,19 @@ func (c Closer) deleteInstanceFiles(ctx context.Context, ws *workingstate.State)
 		both.Go(func() error { return c.Files.DeleteInstance(ctx) })
 	}
 	return both.Wait()
+}
+
+// retireJournal is dropJournal for a stack that keeps its sidecar. It first makes the journal's segments obsolete, in case a delayed write
+// brings one back.
+func (c Closer) retireJournal(ctx context.Context, h *runlog.Header, ws *workingstate.State) error {
+	if ws.JournalETag == "" {
+		return nil
+	}
+	if err := ws.BeginSeries(ctx, c.Files); err != nil {
+		return err
+	}
+	h.SidecarETag = ws.SidecarETag
+	return c.dropJournal(ctx, h, ws)
 }
 
 // dropJournal deletes the rollback journal that existed when the close began. The delete is conditional on the ETag, so it never removes

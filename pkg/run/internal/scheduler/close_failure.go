@@ -53,7 +53,7 @@ func (c Closer) finishFailure(ctx context.Context, h *runlog.Header, file planne
 			return err
 		}
 	}
-	return c.Journal.Replace(ctx, c.Files, seg)
+	return c.Journal.Replace(ctx, c.Files, ws.InSeries(seg))
 }
 
 // completeRollback reverts the adoption of orphans, and the new imports of the reverted runs. Neither is an operation, so the rollback's
@@ -93,12 +93,12 @@ func (c Closer) rollbackComplete(ctx context.Context, h *runlog.Header, ops map[
 // finishCancelled writes the rollback journal of a cancelled deploy, so that `slipway rollback` can revert its changes or the next deploy
 // can continue from them (docs/maintainers/state-format.md#rollback-journal). A deploy that was cancelled during its rollback keeps the journal that it
 // wrote when the rollback began.
-func (c Closer) finishCancelled(ctx context.Context, h runlog.Header, file planner.File, ops map[string]runlog.Op) error {
+func (c Closer) finishCancelled(ctx context.Context, h runlog.Header, file planner.File, ops map[string]runlog.Op, ws *workingstate.State) error {
 	if plan.Phase(h.Phase) == plan.PhaseRollback {
 		return nil
 	}
 	if err := c.pending().Write(ctx, ops); err != nil {
 		return err
 	}
-	return c.Journal.AppendInterrupted(ctx, c.Files, h, file.Plan, file.Initial, ops)
+	return c.Journal.AppendInterrupted(ctx, c.Files, ws, file.Plan, file.Initial, ops)
 }

@@ -49,7 +49,7 @@ func (c Closer) dropNested(ctx context.Context, ref runlog.StateAddress, rec *st
 		_, etag, err := c.States.Of(inner).LoadJournal(ctx)
 		switch {
 		case err == nil:
-			err = c.Files.Nested(inner).DeleteJournal(ctx, etag)
+			err = c.retireNested(ctx, inner, etag)
 		case state.IsNotFound(err):
 			err = nil
 		}
@@ -68,6 +68,23 @@ func (c Closer) dropNested(ctx context.Context, ref runlog.StateAddress, rec *st
 		}
 	}
 	return nil
+}
+
+// retireNested is like retireJournal, for the journal of one nested stack.
+func (c Closer) retireNested(ctx context.Context, at runlog.StateAddress, etag string) error {
+	files := c.Files.Nested(at)
+	ws, err := workingstate.Load(ctx, files.Files)
+	if err != nil {
+		return err
+	}
+	// The parent's lock protects these files, so a delayed process must not mistake those of a later run for its own.
+	if err := files.Confirm(ctx); err != nil {
+		return err
+	}
+	if err := ws.BeginSeries(ctx, files); err != nil {
+		return err
+	}
+	return files.DeleteJournal(ctx, etag)
 }
 
 // restorePublished restores the outputs, exports and imports that a nested stack had before the run that was rolled back.

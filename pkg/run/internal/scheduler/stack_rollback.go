@@ -33,7 +33,7 @@ func (s *StackTurn) beginRollback(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := s.Journal.Append(ctx, s.Writer.Files, seg); err != nil {
+	if err := s.Journal.Append(ctx, s.Writer.Files, s.working.InSeries(seg)); err != nil {
 		return err
 	}
 	s.Undo = &undo

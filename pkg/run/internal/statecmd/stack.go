@@ -172,7 +172,8 @@ func (st *Stack) RequireIdle(ctx context.Context) error {
 	if state.IsNotFound(err) {
 		return nil
 	}
-	if err != nil || !slices.ContainsFunc(j.Segments, func(seg state.Segment) bool { return len(seg.Operations) > 0 }) {
+	unreverted := func(seg state.Segment) bool { return len(seg.Operations) > 0 && !st.Working.Obsolete(seg) }
+	if err != nil || !slices.ContainsFunc(j.Segments, unreverted) {
 		return err
 	}
 	return st.Refusal("", "a deploy of stack "+st.Name+" has failed and was not rolled back", "Deploy it again, or run `slipway rollback "+state.OutermostStack(st.Name)+"`.")

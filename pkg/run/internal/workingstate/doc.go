@@ -23,7 +23,8 @@
 //   - merge.go, live.go: ApplyResults, conflicts with another tool, and the reads from AWS that resolve them.
 //   - edit.go, entries.go: renaming and removing resources, and helpers for entries.
 //   - leftovers.go, orphans.go, orphans_swap.go: resources that are no longer in use, and their adoption.
-//   - journal.go: writing the rollback journal. The journal_*.go files plan and display a rollback.
+//   - journal.go: writing the rollback journal. journal_series.go recognizes its obsolete segments, and the other journal_*.go files
+//     plan and display a rollback.
 //   - identity.go, names.go: the stack's instance ID, and name generations.
 //   - assets.go: the assets that the stack uses, which gc keeps.
 //   - protection.go, receiver.go: termination protection and the signal receiver.

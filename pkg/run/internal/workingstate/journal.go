@@ -153,8 +153,8 @@ func (j Journal) failed(ctx context.Context, h runlog.Header, op runlog.Op, befo
 
 // AppendInterrupted adds the segment of an interrupted deploy. It lists only the completed operations, and is not written if there are
 // none.
-func (j Journal) AppendInterrupted(ctx context.Context, files stackstate.Writer, h runlog.Header, of plan.Plan, initial bool, ops map[string]runlog.Op) error {
-	seg, err := j.Segment(ctx, h, of, initial, ops, state.ReasonInterrupted)
+func (j Journal) AppendInterrupted(ctx context.Context, files stackstate.Writer, ws *State, of plan.Plan, initial bool, ops map[string]runlog.Op) error {
+	seg, err := j.Segment(ctx, files.Run, of, initial, ops, state.ReasonInterrupted)
 	if err != nil {
 		return err
 	}
@@ -162,12 +162,12 @@ func (j Journal) AppendInterrupted(ctx context.Context, files stackstate.Writer,
 	if len(seg.Operations) == 0 {
 		return nil
 	}
-	return j.Append(ctx, files, seg)
+	return j.Append(ctx, files, ws.InSeries(seg))
 }
 
 // Pop removes the segments that have been rolled back completely from the journal, and returns how many are left. It is idempotent, and
-// keeps a segment that another process has added in the meantime.
-func (j Journal) Pop(ctx context.Context, files stackstate.Writer, r *plan.Replay, ops map[string]runlog.Op) (int, error) {
+// keeps a segment that another process has added in the meantime. If only obsolete segments remain, it deletes the journal.
+func (j Journal) Pop(ctx context.Context, files stackstate.Writer, ws *State, r *plan.Replay, ops map[string]runlog.Op) (int, error) {
 	open := map[plan.SegmentID]bool{}
 	for i, id := range r.Segments {
 		for _, entry := range r.Entries {
@@ -189,6 +189,13 @@ func (j Journal) Pop(ctx context.Context, files stackstate.Writer, r *plan.Repla
 			id := plan.IDOf(seg)
 			return slices.Contains(r.Segments, id) && !open[id]
 		})
+		if !slices.ContainsFunc(journal.Segments, func(seg state.Segment) bool { return !ws.Obsolete(seg) }) {
+			// This write also proves that ws is current. To a delayed process, the segments of later runs would look obsolete.
+			if err := ws.BeginSeries(ctx, files); err != nil {
+				return 0, err
+			}
+			journal.Segments = nil
+		}
 		if len(journal.Segments) == n {
 			return n, nil
 		}

@@ -15,7 +15,7 @@ import (
 )
 
 // Replay plans a rollback from the stack's rollback journal, whichever tool wrote it. It needs no template, and the plan is empty if there
-// is no journal. It reverts only the runs whose IDs begin with one of the prefixes in of.
+// is no journal. It reverts only the runs whose IDs begin with one of the prefixes in of, and skips obsolete segments.
 func (j Journal) Replay(ctx context.Context, o request.Options, s runlog.StateAddress, ws *State, types schema.Registered, of []string) (replay plan.Replay, etag string, diags diag.Diagnostics, err error) {
 	journal, etag, err := j.States.Of(s).LoadJournal(ctx)
 	switch {
@@ -25,7 +25,7 @@ func (j Journal) Replay(ctx context.Context, o request.Options, s runlog.StateAd
 		return replay, "", nil, err
 	}
 	journal.Segments = slices.DeleteFunc(journal.Segments, func(seg state.Segment) bool {
-		return !slices.ContainsFunc(of, func(prefix string) bool { return strings.HasPrefix(seg.RunID, prefix) })
+		return ws.Obsolete(seg) || !slices.ContainsFunc(of, func(prefix string) bool { return strings.HasPrefix(seg.RunID, prefix) })
 	})
 	if diags = unknownOrphans(journal, o.Orphans); diags.HasErrors() {
 		return replay, "", diags, nil

@@ -195,6 +195,7 @@ func (ws *State) Save(ctx context.Context, files stackstate.Writer, now time.Tim
 	if err := ws.storeGroup(); err != nil {
 		return done, err
 	}
+	ws.beginFirstSeries(runID)
 	gen.RunID = runID
 	gen.Masked = ws.Masked
 	gen.Extra = ws.withCrossStack(gen.Extra)
