@@ -158,7 +158,7 @@ var (
 	Groups = add(Entry{
 		Pattern:  "slipway/groups/{prefix...}/groups.json",
 		Access:   Access{Rollout: Read},
-		Contents: "the stacks of each [group](../previews.md), and the expiry of each preview",
+		Contents: "the stacks of each [group](../pipelines.md#remove-the-stacks-that-have-left-the-app), and the expiry of each preview",
 	})
 	RetainedAssets = add(Entry{
 		Pattern: RetainedAssetsPrefix + "{stack}.{region}.{hash}.json", Keeps: KeepsAssets,
