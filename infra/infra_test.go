@@ -241,7 +241,7 @@ func TestEachRoleReachesItsOwnResources(t *testing.T) {
 		{"PlannerRole", "ecr", with(map[string]string{"*": " GetAuthorizationToken"}, repositories(" DescribeRepositories BatchGetImage"))},
 		{"PublisherRole", "s3", with(with(map[string]string{bucket + "/slipway/runs/*": " GetObject"}, read), map[string]string{
 			uploads + "/uploads/*": " GetObjectVersion GetObject",
-			cdkBucket:              " ListBucket" + encryption, cdkBucket + "/*": " GetObject PutObject", ownBucket: " ListBucket" + encryption, ownBucket + "/*": " GetObject PutObject",
+			cdkBucket:              " ListBucket" + encryption, cdkBucket + "/*": " GetObject PutObject AbortMultipartUpload", ownBucket: " ListBucket" + encryption, ownBucket + "/*": " GetObject PutObject AbortMultipartUpload",
 		})},
 		{"PublisherRole", "ecr", with(map[string]string{"*": " GetAuthorizationToken"},
 			repositories(" BatchGetImage GetDownloadUrlForLayer BatchCheckLayerAvailability InitiateLayerUpload UploadLayerPart CompleteLayerUpload PutImage"))},

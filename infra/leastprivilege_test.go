@@ -184,8 +184,9 @@ var unrecorded = []struct{ principal, action, resource, why string }{
 	{"publisher", "ecr:*", "*", "pushes container images; the emulators keep none"},
 	{"publisher", "s3:GetObject", "*/uploads/*", "reads the layers of container images"},
 	{"publisher", "s3:ListBucket", "arn:aws:s3:::uploads-bucket", "tells an upload that has expired in the midst of a run from a failure"},
+	{"publisher", "s3:AbortMultipartUpload", "*", "removes the parts of a large asset whose upload has failed"},
 	{"caller", "s3:AbortMultipartUpload", "*", "gives up the upload of a large archive"},
-	{"caller", "s3:ListMultipartUploadParts", "*", "goes on with the upload of a large archive"},
+	{"caller", "s3:ListMultipartUploadParts", "*", "resumes an upload that release 0.4.0 or earlier has begun"},
 }
 
 // deniedOnPurpose lists the recorded calls that are denied on purpose, each with the effect of the denial.

@@ -268,7 +268,7 @@ func assetBuckets() []statement {
 	own := map[string]any{"StringEquals": map[string]any{"aws:ResourceAccount": awscdk.Aws_ACCOUNT_ID()}}
 	return []statement{
 		{Sid: "FindAssetBuckets", Action: []string{"s3:ListBucket"}, Resource: buckets, Condition: own},
-		{Sid: "PublishAssets", Action: []string{"s3:GetObject", "s3:PutObject"}, Resource: objects, Condition: own},
+		{Sid: "PublishAssets", Action: []string{"s3:GetObject", "s3:PutObject", "s3:AbortMultipartUpload"}, Resource: objects, Condition: own},
 		{Sid: "AssetEncryption", Action: []string{readEncryption}, Resource: buckets, Condition: own},
 	}
 }
