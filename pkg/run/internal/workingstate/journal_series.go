@@ -7,6 +7,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/model/stackstate"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
@@ -14,10 +15,13 @@ import (
 // it. A delayed request can therefore bring a segment back, even after its process has died.
 //
 // To recognize such a segment, the sidecar names the current series of segments, and each segment names the series in which it was written.
-// A series begins with the run that creates the stack or deletes its journal, and has that run's ID. No clocks are compared.
+// A series begins with the run that creates the stack or deletes its journal, and is named after that run. No clocks are compared.
 
 // seriesKey is the field of the sidecar and of a segment that names a series.
 const seriesKey = "slipwaySeries"
+
+// seriesOf returns the name of the series that a run begins. It is not the run's ID, because gc keeps every run that a sidecar mentions.
+func seriesOf(runID string) string { return runstore.Digest(runID)[:16] }
 
 func seriesIn(extra map[string]json.RawMessage) string {
 	var series string
@@ -42,7 +46,7 @@ func (ws *State) series() string {
 
 // InSeries returns seg as a segment of the current series. If there is none, it names the series that its run begins if it creates the stack.
 func (ws *State) InSeries(seg state.Segment) state.Segment {
-	seg.Extra = withSeries(seg.Extra, cmp.Or(ws.series(), seg.RunID))
+	seg.Extra = withSeries(seg.Extra, cmp.Or(ws.series(), seriesOf(seg.RunID)))
 	return seg
 }
 
@@ -58,7 +62,7 @@ func (ws *State) Obsolete(seg state.Segment) bool {
 // then obsolete.
 func (ws *State) beginFirstSeries(runID string) {
 	if ws.Persisted == nil && ws.series() == "" && (ws.Changed || ws.CleanupChanged) {
-		ws.Sidecar.Extra = withSeries(ws.Sidecar.Extra, runID)
+		ws.Sidecar.Extra = withSeries(ws.Sidecar.Extra, seriesOf(runID))
 	}
 }
 
@@ -69,7 +73,7 @@ func (ws *State) BeginSeries(ctx context.Context, files stackstate.Writer) error
 		return nil
 	}
 	sidecar := *ws.Sidecar
-	sidecar.Extra = withSeries(sidecar.Extra, files.Run.RunID)
+	sidecar.Extra = withSeries(sidecar.Extra, seriesOf(files.Run.RunID))
 	etag, err := files.SaveSidecar(ctx, &sidecar, ws.SidecarETag)
 	if err != nil {
 		return err
