@@ -17,6 +17,7 @@ var notSimulated = map[string]string{
 	"CustomCleaner":  "the simulated handlers store no responses",
 	"Roles":          "no stack has an execution role",
 	"AssetTargets":   "the simulated publisher needs no bucket",
+	"AssetPublished": "the simulated callers omit no asset",
 	"Judge":          "no command has plan policies",
 	"Alias":          "only the programs of release 0.2.0 look for the alias",
 	"StateFormat":    "new stacks get the default format",

@@ -102,6 +102,9 @@ func (w *world) watchLock(key string, was, body []byte) {
 		}
 		return
 	}
+	if strings.Contains(key, "/_owners/") {
+		return // A run needs the lock for imports only until its state lists the resources that it has adopted.
+	}
 	h, err := w.log.Header(context.Background(), runID)
 	if f, _ := parseKey(key); f.prefix != "" && slices.Contains(h.Moving, f.in(f.prefix)) {
 		// This lock is under the new S3 keys to which the run is moving a stack's state. The run needs it only during the move, and may

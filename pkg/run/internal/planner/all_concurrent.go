@@ -2,6 +2,7 @@ package planner
 
 import (
 	"context"
+	"slices"
 
 	"golang.org/x/sync/errgroup"
 
@@ -114,7 +115,11 @@ func (planner Planner) family(
 	if err != nil {
 		return nil, nil, err
 	}
-	return p, append(append(diags, more...), checkMoves(append([]*Stack{p}, p.Children...), req.Options)...), nil
+	all := withNested([]*Stack{p})
+	for _, one := range all {
+		one.lateErrors = inAccount(s, one.lateErrors)
+	}
+	return p, slices.Concat(diags, more, checkMoves(all, req.Options)), nil
 }
 
 // runningMacros returns the error that names the running macros of all drafts, or nil if there are none.

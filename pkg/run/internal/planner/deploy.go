@@ -97,7 +97,7 @@ func (c *comparison) stopped() bool {
 // holdBack keeps an error until all stacks of the deployment are planned.
 func (c *comparison) holdBack(d diag.Diagnostic) {
 	from := &origins{tree: c.stack.Constructs, template: c.template, record: c.working.Persisted}
-	c.plan.lateErrors = append(c.plan.lateErrors, inAccount(c.stack, from.locate(diag.Diagnostics{d}).InStack(c.stack.Name))...)
+	c.plan.lateErrors = append(c.plan.lateErrors, from.locate(diag.Diagnostics{d}).InStack(c.stack.Name)...)
 }
 
 func (c *comparison) add(more diag.Diagnostics) (failed bool) {
