@@ -86,17 +86,17 @@ func (w *world) checkSingleOwner(first map[string][]string, after string) {
 	}
 }
 
-// checkNothingDestroyed runs `destroy --dry-run` after a migration to or from CloudFormation was killed. The destroy must fail, because the
+// checkNothingDestroyed runs `destroy` after a migration to or from CloudFormation was killed. The destroy must fail, because the
 // stack's state is still marked as migrating.
 //
 // The exception is an export to CloudFormation that was killed just before its last step, the removal of Slipway's state. The destroy first
 // finishes such an export, and checkNothingDestroyed then returns true.
 func (w *world) checkNothingDestroyed(first map[string][]string) (over bool) {
 	w.Helper()
-	said, err := w.slipway("destroy App --dry-run").CombinedOutput()
+	said, err := w.slipway("destroy App").CombinedOutput() // A dry run would not recover the killed run. Without --yes, nothing is deleted.
 	over = len(must(w.states.List(w.Context()))) == 0
 	if want := map[bool]string{true: "no changes", false: "CloudFormation"}[over]; over != (err == nil) || !strings.Contains(string(said), want) {
-		w.Fatalf("destroy --dry-run: %v, want %q\n%s", err, want, said)
+		w.Fatalf("destroy: %v, want %q\n%s", err, want, said)
 	}
 	w.checkSingleOwner(first, "the next command")
 	return over
@@ -112,7 +112,7 @@ func shop(t *testing.T) *world {
 	return w
 }
 
-func TestAnyCommandFinishesAnExportKilledBeforeItRemovesState(t *testing.T) {
+func TestTheNextChangeFinishesAnExportKilledBeforeItRemovesState(t *testing.T) {
 	w := shop(t)
 	first := w.physicalIDs()
 	w.mustRun(migrate + word)
@@ -252,7 +252,10 @@ func TestAMoveOrAnImportThatIsKilledIsFinishedByTheNextCall(t *testing.T) {
 		}
 		w.write("after", 1, 1, nil)
 		killed = killedAt("refactor --yes")
-		w.mustRun("refactor --dry-run")
+		// Unlike a dry run, this recovers the killed run. It then stops for lack of an approval, unless nothing is left to move.
+		if said, err := w.slipway("refactor").CombinedOutput(); err != nil && !strings.Contains(string(said), "--yes") {
+			t.Fatalf("refactor: %v\n%s", err, said)
+		}
 		if from, to := w.loadState("App").Resources["Subject"], w.loadState("Base").Resources["Moved"]; (from == nil) == (to == nil) {
 			t.Fatalf("killed at write %d, the stacks have %v and %v", n, from, to)
 		}
