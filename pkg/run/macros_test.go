@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -28,6 +29,8 @@ type macroWorld struct {
 	// failure is why the macro fails; actings are on whose behalf it was called.
 	failure string
 	actings []run.Acting
+	// mu protects actings, because the stacks of a deployment are planned concurrently.
+	mu sync.Mutex
 }
 
 func newMacroWorld(t testing.TB) *macroWorld {
@@ -45,7 +48,9 @@ func (mw *macroWorld) process(holder string) *run.Engine {
 }
 
 func (mw *macroWorld) around(ctx context.Context, call string, do func() error) error {
+	mw.mu.Lock()
 	mw.actings = append(mw.actings, run.ActingOf(ctx))
+	mw.mu.Unlock()
 	return mw.faults.around(call, do)
 }
 
