@@ -16,6 +16,9 @@ import (
 	"github.com/slipway-cdk/slipway/internal/testsupport/outsidedata"
 )
 
+// ownKey is the key that Slipway adds to a segment, and that cdkd ignores.
+const ownKey = "slipwaySeries"
+
 // cdkdJournal returns the rollback journal that cdkd has left after a step.
 func cdkdJournal(t *testing.T, step, stack string) []byte {
 	t.Helper()
@@ -34,7 +37,9 @@ func TestEverySegmentHasTheKeysOfCdkds(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			want := lastSegment(t, cdkdJournal(t, c.step, c.stack))
-			if d := cmp.Diff(want, segmentAfter(t, failedDeploys()[name])); d != "" {
+			got := segmentAfter(t, failedDeploys()[name])
+			delete(got, ownKey)
+			if d := cmp.Diff(want, got); d != "" {
 				t.Errorf("the segment (-cdkd +slipway):\n%s", d)
 			}
 		})
@@ -70,6 +75,7 @@ func TestTheJournalHasTheShapeOfCdkds(t *testing.T) {
 	for _, segments := range [][]map[string]any{theirs.Segments, ours.Segments} {
 		for _, seg := range segments {
 			delete(seg, "cdkdVersion")
+			delete(seg, ownKey)
 			// The order is that in which the operations have ended.
 			slices.SortStableFunc(seg["operations"].([]any), func(a, b any) int {
 				return strings.Compare(b.(map[string]any)["changeType"].(string), a.(map[string]any)["changeType"].(string))
