@@ -218,7 +218,7 @@ func (s *Store) LoadDeployments(ctx context.Context, stack, region string) (*Dep
 	}
 	if err == nil {
 		x := &DeploymentIndex{}
-		err := versioned(obj.Body, x, "deployments index", stack, "indexVersion")
+		err := versioned(obj.Body, x, &x.IndexVersion, "deployments index", stack, "indexVersion")
 		if err == nil {
 			return x, obj.ETag, nil
 		}

@@ -138,7 +138,7 @@ func (v *FailedOperation) UnmarshalJSON(data []byte) error {
 // DecodeJournal reads a rollback journal.
 func DecodeJournal(data []byte) (*Journal, error) {
 	j := &Journal{}
-	if err := versioned(data, j, "rollback journal", "", "journalVersion"); err != nil {
+	if err := versioned(data, j, &j.JournalVersion, "rollback journal", "", "journalVersion"); err != nil {
 		return nil, err
 	}
 	if err := j.check(); err != nil {

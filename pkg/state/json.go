@@ -74,6 +74,10 @@ func withExtra(v any, extra map[string]json.RawMessage) ([]byte, error) {
 
 // intoWithExtra decodes data into the struct that v points to. Keys without a corresponding struct field are stored in *extra.
 func intoWithExtra(data []byte, v any, extra *map[string]json.RawMessage) error {
+	if is(data, "an object") && intoKnownFields(data, v) {
+		*extra = nil
+		return nil
+	}
 	all, err := asObject(data)
 	if err != nil {
 		return err
@@ -83,6 +87,19 @@ func intoWithExtra(data []byte, v any, extra *map[string]json.RawMessage) error 
 	}
 	*extra = without(all, fieldNames(v))
 	return nil
+}
+
+// intoKnownFields decodes data into v, and reports whether data is valid and has no other keys than those of v. That holds for nearly every
+// file, which then needs no second pass to find its other keys.
+func intoKnownFields(data []byte, v any) bool {
+	dec := json.NewDecoder(bytes.NewReader(data))
+	dec.UseNumber()
+	dec.DisallowUnknownFields()
+	if dec.Decode(v) != nil {
+		return false
+	}
+	_, err := dec.Token()
+	return errors.Is(err, io.EOF)
 }
 
 func without(all map[string]json.RawMessage, known map[string]bool) map[string]json.RawMessage {

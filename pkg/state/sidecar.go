@@ -175,7 +175,7 @@ func (s *Store) LoadSidecar(ctx context.Context, stack, region string) (*Sidecar
 // DecodeSidecar reads the body of a stack's sidecar. The error is a *DamagedError or a *VersionError.
 func DecodeSidecar(data []byte, stack string) (*Sidecar, error) {
 	c := &Sidecar{}
-	if err := versioned(data, c, "sidecar", stack, "version"); err != nil {
+	if err := versioned(data, c, &c.Version, "sidecar", stack, "version"); err != nil {
 		return nil, err
 	}
 	return c, nil
@@ -196,7 +196,7 @@ func (s *Store) SaveSidecar(ctx context.Context, c *Sidecar, etag string) (strin
 	}
 	newETag, err := s.put(ctx, s.SidecarKey(c.StackName, c.Region), body, etag, func(stands []byte) bool {
 		other := &Sidecar{}
-		if versioned(stands, other, "sidecar", c.StackName, "version") != nil {
+		if versioned(stands, other, &other.Version, "sidecar", c.StackName, "version") != nil {
 			return false
 		}
 		other.LastModified = c.LastModified

@@ -12,9 +12,14 @@ import (
 // state.json has its own version numbers.
 const ownVersion = 1
 
-// versioned decodes a file that has a version field. versionName is the name of that field. The version must be present, and must not
-// exceed ownVersion.
-func versioned(data []byte, into json.Unmarshaler, file, stack, versionName string) error {
+// versioned decodes a file that has a version field. versionName is the name of that field, and version points to it in the destination.
+// The version must be present, and must not exceed ownVersion.
+func versioned(data []byte, into json.Unmarshaler, version *int, file, stack, versionName string) error {
+	malformed := into.UnmarshalJSON(data)
+	if malformed == nil && *version >= 1 && *version <= ownVersion {
+		return nil
+	}
+	// The version is checked first, because a newer file may have fields of other types.
 	head, err := asObject(data)
 	if err != nil {
 		return damagedFile(file, stack, err)
@@ -26,14 +31,10 @@ func versioned(data []byte, into json.Unmarshaler, file, stack, versionName stri
 	if n := integer(raw); n < 1 || n > ownVersion {
 		return &VersionError{File: file, Stack: stack, Version: clip(string(raw)), Known: ownVersion}
 	}
-	// It is safe to call UnmarshalJSON directly, because asObject has checked that data is a single JSON value.
-	if err := into.UnmarshalJSON(data); err != nil {
-		if _, ok := errors.AsType[*DamagedError](err); ok {
-			return err
-		}
-		return damagedFile(file, stack, err)
+	if _, explained := errors.AsType[*DamagedError](malformed); explained || malformed == nil {
+		return malformed
 	}
-	return nil
+	return damagedFile(file, stack, malformed)
 }
 
 func damagedFile(file, stack string, err error) error {

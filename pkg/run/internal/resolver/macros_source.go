@@ -28,13 +28,17 @@ func (r MacroRunner) Source(ctx context.Context, req request.Request, s request.
 	if err != nil {
 		return source{}, fmt.Errorf("reading the template of stack %s: %w", s.Name, err)
 	}
+	t, malformed := template.Parse(obj.Body)
+	if malformed == nil && len(t.MacroUses()) == 0 {
+		return source{T: t}, nil
+	}
+	// A template that uses macros may be valid only after they have run.
 	uses, err := template.FindMacros(obj.Body)
 	if err != nil {
 		return source{}, err
 	}
 	if len(uses) == 0 {
-		t, err := template.Parse(obj.Body)
-		return source{T: t}, err
+		return source{}, malformed
 	}
 	if r.Macros == nil {
 		return source{}, macro.Refuse(s.Name, uses)
