@@ -10,6 +10,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/asset"
 	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
@@ -26,17 +27,12 @@ func (e *Engine) findOmitted(ctx context.Context, req request.Request) []request
 	if e.AssetPublished == nil || !slices.ContainsFunc(req.Assets, isLacking) {
 		return req.Assets
 	}
-	users := map[string]*request.Stack{}
-	for i, s := range slices.Backward(req.Stacks) {
-		for _, id := range s.Assets {
-			users[id] = &req.Stacks[i]
-		}
-	}
+	users := runstore.FirstUsers(req.Stacks)
 	assets := slices.Clone(req.Assets)
 	var group errgroup.Group
 	group.SetLimit(lookupsAtOnce)
 	for i, a := range assets {
-		if s := users[a.ID]; s != nil && isLacking(a) {
+		if s, used := users[a.ID]; used && isLacking(a) {
 			group.Go(func() error {
 				there, err := e.AssetPublished(s.Acting(ctx, req.RunID), a.Asset, asset.Env{Account: s.Account, Region: s.Region})
 				assets[i].Present = there

@@ -179,7 +179,9 @@ func (c *comparison) compare(ctx context.Context) error {
 			c.add(found)
 			return nil
 		}
-		if found = diff.Check(c.in); found.HasErrors() && (!c.isDiff() || budget.Exceeded(found) != nil) {
+		found = diff.Check(c.in)
+		showsChangesAnyway := c.isDiff() && budget.Exceeded(found) == nil
+		if found.HasErrors() && !showsChangesAnyway {
 			c.add(found)
 			return nil
 		}

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/clock"
@@ -64,6 +65,7 @@ func (t *DeploymentTurn) Decide(ctx context.Context) (step.Step, error) {
 	}
 	var items []step.Item
 	inputs := map[string]runstore.OperationInput{}
+	users := runstore.FirstUsers(t.Request.Stacks)
 	for _, id := range slices.Concat(t.limitStacks(next.Start, byID), next.Poll) {
 		planned := byID[id]
 		it := waveItem(planned)
@@ -71,7 +73,7 @@ func (t *DeploymentTurn) Decide(ctx context.Context) (step.Step, error) {
 		case planned.Kind != plan.KindStack && t.File.Limit > 0 && len(inputs) >= max(t.File.Limit-t.followed, 1):
 			continue // a later wave publishes it
 		case planned.Kind != plan.KindStack:
-			env := t.environmentOf(planned)
+			env := users[strings.TrimPrefix(planned.ID, "asset.")]
 			in := t.About()
 			in.Role = env.Role
 			in.Operation, in.Attempt = planned, t.Attempt(id)
@@ -302,18 +304,6 @@ func (t *DeploymentTurn) endStack(ctx context.Context, op runlog.Op, child runlo
 	}
 	t.Events.Write(ctx, ev)
 	return nil
-}
-
-// environmentOf returns the first stack that uses an asset. That stack determines the account, region and role for publishing it.
-func (t *DeploymentTurn) environmentOf(planned plan.Operation) request.Stack {
-	for _, s := range t.Request.Stacks {
-		for _, id := range s.Assets {
-			if "asset."+id == planned.ID {
-				return s
-			}
-		}
-	}
-	return request.Stack{}
 }
 
 // startGrace is how long Step Functions may take to report an execution that has started. DescribeExecution is eventually consistent
