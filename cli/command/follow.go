@@ -18,6 +18,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/objectstore/ahead"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
 // follow shows a run's progress until it has ended, and then reports its result.
@@ -313,15 +314,21 @@ func outputsOf(ctx context.Context, plane Plane, h runlog.Header, template []byt
 		return reports.Outputs(ctx, h.RunID)
 	}
 	ctx = new(ahead.Shared).In(ctx) // The state is read only once.
-	left := statesOf(plane).Of(h.State())
-	if _, etag, err := left.Load(ctx); err == nil && etag == h.StateETag {
-		return stackOutputs(ctx, left, template)
+	if rec, etag, err := statesOf(plane).Of(h.State()).Load(ctx); err == nil && etag == h.StateETag {
+		return stackOutputs(rec, template), nil
 	}
 	files, err := statesOf(plane).Find(ctx, h.Stack)
 	if err != nil {
 		return nil, err
 	}
-	return stackOutputs(ctx, files, template)
+	rec, _, err := files.Load(ctx)
+	if errors.Is(err, state.ErrNotFound) {
+		return nil, nil // A stack may have no state if conditions exclude all its resources.
+	}
+	if err != nil {
+		return nil, err
+	}
+	return stackOutputs(rec, template), nil
 }
 
 // position returns the index of ref in stacks, or len(stacks) if it is not there.

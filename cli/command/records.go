@@ -2,12 +2,9 @@ package command
 
 import (
 	"bytes"
-	"context"
 	"encoding/json"
-	"errors"
 	"slices"
 
-	"github.com/slipway-cdk/slipway/internal/model/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
@@ -23,21 +20,14 @@ func redactInstanceID(record []byte) []byte {
 	return bytes.ReplaceAll(record, []byte(head.ID), []byte("<withheld>"))
 }
 
-// stackOutputs reads a stack's outputs from its state. The state also stores each exported value a second time, under its export name
+// stackOutputs returns the outputs in a stack's state. The state also stores each exported value a second time, under its export name
 // (docs/maintainers/state-format.md#outputs-and-exports). stackOutputs omits those copies.
-func stackOutputs(ctx context.Context, files stackstate.Files, template []byte) (map[string]any, error) {
-	rec, _, err := files.Load(ctx)
-	if errors.Is(err, state.ErrNotFound) {
-		return nil, nil // A stack may have no state if conditions exclude all its resources.
-	}
-	if err != nil {
-		return nil, err
-	}
+func stackOutputs(rec *state.Record, template []byte) map[string]any {
 	var declared struct {
 		Outputs map[string]json.RawMessage
 	}
 	if json.Unmarshal(template, &declared) != nil {
-		return rec.Outputs, nil // The template is not JSON, so the outputs can't be filtered.
+		return rec.Outputs // The template is not JSON, so the outputs can't be filtered.
 	}
 	outputs := map[string]any{}
 	for name, v := range rec.Outputs {
@@ -49,5 +39,5 @@ func stackOutputs(ctx context.Context, files stackstate.Files, template []byte) 
 			outputs[name] = diff.OutputText(v)
 		}
 	}
-	return outputs, nil
+	return outputs
 }
