@@ -53,7 +53,7 @@ func appProblems(ctx context.Context, p Plane, o *spec.Order, asm *assembly.Asse
 func engineProblems(ctx context.Context, o spec.Order, all bool, printed func(string)) ([]rollout.Data, error) {
 	o.ID = "0"
 	return rollout.Validation{All: all, Functions: builtin.Offline(&o)}.Problems(o.Arguments(), func(host rollout.Host, arguments map[string]any) error {
-		return isolated.Run(ctx, isolated.Job{Drivers: o.Program(), Arguments: arguments}, host, printed)
+		return isolated.Default(ctx, isolated.Job{Drivers: o.Program(), Arguments: arguments}, host, printed)
 	})
 }
 

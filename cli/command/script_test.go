@@ -31,6 +31,7 @@ func TestMain(m *testing.M) {
 		os.Exit(scriptCommand(os.Args[1:], os.Stdin, os.Stdout, os.Stderr))
 	}
 	_ = os.Unsetenv("GITHUB_ACTIONS") // The tested commands must not report to the real CI job.
+	isolated.Default = isolated.Here  // The commands that run as processes still start a child for their drivers.
 	m.Run()
 }
 

@@ -31,7 +31,7 @@ var _ plane.Rollouts = rollouts{}
 func (p *Plane) rollouts() rollouts {
 	site := localsite.Site{Runs: p.Engine, Dir: p.RolloutDir, Accounts: p.Accounts, CloudWatch: p.CloudWatch}
 	return rollouts{plane: p, site: site, Engine: &durable.Engine{
-		Runs: p.Engine, Site: site, Program: isolated.Run, Simulated: p.Accounts == nil,
+		Runs: p.Engine, Site: site, Program: isolated.Default, Simulated: p.Accounts == nil,
 		Executions: durable.InProcess{Executor: p.executor, Machine: rolloutMachine},
 	}}
 }

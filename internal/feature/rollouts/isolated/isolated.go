@@ -69,7 +69,9 @@ func (f *Failure) Error() string { return f.Message }
 // *Failure, or another error that may be transient.
 type Runner func(ctx context.Context, job Job, host rollout.Host, print func(string)) error
 
-var _, _ Runner = Run, Here
+// Default is the Runner of the command line. Its tests replace it with Here where a command runs in the test's own process, because
+// starting a child for each step of a rollout would take most of their time.
+var Default Runner = Run
 
 // Here is a Runner that runs the program in this process, without the limits on memory and time.
 func Here(ctx context.Context, job Job, host rollout.Host, print func(string)) error {
