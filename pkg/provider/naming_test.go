@@ -96,6 +96,16 @@ var serviceRules = map[string]struct{ allowed, reserved string }{
 	"AWS::Elasticsearch::Domain":    {`^[a-z][a-z0-9-]{2,27}$`, ``},
 }
 
+// patterns has the compiled patterns of names. Compiling one takes much longer than checking a name.
+var patterns = map[string]*regexp.Regexp{}
+
+func matches(pattern, name string) bool {
+	if patterns[pattern] == nil {
+		patterns[pattern] = regexp.MustCompile(pattern)
+	}
+	return patterns[pattern].MatchString(name)
+}
+
 // valid checks a name against the known rules of its service.
 func valid(rt *rapid.T, name string, p *schema.Property, got string) {
 	rule, _ := NameRuleOf(name)
@@ -105,14 +115,14 @@ func valid(rt *rapid.T, name string, p *schema.Property, got string) {
 	if p.MinLength != nil && len(got) < *p.MinLength {
 		rt.Errorf("%q has %d characters", got, len(got))
 	}
-	if p.Pattern != "" && !regexp.MustCompile(p.Pattern).MatchString(got) {
+	if p.Pattern != "" && !matches(p.Pattern, got) {
 		rt.Errorf("%q does not match %s", got, p.Pattern)
 	}
 	service := serviceRules[name]
-	if service.allowed != "" && !regexp.MustCompile(service.allowed).MatchString(got) {
+	if service.allowed != "" && !matches(service.allowed, got) {
 		rt.Errorf("%q does not match %s", got, service.allowed)
 	}
-	if service.reserved != "" && regexp.MustCompile(service.reserved).MatchString(got) {
+	if service.reserved != "" && matches(service.reserved, got) {
 		rt.Errorf("%q is reserved", got)
 	}
 	if rule.Lower && got != strings.ToLower(got) {

@@ -22,7 +22,7 @@ func TestAnAssetOfTwoGigabytesTakesLittleMemory(t *testing.T) {
 	if testing.Short() {
 		t.Skip("it reads 2 GB")
 	}
-	size := int64(sample.Fewer(t, 8)) << 28 // Even a sample is much larger than the memory that it may take.
+	size := int64(sample.Count(t, 8)) << 28 // Even a sample is much larger than the memory that it may take.
 	path := filepath.Join(t.TempDir(), "large")
 	f, err := os.Create(path)
 	if err != nil {

@@ -27,9 +27,14 @@ func TestEveryPageThatTheSourceCitesExists(t *testing.T) {
 	seen := 0
 	for _, path := range files(t) {
 		text := read(t, path)
-		for _, m := range cited.FindAllStringSubmatch(text, -1) {
-			seen++
-			check(t, path, filepath.Join(root, "docs", m[1]), strings.TrimPrefix(m[2], "#"))
+		for line := range strings.Lines(text) {
+			if !strings.Contains(line, "docs/") { // This is much faster than the pattern.
+				continue
+			}
+			for _, m := range cited.FindAllStringSubmatch(line, -1) {
+				seen++
+				check(t, path, filepath.Join(root, "docs", m[1]), strings.TrimPrefix(m[2], "#"))
+			}
 		}
 	}
 	if seen < 20 {

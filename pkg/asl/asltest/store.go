@@ -69,10 +69,17 @@ func succeeded() asl.Outcome {
 	return asl.Outcome{Status: asl.StatusSucceeded, Output: json.RawMessage(`{"result":"OK"}`), StoppedAt: start.Add(time.Minute)}
 }
 
+// jsonAsText compares raw JSON as one string, because cmp would take seconds to visit each byte of a large value. It leaves empty values
+// to cmpopts.EquateEmpty.
+var jsonAsText = cmp.FilterValues(
+	func(a, b json.RawMessage) bool { return len(a)+len(b) > 0 },
+	cmp.Transformer("text", func(raw json.RawMessage) string { return string(raw) }),
+)
+
 // same compares what a store returned with the expected value. It compares times as instants, and treats nil as empty.
 func same(t *testing.T, what string, got, want any) {
 	t.Helper()
-	if d := cmp.Diff(want, got, cmpopts.EquateEmpty()); d != "" {
+	if d := cmp.Diff(want, got, cmpopts.EquateEmpty(), jsonAsText); d != "" {
 		t.Errorf("%s (-want +got):\n%s", what, d)
 	}
 }
