@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+
+	"github.com/slipway-cdk/slipway/internal/model/assetop"
 )
 
 // DeploymentInput is what a deployment's plan is built from.
@@ -56,7 +58,7 @@ func BuildDeployment(in DeploymentInput) Plan {
 			assets[a.ID] = true
 			name := cmp.Or(a.Name, a.ID)
 			p.Operations = append(p.Operations, Operation{
-				ID: assetID(a.ID), Kind: KindAsset, Action: ActionPublish, Phase: PhaseForward, LogicalID: name,
+				ID: assetop.ID(a.ID), Kind: KindAsset, Action: ActionPublish, Phase: PhaseForward, LogicalID: name,
 			})
 		}
 	}
@@ -92,7 +94,7 @@ func BuildDeployment(in DeploymentInput) Plan {
 		}
 		for _, a := range s.Assets {
 			if assets[a] {
-				op.DependsOn = appendNew(op.DependsOn, assetID(a))
+				op.DependsOn = appendNew(op.DependsOn, assetop.ID(a))
 			}
 		}
 		p.Operations = append(p.Operations, op)
@@ -114,8 +116,6 @@ func BuildDeployment(in DeploymentInput) Plan {
 	}
 	return p
 }
-
-func assetID(id string) string { return "asset." + id }
 
 func appendNew(list []string, s string) []string {
 	if slices.Contains(list, s) {

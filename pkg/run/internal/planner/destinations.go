@@ -9,6 +9,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/slipway-cdk/slipway/internal/model/assetop"
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/asset"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -228,7 +229,7 @@ func AwaitDestinations(ctx context.Context, operations []plan.Operation, req req
 		before := map[string]bool{}
 		markPrerequisites(byID, operations[stack].ID, before)
 		for _, id := range d.assets {
-			if op := byID["asset."+id]; op != nil && !before[op.ID] && !slices.Contains(op.DependsOn, operations[stack].ID) {
+			if op := byID[assetop.ID(id)]; op != nil && !before[op.ID] && !slices.Contains(op.DependsOn, operations[stack].ID) {
 				op.DependsOn = append(op.DependsOn, operations[stack].ID)
 			}
 		}
