@@ -11,6 +11,8 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/tidwall/gjson"
+
 	"github.com/slipway-cdk/slipway/pkg/format"
 )
 
@@ -74,32 +76,35 @@ func withExtra(v any, extra map[string]json.RawMessage) ([]byte, error) {
 
 // intoWithExtra decodes data into the struct that v points to. Keys without a corresponding struct field are stored in *extra.
 func intoWithExtra(data []byte, v any, extra *map[string]json.RawMessage) error {
-	if is(data, "an object") && intoKnownFields(data, v) {
-		*extra = nil
-		return nil
-	}
-	all, err := asObject(data)
-	if err != nil {
-		return err
+	if !is(data, "an object") {
+		return notAnObject(data)
 	}
 	if err := unmarshal(data, v); err != nil {
 		return err
 	}
-	*extra = without(all, fieldNames(v))
+	// The text is now known to be valid, so its keys are found without decoding it again.
+	known, others := fieldNames(v), map[string]json.RawMessage{}
+	for key, value := range gjson.ParseBytes(data).All() {
+		if !isField(known, key.Str) {
+			others[strings.Clone(key.Str)] = json.RawMessage(value.Raw)
+		}
+	}
+	*extra = without(others, nil)
 	return nil
 }
 
-// intoKnownFields decodes data into v, and reports whether data is valid and has no other keys than those of v. That holds for nearly every
-// file, which then needs no second pass to find its other keys.
-func intoKnownFields(data []byte, v any) bool {
-	dec := json.NewDecoder(bytes.NewReader(data))
-	dec.UseNumber()
-	dec.DisallowUnknownFields()
-	if dec.Decode(v) != nil {
-		return false
+// isField reports whether encoding/json reads a key into one of the fields. It also does so for another letter case. If such a key were
+// kept beside its field, its old value would replace the field's at the next read.
+func isField(fields map[string]bool, key string) bool {
+	if fields[key] {
+		return true
 	}
-	_, err := dec.Token()
-	return errors.Is(err, io.EOF)
+	for field := range fields {
+		if strings.EqualFold(key, field) {
+			return true
+		}
+	}
+	return false
 }
 
 func without(all map[string]json.RawMessage, known map[string]bool) map[string]json.RawMessage {
@@ -182,9 +187,11 @@ func integer(raw json.RawMessage) int64 {
 // asObject decodes a JSON object. For any other value, the error names its type.
 func asObject(data json.RawMessage) (map[string]json.RawMessage, error) {
 	if !is(data, "an object") {
-		return nil, fmt.Errorf("it is %s and not an object", shape(data))
+		return nil, notAnObject(data)
 	}
 	var m map[string]json.RawMessage
 	err := unmarshal(data, &m)
 	return m, err
 }
+
+func notAnObject(data []byte) error { return fmt.Errorf("it is %s and not an object", shape(data)) }
