@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/slipway-cdk/slipway/internal/util/texts"
 )
@@ -151,23 +152,25 @@ func cutPair(a, b string, width int) (string, string) {
 // cut shortens a text to width characters, which include the one at the index keep. A width of 0 means no limit.
 func cut(text string, keep, width int) string {
 	const narrowest = 8 // leaves room for two ellipses around the kept character
-	runes := []rune(text)
-	if width <= 0 || len(runes) <= width {
+	if width <= 0 || utf8.RuneCountInString(text) <= width {
 		return text
 	}
 	width = max(width, narrowest)
 	if keep > width*2/3 {
-		text = "…" + string(runes[keep-width/3:])
+		text = "…" + string([]rune(text)[keep-width/3:])
 	}
 	return texts.Fit(text, width)
 }
 
 // commonPrefix returns the number of characters with which both texts begin.
 func commonPrefix(a, b string) int {
-	x := []rune(a)
-	y := []rune(b)
 	n := 0
-	for n < len(x) && n < len(y) && x[n] == y[n] {
+	for _, x := range a {
+		y, size := utf8.DecodeRuneInString(b)
+		if size == 0 || x != y {
+			break
+		}
+		b = b[size:]
 		n++
 	}
 	return n

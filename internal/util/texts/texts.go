@@ -6,6 +6,7 @@ import (
 	"path"
 	"slices"
 	"strings"
+	"unicode/utf8"
 )
 
 // Clip cuts a string that is longer than limit bytes, and appends an ellipsis, which does not count towards the limit.
@@ -19,7 +20,8 @@ func Clip(s string, limit int) string {
 
 // Fit truncates s to the given number of characters. If anything is removed, the last character of the result is an ellipsis.
 func Fit(s string, limit int) string {
-	if runes := []rune(s); len(runes) > limit {
+	head := s[:min(len(s), (limit+1)*utf8.UTFMax)] // A value can have megabytes, of which only these matter.
+	if runes := []rune(head); len(runes) > limit {
 		return string(runes[:limit-1]) + "…"
 	}
 	return s
