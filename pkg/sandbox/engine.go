@@ -5,13 +5,13 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/model/madeup"
 	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
+	"github.com/slipway-cdk/slipway/internal/util/lazy"
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
@@ -125,8 +125,8 @@ func (m mutation) digest() string {
 }
 
 var (
-	typePattern  = regexp.MustCompile(`^[A-Za-z0-9]{2,64}::[A-Za-z0-9]{2,64}::[A-Za-z0-9]{2,64}$`)
-	tokenPattern = regexp.MustCompile(`^[-A-Za-z0-9+/=]{1,128}$`)
+	typePattern  = lazy.Regexp(`^[A-Za-z0-9]{2,64}::[A-Za-z0-9]{2,64}::[A-Za-z0-9]{2,64}$`)
+	tokenPattern = lazy.Regexp(`^[-A-Za-z0-9+/=]{1,128}$`)
 )
 
 // lookup returns a type's schema, and checks that the given API (Cloud Control or the direct API) supports the type.
@@ -134,8 +134,8 @@ func (s *Sandbox) lookup(r route, typeName string) (*schema.Type, error) {
 	if strings.HasPrefix(typeName, customPrefix) || typeName == customType {
 		return nil, apiError(codeUnsupported, "%s has its own handler: invoke that", typeName)
 	}
-	if !typePattern.MatchString(typeName) {
-		return nil, apiError(codeValidation, "the type name does not match %s", typePattern)
+	if !typePattern().MatchString(typeName) {
+		return nil, apiError(codeValidation, "the type name does not match %s", typePattern())
 	}
 	t, ok := s.types(typeName)
 	if !ok {
@@ -157,8 +157,8 @@ func (s *Sandbox) submit(ctx context.Context, m mutation) (ProgressEvent, error)
 	if err != nil {
 		return ProgressEvent{}, err
 	}
-	if m.clientToken != "" && !tokenPattern.MatchString(m.clientToken) {
-		return ProgressEvent{}, apiError(codeValidation, "the client token does not match %s", tokenPattern)
+	if m.clientToken != "" && !tokenPattern().MatchString(m.clientToken) {
+		return ProgressEvent{}, apiError(codeValidation, "the client token does not match %s", tokenPattern())
 	}
 	if m.op == opCreate {
 		m.desired = withoutNulls(m.desired).(map[string]any)

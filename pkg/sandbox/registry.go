@@ -58,7 +58,7 @@ func (s *Sandbox) registerFile(path string, into schema.Registered) error {
 	if err := input.Decode(document, &head); err != nil {
 		return err
 	}
-	if !typePattern.MatchString(head.Name) {
+	if !typePattern().MatchString(head.Name) {
 		return errors.New("it has no typeName like Company::Service::Thing")
 	}
 	if _, taken := into.Lookup(head.Name); taken {
