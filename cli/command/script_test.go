@@ -17,6 +17,7 @@ import (
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/isolated"
 	"github.com/slipway-cdk/slipway/internal/testsupport/golden"
+	"github.com/slipway-cdk/slipway/internal/testsupport/goroutines"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 )
 
@@ -32,6 +33,7 @@ func TestMain(m *testing.M) {
 	}
 	_ = os.Unsetenv("GITHUB_ACTIONS") // The tested commands must not report to the real CI job.
 	isolated.Default = isolated.Here  // The commands that run as processes still start a child for their drivers.
+	goroutines.StartWithLargeStacks()
 	m.Run()
 }
 

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/examples/gen"
+	"github.com/slipway-cdk/slipway/internal/testsupport/goroutines"
 	"github.com/slipway-cdk/slipway/internal/testsupport/sample"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/run"
@@ -133,6 +134,7 @@ func TestMain(m *testing.M) {
 	if fn := os.Getenv("SLIPWAY_TEST_CHILD"); fn != "" {
 		os.Exit(child(fn))
 	}
+	goroutines.StartWithLargeStacks()
 	m.Run()
 	_ = os.RemoveAll(programDir) // A temporary file that is left does no harm.
 }

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"github.com/slipway-cdk/slipway/internal/testsupport/goroutines"
 	"github.com/slipway-cdk/slipway/pkg/sim"
 )
 
@@ -20,6 +21,7 @@ func TestMain(m *testing.M) {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(1)
 	}
+	goroutines.StartWithLargeStacks()
 	os.Exit(m.Run())
 }
 

@@ -227,7 +227,6 @@ func (pl *executionHost) runHandler(ctx context.Context, inv *process, function 
 	pl.w.checkForSecrets("a payload", payload)
 	out := make(chan invokeResult, 1)
 	go func() {
-		growStack(0)
 		defer pl.removeInvocation(inv)
 		if function == rolloutFunction {
 			defer inv.ignorePanicIfDead()
@@ -442,12 +441,4 @@ func (noFacts) Zones(_ context.Context, _, region string) ([]string, error) {
 // SSMParameter implements run.Facts.
 func (noFacts) SSMParameter(context.Context, string, string, string) (string, error) {
 	return "", errors.New("there is no such parameter")
-}
-
-// growStack gives a new goroutine the stack that a handler needs. Doubling it during the handler's calls took 7 % of a history's time.
-//
-//go:noinline
-func growStack(i int) byte {
-	var frame [60 << 10]byte
-	return frame[i]
 }

@@ -16,6 +16,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/testsupport/goroutines"
 	"github.com/slipway-cdk/slipway/internal/testsupport/sample"
 )
 
@@ -37,6 +38,7 @@ func TestMain(m *testing.M) {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(1)
 	}
+	goroutines.StartWithLargeStacks()
 	os.Exit(m.Run())
 }
 
