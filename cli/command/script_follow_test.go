@@ -20,7 +20,7 @@ func followAdvice(ts *testscript.TestScript, negated bool, args []string) {
 	for _, match := range advisedCommand.FindAllStringSubmatch(ts.ReadFile("stderr")+ts.ReadFile("stdout"), -1) {
 		if words := strings.Fields(match[1]); words[0] == args[0] {
 			words = slices.DeleteFunc(words, func(word string) bool { return strings.HasSuffix(word, "=<value>") }) // Drop the placeholders, because the script supplies the real values.
-			ts.Check(ts.Exec("slipway", append(words, args[1:]...)...))
+			slipwayHere(ts, false, append(words, args[1:]...))
 			return
 		}
 	}
