@@ -13,6 +13,8 @@ import (
 	"strings"
 
 	"github.com/rogpeppe/go-internal/txtar"
+
+	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 )
 
 const (
@@ -35,7 +37,7 @@ func copyAssembly(dir string) string {
 // from the current app.ts with the given context flags.
 func (r *Reader) unpackAssembly(contextFlags, dir string) {
 	sum := sha256.Sum256([]byte(r.file("app.ts") + contextFlags))
-	path := filepath.Join(Root(r.t), assemblies, fmt.Sprintf("%x.txtar", sum[:4]))
+	path := filepath.Join(testfiles.Root(r.t), assemblies, fmt.Sprintf("%x.txtar", sum[:4]))
 	archive, err := txtar.ParseFile(path)
 	if errors.Is(err, fs.ErrNotExist) && r.Record {
 		archive = r.recordAssembly(contextFlags)
@@ -52,7 +54,7 @@ func (r *Reader) unpackAssembly(contextFlags, dir string) {
 
 // recordAssembly synthesizes the example CDK app. It returns an archive of those files of the cloud assembly that a deploy reads.
 func (r *Reader) recordAssembly(contextFlags string) *txtar.Archive {
-	modules := filepath.Join(Root(r.t), exampleApp, "node_modules")
+	modules := filepath.Join(testfiles.Root(r.t), exampleApp, "node_modules")
 	if r.shell("ln -sfn "+quote(modules)+" node_modules && slipway synth --local -o real"+contextFlags, "") != 0 {
 		r.t.Fatal(r.Output)
 	}

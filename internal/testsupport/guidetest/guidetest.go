@@ -29,6 +29,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 )
 
 // Target is the environment that a guide's commands deploy to.
@@ -113,20 +115,7 @@ func NewReader(t testing.TB, target Target, program string) *Reader {
 // Page returns the text of a file, by its path in the repository.
 func Page(t testing.TB, path string) string {
 	t.Helper()
-	return read(t, filepath.Join(Root(t), path))
-}
-
-// Root returns the directory of the repository.
-func Root(t testing.TB) string {
-	t.Helper()
-	dir, err := os.Getwd()
-	for ; err == nil && dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
-		if _, err := os.Stat(filepath.Join(dir, "go.mod")); err == nil {
-			return dir
-		}
-	}
-	t.Fatalf("the test does not run in the repository: %v", err)
-	return ""
+	return read(t, filepath.Join(testfiles.Root(t), path))
 }
 
 func read(t testing.TB, path string) string {

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 )
 
 func TestALineIsComparedWithoutTimesAndGeneratedIDs(t *testing.T) {
@@ -65,17 +67,17 @@ func TestAShownRunIDStandsForTheRealOne(t *testing.T) {
 }
 
 func TestEveryConsoleBlockOfTheManualIsRun(t *testing.T) {
-	paths, err := filepath.Glob(filepath.Join(Root(t), "docs", "*.md"))
+	paths, err := filepath.Glob(filepath.Join(testfiles.Root(t), "docs", "*.md"))
 	if err != nil || len(paths) == 0 {
 		t.Fatalf("%d pages: %v", len(paths), err)
 	}
-	nested, err := filepath.Glob(filepath.Join(Root(t), "docs", "*", "*.md"))
+	nested, err := filepath.Glob(filepath.Join(testfiles.Root(t), "docs", "*", "*.md"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	pages := []string{"README.md"}
 	for _, path := range append(paths, nested...) {
-		pages = append(pages, filepath.ToSlash(path[len(Root(t))+1:]))
+		pages = append(pages, filepath.ToSlash(path[len(testfiles.Root(t))+1:]))
 	}
 	followed := map[Target][]string{Sandbox: SandboxPages, AWS: AWSPages}
 	for _, page := range pages {

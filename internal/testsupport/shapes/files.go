@@ -5,14 +5,17 @@ import (
 	"encoding/json"
 	"errors"
 	"os"
+	"sync"
 	"testing"
 
 	validator "github.com/santhosh-tekuri/jsonschema/v6"
 
+	"github.com/slipway-cdk/slipway/cli/schemas"
 	"github.com/slipway-cdk/slipway/internal/testsupport/golden"
 )
 
-func pathOf(name string) string { return inCheckout("cli/schemas/" + name + ".json") }
+// written holds the schemas that Keep has rewritten, by name. This program embeds their earlier versions.
+var written sync.Map
 
 // Keep fails a test unless the committed schema with this name equals s. With SLIPWAY_TEST_UPDATE set, it rewrites the file instead.
 func Keep(t testing.TB, name, title string, s *Schema) {
@@ -21,13 +24,15 @@ func Keep(t testing.TB, name, title string, s *Schema) {
 	s.Title = title
 	want, err := json.MarshalIndent(s, "", "\t")
 	want = append(want, '\n')
+	path := inCheckout(t, "cli/schemas/"+name+".json")
 	if err == nil && golden.Update() {
-		err = os.WriteFile(pathOf(name), want, 0o644)
+		err = os.WriteFile(path, want, 0o644)
+		written.Store(name, want)
 	}
 	if err != nil {
 		t.Fatal(err)
 	}
-	if have, _ := os.ReadFile(pathOf(name)); !bytes.Equal(have, want) {
+	if have, _ := os.ReadFile(path); !bytes.Equal(have, want) {
 		t.Errorf("the schema %s is not that of today's code: `make json-schemas` writes it", name)
 	}
 }
@@ -35,7 +40,7 @@ func Keep(t testing.TB, name, title string, s *Schema) {
 // Read reads a schema by its path from the root of the repository.
 func Read(t testing.TB, path string) (s *Schema) {
 	t.Helper()
-	body, err := os.ReadFile(inCheckout(path))
+	body, err := os.ReadFile(inCheckout(t, path))
 	if err == nil {
 		err = json.Unmarshal(body, &s)
 	}
@@ -52,7 +57,7 @@ func Check(name string, document []byte) error { return check(name, document, fu
 func CheckPrinted(name string, document []byte) error { return check(name, document, closeObjects) }
 
 func check(name string, document []byte, prepare func(schema any)) error {
-	body, err := os.ReadFile(pathOf(name))
+	body, err := current(name)
 	if err != nil {
 		return err
 	}
@@ -71,6 +76,14 @@ func check(name string, document []byte, prepare func(schema any)) error {
 		return err
 	}
 	return compiled.Validate(value)
+}
+
+// current returns the text of a schema. It reads no file, because a command that a test has started may run outside the repository.
+func current(name string) ([]byte, error) {
+	if body, ok := written.Load(name); ok {
+		return body.([]byte), nil
+	}
+	return schemas.Files.ReadFile(name + ".json")
 }
 
 func closeObjects(schema any) {

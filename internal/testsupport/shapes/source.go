@@ -8,21 +8,19 @@ import (
 	"path/filepath"
 	"reflect"
 	"regexp"
-	"runtime"
 	"slices"
 	"strconv"
 	"strings"
 	"sync"
 	"testing"
+
+	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 )
 
 const module = "github.com/slipway-cdk/slipway/"
 
-// inCheckout resolves a path relative to the root of the repository, whatever the test's working directory is.
-func inCheckout(path string) string {
-	_, here, _, _ := runtime.Caller(0)
-	return filepath.Join(filepath.Dir(here), "..", "..", "..", path)
-}
+// inCheckout resolves a path relative to the root of the repository.
+func inCheckout(t testing.TB, path string) string { return filepath.Join(testfiles.Root(t), path) }
 
 // source holds what reflection can't say about a Go type: the comments of its fields and the values of its constants. Both are read from
 // the source code.
@@ -49,7 +47,7 @@ func sourceOf(t testing.TB, of reflect.Type) source {
 
 func parse(t testing.TB, dir string) map[string]source {
 	types := map[string]source{}
-	paths, _ := filepath.Glob(inCheckout(dir + "/*.go"))
+	paths, _ := filepath.Glob(inCheckout(t, dir+"/*.go"))
 	for _, path := range paths {
 		if strings.HasSuffix(path, "_test.go") {
 			continue

@@ -18,6 +18,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/emulated"
 	"github.com/slipway-cdk/slipway/internal/testsupport/guidetest"
+	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 	"github.com/slipway-cdk/slipway/pkg/admission"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/emulators"
@@ -74,7 +75,7 @@ func newReader(t *testing.T) *reader {
 	const profile = "[%s]\naws_access_key_id = %s\naws_secret_access_key = testing\n"
 	r.Save(".aws/credentials", fmt.Sprintf(profile+profile, "default", r.own, "prod", r.prod))
 
-	suite := filepath.Join(guidetest.Root(t), "pkg", "emulators")
+	suite := filepath.Join(testfiles.Root(t), "pkg", "emulators")
 	for _, name := range []string{"aws", "cdk", "zip"} {
 		r.Install(name, filepath.Join(suite, ".venv", "bin", "python"), filepath.Join(suite, "endtoend", "testdata", "standin.py"), name)
 	}
