@@ -3,7 +3,8 @@ SHELL := /bin/sh
 GO ?= go
 BIN := bin/slipway
 ASL_VALIDATOR_VERSION := 4.0.0
-TOOLS := $(CURDIR)/.cache/tools
+# All clones share the tools, and the Python environments of pkg/emulators/python.sh.
+TOOLS := $(or $(XDG_CACHE_HOME),$(HOME)/.cache)/slipway-development/tools
 GOLANGCI := $(TOOLS)/v2.15.0/golangci-lint
 ACTIONLINT := $(TOOLS)/v1.7.12/actionlint
 FREEZE := $(TOOLS)/v0.2.2/freeze

@@ -32,9 +32,8 @@ jobs:
           path: |
             ~/.cache/go-build
             ~/.cache/golangci-lint
-            ~/.cache/pip
+            ~/.cache/slipway-development
             ~/.npm
-            .cache/tools
       - run: .ci/run ${{ matrix.part }}
 
   desktop:

@@ -1,15 +1,23 @@
 #!/bin/sh
-# Creates the Python environment of the emulators, pkg/emulators/.venv, and recreates it when the pinned versions change.
-# With an argument it does so for the requirements.txt of that folder.
+# Makes pkg/emulators/.venv a link to the Python environment of the emulators. With an argument it does so for the requirements.txt of
+# that folder. All clones share the environments, which are in the user's cache: one for each Python and set of pinned versions.
 #
 #   PYTHON  the Python to create it with (3.10 or newer), default python3
 set -eu
 
 here=$(cd "${1:-$(dirname "$0")}" && pwd)
-venv=$here/.venv
-if ! cmp -s "$here/requirements.txt" "$venv/requirements.txt"; then
+python=${PYTHON:-python3}
+key=$("$python" -c 'import hashlib, sys; print(hashlib.sha256((sys.base_prefix + sys.version + sys.stdin.read()).encode()).hexdigest()[:16])' <"$here/requirements.txt")
+venv=${XDG_CACHE_HOME:-$HOME/.cache}/slipway-development/python/$key
+
+# The copy of requirements.txt shows that the installation has finished.
+if [ ! -f "$venv/requirements.txt" ]; then
 	rm -rf "$venv"
-	"${PYTHON:-python3}" -m venv "$venv"
-	"$venv/bin/pip" install --quiet --no-compile --disable-pip-version-check -r "$here/requirements.txt"
+	"$python" -m venv "$venv"
+	"$venv/bin/pip" install --quiet --disable-pip-version-check -r "$here/requirements.txt"
 	cp "$here/requirements.txt" "$venv/requirements.txt"
+fi
+if [ "$(readlink "$here/.venv")" != "$venv" ]; then
+	rm -rf "$here/.venv"
+	ln -s "$venv" "$here/.venv"
 fi

@@ -88,7 +88,7 @@ sys.exit("it does not answer")
 PY
 }
 
-(cd "$root" && go build -o "$work/bridge" ./internal/tools/servebridge)
+(cd "$root" && go build -ldflags=-w -o "$work/bridge" ./internal/tools/servebridge)
 
 # Build what the end-to-end suite needs: the control plane's assembly with functions for the local machine, an example app,
 # and the command line.
@@ -108,15 +108,15 @@ case $packages in
 	(
 		cd "$root"
 		go run ./functions/pack -emulated -out "$work/dist"
-		go build -o "$work/guestbook" ./examples/guestbook
-		go build -o "$work/customs" ./examples/customs
-		go build -ldflags "-X main.release=emulated" -o "$work/infra" ./infra
-		go build -ldflags "-X github.com/slipway-cdk/slipway/cli/command.release=emulated" -o "$work/slipway" ./cli/slipway
+		go build -ldflags=-w -o "$work/guestbook" ./examples/guestbook
+		go build -ldflags=-w -o "$work/customs" ./examples/customs
+		go build -ldflags "-w -X main.release=emulated" -o "$work/infra" ./infra
+		go build -ldflags "-w -X github.com/slipway-cdk/slipway/cli/command.release=emulated" -o "$work/slipway" ./cli/slipway
 		cd infra
 		CDK_OUTDIR=$work/plane CDK_CONTEXT_JSON="{\"dist\":\"$work/dist\"}" "$work/infra"
 	)
 	;;
-*interop*) (cd "$root" && go build -o "$work/slipway" ./cli/slipway) ;;
+*interop*) (cd "$root" && go build -ldflags=-w -o "$work/slipway" ./cli/slipway) ;;
 esac
 
 failed=
