@@ -83,7 +83,8 @@ func intoWithExtra(data []byte, v any, extra *map[string]json.RawMessage) error 
 		return err
 	}
 	// The text is now known to be valid, so its keys are found without decoding it again.
-	known, others := fieldNames(v), map[string]json.RawMessage{}
+	known := fieldNames(v)
+	others := map[string]json.RawMessage{}
 	for key, value := range gjson.ParseBytes(data).All() {
 		if !isField(known, key.Str) {
 			others[strings.Clone(key.Str)] = json.RawMessage(value.Raw)
