@@ -34,6 +34,10 @@ var (
 	engine040 string
 	//go:embed released/0.4.0/stacks.star
 	stacks040 string
+	//go:embed released/0.5.0/engine.star
+	engine050 string
+	//go:embed released/0.5.0/stacks.star
+	stacks050 string
 )
 
 // current holds this version's Starlark sources. New rollouts start with them.
@@ -41,7 +45,13 @@ var current = Release{engine: engineSource, stacks: stacksSource}
 
 // releases lists the releases, oldest first. Two releases can have the same program, and thus the same hash. Select returns the first
 // match, so adding a release does not change which release an existing hash selects.
-var releases = []Release{{"0.2.0", engine020, stacks020}, {"0.3.0", engine030, stacks030}, {"0.4.0", engine040, stacks040}, current}
+var releases = []Release{
+	{"0.2.0", engine020, stacks020},
+	{"0.3.0", engine030, stacks030},
+	{"0.4.0", engine040, stacks040},
+	{"0.5.0", engine050, stacks050},
+	current,
+}
 
 // Select finds the Slipway release that started a rollout, from the hash of the rollout's Starlark sources. That hash covers the release's
 // own sources and userDrivers, the user's modules that add step types. Select reports false if no release matches.
