@@ -32,6 +32,7 @@ var samples = map[string]struct {
 	"planner-unstarted.json": {func() any { return &run.PlannerInput{} }, statemachine.Run, "Note why it did not start"},
 	"planner-park.json":      {func() any { return &run.PlannerInput{} }, statemachine.Run, "Wait for approval or a turn"},
 	"planner-close.json":     {func() any { return &run.PlannerInput{} }, statemachine.Run, "Close run"},
+	"planner-explain.json":   {func() any { return &run.PlannerInput{} }, statemachine.Run, "Explain the failure"},
 	"provisioner.json":       {func() any { return &run.ProvisionInput{} }, statemachine.Run, "Provision resource"},
 	"provisioner-poll.json":  {func() any { return &run.ProvisionInput{} }, statemachine.Run, "Poll resources"},
 	"publisher.json":         {func() any { return &run.PublishInput{} }, statemachine.Run, "Publish asset"},

@@ -110,6 +110,8 @@ func runShipped(t *testing.T, p *planner, s *failingCreateStore, input string) a
 	return outcome(t, e, runARN, "x-1", input)
 }
 
+const failedRun = `{"runId":"r-1","result":"FAILED"}`
+
 const finished = `SUCCEEDED {"result":"SUCCEEDED"}`
 
 func TestARunRetriesWhileItsNewRolePropagates(t *testing.T) {
@@ -168,7 +170,7 @@ func TestAnExecutionThatCannotBeStartedYetIsStartedAgain(t *testing.T) {
 
 func TestAPermanentStartErrorIsReportedImmediately(t *testing.T) {
 	p := &planner{responses: map[string][]string{
-		"open": {wave(1, `{"kind":"stack","op":"o-1","execution":"x-2","childRun":"r-2"}`)}, "next": {done}, "close": {`{"result":"FAILED"}`},
+		"open": {wave(1, `{"kind":"stack","op":"o-1","execution":"x-2","childRun":"r-2"}`)}, "next": {done}, "close": {failedRun}, "explain": {`{"cause":"failed"}`},
 	}}
 	s := &failingCreateStore{execution: "x-2", code: "StateMachineDeleting", times: 99}
 	if x := runShipped(t, p, s, `{"runId":"r-1"}`); !strings.HasPrefix(summary(x), "FAILED Slipway.RunFailed") || s.attempts != 1 || p.counts()["unstarted"] != 1 {

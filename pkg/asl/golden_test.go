@@ -93,12 +93,16 @@ func TestTheRunMachine(t *testing.T) {
 		}, `SUCCEEDED {"result":"SUCCEEDED"}`, []string{`run:x-2 SUCCEEDED {"result":"SUCCEEDED"}`}},
 
 		{"a refusal", `{"runId":"r-1"}`, map[string][]string{
-			"planner open": {`{"kind":"REFUSED","runId":"r-1"}`},
-		}, "FAILED Slipway.RunFailed The run did not succeed. Run slipway diagnose NAME or slipway console NAME with the name of this execution to see why.", nil},
+			"planner open": {`{"kind":"REFUSED","runId":"r-1"}`}, "planner explain": {`{"cause":"refused: stack web"}`},
+		}, "FAILED Slipway.RunFailed refused: stack web", nil},
 
 		{"a run that failed", `{"runId":"r-1","decision":7}`, map[string][]string{
-			"planner next": {done}, "planner close": {`{"result":"FAILED"}`},
-		}, "FAILED Slipway.RunFailed The run did not succeed. Run slipway diagnose NAME or slipway console NAME with the name of this execution to see why.", nil},
+			"planner next": {done}, "planner close": {`{"runId":"r-1","result":"FAILED"}`}, "planner explain": {`{"cause":"failed: stack web"}`},
+		}, "FAILED Slipway.RunFailed failed: stack web", nil},
+
+		{"a failure that the planner does not explain", `{"runId":"r-1"}`, map[string][]string{
+			"planner open": {`{"kind":"REFUSED","runId":"r-1"}`}, "planner explain": {"!Slipway.BadRequest no such action"},
+		}, "FAILED Slipway.RunFailed failed: the cause could not be read. Run slipway diagnose with the name of this execution for the details.", nil},
 
 		{"failures are retried, caught and settled", `{"runId":"r-1"}`, map[string][]string{
 			"planner open":    {"!Slipway.Unavailable the store does not answer", "!Lambda.TooManyRequestsException", next},
@@ -117,9 +121,10 @@ func TestTheRunMachine(t *testing.T) {
 				`{"kind":"REFUSED","runId":"r-2"}`},
 			"planner next": {wave(2, `{"kind":"stack","op":"o-2","execution":"web-deploy-r-2","childRun":"r-2"}`),
 				wave(3, `{"kind":"cloud","op":"o-3"}`), done},
-			"publisher o-1": {`{}`},
-			"planner close": {`{"result":"SUCCEEDED"}`},
-		}, `SUCCEEDED {"result":"SUCCEEDED"}`, []string{`run:web-deploy-r-2 FAILED Slipway.RunFailed The run did not succeed. Run slipway diagnose NAME or slipway console NAME with the name of this execution to see why.`}},
+			"publisher o-1":   {`{}`},
+			"planner explain": {`{"cause":"refused: stack web"}`},
+			"planner close":   {`{"result":"SUCCEEDED"}`},
+		}, `SUCCEEDED {"result":"SUCCEEDED"}`, []string{`run:web-deploy-r-2 FAILED Slipway.RunFailed refused: stack web`}},
 
 		{"a run that cannot be started", `{"runId":"r-1"}`, map[string][]string{
 			"planner open":  {wave(1, `{"kind":"stack","op":"o-1","execution":"no name","childRun":"r-2"}`)},

@@ -66,7 +66,7 @@ func TestAParkedRunInvokesThePlannerAgainAfterThrottlingAndItsTimeout(t *testing
 
 func TestASuccessorsFailureIsOnlyAnInterruptionIfTheSuccessorDied(t *testing.T) {
 	successor := `{"kind":"CONTINUE","runId":"r-1","decision":7,"successor":"x-2"}`
-	p := &planner{responses: map[string][]string{"open": {successor}, "next": {done}, "close": {`{"result":"FAILED"}`}}}
+	p := &planner{responses: map[string][]string{"open": {successor}, "next": {done}, "close": {failedRun}, "explain": {`{"runId":"r-1","cause":"failed"}`, `{"runId":"r-1","cause":"failed"}`}}}
 	if x := runShipped(t, p, nil, `{"runId":"r-1"}`); x.Error != "Slipway.RunFailed" {
 		t.Errorf("after an orderly failure: %s", summary(x))
 	}

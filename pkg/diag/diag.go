@@ -26,9 +26,11 @@ const (
 // Diagnostic describes one problem and its location.
 type Diagnostic struct {
 	Severity Severity `json:"severity"`
-	Summary  string   `json:"summary"`
-	Detail   string   `json:"detail,omitempty"`
-	Stack    string   `json:"stack,omitempty"`
+	// Code identifies the kind of problem, such as "stack_locked". A message may be reworded, but its code stays.
+	Code    string `json:"code,omitempty"`
+	Summary string `json:"summary"`
+	Detail  string `json:"detail,omitempty"`
+	Stack   string `json:"stack,omitempty"`
 	// Account is the stack's account. It is set when the stack's name alone may be ambiguous.
 	Account   string `json:"account,omitempty"`
 	LogicalID string `json:"logicalId,omitempty"`
@@ -116,6 +118,15 @@ func (ds Diagnostics) InStack(stack string) Diagnostics {
 	for i, d := range ds {
 		d.Stack = cmp.Or(d.Stack, stack)
 		out[i] = d
+	}
+	return out
+}
+
+// WithCode returns a copy of the list in which every entry without a code has the given one.
+func (ds Diagnostics) WithCode(code string) Diagnostics {
+	out := slices.Clone(ds)
+	for i, d := range out {
+		out[i].Code = cmp.Or(d.Code, code)
 	}
 	return out
 }

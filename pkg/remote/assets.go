@@ -131,7 +131,7 @@ func (p *Plane) deployAgain(ctx context.Context, d draft, templates *upload.Pack
 	if looking.Wait() != nil || !marked || err != nil {
 		return "", err
 	}
-	if err := p.admit(ctx, s); err != nil {
+	if err := p.admit(ctx, s, d.subject); err != nil {
 		return s.RunID, err
 	}
 	// After an error or an interruption the caller still needs the ID, to follow or cancel the run.

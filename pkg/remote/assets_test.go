@@ -77,7 +77,7 @@ func (w *world) costOf(do func()) (c cost) {
 	}
 	var runs []string
 	for _, h := range headers {
-		if w.inputs[run.UploadExecution{RunID: h.RunID, Command: h.Command}.Name()] != "" {
+		if h.Kind == runlog.KindDeployment && w.inputs[h.Execution] != "" {
 			runs = append(runs, fmt.Sprint(h.Command, " ", h.Result))
 		}
 	}

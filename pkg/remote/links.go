@@ -2,6 +2,7 @@ package remote
 
 import (
 	"cmp"
+	"context"
 	"strconv"
 	"strings"
 	"time"
@@ -9,11 +10,35 @@ import (
 	"github.com/slipway-cdk/slipway/internal/aws/consolelink"
 	"github.com/slipway-cdk/slipway/internal/aws/descriptor"
 	"github.com/slipway-cdk/slipway/pkg/plane"
+	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
 // logMargin widens the time range in which a run's logs are searched, to allow for clock skew.
 const logMargin = 5 * time.Minute
+
+// linkTimeout limits how long Link waits for the header of a run.
+const linkTimeout = 10 * time.Second
+
+// Link returns the AWS console URL of a run's execution, or "" if it is unknown.
+func (p *Plane) Link(runID string, command runlog.Command) string {
+	if p.Console == nil {
+		return ""
+	}
+	if name, ok := p.started.Load(runID); ok {
+		return p.Console(name.(string))
+	}
+	if p.Protocol < descriptor.NamedExecutions {
+		return p.Console(run.UploadExecution{RunID: runID, Command: command}.Name())
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), linkTimeout)
+	defer cancel()
+	h, err := p.Runs.Header(ctx, runID)
+	if err != nil {
+		return ""
+	}
+	return p.runLinks(h).Execution
+}
 
 // runLinks implements plane.Capabilities.RunLinks.
 func (p *Plane) runLinks(h runlog.Header) (links plane.RunLinks) {

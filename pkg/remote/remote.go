@@ -13,6 +13,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -87,6 +88,9 @@ type Plane struct {
 
 	// planned is the latest plan run that has looked for assets, until a deploy uses it.
 	planned atomic.Pointer[earlierPlan]
+
+	// started has the name of each execution that this client has started, by run ID.
+	started sync.Map
 }
 
 var _ plane.Plane = (*Plane)(nil)
@@ -132,14 +136,6 @@ func (p *Plane) WatchUploads(watch func() (sent func(done, total int64), end fun
 	p.watch = watch
 }
 
-// Link returns the AWS console URL of a run's execution, or "" if it is unknown.
-func (p *Plane) Link(runID string, command runlog.Command) string {
-	if p.Console == nil {
-		return ""
-	}
-	return p.Console(run.UploadExecution{RunID: runID, Command: command}.Name())
-}
-
 // Submit uploads a request and starts its execution. It returns once the control plane has created the run. The run may already have
 // ended: if the control plane rejects the request, it closes the run as failed and records the reason.
 func (p *Plane) Submit(ctx context.Context, asm *assembly.Assembly, stacks []*assembly.Stack, sub run.Submission) (string, error) {
@@ -160,6 +156,8 @@ type draft struct {
 	admission.Submission
 	// secrets are the values of NoEcho parameters. They are sealed for one run.
 	secrets map[string]map[string]string
+	// subject is the stack after which the execution is named, or "".
+	subject string
 }
 
 func (p *Plane) draft(stacks []*assembly.Stack, sub run.Submission) (draft, error) {
@@ -198,6 +196,9 @@ func (p *Plane) draft(stacks []*assembly.Stack, sub run.Submission) (draft, erro
 		s.Stacks = append(s.Stacks, d)
 	}
 	d := draft{Submission: s}
+	if p.Protocol >= descriptor.NamedExecutions && len(stacks) > 0 {
+		d.subject = stacks[len(stacks)-1].Name // the stacks before it may only be its dependencies
+	}
 	if !sub.Deploys() {
 		return d, nil
 	}
@@ -211,7 +212,7 @@ func (p *Plane) send(ctx context.Context, d draft, archive *upload.Package) (run
 	if err != nil {
 		return "", err
 	}
-	return s.RunID, p.admit(ctx, s)
+	return s.RunID, p.admit(ctx, s, d.subject)
 }
 
 // stage gives a draft a run ID, and uploads it with its archive.
@@ -295,7 +296,7 @@ func (p *Plane) begin(ctx context.Context, s admission.Submission) error {
 	if err := p.putSubmission(ctx, s); err != nil {
 		return err
 	}
-	return p.admit(ctx, s)
+	return p.admit(ctx, s, "")
 }
 
 func (p *Plane) putSubmission(ctx context.Context, s admission.Submission) error {
@@ -307,10 +308,11 @@ func (p *Plane) putSubmission(ctx context.Context, s admission.Submission) error
 }
 
 // admit starts the Step Functions execution that checks and accepts the request s, which must already be uploaded. It waits until the
-// control plane has created a run for the request.
-func (p *Plane) admit(ctx context.Context, s admission.Submission) error {
+// control plane has created a run for the request. subject is the stack after which the execution is named, or "".
+func (p *Plane) admit(ctx context.Context, s admission.Submission, subject string) error {
 	key := admission.SubmissionKey(p.Who, s.RunID)
-	x := run.UploadExecution{RunID: s.RunID, Command: s.Command, Upload: run.UploadRef{Key: key}}
+	x := run.UploadExecution{RunID: s.RunID, Command: s.Command, Upload: run.UploadRef{Key: key}, Subject: subject}
+	p.started.Store(s.RunID, x.Name())
 	input, err := x.Input()
 	if err != nil {
 		return fmt.Errorf("encoding the input of run %s: %w", s.RunID, err)

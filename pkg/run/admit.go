@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/core/inboxnotice"
+	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/internal/util/lazy"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -63,6 +64,10 @@ func (e *Engine) Admit(ctx context.Context, in PlannerInput) (step.Step, error) 
 	case in.Upload == nil:
 		return refuse("run %s: there is no upload", in.RunID)
 	}
+	subject, named := subjectOfAdmission(in, !query && in.Command != runlog.CommandCancel)
+	if !named {
+		return refuse("run %s: the name of its execution does not match its upload", in.RunID)
+	}
 	upload, err := e.proveUpload(ctx, in)
 	if err != nil {
 		return step.Step{}, err
@@ -70,10 +75,7 @@ func (e *Engine) Admit(ctx context.Context, in PlannerInput) (step.Step, error) 
 	h := runlog.Header{
 		RunID: in.RunID, Kind: runlog.KindDeployment, Command: in.Command, Root: in.RunID,
 		Owner: state.Owner(upload.caller, in.RunID), Status: runlog.StatusNew, CreatedAt: e.Clock.Now().UTC(),
-	}
-	if h.Execution, h.SecretNames = runstore.ExecutionName(h, "", 0), e.mode().SecretNames; in.Execution != h.Execution {
-		// The engine uses this name to check whether the run is still alive.
-		return refuse("run %s: its execution must have the name %s", in.RunID, h.Execution)
+		Execution: in.Execution, Subject: subject, SecretNames: e.mode().SecretNames,
 	}
 	stored, err := e.Log.CreateRun(ctx, h)
 	repeated := errors.Is(err, runlog.ErrExists)
@@ -86,6 +88,9 @@ func (e *Engine) Admit(ctx context.Context, in PlannerInput) (step.Step, error) 
 	switch {
 	case stored.Owner != h.Owner || stored.Command != h.Command:
 		return refuse("another run has the ID %s", in.RunID)
+	case stored.Execution != h.Execution:
+		// Two executions would take the run's steps, and the engine checks only this one to see whether the run is alive.
+		return refuse("run %s was admitted under another name", in.RunID)
 	case stored.Result != "" && (query || in.Command == runlog.CommandCancel) && stored.Result == runlog.ResultSucceeded:
 		_, err := e.closeHeader(ctx, stored, stored.Result)
 		return step.Step{RunID: in.RunID, Kind: step.Ended}, err
@@ -157,6 +162,9 @@ func (e *Engine) admitRequest(ctx context.Context, h runlog.Header, upload prove
 		if req, err = e.Admission.Request(ctx, h.RunID, h.Command, upload.UploadRef); req.Audit != nil {
 			req.Audit.Uploader = upload.uploader
 		}
+		if err == nil {
+			err = checkSubject(h, upload.UploadRef, req)
+		}
 		if upload.Sequencer != "" {
 			req.After = after
 			req.InboxKey = upload.Key
@@ -199,7 +207,7 @@ func (e *Engine) refuseUpload(ctx context.Context, h runlog.Header, why error) (
 		return step.Step{}, why
 	}
 	e.events().Write(ctx, runstore.RunEvent(h, 0, runlog.RunStarted))
-	return e.refuse(ctx, h, diags)
+	return e.refuse(ctx, h, diags.WithCode(codes.NotAdmitted))
 }
 
 // admitCancel cancels another run on behalf of this run's caller, and then closes this run.

@@ -182,11 +182,12 @@ func TestACallerCannotPoseAsASuccessorOrAnotherRun(t *testing.T) {
 			c.startByHand(other.Name(), other)
 		}
 		pose("deployment", id)
+		pose("web", id)
 		c.waiting(id)
 
 		var once sync.Once
 		c.before = func(call string) error {
-			if strings.Contains(call, `"action":"next"`) && strings.Contains(call, `"execution":"deployment-deploy-`+id) {
+			if strings.Contains(call, `"action":"next"`) && strings.Contains(call, `"execution":"web-deploy-`+id) {
 				once.Do(func() { // the stack's run exists, and its execution does not
 					child := c.children(id)["web"]
 					equal(c, "", child.Execution, "the name of an execution that has not started: %v")

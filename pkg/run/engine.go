@@ -165,10 +165,15 @@ func (e *Engine) Submit(ctx context.Context, req request.Request) (runlog.Header
 	if err != nil {
 		return runlog.Header{}, err
 	}
-	h, err := e.Log.CreateRun(ctx, e.runs().WithExecutionName(runlog.Header{
+	h := runlog.Header{
 		RunID: req.RunID, Kind: runlog.KindDeployment, Command: req.Command, Root: req.RunID,
 		Owner: state.Owner(req.Caller, req.RunID), Status: runlog.StatusNew, CreatedAt: req.CreatedAt, Audit: req.Audit,
-	}))
+	}
+	// Earlier releases share the runs of --local and --direct. They would take a run under another name for a dead one.
+	if e.mode().SecretNames && len(req.Stacks) > 0 {
+		h.Subject = req.Stacks[len(req.Stacks)-1].Name
+	}
+	h, err = e.Log.CreateRun(ctx, e.runs().WithExecutionName(h))
 	if errors.Is(err, runlog.ErrExists) {
 		h, err = e.runs().Header(ctx, req.RunID)
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/core/approval"
 	"github.com/slipway-cdk/slipway/internal/core/planfile"
 	"github.com/slipway-cdk/slipway/internal/core/planrisk"
+	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/planner"
@@ -129,12 +130,15 @@ func (e *Engine) awaitApproval(ctx context.Context, h *runlog.Header, req reques
 	now := e.Clock.Now()
 	switch rejection := asked.Rejection(); {
 	case rejection != nil:
-		return e.refuseAtGate(ctx, *h, diag.Diagnostics{{Severity: diag.Error, Summary: "the run was rejected by " + rejection.Principal, Detail: rejection.Comment, Next: again}})
+		return e.refuseAtGate(ctx, *h, diag.Diagnostics{{
+			Severity: diag.Error, Code: codes.Rejected, Summary: "the run was rejected by " + rejection.Principal, Detail: rejection.Comment, Next: again,
+		}})
 	case len(names) == 0:
 		return nil, nil
 	case !asked.Pending(now):
 		return e.refuseAtGate(ctx, *h, diag.Diagnostics{{
-			Severity: diag.Error, Summary: "the request for approval has expired", Detail: "nobody approved " + texts.FirstFew(names, maxNamedStacks) + " by " + expires, Next: again,
+			Severity: diag.Error, Code: codes.ApprovalExpired, Summary: "the request for approval has expired",
+			Detail: "nobody approved " + texts.FirstFew(names, maxNamedStacks) + " by " + expires, Next: again,
 		}})
 	}
 	why := runlog.Waiting{For: runlog.ForApproval, ApprovalUntil: asked.Expires}
@@ -169,5 +173,5 @@ func stale(why diag.Diagnostics) diag.Diagnostics {
 	for i := range why {
 		why[i].Next = "Nothing was changed. Run the command again: a new plan needs a new approval."
 	}
-	return why
+	return why.WithCode(codes.StalePlan)
 }

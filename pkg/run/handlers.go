@@ -88,7 +88,7 @@ func handleUntimed[In, Out any](ctx context.Context, payload []byte, fn func(con
 	return format.Marshal(out)
 }
 
-// HandlePlanner is the planner function. Its actions are admit, open, next, unstarted, await, park and close.
+// HandlePlanner is the planner function. Its actions are admit, open, next, unstarted, await, park, close and explain.
 func (e *Engine) HandlePlanner(ctx context.Context, payload []byte) ([]byte, error) {
 	return handle(ctx, payload, func(ctx context.Context, in PlannerInput) (any, error) {
 		if in.Proceed && slices.Contains([]string{ActionAdmit, ActionOpen, ActionNext, ActionClose}, in.Action) {
@@ -113,6 +113,8 @@ func (e *Engine) HandlePlanner(ctx context.Context, payload []byte) ([]byte, err
 			return struct{}{}, e.parkAtGate(ctx, in)
 		case ActionClose:
 			return e.Close(ctx, in)
+		case actionExplain:
+			return e.explain(ctx, in.RunID), nil
 		}
 		return nil, &HandlerError{Name: ErrorBadRequest, Err: fmt.Errorf("the planner has no action %q", in.Action)}
 	})
@@ -124,7 +126,7 @@ func (e *Engine) HandleProvisioner(ctx context.Context, payload []byte) ([]byte,
 		if in.Polling != nil {
 			return e.poll(ctx, in)
 		}
-		return e.Provision(ctx, in)
+		return e.provision(ctx, in)
 	})
 }
 

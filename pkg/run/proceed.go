@@ -17,6 +17,8 @@ const proceedFor = 20 * time.Second
 // proceeded is the planner's response to a payload with PlannerInput.Proceed.
 type proceeded struct {
 	step.Step
+	// Stack is the stack of the step's run, for people who look at the execution. It is empty for a deployment.
+	Stack string `json:"stack,omitempty"`
 	// Result is the result of the run, if the step is its last one.
 	Result string `json:"result,omitempty"`
 	// Closed lists the runs that have ended in this invocation.
@@ -110,7 +112,7 @@ func (e *Engine) proceed(ctx context.Context, in PlannerInput) (proceeded, error
 		case s.Kind == step.Ended || s.Kind == step.Refused:
 			closed = append(closed, Ended{RunID: s.RunID, Result: string(resultOf(h, s))})
 			if !h.Inline {
-				return proceeded{Step: s, Result: string(resultOf(h, s)), Closed: closed}, nil
+				return proceeded{Step: s, Stack: h.Stack.Name, Result: string(resultOf(h, s)), Closed: closed}, nil
 			}
 			parent, err := e.runs().Header(ctx, h.Parent)
 			if err != nil {
@@ -120,7 +122,7 @@ func (e *Engine) proceed(ctx context.Context, in PlannerInput) (proceeded, error
 			next = PlannerInput{Action: ActionNext, RunID: parent.RunID, Decision: parent.Decision + 1}
 			finishing = true
 		default:
-			return proceeded{Step: s, Closed: closed}, nil
+			return proceeded{Step: s, Stack: h.Stack.Name, Closed: closed}, nil
 		}
 		if !finishing && e.Clock.Now().Sub(began) > proceedFor {
 			return proceeded{Step: s}, nil

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/aws/awscall"
+	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/executor"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
@@ -15,9 +16,30 @@ import (
 // or recovers the unfinished request with the same idempotency token. If the operation is the head of a chain, Provision continues with
 // its links, and reports on the last one that it has begun.
 func (e *Engine) Provision(ctx context.Context, in ProvisionInput) (OperationStatus, error) {
+	p, err := e.provision(ctx, in)
+	return p.OperationStatus, err
+}
+
+// provisioned is the provisioner's response.
+type provisioned struct {
+	OperationStatus
+	// Resources is for people who look at the execution. It has the item's operation and the links of its chain, which have no items.
+	Resources []provisionedResource `json:"resources,omitempty"`
+}
+
+// provisionedResource has only what every caller can read in the operation's events.
+type provisionedResource struct {
+	LogicalID string          `json:"logicalId"`
+	Type      string          `json:"type"`
+	Action    string          `json:"action"`
+	Status    runlog.OpStatus `json:"status"`
+	ErrorCode string          `json:"errorCode,omitempty"`
+}
+
+func (e *Engine) provision(ctx context.Context, in ProvisionInput) (provisioned, error) {
 	input, err := e.itemInput(ctx, in.RunID, in.Wave, in.Op)
 	if err != nil {
-		return OperationStatus{}, err
+		return provisioned{}, err
 	}
 	inv := executor.Invocation{
 		RunID: in.RunID, Wave: in.Wave, Epoch: in.Epoch, RunStatus: runlog.StatusOpen, Slice: time.Duration(max(in.Slice, 1)) * time.Second,
@@ -27,11 +49,19 @@ func (e *Engine) Provision(ctx context.Context, in ProvisionInput) (OperationSta
 	}
 	done, err := e.executor().ExecuteInWave(ctx, inv, input)
 	if err != nil {
-		return OperationStatus{}, err
+		return provisioned{}, err
 	}
 	op := done[len(done)-1]
 	throttled := op.Doubts > 0 && op.Doubt == provider.KindThrottled || op.Error != nil && op.Error.Kind == provider.KindThrottled
-	return OperationStatus{Op: op.OpID, Status: string(op.Status), APIThrottled: throttled, Before: len(done) - 1}, nil
+	p := provisioned{OperationStatus: OperationStatus{Op: op.OpID, Status: string(op.Status), APIThrottled: throttled, Before: len(done) - 1}}
+	for _, op := range done {
+		r := provisionedResource{LogicalID: op.LogicalID, Type: op.Type, Action: op.Action, Status: op.Status}
+		if op.Error != nil {
+			r.ErrorCode = texts.Clip(op.Error.Code, maxCauseName)
+		}
+		p.Resources = append(p.Resources, r)
+	}
+	return p, nil
 }
 
 // Publish publishes one asset.

@@ -143,6 +143,9 @@ type Header struct {
 	// Execution is the name of the state machine execution that currently executes the run. If SecretNames is true, Execution is empty until
 	// the execution has started.
 	Execution string `json:"execution,omitempty"`
+	// Subject is the stack or the inbox after which a control plane names the executions of a deployment. If it is empty, their names begin
+	// with "deployment".
+	Subject string `json:"subject,omitempty"`
 	// SecretNames is true if the control plane gives the run's Step Functions executions names that callers can't predict.
 	SecretNames bool `json:"secretNames,omitempty"`
 	// Inline is true if this is the run of a deployment's only stack, and it runs inside the deployment's execution. Execution is then the

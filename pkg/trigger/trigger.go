@@ -161,6 +161,7 @@ func (t *Trigger) execution(ctx context.Context, payload []byte) (x execution.Up
 		return x, "it is the marker of a folder", nil
 	}
 	x.Upload = execution.UploadRef{Key: object.Key, Version: object.VersionID, Sequencer: object.Sequencer}
+	x.Subject = execution.InboxSubject(object.Key)
 	at, err := t.created(ctx, e)
 	if err != nil {
 		return x, "", err

@@ -69,7 +69,10 @@ type Descriptor struct {
 
 // Protocol is the version of the format in which callers submit requests to a control plane. This release writes it to Descriptor.Protocol.
 // Version 1 added git commits, approvals and queries. The following constants describe the later versions.
-const Protocol = OmittedAssets
+const Protocol = NamedExecutions
+
+// NamedExecutions is the first protocol version in which a caller may name an execution after one of the request's stacks.
+const NamedExecutions = 6
 
 // OmittedAssets is the first protocol version in which a plan reports the assets that are published, a deploy may omit those, and a file
 // asset may have an archive of its own.

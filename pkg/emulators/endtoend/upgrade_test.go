@@ -46,15 +46,22 @@ func TestAnUpgradeFinishesTheRunsThatTheReleaseHasOpen(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	start := func(stack string, length int) string {
+	start := func(u user, stack string, length int) string {
 		var started struct{ Runs []struct{ RunID string } }
-		out := old.must(t, "deploy", "--all", "--yes", "--detach", "--json", "--wait-for-lock", "30m", "--app", chains(t, stack, length, 2).Dir)
+		out := u.must(t, "deploy", "--all", "--yes", "--detach", "--json", "--wait-for-lock", "30m", "--app", chains(t, stack, length, 2).Dir)
 		if err := json.Unmarshal(out, &started); err != nil {
 			t.Fatal(err)
 		}
 		return started.Runs[0].RunID
 	}
-	open := []string{start("Locked", 2), start("Busy", 40)}
+	wantExecution := func(runID, subject string) {
+		t.Helper()
+		if got, want := w.wait(runID).Execution, subject+"-deploy-"+runID; got != want {
+			t.Errorf("run %s has the execution %s, want %s", runID, got, want)
+		}
+	}
+	wantExecution(start(userOf(t, plane), "Early", 1), "deployment")
+	open := []string{start(old, "Locked", 2), start(old, "Busy", 40)}
 	userOf(t, plane).must(t, arguments...)
 	if h, err := w.plane.Engine.Log.Header(t.Context(), open[0]); err != nil || h.Status != runlog.StatusOpen {
 		t.Fatalf("after the upgrade the waiting run is %s: %v", h.Status, err)
@@ -70,7 +77,9 @@ func TestAnUpgradeFinishesTheRunsThatTheReleaseHasOpen(t *testing.T) {
 		if h := w.wait(open[i]); h.Result != runlog.ResultSucceeded || h.Counts.Created != want {
 			t.Errorf("run %s has ended as %s with %+v: %+v", h.RunID, h.Result, h.Counts, h.Failure)
 		}
+		wantExecution(open[i], "deployment")
 	}
+	wantExecution(start(userOf(t, plane), "Late", 1), "Late")
 
 	// The old release's CLI still works under the policy that the old release wrote.
 	old.must(t, "destroy", "--all", "--yes", "--app", chains(t, "Locked", 2, 2).Dir)

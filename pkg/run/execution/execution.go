@@ -3,10 +3,13 @@
 package execution
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
+	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/internal/util/lazy"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -26,10 +29,24 @@ type Upload struct {
 	RunID   string         `json:"runId"`
 	Command runlog.Command `json:"command"`
 	Upload  UploadRef      `json:"upload"`
+	// Subject begins the execution's name. It is the name of one of the upload's stacks, or the result of InboxSubject. It must be empty
+	// for a request without stacks, and for a control plane whose protocol is older than descriptor.NamedExecutions.
+	Subject string `json:"subject,omitempty"`
 }
 
-// Name returns the name of the execution. The engine does not admit an execution with another name.
-func (x Upload) Name() string { return Name("deployment", x.Command, x.RunID) }
+// Name returns the name of the execution. The engine admits a run under one name only.
+func (x Upload) Name() string { return Name(cmp.Or(x.Subject, "deployment"), x.Command, x.RunID) }
+
+// InboxSubject returns the subject for an upload with the given key, such as "inbox_web". No stack's name has an underscore. The result
+// is empty if the key is not in an inbox.
+func InboxSubject(key string) string {
+	rest, inInbox := strings.CutPrefix(key, layout.InboxPrefix)
+	name, _, inFolder := strings.Cut(rest, "/")
+	if !inInbox || !inFolder || name == "" {
+		return ""
+	}
+	return "inbox_" + name
+}
 
 // Input returns the execution's input as JSON.
 func (x Upload) Input() ([]byte, error) {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
@@ -13,7 +14,10 @@ import (
 // Diagnostic explains why a run can't have the lock. It names the holder, and says how many runs are ahead.
 func (l Locker) Diagnostic(ctx context.Context, stack string, result Result) *diag.Diagnostic {
 	holder := l.holdingRun(ctx, result.Held)
-	d := &diag.Diagnostic{Severity: diag.Error, Stack: stack, Summary: "stack " + stack + " is locked", Next: "Run the command again when the other run is done, or let it wait with --wait-for-lock 10m."}
+	d := &diag.Diagnostic{
+		Severity: diag.Error, Code: codes.StackLocked, Stack: stack, Summary: "stack " + stack + " is locked",
+		Next: "Run the command again when the other run is done, or let it wait with --wait-for-lock 10m.",
+	}
 	switch {
 	case holder != "":
 		d.Detail = result.Held.Summary()

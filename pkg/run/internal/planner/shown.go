@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
@@ -145,7 +146,9 @@ func notShown(req request.Request, s request.Stack, logicalID, summary, detail s
 	if req.Options.WaitForLock > 0 && s.Approval == nil {
 		next += " With --yes, a run that has waited for the lock plans again, whatever the run before it has done."
 	}
-	return diag.Diagnostics{{Severity: diag.Error, Stack: s.Name, LogicalID: logicalID, Summary: summary, Detail: detail, Next: next}}
+	return diag.Diagnostics{{
+		Severity: diag.Error, Code: codes.StalePlan, Stack: s.Name, LogicalID: logicalID, Summary: summary, Detail: detail, Next: next,
+	}}
 }
 
 // Operations returns the number of operations in the plan of the stack, and in that of each of its nested stacks.

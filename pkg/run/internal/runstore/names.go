@@ -1,6 +1,7 @@
 package runstore
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
@@ -48,7 +49,7 @@ func ExecutionName(h runlog.Header, secret string, decision int) string {
 
 func subject(h runlog.Header) string {
 	if h.Kind == runlog.KindDeployment {
-		return "deployment"
+		return cmp.Or(h.Subject, "deployment")
 	}
 	return h.Stack.Name
 }
