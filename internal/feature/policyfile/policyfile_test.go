@@ -18,6 +18,7 @@ func TestCheckFindsErrorsAndLikelyMistakes(t *testing.T) {
 		prod  = `{"principals": ["AROADEV:*"], "stacks": ["*-prod"], "approval": {"by": ["AROALEAD:*"]}}`
 		first = `{"principals": ["*"], "stacks": ["*"], "commands": ["deploy", "destroy"], "options": ["*"], "roles": ["arn:aws:iam::` + own + `:role/x"]}`
 	)
+	const stateful = `{"principals": ["AROADEV:*"], "stacks": ["*"], "approval": {"by": ["AROALEAD:*"], "when": ["stateful"]}}`
 	with := func(rule, fields string) string { return strings.TrimSuffix(rule, "}") + ", " + fields + "}" }
 	for _, c := range []struct {
 		name, rules string
@@ -44,6 +45,8 @@ func TestCheckFindsErrorsAndLikelyMistakes(t *testing.T) {
 		{name: "an unknown field", rules: `{"stack": ["*"]}`, says: "can't be used", fails: true},
 		{name: "a broken plan policy", rules: `], "plans": [{"name": "keep", "cel": "changes.all("}`, says: "keep", fails: true},
 		{name: "a new field for an old release", rules: prod, target: Target{Release: "v0.2.0"}, says: `does not know "approval"`, fails: true},
+		{name: "a new level for an old release", rules: stateful, target: Target{Release: "0.4.0-dev+9c4ed2a"}, says: `does not know "stateful"`, fails: true},
+		{name: "a new level for its release", rules: stateful, target: Target{Release: "0.5.0-dev+4053c8e"}},
 		{name: "old fields for an old release", rules: first, target: Target{Release: "v0.2.0"}},
 	} {
 		_, found := Check([]byte(`{"version": 1, "rules": [`+c.rules+`]}`), c.target)

@@ -37,6 +37,10 @@ func unknownTo(release string, p admission.Policy) diag.Diagnostics {
 	if slices.ContainsFunc(p.Rules, func(r admission.Rule) bool { return r.Previews != nil }) && version.Older(release, "0.4.0-dev") {
 		unknown = append(unknown, `"previews"`)
 	}
+	ifStateful := func(r admission.Rule) bool { return r.Approval != nil && slices.Contains(r.Approval.When, "stateful") }
+	if slices.ContainsFunc(p.Rules, ifStateful) && version.Older(release, "0.5.0-dev") {
+		unknown = append(unknown, `"stateful" in "when"`)
+	}
 	// note records that the policy uses a key or value that was added in release 0.3.0.
 	note := func(used bool, name string) {
 		if used && version.Older(release, "0.3.0-dev") && !slices.Contains(unknown, `"`+name+`"`) {
