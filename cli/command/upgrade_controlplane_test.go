@@ -84,7 +84,8 @@ func (u *upgrade) uploadsAreReadable() {
 }
 
 // openRunsFinish checks that the current control plane code finishes the Step Functions executions that the old release started. They are a
-// deploy, a second deploy that is waiting for the lock, and a migration from CloudFormation.
+// deploy, a second deploy that is waiting for the lock, and a migration from CloudFormation. Since 0.5.0, there are also a
+// deployment with an unchanged stack, and a deploy that has not been admitted yet.
 func (u *upgrade) openRunsFinish() {
 	open, err := u.plane.Engine.Log.ListRuns(u.Context(), runlog.Filter{Open: true})
 	u.check(err)
@@ -93,6 +94,9 @@ func (u *upgrade) openRunsFinish() {
 	want := 6 // Each of the three commands has one top-level run and one run for its stack.
 	if u.since("0.4.0") {
 		want-- // The waiting deploy has no run for its stack yet.
+	}
+	if u.since("0.5.0") {
+		want += 4 // One more command deploys two stacks, and the one that is not admitted has only its top-level run.
 	}
 	if len(open) != want {
 		u.Fatalf("%d runs are open, want %d: %+v", len(open), want, open)
@@ -166,6 +170,14 @@ func (u *upgrade) interruptedUploadResumes() {
 		Body: strings.NewReader(releases.UploadBody[:releases.UploadPartSize]),
 	})
 	u.check(err)
+	if u.since("0.5.0") {
+		bucket.Fail = func(call, _ string) error {
+			if call == "ListParts" {
+				u.Error("the upload lists its parts, although the old release has recorded them")
+			}
+			return nil
+		}
+	}
 	client := &upload.Client{
 		API: bucket, Bucket: fakeplane.UploadsBucket, Owner: *owner, Notes: filepath.Join(processDir(), "uploads"), PartSize: releases.UploadPartSize,
 	}

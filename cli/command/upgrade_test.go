@@ -151,10 +151,17 @@ func TestUpgradeWithControlPlane(t *testing.T) {
 		u.largeEventIsReadable()
 		u.uploadsAreReadable()
 		u.openRunsFinish()
+		if u.since("0.3.0") {
+			u.inboxNoticeIsReadable() // The janitor's sweep deletes the notice.
+		}
+		if u.since("0.5.0") {
+			u.unchangedStackNeededNoExecution()
+			u.separateAssetIsPublishedOnce()
+			u.storedNotificationsAreSent()
+		}
 		var left []string
 		if u.since("0.3.0") {
 			u.waitingRunsAreApproved()
-			u.inboxNoticeIsReadable()
 			left = append(left, releasedHome+"throttled small")
 		}
 		u.sharedSteps()
@@ -162,6 +169,10 @@ func TestUpgradeWithControlPlane(t *testing.T) {
 		if u.since("0.4.0") {
 			u.revertedVersionIsReturnedTo()
 			u.scheduledJobsKeepTheirProgress()
+		}
+		if u.since("0.5.0") {
+			u.postponedPruneHasRun()
+			u.secretVersionIsRestored()
 		}
 		u.olderInboxUploadIsSkipped()
 		u.uploadedImagesArePublished()
@@ -189,6 +200,9 @@ func (u *upgrade) sharedSteps() {
 		} else {
 			u.sealedAttributeIsRead()
 		}
+	}
+	if u.since("0.5.0") {
+		u.marksAreObeyed()
 	}
 	u.deployedStacksHaveNoChanges()
 	u.ownAccountGetsTheKeyOfAnother()

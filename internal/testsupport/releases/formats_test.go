@@ -58,6 +58,21 @@ var samples = map[string][]string{
 	"Index of groups":          {`s3:slipway/groups/.*/groups.json`},
 	"Group and app of a stack": {sidecar + ` "group"`, sidecar + ` "app"`, `s3:cdkd/.*/state.json "slipwayPreview"`},
 
+	"Rule for generated names":                                      {sidecar + ` "balancedNames"`},
+	"Mark of a resource that was deleted first":                     {journal + ` "slipwayDeletedFirst"`},
+	"Series of a journal's segments":                                {sidecar + ` "slipwaySeries"`, journal + ` "slipwaySeries"`},
+	"Mark of a custom resource whose subject was moved or released": {`s3:cdkd/.*/state.json "slipwayLeftBy"`},
+	"Digests of the secrets that were sent":                         {`s3:cdkd/.*/state.json "slipwaySent"`},
+	"Count of a secret's updates":                                   {`s3:cdkd/.*/state.json "slipwayRevision"`, history + ` "revisions"`},
+	"ID of a version that an update has written to a secret":        {`secret:rotated/slipway-\d+-[0-9a-f]{12}-.*`},
+	"Creation tag of a preview's resource":                          {`s3:cdkd/.*/state.json "slipwayMark"`},
+
+	"Unchanged stacks of a deployment":              {run + `plan.json "unchanged":[`},
+	"Prunes that a rollout has postponed":           {rollout + `journal/.* "prunes"`},
+	"File assets that have archives of their own":   {`zip:slipway-assets.json`},
+	"Mark of the assets that a caller has deployed": {uploads + `deployed/.*`},
+	"Notification that has not been sent yet":       {`s3:slipway/notifications/.*.json`},
+
 	"Documents of a run": {
 		run + `request.json`, run + `plan.json`, run + `rollback.json`, run + `view.json`, run + `queue.json`, run + `cancel.json`,
 		run + `index.json`, run + `waves/\d+.json`, run + `decisions/\d+.json`,
@@ -132,7 +147,13 @@ var samples = map[string][]string{
 	"Results of context lookups": {`file:project/lookup/cdk.context.json`},
 }
 
+// versionSamples has further patterns for one version of a format that has no version field.
+var versionSamples = map[[2]string][]string{
+	{"Interrupted upload", "2"}: {`file:cache/slipway/uploads/.* "bucket"`, `file:cache/slipway/uploads/.* "crc32"`},
+}
+
 const (
+	journal = `s3:cdkd/.*/rollback-journal.json`
 	run     = `s3:slipway/runs/[^/]*/`
 	rollout = `s3:slipway/rollouts/\d+/`
 	kept    = `s3:slipway/rollouts/kept/\d+/`
@@ -199,7 +220,7 @@ func findSamples(t *testing.T, r row, version string, entries []entry) (found []
 		t.Errorf("the row %q has no patterns in the variable samples; if no release writes it yet, mark it as (unreleased)", r.format)
 		return nil
 	}
-	for _, pattern := range samples[r.format] {
+	for _, pattern := range slices.Concat(samples[r.format], versionSamples[[2]string{r.format, version}]) {
 		name, text, _ := strings.Cut(pattern, " ")
 		matches, before := regexp.MustCompile("^"+name+"$"), len(found)
 		for _, e := range entries {
@@ -284,6 +305,7 @@ type entry struct {
 	//   - "s3:KEY" for an S3 object
 	//   - "zip:PATH" for a file inside an S3 object
 	//   - "ssm:NAME" for an SSM parameter
+	//   - "secret:NAME/ID" for a version of a secret whose ID begins with "slipway-"
 	//   - "dynamodb:KEYS" for an item, with its partition key and its sort key
 	//   - "sqlite:KEY" for a key that exists only in the local database
 	name string
@@ -334,6 +356,13 @@ func readEntries(t *testing.T, release string) (entries []entry) {
 			}
 			for name, parameter := range c.Parameters {
 				add("ssm:"+name, []byte(parameter.Value))
+			}
+			for name, secret := range c.Secrets {
+				for id := range secret.Versions {
+					if strings.HasPrefix(id, "slipway-") {
+						add("secret:"+name+"/"+id, nil)
+					}
+				}
 			}
 			for _, item := range c.Items {
 				add(fmt.Sprintf("dynamodb:%s/%s", item["pk"], item["sk"]), []byte(item["body"].String()))

@@ -9,7 +9,7 @@
 //	aws.json    the contents of a fakeaws.Cloud (not with --local)
 //	sandbox/    the simulated resources behind that cloud's Cloud Control API (not with --local)
 //
-// The file generate/app.go describes the stacks, and generate/scenario.go describes what was done to them.
+// The files generate/app.go and generate/marks.go describe the stacks, and generate/scenario.go describes what was done to them.
 package releases
 
 import (
@@ -59,6 +59,10 @@ const (
 	InboxKey = "inbox/pipeline/app.zip"
 	// InboxSequencer is the sequencer field of the S3 event notification for the upload to InboxKey.
 	InboxSequencer = "0A"
+	// LongStackName has 120 characters, so it leaves no room for the logical ID in a name of 128 characters unless it is shortened.
+	LongStackName = "long-nnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnn"
+	// LargeAssetSize is the size of the asset of the stack "bulky". It is just large enough to get an archive of its own.
+	LargeAssetSize = 1<<20 + 1
 )
 
 // Role returns the ARN of the execution role in an account.

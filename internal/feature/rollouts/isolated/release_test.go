@@ -50,7 +50,8 @@ func TestRolloutsOfEachReleaseReplayWithItsProgram(t *testing.T) {
 			var order spec.Order
 			must(t, spec.Documents.Decode(key, objects[key], &order))
 			job, ok := isolated.JobFor(order.Hash, order.Drivers)
-			if !ok || job.Release != version {
+			// Release 0.5.0 has the program of 0.4.0, and a hash selects the first release that has its program.
+			if !ok || !hasProgram(job.Release, order) || !hasProgram(version, order) {
 				t.Fatalf("%s of release %s selects the release %q, %t", key, version, job.Release, ok)
 			}
 			job.Arguments = order.Arguments()
@@ -66,8 +67,9 @@ func TestRolloutsOfEachReleaseReplayWithItsProgram(t *testing.T) {
 				}
 			}
 			err := isolated.Run(t.Context(), job, rollout.Replay(nil), func(string) {})
-			// Only the rollouts of the flow "trial" have run to their end. Its revert has recorded no calls.
-			if strings.Contains(string(objects[key]), `"trial"`) && len(job.Recorded) > 0 {
+			// Only the rollouts to the environments "trial" and "vault" have run to their end. A revert has recorded no calls.
+			ended := strings.Contains(string(objects[key]), `"trial"`) || strings.Contains(string(objects[key]), `"vault"`)
+			if ended && len(job.Recorded) > 0 {
 				must(t, err)
 			} else if waiting, ok := errors.AsType[*rollout.Waiting](err); !ok || waiting.Call.Seq != len(job.Recorded) {
 				t.Errorf("the replay of %s ends with %v, want it to wait at call %d", key, err, len(job.Recorded))
@@ -78,6 +80,12 @@ func TestRolloutsOfEachReleaseReplayWithItsProgram(t *testing.T) {
 			t.Errorf("the data of release %s has no recorded calls", version)
 		}
 	}
+}
+
+// hasProgram reports whether the kept copy of a release's program is the one that started a rollout.
+func hasProgram(version string, order spec.Order) bool {
+	release, kept := rollout.ReleaseNamed(version)
+	return kept && version != "" && release.Hash(release.Drivers(order.Drivers)) == order.Hash
 }
 
 func TestAnUnknownProgramIsNotRun(t *testing.T) {

@@ -40,11 +40,15 @@ type Contents struct {
 	Executions map[string]Execution `json:"executions"`
 	// Streams holds the Kinesis streams by name.
 	Streams map[string]Stream `json:"streams"`
+	// Secrets holds the secrets of Secrets Manager by name.
+	Secrets map[string]*Secret `json:"secrets"`
+	// Notifications lists the messages that NotificationTopic has received.
+	Notifications []string `json:"notifications"`
 	// CustomRequests lists all requests that handlers of custom resources have received.
 	CustomRequests []CustomRequest `json:"customRequests"`
 
-	// Stalled simulates operations that never finish. While it is true, Kinesis streams don't become active, and custom resource handlers
-	// don't respond. The field is not saved.
+	// Stalled simulates operations that never finish. While it is true, Kinesis streams don't become active, custom resource handlers
+	// don't respond, and NotificationTopic rejects messages. The field is not saved.
 	Stalled bool `json:"-"`
 }
 
@@ -73,7 +77,7 @@ func (c *Cloud) Handle(service string, handler http.Handler) {
 func New(buckets ...string) *Cloud {
 	c := &Cloud{services: map[string]http.Handler{}, contents: Contents{
 		Buckets: map[string]map[string]Object{}, Parameters: map[string]Parameter{}, Items: map[string]Item{},
-		Stacks: map[string]Stack{}, Executions: map[string]Execution{}, Streams: map[string]Stream{},
+		Stacks: map[string]Stack{}, Executions: map[string]Execution{}, Streams: map[string]Stream{}, Secrets: map[string]*Secret{},
 	}}
 	for _, name := range buckets {
 		c.contents.Buckets[name] = map[string]Object{}
@@ -160,6 +164,8 @@ func (c *Cloud) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		ServeJSON(w, r, c.contents.ssm)
 	case "kinesis":
 		ServeJSON(w, r, c.contents.kinesis)
+	case "secretsmanager":
+		ServeJSON(w, r, c.contents.secretsManager)
 	case "sns":
 		c.contents.sns(w, r)
 	case "kms":

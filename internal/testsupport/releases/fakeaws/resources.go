@@ -75,8 +75,24 @@ type CustomRequest struct {
 	PhysicalID        string `json:"PhysicalResourceId,omitempty"`
 }
 
-// sns treats every topic as a custom resource handler that responds with success.
+// NotificationTopic is the ARN of the topic for a control plane's notifications.
+const NotificationTopic = "arn:aws:sns:" + Region + ":" + Account + ":notifications"
+
+func (c *Contents) notify(w http.ResponseWriter, message string) {
+	if c.Stalled {
+		queryError(w, "KMSDisabled", "the key of the topic is disabled")
+		return
+	}
+	c.Notifications = append(c.Notifications, message)
+	queryResult(w, "Publish", "")
+}
+
+// sns treats every topic except NotificationTopic as a custom resource handler that responds with success.
 func (c *Contents) sns(w http.ResponseWriter, r *http.Request) {
+	if r.FormValue("Action") == "Publish" && r.FormValue("TopicArn") == NotificationTopic {
+		c.notify(w, r.FormValue("Message"))
+		return
+	}
 	var request CustomRequest
 	if r.FormValue("Action") != "Publish" || json.Unmarshal([]byte(r.FormValue("Message")), &request) != nil {
 		queryError(w, "InvalidAction", "only requests for custom resources can be published")

@@ -63,7 +63,7 @@ func New(cloud *fakeaws.Cloud, cfg aws.Config, imageDir string) (*Plane, error) 
 		controlplane.StateBucketVariable: StateBucket, controlplane.UploadsBucketVariable: UploadsBucket,
 		controlplane.TableNameVariable: Table, controlplane.VaultKeyVariable: VaultKey,
 		controlplane.RunStateMachineVariable: RunMachine, controlplane.RolloutStateMachineVariable: RolloutMachine,
-		controlplane.AccountConcurrencyVariable: "1000",
+		controlplane.AccountConcurrencyVariable: "1000", controlplane.NotificationTopicVariable: fakeaws.NotificationTopic,
 	}
 	env, err := controlplane.ReadEnvironment(func(name string) string { return variables[name] })
 	if err != nil {

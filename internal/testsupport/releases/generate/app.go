@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"fmt"
 	"math/rand"
+	"strings"
 
 	"github.com/google/go-containerregistry/pkg/name"
 	"github.com/google/go-containerregistry/pkg/v1/random"
@@ -27,6 +28,15 @@ type stack struct {
 // slowType is the type of the resource that Cloud Control is creating when a deploy is interrupted.
 const slowType = "AWS::CodeDeploy::Application"
 
+// handlerTopic is the service token of all custom resources.
+const handlerTopic = "arn:aws:sns:us-east-1:123456789012:handler"
+
+const size = `"Size": {"Type": "String", "Default": "small"}`
+
+// ifLarge gives a stack the conditions with which it has other resources or outputs if its Size is "large".
+const ifLarge = `"Parameters": {` + size + `},
+	"Conditions": {"Large": {"Fn::Equals": [{"Ref": "Size"}, "large"]}, "Small": {"Fn::Not": [{"Condition": "Large"}]}}`
+
 // app returns the template JSON of a resource with a name and a description. Slipway has no code of its own for this resource type, so it
 // uses Cloud Control. In every mode of the generator, the sandbox (Slipway's simulated AWS) serves the Cloud Control requests.
 func app(name, description string) string {
@@ -36,7 +46,6 @@ func app(name, description string) string {
 // stacks returns the test app's stacks for the given mode. See deployStacks for the commands that are run on each stack.
 func stacks(mode releases.Mode) []stack {
 	const (
-		size     = `"Size": {"Type": "String", "Default": "small"}`
 		password = `"Password": {"Type": "String", "NoEcho": true}`
 		partner  = releases.PartnerAccount + "/us-east-1"
 	)
@@ -58,7 +67,7 @@ func stacks(mode releases.Mode) []stack {
 	transform := `"Transform": "Unchanged", `
 	slow := `{"Type": "` + slowType + `", ` + after + `},
 		"Stream": {"Type": "AWS::Kinesis::Stream", "DeletionPolicy": "Delete"},
-		"Custom": {"Type": "Custom::Slow", "Properties": {"ServiceToken": "arn:aws:sns:us-east-1:123456789012:handler"}}`
+		"Custom": {"Type": "Custom::Slow", "Properties": {"ServiceToken": "` + handlerTopic + `"}}`
 	if mode == releases.Local {
 		transform = ""
 		slow = `{"Type": "AWS::RDS::DBInstance", ` + after + `, "DeletionPolicy": "Delete", "Properties": {"Engine": "postgres",
@@ -95,9 +104,6 @@ func stacks(mode releases.Mode) []stack {
 			"Last": {"Type": "AWS::AppConfig::Application", "DependsOn": ["Slow", "Second"],
 				"Properties": {"Name": "interrupted-last", "Description": {"Ref": "Password"}}}}}`},
 	}
-	// A stack with these conditions has other resources or outputs if its Size is "large".
-	const ifLarge = `"Parameters": {` + size + `},
-		"Conditions": {"Large": {"Fn::Equals": [{"Ref": "Size"}, "large"]}, "Small": {"Fn::Not": [{"Condition": "Large"}]}}`
 	list = append(list,
 		stack{name: "claimant", template: `{` + ifLarge + `, "Resources": {"App": ` + app("claimant", `{"Ref": "Size"}`) + `,
 			"Failing": {"Type": "AWS::Location::Tracker", "Condition": "Large", "DependsOn": "App", "Properties": {"TrackerName": "taken"}}},
@@ -113,7 +119,7 @@ func stacks(mode releases.Mode) []stack {
 		list = append(list, stack{name: "own-stack", template: sized("own-stack")})
 	} else {
 		list = append(list, stack{name: "sealed", template: `{` + ifLarge + `, "Resources": {
-			"` + fakeaws.SecretResource + `": {"Type": "Custom::Token", "Properties": {"ServiceToken": "arn:aws:sns:us-east-1:123456789012:handler"}},
+			"` + fakeaws.SecretResource + `": {"Type": "Custom::Token", "Properties": {"ServiceToken": "` + handlerTopic + `"}},
 			"App": ` + app("sealed", `{"Fn::If": ["Large", {"Fn::GetAtt": ["`+fakeaws.SecretResource+`", "Token"]}, "none"]}`) + `}}`})
 	}
 	if mode == releases.Direct {
@@ -126,8 +132,17 @@ func stacks(mode releases.Mode) []stack {
 		list = append(list, stack{name: "throttled", template: sized("throttled")}, stack{name: "reviewed", template: `{"Resources": {
 			"Worker": {"Type": "AWS::CloudFormation::Stack", "Properties": {"Parameters": {"Size": "fetched"},
 				"TemplateURL": "https://` + assetBucket + `.s3.us-east-1.amazonaws.com/` + fetchedKey + `"}}}}`})
+		list = append(list,
+			stack{name: "rotated", template: `{"Parameters": {"Length": {"Type": "Number"}}, "Resources": {
+				"Secret": ` + secret("rotated", `"GenerateSecretString": {"PasswordLength": {"Ref": "Length"}}`) + `}}`},
+			stack{name: "tidy", template: `{"Resources": {"App": ` + app("tidy", `"created"`) + `}}`},
+			stack{name: "leader", template: `{"Parameters": {` + size + `}, "Resources": {
+				"Leader": {"Type": "Custom::Slow", "Properties": {"ServiceToken": "` + handlerTopic + `", "Size": {"Ref": "Size"}}}}}`},
+			stack{name: "follower", dependencies: []string{"leader"}, template: sized("follower")},
+			stack{name: "bulky", dependencies: []string{"bulky.assets"}, template: sized("bulky")},
+		)
 	}
-	return list
+	return append(list, markedStacks(mode)...)
 }
 
 // imageParameter is the public SSM parameter for an Amazon Linux AMI. The sandbox (Slipway's simulated AWS) has this parameter built in.
@@ -149,7 +164,12 @@ func (u *user) writeApp() {
 		Properties   map[string]string `json:"properties"`
 	}
 	artifacts := map[string]artifact{}
-	for _, id := range []string{"packaged.assets", "retained.assets"} {
+	manifests := []string{"packaged.assets", "retained.assets"}
+	if u.mode == releases.ControlPlane {
+		manifests = append(manifests, "bulky.assets")
+		u.writeLargeAsset()
+	}
+	for _, id := range manifests {
 		artifacts[id] = artifact{Type: "cdk:asset-manifest", Properties: map[string]string{"file": id + ".json"}}
 	}
 	for _, s := range stacks(u.mode) {
@@ -183,13 +203,26 @@ func (u *user) writeAssets() {
 	check(tarball.WriteToFile(u.path("project/cdk.out/asset.server.tar"), must(name.NewTag("server:latest")), image))
 }
 
+// writeLargeAsset writes the asset of the stack "bulky".
+func (u *user) writeLargeAsset() {
+	u.write("project/cdk.out/bulky.assets.json", `{"version": "48.0.0",
+		"files": {"large": {"source": {"path": "asset.large.txt", "packaging": "file"},
+			"destinations": {"d": {"bucketName": "`+assetBucket+`", "objectKey": "large.txt"}}}}}`)
+	u.write("project/cdk.out/asset.large.txt", strings.Repeat("x", releases.LargeAssetSize))
+}
+
 // writeRollout writes a flow (the file of a rollout's steps). The flow deploys the stack "service" to staging and, after two approvals, to
-// production.
+// production. On a control plane, it begins with a step whose prune waits for the end of the rollout.
 func (u *user) writeRollout() {
-	u.write("project/flow.yaml", `environments:
+	var home, prune string
+	if u.mode == releases.ControlPlane {
+		home = "\n  home: {services: {tidy: {}}}"
+		prune = "\n  - {type: com.slipway.steps.deploy, environment: home, options: {group: shop, prune: true}}"
+	}
+	u.write("project/flow.yaml", `environments:`+home+`
   staging: {services: {service: {}}}
   production: {services: {service: {}}}
-steps:
+steps:`+prune+`
   - type: com.gitlab.cd.steps.stage
     name: staging
     steps: [{type: com.slipway.steps.deploy, environment: staging}]
@@ -208,6 +241,7 @@ steps:
 	}
 	u.write("project/environments.json", toJSON(map[string]any{
 		"staging": environment(releases.StagingAccount, "eu-west-1"), "production": environment(releases.PartnerAccount, "eu-central-1"),
+		"home": map[string]any{"account": fakeaws.Account, "region": fakeaws.Region},
 	}))
 }
 

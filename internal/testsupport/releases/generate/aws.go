@@ -5,6 +5,7 @@ package main
 import (
 	"bytes"
 	"context"
+	"encoding/json"
 	"io"
 	"net/http"
 	"net/http/httptest"
@@ -15,9 +16,11 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeaws"
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeplane"
+	"github.com/slipway-cdk/slipway/pkg/admission"
 	"github.com/slipway-cdk/slipway/pkg/assetstore"
 	"github.com/slipway-cdk/slipway/pkg/bootstrap"
 	"github.com/slipway-cdk/slipway/pkg/objectstore/s3"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/sandbox"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
@@ -36,6 +39,8 @@ type account struct {
 	deleting atomic.Bool
 	// throttling is true while the fake Cloud Control should throttle every create request.
 	throttling atomic.Bool
+	// holding is true while the control plane should get no response when it reads the submission of a deploy. held is set once it waits.
+	holding, held atomic.Bool
 }
 
 // newAccount starts a server on the loopback interface and points the user's commands at it.
@@ -72,6 +77,10 @@ func (a *account) cloudControl(w http.ResponseWriter, r *http.Request) {
 
 // RoundTrip implements http.RoundTripper. It serves the AWS requests that the control plane's Lambda functions send.
 func (a *account) RoundTrip(r *http.Request) (*http.Response, error) {
+	if a.holding.Load() && a.readsDeploySubmission(r) {
+		a.held.Store(true)
+		<-r.Context().Done()
+	}
 	if r.Body != nil {
 		body := must(io.ReadAll(r.Body))
 		if bytes.Contains(body, []byte("Action=DeleteStack")) && bytes.Contains(body, []byte("migrating")) {
@@ -82,6 +91,19 @@ func (a *account) RoundTrip(r *http.Request) (*http.Response, error) {
 		r.Body = io.NopCloser(bytes.NewReader(body))
 	}
 	return a.Cloud.RoundTrip(r)
+}
+
+// readsDeploySubmission reports whether a request reads the submission of a deploy from the uploads bucket.
+func (a *account) readsDeploySubmission(r *http.Request) bool {
+	key, isUpload := strings.CutPrefix(r.URL.Path, "/"+fakeplane.UploadsBucket+"/")
+	if !isUpload || !strings.Contains(key, "/submissions/") {
+		return false
+	}
+	var submission admission.Submission
+	a.With(func(c *fakeaws.Contents) {
+		check(json.Unmarshal(c.Buckets[fakeplane.UploadsBucket][key].Body(), &submission))
+	})
+	return submission.Command == runlog.CommandDeploy
 }
 
 // awaitStored waits until the JSON of everything that the fake AWS stores matches a regular expression. The stored documents are escaped in
@@ -124,6 +146,7 @@ func useDirect(u *user) {
 	a := newAccount(u)
 	u.lookUp()
 	u.deployStacks(a.rememberRetained)
+	a.leaveMarksInAWS(u)
 	a.deploySealed(u)
 	u.run("deploy prefixed --yes --state-prefix team --parameters Size=large")
 	u.run("deploy exported --yes")

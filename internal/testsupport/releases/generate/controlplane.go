@@ -40,6 +40,8 @@ func useControlPlane(u *user) {
 	plane := must(fakeplane.New(a.Cloud, fakeplane.Config(a), u.path("registry")))
 	a.install(ctx)
 	u.deployStacks(a.rememberRetained)
+	a.leaveMarksInAWS(u)
+	u.run("deploy leader follower --yes")
 	a.deploySealed(u)
 	u.run("publish-assets packaged")
 	a.deployFromInbox(ctx, u, plane)
@@ -52,10 +54,15 @@ func useControlPlane(u *user) {
 	interruptUpload(ctx, u)
 	a.deployThrottled(u)
 	must(schedule.Drift(ctx, plane.Engine, fakeaws.Account))
+	must(schedule.ContinueDrift(ctx, plane.Engine, fakeaws.Account))
 	must(schedule.Collect(ctx, plane.Engine, 90*24*time.Hour))
 	a.requestApprovals(ctx, u)
 
-	// Leave three runs unfinished: a deploy, a second deploy that waits for the first deploy's lock, and a migration. A third deploy is
+	// This deployment waits for the handler of its first stack. Its second stack is unchanged.
+	u.detach("deploy leader follower --yes --parameters leader:Size=large")
+	a.awaitStored(`RequestType: Update,[^}]*LogicalResourceId: Leader`)
+
+	// Leave three more runs unfinished: a deploy, a second deploy that waits for the first deploy's lock, and a migration. A third deploy is
 	// cancelled.
 	u.run(deployInterrupted + " --detach")
 	a.awaitSlowResources()
@@ -67,7 +74,17 @@ func useControlPlane(u *user) {
 	a.awaitStored(`/queue/`)
 	a.createInCloudFormation(ctx, "migrating")
 	u.kill("import migrating --migrate-from-cloudformation --yes", func() { await("the deletion in CloudFormation", a.deleting.Load) })
+	a.submitLargeAsset(u)
 	a.save(u, plane.Close)
+}
+
+// submitLargeAsset leaves a deploy that is submitted but not yet admitted. Its asset is in an archive of its own.
+func (a *account) submitLargeAsset(u *user) {
+	a.holding.Store(true)
+	u.kill("deploy bulky --yes", func() {
+		await("the admission of the deploy", a.held.Load)
+		a.awaitStored(`(?s)/deployed/.*/deployed/`) // The first mark is that of the stack "packaged".
+	})
 }
 
 // detach starts a run without waiting for it, and returns its ID.

@@ -42,6 +42,11 @@ func (u *user) deployStacks(beforeDestroy func()) {
 	// The failed deploy would have removed an export. It keeps its claim on the export until it is rolled back.
 	u.run("deploy claimant --yes")
 	u.fail("deploy claimant --yes --disable-validation --no-rollback --parameters Size=large")
+	u.leaveMarks()
+	if u.mode == releases.ControlPlane {
+		u.rotateByRollouts()
+		u.deployEarlierApp()
+	}
 	u.revertAVersion()
 
 	// This rollout will be cancelled. Its only step waits for an approval, so it deploys nothing.
@@ -67,6 +72,29 @@ func (u *user) revertAVersion() {
 		u.run("rollout run trial.yaml --environments trial.json")
 	}
 	u.run("rollout revert trial")
+}
+
+// rotateByRollouts generates three values of a secret, which have 10, 11 and 12 characters. The last two are versions of rollouts.
+func (u *user) rotateByRollouts() {
+	u.run("deploy rotated --yes --parameters Length=10")
+	u.write("project/trial.yaml", "environments: {vault: {services: {rotated: {}}}}\nsteps: [{type: com.slipway.steps.deploy, environment: vault}]\n")
+	for _, length := range []string{"11", "12"} {
+		vault := map[string]any{"account": fakeaws.Account, "region": fakeaws.Region, "parameters": map[string]string{"Length": length}}
+		u.write("project/trial.json", toJSON(map[string]any{"vault": vault}))
+		u.run("rollout run trial.yaml --environments trial.json")
+	}
+}
+
+// deployEarlierApp deploys a group with the stack "departed", which the app no longer has. The waiting rollout prunes that group at its end.
+func (u *user) deployEarlierApp() {
+	artifacts := map[string]any{}
+	for _, name := range []string{"tidy", "departed"} {
+		u.write("project/earlier/"+name+".template.json", `{"Resources": {"App": `+app(name, `"created"`)+`}}`)
+		artifacts[name] = map[string]any{"type": "aws:cloudformation:stack", "properties": map[string]string{"templateFile": name + ".template.json"}}
+	}
+	u.write("project/earlier/manifest.json", toJSON(map[string]any{"version": "48.0.0", "artifacts": artifacts}))
+	u.run("deploy --all --app earlier --group shop-home --yes")
+	check(os.RemoveAll(u.path("project/earlier")))
 }
 
 // stopBackgroundProcess stops the process that `rollout approve` has started, which would otherwise wait for the next approval. It finds
