@@ -35,8 +35,10 @@ type guard struct {
 // session describes the temporary credentials of a role that was assumed through the gateway.
 type session struct {
 	role string
-	ends time.Time
-	tags map[string]string
+	// userID is the session's aws:userid, which STS returns as AssumedRoleId: the role's ID, a colon and the session's name.
+	userID string
+	ends   time.Time
+	tags   map[string]string
 	// sourceIdentity is that of the request for the session, or that of the session which has sent the request.
 	sourceIdentity string
 }
@@ -72,6 +74,7 @@ func (s *status) WriteHeader(code int) {
 // caller identifies the role that signed a request, and the account that the request goes to.
 type caller struct {
 	role, account  string
+	userID         string    // the session's aws:userid; empty for a function's own credentials
 	ends           time.Time // when the credentials expire; zero for a function's own credentials
 	tags           map[string]string
 	sourceIdentity string
@@ -90,7 +93,10 @@ func (g *guard) signer(ctx context.Context, r *http.Request, function string) (c
 	switch {
 	case known:
 		role, err := arn.Parse(assumed.role)
-		return caller{role: assumed.role, account: role.AccountID, ends: assumed.ends, tags: assumed.tags, sourceIdentity: assumed.sourceIdentity}, err == nil, err
+		return caller{
+			role: assumed.role, account: role.AccountID, userID: assumed.userID,
+			ends: assumed.ends, tags: assumed.tags, sourceIdentity: assumed.sourceIdentity,
+		}, err == nil, err
 	case function == "" || !accountID.MatchString(s.AccessKey):
 		return c, false, nil
 	}
@@ -201,6 +207,7 @@ func (g *guard) rememberSession(signer string, sent, received []byte) {
 			AccessKeyID string `xml:"AccessKeyId"`
 			Expiration  time.Time
 		} `xml:"AssumeRoleResult>Credentials"`
+		UserID string `xml:"AssumeRoleResult>AssumedRoleUser>AssumedRoleId"`
 	}
 	if err != nil || form.Get("Action") != "AssumeRole" || xml.Unmarshal(received, &out) != nil || out.Credentials.AccessKeyID == "" {
 		return
@@ -208,7 +215,7 @@ func (g *guard) rememberSession(signer string, sent, received []byte) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.sessions[out.Credentials.AccessKeyID] = session{
-		role: form.Get("RoleArn"), ends: out.Credentials.Expiration, tags: sessionTags(form),
+		role: form.Get("RoleArn"), userID: out.UserID, ends: out.Credentials.Expiration, tags: sessionTags(form),
 		sourceIdentity: cmp.Or(g.sessions[signer].sourceIdentity, form.Get("SourceIdentity")),
 	}
 }

@@ -28,6 +28,7 @@ import (
 	"github.com/aws/smithy-go"
 	smithyhttp "github.com/aws/smithy-go/transport/http"
 
+	"github.com/slipway-cdk/slipway/internal/aws/awscall"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 )
 
@@ -53,6 +54,10 @@ var guardedRoles = map[string][2]string{
 	},
 	"plain": {
 		`{"Effect":"Allow","Action":"s3:*","Resource":"*"}`,
+		`{"Effect":"Allow","Principal":{"AWS":"arn:aws:iam::` + guarded + `:root"},"Action":"sts:AssumeRole"}`,
+	},
+	"uploader": {
+		`{"Effect":"Allow","Action":"s3:PutObject","Resource":"arn:aws:s3:::state/uploads/${aws:userid}/*"}`,
 		`{"Effect":"Allow","Principal":{"AWS":"arn:aws:iam::` + guarded + `:root"},"Action":"sts:AssumeRole"}`,
 	},
 	"stranger": {
@@ -88,7 +93,8 @@ func permissive(w http.ResponseWriter, r *http.Request) {
 		result("<IsTruncated>false</IsTruncated>")
 	case "AssumeRole":
 		result("<Credentials><AccessKeyId>ASIA" + rand.Text() + "</AccessKeyId><SecretAccessKey>s</SecretAccessKey><SessionToken>t</SessionToken><Expiration>" +
-			time.Now().Add(time.Hour).UTC().Format(time.RFC3339) + "</Expiration></Credentials>")
+			time.Now().Add(time.Hour).UTC().Format(time.RFC3339) + "</Expiration></Credentials>" +
+			"<AssumedRoleUser><AssumedRoleId>AROAEXAMPLE:" + form.Get("RoleSessionName") + "</AssumedRoleId></AssumedRoleUser>")
 	default:
 		switch {
 		case strings.HasSuffix(r.URL.Path, "/configuration"):
@@ -98,6 +104,20 @@ func permissive(w http.ResponseWriter, r *http.Request) {
 			_, _ = io.WriteString(w, "<Error><Code>NoSuchKey</Code></Error>")
 		case r.Header.Get("X-Amz-Target") != "":
 			_, _ = io.WriteString(w, "{}")
+		}
+	}
+}
+
+func TestASessionHasTheUserIDThatSTSHasReturned(t *testing.T) {
+	cfg := administrator(t, guarded)
+	cfg.Credentials = stscreds.NewAssumeRoleProvider(sts.NewFromConfig(cfg), "arn:aws:iam::"+guarded+":role/uploader", func(o *stscreds.AssumeRoleOptions) {
+		o.RoleSessionName = "ann"
+	})
+	objects := s3.NewFromConfig(cfg, func(o *s3.Options) { o.UsePathStyle = true })
+	for userID, want := range map[string]string{"AROAEXAMPLE:ann": "", "AROAEXAMPLE:bob": "AccessDenied", "AROAOTHER:ann": "AccessDenied"} {
+		_, err := objects.PutObject(t.Context(), &s3.PutObjectInput{Bucket: new("state"), Key: new("uploads/" + userID + "/app.zip")})
+		if (err == nil) != (want == "") || awscall.Code(err) != want {
+			t.Errorf("an upload to the prefix of %s: got %v, want the error code %q", userID, err, want)
 		}
 	}
 }

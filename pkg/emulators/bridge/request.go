@@ -36,6 +36,9 @@ func (c caller) context(r *http.Request, now time.Time) map[string][]string {
 	if host, _, err := net.SplitHostPort(r.RemoteAddr); err == nil {
 		out["aws:SourceIp"] = []string{host}
 	}
+	if c.userID != "" {
+		out["aws:userid"] = []string{c.userID}
+	}
 	if c.sourceIdentity != "" {
 		out["aws:SourceIdentity"] = []string{c.sourceIdentity}
 		out["sts:SourceIdentity"] = []string{c.sourceIdentity}

@@ -13,9 +13,12 @@ import (
 	"testing"
 	"time"
 
+	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/credentials"
+	"github.com/aws/aws-sdk-go-v2/service/iam"
 	gocmp "github.com/google/go-cmp/cmp"
 
+	"github.com/slipway-cdk/slipway/internal/aws/descriptor"
 	"github.com/slipway-cdk/slipway/internal/testsupport/emulated"
 	"github.com/slipway-cdk/slipway/internal/testsupport/guidetest"
 	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
@@ -30,6 +33,8 @@ const (
 	guideRegion = "eu-west-1"
 	// installGuide is the guide that installs a control plane.
 	installGuide = "docs/control-plane/installing.md"
+	// guideCaller is the role with which the reader acts as a caller.
+	guideCaller = "caller"
 )
 
 // afterInstalling lists the guides that continue with the control plane of installGuide. The last one removes it.
@@ -58,22 +63,26 @@ func TestTheGuidesShowWhatTheirCommandsPrint(t *testing.T) {
 }
 
 // reader simulates a user who follows the guides as the administrator of two new accounts. The default profile uses the first account, and
-// the profile "prod" uses the second.
+// the profile "prod" uses the second. Where a page says so, the user acts as a caller, who has only the caller policy.
 type reader struct {
 	*guidetest.Reader
 	t         *testing.T
 	own, prod string
+	// administrator has the environment variables of the administrator's commands.
+	administrator []string
 }
 
 func newReader(t *testing.T) *reader {
 	r := &reader{Reader: guidetest.NewReader(t, guidetest.AWS, requireEnv(t, programVariable)), t: t}
 	r.own = emulated.NewAccount()
 	r.prod = emulated.NewAccount()
-	r.Env = []string{"AWS_ENDPOINT_URL=" + requireEnv(t, bridgeVariable), "AWS_REGION=" + guideRegion, "AWS_DEFAULT_REGION=" + guideRegion, "USER=me"}
-	r.Directives = map[string]func(string){"rule": r.addRule, "until": r.until}
+	r.administrator = []string{"AWS_ENDPOINT_URL=" + requireEnv(t, bridgeVariable), "AWS_REGION=" + guideRegion, "AWS_DEFAULT_REGION=" + guideRegion, "USER=me"}
+	r.Env = r.administrator
+	r.Directives = map[string]func(string){"rule": r.addRule, "until": r.until, "as": r.actAs}
 	// MiniStack treats a 12-digit access key as the account ID.
 	const profile = "[%s]\naws_access_key_id = %s\naws_secret_access_key = testing\n"
 	r.Save(".aws/credentials", fmt.Sprintf(profile+profile, "default", r.own, "prod", r.prod))
+	r.Save(".aws/config", "[profile caller]\nsource_profile = default\nrole_arn = "+createRole(t, r.config(), r.own, guideCaller)+"\n")
 
 	suite := filepath.Join(testfiles.Root(t), "pkg", "emulators")
 	for _, name := range []string{"aws", "cdk", "zip"} {
@@ -90,6 +99,36 @@ func newReader(t *testing.T) *reader {
 // page returns a page's text, with the manual's example account IDs replaced by the reader's account IDs.
 func (r *reader) page(path string) string {
 	return strings.NewReplacer("111122223333", r.own, "444455556666", r.prod).Replace(guidetest.Page(r.t, path))
+}
+
+// config returns the configuration of the first account's administrator.
+func (r *reader) config() aws.Config {
+	cfg := emulators.Config(r.t)
+	cfg.Region = guideRegion
+	cfg.Credentials = credentials.NewStaticCredentialsProvider(r.own, "testing", "")
+	return cfg
+}
+
+// actAs chooses who runs the next commands: "caller" or "administrator". The caller policy is attached only in between, because a control
+// plane can't be removed while it is.
+func (r *reader) actAs(who string) {
+	cfg := r.config()
+	roles := iam.NewFromConfig(cfg)
+	policy := callerPolicyARN(r.t, cfg, descriptor.DefaultName)
+	var err error
+	switch who {
+	case "caller":
+		_, err = roles.AttachRolePolicy(r.t.Context(), &iam.AttachRolePolicyInput{RoleName: new(guideCaller), PolicyArn: &policy})
+		r.Env = slices.Concat(r.administrator, []string{"AWS_PROFILE=caller", "AWS_ENDPOINT_URL=" + strictEndpoint(r.t, r.own)})
+	case "administrator":
+		_, err = roles.DetachRolePolicy(r.t.Context(), &iam.DetachRolePolicyInput{RoleName: new(guideCaller), PolicyArn: &policy})
+		r.Env = r.administrator
+	default:
+		err = fmt.Errorf("a reader can't act as %q", who)
+	}
+	if err != nil {
+		r.t.Fatal(err)
+	}
 }
 
 // until repeats a command until it succeeds.
@@ -119,9 +158,7 @@ func (r *reader) addRule(which string) {
 	if d := gocmp.Diff(masked(r.Block), masked(text)); d != "" {
 		r.t.Errorf("the rule (-shown +printed):\n%s", d)
 	}
-	cfg := emulators.Config(r.t)
-	cfg.Region, cfg.Credentials = guideRegion, credentials.NewStaticCredentialsProvider(r.own, "testing", "")
-	bucket := &s3.Store{Client: s3.NewClient(cfg, guideRegion), Bucket: "cdkd-state-" + r.own, Owner: r.own}
+	bucket := &s3.Store{Client: s3.NewClient(r.config(), guideRegion), Bucket: "cdkd-state-" + r.own, Owner: r.own}
 	stored, err := bucket.Get(r.t.Context(), admission.PolicyKey)
 	if err != nil {
 		r.t.Fatal(err)
