@@ -60,6 +60,10 @@ demo: ## deploy, change and destroy a TypeScript app in the simulated AWS
 	@$(MAKE) --no-print-directory -j2 $(DEMO_DIR)/bin/slipway $(DEMO_APP)/node_modules
 	@sh examples/demo.sh '$(CURDIR)/$(DEMO_DIR)/bin/slipway' '$(CURDIR)/$(DEMO_DIR)'
 
+.PHONY: demo-plane
+demo-plane: ## deploy a TypeScript app through a control plane on an emulator of AWS; KEEP=1 leaves it running
+	@sh examples/demo-plane/run.sh $(if $(filter 1,$(KEEP)),--keep)
+
 # The tag leaves out --direct and the control plane, and with them most of the AWS SDK.
 .PHONY: $(DEMO_DIR)/bin/slipway
 $(DEMO_DIR)/bin/slipway:
@@ -84,7 +88,8 @@ fmt: ## format the code
 	find cli functions infra internal pkg examples -name node_modules -prune -o -name '*.go' -exec gofmt -w {} +
 
 # mypy runs without the emulators' packages, because it would spend most of its time on moto.
-TYPED_PYTHON := $(addprefix pkg/emulators/bridge/,constraints.py constraints_test.py exemptions.py) internal/aws/jsonapi/cut.py
+TYPED_PYTHON := $(addprefix pkg/emulators/bridge/,constraints.py constraints_test.py exemptions.py) internal/aws/jsonapi/cut.py \
+	$(wildcard examples/demo-plane/*.py)
 lint: $(GOLANGCI) $(ACTIONLINT) $(DEMO_APP)/node_modules ## static analysis of Go, TypeScript, Python, shell scripts, workflows and state machines; needs shellcheck
 	$(GOLANGCI) run ./...
 	cd $(DEMO_APP) && npm run --silent lint
@@ -173,8 +178,8 @@ test-providers: ## run the life cycle of every SDK provider on both emulators an
 providers-on-%:
 	$(SAMPLED) PACKAGES=./pkg/provider/conformance GO_TEST_ARGS='-run ^TestMatrix$$' pkg/emulators/run.sh $*
 
-test-plane: ## install a control plane on an emulator, deploy through its built functions under their IAM policies, and remove it; follow the guides that need AWS
-	PACKAGES=./pkg/emulators/endtoend GO_TEST_ARGS='-v -run ^Test(AControlPlaneLives|AHalfMigratedAppKeepsItsTable|TheGuidesShowWhatTheirCommandsPrint)$$' pkg/emulators/run.sh ministack
+test-plane: ## install a control plane on an emulator, deploy through its built functions under their IAM policies, and remove it; follow the guides that need AWS, and the steps of demo-plane
+	PACKAGES=./pkg/emulators/endtoend GO_TEST_ARGS='-v -run ^Test(AControlPlaneLives|AHalfMigratedAppKeepsItsTable|ACallerCanUseOnlyItsOwnUploads|TheDemoOfAControlPlanePasses|TheGuidesShowWhatTheirCommandsPrint)$$' pkg/emulators/run.sh ministack
 
 test-everyday: $(DEMO_APP)/node_modules ## deploy, fail, update and destroy CDK apps with --direct on a slow emulator; SAMPLE=1 runs all, APP=NAME one
 	pkg/emulators/python.sh

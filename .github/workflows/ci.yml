@@ -80,6 +80,7 @@ jobs:
           - test-kill
           - test-diff-oracle
           - demo
+          - demo-plane
           - sim SEEDS=20000
           - sim-divisions
           - walks

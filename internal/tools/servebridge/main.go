@@ -32,7 +32,7 @@ func main() {
 	flag.BoolVar(&s.guard, "guard", false, "refuse the calls that the emulator's IAM has no policy for")
 	flag.Float64Var(&s.eventual, "eventual", 0, "let the emulator's services hear late of what is new, with lags this many times shorter than in AWS")
 	flag.Parse()
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
 	defer stop()
 	if err := s.serve(ctx); err != nil {
 		fmt.Fprintln(os.Stderr, "bridge:", err)

@@ -28,6 +28,7 @@ EXPECTED = [
     ("ministack.services.lambda_svc", "_runtime_env_vars", ["config"]),
     ("ministack.services.lambda_svc", "_throttle_response", ["reason_code", "msg", "retry_after"]),
     ("ministack.core.lambda_runtime", "execution_credentials", ["config"]),
+    ("ministack.core.lambda_runtime", "reset", []),
     ("ministack.core.lambda_runtime", "Worker._spawn", ["self"]),
     ("ministack.services.ecr", "_get_authorization_token", ["data"]),
     ("ministack.services.ecr", "_select_registry_request_scope", ["name", "headers", "query_params"]),
@@ -290,7 +291,11 @@ def main():
     if os.environ.get("SLIPWAY_TEST_VIOLATIONS"):
         import constraints
         server.app = constraints.checked_asgi(server.app)
-    return server.main()
+    try:
+        return server.main()
+    finally:
+        # MiniStack would leave the processes of Python and Node.js functions running.
+        importlib.import_module("ministack.core.lambda_runtime").reset()
 
 
 if __name__ == "__main__":

@@ -42,6 +42,8 @@ const (
 	planeVariable = "SLIPWAY_TEST_PLANE"
 	// guestbookVariable is the path of the built guestbook app.
 	guestbookVariable = "SLIPWAY_TEST_GUESTBOOK"
+	// ordersVariable is the directory whose node_modules has the packages of examples/orders.
+	ordersVariable = "SLIPWAY_TEST_ORDERS"
 )
 
 const (
