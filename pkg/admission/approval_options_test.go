@@ -8,6 +8,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/slipway-cdk/slipway/internal/core/option"
 	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
@@ -39,7 +40,7 @@ func turnOn(v reflect.Value) {
 
 func TestAskingForMoreNeverMeansLessReview(t *testing.T) {
 	const role = "arn:aws:iam::111111111111:role/wide"
-	options := append(slices.Sorted(maps.Keys(guardedOptions(run.Options{}))), "*")
+	options := append(slices.Sorted(maps.Keys(option.Guarded(run.Options{}))), "*")
 	rule := rapid.Custom(func(t *rapid.T) Rule {
 		return Rule{
 			Principals: []string{"*"}, Stacks: []string{"*"}, Options: rapid.SliceOf(rapid.SampledFrom(options)).Draw(t, "options"),

@@ -8,6 +8,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/aws/cfn"
 	"github.com/slipway-cdk/slipway/internal/aws/descriptor"
+	"github.com/slipway-cdk/slipway/internal/core/option"
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
 	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/internal/util/lazy"
@@ -97,11 +98,11 @@ func (a Ask) conditions() []condition {
 		imports := func(r Rule) bool { return slices.Contains(r.Commands, string(tasks.Import)) }
 		list = append(list, allowing(imports, forIt, "the command import, which --import-existing-resources needs"))
 	}
-	set := guardedOptions(a.Options)
-	for _, option := range slices.Sorted(maps.Keys(set)) {
-		if set[option] {
-			allows := func(r Rule) bool { return slices.Contains(r.Options, "*") || slices.Contains(r.Options, option) }
-			list = append(list, allowing(allows, forIt, "the option "+option))
+	set := option.Guarded(a.Options)
+	for _, name := range slices.Sorted(maps.Keys(set)) {
+		if set[name] {
+			allows := func(r Rule) bool { return slices.Contains(r.Options, "*") || slices.Contains(r.Options, name) }
+			list = append(list, allowing(allows, forIt, "the option "+name))
 		}
 	}
 	return list

@@ -2,7 +2,6 @@ package admission
 
 import (
 	"cmp"
-	"maps"
 	"reflect"
 	"regexp"
 	"slices"
@@ -10,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/core/option"
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
 	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -33,12 +33,11 @@ func fieldsOf(t reflect.Type, into map[string]bool) {
 }
 
 // harmlessFields lists the request fields that a caller can set. Each key is a reason why the fields in its value can't give the caller
-// more than the admission policy allows. The dangerous options, which a rule must allow by name, are not listed.
+// more than the admission policy allows. The fields of request.Options are not listed, because option.Table decides on them.
 var harmlessFields = map[string]string{
 	"a rule must allow it": `admission.Submission: command of stacks region account role
 		admission.Stack: id name account region
 		admission.Options: stacks exclusively region role
-		request.Options: recreate importExistingResources
 		tasks.HandoverInput: name`,
 	"it must name a stack of the request, and so of a rule": `tasks.MoveInput: stack
 		tasks.PullInput: stack
@@ -48,8 +47,7 @@ var harmlessFields = map[string]string{
 		tasks.VersionsInput: stack
 		tasks.RestoreInput: stack
 		tasks.Move: from to account region`,
-	"a rule must allow a preview, its life and the destroy of each pruned stack, and the rest only selects or refuses": `request.Options: group context
-		stackgroup.Spec: name preview seconds prune pruneLater change ifExpired
+	"a rule must allow a preview, its life and the destroy of each pruned stack, and the rest only selects or refuses": `stackgroup.Spec: name preview seconds prune pruneLater change ifExpired
 		stackview.Query: group`,
 	"the rules of the run that it names decide": `admission.Submission: run decision
 		approval.Decision: verdict comment`,
@@ -63,19 +61,14 @@ var harmlessFields = map[string]string{
 		admission.Stack: displayName`,
 	"it can only make the run do less, or refuse it": `admission.Submission: planRun
 		admission.Stack: dependsOn terminationProtection
-		request.Options: policies skipAssets assetsOnly noCfnFallback
 		request.Task: dryRun seen
 		approval.Decision: digest
 		plan.Policy: name cel
 		tasks.DriftInput: skipAbsent approved
 		tasks.RefactorInput: only context`,
 	"the caller's template could do the same, and the plan shows it": `admission.Submission: parameters
-		admission.Options: parameters strict ignoreErrors
-		request.Options: tags stackNameTag disableValidation relaxVpcRoutes allowHandlerChange noPreviousParameters`,
-	"it changes how or when an allowed change is made, and not which": `request.Options: concurrency stacks wait waitForLock cloudControl cloudFormation stateFormat buildImages`,
-	"it only applies to a plan, which changes nothing":                `request.Options: lenient recursive outline rehearse`,
-	"it is a detail of a command that a rule must name, within that rule's stacks and role": `request.Options: revertFailed orphans
-		tasks.ImportInput: resources byName tags
+		admission.Options: parameters strict ignoreErrors`,
+	"it is a detail of a command that a rule must name, within that rule's stacks and role": `tasks.ImportInput: resources byName tags
 		tasks.Selector: called identifier tags
 		tasks.HandoverInput: abort custom all after
 		tasks.OrphanInput: resources
@@ -93,7 +86,6 @@ var harmlessFields = map[string]string{
 		runlog.StackRef: account region name`,
 	"its own fields are accounted for": `admission.Submission: options
 		admission.Options: options
-		request.Options: task
 		request.Task: input templates`,
 }
 
@@ -121,9 +113,9 @@ func TestEveryFieldOfASubmissionIsGuardedOrDeclaredHarmless(t *testing.T) {
 			fieldsOf(reflect.TypeOf(input), fields)
 		}
 	}
-	decided := slices.Collect(maps.Keys(guardedOptions(run.Options{})))
-	for i := range decided {
-		decided[i] = "request.Options." + decided[i]
+	var decided []string
+	for _, o := range option.Table {
+		decided = append(decided, "request.Options."+o.Key)
 	}
 	for _, lines := range harmlessFields {
 		for line := range strings.Lines(lines) {
@@ -145,7 +137,7 @@ func TestEveryFieldOfASubmissionIsGuardedOrDeclaredHarmless(t *testing.T) {
 }
 
 func TestEachGuardedOptionIsRefusedUnlessARuleNamesIt(t *testing.T) {
-	for option := range guardedOptions(run.Options{}) {
+	for option := range option.Guarded(run.Options{}) {
 		value := cmp.Or(map[string]string{"recreateVia": `{"A": "sdk"}`, "stateAccount": `"111122223333"`}[option], "true")
 		ask := Ask{Who: Who{Principal: "AIDA"}, Command: runlog.CommandDeploy, Stack: runlog.StackRef{Name: "web"}}
 		if err := decodeStrict([]byte(`{"`+option+`": `+value+`}`), &ask.Options); err != nil {

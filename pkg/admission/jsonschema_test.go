@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/slipway-cdk/slipway/internal/core/option"
 	"github.com/slipway-cdk/slipway/internal/testsupport/shapes"
 )
 
@@ -22,7 +23,7 @@ func TestJSONSchemas(t *testing.T) {
 
 	policy := shapes.Of(t, Policy{}, o)
 	policy.Required, policy.Properties["version"].Enum = []string{"version"}, []any{policyVersion}
-	for member, known := range map[string][]string{"commands": knownCommands(), "options": append(slices.Sorted(maps.Keys(guardedOptions(Options{}.Options))), "*")} {
+	for member, known := range map[string][]string{"commands": knownCommands(), "options": append(slices.Sorted(maps.Keys(option.Guarded(Options{}.Options))), "*")} {
 		item := policy.Properties["rules"].Items.Properties[member].Items
 		for _, name := range known {
 			item.Enum = append(item.Enum, name)

@@ -28,6 +28,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/core/option"
 	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
@@ -134,22 +135,6 @@ func knownCommands() []string {
 	return known
 }
 
-// guardedOptions returns the names of the dangerous options, which a rule must allow explicitly. Each name maps to true if o uses that
-// option.
-func guardedOptions(o run.Options) map[string]bool {
-	return map[string]bool{
-		"forceStatefulRecreation": o.ForceStatefulRecreation,
-		"replace":                 o.Replace,
-		"removeProtection":        o.RemoveProtection,
-		"deleteRetained":          o.DeleteRetained,
-		"skipFinalSnapshot":       o.SkipFinalSnapshot,
-		"force":                   o.Force,
-		"recreateVia":             len(o.RecreateVia)+len(o.Recreate) > 0,
-		"noRollback":              o.NoRollback,
-		"stateAccount":            o.StateAccount != "",
-	}
-}
-
 // Open returns the policy that applies if none is stored. Every caller that IAM allows to upload may run every command in the control
 // plane's own account. Uploads to inboxes are not allowed.
 func Open() Policy {
@@ -221,7 +206,7 @@ func (r Rule) check() error {
 			return fmt.Errorf("there is no command %q", c)
 		}
 	}
-	known := guardedOptions(run.Options{})
+	known := option.Guarded(run.Options{})
 	for _, o := range r.Options {
 		if _, ok := known[o]; !ok && o != "*" {
 			return fmt.Errorf("there is no option %q to allow", o)

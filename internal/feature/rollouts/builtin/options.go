@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/core/option"
 	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/versions"
@@ -16,14 +17,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
-
-// options lists the options that a rollout step may set. Each is the JSON key of a field in run.Options, except for "group", "moves",
-// "onDrift", "prune" and "stackConcurrency".
-var options = []string{
-	"allowHandlerChange", "buildImages", "cloudControl", "cloudFormation", "concurrency", "disableValidation", "forceStatefulRecreation",
-	"group", "moves", "noCfnFallback", "noRollback", "onDrift", "policies", "prune", "recreateVia", "relaxVpcRoutes", "removeProtection",
-	"replace", "skipAssets", "skipFinalSnapshot", "stackConcurrency", "stackNameTag", "tags", "wait", "waitForLock",
-}
 
 // The values of the option onDrift.
 const (
@@ -38,9 +31,9 @@ func (w *Work) readOptions() error {
 		var err error
 		switch value := w.StepOptions[name]; {
 		case name == ContextSetting:
-		case !slices.Contains(options, name):
-			err = spec.Failf("step_invalid", "there is no option %s: a step may have %s", name, strings.Join(options, ", "))
-		case !slices.Contains([]string{"group", "moves", "onDrift", "prune"}, name):
+		case !slices.Contains(option.StepNames(), name):
+			err = spec.Failf("step_invalid", "there is no option %s: a step may have %s", name, strings.Join(option.StepNames(), ", "))
+		case !slices.Contains(option.ReadByDeployStep, name):
 			err = readRunOption(name, value, &w.Options)
 		case w.Command != runlog.CommandDeploy:
 			err = spec.Failf("step_invalid", "only a deploy step can have the option %s", name)
@@ -61,11 +54,7 @@ func (w *Work) readOptions() error {
 }
 
 func readRunOption(name string, value any, into *run.Options) error {
-	key := name
-	if name == "stackConcurrency" {
-		key = "stacks"
-	}
-	one, err := json.Marshal(map[string]any{key: value})
+	one, err := json.Marshal(map[string]any{option.KeyOfStep(name): value})
 	if err != nil || input.DecodeKnown(one, into) != nil || min(into.Concurrency, into.Stacks, into.WaitForLock) < 0 || into.WaitForLock > run.MaxWaitForLock {
 		return spec.Failf("step_invalid", "the option %s can't be %v", name, value)
 	}
@@ -155,6 +144,7 @@ var commandOrFlag = lazy.Regexp("`[^`]*`|(?:[Pp]ass )?--[a-z-]+")
 // For example, "Pass --replace" becomes "Set the step's option replace". changesFlow is true if the user must edit the file that defines
 // the rollout's steps to follow the advice.
 func Advice(next string) (advice string, changesFlow bool) {
+	options := option.StepNames()
 	advice = commandOrFlag().ReplaceAllStringFunc(next, func(match string) string {
 		verb, flag, _ := strings.Cut(match, "--")
 		i := slices.IndexFunc(options, func(name string) bool { return strings.EqualFold(name, strings.ReplaceAll(flag, "-", "")) })

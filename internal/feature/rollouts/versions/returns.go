@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/core/option"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -131,9 +132,6 @@ func withBaselineOfLeft(returns []spec.Return, stacks []Observed) []spec.Return 
 	return returns
 }
 
-// oneTimeOptions lists the options that grant a permission for a single deploy. A revert does not reuse them.
-var oneTimeOptions = []string{"forceStatefulRecreation", "group", "moves", "noRollback", "onDrift", "prune", "recreateVia", "removeProtection", "replace", "skipFinalSnapshot", "waitForLock"}
-
 // returnsTo returns the deployments that revert the stacks to the version to. Normally a single deployment covers all the stacks, because
 // an export can change only together with the stacks that import it. Stacks get separate deployments only if they received that version
 // with different tags or under different environment names. The most recently deployed stacks are then reverted first.
@@ -158,7 +156,7 @@ func returnsTo(stacks []Observed, to string, left []runlog.StackRef) []spec.Retu
 			})
 		}
 		r := &returns[i]
-		maps.Copy(r.Options, collections.Omit(v.Options, oneTimeOptions...))
+		maps.Copy(r.Options, collections.Omit(v.Options, option.OneTimeStepNames()...))
 		r.Targets = append(r.Targets, v.Target)
 		r.Cautions = append(r.Cautions, s.cautions(v, crossed)...)
 		r.Baseline[s.Stack.String()] = s.Content
