@@ -2,6 +2,7 @@ package planner
 
 import (
 	"context"
+	"slices"
 
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan"
@@ -11,56 +12,64 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
+// deployment holds the plans of all stacks while they are judged together.
+type deployment struct {
+	Planner
+	at  situation
+	req request.Request
+	// plans has the plan of each stack of req, unless a stack has errors.
+	plans        []*Stack
+	earlier      *resolver.EarlierStacks
+	destinations *destinationCheck
+	diags        diag.Diagnostics
+}
+
+// judge adds the diagnostics of some phases to those of the deployment.
+func (d *deployment) judge(ctx context.Context, phases ...phase[*deployment]) error {
+	return slices.Concat(phases...).judge(ctx, d.at, d, &d.diags)
+}
+
+// judgePlan returns the diagnostics of a phase for a finished plan. s is the outermost stack of its family.
+func (planner Planner) judgePlan(
+	ctx context.Context, rules phase[*planning], at situation, req request.Request, s request.Stack, p *Stack,
+) (diags diag.Diagnostics, err error) {
+	err = rules.judge(ctx, at, &planning{Planner: planner, at: at, req: req, stack: s, plan: p}, &diags)
+	return diags, err
+}
+
 // predicting plans the stacks of a deployment and checks the plans together. If a value that crosses a stack's boundary changes more than
 // the plans show, it plans a second time with that knowledge.
-func (planner Planner) predicting(ctx context.Context, req request.Request) ([]*Stack, diag.Diagnostics, error) {
-	command := req.Command
-	if command == runlog.CommandPlan {
-		command = req.Of
+func (planner Planner) predicting(ctx context.Context, req request.Request) (_ []*Stack, _ diag.Diagnostics, err error) {
+	d := &deployment{Planner: planner, at: situationOf(req), req: req}
+	d.destinations = planner.startDestinationCheck(ctx, req)
+	defer d.destinations.stop()
+	d.plans, d.diags, err = planner.inOrder(ctx, req)
+	if err == nil && d.at.command == runlog.CommandDeploy && !d.diags.HasErrors() {
+		err = d.acrossStacks(ctx)
 	}
-	destinations := planner.checkDestinations(ctx, req, command)
-	defer destinations.stop()
-	plans, diags, err := planner.inOrder(ctx, req, command)
+	d.diags = append(EmptyStacks(req), d.diags...)
+	if err == nil && !d.diags.HasErrors() {
+		err = d.review(ctx)
+	}
 	if err != nil {
 		return nil, nil, err
 	}
-	if command == runlog.CommandDeploy && !diags.HasErrors() {
-		if plans, diags, err = planner.acrossStacks(ctx, req, plans, diags); err != nil {
-			return nil, nil, err
-		}
-	}
-	diags = append(EmptyStacks(req), diags...)
-	if !diags.HasErrors() {
-		diags = append(diags, suggestMoves(plans)...)
-		diags = append(diags, destinations.problems(plans)...)
-		duplicates, err := planner.checkCloudFormation(ctx, req, plans)
-		if err != nil {
-			return nil, nil, err
-		}
-		diags = append(diags, duplicates...)
-		checks, err := planner.newPreflight(ctx, req, plans)
-		if err != nil {
-			return nil, nil, err
-		}
-		diags = append(diags, checkRecreateTargets(req.Options, plans)...)
-		for i, s := range req.Stacks {
-			diags = append(diags, inAccount(s, planner.review(s.Acting(ctx, req.RunID), req, s, plans[i], checks))...)
-		}
-	}
-	return plans, diags, nil
+	return d.plans, d.diags, nil
 }
 
 // acrossStacks applies the prediction to the plans of a deploy, and gives each its forecast.
-func (planner Planner) acrossStacks(ctx context.Context, req request.Request, plans []*Stack, diags diag.Diagnostics) ([]*Stack, diag.Diagnostics, error) {
-	pr := predict(plans[:deployedCount(req.Stacks)])
+func (d *deployment) acrossStacks(ctx context.Context) (err error) {
+	planner := d.Planner
+	req := d.req
+	pr := predict(d.plans[:deployedCount(req.Stacks)])
 	if pr.unplanned || len(pr.again) > 0 {
 		planner.predicted = pr.all
 		req.Again = pr.again
-		var err error
-		if plans, diags, err = planner.inOrder(ctx, req, runlog.CommandDeploy); err != nil || diags.HasErrors() {
-			return plans, diags, err
+		if d.plans, d.diags, err = planner.inOrder(ctx, req); err != nil || d.diags.HasErrors() {
+			return err
 		}
 	}
+	plans := d.plans
 	all := withNested(plans)
 	for _, p := range all {
 		p.exportChanges = pr.exports[runstore.StackID(p.ref())]
@@ -73,36 +82,40 @@ func (planner Planner) acrossStacks(ctx context.Context, req request.Request, pl
 		}
 		more, err := planner.protectExports(ctx, req, s, plans[i], all)
 		if err != nil {
-			return nil, nil, err
+			return err
 		}
-		diags = append(diags, inAccount(s, more)...)
+		d.diags = append(d.diags, inAccount(s, more)...)
 	}
 	for _, p := range all {
 		if expected, found := pr.changes[runstore.StackID(p.ref())]; found {
 			p.hideUnchanged(expected)
 		}
 	}
-	more, err := planner.checkApp(ctx, req, plans)
-	return plans, append(diags, more...), err
+	if err := d.judge(ctx, ofApp); err != nil {
+		return err
+	}
+	d.diags = append(d.diags, planner.noticeLeft(ctx, req, plans)...)
+	return nil
 }
 
 // inOrder returns the plans that the stacks of a deployment have if each sees what the earlier ones will publish. It plans them
 // concurrently, and plans a stack again if that has read a value too early or too late.
-func (planner Planner) inOrder(ctx context.Context, req request.Request, command runlog.Command) ([]*Stack, diag.Diagnostics, error) {
+func (planner Planner) inOrder(ctx context.Context, req request.Request) ([]*Stack, diag.Diagnostics, error) {
+	at := situationOf(req)
 	earlier := resolver.NoEarlierStacks()
-	pruned, diags, err := planner.planPruned(ctx, req, command, earlier)
+	pruned, diags, err := planner.planPruned(ctx, at, req, earlier)
 	if err != nil || diags.HasErrors() {
 		return nil, diags, err
 	}
 	stacks := req.Stacks[:len(req.Stacks)-len(pruned)]
 	var plans []*Stack
-	if command != runlog.CommandRollback { // a rollback must recover an interrupted run before it reads the state
+	if at.command != runlog.CommandRollback { // a rollback must recover an interrupted run before it reads the state
 		defer planner.prefetchAll(ctx, stacks)()
 	}
-	drafts := planner.drafts(ctx, req, stacks, command, earlier)
+	drafts := planner.drafts(ctx, at, req, stacks, earlier)
 	for i, s := range stacks {
 		if drafts[i] == nil || !earlier.Agrees(drafts[i].layer) {
-			drafts[i] = planner.draft(ctx, req, s, command, earlier)
+			drafts[i] = planner.draft(ctx, at, req, s, earlier)
 		}
 		d := drafts[i]
 		if resolver.MacroStillRunning(d.err) != nil {
@@ -118,7 +131,9 @@ func (planner Planner) inOrder(ctx context.Context, req request.Request, command
 		}
 	}
 	if !diags.HasErrors() {
-		diags = append(diags, earlier.OpenClaims()...)
+		if err := ofOrder.judge(ctx, at, &deployment{Planner: planner, at: at, req: req, plans: plans, earlier: earlier}, &diags); err != nil {
+			return nil, nil, err
+		}
 		diags = append(diags, traceSecrets(plans, earlier)...)
 	}
 	return append(plans, pruned...), diags, nil
@@ -148,16 +163,16 @@ func (p *Stack) announce(s request.Stack, earlier *resolver.EarlierStacks) {
 	earlier.AddSecrets(s.StackRef, p.hidden, p.Outputs.Exports)
 }
 
-// checkRole checks the execution role of a stack. ctx must come from s.Acting.
-func (planner Planner) checkRole(ctx context.Context, s request.Stack) (diag.Diagnostics, error) {
-	if planner.Roles == nil {
+// checkRole checks the execution role of a stack. ctx must come from request.Stack.Acting.
+func (c *planning) checkRole(ctx context.Context) (diag.Diagnostics, error) {
+	if c.Roles == nil {
 		return nil, nil
 	}
-	problem, err := planner.Roles.Check(ctx, s.Account)
+	problem, err := c.Roles.Check(ctx, c.stack.Account)
 	if err != nil || problem == nil {
 		return nil, err
 	}
-	return diag.Diagnostics{*problem}.InStack(s.Name), nil
+	return diag.Diagnostics{*problem}.InStack(c.stack.Name), nil
 }
 
 // notCompared returns a placeholder plan for a stack whose template can't be evaluated until another stack is deployed.
@@ -166,6 +181,6 @@ func notCompared(s request.Stack, p *Stack) (*Stack, diag.Diagnostics) {
 			View:    plan.StackView{Stack: s.Name, Region: s.Region, Account: s.Account, Command: p.View.Command, Undecided: p.undecided},
 			Binding: p.Binding, Occupant: p.Occupant, app: p.app, isNew: p.isNew, undecided: p.undecided, Reads: p.Reads, stackExports: p.stackExports,
 		}, diag.Diagnostics{{
-			Severity: diag.Warning, Stack: s.Name, Summary: "the stack can't be compared before the deploy", Detail: p.undecided,
+			Severity: diag.Warning, Code: "not_compared", Stack: s.Name, Summary: "the stack can't be compared before the deploy", Detail: p.undecided,
 		}}
 }

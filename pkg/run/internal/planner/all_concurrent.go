@@ -34,22 +34,22 @@ type draft struct {
 
 // drafts plans the stacks concurrently, each after those that it declares as dependencies. It stops at the failure of a store, so a draft
 // may be nil.
-func (planner Planner) drafts(ctx context.Context, req request.Request, stacks []request.Stack, command runlog.Command, earlier *resolver.EarlierStacks) []*draft {
+func (planner Planner) drafts(ctx context.Context, at situation, req request.Request, stacks []request.Stack, earlier *resolver.EarlierStacks) []*draft {
 	drafts := make([]*draft, len(stacks))
-	if len(stacks) == 1 || command == runlog.CommandRollback { // The plan of a rollback writes.
+	if len(stacks) == 1 || at.command == runlog.CommandRollback { // The plan of a rollback writes.
 		return drafts
 	}
 	known := earlier.Layer()
 	for _, level := range levels(stacks) {
-		var planning errgroup.Group
-		planning.SetLimit(concurrentPlans)
+		var group errgroup.Group
+		group.SetLimit(concurrentPlans)
 		for _, i := range level {
-			planning.Go(func() error {
-				drafts[i] = planner.draft(ctx, req, stacks[i], command, known)
+			group.Go(func() error {
+				drafts[i] = planner.draft(ctx, at, req, stacks[i], known)
 				return nil
 			})
 		}
-		_ = planning.Wait() // The drafts have the errors.
+		_ = group.Wait() // The drafts have the errors.
 		for _, i := range level {
 			d := drafts[i]
 			if d == nil || d.err != nil && resolver.MacroStillRunning(d.err) == nil {
@@ -79,10 +79,10 @@ func levels(stacks []request.Stack) (groups [][]int) {
 }
 
 // draft plans a stack in a new layer of earlier.
-func (planner Planner) draft(ctx context.Context, req request.Request, s request.Stack, command runlog.Command, earlier *resolver.EarlierStacks) *draft {
+func (planner Planner) draft(ctx context.Context, at situation, req request.Request, s request.Stack, earlier *resolver.EarlierStacks) *draft {
 	ctx = s.Acting(ctx, req.RunID)
 	d := &draft{layer: earlier.Layer()}
-	d.plan, d.diags, d.err = planner.family(ctx, req, s, command, d.layer)
+	d.plan, d.diags, d.err = planner.family(ctx, at, req, s, d.layer)
 	d.diags = inAccount(s, d.diags)
 	if d.plan == nil || d.plan.undecided != "" {
 		// The stack's outputs are unknown. Later stacks that read them must not fail because of that.
@@ -93,13 +93,13 @@ func (planner Planner) draft(ctx context.Context, req request.Request, s request
 
 // family plans a stack and its nested stacks, and adds what they will publish to earlier.
 func (planner Planner) family(
-	ctx context.Context, req request.Request, s request.Stack, command runlog.Command, earlier *resolver.EarlierStacks,
+	ctx context.Context, at situation, req request.Request, s request.Stack, earlier *resolver.EarlierStacks,
 ) (*Stack, diag.Diagnostics, error) {
-	if diags, err := planner.checkRole(ctx, s); err != nil || diags.HasErrors() {
-		return nil, diags, err // The stack's account can't be read without the role.
+	if diags, err := planner.judgePlan(ctx, beforeLoading, at, req, s, nil); err != nil || diags.HasErrors() {
+		return nil, diags, err
 	}
 	req.Forecast.Replacements = planner.predicted[familyID(s.StackRef)]
-	p, diags, err := planner.Stack(ctx, req, s, command, earlier)
+	p, diags, err := planner.planStack(ctx, at, req, s, earlier)
 	switch {
 	case err != nil:
 		return nil, nil, err
@@ -119,7 +119,8 @@ func (planner Planner) family(
 	for _, one := range all {
 		one.lateErrors = inAccount(s, one.lateErrors)
 	}
-	return p, slices.Concat(diags, more, checkMoves(all, req.Options)), nil
+	moves, err := planner.judgePlan(ctx, ofFamily, at, req, s, p)
+	return p, slices.Concat(diags, more, moves), err
 }
 
 // runningMacros returns the error that names the running macros of all drafts, or nil if there are none.

@@ -25,15 +25,14 @@ func (*Unapproved) Error() string { return "the plan needs an approval" }
 
 // checkApproved is checkShown under an admission rule's approval. A stack that an approver has seen is held to the plan that was
 // approved. Any other stack is judged by the rule again, and the error is *Unapproved if it needs an approval now.
-//
-// The run that destroys or rolls back a nested stack is not judged. It is either part of an automatic rollback, or it is determined by
-// the state and the rollback journal that its parent's plan is bound to.
-func (planner Planner) checkApproved(ctx context.Context, h runlog.Header, req request.Request, p *Stack) (diag.Diagnostics, error) {
+func (c *planning) checkApproved(ctx context.Context) (diag.Diagnostics, error) {
+	req := c.req
+	p := c.plan
 	s := req.Stacks[0]
-	if s.Approval == nil || s.Passed != nil && h.Command != runlog.CommandDeploy {
-		return planner.checkShown(ctx, h, req, p)
+	if s.Approval == nil {
+		return c.checkShown(ctx, req, p)
 	}
-	approvedIn, err := planner.approvalOf(ctx, req)
+	approvedIn, err := c.approvalOf(ctx, req)
 	switch {
 	case err != nil:
 		return nil, err
@@ -42,7 +41,7 @@ func (planner Planner) checkApproved(ctx context.Context, h runlog.Header, req r
 	case approvedIn != "":
 		req.ShownIn = approvedIn
 	}
-	refused, err := planner.checkShown(ctx, h, req, p)
+	refused, err := c.checkShown(ctx, req, p)
 	view := p.View
 	view.Changes = slices.DeleteFunc(slices.Clone(view.Changes), func(c diff.Change) bool { return slices.Contains(p.ownLeftovers, c.Leftover) })
 	if err != nil || approvedIn != "" || !approval.IsDue(*s.Approval, []plan.StackView{view}) {
@@ -52,7 +51,7 @@ func (planner Planner) checkApproved(ctx context.Context, h runlog.Header, req r
 		return refused, nil
 	}
 	views := ViewsToStore(req, []*Stack{p})
-	if changed, err := planner.CheckBases(ctx, req, views); err != nil || changed != nil {
+	if changed, err := c.CheckBases(ctx, req, views); err != nil || changed != nil {
 		return changed, err
 	}
 	return nil, &Unapproved{Views: views}

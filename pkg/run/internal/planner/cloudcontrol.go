@@ -12,12 +12,15 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
-	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
 // checkCloudControl warns of the parts of a create, an update or a replacement that Cloud Control can't pass to a handler.
-func (c *comparison) checkCloudControl(change diff.Change) diag.Diagnostics {
+func (c routedChange) checkCloudControl() diag.Diagnostics {
+	if c.via != provider.RouteCloudControl {
+		return nil
+	}
+	change := c.change
 	var diags diag.Diagnostics
 	warn := func(path, summary, detail, next string) {
 		diags = append(diags, diag.Diagnostic{
@@ -72,15 +75,19 @@ func (planner Planner) droppedOptions(r *state.Resource) []resourcetype.DeleteOp
 	return options
 }
 
-// checkDeleteOptions reports the planned deletes that would lack an option. It refuses those that would lose data, unless warnOnly is true.
-func (planner Planner) checkDeleteOptions(o request.Options, ws *workingstate.State, changes []diff.Change, warnOnly bool) diag.Diagnostics {
+// checkDeleteOptions reports the planned deletes that would lack an option. It refuses those that would lose data.
+func (c *planning) checkDeleteOptions() diag.Diagnostics {
+	o := c.req.Options
+	ws := c.working
+	// The deployment's plan has checked the deletes of a nested stack. Its own run may also be an automatic rollback, which must go on.
+	warnOnly := (destroy | rollback | ownRun | inNested).has(c.at)
 	var diags diag.Diagnostics
-	for _, change := range changes {
+	for _, change := range c.plan.View.Changes {
 		r := deletedBy(change, ws)
 		if r == nil || PrefersOwnStack(o, change.LogicalID, r.ResourceType, r) {
 			continue
 		}
-		for _, option := range planner.droppedOptions(r) {
+		for _, option := range c.droppedOptions(r) {
 			d := diag.Diagnostic{
 				Severity: diag.Warning, LogicalID: change.LogicalID, Path: "Properties." + option.Property,
 				Summary: fmt.Sprintf("%s (%s) would be deleted without its %s", change.LogicalID, r.ResourceType, option.Property),
@@ -90,10 +97,10 @@ func (planner Planner) checkDeleteOptions(o request.Options, ws *workingstate.St
 			switch {
 			case !option.LosesData, warnOnly, option.Snapshot && o.SkipFinalSnapshot, ws.Group.Disposable(stackgroup.KeyOf(r)):
 			case option.Snapshot:
-				d.Severity = o.Severity()
+				d.Severity = diag.Error
 				d.Next += " To delete it without a snapshot, pass --skip-final-snapshot."
 			default:
-				d.Severity = o.Severity()
+				d.Severity = diag.Error
 				d.Next += " If you don't need the property, first deploy the resource without it."
 			}
 			diags = append(diags, d)

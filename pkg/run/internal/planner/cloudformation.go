@@ -13,30 +13,49 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run/request"
 )
 
-// checkCloudFormation looks in CloudFormation for the stacks that a deploy would create. plans has the plan of every stack of the request.
-func (planner Planner) checkCloudFormation(ctx context.Context, req request.Request, plans []*Stack) (diag.Diagnostics, error) {
-	if planner.CloudFormation == nil {
-		return nil, nil
+// twin is what CloudFormation has of a stack that a deploy would create. The deploy would create a second copy of every resource.
+type twin struct {
+	// sameName is true if CloudFormation has a stack of the same name. nameErr says why that is not known.
+	sameName bool
+	nameErr  error
+	// exportedAs is the name under which the stack was exported, unless that stack is known to be gone. exportErr says why that is not known.
+	exportedAs string
+	exportErr  error
+	// unreadable says why the mark of an export can't be read.
+	unreadable diag.Diagnostics
+}
+
+// judgeNewStacks looks in CloudFormation for the stacks that a deploy would create, and judges what it finds.
+func (d *deployment) judgeNewStacks(ctx context.Context) error {
+	if d.CloudFormation == nil {
+		return nil
 	}
-	// The plan run has warned of stacks with the same name. Only the refusal of an exported stack is checked again.
-	req.Options.NoCloudFormation = req.Options.NoCloudFormation || req.PlanRun != ""
+	req := d.req
 	var group errgroup.Group
 	group.SetLimit(checksAtOnce)
 	for i, s := range req.Stacks {
-		if plans[i].isNew {
-			options := req.Options
-			if s.Approval != nil && s.Approval.Stateful {
-				options.NoCloudFormation = false // The admission rule asks about a duplicate, whatever the caller has seen or chosen.
-			}
-			group.Go(func() error {
-				diags, err := planner.checkNewStack(s.Acting(ctx, req.RunID), s, options, plans[i])
-				plans[i].inCloudFormation = inAccount(s, diags.InStack(s.Name))
-				return err
-			})
+		p := d.plans[i]
+		if !p.isNew {
+			continue
 		}
+		// The plan run has warned of stacks with the same name. Only the refusal of an exported stack is checked again.
+		byName := !req.Options.NoCloudFormation && req.PlanRun == ""
+		if s.Approval != nil && s.Approval.Stateful {
+			byName = true // The admission rule asks about a duplicate, whatever the caller has seen or chosen.
+		}
+		group.Go(func() (err error) {
+			if p.twin, err = d.findTwin(s.Acting(ctx, req.RunID), s, byName); err != nil {
+				return err
+			}
+			p.View.Duplicate = p.twin.sameName && !req.Options.Group.Preview
+			diags, err := d.judgePlan(ctx, ofNewStack, d.at, req, s, p)
+			p.inCloudFormation = inAccount(s, diags.InStack(s.Name))
+			return err
+		})
 	}
 	err := group.Wait()
-	return InCloudFormation(plans), err
+	d.diags = append(d.diags, InCloudFormation(d.plans)...)
+	return err
 }
 
 // InCloudFormation returns what the check in CloudFormation has found. The runs of the stacks don't repeat that check.
@@ -47,45 +66,53 @@ func InCloudFormation(plans []*Stack) (diags diag.Diagnostics) {
 	return diags
 }
 
-// checkNewStack refuses a stack that was exported to CloudFormation, and warns if CloudFormation has a stack of the same name. In both
-// cases the deploy would create a second copy of every resource.
-func (planner Planner) checkNewStack(ctx context.Context, s request.Stack, o request.Options, p *Stack) (diag.Diagnostics, error) {
+// findTwin looks for the stack to which s was exported. If byName is true, it also looks for a stack with the name of s.
+func (planner Planner) findTwin(ctx context.Context, s request.Stack, byName bool) (t twin, _ error) {
 	files := planner.States.Of(s.State())
 	service := planner.CloudFormation.CloudFormation(ctx, nil)
-	var warnings diag.Diagnostics
-	if !o.NoCloudFormation {
+	if byName {
 		ctx = files.SnapshotExported(ctx)
-		warnings = planner.checkStackName(ctx, s, o, p)
+		existing, err := service.Stack(ctx, s.Name)
+		t = twin{sameName: existing != nil && !existing.Empty(), nameErr: err}
 	}
 	exported, err := files.ExportedTo(ctx)
 	if err != nil {
-		return runstore.AsDiagnostics(err)
+		refused, err := runstore.AsDiagnostics(err)
+		return twin{unreadable: refused}, err
 	}
-	if exported != "" {
-		existing, err := service.Stack(ctx, exported)
-		if err != nil || existing != nil {
-			return exportedRefusal(s, cfn.Name(exported), o.Severity(), err)
-		}
+	if exported == "" {
+		return t, nil
 	}
-	return warnings, nil
+	existing, readErr := service.Stack(ctx, exported)
+	if readErr == nil && existing == nil {
+		return t, nil
+	}
+	t.exportedAs = cfn.Name(exported)
+	t.exportErr = readErr
+	_, err = runstore.AsDiagnostics(readErr)
+	return t, err
 }
 
-// checkStackName warns if CloudFormation has a stack of the same name.
-func (planner Planner) checkStackName(ctx context.Context, s request.Stack, o request.Options, p *Stack) diag.Diagnostics {
-	switch existing, err := planner.CloudFormation.CloudFormation(ctx, nil).Stack(ctx, s.Name); {
-	case err != nil && !o.Lenient: // a diff often runs with few permissions, and creates nothing
+// checkDuplicate warns if CloudFormation has a stack of the same name.
+func (c *planning) checkDuplicate() diag.Diagnostics {
+	s := c.stack
+	o := c.req.Options
+	switch t := c.plan.twin; {
+	case t.unreadable != nil:
+		return t.unreadable
+	case t.exportedAs != "": // checkExported says more
+	case t.nameErr != nil && !c.at.displayed: // a diff often runs with few permissions, and creates nothing
 		return diag.Diagnostics{{
-			Severity: diag.Warning, Summary: "it could not be checked whether CloudFormation already has this stack",
-			Detail: cmp.Or(diag.From(err)[0].Detail, err.Error()),
+			Severity: diag.Warning, Code: "cloudformation_unchecked", Summary: "it could not be checked whether CloudFormation already has this stack",
+			Detail: cmp.Or(diag.From(t.nameErr)[0].Detail, t.nameErr.Error()),
 			Next:   "Allow cloudformation:DescribeStacks for the role that deploys the stack. The deploy goes on without this check.",
 		}}
-	case existing != nil && !existing.Empty() && o.Group.Preview:
+	case t.sameName && o.Group.Preview:
 		return diag.Diagnostics{{
 			Severity: diag.Error, Summary: "stack " + s.Name + " exists in CloudFormation, outside preview " + o.Group.Name,
 			Next: "Put the context value " + stackgroup.ContextKey + " into the stack's name.",
 		}}
-	case existing != nil && !existing.Empty():
-		p.View.Duplicate = true
+	case t.sameName:
 		return diag.Diagnostics{{
 			Severity: diag.Warning, Summary: "CloudFormation already has a stack named " + s.Name + " in this account and region",
 			Detail: "Slipway has no state for it, so this deploy creates a second copy of its resources",
@@ -95,20 +122,22 @@ func (planner Planner) checkStackName(ctx context.Context, s request.Stack, o re
 	return nil
 }
 
-// exportedRefusal returns the diagnostic for an exported stack. readErr is set if the check whether CloudFormation still has it failed.
-func exportedRefusal(s request.Stack, name string, severity diag.Severity, readErr error) (diag.Diagnostics, error) {
+// checkExported refuses a stack that was exported to CloudFormation.
+func (c *planning) checkExported() diag.Diagnostics {
+	s := c.stack
+	name := c.plan.twin.exportedAs
+	if name == "" {
+		return nil
+	}
 	d := diag.Diagnostic{
-		Severity: severity, Summary: "stack " + s.Name + " was exported to CloudFormation",
+		Severity: diag.Error, Summary: "stack " + s.Name + " was exported to CloudFormation",
 		Detail: "CloudFormation manages its resources in stack " + name + ", and this deploy would create a second copy of them",
 		Next:   "Deploy it with `cdk deploy`, or return it to Slipway with `" + migration(s, name) + "`.",
 	}
-	if _, err := runstore.AsDiagnostics(readErr); err != nil {
-		return nil, err
-	}
-	if readErr != nil {
+	if c.plan.twin.exportErr != nil {
 		d.Next += " If that stack has been deleted, allow cloudformation:DescribeStacks for the role that deploys, so that Slipway can see it."
 	}
-	return diag.Diagnostics{d}, nil
+	return diag.Diagnostics{d}
 }
 
 // migration returns the command that takes over CloudFormation's stack of the given name.

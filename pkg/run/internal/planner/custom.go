@@ -14,25 +14,36 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// planCustomResources refuses the changes of a custom resource's identity, as CloudFormation does. A replacement would send a Delete for
+// checkCustomResources refuses the changes of a custom resource's identity, as CloudFormation does. A replacement would send a Delete for
 // something that stays in the template, and the CDK's handlers then empty a bucket, for example.
-//
-// It marks the other updates as possible replacements, because a handler may return a new physical ID
-// (https://docs.aws.amazon.com/AWSCloudFormation/latest/UserGuide/crpg-ref-requesttypes-update.html).
-func (c *comparison) planCustomResources(context.Context) error {
-	options := c.req.Options
-	for i, change := range c.result.Changes {
+func (c *comparison) checkCustomResources() (diags diag.Diagnostics) {
+	for _, change := range c.result.Changes {
 		was := workingstate.Entry(c.working.Persisted, change.LogicalID)
 		switch {
-		case provider.IsCustom(change.OldType), resourcetype.IsStack(change.OldType):
+		case leavesManagingType(change):
 			if !change.Retain {
-				c.add(refuseTypeChange(change, options.Severity()))
+				diags = append(diags, refuseTypeChange(change)...)
 			}
-		case change.Action != diff.ActionUpdate || !provider.IsCustom(change.Type):
-		case !c.changesHandler(change, was):
+		case change.Action != diff.ActionUpdate || !provider.IsCustom(change.Type) || !c.changesHandler(change, was):
+		case !c.req.Options.AllowHandlerChange && !customresource.HasMoved(was):
+			diags = append(diags, RefuseHandlerChange(change.LogicalID, was, change.Type)...)
+		}
+	}
+	return diags
+}
+
+// leavesManagingType reports whether a custom resource or a nested stack becomes another kind of resource.
+func leavesManagingType(change diff.Change) bool {
+	return provider.IsCustom(change.OldType) || resourcetype.IsStack(change.OldType)
+}
+
+// markCustomUpdates marks the updates of custom resources that keep their handler as possible replacements, because a handler may return a
+// new physical ID (https://docs.aws.amazon.com/AWSCloudFormation/latest/UserGuide/crpg-ref-requesttypes-update.html).
+func (c *comparison) markCustomUpdates(context.Context) error {
+	for i, change := range c.result.Changes {
+		updates := change.Action == diff.ActionUpdate && provider.IsCustom(change.Type) && !leavesManagingType(change)
+		if updates && !c.changesHandler(change, workingstate.Entry(c.working.Persisted, change.LogicalID)) {
 			c.result.Changes[i].MayReplace = true
-		case !options.AllowHandlerChange && !customresource.HasMoved(was):
-			c.add(RefuseHandlerChange(change.LogicalID, was, change.Type, options.Severity()))
 		}
 	}
 	return nil
@@ -65,9 +76,9 @@ func (c *comparison) certain(pc diff.PropertyChange) bool {
 }
 
 // RefuseHandlerChange returns the refusal for a custom resource that would get another ServiceToken or type name.
-func RefuseHandlerChange(id string, was *state.Resource, typeName string, severity diag.Severity) diag.Diagnostics {
+func RefuseHandlerChange(id string, was *state.Resource, typeName string) diag.Diagnostics {
 	d := diag.Diagnostic{
-		Severity: severity, LogicalID: id, Path: "Properties." + customresource.ServiceToken,
+		Severity: diag.Error, Code: "handler_change", LogicalID: id, Path: "Properties." + customresource.ServiceToken,
 		Summary: "the custom resource " + id + " would get another handler",
 		Detail:  "the handler may not recognize the existing resource, so this needs --allow-handler-change",
 		Next:    "Revert the change, or pass that flag. The new handler then gets an Update, and no handler gets a Delete.",
@@ -81,9 +92,9 @@ func RefuseHandlerChange(id string, was *state.Resource, typeName string, severi
 
 // refuseTypeChange returns the refusal for a custom resource or a nested stack that becomes another kind of resource. The consent for
 // stateful resources does not cover what their deletion removes.
-func refuseTypeChange(change diff.Change, severity diag.Severity) diag.Diagnostics {
+func refuseTypeChange(change diff.Change) diag.Diagnostics {
 	return diag.Diagnostics{{
-		Severity: severity, LogicalID: change.LogicalID, Path: "Type",
+		Severity: diag.Error, LogicalID: change.LogicalID, Path: "Type",
 		Summary: "the type of " + change.LogicalID + " can't change from " + change.OldType + " to " + change.Type,
 		Detail:  "the old resource would be deleted with everything that it manages",
 		Next:    "To keep the old resource, set UpdateReplacePolicy: Retain. To delete it, give the new resource another logical ID.",

@@ -15,17 +15,17 @@ import (
 
 // checkResponseRegion warns if the deploy calls a handler in a VPC that has to respond to another region. The planner does not know the
 // routes of the handler's subnets, so it does not refuse.
-func (c *comparison) checkResponseRegion(ctx context.Context) error {
+func (c *comparison) checkResponseRegion(ctx context.Context) (diag.Diagnostics, error) {
 	responses := c.Facts.Lookups.Responses
 	at := slices.IndexFunc(c.result.Changes, c.callsHandlerInVPC)
 	if responses == nil || at < 0 {
-		return nil
+		return nil, nil
 	}
 	if d := responses.CheckRegion(ctx); d != nil {
 		d.LogicalID = c.result.Changes[at].LogicalID
-		c.add(diag.Diagnostics{*d})
+		return diag.Diagnostics{*d}, nil
 	}
-	return nil
+	return nil, nil
 }
 
 // callsHandlerInVPC reports whether a change sends a request to a function of the same template that has a VpcConfig.

@@ -17,8 +17,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/secrets"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
-	"github.com/slipway-cdk/slipway/pkg/run/request"
-	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/schema"
 	"github.com/slipway-cdk/slipway/pkg/secret"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -28,12 +26,7 @@ import (
 // comparison holds the intermediate results while the deploy of one stack is planned. Its run method lists the steps from the template to
 // the operations. Problems with the stack accumulate in diags, and the result goes into plan.
 type comparison struct {
-	Planner
-	req     request.Request
-	stack   request.Stack
-	working *workingstate.State
-	earlier *resolver.EarlierStacks
-	plan    *Stack
+	*planning
 
 	template *template.Template
 	// macrosRan is true if the template is the output of macros.
@@ -43,42 +36,57 @@ type comparison struct {
 	places    *secrets.Places
 	in        diff.Input
 	result    diff.Result
-	// pending are the resources that await deletion. displaced are those among them that this deploy takes out of use.
-	pending, displaced []state.OldHalf
-	diags              diag.Diagnostics
+	// displaced are those of the pending resources that this deploy takes out of use.
+	displaced []state.OldHalf
 	// reusable, rewrites and differences are the results of restore.go.
 	reusable    workingstate.Reusable
 	rewrites    []SlotEdit
 	differences diag.Diagnostics
 }
 
-// run executes the steps in order, until an error in c.diags stops them. A returned error is the failure of a store.
+// step builds a part of the plan, or judges a phase. Its error is the failure of a store.
+type step func(context.Context) error
+
+// run goes through the stages in order, until an error in c.diags stops it after a stage.
 func (c *comparison) run(ctx context.Context) error {
-	steps := []func(context.Context) error{
-		c.gather, c.prepareRestore, c.compareWithSlots, c.reportRestore, c.planCustomResources, c.orderRecreations, c.checkParts, c.checkPreview,
-		c.checkChanges, c.buildOperations, c.orderContested, c.warnOfUnread, c.readOutside, c.planOutputs, c.findAbsentLogGroups,
-		c.checkResponseRegion,
+	judge := func(p phase[*comparison]) step {
+		return func(ctx context.Context) error { return p.judge(ctx, c.at, c, &c.diags) }
 	}
-	for _, next := range steps {
-		if err := next(ctx); err != nil || c.stopped() {
-			return err
+	judgeRemovals := func(ctx context.Context) error { return c.judge(ctx, ofRemovals) }
+	for _, stage := range [][]step{
+		{c.gather},
+		{judge(ofTemplate)},
+		{c.prepareRestore},
+		{c.compareWithSlots},
+		{c.showRestore, c.markCustomUpdates, judge(ofComparison)},
+		{c.orderRecreations, judge(ofRecreations)},
+		{c.deletePartsFirst, judge(ofParts)},
+		{judge(ofPreview)},
+		{c.judgeEachChange, judge(ofChanges), c.findNeeds, judge(ofNeeds)},
+		{c.buildOperations, judgeRemovals},
+		{c.orderContested, judge(ofImports), c.readOutside},
+		{c.planOutputs, judge(ofOutputs)},
+		{c.findAbsentLogGroups, judge(ofHandlers)},
+	} {
+		for _, next := range stage {
+			if err := next(ctx); err != nil {
+				return err
+			}
+		}
+		if c.stopped() {
+			break
 		}
 	}
 	return nil
 }
 
-// isDiff reports whether the plan is only displayed, so that it is of use even if a deploy would be refused.
-func (c *comparison) isDiff() bool {
-	return c.req.Options.Lenient && c.req.Command == runlog.CommandPlan
-}
-
-// stopped reports whether an error ends the planning. A diff goes on once the changes are known. It holds back the errors of the first step
-// that has any, and drops those of later steps, which may only follow from them.
+// stopped reports whether an error ends the planning. A diff goes on once the changes are known. It holds back the errors of the first stage
+// that has any, and drops those of later stages, which may only follow from them.
 func (c *comparison) stopped() bool {
 	if !c.diags.HasErrors() {
 		return false
 	}
-	if !c.isDiff() || c.result.Scope == nil || budget.Exceeded(c.diags) != nil {
+	if !c.at.displayed || c.result.Scope == nil || budget.Exceeded(c.diags) != nil {
 		return true
 	}
 	first := len(c.plan.lateErrors) == 0
@@ -138,7 +146,6 @@ func (c *comparison) gather(ctx context.Context) error {
 		c.template = expanded
 	}
 	c.deps = template.Dependencies(expanded, f.Conditions, dependencyOptions(c.req.Options)...)
-	c.add(append(checkSnapshots(expanded, f.Conditions), checkDependsOn(expanded, f.Conditions)...))
 	return nil
 }
 
@@ -180,7 +187,7 @@ func (c *comparison) compare(ctx context.Context) error {
 			return nil
 		}
 		found = diff.Check(c.in)
-		showsChangesAnyway := c.isDiff() && budget.Exceeded(found) == nil
+		showsChangesAnyway := c.at.displayed && budget.Exceeded(found) == nil
 		if found.HasErrors() && !showsChangesAnyway {
 			c.add(found)
 			return nil
@@ -226,43 +233,6 @@ func (c *comparison) replaceable() []diff.Change {
 	return c.result.Changes
 }
 
-// checkChanges reports the changes that can't be made, or that would lose data.
-func (c *comparison) checkChanges(ctx context.Context) error {
-	rec := c.working.Persisted
-	changes := c.result.Changes
-	if c.Providers != nil {
-		c.add(c.checkRoutes())
-	}
-	c.add(c.resourcePolicies())
-	c.add(c.places.WarnClearText(c.result, rec))
-	c.add(c.places.CheckSSMValueReads(c.result, c.deps))
-	c.places.Available = collections.Merge(c.places.Available, secrets.Responders(changes))
-	if c.earlier != nil {
-		for _, id := range c.nestedStacks() {
-			c.places.Available[id] = true // traceSecrets checks this after all stacks are planned
-		}
-	}
-	for _, change := range changes {
-		marks := c.result.Secrets[change.LogicalID]
-		if !change.Speculative || change.Action != diff.ActionUpdate || followsReplacement(change, changes) {
-			c.plan.needs = append(c.plan.needs, c.places.Needs(change, marks, c.entryAsWritten(change))...)
-			continue
-		}
-		// The update may turn out to be a no-op, which only the run can tell. Require only the secrets that it is certain to write.
-		more, err := c.places.Outdated(ctx, change.LogicalID, marks)
-		if err != nil {
-			return err
-		}
-		c.plan.needs = append(c.plan.needs, more...)
-	}
-	c.add(c.places.Missing(c.plan.needs...))
-	if !c.diags.HasErrors() && !c.req.Options.ForceStatefulRecreation {
-		c.add(guardStateful(changes, c.req.Options.Severity()))
-		c.add(guardDisplaced(leftoverChanges(c.displaced, rec, changes), c.req.Options.Severity()))
-	}
-	return nil
-}
-
 // buildOperations fills the plan file with the operations and the data that they need.
 func (c *comparison) buildOperations(ctx context.Context) error {
 	ws := c.working
@@ -274,7 +244,7 @@ func (c *comparison) buildOperations(ctx context.Context) error {
 	file.Dependencies, file.Attributes = c.result.Dependencies, wantedAttributes(c.template, c.deps)
 	unused := leftoverChanges(c.pending, ws.Persisted, c.result.Changes)
 	file.Assets = c.assets()
-	if c.earlier != nil {
+	if c.at.pass == deploymentPass {
 		c.plan.recordedAssets = ws.RecordedAssets()
 	}
 	c.plan.View.Changes, c.plan.View.Unchanged = slices.Concat(c.result.Changes, unused), c.result.Unchanged
@@ -304,11 +274,10 @@ func (c *comparison) buildOperations(ctx context.Context) error {
 		file.Plan.Unchanged = 0 // the first run has counted them
 		file.FinishesCleanup = true
 	}
-	if c.stack.Passed != nil {
+	if c.at.nested {
 		file.Before = publishedBy(ws.Persisted)
 	}
 	c.plan.View.Broadened = diff.Broadened(c.result.Changes, ws.Persisted, c.plan.wanted)
-	c.add(c.checkOwnStackRemovals(c.req.Options, c.plan, c.pending))
 	return nil
 }
 
@@ -329,7 +298,7 @@ func (c *comparison) planOutputs(ctx context.Context) error {
 	p := c.plan
 	p.Reads = append(p.Reads, c.earlier.ReferredTo(c.stack, c.result.Desired)...)
 	p.writes = writes(c.places, c.working.Persisted, c.result)
-	if c.earlier != nil { // in a stack's own run, each nested stack is planned by its child run
+	if c.at.pass == deploymentPass { // in a stack's own run, each nested stack is planned by its child run
 		var more diag.Diagnostics
 		p.nested, more = nestedIn(c.places, c.working.Persisted, c.result)
 		p.added, p.removed = moveCandidates(c.facts.Types, c.stack.Name, c.result.Changes, c.working.Persisted, c.result.Desired)
@@ -361,9 +330,7 @@ func (c *comparison) planOutputs(ctx context.Context) error {
 			return err
 		}
 	}
-	more, err = c.Exports.GuardOwners(ctx, c.req, c.stack, c.working.Persisted, p.Outputs, c.earlier)
-	c.add(more)
-	return err
+	return nil
 }
 
 // followsReplacement reports whether a change is caused by the replacement of another resource, and so is certain to happen.

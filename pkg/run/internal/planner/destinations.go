@@ -1,7 +1,6 @@
 package planner
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -76,12 +75,12 @@ type destinationCheck struct {
 	done         chan struct{}
 }
 
-// checkDestinations starts the check. It sends no request unless the command is a deploy, or the plan of one, that has assets.
+// startDestinationCheck starts the check. It sends no request unless the command is a deploy, or the plan of one, that has assets.
 // The caller must call stop.
-func (planner Planner) checkDestinations(ctx context.Context, req request.Request, command runlog.Command) *destinationCheck {
+func (planner Planner) startDestinationCheck(ctx context.Context, req request.Request) *destinationCheck {
 	ctx, cancel := context.WithCancel(ctx)
 	c := &destinationCheck{req: req, cancel: cancel, done: make(chan struct{})}
-	if planner.Targets != nil && command == runlog.CommandDeploy {
+	if planner.Targets != nil && situationOf(req).command == runlog.CommandDeploy {
 		c.destinations = destinationsOf(ctx, req)
 	}
 	if len(c.destinations) == 0 {
@@ -106,7 +105,7 @@ func (planner Planner) checkDestinations(ctx context.Context, req request.Reques
 // PrefetchDestinations starts the check while a request is being submitted, and returns a function that waits for it. A checker
 // that remembers what it has found then needs no request when the same process plans the deploy.
 func PrefetchDestinations(ctx context.Context, targets asset.TargetChecker, req request.Request) (wait func()) {
-	c := Planner{Targets: targets}.checkDestinations(ctx, req, cmp.Or(req.Of, req.Command))
+	c := Planner{Targets: targets}.startDestinationCheck(ctx, req)
 	return func() {
 		<-c.done
 		c.cancel()
@@ -118,6 +117,8 @@ func (c *destinationCheck) stop() {
 	c.cancel()
 	<-c.done
 }
+
+func (d *deployment) checkDestinations() diag.Diagnostics { return d.destinations.problems(d.plans) }
 
 // problems waits for the check. It returns an error for each destination that is missing and that no stack creates in time, and
 // a warning for each that could not be checked. plans has the plan of every stack of the request, in the same order.
@@ -136,7 +137,7 @@ func (c *destinationCheck) problems(plans []*Stack) diag.Diagnostics {
 		switch {
 		case errors.As(d.err, &missing):
 			diags = append(diags, inAccount(c.req.Stacks[d.stacks[0]], diag.Diagnostics{c.missing(d, missing, creator)})...)
-		case !c.req.Options.Lenient: // a diff publishes nothing, and often runs with read-only credentials
+		case !situationOf(c.req).displayed: // a diff publishes nothing, and often runs with read-only credentials
 			diags = append(diags, inAccount(c.req.Stacks[d.stacks[0]], diag.Diagnostics{c.unchecked(d)})...)
 		}
 	}
@@ -147,7 +148,7 @@ func (c *destinationCheck) problems(plans []*Stack) diag.Diagnostics {
 func (c *destinationCheck) missing(d *destination, err *asset.MissingTargetError, creator int) diag.Diagnostic {
 	stack := c.req.Stacks[d.stacks[0]].Name
 	out := diag.Diagnostic{
-		Severity: c.req.Options.Severity(), Stack: stack, Summary: err.Summary(), Detail: "stack " + stack + " has assets that are published there", Next: err.Next,
+		Severity: diag.Error, Stack: stack, Summary: err.Summary(), Detail: "stack " + stack + " has assets that are published there", Next: err.Next,
 	}
 	if len(d.stacks) > 1 {
 		out.Detail = fmt.Sprintf("%d stacks have assets that are published there, starting with %s", len(d.stacks), stack)
@@ -248,22 +249,25 @@ func markPrerequisites(byID map[string]*plan.Operation, id string, marked map[st
 
 // Readiness checks only the roles and the asset storage of a deploy. It has the signature of All, and returns no plans.
 func (planner Planner) Readiness(ctx context.Context, req request.Request) ([]*Stack, diag.Diagnostics, error) {
-	var diags diag.Diagnostics
+	req.Of = runlog.CommandDeploy
+	d := &deployment{Planner: planner, at: situationOf(req), req: req}
 	for _, s := range req.Stacks {
-		if more, err := planner.checkRole(s.Acting(ctx, req.RunID), s); err != nil || more.HasErrors() {
+		if more, err := planner.judgePlan(s.Acting(ctx, req.RunID), beforeLoading, d.at, req, s, nil); err != nil || more.HasErrors() {
 			return nil, inAccount(s, more), err
 		}
 	}
-	destinations := planner.checkDestinations(ctx, req, runlog.CommandDeploy)
-	defer destinations.stop()
-	if diags = destinations.problems(nil); !diags.HasErrors() {
-		return nil, diags, nil
+	d.destinations = planner.startDestinationCheck(ctx, req)
+	defer d.destinations.stop()
+	if err := d.judge(ctx, ofDestinations); err != nil || !d.diags.HasErrors() {
+		return nil, d.diags, err
 	}
 	// One of the stacks may create what is missing.
 	req.Options.Lenient = true
-	plans, problems, err := planner.inOrder(ctx, req, runlog.CommandDeploy)
+	plans, problems, err := planner.inOrder(ctx, req)
 	if err == nil && !problems.HasErrors() {
-		diags = destinations.problems(plans)
+		d.plans = plans
+		d.diags = nil
+		err = d.judge(ctx, ofDestinations)
 	}
-	return nil, diags, err
+	return nil, d.diags, err
 }

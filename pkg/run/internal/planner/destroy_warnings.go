@@ -7,14 +7,14 @@ import (
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
 )
 
 // warnOfDestroy names the deletes that will fail after others have succeeded, and those that make retained data unreadable.
-func warnOfDestroy(ws *workingstate.State, changes []diff.Change) (diags diag.Diagnostics) {
+func (c *planning) warnOfDestroy() (diags diag.Diagnostics) {
+	ws := c.working
 	deleted := map[string]bool{}
-	for _, c := range changes {
-		deleted[c.LogicalID] = deleted[c.LogicalID] || (!c.Retain && c.Leftover == "")
+	for _, change := range c.plan.View.Changes {
+		deleted[change.LogicalID] = deleted[change.LogicalID] || (!change.Retain && change.Leftover == "")
 	}
 	for _, id := range slices.Sorted(maps.Keys(ws.Record.Resources)) {
 		r := ws.Record.Resources[id]
@@ -29,7 +29,7 @@ func warnOfDestroy(ws *workingstate.State, changes []diff.Change) (diags diag.Di
 		for _, used := range r.Dependencies {
 			if !deleted[id] && deleted[used] && diff.Stateful(r) && resourcetype.IsEncryptionKey(ws.Record.Resources[used].ResourceType) {
 				diags = append(diags, diag.Diagnostic{
-					Severity: diag.Warning, LogicalID: used, Summary: "the key " + used + " is deleted, and the retained " + id + " uses it",
+					Severity: diag.Warning, Code: "key_of_retained_data", LogicalID: used, Summary: "the key " + used + " is deleted, and the retained " + id + " uses it",
 					Detail: "its data can't be read without the key", Next: "Deploy the key with RemovalPolicy.RETAIN first.",
 				})
 			}

@@ -16,7 +16,7 @@
 //   - A leftover is a resource that awaits deletion after an earlier run. A remnant is a leftover of a failed create.
 //   - A route is the way to a resource's API: an SDK provider or Cloud Control.
 //   - A stack is undecided if its template can't be evaluated until another stack is deployed.
-//   - A lenient plan is only displayed, as by slipway diff. Many errors are warnings in it.
+//   - A lenient plan is only displayed, as by slipway diff. The errors of a lenient rule are warnings in it.
 //
 // # Slots
 //
@@ -31,21 +31,12 @@
 // The planner finds the owners in other stacks by reading their state. The plan of a deployment adds what its stacks are about to do,
 // and passes that to their runs in request.Request.Slots, so the order in which the stacks run does not matter.
 //
-// # Files
+// # Steps and rules
 //
-//   - Entry points: all.go and slots_plan.go (a deployment), run.go (a stack's own run), stack.go (one stack), deploy.go (the steps of
-//     a deploy's plan).
-//   - Results: file.go (plan.json), display.go, idle.go, wanted.go, assets.go.
-//   - Loading state: load.go, cdkd_references.go, overwritten.go, sidecar_mismatch.go.
-//   - Checks: refusals.go (data loss, termination protection), routes.go (providers), resourcepolicies.go and signals.go (CreationPolicy,
-//     UpdatePolicy, cfn-init), destinations.go (asset storage), cloudformation.go, moved.go and move_suggestions.go (resources that change
-//     stacks), review.go (plan policies), shown.go (the approved plan), preflight*.go (taken names, quotas, permissions).
-//   - Options of a deploy: imports.go and recreate.go.
-//   - When resources are deleted: pending.go decides. leftovers.go, exports.go, deferred_cleanup.go and inuse*.go find the resources and
-//     their users.
-//   - Between stacks: predict*.go follow changed values, and claims.go lists what a run must claim.
-//   - Values that cross stacks: secrets.go, written.go. outside.go binds them to an approval.
-//   - Reverts and the other deploys of rollouts: restore.go.
-//   - Groups, pruning, previews and stacks that have left the app: group*.go. Stacks without resources: empty.go.
-//   - Nested stacks: nested*.go. Slots: slots*.go.
+// A step builds a part of a plan, and reports a problem only if that keeps it from doing its work. A rule judges a plan, and does not
+// change it. rules.go lists every rule with its code, the situations in which it applies, and whether a diff only warns of it. A
+// situation is the command, the pass, and whether the stack is nested or only displayed.
+//
+// Start with stack_plan.go, which plans the deploy, the destroy and the rollback of one stack. deploy.go lists the steps of a deploy, all.go
+// plans a deployment, and run.go plans a stack's own run. Each other file has the steps and the rules of one subject.
 package planner

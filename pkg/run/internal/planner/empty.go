@@ -9,12 +9,12 @@ import (
 // EmptyStacks returns a warning for each stack of a deploy whose template has no resources.
 func EmptyStacks(req request.Request) (diags diag.Diagnostics) {
 	for _, s := range req.Skipped {
-		diags = append(diags, diag.Diagnostic{Severity: diag.Warning, Summary: "stack " + s.Name + " has no resources, so it is skipped"})
+		diags = append(diags, diag.Diagnostic{Severity: diag.Warning, Code: "empty_stack", Summary: "stack " + s.Name + " has no resources, so it is skipped"})
 	}
 	for _, s := range req.Stacks {
 		if s.Part.Emptied && s.Part.Pruned {
 			diags = append(diags, diag.Diagnostic{
-				Severity: diag.Warning, Summary: "stack " + s.Name + " has no resources any more, so the deploy destroys it",
+				Severity: diag.Warning, Code: "empty_stack", Summary: "stack " + s.Name + " has no resources any more, so the deploy destroys it",
 			})
 		}
 	}

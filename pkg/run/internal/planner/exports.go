@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/model/budget"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
@@ -38,6 +39,22 @@ func storedExports(ws *workingstate.State) stackExports {
 	return stackExports{exported: ws.Record.Exports(), exportSources: ws.CrossStack.Sources, imported: ws.ImportedValues()}
 }
 
+// checkExportOwners refuses a new export whose name another stack has.
+func (c *comparison) checkExportOwners(ctx context.Context) (diag.Diagnostics, error) {
+	if budget.Exceeded(c.plan.Outputs.Diagnostics) != nil {
+		return nil, nil // The outputs are incomplete.
+	}
+	return c.Exports.GuardOwners(ctx, c.req, c.stack, c.working.Persisted, c.plan.Outputs, c.earlier)
+}
+
+// checkExportClaims refuses an export that moves between stacks of the deployment if its owner does not give it up.
+func (d *deployment) checkExportClaims() diag.Diagnostics { return d.earlier.OpenClaims() }
+
+// checkImporters refuses to destroy a stack whose exports are imported.
+func (c *planning) checkImporters(ctx context.Context) (diag.Diagnostics, error) {
+	return c.Exports.GuardDestroy(ctx, c.req)
+}
+
 // protectExports completes the forecast of a family with its exports, and finds the importers that its deletions wait for. all are the plans
 // of the whole deployment.
 func (planner Planner) protectExports(ctx context.Context, req request.Request, s request.Stack, root *Stack, all []*Stack) (diag.Diagnostics, error) {
@@ -67,7 +84,7 @@ func (planner Planner) protectExports(ctx context.Context, req request.Request, 
 		case undecided[user.Export.Name]:
 			root.rechecks = root.rechecks || deletes
 			diags = append(diags, diag.Diagnostic{
-				Severity: diag.Warning, Stack: s.Name, Path: "Outputs", Summary: "the value of the export " + user.Export.Name + " may change, and it is imported",
+				Severity: diag.Warning, Code: "export_in_use", Stack: s.Name, Path: "Outputs", Summary: "the value of the export " + user.Export.Name + " may change, and it is imported",
 				Detail: "stack " + user.Stack.Name + " would keep the old value, and the resources behind it would not be deleted yet",
 				Next:   "Deploy that stack together with this one.",
 			})

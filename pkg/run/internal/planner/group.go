@@ -3,13 +3,9 @@ package planner
 import (
 	"cmp"
 	"context"
-	"slices"
 
 	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
 	"github.com/slipway-cdk/slipway/pkg/diag"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
-	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
@@ -30,90 +26,97 @@ func (planner Planner) groups() stackgroup.Index {
 	return stackgroup.Index{Objects: planner.Objects, States: planner.States}
 }
 
-// planMembership decides which group a stack has after the run. It refuses a stack that belongs to another group than the request says.
-func (p *Stack) planMembership(req request.Request, s request.Stack, command runlog.Command, ws *workingstate.State) diag.Diagnostics {
-	spec := req.Options.Group
-	p.app = stackgroup.AppOf(ws.Sidecar)
-	was := ws.Group.Membership
-	exists := ws.Persisted != nil || len(ws.Cleanup) > 0 || p.file.Identity.Claimed || was.Preview
-	if !exists {
-		was = stackgroup.Membership{}
+// membership returns the group that a stack has, and whether the stack exists. other is true if the request names another group.
+func (c *planning) membership() (was stackgroup.Membership, exists, other bool) {
+	spec := c.req.Options.Group
+	ws := c.working
+	if ws.Persisted == nil && len(ws.Cleanup) == 0 && !c.plan.file.Identity.Claimed && !ws.Group.Preview {
+		return stackgroup.Membership{}, false, false
 	}
-	other := exists && (was.Name != spec.Name || was.Preview != spec.Preview)
-	refuse := func(summary, detail, next string) diag.Diagnostics {
-		return diag.Diagnostics{{Severity: diag.Error, Summary: "stack " + s.Name + " " + summary, Detail: detail, Next: next}}
-	}
-	removes := command == runlog.CommandDestroy || command == runlog.CommandRollback
-	if removes && s.Passed == nil && s.Part.Emptied {
-		p.file.Group.Leaves = ws.Group.Name
-		if other {
-			return checkEmptiedMember(s, was, spec)
-		}
-		return nil
-	}
-	if removes && s.Passed == nil && spec.Name != "" && other {
-		return refuse("does not belong to "+stackgroup.Title(spec.Name, spec.Preview), "", "Run the command again.")
-	}
-	if command == runlog.CommandDestroy && s.Passed == nil {
-		if s.Part.Pruned && exists && !was.Preview && was.Context != req.Options.Context {
-			return refuse("was deployed with other context, so it is not pruned", "the app may still have it under that context",
-				"Give each context a group of its own. If the app no longer has the stack, run `slipway destroy "+s.Name+"`.")
-		}
-		p.View.Pruned = s.Part.Pruned
-		p.file.Group.Leaves = cmp.Or(spec.Name, ws.Group.Name)
-	}
-	if command != runlog.CommandDeploy || req.Options.Task != nil {
-		return nil
-	}
+	was = ws.Group.Membership
+	return was, true, was.Name != spec.Name || was.Preview != spec.Preview
+}
+
+// planMembership decides which group a stack has after the run.
+func (c *planning) planMembership() {
+	spec := c.req.Options.Group
+	p := c.plan
+	was, _, _ := c.membership()
 	switch {
-	case spec.Preview && req.Options.ImportExisting:
-		return refuse("can't import resources", "nothing can be imported into a preview", "Leave out --import-existing-resources.")
-	case other && was.Preview:
-		return refuse("belongs to preview "+was.Name, "it is destroyed with all its data when that preview expires",
-			"Pass --preview "+was.Name+", or first run `slipway destroy --group "+was.Name+"`.")
-	case other && spec.Preview:
-		return refuse("exists outside preview "+spec.Name, "an existing stack can't become part of a preview",
-			"Put the context value "+stackgroup.ContextKey+" into the stack's name, or leave the stack out with --exclusively.")
-	case spec.Preview && p.file.Identity.Instance == "":
-		return refuse("can't be part of a preview", "its state format has no instance ID", "Unset "+state.FormatVariable+".")
-	case s.Passed != nil && !spec.Preview:
-		return nil // A nested stack goes with its parent.
-	case other && was.Name != "" && spec.Name != "" && !spec.Change:
-		return refuse("belongs to group "+was.Name, "", "Pass --group "+was.Name+", or add --change-group to move it to group "+spec.Name+".")
+	case (destroy | rollback | outermost).has(c.at) && c.stack.Part.Emptied:
+		p.file.Group.Leaves = c.working.Group.Name
+	case (destroy | outermost).has(c.at):
+		p.View.Pruned = c.stack.Part.Pruned
+		p.file.Group.Leaves = cmp.Or(spec.Name, c.working.Group.Name)
+	case c.at.command != runlog.CommandDeploy || c.req.Options.Task != nil:
+	case c.at.nested && !spec.Preview: // A nested stack goes with its parent.
 	case spec.Name != "":
 		p.file.Group.Membership = &stackgroup.Membership{
-			Name: spec.Name, Preview: spec.Preview, Instance: p.file.Identity.Instance, Context: req.Options.Context,
+			Name: spec.Name, Preview: spec.Preview, Instance: p.file.Identity.Instance, Context: c.req.Options.Context,
 		}
-	case spec.Change || was != ws.Group.Membership:
+	case spec.Change || was != c.working.Group.Membership:
 		p.file.Group.Membership = &stackgroup.Membership{}
+	}
+}
+
+// checkMemberToRemove refuses to destroy or roll back a stack that belongs to another group than the request says.
+func (c *planning) checkMemberToRemove() diag.Diagnostics {
+	spec := c.req.Options.Group
+	s := c.stack
+	was, exists, other := c.membership()
+	switch {
+	case s.Part.Emptied && other:
+		return checkEmptiedMember(s, was, spec)
+	case s.Part.Emptied:
+	case spec.Name != "" && other:
+		return c.refuseMember("does not belong to "+stackgroup.Title(spec.Name, spec.Preview), "", "Run the command again.")
+	case c.at.command == runlog.CommandDestroy && s.Part.Pruned && exists && !was.Preview && was.Context != c.req.Options.Context:
+		return c.refuseMember("was deployed with other context, so it is not pruned", "the app may still have it under that context",
+			"Give each context a group of its own. If the app no longer has the stack, run `slipway destroy "+s.Name+"`.")
 	}
 	return nil
 }
 
+// checkMemberToDeploy refuses to deploy a stack that can't be in the group of the request.
+func (c *planning) checkMemberToDeploy() diag.Diagnostics {
+	spec := c.req.Options.Group
+	was, _, other := c.membership()
+	switch {
+	case c.req.Options.Task != nil:
+	case spec.Preview && c.req.Options.ImportExisting:
+		return c.refuseMember("can't import resources", "nothing can be imported into a preview", "Leave out --import-existing-resources.")
+	case other && was.Preview:
+		return c.refuseMember("belongs to preview "+was.Name, "it is destroyed with all its data when that preview expires",
+			"Pass --preview "+was.Name+", or first run `slipway destroy --group "+was.Name+"`.")
+	case other && spec.Preview:
+		return c.refuseMember("exists outside preview "+spec.Name, "an existing stack can't become part of a preview",
+			"Put the context value "+stackgroup.ContextKey+" into the stack's name, or leave the stack out with --exclusively.")
+	case spec.Preview && c.plan.file.Identity.Instance == "":
+		return c.refuseMember("can't be part of a preview", "its state format has no instance ID", "Unset "+state.FormatVariable+".")
+	case !c.at.nested && other && was.Name != "" && spec.Name != "" && !spec.Change:
+		return c.refuseMember("belongs to group "+was.Name, "", "Pass --group "+was.Name+", or add --change-group to move it to group "+spec.Name+".")
+	}
+	return nil
+}
+
+func (c *planning) refuseMember(summary, detail, next string) diag.Diagnostics {
+	return diag.Diagnostics{{Severity: diag.Error, Summary: "stack " + c.stack.Name + " " + summary, Detail: detail, Next: next}}
+}
+
 // checkGroup checks the plans of a deploy against the index. The run of each stack repeats that when it joins the group.
-func (planner Planner) checkGroup(ctx context.Context, req request.Request) (diag.Diagnostics, error) {
+func (d *deployment) checkGroup(ctx context.Context) (diag.Diagnostics, error) {
+	req := d.req
 	if req.Options.Group.Name == "" {
 		return nil, nil
 	}
-	all, err := planner.groups().Read(ctx)
+	all, err := d.groups().Read(ctx)
 	if err != nil {
-		return runstore.AsDiagnostics(err)
+		return nil, err
 	}
 	for _, s := range req.Stacks {
 		if refused := all.Admits(req.Options.Group, s.Part.Limit); refused != nil {
-			refused[0].Severity = req.Options.Severity()
 			return refused, nil
 		}
 	}
 	return nil, nil
-}
-
-// checkApp runs the checks of a deploy that concern the app as a whole.
-func (planner Planner) checkApp(ctx context.Context, req request.Request, plans []*Stack) (diag.Diagnostics, error) {
-	refused, err := planner.checkGroup(ctx, req)
-	if err != nil {
-		return nil, err
-	}
-	pruning, err := planner.checkPruned(ctx, req, plans)
-	return slices.Concat(refused, pruning, planner.noticeLeft(ctx, req, plans)), err
 }

@@ -54,7 +54,7 @@ func leftNote(ref runlog.StackRef, group string, requested stackgroup.Spec) diag
 		command = "deploy with --all --prune, or " + command
 	}
 	return diag.Diagnostic{
-		Severity: diag.Warning, Summary: "stack " + ref.Name + " is still deployed, but the app did not synthesize it this time",
+		Severity: diag.Warning, Code: "stack_left_app", Summary: "stack " + ref.Name + " is still deployed, but the app did not synthesize it this time",
 		Detail: "it may have been removed from the app, or may depend on something that Slipway can't see, such as an environment variable",
 		Next:   "If you no longer need it, " + command,
 	}

@@ -46,7 +46,7 @@ func (c *comparison) findAbsentLogGroups(ctx context.Context) error {
 			c.plan.file.Group.AbsentLogGroups = append(c.plan.file.Group.AbsentLogGroups, name)
 		case err != nil:
 			c.add(diag.Diagnostics{{
-				Severity: diag.Warning, LogicalID: change.LogicalID, Summary: "its log group may exist already, so the preview will not delete it",
+				Severity: diag.Warning, Code: "log_group_unchecked", LogicalID: change.LogicalID, Summary: "its log group may exist already, so the preview will not delete it",
 				Detail: err.Error(), Next: "Allow logs:DescribeLogGroups for the role that deploys the stack.",
 			}})
 		}

@@ -24,14 +24,14 @@ func deployedCount(stacks []request.Stack) int {
 }
 
 // planPruned plans the destroy of the stacks that a deploy prunes, and withdraws their exports from the plans of the other stacks.
-func (planner Planner) planPruned(ctx context.Context, req request.Request, command runlog.Command, earlier *resolver.EarlierStacks) ([]*Stack, diag.Diagnostics, error) {
+func (planner Planner) planPruned(ctx context.Context, at situation, req request.Request, earlier *resolver.EarlierStacks) ([]*Stack, diag.Diagnostics, error) {
 	req.Stacks = req.Stacks[deployedCount(req.Stacks):]
-	if command != runlog.CommandDeploy || len(req.Stacks) == 0 {
+	if at.command != runlog.CommandDeploy || len(req.Stacks) == 0 {
 		return nil, nil, nil
 	}
 	req.Command = runlog.CommandPlan
 	req.Of = runlog.CommandDestroy
-	plans, diags, err := planner.inOrder(ctx, req, runlog.CommandDestroy)
+	plans, diags, err := planner.inOrder(ctx, req)
 	for _, p := range plans {
 		p.destroyedLast = true
 	}
@@ -46,20 +46,23 @@ func (planner Planner) planPruned(ctx context.Context, req request.Request, comm
 	return plans, diags, err
 }
 
-// checkPruned refuses to prune a stack that another stack still needs, or that the plan which was shown does not have.
-func (planner Planner) checkPruned(ctx context.Context, req request.Request, plans []*Stack) (diag.Diagnostics, error) {
+// checkPrunedExports refuses to prune a stack whose exports are imported.
+func (d *deployment) checkPrunedExports(ctx context.Context) (diag.Diagnostics, error) {
+	return d.Exports.GuardRemoval(ctx, d.req.Stacks[deployedCount(d.req.Stacks):], d.req.Stacks)
+}
+
+// checkPruned refuses to prune a stack whose outputs another stack still reads, or that the plan which was shown does not have.
+func (d *deployment) checkPruned(ctx context.Context) (diags diag.Diagnostics, _ error) {
+	req := d.req
+	plans := d.plans
 	first := deployedCount(req.Stacks)
 	if first == len(req.Stacks) {
 		return nil, nil
 	}
-	diags, err := planner.Exports.GuardRemoval(ctx, req.Stacks[first:], req.Stacks)
-	if err != nil {
-		return nil, err
-	}
 	var shown runstore.PlanViews
 	planRun := cmp.Or(req.PlanRun, req.ShownIn)
 	if planRun != "" {
-		if err := runstore.Get(ctx, planner.Objects, runstore.ViewsKey(planRun), &shown); err != nil && !runstore.IsAbsent(err) {
+		if err := runstore.Get(ctx, d.Objects, runstore.ViewsKey(planRun), &shown); err != nil && !runstore.IsAbsent(err) {
 			return nil, err
 		}
 	}
@@ -78,19 +81,17 @@ func (planner Planner) checkPruned(ctx context.Context, req request.Request, pla
 		case planRun != "" && !wasShown:
 			diags = append(diags, notShown(req, s, "", "the run would prune stack "+s.Name+", and the plan that was shown does not", "it has joined the group since")...)
 		case readers[s.StackRef] != "":
-			d := diag.Diagnostic{
-				Severity: req.Options.Severity(), Stack: s.Name, Summary: "stack " + readers[s.StackRef] + " still reads an output of " + s.Name,
+			refusal := diag.Diagnostic{
+				Severity: diag.Error, Stack: s.Name, Summary: "stack " + readers[s.StackRef] + " still reads an output of " + s.Name,
 				Next: "Remove the reference, or deploy without --prune.",
 			}
 			if s.Part.Emptied {
-				d.Next = "Remove the reference, or keep a resource in the stack."
+				refusal.Next = "Remove the reference, or keep a resource in the stack."
 			}
-			diags = append(diags, d)
+			diags = append(diags, refusal)
 		case s.Part.Emptied: // It is a stack of this app.
 		case req.Options.Context != "" && p.current != nil && !req.Options.Group.Preview && isStranger(p, plans[:first], names):
-			d := stackgroup.NothingInCommon(req.Options.Group.Name, s.Name)
-			d.Severity = req.Options.Severity()
-			diags = append(diags, d)
+			diags = append(diags, stackgroup.NothingInCommon(req.Options.Group.Name, s.Name))
 		}
 	}
 	return diags, nil

@@ -51,14 +51,14 @@ func (planner Planner) withoutStaying(ctx context.Context, req *request.Request)
 	}
 	names := strings.Join(collections.Map(staying, func(s runlog.StackRef) string { return s.Name }), ", ")
 	d := diag.Diagnostic{
-		Severity: diag.Warning, Summary: "these stacks are left out, because CloudFormation manages them: " + names,
+		Severity: diag.Warning, Code: "managed_by_cloudformation", Summary: "these stacks are left out, because CloudFormation manages them: " + names,
 		Detail: "a second copy would be connected to the stacks that are in use, so their outputs are read from CloudFormation",
 		Next:   "Deploy them with `cdk deploy --exclusively`, or take them over with `slipway migrate --all`.",
 	}
 	rest := without(*req, staying)
 	inRollout := req.Audit != nil && req.Audit.Rollout != "" // A rollout has to be able to revert each of its stacks.
 	if len(rest.Stacks) == 0 || rest.Stacks[0].Part.Pruned || inRollout {
-		d.Severity = req.Options.Severity()
+		d.Severity = situationOf(*req).severity()
 		d.Summary = "these stacks can't be deployed, because CloudFormation manages them: " + names
 		d.Detail = "a second copy would be connected to the stacks that are in use"
 		return plans, append(diags, d), nil

@@ -76,7 +76,7 @@ func (im *importer) next(ctx context.Context) (imported bool, _ error) {
 	}
 	if imported {
 		im.diags = im.before
-	} else if im.names == nil { // A deployment reports them later, when it knows which names its stacks give up.
+	} else if im.at.pass == ownRunPass { // A deployment reports them later, when it knows which names its stacks give up.
 		im.add(refused)
 	}
 	return imported, nil
@@ -138,7 +138,7 @@ func (p *Stack) unshownImport(shown runstore.PlanViews) string {
 }
 
 // warnOfUnread says what an importing deploy does with the properties that AWS does not return.
-func (c *comparison) warnOfUnread(context.Context) error {
+func (c *comparison) warnOfUnread() (diags diag.Diagnostics) {
 	for _, change := range c.result.Changes {
 		t, known := c.facts.Types.Lookup(change.Type)
 		if change.Imported == "" || !known {
@@ -154,8 +154,8 @@ func (c *comparison) warnOfUnread(context.Context) error {
 				d.Summary = "a rollback can't restore the " + name + " of the imported resource"
 				d.Detail = "AWS does not return it, and this deploy sends the template's value"
 			}
-			c.add(diag.Diagnostics{d})
+			diags = append(diags, d)
 		}
 	}
-	return nil
+	return diags
 }

@@ -134,7 +134,7 @@ func (c *comparison) warnPostponed(user string, deletes []plan.Operation, why st
 	}
 	slices.Sort(ids)
 	c.add(diag.Diagnostics{{
-		Severity: diag.Warning, LogicalID: user, Summary: "this deploy does not delete " + strings.Join(slices.Compact(ids), ", ") + " yet", Detail: why,
+		Severity: diag.Warning, Code: "delete_postponed", LogicalID: user, Summary: "this deploy does not delete " + strings.Join(slices.Compact(ids), ", ") + " yet", Detail: why,
 		Next: "Deploy again when " + user + " is stable. That deploy deletes them.",
 	}})
 }

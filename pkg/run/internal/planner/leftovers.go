@@ -45,12 +45,12 @@ func leftovers(pending []state.OldHalf, changes []diff.Change) []plan.Leftover {
 }
 
 // guardDisplaced is like guardStateful, for resources that are deleted because an earlier resource is used again.
-func guardDisplaced(displaced []diff.Change, severity diag.Severity) diag.Diagnostics {
+func guardDisplaced(displaced []diff.Change) diag.Diagnostics {
 	var diags diag.Diagnostics
 	for _, c := range displaced {
 		if c.Stateful && !c.Retain {
 			diags = append(diags, diag.Diagnostic{
-				Severity: severity, LogicalID: c.LogicalID,
+				Severity: diag.Error, LogicalID: c.LogicalID,
 				Summary: fmt.Sprintf("%s (%s) would be replaced and its data lost", c.LogicalID, c.Type),
 				Detail:  "the template fits an earlier resource, which is used again; " + c.Leftover + " would be deleted",
 				Next:    "Pass --force-stateful-recreation if that is meant, or set UpdateReplacePolicy: Retain to keep both.",

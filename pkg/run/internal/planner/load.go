@@ -6,7 +6,6 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
-	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
@@ -14,28 +13,30 @@ import (
 // loadOwn loads the state of a stack and checks that it does not belong to another account.
 //
 // An earlier release may have stored a stack of another account under the key that a stack of the bucket's own account needs. For the plan
-// of a deployment, loadOwn then returns that account as occupant and points s at an empty address. final is true in the stack's own run,
-// where the key has to be free.
-func (planner Planner) loadOwn(ctx context.Context, req request.Request, s *request.Stack, final bool) (ws *workingstate.State, occupant string, warnings diag.Diagnostics, err error) {
-	if ws, warnings, err = planner.loadState(ctx, s.State(), req.Options.Lenient); err != nil {
+// of a deployment, loadOwn then returns that account as occupant and points c.stack at an empty address. In the stack's own run,
+// the key has to be free.
+func (c *planning) loadOwn(ctx context.Context) (ws *workingstate.State, occupant string, warnings diag.Diagnostics, err error) {
+	s := &c.stack
+	final := c.at.pass == ownRunPass
+	if ws, warnings, err = c.loadState(ctx, s.State(), c.at.displayed); err != nil {
 		return nil, "", nil, err
 	}
-	files := planner.States.Of(s.State())
-	if s.Passed != nil && ws.Sidecar.Next.Account == "" {
+	files := c.States.Of(s.State())
+	if c.at.nested && ws.Sidecar.Next.Account == "" {
 		return ws, "", warnings, nil // a nested stack belongs to its parent's account
 	}
-	switch occupant, err = files.Occupant(ctx, ws.Persisted, ws.Sidecar, req.Options.StateAccount); {
+	switch occupant, err = files.Occupant(ctx, ws.Persisted, ws.Sidecar, c.req.Options.StateAccount); {
 	case err != nil:
 		return nil, "", nil, err
 	case occupant == "" && final:
 		return ws, "", warnings, files.Confirm(ctx, ws.Persisted != nil || ws.SidecarETag != "")
 	case occupant == "":
 		return ws, "", warnings, nil
-	case final || s.Passed != nil || s.Account != planner.States.Account():
+	case final || c.at.nested || s.Account != c.States.Account():
 		return nil, "", nil, files.Occupied(occupant)
 	}
 	s.AccountPrefix = true
-	ws, warnings, err = planner.loadState(ctx, s.State(), req.Options.Lenient)
+	ws, warnings, err = c.loadState(ctx, s.State(), c.at.displayed)
 	return ws, occupant, warnings, err
 }
 

@@ -52,3 +52,5 @@ func suggestMoves(plans []*Stack) (diags diag.Diagnostics) {
 	}
 	return diags
 }
+
+func (d *deployment) suggestMoves() diag.Diagnostics { return suggestMoves(d.plans) }

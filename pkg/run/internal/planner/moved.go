@@ -9,7 +9,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
-	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/schema"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
@@ -67,7 +66,8 @@ func givenNames(types schema.Registered, typeName string, properties map[string]
 
 // checkMoves refuses to move a resource between a stack and its nested stacks if that would fail or lose data. Both copies exist until the
 // old one is deleted, so a custom name would collide. The new copy of a stateful resource would be empty.
-func checkMoves(family []*Stack, o request.Options) diag.Diagnostics {
+func (c *planning) checkMoves() diag.Diagnostics {
+	family := withNested([]*Stack{c.plan})
 	var diags diag.Diagnostics
 	for _, to := range family {
 		for _, from := range family {
@@ -79,14 +79,14 @@ func checkMoves(family []*Stack, o request.Options) diag.Diagnostics {
 					continue
 				}
 				d := diag.Diagnostic{
-					Severity: o.Severity(), Stack: arrival.stack, LogicalID: arrival.id,
+					Severity: diag.Error, Stack: arrival.stack, LogicalID: arrival.id,
 					Summary: fmt.Sprintf("%s (%s) would move here from stack %s", arrival.id, arrival.typeName, from.removed[i].stack),
 				}
 				switch {
 				case sharesName(from.removed[i], arrival):
 					d.Detail = "it would be created before the deployed one is deleted, and both have the same name"
 					d.Next = "Move it with `slipway refactor` first, or give it another name."
-				case from.removed[i].stateful && !o.ForceStatefulRecreation:
+				case from.removed[i].stateful && !c.req.Options.ForceStatefulRecreation:
 					d.Detail = "it would be recreated without the data of the deployed one"
 					d.Next = "Move it with `slipway refactor` first, or pass --force-stateful-recreation if that is meant."
 				default:

@@ -2,7 +2,6 @@ package planner
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -105,7 +104,7 @@ func (n *nestedStack) readInputs(properties map[string]any, secrets []secret.Pat
 				n.parameters[name] = text
 			default:
 				diags = append(diags, diag.Diagnostic{
-					Severity: diag.Error, LogicalID: n.logicalID, Path: "Properties.Parameters." + name,
+					Severity: diag.Error, Code: "invalid_nested_stack", LogicalID: n.logicalID, Path: "Properties.Parameters." + name,
 					Summary: "the parameter " + name + " of a nested stack must be a text or a list of texts",
 				})
 			}
@@ -139,7 +138,7 @@ func passedAsBefore(id string, parameters []string, changes []diff.Change) []str
 func (n *nestedStack) readTopics(properties map[string]any, secrets []secret.Path, inherited []string) diag.Diagnostics {
 	if slices.ContainsFunc(secrets, func(p secret.Path) bool { return p[0] == "NotificationARNs" }) {
 		return diag.Diagnostics{{
-			Severity: diag.Error, LogicalID: n.logicalID, Path: "Properties.NotificationARNs",
+			Severity: diag.Error, Code: "invalid_nested_stack", LogicalID: n.logicalID, Path: "Properties.NotificationARNs",
 			Summary: "the topics of a nested stack can't be derived from a secret", Next: "Pass the value as one of its Parameters.",
 		}}
 	}
@@ -209,11 +208,15 @@ func (planner Planner) planBelow(ctx context.Context, req request.Request, s req
 			cp.View.Nested = &plan.NestedView{}
 		}
 		cp.View.Nested.Parent, cp.View.Nested.LogicalID, cp.View.Nested.Gone = s.Name, n.logicalID, n.gone && cp.View.Command == string(runlog.CommandDeploy)
-		if cp.View.Nested.Undecided == "" && !n.gone {
-			diags = append(diags, checkOutputReads(s.Name, n.logicalID, p.file.Attributes[n.logicalID], cp.Outputs, cp.hidden, req.Options.Severity())...)
-		}
 		p.Children = append(p.Children, cp)
 		cp.nestIn(p)
+		if cp.View.Nested.Undecided == "" && !n.gone {
+			at := situationOf(req)
+			if more, err = planner.judgePlan(ctx, ofNested, at.below(at.command), req, s, cp); err != nil {
+				return nil, err
+			}
+			diags = append(diags, more...)
+		}
 		cp.announce(child, earlier)
 		more, err = planner.planBelow(ctx, req, child, cp, earlier, kept)
 		if err != nil {
@@ -236,7 +239,7 @@ func (planner Planner) fetchNested(ctx context.Context, req request.Request, par
 	child.Defaults = source.Defaults
 	diags, err := runstore.AsDiagnostics(err)
 	for i := range diags {
-		diags[i].Severity = req.Options.Severity()
+		diags[i].Severity = situationOf(req).severity()
 		diags[i].Stack = parent
 		diags[i].LogicalID = n.logicalID
 	}
@@ -256,14 +259,17 @@ func (p *Stack) size() (n int) {
 
 // checkOutputReads reports the outputs that a parent reads but can't get. Either the nested stack has no such output, or its value is
 // redacted because a service returned a secret in it.
-func checkOutputReads(parent, id string, attributes []string, outputs diff.OutputSet, hidden secrets.Outputs, severity diag.Severity) diag.Diagnostics {
+func (c *planning) checkOutputReads() diag.Diagnostics {
+	parent := c.plan.parent
+	id := c.plan.View.Nested.LogicalID
+	outputs := c.plan.Outputs
 	var diags diag.Diagnostics
-	for _, attribute := range attributes {
+	for _, attribute := range parent.file.Attributes[id] {
 		name, isOutput := strings.CutPrefix(attribute, nested.OutputPrefix)
-		_, relayed := hidden[name]
+		_, relayed := c.plan.hidden[name]
 		value, known := outputs.Values[name]
 		text, _ := value.(string)
-		d := diag.Diagnostic{Severity: severity, Stack: parent, LogicalID: id}
+		d := diag.Diagnostic{Severity: diag.Error, Stack: parent.View.Stack, LogicalID: id}
 		switch {
 		case !isOutput, relayed:
 			continue
@@ -290,10 +296,12 @@ func (planner Planner) planOneNested(ctx context.Context, req request.Request, c
 	case n.reverts != nil:
 		return planner.planReverted(ctx, req, child, n, earlier)
 	}
+	at := situationOf(req).below(runlog.CommandDeploy)
 	why := n.undecided
-	if child.TemplateKey == "" && !n.urlPending && !req.Options.Lenient {
+	if child.TemplateKey == "" && !n.urlPending && !at.displayed {
 		return nil, diag.Diagnostics{{
-			Severity: diag.Error, Stack: strings.TrimSuffix(child.Name, "~"+n.logicalID), LogicalID: n.logicalID, Path: "Properties.TemplateURL",
+			Severity: diag.Error, Code: "invalid_nested_stack", Stack: strings.TrimSuffix(child.Name, "~"+n.logicalID), LogicalID: n.logicalID,
+			Path:    "Properties.TemplateURL",
 			Summary: "the template of the nested stack is not in the cloud assembly", Detail: "its TemplateURL is missing, or is derived from a secret",
 			Next: "Give it the URL of a template in S3, or use NestedStack of the CDK.",
 		}}, nil
@@ -309,7 +317,7 @@ func (planner Planner) planOneNested(ctx context.Context, req request.Request, c
 	}
 	var exports stackExports
 	if why == "" {
-		cp, diags, err := planner.Stack(ctx, req, child, runlog.CommandDeploy, earlier)
+		cp, diags, err := planner.planStack(ctx, at, req, child, earlier)
 		if cp != nil {
 			why = cp.undecided
 			exports = cp.stackExports
@@ -325,11 +333,11 @@ func (planner Planner) planOneNested(ctx context.Context, req request.Request, c
 	}
 	cp := &Stack{View: viewOf(child), stackExports: exports}
 	cp.View.Nested = &plan.NestedView{Undecided: why}
-	if !req.Options.Lenient {
+	if !at.displayed {
 		return cp, nil, nil // its own run will compare it
 	}
 	return cp, diag.Diagnostics{{
-		Severity: diag.Warning, Stack: child.Name, Summary: "the nested stack can't be compared", Detail: why,
+		Severity: diag.Warning, Code: "not_compared", Stack: child.Name, Summary: "the nested stack can't be compared", Detail: why,
 	}}, nil
 }
 
@@ -340,38 +348,41 @@ func viewOf(s request.Stack) plan.StackView {
 // planGone plans the deletion of a nested stack. All its resources are deleted, unless its DeletionPolicy in the parent retains it. after
 // is the rollback that precedes the deletion, or nil.
 func (planner Planner) planGone(ctx context.Context, req request.Request, child request.Stack, n nestedStack, after *plan.Replay) (*Stack, diag.Diagnostics, error) {
-	ws, warnings, err := planner.loadState(ctx, child.State(), req.Options.Lenient)
+	whole := situationOf(req)
+	c := &planning{Planner: planner, at: whole.below(runlog.CommandDestroy), req: req, stack: child}
+	ws, warnings, err := planner.loadState(ctx, child.State(), c.at.displayed)
 	if err != nil {
-		diags, err := runstore.AsDiagnostics(err)
-		return nil, diags.InStack(child.Name), err
+		return c.refuse(err)
 	}
 	if after != nil {
 		assumeReverted(ws, *after)
 	}
 	cp := &Stack{View: viewOf(child), stackExports: storedExports(ws)}
-	if command := cmp.Or(req.Of, req.Command); command == runlog.CommandDestroy || command == runlog.CommandRollback {
-		cp.View.Command = string(command)
-	}
+	cp.View.Command = string(whole.command)
+	c.working = ws
+	c.plan = cp
+	c.notes = warnings
 	if err := planner.findLeftovers(ctx, child, ws, cp); err != nil {
-		diags, err := runstore.AsDiagnostics(err)
-		return nil, diags.InStack(child.Name), err
+		return c.refuse(err)
 	}
-	warnings = append(warnings, cp.destroy(ws, destroys(req) && req.Options.DeleteRetained)...)
+	c.pending = ws.Cleanup
+	if err := c.judge(ctx, afterLoading, ofState, beforeDestroy); err != nil {
+		return c.refuse(err)
+	}
+	c.diags = append(c.diags, cp.destroy(ws, whole.command == runlog.CommandDestroy && req.Options.DeleteRetained)...)
 	_, cp.removed = moveCandidates(nil, child.Name, cp.View.Changes, ws.Persisted, nil)
 	for i := range cp.View.Changes {
-		c := &cp.View.Changes[i]
-		c.Retain = c.Retain || n.retained
+		change := &cp.View.Changes[i]
+		change.Retain = change.Retain || n.retained
+	}
+	if err := c.judge(ctx, ofRemovals, ofDeletes); err != nil {
+		return c.refuse(err)
 	}
 	cp.nested = cp.goneNested()
-	more, err := planner.keepHeldSlots(ctx, req, child, cp)
+	err = c.keepHeldSlots(ctx)
 	cp.nameRetained()
 	cp.noteLiftedLimits(child)
-	return cp, append(warnings, more...).InStack(child.Name), err
-}
-
-// destroys reports whether a request is a destroy or the plan of one.
-func destroys(req request.Request) bool {
-	return req.Command == runlog.CommandDestroy || req.Of == runlog.CommandDestroy
+	return cp, slices.Concat(c.notes, c.diags).InStack(child.Name), err
 }
 
 // goneNested returns the nested stacks that are deleted together with the stack.

@@ -41,7 +41,7 @@ func nestedInReplay(replay plan.Replay) (found []nestedStack) {
 func (planner Planner) planReverted(ctx context.Context, req request.Request, child request.Stack, n nestedStack, earlier *resolver.EarlierStacks) (*Stack, diag.Diagnostics, error) {
 	req.Options.Orphans = nil // they name resources of the outermost stack
 	child.Passed.Deployments = n.reverts
-	return planner.Stack(ctx, req, child, runlog.CommandRollback, earlier)
+	return planner.planStack(ctx, situationOf(req).below(runlog.CommandRollback), req, child, earlier)
 }
 
 // planRevertedAndGone plans a nested stack that one failed deploy has created and a later one has changed. The rollback first reverts

@@ -17,17 +17,18 @@ import (
 // AWS but in no state.
 //
 // The stack's deployment history reveals this: the cdkd run started before the last Slipway run and finished after it.
-func (planner Planner) warnOverwritten(ctx context.Context, ref runlog.StateAddress, ws *workingstate.State) diag.Diagnostics {
+func (c *planning) warnOverwritten(ctx context.Context) (diag.Diagnostics, error) {
+	ws := c.working
 	if ws.Persisted == nil || !ws.Unmatched || ws.Sidecar.Next.RunID == "" {
-		return nil
+		return nil, nil
 	}
-	list, _, err := planner.States.Of(ref).LoadDeployments(ctx)
+	list, _, err := c.States.Of(c.stack.State()).LoadDeployments(ctx)
 	if err != nil {
-		return nil // the history is informational, so planning continues without it
+		return nil, nil //nolint:nilerr // the history is informational, so planning continues without it
 	}
 	at := slices.IndexFunc(list.Runs, func(r state.DeploymentRun) bool { return r.RunID == ws.Sidecar.Next.RunID })
 	if at < 0 {
-		return nil
+		return nil, nil
 	}
 	ours := list.Runs[at]
 	// All timestamps have the same format, so they can be compared as strings.
@@ -35,18 +36,18 @@ func (planner Planner) warnOverwritten(ctx context.Context, ref runlog.StateAddr
 		return r.CdkdVersion != "" && r.StartedAt < ours.StartedAt && r.FinishedAt > ours.FinishedAt
 	})
 	if late < 0 {
-		return nil
+		return nil, nil
 	}
 	d := diag.Diagnostic{
 		Severity: diag.Warning, Summary: "a cdkd run that had lost its lock has overwritten the state",
 		Detail: fmt.Sprintf("run %s of cdkd began before run %s of Slipway, and saved after it", list.Runs[late].RunID, ours.RunID),
 		Next:   "Review the plan, which is based on the state that cdkd wrote. Let only one of the two tools work on a stack at a time.",
 	}
-	if lost := planner.unrecorded(ctx, ours.RunID, ws.Persisted); len(lost) > 0 {
+	if lost := c.unrecorded(ctx, ours.RunID, ws.Persisted); len(lost) > 0 {
 		d.Detail += "; these resources are now in no state: " + strings.Join(lost, ", ")
 		d.Next = "Delete these resources by hand, or import them with cdkd, before you deploy. " + d.Next
 	}
-	return diag.Diagnostics{d}
+	return diag.Diagnostics{d}, nil
 }
 
 // unrecorded lists the resources that a run has provisioned and that are missing from the state.

@@ -26,7 +26,11 @@ func PrefersOwnStack(o request.Options, logicalID, typeName string, before *stat
 }
 
 // checkOwnStack says that a create, an update or a replacement takes the last resort, and refuses one that can't.
-func (c *comparison) checkOwnStack(change diff.Change) diag.Diagnostics {
+func (c routedChange) checkOwnStack() diag.Diagnostics {
+	if c.via != provider.RouteCloudFormation {
+		return nil
+	}
+	change := c.change
 	before := workingstate.Entry(c.working.Persisted, change.LogicalID)
 	note := diag.Diagnostic{
 		Severity: diag.Warning, Summary: change.LogicalID + " is deployed in a CloudFormation stack of its own",
@@ -40,13 +44,13 @@ func (c *comparison) checkOwnStack(change diff.Change) diag.Diagnostics {
 	}
 	diags := diag.Diagnostics{note}
 	if change.Action == diff.ActionUpdate {
-		diags = append(diags, c.checkImport(c.req.Options, c.facts.Types, change.LogicalID, before)...)
+		diags = append(diags, c.checkImport(c.facts.Types, change.LogicalID, before)...)
 	}
 	// The rest of the template needs some room too.
 	const limit = ownstack.MaxTemplate - 2_000
 	if text, err := format.Marshal(diff.Redact(c.result.Desired[change.LogicalID], false)); err == nil && len(text) > limit {
 		diags = append(diags, diag.Diagnostic{
-			Severity: c.req.Options.Severity(), Path: "Properties", Summary: "the properties are too large for a CloudFormation stack of their own",
+			Severity: diag.Error, Path: "Properties", Summary: "the properties are too large for a CloudFormation stack of their own",
 			Detail: fmt.Sprintf("they have %d bytes, and the limit is %d", len(text), limit), Next: "Move the large values to an asset.",
 		})
 	}
@@ -54,7 +58,7 @@ func (c *comparison) checkOwnStack(change diff.Change) diag.Diagnostics {
 }
 
 // checkImport says that an existing resource is imported into a stack of its own, and refuses one that CloudFormation can't import.
-func (planner Planner) checkImport(o request.Options, types schema.Registered, id string, r *state.Resource) diag.Diagnostics {
+func (planner Planner) checkImport(types schema.Registered, id string, r *state.Resource) diag.Diagnostics {
 	if r == nil || ownstack.Of(r) != nil {
 		return nil
 	}
@@ -66,23 +70,24 @@ func (planner Planner) checkImport(o request.Options, types schema.Registered, i
 		return nil
 	}
 	return diag.Diagnostics{{
-		Severity: o.Severity(), LogicalID: id, Summary: "CloudFormation can't import " + r.PhysicalID,
+		Severity: diag.Error, LogicalID: id, Summary: "CloudFormation can't import " + r.PhysicalID,
 		Detail: r.ResourceType + " has no handlers, or the state lacks a part of its identifier",
 		Next:   "Leave the type out of --cloudformation, or give the resource a new logical ID, which creates a new one and deletes this one.",
 	}}
 }
 
 // checkOwnStackRemovals checks the imports that a plan's deletes need, and names the stacks that stay with retained resources.
-func (planner Planner) checkOwnStackRemovals(o request.Options, p *Stack, pending []state.OldHalf) diag.Diagnostics {
+func (c *planning) checkOwnStackRemovals() diag.Diagnostics {
+	p := c.plan
 	var diags diag.Diagnostics
 	for _, change := range p.View.Changes {
 		r := workingstate.Entry(p.current, change.LogicalID)
 		if change.Leftover != "" {
-			i := slices.IndexFunc(pending, func(old state.OldHalf) bool { return old.Resource.PhysicalID == change.Leftover })
+			i := slices.IndexFunc(c.pending, func(old state.OldHalf) bool { return old.Resource.PhysicalID == change.Leftover })
 			if i < 0 {
 				continue
 			}
-			r = pending[i].Resource
+			r = c.pending[i].Resource
 		}
 		if r == nil || change.Action != diff.ActionDelete && change.Action != diff.ActionReplace {
 			continue
@@ -93,8 +98,8 @@ func (planner Planner) checkOwnStackRemovals(o request.Options, p *Stack, pendin
 				Severity: diag.Warning, LogicalID: change.LogicalID, Summary: r.PhysicalID + " stays in the CloudFormation stack " + cfn.Name(mark.StackID),
 				Next: "You can delete that stack afterwards, which keeps the resource.",
 			})
-		case !change.Retain && PrefersOwnStack(o, change.LogicalID, r.ResourceType, r):
-			diags = append(diags, planner.checkImport(o, p.file.Facts.Types, change.LogicalID, r)...)
+		case !change.Retain && PrefersOwnStack(c.req.Options, change.LogicalID, r.ResourceType, r):
+			diags = append(diags, c.checkImport(p.file.Facts.Types, change.LogicalID, r)...)
 		}
 	}
 	return diags

@@ -17,42 +17,48 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// checkParts refuses a deploy that would lose a part of a resource which it deletes first, and warns of a Delete that may harm a resource
-// which has left the stack.
-func (c *comparison) checkParts(ctx context.Context) error {
-	var wholes []string
+// deletePartsFirst deletes the parts of a resource that is deleted first together with it.
+func (c *comparison) deletePartsFirst(context.Context) error {
 	for i := range c.result.Changes {
-		change := &c.result.Changes[i]
-		if len(change.DeletedBefore) > 0 { // Its slot is deleted too, so nothing can take that over.
+		if change := &c.result.Changes[i]; len(change.DeletedBefore) > 0 { // Its slot is deleted too, so nothing can take that over.
 			change.DeleteFirst = true
 			change.Retain = false
 			change.HeldBy = ""
 		}
-		if change.DeleteFirst && change.Action == diff.ActionReplace {
-			wholes = append(wholes, change.LogicalID)
-		}
-		if left := customresource.LeftBy(workingstate.Entry(c.working.Persisted, change.LogicalID)); left != "" && change.Action == diff.ActionDelete && !change.Retain {
-			c.add(diag.Diagnostics{{
-				Severity: diag.Warning, LogicalID: change.LogicalID, Summary: "the handler of " + change.LogicalID + " gets a Delete, which may affect " + left,
-				Detail: "that resource was moved or released without this custom resource", Next: "To send no Delete, release it with `slipway orphan`.",
-			}})
-		}
 	}
-	if len(wholes) == 0 || !c.req.Options.Replace || c.earlier == nil {
-		return nil
-	}
-	return c.refuseDistantParts(ctx, wholes)
+	return nil
 }
 
-// refuseDistantParts searches the stacks of the account and region for parts that the plan does not delete first.
-func (c *comparison) refuseDistantParts(ctx context.Context, wholes []string) error {
-	stacks, err := c.States.ListAccount(ctx, c.stack.Account)
-	if err != nil {
-		return err
+// warnOfReleased warns of a Delete that may harm a resource which has left the stack.
+func (c *comparison) warnOfReleased() (diags diag.Diagnostics) {
+	for _, change := range c.result.Changes {
+		if left := customresource.LeftBy(workingstate.Entry(c.working.Persisted, change.LogicalID)); left != "" && change.Action == diff.ActionDelete && !change.Retain {
+			diags = append(diags, diag.Diagnostic{
+				Severity: diag.Warning, LogicalID: change.LogicalID, Summary: "the handler of " + change.LogicalID + " gets a Delete, which may affect " + left,
+				Detail: "that resource was moved or released without this custom resource", Next: "To send no Delete, release it with `slipway orphan`.",
+			})
+		}
 	}
+	return diags
+}
+
+// checkDistantParts refuses a deploy that would lose a part of a resource which it deletes first. It searches the stacks of the account and
+// region for parts that the plan does not delete first.
+func (c *comparison) checkDistantParts(ctx context.Context) (diags diag.Diagnostics, _ error) {
+	var wholes []string
 	handled := map[string]bool{}
 	for _, change := range c.result.Changes {
 		handled[change.LogicalID] = change.DeleteFirst
+		if change.DeleteFirst && change.Action == diff.ActionReplace {
+			wholes = append(wholes, change.LogicalID)
+		}
+	}
+	if len(wholes) == 0 || !c.req.Options.Replace {
+		return nil, nil
+	}
+	stacks, err := c.States.ListAccount(ctx, c.stack.Account)
+	if err != nil {
+		return nil, err
 	}
 	for _, at := range stacks {
 		if at.Region != c.stack.Region {
@@ -60,7 +66,7 @@ func (c *comparison) refuseDistantParts(ctx context.Context, wholes []string) er
 		}
 		rec, err := c.States.Of(at).Look(ctx)
 		if _, failed := runstore.AsDiagnostics(err); failed != nil && !state.IsNotFound(err) {
-			return failed
+			return nil, failed
 		} else if err != nil {
 			continue
 		}
@@ -69,15 +75,15 @@ func (c *comparison) refuseDistantParts(ctx context.Context, wholes []string) er
 				return parts.IsDistantPart(rec.Resources[id], c.working.Persisted.Resources[whole])
 			})
 			if i >= 0 && (at.Name != c.stack.Name || !handled[id]) {
-				c.add(diag.Diagnostics{{
-					Severity: c.req.Options.Severity(), LogicalID: wholes[i], Summary: wholes[i] + " can't be deleted first, because " + at.Name + "/" + id + " is a part of it",
+				diags = append(diags, diag.Diagnostic{
+					Severity: diag.Error, LogicalID: wholes[i], Summary: wholes[i] + " can't be deleted first, because " + at.Name + "/" + id + " is a part of it",
 					Detail: "Slipway recreates only the parts that refer to it in its own stack",
 					Next:   "Give the resource another name, or remove that part for one deploy.",
-				}})
+				})
 			}
 		}
 	}
-	return nil
+	return diags, nil
 }
 
 // orderContested lets resources take over what others give up. The updates of such a type run one after another, because each may move

@@ -106,7 +106,7 @@ func (f File) Postpones(logicalID string) bool {
 
 // findImporters returns the stacks that the deletions of a stack's own run wait for. In the plan of a deployment, protectExports finds them.
 func (c *comparison) findImporters(ctx context.Context) ([]resolver.ExportUser, error) {
-	if c.earlier != nil || c.req.DeferCleanup {
+	if c.at.pass == deploymentPass || c.req.DeferCleanup {
 		return nil, nil
 	}
 	deletions := c.plan.deletionPaths()
@@ -150,7 +150,7 @@ func (p *Stack) leaveToImporters(users []resolver.ExportUser) (warnings diag.Dia
 			name = "the replaced " + name
 		}
 		warnings = append(warnings, diag.Diagnostic{
-			Severity: diag.Warning, Stack: p.View.Stack, LogicalID: c.LogicalID, Origin: c.Origin, Summary: name + " is not deleted yet",
+			Severity: diag.Warning, Code: "delete_postponed", Stack: p.View.Stack, LogicalID: c.LogicalID, Origin: c.Origin, Summary: name + " is not deleted yet",
 			Detail: "stack " + strings.Join(collections.SortUnique(stacks), " or ") + " imports from this stack and may still use it",
 			Next:   "Deploy that stack together with this one.",
 		})

@@ -130,6 +130,7 @@ func (s *preflight) checkNames(p *Stack) diag.Diagnostics {
 		case err != nil && !unread[n.kind]:
 			unread[n.kind] = true
 			d.Severity = diag.Warning
+			d.Code = "name_unchecked"
 			d.Summary = "it is not known whether " + d.Summary
 			d.Detail = err.Error()
 			d.Next = "Allow that read to the role that deploys. The deploy goes on without this check, and does not import the resource."

@@ -63,7 +63,7 @@ func (n newName) exists() bool {
 // taken returns the error for the existing resource id. notImported is the reason why an import was refused, if one was tried.
 func (n newName) taken(id, notImported string) diag.Diagnostic {
 	d := diag.Diagnostic{
-		Severity: diag.Error, LogicalID: n.change.LogicalID, Path: "Properties." + n.property,
+		Severity: diag.Error, Code: "name_taken", LogicalID: n.change.LogicalID, Path: "Properties." + n.property,
 		Summary: "the name " + n.text + " is taken", Detail: n.typeName + " " + id + " already exists", Next: "Give it another name.",
 	}
 	switch {
@@ -81,7 +81,7 @@ func (n newName) taken(id, notImported string) diag.Diagnostic {
 // startNameChecks starts the lookups of a stack's new custom names. They run while the deployment's other stacks and checks are planned.
 func (c *comparison) startNameChecks(ctx context.Context) {
 	// A diff creates nothing, and often runs with few permissions.
-	if o := c.req.Options; c.names != nil && !o.Lenient && (!o.DisableValidation || o.Rehearse) {
+	if o := c.req.Options; (inDeployment | carriedOut).has(c.at) && (!o.DisableValidation || o.Rehearse) {
 		c.plan.newNames = c.lookUpNames(ctx, c.names, c.plan.wanted, func(change diff.Change) bool { return adds(change) || change.Imported != "" })
 	}
 }
@@ -104,7 +104,7 @@ func (c *comparison) lookUpNames(ctx context.Context, s *nameSearch, wanted map[
 		n := newName{name: name{kindOf(c.plan.View, change.Type), fixed}, change: change, property: property, text: physical.Text(properties[property])}
 		route, err := c.route(reading, nil, change.LogicalID, change.Type, properties)
 		if err != nil {
-			continue // checkRoutes reports it
+			continue // checkRoute reports it
 		}
 		described := physical.Described{Type: t, Account: c.stack.Account, Region: c.stack.Region, Properties: maps.Clone(properties)}
 		maps.DeleteFunc(described.Properties, func(_ string, v any) bool { return intrinsic.HasUnknown(v) != nil })

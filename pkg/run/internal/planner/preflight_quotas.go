@@ -27,7 +27,7 @@ func (s *preflight) checkQuotas(ctx context.Context, v plan.StackView) diag.Diag
 		ids, err := s.list(ctx, v, typeName)
 		existing := len(ids) + s.grown[kindOf(v, typeName)]
 		more := added[typeName]
-		d := diag.Diagnostic{Severity: diag.Warning, LogicalID: more[len(more)-1]}
+		d := diag.Diagnostic{Severity: diag.Warning, Code: "quota_exceeded", LogicalID: more[len(more)-1]}
 		switch {
 		case existing+len(more) > quota:
 			d.Summary = fmt.Sprintf("the default quota of %d %s would be passed", quota, typeName)

@@ -17,8 +17,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/provider"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/schema"
@@ -28,9 +26,9 @@ import (
 // A preview owns only what it has created. It does not own a setting that it would overwrite, or a later resource of the same name.
 
 // checkPreview refuses a deploy of a preview that would change something which it does not own.
-func (c *comparison) checkPreview(ctx context.Context) error {
+func (c *comparison) checkPreview(ctx context.Context) (diags diag.Diagnostics, _ error) {
 	if !c.req.Options.Group.Preview {
-		return nil
+		return nil, nil
 	}
 	wanted := c.wantedSlots()
 	touched := map[string]state.OldHalf{}
@@ -41,9 +39,11 @@ func (c *comparison) checkPreview(ctx context.Context) error {
 		if was := c.working.Record.Resources[change.LogicalID]; was != nil {
 			touched[stackgroup.KeyOf(was)] = state.OldHalf{LogicalID: change.LogicalID, Resource: was}
 		}
-		if err := c.refuseOverwrite(ctx, change, wanted[change.LogicalID]); err != nil {
-			return err
+		refused, err := c.refuseOverwrite(ctx, change, wanted[change.LogicalID])
+		if err != nil {
+			return nil, err
 		}
+		diags = append(diags, refused...)
 	}
 	for _, old := range c.pending {
 		touched[stackgroup.KeyOf(old.Resource)] = old
@@ -51,18 +51,16 @@ func (c *comparison) checkPreview(ctx context.Context) error {
 	lost, err := c.lostByPreview(ctx, c.stack, touched)
 	for _, key := range lost {
 		id := touched[key].LogicalID
-		c.add(diag.Diagnostics{{
-			Severity: c.req.Options.Severity(), LogicalID: id, Summary: key + " is no longer the resource that the preview has created",
+		diags = append(diags, diag.Diagnostic{
+			Severity: diag.Error, LogicalID: id, Summary: key + " is no longer the resource that the preview has created",
 			Next: "Run `slipway state rm " + c.stack.Name + " " + id + "`, and put the preview's name into the resource's name.",
-		}})
+		})
 	}
-	refused, err := runstore.AsDiagnostics(err)
-	c.add(refused)
-	return err
+	return diags, err
 }
 
 // refuseOverwrite reads the slots that a resource would newly fill.
-func (c *comparison) refuseOverwrite(ctx context.Context, change diff.Change, w wantedSlot) error {
+func (c *comparison) refuseOverwrite(ctx context.Context, change diff.Change, w wantedSlot) (diags diag.Diagnostics, _ error) {
 	all := slot.Of(c.stack.Region, w.Type, w.Properties)
 	t, known := c.facts.Types.Lookup(w.Type)
 	for _, s := range all {
@@ -72,25 +70,25 @@ func (c *comparison) refuseOverwrite(ctx context.Context, change diff.Change, w 
 		properties, _ := slot.Without(w.Properties, slices.DeleteFunc(slices.Clone(all), func(other slot.Slot) bool { return other.Same(s) || len(other.Parts) == 0 }))
 		route, err := c.route(c.req.Options, nil, change.LogicalID, w.Type, properties)
 		if err != nil {
-			continue // checkRoutes reports it
+			continue // checkRoute reports it
 		}
 		described := physical.Described{Type: t, Account: c.stack.Account, Region: c.stack.Region, Properties: properties}
 		entry := &state.Resource{ResourceType: w.Type, PhysicalID: cmp.Or(described.Name(), s.Parts[0]), Properties: properties, ProvisionedBy: string(route)}
 		d := diag.Diagnostic{
-			Severity: c.req.Options.Severity(), LogicalID: change.LogicalID, Summary: "the preview would overwrite the " + s.String(),
+			Severity: diag.Error, LogicalID: change.LogicalID, Summary: "the preview would overwrite the " + s.String(),
 			Detail: "its destroy could not bring that back", Next: "Give the preview a target of its own, or leave the resource out of previews.",
 		}
 		switch _, err := c.Live.Read(ctx, c.stack.StackRef, entry, provider.Request{}); {
 		case provider.IsThrottled(err) || provider.IsUnavailable(err):
-			return err
+			return nil, err
 		case provider.KindOf(err) == provider.KindAccessDenied:
 			d.Detail = "it is not known to be unset: " + err.Error()
 			fallthrough
 		case err == nil:
-			c.add(diag.Diagnostics{d})
+			diags = append(diags, d)
 		}
 	}
-	return nil
+	return diags, nil
 }
 
 // ownsSlot reports whether the stack has a slot already, or its target.
@@ -134,9 +132,11 @@ func (planner Planner) lostByPreview(ctx context.Context, s request.Stack, resou
 }
 
 // spareForeign keeps the destroy of a preview from deleting what is not its own, and the parts of that.
-func (planner Planner) spareForeign(ctx context.Context, s request.Stack, ws *workingstate.State, p *Stack) (diag.Diagnostics, error) {
+func (c *planning) spareForeign(ctx context.Context) error {
+	ws := c.working
+	p := c.plan
 	if !ws.Group.Preview {
-		return nil, nil
+		return nil
 	}
 	all := map[string]state.OldHalf{}
 	for _, old := range ws.AllUnused() {
@@ -147,9 +147,9 @@ func (planner Planner) spareForeign(ctx context.Context, s request.Stack, ws *wo
 	for id, r := range ws.Record.Resources {
 		all[stackgroup.KeyOf(r)] = state.OldHalf{LogicalID: id, Resource: r}
 	}
-	lost, err := planner.lostByPreview(ctx, s, all)
+	lost, err := c.lostByPreview(ctx, c.stack, all)
 	if err != nil {
-		return runstore.AsDiagnostics(err)
+		return err
 	}
 	spared := sharedSettings(ws.Record)
 	for ids := collections.Map(lost, func(key string) string { return all[key].LogicalID }); len(ids) > 0; ids = ids[1:] {
@@ -158,13 +158,13 @@ func (planner Planner) spareForeign(ctx context.Context, s request.Stack, ws *wo
 			ids = append(ids, parts.Of(ws.Record.Resources, ids[0])...)
 		}
 	}
-	var warnings diag.Diagnostics
 	for i, op := range p.file.Plan.Operations {
 		if spared[strings.TrimSuffix(op.LogicalID, logsSuffix)] {
 			p.file.Plan.Operations[i].Action = plan.ActionForget
 			p.file.Plan.Operations[i].Retain = true
-			warnings = append(warnings, diag.Diagnostic{
-				Severity: diag.Warning, LogicalID: op.LogicalID, Summary: op.PhysicalID + " stays in AWS", Detail: "something outside the preview has or uses it now",
+			c.diags = append(c.diags, diag.Diagnostic{
+				Severity: diag.Warning, Code: "preview_not_owner", LogicalID: op.LogicalID, Summary: op.PhysicalID + " stays in AWS",
+				Detail: "something outside the preview has or uses it now",
 			})
 		}
 	}
@@ -174,7 +174,7 @@ func (planner Planner) spareForeign(ctx context.Context, s request.Stack, ws *wo
 			p.View.Changes[i].HeldBy = "another owner"
 		}
 	}
-	return warnings, nil
+	return nil
 }
 
 // blamePreviews adds to each error the preview whose stack or resource is in the way. A failed read only costs that advice.

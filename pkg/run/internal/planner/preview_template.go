@@ -21,9 +21,9 @@ func (c *comparison) asPreview(t *template.Template) (*template.Template, error)
 	if !group.Preview {
 		return t, nil
 	}
-	if c.plan.isNew && c.stack.Passed == nil && !strings.Contains(strings.ToLower(c.stack.Name), group.Name) {
+	if c.plan.isNew && !c.at.nested && !strings.Contains(strings.ToLower(c.stack.Name), group.Name) {
 		c.add(diag.Diagnostics{{
-			Severity: diag.Warning, Summary: "the name of stack " + c.stack.Name + " lacks that of preview " + group.Name,
+			Severity: diag.Warning, Code: "preview_stack_name", Summary: "the name of stack " + c.stack.Name + " lacks that of preview " + group.Name,
 			Detail: "it is destroyed with all its data when the preview expires", Next: "If it is meant to stay, deploy it without --preview.",
 		}})
 	}
@@ -43,7 +43,7 @@ func (c *comparison) asPreview(t *template.Template) (*template.Template, error)
 			// A handle creates nothing, and keeps the references and dependencies valid.
 			resources[id] = map[string]any{"Type": resourcetype.WaitConditionHandle}
 			c.add(diag.Diagnostics{{
-				Severity: diag.Warning, LogicalID: id, Summary: "the preview leaves " + t.Resources[id].Type + " alone",
+				Severity: diag.Warning, Code: "preview_shared_setting", LogicalID: id, Summary: "the preview leaves " + t.Resources[id].Type + " alone",
 				Detail: "it is a setting of the whole region or account, so a placeholder takes its place",
 			}})
 		default:

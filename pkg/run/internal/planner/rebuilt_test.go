@@ -4,7 +4,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 )
 
@@ -12,7 +11,7 @@ func TestRebuildingAnIndexNeedsConsent(t *testing.T) {
 	diags := guardStateful([]diff.Change{
 		{LogicalID: "Orders", Action: diff.ActionUpdate, RebuiltIndexes: []string{"byCustomer"}},
 		{LogicalID: "Customers", Action: diff.ActionUpdate},
-	}, diag.Error)
+	})
 	if len(diags) != 1 || !diags.HasErrors() || !strings.Contains(diags[0].Summary, "byCustomer of Orders") {
 		t.Errorf("the diagnostics are %v", diags)
 	}

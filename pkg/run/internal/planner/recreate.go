@@ -31,11 +31,11 @@ func (c *comparison) toRecreate() (map[string]string, diag.Diagnostics) {
 		case before == nil || ResourceAddress(c.stack.Name, id) != address || routes[id] != "":
 		case resourcetype.IsStack(before.ResourceType):
 			diags = append(diags, diag.Diagnostic{
-				Severity: diag.Error, LogicalID: id, Summary: "a nested stack can't be recreated as a whole", Next: "Name its resources: --recreate " + address + "/ID.",
+				Severity: diag.Error, Code: "recreate_refused", LogicalID: id, Summary: "a nested stack can't be recreated as a whole", Next: "Name its resources: --recreate " + address + "/ID.",
 			})
 		case provider.IsCustom(before.ResourceType) && !c.req.Options.ForceStatefulRecreation:
 			diags = append(diags, diag.Diagnostic{
-				Severity: diag.Error, LogicalID: id, Summary: "recreating the custom resource " + id + " may lose data",
+				Severity: diag.Error, Code: "data_loss", LogicalID: id, Summary: "recreating the custom resource " + id + " may lose data",
 				Detail: "its handler gets a Delete and then a Create; the handler of autoDeleteObjects, for example, empties its bucket",
 				Next:   "Pass --force-stateful-recreation if that is meant.",
 			})
@@ -54,9 +54,8 @@ const heldByReplacement = "its replacement"
 func (c *comparison) orderRecreations(context.Context) error {
 	for i := range c.result.Changes {
 		change := &c.result.Changes[i]
-		route, requested := c.in.Recreate[change.LogicalID]
 		switch {
-		case !requested || route != "" || change.Action != diff.ActionReplace:
+		case !c.recreatesInPlace(*change):
 		case provider.IsCustom(change.Type):
 			change.DeleteFirst = !change.Retain
 		case change.HeldBy != heldByReplacement:
@@ -64,13 +63,27 @@ func (c *comparison) orderRecreations(context.Context) error {
 			change.DeleteFirst = true
 			change.Retain = false
 			change.HeldBy = ""
-		default:
-			c.add(diag.Diagnostics{{
-				Severity: diag.Error, LogicalID: change.LogicalID, Summary: change.LogicalID + " has to be deleted before it can be recreated",
-				Detail: "its target can have only one such " + change.Type + ", and has none in between",
-				Next:   "Allow that with --replace. Its UpdateReplacePolicy must not be Retain.",
-			}})
 		}
 	}
 	return nil
+}
+
+// recreatesInPlace reports whether the user has asked to replace a resource without changing its route.
+func (c *comparison) recreatesInPlace(change diff.Change) bool {
+	route, requested := c.in.Recreate[change.LogicalID]
+	return requested && route == "" && change.Action == diff.ActionReplace
+}
+
+// checkRecreations refuses to recreate the owner of a slot unless orderRecreations has been allowed to delete it first.
+func (c *comparison) checkRecreations() (diags diag.Diagnostics) {
+	for _, change := range c.result.Changes {
+		if c.recreatesInPlace(change) && !provider.IsCustom(change.Type) && change.HeldBy == heldByReplacement {
+			diags = append(diags, diag.Diagnostic{
+				Severity: diag.Error, LogicalID: change.LogicalID, Summary: change.LogicalID + " has to be deleted before it can be recreated",
+				Detail: "its target can have only one such " + change.Type + ", and has none in between",
+				Next:   "Allow that with --replace. Its UpdateReplacePolicy must not be Retain.",
+			})
+		}
+	}
+	return diags
 }

@@ -9,19 +9,25 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/provider"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
-	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/state"
-	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
-// guardStateful reports the replacements that would lose data and the indexes that would be rebuilt, with the given severity.
-func guardStateful(changes []diff.Change, severity diag.Severity) diag.Diagnostics {
+// checkDataLoss refuses the changes that would lose data, unless the user has allowed them.
+func (c *comparison) checkDataLoss() diag.Diagnostics {
+	if c.req.Options.ForceStatefulRecreation {
+		return nil
+	}
+	changes := c.result.Changes
+	return append(guardStateful(changes), guardDisplaced(leftoverChanges(c.displaced, c.working.Persisted, changes))...)
+}
+
+// guardStateful reports the replacements that would lose data and the indexes that would be rebuilt.
+func guardStateful(changes []diff.Change) diag.Diagnostics {
 	var diags diag.Diagnostics
 	for _, c := range changes {
 		if c.Stateful && len(c.DeletedBefore) > 0 {
 			diags = append(diags, diag.Diagnostic{
-				Severity: severity, LogicalID: c.LogicalID, Summary: fmt.Sprintf("%s (%s) is stateful or retained, and would be deleted", c.LogicalID, c.Type),
+				Severity: diag.Error, LogicalID: c.LogicalID, Summary: fmt.Sprintf("%s (%s) is stateful or retained, and would be deleted", c.LogicalID, c.Type),
 				Detail: "it is a part of " + c.DeletedBefore[0] + ", which is deleted first", Next: "Pass --force-stateful-recreation if that is meant.",
 			})
 		}
@@ -31,7 +37,7 @@ func guardStateful(changes []diff.Change, severity diag.Severity) diag.Diagnosti
 			continue
 		}
 		diags = append(diags, diag.Diagnostic{
-			Severity: severity, LogicalID: c.LogicalID,
+			Severity: diag.Error, LogicalID: c.LogicalID,
 			Summary: fmt.Sprintf("%s (%s) would be replaced and its data lost", c.LogicalID, c.Type),
 			Detail:  "a property that can't be changed in place has changed: " + strings.Join(replacingPaths(c), ", "),
 			Next:    "Pass --force-stateful-recreation if that is meant, set UpdateReplacePolicy: Retain, or revert the change.",
@@ -40,7 +46,7 @@ func guardStateful(changes []diff.Change, severity diag.Severity) diag.Diagnosti
 	for _, c := range changes {
 		for _, index := range c.RebuiltIndexes {
 			diags = append(diags, diag.Diagnostic{
-				Severity: severity, LogicalID: c.LogicalID,
+				Severity: diag.Error, Code: "index_rebuilt", LogicalID: c.LogicalID,
 				Summary: fmt.Sprintf("the index %s of %s would be deleted and rebuilt", index, c.LogicalID),
 				Detail:  "the keys and the projection of an index can't be changed in place, and its queries fail until it is backfilled",
 				Next:    "Add the new index under another name, or pass --force-stateful-recreation to accept the outage.",
@@ -63,21 +69,22 @@ func replacingPaths(c diff.Change) []string {
 	return paths
 }
 
-// checkClaims refuses to work on a stack whose resources are being handed over or moved to another stack, and on a new stack that is
-// already deployed under another prefix of the state bucket. In a lenient plan these are warnings.
-func (planner Planner) checkClaims(ctx context.Context, s request.Stack, ws *workingstate.State, o request.Options) (diag.Diagnostics, error) {
-	severity := o.Severity()
+// checkOwnership refuses to work on a stack whose resources are being handed over or moved to another stack, and on a new stack that is
+// already deployed under another prefix of the state bucket.
+func (c *planning) checkOwnership(ctx context.Context) (diag.Diagnostics, error) {
+	s := c.stack
+	ws := c.working
 	if h := ws.Persisted.Handover(); h != nil {
-		return h.Refusal(s.Name, severity), nil
+		return h.Refusal(s.Name, diag.Error), nil
 	}
-	files := planner.States.Of(s.State())
+	files := c.States.Of(s.State())
 	moving, err := files.Refactoring(ctx)
 	if err != nil {
 		return nil, err
 	}
 	if moving || ws.Persisted != nil && len(ws.Persisted.Moves()) > 0 {
 		return diag.Diagnostics{{
-			Severity: severity, Summary: "resources of stack " + s.Name + " are being moved to or from another stack",
+			Severity: diag.Error, Summary: "resources of stack " + s.Name + " are being moved to or from another stack",
 			Detail: "cdkd refactor has begun the move and not finished it",
 			Next:   "Run cdkd refactor again to finish the move, or with --revert to revert it.",
 		}}, nil
@@ -90,32 +97,47 @@ func (planner Planner) checkClaims(ctx context.Context, s request.Stack, ws *wor
 		return nil, err
 	}
 	return diag.Diagnostics{{
-		Severity: severity, Summary: fmt.Sprintf("stack %s is deployed under the prefix %s of this bucket", s.Name, prefix),
+		Severity: diag.Error, Code: "stack_under_other_prefix", Summary: fmt.Sprintf("stack %s is deployed under the prefix %s of this bucket", s.Name, prefix),
 		Detail: "the stack would have two states, each with some of its resources",
 		Next:   "Destroy it there, give this stack another name, or use the other prefix.",
 	}}, nil
 }
 
 // checkProtection refuses to destroy a protected stack.
-func checkProtection(ws *workingstate.State, s request.Stack, o request.Options) diag.Diagnostics {
-	if o.RemoveProtection || ws.Group.Preview || !ws.Protected(s.TerminationProtection) {
+func (c *planning) checkProtection() diag.Diagnostics {
+	if c.stack.Part.Emptied {
 		return nil
 	}
-	d := diag.Diagnostic{
-		Severity: diag.Error, Summary: "stack " + s.Name + " is protected against termination",
-		Next: "Set terminationProtection to false in the app and deploy it, or pass --remove-protection.",
-	}
-	if s.Part.Emptied {
-		d.Severity = o.Severity()
-		d.Next = "Keep a resource in the stack, or run `slipway destroy " + s.Name + " --remove-protection`."
-	}
-	return diag.Diagnostics{d}
+	return c.refuseProtected("Set terminationProtection to false in the app and deploy it, or pass --remove-protection.")
 }
 
-// checkStackName refuses a new stack whose name is not valid in CloudFormation. It skips existing stacks, which keep their names, and
-// nested stacks, whose names are derived.
-func checkStackName(s request.Stack, ws *workingstate.State) diag.Diagnostics {
-	if ws.Persisted != nil || s.Passed != nil || state.ValidStackName(s.Name) {
+// checkProtectionOfEmptied refuses a deploy that would destroy a protected stack because its template has no resources.
+func (c *planning) checkProtectionOfEmptied() diag.Diagnostics {
+	if !c.stack.Part.Emptied {
+		return nil
+	}
+	return c.refuseProtected("Keep a resource in the stack, or run `slipway destroy " + c.stack.Name + " --remove-protection`.")
+}
+
+func (c *planning) refuseProtected(next string) diag.Diagnostics {
+	if c.req.Options.RemoveProtection || c.working.Group.Preview || !c.working.Protected(c.stack.TerminationProtection) {
+		return nil
+	}
+	return diag.Diagnostics{{Severity: diag.Error, Summary: "stack " + c.stack.Name + " is protected against termination", Next: next}}
+}
+
+// checkJournal refuses a deploy whose changes could not be appended to the rollback journal if it failed. A diff appends nothing.
+func (c *planning) checkJournal(ctx context.Context) (diag.Diagnostics, error) {
+	_, _, err := c.States.Of(c.stack.State()).LoadJournal(ctx)
+	if state.IsNotFound(err) || c.at.displayed {
+		return nil, nil
+	}
+	return nil, err
+}
+
+// checkStackName refuses a new stack whose name is not valid in CloudFormation. It skips existing stacks, which keep their names.
+func (c *planning) checkStackName() diag.Diagnostics {
+	if c.working.Persisted != nil || state.ValidStackName(c.stack.Name) {
 		return nil
 	}
 	return diag.Diagnostics{{
@@ -129,7 +151,9 @@ const PolicySnapshot = "Snapshot"
 
 // checkSnapshots refuses a policy of Snapshot for types that have no snapshots, as CloudFormation does
 // (https://docs.aws.amazon.com/AWSCloudFormation/latest/TemplateReference/aws-attribute-deletionpolicy.html).
-func checkSnapshots(t *template.Template, conditions map[string]bool) diag.Diagnostics {
+func (c *comparison) checkSnapshots() diag.Diagnostics {
+	t := c.template
+	conditions := c.facts.Conditions
 	var diags diag.Diagnostics
 	for _, id := range t.Order {
 		r := t.Resources[id]
@@ -153,7 +177,9 @@ func checkSnapshots(t *template.Template, conditions map[string]bool) diag.Diagn
 }
 
 // checkDependsOn refuses a DependsOn that names a resource whose condition is false, as CloudFormation does.
-func checkDependsOn(t *template.Template, conditions map[string]bool) diag.Diagnostics {
+func (c *comparison) checkDependsOn() diag.Diagnostics {
+	t := c.template
+	conditions := c.facts.Conditions
 	var diags diag.Diagnostics
 	for _, id := range t.Order {
 		if !t.Live(id, conditions) {

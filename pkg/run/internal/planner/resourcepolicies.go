@@ -32,7 +32,9 @@ func ResolveResourcePolicy(resolver *intrinsic.Resolver, res *template.Resource,
 		ignored = nil
 	}
 	if err == nil && follow != nil && slices.ContainsFunc(marks, func(m intrinsic.Mark) bool { return !m.Past }) {
-		err = diag.Diagnostics{{Severity: diag.Error, Path: name, Summary: name + " holds a secret", Next: "Give the value plainly, or by a parameter without NoEcho."}}
+		err = diag.Diagnostics{{
+			Severity: diag.Error, Code: "secret_in_policy", Path: name, Summary: name + " holds a secret", Next: "Give the value plainly, or by a parameter without NoEcho.",
+		}}
 	}
 	if err != nil {
 		return nil, nil, intrinsic.InResource(err, res.LogicalID)
@@ -74,7 +76,7 @@ func suggestUpgrade(resolver func() *intrinsic.Resolver, res *template.Resource,
 		return nil
 	}
 	return diag.Diagnostics{{
-		Severity: diag.Warning, LogicalID: res.LogicalID, Path: "Properties." + version,
+		Severity: diag.Warning, Code: "data_loss", LogicalID: res.LogicalID, Path: "Properties." + version,
 		Summary: "the new " + version + " replaces " + res.LogicalID + " with an empty domain",
 		Detail:  "only a domain with the UpdatePolicy " + resourcepolicy.VersionUpgrade + " is upgraded in place",
 		Next:    "To keep the domain and its data, set enableVersionUpgrade in the app.",

@@ -175,15 +175,18 @@ func (c *comparison) pinReferences(version map[string][]state.Resolved) {
 	}
 }
 
-// reportRestore shows the planned moves, and warns of each way in which the result of a revert will differ from its version.
-func (c *comparison) reportRestore(context.Context) error {
+// showRestore shows the planned moves.
+func (c *comparison) showRestore(context.Context) error {
 	c.plan.file.Slots = slices.Concat(c.rewrites, c.plan.file.Slots)
 	showSlotEdits(&c.result, c.working.Persisted, c.arrivals(), nil)
+	return nil
+}
+
+// warnOfRevert warns of each way in which the result of a revert will differ from its version.
+func (c *comparison) warnOfRevert() diag.Diagnostics {
 	if !c.stack.Restore.Reverts() {
 		return nil
 	}
-	c.add(c.differences)
-	c.differences = nil
 	version := c.stack.Restore.Of(c.stack.Name).Version
 	for _, change := range c.result.Changes {
 		if change.Action == diff.ActionCreate || change.Action == diff.ActionReplace {
@@ -205,8 +208,7 @@ func (c *comparison) reportRestore(context.Context) error {
 			c.differs("", "the version has no record of %s, so the stack gets its present value", key)
 		}
 	}
-	c.add(c.differences)
-	return nil
+	return c.differences
 }
 
 // checkRecreated warns if a resource that a revert creates takes the place of one that had data, or that still exists.

@@ -1,10 +1,5 @@
 package planner
 
-import (
-	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
-	"github.com/slipway-cdk/slipway/pkg/run/request"
-)
-
 // Reusing returns a planner whose Run uses the plan that a deployment has just made for its only stack, unless the stack's state has changed
 // since. p may be nil. It is not used if it depends on other stacks of the deployment, such as nested ones.
 func (planner Planner) Reusing(p *Stack) Planner {
@@ -19,11 +14,11 @@ func (planner Planner) Reusing(p *Stack) Planner {
 }
 
 // reused returns the plan that Reusing was given, or nil if it was made from another state.
-func (planner Planner) reused(req request.Request, ws *workingstate.State, identity workingstate.Identity) *Stack {
-	p := planner.known
-	if p == nil || p.Binding.StateETag != ws.StateETag || p.sidecarETag != ws.SidecarETag || p.file.Identity != identity {
+func (c *planning) reused() *Stack {
+	p := c.known
+	if p == nil || p.Binding.StateETag != c.working.StateETag || p.sidecarETag != c.working.SidecarETag || p.file.Identity != c.plan.file.Identity {
 		return nil
 	}
-	p.file.Display.PlanRun = req.PlanRun // an approval has bound the run to a plan since
+	p.file.Display.PlanRun = c.req.PlanRun // an approval has bound the run to a plan since
 	return p
 }

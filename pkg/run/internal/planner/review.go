@@ -10,16 +10,47 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
-	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// review checks the plan policies and the custom names of a stack and its nested stacks, and adds their outlines on request. checks is
-// shared by the whole deployment.
-func (planner Planner) review(ctx context.Context, req request.Request, s request.Stack, root *Stack, checks *preflight) diag.Diagnostics {
-	var diags diag.Diagnostics
+// review judges the plans of a deployment in which every stack could be planned.
+func (d *deployment) review(ctx context.Context) (err error) {
+	if err := d.judge(ctx, ofPlans, ofDestinations); err != nil {
+		return err
+	}
+	if err := d.judgeNewStacks(ctx); err != nil {
+		return err
+	}
+	if d.preflight, err = d.newPreflight(ctx, d.req, d.plans); err != nil {
+		return err
+	}
+	if err := d.judge(ctx, ofTargets); err != nil {
+		return err
+	}
+	for i, s := range d.req.Stacks {
+		diags, err := d.reviewFamily(s.Acting(ctx, d.req.RunID), s, d.plans[i])
+		if err != nil {
+			return err
+		}
+		d.diags = append(d.diags, inAccount(s, diags)...)
+	}
+	return nil
+}
+
+// reviewFamily checks the plan policies and the custom names of a stack and its nested stacks, and adds their outlines on request.
+func (d *deployment) reviewFamily(ctx context.Context, s request.Stack, root *Stack) (diags diag.Diagnostics, _ error) {
+	req := d.req
 	for _, p := range append([]*Stack{root}, root.Children...) {
-		diags = append(diags, planner.evaluatePolicies(ctx, req, p)...)
-		taken := checks.checkNames(p)
+		at := d.at
+		at.nested = p != root
+		violations, err := d.judgePlan(ctx, ofPolicies, at, req, s, p)
+		if err != nil {
+			return nil, err
+		}
+		diags = append(diags, violations...)
+		taken, err := d.judgePlan(ctx, ofNames, at, req, s, p)
+		if err != nil {
+			return nil, err
+		}
 		if !req.Options.Rehearse {
 			diags = append(diags, taken...)
 			root.nameProblems = append(root.nameProblems, taken...)
@@ -31,32 +62,31 @@ func (planner Planner) review(ctx context.Context, req request.Request, s reques
 		p.View.Outline = o
 		if req.Options.Rehearse {
 			o.Operations, o.After = p.file.Plan.Operations, slices.Concat(s.DependsOn, p.Reads)
-			o.Routes = planner.routesOf(p, req.Options)
+			o.Routes = d.routesOf(p, req.Options)
 			var missing diag.Diagnostics
-			o.Needs, missing = planner.checkPermissions(ctx, req, s, p)
-			o.Obstacles = slices.Concat(taken, checks.checkQuotas(ctx, p.View).InStack(p.View.Stack), missing)
+			o.Needs, missing = d.checkPermissions(ctx, req, s, p)
+			o.Obstacles = slices.Concat(taken, d.preflight.checkQuotas(ctx, p.View).InStack(p.View.Stack), missing)
 		}
 	}
-	return diags
+	return diags, nil
 }
 
-// evaluatePolicies returns the violations of plan policies by a deploy or destroy. Policies don't apply to rollbacks.
-func (planner Planner) evaluatePolicies(ctx context.Context, req request.Request, p *Stack) diag.Diagnostics {
-	command := req.Command
-	if command == runlog.CommandPlan {
-		command = req.Of
+func (c *planning) checkNames() diag.Diagnostics { return c.preflight.checkNames(c.plan) }
+
+// checkPolicies returns the violations of plan policies.
+func (c *planning) checkPolicies(ctx context.Context) (diag.Diagnostics, error) {
+	p := c.plan
+	if len(c.req.Options.Policies) == 0 {
+		return nil, nil
 	}
-	if len(req.Options.Policies) == 0 || command != runlog.CommandDeploy && command != runlog.CommandDestroy {
-		return nil
+	if c.Judge == nil {
+		return nil, diag.Diagnostics{{Severity: diag.Error, Stack: p.View.Stack, Summary: "policies can't be evaluated here"}}
 	}
-	if planner.Judge == nil {
-		return diag.Diagnostics{{Severity: diag.Error, Stack: p.View.Stack, Summary: "policies can't be evaluated here"}}
-	}
-	diags := planner.Judge(ctx, req.Options.Policies, p.View, p.wanted)
+	diags := c.Judge(ctx, c.req.Options.Policies, p.View, p.wanted)
 	for i := range diags {
-		diags[i].Severity = req.Options.Severity()
+		diags[i].Severity = diag.Error
 	}
-	return diags
+	return diags, nil
 }
 
 // basis returns digests of a plan's inputs. s is the outermost stack, which also determines the parameters of a nested one.

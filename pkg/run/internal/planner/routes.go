@@ -2,6 +2,7 @@ package planner
 
 import (
 	"cmp"
+	"context"
 	"maps"
 	"slices"
 
@@ -32,7 +33,7 @@ func (planner Planner) recreated(via map[string]provider.Route, t *template.Temp
 		}
 		refuse := func(summary, detail string) {
 			diags = append(diags, diag.Diagnostic{
-				Severity: diag.Error, LogicalID: id, Summary: summary, Detail: detail, Next: "Leave " + id + " out of the resources to recreate.",
+				Severity: diag.Error, Code: "recreate_refused", LogicalID: id, Summary: summary, Detail: detail, Next: "Leave " + id + " out of the resources to recreate.",
 			})
 		}
 		_, route, err := planner.Providers.For(res.Type, via[id], provider.Given(res.Type, res.Properties))
@@ -54,10 +55,11 @@ func (planner Planner) recreated(via map[string]provider.Route, t *template.Temp
 var routeNames = map[provider.Route]string{provider.RouteSDK: "SDK provider", provider.RouteCloudControl: "Cloud Control handler"}
 
 // checkRecreateTargets reports an error for each resource to recreate that no planned stack has in both its template and its state.
-func checkRecreateTargets(o request.Options, plans []*Stack) diag.Diagnostics {
+func (d *deployment) checkRecreateTargets() diag.Diagnostics {
+	o := d.req.Options
 	var diags diag.Diagnostics
 	for _, id := range collections.UnionKeys(o.RecreateVia, collections.Set(o.Recreate)) {
-		found := slices.ContainsFunc(withNested(plans), func(p *Stack) bool {
+		found := slices.ContainsFunc(withNested(d.plans), func(p *Stack) bool {
 			return slices.ContainsFunc(p.View.Changes, func(c diff.Change) bool {
 				return ResourceAddress(p.View.Stack, c.LogicalID) == id && c.Action == diff.ActionReplace
 			})
@@ -114,37 +116,48 @@ func (planner Planner) onlySimulated(typeName string) bool {
 	return planner.Closed && embedded && !t.Provisionable && !slices.Contains(coverage.Load().Types(), typeName)
 }
 
-// checkRoutes reports an error for each change that no provider can make, and names the resources that take the last resort.
-func (c *comparison) checkRoutes() diag.Diagnostics {
-	var diags diag.Diagnostics
+// routedChange is a create, an update or a replacement with the route that it takes. unrouted says why it has none.
+type routedChange struct {
+	*comparison
+	change   diff.Change
+	via      provider.Route
+	unrouted error
+}
+
+// judgeEachChange judges the changes that a provider has to make.
+func (c *comparison) judgeEachChange(ctx context.Context) error {
 	for _, change := range c.result.Changes {
-		if change.RecordOnly || change.Action != diff.ActionCreate && change.Action != diff.ActionUpdate && change.Action != diff.ActionReplace {
+		sends := change.Action == diff.ActionCreate || change.Action == diff.ActionUpdate || change.Action == diff.ActionReplace
+		if c.Providers == nil || change.RecordOnly || !sends {
 			continue
 		}
-		route, err := c.route(c.req.Options, c.working.Persisted, change.LogicalID, change.Type, c.result.Desired[change.LogicalID])
-		found := diag.From(err)
-		if route == provider.RouteCloudFormation {
-			found = append(found, c.checkOwnStack(change)...)
-		} else {
-			found = append(found, checkImmutableProperties(change, c.req.Options.Severity())...)
-		}
-		if route == provider.RouteCloudControl {
-			found = append(found, c.checkCloudControl(change)...)
+		routed := routedChange{comparison: c, change: change}
+		routed.via, routed.unrouted = c.route(c.req.Options, c.working.Persisted, change.LogicalID, change.Type, c.result.Desired[change.LogicalID])
+		var found diag.Diagnostics
+		if err := ofEachChange.judge(ctx, c.at, routed, &found); err != nil {
+			return err
 		}
 		for _, d := range found {
 			d.LogicalID = change.LogicalID
-			diags = append(diags, d)
+			c.diags = append(c.diags, d)
 		}
 	}
-	return diags
+	return nil
 }
 
+// checkRoute refuses a change that no provider can make.
+func (c routedChange) checkRoute() diag.Diagnostics { return diag.From(c.unrouted) }
+
 // checkImmutableProperties reports an update that would fail because no provider can change one of its properties.
-func checkImmutableProperties(change diff.Change, severity diag.Severity) (diags diag.Diagnostics) {
+func (c routedChange) checkImmutableProperties() (diags diag.Diagnostics) {
+	if c.via == provider.RouteCloudFormation {
+		return nil
+	}
+	change := c.change
 	for _, pc := range change.Changes {
 		if change.Action == diff.ActionUpdate && !change.Speculative && provider.Fixed(change.Type, pc.Path) {
 			diags = append(diags, diag.Diagnostic{
-				Severity: severity, Path: "Properties." + pc.Path, Summary: pc.Path + " of " + change.Type + " can't be updated",
+				Severity: diag.Error, Path: "Properties." + pc.Path, Summary: pc.Path + " of " + change.Type + " can't be updated",
 				Next: "Revert the change, or give the resource a new logical ID, which creates a new resource and deletes this one.",
 			})
 		}

@@ -13,32 +13,34 @@ import (
 func (planner Planner) Run(ctx context.Context, h runlog.Header, req request.Request) (File, diag.Diagnostics, error) {
 	s := req.Stacks[0]
 	ctx = s.Acting(ctx, h.RunID)
-	if diags, err := planner.checkRole(ctx, s); err != nil || diags.HasErrors() {
+	at := situation{command: h.Command, pass: ownRunPass, nested: s.Passed != nil}
+	if diags, err := planner.judgePlan(ctx, beforeLoading, at, req, s, nil); err != nil || diags.HasErrors() {
 		return File{}, diags, err
 	}
 	if runsHeldCleanup(h, s) {
 		file, err := planner.heldCleanupPlan(ctx, s.Passed.Of)
 		return file, nil, err
 	}
-	p, diags, err := planner.Stack(ctx, req, s, h.Command, nil)
+	p, diags, err := planner.planStack(ctx, at, req, s, nil)
 	if err != nil {
 		return File{}, nil, err
 	}
-	// The deployment checked this before any lock was taken. It may have relied on an importing stack being destroyed first.
-	more, err := planner.Exports.GuardDestroy(ctx, req)
+	more, err := planner.judgePlan(ctx, underLock, at, req, s, p)
 	if err != nil {
 		return File{}, nil, err
 	}
 	if diags = append(diags, more...); diags.HasErrors() {
 		return File{}, diags, nil
 	}
-	if refused, err := planner.checkApproved(ctx, h, req, p); err != nil || refused != nil {
+	if refused, err := planner.judgePlan(ctx, ofApproval, at, req, s, p); err != nil || refused != nil {
 		return File{}, refused, err
 	}
-	if s.Passed == nil || h.Command == runlog.CommandDeploy { // a nested stack is also destroyed to roll back its creation
-		diags = append(diags, planner.evaluatePolicies(ctx, req, p)...)
+	violations, err := planner.judgePlan(ctx, ofPolicies, at, req, s, p)
+	if err != nil {
+		return File{}, nil, err
 	}
-	if !diags.HasErrors() && p != nil {
+	diags = append(diags, violations...)
+	if !diags.HasErrors() {
 		p.file.Claims = p.claims(req)
 		if err := p.file.Facts.Seal(ctx, planner.Sealing.Vault, req.VaultRun()); err != nil {
 			return File{}, nil, err

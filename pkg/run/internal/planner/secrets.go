@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
@@ -23,6 +24,44 @@ type stackSecrets struct {
 	// places and marks are set only in the plan of a deployment, and are nil for a stack that was not compared.
 	places *secrets.Places
 	marks  map[string][]intrinsic.Mark
+}
+
+// findNeeds finds the secrets that the changes write.
+func (c *comparison) findNeeds(ctx context.Context) error {
+	changes := c.result.Changes
+	c.places.Available = collections.Merge(c.places.Available, secrets.Responders(changes))
+	if c.at.pass == deploymentPass {
+		for _, id := range c.nestedStacks() {
+			c.places.Available[id] = true // traceSecrets checks this after all stacks are planned
+		}
+	}
+	for _, change := range changes {
+		marks := c.result.Secrets[change.LogicalID]
+		if !change.Speculative || change.Action != diff.ActionUpdate || followsReplacement(change, changes) {
+			c.plan.needs = append(c.plan.needs, c.places.Needs(change, marks, c.entryAsWritten(change))...)
+			continue
+		}
+		// The update may turn out to be a no-op, which only the run can tell. Require only the secrets that it is certain to write.
+		more, err := c.places.Outdated(ctx, change.LogicalID, marks)
+		if err != nil {
+			return err
+		}
+		c.plan.needs = append(c.plan.needs, more...)
+	}
+	return nil
+}
+
+// checkSecretsAreKnown refuses a change that writes a secret which the run does not have.
+func (c *comparison) checkSecretsAreKnown() diag.Diagnostics {
+	return c.places.Missing(c.plan.needs...)
+}
+
+func (c *comparison) warnOfClearText() diag.Diagnostics {
+	return c.places.WarnClearText(c.result, c.working.Persisted)
+}
+
+func (c *comparison) checkSSMValueReads() diag.Diagnostics {
+	return c.places.CheckSSMValueReads(c.result, c.deps)
 }
 
 // secretOutputs finds the secret outputs. Their values are redacted, so it compares digests of their sources to detect a change.

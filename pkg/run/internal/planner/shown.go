@@ -11,7 +11,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
-	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
@@ -67,10 +66,10 @@ func leftByDeployment(pending []state.OldHalf, req request.Request) (ids []strin
 
 // checkShown checks a stack's own run against the plan that was shown for it. The run plans again, under the lock and with the values that
 // other stacks have published since. It is refused if it starts from different state, or would delete something that was not shown.
-func (planner Planner) checkShown(ctx context.Context, h runlog.Header, req request.Request, p *Stack) (diag.Diagnostics, error) {
+func (planner Planner) checkShown(ctx context.Context, req request.Request, p *Stack) (diag.Diagnostics, error) {
 	s := req.Stacks[0]
 	planRun := cmp.Or(req.PlanRun, req.ShownIn)
-	if planRun == "" || s.Passed != nil && h.Command != runlog.CommandDeploy { // the parent's run has checked the nested stack's removal
+	if planRun == "" {
 		return nil, nil
 	}
 	views, err := planner.shownIn(ctx, planRun)
@@ -104,14 +103,17 @@ func (planner Planner) checkShown(ctx context.Context, h runlog.Header, req requ
 	return nil, nil
 }
 
-// checkExpectedState refuses a stack whose state has another ETag than its request expects. The run of a deferred cleanup also accepts the
+// checkStateIsExpected refuses a stack whose state has another ETag than its request expects. The run of a deferred cleanup also accepts the
 // state that the stack's first run has left.
-func (planner Planner) checkExpectedState(ctx context.Context, req request.Request, s request.Stack, etag string) (diag.Diagnostics, error) {
+func (c *planning) checkStateIsExpected(ctx context.Context) (diag.Diagnostics, error) {
+	req := c.req
+	s := c.stack
+	etag := c.working.StateETag
 	if s.ExpectedState == nil || *s.ExpectedState == etag {
 		return nil, nil
 	}
 	if req.Cleanup {
-		if first, err := planner.Runs.Header(ctx, runstore.ChildRunID(req.SaltedRoot(), s.Name, s.StackRef)); err != nil || first.StateETag == etag {
+		if first, err := c.Runs.Header(ctx, runstore.ChildRunID(req.SaltedRoot(), s.Name, s.StackRef)); err != nil || first.StateETag == etag {
 			return nil, err
 		}
 	}

@@ -9,7 +9,7 @@ import (
 
 // warnUnmatched warns of parameters that keep their previous value although the sidecar does not match the current state.
 func (c *comparison) warnUnmatched() diag.Diagnostics {
-	if !c.working.Unmatched || c.stack.Passed != nil {
+	if !c.working.Unmatched {
 		return nil
 	}
 	kept := slices.Clone(c.facts.NoEcho.Kept)

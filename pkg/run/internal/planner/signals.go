@@ -14,7 +14,7 @@ import (
 // withReceiver records the resources that call cfn-init or cfn-signal. It returns the template, with permissions for the signal receiver
 // added if they are needed.
 func (c *comparison) withReceiver(t *template.Template) (*template.Template, error) {
-	if c.stack.Passed != nil {
+	if c.at.nested {
 		return t, nil // the name of a nested stack is not valid in CloudFormation
 	}
 	c.plan.file.Signals = signals.Uses(t, c.facts.Conditions)
@@ -49,7 +49,7 @@ func resolveInit(resolver *intrinsic.Resolver, res *template.Resource) (any, err
 	resolved, marks, err := resolver.ResolveMarked(read, "Metadata")
 	if err == nil && slices.ContainsFunc(marks, func(m intrinsic.Mark) bool { return !m.Past }) {
 		err = diag.Diagnostics{{
-			Severity: diag.Error, Path: "Metadata." + signals.InitKey, Summary: "the metadata for cfn-init contains a secret",
+			Severity: diag.Error, Code: "secret_in_metadata", Path: "Metadata." + signals.InitKey, Summary: "the metadata for cfn-init contains a secret",
 			Detail: "it would be stored in clear, in the state and in CloudFormation", Next: "Have the instance read the secret from Secrets Manager or Parameter Store.",
 		}}
 	}
@@ -70,7 +70,7 @@ func (c *comparison) checkInit(resolver func() *intrinsic.Resolver, res *templat
 	}
 	why, next := c.whyUnserved(res)
 	return diag.Diagnostics{{
-		Severity: diag.Warning, LogicalID: res.LogicalID, Path: "Metadata." + signals.InitKey,
+		Severity: diag.Warning, Code: "cfn_init_unserved", LogicalID: res.LogicalID, Path: "Metadata." + signals.InitKey,
 		Summary: "cfn-init will fail, so the instances start without their configuration", Detail: why, Next: next,
 	}}
 }
@@ -78,7 +78,7 @@ func (c *comparison) checkInit(resolver func() *intrinsic.Resolver, res *templat
 // whyUnserved returns why the signal receiver does not serve a resource, and what to do about it.
 func (c *comparison) whyUnserved(res *template.Resource) (why, next string) {
 	switch {
-	case c.stack.Passed != nil:
+	case c.at.nested:
 		return "cfn-init and cfn-signal don't work in a nested stack", "Move the resource to a stack that is not nested."
 	case c.plan.file.Signals[res.LogicalID].Unsigned:
 		return "the user data calls cfn-init or cfn-signal without credentials, which works only on instances that CloudFormation has launched",

@@ -238,11 +238,15 @@ func inTwoDeploys(old, id string) string {
 }
 
 func (d *decision) refuse(h holding, summary, detail, next string) {
-	d.Diags = append(d.Diags, diag.Diagnostic{Severity: diag.Error, Stack: d.ref.Name, LogicalID: h.LogicalID, Summary: summary, Detail: detail, Next: next})
+	d.Diags = append(d.Diags, diag.Diagnostic{
+		Severity: diag.Error, Code: "slot_conflict", Stack: d.ref.Name, LogicalID: h.LogicalID, Summary: summary, Detail: detail, Next: next,
+	})
 }
 
 func (d *decision) warn(id, summary, detail, next string) {
-	d.Diags = append(d.Diags, diag.Diagnostic{Severity: diag.Warning, Stack: d.ref.Name, LogicalID: id, Summary: summary, Detail: detail, Next: next})
+	d.Diags = append(d.Diags, diag.Diagnostic{
+		Severity: diag.Warning, Code: "slot_shared", Stack: d.ref.Name, LogicalID: id, Summary: summary, Detail: detail, Next: next,
+	})
 }
 
 // successor returns the resource that holds a slot after this stack has given it up. When all owners leave, each deletes the slot.

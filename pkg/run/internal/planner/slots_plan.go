@@ -17,7 +17,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
-	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
 // slotPlan is what the plan of a stack knows about slots.
@@ -34,7 +33,7 @@ func (planner Planner) All(ctx context.Context, req request.Request) ([]*Stack, 
 	if planner.Reads == nil {
 		planner.Reads = new(Reads)
 	}
-	if req.Command != runlog.CommandRollback && req.Of != runlog.CommandRollback { // A rollback first recovers the stack's last run.
+	if situationOf(req).command != runlog.CommandRollback { // A rollback first recovers the stack's last run.
 		ctx = planner.Reads.In(ctx)
 	}
 	planner.owners = newSlotSearch(planner.States)
@@ -45,25 +44,36 @@ func (planner Planner) All(ctx context.Context, req request.Request) ([]*Stack, 
 	if err != nil {
 		return nil, nil, err
 	}
-	var initial []*stackSlots
-	for _, p := range withNested(plans) {
-		if p.slots.initial != nil {
-			initial = append(initial, p.slots.initial)
-		}
-	}
+	first := &deployment{Planner: planner, at: situationOf(req), req: req, plans: plans}
 	var changing bool
-	if req.Slots, changing = planner.owners.Between(initial); changing {
+	if req.Slots, changing = planner.owners.Between(first.initialSlots()); changing {
 		if plans, diags, err = planner.predicting(ctx, req); err != nil {
 			return nil, nil, err
 		}
 		orderSharers(req, plans)
 	}
-	diags = append(diags, hiddenSlotConflicts(initial, req.Options.Severity())...)
+	if err := ofSlots.judge(ctx, first.at, first, &diags); err != nil {
+		return nil, nil, err
+	}
 	for _, p := range withNested(plans) {
 		p.slots.between, diags = req.Slots, append(diags, p.lateErrors...)
 	}
 	planner.blamePreviews(ctx, req, diags)
 	return plans, diags, nil
+}
+
+// initialSlots describes the slots of all plans before any edit of their state.
+func (d *deployment) initialSlots() (initial []*stackSlots) {
+	for _, p := range withNested(d.plans) {
+		if p.slots.initial != nil {
+			initial = append(initial, p.slots.initial)
+		}
+	}
+	return initial
+}
+
+func (d *deployment) checkHiddenSlotConflicts() diag.Diagnostics {
+	return hiddenSlotConflicts(d.initialSlots())
 }
 
 // SlotOwners returns request.Request.Slots for the runs of a deployment's stacks.
@@ -153,9 +163,9 @@ func (c *comparison) compareWithSlots(ctx context.Context) error {
 func (c *comparison) reportSlots(diags diag.Diagnostics) {
 	for _, d := range diags {
 		if d.Severity == diag.Error {
-			d.Severity = c.req.Options.Severity()
+			d.Severity = c.at.severity()
 		}
-		if d.Severity == diag.Error && c.owners != nil {
+		if d.Severity == diag.Error && c.at.pass == deploymentPass {
 			c.holdBack(d) // A later stack may give up the slot.
 		} else {
 			c.diags = append(c.diags, d)
@@ -213,9 +223,10 @@ func (c *comparison) withPlaceholders(value, expression any, place string) any {
 }
 
 // keepHeldSlots changes the plan of a destroy so that it does not empty the slots that other stacks hold.
-func (planner Planner) keepHeldSlots(ctx context.Context, req request.Request, s request.Stack, p *Stack) (diag.Diagnostics, error) {
-	p.slots.initial = newStackSlots(s.StackRef, p.current, nil, p.View.Changes)
-	outcome, err := planner.decideSlots(ctx, req, s.Account, p.slots.initial, planner.slotSearch())
+func (c *planning) keepHeldSlots(ctx context.Context) error {
+	p := c.plan
+	p.slots.initial = newStackSlots(c.stack.StackRef, p.current, nil, p.View.Changes)
+	outcome, err := c.decideSlots(ctx, c.req, c.stack.Account, p.slots.initial, c.slotSearch())
 	p.file.Slots = outcome.Edits
 	showSlotEdits(&diff.Result{Changes: p.View.Changes}, nil, nil, outcome.HeldBy)
 	for i, op := range p.file.Plan.Operations {
@@ -224,11 +235,14 @@ func (planner Planner) keepHeldSlots(ctx context.Context, req request.Request, s
 			p.file.Plan.Operations[i].Retain = true
 		}
 	}
-	return outcome.Diags, err
+	c.diags = append(c.diags, outcome.Diags...)
+	return err
 }
 
 // keepHeldSlotsInReplay keeps a rollback from deleting a new resource if another stack has shared its slot since the failed deploy.
-func (planner Planner) keepHeldSlotsInReplay(ctx context.Context, req request.Request, s request.Stack, p *Stack, rec *state.Record) error {
+func (c *planning) keepHeldSlotsInReplay(ctx context.Context) error {
+	p := c.plan
+	rec := c.working.Persisted
 	if rec == nil {
 		return nil
 	}
@@ -243,8 +257,8 @@ func (planner Planner) keepHeldSlotsInReplay(ctx context.Context, req request.Re
 			delete(staying, op.LogicalID)
 		}
 	}
-	p.slots.initial = newStackSlots(s.StackRef, rec, staying, deletes)
-	outcome, err := planner.decideSlots(ctx, req, s.Account, p.slots.initial, planner.slotSearch())
+	p.slots.initial = newStackSlots(c.stack.StackRef, rec, staying, deletes)
+	outcome, err := c.decideSlots(ctx, c.req, c.stack.Account, p.slots.initial, c.slotSearch())
 	p.file.SlotsHeld = slices.Sorted(maps.Keys(outcome.HeldBy))
 	showSlotEdits(&diff.Result{Changes: p.View.Changes}, nil, nil, outcome.HeldBy)
 	return err

@@ -61,7 +61,7 @@ func (s *slotSearch) Owners(ctx context.Context, account string) ([]request.Slot
 				return failed
 			case err != nil:
 				warnings[i] = diag.Diagnostics{{
-					Severity: diag.Warning, Summary: "stack " + at.Name + " was not searched for policies and rules that this stack has too",
+					Severity: diag.Warning, Code: "stack_not_searched", Summary: "stack " + at.Name + " was not searched for policies and rules that this stack has too",
 					Detail: "its state can't be read", Next: "Run `slipway state show " + at.Name + "` to see why.",
 				}}
 			default:
@@ -127,7 +127,7 @@ func (s *slotSearch) Between(planned []*stackSlots) (owners []request.SlotHolder
 
 // hiddenSlotConflicts reports each new resource whose target is an output of a nested stack, if another stack of the deployment removes a resource
 // that may have the same slot. Nothing else would notice before the delete has emptied the slot.
-func hiddenSlotConflicts(planned []*stackSlots, severity diag.Severity) (diags diag.Diagnostics) {
+func hiddenSlotConflicts(planned []*stackSlots) (diags diag.Diagnostics) {
 	for _, s := range planned {
 		for _, h := range s.holdings {
 			if h.Change != request.SlotCreated || !h.slot.Pending || !s.wanted[h.LogicalID].ReadsNested {
@@ -142,7 +142,7 @@ func hiddenSlotConflicts(planned []*stackSlots, severity diag.Severity) (diags d
 				}
 				old := from.holdings[i]
 				diags = append(diags, diag.Diagnostic{
-					Severity: severity, Stack: s.ref.Name, LogicalID: h.LogicalID, Summary: "deleting " + s.name(old) + " might also delete " + h.LogicalID,
+					Severity: diag.Error, Stack: s.ref.Name, LogicalID: h.LogicalID, Summary: "deleting " + s.name(old) + " might also delete " + h.LogicalID,
 					Detail: "it is the " + old.slot.String() + ", and the target of " + h.LogicalID + " is not known before the deploy",
 					Next:   refactorOrSplit(old, h),
 				})

@@ -1,7 +1,6 @@
 package planner
 
 import (
-	"cmp"
 	"context"
 	"slices"
 
@@ -66,6 +65,8 @@ type Planner struct {
 	owners *slotSearch
 	// names looks up custom names for all stacks of a deployment. It is nil in a stack's own run.
 	names *nameSearch
+	// preflight checks the names of a deployment's plans, once all of them are made.
+	preflight *preflight
 	// predicted has prediction.replacements when a deployment is planned for the second time.
 	predicted map[string]map[string]schema.Replacement
 	// known is the plan to reuse, if any.
@@ -82,8 +83,9 @@ type Stack struct {
 	Occupant string
 	// app is what the stack remembers of its app, and App is what it will remember after a deploy. Both may be nil.
 	app, App *stackgroup.App
-	// isNew is true for a stack's first deploy. inCloudFormation has the diagnostics of checkNewStack.
+	// isNew is true for a stack's first deploy. twin is what CloudFormation has of such a stack, and inCloudFormation what users are told of it.
 	isNew            bool
+	twin             twin
 	inCloudFormation diag.Diagnostics
 	// Outputs are the values that the stack will publish, as far as they are known.
 	Outputs diff.OutputSet
@@ -136,161 +138,11 @@ type Stack struct {
 	ownLeftovers []string
 	// lateErrors are reported when all stacks of the deployment are planned.
 	lateErrors diag.Diagnostics
-	// compared is true if the template was compared with the state. diags are the diagnostics of that, and sidecarETag is the version of the
+	// compared is true if the template was compared with the state. diags are the plan's diagnostics, and sidecarETag is the version of the
 	// sidecar that it used.
 	compared    bool
 	diags       diag.Diagnostics
 	sidecarETag string
-}
-
-// Stack plans one stack. For a deploy, it loads the state, gathers the facts, computes the changes, and checks every type and property.
-// earlier has the values that the preceding stacks of the deployment publish, and is nil in the stack's own run. Problems with the stack
-// are returned as diagnostics. An error is the failure of a store, and the call can be retried.
-func (planner Planner) Stack(ctx context.Context, req request.Request, s request.Stack, command runlog.Command, earlier *resolver.EarlierStacks) (*Stack, diag.Diagnostics, error) {
-	if command == runlog.CommandRollback && (s.Passed == nil || earlier == nil) { // recovering a parent recovers its nested stacks
-		if diags, err := planner.RecoverFirst(ctx, req, s); err != nil || diags.HasErrors() {
-			return nil, diags.InStack(s.Name), err
-		}
-	}
-	ws, occupant, warnings, err := planner.loadOwn(ctx, req, &s, earlier == nil)
-	if err != nil {
-		diags, err := runstore.AsDiagnostics(err)
-		return nil, diags.InStack(s.Name), err
-	}
-	// This check comes first, because any other error would be about a state that the caller has not seen.
-	if unexpected, err := planner.checkExpectedState(ctx, req, s, ws.StateETag); err != nil || unexpected != nil {
-		return nil, unexpected, err
-	}
-	p := &Stack{
-		View:    plan.StackView{Stack: s.Name, Region: s.Region, Account: s.Account, Command: string(command)},
-		Binding: runstore.PlanBinding{StateETag: ws.StateETag, TemplateKey: s.TemplateKey}, leftovers: len(ws.Cleanup) > 0, Occupant: occupant,
-	}
-	p.stackExports = storedExports(ws)
-	warnings = append(warnings, planner.warnOverwritten(ctx, s.State(), ws)...)
-	claimed, err := planner.checkClaims(ctx, s, ws, req.Options)
-	if err != nil {
-		return nil, nil, err
-	}
-	warnings = append(warnings, claimed...)
-	if claimed.HasErrors() {
-		return nil, warnings.InStack(s.Name), nil
-	}
-	identity, err := planner.Identities.Identify(ctx, s.State(), ws.Persisted, req.Options.StateFormat)
-	if err == nil {
-		identity.BalancedNames, err = planner.Identities.HasBalancedNames(ctx, s.State(), ws)
-	}
-	if err != nil {
-		diags, err := runstore.AsDiagnostics(err)
-		return nil, append(warnings, diags...).InStack(s.Name), err
-	}
-	if s.Passed != nil {
-		identity.Parent = s.Passed.Parent
-		identity.LogicalID = s.Passed.LogicalID
-	}
-	p.file = File{Version: runstore.Version, Initial: ws.Persisted == nil, Identity: identity}
-	if refused := p.planMembership(req, s, command, ws); refused != nil {
-		return nil, append(warnings, refused...).InStack(s.Name), nil
-	}
-	from := &origins{tree: s.Constructs, record: ws.Persisted}
-	defer p.display(from, req.PlanRun)
-	// The deployment's plan has checked the deletes of a nested stack. Its own run may also be an automatic rollback, which must go on.
-	nestedRun := s.Passed != nil && earlier == nil
-	switch command {
-	case runlog.CommandDestroy:
-		p.file.Identity.Ends = true
-		ws.AdoptReceiver()
-		if err := planner.findLeftovers(ctx, s, ws, p); err != nil {
-			diags, err := runstore.AsDiagnostics(err)
-			return nil, diags.InStack(s.Name), err
-		}
-		diags := append(checkProtection(ws, s, req.Options), p.destroy(ws, req.Options.DeleteRetained)...)
-		spared, err := planner.spareForeign(ctx, s, ws, p)
-		if err != nil {
-			return nil, nil, err
-		}
-		diags = slices.Concat(diags, spared, warnOfDestroy(ws, p.View.Changes))
-		diags = append(diags, planner.checkOwnStackRemovals(req.Options, p, ws.Cleanup)...)
-		diags = append(diags, planner.checkDeleteOptions(req.Options, ws, p.View.Changes, nestedRun)...)
-		if earlier != nil {
-			p.nested = p.goneNested()
-		}
-		more, err := planner.keepHeldSlots(ctx, req, s, p)
-		p.noteLiftedLimits(s)
-		return p, append(warnings, from.locate(append(diags, more...)).InStack(s.Name)...), err
-	case runlog.CommandRollback:
-		passed := request.Passed{}
-		if s.Passed != nil {
-			passed = *s.Passed
-		}
-		if passed.Of != "" {
-			if err := planner.journalReverted(ctx, req.RunID, passed.Of); err != nil {
-				return nil, nil, err
-			}
-		}
-		var typeDiags diag.Diagnostics
-		if p.file.Facts.Types, typeDiags = planner.Facts.Types(ctx, s.StackRef, resolver.RecordedTypes(ws.Record)); typeDiags.HasErrors() {
-			return p, append(warnings, typeDiags...).InStack(s.Name), nil
-		}
-		of := passed.Deployments
-		if s.Passed == nil {
-			of = req.Reverts
-		}
-		if of == nil {
-			of = []string{cmp.Or(passed.Of, passed.Deployment)}
-		}
-		replay, etag, diags, err := planner.Journal.Replay(ctx, req.Options, s.State(), ws, p.file.Facts.Types, of)
-		if passed.Of != "" {
-			diags = nil // the secrets of the run are still known
-		}
-		if err != nil {
-			diags, err = runstore.AsDiagnostics(err)
-			return p, append(warnings, diags...).InStack(s.Name), err
-		}
-		if err := planner.setRestoredValues(ctx, &p.file, s, replay, passed.Of); err != nil {
-			return nil, nil, err
-		}
-		p.Binding.Journal = etag
-		p.file.Initial = false
-		p.file.Plan = replay.Plan
-		p.file.Replay = &replay
-		p.View.Changes = workingstate.ReplayChanges(p.file.Facts.Types, replay, ws.Persisted)
-		p.View.Replay = replay.Entries
-		p.View.Broadened, p.View.Access = workingstate.ReplayAccess(p.file.Facts.Types, replay, ws.Persisted, from.label)
-		diags = append(diags, planner.checkDeleteOptions(req.Options, ws, p.View.Changes, nestedRun)...)
-		if earlier != nil {
-			p.nested = nestedInReplay(replay)
-		}
-		return p, append(warnings, diags...).InStack(s.Name), planner.keepHeldSlotsInReplay(ctx, req, s, p, ws.Persisted)
-	}
-	p.isNew = ws.Persisted == nil
-	if diags := checkStackName(s, ws); diags.HasErrors() {
-		return nil, append(warnings, diags...).InStack(s.Name), nil
-	}
-	if _, _, err := planner.States.Of(s.State()).LoadJournal(ctx); err != nil && !state.IsNotFound(err) && !req.Options.Lenient {
-		// If the deploy failed, its changes could not be appended to an unreadable rollback journal.
-		diags, err := runstore.AsDiagnostics(err)
-		return nil, append(warnings, diags...).InStack(s.Name), err
-	}
-	if known := planner.reused(req, ws, identity); known != nil {
-		return known, slices.Clone(known.diags), nil
-	}
-	p.sidecarETag = ws.SidecarETag
-	src, err := planner.Macros.Source(ctx, req, s, ws.Generation)
-	if err != nil {
-		diags, err := runstore.AsDiagnostics(err)
-		return nil, append(warnings, diags...).InStack(s.Name), err
-	}
-	p.Binding.Macros = src.Macros
-	p.Binding.Expanded = src.Expanded
-	warnings = append(warnings, src.Warnings...)
-	c := &comparison{Planner: planner, req: req, stack: s, working: ws, earlier: earlier, plan: p, template: src.T, macrosRan: src.Macros != ""}
-	if err := c.run(ctx); err != nil {
-		return nil, nil, err
-	}
-	c.add(planner.checkDeleteOptions(req.Options, ws, p.View.Changes, false))
-	from.template, warnings = c.template, append(warnings, c.warnUnmatched()...)
-	p.compared, p.diags = true, append(warnings, from.locate(c.diags)...).InStack(s.Name)
-	return p, slices.Clone(p.diags), nil
 }
 
 // destroy plans the deletion of every resource in the state. A retained resource is only removed from the state, unless deleteRetained is

@@ -4,7 +4,6 @@ import (
 	"reflect"
 
 	"github.com/slipway-cdk/slipway/internal/model/customresource"
-	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/planner"
@@ -29,7 +28,7 @@ func (s *StackTurn) checkHandler(planned plan.Operation, before *state.Resource,
 	if s.Request.Options.AllowHandlerChange || customresource.HasMoved(before) || !customresource.HandlerChanges(before, planned.Type, properties) {
 		return nil
 	}
-	return planner.RefuseHandlerChange(planned.LogicalID, before, planned.Type, diag.Error)
+	return planner.RefuseHandlerChange(planned.LogicalID, before, planned.Type)
 }
 
 // customStillUsed reports whether a Delete would remove a custom resource that stays in the state, for example under a new logical ID.

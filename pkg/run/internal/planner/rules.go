@@ -1,0 +1,156 @@
+package planner
+
+// This file lists every rule of the planner, by phase and in the order in which the phases come. To add a rule, write its function in the
+// file of its subject, and add a row. testdata/rules.txt shows the rules by situation.
+
+// codeResourcePolicy is the code of a rule that Foresee applies too.
+const codeResourcePolicy = "resource_policy"
+
+// removedNested is the plan of a nested stack that its parent removes. The nested stack's own run plans that removal again.
+var removedNested = []situations{destroy | inDeployment | inNested}
+
+// These rules judge a stack before its changes are planned.
+var (
+	// The stack's account can't be read without the role. A nested stack has the role of its parent.
+	beforeLoading = phase[*planning]{
+		{code: "role_unusable", except: []situations{inDeployment | inNested}, judge: (*planning).checkRole},
+	}
+	// This phase comes first, because any other error would be about a state that the caller has not seen.
+	afterLoading = phase[*planning]{
+		{code: "unexpected_state", except: removedNested, judge: (*planning).checkStateIsExpected},
+	}
+	ofState = phase[*planning]{
+		{code: "state_overwritten", except: removedNested, judge: (*planning).warnOverwritten},
+		{code: "stack_in_transit", except: removedNested, lenient: true, judge: (*planning).checkOwnership},
+	}
+	// A nested stack is destroyed and rolled back with its parent, and its name is derived.
+	ofIdentity = phase[*planning]{
+		{code: "wrong_group", in: destroy | rollback | outermost, judge: pure((*planning).checkMemberToRemove)},
+		{code: "wrong_group", in: deploy, judge: pure((*planning).checkMemberToDeploy)},
+		{code: "invalid_stack_name", in: deploy | outermost, ifValid: true, judge: pure((*planning).checkStackName)},
+		{code: "journal_unreadable", in: deploy, ifValid: true, judge: (*planning).checkJournal},
+	}
+)
+
+// These rules judge the deploy of one stack. comparison.run says which steps lie between their phases.
+var (
+	ofTemplate = phase[*comparison]{
+		{code: "snapshot_unsupported", in: deploy, judge: pure((*comparison).checkSnapshots)},
+		{code: "dependency_not_created", in: deploy, judge: pure((*comparison).checkDependsOn)},
+	}
+	ofComparison = phase[*comparison]{
+		{code: "revert_differs", in: deploy, judge: pure((*comparison).warnOfRevert)},
+		{code: "type_change", in: deploy, lenient: true, judge: pure((*comparison).checkCustomResources)},
+	}
+	ofRecreations = phase[*comparison]{
+		{code: "recreate_needs_replace", in: deploy, judge: pure((*comparison).checkRecreations)},
+	}
+	ofParts = phase[*comparison]{
+		{code: "delete_affects_released", in: deploy, judge: pure((*comparison).warnOfReleased)},
+		{code: "distant_part", in: deploy | inDeployment, lenient: true, judge: (*comparison).checkDistantParts},
+	}
+	ofPreview = phase[*comparison]{
+		{code: "preview_not_owner", in: deploy, lenient: true, judge: (*comparison).checkPreview},
+	}
+	// This phase is judged for each create, update and replacement.
+	ofEachChange = phase[routedChange]{
+		{code: "no_provider", in: deploy, judge: pure(routedChange.checkRoute)},
+		{code: "own_stack", in: deploy, lenient: true, judge: pure(routedChange.checkOwnStack)},
+		{code: "immutable_property", in: deploy, lenient: true, judge: pure(routedChange.checkImmutableProperties)},
+		{code: "cloud_control_limit", in: deploy, judge: pure(routedChange.checkCloudControl)},
+	}
+	ofChanges = phase[*comparison]{
+		{code: codeResourcePolicy, in: deploy, judge: pure((*comparison).resourcePolicies)},
+		{code: "secret_in_state", in: deploy, judge: pure((*comparison).warnOfClearText)},
+		{code: "secret_read_back", in: deploy, judge: pure((*comparison).checkSSMValueReads)},
+	}
+	ofNeeds = phase[*comparison]{
+		{code: "secret_missing", in: deploy, judge: pure((*comparison).checkSecretsAreKnown)},
+		{code: "data_loss", in: deploy, lenient: true, ifValid: true, judge: pure((*comparison).checkDataLoss)},
+	}
+	ofImports = phase[*comparison]{
+		{code: "import_unread_property", in: deploy, judge: pure((*comparison).warnOfUnread)},
+	}
+	ofOutputs = phase[*comparison]{
+		{code: "export_taken", in: deploy, lenient: true, judge: (*comparison).checkExportOwners},
+	}
+	ofHandlers = phase[*comparison]{
+		{code: "response_region", in: deploy, judge: (*comparison).checkResponseRegion},
+	}
+	ofParameters = phase[*comparison]{
+		{code: "parameters_outdated", in: deploy | outermost, judge: pure((*comparison).warnUnmatched)},
+	}
+)
+
+// These rules judge what a plan deletes.
+var (
+	beforeDestroy = phase[*planning]{
+		{code: "termination_protection", in: destroy, except: removedNested, judge: pure((*planning).checkProtection)},
+		{code: "termination_protection", in: destroy, except: removedNested, lenient: true, judge: pure((*planning).checkProtectionOfEmptied)},
+	}
+	ofRemovals = phase[*planning]{
+		{code: "deletion_protection", in: destroy, except: removedNested, judge: pure((*planning).warnOfDestroy)},
+		{code: "own_stack", in: deploy | destroy, except: removedNested, lenient: true, judge: pure((*planning).checkOwnStackRemovals)},
+	}
+	ofDeletes = phase[*planning]{
+		{code: "delete_option_dropped", except: removedNested, lenient: true, judge: pure((*planning).checkDeleteOptions)},
+	}
+)
+
+// These rules judge the plans of a deployment together. Their situation is that of the deployment, also for a stack that it prunes.
+var (
+	// This phase is judged for each nested stack that has been compared.
+	ofNested = phase[*planning]{
+		{code: "nested_output_unreadable", in: inDeployment | inNested, lenient: true, judge: pure((*planning).checkOutputReads)},
+	}
+	ofFamily = phase[*planning]{
+		{code: "moves_between_stacks", in: inDeployment | outermost, lenient: true, judge: pure((*planning).checkMoves)},
+	}
+	ofOrder = phase[*deployment]{
+		{code: "export_taken", in: inDeployment | outermost, judge: pure((*deployment).checkExportClaims)},
+	}
+	ofApp = phase[*deployment]{
+		{code: "group_refused", in: deploy | inDeployment | outermost, lenient: true, judge: (*deployment).checkGroup},
+		{code: "export_in_use", in: deploy | inDeployment | outermost, judge: (*deployment).checkPrunedExports},
+		{code: "prune_refused", in: deploy | inDeployment | outermost, lenient: true, judge: (*deployment).checkPruned},
+	}
+	ofPlans = phase[*deployment]{
+		{code: "probable_move", in: inDeployment | outermost, judge: pure((*deployment).suggestMoves)},
+	}
+	ofDestinations = phase[*deployment]{
+		{code: "asset_destination", in: deploy | inDeployment | outermost, lenient: true, judge: pure((*deployment).checkDestinations)},
+	}
+	// This phase is judged for each stack that has no state yet.
+	ofNewStack = phase[*planning]{
+		{code: "in_cloudformation", in: deploy | inDeployment | outermost, judge: pure((*planning).checkDuplicate)},
+		{code: "exported_to_cloudformation", in: deploy | inDeployment | outermost, lenient: true, judge: pure((*planning).checkExported)},
+	}
+	ofTargets = phase[*deployment]{
+		{code: "recreate_target_missing", in: inDeployment | outermost, judge: pure((*deployment).checkRecreateTargets)},
+	}
+	// A diff creates nothing, and often runs with few permissions.
+	ofNames = phase[*planning]{
+		{code: "name_taken", in: deploy | inDeployment | carriedOut, judge: pure((*planning).checkNames)},
+	}
+	// This phase is judged once, after the last time that the stacks were planned.
+	ofSlots = phase[*deployment]{
+		{code: "slot_conflict", in: inDeployment | outermost, lenient: true, judge: pure((*deployment).checkHiddenSlotConflicts)},
+	}
+)
+
+// These rules have the last word on a stack's plan.
+var (
+	// The deployment checked this before any lock was taken. It may have relied on an importing stack being destroyed first.
+	underLock = phase[*planning]{
+		{code: "export_in_use", in: destroy | ownRun, judge: (*planning).checkImporters},
+	}
+	// The run that destroys or rolls back a nested stack is either part of an automatic rollback, or it is determined by the state and the
+	// rollback journal that its parent's plan is bound to.
+	ofApproval = phase[*planning]{
+		{code: "stale_plan", in: ownRun, except: []situations{destroy | rollback | inNested}, judge: (*planning).checkApproved},
+	}
+	// A nested stack is also destroyed to roll back its creation, and policies don't apply to rollbacks.
+	ofPolicies = phase[*planning]{
+		{code: "policy_violation", in: deploy | destroy, except: []situations{destroy | ownRun | inNested}, lenient: true, judge: (*planning).checkPolicies},
+	}
+)
