@@ -107,7 +107,7 @@ func (ds Diagnostics) Error() string {
 	return strings.Join(lines, "\n")
 }
 
-// Errorf returns a list that contains a single error with the given summary and detail.
+// Errorf returns a list that contains a single error with the given summary and detail. WithCode gives it its code.
 func Errorf(summary, detail string) Diagnostics {
 	return Diagnostics{{Severity: Error, Summary: summary, Detail: detail}}
 }
@@ -122,17 +122,22 @@ func (ds Diagnostics) InStack(stack string) Diagnostics {
 	return out
 }
 
-// WithCode returns a copy of the list in which every entry without a code has the given one.
+// unclassified is the code of an error that was not a diagnostic, such as that of a failed read.
+const unclassified = "unclassified"
+
+// WithCode returns a copy of the list in which every entry without a code, or with the code "unclassified", has the given one.
 func (ds Diagnostics) WithCode(code string) Diagnostics {
 	out := slices.Clone(ds)
 	for i, d := range out {
-		out[i].Code = cmp.Or(d.Code, code)
+		if d.Code == "" || d.Code == unclassified {
+			out[i].Code = code
+		}
 	}
 	return out
 }
 
 // From converts an error to diagnostics. It returns a Diagnostic or Diagnostics in the error's chain unchanged. Any other error becomes
-// one diagnostic with the error's text as its summary.
+// one diagnostic with the error's text as its summary, and the code "unclassified".
 func From(err error) Diagnostics {
 	if err == nil {
 		return nil
@@ -143,5 +148,5 @@ func From(err error) Diagnostics {
 	if one, ok := errors.AsType[Diagnostic](err); ok {
 		return Diagnostics{one}
 	}
-	return Diagnostics{{Severity: Error, Summary: err.Error()}}
+	return Diagnostics{{Severity: Error, Code: unclassified, Summary: err.Error()}}
 }

@@ -46,11 +46,22 @@ func TestFromFindsDiagnosticsInAnErrorChain(t *testing.T) {
 	if got := From(fmt.Errorf("planning: %w", list[0])); len(got) != 1 || got[0].Summary != "one" {
 		t.Errorf("a single one was not found: %v", got)
 	}
-	if got := From(errors.New("plain")); len(got) != 1 || got[0].Severity != Error || got[0].Summary != "plain" {
+	if got := From(errors.New("plain")); len(got) != 1 || got[0].Severity != Error || got[0].Summary != "plain" || got[0].Code != "unclassified" {
 		t.Errorf("a plain error became %v", got)
 	}
 	if From(nil) != nil {
 		t.Error("nil became something")
+	}
+}
+
+func TestWithCodeKeepsACodeThatNamesAKindOfProblem(t *testing.T) {
+	in := append(From(errors.New("plain")), Diagnostic{Summary: "a"}, Diagnostic{Code: "own", Summary: "b"})
+	out := in.WithCode("given")
+	if out[0].Code != "given" || out[1].Code != "given" || out[2].Code != "own" {
+		t.Errorf("got %#v", out)
+	}
+	if in[1].Code != "" {
+		t.Error("the input was changed")
 	}
 }
 

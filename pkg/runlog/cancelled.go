@@ -1,9 +1,12 @@
 package runlog
 
-import "strings"
+import (
+	"github.com/slipway-cdk/slipway/internal/model/codes"
+	"github.com/slipway-cdk/slipway/pkg/diag"
+)
 
-// A run that was stopped early has the result FAILED. These failure summaries distinguish it from a run with an error. They are stored,
-// so their text must not change.
+// A run that was stopped early has the result FAILED. Its failure's code distinguishes it from a run with an error. Releases up to
+// 0.5.0 test these summaries instead, so their text must not change.
 const (
 	// SummaryCancelled may be followed by the name of the user who cancelled the run.
 	SummaryCancelled = "the run was cancelled"
@@ -11,11 +14,16 @@ const (
 	SummaryNotBegun = "the run was not begun"
 )
 
+// HasCode reports whether the failure has the given code. It also recognizes some failures that were stored without one. f may be nil.
+func (f *Failure) HasCode(code string) bool {
+	return f != nil && codes.Of(diag.Diagnostic{Code: f.Code, Summary: f.Summary, Detail: f.Detail}) == code
+}
+
 // Cancelled reports whether the failure is a cancellation. f may be nil.
-func (f *Failure) Cancelled() bool { return f != nil && strings.HasPrefix(f.Summary, SummaryCancelled) }
+func (f *Failure) Cancelled() bool { return f.HasCode(codes.Cancelled) }
 
 // NotBegun reports whether the failure is that the run never started. f may be nil.
-func (f *Failure) NotBegun() bool { return f != nil && f.Summary == SummaryNotBegun }
+func (f *Failure) NotBegun() bool { return f.HasCode(codes.NotBegun) }
 
 // Cancelled reports whether the run has ended because somebody has cancelled it.
 func (h Header) Cancelled() bool { return h.Failure.Cancelled() }

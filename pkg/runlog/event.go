@@ -91,6 +91,8 @@ type Event struct {
 	Outline *Outline `json:"outline,omitempty"`
 	// Audit says who requested the run (on a deployment's RUN_STARTED, APPROVAL_REQUESTED and RUN_FINISHED).
 	Audit *Audit `json:"audit,omitempty"`
+	// Code is the code of a warning, or that of the event's operation (Op.Code).
+	Code string `json:"code,omitempty"`
 }
 
 // EventID builds a deterministic event ID of the form "wave.subject.type.attempt", so IDs sort by wave. A wave is a group of operations

@@ -106,6 +106,8 @@ type Counts struct {
 
 // Failure describes the first error that made a run end as FAILED or PARTIAL.
 type Failure struct {
+	// Code identifies the kind of failure, such as "operation_failed". It is empty if a release up to 0.5.0 has stored the failure.
+	Code      string `json:"code,omitempty"`
 	Summary   string `json:"summary"`
 	Detail    string `json:"detail,omitempty"`
 	LogicalID string `json:"logicalId,omitempty"`
@@ -269,6 +271,8 @@ type Op struct {
 	// Failures counts the operation's earlier failed attempts, by kind of error.
 	Failures map[provider.Kind]int `json:"failures,omitempty"`
 	Reason   string                `json:"reason,omitempty"` // why it was skipped
+	// Code identifies Reason or Error, if Slipway's logic depends on which it is.
+	Code string `json:"code,omitempty"`
 	// ChildRun is set for an operation that deploys or destroys a whole stack. It is the ID of the run that was started for that stack.
 	ChildRun   string    `json:"childRun,omitempty"`
 	StartedAt  time.Time `json:"startedAt,omitzero"`

@@ -1,5 +1,8 @@
-// Package codes has the codes of diagnostics that Slipway's own logic depends on. A message may be reworded, but its code stays, because
-// runs store it and users' programs read it.
+// Package codes has the codes that Slipway's own logic depends on. A code identifies a diagnostic, a run's failure, or the message of an
+// operation or an event. A message may be reworded, but its code stays, because runs store it and users' programs read it.
+//
+// A code that nothing tests is a string literal where its diagnostic is built. Read the code of anything that was stored with Of or
+// OfMessage, because earlier releases stored none.
 package codes
 
 // The codes of a run that has ended before it changed anything.
@@ -10,4 +13,66 @@ const (
 	ApprovalExpired    = "approval_expired"
 	StalePlan          = "stale_plan"
 	StackLocked        = "stack_locked"
+	// NotBegun means that the deployment ended before the stack's run started.
+	NotBegun = "not_begun"
+	// UnexpectedState means that another run has changed a stack since this run was requested.
+	UnexpectedState = "unexpected_state"
+	// OutsideValueChanged means that a value from outside the stack, such as an export, has changed since the plan was approved.
+	OutsideValueChanged = "outside_value_changed"
+	// AssetOmitted means that an asset is neither published nor uploaded.
+	AssetOmitted = "asset_omitted"
+	// AssetStorageMissing means that an asset's bucket or repository does not exist. The advice says how to create it.
+	AssetStorageMissing = "asset_storage_missing"
+	// StatefulRecreation is a change that loses data or causes an outage. --force-stateful-recreation allows it.
+	StatefulRecreation = "stateful_recreation"
+	// NameTaken means that a resource with a new custom name already exists.
+	NameTaken = "name_taken"
+	// StackInPreview means that a stack belongs to another preview.
+	StackInPreview = "stack_in_preview"
 )
+
+// The codes of a run that was stopped.
+const (
+	// Cancelled is also the code of an operation that was skipped only because of the cancellation.
+	Cancelled = "cancelled"
+	// ProcessSuspended means that the process has given up its runs, because others may have taken them over.
+	ProcessSuspended = "process_suspended"
+)
+
+// The codes of a template that can't be evaluated.
+const (
+	NoResources          = "no_resources"
+	ValueTooLarge        = "value_too_large"
+	TemplateTooComplex   = "template_too_complex"
+	NestedStacksTooLarge = "nested_stacks_too_large"
+)
+
+// The codes of the reasons with which an operation ends.
+const (
+	// Unchanged means that the operation turned out to have nothing to do.
+	Unchanged = "unchanged"
+	// AlreadyPublished means that every destination already had the asset.
+	AlreadyPublished = "already_published"
+	// AssetStorageNotFound means that an upload found no bucket or repository. Unlike AssetStorageMissing, it comes without advice.
+	AssetStorageNotFound = "asset_storage_not_found"
+	// DeletePostponed means that AWS will accept the delete only hours later.
+	DeletePostponed = "delete_postponed"
+	// NotRepeated means that a recovery has not sent the operation again, so that its outcome is unknown.
+	NotRepeated = "not_repeated"
+)
+
+// The codes of rollouts.
+const (
+	// RevertDiffers means that a revert won't restore the earlier version exactly.
+	RevertDiffers = "revert_differs"
+	// RevertLacksStacks means that a revert has left out stacks of the earlier version.
+	RevertLacksStacks = "revert_lacks_stacks"
+	// NeedsNewRollout is a failure that a retry can't fix.
+	NeedsNewRollout = "needs_new_rollout"
+)
+
+// CloudFormationWouldReplace means that a change set was not executed, because it would remove or replace resources.
+const CloudFormationWouldReplace = "cloudformation_would_replace"
+
+// DiagnosticsOmitted is the code of the diagnostic that counts those for which a run's header has no room.
+const DiagnosticsOmitted = "diagnostics_omitted"

@@ -15,7 +15,7 @@ import (
 // These lists limit what a package may link besides the standard library. A pattern that ends in "/..." includes subpackages. A new entry
 // is linked into every program that uses the package, so first try to move the code that you need into a smaller package.
 const (
-	basics = ` internal/util/... pkg/construct pkg/diag pkg/format pkg/limits `
+	basics = ` internal/model/codes internal/util/... pkg/construct pkg/diag pkg/format pkg/limits `
 
 	schemaImports = basics + ` internal/model/resourcetype pkg/schema github.com/agext/levenshtein github.com/klauspost/compress/... `
 

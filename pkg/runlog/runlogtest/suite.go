@@ -122,7 +122,7 @@ func headerRoundTrip(t *testing.T, s runlog.Store) {
 		Decision: 7, Waves: 5, Execution: "App-deploy-r1", StateETag: `"abc"`, SidecarETag: `"def"`, Phase: "cleanup",
 		CreatedAt: at(0), StartedAt: at(1), FinishedAt: at(2),
 		Counts:  runlog.Counts{Created: 1, Updated: 2, Replaced: 3, Deleted: 4, Unchanged: 5, Failed: 6, Skipped: 7},
-		Failure: &runlog.Failure{Summary: "s <&>", Detail: "d", LogicalID: "L"},
+		Failure: &runlog.Failure{Code: "c", Summary: "s <&>", Detail: "d", LogicalID: "L"},
 		Diagnostics: diag.Diagnostics{{
 			Severity: diag.Warning, Summary: "w", Detail: "d", Stack: "App", LogicalID: "L", Path: "Properties.X", Next: "n",
 		}},
@@ -267,6 +267,6 @@ func fullOp() runlog.Op {
 		Before: json.RawMessage(`{"physicalId":"p","n":1.50,"s":"<&>"}`), After: json.RawMessage(`{"a":[1,null]}`),
 		PhysicalID: "https://sqs/é", Handle: &provider.Handle{Version: 1, Provider: "cc", Data: json.RawMessage(`{"t":"x"}`)},
 		NotBefore: at(10), Error: &runlog.OpError{Kind: provider.KindThrottled, Code: "C", Message: "m", RequestID: "q"},
-		Young: true, Reason: "why", ChildRun: "r9", StartedAt: at(1), FinishedAt: at(2), Folded: true,
+		Young: true, Reason: "why", Code: "c", ChildRun: "r9", StartedAt: at(1), FinishedAt: at(2), Folded: true,
 	}
 }
