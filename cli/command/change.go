@@ -374,7 +374,8 @@ func planDiagnostics(h runlog.Header) diag.Diagnostics {
 func headerDiagnostics(h runlog.Header) diag.Diagnostics {
 	list := h.Diagnostics.InStack(h.Stack.Name)
 	if !list.HasErrors() && h.Failure != nil && h.Failure.Summary != "" {
-		d := diag.Diagnostic{Severity: diag.Error, Summary: h.Failure.Summary, Detail: h.Failure.Detail, LogicalID: h.Failure.LogicalID, Stack: h.Stack.Name}
+		f := h.Failure
+		d := diag.Diagnostic{Severity: diag.Error, Code: f.Code, Summary: f.Summary, Detail: f.Detail, LogicalID: f.LogicalID, Stack: h.Stack.Name}
 		if h.Result == runlog.ResultPartial {
 			d.Severity = diag.Warning // A partial result means that the run finished but skipped something, so this is only a warning.
 		}

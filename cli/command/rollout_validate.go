@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -95,8 +94,7 @@ func driverDiagnostic(err error) error {
 		return nil
 	}
 	d := diag.Diagnostic{Severity: diag.Error, Summary: "the drivers can't be used", Detail: err.Error(), Next: "Correct the driver."}
-	// Compare the text instead of using errors.Is, because the error may come from a child process.
-	if strings.HasSuffix(d.Detail, rollout.ErrNoDeploy.Error()) {
+	if errors.Is(err, rollout.ErrNoDeploy) {
 		d.Next = "Register its step types in a function deploy(): register(\"com.example.steps.roll\", run = …)."
 	}
 	return diag.Diagnostics{d}

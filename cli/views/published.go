@@ -3,6 +3,7 @@ package views
 import (
 	"fmt"
 
+	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
@@ -23,9 +24,6 @@ type PublishedAsset struct {
 	Reason string `json:"reason,omitempty"`
 }
 
-// alreadyThere is the engine's message for an asset that was already published.
-const alreadyThere = "already there"
-
 // NewPublished builds the document from a run's asset events.
 func NewPublished(root runlog.Header, events []runlog.Event) PublishedDocument {
 	doc := PublishedDocument{Result: root.Result, RunID: root.RunID, Assets: []PublishedAsset{}}
@@ -34,7 +32,7 @@ func NewPublished(root runlog.Header, events []runlog.Event) PublishedDocument {
 		switch e.Type {
 		case runlog.AssetPublished:
 			a.Status = "published"
-			if e.Message == alreadyThere {
+			if codes.OfMessage(e.Code, e.Message) == codes.AlreadyPublished {
 				a.Status = "present"
 				a.Reason = ""
 			}

@@ -8,7 +8,6 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/eventlog"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/review"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/versions"
 	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -248,7 +247,7 @@ func (s *Streams) RolloutResult(r *RolloutDocument, asJSON bool) error {
 	for _, revert := range r.Reverts {
 		if revert.Error == "" {
 			verb := " is back at version "
-			if strings.HasPrefix(revert.Note, eventlog.MissingStacks) {
+			if revert.LacksStacks {
 				verb = " has returned only in part to version "
 			}
 			s.Text("%s", texts.JoinNonEmpty(" ", revert.Environment+verb+revert.Version+".", revert.Note))
@@ -283,7 +282,7 @@ func (s *Streams) RolloutResult(r *RolloutDocument, asJSON bool) error {
 // not occur again.
 func (r *RolloutDocument) canBeRetried() bool {
 	return r.Over() && r.Version != "" && r.Failure != nil && !slices.Contains([]string{"stale", "alarm_not_found", "output_not_found"}, lastWord(r.Failure.Reason)) &&
-		!strings.HasSuffix(r.Failure.Error, spec.StartNew) &&
+		!eventlog.NeedsNewRollout(r.Events) &&
 		slices.ContainsFunc(r.Events, func(e eventlog.Event) bool { return e.Type == rollout.StepStarted })
 }
 

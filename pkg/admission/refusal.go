@@ -3,7 +3,6 @@ package admission
 import (
 	"cmp"
 	"errors"
-	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/util/lazy"
 	"github.com/slipway-cdk/slipway/internal/util/texts"
@@ -48,7 +47,7 @@ func asRejection(err error) error {
 	case errors.As(err, &diags):
 		return diags
 	case errors.As(err, &no):
-		return rejection("the upload is refused", strings.TrimPrefix(no.Error(), "the upload is refused: "), "Create the archive again from a cdk.out that the app has synthesized.")
+		return rejection("the upload is refused", no.Detail(), "Create the archive again from a cdk.out that the app has synthesized.")
 	case errors.Is(err, upload.ErrNoUpload):
 		return rejection("the upload is gone", err.Error(), "Upload it again: uploads are kept for a limited time.")
 	}

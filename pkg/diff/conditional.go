@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/schema"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -56,6 +57,7 @@ func (d *differ) conditional(change *Change, was *state.Resource, desired map[st
 	}
 	switch {
 	case stateful(t, change.Type) && !retained && !d.in.ReplaceStateful:
+		warning.Code = codes.DataLoss
 		warning.Detail = "a replacement would lose its data"
 		warning.Next = "To allow it, pass --force-stateful-recreation or set UpdateReplacePolicy: Retain."
 	case name != "" && !t.DeleteBeforeCreate && (retained || !d.in.DeleteFirst):

@@ -10,6 +10,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/aws/awscall"
 	"github.com/slipway-cdk/slipway/internal/aws/connections"
+	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
@@ -78,12 +79,12 @@ func (p *heartbeater) explain(err error) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	d := diag.Diagnostic{
-		Severity: diag.Error, Summary: "the run was interrupted", Detail: ErrSilent.Error(),
+		Severity: diag.Error, Code: codes.ProcessSuspended, Summary: "the run was interrupted", Detail: ErrSilent.Error(),
 		Next: "Run the command again. It recovers the interrupted run and continues.",
 	}
 	said, isDiagnostic := errors.AsType[diag.Diagnostics](err)
 	switch {
-	case isDiagnostic && len(said) == 1 && said[0].Detail == d.Detail:
+	case isDiagnostic && len(said) == 1 && said[0].Code == codes.ProcessSuspended:
 		d = said[0]
 	case !awscall.Unanswered(err) && !errors.Is(err, ErrSilent) && !errors.Is(err, p.failure):
 		return err

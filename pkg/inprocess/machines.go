@@ -7,6 +7,7 @@ import (
 	"sync"
 
 	"github.com/slipway-cdk/slipway/internal/aws/awscall"
+	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/pkg/asl"
 	"github.com/slipway-cdk/slipway/pkg/asl/shipped"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -113,7 +114,7 @@ func suspension(function string) error {
 		return pausedBy(errSuspended)
 	}
 	return diag.Diagnostics{{
-		Severity: diag.Error, Summary: "the run was interrupted", Detail: errSuspended.Error(),
+		Severity: diag.Error, Code: codes.ProcessSuspended, Summary: "the run was interrupted", Detail: errSuspended.Error(),
 		Next: "Run the command again. It recovers the interrupted run and continues.",
 	}}
 }

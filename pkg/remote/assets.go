@@ -12,13 +12,13 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/slipway-cdk/slipway/internal/aws/descriptor"
+	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/asset"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/run"
-	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/upload"
 )
@@ -136,7 +136,7 @@ func (p *Plane) deployAgain(ctx context.Context, d draft, templates *upload.Pack
 	}
 	// After an error or an interruption the caller still needs the ID, to follow or cancel the run.
 	h, _ := p.awaitPlanned(ctx, s.RunID)
-	if slices.ContainsFunc(h.Diagnostics, func(d diag.Diagnostic) bool { return d.Summary == request.SummaryOmitted }) {
+	if slices.ContainsFunc(h.Diagnostics, func(d diag.Diagnostic) bool { return codes.Of(d) == codes.AssetOmitted }) {
 		return "", nil
 	}
 	return s.RunID, nil

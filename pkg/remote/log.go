@@ -92,6 +92,7 @@ func (f callerLog) Ops(ctx context.Context, runID string) ([]runlog.Op, error) {
 		op.ChildRun = cmp.Or(e.ChildRun, op.ChildRun)
 		op.Error = e.Error
 		op.Reason = e.Message
+		op.Code = e.Code
 		if status.Ended() {
 			op.FinishedAt = e.Time
 		}

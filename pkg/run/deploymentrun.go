@@ -10,6 +10,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/provider"
@@ -362,7 +363,7 @@ func (e deploymentRun) abandon(ctx context.Context, h runlog.Header) error {
 		case child.Status != runlog.StatusNew:
 			continue
 		}
-		child.Failure = &runlog.Failure{Summary: runlog.SummaryNotBegun, Detail: "its deployment ended before its turn came"}
+		child.Failure = &runlog.Failure{Code: codes.NotBegun, Summary: runlog.SummaryNotBegun, Detail: "its deployment ended before its turn came"}
 		if child, err = e.closeHeader(ctx, child, runlog.ResultFailed); err != nil {
 			return err
 		}

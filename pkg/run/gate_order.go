@@ -146,11 +146,11 @@ func (e *Engine) awaitRun(ctx context.Context, h runlog.Header, req request.Requ
 // for approval ends with it.
 func (e *Engine) closeSuperseded(ctx context.Context, h runlog.Header, key, successor string) (step.Step, error) {
 	h.Diagnostics = diag.Diagnostics{{
-		Severity: diag.Warning, Summary: "the upload was skipped", Path: key,
+		Severity: diag.Warning, Code: "superseded", Summary: "the upload was skipped", Path: key,
 		Detail: "it is superseded by run " + successor + ", which has the same or a newer upload of all its stacks",
 		Next:   "`slipway runs show " + successor + "` shows its result.",
 	}}
-	h.Failure = &runlog.Failure{Summary: h.Diagnostics[0].Summary, Detail: h.Diagnostics[0].Detail}
+	h.Failure = &runlog.Failure{Code: h.Diagnostics[0].Code, Summary: h.Diagnostics[0].Summary, Detail: h.Diagnostics[0].Detail}
 	if h.Waiting == nil {
 		e.events().Write(ctx, runstore.RunEvent(h, 0, runlog.RunStarted))
 	}

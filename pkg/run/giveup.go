@@ -62,7 +62,7 @@ func (e *Engine) closeDamaged(ctx context.Context, runID string, damage error) (
 		unknown = diag.Diagnostics{unknownOutcome(h, "", "the results of run "+runID+" can't be saved", err.Error())}
 	}
 	h.Diagnostics = append(h.Diagnostics, unknown...)
-	h.Failure = &runlog.Failure{Summary: "the run was given up", Detail: damage.Error()}
+	h.Failure = &runlog.Failure{Code: "run_unreadable", Summary: "the run was given up", Detail: damage.Error()}
 	_, err = e.closeRecovered(ctx, h, runlog.ResultFailed)
 	return unknown, err
 }

@@ -69,6 +69,7 @@ func (e *Engine) reportPlan(ctx context.Context, h runlog.Header, file planner.F
 	for i, d := range file.Warnings {
 		ev := runstore.RunEvent(h, 0, runlog.Warned)
 		ev.ID = runlog.EventID(0, fmt.Sprintf("warning%03d", i), runlog.Warned, 0)
+		ev.Code = d.Code
 		ev.LogicalID, ev.Origin, ev.Message = d.LogicalID, d.Origin, d.Error()
 		list = append(list, ev)
 	}
@@ -112,7 +113,7 @@ func firstFailure(diags diag.Diagnostics) *runlog.Failure {
 			if d.Path != "" {
 				detail = d.Path + ": " + detail
 			}
-			return &runlog.Failure{Summary: d.Summary, Detail: detail, LogicalID: d.LogicalID}
+			return &runlog.Failure{Code: d.Code, Summary: d.Summary, Detail: detail, LogicalID: d.LogicalID}
 		}
 	}
 	return nil

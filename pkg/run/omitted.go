@@ -8,6 +8,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/pkg/asset"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
@@ -67,7 +68,7 @@ func (e *Engine) checkOmitted(ctx context.Context, req request.Request) diag.Dia
 	first := lacking[0]
 	name := cmp.Or(first.Asset.DisplayName, first.Asset.ID)
 	d := diag.Diagnostic{
-		Severity: diag.Error, Summary: request.SummaryOmitted, Next: "Nothing was changed. " + request.NextForOmitted,
+		Severity: diag.Error, Code: codes.AssetOmitted, Summary: request.SummaryOmitted, Next: "Nothing was changed. " + request.NextForOmitted,
 		Detail: "the asset " + name + " is not at its destination, and the upload does not have it",
 	}
 	if first.Unchecked != "" {

@@ -9,6 +9,7 @@ import (
 	"log/slog"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/scheduler"
@@ -81,6 +82,7 @@ func (e *Engine) closeRecovered(ctx context.Context, h runlog.Header, result run
 func (e *Engine) closeInterrupted(ctx context.Context, h runlog.Header) (Settled, error) {
 	if h.Failure == nil {
 		h.Failure = &runlog.Failure{
+			Code:    "interrupted",
 			Summary: "the run was interrupted",
 			Detail:  h.Interruption() + "; what it had done was saved",
 		}
@@ -89,6 +91,7 @@ func (e *Engine) closeInterrupted(ctx context.Context, h runlog.Header) (Settled
 			return Settled{}, err
 		}
 		if stop != nil {
+			h.Failure.Code = codes.Cancelled
 			h.Failure.Summary = stop.Summary()
 		}
 	}

@@ -3,10 +3,9 @@ package template
 import (
 	"encoding/json"
 
+	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
-
-const summaryNoResources = "the template has no Resources"
 
 // IsEmpty reports whether Parse rejects a template only because it has no resources. The CDK writes such a template for a stack without
 // constructs. A malformed template is not empty, and neither is one with a macro, which may add resources.
@@ -20,5 +19,11 @@ func IsEmpty(data []byte) bool {
 		return false
 	}
 	problems := diag.From(err)
-	return len(problems) == 1 && problems[0].Summary == summaryNoResources
+	return len(problems) == 1 && problems[0].Code == codes.NoResources
+}
+
+func (p *parser) failWithoutResources() {
+	p.diags = append(p.diags, diag.Diagnostic{
+		Severity: diag.Error, Code: codes.NoResources, Path: "Resources", Summary: "the template has no Resources", Detail: "at least one resource is required",
+	})
 }

@@ -174,7 +174,7 @@ func (p *parser) template() *Template {
 	p.rules(t)
 	t.Resources = map[string]*Resource{}
 	if _, ok := root["Resources"]; !ok {
-		p.fail("Resources", summaryNoResources, "at least one resource is required")
+		p.failWithoutResources()
 	}
 	resources := p.section("Resources")
 	for _, id := range p.doc.order["Resources"] {
@@ -187,7 +187,7 @@ func (p *parser) template() *Template {
 		}
 	}
 	if len(resources) == 0 && len(p.diags) == 0 {
-		p.fail("Resources", summaryNoResources, "at least one resource is required")
+		p.failWithoutResources()
 	}
 	t.Outputs = map[string]*Output{}
 	outputs := p.section("Outputs")

@@ -97,16 +97,19 @@ type Refusal struct {
 	Reason string
 }
 
-// Error implements error. It quotes the entry's name, because the name may contain any characters.
-func (r *Refusal) Error() string {
+// Error implements error.
+func (r *Refusal) Error() string { return "the upload is refused: " + r.Detail() }
+
+// Detail says what is wrong. It quotes the entry's name, because the name may contain any characters.
+func (r *Refusal) Detail() string {
 	if r.Entry == "" {
-		return "the upload is refused: " + r.Reason
+		return r.Reason
 	}
 	name := r.Entry
 	if len(name) > 200 {
 		name = name[:200] + "…"
 	}
-	return fmt.Sprintf("the upload is refused: entry %q %s", name, r.Reason)
+	return fmt.Sprintf("entry %q %s", name, r.Reason)
 }
 
 func refuse(entry, format string, args ...any) error {

@@ -5,12 +5,9 @@ import (
 	"context"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
-
-// WouldReplace begins the error message that Driver.Apply returns when a change set would remove or replace a resource. Such a change set
-// is not executed.
-const WouldReplace = "CloudFormation would remove or replace resources"
 
 // Driver applies changes to CloudFormation stacks without waiting for them. Each method call takes one step, such as creating a change set,
 // and the caller repeats the call until it reports that it is done.
@@ -41,16 +38,17 @@ func (d Driver) Apply(ctx context.Context, step string, c Change) (done bool, er
 	case p.Status == "CREATE_PENDING", p.Status == "CREATE_IN_PROGRESS", p.Execution == "EXECUTE_IN_PROGRESS":
 		return false, nil
 	case p.Execution == "AVAILABLE" && len(p.Lost) > 0:
-		return false, permanentError(p.Lost[0], WouldReplace+" of its stack "+Name(c.Stack), strings.Join(p.Lost, ", "))
+		return false, permanentError(codes.CloudFormationWouldReplace, p.Lost[0], "CloudFormation would remove or replace resources of its stack "+Name(c.Stack),
+			strings.Join(p.Lost, ", "))
 	case p.Execution == "AVAILABLE" && c.PoliciesOnly && len(p.Edited) > 0:
 		// Only DeletionPolicy was edited, yet the change set would change properties too. That can happen because the template came from
 		// GetTemplate, which returns "?" in place of non-ASCII characters.
-		return false, permanentError(p.Edited[0], "retaining the resources of "+Name(c.Stack)+" would change their properties",
+		return false, permanentError("cloudformation_would_update", p.Edited[0], "retaining the resources of "+Name(c.Stack)+" would change their properties",
 			"the template that CloudFormation returns differs from the deployed one; set DeletionPolicy Retain on every resource with cdk deploy")
 	case p.Execution == "AVAILABLE":
 		return false, d.Execute(ctx, d.Begun[name])
 	case p.Status == "FAILED", p.Execution == "UNAVAILABLE", p.Execution == "OBSOLETE":
-		return false, permanentError("", "CloudFormation rejected the change to its stack "+Name(c.Stack), cmp.Or(p.Reason, p.Execution))
+		return false, permanentError("cloudformation_failed", "", "CloudFormation rejected the change to its stack "+Name(c.Stack), cmp.Or(p.Reason, p.Execution))
 	}
 	s, err := d.Stack(ctx, c.Stack)
 	if err != nil || s.Busy() {
@@ -67,11 +65,11 @@ func (d Driver) failed(ctx context.Context, stack, verb string) error {
 	if err != nil {
 		reason = err.Error()
 	}
-	return permanentError(id, "CloudFormation has failed to "+verb+" its stack "+Name(stack), reason)
+	return permanentError("cloudformation_failed", id, "CloudFormation has failed to "+verb+" its stack "+Name(stack), reason)
 }
 
-func permanentError(logicalID, summary, detail string) error {
-	return diag.Diagnostics{{Severity: diag.Error, LogicalID: logicalID, Summary: summary, Detail: detail}}
+func permanentError(code, logicalID, summary, detail string) error {
+	return diag.Diagnostics{{Severity: diag.Error, Code: code, LogicalID: logicalID, Summary: summary, Detail: detail}}
 }
 
 // Name returns the name of a stack, given its name or its ID.

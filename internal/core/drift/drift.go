@@ -62,6 +62,8 @@ type Gap struct {
 	Recordable bool `json:"recordable,omitempty"`
 	// Actual is the property's live value. It is set only if Recordable is true.
 	Actual any `json:"actual,omitempty"`
+	// NotReturned is true if AWS left the property out of its response. It is not stored.
+	NotReturned bool `json:"-"`
 }
 
 // NotRead is the reason that is shown when a property was not checked for drift because the resource's provider did not read it.
@@ -124,7 +126,7 @@ func (s Subject) compare(name string, live map[string]any) ([]Difference, Gap) {
 	case s.asSent(name, own), sent != nil && off(sent) && !observed && !returned:
 		return nil, Gap{}
 	case sent != nil && !observed && !returned:
-		return nil, Gap{Reason: NotReturned}
+		return nil, Gap{Reason: NotReturned, NotReturned: true}
 	case sent != nil && !observed:
 		return differences(nil, name, sent, restrictTo(sent, now)), Gap{}
 	case t.isTags(path) && (sent != nil || was != nil || s.knownUnset(name)):
@@ -172,7 +174,7 @@ func (s Subject) removed(name string, was any) ([]Difference, Gap) {
 	case slices.Contains(s.AlsoRead(), name), resourcetype.Of(s.ResourceType).ReadsAllProperties:
 		return []Difference{{Path: name, Expected: was}}, Gap{}
 	}
-	return nil, Gap{Reason: NotReturned}
+	return nil, Gap{Reason: NotReturned, NotReturned: true}
 }
 
 // hidden returns the reason why part of a property's template value can't be compared, or "" if the whole value can be compared.

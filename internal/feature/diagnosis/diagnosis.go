@@ -12,6 +12,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/feature/timeline"
 	"github.com/slipway-cdk/slipway/internal/model/addrs"
+	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/pkg/construct"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan"
@@ -188,10 +189,10 @@ func (rd Reader) diagnosed(r *timeline.Run) (found []Cause) {
 			Kind: "refused", Summary: d.Summary, Time: r.FinishedAt, RunID: r.RunID, Stack: h.Stack.Name, Account: d.Account, LogicalID: d.LogicalID,
 			Origin: d.Origin, Property: d.Path, Detail: d.Detail, Advice: cmp.Or(d.Next, "Correct this."), Commands: []string{rd.retryCommand(h)},
 		}
-		if strings.Contains(d.Next, "--wait-for-lock") && d.LogicalID == "" && !strings.Contains(d.Next, "new plan") {
+		switch code := codes.Of(d); {
+		case code == codes.StackLocked && d.LogicalID == "":
 			c.Kind, c.Commands = "locked", []string{rd.retryCommand(h, "--wait-for-lock", "10m")}
-		}
-		if missingStorage.MatchString(d.Summary) {
+		case code == codes.AssetStorageMissing:
 			c.Kind, c.Commands = kindAssetStorage, append(commandsIn(d.Next), c.Commands...)
 		}
 		found = append(found, c)

@@ -47,8 +47,8 @@ var (
 	serviceARN     = regexp.MustCompile(`^arn:[\w-]+:ecs:[\w-]+:\d+:service/([\w-]+)/([\w-]+)$`)
 	encodedMessage = regexp.MustCompile(`Encoded authorization failure message: ([\w-]+)`)
 	// If a custom resource's handler reports that a Delete failed, Slipway marks the operation as skipped instead of failed.
-	// skippedByHandler extracts the handler from the end of that operation's message.
-	skippedByHandler = regexp.MustCompile(`\(handler: (\S+)\)$`)
+	// skippedByHandler extracts the handler's ARN from the end of that operation's message.
+	skippedByHandler = regexp.MustCompile(`(arn:\S+)\)$`)
 )
 
 // HasLead reports whether AWS may have more details about an error, such as logs or an authorization message that can be decoded.
@@ -59,7 +59,7 @@ func HasLead(e runlog.OpError) bool { return e.Source != "" || encodedMessage.Ma
 func leadOf(r *timeline.Run, op *timeline.Op) *Lead {
 	e := cmp.Or(op.Error, &runlog.OpError{})
 	source := e.Source
-	if m := skippedByHandler.FindStringSubmatch(op.Message); m != nil {
+	if m := skippedByHandler.FindStringSubmatch(op.Message); m != nil && op.Status == timeline.Skipped {
 		source = m[1]
 	}
 	lead := &Lead{RunID: r.RunID, Stack: r.Stack, From: time.UnixMilli(cmp.Or(op.Start, op.End)).UTC(), To: time.UnixMilli(op.End).UTC()}

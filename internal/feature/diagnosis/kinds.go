@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/feature/timeline"
+	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/provider"
@@ -46,7 +47,7 @@ var (
 func (rd Reader) explain(r *timeline.Run, op *timeline.Op) finding {
 	e := op.Error
 	region := r.Stack.Region
-	if f, ok := assetStorage(e.Message); ok && op.Action == string(plan.ActionPublish) {
+	if f, ok := assetStorage(codes.OfMessage(op.Code, e.Message), e.Message); ok && op.Action == string(plan.ActionPublish) {
 		return f
 	}
 	usual, known := byKind[e.Kind]

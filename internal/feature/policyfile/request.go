@@ -1,6 +1,7 @@
 package policyfile
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -37,7 +38,7 @@ func Options(command string, names []string) (run.Options, error) {
 		return options, err
 	}
 	if _, err := admission.ParsePolicy(probe); err != nil {
-		return options, errors.New(strings.TrimPrefix(err.Error(), "rule 1: "))
+		return options, cmp.Or(errors.Unwrap(err), err) // without the number of the probe's rule
 	}
 	for _, name := range names {
 		if !set(&options, name) {

@@ -44,6 +44,8 @@ type Op struct {
 	Message       string          `json:"message,omitempty"`
 	Error         *runlog.OpError `json:"error,omitempty"`
 
+	// Code identifies Message or Error, as runlog.Op.Code does.
+	Code string `json:"-"`
 	// Revision is the value that Timeline.Revision had when the operation last changed.
 	Revision int `json:"-"`
 }
@@ -181,6 +183,7 @@ func (op *Op) apply(e runlog.Event, status Status) {
 	op.Status = status
 	op.Attempt = max(op.Attempt, e.Attempt)
 	op.Message = e.Message
+	op.Code = e.Code
 	if status != Running { // A retry has the status Running, and must not clear the error of the previous attempt.
 		op.Error = e.Error
 	}

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"sync/atomic"
 
+	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/limits"
 )
@@ -92,16 +93,10 @@ type Work struct{ spent atomic.Int64 }
 // later calls return false too.
 func (w *Work) Spend(n int) bool { return w.spent.Add(int64(n)) <= limits.Evaluation }
 
-const (
-	tooLarge      = "the value is too large"
-	tooMuchWork   = "the template takes too much work to evaluate"
-	tooMuchNested = "the nested stacks are too large"
-)
-
 // TooLarge returns the error for a template value that exceeds limits.Value. path locates the value in the template.
 func TooLarge(path string) diag.Diagnostic {
 	return diag.Diagnostic{
-		Severity: diag.Error, Path: path, Summary: tooLarge,
+		Severity: diag.Error, Code: codes.ValueTooLarge, Path: path, Summary: "the value is too large",
 		Detail: fmt.Sprintf("it would exceed the limit of %d MiB for one value", limits.Value>>20),
 		Next:   "Look for functions that repeat a value many times. Store large content in S3 and pass its location.",
 	}
@@ -111,7 +106,7 @@ func TooLarge(path string) diag.Diagnostic {
 // limit was reached.
 func TooMuchWork(path string) diag.Diagnostic {
 	return diag.Diagnostic{
-		Severity: diag.Error, Path: path, Summary: tooMuchWork,
+		Severity: diag.Error, Code: codes.TemplateTooComplex, Path: path, Summary: "the template takes too much work to evaluate",
 		Detail: fmt.Sprintf("the values computed up to this point exceed the limit of %d MiB for one template", limits.Evaluation>>20),
 		Next:   "Look for large values that are used many times and for mappings that refer to themselves, or split the stack.",
 	}
@@ -121,7 +116,7 @@ func TooMuchWork(path string) diag.Diagnostic {
 // nested stack that crossed the limit.
 func TooMuchNested(parent, logicalID string) diag.Diagnostic {
 	return diag.Diagnostic{
-		Severity: diag.Error, Stack: parent, LogicalID: logicalID, Summary: tooMuchNested,
+		Severity: diag.Error, Code: codes.NestedStacksTooLarge, Stack: parent, LogicalID: logicalID, Summary: "the nested stacks are too large",
 		Detail: fmt.Sprintf("their properties and outputs together exceed the limit of %d MiB", limits.NestedValues>>20),
 		Next:   "Look for large values that are used many times, or deploy some of the nested stacks as stacks of their own.",
 	}
@@ -140,7 +135,7 @@ func Message(err error) string {
 // stop evaluating the template. The caller must not treat the value as merely unknown until deploy time.
 func Exceeded(ds diag.Diagnostics) (found diag.Diagnostics) {
 	for _, d := range ds {
-		if d.Summary == tooLarge || d.Summary == tooMuchWork || d.Summary == tooMuchNested {
+		if d.Code == codes.ValueTooLarge || d.Code == codes.TemplateTooComplex || d.Code == codes.NestedStacksTooLarge {
 			d.Severity = diag.Error
 			found = append(found, d)
 		}

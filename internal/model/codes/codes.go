@@ -23,8 +23,9 @@ const (
 	AssetOmitted = "asset_omitted"
 	// AssetStorageMissing means that an asset's bucket or repository does not exist. The advice says how to create it.
 	AssetStorageMissing = "asset_storage_missing"
-	// StatefulRecreation is a change that loses data or causes an outage. --force-stateful-recreation allows it.
-	StatefulRecreation = "stateful_recreation"
+	// DataLoss and IndexRebuilt are the changes that --force-stateful-recreation allows.
+	DataLoss     = "data_loss"
+	IndexRebuilt = "index_rebuilt"
 	// NameTaken means that a resource with a new custom name already exists.
 	NameTaken = "name_taken"
 	// StackInPreview means that a stack belongs to another preview.

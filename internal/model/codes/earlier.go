@@ -66,7 +66,7 @@ func fromWords(summary, detail, next string) string {
 	case strings.Contains(next, "--wait-for-lock") && !strings.Contains(next, "new plan"):
 		return StackLocked
 	case strings.Contains(next, "--force-stateful-recreation"):
-		return StatefulRecreation
+		return DataLoss
 	case storageMissing().MatchString(summary):
 		return AssetStorageMissing
 	case storageNotFound().MatchString(summary):

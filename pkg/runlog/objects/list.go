@@ -66,7 +66,8 @@ func (l listed) unreadable(cause error) runlog.Header {
 	left, _ := strconv.ParseInt(l.countdown, 10, 64) // An invalid time sorts the run first.
 	h := runlog.Header{
 		RunID: l.runID, Root: l.root, Kind: runlog.KindDeployment, Stack: l.stack, Status: runlog.StatusOpen,
-		CreatedAt: time.Unix(lastSecond, -left).UTC(), Failure: &runlog.Failure{Summary: "the run can't be read", Detail: cause.Error()},
+		CreatedAt: time.Unix(lastSecond, -left).UTC(),
+		Failure:   &runlog.Failure{Code: "run_unreadable", Summary: "the run can't be read", Detail: cause.Error()},
 	}
 	if l.stack.Name != "" {
 		h.Kind = runlog.KindStack

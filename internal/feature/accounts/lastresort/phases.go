@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/aws/cfn"
+	"github.com/slipway-cdk/slipway/internal/model/codes"
+	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 )
 
@@ -290,8 +292,11 @@ func needsReplacement(err error) bool {
 	if !permanent(err) {
 		return false
 	}
+	if diag.From(err)[0].Code == codes.CloudFormationWouldReplace {
+		return true
+	}
 	text := err.Error()
-	return strings.Contains(text, cfn.WouldReplace) || strings.Contains(text, "denied by stack policy") || strings.Contains(text, "requires replacing")
+	return strings.Contains(text, "denied by stack policy") || strings.Contains(text, "requires replacing")
 }
 
 func (o *operation) delete(ctx context.Context) error {

@@ -11,10 +11,9 @@ import (
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/eventlog"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/replaylog"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
-	"github.com/slipway-cdk/slipway/internal/model/restore"
+	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/rollout"
-	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
@@ -159,14 +158,18 @@ func (t *turn) advanceJob(ctx context.Context, j job, p *replaylog.Job) error {
 		p.Crashes++
 		t.warn("a function crashed during run %s, so a new run continues from the saved state", h.RunID)
 		return errNeedsNewRun
-	case h.Failure != nil && h.Failure.Summary == request.SummaryUnexpectedState && p.Attempts < maxAttempts:
+	case h.Failure.HasCode(codes.UnexpectedState) && p.Attempts < maxAttempts:
 		p.Attempts++
 		// Another run changed the stack first. The next attempt checks whether the rollout may still overwrite the stack.
 		return errNeedsNewRun
-	case j.approved != nil && strings.Contains(cause(h), restore.HasChanged):
+	case j.approved != nil && h.Failure.HasCode(codes.OutsideValueChanged):
 		return t.freshness().stale(false, "%s", cause(h))
 	default:
-		return spec.Failf("run_failed", "%s; `slipway runs show %s` shows the details%s", cause(h), h.RunID, adviceFor(j.work, h))
+		advice, changesFlow := adviceFor(j.work, h)
+		if changesFlow {
+			t.j.Code = codes.NeedsNewRollout
+		}
+		return spec.Failf("run_failed", "%s; `slipway runs show %s` shows the details%s", cause(h), h.RunID, advice)
 	}
 	return nil
 }
@@ -245,17 +248,18 @@ func cause(h runlog.Header) string {
 	return "the run has ended as " + string(h.Result)
 }
 
-// adviceFor returns the advice to append to the error message of a refused run, or "".
-func adviceFor(w builtin.Work, h runlog.Header) string {
+// adviceFor returns the advice to append to the error message of a refused run, or "". changesFlow is true if the user
+// must edit the flow to follow it.
+func adviceFor(w builtin.Work, h runlog.Header) (advice string, changesFlow bool) {
 	i := slices.IndexFunc(h.Diagnostics, func(d diag.Diagnostic) bool { return d.Severity == diag.Error })
 	if i < 0 || w.Returning {
-		return ""
+		return "", false
 	}
 	switch advice, changesFlow := builtin.Advice(h.Diagnostics[i].Next); {
 	case changesFlow:
-		return ". " + advice + " " + spec.StartNew
+		return ". " + advice + " " + spec.StartNew, true
 	case w.Options.AssetsOnly:
-		return ". " + advice
+		return ". " + advice, false
 	}
-	return ""
+	return "", false
 }

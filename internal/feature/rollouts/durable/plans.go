@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/core/planrisk"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/builtin"
@@ -15,7 +14,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/review"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/versions"
-	"github.com/slipway-cdk/slipway/internal/model/restore"
+	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/plan"
@@ -149,7 +148,7 @@ func (t *turn) strictJobs(ctx context.Context, previews []preview) ([]job, error
 		if err != nil {
 			return nil, err
 		}
-		if slices.ContainsFunc(h.Diagnostics, func(d diag.Diagnostic) bool { return d.Summary != restore.SummaryDiffers }) {
+		if slices.ContainsFunc(h.Diagnostics, func(d diag.Diagnostic) bool { return codes.Of(d) != codes.RevertDiffers }) {
 			strict := p.job
 			strict.key = strictKey(p.key)
 			strict.work.Options.Lenient = false
@@ -241,7 +240,7 @@ func (e *Engine) show(ctx context.Context, p replaylog.Plan) (review.Plan, error
 		return d.Stack != "" && !slices.ContainsFunc(p.Stacks, func(s runlog.StackRef) bool { return s.Name == state.OutermostStack(d.Stack) })
 	})
 	for i, d := range shown.Warnings {
-		if p.Version != "" && strings.Contains(d.Next, "--force-stateful-recreation") {
+		if code := codes.Of(d); p.Version != "" && (code == codes.DataLoss || code == codes.IndexRebuilt) {
 			shown.Warnings[i].Next = "Approving the revert accepts that."
 		} else if p.Version == "" {
 			shown.Warnings[i].Next, _ = builtin.Advice(d.Next)

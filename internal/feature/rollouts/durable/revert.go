@@ -17,6 +17,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/review"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/versions"
+	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/rollout"
@@ -180,7 +181,8 @@ func (t *turn) endReturn(r spec.Return, failed *spec.Failure, missing []runlog.S
 		e.Message = "These stacks are newer than that version, and stay until you destroy them: " + stackNames(r.Left) + "."
 	}
 	if len(missing) > 0 {
-		e.Message = texts.JoinNonEmpty(" ", eventlog.MissingStacks+stackNames(missing)+".", e.Message)
+		e.Code = codes.RevertLacksStacks
+		e.Message = texts.JoinNonEmpty(" ", "These stacks of that version are not deployed: "+stackNames(missing)+".", e.Message)
 	}
 	if failed != nil {
 		e.Type = eventlog.RevertFailed

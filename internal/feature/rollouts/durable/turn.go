@@ -224,6 +224,9 @@ func (t *turn) emit(events ...eventlog.Event) {
 		if e.Time.IsZero() {
 			e.Time = t.now()
 		}
+		if e.Type == rollout.StepFailed {
+			e.Code = t.j.Code
+		}
 		e = fitted(e)
 		t.j.Events = append(t.j.Events, e)
 		t.summary.Add(e)

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/pkg/rollout"
 )
 
@@ -65,6 +66,8 @@ type Event struct {
 	// Commit and Subject describe the git commit of the version. Only the first event has them.
 	Commit  string `json:"commit,omitempty"`
 	Subject string `json:"subject,omitempty"`
+	// Code identifies Message or Data.Error, if Slipway's logic depends on which it is.
+	Code string `json:"code,omitempty"`
 }
 
 // RevertReply is the value of Data.Reply that identifies the approval request for a revert.
@@ -127,13 +130,28 @@ type Revert struct {
 	Error string `json:"error,omitempty"`
 	// Note is a message that names the stacks that the revert left in place because the earlier version did not have them.
 	Note string `json:"note,omitempty"`
+	// LacksStacks is true if stacks of the earlier version are not deployed. Note then names them too.
+	LacksStacks bool `json:"-"`
+}
+
+// NeedsNewRollout reports whether a rollout's last failure is one that a retry can't fix.
+func NeedsNewRollout(events []Event) bool {
+	for _, e := range slices.Backward(events) {
+		if e.Type == rollout.StepFailed {
+			return codes.OfMessage(e.Code, e.Data.Error) == codes.NeedsNewRollout
+		}
+	}
+	return false
 }
 
 // Reverts returns the result for each reverted environment in events.
 func Reverts(events []Event) (list []Revert) {
 	for _, e := range events {
 		if e.Type == RevertSucceeded || e.Type == RevertFailed {
-			list = append(list, Revert{Environment: e.Data.Environment, Version: e.Version, Error: e.Data.Error, Note: e.Message})
+			list = append(list, Revert{
+				Environment: e.Data.Environment, Version: e.Version, Error: e.Data.Error, Note: e.Message,
+				LacksStacks: codes.OfMessage(e.Code, e.Message) == codes.RevertLacksStacks,
+			})
 		}
 	}
 	return list
@@ -247,6 +265,3 @@ func (s *Summary) CloseOut(reason, message string) []Event {
 	}
 	return out
 }
-
-// MissingStacks begins the note of a revert after which the environment lacks stacks.
-const MissingStacks = "These stacks of that version are not deployed: "

@@ -59,7 +59,12 @@ type Failure struct {
 	Message string
 	// Lost is true if the child process was terminated. It is then unknown where in the program the failure occurred.
 	Lost bool
+	// NoDeploy is true if the error was rollout.ErrNoDeploy, which can't be passed between processes itself.
+	NoDeploy bool
 }
+
+// Is reports whether the failure stands for the given error.
+func (f *Failure) Is(err error) bool { return f.NoDeploy && err == rollout.ErrNoDeploy }
 
 // Error implements error.
 func (f *Failure) Error() string { return f.Message }
@@ -109,7 +114,7 @@ func Here(ctx context.Context, job Job, host rollout.Host, print func(string)) e
 	case errors.Is(err, rollout.ErrTooLong):
 		return &Failure{Code: "program_too_long", Message: err.Error()}
 	}
-	return &Failure{Code: "program_failed", Message: err.Error()}
+	return &Failure{Code: "program_failed", Message: err.Error(), NoDeploy: errors.Is(err, rollout.ErrNoDeploy)}
 }
 
 // line is a message from the child process. A message with no field set means that the program has succeeded.

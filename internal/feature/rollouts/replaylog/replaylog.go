@@ -179,6 +179,8 @@ type Head struct {
 	Retry time.Time `json:"retry,omitzero"`
 	// ProgramEnded is true once the rollout's Starlark program has succeeded or failed.
 	ProgramEnded bool `json:"walked,omitempty"`
+	// Code is the code for the event of the failing step. The Starlark program emits that event, and passes on only a failure's message.
+	Code string `json:"code,omitempty"`
 	// Partial is true if the rollout continued after a minor failure. For example, a deploy was incomplete, or an event could not be
 	// delivered to the callback URL.
 	Partial bool `json:"partial,omitempty"`

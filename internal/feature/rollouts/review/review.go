@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/core/planrisk"
-	"github.com/slipway-cdk/slipway/internal/model/restore"
+	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
@@ -108,7 +108,7 @@ func Summarize(stacks []plan.StackView) string {
 // Differences returns a sentence for each way in which the result of a revert will differ from the version being restored.
 func Differences(p Plan) (sentences []string) {
 	for _, d := range p.Warnings {
-		if d.Summary == restore.SummaryDiffers {
+		if codes.Of(d) == codes.RevertDiffers {
 			sentences = append(sentences, "In "+p.Step.Environment+", "+texts.JoinNonEmpty("/", d.Stack, d.LogicalID)+": "+d.Detail)
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/aws/awscall"
+	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/internal/model/customresource"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/format"
@@ -56,6 +57,7 @@ func (e Executor) fail(ctx context.Context, p provider.Provider, req provider.Re
 		op.Handle = nil
 		op.Error = nil
 		op.Reason = runstore.ReasonReplicated
+		op.Code = codes.DeletePostponed
 		return op, nil
 	}
 	perr = secrets.RedactPasswords(perr, req.Schema(), req.Properties, req.Previous)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/internal/model/customresource"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/provider"
@@ -78,5 +79,6 @@ func notRepeated(op runlog.Op) runlog.Op {
 	op.Status = runlog.OpSkipped
 	op.Handle = nil
 	op.Reason = runstore.ReasonNotRepeated
+	op.Code = codes.NotRepeated
 	return op
 }

@@ -181,6 +181,7 @@ func (e Executor) clean(ctx context.Context, runID string, input runstore.Operat
 			e.Logger.WarnContext(ctx, "the temporary data of an operation could not be removed", "operation", op.OpID, "error", err)
 		}
 		if err != nil && op.Attributes != "" {
+			op.Code = "secret_not_erased"
 			op.Reason = "the state bucket may keep a NoEcho response: " + err.Error() + ". " + erase.Advice
 			e.Events.Operation(ctx, runID, input, op, runlog.Warned)
 		}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/model/assetop"
+	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/internal/util/activity"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/asset"
@@ -87,6 +88,9 @@ func (e Executor) publish(ctx context.Context, o Invocation, input runstore.Oper
 		op.Reason = errCancelled.Error()
 	default:
 		op = failed(op, &provider.Error{Kind: provider.KindOf(failure), Err: failure})
+		if _, missing := errors.AsType[*asset.MissingTargetError](failure); missing {
+			op.Code = codes.AssetStorageMissing
+		}
 	}
 	op.Lease, op.FinishedAt = runlog.Lease{}, e.Clock.Now()
 	if op, err = e.record(ctx, o, input, op, assetEvent(op)); err != nil {
@@ -100,14 +104,11 @@ func assetEvent(op runlog.Op) runlog.EventType {
 	switch {
 	case op.Status == runlog.OpFailed:
 		return runlog.AssetFailed
-	case op.Reason != "" && op.Reason != AlreadyThere && op.Stage != stagePublished:
+	case op.Reason != "" && !runstore.AlreadyPublished(op) && op.Stage != stagePublished:
 		return runlog.AssetSkipped
 	}
 	return runlog.AssetPublished
 }
-
-// AlreadyThere is the reason of an asset's operation if every destination already had the asset.
-const AlreadyThere = "already there"
 
 // stagePublished is the stage of an asset's operation that has uploaded the asset. Its reason is then a warning. Without this stage, a
 // reason says why nothing was uploaded.
@@ -117,9 +118,11 @@ const stagePublished = "published"
 func withOutcome(op runlog.Op, outcome asset.Outcome) runlog.Op {
 	op.Status = runlog.OpSucceeded
 	op.Reason = outcome.Reason
+	op.Code = ""
 	switch outcome.Status {
 	case asset.Present:
-		op.Reason = AlreadyThere
+		op.Reason = "already there"
+		op.Code = codes.AlreadyPublished
 	case asset.Published:
 		op.Stage = stagePublished
 	}

@@ -3,7 +3,6 @@ package executor
 import (
 	"errors"
 	"slices"
-	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/model/ownstack"
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
@@ -76,7 +75,7 @@ func declined(err error) bool {
 // withWayOut adds advice to the error of a request that Cloud Control has refused.
 func withWayOut(perr *provider.Error, typeName string) *provider.Error {
 	refusals := []provider.Kind{provider.KindFailed, provider.KindInvalid, provider.KindImmutable, provider.KindUnsupported}
-	if !slices.Contains(refusals, perr.Kind) || perr.Message == "" || !ownstack.Eligible(typeName) || strings.Contains(perr.Message, "--cloudformation") {
+	if !slices.Contains(refusals, perr.Kind) || perr.Message == "" || !ownstack.Eligible(typeName) {
 		return perr
 	}
 	advised := *perr

@@ -130,7 +130,7 @@ func (c *checker) compareProperties(d *stackDraft, want *wantedResource, depende
 	differences, gaps := subject.Compare(live)
 	skipped := map[string]bool{}
 	for _, gap := range gaps {
-		if gap.Reason == drift.NotReturned && !touches(want.Schema.WriteOnly, gap.Property) && !resourcetype.NeverReturned(want.Type, gap.Property) {
+		if gap.NotReturned && !touches(want.Schema.WriteOnly, gap.Property) && !resourcetype.NeverReturned(want.Type, gap.Property) {
 			differences = append(differences, drift.Difference{Path: gap.Property, Expected: declared.Properties[gap.Property]})
 		} else {
 			skipped[gap.Property] = true

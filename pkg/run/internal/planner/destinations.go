@@ -9,6 +9,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/slipway-cdk/slipway/internal/model/assetop"
+	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/asset"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -148,7 +149,8 @@ func (c *destinationCheck) problems(plans []*Stack) diag.Diagnostics {
 func (c *destinationCheck) missing(d *destination, err *asset.MissingTargetError, creator int) diag.Diagnostic {
 	stack := c.req.Stacks[d.stacks[0]].Name
 	out := diag.Diagnostic{
-		Severity: diag.Error, Stack: stack, Summary: err.Summary(), Detail: "stack " + stack + " has assets that are published there", Next: err.Next,
+		Severity: diag.Error, Code: codes.AssetStorageMissing, Stack: stack, Summary: err.Summary(),
+		Detail: "stack " + stack + " has assets that are published there", Next: err.Next,
 	}
 	if len(d.stacks) > 1 {
 		out.Detail = fmt.Sprintf("%d stacks have assets that are published there, starting with %s", len(d.stacks), stack)

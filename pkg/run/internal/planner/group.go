@@ -5,6 +5,7 @@ import (
 	"context"
 
 	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
+	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -87,7 +88,7 @@ func (c *planning) checkMemberToDeploy() diag.Diagnostics {
 		return c.refuseMember("can't import resources", "nothing can be imported into a preview", "Leave out --import-existing-resources.")
 	case other && was.Preview:
 		return c.refuseMember("belongs to preview "+was.Name, "it is destroyed with all its data when that preview expires",
-			"Pass --preview "+was.Name+", or first run `slipway destroy --group "+was.Name+"`.")
+			"Pass --preview "+was.Name+", or first run `slipway destroy --group "+was.Name+"`.").WithCode(codes.StackInPreview)
 	case other && spec.Preview:
 		return c.refuseMember("exists outside preview "+spec.Name, "an existing stack can't become part of a preview",
 			"Put the context value "+stackgroup.ContextKey+" into the stack's name, or leave the stack out with --exclusively.")

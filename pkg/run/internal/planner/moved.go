@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/internal/model/slot"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
@@ -87,6 +88,7 @@ func (c *planning) checkMoves() diag.Diagnostics {
 					d.Detail = "it would be created before the deployed one is deleted, and both have the same name"
 					d.Next = "Move it with `slipway refactor` first, or give it another name."
 				case from.removed[i].stateful && !c.req.Options.ForceStatefulRecreation:
+					d.Code = codes.DataLoss
 					d.Detail = "it would be recreated without the data of the deployed one"
 					d.Next = "Move it with `slipway refactor` first, or pass --force-stateful-recreation if that is meant."
 				default:

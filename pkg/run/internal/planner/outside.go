@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/internal/model/madeup"
 	"github.com/slipway-cdk/slipway/internal/model/restore"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -66,7 +67,9 @@ func checkOutside(req request.Request, p *Stack, views runstore.PlanViews) diag.
 		return nil
 	}
 	stale := func(what string) diag.Diagnostics {
-		return notShown(req, s, "", "the plan of stack "+s.Name+" is stale", what+restore.HasChanged)
+		refusal := notShown(req, s, "", "the plan of stack "+s.Name+" is stale", what+restore.HasChanged)
+		refusal[0].Code = codes.OutsideValueChanged
+		return refusal
 	}
 	if shown, stored := views.Outside[runstore.StackID(s.StackRef)]; stored {
 		for _, key := range slices.Sorted(maps.Keys(shown)) {

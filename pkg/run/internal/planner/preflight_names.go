@@ -9,6 +9,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/internal/model/physical"
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/internal/util/lazy"
@@ -63,7 +64,7 @@ func (n newName) exists() bool {
 // taken returns the error for the existing resource id. notImported is the reason why an import was refused, if one was tried.
 func (n newName) taken(id, notImported string) diag.Diagnostic {
 	d := diag.Diagnostic{
-		Severity: diag.Error, Code: "name_taken", LogicalID: n.change.LogicalID, Path: "Properties." + n.property,
+		Severity: diag.Error, Code: codes.NameTaken, LogicalID: n.change.LogicalID, Path: "Properties." + n.property,
 		Summary: "the name " + n.text + " is taken", Detail: n.typeName + " " + id + " already exists", Next: "Give it another name.",
 	}
 	switch {

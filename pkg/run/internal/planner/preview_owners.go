@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
+	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/internal/model/parts"
 	"github.com/slipway-cdk/slipway/internal/model/physical"
 	"github.com/slipway-cdk/slipway/internal/model/slot"
@@ -185,7 +186,7 @@ func (planner Planner) blamePreviews(ctx context.Context, req request.Request, d
 	groups, _ := planner.groups().Read(ctx)
 	for _, g := range groups.Sorted() {
 		for i, d := range diags {
-			if g.Preview && g.Name != req.Options.Group.Name && d.Severity == diag.Error && !strings.Contains(d.Next, "--group "+g.Name) &&
+			if g.Preview && g.Name != req.Options.Group.Name && d.Severity == diag.Error && d.Code != codes.StackInPreview &&
 				slices.ContainsFunc(g.Stacks, func(e stackgroup.Entry) bool { return e.Name != d.Stack && planner.causes(ctx, e.StackRef, d) }) {
 				diags[i].Next = texts.JoinNonEmpty(" ", "Preview "+g.Name+" is in the way, and `slipway destroy --group "+g.Name+"` removes it.", d.Next)
 			}
@@ -193,11 +194,16 @@ func (planner Planner) blamePreviews(ctx context.Context, req request.Request, d
 	}
 }
 
+// causes reports whether an error names a stack, or a resource that the stack has created and whose name is in the way.
 func (planner Planner) causes(ctx context.Context, stack runlog.StackRef, d diag.Diagnostic) bool {
-	key, _, taken := strings.Cut(d.Detail, " already exists")
-	if !taken {
+	if d.Code != codes.NameTaken {
 		return slices.Contains(strings.FieldsFunc(d.Summary+" "+d.Detail, func(r rune) bool { return strings.ContainsRune(" ,./~()", r) }), stack.Name)
 	}
 	found, _ := stackgroup.Inspect(ctx, planner.States, []runlog.StackRef{stack})
-	return found[0].Member.Created[key]
+	for key, created := range found[0].Member.Created {
+		if created && strings.Contains(" "+d.Detail+" ", " "+key+" ") {
+			return true
+		}
+	}
+	return false
 }

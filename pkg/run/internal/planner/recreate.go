@@ -5,6 +5,7 @@ import (
 	"path"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
@@ -35,7 +36,7 @@ func (c *comparison) toRecreate() (map[string]string, diag.Diagnostics) {
 			})
 		case provider.IsCustom(before.ResourceType) && !c.req.Options.ForceStatefulRecreation:
 			diags = append(diags, diag.Diagnostic{
-				Severity: diag.Error, Code: "data_loss", LogicalID: id, Summary: "recreating the custom resource " + id + " may lose data",
+				Severity: diag.Error, Code: codes.DataLoss, LogicalID: id, Summary: "recreating the custom resource " + id + " may lose data",
 				Detail: "its handler gets a Delete and then a Create; the handler of autoDeleteObjects, for example, empties its bucket",
 				Next:   "Pass --force-stateful-recreation if that is meant.",
 			})

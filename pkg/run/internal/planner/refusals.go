@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/provider"
@@ -46,7 +47,7 @@ func guardStateful(changes []diff.Change) diag.Diagnostics {
 	for _, c := range changes {
 		for _, index := range c.RebuiltIndexes {
 			diags = append(diags, diag.Diagnostic{
-				Severity: diag.Error, Code: "index_rebuilt", LogicalID: c.LogicalID,
+				Severity: diag.Error, Code: codes.IndexRebuilt, LogicalID: c.LogicalID,
 				Summary: fmt.Sprintf("the index %s of %s would be deleted and rebuilt", index, c.LogicalID),
 				Detail:  "the keys and the projection of an index can't be changed in place, and its queries fail until it is backfilled",
 				Next:    "Add the new index under another name, or pass --force-stateful-recreation to accept the outage.",

@@ -76,7 +76,7 @@ func suggestUpgrade(resolver func() *intrinsic.Resolver, res *template.Resource,
 		return nil
 	}
 	return diag.Diagnostics{{
-		Severity: diag.Warning, Code: "data_loss", LogicalID: res.LogicalID, Path: "Properties." + version,
+		Severity: diag.Warning, Code: "data_may_be_lost", LogicalID: res.LogicalID, Path: "Properties." + version,
 		Summary: "the new " + version + " replaces " + res.LogicalID + " with an empty domain",
 		Detail:  "only a domain with the UpdatePolicy " + resourcepolicy.VersionUpgrade + " is upgraded in place",
 		Next:    "To keep the domain and its data, set enableVersionUpgrade in the app.",

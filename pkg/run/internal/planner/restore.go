@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/internal/model/physical"
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/internal/model/restore"
@@ -231,6 +232,6 @@ func (c *comparison) checkRecreated(change diff.Change, version *restore.Snapsho
 // differs notes a difference between the result of a revert and its version.
 func (c *comparison) differs(logicalID, format string, args ...any) {
 	c.differences = append(c.differences, diag.Diagnostic{
-		Severity: diag.Warning, LogicalID: logicalID, Summary: restore.SummaryDiffers, Detail: fmt.Sprintf(format, args...),
+		Severity: diag.Warning, Code: codes.RevertDiffers, LogicalID: logicalID, Summary: restore.SummaryDiffers, Detail: fmt.Sprintf(format, args...),
 	})
 }

@@ -1,5 +1,7 @@
 package planner
 
+import "github.com/slipway-cdk/slipway/internal/model/codes"
+
 // This file lists every rule of the planner, by phase and in the order in which the phases come. To add a rule, write its function in the
 // file of its subject, and add a row. testdata/rules.txt shows the rules by situation.
 
@@ -39,7 +41,7 @@ var (
 		{code: "dependency_not_created", in: deploy, judge: pure((*comparison).checkDependsOn)},
 	}
 	ofComparison = phase[*comparison]{
-		{code: "revert_differs", in: deploy, judge: pure((*comparison).warnOfRevert)},
+		{code: codes.RevertDiffers, in: deploy, judge: pure((*comparison).warnOfRevert)},
 		{code: "type_change", in: deploy, lenient: true, judge: pure((*comparison).checkCustomResources)},
 	}
 	ofRecreations = phase[*comparison]{
@@ -66,7 +68,7 @@ var (
 	}
 	ofNeeds = phase[*comparison]{
 		{code: "secret_missing", in: deploy, judge: pure((*comparison).checkSecretsAreKnown)},
-		{code: "data_loss", in: deploy, lenient: true, ifValid: true, judge: pure((*comparison).checkDataLoss)},
+		{code: codes.DataLoss, in: deploy, lenient: true, ifValid: true, judge: pure((*comparison).checkDataLoss)},
 	}
 	ofImports = phase[*comparison]{
 		{code: "import_unread_property", in: deploy, judge: pure((*comparison).warnOfUnread)},
@@ -130,7 +132,7 @@ var (
 	}
 	// A diff creates nothing, and often runs with few permissions.
 	ofNames = phase[*planning]{
-		{code: "name_taken", in: deploy | inDeployment | carriedOut, judge: pure((*planning).checkNames)},
+		{code: codes.NameTaken, in: deploy | inDeployment | carriedOut, judge: pure((*planning).checkNames)},
 	}
 	// This phase is judged once, after the last time that the stacks were planned.
 	ofSlots = phase[*deployment]{

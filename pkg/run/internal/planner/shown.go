@@ -117,7 +117,7 @@ func (c *planning) checkStateIsExpected(ctx context.Context) (diag.Diagnostics, 
 			return nil, err
 		}
 	}
-	return diag.Diagnostics{{Severity: diag.Error, Stack: s.Name, Summary: request.SummaryUnexpectedState}}, nil
+	return diag.Diagnostics{{Severity: diag.Error, Code: codes.UnexpectedState, Stack: s.Name, Summary: request.SummaryUnexpectedState}}, nil
 }
 
 // CheckBases refuses a deployment if the state, templates or parameters of its plans differ from those of the plan that was shown.

@@ -6,7 +6,11 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
+	"strconv"
+	"strings"
+	"unicode"
 
+	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -19,8 +23,6 @@ const (
 	maxDiagnosticBytes = 128 << 10
 	// maxTextBytes limits one message.
 	maxTextBytes = 16 << 10
-	// omittedFormat is the summary of the diagnostic that stands for those of its severity that were left out.
-	omittedFormat = "not all %s are listed: the run has %d more"
 )
 
 // UpdateHeader stores a header, and shortens its failure and its diagnostics if they are too long.
@@ -101,7 +103,8 @@ func boundedDiagnostics(all diag.Diagnostics) diag.Diagnostics {
 	for _, severity := range []diag.Severity{diag.Error, diag.Warning} {
 		if n := omitted[severity]; n > 0 {
 			out = append(out, diag.Diagnostic{
-				Severity: severity, Summary: fmt.Sprintf(omittedFormat, severity+"s", n), Next: "Resolve the listed ones, or select fewer stacks, to see the others.",
+				Severity: severity, Code: codes.DiagnosticsOmitted, Summary: fmt.Sprintf("not all %ss are listed: the run has %d more", severity, n),
+				Next: "Resolve the listed ones, or select fewer stacks, to see the others.",
 			})
 		}
 	}
@@ -109,11 +112,11 @@ func boundedDiagnostics(all diag.Diagnostics) diag.Diagnostics {
 }
 
 // omittedCount returns how many omitted diagnostics d stands for, or 0 if it is an ordinary one.
-func omittedCount(d diag.Diagnostic) (n int) {
-	var noun string
-	if _, err := fmt.Sscanf(d.Summary, omittedFormat, &noun, &n); err != nil {
+func omittedCount(d diag.Diagnostic) int {
+	if codes.Of(d) != codes.DiagnosticsOmitted {
 		return 0
 	}
+	n, _ := strconv.Atoi(strings.TrimFunc(d.Summary, func(r rune) bool { return !unicode.IsDigit(r) })) // The summary has only this number.
 	return n
 }
 

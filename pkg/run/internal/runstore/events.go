@@ -53,7 +53,7 @@ func (w EventWriter) Operation(ctx context.Context, runID string, in OperationIn
 		Region:    in.Region,
 		LogicalID: op.LogicalID, ResourceType: op.Type, Action: op.Action,
 		Wave: op.Wave, Attempt: op.Attempt, Origin: in.Origin,
-		PhysicalID: op.PhysicalID, Error: op.Error, Message: op.Reason, ChildRun: op.ChildRun,
+		PhysicalID: op.PhysicalID, Error: op.Error, Code: op.Code, Message: op.Reason, ChildRun: op.ChildRun,
 	}
 	if op.Status.Ended() {
 		ev.DurationMs = op.FinishedAt.Sub(op.StartedAt).Milliseconds()

@@ -1,6 +1,7 @@
 package runstore
 
 import (
+	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
@@ -19,7 +20,7 @@ func NestedUnfinished(op runlog.Op) bool {
 
 // Postponed reports whether the operation is a delete that AWS will accept only hours later. It does not fail a deploy.
 func Postponed(op runlog.Op) bool {
-	return op.Status == runlog.OpSkipped && op.Reason == ReasonReplicated
+	return op.Status == runlog.OpSkipped && hasCode(op, codes.DeletePostponed)
 }
 
 // ReasonReplicated is the reason of a postponed delete.
@@ -39,5 +40,16 @@ const ReasonNotRepeated = "its outcome is unknown, because the run has lost its 
 
 // NotRepeated reports whether the operation has ended with ReasonNotRepeated.
 func NotRepeated(op runlog.Op) bool {
-	return op.Status == runlog.OpSkipped && op.Reason == ReasonNotRepeated
+	return op.Status == runlog.OpSkipped && hasCode(op, codes.NotRepeated)
 }
+
+// Unchanged reports whether the operation turned out to have nothing to do. Its resource counts as unchanged.
+func Unchanged(op runlog.Op) bool { return hasCode(op, codes.Unchanged) }
+
+// AlreadyPublished reports whether every destination already had the operation's asset.
+func AlreadyPublished(op runlog.Op) bool { return hasCode(op, codes.AlreadyPublished) }
+
+// Cancelled reports whether the operation was skipped only because its run was cancelled.
+func Cancelled(op runlog.Op) bool { return hasCode(op, codes.Cancelled) }
+
+func hasCode(op runlog.Op, code string) bool { return codes.OfMessage(op.Code, op.Reason) == code }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
@@ -28,6 +29,7 @@ func (c Cancellation) Summary() string {
 // Failure returns the failure that a cancelled run ends with.
 func (c Cancellation) Failure() *runlog.Failure {
 	return &runlog.Failure{
+		Code:    codes.Cancelled,
 		Summary: c.Summary(),
 		Detail:  "the operations in flight were finished and saved; no new one was started, and nothing was rolled back",
 	}
@@ -36,7 +38,7 @@ func (c Cancellation) Failure() *runlog.Failure {
 // Refusal returns the error for a run that was cancelled before it began.
 func (c Cancellation) Refusal(stack string) diag.Diagnostics {
 	return diag.Diagnostics{{
-		Severity: diag.Error, Stack: stack, Summary: c.Summary(), Detail: "it had not begun",
+		Severity: diag.Error, Code: codes.Cancelled, Stack: stack, Summary: c.Summary(), Detail: "it had not begun",
 		Next: "Nothing was changed: run the command again when you want it.",
 	}}
 }

@@ -1,6 +1,7 @@
 package scheduler
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"slices"
@@ -8,7 +9,6 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/executor"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/planner"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/secrets"
@@ -87,7 +87,7 @@ func (c Closer) Stack(ctx context.Context, h *runlog.Header) (runlog.Result, err
 		h.Failure = cut.Failure()
 	}
 	result := c.Verdict(h, file, ops)
-	if h.Nested, err = c.countNested(ctx, ops); err != nil {
+	if err := c.addNested(ctx, h, ops); err != nil {
 		return "", err
 	}
 	if cut != nil {
@@ -153,7 +153,9 @@ func (c Closer) Deployment(ctx context.Context, h *runlog.Header) (runlog.Result
 		if op.Status == runlog.OpFailed {
 			result = runlog.ResultFailed
 			if h.Failure == nil && op.Error != nil {
-				h.Failure = &runlog.Failure{Summary: op.LogicalID + " could not be published", Detail: op.Error.Message, LogicalID: op.LogicalID}
+				h.Failure = &runlog.Failure{
+					Code: cmp.Or(op.Code, "asset_not_published"), Summary: op.LogicalID + " could not be published", Detail: op.Error.Message, LogicalID: op.LogicalID,
+				}
 			}
 		}
 		if stack, _ := strings.CutSuffix(id, plan.OldSuffix); op.Kind == string(plan.KindStack) && op.Status == runlog.OpSkipped &&
@@ -163,7 +165,7 @@ func (c Closer) Deployment(ctx context.Context, h *runlog.Header) (runlog.Result
 				Detail: "not all stacks that use them were deployed", Next: "Deploy the stacks together again. The plan shows what is deleted then.",
 			})
 		}
-		if op.Kind == string(plan.KindAsset) && op.Status == runlog.OpSucceeded && op.Reason != "" && op.Reason != executor.AlreadyThere {
+		if op.Kind == string(plan.KindAsset) && op.Status == runlog.OpSucceeded && op.Reason != "" && !runstore.AlreadyPublished(op) {
 			h.Diagnostics = append(h.Diagnostics, diag.Diagnostic{Severity: diag.Warning, Summary: op.Reason})
 		}
 	}

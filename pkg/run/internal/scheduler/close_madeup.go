@@ -15,6 +15,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/run/acting"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/planner"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/schema"
@@ -46,7 +47,7 @@ func (c Closer) warnOfMadeUp(ctx context.Context, h *runlog.Header, role *acting
 	where := secret.Where{Account: h.Stack.Account, Region: h.Stack.Region}
 	for _, id := range in.Template.Order {
 		entry := in.Record.Resources[id]
-		if op := ops[id]; entry == nil || op.Status != runlog.OpSucceeded || op.Reason == workingstate.ReasonUnchanged {
+		if op := ops[id]; entry == nil || op.Status != runlog.OpSucceeded || runstore.Unchanged(op) {
 			continue
 		}
 		if failsFunction(in.Template.Resources[id].Properties) || failsCheck(file.Facts.Types, entry) {

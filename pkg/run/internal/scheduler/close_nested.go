@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/nested"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/planner"
@@ -20,22 +21,29 @@ func (c Closer) pending() planner.NestedJournals {
 	return planner.NestedJournals{Objects: c.Objects, Runs: c.Runs, Journal: c.Journal, Parent: c.Files}
 }
 
-// countNested adds up the counts of the runs of nested stacks.
-func (c Closer) countNested(ctx context.Context, ops map[string]runlog.Op) (all runlog.Counts, err error) {
+// addNested adds up the counts of the runs of nested stacks. If the run has failed because a nested stack's approved plan is stale, its
+// failure gets that code too.
+func (c Closer) addNested(ctx context.Context, h *runlog.Header, ops map[string]runlog.Op) error {
+	h.Nested = runlog.Counts{}
 	for _, id := range slices.Sorted(maps.Keys(ops)) {
 		if ops[id].ChildRun == "" {
 			continue
 		}
-		h, err := c.Runs.Header(ctx, ops[id].ChildRun)
+		child, err := c.Runs.Header(ctx, ops[id].ChildRun)
 		if errors.Is(err, runlog.ErrNotFound) {
 			continue
 		}
 		if err != nil {
-			return all, err
+			return err
 		}
-		all = add(add(all, h.Counts), h.Nested)
+		h.Nested = add(add(h.Nested, child.Counts), child.Nested)
+		if child.Failure.HasCode(codes.OutsideValueChanged) && h.Failure != nil && h.Failure.LogicalID == ops[id].LogicalID {
+			failure := *h.Failure
+			failure.Code = codes.OutsideValueChanged
+			h.Failure = &failure
+		}
 	}
-	return all, nil
+	return nil
 }
 
 // dropNested deletes the rollback journals of a stack's nested stacks, at every depth. Nested stacks have journals only if their parent has

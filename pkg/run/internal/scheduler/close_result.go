@@ -69,6 +69,7 @@ func (c Closer) Verdict(h *runlog.Header, file planner.File, ops map[string]runl
 	h.Counts = counts
 	if h.Failure == nil && first.Error != nil {
 		h.Failure = &runlog.Failure{
+			Code:      "operation_failed",
 			Summary:   fmt.Sprintf("%s %s (%s) failed", verb(plan.Action(first.Action)), file.Display.Label(first.LogicalID), first.Type),
 			Detail:    failureDetail(first.Error),
 			LogicalID: first.LogicalID,
@@ -128,7 +129,7 @@ func deletesLeftover(old plan.Operation, p plan.Plan) bool {
 }
 
 func count(c *runlog.Counts, op runlog.Op) {
-	if op.Reason == workingstate.ReasonUnchanged {
+	if runstore.Unchanged(op) {
 		c.Unchanged++
 		return
 	}
@@ -148,7 +149,7 @@ func count(c *runlog.Counts, op runlog.Op) {
 func warnOfOperations(h *runlog.Header, ops map[string]runlog.Op) {
 	for _, id := range slices.Sorted(maps.Keys(ops)) {
 		switch op := ops[id]; {
-		case op.Status == runlog.OpSucceeded && op.Reason != "" && op.Reason != workingstate.ReasonUnchanged:
+		case op.Status == runlog.OpSucceeded && op.Reason != "" && !runstore.Unchanged(op):
 			h.Diagnostics = append(h.Diagnostics, diag.Diagnostic{Severity: diag.Warning, Stack: h.Stack.Name, LogicalID: op.LogicalID, Summary: op.Reason})
 		case runstore.Postponed(op):
 			h.Diagnostics = append(h.Diagnostics, diag.Diagnostic{

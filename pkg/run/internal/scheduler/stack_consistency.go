@@ -152,5 +152,5 @@ func attachedTo(byID map[string]plan.Operation) map[string][]string {
 
 // changed reports whether an operation has succeeded and changed a resource.
 func changed(op runlog.Op) bool {
-	return op.Status == runlog.OpSucceeded && op.Reason != workingstate.ReasonUnchanged && op.Action != string(plan.ActionRecord)
+	return op.Status == runlog.OpSucceeded && !runstore.Unchanged(op) && op.Action != string(plan.ActionRecord)
 }

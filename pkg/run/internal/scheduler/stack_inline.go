@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/slipway-cdk/slipway/internal/model/budget"
+	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/provider"
@@ -26,12 +27,12 @@ func (s *StackTurn) endInline(ctx context.Context, planned plan.Operation) (bool
 	current := s.before(planned)
 	if planned.Action == plan.ActionDelete {
 		if s.stillOwned(planned, current) {
-			return true, s.end(ctx, planned, workingstate.ReasonUnchanged, current, nil)
+			return true, s.end(ctx, planned, codes.Unchanged, current, nil)
 		}
 		if idle, err := s.nothingToFinish(ctx, planned); err != nil || current != nil && !idle {
 			return false, err
 		}
-		return true, s.end(ctx, planned, workingstate.ReasonUnchanged, nil, nil)
+		return true, s.end(ctx, planned, codes.Unchanged, nil, nil)
 	}
 	if planned.Action == plan.ActionForget {
 		return true, s.end(ctx, planned, "", current, nil)
@@ -63,16 +64,20 @@ func (s *StackTurn) endInline(ctx context.Context, planned plan.Operation) (bool
 	after.Dependencies = in.Dependencies
 	after.DeletionPolicy = in.DeletionPolicy
 	after.UpdateReplacePolicy = in.UpdateReplacePolicy
-	reason := ""
+	code := ""
 	if planned.Action != plan.ActionRecord {
-		reason = workingstate.ReasonUnchanged
+		code = codes.Unchanged
 	}
-	return true, s.end(ctx, planned, reason, current, &after)
+	return true, s.end(ctx, planned, code, current, &after)
 }
 
-// end records the success of an operation that needed no provider.
-func (s *StackTurn) end(ctx context.Context, planned plan.Operation, reason string, before, after *state.Resource) error {
-	op := s.Ended(planned, runlog.OpSucceeded, reason)
+// end records the success of an operation that needed no provider. code is codes.Unchanged, or empty.
+func (s *StackTurn) end(ctx context.Context, planned plan.Operation, code string, before, after *state.Resource) error {
+	op := s.Ended(planned, runlog.OpSucceeded, "")
+	if code == codes.Unchanged {
+		op.Code = code
+		op.Reason = workingstate.ReasonUnchanged
+	}
 	if err := workingstate.SetRecords(&op, before, after); err != nil {
 		return err
 	}
@@ -82,7 +87,7 @@ func (s *StackTurn) end(ctx context.Context, planned plan.Operation, reason stri
 	switch {
 	case planned.Action == plan.ActionForget:
 		s.Events.Operation(ctx, s.Header.RunID, s.About(), s.Ops[planned.ID], runlog.OpRetain)
-	case reason == "":
+	case code == "":
 		s.Events.Operation(ctx, s.Header.RunID, s.About(), s.Ops[planned.ID], runlog.OpDone)
 	}
 	return nil

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/internal/model/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/format"
@@ -259,6 +260,7 @@ func (t *Turn) About() runstore.OperationInput {
 func (t *Turn) Skip(ctx context.Context, next plan.Wave, byID map[string]plan.Operation) error {
 	for _, id := range next.Skip {
 		planned := byID[id]
+		code := ""
 		reason := "something it depends on was not done"
 		failed, known := byID[next.Because[id]]
 		name := t.File.Display.Label(failed.LogicalID)
@@ -270,9 +272,11 @@ func (t *Turn) Skip(ctx context.Context, next plan.Wave, byID map[string]plan.Op
 		case known:
 			reason = "it depends on " + name + ", which failed"
 		case t.Stop != nil:
+			code = codes.Cancelled
 			reason = reasonCancelled
 		}
 		op := t.Ended(planned, runlog.OpSkipped, reason)
+		op.Code = code
 		if err := t.Put(ctx, op); err != nil {
 			return err
 		}
@@ -291,7 +295,7 @@ func (t *Turn) Held(mayRollBack bool) bool {
 	for _, planned := range t.Current().Operations {
 		op, known := t.Ops[planned.ID]
 		// A cancellation also stops the publishing of an asset, which then counts as skipped.
-		cancelled := op.Status == runlog.OpSkipped && (op.Reason == reasonCancelled || planned.Kind == plan.KindAsset)
+		cancelled := op.Status == runlog.OpSkipped && (runstore.Cancelled(op) || planned.Kind == plan.KindAsset)
 		if !known || cancelled || retry.Due(op) {
 			return true
 		}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/internal/model/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -180,7 +181,7 @@ func (s *Session) work(ctx context.Context, kind Kind) error {
 		return err
 	}
 	if stop != nil {
-		return diag.Diagnostics{{Severity: diag.Error, Summary: stop.Summary(), Next: "Run the command again when you want the rest of it."}}
+		return diag.Diagnostics{{Severity: diag.Error, Code: codes.Cancelled, Summary: stop.Summary(), Next: "Run the command again when you want the rest of it."}}
 	}
 	if err := s.lockAll(ctx); err != nil {
 		return err

@@ -51,7 +51,7 @@ func (ws *State) applyResult(op runlog.Op, planned plan.Operation, ops map[strin
 	default:
 		// If another tool has restored the earlier entry, the entry alone does not show a conflict. So foreign counts as again.
 		ws.applyWrite(op, planned, before, after, again || foreign)
-		if op.Action != string(plan.ActionRecord) && planned.Action != plan.ActionRecord && op.Reason != ReasonUnchanged && SameResource(ws.Record.Resources[op.LogicalID], after) {
+		if op.Action != string(plan.ActionRecord) && planned.Action != plan.ActionRecord && !runstore.Unchanged(op) && SameResource(ws.Record.Resources[op.LogicalID], after) {
 			ws.SetDigests(op.LogicalID, op.Masked)
 		}
 	}

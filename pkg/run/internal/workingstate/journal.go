@@ -70,7 +70,7 @@ func (j Journal) Segment(ctx context.Context, h runlog.Header, of plan.Plan, ini
 	var ended []runlog.Op
 	for _, planned := range of.Operations {
 		op, ok := ops[planned.ID]
-		if ok && op.Reason != ReasonUnchanged && !plan.RoleOf(op.OpID).Old {
+		if ok && !runstore.Unchanged(op) && !plan.RoleOf(op.OpID).Old {
 			ended = append(ended, op)
 		}
 	}

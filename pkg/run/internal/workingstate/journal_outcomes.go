@@ -16,7 +16,7 @@ import (
 // OutcomeOf returns what the planning of a rollback needs to know about an operation's result.
 func OutcomeOf(op runlog.Op) (plan.Outcome, error) {
 	o := plan.Outcome{
-		Succeeded: op.Status == runlog.OpSucceeded && op.Reason != ReasonUnchanged,
+		Succeeded: op.Status == runlog.OpSucceeded && !runstore.Unchanged(op),
 		Touched:   runstore.MayHaveUpdated(op),
 		Gone:      op.Status == runlog.OpFailed && op.Action == string(plan.ActionReplace) && op.Stage == retry.StageDeleted,
 	}
