@@ -18,6 +18,7 @@ import (
 
 // ErrorDocument is a failure in a JSON document.
 type ErrorDocument struct {
+	Code      string `json:"code,omitempty"`
 	Summary   string `json:"summary"`
 	Detail    string `json:"detail,omitempty"`
 	LogicalID string `json:"logicalId,omitempty"`
@@ -120,7 +121,7 @@ func NewRunDocument(o Outcome) RunDocument {
 // failureOf returns the cause of a run's failure. It uses h.Failure if that is set, and otherwise the first error in h.Diagnostics.
 func failureOf(h runlog.Header) *ErrorDocument {
 	if h.Failure != nil && h.Failure.Summary != "" {
-		return &ErrorDocument{Summary: h.Failure.Summary, Detail: h.Failure.Detail, LogicalID: h.Failure.LogicalID}
+		return &ErrorDocument{Code: h.Failure.Code, Summary: h.Failure.Summary, Detail: h.Failure.Detail, LogicalID: h.Failure.LogicalID}
 	}
 	return FirstError(h.Diagnostics)
 }
@@ -129,7 +130,7 @@ func failureOf(h runlog.Header) *ErrorDocument {
 func FirstError(list diag.Diagnostics) *ErrorDocument {
 	for _, d := range list {
 		if d.Severity == diag.Error {
-			return &ErrorDocument{Summary: d.Summary, Detail: d.Detail, LogicalID: d.LogicalID}
+			return &ErrorDocument{Code: d.Code, Summary: d.Summary, Detail: d.Detail, LogicalID: d.LogicalID}
 		}
 	}
 	return nil
