@@ -1,0 +1,6 @@
+// Package comparison has the test that compares this program with an earlier one, to show that a refactoring has not changed its behaviour.
+// docs/maintainers/testing.md says how to run it.
+//
+// Both programs run each command with --local, on copies of one directory. The next command starts from the directory that the earlier
+// program has left. Only the names and IDs that a command itself generates can therefore differ by chance.
+package comparison
