@@ -1,97 +1,15 @@
 package views
 
 import (
-	"fmt"
-	"strings"
-
-	"github.com/slipway-cdk/slipway/internal/core/planrisk"
-	"github.com/slipway-cdk/slipway/internal/core/planview"
-	"github.com/slipway-cdk/slipway/pkg/diff"
+	"github.com/slipway-cdk/slipway/internal/core/plancheck"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 )
 
 // PlanCounts says how many resources a plan would touch, by action.
-type PlanCounts struct {
-	Create, Update, Replace, Delete int
-	// Retain is the number of resources that are removed from the state but stay in AWS. Record is the number of changes that only update
-	// the state and leave the resource in AWS unchanged.
-	Retain, Record     int
-	Unchanged, Outputs int
-	// Undecided is the number of nested stacks whose changes can't be determined. Later is the number of stacks whose changes can be
-	// determined only after other stacks are deployed. Those stacks don't count as differences.
-	Undecided, Later int
-}
+type PlanCounts = plancheck.Counts
 
 // CountPlan counts the changes in the plans of all stacks.
-func CountPlan(list []plan.StackView) PlanCounts {
-	var c PlanCounts
-	for _, v := range list {
-		c.Unchanged += v.Unchanged
-		switch {
-		case v.Undecided != "":
-			c.Later++
-		case planrisk.Undecided(v) != "":
-			c.Undecided++
-		}
-		for _, ch := range v.Changes {
-			switch ch.Action {
-			case diff.ActionCreate:
-				c.Create++
-			case diff.ActionUpdate:
-				c.Update++
-			case diff.ActionReplace:
-				c.Replace++
-			case diff.ActionDelete:
-				if ch.Retain {
-					c.Retain++
-				} else {
-					c.Delete++
-				}
-			case diff.ActionNone:
-				if ch.RecordOnly {
-					c.Record++
-				}
-			}
-		}
-		c.Outputs += len(planview.Outputs(v))
-	}
-	return c
-}
-
-// Any reports whether the plan changes anything, even if only the state or an output.
-func (c PlanCounts) Any() bool {
-	return c.Create+c.Update+c.Replace+c.Delete+c.Retain+c.Record+c.Outputs > 0
-}
-
-// String formats the counts, such as "2 to create, 5 unchanged".
-func (c PlanCounts) String() string {
-	var parts []string
-	if !c.Any() {
-		parts = append(parts, "no changes")
-	}
-	add := func(n int, text string) {
-		if n > 0 {
-			parts = append(parts, fmt.Sprintf("%d %s", n, text))
-		}
-	}
-	add(c.Create, "to create")
-	add(c.Update, "to update")
-	add(c.Replace, "to replace")
-	add(c.Delete, "to delete")
-	add(c.Retain, "to leave in AWS")
-	add(c.Record, "in the state only")
-	if c.Outputs > 0 {
-		parts = append(parts, plural(c.Outputs, "output")+" to change")
-	}
-	if c.Later > 0 {
-		parts = append(parts, plural(c.Later, "stack")+" not compared")
-	}
-	if c.Undecided > 0 {
-		parts = append(parts, plural(c.Undecided, "nested stack")+" not compared")
-	}
-	parts = append(parts, fmt.Sprintf("%d unchanged", c.Unchanged))
-	return strings.Join(parts, ", ")
-}
+func CountPlan(list []plan.StackView) PlanCounts { return plancheck.Count(list) }
 
 // Unchanged reports whether a stack was compared, and nothing differs.
 func Unchanged(v plan.StackView) bool {

@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/core/plancheck"
 	"github.com/slipway-cdk/slipway/internal/core/planrisk"
 	"github.com/slipway-cdk/slipway/internal/core/valuediff"
 	"github.com/slipway-cdk/slipway/internal/util/texts"
@@ -66,7 +67,7 @@ func Of(list []plan.StackView, o Options) []Stack {
 
 // OfStack returns the view of one stack.
 func OfStack(v plan.StackView, o Options) Stack {
-	s := Stack{Plan: v, Outputs: Outputs(v)}
+	s := Stack{Plan: v, Outputs: plancheck.Outputs(v)}
 	d := newDescriber(v, o)
 	for _, change := range planrisk.Access(v) {
 		d.changesAccess[change.LogicalID] = true
@@ -74,7 +75,7 @@ func OfStack(v plan.StackView, o Options) Stack {
 	}
 	var resources []Resource
 	for _, c := range v.Changes {
-		if changed(c) {
+		if plancheck.Changed(c) {
 			resources = append(resources, d.resource(c))
 		}
 	}
@@ -91,16 +92,6 @@ func OfStack(v plan.StackView, o Options) Stack {
 		}
 	}
 	return s
-}
-
-func changed(c diff.Change) bool { return c.Action != diff.ActionNone || c.RecordOnly }
-
-// Outputs returns the outputs of a stack that change. An output whose new value is unknown keeps its value unless a resource changes.
-func Outputs(v plan.StackView) []diff.OutputChange {
-	if slices.ContainsFunc(v.Changes, changed) {
-		return v.Outputs
-	}
-	return slices.DeleteFunc(slices.Clone(v.Outputs), func(o diff.OutputChange) bool { return o.Kind == "modify" && o.Unknown })
 }
 
 // OutputValues returns the old and the new value of an output, each on one line. A value that does not exist is empty. The width is that
