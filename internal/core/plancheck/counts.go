@@ -59,12 +59,28 @@ func Count(list []plan.StackView) Counts {
 }
 
 // Any reports whether the plan changes anything, even if only the state or an output.
-func (c Counts) Any() bool {
-	return c.Create+c.Update+c.Replace+c.Delete+c.Retain+c.Record+c.Outputs > 0
+func (c Counts) Any() bool { return c.resources()+c.Outputs > 0 }
+
+func (c Counts) resources() int {
+	return c.Create + c.Update + c.Replace + c.Delete + c.Retain + c.Record
 }
 
 // String formats the counts, such as "2 to create, 5 unchanged".
 func (c Counts) String() string {
+	return fmt.Sprintf("%s, %d unchanged", c.changes(), c.Unchanged)
+}
+
+// Summary is the short form of the counts that approvers get, such as "2 to create". It names outputs only if nothing else changes. It
+// contains no property values, so it is safe to include in an event.
+func Summary(list []plan.StackView) string {
+	c := Count(list)
+	if c.resources() > 0 {
+		c.Outputs = 0
+	}
+	return c.changes()
+}
+
+func (c Counts) changes() string {
 	var parts []string
 	if !c.Any() {
 		parts = append(parts, "no changes")
@@ -89,7 +105,6 @@ func (c Counts) String() string {
 	if c.Undecided > 0 {
 		parts = append(parts, plural(c.Undecided, "nested stack")+" not compared")
 	}
-	parts = append(parts, fmt.Sprintf("%d unchanged", c.Unchanged))
 	return strings.Join(parts, ", ")
 }
 

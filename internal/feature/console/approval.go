@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/core/approval"
+	"github.com/slipway-cdk/slipway/internal/core/plancheck"
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/review"
 	"github.com/slipway-cdk/slipway/internal/model/addrs"
@@ -81,20 +82,7 @@ func (s *Server) plan(ctx context.Context, r *http.Request) (any, error) {
 }
 
 func planOf(views []plan.StackView) stepPlan {
-	p := byRisk(review.Plan{Stacks: views})
-	counts := map[string]int{}
-	for _, v := range views {
-		for _, c := range v.Changes {
-			counts[string(c.Action)]++
-		}
-	}
-	for _, action := range []string{"create", "update", "replace", "delete"} {
-		if counts[action] > 0 {
-			p.Summary = texts.JoinNonEmpty(", ", p.Summary, fmt.Sprintf("%d to %s", counts[action], action))
-		}
-	}
-	p.Summary = cmp.Or(p.Summary, "no known change of a resource")
-	return p
+	return byRisk(review.Plan{Stacks: views, Summary: plancheck.Summary(views)})
 }
 
 // dryRunOf converts the result of a dry run to a list of changes that the page can display. The command is one that works on a stack's

@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
+	"github.com/slipway-cdk/slipway/pkg/diff"
+	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
@@ -32,5 +34,15 @@ func TestTheDryRunOfAStateCommandIsShownAsAPlan(t *testing.T) {
 		if want := "[" + c.destructive + "," + c.others + "]"; err != nil || string(got) != want {
 			t.Errorf("%s is shown as %s, %v, want %s", command, got, err, want)
 		}
+	}
+}
+
+func TestTheSummaryOfARunAgreesWithItsPlan(t *testing.T) {
+	p := planOf([]plan.StackView{{Stack: "Data", Changes: []diff.Change{
+		{LogicalID: "Leaves", Type: "AWS::DynamoDB::Table", Action: diff.ActionDelete, Retain: true},
+		{LogicalID: "Unprotected", Type: "AWS::DynamoDB::Table", Action: diff.ActionNone, RecordOnly: true},
+	}}})
+	if want := "1 to leave in AWS, 1 in the state only"; p.Summary != want {
+		t.Errorf("the summary is %q, want %q", p.Summary, want)
 	}
 }

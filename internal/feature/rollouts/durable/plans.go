@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/slipway-cdk/slipway/internal/core/plancheck"
 	"github.com/slipway-cdk/slipway/internal/core/planrisk"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/builtin"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/eventlog"
@@ -249,7 +250,7 @@ func (e *Engine) show(ctx context.Context, p replaylog.Plan) (review.Plan, error
 	if p.Version != "" && p.Blocked != nil {
 		shown.Error = p.Blocked.Message
 	}
-	shown.Summary = review.Summarize(shown.Stacks)
+	shown.Summary = plancheck.Summary(shown.Stacks)
 	return shown, err
 }
 

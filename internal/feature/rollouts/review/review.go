@@ -2,16 +2,11 @@
 package review
 
 import (
-	"cmp"
-	"fmt"
-	"strings"
 	"time"
 
-	"github.com/slipway-cdk/slipway/internal/core/planrisk"
 	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/diag"
-	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/rollout"
 )
@@ -77,32 +72,6 @@ type NoticePlan struct {
 	Commit      string     `json:"commit,omitempty"`
 	Subject     string     `json:"subject,omitempty"`
 	Summary     string     `json:"summary"`
-}
-
-// Summarize counts the changes of a plan. The summary contains no property values, so it is safe to include in an event.
-func Summarize(stacks []plan.StackView) string {
-	counts := map[diff.Action]int{}
-	outputs := 0
-	for _, v := range stacks {
-		for _, c := range v.Changes {
-			counts[c.Action]++
-		}
-		outputs += len(v.Outputs)
-	}
-	var parts []string
-	add := func(n int, what string) {
-		if n > 0 {
-			parts = append(parts, fmt.Sprint(n, " ", what))
-		}
-	}
-	for _, action := range []diff.Action{diff.ActionCreate, diff.ActionUpdate, diff.ActionReplace, diff.ActionDelete} {
-		add(counts[action], "to "+string(action))
-	}
-	if len(parts) == 0 && outputs > 0 {
-		parts = []string{"only outputs change"}
-	}
-	add(len(planrisk.Of(stacks).NotCompared), "of the stacks can't be compared yet")
-	return cmp.Or(strings.Join(parts, ", "), "no changes")
 }
 
 // Differences returns a sentence for each way in which the result of a revert will differ from the version being restored.
