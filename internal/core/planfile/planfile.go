@@ -3,16 +3,15 @@
 package planfile
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"slices"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/core/plancheck"
 	"github.com/slipway-cdk/slipway/internal/model/addrs/planaddrs"
 	"github.com/slipway-cdk/slipway/pkg/diag"
-	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/input"
 	"github.com/slipway-cdk/slipway/pkg/limits"
@@ -108,68 +107,38 @@ func (f File) CheckAccount(account string) error {
 
 // CheckFresh returns an error if the changes or the inputs of the current plan differ from those of the saved plan.
 func (f File) CheckFresh(now []plan.StackView) error {
-	key := func(v plan.StackView) string { return v.Account + " " + v.Region + " " + v.Stack }
-	saved := map[string]plan.StackView{}
-	for _, v := range f.Plan {
-		saved[key(v)] = v
-	}
 	var diags diag.Diagnostics
 	names := planaddrs.Set(f.Plan)
-	refuse := func(v plan.StackView, id, why string) {
-		diags = append(diags, diag.Diagnostic{
-			Severity: diag.Error, Stack: v.Stack, Account: names.Account(planaddrs.Stack(v)), LogicalID: id,
-			Summary: "the plan is stale", Detail: why, Next: planAgain,
-		})
-	}
-	for _, v := range now {
-		was, planned := saved[key(v)]
-		delete(saved, key(v))
-		if !planned || v.Outline == nil {
-			refuse(v, "", "it does not have this stack of account "+v.Account+" in "+v.Region)
-			continue
-		}
-		id, other := otherChange(was.Changes, v.Changes)
-		if why := cmp.Or(changedInput(was.Outline.Basis, v.Outline.Basis), other); why != "" {
-			refuse(v, id, why)
-		}
-	}
-	for _, v := range f.Plan {
-		if _, left := saved[key(v)]; left && len(diags) == 0 {
-			refuse(v, "", "the stack would not be deployed")
+	found := plancheck.Beyond(plancheck.Approval{Stacks: plancheck.Stacks(f.Plan)}, plancheck.Stacks(now), plancheck.Saved)
+	for i, d := range found {
+		switch {
+		case i > 0 && d.Kind == plancheck.DroppedStack:
+		case i > 0 && d.Kind == plancheck.OtherAction && d.Stack == found[i-1].Stack:
+			diags[len(diags)-1].LogicalID = d.LogicalID // The input that has changed is the cause of the other action.
+		default:
+			diags = append(diags, diag.Diagnostic{
+				Severity: diag.Error, Stack: d.Stack.Name, Account: names.Account(d.Stack), LogicalID: d.LogicalID,
+				Summary: "the plan is stale", Detail: whyStale(d), Next: planAgain,
+			})
 		}
 	}
 	return diags.Err()
 }
 
-func changedInput(was, is plan.Basis) string {
-	switch {
-	case was.Record != is.Record:
+func whyStale(d plancheck.Difference) string {
+	switch d.Kind {
+	case plancheck.AddedStack:
+		return "it does not have this stack of account " + d.Stack.Account + " in " + d.Stack.Region
+	case plancheck.DroppedStack:
+		return "the stack would not be deployed"
+	case plancheck.OtherState:
 		return "the stack's state has changed since the plan was created"
-	case was.Template != is.Template:
+	case plancheck.OtherTemplate:
 		return "the stack has another template, or other tags or settings"
-	case was.Parameters != is.Parameters:
+	case plancheck.OtherParameters:
 		return "the parameters have other values; those of NoEcho parameters are not in a plan, and have to be given again"
-	case was.Outside != is.Outside:
+	case plancheck.OtherOutsideValue:
 		return "an export, output or SSM parameter that the stack reads has another value"
 	}
-	return ""
-}
-
-// otherChange returns the first resource whose action differs from the saved plan, and describes the difference.
-func otherChange(was, is []diff.Change) (id, why string) {
-	actions := map[[2]string][2]diff.Action{}
-	key := func(c diff.Change) [2]string { return [2]string{c.LogicalID, c.Leftover} }
-	for i, changes := range [][]diff.Change{was, is} {
-		for _, c := range changes {
-			both := actions[key(c)]
-			both[i] = c.Action
-			actions[key(c)] = both
-		}
-	}
-	for _, c := range slices.Concat(is, was) {
-		if both := actions[key(c)]; both[0] != both[1] {
-			return c.LogicalID, fmt.Sprintf("its action is %s, and the plan says %s", cmp.Or(both[1], diff.ActionNone), cmp.Or(both[0], diff.ActionNone))
-		}
-	}
-	return "", ""
+	return fmt.Sprintf("its action is %s, and the plan says %s", d.Now, d.Approved)
 }

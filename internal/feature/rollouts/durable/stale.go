@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/core/plancheck"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/builtin"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/eventlog"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/replaylog"
@@ -133,7 +134,7 @@ func (f freshness) check(ctx context.Context, stack runlog.StackRef, approved *r
 		return now, err
 	}
 	sinceStart, err := f.changedSinceStart(ctx, stack, now)
-	sincePlan := approved != nil && approved.States[stack.String()].Content != now.Content
+	sincePlan := approved != nil && changedSincePlan(approved, stack, now)
 	if err != nil || !sinceStart && !sincePlan {
 		return now, err
 	}
@@ -157,6 +158,11 @@ func (f freshness) check(ctx context.Context, stack runlog.StackRef, approved *r
 		return now, f.stale(false, "%s was %s after the plan for the approval was made", stack, by.change)
 	}
 	return now, nil
+}
+
+func changedSincePlan(approved *replaylog.Plan, stack runlog.StackRef, now observed) bool {
+	was := plancheck.Approval{Stacks: []plancheck.Stack{{Ref: stack, Content: approved.States[stack.String()].Content}}}
+	return plancheck.Beyond(was, []plancheck.Stack{{Ref: stack, Content: now.Content}}, plancheck.Rollout) != nil
 }
 
 // noteDiscarded is called when a revert is about to overwrite a stack. If the stack was last changed outside any rollout, for example by a

@@ -119,24 +119,6 @@ func (f File) Imports() bool {
 	return slices.ContainsFunc(f.Orphans, func(d workingstate.OrphanDecision) bool { return d.Resource != nil })
 }
 
-// unshownImport returns the logical ID of a resource that the plan imports and the shown plan did not, or "".
-func (p *Stack) unshownImport(shown runstore.PlanViews) string {
-	announced := map[string]string{}
-	for _, v := range shown.Views {
-		if v.Stack == p.View.Stack && v.Account == p.View.Account && v.Region == p.View.Region {
-			for _, c := range v.Changes {
-				announced[c.LogicalID] += c.Imported
-			}
-		}
-	}
-	for _, c := range p.View.Changes {
-		if c.Imported != "" && c.Imported != announced[c.LogicalID] {
-			return c.LogicalID
-		}
-	}
-	return ""
-}
-
 // warnOfUnread says what an importing deploy does with the properties that AWS does not return.
 func (c *comparison) warnOfUnread() (diags diag.Diagnostics) {
 	for _, change := range c.result.Changes {

@@ -2,14 +2,9 @@ package planner
 
 import (
 	"context"
-	"maps"
-	"slices"
 	"strconv"
 
-	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/internal/model/madeup"
-	"github.com/slipway-cdk/slipway/internal/model/restore"
-	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
@@ -58,33 +53,4 @@ func (c *comparison) readOutside(ctx context.Context) error {
 // isApproved reports whether a stack is deployed under an admission rule's approval, or by a rollout.
 func isApproved(req request.Request, s request.Stack) bool {
 	return s.Approval != nil || s.ExpectedState != nil || req.Forecast.Approved
-}
-
-// checkOutside refuses an approved run that has read another value than its plan.
-func checkOutside(req request.Request, p *Stack, views runstore.PlanViews) diag.Diagnostics {
-	s := req.Stacks[0]
-	if !isApproved(req, s) {
-		return nil
-	}
-	stale := func(what string) diag.Diagnostics {
-		refusal := notShown(req, s, "", "the plan of stack "+s.Name+" is stale", what+restore.HasChanged)
-		refusal[0].Code = codes.OutsideValueChanged
-		return refusal
-	}
-	if shown, stored := views.Outside[runstore.StackID(s.StackRef)]; stored {
-		for _, key := range slices.Sorted(maps.Keys(shown)) {
-			if now, read := p.outside[key]; read && now != shown[key] {
-				return stale(key)
-			}
-		}
-		return nil
-	}
-	// Release 0.3.0 stored one digest of all values. It is useful only if no earlier stack of the deployment may have changed one.
-	for _, v := range views.Views {
-		same := v.Stack == s.Name && v.Account == s.Account && v.Region == s.Region && v.Outline != nil && v.Undecided == ""
-		if same && req.PlanRun != "" && len(s.DependsOn) == 0 && v.Outline.Basis.Outside != p.file.Facts.OutsideDigest() {
-			return stale("an export, output or SSM parameter that it reads")
-		}
-	}
-	return nil
 }

@@ -6,7 +6,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/core/plancheck"
 	"github.com/slipway-cdk/slipway/internal/model/codes"
+	"github.com/slipway-cdk/slipway/internal/model/restore"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
@@ -18,7 +20,7 @@ import (
 // ViewsToStore returns what a plan run stores: the plans that users see, and the data against which a later run is checked.
 func ViewsToStore(req request.Request, plans []*Stack) runstore.PlanViews {
 	views := runstore.PlanViews{
-		Bindings: map[string]runstore.PlanBinding{}, Deletions: map[string][]runstore.PlannedDeletion{}, Outside: map[string]map[string]string{},
+		Bindings: map[string]plancheck.Binding{}, Deletions: map[string][]plancheck.Deletion{}, Outside: map[string]map[string]string{},
 	}
 	for i, root := range plans {
 		views.LeftOut = append(views.LeftOut, root.leftOut...)
@@ -38,14 +40,14 @@ func ViewsToStore(req request.Request, plans []*Stack) runstore.PlanViews {
 }
 
 // deletions lists the existing resources that a plan deletes or may delete.
-func (p *Stack) deletions() []runstore.PlannedDeletion {
-	list := []runstore.PlannedDeletion{}
+func (p *Stack) deletions() []plancheck.Deletion {
+	list := []plancheck.Deletion{}
 	for _, c := range p.View.Changes {
 		c = worstCase(c)
 		if c.Retain || c.Action != diff.ActionDelete && c.Action != diff.ActionReplace || slices.Contains(p.ownLeftovers, c.Leftover) {
 			continue
 		}
-		list = append(list, runstore.PlannedDeletion{LogicalID: c.LogicalID, PhysicalID: p.physicalID(c)})
+		list = append(list, plancheck.Deletion{LogicalID: c.LogicalID, PhysicalID: p.physicalID(c)})
 	}
 	return list
 }
@@ -79,28 +81,34 @@ func (planner Planner) checkShown(ctx context.Context, req request.Request, p *S
 	if err != nil {
 		return nil, err
 	}
-	key := runstore.StackID(s.StackRef)
-	if was, ok := views.Bindings[key]; ok && req.PlanRun != "" && was != p.Binding {
-		return changedSince(req, s), nil
+	return beyondShown(req, p, views), nil
+}
+
+// beyondShown words the first way in which a stack's plan goes beyond the one in views.
+func beyondShown(req request.Request, p *Stack, views runstore.PlanViews) diag.Diagnostics {
+	s := req.Stacks[0]
+	approved := plancheck.Approval{Stacks: []plancheck.Stack{views.Stack(s.StackRef)}, Bound: req.PlanRun != "", Reviewed: isApproved(req, s)}
+	now := plancheck.Stack{
+		Ref: s.StackRef, View: p.View, Binding: &p.Binding, Deletions: p.deletions(),
+		Outside: p.outside, AllOutside: p.file.Facts.OutsideDigest(), Dependent: len(s.DependsOn) > 0,
 	}
-	if stale := checkOutside(req, p, views); stale != nil {
-		return stale, nil
+	found := plancheck.Beyond(approved, []plancheck.Stack{now}, plancheck.Shown)
+	if len(found) == 0 {
+		return nil
 	}
-	shown, listed := views.Deletions[key]
-	known := make(map[runstore.PlannedDeletion]bool, len(shown))
-	for _, d := range shown {
-		known[d] = true
+	switch d := found[0]; d.Kind {
+	case plancheck.OtherOutsideValue:
+		what := cmp.Or(d.Value, "an export, output or SSM parameter that it reads")
+		refusal := notShown(req, s, "", "the plan of stack "+s.Name+" is stale", what+restore.HasChanged)
+		refusal[0].Code = codes.OutsideValueChanged
+		return refusal
+	case plancheck.FurtherImport:
+		return notShown(req, s, d.LogicalID, "the run would import "+d.LogicalID+", and the plan that was shown does not", "its name was free or not yet known then")
+	case plancheck.FurtherDeletion:
+		return notShown(req, s, d.LogicalID, "the run would delete "+cmp.Or(d.PhysicalID, d.LogicalID)+", and the plan that was shown does not",
+			"a value that the stack reads has changed since, or another run has left the resource")
 	}
-	if id := p.unshownImport(views); listed && id != "" {
-		return notShown(req, s, id, "the run would import "+id+", and the plan that was shown does not", "its name was free or not yet known then"), nil
-	}
-	for _, d := range p.deletions() {
-		if listed && !known[d] {
-			return notShown(req, s, d.LogicalID, "the run would delete "+cmp.Or(d.PhysicalID, d.LogicalID)+", and the plan that was shown does not",
-				"a value that the stack reads has changed since, or another run has left the resource"), nil
-		}
-	}
-	return nil, nil
+	return changedSince(req, s)
 }
 
 // checkStateIsExpected refuses a stack whose state has another ETag than its request expects. The run of a deferred cleanup also accepts the

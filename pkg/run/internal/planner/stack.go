@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/slipway-cdk/slipway/internal/aws/cfn"
+	"github.com/slipway-cdk/slipway/internal/core/plancheck"
 	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
 	"github.com/slipway-cdk/slipway/internal/model/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/asset"
@@ -78,7 +79,7 @@ type Planner struct {
 type Stack struct {
 	file    File
 	View    plan.StackView
-	Binding runstore.PlanBinding
+	Binding plancheck.Binding
 	// Occupant is the account whose stack uses this stack's state key. The stack was planned as one that does not exist.
 	Occupant string
 	// app is what the stack remembers of its app, and App is what it will remember after a deploy. Both may be nil.

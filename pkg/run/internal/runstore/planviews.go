@@ -1,37 +1,35 @@
 package runstore
 
 import (
+	"slices"
+
+	"github.com/slipway-cdk/slipway/internal/core/plancheck"
+	"github.com/slipway-cdk/slipway/internal/model/addrs/planaddrs"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// PlanBinding records the inputs of a plan that was shown. A run that is bound to the plan is refused if its inputs differ.
-type PlanBinding struct {
-	StateETag   string `json:"stateEtag"`
-	TemplateKey string `json:"templateKey"`
-	// Parameters is a digest of the parameters' values.
-	Parameters string `json:"parameters,omitempty"`
-	// Journal is the ETag of the rollback journal that a rollback replays.
-	Journal string `json:"journal,omitempty"`
-	// Macros is a digest of the input of the template's macros, and Expanded is the object key of their output.
-	Macros   string `json:"macros,omitempty"`
-	Expanded string `json:"expanded,omitempty"`
-}
-
 // PlanViews is the view.json of a plan run. It has the plans that are shown to people, and the inputs of each.
 type PlanViews struct {
-	Views    []plan.StackView       `json:"views"`
-	Bindings map[string]PlanBinding `json:"bindings"` // by StackID
+	Views    []plan.StackView             `json:"views"`
+	Bindings map[string]plancheck.Binding `json:"bindings"` // by StackID
 	// Deletions lists everything that each stack may delete, including nested stacks, by StackID. Release 0.2.0 did not store it.
-	Deletions map[string][]PlannedDeletion `json:"deletions,omitempty"`
+	Deletions map[string][]plancheck.Deletion `json:"deletions,omitempty"`
 	// Outside has the digests of the values that each stack has read from outside, by StackID. Only a plan for an approval has them.
 	Outside map[string]map[string]string `json:"outside,omitempty"`
 	// LeftOut are the stacks of the request that stay with CloudFormation.
 	LeftOut []runlog.StackRef `json:"leftOut,omitempty"`
 }
 
-// PlannedDeletion is an existing resource that a plan deletes or may delete.
-type PlannedDeletion struct {
-	LogicalID  string `json:"logicalId"`
-	PhysicalID string `json:"physicalId,omitempty"`
+// Stack returns what is stored about the plan of one stack.
+func (v PlanViews) Stack(ref runlog.StackRef) plancheck.Stack {
+	id := StackID(ref)
+	s := plancheck.Stack{Ref: ref, Deletions: v.Deletions[id], Outside: v.Outside[id]}
+	if binding, stored := v.Bindings[id]; stored {
+		s.Binding = &binding
+	}
+	if i := slices.IndexFunc(v.Views, func(view plan.StackView) bool { return planaddrs.Stack(view) == ref }); i >= 0 {
+		s.View = v.Views[i]
+	}
+	return s
 }

@@ -1,0 +1,175 @@
+package plancheck
+
+import (
+	"cmp"
+	"maps"
+	"reflect"
+	"slices"
+
+	"github.com/slipway-cdk/slipway/internal/core/planrisk"
+	"github.com/slipway-cdk/slipway/pkg/diff"
+)
+
+// pair is the approved plan of a stack and its current plan.
+type pair struct {
+	Approval
+	was, now Stack
+	// shown is false if the approved plan lacks the stack. was is then empty.
+	shown bool
+}
+
+// check returns the first difference of one kind, or nil.
+type check func(pair) *Difference
+
+func sameBinding(p pair) *Difference {
+	if p.Bound && p.was.Binding != nil && *p.was.Binding != *p.now.Binding {
+		return &Difference{Kind: OtherInputs}
+	}
+	return nil
+}
+
+// sameOutsideValues compares the values that both plans have read. A value that a plan showed as known after deploy is not among them.
+func sameOutsideValues(p pair) *Difference {
+	if !p.Reviewed {
+		return nil
+	}
+	if p.was.Outside != nil {
+		for _, key := range slices.Sorted(maps.Keys(p.was.Outside)) {
+			if now, read := p.now.Outside[key]; read && now != p.was.Outside[key] {
+				return &Difference{Kind: OtherOutsideValue, Value: key}
+			}
+		}
+		return nil
+	}
+	// Release 0.3.0 stored one digest of all values. It is useful only if no earlier stack of the deployment may have changed one.
+	v := p.was.View
+	if p.Bound && !p.now.Dependent && v.Outline != nil && v.Undecided == "" && v.Outline.Basis.Outside != p.now.AllOutside {
+		return &Difference{Kind: OtherOutsideValue}
+	}
+	return nil
+}
+
+// noFurtherImport does not apply to a plan without a list of deletions, which does not show imports either.
+func noFurtherImport(p pair) *Difference {
+	if p.was.Deletions == nil {
+		return nil
+	}
+	announced := map[string]string{}
+	for _, c := range p.was.View.Changes {
+		announced[c.LogicalID] += c.Imported
+	}
+	for _, c := range p.now.View.Changes {
+		if c.Imported != "" && c.Imported != announced[c.LogicalID] {
+			return &Difference{Kind: FurtherImport, LogicalID: c.LogicalID}
+		}
+	}
+	return nil
+}
+
+func noFurtherDeletion(p pair) *Difference {
+	if p.was.Deletions == nil {
+		return nil
+	}
+	known := make(map[Deletion]bool, len(p.was.Deletions))
+	for _, d := range p.was.Deletions {
+		known[d] = true
+	}
+	for _, d := range p.now.Deletions {
+		if !known[d] {
+			return &Difference{Kind: FurtherDeletion, LogicalID: d.LogicalID, PhysicalID: d.PhysicalID}
+		}
+	}
+	return nil
+}
+
+func sameBasis(p pair) *Difference {
+	switch was, now := p.was.View.Outline.Basis, p.now.View.Outline.Basis; {
+	case was.Record != now.Record:
+		return &Difference{Kind: OtherState}
+	case was.Template != now.Template:
+		return &Difference{Kind: OtherTemplate}
+	case was.Parameters != now.Parameters:
+		return &Difference{Kind: OtherParameters}
+	case was.Outside != now.Outside:
+		return &Difference{Kind: OtherOutsideValue}
+	}
+	return nil
+}
+
+func sameActions(p pair) *Difference {
+	actions := map[[2]string][2]diff.Action{}
+	key := func(c diff.Change) [2]string { return [2]string{c.LogicalID, c.Leftover} }
+	for i, changes := range [][]diff.Change{p.was.View.Changes, p.now.View.Changes} {
+		for _, c := range changes {
+			both := actions[key(c)]
+			both[i] = c.Action
+			actions[key(c)] = both
+		}
+	}
+	for _, c := range slices.Concat(p.now.View.Changes, p.was.View.Changes) {
+		if both := actions[key(c)]; both[0] != both[1] {
+			return &Difference{Kind: OtherAction, LogicalID: c.LogicalID, Approved: cmp.Or(both[0], diff.ActionNone), Now: cmp.Or(both[1], diff.ActionNone)}
+		}
+	}
+	return nil
+}
+
+// ownState demands the state that an interrupted run has saved, or that of the approved plan if the stack's run had not begun.
+func ownState(p pair) *Difference {
+	own, begun := p.OwnStates[p.now.Ref]
+	if !begun {
+		own = []string{p.was.View.StateETag}
+	}
+	if p.now.View.Nested == nil && (begun || p.Bound) && !slices.Contains(own, p.now.View.StateETag) {
+		return &Difference{Kind: OtherState}
+	}
+	return nil
+}
+
+func noFurtherChange(p pair) *Difference {
+	was := p.was.View
+	// The approval of a stack that could not be compared covers any change, also of the nested stacks that only appear now.
+	undecided := planrisk.Undecided(was) != "" || (!p.shown && p.now.View.Nested != nil)
+	if !p.Bound || undecided {
+		return nil
+	}
+	byID := map[string][]diff.Change{}
+	for _, c := range was.Changes {
+		byID[c.LogicalID] = append(byID[c.LogicalID], c)
+	}
+	for _, c := range p.now.View.Changes {
+		if c.Action != diff.ActionNone && !slices.ContainsFunc(byID[c.LogicalID], func(was diff.Change) bool { return covers(was, c) }) {
+			return &Difference{Kind: FurtherChange, LogicalID: c.LogicalID}
+		}
+	}
+	return nil
+}
+
+// covers reports whether a change is an approved one, or what is left of it.
+func covers(was, now diff.Change) bool {
+	for _, p := range now.Changes {
+		// A list can lose an item and gain another at the same position, so a path can occur twice.
+		approved := slices.DeleteFunc(slices.Clone(was.Changes), func(q diff.PropertyChange) bool { return q.Path != p.Path })
+		same := func(q diff.PropertyChange) bool { return q.Unknown || p.Unknown || reflect.DeepEqual(q.New, p.New) }
+		if len(approved) > 0 && !slices.ContainsFunc(approved, same) {
+			return false
+		}
+	}
+	replaces := was.Action == diff.ActionReplace || was.MayReplace
+	switch now.Action {
+	case was.Action:
+		return now.Retain || !was.Retain
+	case diff.ActionDelete: // It is the old resource of a replacement, or what a failed create has left.
+		return now.Leftover != "" && (replaces || was.Action == diff.ActionCreate)
+	case diff.ActionUpdate:
+		return replaces || was.Action == diff.ActionCreate
+	}
+	return replaces
+}
+
+func sameContent(p pair) *Difference {
+	if p.was.Content != p.now.Content {
+		return &Difference{Kind: OtherInputs}
+	}
+	return nil
+}
