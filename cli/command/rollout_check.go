@@ -5,7 +5,7 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/builtin"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/durable"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/flowcheck"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/isolated"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
@@ -52,7 +52,7 @@ func appProblems(ctx context.Context, p Plane, o *spec.Order, asm *assembly.Asse
 // drivers (modules that add step types). The result has only the first problem, unless the all argument is true.
 func engineProblems(ctx context.Context, o spec.Order, all bool, printed func(string)) ([]rollout.Data, error) {
 	o.ID = "0"
-	return rollout.Validation{All: all, Functions: builtin.Offline(&o)}.Problems(o.Arguments(), func(host rollout.Host, arguments map[string]any) error {
+	return rollout.Validation{All: all, Functions: durable.OfflineHost(&o)}.Problems(o.Arguments(), func(host rollout.Host, arguments map[string]any) error {
 		return isolated.Default(ctx, isolated.Job{Drivers: o.Program(), Arguments: arguments}, host, printed)
 	})
 }

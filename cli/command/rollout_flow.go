@@ -13,7 +13,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/builtin"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/durable"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/format"
@@ -136,7 +136,7 @@ func (env *environment) addApp(ctx context.Context, p Plane, g globalFlags, f *f
 	}
 	if hasGroup(o.Flow) {
 		given, _ := synth.ParseContext(f.app.Context) // Synthesis has already validated the context.
-		o.Settings[builtin.ContextSetting] = stackgroup.ContextDigest(given)
+		o.Settings[durable.ContextSetting] = stackgroup.ContextDigest(given)
 	}
 	assignAccount(o, g.Account)
 	stacks := spec.Among(asm, o.Targets()...)

@@ -11,7 +11,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/slipway-cdk/slipway/cli/views"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/callback"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/durable"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -103,10 +103,10 @@ func (f *rolloutRunFlags) check(getenv func(string) string) (string, error) {
 		return "", usage("--detach and --until-approval exclude each other", "")
 	case f.Callback == "":
 		return "", nil
-	case token == "" || len(token) > callback.MaxToken || strings.ContainsFunc(token, func(r rune) bool { return r <= ' ' || r > '~' }):
+	case token == "" || len(token) > durable.MaxCallbackToken || strings.ContainsFunc(token, func(r rune) bool { return r <= ' ' || r > '~' }):
 		return "", usage("--callback needs a bearer token", "Set "+tokenVariable+" to it: one word of at most 4096 characters.")
 	}
-	_, err := callback.Origin(f.Callback)
+	_, err := durable.CallbackOrigin(f.Callback)
 	return token, err
 }
 

@@ -9,8 +9,8 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/durable"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/flowcheck"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/policy"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/rollout"
@@ -70,7 +70,7 @@ its drivers. It deploys nothing. It reports the first problem and its location, 
 // rollout's steps come first, and problems with template parameters come last.
 func (env *environment) flowProblems(ctx context.Context, o *spec.Order, parameters []rollout.Data, all bool) ([]rollout.Data, error) {
 	for _, p := range o.Policies {
-		if err := policy.Check(ctx, p); p.Language != "" && err != nil {
+		if err := durable.CheckPolicy(ctx, p); p.Language != "" && err != nil {
 			return nil, err
 		}
 	}

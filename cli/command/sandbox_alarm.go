@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/slipway-cdk/slipway/cli/views"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/alarms"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/pkg/plane"
 )
 
@@ -24,7 +24,7 @@ has no metrics, so an alarm is OK until you set it, and keeps the state that you
 An alarm that fires before a deploy reverts nothing. To try a revert, pass --after-deploy.`,
 		Example: `  slipway sandbox set-alarm orders-errors ALARM --after-deploy --account 444455556666 --region us-east-1`,
 		Args: func(cmd *cobra.Command, args []string) error {
-			if len(args) != 2 || args[0] == "" || !slices.Contains([]string{alarms.OK, alarms.Firing, alarms.NoData}, strings.ToUpper(args[1])) {
+			if len(args) != 2 || args[0] == "" || !slices.Contains([]string{spec.AlarmOK, spec.AlarmFiring, spec.AlarmNoData}, strings.ToUpper(args[1])) {
 				return usage(cmd.CommandPath()+" needs a NAME and a STATE", "The state is OK, ALARM or INSUFFICIENT_DATA.")
 			}
 			return nil
@@ -38,7 +38,7 @@ An alarm that fires before a deploy reverts nothing. To try a revert, pass --aft
 					return err
 				}
 				doc := views.AlarmDocument{Account: cmp.Or(global.Account, account), Region: region, Name: args[0], State: strings.ToUpper(args[1])}
-				to := alarms.Alarm{Name: doc.Name, State: doc.State, Reason: "`slipway sandbox set-alarm` has set it", Raised: afterDeploy}
+				to := spec.Alarm{Name: doc.Name, State: doc.State, Reason: "`slipway sandbox set-alarm` has set it", Raised: afterDeploy}
 				if err := sim.SetAlarm(ctx, doc.Account, doc.Region, to); err != nil {
 					return err
 				}

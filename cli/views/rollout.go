@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/eventlog"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/review"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/versions"
 	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -20,7 +20,7 @@ type RolloutDocument struct {
 	// Reverts lists the finished reverts. A revert restores an earlier version of one environment.
 	Reverts []eventlog.Revert `json:"reverts,omitempty"`
 	// Plans are the plans that are awaiting approval. In the output of the approve command, they are the plans that were just approved.
-	Plans []review.Plan `json:"plans,omitempty"`
+	Plans []spec.Plan `json:"plans,omitempty"`
 	// Reverted lists the environments that were returned to an earlier version while the rollout was waiting for approval. It includes only
 	// environments that the rollout deploys before the approval step.
 	Reverted []string         `json:"reverted,omitempty"`

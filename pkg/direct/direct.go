@@ -18,8 +18,8 @@ import (
 	"github.com/slipway-cdk/slipway/internal/aws/connections"
 	"github.com/slipway-cdk/slipway/internal/feature/accounts"
 	"github.com/slipway-cdk/slipway/internal/feature/responsestore"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/alarms"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/alarms/cloudwatch"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/cloudwatch"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/internal/util/activity"
 	"github.com/slipway-cdk/slipway/pkg/asl"
 	"github.com/slipway-cdk/slipway/pkg/asset"
@@ -175,7 +175,7 @@ func open(ctx context.Context, opts Options, network *network) (*Plane, error) {
 	p.Account, p.Region, p.Carrier, p.OwnStorage = account, cfg.Region, p.withFlushBeforeDetach(opts.Carrier), !opts.CDKStorage
 	p.RolloutDir = filepath.Join(opts.Dir, "rollouts")
 	p.Accounts = clients.Config
-	p.CloudWatch = func(as run.Acting) alarms.Reader { return cloudwatch.Reader(clients.Config, as) }
+	p.CloudWatch = func(as run.Acting) spec.AlarmReader { return cloudwatch.Reader(clients.Config, as) }
 	p.useCredentials(opts)
 	if err := p.Start(); err != nil {
 		return nil, errors.Join(err, process.Close())

@@ -15,7 +15,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/slipway-cdk/slipway/internal/feature/planpolicy"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/alarms"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/internal/model/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/asl"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
@@ -88,7 +88,7 @@ type Plane struct {
 	Accounts func(account, region string) aws.Config
 	// CloudWatch returns a reader of CloudWatch alarms. A rollout uses it in bake steps, which watch alarms for a time. It is not used if AWS
 	// is simulated.
-	CloudWatch func(as run.Acting) alarms.Reader
+	CloudWatch func(as run.Acting) spec.AlarmReader
 	// Poll is the polling interval for a run of another process. Zero means 20 ms.
 	Poll time.Duration
 

@@ -8,8 +8,6 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/durable"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/isolated"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/localsite"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/review"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/versions"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
@@ -23,13 +21,13 @@ import (
 type rollouts struct {
 	*durable.Engine
 	plane *Plane
-	site  localsite.Site
+	site  durable.LocalSite
 }
 
 var _ plane.Rollouts = rollouts{}
 
 func (p *Plane) rollouts() rollouts {
-	site := localsite.Site{Runs: p.Engine, Dir: p.RolloutDir, Accounts: p.Accounts, CloudWatch: p.CloudWatch}
+	site := durable.LocalSite{Runs: p.Engine, Dir: p.RolloutDir, Accounts: p.Accounts, CloudWatch: p.CloudWatch}
 	return rollouts{plane: p, site: site, Engine: &durable.Engine{
 		Runs: p.Engine, Site: site, Program: isolated.Default, Simulated: p.Accounts == nil,
 		Executions: durable.InProcess{Executor: p.executor, Machine: rolloutMachine},
@@ -96,7 +94,7 @@ type rolloutQueries struct{ engine *durable.Engine }
 
 func anyStack(runlog.StackRef) bool { return true }
 
-func (q rolloutQueries) Plans(ctx context.Context, id string) (review.Request, error) {
+func (q rolloutQueries) Plans(ctx context.Context, id string) (spec.Review, error) {
 	return q.engine.Plans(ctx, id, anyStack)
 }
 

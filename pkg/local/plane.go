@@ -11,7 +11,7 @@ import (
 	"path/filepath"
 	"sync"
 
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/alarms"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/internal/feature/sandboxproviders"
 	"github.com/slipway-cdk/slipway/internal/util/activity"
 	"github.com/slipway-cdk/slipway/pkg/asset"
@@ -172,7 +172,7 @@ func (p *Plane) connectSandbox(endpoint string, opts Options) {
 // Capabilities implements plane.Plane.
 func (p *Plane) Capabilities() plane.Capabilities {
 	c := p.Plane.Capabilities()
-	c.Simulation = &plane.Simulation{List: p.sandbox.List, StartOver: p.StartOver, SetAlarm: alarms.Simulated{Objects: p.engine.Objects, Clock: p.engine.Clock}.Set}
+	c.Simulation = &plane.Simulation{List: p.sandbox.List, StartOver: p.StartOver, SetAlarm: spec.SimulatedAlarms{Objects: p.engine.Objects, Clock: p.engine.Clock}.Set}
 	c.Explain = p.Explain
 	c.Clock = p.time
 	c.Activity = p.activity

@@ -9,7 +9,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/core/approval"
 	"github.com/slipway-cdk/slipway/internal/core/audit"
 	"github.com/slipway-cdk/slipway/internal/feature/functionlogs"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/alarms"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/internal/feature/stacklist"
 	"github.com/slipway-cdk/slipway/internal/feature/stackview"
 	"github.com/slipway-cdk/slipway/internal/util/activity"
@@ -151,5 +151,5 @@ type Simulation struct {
 	// StartOver deletes the sandbox and all its state. The plane can't be used afterwards.
 	StartOver func(ctx context.Context) error
 	// SetAlarm sets the state of a simulated CloudWatch alarm. A rollout reads that state when it watches alarms after a deploy.
-	SetAlarm func(ctx context.Context, account, region string, to alarms.Alarm) error
+	SetAlarm func(ctx context.Context, account, region string, to spec.Alarm) error
 }

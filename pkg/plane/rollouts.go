@@ -3,7 +3,6 @@ package plane
 import (
 	"context"
 
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/review"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/versions"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
@@ -28,7 +27,7 @@ type Rollouts interface {
 // read. A control plane returns data only for the stacks that its admission policy lets the caller access.
 type RolloutQueries interface {
 	// Plans returns the plans that are awaiting approval in a rollout.
-	Plans(ctx context.Context, id string) (review.Request, error)
+	Plans(ctx context.Context, id string) (spec.Review, error)
 	// Versions returns which version of the app the rollouts have deployed to each environment.
 	Versions(ctx context.Context) ([]versions.Deployed, error)
 }

@@ -10,7 +10,6 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/aws/descriptor"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/eventlog"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/review"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/versions"
 	"github.com/slipway-cdk/slipway/pkg/admission"
@@ -135,7 +134,7 @@ func (rollouts) Attend(context.Context, string) (bool, error) { return false, ni
 func (rollouts) Detach(context.Context, string) error { return nil }
 
 // Plans implements plane.RolloutQueries.
-func (r rollouts) Plans(ctx context.Context, id string) (request review.Request, err error) {
+func (r rollouts) Plans(ctx context.Context, id string) (request spec.Review, err error) {
 	err = r.query(ctx, spec.Message{Rollout: id, Query: spec.QueryPlans}, &request)
 	return request, err
 }

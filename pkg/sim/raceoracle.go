@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/builtin"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/durable"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/eventlog"
 	"github.com/slipway-cdk/slipway/pkg/rollout"
 	"github.com/slipway-cdk/slipway/pkg/run"
@@ -85,7 +85,7 @@ func (r *race) since(m moment) int {
 
 // noteRequest records a plan or deploy that a rollout (a staged deploy to several environments) is about to start. After a retry, it may be
 // called again with the same run ID.
-func (w *world) noteRequest(r *racer, work builtin.Work, runID string) {
+func (w *world) noteRequest(r *racer, work durable.Work, runID string) {
 	// Skip a run that is already recorded. Also skip a run that only publishes assets, because it neither plans nor changes resources.
 	if w.race.requested[runID] || work.Options.AssetsOnly {
 		return

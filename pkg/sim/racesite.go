@@ -4,10 +4,9 @@ import (
 	"context"
 	"errors"
 
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/builtin"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/invoke"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/kept"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/durable"
 	rollouts "github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/versions"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/run"
 )
@@ -19,9 +18,9 @@ type raceSite struct{ site }
 // Keep stores an app version, so that a later rollout can revert to it. It writes only the manifest, whose existence the engine checks
 // before a revert. The templates stay in the simulation's memory.
 func (s raceSite) Keep(ctx context.Context, o *rollouts.Order) error {
-	body, err := rollouts.Documents.Encode(kept.Manifest{})
+	body, err := rollouts.Documents.Encode(versions.Manifest{})
 	if err == nil {
-		_, err = s.pl.w.objectsOf(s.p).Put(ctx, kept.Prefix+o.Version()+"/manifest.json", body, objectstore.Condition{IfNoneMatch: true})
+		_, err = s.pl.w.objectsOf(s.p).Put(ctx, versions.StorePrefix+o.Version()+"/manifest.json", body, objectstore.Condition{IfNoneMatch: true})
 	}
 	if errors.Is(err, objectstore.ErrPrecondition) {
 		return nil
@@ -29,7 +28,7 @@ func (s raceSite) Keep(ctx context.Context, o *rollouts.Order) error {
 	return err
 }
 
-func (s raceSite) Request(ctx context.Context, o *rollouts.Order, work builtin.Work, runID string) (run.Request, error) {
+func (s raceSite) Request(ctx context.Context, o *rollouts.Order, work durable.Work, runID string) (run.Request, error) {
 	w := s.pl.w
 	w.noteRequest(w.race.racer(o.ID), work, runID)
 	return s.request(ctx, []*stack{w.race.racer(work.Version).app}, work, runID)
@@ -37,7 +36,7 @@ func (s raceSite) Request(ctx context.Context, o *rollouts.Order, work builtin.W
 
 // Function returns a fake of the Lambda function that runs a smoke test after each deploy of a rollout. The fake fails if the simulation
 // has marked the rollout as failing.
-func (s raceSite) Function(_ context.Context, o *rollouts.Order, _ rollouts.Function) (invoke.Function, error) {
+func (s raceSite) Function(_ context.Context, o *rollouts.Order, _ rollouts.Function) (durable.Function, error) {
 	r := s.pl.w.race.racer(o.ID)
 	return func(context.Context, []byte) ([]byte, error) {
 		r.deployed = true

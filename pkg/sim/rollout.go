@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/callback/callbacktest"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/callbacktest"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/durable"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/eventlog"
 	rollouts "github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"

@@ -8,13 +8,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/alarms"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/builtin"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/durable"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/invoke"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/isolated"
 	rollouts "github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/web"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -26,7 +22,7 @@ func (pl *executionHost) rollouts(e *run.Engine, p *process) *durable.Engine {
 	for _, of := range pl.w.stacks {
 		p.reads = append(p.reads, of.ref())
 	}
-	engine := &durable.Engine{Runs: e, Site: s, Executions: s, Program: isolated.Here, Web: web.Client{Transport: s}, Random: rand.NewPCG(pl.w.seed, uint64(p.id))}
+	engine := &durable.Engine{Runs: e, Site: s, Executions: s, Program: isolated.Here, Web: durable.WebClient{Transport: s}, Random: rand.NewPCG(pl.w.seed, uint64(p.id))}
 	if pl.w.race != nil {
 		engine.Site = raceSite{s}
 	}
@@ -41,7 +37,7 @@ type site struct {
 	p  *process
 }
 
-func (site) MayWork(context.Context, *rollouts.Order, builtin.Work) error { return nil }
+func (site) MayWork(context.Context, *rollouts.Order, durable.Work) error { return nil }
 func (site) MayReach(context.Context, *rollouts.Order, string) error      { return nil }
 func (site) Keep(context.Context, *rollouts.Order) error                  { return nil }
 func (site) Release(string) error                                         { return nil }
@@ -54,12 +50,12 @@ func (s site) Wake(ctx context.Context, token string) error {
 	return s.p.call(writes, "rollouts.Wake", token, storeFaults, func() error { return s.InProcess.Wake(ctx, token) })
 }
 
-func (s site) Request(ctx context.Context, _ *rollouts.Order, work builtin.Work, runID string) (run.Request, error) {
+func (s site) Request(ctx context.Context, _ *rollouts.Order, work durable.Work, runID string) (run.Request, error) {
 	return s.request(ctx, s.pl.w.stacks, work, runID)
 }
 
 // request builds the request for a run that a rollout step needs, such as a plan or a deploy. app holds the stacks of one app version.
-func (s site) request(ctx context.Context, app []*stack, work builtin.Work, runID string) (run.Request, error) {
+func (s site) request(ctx context.Context, app []*stack, work durable.Work, runID string) (run.Request, error) {
 	w := s.pl.w
 	req := run.Request{
 		Version: run.RequestVersion, RunID: runID, Command: work.Command, Of: work.Of, Caller: work.Caller, Region: region, Options: work.Options,
@@ -81,13 +77,13 @@ func (s site) request(ctx context.Context, app []*stack, work builtin.Work, runI
 	return req, nil
 }
 
-func (site) Alarms(context.Context, *rollouts.Order, rollouts.Target) (alarms.Reader, error) {
+func (site) Alarms(context.Context, *rollouts.Order, rollouts.Target) (rollouts.AlarmReader, error) {
 	return nil, errors.New("the simulation has no alarms")
 }
 
 // Function returns a fake of the Lambda function that a rollout step invokes. The fake never fails, but its caller may die before or after
 // the call.
-func (s site) Function(context.Context, *rollouts.Order, rollouts.Function) (invoke.Function, error) {
+func (s site) Function(context.Context, *rollouts.Order, rollouts.Function) (durable.Function, error) {
 	w := s.pl.w
 	return func(_ context.Context, input []byte) ([]byte, error) {
 		for called := false; !called; {

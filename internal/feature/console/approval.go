@@ -10,7 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/core/approval"
 	"github.com/slipway-cdk/slipway/internal/core/plancheck"
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/review"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/internal/model/addrs"
 	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/format"
@@ -82,7 +82,7 @@ func (s *Server) plan(ctx context.Context, r *http.Request) (any, error) {
 }
 
 func planOf(views []plan.StackView) stepPlan {
-	return byRisk(review.Plan{Stacks: views, Summary: plancheck.Summary(views)})
+	return byRisk(spec.Plan{Stacks: views, Summary: plancheck.Summary(views)})
 }
 
 // dryRunOf converts the result of a dry run to a list of changes that the page can display. The command is one that works on a stack's

@@ -9,7 +9,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/core/planrisk"
 	"github.com/slipway-cdk/slipway/internal/core/planview"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/review"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/internal/model/addrs"
 	"github.com/slipway-cdk/slipway/internal/model/addrs/planaddrs"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
@@ -18,25 +18,25 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/rollout"
 )
 
-// approvalPlans holds the planned changes that a rollout asks the user to approve. It is a review.Request in the form that the page shows.
+// approvalPlans holds the planned changes that a rollout asks the user to approve. It is a spec.Review in the form that the page shows.
 type approvalPlans struct {
 	Reply    string     `json:"reply"`
 	Plans    []stepPlan `json:"plans"`
 	Reverted []string   `json:"reverted,omitempty"`
 }
 
-// stepPlan holds planned changes for the page to show, such as those of one step of a rollout. Unlike review.Plan, it groups the changes by
+// stepPlan holds planned changes for the page to show, such as those of one step of a rollout. Unlike spec.Plan, it groups the changes by
 // risk instead of by stack.
 type stepPlan struct {
-	Step      rollout.Data      `json:"step"`
-	Version   string            `json:"version,omitempty"`
-	Commit    string            `json:"commit,omitempty"`
-	Subject   string            `json:"subject,omitempty"`
-	Locations []review.Location `json:"locations,omitempty"`
-	Summary   string            `json:"summary"`
-	Withheld  bool              `json:"withheld,omitempty"`
-	Error     string            `json:"error,omitempty"`
-	Stale     []string          `json:"stale,omitempty"`
+	Step      rollout.Data        `json:"step"`
+	Version   string              `json:"version,omitempty"`
+	Commit    string              `json:"commit,omitempty"`
+	Subject   string              `json:"subject,omitempty"`
+	Locations []spec.PlanLocation `json:"locations,omitempty"`
+	Summary   string              `json:"summary"`
+	Withheld  bool                `json:"withheld,omitempty"`
+	Error     string              `json:"error,omitempty"`
+	Stale     []string            `json:"stale,omitempty"`
 	// Warnings include the stacks that can't be compared before the deploy.
 	Warnings []string `json:"warnings,omitempty"`
 	// Destructive lists the destructive changes, starting with those to stateful resources.
@@ -84,7 +84,7 @@ func (s *Server) plans(ctx context.Context, r *http.Request) (any, error) {
 	return approvalPlans{request.Reply, append([]stepPlan{}, collections.Map(request.Plans, byRisk)...), request.Reverted}, nil
 }
 
-func byRisk(p review.Plan) stepPlan {
+func byRisk(p spec.Plan) stepPlan {
 	out := stepPlan{
 		Step: p.Step, Version: p.Version, Commit: p.Commit, Subject: p.Subject, Locations: p.Locations, Summary: p.Summary, Withheld: p.Withheld,
 		Error: p.Error, Stale: p.Stale,

@@ -12,7 +12,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/eventlog"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/review"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/versions"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/construct"
@@ -25,13 +25,13 @@ import (
 
 // queries is a fake plane.RolloutQueries that returns fixed responses and records the requests.
 type queries struct {
-	request  review.Request
+	request  spec.Review
 	versions []versions.Deployed
 	err      error
 	requests []string
 }
 
-func (q *queries) Plans(_ context.Context, id string) (review.Request, error) {
+func (q *queries) Plans(_ context.Context, id string) (spec.Review, error) {
 	q.requests = append(q.requests, "plans of "+id)
 	return q.request, q.err
 }
@@ -74,7 +74,7 @@ func TestPlansPutTheRiskiestChangesFirst(t *testing.T) {
 		{Stack: "Later", Undecided: "it imports from Data"},
 	}
 	w := newWorld(t, false)
-	w.server.can.RolloutQueries = &queries{request: review.Request{Reply: "a", Plans: []review.Plan{
+	w.server.can.RolloutQueries = &queries{request: spec.Review{Reply: "a", Plans: []spec.Plan{
 		{Step: rollout.Data{Environment: "eu"}, Stacks: stacks, Stale: []string{"a hotfix"}, Warnings: diag.Diagnostics{{Summary: "it is slow", Next: "Wait."}}},
 		{Error: "no credentials"},
 		{Summary: "1 to create", Version: "7", Withheld: true},

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/core/audit"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/review"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/internal/feature/schedule"
 	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
@@ -54,9 +54,9 @@ func (n *Notifier) failureMessage(e runlog.Event) message {
 		"To see why, run:", "slipway runs show "+e.RunID)
 }
 
-func (n *Notifier) rolloutMessage(notice review.Notice) message {
+func (n *Notifier) rolloutMessage(notice spec.Notice) message {
 	lines := []string{"Rollout " + notice.Rollout + " waits for approval.", "", "Requested by: " + notice.Caller, fmt.Sprintf("Reason: %q", notice.Message)}
-	lines = append(lines, shorten(collections.Map(notice.Plans, func(p review.NoticePlan) string {
+	lines = append(lines, shorten(collections.Map(notice.Plans, func(p spec.NoticePlan) string {
 		return "Environment " + p.Environment + ": " + p.Summary
 	}))...)
 	if !notice.Until.IsZero() {

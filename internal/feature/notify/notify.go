@@ -25,7 +25,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/sns"
 
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/review"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/internal/feature/schedule"
 	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/clock"
@@ -95,11 +95,11 @@ func (n *Notifier) RunEvents(ctx context.Context, events []runlog.Event) {
 	}
 }
 
-// RolloutApproval sends the notifications for the approval step of a rollout. Only a review.Notice has a message for the topic.
+// RolloutApproval sends the notifications for the approval step of a rollout. Only a spec.Notice has a message for the topic.
 func (n *Notifier) RolloutApproval(ctx context.Context, detail any) {
 	both := notification{Time: n.Clock.Now(), DetailType: detailTypes[runlog.ApprovalRequested]}
 	until := both.Time.Add(maxAge)
-	if notice, ok := detail.(review.Notice); ok {
+	if notice, ok := detail.(spec.Notice); ok {
 		both.message = n.rolloutMessage(notice)
 		if !notice.Until.IsZero() {
 			until = notice.Until

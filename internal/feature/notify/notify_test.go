@@ -14,7 +14,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/eventbridge"
 	"github.com/aws/aws-sdk-go-v2/service/sns"
 
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/review"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/internal/feature/schedule"
 	"github.com/slipway-cdk/slipway/internal/testsupport/memory"
 	"github.com/slipway-cdk/slipway/pkg/clock"
@@ -205,7 +205,7 @@ func TestPreviewsAndRolloutsAreAnnouncedUntilTheyExpire(t *testing.T) {
 		t.Errorf("the topic keeps the preview alive: %v", err)
 	}
 	for id, life := range map[string]time.Duration{"7": time.Hour, "8": time.Minute} {
-		w.RolloutApproval(ctx, review.Notice{Rollout: id, Command: "slipway rollout approve " + id, Until: w.clock.Now().Add(life)})
+		w.RolloutApproval(ctx, spec.Notice{Rollout: id, Command: "slipway rollout approve " + id, Until: w.clock.Now().Add(life)})
 	}
 	w.topicDown = false
 	w.clock.Advance(5 * time.Minute)

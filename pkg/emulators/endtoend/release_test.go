@@ -26,7 +26,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/sts"
 
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/eventlog"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/review"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/versions"
 	"github.com/slipway-cdk/slipway/pkg/controlplane"
 	"github.com/slipway-cdk/slipway/pkg/emulators/bridge"
@@ -67,7 +67,7 @@ type release struct {
 type rolloutOutput struct {
 	eventlog.Summary
 	Reverts []eventlog.Revert
-	Plans   []review.Plan
+	Plans   []spec.Plan
 	Events  []eventlog.Event
 }
 

@@ -19,7 +19,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/feature/console"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/eventlog"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/review"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/versions"
 	"github.com/slipway-cdk/slipway/internal/testsupport/intercept"
 	"github.com/slipway-cdk/slipway/pkg/local"
@@ -47,7 +47,7 @@ type instruction struct {
 	Rollout       string
 	RolloutEvents []eventlog.Event
 	// Request, if set, is returned by later queries for a rollout's approval request.
-	Request *review.Request
+	Request *spec.Review
 	// Versions, if set, is returned by later queries for the deployed versions.
 	Versions *[]versions.Deployed
 }
@@ -57,7 +57,7 @@ type standin struct {
 	unreachable atomic.Bool
 	denied      atomic.Pointer[string]
 	stateReads  atomic.Int64
-	request     atomic.Pointer[review.Request]
+	request     atomic.Pointer[spec.Review]
 	versions    atomic.Pointer[[]versions.Deployed]
 }
 
@@ -65,7 +65,7 @@ type standin struct {
 // the test's fake runs as abandoned, because no process is running them.
 func (s *standin) Capabilities() plane.Capabilities { return plane.Capabilities{RolloutQueries: s} }
 
-func (s *standin) Plans(context.Context, string) (review.Request, error) {
+func (s *standin) Plans(context.Context, string) (spec.Review, error) {
 	return *s.request.Load(), nil
 }
 
@@ -137,7 +137,7 @@ func serve(ctx context.Context, allowActions bool) error {
 		return err
 	}
 	s := &standin{Plane: p}
-	s.request.Store(&review.Request{})
+	s.request.Store(&spec.Review{})
 	s.versions.Store(&[]versions.Deployed{})
 	server := console.New(s, console.Options{Address: listener.Addr().String(), Place: "simulated AWS", AllowActions: allowActions, Checkout: "."})
 	go func() { log.Fatal(server.Serve(ctx, listener)) }()

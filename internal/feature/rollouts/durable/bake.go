@@ -11,8 +11,6 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/aws/arn"
 
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/alarms"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/builtin"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/eventlog"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/flowcheck"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
@@ -34,7 +32,7 @@ type watched struct {
 // bake executes a bake step, which monitors alarms for a set time after a deploy. The time is measured from the start of call c. Until it
 // has elapsed, the error is a *step that tells the state machine to wait. The error is a *spec.Failure as soon as an alarm has fired. bake
 // also reads the alarms' history, so it detects an alarm that fired while no process was running.
-func (t *turn) bake(ctx context.Context, c builtin.Call) error {
+func (t *turn) bake(ctx context.Context, c builtinCall) error {
 	need, err := t.allowed(ctx, c)
 	if err != nil {
 		return err
@@ -84,14 +82,14 @@ type reading struct{ noData, stillFiring []string }
 
 // watch reads the CloudWatch alarms in g once, for a step that monitors alarms after a deploy. It returns a *spec.Failure if any of them
 // has fired or does not exist.
-func (t *turn) watch(ctx context.Context, w builtin.Work, g watched, seen *reading) error {
+func (t *turn) watch(ctx context.Context, w Work, g watched, seen *reading) error {
 	list, err := t.readAlarms(ctx, g, t.j.Pending.Since)
 	if err != nil {
 		return err
 	}
 	where := fmt.Sprintf("%s (%s/%s)", w.Environment(), g.at.Place.Account, g.at.Place.Region)
 	for _, name := range g.names {
-		i := slices.IndexFunc(list, func(a alarms.Alarm) bool { return a.Name == name })
+		i := slices.IndexFunc(list, func(a spec.Alarm) bool { return a.Name == name })
 		if i < 0 {
 			return spec.Failf("alarm_not_found", "there is no alarm %s in %s", name, where)
 		}
@@ -107,14 +105,14 @@ func (t *turn) watch(ctx context.Context, w builtin.Work, g watched, seen *readi
 			return err
 		case earlier:
 			t.warnOnce("the alarm %s in %s was firing before the deploy; the bake passes if it is OK at the end and has not fired again", name, where)
-		case a.State == alarms.Firing:
+		case a.State == spec.AlarmFiring:
 			return spec.Failf("alarm_fired", "%s", texts.JoinNonEmpty(": ", "the alarm "+name+" in "+where+" has fired", a.Reason))
 		case a.Fired:
 			return spec.Failf("alarm_fired", "the alarm %s in %s has fired during the bake, and is %s now", name, where, a.State)
 		}
-		if a.State == alarms.Firing {
+		if a.State == spec.AlarmFiring {
 			seen.stillFiring = append(seen.stillFiring, name+" in "+where)
-		} else if a.State != alarms.OK {
+		} else if a.State != spec.AlarmOK {
 			seen.noData = append(seen.noData, name+" in "+where)
 		}
 	}
@@ -124,7 +122,7 @@ func (t *turn) watch(ctx context.Context, w builtin.Work, g watched, seen *readi
 // firedBeforeDeploy reports whether an alarm that fired during the bake was already firing when the rollout first deployed to the
 // environment. ECS also does not blame a deployment for such an alarm
 // (https://docs.aws.amazon.com/AmazonECS/latest/developerguide/deployment-alarm-failure.html).
-func (t *turn) firedBeforeDeploy(ctx context.Context, at spec.Target, a alarms.Alarm) (bool, error) {
+func (t *turn) firedBeforeDeploy(ctx context.Context, at spec.Target, a spec.Alarm) (bool, error) {
 	first := slices.IndexFunc(t.j.Events, func(e eventlog.Event) bool {
 		return e.Type == eventlog.RunStarted && e.Data.Environment == at.Environment
 	})
@@ -137,7 +135,7 @@ func (t *turn) firedBeforeDeploy(ctx context.Context, at spec.Target, a alarms.A
 
 // checkSimulated checks an alarm name that the sandbox (the simulated AWS) does not know. In real AWS, the alarm may exist outside the app,
 // so an unknown name normally causes only a warning. It is an error if it looks like a misspelling of one of the app's alarms.
-func (t *turn) checkSimulated(ctx context.Context, w builtin.Work, name, where string) error {
+func (t *turn) checkSimulated(ctx context.Context, w Work, name, where string) error {
 	var known []string
 	for _, target := range t.order.Targets() {
 		if target.Environment != w.Environment() {
@@ -158,7 +156,7 @@ func (t *turn) checkSimulated(ctx context.Context, w builtin.Work, name, where s
 	return nil
 }
 
-func (t *turn) readAlarms(ctx context.Context, g watched, since time.Time) ([]alarms.Alarm, error) {
+func (t *turn) readAlarms(ctx context.Context, g watched, since time.Time) ([]spec.Alarm, error) {
 	read, err := t.Site.Alarms(ctx, t.order, g.at)
 	if err != nil {
 		return nil, asFailure("not_allowed", err)
@@ -169,9 +167,9 @@ func (t *turn) readAlarms(ctx context.Context, g watched, since time.Time) ([]al
 
 // checkAlarmAccess fails if the rollout lacks permission to read the alarms of a bake step. It does not require the alarms to exist,
 // because the rollout might not have deployed them yet.
-func (t *turn) checkAlarmAccess(ctx context.Context, work []builtin.Work) error {
+func (t *turn) checkAlarmAccess(ctx context.Context, work []Work) error {
 	for _, w := range work {
-		at, _, err := w.Locate(builtin.Alarm{})
+		at, _, err := w.Locate(alarmRef{})
 		if err == nil {
 			_, err = t.readAlarms(ctx, watched{at, []string{"slipway-access-check"}}, t.now())
 		}
@@ -184,7 +182,7 @@ func (t *turn) checkAlarmAccess(ctx context.Context, work []builtin.Work) error 
 
 // alarmsOf finds the alarms of a bake step in one environment. If the step lists no alarms, alarmsOf returns all alarms in the step's
 // stacks, except those that trigger auto scaling.
-func (t *turn) alarmsOf(ctx context.Context, w builtin.Work, named []builtin.Alarm) ([]watched, error) {
+func (t *turn) alarmsOf(ctx context.Context, w Work, named []alarmRef) ([]watched, error) {
 	var groups []watched
 	add := func(at spec.Target, name string) {
 		i := slices.IndexFunc(groups, func(g watched) bool { return g.at.Place == at.Place })
@@ -198,7 +196,7 @@ func (t *turn) alarmsOf(ctx context.Context, w builtin.Work, named []builtin.Ala
 		at, name, err := w.Locate(a)
 		if err == nil && a.Service != "" {
 			if name, err = t.output(ctx, at, a.Output); arn.IsARN(name) {
-				at, name, err = w.Locate(builtin.Alarm{Name: name})
+				at, name, err = w.Locate(alarmRef{Name: name})
 			}
 		}
 		if err != nil {

@@ -9,10 +9,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/core/audit"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/callback"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/eventlog"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/kept"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/policy"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/versions"
 	"github.com/slipway-cdk/slipway/internal/util/texts"
@@ -67,7 +64,7 @@ func (e *Engine) create(ctx context.Context, o *spec.Order, secrets spec.Secrets
 		o.Start.Baseline, err = e.baseline(ctx, o.Targets())
 	}
 	if err == nil && o.Version() == o.ID && len(o.Stacks) > 0 {
-		err = kept.Of(e.Runs).PutParameters(ctx, o.ID, secrets)
+		err = versions.StoreOf(e.Runs).PutParameters(ctx, o.ID, secrets)
 	}
 	if err == nil && len(o.Stacks) > 0 {
 		err = e.Site.Keep(ctx, o)
@@ -230,7 +227,7 @@ func (e *Engine) Usable(ctx context.Context, o *spec.Order) error {
 	for _, p := range o.Policies {
 		if p.Language == "" {
 			functions = append(functions, spec.Function{ARN: p.Name})
-		} else if err := policy.Check(ctx, p); err != nil {
+		} else if err := CheckPolicy(ctx, p); err != nil {
 			return err
 		}
 	}
@@ -247,7 +244,7 @@ func (e *Engine) Usable(ctx context.Context, o *spec.Order) error {
 
 // mayReport returns an error unless the rollout is allowed to send its events to its callback URL.
 func (e *Engine) mayReport(ctx context.Context, o *spec.Order) error {
-	origin, err := callback.Origin(o.Callback)
+	origin, err := CallbackOrigin(o.Callback)
 	if err != nil {
 		return err
 	}

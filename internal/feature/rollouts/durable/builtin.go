@@ -9,17 +9,16 @@ import (
 	"net/http"
 	"slices"
 
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/builtin"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
 // builtin executes a call to a built-in function.
-func (t *turn) builtin(ctx context.Context, c builtin.Call) (any, error) {
+func (t *turn) builtin(ctx context.Context, c builtinCall) (any, error) {
 	switch c.Function {
-	case builtin.Check:
+	case builtinCheck:
 		return t.check(ctx, c.Inputs.Calls)
-	case builtin.Services:
+	case builtinServices:
 		services := []string{}
 		for _, target := range t.order.Targets() {
 			if target.Environment == c.Inputs.Environment && (!target.Stack.Removed || slices.Contains(c.Inputs.Services, target.Service)) {
@@ -27,11 +26,11 @@ func (t *turn) builtin(ctx context.Context, c builtin.Call) (any, error) {
 			}
 		}
 		return map[string]any{"services": services}, nil
-	case builtin.Smoke, builtin.Probe:
+	case builtinSmoke, builtinProbe:
 		return struct{}{}, t.test(ctx, c)
-	case builtin.Bake:
+	case builtinBake:
 		return struct{}{}, t.bake(ctx, c)
-	case builtin.DeployAll:
+	case builtinDeployAll:
 		return t.deployAll(ctx, c)
 	}
 	return t.work(ctx, c)
@@ -39,7 +38,7 @@ func (t *turn) builtin(ctx context.Context, c builtin.Call) (any, error) {
 
 // allowed checks that the rollout has the permissions for a call to a built-in function, and returns what the call needs. It does not check
 // the functions that the user gave the rollout with --function, because Begin has already checked them.
-func (t *turn) allowed(ctx context.Context, c builtin.Call) (builtin.Need, error) {
+func (t *turn) allowed(ctx context.Context, c builtinCall) (callNeed, error) {
 	need, err := c.Need(t.order)
 	if err == nil && need.Origin != "" {
 		err = asFailure("not_allowed", t.Site.MayReach(ctx, t.order, need.Origin))
@@ -48,14 +47,14 @@ func (t *turn) allowed(ctx context.Context, c builtin.Call) (builtin.Need, error
 		if err == nil {
 			err = t.checkWorkAllowed(ctx, w)
 		}
-		if err == nil && c.Function != builtin.Bake {
+		if err == nil && c.Function != builtinBake {
 			_, err = readAll(w.Targets, func(target spec.Target) (observed, error) { return t.observe(ctx, target.Place) })
 		}
 	}
 	return need, err
 }
 
-func (t *turn) checkWorkAllowed(ctx context.Context, w builtin.Work) error {
+func (t *turn) checkWorkAllowed(ctx context.Context, w Work) error {
 	return asFailure("not_allowed", t.Site.MayWork(ctx, t.order, w))
 }
 
@@ -81,7 +80,7 @@ func unreadable(err error) error {
 }
 
 // test executes a call to the built-in function Smoke, which invokes a function, or to Probe, which makes one HTTP request.
-func (t *turn) test(ctx context.Context, c builtin.Call) error {
+func (t *turn) test(ctx context.Context, c builtinCall) error {
 	need, err := t.allowed(ctx, c)
 	if err != nil {
 		return err
@@ -102,7 +101,7 @@ func (t *turn) test(ctx context.Context, c builtin.Call) error {
 		in.URL = value
 		need.Function = &spec.Function{ARN: value}
 	}
-	if c.Function == builtin.Probe {
+	if c.Function == builtinProbe {
 		return t.probe(ctx, in)
 	}
 	payload := map[string]any{}
@@ -113,7 +112,7 @@ func (t *turn) test(ctx context.Context, c builtin.Call) error {
 	return err
 }
 
-func (t *turn) probe(ctx context.Context, in builtin.Inputs) error {
+func (t *turn) probe(ctx context.Context, in builtinInputs) error {
 	address, origin, err := in.Address(in.URL)
 	if err == nil {
 		err = t.Site.MayReach(ctx, t.order, origin)

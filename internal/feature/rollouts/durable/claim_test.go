@@ -7,8 +7,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/builtin"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/replaylog"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/internal/testsupport/intercept"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
@@ -23,7 +21,7 @@ var contested = runlog.StackRef{Account: "111111111111", Region: "eu-west-1", Na
 // rollout has a higher rank. claimAs returns the new run's ID, and the IDs of the earlier runs that it must wait for.
 func (w *world) claimAs(rank string) (runID string, earlier []string) {
 	w.t.Helper()
-	t := &turn{Engine: w.engine, order: &spec.Order{ID: rank, Start: &spec.Start{Rank: rank}}, j: &replaylog.Log{}}
+	t := &turn{Engine: w.engine, order: &spec.Order{ID: rank, Start: &spec.Start{Rank: rank}}, j: &replayLog{}}
 	runID = state.DeploymentRunID(t.now(), uint32(t.random()))
 	earlier, err := t.claim(w.t.Context(), contested, runID, runlog.CommandDeploy, nil)
 	w.must(err)
@@ -109,7 +107,7 @@ func TestARevertThatWritesOnlyTheSidecarDoesNotHideAChangeOfAnotherTool(t *testi
 		w.engine.Runs.States = states
 		rolloutOf := func(rank, baseline string) *turn {
 			start := &spec.Start{Rank: rank, Baseline: map[string]string{contested.String(): baseline}}
-			return &turn{Engine: w.engine, order: &spec.Order{ID: rank, Start: start}, j: &replaylog.Log{}}
+			return &turn{Engine: w.engine, order: &spec.Order{ID: rank, Start: start}, j: &replayLog{}}
 		}
 		rec := &state.Record{StackName: contested.Name, Region: contested.Region, Outputs: map[string]any{"Out": "hotfix"}}
 		_, err := states.Save(ctx, rec, "")
@@ -119,7 +117,7 @@ func TestARevertThatWritesOnlyTheSidecarDoesNotHideAChangeOfAnotherTool(t *testi
 
 		// A revert of rollout 1 reserves the stack. Its run fails after it has written the sidecar (the metadata file next to the state).
 		reverting := rolloutOf("1", "")
-		var work builtin.Work
+		var work Work
 		work.Command = runlog.CommandDeploy
 		work.Returning = true
 		work.Targets = []spec.Target{{Place: contested}}

@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/eventlog"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/replaylog"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/run"
@@ -60,7 +59,7 @@ func (e *Engine) Decide(ctx context.Context, id string, d spec.Decision) error {
 // storeDecision stores a decision on the open approval request. If the decision comes too late, it records that the request has expired
 // instead. The timeout is thus enforced even if no process was running the rollout at the deadline. storeDecision returns the decision
 // that takes effect.
-func (e *Engine) storeDecision(ctx context.Context, id string, j *replaylog.Log, d spec.Decision) (*spec.Decision, error) {
+func (e *Engine) storeDecision(ctx context.Context, id string, j *replayLog, d spec.Decision) (*spec.Decision, error) {
 	o, err := e.Order(ctx, id)
 	if err != nil {
 		return nil, err
@@ -92,7 +91,7 @@ func (e *Engine) Cancel(ctx context.Context, id, by string) error {
 }
 
 // wasStopped reports whether the rollout has acted on a stop request, that is, whether it has emitted an event with the request's reason.
-func wasStopped(j *replaylog.Log, stop *spec.Failure) bool {
+func wasStopped(j *replayLog, stop *spec.Failure) bool {
 	return slices.ContainsFunc(j.Events, func(e eventlog.Event) bool { return e.Data.Reason == stop.Reason })
 }
 

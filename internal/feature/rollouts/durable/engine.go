@@ -33,15 +33,9 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/alarms"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/builtin"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/eventlog"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/invoke"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/isolated"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/replaylog"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/review"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/web"
 	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/internal/model/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
@@ -57,11 +51,11 @@ type Engine struct {
 	Site       Site
 	Executions Executions
 	Program    isolated.Runner
-	Web        web.Client
+	Web        WebClient
 	// Simulated is true with simulated AWS, where deployed resources run no code and serve no requests.
 	Simulated bool
 	// Notify announces an approval request. It may be called twice for the same request. It may be nil.
-	Notify func(context.Context, review.Notice)
+	Notify func(context.Context, spec.Notice)
 	// Random is the source of generated names and IDs. If it is nil, the global source is used.
 	Random rand.Source
 }
@@ -71,18 +65,18 @@ type Engine struct {
 // other error is treated as transient.
 type Site interface {
 	// MayWork returns an error unless the rollout may start the deploy, destroy or plan that w describes.
-	MayWork(ctx context.Context, o *spec.Order, w builtin.Work) error
+	MayWork(ctx context.Context, o *spec.Order, w Work) error
 	// Request builds the request for the run that performs w.
-	Request(ctx context.Context, o *spec.Order, w builtin.Work, runID string) (run.Request, error)
+	Request(ctx context.Context, o *spec.Order, w Work, runID string) (run.Request, error)
 	// Alarms returns a function that reads CloudWatch alarms in the account and region of the stack "at".
-	Alarms(ctx context.Context, o *spec.Order, at spec.Target) (alarms.Reader, error)
+	Alarms(ctx context.Context, o *spec.Order, at spec.Target) (spec.AlarmReader, error)
 	// Keep stores the cloud assembly of a new rollout (see package kept). If the rollout is a retry, Keep checks that the assembly of the
 	// failed rollout is still available.
 	Keep(ctx context.Context, o *spec.Order) error
 	// MayReach returns an error unless the rollout may send HTTP requests to the origin.
 	MayReach(ctx context.Context, o *spec.Order, origin string) error
 	// Function returns a way to invoke f, a function that the user gave the rollout. It returns an error if the rollout may not call f.
-	Function(ctx context.Context, o *spec.Order, f spec.Function) (invoke.Function, error)
+	Function(ctx context.Context, o *spec.Order, f spec.Function) (Function, error)
 	// Release frees the data that was stored for a rollout. It is called after the rollout has ended.
 	Release(id string) error
 }
@@ -111,9 +105,9 @@ func (e *Engine) random() uint64 {
 }
 
 // loadLog loads the replay log of a rollout and summarizes its events.
-func (e *Engine) loadLog(ctx context.Context, id string) (*replaylog.Log, eventlog.Summary, error) {
+func (e *Engine) loadLog(ctx context.Context, id string) (*replayLog, eventlog.Summary, error) {
 	var s eventlog.Summary
-	j, err := replaylog.Load(ctx, e.Runs.Objects, id, fmt.Sprintf("%016x", e.random()))
+	j, err := loadReplayLog(ctx, e.Runs.Objects, id, fmt.Sprintf("%016x", e.random()))
 	if err == nil {
 		s.Add(j.Events...)
 	}

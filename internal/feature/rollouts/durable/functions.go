@@ -8,8 +8,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/builtin"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/invoke"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/input"
@@ -37,14 +35,14 @@ func (t *turn) function(ctx context.Context, c rollout.Call) (any, error) {
 		name = "get_object"
 		inputs = c.Input
 	}
-	if !strings.HasPrefix(name, builtin.Prefix) {
-		f, err := builtin.Declared(t.order, name)
+	if !strings.HasPrefix(name, builtinPrefix) {
+		f, err := declaredFunction(t.order, name)
 		if err != nil {
 			return nil, err
 		}
 		return t.call(ctx, f, inputs, output)
 	}
-	call := builtin.Call{Function: name}
+	call := builtinCall{Function: name}
 	if err := c.Argument("inputs", &call.Inputs); err != nil {
 		return nil, spec.Failf("program_failed", "%s: the inputs of %s: %v", c.At, name, err)
 	}
@@ -100,8 +98,8 @@ func output(body []byte, err error) (result any, _ error) {
 	switch {
 	case err != nil:
 		return nil, err
-	case len(body) > invoke.MaxOutput:
-		return nil, fmt.Errorf("its response is larger than %d KiB", invoke.MaxOutput>>10)
+	case len(body) > maxFunctionOutput:
+		return nil, fmt.Errorf("its response is larger than %d KiB", maxFunctionOutput>>10)
 	case len(bytes.TrimSpace(body)) == 0:
 		return map[string]any{}, nil
 	}

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/eventlog"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/replaylog"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/rollout"
@@ -76,7 +75,7 @@ func (t *turn) requestApproval(request rollout.Data) {
 
 // approvalDeadline returns the expiry time of an approval request. The reply argument identifies the request. The time is computed from the
 // approval timeout, because events written by release 0.2.0 don't record it.
-func approvalDeadline(o *spec.Order, j *replaylog.Log, reply string) time.Time {
+func approvalDeadline(o *spec.Order, j *replayLog, reply string) time.Time {
 	request := j.Events[slices.IndexFunc(j.Events, func(e eventlog.Event) bool { return e.Type == rollout.ApprovalRequested && e.Data.Reply == reply })]
 	return request.Time.Add(time.Duration(o.ApprovalTimeout) * time.Second)
 }

@@ -10,8 +10,6 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/eventlog"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/replaylog"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/review"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
@@ -123,8 +121,8 @@ func TestAnApprovalExpiresWhileNoProcessRuns(t *testing.T) {
 
 func TestAnApprovalRequestIsAnnouncedWithItsCommand(t *testing.T) {
 	runInVirtualTime(t, func(w *world) {
-		var notices []review.Notice
-		w.engine.Notify = func(_ context.Context, n review.Notice) { notices = append(notices, n) }
+		var notices []spec.Notice
+		w.engine.Notify = func(_ context.Context, n spec.Notice) { notices = append(notices, n) }
 		w.begin(`{"type":"com.gitlab.cd.steps.approval","reason":"Go on?"}`)
 		w.ends("approval_unavailable", "nobody has answered")
 		if len(notices) != 1 || notices[0].Message != "Go on?" || notices[0].Command != "slipway rollout approve "+id || notices[0].Until.IsZero() {
@@ -139,10 +137,10 @@ func TestTheMessageToApproversAgreesWithThePlan(t *testing.T) {
 			{"logicalId": "Leaves", "action": "delete", "retain": true}, {"logicalId": "Unprotected", "action": "none", "recordOnly": true}]}]}`
 		_, err := w.engine.Runs.Objects.Put(t.Context(), layout.View.Key("plan-run"), []byte(views), objectstore.Condition{})
 		w.must(err)
-		var notice review.Notice
-		w.engine.Notify = func(_ context.Context, n review.Notice) { notice = n }
-		j := &replaylog.Log{}
-		j.Plans = []replaylog.Plan{{Run: "plan-run", Stacks: []runlog.StackRef{{Name: "Data"}}}}
+		var notice spec.Notice
+		w.engine.Notify = func(_ context.Context, n spec.Notice) { notice = n }
+		j := &replayLog{}
+		j.Plans = []stepPlan{{Run: "plan-run", Stacks: []runlog.StackRef{{Name: "Data"}}}}
 		w.must((&turn{Engine: w.engine, order: w.order, j: j}).announce(t.Context(), eventlog.Event{}))
 		if want := "1 to leave in AWS, 1 in the state only"; len(notice.Plans) != 1 || notice.Plans[0].Summary != want {
 			t.Errorf("the notice has the plans %+v, want the summary %q", notice.Plans, want)

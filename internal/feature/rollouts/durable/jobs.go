@@ -7,9 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/builtin"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/eventlog"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/replaylog"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -22,12 +20,12 @@ import (
 const maxAttempts = 5
 
 // job is a deployment, destroy or plan that the rollout's Starlark program is waiting for. Its progress is stored between invocations, in
-// the replaylog.Job with the same key.
+// the jobRecord with the same key.
 type job struct {
 	key  string
-	work builtin.Work
+	work Work
 	// approved is the approved plan that the run must follow, or nil.
-	approved *replaylog.Plan
+	approved *stepPlan
 	// preview is true for a plan that is shown to approvers.
 	preview bool
 	// prunes is true for the repetition of a deploy that makes its prunes.
@@ -38,12 +36,12 @@ type job struct {
 var errNeedsNewRun = errors.New("the job needs another run")
 
 // progress returns the replay log's entry for a job, and creates it if necessary.
-func (t *turn) progress(key string) *replaylog.Job {
+func (t *turn) progress(key string) *jobRecord {
 	if job := t.begun(key); job != nil {
 		return job
 	}
 	p := t.j.Pending
-	p.Jobs = append(p.Jobs, &replaylog.Job{Key: key, Run: p.Run, Execution: p.Execution})
+	p.Jobs = append(p.Jobs, &jobRecord{Key: key, Run: p.Run, Execution: p.Execution})
 	p.Run = ""
 	p.Execution = ""
 	return p.Jobs[len(p.Jobs)-1]
@@ -89,7 +87,7 @@ func (t *turn) runJobs(ctx context.Context, jobs []job, limit int) error {
 }
 
 // runJob is runJobs for one job. It returns the job's failure as its error.
-func (t *turn) runJob(ctx context.Context, j job) (*replaylog.Job, error) {
+func (t *turn) runJob(ctx context.Context, j job) (*jobRecord, error) {
 	var err error
 	if j.work.Command == runlog.CommandDeploy {
 		err = t.runDeploys(ctx, []job{j})
@@ -107,7 +105,7 @@ func (t *turn) runJob(ctx context.Context, j job) (*replaylog.Job, error) {
 }
 
 // advanceJob takes the next step of a job. It returns nil if the job has succeeded, and a *spec.Failure if it has failed.
-func (t *turn) advanceJob(ctx context.Context, j job, p *replaylog.Job) error {
+func (t *turn) advanceJob(ctx context.Context, j job, p *jobRecord) error {
 	h, err := t.runOf(ctx, j, p)
 	if err != nil {
 		return err
@@ -175,7 +173,7 @@ func (t *turn) advanceJob(ctx context.Context, j job, p *replaylog.Job) error {
 }
 
 // supersededIn returns a failure if a newer rollout has claimed any of the stacks of w. Otherwise it returns nil.
-func (t *turn) supersededIn(ctx context.Context, w builtin.Work) (*spec.Failure, error) {
+func (t *turn) supersededIn(ctx context.Context, w Work) (*spec.Failure, error) {
 	_, err := readAll(w.Targets, func(target spec.Target) (struct{}, error) {
 		record, _, err := t.recordOf(ctx, target.Place)
 		if err == nil {
@@ -188,7 +186,7 @@ func (t *turn) supersededIn(ctx context.Context, w builtin.Work) (*spec.Failure,
 }
 
 // runOf returns the run of a job, and submits it if necessary.
-func (t *turn) runOf(ctx context.Context, j job, p *replaylog.Job) (runlog.Header, error) {
+func (t *turn) runOf(ctx context.Context, j job, p *jobRecord) (runlog.Header, error) {
 	if p.Run != "" {
 		h, err := t.header(ctx, p.Run)
 		if err != nil || h.RunID != "" {
@@ -213,9 +211,9 @@ func (t *turn) runOf(ctx context.Context, j job, p *replaylog.Job) (runlog.Heade
 	if p.Run == "" {
 		p.Run = state.DeploymentRunID(t.now(), uint32(t.random()))
 		p.Execution = t.runner.Execution
-		p.States = map[string]replaylog.State{}
+		p.States = map[string]stateRevision{}
 		for i, target := range j.work.Targets {
-			p.States[target.Place.String()] = states[i].State
+			p.States[target.Place.String()] = states[i].stateRevision
 		}
 		if !j.preview {
 			t.emit(eventlog.Event{Type: eventlog.RunStarted, Run: p.Run, Data: eventDataFor(j.work)})
@@ -228,7 +226,7 @@ func (t *turn) runOf(ctx context.Context, j job, p *replaylog.Job) (runlog.Heade
 }
 
 // eventDataFor returns event data that identifies the environment of w. If w has exactly one service, the data also identifies that service.
-func eventDataFor(w builtin.Work) rollout.Data {
+func eventDataFor(w Work) rollout.Data {
 	d := rollout.Data{Environment: w.Environment()}
 	if len(w.Targets) == 1 {
 		d.Service = w.Targets[0].Service
@@ -250,12 +248,12 @@ func cause(h runlog.Header) string {
 
 // adviceFor returns the advice to append to the error message of a refused run, or "". changesFlow is true if the user
 // must edit the flow to follow it.
-func adviceFor(w builtin.Work, h runlog.Header) (advice string, changesFlow bool) {
+func adviceFor(w Work, h runlog.Header) (advice string, changesFlow bool) {
 	i := slices.IndexFunc(h.Diagnostics, func(d diag.Diagnostic) bool { return d.Severity == diag.Error })
 	if i < 0 || w.Returning {
 		return "", false
 	}
-	switch advice, changesFlow := builtin.Advice(h.Diagnostics[i].Next); {
+	switch advice, changesFlow := stepAdvice(h.Diagnostics[i].Next); {
 	case changesFlow:
 		return ". " + advice + " " + spec.StartNew, true
 	case w.Options.AssetsOnly:

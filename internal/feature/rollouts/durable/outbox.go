@@ -7,7 +7,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/callback"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/eventlog"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/rollout"
@@ -66,7 +65,7 @@ func (t *turn) deliver(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	to := callback.Receiver{Client: t.Web, URL: t.order.Callback, Rollout: t.order.PublicID(), Token: secrets.Token}
+	to := receiver{Client: t.Web, URL: t.order.Callback, Rollout: t.order.PublicID(), Token: secrets.Token}
 	for ; j.Sent < len(j.Events) && !t.outOfTime(); j.Sent++ {
 		e := j.Events[j.Sent]
 		if !e.Reported() {
@@ -75,7 +74,7 @@ func (t *turn) deliver(ctx context.Context) error {
 		switch err := to.Send(ctx, fmt.Sprintf("slipway-%s-%d", t.order.ID, e.Number), rollout.Event{Type: e.Type, Data: e.Data}); {
 		case ctx.Err() != nil:
 			return ctx.Err()
-		case errors.Is(err, callback.ErrRefused):
+		case errors.Is(err, errEventRefused):
 			j.Partial = true
 			t.warn("%s was not reported: %v", e.Type, err)
 		case err != nil:

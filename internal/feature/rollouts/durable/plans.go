@@ -9,10 +9,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/core/plancheck"
 	"github.com/slipway-cdk/slipway/internal/core/planrisk"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/builtin"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/eventlog"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/replaylog"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/review"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/versions"
 	"github.com/slipway-cdk/slipway/internal/model/codes"
@@ -30,8 +27,8 @@ const planConcurrency = 10
 func planKey(position []int, environment string) string { return fmt.Sprint(position, environment) }
 
 // planOf returns the plan with the given key, or nil if there is none.
-func (t *turn) planOf(key string) *replaylog.Plan {
-	if i := slices.IndexFunc(t.j.Plans, func(p replaylog.Plan) bool { return p.Key == key }); i >= 0 {
+func (t *turn) planOf(key string) *stepPlan {
+	if i := slices.IndexFunc(t.j.Plans, func(p stepPlan) bool { return p.Key == key }); i >= 0 {
 		return &t.j.Plans[i]
 	}
 	return nil
@@ -49,7 +46,7 @@ type preview struct {
 //
 // If the step could not be planned when the approval was requested, approvedPlan plans it now. No approver has seen the new plan, so
 // approvedPlan fails if the plan deletes or replaces anything.
-func (t *turn) approvedPlan(ctx context.Context, w builtin.Work) (*replaylog.Plan, error) {
+func (t *turn) approvedPlan(ctx context.Context, w Work) (*stepPlan, error) {
 	key := planKey(t.summary.Step.Position, w.Environment())
 	if p := t.planOf(key); p == nil || p.Reply != "" && p.Failure == nil {
 		return p, nil
@@ -92,7 +89,7 @@ func (t *turn) planCoveredSteps(ctx context.Context, request rollout.Data) error
 			// therefore also includes the stacks of the earlier steps in the same environment.
 			key := string(command) + "/" + environment
 			earlier[key] = append(earlier[key], slices.DeleteFunc(slices.Clone(own), func(t spec.Target) bool { return has(earlier[key], t.Place) })...)
-			if w, err := builtin.NewWork(t.order, command, slices.Clone(earlier[key]), s.Options); err == nil {
+			if w, err := newWork(t.order, command, slices.Clone(earlier[key]), s.Options); err == nil {
 				moves[key] = append(moves[key], w.Moves...)
 				w.Moves = slices.Clone(moves[key])
 				// Make the plan record its operations and its input values, so that the later deploy fails if one of those values has changed.
@@ -112,7 +109,7 @@ func (t *turn) planCoveredSteps(ctx context.Context, request rollout.Data) error
 			return err
 		}
 	}
-	t.j.Plans = slices.DeleteFunc(t.j.Plans, func(p replaylog.Plan) bool { return slices.Compare(p.Step.Position, request.Position) < 0 })
+	t.j.Plans = slices.DeleteFunc(t.j.Plans, func(p stepPlan) bool { return slices.Compare(p.Step.Position, request.Position) < 0 })
 	return nil
 }
 
@@ -195,7 +192,7 @@ func (t *turn) makePlans(ctx context.Context, previews []preview, reply string) 
 	}
 	for _, p := range previews {
 		done := t.progress(p.key)
-		made := replaylog.Plan{Key: p.key, Reply: reply, Step: p.step, Run: done.Run, Failure: done.Failure, States: done.States}
+		made := stepPlan{Key: p.key, Reply: reply, Step: p.step, Run: done.Run, Failure: done.Failure, States: done.States}
 		made.Stacks = stackRefsOf(p.own)
 		if checked := t.begun(strictKey(p.key)); checked != nil {
 			made.Blocked = checked.Failure
@@ -207,17 +204,17 @@ func (t *turn) makePlans(ctx context.Context, previews []preview, reply string) 
 		if err != nil {
 			return err
 		}
-		t.j.Plans = append(slices.DeleteFunc(t.j.Plans, func(old replaylog.Plan) bool { return old.Key == p.key }), made)
+		t.j.Plans = append(slices.DeleteFunc(t.j.Plans, func(old stepPlan) bool { return old.Key == p.key }), made)
 		t.emit(eventlog.Event{Type: eventlog.Planned, Data: p.step, Run: made.Run, Version: made.Version, Message: shown.Summary})
 	}
 	return nil
 }
 
 // show loads the changes and the warnings of a stored plan, in the form in which they are shown to approvers.
-func (e *Engine) show(ctx context.Context, p replaylog.Plan) (review.Plan, error) {
-	shown := review.Plan{Step: p.Step, Version: p.Version, Run: p.Run, Stacks: []plan.StackView{}}
+func (e *Engine) show(ctx context.Context, p stepPlan) (spec.Plan, error) {
+	shown := spec.Plan{Step: p.Step, Version: p.Version, Run: p.Run, Stacks: []plan.StackView{}}
 	for _, stack := range p.Stacks {
-		if at := (review.Location{Account: stack.Account, Region: stack.Region}); !slices.Contains(shown.Locations, at) {
+		if at := (spec.PlanLocation{Account: stack.Account, Region: stack.Region}); !slices.Contains(shown.Locations, at) {
 			shown.Locations = append(shown.Locations, at)
 		}
 	}
@@ -244,7 +241,7 @@ func (e *Engine) show(ctx context.Context, p replaylog.Plan) (review.Plan, error
 		if code := codes.Of(d); p.Version != "" && (code == codes.DataLoss || code == codes.IndexRebuilt) {
 			shown.Warnings[i].Next = "Approving the revert accepts that."
 		} else if p.Version == "" {
-			shown.Warnings[i].Next, _ = builtin.Advice(d.Next)
+			shown.Warnings[i].Next, _ = stepAdvice(d.Next)
 		}
 	}
 	if p.Version != "" && p.Blocked != nil {
@@ -255,7 +252,7 @@ func (e *Engine) show(ctx context.Context, p replaylog.Plan) (review.Plan, error
 }
 
 // showWithCommit is like the show method, but also returns the commit that the plan deploys.
-func (e *Engine) showWithCommit(ctx context.Context, o *spec.Order, p replaylog.Plan) (review.Plan, error) {
+func (e *Engine) showWithCommit(ctx context.Context, o *spec.Order, p stepPlan) (spec.Plan, error) {
 	shown, err := e.show(ctx, p)
 	if err == nil && p.Version != "" {
 		o, err = e.Order(ctx, p.Version)
@@ -269,9 +266,9 @@ func (e *Engine) showWithCommit(ctx context.Context, o *spec.Order, p replaylog.
 
 // announce passes an approval request to Notify.
 func (t *turn) announce(ctx context.Context, request eventlog.Event) error {
-	notice := review.Notice{
+	notice := spec.Notice{
 		Rollout: t.order.ID, Message: request.Data.Reason, Command: "slipway rollout approve " + t.order.ID, Caller: t.order.Caller,
-		Until: request.Until, Plans: []review.NoticePlan{},
+		Until: request.Until, Plans: []spec.NoticePlan{},
 	}
 	for _, p := range t.j.Plans {
 		if p.Reply != request.Data.Reply {
@@ -281,7 +278,7 @@ func (t *turn) announce(ctx context.Context, request eventlog.Event) error {
 		if err != nil {
 			return err
 		}
-		notice.Plans = append(notice.Plans, review.NoticePlan{
+		notice.Plans = append(notice.Plans, spec.NoticePlan{
 			Environment: p.Step.Environment, Locations: shown.Locations, Commit: shown.Commit, Subject: shown.Subject, Summary: shown.Summary,
 		})
 	}
@@ -291,8 +288,8 @@ func (t *turn) announce(ctx context.Context, request eventlog.Event) error {
 
 // Plans returns the plans that an approver should review for a rollout's pending approval request. A plan is withheld if visible returns
 // false for any of its stacks.
-func (e *Engine) Plans(ctx context.Context, id string, visible func(runlog.StackRef) bool) (review.Request, error) {
-	request := review.Request{Plans: []review.Plan{}}
+func (e *Engine) Plans(ctx context.Context, id string, visible func(runlog.StackRef) bool) (spec.Review, error) {
+	request := spec.Review{Plans: []spec.Plan{}}
 	o, err := e.Order(ctx, id)
 	if err != nil {
 		return request, err
@@ -305,7 +302,7 @@ func (e *Engine) Plans(ctx context.Context, id string, visible func(runlog.Stack
 	if request.Reverted, err = e.revertedBeforeApproval(ctx, o, *summary.Approval); err != nil {
 		return request, err
 	}
-	for _, p := range slices.DeleteFunc(j.Plans, func(p replaylog.Plan) bool { return p.Reply != request.Reply }) {
+	for _, p := range slices.DeleteFunc(j.Plans, func(p stepPlan) bool { return p.Reply != request.Reply }) {
 		shown, err := e.showWithCommit(ctx, o, p)
 		if err != nil {
 			return request, err
@@ -314,7 +311,7 @@ func (e *Engine) Plans(ctx context.Context, id string, visible func(runlog.Stack
 			shown.Stacks = []plan.StackView{}
 			shown.Withheld = true
 		}
-		if p.Step.StepType == spec.DestroyType && slices.ContainsFunc(request.Plans, func(earlier review.Plan) bool {
+		if p.Step.StepType == spec.DestroyType && slices.ContainsFunc(request.Plans, func(earlier spec.Plan) bool {
 			return earlier.Step.StepType == spec.DeployType && earlier.Step.Environment == p.Step.Environment
 		}) {
 			shown.Warnings = append(shown.Warnings, diag.Diagnostic{Severity: diag.Warning, Summary: "this step also deletes what the earlier steps create in its stacks"})

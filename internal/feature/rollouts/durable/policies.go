@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/eventlog"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/policy"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/rollout"
@@ -23,7 +22,7 @@ const policyTime = time.Minute
 // evaluate evaluates all policies for each account and region that a stage or a step uses, and returns the strictest verdict. A policy
 // function that fails is retried until the policy timeout. A policy that gives no verdict blocks the rollout.
 func (t *turn) evaluate(ctx context.Context, c rollout.Call) (any, error) {
-	in := policy.Input{VersionSet: t.order.VersionSet, Caller: t.order.Caller, Time: t.now().Format(time.RFC3339)}
+	in := policyInput{VersionSet: t.order.VersionSet, Caller: t.order.Caller, Time: t.now().Format(time.RFC3339)}
 	boundary, _ := c.Input["context"].(string)
 	if err := errors.Join(c.Argument("trigger", &in.Trigger), c.Argument("resource", &in.Resource), format.Unmarshal([]byte(boundary), &in)); err != nil {
 		return nil, err
@@ -41,17 +40,17 @@ func (t *turn) evaluate(ctx context.Context, c rollout.Call) (any, error) {
 		}
 		for _, p := range t.order.Policies {
 			response, err := t.evalPolicy(policyCtx, p, input)
-			verdict, reason := policy.Verdict(response)
+			verdict, reason := parseVerdict(response)
 			switch left := t.remaining(time.Duration(t.order.PolicyTimeout) * time.Second); {
 			case ctx.Err() != nil:
 				return nil, ctx.Err()
 			case err != nil && p.Language == "" && left > 0:
 				return nil, pause(kindPark, min(left, pollInterval))
 			case err != nil:
-				verdict = policy.Unknown
+				verdict = verdictUnknown
 				reason = err.Error()
 			}
-			if policy.Stricter(verdict, decided.Result) {
+			if isStricter(verdict, decided.Result) {
 				decided.Result = verdict
 				decided.By = p.Name
 				decided.Message = reason
@@ -65,35 +64,35 @@ func (t *turn) evaluate(ctx context.Context, c rollout.Call) (any, error) {
 
 // policyInputs returns one policy input for each account and region of the stage or step that in.Resource names. If no account and region
 // are known, the result is a single input.
-func policyInputs(o *spec.Order, in policy.Input) []policy.Input {
+func policyInputs(o *spec.Order, in policyInput) []policyInput {
 	var position []int
 	for _, index := range strings.Split(in.Resource, "/steps/")[1:] {
 		n, _ := strconv.Atoi(index) // Slipway generated this path, so the index is a number.
 		position = append(position, n)
 	}
 	if len(position) == 0 {
-		return []policy.Input{in}
+		return []policyInput{in}
 	}
 	for _, s := range o.Steps() {
 		if slices.Equal(s.Position, position) {
 			in.StepType = s.Type
 		}
 	}
-	var inputs []policy.Input
+	var inputs []policyInput
 	for _, l := range o.Locations(position) {
 		located := in
-		located.Environment = policy.Environment{Tier: cmp.Or(in.Environment.Tier, l.Environment), Name: l.Environment, Account: l.Account, Region: l.Region}
+		located.Environment = policyEnvironment{Tier: cmp.Or(in.Environment.Tier, l.Environment), Name: l.Environment, Account: l.Account, Region: l.Region}
 		inputs = append(inputs, located)
 	}
 	if inputs == nil {
-		return []policy.Input{in}
+		return []policyInput{in}
 	}
 	return inputs
 }
 
 func (t *turn) evalPolicy(ctx context.Context, p spec.Policy, input []byte) (any, error) {
 	if p.Language != "" {
-		return policy.Evaluate(ctx, p, input)
+		return runPolicy(ctx, p, input)
 	}
 	f, err := t.Site.Function(ctx, t.order, spec.Function{ARN: p.Name})
 	if err != nil {

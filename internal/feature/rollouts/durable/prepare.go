@@ -8,8 +8,6 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/builtin"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/replaylog"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/run"
@@ -43,8 +41,8 @@ func (t *turn) runDeploys(ctx context.Context, deploys []job) error {
 }
 
 // begun returns the stored progress of the job (a deploy, destroy or plan) with the given key, or nil if the job has not begun.
-func (t *turn) begun(key string) *replaylog.Job {
-	if i := slices.IndexFunc(t.j.Pending.Jobs, func(j *replaylog.Job) bool { return j.Key == key }); i >= 0 {
+func (t *turn) begun(key string) *jobRecord {
+	if i := slices.IndexFunc(t.j.Pending.Jobs, func(j *jobRecord) bool { return j.Key == key }); i >= 0 {
 		return t.j.Pending.Jobs[i]
 	}
 	return nil
@@ -108,7 +106,7 @@ func (t *turn) driftJob(ctx context.Context, deploy job) (*job, error) {
 	if p == nil || err != nil {
 		return task, err
 	}
-	if revertible := report.Revertible(); policy == builtin.RevertDrift && !p.Partial && len(revertible) > 0 && len(revertible) == report.Drifted() {
+	if revertible := report.Revertible(); policy == revertDrift && !p.Partial && len(revertible) > 0 && len(revertible) == report.Drifted() {
 		task = taskJob(deploy, tasks.DriftRevert, tasks.DriftInput{SkipAbsent: true, Approved: revertible})
 		if p, report, err = t.driftReport(ctx, task.key); p == nil || err != nil {
 			return task, err
@@ -120,7 +118,7 @@ func (t *turn) driftJob(ctx context.Context, deploy job) (*job, error) {
 	} else if !p.Partial {
 		return nil, nil
 	}
-	if policy != builtin.WarnOfDrift {
+	if policy != warnOfDrift {
 		return nil, spec.Failf("drift_found", "%s. `slipway drift STACK` shows it, and can revert or accept it", problem)
 	}
 	t.warnOnce("%s", problem)
@@ -129,7 +127,7 @@ func (t *turn) driftJob(ctx context.Context, deploy job) (*job, error) {
 
 // driftReport returns the outcome of a job that checks or reverts drift: the job's stored progress, and the drift that the job found. The
 // first result is nil until the job is done.
-func (t *turn) driftReport(ctx context.Context, key string) (*replaylog.Job, tasks.DriftReport, error) {
+func (t *turn) driftReport(ctx context.Context, key string) (*jobRecord, tasks.DriftReport, error) {
 	var report tasks.DriftReport
 	p := t.begun(key)
 	switch {

@@ -7,8 +7,6 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/builtin"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/replaylog"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/versions"
 	"github.com/slipway-cdk/slipway/internal/model/restore"
@@ -26,25 +24,25 @@ func (t *turn) postponePrune(j *job) {
 		return
 	}
 	j.work.Options.Group.PruneLater = true
-	later := replaylog.Prune{
+	later := pendingPrune{
 		Stage: t.summary.Step.Position[0], Environment: j.work.Environment(), Options: collections.Omit(j.work.StepOptions, "moves", "recreateVia"),
 		Services: collections.Map(j.work.Targets, func(target spec.Target) string { return target.Service }),
 	}
 	if j.approved != nil {
 		later.Approved = new(*j.approved)
 	}
-	t.j.Prunes = append(slices.DeleteFunc(t.j.Prunes, func(p replaylog.Prune) bool {
+	t.j.Prunes = append(slices.DeleteFunc(t.j.Prunes, func(p pendingPrune) bool {
 		return p.Environment == later.Environment && slices.Equal(p.Services, later.Services)
 	}), later)
 }
 
 // pruneBefore makes the prunes that are due before an event. The version has proven itself by then, so a failure only makes the result partial.
 func (t *turn) pruneBefore(ctx context.Context, e rollout.Event) error {
-	due := func(p replaylog.Prune) bool {
+	due := func(p pendingPrune) bool {
 		return e.Type == rollout.RolloutSucceeded || (e.Type == rollout.StageSucceeded && p.Stage == e.Data.Position[0])
 	}
 	for i := slices.IndexFunc(t.j.Prunes, due); i >= 0; i = slices.IndexFunc(t.j.Prunes, due) {
-		t.j.Pending = cmp.Or(t.j.Pending, &replaylog.Pending{Since: t.now()})
+		t.j.Pending = cmp.Or(t.j.Pending, &pendingCall{Since: t.now()})
 		err := t.prune(ctx, t.j.Prunes[i])
 		if unlessFailure(err) != nil {
 			return err
@@ -59,13 +57,13 @@ func (t *turn) pruneBefore(ctx context.Context, e rollout.Event) error {
 	return nil
 }
 
-func (t *turn) prune(ctx context.Context, p replaylog.Prune) error {
+func (t *turn) prune(ctx context.Context, p pendingPrune) error {
 	targets, err := t.order.Services(p.Environment, p.Services)
 	if err != nil {
 		return err
 	}
 	j := job{key: "prune", approved: p.Approved, prunes: true}
-	if j.work, err = builtin.NewWork(t.order, runlog.CommandDeploy, targets, p.Options); err != nil {
+	if j.work, err = newWork(t.order, runlog.CommandDeploy, targets, p.Options); err != nil {
 		return err
 	}
 	j.work.OnDrift = ""
@@ -84,7 +82,7 @@ func (t *turn) prune(ctx context.Context, p replaylog.Prune) error {
 }
 
 // pinnedSpecs keeps a repeated deploy to the SSM values that the stage has tested.
-func (t *turn) pinnedSpecs(ctx context.Context, w builtin.Work) (map[runlog.StackRef]*restore.Spec, error) {
+func (t *turn) pinnedSpecs(ctx context.Context, w Work) (map[runlog.StackRef]*restore.Spec, error) {
 	all, err := t.current(ctx, stackRefsOf(w.Targets))
 	if err != nil {
 		return nil, err

@@ -5,17 +5,16 @@ import (
 	"context"
 	"slices"
 
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/builtin"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
 // check validates all steps of a rollout. The built-in driver script calls it before running the first step.
-func (t *turn) check(ctx context.Context, calls []builtin.Call) (any, error) {
+func (t *turn) check(ctx context.Context, calls []builtinCall) (any, error) {
 	refused := false
-	result, err := builtin.Checked(calls, func(c builtin.Call) error {
+	result, err := checkCalls(calls, func(c builtinCall) error {
 		need, err := t.allowed(ctx, c)
-		if err == nil && c.Function == builtin.Bake {
+		if err == nil && c.Function == builtinBake {
 			err = t.checkAlarmAccess(ctx, need.Work)
 		}
 		refused = refused || err != nil
@@ -28,8 +27,8 @@ func (t *turn) check(ctx context.Context, calls []builtin.Call) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	return builtin.Checked(calls, func(c builtin.Call) error {
-		if c.Function != builtin.DeployAll || unready[c.Inputs.Environments[0]] == nil {
+	return checkCalls(calls, func(c builtinCall) error {
+		if c.Function != builtinDeployAll || unready[c.Inputs.Environments[0]] == nil {
 			return nil
 		}
 		return unready[c.Inputs.Environments[0]]
@@ -48,7 +47,7 @@ func (t *turn) checkEnvironments(ctx context.Context) (map[string]*spec.Failure,
 			if s.Type != spec.DeployType || err != nil {
 				continue
 			}
-			if w, err := builtin.NewWork(t.order, runlog.CommandDeploy, targets, s.Options); err == nil {
+			if w, err := newWork(t.order, runlog.CommandDeploy, targets, s.Options); err == nil {
 				jobs = append(jobs, job{key: "ready" + planKey(s.Position, environment), work: w.Readiness(), preview: true})
 				positions = append(positions, s.Position)
 			}

@@ -9,7 +9,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/kept"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/versions"
 	"github.com/slipway-cdk/slipway/internal/model/layout"
@@ -110,7 +109,7 @@ func (e *Engine) Versions(ctx context.Context, visible func(runlog.StackRef) boo
 // open rollout deploys it, and its rollout ended more than retryTime ago.
 func (e *Engine) forgetVersions(ctx context.Context) error {
 	before := e.now().Add(-retryTime)
-	old, err := kept.Of(e.Runs).StoredBefore(ctx, before)
+	old, err := versions.StoreOf(e.Runs).StoredBefore(ctx, before)
 	if err != nil || len(old) == 0 {
 		return err
 	}
@@ -134,7 +133,7 @@ func (e *Engine) forgetVersions(ctx context.Context) error {
 	for _, id := range slices.DeleteFunc(old, func(id string) bool { return needed[id] }) {
 		infos, err := e.Runs.Objects.List(ctx, layout.RolloutFolder.Key(id))
 		if err == nil && !slices.ContainsFunc(infos, func(info objectstore.Info) bool { return info.LastModified.After(before) }) {
-			err = kept.Of(e.Runs).Delete(ctx, id)
+			err = versions.StoreOf(e.Runs).Delete(ctx, id)
 		}
 		if err != nil {
 			return err

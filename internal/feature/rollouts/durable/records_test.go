@@ -6,7 +6,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/kept"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/versions"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -16,7 +15,7 @@ import (
 func TestOnlyTheVersionsThatNothingNeedsAreForgotten(t *testing.T) {
 	runInVirtualTime(t, func(w *world) {
 		ctx := t.Context()
-		store := kept.Of(w.engine.Runs)
+		store := versions.StoreOf(w.engine.Runs)
 		keep := func(id string) {
 			w.must(store.PutParameters(ctx, id, spec.Secrets{Parameters: map[string]map[string]map[string]string{"e": nil}}))
 		}

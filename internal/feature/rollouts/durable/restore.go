@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/builtin"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/versions"
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
@@ -81,7 +80,7 @@ func stackRefsOf(targets []spec.Target) []runlog.StackRef {
 
 // restoration determines what w has to do besides applying the templates: which resources of earlier app versions it must bring back, and
 // which resources it must first move to another logical ID or stack. w is a deploy or a plan.
-func (t *turn) restoration(ctx context.Context, w builtin.Work) (versions.Restoration, error) {
+func (t *turn) restoration(ctx context.Context, w Work) (versions.Restoration, error) {
 	if w.Returning {
 		return t.restorationOfReturn(ctx, w)
 	}
@@ -100,7 +99,7 @@ func (t *turn) restoration(ctx context.Context, w builtin.Work) (versions.Restor
 	return out, err
 }
 
-func (t *turn) restorationOfReturn(ctx context.Context, w builtin.Work) (versions.Restoration, error) {
+func (t *turn) restorationOfReturn(ctx context.Context, w Work) (versions.Restoration, error) {
 	returning := stackRefsOf(w.Targets)
 	var others []runlog.StackRef
 	for _, r := range t.j.Revert.Returns {
@@ -132,7 +131,7 @@ func (t *turn) restorationOfReturn(ctx context.Context, w builtin.Work) (version
 
 // pendingMoves returns the resource moves in w whose resource is still at its old address. Every other move is either done already, or is
 // for a resource that this environment never had.
-func (t *turn) pendingMoves(ctx context.Context, w builtin.Work) ([]versions.Move, error) {
+func (t *turn) pendingMoves(ctx context.Context, w Work) ([]versions.Move, error) {
 	var pending []versions.Move
 	for _, m := range w.Moves {
 		var entries [2]*state.Resource

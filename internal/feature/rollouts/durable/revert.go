@@ -10,11 +10,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/core/planrisk"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/builtin"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/eventlog"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/kept"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/replaylog"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/review"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/versions"
 	"github.com/slipway-cdk/slipway/internal/model/codes"
@@ -31,7 +27,7 @@ import (
 
 // afterFailure handles a failed stage by marking the versions that it deployed as unhealthy. If the stage is configured to revert on
 // failure, afterFailure returns the revert to perform. Otherwise it returns nil.
-func (t *turn) afterFailure(ctx context.Context) (*replaylog.Revert, error) {
+func (t *turn) afterFailure(ctx context.Context) (*revertProgress, error) {
 	failure := t.summary.Failure
 	if failure == nil || failure.Stage == "" || t.order.Start == nil || strings.HasSuffix(failure.Reason, "."+alarmWasFiring) {
 		return nil, nil
@@ -70,8 +66,8 @@ func (t *turn) begunIn(stage int, stepType string) (targets []spec.Target) {
 
 // revertOf prepares a revert of this rollout's changes to the given stacks. It skips the environments in which this rollout changed
 // nothing.
-func (t *turn) revertOf(ctx context.Context, targets []spec.Target) (*replaylog.Revert, error) {
-	revert := &replaylog.Revert{}
+func (t *turn) revertOf(ctx context.Context, targets []spec.Target) (*revertProgress, error) {
+	revert := &revertProgress{}
 	for len(targets) > 0 {
 		environment := targets[0].Environment
 		here := func(target spec.Target) bool { return target.Environment == environment }
@@ -98,13 +94,13 @@ func stackNames(stacks []runlog.StackRef) string {
 }
 
 // returnWork returns the deployment that reverts one environment to an earlier version, as r specifies.
-func (e *Engine) returnWork(ctx context.Context, o *spec.Order, r spec.Return) (builtin.Work, error) {
-	if _, err := kept.Of(e.Runs).Manifest(ctx, r.To); err != nil {
-		return builtin.Work{}, unavailable(r.To, err)
+func (e *Engine) returnWork(ctx context.Context, o *spec.Order, r spec.Return) (Work, error) {
+	if _, err := versions.StoreOf(e.Runs).Manifest(ctx, r.To); err != nil {
+		return Work{}, unavailable(r.To, err)
 	}
 	source, err := e.Order(ctx, r.To)
 	if err != nil {
-		return builtin.Work{}, asFailure("version_unavailable", err)
+		return Work{}, asFailure("version_unavailable", err)
 	}
 	source.Origin.Role = o.Origin.Role
 	source.Origin.Roles = o.Origin.Roles
@@ -114,12 +110,12 @@ func (e *Engine) returnWork(ctx context.Context, o *spec.Order, r spec.Return) (
 	}
 	targets, err := source.Services(r.Environment, services)
 	if err != nil {
-		return builtin.Work{}, err
+		return Work{}, err
 	}
 	asVersion := *o
 	// Drop this rollout's cdk.json settings. r.Options already includes those of the version that is being restored.
 	asVersion.Settings = nil
-	w, err := builtin.NewWork(&asVersion, runlog.CommandDeploy, targets, r.Options)
+	w, err := newWork(&asVersion, runlog.CommandDeploy, targets, r.Options)
 	w.Version = r.To
 	w.Returning = true
 	w.Inherits = r.Parameters
@@ -138,7 +134,7 @@ func (t *turn) revert(ctx context.Context) (*step, error) {
 	r := t.j.Revert
 	for r.Open() {
 		if t.j.Pending == nil {
-			t.j.Pending = &replaylog.Pending{Since: t.now()}
+			t.j.Pending = &pendingCall{Since: t.now()}
 		}
 		if t.outOfTime() {
 			return &step{Kind: kindAgain}, nil
@@ -241,7 +237,7 @@ func (t *turn) planRevert(ctx context.Context) error {
 }
 
 // approvalReasons returns the reasons why reverting an environment needs an approval. Each reason is a sentence without a final period.
-func (t *turn) approvalReasons(ctx context.Context, r spec.Return, made replaylog.Plan) ([]string, error) {
+func (t *turn) approvalReasons(ctx context.Context, r spec.Return, made stepPlan) ([]string, error) {
 	shown, err := t.show(ctx, made)
 	if err != nil {
 		return nil, err
@@ -259,14 +255,14 @@ func (t *turn) approvalReasons(ctx context.Context, r spec.Return, made replaylo
 	if names := planrisk.DataLoss(shown.Stacks); len(names) > 0 {
 		loss = []string{"In " + r.Environment + " it may lose data of " + strings.Join(names, ", ")}
 	}
-	return slices.Concat(loss, r.Cautions, restoration.Obstacles, review.Differences(shown), lostSecrets), err
+	return slices.Concat(loss, r.Cautions, restoration.Obstacles, spec.Differences(shown), lostSecrets), err
 }
 
 // lostSecrets describes the NoEcho parameters that a revert can't restore. That happens if the earlier version did not supply a value but
 // kept the one that the stack already had, so the value was never stored with the version. It matters only if the value has changed since
 // then.
 func (t *turn) lostSecrets(ctx context.Context, r spec.Return) (lost []string, _ error) {
-	given, err := kept.Of(t.Runs).Parameters(ctx, r.To)
+	given, err := versions.StoreOf(t.Runs).Parameters(ctx, r.To)
 	if err != nil {
 		return nil, unavailable(r.To, err)
 	}

@@ -9,10 +9,6 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/core/audit"
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/builtin"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/callback"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/kept"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/replaylog"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/versions"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
@@ -25,7 +21,7 @@ import (
 )
 
 // work executes a call that deploys, destroys or verifies one stack.
-func (t *turn) work(ctx context.Context, c builtin.Call) (any, error) {
+func (t *turn) work(ctx context.Context, c builtinCall) (any, error) {
 	need, err := c.Need(t.order)
 	if err != nil {
 		return nil, err
@@ -35,7 +31,7 @@ func (t *turn) work(ctx context.Context, c builtin.Call) (any, error) {
 		return nil, err
 	}
 	p, err := t.runJob(ctx, jobs[0])
-	if err == nil && c.Function == builtin.Verify {
+	if err == nil && c.Function == builtinVerify {
 		err = t.unchanged(ctx, p.Run)
 	}
 	if err != nil {
@@ -46,7 +42,7 @@ func (t *turn) work(ctx context.Context, c builtin.Call) (any, error) {
 
 // deployAll executes a call that runs one deployment in each of several environments. The result lists the failures by environment and
 // service.
-func (t *turn) deployAll(ctx context.Context, c builtin.Call) (any, error) {
+func (t *turn) deployAll(ctx context.Context, c builtinCall) (any, error) {
 	need, err := c.Need(t.order)
 	if err != nil {
 		return nil, err
@@ -75,7 +71,7 @@ func (t *turn) deployAll(ctx context.Context, c builtin.Call) (any, error) {
 
 // stepJobs returns one job (a deploy, destroy or plan to run) for each environment of the current step. If the step needed an approval,
 // each job gets the plan that was approved, and must follow it.
-func (t *turn) stepJobs(ctx context.Context, work []builtin.Work) ([]job, error) {
+func (t *turn) stepJobs(ctx context.Context, work []Work) ([]job, error) {
 	var jobs []job
 	for _, w := range work {
 		j := job{key: w.Environment(), work: w}
@@ -106,7 +102,7 @@ func (t *turn) startingStates(ctx context.Context, j job) ([]observed, error) {
 }
 
 // submit submits the run for a job. The last argument holds the current state of each stack in the job.
-func (t *turn) submit(ctx context.Context, j job, p *replaylog.Job, states []observed) (runlog.Header, error) {
+func (t *turn) submit(ctx context.Context, j job, p *jobRecord, states []observed) (runlog.Header, error) {
 	req, err := t.request(ctx, j.work, p.Run)
 	if err != nil {
 		return runlog.Header{}, err
@@ -149,7 +145,7 @@ func (t *turn) submit(ctx context.Context, j job, p *replaylog.Job, states []obs
 
 // request builds the request that starts the run for w. The parameter values are those that were stored with the app version that w
 // deploys.
-func (t *turn) request(ctx context.Context, w builtin.Work, runID string) (run.Request, error) {
+func (t *turn) request(ctx context.Context, w Work, runID string) (run.Request, error) {
 	secrets, err := t.parameters(ctx, w.Version)
 	if err != nil {
 		return run.Request{}, unavailable(w.Version, err)
@@ -209,13 +205,13 @@ func (t *turn) parameters(ctx context.Context, version string) (spec.Secrets, er
 	if version == t.order.ID {
 		return t.secrets(ctx)
 	}
-	return kept.Of(t.Runs).Parameters(ctx, version)
+	return versions.StoreOf(t.Runs).Parameters(ctx, version)
 }
 
 // unavailable converts err to a *spec.Failure if it means that the stored cloud assembly or parameters of a version can't be used. They may
 // have been deleted, or be encrypted with a key that this process doesn't have.
 func unavailable(version string, err error) error {
-	if errors.Is(err, kept.ErrAbsent) || errors.Is(err, secret.ErrSealed) {
+	if errors.Is(err, versions.ErrAbsent) || errors.Is(err, secret.ErrSealed) {
 		return spec.Failf("version_unavailable", "the version %s can't be deployed: %v", version, err)
 	}
 	return err
@@ -223,7 +219,7 @@ func unavailable(version string, err error) error {
 
 // claimAll reserves the stacks of a new run for this rollout, so that older rollouts can no longer change them. If an older rollout has an
 // unfinished run that the new run must wait for, claimAll returns that run's ID. Otherwise it returns "".
-func (t *turn) claimAll(ctx context.Context, w builtin.Work, req run.Request, states []observed) (after string, err error) {
+func (t *turn) claimAll(ctx context.Context, w Work, req run.Request, states []observed) (after string, err error) {
 	pushes := (w.Command == runlog.CommandDeploy || w.Command == tasks.Refactor) && !w.Returning && t.order.Start != nil
 	app := ""
 	if pushes {
@@ -278,7 +274,7 @@ func (t *turn) claimAll(ctx context.Context, w builtin.Work, req run.Request, st
 
 // recordResult stores the result of a finished run in each stack's version record (the list of versions that rollouts have deployed to it).
 // If no approver has seen the run's plan, recordResult also emits the plan's warnings as events.
-func (t *turn) recordResult(ctx context.Context, j job, p *replaylog.Job, h runlog.Header) error {
+func (t *turn) recordResult(ctx context.Context, j job, p *jobRecord, h runlog.Header) error {
 	if j.prunes || j.work.Command == runlog.CommandPlan || j.work.Options.Task != nil && h.Result != runlog.ResultFailed {
 		return nil
 	}
@@ -303,7 +299,7 @@ func (t *turn) recordResult(ctx context.Context, j job, p *replaylog.Job, h runl
 
 // succeededStacks returns the set of stacks that succeeded in the deployment h. Each stack has a child run of its own, so some stacks can
 // succeed even if the deployment fails.
-func (t *turn) succeededStacks(ctx context.Context, w builtin.Work, h runlog.Header) (map[runlog.StackRef]bool, error) {
+func (t *turn) succeededStacks(ctx context.Context, w Work, h runlog.Header) (map[runlog.StackRef]bool, error) {
 	succeeded := map[runlog.StackRef]bool{}
 	if h.Result != runlog.ResultFailed {
 		for _, target := range w.Targets {
@@ -340,7 +336,7 @@ func (e *Engine) childRuns(ctx context.Context, runID string) ([]runlog.Header, 
 	return children, nil
 }
 
-func (t *turn) recordStack(ctx context.Context, w builtin.Work, stack runlog.StackRef, succeeded bool) error {
+func (t *turn) recordStack(ctx context.Context, w Work, stack runlog.StackRef, succeeded bool) error {
 	now, err := t.freshness().check(ctx, stack, nil)
 	if unlessFailure(err) != nil {
 		return err
@@ -380,11 +376,11 @@ func (t *turn) recordStack(ctx context.Context, w builtin.Work, stack runlog.Sta
 const maxWarnings = 20
 
 // reportWarnings emits the warnings of a job's run. It skips warnings that an earlier run of the same job already reported.
-func (t *turn) reportWarnings(ctx context.Context, p *replaylog.Job, runID string) error {
+func (t *turn) reportWarnings(ctx context.Context, p *jobRecord, runID string) error {
 	events, err := t.Runs.Log.Events(ctx, runID, "")
 	earlier := p.Warnings
 	for _, e := range events {
-		message := texts.Fit(e.Message, callback.MaxText)
+		message := texts.Fit(e.Message, maxEventText)
 		if e.Type == runlog.Warned && len(p.Warnings) < maxWarnings && !slices.Contains(earlier, message) {
 			p.Warnings = append(p.Warnings, message)
 			t.warn("%s", message)
@@ -396,7 +392,7 @@ func (t *turn) reportWarnings(ctx context.Context, p *replaylog.Job, runID strin
 // checkDependency checks that a stack on which target depends will exist in target's environment. It fails if that stack is not there yet
 // and the rollout deploys it only to other environments. The parameter "dependency" has one entry for each place to which the rollout
 // deploys that stack.
-func (t *turn) checkDependency(ctx context.Context, w builtin.Work, target spec.Target, dependency []spec.Target) error {
+func (t *turn) checkDependency(ctx context.Context, w Work, target spec.Target, dependency []spec.Target) error {
 	for _, other := range dependency {
 		here := runlog.StackRef{Name: other.Place.Name, Account: cmp.Or(other.Stack.Account, target.Place.Account), Region: target.Place.Region}
 		if other.Stack.Region != "" || other.Place == here || has(w.Targets, here) {

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/eventlog"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/replaylog"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -18,7 +17,7 @@ func TestARepeatedAttemptReportsOnlyItsNewWarnings(t *testing.T) {
 	runInVirtualTime(t, func(w *world) {
 		var deploy job
 		deploy.work.Command = runlog.CommandDeploy
-		j := &replaylog.Log{}
+		j := &replayLog{}
 		stored := []byte(`{}`)
 		for attempt, warnings := range [][]string{{"first", "both"}, {"both", "second"}} {
 			h := runlog.Header{RunID: fmt.Sprint("run-", attempt), Result: runlog.ResultFailed}
@@ -27,7 +26,7 @@ func TestARepeatedAttemptReportsOnlyItsNewWarnings(t *testing.T) {
 				w.must(w.engine.Runs.Log.Append(t.Context(), e))
 			}
 			// Each attempt finishes in a new turn (invocation) of the rollout, which has only the data stored in the replay log.
-			var p replaylog.Job
+			var p jobRecord
 			w.must(format.Unmarshal(stored, &p))
 			now := &turn{Engine: w.engine, order: w.order, j: j}
 			w.must(now.recordResult(t.Context(), deploy, &p, h))

@@ -10,9 +10,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/core/plancheck"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/builtin"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/eventlog"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/replaylog"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/versions"
 	"github.com/slipway-cdk/slipway/internal/model/restore"
@@ -35,7 +33,7 @@ import (
 
 // observed is the current state of a stack.
 type observed struct {
-	replaylog.State
+	stateRevision
 	// fingerprint identifies the deployed template and parameters. writer is the ID of the run that wrote the state, or "" if a tool other
 	// than Slipway wrote it.
 	fingerprint, writer string
@@ -80,7 +78,7 @@ func (e *Engine) observe(ctx context.Context, stack runlog.StackRef) (observed, 
 	}
 	// The hash includes the fingerprint, which covers the NoEcho parameters. The state's digest alone would miss a changed secret, because
 	// the state stores each secret as "***".
-	now.State = replaylog.State{ETag: etag, Content: hash(digest, now.fingerprint)}
+	now.stateRevision = stateRevision{ETag: etag, Content: hash(digest, now.fingerprint)}
 	return now, err
 }
 
@@ -114,14 +112,14 @@ func (e *Engine) baseline(ctx context.Context, targets []spec.Target) (map[strin
 type freshness struct {
 	*Engine
 	order *spec.Order
-	j     *replaylog.Log
+	j     *replayLog
 }
 
 func (t *turn) freshness() freshness { return freshness{t.Engine, t.order, t.j} }
 
 // check returns the current state of a stack. It also returns a *spec.Failure if the rollout must not overwrite that state. The argument
 // approved is the plan that was approved, and may be nil.
-func (f freshness) check(ctx context.Context, stack runlog.StackRef, approved *replaylog.Plan) (observed, error) {
+func (f freshness) check(ctx context.Context, stack runlog.StackRef, approved *stepPlan) (observed, error) {
 	now, err := f.observe(ctx, stack)
 	if err != nil {
 		return now, err
@@ -160,7 +158,7 @@ func (f freshness) check(ctx context.Context, stack runlog.StackRef, approved *r
 	return now, nil
 }
 
-func changedSincePlan(approved *replaylog.Plan, stack runlog.StackRef, now observed) bool {
+func changedSincePlan(approved *stepPlan, stack runlog.StackRef, now observed) bool {
 	was := plancheck.Approval{Stacks: []plancheck.Stack{{Ref: stack, Content: approved.States[stack.String()].Content}}}
 	return plancheck.Beyond(was, []plancheck.Stack{{Ref: stack, Content: now.Content}}, plancheck.Rollout) != nil
 }
@@ -295,7 +293,7 @@ func (e *Engine) deploymentOf(ctx context.Context, runID string) (runlog.Header,
 
 // checkVersionUnchanged checks that the stacks deployed by earlier steps still have this rollout's version. Without this check, a step that runs tests
 // or watches alarms could examine the wrong version.
-func (t *turn) checkVersionUnchanged(ctx context.Context, work []builtin.Work) error {
+func (t *turn) checkVersionUnchanged(ctx context.Context, work []Work) error {
 	if t.order.Start == nil || t.summary.Step == nil {
 		return nil
 	}

@@ -7,11 +7,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/callback"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/eventlog"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/flowcheck"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/isolated"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/replaylog"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/format"
@@ -38,7 +36,7 @@ type turn struct {
 	*Engine
 	order   *spec.Order
 	runner  *runner
-	j       *replaylog.Log
+	j       *replayLog
 	summary eventlog.Summary
 	began   time.Time
 	printed int
@@ -91,7 +89,7 @@ func (t *turn) outOfTime() bool { return t.now().Sub(t.began) > turnTime }
 func (t *turn) runProgram(ctx context.Context) (*step, error) {
 	if t.order.Revert != nil {
 		t.j.ProgramEnded = true
-		t.j.Revert = &replaylog.Revert{Returns: t.order.Start.Returns}
+		t.j.Revert = &revertProgress{Returns: t.order.Start.Returns}
 		return nil, nil
 	}
 	var err error = spec.Failf("program_changed", "the rollout was started with a program that this release does not have")
@@ -136,7 +134,7 @@ func (t *turn) execute(ctx context.Context, c rollout.Call) (any, error) {
 		return t.record(c, rollout.Accepted()) // The event is only queued here. It is delivered later.
 	}
 	if t.j.Pending == nil {
-		t.j.Pending = &replaylog.Pending{Since: t.now()}
+		t.j.Pending = &pendingCall{Since: t.now()}
 	}
 	if t.outOfTime() {
 		return nil, &step{Kind: kindAgain}
@@ -199,7 +197,7 @@ func (t *turn) perform(ctx context.Context, c rollout.Call) (any, error) {
 
 // record adds the result of a call to the replay log. It returns the result after a JSON round trip, as every replay will see it.
 func (t *turn) record(c rollout.Call, result any) (any, error) {
-	entry := replaylog.Entry{Seq: c.Seq, At: c.At}
+	entry := ReplayEntry{Seq: c.Seq, At: c.At}
 	var plain any
 	body, err := format.Marshal(result)
 	if err == nil {
@@ -234,9 +232,9 @@ func (t *turn) emit(events ...eventlog.Event) {
 }
 
 func fitted(e eventlog.Event) eventlog.Event {
-	e.Data = callback.Fit(e.Data)
-	e.Message = texts.Fit(e.Message, callback.MaxText)
-	e.By = texts.Fit(e.By, callback.MaxText)
+	e.Data = fitEvent(e.Data)
+	e.Message = texts.Fit(e.Message, maxEventText)
+	e.By = texts.Fit(e.By, maxEventText)
 	return e
 }
 

@@ -12,12 +12,10 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/callback/callbacktest"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/callbacktest"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/eventlog"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/invoke"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/isolated"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/web"
 	"github.com/slipway-cdk/slipway/internal/testsupport/memory"
 	"github.com/slipway-cdk/slipway/internal/testsupport/testworld/machines"
 	"github.com/slipway-cdk/slipway/pkg/asl"
@@ -82,7 +80,7 @@ func newWorld(t testing.TB) *world {
 	w := &world{t: t, receiver: callbacktest.New(id, token), function: func(string) (string, error) { return "{}", nil }}
 	w.executor = machines.New(t, machines.ARNs{Rollout: machine}, w, clock.Real{})
 	w.engine = &Engine{
-		Site: w, Executions: InProcess{w.executor, machine}, Program: isolated.Here, Web: web.Client{Transport: w},
+		Site: w, Executions: InProcess{w.executor, machine}, Program: isolated.Here, Web: WebClient{Transport: w},
 		Runs: &run.Engine{
 			Objects: &memory.Objects{}, Log: &memory.RunLog{}, Clock: clock.Real{}, Executions: w,
 			Vault: &secret.Vault{Sealer: &secret.KeyFile{Path: filepath.Join(t.TempDir(), "key")}},
@@ -124,7 +122,7 @@ func (*world) HolderAlive(context.Context, string) bool            { return true
 func (*world) MayReach(context.Context, *spec.Order, string) error { return nil }
 func (*world) Release(string) error                                { return nil }
 
-func (w *world) Function(context.Context, *spec.Order, spec.Function) (invoke.Function, error) {
+func (w *world) Function(context.Context, *spec.Order, spec.Function) (Function, error) {
 	return func(_ context.Context, input []byte) ([]byte, error) {
 		w.mu.Lock()
 		w.calls = append(w.calls, string(input))

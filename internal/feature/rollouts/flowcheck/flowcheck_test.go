@@ -9,7 +9,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"go.yaml.in/yaml/v4"
 
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/builtin"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/durable"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/flowcheck"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/pkg/format"
@@ -74,7 +74,7 @@ func engineProblems(t *testing.T, o *spec.Order) []rollout.Data {
 	if err != nil {
 		t.Fatal(err)
 	}
-	problems, err := rollout.Validation{All: true, Functions: builtin.Offline(o)}.Problems(o.Arguments(), func(host rollout.Host, arguments map[string]any) error {
+	problems, err := rollout.Validation{All: true, Functions: durable.OfflineHost(o)}.Problems(o.Arguments(), func(host rollout.Host, arguments map[string]any) error {
 		return program.Run(t.Context(), host, arguments, nil)
 	})
 	if err != nil {

@@ -15,7 +15,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/feature/accounts"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/durable"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/isolated"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/review"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/pkg/admission"
 	"github.com/slipway-cdk/slipway/pkg/controlplane"
 	"github.com/slipway-cdk/slipway/pkg/objectstore/s3"
@@ -50,7 +50,7 @@ func New(p *controlplane.Plane, cfg aws.Config, env controlplane.Environment) Ad
 	p.Engine.AssetTargets = accounts.NewAssetStorage(clients, env.OwnStorage)
 	return Admitter{Admission: uploads, Engine: &durable.Engine{
 		Runs: p.Engine, Site: Site{Admission: uploads, Accounts: clients.Config}, Program: isolated.Run,
-		Notify:     func(ctx context.Context, notice review.Notice) { p.AnnounceApproval(ctx, cfg, notice) },
+		Notify:     func(ctx context.Context, notice spec.Notice) { p.AnnounceApproval(ctx, cfg, notice) },
 		Executions: executions{client: sfn.NewFromConfig(cfg), machine: env.RolloutStateMachine, wake: p.Engine.Wake},
 	}}
 }

@@ -6,13 +6,10 @@ import (
 	"os"
 	"strings"
 
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/alarms"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/alarms/cloudwatch"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/builtin"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/cloudwatch"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/durable"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/invoke"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/kept"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/versions"
 	"github.com/slipway-cdk/slipway/pkg/admission"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -24,13 +21,13 @@ import (
 // the rollout to do.
 type Site struct {
 	Admission *admission.Desk
-	Accounts  invoke.Accounts
+	Accounts  durable.Accounts
 }
 
 var _ durable.Site = Site{}
 
 // MayWork implements durable.Site.
-func (s Site) MayWork(ctx context.Context, o *spec.Order, w builtin.Work) error {
+func (s Site) MayWork(ctx context.Context, o *spec.Order, w durable.Work) error {
 	grant, err := s.Admission.Grant(ctx, o.Origin.Upload)
 	for _, t := range w.Targets {
 		if err == nil {
@@ -41,7 +38,7 @@ func (s Site) MayWork(ctx context.Context, o *spec.Order, w builtin.Work) error 
 }
 
 // Request implements durable.Site. A revert uses the copy of the assembly that Keep stored, because the upload may have expired.
-func (s Site) Request(ctx context.Context, o *spec.Order, w builtin.Work, runID string) (run.Request, error) {
+func (s Site) Request(ctx context.Context, o *spec.Order, w durable.Work, runID string) (run.Request, error) {
 	grant, err := s.Admission.Grant(ctx, o.Origin.Upload)
 	if err != nil {
 		return run.Request{}, err
@@ -65,7 +62,7 @@ func (s Site) Request(ctx context.Context, o *spec.Order, w builtin.Work, runID 
 		return run.Request{}, err
 	}
 	defer os.RemoveAll(dir)
-	if _, err := kept.Of(s.Admission.Engine).Extract(ctx, w.Version, dir, false); err != nil {
+	if _, err := versions.StoreOf(s.Admission.Engine).Extract(ctx, w.Version, dir, false); err != nil {
 		return run.Request{}, err
 	}
 	asm, err := assembly.Read(dir)
@@ -84,12 +81,12 @@ func (s Site) Keep(ctx context.Context, o *spec.Order) error {
 	}
 	err = grant.WithUploadsOf(o.Origin.FirstUpload).Assembly(ctx, o.Origin.Assembly, func(asm *assembly.Assembly) error {
 		if o.Retry == nil {
-			return kept.Of(s.Admission.Engine).PutAssembly(ctx, o.ID, asm, nil)
+			return versions.StoreOf(s.Admission.Engine).PutAssembly(ctx, o.ID, asm, nil)
 		}
-		_, err := kept.Of(s.Admission.Engine).Manifest(ctx, o.Version())
+		_, err := versions.StoreOf(s.Admission.Engine).Manifest(ctx, o.Version())
 		return err
 	})
-	if _, refused := errors.AsType[diag.Diagnostics](err); o.Retry != nil && (refused || errors.Is(err, kept.ErrAbsent)) {
+	if _, refused := errors.AsType[diag.Diagnostics](err); o.Retry != nil && (refused || errors.Is(err, versions.ErrAbsent)) {
 		return diag.Diagnostics{{
 			Severity: diag.Error, Summary: "the assembly of rollout " + o.Version() + " is not available",
 			Detail: "the rollout ended more than a week ago, its upload has expired, or it ran with --direct", Next: "Start a new rollout.",
@@ -100,7 +97,7 @@ func (s Site) Keep(ctx context.Context, o *spec.Order) error {
 
 // Alarms implements durable.Site. Permission to plan a stack includes permission to read the alarms in the stack's account and region. The
 // alarms are read with the role that a plan would use.
-func (s Site) Alarms(ctx context.Context, o *spec.Order, at spec.Target) (alarms.Reader, error) {
+func (s Site) Alarms(ctx context.Context, o *spec.Order, at spec.Target) (spec.AlarmReader, error) {
 	grant, err := s.Admission.Grant(ctx, o.Origin.Upload)
 	if err != nil {
 		return nil, err
@@ -122,13 +119,13 @@ func (s Site) MayReach(ctx context.Context, o *spec.Order, origin string) error 
 }
 
 // Function implements durable.Site.
-func (s Site) Function(ctx context.Context, o *spec.Order, f spec.Function) (invoke.Function, error) {
+func (s Site) Function(ctx context.Context, o *spec.Order, f spec.Function) (durable.Function, error) {
 	if f.Program != "" {
 		return nil, diag.Diagnostics{{
 			Severity: diag.Error, Summary: "a control plane does not run its callers' programs", Next: "Name the ARN of a Lambda function, or add --direct.",
 		}}
 	}
-	function, err := invoke.ParseARN(f.ARN)
+	function, err := durable.ParseFunctionARN(f.ARN)
 	if err != nil {
 		return nil, err
 	}

@@ -10,8 +10,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/durable"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/isolated"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/replaylog"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases"
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeaws"
@@ -58,7 +58,7 @@ func TestRolloutsOfEachReleaseReplayWithItsProgram(t *testing.T) {
 			for _, pageKey := range keys {
 				if strings.HasPrefix(pageKey, path.Dir(key)+"/journal/") {
 					var page struct {
-						Entries []replaylog.Entry `json:"entries"`
+						Entries []durable.ReplayEntry `json:"entries"`
 					}
 					must(t, spec.Documents.Decode(pageKey, objects[pageKey], &page))
 					for _, e := range page.Entries {

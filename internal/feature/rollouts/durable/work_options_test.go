@@ -1,4 +1,4 @@
-package builtin
+package durable
 
 import "testing"
 
@@ -10,7 +10,7 @@ func TestAdviceNamesOptionsInPlaceOfFlags(t *testing.T) {
 		"Run `slipway destroy --remove-protection` for it.":     "",
 		"Run `slipway onboard`, and pass --yes to that command": "",
 	} {
-		advice, changesFlow := Advice(next)
+		advice, changesFlow := stepAdvice(next)
 		if want == "" && (advice != next || changesFlow) || want != "" && (advice != want || !changesFlow) {
 			t.Errorf("the advice for %q is %q, and %t that it changes the flow", next, advice, changesFlow)
 		}

@@ -4,7 +4,7 @@
 //
 // The replay log is stored in pages, so that a replay reads few objects. Until the last page is full, each save overwrites it, on
 // condition that its ETag is unchanged. The next page is then created, on condition that it doesn't exist yet.
-package replaylog
+package durable
 
 import (
 	"bytes"
@@ -27,18 +27,18 @@ import (
 const (
 	// fullPage is the size, in bytes, at which a page (one stored object of the replay log) is full. Later entries go to a new page.
 	fullPage = 32 << 10
-	// parallelReads is how many pages (stored objects) of a replay log are read at once.
-	parallelReads = 32
-	// tries is the number of attempts to write a page of the replay log. A failed write is retried because the page is the only place that
+	// parallelPageReads is how many pages (stored objects) of a replay log are read at once.
+	parallelPageReads = 32
+	// pageWriteAttempts is the number of attempts to write a page of the replay log. A failed write is retried because the page is the only place that
 	// stores the result of an external call, such as a Lambda invocation.
-	tries = 4
+	pageWriteAttempts = 4
 )
 
-// ErrConcurrentWrite means that another process has written the replay log since it was loaded.
-var ErrConcurrentWrite = errors.New("another process has continued the rollout")
+// errConcurrentWrite means that another process has written the replay log since it was loaded.
+var errConcurrentWrite = errors.New("another process has continued the rollout")
 
-// Entry records one completed call that a rollout's Starlark code has made, such as a call to deploy stacks, together with its result.
-type Entry struct {
+// ReplayEntry records one completed call that a rollout's Starlark code has made, such as a call to deploy stacks, together with its result.
+type ReplayEntry struct {
 	Seq int `json:"seq"`
 	// Step locates the step that made the call. For example, [1, 0] is the first step inside the second top-level entry of the rollout's
 	// list of steps.
@@ -48,12 +48,12 @@ type Entry struct {
 	rollout.Record
 }
 
-// Pending describes what a rollout is waiting for. The rollout's Starlark code has made a call, for example to deploy stacks, and that call
+// pendingCall describes what a rollout is waiting for. The rollout's Starlark code has made a call, for example to deploy stacks, and that call
 // has no result yet. All earlier calls are stored as Entry values.
-type Pending struct {
+type pendingCall struct {
 	Since time.Time `json:"since"`
 	// Jobs are the deploys, destroys or plans that must end before the rollout can continue.
-	Jobs []*Job `json:"jobs,omitempty"`
+	Jobs []*jobRecord `json:"jobs,omitempty"`
 	// Run and Execution are set only in logs written by release 0.2.0, which had one job per call. They mean the same as Job.Run and
 	// Job.Execution.
 	Run       string `json:"run,omitempty"`
@@ -65,9 +65,9 @@ type Pending struct {
 	Lease *runlog.Lease `json:"lease,omitempty"`
 }
 
-// Job is one deploy, destroy or plan that the rollout is waiting for. A run performs the job. If that run is interrupted, a new run
+// jobRecord is one deploy, destroy or plan that the rollout is waiting for. A run performs the job. If that run is interrupted, a new run
 // continues the same job.
-type Job struct {
+type jobRecord struct {
 	Key string `json:"key"`
 	// Run is the ID of the job's current run.
 	Run string `json:"run,omitempty"`
@@ -80,7 +80,7 @@ type Job struct {
 	// Warnings lists the warnings from the job's runs that have already been emitted as events.
 	Warnings []string `json:"warnings,omitempty"`
 	// States are the stack states that the run starts from, keyed by runlog.StackRef.String.
-	States map[string]State `json:"states,omitempty"`
+	States map[string]stateRevision `json:"states,omitempty"`
 	// Done is true once the job has a result.
 	Done bool `json:"done,omitempty"`
 	// Failure is nil if the job succeeded.
@@ -91,15 +91,15 @@ type Job struct {
 	Partial bool `json:"partial,omitempty"`
 }
 
-// State identifies one revision of a stack's state file. Content is a digest that, unlike ETag, stays the same if the file is merely
+// stateRevision identifies one revision of a stack's state file. Content is a digest that, unlike ETag, stays the same if the file is merely
 // rewritten or moved. Both fields are "" if the stack has no state.
-type State struct {
+type stateRevision struct {
 	ETag    string `json:"etag,omitempty"`
 	Content string `json:"content,omitempty"`
 }
 
 // Running returns the IDs of the unfinished runs, such as deploys, that the rollout is waiting for. p may be nil.
-func (p *Pending) Running() (ids []string) {
+func (p *pendingCall) Running() (ids []string) {
 	if p == nil {
 		return nil
 	}
@@ -114,9 +114,9 @@ func (p *Pending) Running() (ids []string) {
 	return ids
 }
 
-// Plan holds the changes that were planned in advance for a step in one environment, or for one deployment of a revert (a spec.Return).
+// stepPlan holds the changes that were planned in advance for a step in one environment, or for one deployment of a revert (a spec.Return).
 // When the deployment runs later, it must follow this plan.
-type Plan struct {
+type stepPlan struct {
 	// Key identifies the step and the environment.
 	Key string `json:"key"`
 	// Reply is the ID of the approval request that shows this plan to the approver. It is "" if the plan was computed after the approval
@@ -135,11 +135,11 @@ type Plan struct {
 	// Stacks are the step's stacks.
 	Stacks []runlog.StackRef `json:"stacks"`
 	// States identifies the state that each stack had when the plan was computed.
-	States map[string]State `json:"states,omitempty"`
+	States map[string]stateRevision `json:"states,omitempty"`
 }
 
-// Revert tracks the progress of reverting environments to their previous version.
-type Revert struct {
+// revertProgress tracks the progress of reverting environments to their previous version.
+type revertProgress struct {
 	Returns []spec.Return `json:"returns"`
 	// Planned is true once every deployment in Returns has been planned, and any approval that the revert needs has been requested.
 	Planned bool `json:"planned,omitempty"`
@@ -148,27 +148,27 @@ type Revert struct {
 }
 
 // Open reports whether any entry of Returns is still to be deployed. r may be nil.
-func (r *Revert) Open() bool { return r != nil && r.Next < len(r.Returns) }
+func (r *revertProgress) Open() bool { return r != nil && r.Next < len(r.Returns) }
 
-// Prune is a deploy step whose prune waits for the success of the top-level entry of the flow with the index Stage.
-type Prune struct {
+// pendingPrune is a deploy step whose prune waits for the success of the top-level entry of the flow with the index Stage.
+type pendingPrune struct {
 	Stage       int            `json:"stage"`
 	Environment string         `json:"environment"`
 	Services    []string       `json:"services"`
 	Options     map[string]any `json:"options"`
-	Approved    *Plan          `json:"approved,omitempty"`
+	Approved    *stepPlan      `json:"approved,omitempty"`
 }
 
-// Head is the part of a rollout's replay log that is overwritten instead of appended to. For example, it says what the rollout is waiting
+// replayHead is the part of a rollout's replay log that is overwritten instead of appended to. For example, it says what the rollout is waiting
 // for, and how many events have been delivered.
-type Head struct {
-	Pending *Pending `json:"pending,omitempty"`
+type replayHead struct {
+	Pending *pendingCall `json:"pending,omitempty"`
 	// Plans holds the plans that were shown to approvers. They are kept while a step may still need them.
-	Plans []Plan `json:"plans,omitempty"`
+	Plans []stepPlan `json:"plans,omitempty"`
 	// Revert is the progress of redeploying earlier versions. After a stage with "on_failure: revert" has failed, the revert begins once
 	// the rollout's steps have ended. A rollout started by `slipway rollout revert` runs no steps, only the revert.
-	Revert *Revert `json:"revert,omitempty"`
-	Prunes []Prune `json:"prunes,omitempty"`
+	Revert *revertProgress `json:"revert,omitempty"`
+	Prunes []pendingPrune  `json:"prunes,omitempty"`
 	// Logged is how many of the rollout's events have been copied to the run log (the store of each run's status and events).
 	Logged int `json:"logged"`
 	// Sent is the number of events whose delivery to the callback URL has succeeded or been abandoned.
@@ -186,18 +186,18 @@ type Head struct {
 	Partial bool `json:"partial,omitempty"`
 }
 
-type page struct {
+type replayPage struct {
 	Writer  string           `json:"writer"`
-	Entries []Entry          `json:"entries"`
+	Entries []ReplayEntry    `json:"entries"`
 	Events  []eventlog.Event `json:"events"`
-	Head    Head             `json:"head"`
+	Head    replayHead       `json:"head"`
 }
 
-// Log is one process's copy of a rollout's replay log. Entries and Events are append-only. It is not safe for concurrent use.
-type Log struct {
-	Entries []Entry
+// replayLog is one process's copy of a rollout's replay log. Entries and Events are append-only. It is not safe for concurrent use.
+type replayLog struct {
+	Entries []ReplayEntry
 	Events  []eventlog.Event
-	Head
+	replayHead
 
 	objects         objectstore.Store
 	rollout, writer string
@@ -209,10 +209,10 @@ type Log struct {
 	saved []byte
 }
 
-// Load reads the replay log of a rollout. The writer argument must be a unique ID, because the returned Log uses it to recognize its own
+// loadReplayLog reads the replay log of a rollout. The writer argument must be a unique ID, because the returned Log uses it to recognize its own
 // writes.
-func Load(ctx context.Context, objects objectstore.Store, rollout, writer string) (*Log, error) {
-	j := &Log{objects: objects, rollout: rollout, writer: writer}
+func loadReplayLog(ctx context.Context, objects objectstore.Store, rollout, writer string) (*replayLog, error) {
+	j := &replayLog{objects: objects, rollout: rollout, writer: writer}
 	prefix := layout.RolloutJournal.Prefix(rollout)
 	infos, err := objects.List(ctx, prefix)
 	if err != nil {
@@ -220,7 +220,7 @@ func Load(ctx context.Context, objects objectstore.Store, rollout, writer string
 	}
 	stored := make([]objectstore.Object, len(infos))
 	var reading errgroup.Group
-	reading.SetLimit(parallelReads)
+	reading.SetLimit(parallelPageReads)
 	for i, info := range infos {
 		reading.Go(func() (err error) {
 			stored[i], err = objects.Get(ctx, info.Key)
@@ -231,7 +231,7 @@ func Load(ctx context.Context, objects objectstore.Store, rollout, writer string
 		return nil, fmt.Errorf("reading %s: %w", prefix, err)
 	}
 	for _, obj := range stored {
-		var p page
+		var p replayPage
 		if obj.Key != j.key() {
 			return nil, &format.DamagedError{File: j.key(), Reason: "the journal has a gap there"}
 		}
@@ -240,23 +240,23 @@ func Load(ctx context.Context, objects objectstore.Store, rollout, writer string
 		}
 		j.Entries = append(j.Entries, p.Entries...)
 		j.Events = append(j.Events, p.Events...)
-		j.Head = p.Head
+		j.replayHead = p.Head
 		j.markStored(obj.Body, obj.ETag)
 	}
 	j.saved, err = j.encode()
 	return j, err
 }
 
-func (j *Log) key() string {
+func (j *replayLog) key() string {
 	return layout.RolloutJournal.Key(j.rollout, fmt.Sprintf("%06d", j.number))
 }
 
-func (j *Log) encode() ([]byte, error) {
-	return spec.Documents.Encode(page{j.writer, j.Entries[j.entries:], j.Events[j.events:], j.Head})
+func (j *replayLog) encode() ([]byte, error) {
+	return spec.Documents.Encode(replayPage{j.writer, j.Entries[j.entries:], j.Events[j.events:], j.replayHead})
 }
 
 // markStored records the body and ETag with which the current page was stored. If that page is full, it starts a new page.
-func (j *Log) markStored(body []byte, etag string) {
+func (j *replayLog) markStored(body []byte, etag string) {
 	j.etag = etag
 	if len(body) >= fullPage {
 		j.number = j.number + 1
@@ -267,7 +267,7 @@ func (j *Log) markStored(body []byte, etag string) {
 }
 
 // Save stores what has changed. After an error, the caller must load the replay log again.
-func (j *Log) Save(ctx context.Context) error {
+func (j *replayLog) Save(ctx context.Context) error {
 	body, err := j.encode()
 	if err != nil || bytes.Equal(body, j.saved) {
 		return err
@@ -279,13 +279,13 @@ func (j *Log) Save(ctx context.Context) error {
 			j.saved, err = j.encode()
 			return err
 		}
-		if try == tries || errors.Is(err, ErrConcurrentWrite) {
+		if try == pageWriteAttempts || errors.Is(err, errConcurrentWrite) {
 			return fmt.Errorf("writing %s: %w", j.key(), err)
 		}
 	}
 }
 
-func (j *Log) put(ctx context.Context, body []byte) (string, error) {
+func (j *replayLog) put(ctx context.Context, body []byte) (string, error) {
 	etag, err := j.objects.Put(ctx, j.key(), body, objectstore.Condition{IfNoneMatch: j.etag == "", IfMatch: j.etag})
 	if !errors.Is(err, objectstore.ErrPrecondition) {
 		return etag, err
@@ -293,13 +293,13 @@ func (j *Log) put(ctx context.Context, body []byte) (string, error) {
 	// The condition may have failed because an earlier attempt of this same write succeeded, and its response was lost.
 	obj, err := j.objects.Get(ctx, j.key())
 	if err == nil && !bytes.Equal(obj.Body, body) {
-		err = ErrConcurrentWrite
+		err = errConcurrentWrite
 	}
 	return obj.ETag, err
 }
 
 // Replay returns the recorded calls and their results.
-func (j *Log) Replay() rollout.Replay {
+func (j *replayLog) Replay() rollout.Replay {
 	out := make(rollout.Replay, len(j.Entries))
 	for i, e := range j.Entries {
 		out[i] = e.Record

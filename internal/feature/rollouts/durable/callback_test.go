@@ -1,4 +1,4 @@
-package callback
+package durable
 
 import (
 	"errors"
@@ -12,8 +12,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/callback/callbacktest"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/web"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/callbacktest"
 	"github.com/slipway-cdk/slipway/pkg/rollout"
 )
 
@@ -39,7 +38,7 @@ func (w *wire) RoundTrip(req *http.Request) (*http.Response, error) {
 }
 
 func (w *wire) send(key string, e rollout.Event) error {
-	return Receiver{Client: web.Client{Transport: w}, URL: "https://receiver.test/", Rollout: "7", Token: "secret"}.Send(w.t.Context(), key, e)
+	return receiver{Client: WebClient{Transport: w}, URL: "https://receiver.test/", Rollout: "7", Token: "secret"}.Send(w.t.Context(), key, e)
 }
 
 func (w *wire) wantAccepted(events ...rollout.Event) *wire {
@@ -65,7 +64,7 @@ func wantRejected(t *testing.T, status int, e rollout.Event, old, new string) {
 	t.Helper()
 	w := newWire(t).wantAccepted(e)
 	w.old, w.new = old, new
-	if err := w.send("again", e); !errors.Is(err, ErrRefused) || !strings.Contains(err.Error(), fmt.Sprint(status)) {
+	if err := w.send("again", e); !errors.Is(err, errEventRefused) || !strings.Contains(err.Error(), fmt.Sprint(status)) {
 		t.Errorf("with %s for %s it ends with %v", new, old, err)
 	}
 }
@@ -76,42 +75,48 @@ func in(environment, event string) rollout.Event {
 }
 
 var (
-	started   = in("eu", rollout.StepStarted)
-	succeeded = rollout.Event{Type: rollout.RolloutSucceeded}
-	gate      = rollout.Event{Type: rollout.StepStarted, Data: rollout.Data{Position: []int{1}, StepType: "com.gitlab.cd.steps.approval"}}
-	request   = rollout.Event{Type: rollout.ApprovalRequested, Data: rollout.Data{Position: []int{1}, Reason: `<"Go?">`, Reply: "c-1"}}
+	startedEvent    = in("eu", rollout.StepStarted)
+	succeeded       = rollout.Event{Type: rollout.RolloutSucceeded}
+	gate            = rollout.Event{Type: rollout.StepStarted, Data: rollout.Data{Position: []int{1}, StepType: "com.gitlab.cd.steps.approval"}}
+	approvalRequest = rollout.Event{Type: rollout.ApprovalRequested, Data: rollout.Data{Position: []int{1}, Reason: `<"Go?">`, Reply: "c-1"}}
 )
 
-func TestReceiverNeedsAToken(t *testing.T) { wantRejected(t, 401, started, "Authorization", "Other") }
-func TestReceiverNeedsTheRolloutsToken(t *testing.T) {
-	wantRejected(t, 401, started, "secret", "other")
+func TestReceiverNeedsAToken(t *testing.T) {
+	wantRejected(t, 401, startedEvent, "Authorization", "Other")
 }
-func TestReceiverNeedsABearer(t *testing.T)          { wantRejected(t, 401, started, "Bearer ", "") }
-func TestReceiverNeedsAKnownRollout(t *testing.T)    { wantRejected(t, 401, started, "/7", "/8") }
-func TestReceiverNeedsTheTopic(t *testing.T)         { wantRejected(t, 400, started, ".deployment", ".x") }
-func TestReceiverNeedsAPosition(t *testing.T)        { wantRejected(t, 400, started, "position", "x") }
-func TestReceiverNeedsAnIdempotencyKey(t *testing.T) { wantRejected(t, 400, started, "again", "") }
-func TestReceiverNeedsAReasonToApprove(t *testing.T) { wantRejected(t, 400, request, "reason", "x") }
-func TestReceiverNeedsAReply(t *testing.T)           { wantRejected(t, 400, request, "reply", "x") }
-func TestReceiverNeedsChannelTokens(t *testing.T)    { wantRejected(t, 400, request, "_tokens", "") }
+func TestReceiverNeedsTheRolloutsToken(t *testing.T) {
+	wantRejected(t, 401, startedEvent, "secret", "other")
+}
+func TestReceiverNeedsABearer(t *testing.T)          { wantRejected(t, 401, startedEvent, "Bearer ", "") }
+func TestReceiverNeedsAKnownRollout(t *testing.T)    { wantRejected(t, 401, startedEvent, "/7", "/8") }
+func TestReceiverNeedsTheTopic(t *testing.T)         { wantRejected(t, 400, startedEvent, ".deployment", ".x") }
+func TestReceiverNeedsAPosition(t *testing.T)        { wantRejected(t, 400, startedEvent, "position", "x") }
+func TestReceiverNeedsAnIdempotencyKey(t *testing.T) { wantRejected(t, 400, startedEvent, "again", "") }
+func TestReceiverNeedsAReasonToApprove(t *testing.T) {
+	wantRejected(t, 400, approvalRequest, "reason", "x")
+}
+func TestReceiverNeedsAReply(t *testing.T) { wantRejected(t, 400, approvalRequest, "reply", "x") }
+func TestReceiverNeedsChannelTokens(t *testing.T) {
+	wantRejected(t, 400, approvalRequest, "_tokens", "")
+}
 func TestReceiverNeedsTheRepliesToken(t *testing.T) {
-	wantRejected(t, 400, request, `name":"c`, `name":"d`)
+	wantRejected(t, 400, approvalRequest, `name":"c`, `name":"d`)
 }
 func TestReceiverRefusesAMalformedValue(t *testing.T) {
-	wantRejected(t, 400, request, "integer_", "list_")
+	wantRejected(t, 400, approvalRequest, "integer_", "list_")
 }
 func TestReceiverRefusesAValueThatIsNotAnObject(t *testing.T) {
-	wantRejected(t, 400, request, "dict_", "list_")
+	wantRejected(t, 400, approvalRequest, "dict_", "list_")
 }
 
 func TestReceiverRefusesDataBesideAValue(t *testing.T) {
-	wantRejected(t, 400, request, `"value":`, `"data":{},"value":`)
+	wantRejected(t, 400, approvalRequest, `"value":`, `"data":{},"value":`)
 }
 
 func TestReceiverRefusesAnExpiredToken(t *testing.T) {
 	w := newWire(t)
 	w.Expired = true
-	if err := w.send("k", started); !errors.Is(err, ErrRefused) {
+	if err := w.send("k", startedEvent); !errors.Is(err, errEventRefused) {
 		t.Errorf("it ends with %v", err)
 	}
 }
@@ -121,8 +126,8 @@ func TestReceiverAcceptsAnUnknownType(t *testing.T) {
 }
 
 func TestReceiverAppliesARedeliveryOnce(t *testing.T) {
-	w := newWire(t).wantAccepted(started)
-	if err := w.send("key-0", started); err != nil || len(w.Events) != 1 {
+	w := newWire(t).wantAccepted(startedEvent)
+	if err := w.send("key-0", startedEvent); err != nil || len(w.Events) != 1 {
 		t.Errorf("got %v, %v; want 1 event and no error", w.Events, err)
 	}
 }
@@ -133,7 +138,7 @@ func TestReceiverCompletesARollout(t *testing.T) {
 }
 
 func TestReceiverFollowsAnEnvironment(t *testing.T) {
-	same(t, newWire(t).wantAccepted(started, in("eu", rollout.StepSucceeded)).Changes, "eu in_progress", "eu completed")
+	same(t, newWire(t).wantAccepted(startedEvent, in("eu", rollout.StepSucceeded)).Changes, "eu in_progress", "eu completed")
 }
 
 func TestReceiverFailsEnvironmentAndRollout(t *testing.T) {
@@ -153,7 +158,7 @@ func TestReceiverChangesNothingAfterTheEnd(t *testing.T) {
 }
 
 func TestReceiverIdentifiesEnvironmentsByName(t *testing.T) {
-	same(t, newWire(t).wantAccepted(in("eu-2", rollout.StepStarted), started).Changes, "eu-2 in_progress", "eu in_progress")
+	same(t, newWire(t).wantAccepted(in("eu-2", rollout.StepStarted), startedEvent).Changes, "eu-2 in_progress", "eu in_progress")
 }
 
 func TestReceiverFollowsServices(t *testing.T) {
@@ -166,11 +171,11 @@ func TestReceiverIgnoresUnknownNames(t *testing.T) {
 }
 
 func TestReceiverMakesATransitionOnce(t *testing.T) {
-	same(t, newWire(t).wantAccepted(started, started).Changes, "eu in_progress")
+	same(t, newWire(t).wantAccepted(startedEvent, startedEvent).Changes, "eu in_progress")
 }
 
 func TestReceiverOpensAGateOnce(t *testing.T) {
-	same(t, newWire(t).wantAccepted(gate, request).Gates, "[1]")
+	same(t, newWire(t).wantAccepted(gate, approvalRequest).Gates, "[1]")
 }
 
 func TestReceiverOpensNoGateAfterTheEnd(t *testing.T) {
@@ -178,17 +183,17 @@ func TestReceiverOpensNoGateAfterTheEnd(t *testing.T) {
 }
 
 func TestReceiverReadsAValueAsTheFlatForm(t *testing.T) {
-	w := newWire(t).wantAccepted(request, rollout.Event{Type: "flat", Data: request.Data})
-	if d := cmp.Diff(w.Data[1], w.Data[0]); d != "" || w.Data[0]["reason"] != request.Data.Reason {
+	w := newWire(t).wantAccepted(approvalRequest, rollout.Event{Type: "flat", Data: approvalRequest.Data})
+	if d := cmp.Diff(w.Data[1], w.Data[0]); d != "" || w.Data[0]["reason"] != approvalRequest.Data.Reason {
 		t.Errorf("%v (-flat +value):\n%s", w.Data, d)
 	}
 }
 
 func TestReceiverKeepsTheLastTokenOfAChannel(t *testing.T) {
-	w := newWire(t).wantAccepted(request)
+	w := newWire(t).wantAccepted(approvalRequest)
 	first := w.Channels["c-1"]
 	w.old, w.new = `token":"c`, `token":"d`
-	same(t, []string{first, w.wantAccepted(request).Channels["c-1"]}, "c-1", "d-1")
+	same(t, []string{first, w.wantAccepted(approvalRequest).Channels["c-1"]}, "c-1", "d-1")
 }
 
 func TestAnIDIsEscapedAndRedirectsAreNotFollowed(t *testing.T) {
@@ -197,9 +202,9 @@ func TestAnIDIsEscapedAndRedirectsAreNotFollowed(t *testing.T) {
 		requested = append(requested, r.RequestURI)
 		http.Redirect(w, r, "/elsewhere?"+r.Header.Get("Authorization"), http.StatusTemporaryRedirect)
 	}))
-	err := Receiver{URL: server.URL, Rollout: "../7?x", Token: "secret"}.Send(t.Context(), "k", started)
+	err := receiver{URL: server.URL, Rollout: "../7?x", Token: "secret"}.Send(t.Context(), "k", startedEvent)
 	server.Close()
-	if !errors.Is(err, ErrRefused) || strings.Contains(err.Error(), "secret") {
+	if !errors.Is(err, errEventRefused) || strings.Contains(err.Error(), "secret") {
 		t.Errorf("it ends with %v", err)
 	}
 	same(t, requested, "/api/v4/rollouts/%2E%2E%2F7%3Fx")

@@ -1,4 +1,4 @@
-package builtin
+package durable
 
 import (
 	"cmp"
@@ -20,9 +20,9 @@ import (
 
 // The values of the option onDrift.
 const (
-	WarnOfDrift = "warn"
-	FailOnDrift = "fail"
-	RevertDrift = "revert"
+	warnOfDrift = "warn"
+	failOnDrift = "fail"
+	revertDrift = "revert"
 )
 
 // readOptions parses w.StepOptions and sets the corresponding fields of w. Any error is of type *spec.Failure.
@@ -41,7 +41,7 @@ func (w *Work) readOptions() error {
 			err = w.readGroup()
 		case name == "moves":
 			err = w.readMoves(value)
-		case value == WarnOfDrift || value == FailOnDrift || value == RevertDrift:
+		case value == warnOfDrift || value == failOnDrift || value == revertDrift:
 			w.OnDrift = value.(string)
 		default:
 			err = spec.Failf("step_invalid", "the option onDrift can't be %v: it is warn, fail or revert", value)
@@ -140,10 +140,10 @@ func (w *Work) address(text string) (versions.Address, bool) {
 // commandOrFlag matches a command in backquotes, or a command-line flag that is optionally preceded by the word "pass".
 var commandOrFlag = lazy.Regexp("`[^`]*`|(?:[Pp]ass )?--[a-z-]+")
 
-// Advice rewrites the advice in a deploy or destroy error for a rollout, where the user sets step options instead of command-line flags.
+// stepAdvice rewrites the advice in a deploy or destroy error for a rollout, where the user sets step options instead of command-line flags.
 // For example, "Pass --replace" becomes "Set the step's option replace". changesFlow is true if the user must edit the file that defines
 // the rollout's steps to follow the advice.
-func Advice(next string) (advice string, changesFlow bool) {
+func stepAdvice(next string) (advice string, changesFlow bool) {
 	options := option.StepNames()
 	advice = commandOrFlag().ReplaceAllStringFunc(next, func(match string) string {
 		verb, flag, _ := strings.Cut(match, "--")

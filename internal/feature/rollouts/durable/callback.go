@@ -1,6 +1,6 @@
 // Package callback sends rollout events to an HTTP endpoint, called the receiver, in the format of GitLab's rollouts API. Package durable
 // decides when events are sent and retried.
-package callback
+package durable
 
 import (
 	"bytes"
@@ -14,7 +14,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/web"
 	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/format"
@@ -23,23 +22,23 @@ import (
 
 // These are the maximum lengths of event fields that a receiver accepts, in characters.
 const (
-	MaxName  = 255
-	MaxText  = 2000
-	MaxToken = 4096
+	maxEventName     = 255
+	maxEventText     = 2000
+	MaxCallbackToken = 4096
 )
 
-// Fit truncates the data of an event to the lengths that a receiver accepts.
-func Fit(d rollout.Data) rollout.Data {
+// fitEvent truncates the data of an event to the lengths that a receiver accepts.
+func fitEvent(d rollout.Data) rollout.Data {
 	for _, name := range []*string{&d.Stage, &d.StepType, &d.Environment, &d.Service} {
-		*name = texts.Fit(*name, MaxName)
+		*name = texts.Fit(*name, maxEventName)
 	}
-	d.Reason, d.Error = texts.Fit(d.Reason, MaxText), texts.Fit(d.Error, MaxText)
+	d.Reason, d.Error = texts.Fit(d.Reason, maxEventText), texts.Fit(d.Error, maxEventText)
 	return d
 }
 
-// Origin validates a receiver's URL and returns its origin. The error is diag.Diagnostics.
-func Origin(address string) (string, error) {
-	origin, err := web.Origin(address)
+// CallbackOrigin validates a receiver's URL and returns its origin. The error is diag.Diagnostics.
+func CallbackOrigin(address string) (string, error) {
+	origin, err := originOf(address)
 	if err == nil && strings.ContainsAny(address, "?#") {
 		err = errors.New("it has a query or a fragment")
 	}
@@ -51,12 +50,12 @@ func Origin(address string) (string, error) {
 	return origin, nil
 }
 
-// ErrRefused means that the receiver has rejected the event, and a retry would not help.
-var ErrRefused = errors.New("the receiver refuses it")
+// errEventRefused means that the receiver has rejected the event, and a retry would not help.
+var errEventRefused = errors.New("the receiver refuses it")
 
-// Receiver is the HTTP endpoint to which a rollout's events are sent.
-type Receiver struct {
-	Client web.Client
+// receiver is the HTTP endpoint to which a rollout's events are sent.
+type receiver struct {
+	Client WebClient
 	// URL is the receiver's base URL, the part before /api/v4. Rollout is the ID that the receiver uses for the rollout. Token is the
 	// bearer token that is sent with each request.
 	URL, Rollout, Token string
@@ -64,8 +63,8 @@ type Receiver struct {
 
 // Send makes one attempt to deliver an event. key is the idempotency key: it must be unique to the event and the same for every attempt.
 // Errors never include the response body, which might contain the token.
-func (r Receiver) Send(ctx context.Context, key string, e rollout.Event) error {
-	body, err := encode(e)
+func (r receiver) Send(ctx context.Context, key string, e rollout.Event) error {
+	body, err := encodeEvent(e)
 	if err != nil {
 		return err
 	}
@@ -79,14 +78,14 @@ func (r Receiver) Send(ctx context.Context, key string, e rollout.Event) error {
 	case status >= 500 || status == http.StatusRequestTimeout || status == http.StatusTooManyRequests:
 		return fmt.Errorf("status %d", status)
 	}
-	return fmt.Errorf("%w: status %d, and 202 is expected", ErrRefused, status)
+	return fmt.Errorf("%w: status %d, and 202 is expected", errEventRefused, status)
 }
 
 type object = map[string]any
 
-// encode returns the request body for an event. For an approval request, the receiver expects each value to be labeled with its type (see
+// encodeEvent returns the request body for an event. For an approval request, the receiver expects each value to be labeled with its type (see
 // typed), and expects a token for replying. That token is not a secret: it is the value that `slipway runs approve --reply` takes.
-func encode(e rollout.Event) ([]byte, error) {
+func encodeEvent(e rollout.Event) ([]byte, error) {
 	flat, err := format.Marshal(object{"topic": rollout.Topic, "type": e.Type, "data": e.Data})
 	if err != nil || e.Type != rollout.ApprovalRequested {
 		return flat, err
@@ -95,22 +94,22 @@ func encode(e rollout.Event) ([]byte, error) {
 	if err := format.Unmarshal(flat, &value); err != nil {
 		return nil, err
 	}
-	return format.Marshal(object{"value": typed(value), "channel_tokens": []any{object{"channel_name": e.Data.Reply, "token": e.Data.Reply}}})
+	return format.Marshal(object{"value": typedValue(value), "channel_tokens": []any{object{"channel_name": e.Data.Reply, "token": e.Data.Reply}}})
 }
 
-// typed converts a JSON value of an event to the form that the receiver expects in an approval request, in which each value is labeled with
+// typedValue converts a JSON value of an event to the form that the receiver expects in an approval request, in which each value is labeled with
 // its type. This is the JSON encoding of the protobuf message Value in GitLab's AutoFlow.
-func typed(v any) object {
+func typedValue(v any) object {
 	items := []any{}
 	switch v := v.(type) {
 	case object:
 		for _, key := range slices.Sorted(maps.Keys(v)) {
-			items = append(items, object{"key": typed(key), "val": typed(v[key])})
+			items = append(items, object{"key": typedValue(key), "val": typedValue(v[key])})
 		}
 		return object{"dict_value": object{"key_values": items}}
 	case []any:
 		for _, item := range v {
-			items = append(items, typed(item))
+			items = append(items, typedValue(item))
 		}
 		return object{"list_value": object{"values": items}}
 	case json.Number:

@@ -1,5 +1,5 @@
 // Package web makes HTTP requests for rollouts. It is used to send events to callback URLs and to probe endpoints.
-package web
+package durable
 
 import (
 	"context"
@@ -12,12 +12,12 @@ import (
 )
 
 const (
-	timeout = 15 * time.Second
-	maxBody = 1 << 20
+	webTimeout      = 15 * time.Second
+	maxResponseBody = 1 << 20
 )
 
-// Origin validates a URL and returns its scheme, host and port. Errors never include the URL.
-func Origin(address string) (string, error) {
+// originOf validates a URL and returns its scheme, host and port. Errors never include the URL.
+func originOf(address string) (string, error) {
 	u, err := url.Parse(address)
 	switch {
 	case err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Hostname() == "":
@@ -28,13 +28,13 @@ func Origin(address string) (string, error) {
 	return u.Scheme + "://" + strings.ToLower(u.Host), nil
 }
 
-// Client makes HTTP requests. The zero value uses http.DefaultTransport.
-type Client struct{ Transport http.RoundTripper }
+// WebClient makes HTTP requests. The zero value uses http.DefaultTransport.
+type WebClient struct{ Transport http.RoundTripper }
 
 // Do makes one request and returns the status and the first MiB of the response. It does not follow redirects, because only the URL's own
 // origin has been authorized. Errors never include the URL.
-func (c Client) Do(ctx context.Context, method, address string, header http.Header, body io.Reader) (int, []byte, error) {
-	ctx, cancel := context.WithTimeout(ctx, timeout)
+func (c WebClient) Do(ctx context.Context, method, address string, header http.Header, body io.Reader) (int, []byte, error) {
+	ctx, cancel := context.WithTimeout(ctx, webTimeout)
 	defer cancel()
 	req, err := http.NewRequestWithContext(ctx, method, address, body)
 	if err != nil {
@@ -50,6 +50,6 @@ func (c Client) Do(ctx context.Context, method, address string, header http.Head
 		return 0, nil, err
 	}
 	defer resp.Body.Close()
-	text, err := io.ReadAll(io.LimitReader(resp.Body, maxBody))
+	text, err := io.ReadAll(io.LimitReader(resp.Body, maxResponseBody))
 	return resp.StatusCode, text, err
 }

@@ -1,4 +1,4 @@
-package policy
+package durable
 
 import (
 	"context"
@@ -11,14 +11,14 @@ import (
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 )
 
-// maxCost is the CEL cost limit, which allows an evaluation to take about a tenth of a second. Kubernetes uses the same limit for each CEL
+// maxCELCost is the CEL cost limit, which allows an evaluation to take about a tenth of a second. Kubernetes uses the same limit for each CEL
 // expression.
-const maxCost = 1_000_000
+const maxCELCost = 1_000_000
 
 // compileCEL compiles one expression, whose variables are the fields of Input.
 func compileCEL(p spec.Policy) (cel.Program, error) {
 	var variables []cel.EnvOption
-	for field := range reflect.TypeFor[Input]().Fields() {
+	for field := range reflect.TypeFor[policyInput]().Fields() {
 		variables = append(variables, cel.Variable(field.Tag.Get("json"), cel.DynType))
 	}
 	env, err := cel.NewEnv(variables...)
@@ -29,7 +29,7 @@ func compileCEL(p spec.Policy) (cel.Program, error) {
 	if err := issues.Err(); err != nil {
 		return nil, err
 	}
-	return env.Program(tree, cel.CostLimit(maxCost), cel.InterruptCheckFrequency(100))
+	return env.Program(tree, cel.CostLimit(maxCELCost), cel.InterruptCheckFrequency(100))
 }
 
 func evalCEL(ctx context.Context, p spec.Policy, input []byte) (any, error) {

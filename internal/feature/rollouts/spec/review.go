@@ -1,5 +1,5 @@
 // Package review defines the document that shows an approver what a rollout will change.
-package review
+package spec
 
 import (
 	"time"
@@ -11,8 +11,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/rollout"
 )
 
-// Request is the open approval request of a rollout, with its plans.
-type Request struct {
+// Review is the open approval request of a rollout, with its plans.
+type Review struct {
 	// Reply is the ID of the approval request, which an approver's decision refers to. It is empty if the rollout is not waiting for an
 	// approval.
 	Reply string `json:"reply,omitempty"`
@@ -32,7 +32,7 @@ type Plan struct {
 	Commit  string `json:"commit,omitempty"`
 	Subject string `json:"subject,omitempty"`
 	// Locations are the accounts and regions of the stacks.
-	Locations []Location `json:"locations,omitempty"`
+	Locations []PlanLocation `json:"locations,omitempty"`
 	// Summary counts the changes.
 	Summary string `json:"summary"`
 	// Stacks lists the changes in full, for each stack.
@@ -47,8 +47,8 @@ type Plan struct {
 	Stale []string `json:"stale,omitempty"`
 }
 
-// Location is an account and a region.
-type Location struct {
+// PlanLocation is an account and a region.
+type PlanLocation struct {
 	Account string `json:"account"`
 	Region  string `json:"region"`
 }
@@ -67,11 +67,11 @@ type Notice struct {
 
 // NoticePlan is the subset of a Plan that is included in a Notice.
 type NoticePlan struct {
-	Environment string     `json:"environment"`
-	Locations   []Location `json:"locations"`
-	Commit      string     `json:"commit,omitempty"`
-	Subject     string     `json:"subject,omitempty"`
-	Summary     string     `json:"summary"`
+	Environment string         `json:"environment"`
+	Locations   []PlanLocation `json:"locations"`
+	Commit      string         `json:"commit,omitempty"`
+	Subject     string         `json:"subject,omitempty"`
+	Summary     string         `json:"summary"`
 }
 
 // Differences returns a sentence for each way in which the result of a revert will differ from the version being restored.

@@ -1,4 +1,4 @@
-package localsite
+package durable
 
 import (
 	"context"
@@ -11,18 +11,18 @@ import (
 	"strings"
 	"time"
 
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/kept"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/versions"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/asset"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
-func (s Site) folder(id string) string { return filepath.Join(s.Dir, id) }
+func (s LocalSite) folder(id string) string { return filepath.Join(s.Dir, id) }
 
 // Copy copies a new rollout's assembly into the rollout's own directory. Production then gets exactly what staging got, even if the app is
 // synthesized again in between.
-func (s Site) Copy(id string, asm *assembly.Assembly) error {
+func (s LocalSite) Copy(id string, asm *assembly.Assembly) error {
 	if err := os.MkdirAll(s.folder(id), 0o700); err != nil {
 		return err
 	}
@@ -71,11 +71,11 @@ func (n filteredFS) ReadDir(name string) ([]fs.DirEntry, error) {
 func (n filteredFS) ReadLink(name string) (string, error)   { return fs.ReadLink(n.FS, name) }
 func (n filteredFS) Lstat(name string) (fs.FileInfo, error) { return fs.Lstat(n.FS, name) }
 
-// Keep implements durable.Site. It uploads the local copy of the assembly, made by Copy, to the state bucket.
-func (s Site) Keep(ctx context.Context, o *spec.Order) error {
+// Keep implements Site. It uploads the local copy of the assembly, made by Copy, to the state bucket.
+func (s LocalSite) Keep(ctx context.Context, o *spec.Order) error {
 	if o.Version() != o.ID {
-		m, err := kept.Of(s.Runs).Manifest(ctx, o.Version())
-		if errors.Is(err, kept.ErrAbsent) || err == nil && m.Whole == 0 {
+		m, err := versions.StoreOf(s.Runs).Manifest(ctx, o.Version())
+		if errors.Is(err, versions.ErrAbsent) || err == nil && m.Whole == 0 {
 			return diag.Diagnostics{{
 				Severity: diag.Error, Summary: "the assembly of rollout " + o.Version() + " is not available",
 				Detail: "the rollout ended more than a week ago, or a control plane has run it", Next: "Start a new rollout, or run this one again in the same mode.",
@@ -87,16 +87,16 @@ func (s Site) Keep(ctx context.Context, o *spec.Order) error {
 	if err != nil {
 		return diag.From(err)
 	}
-	return kept.Of(s.Runs).PutAssembly(ctx, o.ID, asm, os.DirFS(asm.Dir))
+	return versions.StoreOf(s.Runs).PutAssembly(ctx, o.ID, asm, os.DirFS(asm.Dir))
 }
 
 // fetch returns the directory that contains the assembly of a version (what one rollout deployed). It also reports whether the directory
 // includes the assets. If this machine has no such directory, fetch extracts the assembly from the state bucket.
-func (s Site) fetch(ctx context.Context, o *spec.Order, version string) (dir string, assets bool, err error) {
+func (s LocalSite) fetch(ctx context.Context, o *spec.Order, version string) (dir string, assets bool, err error) {
 	dir = s.folder(o.ID)
 	assets = true
 	if version != o.ID {
-		m, err := kept.Of(s.Runs).Manifest(ctx, version)
+		m, err := versions.StoreOf(s.Runs).Manifest(ctx, version)
 		if err != nil {
 			return "", false, err
 		}
@@ -114,7 +114,7 @@ func (s Site) fetch(ctx context.Context, o *spec.Order, version string) (dir str
 		return "", false, err
 	}
 	defer os.RemoveAll(partial)
-	if assets, err = kept.Of(s.Runs).Extract(ctx, version, partial, true); err == nil {
+	if assets, err = versions.StoreOf(s.Runs).Extract(ctx, version, partial, true); err == nil {
 		err = os.Rename(partial, dir)
 	}
 	return dir, assets, err
@@ -126,12 +126,12 @@ func exists(dir string) bool {
 }
 
 // CanFetch reports whether this machine can get the assembly of a rollout. Release 0.2.0 kept it only on the machine that began the rollout.
-func (s Site) CanFetch(o *spec.Order) bool {
+func (s LocalSite) CanFetch(o *spec.Order) bool {
 	return o.Start != nil || len(o.Stacks) == 0 || exists(s.folder(o.ID))
 }
 
 // Copied lists the rollouts whose directory on this machine is older than the given time.
-func (s Site) Copied(before time.Time) (ids []string) {
+func (s LocalSite) Copied(before time.Time) (ids []string) {
 	entries, _ := os.ReadDir(s.Dir) // a missing directory means that there are no copies
 	for _, e := range entries {
 		id, _, _ := strings.Cut(e.Name(), "-")
@@ -142,8 +142,8 @@ func (s Site) Copied(before time.Time) (ids []string) {
 	return slices.Compact(ids)
 }
 
-// Release implements durable.Site. It deletes the cloud assemblies that this machine has stored for the rollout with the given ID.
-func (s Site) Release(id string) error {
+// Release implements Site. It deletes the cloud assemblies that this machine has stored for the rollout with the given ID.
+func (s LocalSite) Release(id string) error {
 	entries, err := os.ReadDir(s.Dir)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil

@@ -5,7 +5,7 @@
 // An archive is a compressed tar file. It is stored in parts, because the object store accepts only whole objects. Each part is encrypted,
 // because a template can contain the default value of a NoEcho parameter; see plain.go for the only exception. The version's Manifest is
 // written last, so a version without a Manifest is incomplete.
-package kept
+package versions
 
 import (
 	"archive/tar"
@@ -26,8 +26,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/secret"
 )
 
-// Prefix is the S3 key prefix under which the cloud assemblies and parameters of all rollouts are stored.
-var Prefix = layout.KeptFolder.Prefix()
+// StorePrefix is the S3 key prefix under which the cloud assemblies and parameters of all rollouts are stored.
+var StorePrefix = layout.KeptFolder.Prefix()
 
 // ErrAbsent means that the cloud assembly that a rollout deployed is not stored. Either release 0.2.0 started the rollout and never stored
 // the assembly, or it has since been deleted.
@@ -39,8 +39,8 @@ type Store struct {
 	Sealer  secret.Sealer
 }
 
-// Of returns a Store that uses the engine's object store and encryption key.
-func Of(e *run.Engine) Store { return Store{Objects: e.Objects, Sealer: e.Vault.Sealer} }
+// StoreOf returns a Store that uses the engine's object store and encryption key.
+func StoreOf(e *run.Engine) Store { return Store{Objects: e.Objects, Sealer: e.Vault.Sealer} }
 
 // Manifest describes the stored archives of one rollout's cloud assembly. Each archive is split into parts, and the manifest records how
 // many.
@@ -177,10 +177,10 @@ func (s Store) Parameters(ctx context.Context, id string) (spec.Secrets, error) 
 
 // StoredBefore returns the sorted IDs of the versions for which any object was stored before the given time.
 func (s Store) StoredBefore(ctx context.Context, before time.Time) (ids []string, err error) {
-	infos, err := s.Objects.List(ctx, Prefix)
+	infos, err := s.Objects.List(ctx, StorePrefix)
 	for _, info := range infos {
 		if info.LastModified.Before(before) {
-			id, _, _ := strings.Cut(strings.TrimPrefix(info.Key, Prefix), "/")
+			id, _, _ := strings.Cut(strings.TrimPrefix(info.Key, StorePrefix), "/")
 			ids = append(ids, id)
 		}
 	}

@@ -19,7 +19,7 @@ import (
 	"github.com/aws/smithy-go/transport/http/protocol/awsjson"
 
 	"github.com/slipway-cdk/slipway/internal/aws/awscall"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/alarms"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/run/acting"
 )
@@ -38,11 +38,11 @@ type API interface {
 
 // Reader returns an alarm reader for the account, region and IAM role that the second argument specifies. The config function returns the
 // AWS configuration for an account and region.
-func Reader(config func(account, region string) aws.Config, as acting.Acting) alarms.Reader {
+func Reader(config func(account, region string) aws.Config, as acting.Acting) spec.AlarmReader {
 	// The SDK's default protocol for CloudWatch is CBOR. Like Slipway's CloudWatch provider, this client uses JSON, which the AWS emulators
 	// also support.
 	client := sdk.NewFromConfig(config(as.Stack.Account, as.Stack.Region), func(o *sdk.Options) { o.Protocol = awsjson.New10(schemas.GraniteServiceVersion20100801) })
-	return func(ctx context.Context, names []string, since time.Time) ([]alarms.Alarm, error) {
+	return func(ctx context.Context, names []string, since time.Time) ([]spec.Alarm, error) {
 		list, err := Read(acting.With(ctx, as), client, names, since)
 		if code := awscall.Code(err); code == "AccessDenied" || code == "AccessDeniedException" || awscall.Status(err) == http.StatusForbidden {
 			return nil, diag.Diagnostics{{
@@ -54,12 +54,12 @@ func Reader(config func(account, region string) aws.Config, as acting.Acting) al
 	}
 }
 
-// Read implements alarms.Reader with the given client. If an alarm's state changed after the given time, Read also reads the alarm's
+// Read implements spec.AlarmReader with the given client. If an alarm's state changed after the given time, Read also reads the alarm's
 // history. It therefore never misses an alarm that fired between two calls.
-func Read(ctx context.Context, api API, names []string, since time.Time) ([]alarms.Alarm, error) {
-	var list []alarms.Alarm
+func Read(ctx context.Context, api API, names []string, since time.Time) ([]spec.Alarm, error) {
+	var list []spec.Alarm
 	add := func(name *string, state types.StateValue, reason *string, updated *time.Time) (err error) {
-		a := alarms.Alarm{Name: aws.ToString(name), State: string(state), Reason: aws.ToString(reason), Fired: state == types.StateValueAlarm}
+		a := spec.Alarm{Name: aws.ToString(name), State: string(state), Reason: aws.ToString(reason), Fired: state == types.StateValueAlarm}
 		switch changed := updated == nil || !updated.Before(since); {
 		case a.Fired:
 			a.Raised = changed
@@ -107,12 +107,12 @@ func firedSince(ctx context.Context, api API, name string, since time.Time) (fir
 		var change struct{ OldState, NewState struct{ StateValue string } }
 		if json.Unmarshal([]byte(aws.ToString(item.HistoryData)), &change) != nil || change.NewState.StateValue == "" {
 			summary := aws.ToString(item.HistorySummary) // for example, "Alarm updated from OK to ALARM"
-			fired = fired || strings.Contains(summary, alarms.Firing)
-			raised = raised || strings.HasSuffix(summary, alarms.Firing)
+			fired = fired || strings.Contains(summary, spec.AlarmFiring)
+			raised = raised || strings.HasSuffix(summary, spec.AlarmFiring)
 			continue
 		}
-		raised = raised || change.NewState.StateValue == alarms.Firing
-		fired = fired || raised || change.OldState.StateValue == alarms.Firing
+		raised = raised || change.NewState.StateValue == spec.AlarmFiring
+		fired = fired || raised || change.OldState.StateValue == spec.AlarmFiring
 	}
 	return fired, raised, nil
 }

@@ -1,4 +1,4 @@
-package policy
+package durable
 
 import (
 	"encoding/json"
@@ -13,17 +13,17 @@ import (
 // evaluatePolicy evaluates a policy for a stage. The ledger argument lists the earlier stages. The result is the verdict with its reason, or the
 // error.
 func evaluatePolicy(t *testing.T, p spec.Policy, tier, ledger string) string {
-	in := Input{Ledger: json.RawMessage(ledger), Time: "2026-12-25T10:00:00Z"}
+	in := policyInput{Ledger: json.RawMessage(ledger), Time: "2026-12-25T10:00:00Z"}
 	in.Environment.Tier = tier
 	input, _ := json.Marshal(in)
-	if err := Check(t.Context(), p); err != nil {
+	if err := CheckPolicy(t.Context(), p); err != nil {
 		return err.Error()
 	}
-	result, err := Evaluate(t.Context(), p, input)
+	result, err := runPolicy(t.Context(), p, input)
 	if err != nil {
 		return err.Error()
 	}
-	verdict, reason := Verdict(result)
+	verdict, reason := parseVerdict(result)
 	return strings.TrimSpace(verdict + " " + reason)
 }
 

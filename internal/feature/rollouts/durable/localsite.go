@@ -1,15 +1,11 @@
-// Package localsite implements durable.Site for --local and --direct, where a rollout runs on the user's machine with the user's own
+// Package localsite implements Site for --local and --direct, where a rollout runs on the user's machine with the user's own
 // permissions. The rollout's assembly is stored in the state bucket. Each machine that runs the rollout also keeps a local copy.
-package localsite
+package durable
 
 import (
 	"context"
 	"os/exec"
 
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/alarms"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/builtin"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/durable"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/invoke"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -18,21 +14,21 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// Site runs rollouts on this machine.
-type Site struct {
+// LocalSite runs rollouts on this machine.
+type LocalSite struct {
 	Runs *run.Engine
 	// Dir is the directory for local copies of assemblies. It has a subdirectory for each unfinished rollout.
 	Dir string
 	// Accounts provides access to real AWS accounts. It is nil when AWS is simulated.
-	Accounts invoke.Accounts
+	Accounts Accounts
 	// CloudWatch returns a client that reads the alarms in a real AWS account and region.
-	CloudWatch func(as run.Acting) alarms.Reader
+	CloudWatch func(as run.Acting) spec.AlarmReader
 }
 
-var _ durable.Site = Site{}
+var _ Site = LocalSite{}
 
-// MayWork implements durable.Site. It checks that this machine has credentials for the AWS account of every stack in w.Targets.
-func (s Site) MayWork(ctx context.Context, o *spec.Order, w builtin.Work) error {
+// MayWork implements Site. It checks that this machine has credentials for the AWS account of every stack in w.Targets.
+func (s LocalSite) MayWork(ctx context.Context, o *spec.Order, w Work) error {
 	if s.Runs.Roles == nil {
 		return nil
 	}
@@ -55,8 +51,8 @@ func actingFor(o *spec.Order, t spec.Target) run.Acting {
 	return run.Acting{Role: run.Role{ARN: t.Role}, RunID: o.ID, Stack: t.Place}
 }
 
-// Request implements durable.Site.
-func (s Site) Request(ctx context.Context, o *spec.Order, w builtin.Work, runID string) (run.Request, error) {
+// Request implements Site.
+func (s LocalSite) Request(ctx context.Context, o *spec.Order, w Work, runID string) (run.Request, error) {
 	dir, assets, err := s.fetch(ctx, o, w.Version)
 	if err != nil {
 		return run.Request{}, err
@@ -84,29 +80,29 @@ func (s Site) Request(ctx context.Context, o *spec.Order, w builtin.Work, runID 
 	return submitter.Prepare(ctx, asm, stacks, w.Submission)
 }
 
-// Alarms implements durable.Site.
-func (s Site) Alarms(_ context.Context, o *spec.Order, at spec.Target) (alarms.Reader, error) {
+// Alarms implements Site.
+func (s LocalSite) Alarms(_ context.Context, o *spec.Order, at spec.Target) (spec.AlarmReader, error) {
 	switch {
 	case s.Accounts == nil:
-		return alarms.Simulated{Objects: s.Runs.Objects, Clock: s.Runs.Clock}.In(at.Place.Account, at.Place.Region), nil
+		return spec.SimulatedAlarms{Objects: s.Runs.Objects, Clock: s.Runs.Clock}.In(at.Place.Account, at.Place.Region), nil
 	case s.CloudWatch == nil:
 		return nil, diag.Errorf("alarms can't be read", "this program has no client for CloudWatch")
 	}
 	return s.CloudWatch(actingFor(o, at)), nil
 }
 
-// MayReach implements durable.Site.
-func (Site) MayReach(context.Context, *spec.Order, string) error { return nil }
+// MayReach implements Site.
+func (LocalSite) MayReach(context.Context, *spec.Order, string) error { return nil }
 
-// Function implements durable.Site.
-func (s Site) Function(_ context.Context, o *spec.Order, f spec.Function) (invoke.Function, error) {
+// Function implements Site.
+func (s LocalSite) Function(_ context.Context, o *spec.Order, f spec.Function) (Function, error) {
 	if f.Program != "" {
 		if _, err := exec.LookPath(f.Program); err != nil {
 			return nil, diag.Errorf("the program of a function can't be run", err.Error())
 		}
-		return invoke.Program(f.Program), nil
+		return programFunction(f.Program), nil
 	}
-	function, err := invoke.ParseARN(f.ARN)
+	function, err := ParseFunctionARN(f.ARN)
 	if err != nil {
 		return nil, err
 	}

@@ -1,7 +1,7 @@
 // Package builtin defines the built-in functions that a rollout's Starlark program can call, such as "deploy" and "bake". It validates a
 // call against the rollout's definition (spec.Order), without any request to AWS. The script stacks.star in pkg/rollout makes the calls,
 // and package durable executes them.
-package builtin
+package durable
 
 import (
 	"context"
@@ -11,50 +11,49 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/web"
 	"github.com/slipway-cdk/slipway/pkg/rollout"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
 // These are the names of the built-in functions. A function that fails returns an object with the key "failure".
 const (
-	Prefix = "builtin://slipway."
-	// Check validates a list of calls (the input "calls") without executing them. Its output "failures" has an entry for each call that
+	builtinPrefix = "builtin://slipway."
+	// builtinCheck validates a list of calls (the input "calls") without executing them. Its output "failures" has an entry for each call that
 	// would be rejected, with the call's index.
-	Check = Prefix + "check"
-	// Services takes the inputs "environment" and "services". It returns the names of those services that are stacks, with dependencies
+	builtinCheck = builtinPrefix + "check"
+	// builtinServices takes the inputs "environment" and "services". It returns the names of those services that are stacks, with dependencies
 	// first.
-	Services = Prefix + "services"
-	// Deploy deploys one stack. Its inputs are "environment", "service" and "options", and its output is "run". The Starlark script of
+	builtinServices = builtinPrefix + "services"
+	// builtinDeploy deploys one stack. Its inputs are "environment", "service" and "options", and its output is "run". The Starlark script of
 	// release 0.2.0 uses it to deploy one stack at a time.
-	Deploy = Prefix + "deploy"
-	// Destroy destroys one stack. It has the same inputs and output as Deploy.
-	Destroy = Prefix + "destroy"
-	// Verify checks that a new plan of a stack has no changes. Its inputs are "environment" and "service", and its output is "run".
-	Verify = Prefix + "verify"
-	// Smoke invokes a function as a smoke test. Its inputs are "payload", "repeatable" and "function". Instead of "function", the inputs
+	builtinDeploy = builtinPrefix + "deploy"
+	// builtinDestroy destroys one stack. It has the same inputs and output as Deploy.
+	builtinDestroy = builtinPrefix + "destroy"
+	// builtinVerify checks that a new plan of a stack has no changes. Its inputs are "environment" and "service", and its output is "run".
+	builtinVerify = builtinPrefix + "verify"
+	// builtinSmoke invokes a function as a smoke test. Its inputs are "payload", "repeatable" and "function". Instead of "function", the inputs
 	// "environment", "service" and "output" can select a stack output that identifies the function.
-	Smoke = Prefix + "smoke"
-	// Probe checks the response to an HTTP request. Its inputs are "path", "status", "contains" and "url". Instead of "url", the inputs
+	builtinSmoke = builtinPrefix + "smoke"
+	// builtinProbe checks the response to an HTTP request. Its inputs are "path", "status", "contains" and "url". Instead of "url", the inputs
 	// "environment", "service" and "output" can select a stack output that has the URL.
-	Probe = Prefix + "probe"
-	// DeployAll runs one deployment in each environment, all at once.
+	builtinProbe = builtinPrefix + "probe"
+	// builtinDeployAll runs one deployment in each environment, all at once.
 	// Its inputs are "environments", "services" and "options". Its output "failures" is keyed by environment and then by service.
-	DeployAll = Prefix + "deploy_all"
-	// Bake watches CloudWatch alarms for a set time. Its inputs are "environments", "services", "alarms", "seconds", "interval" and
+	builtinDeployAll = builtinPrefix + "deploy_all"
+	// builtinBake watches CloudWatch alarms for a set time. Its inputs are "environments", "services", "alarms", "seconds", "interval" and
 	// "allowNoData".
-	Bake = Prefix + "bake"
+	builtinBake = builtinPrefix + "bake"
 )
 
-// Call is a call to a built-in function.
-type Call struct {
+// builtinCall is a call to a built-in function.
+type builtinCall struct {
 	Function string
-	Inputs   Inputs
+	Inputs   builtinInputs
 }
 
-// Inputs is the union of the inputs of all built-in functions.
-type Inputs struct {
-	Calls                        []Call
+// builtinInputs is the union of the inputs of all built-in functions.
+type builtinInputs struct {
+	Calls                        []builtinCall
 	Environment, Service, Output string
 	// Services may be nil, which selects all services of each environment.
 	Environments, Services []string
@@ -65,17 +64,17 @@ type Inputs struct {
 	URL, Path, Contains    string
 	Status                 int
 	// Alarms lists the alarms to watch. If it is nil, all alarms of the services are watched.
-	Alarms            []Alarm
+	Alarms            []alarmRef
 	Seconds, Interval int
 	AllowNoData       bool
 }
 
-// Alarm identifies a CloudWatch alarm. Either Name is the alarm's name or ARN, or Service and Output identify a stack output that contains
+// alarmRef identifies a CloudWatch alarm. Either Name is the alarm's name or ARN, or Service and Output identify a stack output that contains
 // the name or ARN.
-type Alarm struct{ Name, Service, Output string }
+type alarmRef struct{ Name, Service, Output string }
 
-// Need describes what a rollout must be allowed to do in order to make a call to a built-in function. Exactly one field is set.
-type Need struct {
+// callNeed describes what a rollout must be allowed to do in order to make a call to a built-in function. Exactly one field is set.
+type callNeed struct {
 	// Work lists the runs that the user who started the rollout must be allowed to start, one for each environment. A test or an alarm
 	// check starts no run, but it reads a stack's outputs or alarms. Permission to plan the stack covers those reads, so a plan is listed
 	// for such a call.
@@ -86,42 +85,42 @@ type Need struct {
 }
 
 // Need returns the access that the call requires. Any error is of type *spec.Failure.
-func (c Call) Need(o *spec.Order) (Need, error) {
+func (c builtinCall) Need(o *spec.Order) (callNeed, error) {
 	in := c.Inputs
 	command := runlog.CommandPlan
 	switch {
-	case c.Function == Smoke && in.Service == "":
-		f, err := Declared(o, in.Function)
-		return Need{Function: &f}, err
-	case c.Function == Probe && in.Service == "":
+	case c.Function == builtinSmoke && in.Service == "":
+		f, err := declaredFunction(o, in.Function)
+		return callNeed{Function: &f}, err
+	case c.Function == builtinProbe && in.Service == "":
 		_, origin, err := in.Address(in.URL)
-		return Need{Origin: origin}, err
-	case c.Function == Deploy || c.Function == DeployAll:
+		return callNeed{Origin: origin}, err
+	case c.Function == builtinDeploy || c.Function == builtinDeployAll:
 		command = runlog.CommandDeploy
-	case c.Function == Destroy:
+	case c.Function == builtinDestroy:
 		command = runlog.CommandDestroy
-	case !slices.Contains([]string{Verify, Smoke, Probe, Bake}, c.Function):
-		return Need{}, spec.Failf("function_not_allowed", "there is no function %s", c.Function)
+	case !slices.Contains([]string{builtinVerify, builtinSmoke, builtinProbe, builtinBake}, c.Function):
+		return callNeed{}, spec.Failf("function_not_allowed", "there is no function %s", c.Function)
 	}
-	if c.Function != DeployAll && c.Function != Bake {
+	if c.Function != builtinDeployAll && c.Function != builtinBake {
 		in.Environments = []string{in.Environment}
 		in.Services = []string{in.Service}
 	}
 	if len(in.Environments) == 0 {
-		return Need{}, spec.Failf("step_invalid", "%s needs an environment", c.Function)
+		return callNeed{}, spec.Failf("step_invalid", "%s needs an environment", c.Function)
 	}
-	var need Need
+	var need callNeed
 	for _, environment := range in.Environments {
 		targets, err := o.Services(environment, in.Services)
 		if err != nil {
-			return Need{}, err
+			return callNeed{}, err
 		}
-		w, err := NewWork(o, command, targets, in.Options)
+		w, err := newWork(o, command, targets, in.Options)
 		if err != nil {
-			return Need{}, err
+			return callNeed{}, err
 		}
 		if err := checkAlarms(in.Alarms, w); err != nil {
-			return Need{}, err
+			return callNeed{}, err
 		}
 		need.Work = append(need.Work, w)
 	}
@@ -129,7 +128,7 @@ func (c Call) Need(o *spec.Order) (Need, error) {
 }
 
 // checkAlarms returns an error if an alarm in list belongs to a stack or an account that is not among the step's targets (w.Targets).
-func checkAlarms(list []Alarm, w Work) error {
+func checkAlarms(list []alarmRef, w Work) error {
 	for _, a := range list {
 		if _, _, err := w.Locate(a); err != nil {
 			return err
@@ -138,8 +137,8 @@ func checkAlarms(list []Alarm, w Work) error {
 	return nil
 }
 
-// Declared returns the function that the user gave the rollout with --function NAME=TARGET. Any error is of type *spec.Failure.
-func Declared(o *spec.Order, name string) (spec.Function, error) {
+// declaredFunction returns the function that the user gave the rollout with --function NAME=TARGET. Any error is of type *spec.Failure.
+func declaredFunction(o *spec.Order, name string) (spec.Function, error) {
 	f, ok := o.Functions[name]
 	if !ok {
 		return f, spec.Failf("function_not_allowed", "the rollout has no function %s: give it one with --function %s=TARGET", name, name)
@@ -149,20 +148,20 @@ func Declared(o *spec.Order, name string) (spec.Function, error) {
 
 // Address returns the URL that a probe requests, and the origin of that URL. The URL is in.Path appended to base. The error is a
 // *spec.Failure.
-func (in Inputs) Address(base string) (address, origin string, err error) {
+func (in builtinInputs) Address(base string) (address, origin string, err error) {
 	address = base
 	if in.Path != "" {
 		address = strings.TrimRight(base, "/") + "/" + strings.TrimLeft(in.Path, "/")
 	}
-	if origin, err = web.Origin(address); err != nil {
+	if origin, err = originOf(address); err != nil {
 		return "", "", spec.Failf("step_invalid", "the address can't be probed: %v", err)
 	}
 	return address, origin, nil
 }
 
-// Checked computes the result of the built-in function Check. It passes each call to the callback. If the callback returns a *spec.Failure,
+// checkCalls computes the result of the built-in function Check. It passes each call to the callback. If the callback returns a *spec.Failure,
 // the failure is listed in the result. Any other error makes Checked fail.
-func Checked(calls []Call, check func(Call) error) (any, error) {
+func checkCalls(calls []builtinCall, check func(builtinCall) error) (any, error) {
 	failures := []any{}
 	for i, c := range calls {
 		err := check(c)
@@ -175,15 +174,15 @@ func Checked(calls []Call, check func(Call) error) (any, error) {
 	return map[string]any{"failures": failures}, nil
 }
 
-// Offline returns a rollout.Host for validating a rollout's steps without running them. It implements only the built-in function Check,
+// OfflineHost returns a rollout.Host for validating a rollout's steps without running them. It implements only the built-in function Check,
 // which compares calls with the rollout's definition o. Any other call fails.
-func Offline(o *spec.Order) rollout.Host {
+func OfflineHost(o *spec.Order) rollout.Host {
 	return rollout.HostFunc(func(_ context.Context, c rollout.Call) (any, error) {
-		var in Inputs
-		if c.Input["function"] != Check || c.Argument("inputs", &in) != nil {
+		var in builtinInputs
+		if c.Input["function"] != builtinCheck || c.Argument("inputs", &in) != nil {
 			return nil, fmt.Errorf("%s: %w", c.At, rollout.ErrCalls)
 		}
-		return Checked(in.Calls, func(c Call) error {
+		return checkCalls(in.Calls, func(c builtinCall) error {
 			_, err := c.Need(o)
 			return err
 		})

@@ -1,4 +1,4 @@
-package localsite
+package durable
 
 import (
 	"os"
@@ -12,7 +12,7 @@ import (
 
 func TestOnlyWhatStaysTheSameIsKept(t *testing.T) {
 	dir := t.TempDir()
-	site := Site{Dir: t.TempDir()}
+	site := LocalSite{Dir: t.TempDir()}
 	if err := os.CopyFS(dir, fstest.MapFS{"manifest.json": {}, "asset.new/index.js": {}, "asset.old/index.js": {}}); err != nil {
 		t.Fatal(err)
 	}

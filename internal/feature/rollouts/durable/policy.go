@@ -1,5 +1,5 @@
 // Package policy evaluates rollout policies that are written in CEL or Rego, and parses the verdict of any kind of policy.
-package policy
+package durable
 
 import (
 	"context"
@@ -13,25 +13,25 @@ import (
 
 // The verdicts. Unknown means that a policy gave no valid verdict.
 const (
-	Allow           = "allow"
-	RequireApproval = "require_approval"
-	Unknown         = "unknown"
-	Deny            = "deny"
+	verdictAllow           = "allow"
+	verdictRequireApproval = "require_approval"
+	verdictUnknown         = "unknown"
+	verdictDeny            = "deny"
 )
 
 // verdicts is ordered from the least strict to the strictest.
-var verdicts = []string{Allow, RequireApproval, Unknown, Deny}
+var verdicts = []string{verdictAllow, verdictRequireApproval, verdictUnknown, verdictDeny}
 
-// Stricter reports whether verdict a is stricter than verdict b.
-func Stricter(a, b string) bool { return slices.Index(verdicts, a) > slices.Index(verdicts, b) }
+// isStricter reports whether verdict a is stricter than verdict b.
+func isStricter(a, b string) bool { return slices.Index(verdicts, a) > slices.Index(verdicts, b) }
 
-// Input is the document that a policy evaluates. Every key is always present.
-type Input struct {
+// policyInput is the document that a policy evaluates. Every key is always present.
+type policyInput struct {
 	Trigger  string `json:"trigger"`
 	Resource string `json:"resource"`
 	// Ledger lists the stages that have ended, each as {environment, outcome}.
-	Ledger      any         `json:"ledger"`
-	Environment Environment `json:"environment"`
+	Ledger      any               `json:"ledger"`
+	Environment policyEnvironment `json:"environment"`
 	// StepType is the type of the step being evaluated. It is "" when the policy evaluates a stage or the whole rollout.
 	StepType string `json:"step_type"`
 	// Approval is {decision_id, actor} if somebody has approved a request at this point of the rollout. Otherwise it is null.
@@ -42,8 +42,8 @@ type Input struct {
 	Time string `json:"time"`
 }
 
-// Environment describes the environment that a stage or a step operates on. A field is "" if its value is not known.
-type Environment struct {
+// policyEnvironment describes the environment that a stage or a step operates on. A field is "" if its value is not known.
+type policyEnvironment struct {
 	// Tier is the name of the stage (a group of rollout steps). For a step outside any stage, it is the name of the environment.
 	Tier    string `json:"tier"`
 	Name    string `json:"name"`
@@ -51,26 +51,26 @@ type Environment struct {
 	Region  string `json:"region"`
 }
 
-// Verdict parses the result of a policy. The result may be a verdict string such as Allow, a boolean, or an object with the keys "verdict"
+// parseVerdict parses the result of a policy. The result may be a verdict string such as Allow, a boolean, or an object with the keys "verdict"
 // and "reason".
-func Verdict(result any) (verdict, reason string) {
+func parseVerdict(result any) (verdict, reason string) {
 	if object, ok := result.(map[string]any); ok {
 		result = object["verdict"]
 		reason, _ = object["reason"].(string)
 	}
 	switch result {
-	case true, Allow:
-		return Allow, reason
-	case false, Deny:
-		return Deny, reason
-	case RequireApproval:
-		return RequireApproval, reason
+	case true, verdictAllow:
+		return verdictAllow, reason
+	case false, verdictDeny:
+		return verdictDeny, reason
+	case verdictRequireApproval:
+		return verdictRequireApproval, reason
 	}
-	return Unknown, "its result is not allow, deny or require_approval"
+	return verdictUnknown, "its result is not allow, deny or require_approval"
 }
 
-// Check validates a CEL or Rego policy in advance. If the policy is not valid, the error is diag.Diagnostics.
-func Check(ctx context.Context, p spec.Policy) (err error) {
+// CheckPolicy validates a CEL or Rego policy in advance. If the policy is not valid, the error is diag.Diagnostics.
+func CheckPolicy(ctx context.Context, p spec.Policy) (err error) {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
 	switch p.Language {
@@ -87,8 +87,8 @@ func Check(ctx context.Context, p spec.Policy) (err error) {
 	return nil
 }
 
-// Evaluate evaluates a policy that has passed Check. input is an Input as JSON.
-func Evaluate(ctx context.Context, p spec.Policy, input []byte) (result any, err error) {
+// runPolicy evaluates a policy that has passed Check. input is an Input as JSON.
+func runPolicy(ctx context.Context, p spec.Policy, input []byte) (result any, err error) {
 	if p.Language == spec.CEL {
 		return evalCEL(ctx, p, input)
 	}

@@ -1,4 +1,4 @@
-package kept
+package versions
 
 import (
 	"archive/tar"

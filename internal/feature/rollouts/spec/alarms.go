@@ -1,6 +1,6 @@
 // Package alarms reads CloudWatch alarms for a rollout's bake step, which monitors alarms for a set time after a deploy. It also simulates
 // alarms for --local. The subpackage cloudwatch makes the AWS calls.
-package alarms
+package spec
 
 import (
 	"context"
@@ -9,7 +9,6 @@ import (
 	"net/url"
 	"time"
 
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
@@ -17,9 +16,9 @@ import (
 
 // The states of an alarm.
 const (
-	OK     = "OK"
-	Firing = "ALARM"
-	NoData = "INSUFFICIENT_DATA"
+	AlarmOK     = "OK"
+	AlarmFiring = "ALARM"
+	AlarmNoData = "INSUFFICIENT_DATA"
 )
 
 // Alarm is a metric alarm or a composite alarm.
@@ -37,19 +36,19 @@ type Alarm struct {
 	Assumed bool `json:"-"`
 }
 
-// Reader reads the alarms with the given names in one account and region. It omits alarms that don't exist. If access is denied, the error
+// AlarmReader reads the alarms with the given names in one account and region. It omits alarms that don't exist. If access is denied, the error
 // is a diag.Diagnostics.
-type Reader func(ctx context.Context, names []string, since time.Time) ([]Alarm, error)
+type AlarmReader func(ctx context.Context, names []string, since time.Time) ([]Alarm, error)
 
-// Simulated stores the alarms of the sandbox (the simulated AWS of --local). The sandbox has no metrics, so every alarm is OK until Set
+// SimulatedAlarms stores the alarms of the sandbox (the simulated AWS of --local). The sandbox has no metrics, so every alarm is OK until Set
 // changes its state.
-type Simulated struct {
+type SimulatedAlarms struct {
 	Objects objectstore.Store
 	Clock   clock.Clock
 }
 
-// stored is a simulated alarm. Entered and Cleared are the times at which the alarm last entered and left the state ALARM.
-type stored struct {
+// storedAlarm is a simulated alarm. Entered and Cleared are the times at which the alarm last entered and left the state ALARM.
+type storedAlarm struct {
 	Alarm
 	Entered time.Time `json:"entered,omitzero"`
 	Cleared time.Time `json:"cleared,omitzero"`
@@ -57,13 +56,13 @@ type stored struct {
 	AfterDeploy bool `json:"afterDeploy,omitempty"`
 }
 
-func key(account, region, name string) string {
+func alarmKey(account, region, name string) string {
 	return layout.SandboxAlarm.Key(account, region, url.QueryEscape(name))
 }
 
-func (s Simulated) read(ctx context.Context, account, region, name string) (stored, error) {
-	a := stored{Alarm: Alarm{Name: name, State: OK}}
-	obj, err := s.Objects.Get(ctx, key(account, region, name))
+func (s SimulatedAlarms) read(ctx context.Context, account, region, name string) (storedAlarm, error) {
+	a := storedAlarm{Alarm: Alarm{Name: name, State: AlarmOK}}
+	obj, err := s.Objects.Get(ctx, alarmKey(account, region, name))
 	if errors.Is(err, objectstore.ErrNotFound) {
 		a.Assumed = true
 		return a, nil
@@ -71,40 +70,40 @@ func (s Simulated) read(ctx context.Context, account, region, name string) (stor
 	if err != nil {
 		return a, fmt.Errorf("reading the simulated alarm %s: %w", name, err)
 	}
-	err = spec.Documents.Decode(obj.Key, obj.Body, &a)
+	err = Documents.Decode(obj.Key, obj.Body, &a)
 	return a, err
 }
 
 // Set changes the state of an alarm, as CloudWatch's SetAlarmState does. If the new state is ALARM and to.Raised is true, the alarm
 // simulates a bad deploy: it always appears to have started firing after the latest deploy.
-func (s Simulated) Set(ctx context.Context, account, region string, to Alarm) error {
+func (s SimulatedAlarms) Set(ctx context.Context, account, region string, to Alarm) error {
 	a, err := s.read(ctx, account, region, to.Name)
 	if err != nil {
 		return err
 	}
-	if a.State == Firing {
+	if a.State == AlarmFiring {
 		a.Cleared = s.Clock.Now().UTC()
-	} else if to.State == Firing {
+	} else if to.State == AlarmFiring {
 		a.Entered = s.Clock.Now().UTC()
 	}
 	a.Alarm = to
-	a.AfterDeploy = to.Raised && to.State == Firing
-	body, err := spec.Documents.Encode(a)
+	a.AfterDeploy = to.Raised && to.State == AlarmFiring
+	body, err := Documents.Encode(a)
 	if err == nil {
-		_, err = s.Objects.Put(ctx, key(account, region, to.Name), body, objectstore.Condition{})
+		_, err = s.Objects.Put(ctx, alarmKey(account, region, to.Name), body, objectstore.Condition{})
 	}
 	return err
 }
 
 // In returns the Reader for an account and a region.
-func (s Simulated) In(account, region string) Reader {
+func (s SimulatedAlarms) In(account, region string) AlarmReader {
 	return func(ctx context.Context, names []string, since time.Time) (list []Alarm, _ error) {
 		for _, name := range names {
 			a, err := s.read(ctx, account, region, name)
 			if err != nil {
 				return nil, err
 			}
-			a.Fired = a.State == Firing || a.Cleared.After(since)
+			a.Fired = a.State == AlarmFiring || a.Cleared.After(since)
 			a.Raised = a.AfterDeploy || !a.Entered.IsZero() && !a.Entered.Before(since)
 			list = append(list, a.Alarm)
 		}

@@ -1,6 +1,6 @@
 // Package invoke calls functions on behalf of rollouts. A function is a Lambda function or a local program, with JSON input and output.
 // The package never retries a call that may have run.
-package invoke
+package durable
 
 import (
 	"bytes"
@@ -24,18 +24,18 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// MaxOutput is the size limit of a function's response, in bytes. It is small because the response is stored, and is read again each time
+// maxFunctionOutput is the size limit of a function's response, in bytes. It is small because the response is stored, and is read again each time
 // the rollout resumes.
-const MaxOutput = 256 << 10
+const maxFunctionOutput = 256 << 10
 
 // Function calls a function with JSON input and returns its output.
 type Function func(ctx context.Context, input []byte) ([]byte, error)
 
-// Program returns a Function that runs a program with the input on its standard input. A nonzero exit status is an error.
-func Program(path string) Function {
+// programFunction returns a Function that runs a program with the input on its standard input. A nonzero exit status is an error.
+func programFunction(path string) Function {
 	return func(ctx context.Context, input []byte) ([]byte, error) {
 		var stderr child.Output
-		var out head
+		var out outputHead
 		cmd := exec.CommandContext(ctx, path)
 		cmd.Stdin = bytes.NewReader(input)
 		cmd.Stdout = &out
@@ -50,18 +50,18 @@ func Program(path string) Function {
 	}
 }
 
-// head is a writer that keeps the first MaxOutput+1 bytes, which is enough to detect output that is too large.
-type head []byte
+// outputHead is a writer that keeps the first MaxOutput+1 bytes, which is enough to detect output that is too large.
+type outputHead []byte
 
-var _ io.Writer = (*head)(nil)
+var _ io.Writer = (*outputHead)(nil)
 
-func (h *head) Write(p []byte) (int, error) {
-	*h = append(*h, p[:min(len(p), MaxOutput+1-len(*h))]...)
+func (h *outputHead) Write(p []byte) (int, error) {
+	*h = append(*h, p[:min(len(p), maxFunctionOutput+1-len(*h))]...)
 	return len(p), nil
 }
 
-// ParseARN parses the ARN of a Lambda function. The error is diag.Diagnostics.
-func ParseARN(text string) (arn.ARN, error) {
+// ParseFunctionARN parses the ARN of a Lambda function. The error is diag.Diagnostics.
+func ParseFunctionARN(text string) (arn.ARN, error) {
 	a, err := arn.Parse(text)
 	if err != nil || a.Service != "lambda" || a.Region == "" || a.AccountID == "" || !strings.HasPrefix(a.Resource, "function:") {
 		return a, diag.Errorf(text+" is not a valid function", "a function's ARN is arn:aws:lambda:REGION:ACCOUNT:function:NAME")

@@ -1,4 +1,4 @@
-package builtin
+package durable
 
 import (
 	"encoding/json"
@@ -37,9 +37,9 @@ type Work struct {
 	run.Submission
 }
 
-// NewWork returns the Work that runs a command on the target stacks, with the options of a rollout step. Any error is of type
+// newWork returns the Work that runs a command on the target stacks, with the options of a rollout step. Any error is of type
 // *spec.Failure.
-func NewWork(o *spec.Order, command runlog.Command, targets []spec.Target, options map[string]any) (Work, error) {
+func newWork(o *spec.Order, command runlog.Command, targets []spec.Target, options map[string]any) (Work, error) {
 	w := Work{Targets: targets, Version: o.Version(), StepOptions: options}
 	if command == runlog.CommandDestroy {
 		w.StepOptions = collections.Merge(collections.Omit(o.Settings, "tags", "stackNameTag"), options)
@@ -120,7 +120,7 @@ func (w Work) Changes() bool { return w.Command != runlog.CommandPlan && w.Comma
 // Locate returns an alarm's name, and the stack of w whose IAM role and region are used to read the alarm. If the alarm's name comes from a
 // stack output, that stack is returned. Otherwise Locate picks a stack in the alarm's account, and returns it with the alarm's region. Any
 // error is of type *spec.Failure.
-func (w Work) Locate(a Alarm) (spec.Target, string, error) {
+func (w Work) Locate(a alarmRef) (spec.Target, string, error) {
 	account, region := w.Home()
 	name := a.Name
 	if parsed, err := arn.Parse(name); err == nil && parsed.Service == "cloudwatch" {
