@@ -15,7 +15,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/slipway-cdk/slipway/cli/views"
-	"github.com/slipway-cdk/slipway/internal/feature/installed"
+	"github.com/slipway-cdk/slipway/internal/aws/descriptor"
 	"github.com/slipway-cdk/slipway/internal/feature/storage"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/bootstrap"
@@ -159,9 +159,9 @@ type installation struct {
 	newBucket       bool   // true if the state bucket did not exist when the command began
 	prefix          string // the value of --state-prefix
 	parameters      map[string]string
-	installed       bootstrap.Installed // the release and permissions boundary of the control plane when the command began
-	before          installed.Stack     // the control plane's stack as it was when the command began
-	standby         *installed.Standby  // the control plane given by --standby
+	installed       bootstrap.Installed  // the release and permissions boundary of the control plane when the command began
+	before          descriptor.Installed // the control plane's stack as it was when the command began
+	standby         *descriptor.Standby  // the control plane given by --standby
 	// checkRolePolicies checks the execution role's policies for missing permissions. It is nil in the sandbox. The caller stores the
 	// results in the role field below.
 	checkRolePolicies func(ctx context.Context) []doctor.Check

@@ -9,7 +9,7 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 
-	"github.com/slipway-cdk/slipway/internal/feature/installed"
+	"github.com/slipway-cdk/slipway/internal/aws/descriptor"
 	"github.com/slipway-cdk/slipway/internal/feature/onboarding"
 	"github.com/slipway-cdk/slipway/pkg/bootstrap"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -74,7 +74,7 @@ func (in *installation) tags() map[string]string {
 // the existing roles. The states argument is nil if there is no state bucket yet.
 func (in *installation) readBefore(ctx context.Context, states *state.Store) (err error) {
 	if states != nil {
-		if in.before, err = installed.Read(ctx, states, bootstrap.StackName(in.name), in.region); err != nil {
+		if in.before, err = descriptor.ReadInstalled(ctx, states, bootstrap.StackName(in.name), in.region); err != nil {
 			return err
 		}
 	}
@@ -103,17 +103,17 @@ func (in *installation) findStandby(ctx context.Context, cfg aws.Config) (err er
 		return usage("--standby takes the NAME@REGION of another control plane", "For example, pass --standby standby@us-west-2.")
 	}
 	cfg.Region = region
-	in.standby, err = installed.FindStandby(ctx, cfg, name)
+	in.standby, err = descriptor.FindStandby(ctx, cfg, name)
 	return err
 }
 
 // chooseStandby returns the standby (a second control plane in another region) that --standby names. Without that flag, it returns the
 // standby that the execution role already trusts.
-func (in *installation) chooseStandby(ctx context.Context, states *state.Store) (*installed.Standby, error) {
+func (in *installation) chooseStandby(ctx context.Context, states *state.Store) (*descriptor.Standby, error) {
 	if in.f.Standby != "" {
 		return in.standby, nil
 	}
-	role, err := installed.Read(ctx, states, bootstrap.RoleStackName(in.name), in.region)
+	role, err := descriptor.ReadInstalled(ctx, states, bootstrap.RoleStackName(in.name), in.region)
 	if err != nil {
 		return nil, err
 	}

@@ -12,7 +12,6 @@ import (
 	"github.com/slipway-cdk/slipway/cli/internal/selftest"
 	"github.com/slipway-cdk/slipway/internal/aws/descriptor"
 	"github.com/slipway-cdk/slipway/internal/feature/delivery"
-	"github.com/slipway-cdk/slipway/internal/feature/installed"
 	"github.com/slipway-cdk/slipway/pkg/bootstrap"
 	"github.com/slipway-cdk/slipway/pkg/doctor"
 	"github.com/slipway-cdk/slipway/pkg/objectstore/s3"
@@ -61,7 +60,7 @@ func (env *environment) doctorAction(ctx context.Context, cfg aws.Config, g glob
 		Progress: func(step string) { env.streams.Notice("Self-test: %s", step) },
 	}
 	// Ignore the error, because the self-test's first check reports an unreadable state bucket.
-	own, _ := installed.Read(ctx, &state.Store{Objects: test.State, Prefix: g.StatePrefix}, bootstrap.StackName(g.Plane), d.Region)
+	own, _ := descriptor.ReadInstalled(ctx, &state.Store{Objects: test.State, Prefix: g.StatePrefix}, bootstrap.StackName(g.Plane), d.Region)
 	test.Tags = own.Tags()
 	checks, err := test.Run(ctx, confirm("The self-test deploys, changes, rolls back and destroys these stacks of empty SQS queues in account "+d.Account+":"))
 	return checks, errors.Join(err, plane.Close())

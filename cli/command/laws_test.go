@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/slipway-cdk/slipway/internal/model/parts"
+	"github.com/slipway-cdk/slipway/internal/model/physical"
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 )
 
@@ -108,7 +108,7 @@ func renameKeepsEverything(l trial, before inventory) {
 	l.edit(func(template, resources map[string]any) {
 		var pairs []string
 		for _, id := range slices.Sorted(maps.Keys(resources)) {
-			if r := before.entries[l.stack+"."+id]; id == l.id || (r != nil && slices.Contains(r.Dependencies, l.id) && parts.IsPart(r, was)) {
+			if r := before.entries[l.stack+"."+id]; id == l.id || (r != nil && slices.Contains(r.Dependencies, l.id) && physical.IsPart(r, was)) {
 				resources["New"+id] = resources[id]
 				delete(resources, id)
 				for _, form := range []string{`"Ref":"%s"`, `"Fn::GetAtt":["%s"`, `${%s}`, `${%s.`} {

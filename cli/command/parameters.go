@@ -16,7 +16,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/feature/diagnosis"
 	"github.com/slipway-cdk/slipway/internal/model/addrs"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
-	"github.com/slipway-cdk/slipway/internal/util/scalar"
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/input"
@@ -268,7 +268,7 @@ func parseParameters(body []byte) (list []given, problem string) {
 				// Skip an entry that has only UsePreviousValue. A parameter that is given no value keeps its previous value anyway.
 				continue
 			}
-			value, ok := scalar.Text(e.ParameterValue)
+			value, ok := jsonvalue.ScalarText(e.ParameterValue)
 			if e.ParameterKey == "" || !ok {
 				return nil, "entry " + strconv.Itoa(i+1) + " needs a ParameterKey and a ParameterValue that is text"
 			}
@@ -281,7 +281,7 @@ func parseParameters(body []byte) (list []given, problem string) {
 		return nil, problem
 	}
 	for _, e := range entries {
-		if value, ok := scalar.Text(e.value); ok {
+		if value, ok := jsonvalue.ScalarText(e.value); ok {
 			list = append(list, given{key: e.key, value: value, from: "--parameters-file"})
 			continue
 		}
@@ -290,7 +290,7 @@ func parseParameters(body []byte) (list []given, problem string) {
 			return nil, e.key + " is neither text nor an object of a stack's parameters"
 		}
 		for _, p := range inner {
-			value, ok := scalar.Text(p.value)
+			value, ok := jsonvalue.ScalarText(p.value)
 			if !ok {
 				return nil, e.key + "." + p.key + " is not text, a number or a boolean"
 			}

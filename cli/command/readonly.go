@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/slipway-cdk/slipway/internal/core/interrupted"
+	"github.com/slipway-cdk/slipway/internal/feature/resume"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/plane"
@@ -22,7 +22,7 @@ func (env *environment) reportInterrupted(ctx context.Context, p Plane, shown fu
 	dead, _ := findDead(ctx) // A run that can't be checked is listed as it is stored.
 	for _, h := range dead {
 		if h.Kind == runlog.KindStack && shown(h) {
-			env.streams.Notice("%s", interrupted.Notice(h))
+			env.streams.Notice("%s", resume.InterruptedNotice(h))
 		}
 	}
 }

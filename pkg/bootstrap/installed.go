@@ -8,7 +8,6 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/lambda"
 
 	"github.com/slipway-cdk/slipway/internal/aws/descriptor"
-	"github.com/slipway-cdk/slipway/internal/feature/installed"
 	"github.com/slipway-cdk/slipway/internal/util/lazy"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
@@ -28,7 +27,7 @@ type Installed struct {
 
 // ReadInstalled reads the state of a control plane's stack. Missing state is not an error.
 func ReadInstalled(ctx context.Context, states *state.Store, plane, region string) (Installed, error) {
-	stack, err := installed.Read(ctx, states, StackName(plane), region)
+	stack, err := descriptor.ReadInstalled(ctx, states, StackName(plane), region)
 	in := Installed{Boundary: stack.Parameters[BoundaryParameter]}
 	for _, r := range stack.Resources {
 		if value, ok := r.Properties["Value"].(string); ok && r.Properties["Name"] == descriptor.Parameter(plane) {

@@ -13,7 +13,6 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/aws/descriptor"
 	"github.com/slipway-cdk/slipway/internal/feature/executionrole"
-	"github.com/slipway-cdk/slipway/internal/feature/installed"
 	"github.com/slipway-cdk/slipway/internal/feature/policyfile"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/admission"
@@ -68,7 +67,7 @@ type ExecutionRole struct {
 	// Path is the role's IAM path, or "".
 	Path string
 	// Standby is a second control plane that may also assume this role, or nil. The role is not allowed to modify that control plane.
-	Standby *installed.Standby
+	Standby *descriptor.Standby
 }
 
 // Stack returns the stack that creates the execution role. The role trusts the IAM roles of the control plane's Lambda functions. It reads
@@ -88,7 +87,7 @@ func (r ExecutionRole) Stack(planeStack string) (*assembly.Stack, error) {
 		if err != nil {
 			return nil, err
 		}
-		outputs[installed.StandbyOutput] = map[string]any{"Value": string(text)}
+		outputs[descriptor.StandbyOutput] = map[string]any{"Value": string(text)}
 		trusted = append(trusted, collections.AnyList(s.Roles)...)
 		standby := Installation{Plane: s.Plane, Account: r.Account, Region: s.Region, StateBucket: s.StateBucket}
 		guards = append(guards, executionrole.InlinePolicy{PolicyName: "protect-standby", PolicyDocument: iampolicy.New(standby.Guards()...)})

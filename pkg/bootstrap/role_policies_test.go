@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/slipway-cdk/slipway/internal/aws/descriptor"
 	"github.com/slipway-cdk/slipway/internal/feature/executionrole"
-	"github.com/slipway-cdk/slipway/internal/feature/installed"
 	"github.com/slipway-cdk/slipway/pkg/iampolicy"
 )
 
@@ -22,7 +22,7 @@ func TestTheRoleCanPublishImagesIfItsInlinePoliciesFitTheQuota(t *testing.T) {
 	} {
 		role := ExecutionRole{Installation: Installation{Plane: c.plane, Account: "111122223333", Region: "ap-southeast-1", StateBucket: "cdkd-state-111122223333"}}
 		if c.standby != "" {
-			role.Standby = &installed.Standby{Plane: c.standby, Region: "ap-southeast-2", StateBucket: "cdkd-state-111122223333-standby"}
+			role.Standby = &descriptor.Standby{Plane: c.standby, Region: "ap-southeast-2", StateBucket: "cdkd-state-111122223333-standby"}
 		}
 		stack, err := role.Stack(StackName(c.plane))
 		if err != nil {

@@ -16,7 +16,6 @@ import (
 	"github.com/slipway-cdk/slipway/internal/core/valuediff"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
-	"github.com/slipway-cdk/slipway/internal/util/scalar"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
@@ -146,7 +145,7 @@ func checkApplied(typ *schema.Type, old, desired map[string]any, changes []diff.
 // canonical replaces each JSON string with its document, because the diff shows that and not its formatting.
 func canonical(v any) any {
 	return jsonvalue.Map(v, func(leaf any) any {
-		text, _ := scalar.Format(leaf)
+		text, _ := jsonvalue.FormatScalar(leaf)
 		if document, ok := documentIn(text); ok {
 			return canonical(document)
 		}

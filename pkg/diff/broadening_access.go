@@ -10,7 +10,6 @@ import (
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
-	"github.com/slipway-cdk/slipway/internal/util/scalar"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
@@ -291,7 +290,7 @@ func comparisonKey(v any) string {
 		}
 		return "{" + strings.Join(parts, ",") + "}"
 	}
-	s, _ := scalar.Format(v)
+	s, _ := jsonvalue.FormatScalar(v)
 	return `"` + strings.ReplaceAll(s, `"`, `""`) + `"`
 }
 
@@ -327,7 +326,7 @@ func readable(v any) string {
 			return v.Draft
 		}
 	}
-	s, _ := scalar.Format(Redact(v, false))
+	s, _ := jsonvalue.FormatScalar(Redact(v, false))
 	return s
 }
 

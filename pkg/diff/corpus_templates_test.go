@@ -11,7 +11,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/cputime"
 	"github.com/slipway-cdk/slipway/internal/testsupport/outsidedata"
-	"github.com/slipway-cdk/slipway/internal/util/scalar"
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
@@ -33,7 +33,7 @@ func generated(source []byte) map[string]string {
 		}
 		switch {
 		case len(p.AllowedValues) > 0:
-			value, _ = scalar.Format(p.AllowedValues[0])
+			value, _ = jsonvalue.FormatScalar(p.AllowedValues[0])
 		case strings.Contains(p.Type, "Number"):
 			value = "1"
 		case strings.Contains(p.Type, "AWS::EC2::"):

@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
-	"github.com/slipway-cdk/slipway/internal/util/scalar"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
@@ -115,7 +114,7 @@ func (dr drafter) composed(expression any) (draft string, ok bool) {
 			if _, none := value.(intrinsic.NoValue); none {
 				continue
 			}
-			if part, ok = scalar.Format(Redact(value, false)); err != nil || !ok {
+			if part, ok = jsonvalue.FormatScalar(Redact(value, false)); err != nil || !ok {
 				return "", false
 			}
 		}

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
-	"github.com/slipway-cdk/slipway/internal/util/scalar"
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
@@ -28,10 +28,10 @@ func (d *differ) tableUpdate(c *Change, old, desired map[string]any) {
 // ttlAttribute returns the attribute of an enabled TTL, or "" if the TTL is disabled or not known yet.
 func ttlAttribute(properties map[string]any) string {
 	spec, _ := properties["TimeToLiveSpecification"].(map[string]any)
-	if enabled, _ := scalar.Format(spec["Enabled"]); enabled != "true" {
+	if enabled, _ := jsonvalue.FormatScalar(spec["Enabled"]); enabled != "true" {
 		return ""
 	}
-	name, _ := scalar.Format(spec["AttributeName"])
+	name, _ := jsonvalue.FormatScalar(spec["AttributeName"])
 	return name
 }
 
@@ -55,7 +55,7 @@ func indexLayouts(properties map[string]any) map[string][]string {
 	indexes, _ := properties["GlobalSecondaryIndexes"].([]any)
 	for _, item := range indexes {
 		index, _ := item.(map[string]any)
-		name, known := scalar.Format(index["IndexName"])
+		name, known := jsonvalue.FormatScalar(index["IndexName"])
 		if !known {
 			continue
 		}
@@ -78,7 +78,7 @@ func indexLayouts(properties map[string]any) map[string][]string {
 func texts(values ...any) []string {
 	out := make([]string, len(values))
 	for i, v := range values {
-		out[i], _ = scalar.Format(v)
+		out[i], _ = jsonvalue.FormatScalar(v)
 	}
 	return out
 }

@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/slipway-cdk/slipway/internal/util/scalar"
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
@@ -72,8 +72,8 @@ func (c *comparer) equal(path []string, a, b any) bool {
 		restA, restB := c.unmatched(path, a, b)
 		return len(restA) == 0 && len(restB) == 0
 	}
-	ta, okA := scalar.Format(a)
-	tb, okB := scalar.Format(b)
+	ta, okA := jsonvalue.FormatScalar(a)
+	tb, okB := jsonvalue.FormatScalar(b)
 	return okA && okB && c.sameScalar(path, a, b, ta, tb)
 }
 

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
-	"github.com/slipway-cdk/slipway/internal/util/scalar"
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
@@ -42,7 +42,7 @@ func customName(key []string, properties map[string]any) string {
 	var name strings.Builder
 	for _, property := range key {
 		value := properties[property]
-		part, known := scalar.Format(value)
+		part, known := jsonvalue.FormatScalar(value)
 		if value != nil && !known {
 			if part = fingerprint(map[string]any{"": value}); part == "" {
 				return ""

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
-	"github.com/slipway-cdk/slipway/internal/util/scalar"
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 )
 
@@ -139,7 +139,7 @@ func below(pattern, path []string) (rest []string, ok bool) {
 // missing or its value is not a scalar, the result has "" in that place.
 func valuesAt(v any, path []string) []string {
 	if len(path) == 0 {
-		s, _ := scalar.Format(v)
+		s, _ := jsonvalue.FormatScalar(v)
 		return []string{s}
 	}
 	if object, ok := v.(map[string]any); ok {

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/slipway-cdk/slipway/internal/model/ipblock"
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/template"
@@ -45,10 +44,10 @@ func (n *networks) add(r *template.Resource, properties map[string]any) {
 		n.open[vpc] = n.open[vpc] || !network.DividesVPC && (properties["CidrBlock"] != nil || properties["Ipv4IpamPoolId"] != nil)
 		return
 	}
-	block, ok := ipblock.Parse(written)
+	block, ok := resourcetype.ParseIPBlock(written)
 	switch {
 	case !ok:
-		n.addError(r.LogicalID, ipblock.Rule, "Give it another CidrBlock.")
+		n.addError(r.LogicalID, resourcetype.IPBlockRule, "Give it another CidrBlock.")
 	case network.DividesVPC:
 		n.nets[vpc] = append(n.nets[vpc], block)
 		n.ids[vpc] = append(n.ids[vpc], r.LogicalID)
@@ -83,12 +82,12 @@ func (n *networks) check() diag.Diagnostics {
 		}
 		if around := n.vpcs[vpc]; len(around) > 0 && !n.open[vpc] {
 			for i, block := range blocks {
-				if !ipblock.Within(block, around) {
+				if !resourcetype.IPBlockWithin(block, around) {
 					n.addError(ids[i], "must lie in the block of the VPC "+vpc, "Give the subnet a block of its VPC.")
 				}
 			}
 		}
-		overlaps := ipblock.Overlaps(blocks)
+		overlaps := resourcetype.IPBlockOverlaps(blocks)
 		for i := range blocks {
 			if other, found := overlaps[i]; found {
 				n.addError(ids[i], "must not overlap the block of "+ids[other], "Give one of the subnets another block.")

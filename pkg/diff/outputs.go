@@ -9,7 +9,6 @@ import (
 	"github.com/slipway-cdk/slipway/internal/model/budget"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
-	"github.com/slipway-cdk/slipway/internal/util/scalar"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/template"
@@ -168,7 +167,7 @@ func (o *outputs) export(out *template.Output) {
 		}
 		return
 	}
-	name, ok := scalar.Format(v)
+	name, ok := jsonvalue.FormatScalar(v)
 	switch {
 	case slices.Contains(o.set.Failed, out.Name):
 		o.kept[name] = true
@@ -238,12 +237,12 @@ func noEchoValues(t *template.Template, parameters map[string]any) []string {
 		switch v := parameters[name].(type) {
 		case []any:
 			for _, item := range v {
-				if s, ok := scalar.Format(item); ok && s != "" {
+				if s, ok := jsonvalue.FormatScalar(item); ok && s != "" {
 					out = append(out, s)
 				}
 			}
 		default:
-			if s, ok := scalar.Format(v); ok && s != "" {
+			if s, ok := jsonvalue.FormatScalar(v); ok && s != "" {
 				out = append(out, s)
 			}
 		}
@@ -369,7 +368,7 @@ func keepAll(name, why string) diag.Diagnostic {
 // OutputText converts a scalar output to a string, which is how CloudFormation returns it. The state itself keeps numbers and booleans as
 // they are, like cdkd, the tool whose state format Slipway uses.
 func OutputText(v any) any {
-	if s, ok := scalar.Format(v); ok {
+	if s, ok := jsonvalue.FormatScalar(v); ok {
 		return s
 	}
 	return v

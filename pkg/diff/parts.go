@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/slipway-cdk/slipway/internal/model/parts"
+	"github.com/slipway-cdk/slipway/internal/model/physical"
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/schema"
@@ -36,7 +36,7 @@ func (d *differ) followWhole(c *Change, was *state.Resource) bool {
 // deletedWholes returns the resources that are deleted first, and that a resource is a part of.
 func (d *differ) deletedWholes(part *state.Resource) (ids []string) {
 	for _, id := range part.Dependencies {
-		if c := d.changes[id]; c.DeleteFirst && c.Action != ActionUpdate && parts.IsPart(part, d.in.recorded(id)) {
+		if c := d.changes[id]; c.DeleteFirst && c.Action != ActionUpdate && physical.IsPart(part, d.in.recorded(id)) {
 			ids = append(ids, id)
 		}
 	}
@@ -110,7 +110,7 @@ func (d *differ) publishers(id string, added map[string][]string) (ids []string)
 
 // hasStayingPart reports whether a removed resource has a part, at any depth, that the deploy does not remove.
 func (d *differ) hasStayingPart(id string) bool {
-	return slices.ContainsFunc(parts.Of(d.in.Record.Resources, id), func(part string) bool {
+	return slices.ContainsFunc(physical.PartsOf(d.in.Record.Resources, id), func(part string) bool {
 		return d.result.Desired[part] != nil || Retained(d.in.recorded(part).DeletionPolicy) || d.hasStayingPart(part)
 	})
 }
@@ -120,12 +120,12 @@ func (d *differ) hasStayingPart(id string) bool {
 func (d *differ) markEmptying() {
 	for i, c := range d.result.Changes {
 		was := d.in.recorded(c.LogicalID)
-		if c.Action != ActionDelete || c.Retain || !parts.Empties(was) {
+		if c.Action != ActionDelete || c.Retain || !physical.Empties(was) {
 			continue
 		}
 		d.result.Changes[i].Stateful = !slices.ContainsFunc(was.Dependencies, func(id string) bool {
 			store := d.in.recorded(id)
-			if !parts.IsPart(was, store) {
+			if !physical.IsPart(was, store) {
 				return false
 			}
 			if desired := d.result.Desired[id]; desired != nil {

@@ -13,7 +13,7 @@ import (
 	"testing"
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/outsidedata"
-	"github.com/slipway-cdk/slipway/internal/util/scalar"
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/template"
@@ -194,7 +194,7 @@ func sampleTemplate(t *testing.T, step string, rec *state.Record) (source []byte
 	given, _ := above.Resources[rec.ParentLogicalID].Properties["Parameters"].(map[string]any)
 	parameters = map[string]string{}
 	for name, v := range given {
-		parameters[name], _ = scalar.Format(v)
+		parameters[name], _ = jsonvalue.FormatScalar(v)
 	}
 	return source, parameters
 }

@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
-	"github.com/slipway-cdk/slipway/internal/util/scalar"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 )
 
@@ -135,7 +134,7 @@ func (c *comparer) matchesMask(recorded, desired any) bool {
 		_, unknown := desired.(intrinsic.Unknown)
 		return !unknown
 	}
-	s, ok := scalar.Format(desired)
+	s, ok := jsonvalue.FormatScalar(desired)
 	if !ok {
 		return false
 	}

@@ -4,7 +4,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
-	"github.com/slipway-cdk/slipway/internal/util/scalar"
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
@@ -28,12 +28,12 @@ func specialCaseReplacement(t *schema.Type, path []string, old, desired map[stri
 		}
 		return schema.ReplaceAlways, true
 	case resourcetype.UnlessEnabled:
-		if on, ok := scalar.Format(desired[name]); ok && strings.EqualFold(on, "true") {
+		if on, ok := jsonvalue.FormatScalar(desired[name]); ok && strings.EqualFold(on, "true") {
 			return schema.ReplaceNever, true
 		}
 		return "", false
 	case resourcetype.IfSet:
-		if source, known := scalar.Format(desired[name]); known && source != "" {
+		if source, known := jsonvalue.FormatScalar(desired[name]); known && source != "" {
 			return schema.ReplaceAlways, true
 		}
 		return "", false
@@ -49,7 +49,7 @@ func specialCaseReplacement(t *schema.Type, path []string, old, desired map[stri
 }
 
 func onlyVPC(domain any) bool {
-	name, stated := scalar.Format(domain)
+	name, stated := jsonvalue.FormatScalar(domain)
 	return domain == nil || stated && name == "vpc"
 }
 

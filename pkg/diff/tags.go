@@ -7,7 +7,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"github.com/slipway-cdk/slipway/internal/util/scalar"
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/schema"
@@ -70,7 +70,7 @@ func mergedTags(t *schema.Type, own any, tags map[string]string) (merged any, ch
 		given := map[string]bool{}
 		for _, item := range list {
 			if m, ok := item.(map[string]any); ok {
-				if key, ok := scalar.Format(m[keyName]); ok {
+				if key, ok := jsonvalue.FormatScalar(m[keyName]); ok {
 					given[key] = true
 				}
 			}

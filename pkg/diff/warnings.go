@@ -9,7 +9,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
-	"github.com/slipway-cdk/slipway/internal/util/scalar"
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 )
@@ -59,7 +59,7 @@ func updateWarnings(c Change, route provider.Route, old, desired map[string]any)
 // removedSettings lists the settings that were removed from the template. Each one either keeps its current value in AWS or is reset.
 func removedSettings(typeName string, route provider.Route, old, desired map[string]any) []provider.RemovedSetting {
 	tlsSettings := resourcetype.Of(typeName).TLSSettings
-	if protocol, _ := scalar.Format(desired["Protocol"]); tlsSettings != nil && protocol != "HTTPS" && protocol != "TLS" {
+	if protocol, _ := jsonvalue.FormatScalar(desired["Protocol"]); tlsSettings != nil && protocol != "HTTPS" && protocol != "TLS" {
 		// A listener that no longer uses HTTPS or TLS loses its TLS settings anyway, so don't warn about their removal.
 		old = collections.Omit(old, tlsSettings...)
 	}

@@ -6,7 +6,7 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 
-	"github.com/slipway-cdk/slipway/pkg/internal/erase"
+	"github.com/slipway-cdk/slipway/internal/util/storecall"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/objectstore/s3"
 	"github.com/slipway-cdk/slipway/pkg/statebucket"
@@ -19,10 +19,10 @@ type versionedBucket struct {
 	cfg aws.Config
 
 	once     sync.Once
-	versions erase.Bucket
+	versions storecall.VersionedBucket
 }
 
-var _ erase.Bucket = (*versionedBucket)(nil)
+var _ storecall.VersionedBucket = (*versionedBucket)(nil)
 
 func (b *versionedBucket) open(ctx context.Context) error {
 	found, err := b.Found(ctx)
@@ -50,7 +50,7 @@ func (b *versionedBucket) GetVersion(ctx context.Context, key, id string) ([]byt
 	return b.versions.GetVersion(ctx, key, id)
 }
 
-// DeletedKeys implements erase.Bucket.
+// DeletedKeys implements storecall.VersionedBucket.
 func (b *versionedBucket) DeletedKeys(ctx context.Context, prefix string) ([]string, error) {
 	if err := b.open(ctx); err != nil {
 		return nil, err
@@ -58,7 +58,7 @@ func (b *versionedBucket) DeletedKeys(ctx context.Context, prefix string) ([]str
 	return b.versions.DeletedKeys(ctx, prefix)
 }
 
-// DeleteVersion implements erase.Bucket.
+// DeleteVersion implements storecall.VersionedBucket.
 func (b *versionedBucket) DeleteVersion(ctx context.Context, key, id string) error {
 	if err := b.open(ctx); err != nil {
 		return err

@@ -11,7 +11,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/slipway-cdk/slipway/internal/core/interrupted"
+	"github.com/slipway-cdk/slipway/internal/feature/resume"
 	"github.com/slipway-cdk/slipway/internal/model/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/asl"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -57,7 +57,7 @@ func (p *Plane) reportDeadRuns(ctx context.Context, stacks func(runlog.StackRef)
 	dead, err := p.Engine.Dead(ctx)
 	for _, h := range dead {
 		if h.Kind == runlog.KindStack && stacks(h.Stack) {
-			p.notify(interrupted.Notice(h))
+			p.notify(resume.InterruptedNotice(h))
 		}
 	}
 	return err

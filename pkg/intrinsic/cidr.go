@@ -6,7 +6,7 @@ import (
 	"net/netip"
 	"slices"
 
-	"github.com/slipway-cdk/slipway/internal/util/scalar"
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 )
 
 // cidr evaluates Fn::Cidr [ipBlock, count, cidrBits]. It returns the first "count" subnets of the block, each with cidrBits host bits. If
@@ -37,7 +37,7 @@ func (e *evaluation) cidr(arg any, path string) any {
 		}
 		return slices.Repeat([]any{unknown}, int(n))
 	}
-	s, isText := scalar.Format(block)
+	s, isText := jsonvalue.FormatScalar(block)
 	prefix, err := netip.ParsePrefix(s)
 	if !isText || err != nil {
 		return e.failOn(block, item(path, 0), "the IP block is not in CIDR notation", "found "+kindOf(block), count, bits)

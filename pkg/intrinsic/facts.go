@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/util/collections"
-	"github.com/slipway-cdk/slipway/internal/util/scalar"
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
@@ -25,7 +25,7 @@ func (e *evaluation) findInMap(arg any, path string) any {
 		v := e.value(list[i], item(path, i))
 		if _, stop := blocked(v); stop {
 			operands = append(operands, v)
-		} else if names[i], ok = scalar.Format(v); !ok {
+		} else if names[i], ok = jsonvalue.FormatScalar(v); !ok {
 			operands = append(operands, e.fail(item(path, i), "the key of a mapping is not a string", "found "+kindOf(v)))
 		}
 	}
@@ -115,7 +115,7 @@ func (e *evaluation) importValue(arg any, path string) any {
 		e.needs.unresolvable(v, path)
 		return b
 	}
-	name, ok := scalar.Format(v)
+	name, ok := jsonvalue.FormatScalar(v)
 	if !ok || name == "" {
 		return e.fail(path, "Fn::ImportValue takes the name of an export", "found "+kindOf(v))
 	}
@@ -212,7 +212,7 @@ func (e *evaluation) getStackOutput(arg any, path string) any {
 
 // parseInteger parses an integer that may be written as a string.
 func parseInteger(v any) (int64, bool) {
-	s, ok := scalar.Format(v)
+	s, ok := jsonvalue.FormatScalar(v)
 	if !ok {
 		return 0, false
 	}

@@ -4,7 +4,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/slipway-cdk/slipway/internal/util/scalar"
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 )
 
 // ifElse evaluates Fn::If: only the chosen branch is looked at. In Rules its first argument is an expression,
@@ -53,7 +53,7 @@ func (e *evaluation) boolean(v any, path string) any {
 	if b, stop := blocked(v); stop {
 		return b
 	}
-	switch s, _ := scalar.Format(v); s {
+	switch s, _ := jsonvalue.FormatScalar(v); s {
 	case "true":
 		return true
 	case "false":
@@ -78,8 +78,8 @@ func (e *evaluation) equals(arg any, path string) any {
 }
 
 func sameValue(a, b any) bool {
-	if s, ok := scalar.Format(a); ok {
-		t, ok := scalar.Format(b)
+	if s, ok := jsonvalue.FormatScalar(a); ok {
+		t, ok := jsonvalue.FormatScalar(b)
 		return ok && s == t
 	}
 	switch a := a.(type) {

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/internal/util/lazy"
-	"github.com/slipway-cdk/slipway/internal/util/scalar"
 	"github.com/slipway-cdk/slipway/pkg/limits"
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
@@ -161,7 +161,7 @@ func (x *expansion) collection(v any, path string, b bindings) ([]string, error)
 	}
 	items := make([]string, len(list))
 	for i, e := range list {
-		s, ok := scalar.Format(e)
+		s, ok := jsonvalue.FormatScalar(e)
 		switch {
 		case !ok:
 			return nil, x.stop(item(path, i), "an item of the loop's collection is not a string", "found "+kindOf(e), "")

@@ -14,7 +14,6 @@ import (
 	"github.com/slipway-cdk/slipway/internal/testsupport/outsidedata"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
-	"github.com/slipway-cdk/slipway/internal/util/scalar"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
@@ -42,7 +41,7 @@ func identifierOfModel(t *schema.Type, model map[string]any) string {
 	var parts []string
 	for _, path := range t.PrimaryIdentifier {
 		value, _ := jsonvalue.At(model, strings.Split(path, "/"))
-		part, ok := scalar.Format(value)
+		part, ok := jsonvalue.FormatScalar(value)
 		if !ok {
 			return ""
 		}

@@ -8,7 +8,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/model/budget"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
-	"github.com/slipway-cdk/slipway/internal/util/scalar"
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
@@ -247,7 +247,7 @@ func (e *evaluation) sub(arg any, path string) any {
 			operands = append(operands, v)
 			continue
 		}
-		s, ok := scalar.Format(v)
+		s, ok := jsonvalue.FormatScalar(v)
 		if !ok {
 			operands = append(operands, e.fail(path, "the value of ${"+part.Name+"} is not text", "found "+kindOf(v)))
 			continue

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/slipway-cdk/slipway/internal/util/scalar"
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
@@ -43,7 +43,7 @@ func RuleAttributes(t *template.Template, params map[string]any) []RuleAttribute
 		case []any:
 			a.IDs = make([]string, len(v))
 			for i, id := range v {
-				a.IDs[i], _ = scalar.Format(id)
+				a.IDs[i], _ = jsonvalue.FormatScalar(id)
 			}
 		}
 		out = append(out, a)

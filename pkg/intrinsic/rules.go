@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/slipway-cdk/slipway/internal/model/budget"
-	"github.com/slipway-cdk/slipway/internal/util/scalar"
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
@@ -97,12 +97,12 @@ func (e *evaluation) texts(v any, path string) ([]string, any) {
 	for i, x := range list {
 		if inner, isList := x.([]any); isList { // flatten nested lists, which Fn::RefAll returns for list parameters
 			for _, y := range inner {
-				s, _ := scalar.Format(y)
+				s, _ := jsonvalue.FormatScalar(y)
 				out = append(out, s)
 			}
 			continue
 		}
-		s, ok := scalar.Format(x)
+		s, ok := jsonvalue.FormatScalar(x)
 		if !ok {
 			return nil, e.fail(item(path, i), "an item is not a string", "found "+kindOf(x))
 		}
@@ -126,7 +126,7 @@ func (e *evaluation) textsAndText(arg any, path, purpose string) (values []strin
 	if b, blocks := blocked(v); blocks {
 		return nil, "", b
 	}
-	if s, ok = scalar.Format(v); !ok {
+	if s, ok = jsonvalue.FormatScalar(v); !ok {
 		return nil, "", e.fail(item(path, 1), "the value to "+purpose+" is not a string", "found "+kindOf(v))
 	}
 	return values, s, nil

@@ -9,7 +9,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/model/budget"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
-	"github.com/slipway-cdk/slipway/internal/util/scalar"
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
@@ -38,7 +38,7 @@ func (e *evaluation) join(arg any, path string) any {
 	if b, stop := blocked(delimiter, values); stop {
 		return atLeast(length, b)
 	}
-	sep, ok := scalar.Format(delimiter)
+	sep, ok := jsonvalue.FormatScalar(delimiter)
 	if !ok {
 		return e.fail(item(path, 0), "the delimiter is not a string", "found "+kindOf(delimiter))
 	}
@@ -47,7 +47,7 @@ func (e *evaluation) join(arg any, path string) any {
 	}
 	texts := make([]string, len(items))
 	for i, v := range items {
-		if texts[i], ok = scalar.Format(v); !ok {
+		if texts[i], ok = jsonvalue.FormatScalar(v); !ok {
 			return e.fail(item(item(path, 1), i), "an item to join is not a string", "found "+kindOf(v))
 		}
 	}
@@ -73,7 +73,7 @@ func (e *evaluation) split(arg any, path string) any {
 	if !ok || sep == "" {
 		return e.fail(item(path, 0), "the delimiter is not a string of at least one character", "found "+kindOf(delimiter))
 	}
-	s, ok := scalar.Format(source)
+	s, ok := jsonvalue.FormatScalar(source)
 	if !ok {
 		return e.fail(item(path, 1), "Fn::Split splits a string", "found "+kindOf(source))
 	}
@@ -101,7 +101,7 @@ func (e *evaluation) selectItem(arg any, path string) any {
 		both, _ := blocked(index, values)
 		return both
 	}
-	s, ok := scalar.Format(index)
+	s, ok := jsonvalue.FormatScalar(index)
 	n, err := strconv.Atoi(s)
 	if !ok || err != nil {
 		return e.failOn(index, item(path, 0), "the index is not a whole number", "found "+kindOf(index), values)
@@ -136,7 +136,7 @@ func (e *evaluation) base64(arg any, path string) any {
 	if b, stop := blocked(v); stop {
 		return atLeast(length, b)
 	}
-	s, ok := scalar.Format(v)
+	s, ok := jsonvalue.FormatScalar(v)
 	if !ok {
 		return e.fail(path, "Fn::Base64 encodes a string", "found "+kindOf(v))
 	}

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/slipway-cdk/slipway/internal/model/assetop"
+	"github.com/slipway-cdk/slipway/internal/model/assetname"
 )
 
 // DeploymentInput is what a deployment's plan is built from.
@@ -58,7 +58,7 @@ func BuildDeployment(in DeploymentInput) Plan {
 			assets[a.ID] = true
 			name := cmp.Or(a.Name, a.ID)
 			p.Operations = append(p.Operations, Operation{
-				ID: assetop.ID(a.ID), Kind: KindAsset, Action: ActionPublish, Phase: PhaseForward, LogicalID: name,
+				ID: assetname.Operation(a.ID), Kind: KindAsset, Action: ActionPublish, Phase: PhaseForward, LogicalID: name,
 			})
 		}
 	}
@@ -94,7 +94,7 @@ func BuildDeployment(in DeploymentInput) Plan {
 		}
 		for _, a := range s.Assets {
 			if assets[a] {
-				op.DependsOn = appendNew(op.DependsOn, assetop.ID(a))
+				op.DependsOn = appendNew(op.DependsOn, assetname.Operation(a))
 			}
 		}
 		p.Operations = append(p.Operations, op)

@@ -1,13 +1,13 @@
 package run
 
-import "github.com/slipway-cdk/slipway/pkg/run/internal/mode"
+import "github.com/slipway-cdk/slipway/pkg/run/internal/scheduler"
 
 // mode is the only place that infers from the engine's fields where it runs. The result is not cached, because programs that were written
 // for release 0.2.0 may set a field after their first call.
-func (e *Engine) mode() mode.Mode {
+func (e *Engine) mode() scheduler.Mode {
 	distributed := e.Wake != nil
 	admits := e.Admission != nil
-	return mode.Mode{
+	return scheduler.Mode{
 		Distributed: distributed,
 		Together:    e.Together && !distributed,
 		Admits:      admits,

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/slipway-cdk/slipway/pkg/run/internal/mode"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/scheduler"
 	"github.com/slipway-cdk/slipway/pkg/secret"
 )
 
@@ -18,15 +18,15 @@ func TestAnEngineThatIsFilledInByHandHasAMode(t *testing.T) {
 	admission := struct{ Admission }{}
 	for name, c := range map[string]struct {
 		engine *Engine
-		want   mode.Mode
+		want   scheduler.Mode
 	}{
-		"an instant sandbox":            {&Engine{Vault: &secret.Vault{}}, mode.Mode{}},
-		"one process":                   {&Engine{Together: true}, mode.Mode{Together: true}},
-		"task tokens override Together": {&Engine{Together: true, Wake: wake}, mode.Mode{Distributed: true}},
-		"admission without a key":       {&Engine{Admission: admission}, mode.Mode{Admits: true}},
+		"an instant sandbox":            {&Engine{Vault: &secret.Vault{}}, scheduler.Mode{}},
+		"one process":                   {&Engine{Together: true}, scheduler.Mode{Together: true}},
+		"task tokens override Together": {&Engine{Together: true, Wake: wake}, scheduler.Mode{Distributed: true}},
+		"admission without a key":       {&Engine{Admission: admission}, scheduler.Mode{Admits: true}},
 		"a control plane": {
 			&Engine{Wake: wake, Admission: admission, Vault: &secret.Vault{}},
-			mode.Mode{Distributed: true, Admits: true, SecretNames: true},
+			scheduler.Mode{Distributed: true, Admits: true, SecretNames: true},
 		},
 	} {
 		if got := c.engine.mode(); got != c.want {

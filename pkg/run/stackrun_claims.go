@@ -7,7 +7,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/aws/awscall"
 	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
-	"github.com/slipway-cdk/slipway/internal/util/fresh"
+	"github.com/slipway-cdk/slipway/internal/util/storecall"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/claims"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/planner"
@@ -28,7 +28,7 @@ func (e stackRun) planAndClaim(ctx context.Context, h runlog.Header, req request
 		if err != nil || diags.HasErrors() || !missing {
 			return file, diags, 0, err
 		}
-		ctx = fresh.Reads(ctx)
+		ctx = storecall.Fresh(ctx)
 		conflict, wait, err := e.claim(ctx, h, req, file.Claims)
 		switch {
 		case awscall.Code(err) == "AccessDenied":

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/slipway-cdk/slipway/internal/util/fresh"
+	"github.com/slipway-cdk/slipway/internal/util/storecall"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/lock"
@@ -39,7 +39,7 @@ func (e stackRun) planAndImport(ctx context.Context, h runlog.Header, req reques
 	if inv := invocationOf(ctx); inv != nil {
 		inv.planned = nil
 	}
-	file, diags, wait, err = e.planAndClaim(fresh.Reads(ctx), h, req)
+	file, diags, wait, err = e.planAndClaim(storecall.Fresh(ctx), h, req)
 	if err == nil && (diags.HasErrors() || !file.Imports()) {
 		err = e.release(ctx, statecmd.OwnersLock, h)
 	}

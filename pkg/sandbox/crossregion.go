@@ -4,7 +4,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/slipway-cdk/slipway/internal/util/scalar"
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 )
 
 // With crossRegionReferences, the CDK passes values through SSM parameters in the consumer's region. The sandbox does what the two
@@ -77,7 +77,7 @@ func (c *customCall) putParameter(in Caller, name string, value any) error {
 	if err := c.deleteParameter(in, name); err != nil {
 		return err
 	}
-	text, _ := scalar.Format(value)
+	text, _ := jsonvalue.FormatScalar(value)
 	o := &operation{mutation: mutation{caller: in, route: routeDirect, typeName: parameterType}, s: c.s, tx: c.tx, t: t, now: c.s.now()}
 	row, err := o.completeModel(map[string]any{"Name": name, "Type": "String", "Value": text}, nil, nil)
 	if err != nil {

@@ -4,8 +4,8 @@ import (
 	"database/sql"
 	"net/netip"
 
-	"github.com/slipway-cdk/slipway/internal/model/ipblock"
 	"github.com/slipway-cdk/slipway/internal/model/madeup"
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 )
 
 // checkCIDR validates the CIDR block of a new VPC or subnet as EC2 does. The size must be valid, and a subnet must lie within its VPC
@@ -15,9 +15,9 @@ func (o *operation) checkCIDR(model map[string]any) (f failure, refused bool, er
 	if written == "" || madeup.Is(written) || o.typeName != "AWS::EC2::VPC" && o.typeName != "AWS::EC2::VPCCidrBlock" && o.typeName != "AWS::EC2::Subnet" {
 		return failure{}, false, nil
 	}
-	block, ok := ipblock.Parse(written)
+	block, ok := resourcetype.ParseIPBlock(written)
 	if !ok {
-		return fail(failureInvalidRequest, "The CIDR of the %s is invalid: it %s", word(o.typeName), ipblock.Rule), true, nil
+		return fail(failureInvalidRequest, "The CIDR of the %s is invalid: it %s", word(o.typeName), resourcetype.IPBlockRule), true, nil
 	}
 	if o.typeName != "AWS::EC2::Subnet" {
 		return failure{}, false, nil
@@ -27,7 +27,7 @@ func (o *operation) checkCIDR(model map[string]any) (f failure, refused bool, er
 	if err != nil {
 		return failure{}, false, err
 	}
-	if len(around) > 0 && !partial && !ipblock.Within(block, around) {
+	if len(around) > 0 && !partial && !resourcetype.IPBlockWithin(block, around) {
 		return fail(failureInvalidRequest, "The CIDR of the Subnet is invalid: it does not lie in its VPC (InvalidSubnet.Range)"), true, nil
 	}
 	others, _, err := o.blocks(vpc, "AWS::EC2::Subnet")
@@ -51,7 +51,7 @@ func (o *operation) blocks(vpc string, types ...string) (found []netip.Prefix, p
 			[]any{o.caller.Account, o.caller.scopeOf(typeName), typeName, millis(o.now), vpc}, func(rows *sql.Rows) error {
 				var written sql.NullString
 				err := rows.Scan(&written)
-				if block, ok := ipblock.Parse(written.String); ok {
+				if block, ok := resourcetype.ParseIPBlock(written.String); ok {
 					found = append(found, block)
 				}
 				partial = partial || madeup.Is(written.String)

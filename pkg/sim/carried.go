@@ -6,7 +6,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/functionroles"
 	"github.com/slipway-cdk/slipway/pkg/asl"
-	"github.com/slipway-cdk/slipway/pkg/internal/writeorder"
+	"github.com/slipway-cdk/slipway/pkg/internal/wiring"
 	"github.com/slipway-cdk/slipway/pkg/objectstore/behind"
 	"github.com/slipway-cdk/slipway/pkg/runlog/objects"
 )
@@ -17,7 +17,7 @@ func (pl *executionHost) enableWriteBehind() {
 	pl.writer.machine = pl
 	pl.writer.writesBehind = true
 	pl.adopt(pl.writer)
-	pl.writeBehind = behind.New(functionroles.Guard{Errorf: pl.w.denied}.Objects(pl.w.objectsOf(pl.writer)), pl.writer, writeorder.Kind)
+	pl.writeBehind = behind.New(functionroles.Guard{Errorf: pl.w.denied}.Objects(pl.w.objectsOf(pl.writer)), pl.writer, wiring.WriteKind)
 	pl.writeBehind.Lost = pl.loseRun
 	pl.log = &objects.Store{Objects: pl.writeBehind, Clock: pl.writer, Mark: pl.w.writeIDGenerator(pl.writer, pl.p.name)}
 }

@@ -11,7 +11,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/slipway-cdk/slipway/internal/model/conditional"
+	"github.com/slipway-cdk/slipway/internal/util/storecall"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
@@ -173,8 +173,8 @@ func (s *Store) changeExports(ctx context.Context, region string, known Ref, cha
 }
 
 // index returns an index of exports or deployments for an update.
-func (s *Store) index(key string) conditional.Object {
-	return conditional.Object{Store: s.Objects, Key: key, Clock: s.Clock, Attempts: indexAttempts}
+func (s *Store) index(key string) storecall.Shared {
+	return storecall.Shared{Store: s.Objects, Key: key, Clock: s.Clock, Attempts: indexAttempts}
 }
 
 // LookupExport finds an export among all stacks.

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/model/layout"
-	"github.com/slipway-cdk/slipway/internal/util/listing"
+	"github.com/slipway-cdk/slipway/internal/util/storecall"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
@@ -329,5 +329,5 @@ func (s *Store) List(ctx context.Context) ([]Ref, error) {
 // listFiles lists the S3 objects of this store's stacks. It leaves out the event files of past deploys, and the stacks of other accounts.
 func (s *Store) listFiles(ctx context.Context) ([]objectstore.Info, error) {
 	base := s.prefix() + "/"
-	return listing.List(ctx, s.Objects, base, listing.Bounds{Folders: []string{base + AccountsFolder + "/"}, Delimiter: layout.HistoryDelimiter})
+	return storecall.List(ctx, s.Objects, base, storecall.Bounds{Folders: []string{base + AccountsFolder + "/"}, Delimiter: layout.HistoryDelimiter})
 }

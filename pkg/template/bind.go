@@ -12,7 +12,6 @@ import (
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/internal/util/lazy"
-	"github.com/slipway-cdk/slipway/internal/util/scalar"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
@@ -59,7 +58,7 @@ func (t *Template) BindParameters(supplied map[string]string, facts map[string]a
 				ds = append(ds, p.problem("the parameter has no value", "it was not supplied and has no Default", "Supply it: --parameters "+name+"=…"))
 				continue
 			}
-			text, _ = scalar.Text(p.Default)
+			text, _ = jsonvalue.ScalarText(p.Default)
 		}
 		if ssm && !used[name] && bootstrapVersion().MatchString(text) {
 			continue
@@ -86,7 +85,7 @@ func SSMParameters(t *Template, supplied map[string]string) []string {
 		}
 		text, ok := supplied[name]
 		if !ok {
-			text, ok = scalar.Text(p.Default)
+			text, ok = jsonvalue.ScalarText(p.Default)
 		}
 		if ok && text != "" && (used[name] || !bootstrapVersion().MatchString(text)) {
 			set[text] = true
@@ -181,7 +180,7 @@ func ssmValue(fact any, list bool) (v any, problem string) {
 	case []any:
 		texts := make([]string, len(f))
 		for i, e := range f {
-			s, ok := scalar.Text(e)
+			s, ok := jsonvalue.ScalarText(e)
 			if !ok {
 				return nil, "an item of its list is " + jsonvalue.Kind(e)
 			}
@@ -212,7 +211,7 @@ func (p *Parameter) check(text, typ string) (diag.Diagnostic, bool) {
 		found := false
 		var allowed []string
 		for _, a := range p.AllowedValues {
-			s, _ := scalar.Text(a)
+			s, _ := jsonvalue.ScalarText(a)
 			allowed = append(allowed, s)
 			found = found || s == text
 		}

@@ -7,7 +7,6 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/internal/util/lazy"
-	"github.com/slipway-cdk/slipway/internal/util/scalar"
 )
 
 // parameterFields are the fields of a parameter declaration
@@ -80,7 +79,7 @@ func (p *parser) parameter(name string, v any) *Parameter {
 				p.fail(path, "unknown parameter type", didYouMean(param.Type, []string{"String", typeNumber, typeNumbers, "CommaDelimitedList"}))
 			}
 		case "Default":
-			if _, ok := scalar.Text(v); !ok {
+			if _, ok := jsonvalue.ScalarText(v); !ok {
 				p.fail(path, "a Default is a string, a number or a boolean", "found "+jsonvalue.Kind(v))
 			}
 			param.Default = v
@@ -90,7 +89,7 @@ func (p *parser) parameter(name string, v any) *Parameter {
 				p.fail(path, "AllowedValues is a list of values", "found "+jsonvalue.Kind(v))
 			}
 			for i, e := range list {
-				if _, ok := scalar.Text(e); !ok {
+				if _, ok := jsonvalue.ScalarText(e); !ok {
 					p.fail(item(path, i), "an allowed value is a string, a number or a boolean", "found "+jsonvalue.Kind(e))
 				}
 			}
@@ -101,9 +100,9 @@ func (p *parser) parameter(name string, v any) *Parameter {
 				p.fail(path, "the pattern is not a regular expression", err.Error())
 			}
 		case "ConstraintDescription":
-			param.ConstraintDescription, _ = scalar.Text(v)
+			param.ConstraintDescription, _ = jsonvalue.ScalarText(v)
 		case "Description":
-			param.Description, _ = scalar.Text(v)
+			param.Description, _ = jsonvalue.ScalarText(v)
 		case "MinLength":
 			param.MinLength = p.wholeNumber(v, path)
 		case "MaxLength":
@@ -113,7 +112,7 @@ func (p *parser) parameter(name string, v any) *Parameter {
 		case "MaxValue":
 			param.MaxValue = p.number(v, path)
 		case "NoEcho":
-			text, _ := scalar.Text(v)
+			text, _ := jsonvalue.ScalarText(v)
 			if text = strings.ToLower(text); text != "true" && text != "false" {
 				p.fail(path, "NoEcho is true or false", "found "+jsonvalue.Kind(v))
 			}

@@ -10,7 +10,6 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/internal/util/lazy"
-	"github.com/slipway-cdk/slipway/internal/util/scalar"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
@@ -472,7 +471,7 @@ func (p *parser) str(v any, path string) string {
 
 // wholeNumber parses an integer. Both the CDK and handwritten templates may write it as a string.
 func (p *parser) wholeNumber(v any, path string) *int {
-	text, ok := scalar.Text(v)
+	text, ok := jsonvalue.ScalarText(v)
 	if n, err := strconv.Atoi(text); ok && err == nil {
 		return &n
 	}
@@ -481,7 +480,7 @@ func (p *parser) wholeNumber(v any, path string) *int {
 }
 
 func (p *parser) number(v any, path string) *float64 {
-	text, ok := scalar.Text(v)
+	text, ok := jsonvalue.ScalarText(v)
 	if f, err := strconv.ParseFloat(text, 64); ok && err == nil {
 		return &f
 	}

@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/slipway-cdk/slipway/internal/model/conditional"
 	"github.com/slipway-cdk/slipway/internal/model/layout"
+	"github.com/slipway-cdk/slipway/internal/util/storecall"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
@@ -33,7 +33,7 @@ type Position struct {
 }
 
 // ErrBusy is returned if other runs keep changing the queue. The call can be retried.
-var ErrBusy = conditional.ErrBusy
+var ErrBusy = storecall.ErrBusy
 
 const attempts = 8
 
@@ -120,7 +120,7 @@ func (q Queue) Prune(ctx context.Context, ended func(runID string) (bool, error)
 func (q Queue) update(ctx context.Context, own string, change func(entries) entries) (entries, error) {
 	var list entries
 	var granted []string
-	err := conditional.Object{Store: q.Objects, Key: q.Key(), Clock: q.Clock, Attempts: attempts}.Update(ctx, func() ([]byte, string, error) {
+	err := storecall.Shared{Store: q.Objects, Key: q.Key(), Clock: q.Clock, Attempts: attempts}.Update(ctx, func() ([]byte, string, error) {
 		before, etag, err := q.read(ctx)
 		if err != nil {
 			return nil, "", err

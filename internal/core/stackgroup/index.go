@@ -11,10 +11,10 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/aws/awscall"
-	"github.com/slipway-cdk/slipway/internal/model/conditional"
 	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/internal/model/stackstate"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
+	"github.com/slipway-cdk/slipway/internal/util/storecall"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
@@ -198,7 +198,7 @@ func (x Index) load(ctx context.Context) (all Groups, etag string, err error) {
 // callback again.
 func (x Index) Update(ctx context.Context, change func(Groups) error) error {
 	var refused error
-	err := conditional.Object{Store: x.Objects, Key: x.key(), Clock: x.States.Clock(), Attempts: maxAttempts}.Update(ctx, func() (body []byte, etag string, _ error) {
+	err := storecall.Shared{Store: x.Objects, Key: x.key(), Clock: x.States.Clock(), Attempts: maxAttempts}.Update(ctx, func() (body []byte, etag string, _ error) {
 		body, etag, refused = x.changed(ctx, change)
 		return body, etag, refused
 	})

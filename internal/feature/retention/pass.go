@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/model/layout"
-	"github.com/slipway-cdk/slipway/internal/util/listing"
+	"github.com/slipway-cdk/slipway/internal/util/storecall"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -89,11 +89,11 @@ func (p *Pass) Continue(ctx context.Context, objects objectstore.Store, log runl
 // stacks that are stored under a non-default key prefix. They never refer to a control plane's runs, and the control plane's cleanup
 // function (the janitor) has no permission to read them.
 func (c *Collection) scanStacks(ctx context.Context) error {
-	bounds := listing.Bounds{Delimiter: layout.HistoryDelimiter, Folders: []string{
+	bounds := storecall.Bounds{Delimiter: layout.HistoryDelimiter, Folders: []string{
 		layout.RunFolder.Prefix(), layout.LogPrefix, layout.Template.Prefix(), layout.Audit.Prefix(), layout.AuditOfRead.Prefix(),
 	}}
 	for _, prefix := range []string{layout.DefaultPrefix + "/", layout.SlipwayPrefix} {
-		infos, err := listing.List(ctx, c.objects, prefix, bounds)
+		infos, err := storecall.List(ctx, c.objects, prefix, bounds)
 		if err != nil {
 			return fmt.Errorf("listing the state bucket: %w", err)
 		}
@@ -195,7 +195,7 @@ func (p *Pass) findReferences(ctx context.Context, c *Collection) error {
 		p.Phase = ""
 		return nil
 	}
-	infos, err := listing.List(ctx, c.objects, layout.RunFolder.Prefix(), listing.Bounds{After: p.After, Limit: filesPerBatch})
+	infos, err := storecall.List(ctx, c.objects, layout.RunFolder.Prefix(), storecall.Bounds{After: p.After, Limit: filesPerBatch})
 	if err != nil {
 		return fmt.Errorf("listing the documents of runs: %w", err)
 	}
@@ -232,7 +232,7 @@ func (c *Collection) listRunsSince(ctx context.Context, since time.Time) ([]obje
 		return nil, err
 	}
 	first := state.DeploymentRunID(since.Add(-MinAge), 0)
-	infos, err := listing.List(ctx, c.objects, layout.RunFolder.Prefix(), listing.Bounds{After: layout.RunFolder.Key(first)})
+	infos, err := storecall.List(ctx, c.objects, layout.RunFolder.Prefix(), storecall.Bounds{After: layout.RunFolder.Key(first)})
 	if err != nil {
 		return nil, err
 	}

@@ -10,8 +10,8 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws/arn"
 
 	"github.com/slipway-cdk/slipway/internal/model/stackstate"
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/internal/util/lazy"
-	"github.com/slipway-cdk/slipway/internal/util/scalar"
 	"github.com/slipway-cdk/slipway/pkg/construct"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -239,7 +239,7 @@ func outputsOf(rec *state.Record, declared *template.Template) (outputs, exports
 
 // text returns a scalar as it is, and any other value as JSON.
 func text(v any) string {
-	if s, ok := scalar.Format(v); ok || v == nil {
+	if s, ok := jsonvalue.FormatScalar(v); ok || v == nil {
 		return s
 	}
 	body, _ := format.Marshal(v) // v was decoded from JSON, so Marshal can't fail

@@ -11,7 +11,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
-	"github.com/slipway-cdk/slipway/internal/util/scalar"
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
@@ -79,8 +79,8 @@ func Unsendable(t *schema.Type, desired map[string]any) []string {
 // identifier.
 func ChangedIdentifier(t *schema.Type, previous, desired map[string]any) []string {
 	return slices.DeleteFunc(slices.Clone(t.PrimaryIdentifier), func(name string) bool {
-		was, _ := scalar.Format(previous[name])
-		is, known := scalar.Format(desired[name])
+		was, _ := jsonvalue.FormatScalar(previous[name])
+		is, known := jsonvalue.FormatScalar(desired[name])
 		return was == is || !known && desired[name] != nil || t.Replacement([]string{name}) != schema.ReplaceNever
 	})
 }

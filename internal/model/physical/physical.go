@@ -11,7 +11,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
-	"github.com/slipway-cdk/slipway/internal/util/scalar"
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/schema"
@@ -226,7 +226,7 @@ func (d Described) identifier(own string) string {
 func Text(v any) string {
 	list, ok := v.([]any)
 	if !ok {
-		text, _ := scalar.Text(v)
+		text, _ := jsonvalue.ScalarText(v)
 		return text
 	}
 	return strings.Join(collections.Map(list, Text), ",")

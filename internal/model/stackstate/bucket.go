@@ -21,7 +21,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/slipway-cdk/slipway/internal/model/layout"
-	"github.com/slipway-cdk/slipway/internal/util/listing"
+	"github.com/slipway-cdk/slipway/internal/util/storecall"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -149,7 +149,7 @@ func (b Bucket) listPrefixed(ctx context.Context, account, name, file string) ([
 	if account != "" {
 		prefix += account + "/" + name
 	}
-	infos, err := listing.List(ctx, b.shared.Objects, prefix, listing.Bounds{Delimiter: layout.HistoryDelimiter})
+	infos, err := storecall.List(ctx, b.shared.Objects, prefix, storecall.Bounds{Delimiter: layout.HistoryDelimiter})
 	if err != nil {
 		return nil, fmt.Errorf("listing the stacks of other accounts: %w", err)
 	}

@@ -6,7 +6,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/slipway-cdk/slipway/internal/util/fresh"
+	"github.com/slipway-cdk/slipway/internal/util/storecall"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
@@ -65,7 +65,7 @@ func (f Files) LookupExport(ctx context.Context, name string) (found state.Expor
 	}
 	for i, s := range stores {
 		if i > 0 && i == len(stores)-1 {
-			ctx = fresh.Reads(ctx)
+			ctx = storecall.Fresh(ctx)
 		}
 		if found, err = s.LookupExportIn(ctx, s.scope, f.Region, name, f.ref()); !state.IsNotFound(err) {
 			ref := runlog.StackRef{Account: f.Account, Region: found.ProducerRegion, Name: found.ProducerStack}

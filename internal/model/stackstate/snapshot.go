@@ -5,15 +5,15 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/model/layout"
-	"github.com/slipway-cdk/slipway/internal/util/fresh"
+	"github.com/slipway-cdk/slipway/internal/util/storecall"
 	"github.com/slipway-cdk/slipway/pkg/objectstore/ahead"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
 // Snapshot concurrently prefetches everything that a deploy reads before it takes the lock. This helps only if the store caches such reads
-// (see fresh.Snapshot). If a read fails, the deploy repeats that read later.
+// (see storecall.Snapshot). If a read fails, the deploy repeats that read later.
 func (f Files) Snapshot(ctx context.Context) {
-	ctx = fresh.Snapshot(ctx)
+	ctx = storecall.Snapshot(ctx)
 	objects := f.store.Objects
 	index := layout.DeploymentIndex.Key(strings.TrimSuffix(keyBase(f.store, (*state.Store).StateKey), "/"), f.Name, state.Region(f.Region))
 	for _, started := range []context.Context{
@@ -36,5 +36,5 @@ func (f Files) AheadOfFirstDeploy(ctx context.Context) context.Context {
 // SnapshotExported prefetches the file that says whether the stack was exported to CloudFormation (see ExportedTo). The store may cache the
 // file, as with Files.Snapshot. Only a stack without state needs this file.
 func (f Files) SnapshotExported(ctx context.Context) context.Context {
-	return ahead.Read(fresh.Snapshot(ctx), f.store.Objects, f.exportedKey())
+	return ahead.Read(storecall.Snapshot(ctx), f.store.Objects, f.exportedKey())
 }

@@ -9,7 +9,6 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
-	"github.com/slipway-cdk/slipway/internal/util/scalar"
 	"github.com/slipway-cdk/slipway/internal/util/texts"
 )
 
@@ -175,7 +174,7 @@ func leavesOf(v any) leaves {
 	var whole strings.Builder
 	each := map[string]bool{}
 	jsonvalue.Walk(v, nil, func(path []string, leaf any) {
-		text, ok := scalar.Format(leaf)
+		text, ok := jsonvalue.FormatScalar(leaf)
 		if !ok {
 			text = fmt.Sprint(leaf)
 		}

@@ -12,7 +12,7 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/slipway-cdk/slipway/internal/util/fresh"
+	"github.com/slipway-cdk/slipway/internal/util/storecall"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 )
 
@@ -76,7 +76,7 @@ func start(ctx context.Context, store objectstore.Store, keys []string, named fu
 		if q.of[named(key)] != nil {
 			continue
 		}
-		one := &prefetch{done: make(chan struct{}), fresh: fresh.Required(ctx)}
+		one := &prefetch{done: make(chan struct{}), fresh: storecall.IsFresh(ctx)}
 		q.of[named(key)] = one
 		go one.run(func() { read(s.Store, key, one) })
 	}
@@ -134,7 +134,7 @@ func (q *prefetches) forget(key string) {
 
 // Get implements objectstore.Store.
 func (s Store) Get(ctx context.Context, key string) (objectstore.Object, error) {
-	if one := prefetchesOf(ctx).take(key); one != nil && (one.fresh || !fresh.Required(ctx)) {
+	if one := prefetchesOf(ctx).take(key); one != nil && (one.fresh || !storecall.IsFresh(ctx)) {
 		// A prefetch is cancelled when the context that started it ends. If this caller's own context is still live, fall back to a normal
 		// read.
 		if o, err := one.result(ctx); !errors.Is(err, context.Canceled) || ctx.Err() != nil {
@@ -147,7 +147,7 @@ func (s Store) Get(ctx context.Context, key string) (objectstore.Object, error) 
 // get reads an object, or shares the result of another read if the context allows that.
 func get(ctx context.Context, store objectstore.Store, key string) (objectstore.Object, error) {
 	shared := sharedOf(ctx)
-	if shared == nil || fresh.Required(ctx) {
+	if shared == nil || storecall.IsFresh(ctx) {
 		shared.forget(key)
 		return store.Get(ctx, key)
 	}
@@ -167,7 +167,7 @@ func (s Store) Head(ctx context.Context, key string) (objectstore.Info, error) {
 // List implements objectstore.Store.
 func (s Store) List(ctx context.Context, prefix string) ([]objectstore.Info, error) {
 	one := prefetchesOf(ctx).take(listingKey(prefix))
-	if one == nil || !one.fresh && fresh.Required(ctx) {
+	if one == nil || !one.fresh && storecall.IsFresh(ctx) {
 		return s.Store.List(ctx, prefix)
 	}
 	if _, err := one.result(ctx); err != nil {

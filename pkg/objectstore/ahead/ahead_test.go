@@ -9,7 +9,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/intercept"
 	"github.com/slipway-cdk/slipway/internal/testsupport/memory"
-	"github.com/slipway-cdk/slipway/internal/util/fresh"
+	"github.com/slipway-cdk/slipway/internal/util/storecall"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/objectstore/ahead"
 	"github.com/slipway-cdk/slipway/pkg/objectstore/objectstoretest"
@@ -149,7 +149,7 @@ func TestSharedReadsAreRepeatedOnlyIfTheyMayBeWrong(t *testing.T) {
 	}
 	check(ctx, "after a write", "1", nil, 2)
 	check(ctx, "after a caller has changed its copy", "1", nil, 2)
-	check(fresh.Reads(ctx), "in a fresh read", "1", nil, 3)
+	check(storecall.Fresh(ctx), "in a fresh read", "1", nil, 3)
 	failure = errors.New("unavailable")
 	check(ctx, "during an outage", "", failure, 4)
 	failure = nil

@@ -31,7 +31,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/model/layout"
-	"github.com/slipway-cdk/slipway/internal/util/fresh"
+	"github.com/slipway-cdk/slipway/internal/util/storecall"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 )
@@ -138,7 +138,7 @@ type writer struct {
 	changed time.Time
 	// changedAt has the time at which this process last wrote or deleted each Guarded file.
 	changedAt map[string]time.Time
-	// snapshot caches the objects that were read with a context from fresh.Snapshot (see snapshot.go).
+	// snapshot caches the objects that were read with a context from storecall.Snapshot (see snapshot.go).
 	snapshot map[string]cachedObject
 	// wrote is the time at which the last synchronous write ended.
 	wrote time.Time
@@ -478,7 +478,7 @@ func (s *writer) setIndependent(run string, apart bool) {
 // process's pending writes to the key, and then reads the store.
 func (s *Store) Get(ctx context.Context, key string) (objectstore.Object, error) {
 	age := briefCacheTTL
-	if fresh.Required(ctx) {
+	if storecall.IsFresh(ctx) {
 		age = 0
 	}
 	if k, ok, err := s.cachedOrWait(ctx, key, age); ok || err != nil {
@@ -487,7 +487,7 @@ func (s *Store) Get(ctx context.Context, key string) (objectstore.Object, error)
 	asked := s.wall()
 	o, err := s.Store.Get(ctx, key)
 	s.cacheRead(key, asked, &o, err)
-	if fresh.IsSnapshot(ctx) {
+	if storecall.IsSnapshot(ctx) {
 		s.addToSnapshot(key, asked, o, err)
 	}
 	return o, err
@@ -509,7 +509,7 @@ func (s *Store) cachedOrWait(ctx context.Context, key string, age time.Duration)
 		return o, false, err
 	}
 	k, ok := s.readCached(key, age)
-	if !ok && !fresh.Required(ctx) {
+	if !ok && !storecall.IsFresh(ctx) {
 		k, ok = s.inSnapshot(key)
 	}
 	if ok {
@@ -532,7 +532,7 @@ func (s *Store) cachedOrWait(ctx context.Context, key string, age time.Duration)
 
 // List implements objectstore.Store.
 func (s *Store) List(ctx context.Context, prefix string) ([]objectstore.Info, error) {
-	if _, empty := s.inSnapshot(listingKey(prefix)); empty && !fresh.Required(ctx) {
+	if _, empty := s.inSnapshot(listingKey(prefix)); empty && !storecall.IsFresh(ctx) {
 		return nil, ctx.Err()
 	}
 	kind, run := s.kind(prefix)
@@ -558,7 +558,7 @@ func (s *Store) List(ctx context.Context, prefix string) ([]objectstore.Info, er
 	}
 	asked := s.wall()
 	list, err := s.Store.List(ctx, prefix)
-	if fresh.IsSnapshot(ctx) {
+	if storecall.IsSnapshot(ctx) {
 		s.addListingToSnapshot(prefix, asked, err == nil && len(list) == 0)
 	}
 	return slices.DeleteFunc(list, func(i objectstore.Info) bool { return gone[i.Key] }), err

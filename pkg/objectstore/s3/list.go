@@ -10,13 +10,13 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	sdk "github.com/aws/aws-sdk-go-v2/service/s3"
 
-	"github.com/slipway-cdk/slipway/internal/util/listing"
+	"github.com/slipway-cdk/slipway/internal/util/storecall"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 )
 
 // List implements objectstore.Store.
 func (s *Store) List(ctx context.Context, prefix string) ([]objectstore.Info, error) {
-	infos, err := s.list(ctx, prefix, listing.BoundsOf(ctx))
+	infos, err := s.list(ctx, prefix, storecall.BoundsOf(ctx))
 	if err != nil {
 		return nil, fmt.Errorf("listing objects below %q: %w", prefix, err)
 	}
@@ -25,7 +25,7 @@ func (s *Store) List(ctx context.Context, prefix string) ([]objectstore.Info, er
 	return infos, nil
 }
 
-func (s *Store) list(ctx context.Context, prefix string, bounds listing.Bounds) ([]objectstore.Info, error) {
+func (s *Store) list(ctx context.Context, prefix string, bounds storecall.Bounds) ([]objectstore.Info, error) {
 	// The keys are URL-encoded, because XML can't hold every character of a key.
 	in := &sdk.ListObjectsV2Input{
 		Bucket: &s.Bucket, ExpectedBucketOwner: s.owner(), EncodingType: "url",

@@ -11,11 +11,11 @@ import (
 	sdk "github.com/aws/aws-sdk-go-v2/service/s3"
 
 	"github.com/slipway-cdk/slipway/internal/aws/awscall"
-	"github.com/slipway-cdk/slipway/pkg/internal/erase"
+	"github.com/slipway-cdk/slipway/internal/util/storecall"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 )
 
-var _ erase.Bucket = (*Store)(nil)
+var _ storecall.VersionedBucket = (*Store)(nil)
 
 // Versions implements objectstore.Versioned. The store's client must have a ListObjectVersions method, as the SDK's client does.
 func (s *Store) Versions(ctx context.Context, key string) ([]objectstore.Version, error) {

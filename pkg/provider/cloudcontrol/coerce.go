@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
-	"github.com/slipway-cdk/slipway/internal/util/scalar"
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
@@ -30,7 +30,7 @@ func desiredModel(t *schema.Type, properties map[string]any) map[string]any {
 	if fields, ok := model[name].(map[string]any); ok {
 		texts := maps.Clone(fields)
 		for key, value := range fields {
-			if text, ok := scalar.Format(value); ok {
+			if text, ok := jsonvalue.FormatScalar(value); ok {
 				texts[key] = text
 			}
 		}

@@ -13,8 +13,8 @@ import (
 	"github.com/aws/smithy-go"
 
 	"github.com/slipway-cdk/slipway/internal/aws/awscall"
+	"github.com/slipway-cdk/slipway/internal/util/storecall"
 	"github.com/slipway-cdk/slipway/pkg/clock"
-	"github.com/slipway-cdk/slipway/pkg/internal/erase"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	s3store "github.com/slipway-cdk/slipway/pkg/objectstore/s3"
 )
@@ -106,7 +106,7 @@ func (b *Bucket) Get(ctx context.Context, key string) ([]byte, bool, error) {
 // returns the original error.
 func (b *Bucket) Delete(ctx context.Context, key string) error {
 	store := &s3store.Store{Client: b.Client, Bucket: b.Name, Owner: b.Owner, Clock: b.Clock}
-	failure := erase.Versions(ctx, store, key)
+	failure := storecall.EraseVersions(ctx, store, key)
 	if failure == nil {
 		return nil
 	}

@@ -12,7 +12,6 @@ import (
 	"github.com/slipway-cdk/slipway/internal/aws/cfn"
 	"github.com/slipway-cdk/slipway/internal/model/ownstack"
 	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
-	"github.com/slipway-cdk/slipway/internal/util/scalar"
 	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/provider"
@@ -184,7 +183,7 @@ func (w *writer) value(path string, v, redacted any) any {
 		return v
 	}
 	name := "Secret" + hash(path)
-	w.secrets[name], _ = scalar.Format(v)
+	w.secrets[name], _ = jsonvalue.FormatScalar(v)
 	return object{"Ref": name}
 }
 

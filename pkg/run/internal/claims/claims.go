@@ -12,9 +12,9 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/slipway-cdk/slipway/internal/model/conditional"
 	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/internal/model/stackstate"
+	"github.com/slipway-cdk/slipway/internal/util/storecall"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -91,7 +91,7 @@ func (s Store) Take(ctx context.Context, self Claimant, wanted []Claim, together
 	key := layout.Claims.Key(s.States.Prefix(), self.Stack.Account)
 	var conflict *Conflict
 	checks := checkedClaimants
-	err := conditional.Object{Store: s.Objects, Key: key, Clock: s.States.Clock(), Attempts: maxAttempts}.Update(ctx, func() ([]byte, string, error) {
+	err := storecall.Shared{Store: s.Objects, Key: key, Clock: s.States.Clock(), Attempts: maxAttempts}.Update(ctx, func() ([]byte, string, error) {
 		doc, etag, err := s.load(ctx, key)
 		if err == nil {
 			doc.Claimants, conflict, err = s.add(ctx, doc.Claimants, checks, self, wanted, together)

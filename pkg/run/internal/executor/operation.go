@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/model/stackstate"
+	"github.com/slipway-cdk/slipway/internal/util/storecall"
 	"github.com/slipway-cdk/slipway/pkg/clock"
-	"github.com/slipway-cdk/slipway/pkg/internal/erase"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/nested"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/retry"
@@ -182,7 +182,7 @@ func (e Executor) clean(ctx context.Context, runID string, input runstore.Operat
 		}
 		if err != nil && op.Attributes != "" {
 			op.Code = "secret_not_erased"
-			op.Reason = "the state bucket may keep a NoEcho response: " + err.Error() + ". " + erase.Advice
+			op.Reason = "the state bucket may keep a NoEcho response: " + err.Error() + ". " + storecall.EraseAdvice
 			e.Events.Operation(ctx, runID, input, op, runlog.Warned)
 		}
 	}

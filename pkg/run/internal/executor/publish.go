@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/slipway-cdk/slipway/internal/model/assetop"
+	"github.com/slipway-cdk/slipway/internal/model/assetname"
 	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/internal/util/activity"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
@@ -132,7 +132,7 @@ func withOutcome(op runlog.Op, outcome asset.Outcome) runlog.Op {
 // publishAsset finds an operation's asset in the request, and publishes it.
 func (e Executor) publishAsset(ctx context.Context, req request.Request, input runstore.OperationInput) (asset.Outcome, error) {
 	for _, a := range req.Assets {
-		if assetop.ID(a.ID) == input.Operation.ID {
+		if assetname.Operation(a.ID) == input.Operation.ID {
 			return e.publishFrom(input.Acting(ctx, req.RunID), req, a.Asset, asset.Env{Account: input.Account, Region: input.Region, Build: req.Options.BuildImages})
 		}
 	}

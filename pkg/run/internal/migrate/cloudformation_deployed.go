@@ -12,7 +12,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/aws/cfn"
 	"github.com/slipway-cdk/slipway/internal/model/customresource"
-	"github.com/slipway-cdk/slipway/internal/util/scalar"
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/statecmd"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -153,7 +153,7 @@ func (from deployed) load(ctx context.Context, d *stackDraft) (missing []string,
 		p := d.Template.Parameters[name]
 		_, fromSSM := p.SSMType()
 		_, resolved := old.Resolved[name]
-		switch defaultValue, has := scalar.Text(p.Default); {
+		switch defaultValue, has := jsonvalue.ScalarText(p.Default); {
 		case given[name] != "":
 			d.Requested.NoEcho[name] = given[name]
 		case p.NoEcho:

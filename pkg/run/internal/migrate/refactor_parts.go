@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/slipway-cdk/slipway/internal/model/customresource"
-	"github.com/slipway-cdk/slipway/internal/model/parts"
+	"github.com/slipway-cdk/slipway/internal/model/physical"
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/diff"
@@ -24,7 +24,7 @@ func (r *refactoring) matchPart(d *stackDraft, want *wantedResource) (location, 
 		if resourcetype.Of(want.Type).HashedLogicalID && (!resourcetype.Of(whole.Type).IsFunction || !equalExcept("Tags", m.from.recorded(), whole)) {
 			continue
 		}
-		for _, id := range parts.Of(m.from.stack.Working.Persisted.Resources, m.from.id) {
+		for _, id := range physical.PartsOf(m.from.stack.Working.Persisted.Resources, m.from.id) {
 			from := location{m.from.stack, id}
 			moved := slices.ContainsFunc(r.moves, func(other move) bool { return other.from == from }) || slices.Contains(slices.Collect(maps.Values(r.mapped)), from)
 			if !moved && r.removedFromApp(from) && equalExcept(customresource.ServiceToken, from.recorded(), want) {

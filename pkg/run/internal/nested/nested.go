@@ -16,7 +16,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
-	"github.com/slipway-cdk/slipway/internal/util/scalar"
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
@@ -76,11 +76,11 @@ func MustRun(req request.Request, parent runlog.StackRef, logicalID string) bool
 func Text(v any) (text string, ok bool) {
 	list, isList := v.([]any)
 	if !isList {
-		return scalar.Text(v)
+		return jsonvalue.ScalarText(v)
 	}
 	parts := make([]string, len(list))
 	for i, item := range list {
-		if parts[i], ok = scalar.Text(item); !ok {
+		if parts[i], ok = jsonvalue.ScalarText(item); !ok {
 			return "", false
 		}
 	}
@@ -95,7 +95,7 @@ func Tags(v any) map[string]string {
 	for _, item := range list {
 		tag, _ := item.(map[string]any)
 		key, ok := tag["Key"].(string)
-		value, isScalar := scalar.Text(tag["Value"])
+		value, isScalar := jsonvalue.ScalarText(tag["Value"])
 		if ok && isScalar && !strings.Contains(value, secret.Mask) {
 			tags[key] = value
 		}

@@ -8,7 +8,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/slipway-cdk/slipway/internal/model/assetop"
+	"github.com/slipway-cdk/slipway/internal/model/assetname"
 	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/asset"
@@ -232,7 +232,7 @@ func AwaitDestinations(ctx context.Context, operations []plan.Operation, req req
 		before := map[string]bool{}
 		markPrerequisites(byID, operations[stack].ID, before)
 		for _, id := range d.assets {
-			if op := byID[assetop.ID(id)]; op != nil && !before[op.ID] && !slices.Contains(op.DependsOn, operations[stack].ID) {
+			if op := byID[assetname.Operation(id)]; op != nil && !before[op.ID] && !slices.Contains(op.DependsOn, operations[stack].ID) {
 				op.DependsOn = append(op.DependsOn, operations[stack].ID)
 			}
 		}

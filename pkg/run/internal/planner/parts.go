@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/slipway-cdk/slipway/internal/model/customresource"
-	"github.com/slipway-cdk/slipway/internal/model/parts"
+	"github.com/slipway-cdk/slipway/internal/model/physical"
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -72,7 +72,7 @@ func (c *comparison) checkDistantParts(ctx context.Context) (diags diag.Diagnost
 		}
 		for _, id := range slices.Sorted(maps.Keys(rec.Resources)) {
 			i := slices.IndexFunc(wholes, func(whole string) bool {
-				return parts.IsDistantPart(rec.Resources[id], c.working.Persisted.Resources[whole])
+				return physical.IsDistantPart(rec.Resources[id], c.working.Persisted.Resources[whole])
 			})
 			if i >= 0 && (at.Name != c.stack.Name || !handled[id]) {
 				diags = append(diags, diag.Diagnostic{

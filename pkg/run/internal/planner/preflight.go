@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
-	"github.com/slipway-cdk/slipway/internal/util/fresh"
+	"github.com/slipway-cdk/slipway/internal/util/storecall"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/plan"
@@ -59,7 +59,7 @@ func (planner Planner) newPreflight(ctx context.Context, req request.Request, pl
 	}
 	for i := 0; i < len(plans) && !s.unsure; i++ {
 		var err error
-		if s.unsure, err = planner.outdated(fresh.Reads(ctx), req.Stacks[i], plans[i]); err != nil {
+		if s.unsure, err = planner.outdated(storecall.Fresh(ctx), req.Stacks[i], plans[i]); err != nil {
 			return nil, err
 		}
 	}

@@ -9,7 +9,6 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
 	"github.com/slipway-cdk/slipway/internal/model/codes"
-	"github.com/slipway-cdk/slipway/internal/model/parts"
 	"github.com/slipway-cdk/slipway/internal/model/physical"
 	"github.com/slipway-cdk/slipway/internal/model/slot"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
@@ -156,7 +155,7 @@ func (c *planning) spareForeign(ctx context.Context) error {
 	for ids := collections.Map(lost, func(key string) string { return all[key].LogicalID }); len(ids) > 0; ids = ids[1:] {
 		if !spared[ids[0]] {
 			spared[ids[0]] = true
-			ids = append(ids, parts.Of(ws.Record.Resources, ids[0])...)
+			ids = append(ids, physical.PartsOf(ws.Record.Resources, ids[0])...)
 		}
 	}
 	for i, op := range p.file.Plan.Operations {

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
-	"github.com/slipway-cdk/slipway/internal/util/scalar"
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/resolver"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/secrets"
@@ -40,7 +40,7 @@ func writes(v *secrets.Places, rec *state.Record, result diff.Result) map[string
 
 // plainText returns the value of an SSM parameter. It returns false if the value is secret, or unknown until the deploy.
 func plainText(result diff.Result, id string) (string, bool) {
-	text, ok := scalar.Text(result.Desired[id]["Value"])
+	text, ok := jsonvalue.ScalarText(result.Desired[id]["Value"])
 	if !ok || secret.HasReference(text) || strings.Contains(text, secret.Mask) {
 		return "", false
 	}

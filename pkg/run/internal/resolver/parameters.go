@@ -7,7 +7,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/slipway-cdk/slipway/internal/util/scalar"
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/secrets"
@@ -149,7 +149,7 @@ func (p *parameters) naming(ssmName string) []string {
 		declared := p.t.Parameters[name]
 		text, given := p.texts[name]
 		if !given {
-			text, _ = scalar.Text(declared.Default)
+			text, _ = jsonvalue.ScalarText(declared.Default)
 		}
 		_, ssm := declared.SSMType()
 		return !ssm || text != ssmName

@@ -10,8 +10,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/slipway-cdk/slipway/internal/model/conditional"
 	"github.com/slipway-cdk/slipway/internal/model/layout"
+	"github.com/slipway-cdk/slipway/internal/util/storecall"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 )
@@ -146,7 +146,7 @@ func (l *InboxLine) Prune(now time.Time) {
 // a conflict.
 func UpdateInboxLine(ctx context.Context, s objectstore.Store, clk clock.Clock, upload string, change func(*InboxLine) error) (line InboxLine, _ error) {
 	key := lineKey(upload)
-	err := conditional.Object{Store: s, Key: key, Clock: clk, Attempts: 10}.Update(ctx, func() (_ []byte, _ string, err error) {
+	err := storecall.Shared{Store: s, Key: key, Clock: clk, Attempts: 10}.Update(ctx, func() (_ []byte, _ string, err error) {
 		var obj objectstore.Object
 		line, obj, err = readInboxLine(ctx, s, upload)
 		if err == nil {

@@ -7,9 +7,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/slipway-cdk/slipway/internal/model/conditional"
 	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
+	"github.com/slipway-cdk/slipway/internal/util/storecall"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
@@ -45,7 +45,7 @@ type SharedPaces struct {
 func (s SharedPaces) Use(ctx context.Context, now time.Time, decide func(map[string]plan.Pace) map[string]plan.Pace) bool {
 	decided := false
 	// The rates are only advice, so a failed write is ignored.
-	_ = conditional.Object{Store: s.Objects, Key: PacesKey(s.Account), Clock: s.Clock, Attempts: paceAttempts}.Update(ctx, func() ([]byte, string, error) {
+	_ = storecall.Shared{Store: s.Objects, Key: PacesKey(s.Account), Clock: s.Clock, Attempts: paceAttempts}.Update(ctx, func() ([]byte, string, error) {
 		doc, etag, err := s.read(ctx, now)
 		if err != nil {
 			return nil, "", err

@@ -3,17 +3,17 @@ package runstore
 import (
 	"context"
 
+	"github.com/slipway-cdk/slipway/internal/util/storecall"
 	"github.com/slipway-cdk/slipway/pkg/diag"
-	"github.com/slipway-cdk/slipway/pkg/internal/erase"
 	"github.com/slipway-cdk/slipway/pkg/secret"
 )
 
 // PurgeVault deletes the vault entries of a root run with all their versions. It returns a warning if versions may remain.
 func PurgeVault(ctx context.Context, vault *secret.Vault, root string) (diag.Diagnostics, error) {
-	store := &erase.Store{Store: vault.Objects}
+	store := &storecall.ErasingStore{Store: vault.Objects}
 	erasing := secret.Vault{Objects: store}
 	if err := erasing.Purge(ctx, root); err != nil || store.Failure == nil {
 		return nil, err
 	}
-	return diag.Diagnostics{erase.Warning("the run's encrypted secrets", store.Failure)}, nil
+	return diag.Diagnostics{storecall.EraseWarning("the run's encrypted secrets", store.Failure)}, nil
 }

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/slipway-cdk/slipway/internal/model/assetop"
+	"github.com/slipway-cdk/slipway/internal/model/assetname"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/provider"
@@ -73,7 +73,7 @@ func (t *DeploymentTurn) Decide(ctx context.Context) (step.Step, error) {
 		case planned.Kind != plan.KindStack && t.File.Limit > 0 && len(inputs) >= max(t.File.Limit-t.followed, 1):
 			continue // a later wave publishes it
 		case planned.Kind != plan.KindStack:
-			env := users[assetop.Asset(planned.ID)]
+			env := users[assetname.OfOperation(planned.ID)]
 			in := t.About()
 			in.Role = env.Role
 			in.Operation, in.Attempt = planned, t.Attempt(id)

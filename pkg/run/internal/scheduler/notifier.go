@@ -5,7 +5,6 @@ import (
 	"log/slog"
 
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/mode"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
@@ -18,7 +17,7 @@ type Waker func(ctx context.Context, token string) error
 type Notifier struct {
 	Objects objectstore.Store
 	Runs    runstore.Runs
-	Mode    mode.Mode
+	Mode    Mode
 	Wake    Waker // used only if the mode is distributed
 	Logger  *slog.Logger
 }

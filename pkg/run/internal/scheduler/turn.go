@@ -14,7 +14,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/plan"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/mode"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/planner"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/retry"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
@@ -62,7 +61,7 @@ type Turn struct {
 	chains   map[string][]runstore.Link
 	scope    runstore.LinkScope
 	// Mode is where the engine runs.
-	Mode mode.Mode
+	Mode Mode
 	// Throttled has the operations of the last wave that the state machine gave up on because of throttling.
 	// Load adds those of Unavailable, which have met server errors, for as long as the run waits for their end.
 	Throttled   map[string]bool

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/slipway-cdk/slipway/internal/util/scalar"
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/secret"
 	"github.com/slipway-cdk/slipway/pkg/template"
@@ -99,7 +99,7 @@ func SealDefaults(ctx context.Context, vault *secret.Vault, root string, source 
 		if format.Unmarshal(declared[name], &p) != nil || p["Default"] == nil {
 			continue
 		}
-		noEcho, _ := scalar.Text(p["NoEcho"])
+		noEcho, _ := jsonvalue.ScalarText(p["NoEcho"])
 		typeName, _ := p["Type"].(string)
 		if _, ssm := (&template.Parameter{Type: typeName}).SSMType(); ssm || !strings.EqualFold(noEcho, "true") {
 			continue
@@ -107,7 +107,7 @@ func SealDefaults(ctx context.Context, vault *secret.Vault, root string, source 
 		if vault == nil {
 			return nil, nil, ErrNoVault
 		}
-		if _, ok := scalar.Text(p["Default"]); !ok {
+		if _, ok := jsonvalue.ScalarText(p["Default"]); !ok {
 			p["Default"] = secret.Masked(p["Default"]) // the planner rejects a Default that is not a scalar
 		} else {
 			if entryIDs == nil {

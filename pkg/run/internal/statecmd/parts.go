@@ -7,7 +7,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
 	"github.com/slipway-cdk/slipway/internal/model/customresource"
-	"github.com/slipway-cdk/slipway/internal/model/parts"
+	"github.com/slipway-cdk/slipway/internal/model/physical"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 )
@@ -24,9 +24,9 @@ func (st *Stack) LeaveParts(kept func(id string) bool) (edits []tasks.Edit) {
 	var left []string
 	for _, id := range slices.Sorted(maps.Keys(before)) {
 		for _, used := range before[id].Dependencies {
-			switch isPart := now[used] == nil && parts.IsPart(before[id], before[used]); {
+			switch isPart := now[used] == nil && physical.IsPart(before[id], before[used]); {
 			case now[id] == nil || now[used] != nil || before[used] == nil || kept(id):
-			case isPart && parts.Empties(now[id]):
+			case isPart && physical.Empties(now[id]):
 				edits = append(edits, recordEdit(st, id, now[id], tasks.Edit{Action: tasks.Forgotten}))
 				st.Working.Forget(id)
 			case isPart:

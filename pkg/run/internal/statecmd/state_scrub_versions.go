@@ -9,7 +9,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
 	"github.com/slipway-cdk/slipway/internal/model/layout"
-	"github.com/slipway-cdk/slipway/pkg/internal/erase"
+	"github.com/slipway-cdk/slipway/internal/util/storecall"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 )
 
@@ -19,7 +19,7 @@ const erasedAtOnce = 16
 // scrubVersions removes the versions that a bucket has kept of deleted responses and vault entries. Their keys name no stack, so it covers
 // the whole bucket. It leaves current objects alone, because a run may need them.
 func scrubVersions(ctx context.Context, s *Session) (edits []tasks.Edit, err error) {
-	bucket := erase.BucketOf(s.Planner.Objects)
+	bucket := storecall.BucketOf(s.Planner.Objects)
 	if bucket == nil {
 		return nil, nil
 	}
@@ -34,7 +34,7 @@ func scrubVersions(ctx context.Context, s *Session) (edits []tasks.Edit, err err
 		_, denied := errors.AsType[*objectstore.DeniedError](err)
 		switch {
 		case denied:
-			s.Note(erase.Warning(kind.name, err))
+			s.Note(storecall.EraseWarning(kind.name, err))
 		case err != nil:
 			return nil, err
 		case found:
@@ -45,7 +45,7 @@ func scrubVersions(ctx context.Context, s *Session) (edits []tasks.Edit, err err
 }
 
 // eraseDeleted deletes the versions of the deleted files of one kind, and reports whether there were any.
-func eraseDeleted(ctx context.Context, bucket erase.Bucket, file *layout.Entry, dryRun bool) (bool, error) {
+func eraseDeleted(ctx context.Context, bucket storecall.VersionedBucket, file *layout.Entry, dryRun bool) (bool, error) {
 	keys, err := bucket.DeletedKeys(ctx, file.Prefix())
 	keys = slices.DeleteFunc(keys, func(key string) bool { return !file.Matches(key) })
 	if err != nil || dryRun {
@@ -54,7 +54,7 @@ func eraseDeleted(ctx context.Context, bucket erase.Bucket, file *layout.Entry, 
 	erasing, ctx := errgroup.WithContext(ctx)
 	erasing.SetLimit(erasedAtOnce)
 	for _, key := range keys {
-		erasing.Go(func() error { return erase.Versions(ctx, bucket, key) })
+		erasing.Go(func() error { return storecall.EraseVersions(ctx, bucket, key) })
 	}
 	return len(keys) > 0, erasing.Wait()
 }

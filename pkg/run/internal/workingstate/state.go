@@ -15,7 +15,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
 	"github.com/slipway-cdk/slipway/internal/model/restore"
 	"github.com/slipway-cdk/slipway/internal/model/stackstate"
-	"github.com/slipway-cdk/slipway/internal/util/fresh"
+	"github.com/slipway-cdk/slipway/internal/util/storecall"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/crossstack"
@@ -108,7 +108,7 @@ func Load(ctx context.Context, files stackstate.Files) (*State, error) {
 		if ws.Generation = ws.Sidecar.For(digest); ws.Generation != nil || ws.Persisted == nil {
 			break
 		}
-		ctx = fresh.Reads(ctx)
+		ctx = storecall.Fresh(ctx)
 	}
 	if ws.Generation == nil && ws.Persisted != nil {
 		ws.Inherit(files.Account)

@@ -1,10 +1,10 @@
 // Package interrupted describes the runs whose process has ended, for the commands that only read and therefore don't recover them.
-package interrupted
+package resume
 
 import "github.com/slipway-cdk/slipway/pkg/runlog"
 
-// Notice says what the interrupted run of a stack leaves uncertain.
-func Notice(h runlog.Header) string {
+// InterruptedNotice says what the interrupted run of a stack leaves uncertain.
+func InterruptedNotice(h runlog.Header) string {
 	return "Run " + h.RunID + " of stack " + h.Stack.Name + " was interrupted, so the state may lack what it has created, changed or deleted. " +
 		"The next command that changes the stack recovers it, and so does `slipway cancel " + h.RunID + "`."
 }

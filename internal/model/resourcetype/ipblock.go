@@ -1,6 +1,6 @@
 // Package ipblock implements EC2's rules for the IPv4 CIDR blocks of VPCs and subnets. The planner and the simulated AWS share them
 // (https://docs.aws.amazon.com/vpc/latest/userguide/subnet-sizing.html).
-package ipblock
+package resourcetype
 
 import (
 	"cmp"
@@ -10,29 +10,29 @@ import (
 
 // These are the prefix lengths of the largest and the smallest VPC or subnet.
 const (
-	largest  = 16
-	smallest = 28
+	largestIPBlock  = 16
+	smallestIPBlock = 28
 )
 
-// Rule describes a valid block, for error messages.
-const Rule = "must be an IPv4 block from /16 to /28"
+// IPBlockRule describes a valid block, for error messages.
+const IPBlockRule = "must be an IPv4 block from /16 to /28"
 
-// Parse parses a block and clears its host bits, as EC2 does. ok is false if the block is not valid for a VPC or subnet.
-func Parse(text string) (block netip.Prefix, ok bool) {
+// ParseIPBlock parses a block and clears its host bits, as EC2 does. ok is false if the block is not valid for a VPC or subnet.
+func ParseIPBlock(text string) (block netip.Prefix, ok bool) {
 	block, err := netip.ParsePrefix(text)
-	if err != nil || !block.Addr().Is4() || block.Bits() < largest || block.Bits() > smallest {
+	if err != nil || !block.Addr().Is4() || block.Bits() < largestIPBlock || block.Bits() > smallestIPBlock {
 		return block, false
 	}
 	return block.Masked(), true
 }
 
-// Within reports whether one of the VPC's blocks contains the subnet's block.
-func Within(subnet netip.Prefix, vpc []netip.Prefix) bool {
+// IPBlockWithin reports whether one of the VPC's blocks contains the subnet's block.
+func IPBlockWithin(subnet netip.Prefix, vpc []netip.Prefix) bool {
 	return slices.ContainsFunc(vpc, func(b netip.Prefix) bool { return b.Bits() <= subnet.Bits() && b.Contains(subnet.Addr()) })
 }
 
-// Overlaps finds overlapping blocks. If blocks[i] lies within blocks[j], the result maps i to j.
-func Overlaps(blocks []netip.Prefix) map[int]int {
+// IPBlockOverlaps finds overlapping blocks. If blocks[i] lies within blocks[j], the result maps i to j.
+func IPBlockOverlaps(blocks []netip.Prefix) map[int]int {
 	order := make([]int, len(blocks))
 	for i := range order {
 		order[i] = i

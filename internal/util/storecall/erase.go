@@ -1,5 +1,5 @@
 // Package erase permanently deletes objects that contain secrets. In a versioned bucket, an ordinary delete only hides an object.
-package erase
+package storecall
 
 import (
 	"context"
@@ -9,8 +9,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 )
 
-// Bucket is a store that can delete versions. A missing permission is an *objectstore.DeniedError.
-type Bucket interface {
+// VersionedBucket is a store that can delete versions. A missing permission is an *objectstore.DeniedError.
+type VersionedBucket interface {
 	objectstore.Versioned
 	// DeletedKeys returns the keys under a prefix that are deleted but still recoverable. For such a key, the latest version is a delete
 	// marker, and an older version still has a body.
@@ -20,13 +20,13 @@ type Bucket interface {
 }
 
 // BucketOf returns the interface through which a store's object versions can be deleted, or nil if the store keeps no versions.
-func BucketOf(store objectstore.Store) Bucket {
-	bucket, _ := objectstore.VersionsOf(store).(Bucket)
+func BucketOf(store objectstore.Store) VersionedBucket {
+	bucket, _ := objectstore.VersionsOf(store).(VersionedBucket)
 	return bucket
 }
 
-// Versions deletes all versions of a key. It starts with the oldest, so that an interruption does not make an older one current.
-func Versions(ctx context.Context, bucket Bucket, key string) error {
+// EraseVersions deletes all versions of a key. It starts with the oldest, so that an interruption does not make an older one current.
+func EraseVersions(ctx context.Context, bucket VersionedBucket, key string) error {
 	versions, err := bucket.Versions(ctx, key)
 	if err != nil {
 		return err
@@ -39,8 +39,8 @@ func Versions(ctx context.Context, bucket Bucket, key string) error {
 	return nil
 }
 
-// Store is a store whose Delete also deletes the object's versions. It is not safe for concurrent use.
-type Store struct {
+// ErasingStore is a store whose Delete also deletes the object's versions. It is not safe for concurrent use.
+type ErasingStore struct {
 	objectstore.Store
 	// Failure is the error that prevented the deletion of an object's versions. After such an error, the store falls back to ordinary
 	// deletes. Those also work for an IAM role that was set up without the permission to delete versions.
@@ -49,20 +49,20 @@ type Store struct {
 
 // Delete implements objectstore.Store. Use it only for unconditional deletes. It deletes the object's versions first, and then the object.
 // In the opposite order, a crash could leave behind versions of a key that no longer appears in listings.
-func (s *Store) Delete(ctx context.Context, key string, cond objectstore.Condition) error {
+func (s *ErasingStore) Delete(ctx context.Context, key string, cond objectstore.Condition) error {
 	if bucket := BucketOf(s.Store); bucket != nil && s.Failure == nil {
-		s.Failure = Versions(ctx, bucket, key)
+		s.Failure = EraseVersions(ctx, bucket, key)
 	}
 	return s.Store.Delete(ctx, key, cond)
 }
 
-// Advice says what to do about versions that could not be deleted.
-const Advice = "Allow s3:ListBucketVersions and s3:DeleteObjectVersion on the state bucket, and run `slipway scrub`."
+// EraseAdvice says what to do about versions that could not be deleted.
+const EraseAdvice = "Allow s3:ListBucketVersions and s3:DeleteObjectVersion on the state bucket, and run `slipway scrub`."
 
-// Warning returns a warning that old object versions could not be deleted from the state bucket. The argument "what" describes those
+// EraseWarning returns a warning that old object versions could not be deleted from the state bucket. The argument "what" describes those
 // objects in words.
-func Warning(what string, cause error) diag.Diagnostic {
+func EraseWarning(what string, cause error) diag.Diagnostic {
 	return diag.Diagnostic{
-		Severity: diag.Warning, Summary: "the state bucket may keep old versions of " + what, Detail: cause.Error(), Next: Advice,
+		Severity: diag.Warning, Summary: "the state bucket may keep old versions of " + what, Detail: cause.Error(), Next: EraseAdvice,
 	}
 }

@@ -1,5 +1,5 @@
 // Package conditional changes an object that several processes write, without losing any of their changes.
-package conditional
+package storecall
 
 import (
 	"context"
@@ -22,8 +22,8 @@ const (
 // ErrBusy means that every attempt has conflicted with another writer. The update can be retried.
 var ErrBusy = errors.New("other runs keep changing it")
 
-// Object is a stored object that several processes write.
-type Object struct {
+// Shared is a stored object that several processes write.
+type Shared struct {
 	Store objectstore.Store
 	Key   string
 	// Clock times the pauses after conflicts. Nil means the real clock.
@@ -37,7 +37,7 @@ type Object struct {
 // there is nothing to write.
 //
 // change must be idempotent, because a write whose response was lost can conflict with itself.
-func (o Object) Update(ctx context.Context, change func() (body []byte, etag string, err error)) error {
+func (o Shared) Update(ctx context.Context, change func() (body []byte, etag string, err error)) error {
 	for attempt := 1; ; attempt++ {
 		body, etag, err := change()
 		if err != nil || body == nil {
@@ -61,7 +61,7 @@ func (o Object) Update(ctx context.Context, change func() (body []byte, etag str
 
 // pause waits with jitter, so that conflicting writers retry at different times. The jitter is derived from the time and the body, which
 // makes it reproducible in the simulation.
-func (o Object) pause(ctx context.Context, attempt int, body []byte) error {
+func (o Shared) pause(ctx context.Context, attempt int, body []byte) error {
 	clk := o.Clock
 	if clk == nil {
 		clk = clock.Real{}

@@ -1,4 +1,4 @@
-package installed
+package descriptor
 
 import (
 	"context"
@@ -9,7 +9,6 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/lambda"
 	"github.com/aws/aws-sdk-go-v2/service/ssm"
 
-	"github.com/slipway-cdk/slipway/internal/aws/descriptor"
 	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
@@ -29,7 +28,7 @@ type Standby struct {
 
 // FindStandby looks up the named control plane in the region of cfg, and returns what an execution role needs to trust it as a standby.
 func FindStandby(ctx context.Context, cfg aws.Config, name string) (*Standby, error) {
-	d, err := descriptor.Read(ctx, ssm.NewFromConfig(cfg), name)
+	d, err := Read(ctx, ssm.NewFromConfig(cfg), name)
 	if err != nil {
 		return nil, diag.Diagnostics{{
 			Severity: diag.Error, Summary: "the standby " + name + " was not found in " + cfg.Region, Detail: err.Error(),
@@ -49,7 +48,7 @@ func FindStandby(ctx context.Context, cfg aws.Config, name string) (*Standby, er
 }
 
 // Standby returns the standby control plane that is recorded in an execution role's stack, or nil if there is none.
-func (s Stack) Standby() (*Standby, error) {
+func (s Installed) Standby() (*Standby, error) {
 	text, ok := s.Outputs[StandbyOutput].(string)
 	if !ok {
 		return nil, nil

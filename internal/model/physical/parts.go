@@ -1,13 +1,13 @@
 // Package parts decides whether one resource is a part of another, which means that it can't outlive it. A permission is a part of its
 // function, for example, and a subscription of its topic. A database is no part of its subnet group.
-package parts
+package physical
 
 import (
 	"slices"
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
-	"github.com/slipway-cdk/slipway/internal/util/scalar"
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/schema"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
@@ -19,20 +19,20 @@ func IsPart(part, whole *state.Resource) bool {
 		return false
 	}
 	properties := resourcetype.WholeProperties(part.ResourceType)
-	if t, known := schema.Lookup(part.ResourceType); known && len(t.PrimaryIdentifier) > 1 && service(part) == service(whole) && part.ResourceType != whole.ResourceType {
+	if t, known := schema.Lookup(part.ResourceType); known && len(t.PrimaryIdentifier) > 1 && serviceOf(part) == serviceOf(whole) && part.ResourceType != whole.ResourceType {
 		properties = append(properties, t.PrimaryIdentifier...)
 	}
-	return slices.ContainsFunc(properties, func(property string) bool { return names(part.Properties[property], whole) })
+	return slices.ContainsFunc(properties, func(property string) bool { return namesWhole(part.Properties[property], whole) })
 }
 
 // IsDistantPart is IsPart for resources that are not known to be related.
 func IsDistantPart(part, whole *state.Resource) bool {
-	related := service(part) == service(whole) || (service(part) == "" && len(resourcetype.WholeProperties(whole.ResourceType)) == 0)
+	related := serviceOf(part) == serviceOf(whole) || (serviceOf(part) == "" && len(resourcetype.WholeProperties(whole.ResourceType)) == 0)
 	return related && IsPart(part, whole)
 }
 
-// Of returns the sorted logical IDs of the direct parts of a resource in its own stack.
-func Of(resources map[string]*state.Resource, id string) (ids []string) {
+// PartsOf returns the sorted logical IDs of the direct parts of a resource in its own stack.
+func PartsOf(resources map[string]*state.Resource, id string) (ids []string) {
 	for other, r := range resources {
 		if slices.Contains(r.Dependencies, id) && IsPart(r, resources[id]) {
 			ids = append(ids, other)
@@ -45,22 +45,22 @@ func Of(resources map[string]*state.Resource, id string) (ids []string) {
 // Empties reports whether the delete of a part removes data from the resource that it belongs to.
 func Empties(part *state.Resource) bool {
 	facts := resourcetype.Of(part.ResourceType)
-	retains, _ := scalar.Format(part.Properties["RetainOnDelete"])
+	retains, _ := jsonvalue.FormatScalar(part.Properties["RetainOnDelete"])
 	return facts.EmptiesIfTagged != "" || (facts.ContentOnly && retains == "false")
 }
 
-// service returns "" for a custom resource.
-func service(r *state.Resource) string {
+// serviceOf returns "" for a custom resource.
+func serviceOf(r *state.Resource) string {
 	if words := strings.Split(r.ResourceType, "::"); len(words) == 3 {
 		return words[1]
 	}
 	return ""
 }
 
-// names reports whether a value, or an item of it, is the ID, name or ARN of a resource.
-func names(value any, r *state.Resource) bool {
+// namesWhole reports whether a value, or an item of it, is the ID, name or ARN of a resource.
+func namesWhole(value any, r *state.Resource) bool {
 	if list, isList := value.([]any); isList {
-		return slices.ContainsFunc(list, func(item any) bool { return names(item, r) })
+		return slices.ContainsFunc(list, func(item any) bool { return namesWhole(item, r) })
 	}
 	text, _ := value.(string)
 	if text == "" {

@@ -1,6 +1,6 @@
 // Package mode describes where an engine runs. The engine derives one Mode from its fields, and code whose behaviour depends on the mode
 // reads that value.
-package mode
+package scheduler
 
 // Mode is where an engine runs. The zero value is one process whose operations finish at once, as in the sandbox by default.
 type Mode struct {

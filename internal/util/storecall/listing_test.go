@@ -1,4 +1,4 @@
-package listing_test
+package storecall_test
 
 import (
 	"fmt"
@@ -7,7 +7,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/memory"
 	"github.com/slipway-cdk/slipway/internal/testsupport/pagedlist"
-	"github.com/slipway-cdk/slipway/internal/util/listing"
+	"github.com/slipway-cdk/slipway/internal/util/storecall"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 )
 
@@ -24,19 +24,19 @@ func TestBoundsGiveTheSameKeysInEveryStoreAndSavePagesInS3(t *testing.T) {
 	}
 	for name, test := range map[string]struct {
 		prefix string
-		bounds listing.Bounds
+		bounds storecall.Bounds
 		want   []string
 		pages  int
 	}{
-		"a folder is skipped":              {"p/", listing.Bounds{Folders: []string{"p/many/"}}, keys[:4], 2},
-		"a folder has names after a tilde": {"r/", listing.Bounds{Folders: []string{"r/many/"}}, []string{"r/z"}, 6},
-		"a delimiter follows the prefix":   {"p/", listing.Bounds{Delimiter: "/"}, keys[:4], 1},
-		"a listing is resumed":             {"p/", listing.Bounds{After: "p/many/1999", Limit: 2}, []string{"p/many/2000", "p/many/2001"}, 1},
+		"a folder is skipped":              {"p/", storecall.Bounds{Folders: []string{"p/many/"}}, keys[:4], 2},
+		"a folder has names after a tilde": {"r/", storecall.Bounds{Folders: []string{"r/many/"}}, []string{"r/z"}, 6},
+		"a delimiter follows the prefix":   {"p/", storecall.Bounds{Delimiter: "/"}, keys[:4], 1},
+		"a listing is resumed":             {"p/", storecall.Bounds{After: "p/many/1999", Limit: 2}, []string{"p/many/2000", "p/many/2001"}, 1},
 	} {
 		t.Run(name, func(t *testing.T) {
 			pages := 0
 			for _, store := range []objectstore.Store{objects, pagedlist.Objects{Objects: objects, OnPage: func() { pages++ }}} {
-				infos, err := listing.List(t.Context(), store, test.prefix, test.bounds)
+				infos, err := storecall.List(t.Context(), store, test.prefix, test.bounds)
 				var got []string
 				for _, info := range infos {
 					got = append(got, info.Key)

@@ -1,6 +1,6 @@
 // Package writeorder classifies the keys of the state bucket for the write-behind store of --direct. It is separate from package direct, so
 // that the simulation can use it without linking the providers.
-package writeorder
+package wiring
 
 import (
 	"net/url"
@@ -11,8 +11,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog/objects"
 )
 
-// Kind returns the kind of a key or key prefix, and the run or stack that it belongs to.
-func Kind(key string) (k behind.Kind, of string) {
+// WriteKind returns the kind of a key or key prefix, and the run or stack that it belongs to.
+func WriteKind(key string) (k behind.Kind, of string) {
 	entry := layout.Lookup(key)
 	k = behind.Kind(entry.Order)
 	switch {

@@ -1,4 +1,4 @@
-package conditional_test
+package storecall_test
 
 import (
 	"errors"
@@ -7,9 +7,9 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/slipway-cdk/slipway/internal/model/conditional"
 	"github.com/slipway-cdk/slipway/internal/testsupport/memory"
 	"github.com/slipway-cdk/slipway/internal/testsupport/race"
+	"github.com/slipway-cdk/slipway/internal/util/storecall"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 )
 
@@ -17,7 +17,7 @@ import (
 func TestAHundredWritersLoseNoChangeWithinTwentyAttempts(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const writers = 100
-		o := conditional.Object{Store: &memory.Objects{}, Key: "shared", Attempts: 20}
+		o := storecall.Shared{Store: &memory.Objects{}, Key: "shared", Attempts: 20}
 		errs := race.All(writers, func(i int) error {
 			return o.Update(t.Context(), func() ([]byte, string, error) {
 				stored, err := o.Store.Get(t.Context(), o.Key)
@@ -45,11 +45,11 @@ func TestAnUpdateEnds(t *testing.T) {
 	}{
 		"if there is nothing to write": {calls: 1},
 		"if the change fails":          {body: []byte("new"), err: unreadable, want: unreadable, calls: 1},
-		"after its last conflict":      {body: []byte("new"), want: conditional.ErrBusy, calls: 3},
+		"after its last conflict":      {body: []byte("new"), want: storecall.ErrBusy, calls: 3},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			store, calls := &memory.Objects{}, 0
-			err := conditional.Object{Store: store, Key: "shared", Attempts: 3}.Update(t.Context(), func() ([]byte, string, error) {
+			err := storecall.Shared{Store: store, Key: "shared", Attempts: 3}.Update(t.Context(), func() ([]byte, string, error) {
 				calls++
 				return c.body, `"of a deleted object"`, c.err
 			})

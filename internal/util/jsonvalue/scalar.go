@@ -1,5 +1,5 @@
 // Package scalar converts the scalar values of decoded JSON to text.
-package scalar
+package jsonvalue
 
 import (
 	"encoding/json"
@@ -7,8 +7,8 @@ import (
 	"strconv"
 )
 
-// Text formats a string, number or boolean as a template parameter value. It returns false for any other type.
-func Text(v any) (string, bool) {
+// ScalarText formats a string, number or boolean as a template parameter value. It returns false for any other type.
+func ScalarText(v any) (string, bool) {
 	switch v := v.(type) {
 	case string:
 		return v, true
@@ -20,13 +20,13 @@ func Text(v any) (string, bool) {
 	return "", false
 }
 
-// Format is like Text, but also accepts the numbers that Go code computes: int, int64 and float64.
-func Format(v any) (string, bool) {
+// FormatScalar is like Text, but also accepts the numbers that Go code computes: int, int64 and float64.
+func FormatScalar(v any) (string, bool) {
 	switch v := v.(type) {
 	case int, int64:
 		return fmt.Sprint(v), true
 	case float64:
 		return strconv.FormatFloat(v, 'f', -1, 64), true
 	}
-	return Text(v)
+	return ScalarText(v)
 }

@@ -1,5 +1,5 @@
 // Package installed reads a control plane's installation settings from the state of its stack, so that an upgrade can preserve them.
-package installed
+package descriptor
 
 import (
 	"context"
@@ -9,23 +9,23 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// Stack is a deployed stack that is part of a control plane's installation. The zero value means that the stack is not deployed.
-type Stack struct {
+// Installed is a deployed stack that is part of a control plane's installation. The zero value means that the stack is not deployed.
+type Installed struct {
 	Resources  map[string]*state.Resource
 	Outputs    map[string]any
 	Parameters map[string]string
 }
 
-// Read reads a stack's state and parameters.
-func Read(ctx context.Context, states *state.Store, name, region string) (Stack, error) {
+// ReadInstalled reads a stack's state and parameters.
+func ReadInstalled(ctx context.Context, states *state.Store, name, region string) (Installed, error) {
 	rec, _, err := states.Load(ctx, name, region)
 	if state.IsNotFound(err) {
-		return Stack{}, nil
+		return Installed{}, nil
 	}
 	if err != nil {
-		return Stack{}, fmt.Errorf("reading the state of stack %s: %w", name, err)
+		return Installed{}, fmt.Errorf("reading the state of stack %s: %w", name, err)
 	}
-	s := Stack{Resources: rec.Resources, Outputs: rec.Outputs}
+	s := Installed{Resources: rec.Resources, Outputs: rec.Outputs}
 	sidecar, _, err := states.LoadSidecar(ctx, name, region)
 	if state.IsNotFound(err) {
 		return s, nil
@@ -44,7 +44,7 @@ func Read(ctx context.Context, states *state.Store, name, region string) (Stack,
 
 // Tags returns the stack-level tags that the user set when installing the control plane. It reads them from the IAM role with the logical
 // ID PlannerRole, which inherits the stack's tags and has none of its own.
-func (s Stack) Tags() map[string]string {
+func (s Installed) Tags() map[string]string {
 	tags := map[string]string{}
 	if role := s.Resources["PlannerRole"]; role != nil {
 		for _, tag := range jsonvalue.Objects(role.Properties["Tags"]) {
