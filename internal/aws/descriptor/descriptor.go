@@ -1,4 +1,5 @@
-// Package descriptor describes a control plane to its callers: where its parts are, and which IAM permissions a caller needs.
+// Package descriptor describes a control plane to its callers: where its parts are, and which IAM permissions a caller needs. It also
+// reads the installation settings from the state of the control plane's stack, so that an upgrade can preserve them.
 //
 // Package controlplane exports the same names. The command line imports this package instead, because controlplane links
 // the Lambda runtime.

@@ -1,4 +1,3 @@
-// Package installed reads a control plane's installation settings from the state of its stack, so that an upgrade can preserve them.
 package descriptor
 
 import (

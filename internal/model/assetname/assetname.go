@@ -1,5 +1,5 @@
-// Package assetname finds the names of assets in templates and other documents. The name of an asset is its object key or its image
-// tag.
+// Package assetname finds the names of assets in templates and other documents. The name of an asset is its object key or its image tag.
+// The package also names the operations of a deployment that publish its assets.
 package assetname
 
 import (

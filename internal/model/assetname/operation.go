@@ -1,4 +1,3 @@
-// Package assetop names the operations of a deployment that publish its assets.
 package assetname
 
 import "strings"

@@ -1,5 +1,3 @@
-// Package parts decides whether one resource is a part of another, which means that it can't outlive it. A permission is a part of its
-// function, for example, and a subscription of its topic. A database is no part of its subnet group.
 package physical
 
 import (

@@ -1,6 +1,9 @@
 // Package physical translates between the identifiers of a resource: the name or ARN that a user gives, the value of Ref, the primary
 // identifier that the registry and Cloud Control use, and the physical ID in the state (docs/maintainers/state-format.md#physical-ids). The package
 // does no I/O, so the caller must read the resource to confirm a guess.
+//
+// The package also decides whether one resource is a part of another, which means that it can't outlive it. A permission is a part of its
+// function, for example, and a subscription of its topic. A database is not a part of its subnet group.
 package physical
 
 import (

@@ -1,5 +1,3 @@
-// Package ipblock implements EC2's rules for the IPv4 CIDR blocks of VPCs and subnets. The planner and the simulated AWS share them
-// (https://docs.aws.amazon.com/vpc/latest/userguide/subnet-sizing.html).
 package resourcetype
 
 import (
@@ -7,6 +5,9 @@ import (
 	"net/netip"
 	"slices"
 )
+
+// This file has EC2's rules for the IPv4 CIDR blocks of VPCs and subnets. The planner and the simulated AWS share them
+// (https://docs.aws.amazon.com/vpc/latest/userguide/subnet-sizing.html).
 
 // These are the prefix lengths of the largest and the smallest VPC or subnet.
 const (

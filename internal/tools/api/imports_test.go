@@ -36,7 +36,7 @@ const (
 	engineImports = assemblyImports + diffImports + ` pkg/run/... internal/aws/awscall internal/aws/cfn
 		internal/core/approval internal/core/audit internal/core/drift internal/core/inboxnotice
 		internal/core/plancheck internal/core/planfile internal/core/planrisk internal/core/runqueue internal/core/stackgroup internal/core/tasks
-		pkg/assembly pkg/asset pkg/diff pkg/internal/erase pkg/macro pkg/plan pkg/provider/coverage pkg/provider/pace pkg/schema/permissions pkg/secret
+		pkg/assembly pkg/asset pkg/diff pkg/macro pkg/plan pkg/provider/coverage pkg/provider/pace pkg/schema/permissions pkg/secret
 		github.com/aws/aws-sdk-go-v2/aws/... github.com/aws/smithy-go/... golang.org/x/time/rate `
 )
 

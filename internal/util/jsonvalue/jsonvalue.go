@@ -1,5 +1,5 @@
-// Package jsonvalue searches, compares and copies decoded JSON. An object is a map[string]any, a list is a []any, and every other value,
-// including nil, is a leaf. No function changes its arguments.
+// Package jsonvalue searches, compares, copies and formats decoded JSON. An object is a map[string]any, a list is a []any, and every other
+// value, including nil, is a leaf. No function changes its arguments.
 package jsonvalue
 
 import (

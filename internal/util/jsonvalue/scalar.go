@@ -1,4 +1,3 @@
-// Package scalar converts the scalar values of decoded JSON to text.
 package jsonvalue
 
 import (
@@ -20,7 +19,7 @@ func ScalarText(v any) (string, bool) {
 	return "", false
 }
 
-// FormatScalar is like Text, but also accepts the numbers that Go code computes: int, int64 and float64.
+// FormatScalar is like ScalarText, but also accepts the numbers that Go code computes: int, int64 and float64.
 func FormatScalar(v any) (string, bool) {
 	switch v := v.(type) {
 	case int, int64:

@@ -1,4 +1,3 @@
-// Package erase permanently deletes objects that contain secrets. In a versioned bucket, an ordinary delete only hides an object.
 package storecall
 
 import (

@@ -1,5 +1,3 @@
-// Package fresh sets a flag in a context to request strongly consistent reads, which see all completed writes. The caches in front of the
-// object store (S3 or a local directory) check this flag.
 package storecall
 
 import "context"
@@ -9,12 +7,12 @@ type freshKey struct{}
 // Fresh returns a context in which reads do not use cached results that another process may have made stale.
 func Fresh(ctx context.Context) context.Context { return context.WithValue(ctx, freshKey{}, true) }
 
-// IsFresh reports whether ctx requires strongly consistent reads, that is, whether it derives from a context returned by [Reads].
+// IsFresh reports whether ctx requires strongly consistent reads, that is, whether it derives from a context returned by [Fresh].
 func IsFresh(ctx context.Context) bool { return ctx.Value(freshKey{}) != nil }
 
 type snapshotKey struct{}
 
-// Snapshot returns a context that requests up-to-date reads, as [Reads] does. In addition, the object store may cache what it reads for a
+// Snapshot returns a context that requests up-to-date reads, as [Fresh] does. In addition, the object store may cache what it reads for a
 // short time, so that a deploy that starts right afterwards need not read it again.
 func Snapshot(ctx context.Context) context.Context {
 	return context.WithValue(Fresh(ctx), snapshotKey{}, true)

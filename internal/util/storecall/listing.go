@@ -1,8 +1,3 @@
-// Package listing lists a subset of the object keys that have a given prefix.
-//
-// The object store's List method is part of the released API and takes only a prefix. The bounds of a listing are therefore passed in the
-// context, which also carries them through store wrappers. The S3 store uses the bounds to request fewer pages. A store may ignore the
-// bounds, because this package's List function also filters the result.
 package storecall
 
 import (

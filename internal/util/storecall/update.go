@@ -1,4 +1,3 @@
-// Package conditional changes an object that several processes write, without losing any of their changes.
 package storecall
 
 import (

@@ -1,5 +1,3 @@
-// Package writeorder classifies the keys of the state bucket for the write-behind store of --direct. It is separate from package direct, so
-// that the simulation can use it without linking the providers.
 package wiring
 
 import (
@@ -10,6 +8,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/runlog/objects"
 )
+
+// The order of the writes of --direct is here and not in package direct, so that the simulation can use it without linking the providers.
 
 // WriteKind returns the kind of a key or key prefix, and the run or stack that it belongs to.
 func WriteKind(key string) (k behind.Kind, of string) {

@@ -8,7 +8,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 )
 
-// A snapshot caches the results of concurrent reads whose context comes from fresh.Snapshot. A command makes these reads to compute its
+// A snapshot caches the results of concurrent reads whose context comes from storecall.Snapshot. A command makes these reads to compute its
 // plan. The deploy that follows reuses the results for two seconds (briefCacheTTL). That is safe, because the deploy could equally have
 // made the reads itself and then stalled for two seconds. The first synchronous write discards the snapshot. That write is normally the
 // attempt to take a lock.

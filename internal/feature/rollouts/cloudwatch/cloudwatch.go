@@ -1,4 +1,4 @@
-// Package cloudwatch reads alarms from AWS. It is separate from package alarms so that a program that supports only --local need not link
+// Package cloudwatch reads alarms from AWS. It is separate from package durable so that a program that supports only --local need not link
 // the CloudWatch client.
 package cloudwatch
 

@@ -1,6 +1,3 @@
-// Package builtin defines the built-in functions that a rollout's Starlark program can call, such as "deploy" and "bake". It validates a
-// call against the rollout's definition (spec.Order), without any request to AWS. The script stacks.star in pkg/rollout makes the calls,
-// and package durable executes them.
 package durable
 
 import (
@@ -15,6 +12,10 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
+// This file defines the built-in functions that a rollout's Starlark program can call, such as "deploy" and "bake". It validates a call
+// against the rollout's definition (spec.Order), without any request to AWS. The script stacks.star in pkg/rollout makes the calls, and
+// builtin.go executes them.
+
 // These are the names of the built-in functions. A function that fails returns an object with the key "failure".
 const (
 	builtinPrefix = "builtin://slipway."
@@ -27,12 +28,12 @@ const (
 	// builtinDeploy deploys one stack. Its inputs are "environment", "service" and "options", and its output is "run". The Starlark script of
 	// release 0.2.0 uses it to deploy one stack at a time.
 	builtinDeploy = builtinPrefix + "deploy"
-	// builtinDestroy destroys one stack. It has the same inputs and output as Deploy.
+	// builtinDestroy destroys one stack. It has the same inputs and output as builtinDeploy.
 	builtinDestroy = builtinPrefix + "destroy"
 	// builtinVerify checks that a new plan of a stack has no changes. Its inputs are "environment" and "service", and its output is "run".
 	builtinVerify = builtinPrefix + "verify"
-	// builtinSmoke invokes a function as a smoke test. Its inputs are "payload", "repeatable" and "function". Instead of "function", the inputs
-	// "environment", "service" and "output" can select a stack output that identifies the function.
+	// builtinSmoke invokes a function as a smoke test. Its inputs are "payload", "repeatable" and "function". Instead of "function", the
+	// inputs "environment", "service" and "output" can select a stack output that identifies the function.
 	builtinSmoke = builtinPrefix + "smoke"
 	// builtinProbe checks the response to an HTTP request. Its inputs are "path", "status", "contains" and "url". Instead of "url", the inputs
 	// "environment", "service" and "output" can select a stack output that has the URL.
@@ -69,8 +70,8 @@ type builtinInputs struct {
 	AllowNoData       bool
 }
 
-// alarmRef identifies a CloudWatch alarm. Either Name is the alarm's name or ARN, or Service and Output identify a stack output that contains
-// the name or ARN.
+// alarmRef identifies a CloudWatch alarm. Either Name is the alarm's name or ARN, or Service and Output identify a stack output that
+// contains the name or ARN.
 type alarmRef struct{ Name, Service, Output string }
 
 // callNeed describes what a rollout must be allowed to do in order to make a call to a built-in function. Exactly one field is set.
@@ -159,8 +160,8 @@ func (in builtinInputs) Address(base string) (address, origin string, err error)
 	return address, origin, nil
 }
 
-// checkCalls computes the result of the built-in function Check. It passes each call to the callback. If the callback returns a *spec.Failure,
-// the failure is listed in the result. Any other error makes Checked fail.
+// checkCalls computes the result of the built-in function builtinCheck. It passes each call to the callback. If the callback returns a
+// *spec.Failure, the failure is listed in the result. Any other error makes checkCalls fail.
 func checkCalls(calls []builtinCall, check func(builtinCall) error) (any, error) {
 	failures := []any{}
 	for i, c := range calls {
@@ -174,8 +175,8 @@ func checkCalls(calls []builtinCall, check func(builtinCall) error) (any, error)
 	return map[string]any{"failures": failures}, nil
 }
 
-// OfflineHost returns a rollout.Host for validating a rollout's steps without running them. It implements only the built-in function Check,
-// which compares calls with the rollout's definition o. Any other call fails.
+// OfflineHost returns a rollout.Host for validating a rollout's steps without running them. It implements only the built-in function
+// builtinCheck, which compares calls with the rollout's definition o. Any other call fails.
 func OfflineHost(o *spec.Order) rollout.Host {
 	return rollout.HostFunc(func(_ context.Context, c rollout.Call) (any, error) {
 		var in builtinInputs

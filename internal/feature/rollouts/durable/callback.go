@@ -1,5 +1,3 @@
-// Package callback sends rollout events to an HTTP endpoint, called the receiver, in the format of GitLab's rollouts API. Package durable
-// decides when events are sent and retried.
 package durable
 
 import (
@@ -19,6 +17,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/rollout"
 )
+
+// A rollout sends its events to an HTTP endpoint, called the receiver, in the format of GitLab's rollouts API. outbox.go decides when
+// events are sent and retried.
 
 // These are the maximum lengths of event fields that a receiver accepts, in characters.
 const (
@@ -83,8 +84,8 @@ func (r receiver) Send(ctx context.Context, key string, e rollout.Event) error {
 
 type object = map[string]any
 
-// encodeEvent returns the request body for an event. For an approval request, the receiver expects each value to be labeled with its type (see
-// typed), and expects a token for replying. That token is not a secret: it is the value that `slipway runs approve --reply` takes.
+// encodeEvent returns the request body for an event. For an approval request, the receiver expects each value to be labeled with its type
+// (see typed), and expects a token for replying. That token is not a secret: it is the value that `slipway runs approve --reply` takes.
 func encodeEvent(e rollout.Event) ([]byte, error) {
 	flat, err := format.Marshal(object{"topic": rollout.Topic, "type": e.Type, "data": e.Data})
 	if err != nil || e.Type != rollout.ApprovalRequested {
@@ -97,8 +98,8 @@ func encodeEvent(e rollout.Event) ([]byte, error) {
 	return format.Marshal(object{"value": typedValue(value), "channel_tokens": []any{object{"channel_name": e.Data.Reply, "token": e.Data.Reply}}})
 }
 
-// typedValue converts a JSON value of an event to the form that the receiver expects in an approval request, in which each value is labeled with
-// its type. This is the JSON encoding of the protobuf message Value in GitLab's AutoFlow.
+// typedValue converts a JSON value of an event to the form that the receiver expects in an approval request, in which each value is labeled
+// with its type. This is the JSON encoding of the protobuf message Value in GitLab's AutoFlow.
 func typedValue(v any) object {
 	items := []any{}
 	switch v := v.(type) {

@@ -11,17 +11,20 @@
 //
 // The files are:
 //   - handler.go: the function's input and output.
-//   - turn.go: replaying the program and recording its calls.
-//   - builtin.go, functions.go, bake.go: built-in functions, the user's functions, and watching alarms.
+//   - turn.go: replaying the program and recording its calls. replaylog.go stores them.
+//   - builtin.go, functions.go, bake.go: built-in functions, the user's functions, and watching alarms. builtin_calls.go and work.go
+//     validate the calls, and invoke.go and web.go reach functions and URLs.
 //   - stacks.go: deploying, destroying and verifying stacks. jobs.go follows their runs, and stale.go keeps them from overwriting newer work.
 //     crashes.go recognizes the runs that are worth repeating. prepare.go runs the drift checks and refactors before a deploy, and
 //     readiness.go checks the environments before the first step.
-//   - gates.go, policies.go: sleeps, approvals and policies. plans.go makes the plans that approvers see.
+//   - gates.go, policies.go: sleeps, approvals and policies. policy.go evaluates CEL and Rego, and plans.go makes the plans that approvers
+//     see.
 //   - revert.go: returning environments to an earlier version. records.go stores which versions each stack has had, and restore.go finds
 //     their resources. reverted.go warns a rollout whose earlier stage has been reverted.
-//   - outbox.go: delivering events to the run log and the receiver.
+//   - outbox.go: delivering events to the run log and the receiver. callback.go has the receiver's format.
 //   - begin.go, commands.go: starting, approving and cancelling a rollout. rank.go orders rollouts.
 //   - runner.go: assigning, parking and waking executions. executor.go runs them in this process.
+//   - localsite.go: what a rollout may do with --local and --direct. Package hosted has the same for a control plane.
 package durable
 
 import (
@@ -70,7 +73,7 @@ type Site interface {
 	Request(ctx context.Context, o *spec.Order, w Work, runID string) (run.Request, error)
 	// Alarms returns a function that reads CloudWatch alarms in the account and region of the stack "at".
 	Alarms(ctx context.Context, o *spec.Order, at spec.Target) (spec.AlarmReader, error)
-	// Keep stores the cloud assembly of a new rollout (see package kept). If the rollout is a retry, Keep checks that the assembly of the
+	// Keep stores the cloud assembly of a new rollout (see versions.Store). If the rollout is a retry, Keep checks that the assembly of the
 	// failed rollout is still available.
 	Keep(ctx context.Context, o *spec.Order) error
 	// MayReach returns an error unless the rollout may send HTTP requests to the origin.

@@ -1,5 +1,3 @@
-// Package invoke calls functions on behalf of rollouts. A function is a Lambda function or a local program, with JSON input and output.
-// The package never retries a call that may have run.
 package durable
 
 import (
@@ -24,11 +22,11 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// maxFunctionOutput is the size limit of a function's response, in bytes. It is small because the response is stored, and is read again each time
-// the rollout resumes.
+// maxFunctionOutput is the size limit of a function's response, in bytes. It is small because the response is stored, and is read again
+// each time the rollout resumes.
 const maxFunctionOutput = 256 << 10
 
-// Function calls a function with JSON input and returns its output.
+// Function calls a Lambda function or a local program with JSON input, and returns its output. It never retries a call that may have run.
 type Function func(ctx context.Context, input []byte) ([]byte, error)
 
 // programFunction returns a Function that runs a program with the input on its standard input. A nonzero exit status is an error.
@@ -50,7 +48,7 @@ func programFunction(path string) Function {
 	}
 }
 
-// outputHead is a writer that keeps the first MaxOutput+1 bytes, which is enough to detect output that is too large.
+// outputHead is a writer that keeps the first maxFunctionOutput+1 bytes, which is enough to detect output that is too large.
 type outputHead []byte
 
 var _ io.Writer = (*outputHead)(nil)

@@ -1,5 +1,3 @@
-// Package localsite implements Site for --local and --direct, where a rollout runs on the user's machine with the user's own
-// permissions. The rollout's assembly is stored in the state bucket. Each machine that runs the rollout also keeps a local copy.
 package durable
 
 import (
@@ -14,7 +12,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// LocalSite runs rollouts on this machine.
+// LocalSite is the Site of --local and --direct, where a rollout runs on the user's machine with the user's own permissions. The rollout's
+// assembly is stored in the state bucket. Each machine that runs the rollout also keeps a local copy.
 type LocalSite struct {
 	Runs *run.Engine
 	// Dir is the directory for local copies of assemblies. It has a subdirectory for each unfinished rollout.

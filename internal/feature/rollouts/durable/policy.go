@@ -1,4 +1,3 @@
-// Package policy evaluates rollout policies that are written in CEL or Rego, and parses the verdict of any kind of policy.
 package durable
 
 import (
@@ -11,7 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
-// The verdicts. Unknown means that a policy gave no valid verdict.
+// The verdicts. verdictUnknown means that a policy gave no valid verdict.
 const (
 	verdictAllow           = "allow"
 	verdictRequireApproval = "require_approval"
@@ -51,8 +50,8 @@ type policyEnvironment struct {
 	Region  string `json:"region"`
 }
 
-// parseVerdict parses the result of a policy. The result may be a verdict string such as Allow, a boolean, or an object with the keys "verdict"
-// and "reason".
+// parseVerdict parses the result of a policy. The result may be a verdict string such as "allow", a boolean, or an object with the keys
+// "verdict" and "reason".
 func parseVerdict(result any) (verdict, reason string) {
 	if object, ok := result.(map[string]any); ok {
 		result = object["verdict"]
@@ -87,7 +86,7 @@ func CheckPolicy(ctx context.Context, p spec.Policy) (err error) {
 	return nil
 }
 
-// runPolicy evaluates a policy that has passed Check. input is an Input as JSON.
+// runPolicy evaluates a policy that has passed CheckPolicy. input is a policyInput as JSON.
 func runPolicy(ctx context.Context, p spec.Policy, input []byte) (result any, err error) {
 	if p.Language == spec.CEL {
 		return evalCEL(ctx, p, input)

@@ -11,11 +11,11 @@ import (
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 )
 
-// maxCELCost is the CEL cost limit, which allows an evaluation to take about a tenth of a second. Kubernetes uses the same limit for each CEL
-// expression.
+// maxCELCost is the CEL cost limit, which allows an evaluation to take about a tenth of a second. Kubernetes uses the same limit for each
+// CEL expression.
 const maxCELCost = 1_000_000
 
-// compileCEL compiles one expression, whose variables are the fields of Input.
+// compileCEL compiles one expression, whose variables are the fields of policyInput.
 func compileCEL(p spec.Policy) (cel.Program, error) {
 	var variables []cel.EnvOption
 	for field := range reflect.TypeFor[policyInput]().Fields() {

@@ -1,9 +1,3 @@
-// Package replaylog stores the replay log, from which a rollout's Starlark program is resumed. The log holds the program's completed
-// calls, the events that they produced, and the call in progress. One conditional write updates all three, so an event is never stored
-// without its call. If two processes record the same call, one of the writes fails.
-//
-// The replay log is stored in pages, so that a replay reads few objects. Until the last page is full, each save overwrites it, on
-// condition that its ETag is unchanged. The next page is then created, on condition that it doesn't exist yet.
 package durable
 
 import (
@@ -24,20 +18,28 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
+// A rollout's Starlark program is resumed from its replay log. The log holds the program's completed calls, the events that they produced,
+// and the call in progress. One conditional write updates all three, so an event is never stored without its call. If two processes record
+// the same call, one of the writes fails.
+//
+// The replay log is stored in pages, so that a replay reads few objects. Until the last page is full, each save overwrites it, on condition
+// that its ETag is unchanged. The next page is then created, on condition that it doesn't exist yet.
+
 const (
 	// fullPage is the size, in bytes, at which a page (one stored object of the replay log) is full. Later entries go to a new page.
 	fullPage = 32 << 10
 	// parallelPageReads is how many pages (stored objects) of a replay log are read at once.
 	parallelPageReads = 32
-	// pageWriteAttempts is the number of attempts to write a page of the replay log. A failed write is retried because the page is the only place that
-	// stores the result of an external call, such as a Lambda invocation.
+	// pageWriteAttempts is the number of attempts to write a page of the replay log. A failed write is retried because the page is the only
+	// place that stores the result of an external call, such as a Lambda invocation.
 	pageWriteAttempts = 4
 )
 
 // errConcurrentWrite means that another process has written the replay log since it was loaded.
 var errConcurrentWrite = errors.New("another process has continued the rollout")
 
-// ReplayEntry records one completed call that a rollout's Starlark code has made, such as a call to deploy stacks, together with its result.
+// ReplayEntry records one completed call that a rollout's Starlark code has made, such as a call to deploy stacks, together with its
+// result.
 type ReplayEntry struct {
 	Seq int `json:"seq"`
 	// Step locates the step that made the call. For example, [1, 0] is the first step inside the second top-level entry of the rollout's
@@ -48,14 +50,14 @@ type ReplayEntry struct {
 	rollout.Record
 }
 
-// pendingCall describes what a rollout is waiting for. The rollout's Starlark code has made a call, for example to deploy stacks, and that call
-// has no result yet. All earlier calls are stored as Entry values.
+// pendingCall describes what a rollout is waiting for. The rollout's Starlark code has made a call, for example to deploy stacks, and that
+// call has no result yet. All earlier calls are stored as ReplayEntry values.
 type pendingCall struct {
 	Since time.Time `json:"since"`
 	// Jobs are the deploys, destroys or plans that must end before the rollout can continue.
 	Jobs []*jobRecord `json:"jobs,omitempty"`
-	// Run and Execution are set only in logs written by release 0.2.0, which had one job per call. They mean the same as Job.Run and
-	// Job.Execution.
+	// Run and Execution are set only in logs written by release 0.2.0, which had one job per call. They mean the same as the fields of
+	// jobRecord.
 	Run       string `json:"run,omitempty"`
 	Execution string `json:"carrier,omitempty"`
 	// Warnings lists the warnings that the call has already emitted, so that they are not repeated.
@@ -91,8 +93,8 @@ type jobRecord struct {
 	Partial bool `json:"partial,omitempty"`
 }
 
-// stateRevision identifies one revision of a stack's state file. Content is a digest that, unlike ETag, stays the same if the file is merely
-// rewritten or moved. Both fields are "" if the stack has no state.
+// stateRevision identifies one revision of a stack's state file. Content is a digest that, unlike ETag, stays the same if the file is
+// merely rewritten or moved. Both fields are "" if the stack has no state.
 type stateRevision struct {
 	ETag    string `json:"etag,omitempty"`
 	Content string `json:"content,omitempty"`
@@ -159,8 +161,8 @@ type pendingPrune struct {
 	Approved    *stepPlan      `json:"approved,omitempty"`
 }
 
-// replayHead is the part of a rollout's replay log that is overwritten instead of appended to. For example, it says what the rollout is waiting
-// for, and how many events have been delivered.
+// replayHead is the part of a rollout's replay log that is overwritten instead of appended to. For example, it says what the rollout is
+// waiting for, and how many events have been delivered.
 type replayHead struct {
 	Pending *pendingCall `json:"pending,omitempty"`
 	// Plans holds the plans that were shown to approvers. They are kept while a step may still need them.
@@ -205,12 +207,12 @@ type replayLog struct {
 	number          int
 	etag            string
 	entries, events int
-	// saved is the encoding of the current page as of the last Load or Save. Save skips the write if the encoding has not changed.
+	// saved is the encoding of the current page as of the last load or save. Save skips the write if the encoding has not changed.
 	saved []byte
 }
 
-// loadReplayLog reads the replay log of a rollout. The writer argument must be a unique ID, because the returned Log uses it to recognize its own
-// writes.
+// loadReplayLog reads the replay log of a rollout. The writer argument must be a unique ID, because the returned log uses it to recognize
+// its own writes.
 func loadReplayLog(ctx context.Context, objects objectstore.Store, rollout, writer string) (*replayLog, error) {
 	j := &replayLog{objects: objects, rollout: rollout, writer: writer}
 	prefix := layout.RolloutJournal.Prefix(rollout)

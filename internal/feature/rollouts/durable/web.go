@@ -1,4 +1,3 @@
-// Package web makes HTTP requests for rollouts. It is used to send events to callback URLs and to probe endpoints.
 package durable
 
 import (
@@ -28,7 +27,7 @@ func originOf(address string) (string, error) {
 	return u.Scheme + "://" + strings.ToLower(u.Host), nil
 }
 
-// WebClient makes HTTP requests. The zero value uses http.DefaultTransport.
+// WebClient makes the HTTP requests that send events to callback URLs and probe endpoints. The zero value uses http.DefaultTransport.
 type WebClient struct{ Transport http.RoundTripper }
 
 // Do makes one request and returns the status and the first MiB of the response. It does not follow redirects, because only the URL's own

@@ -140,9 +140,9 @@ func (w *Work) address(text string) (versions.Address, bool) {
 // commandOrFlag matches a command in backquotes, or a command-line flag that is optionally preceded by the word "pass".
 var commandOrFlag = lazy.Regexp("`[^`]*`|(?:[Pp]ass )?--[a-z-]+")
 
-// stepAdvice rewrites the advice in a deploy or destroy error for a rollout, where the user sets step options instead of command-line flags.
-// For example, "Pass --replace" becomes "Set the step's option replace". changesFlow is true if the user must edit the file that defines
-// the rollout's steps to follow the advice.
+// stepAdvice rewrites the advice in a deploy or destroy error for a rollout, where the user sets step options instead of command-line
+// flags. For example, "Pass --replace" becomes "Set the step's option replace". changesFlow is true if the user must edit the file that
+// defines the rollout's steps to follow the advice.
 func stepAdvice(next string) (advice string, changesFlow bool) {
 	options := option.StepNames()
 	advice = commandOrFlag().ReplaceAllStringFunc(next, func(match string) string {

@@ -1,5 +1,3 @@
-// Package alarms reads CloudWatch alarms for a rollout's bake step, which monitors alarms for a set time after a deploy. It also simulates
-// alarms for --local. The subpackage cloudwatch makes the AWS calls.
 package spec
 
 import (
@@ -27,21 +25,21 @@ type Alarm struct {
 	State string `json:"state"`
 	// Reason explains the state.
 	Reason string `json:"reason,omitempty"`
-	// Fired is true if the alarm is in the ALARM state now, or was in it at any point since the time that was passed to the Reader.
+	// Fired is true if the alarm is in the ALARM state now, or was in it at any point since the time that was passed to the AlarmReader.
 	Fired bool `json:"-"`
-	// Raised is true if the alarm entered the ALARM state after the time that was passed to the Reader. If Fired is true and Raised is
+	// Raised is true if the alarm entered the ALARM state after the time that was passed to the AlarmReader. If Fired is true and Raised is
 	// false, the alarm was already firing at that time.
 	Raised bool `json:"-"`
 	// Assumed is true for a simulated alarm whose state was never set and is assumed to be OK.
 	Assumed bool `json:"-"`
 }
 
-// AlarmReader reads the alarms with the given names in one account and region. It omits alarms that don't exist. If access is denied, the error
-// is a diag.Diagnostics.
+// AlarmReader reads the alarms with the given names in one account and region. It omits alarms that don't exist. If access is denied, the
+// error is a diag.Diagnostics.
 type AlarmReader func(ctx context.Context, names []string, since time.Time) ([]Alarm, error)
 
-// SimulatedAlarms stores the alarms of the sandbox (the simulated AWS of --local). The sandbox has no metrics, so every alarm is OK until Set
-// changes its state.
+// SimulatedAlarms stores the alarms of the sandbox (the simulated AWS of --local). The sandbox has no metrics, so every alarm is OK until
+// Set changes its state.
 type SimulatedAlarms struct {
 	Objects objectstore.Store
 	Clock   clock.Clock
@@ -95,7 +93,7 @@ func (s SimulatedAlarms) Set(ctx context.Context, account, region string, to Ala
 	return err
 }
 
-// In returns the Reader for an account and a region.
+// In returns the AlarmReader for an account and a region.
 func (s SimulatedAlarms) In(account, region string) AlarmReader {
 	return func(ctx context.Context, names []string, since time.Time) (list []Alarm, _ error) {
 		for _, name := range names {

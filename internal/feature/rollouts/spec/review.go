@@ -1,4 +1,3 @@
-// Package review defines the document that shows an approver what a rollout will change.
 package spec
 
 import (

@@ -1,5 +1,9 @@
-// Package spec defines the inputs of a rollout: its immutable spec (Order), its secrets, and the decisions on its approval requests. It
-// also finds the stack for each service. A service is the name by which a flow (the file of a rollout's steps) refers to a stack.
+// Package spec defines what a rollout exchanges with its callers and with the mode that runs it. Its inputs are its immutable spec (Order),
+// its secrets, the decisions on its approval requests, and the alarms that its bake steps monitor after a deploy. A Review shows an
+// approver what it will change.
+//
+// The package also finds the stack for each service. A service is the name by which a flow (the file of a rollout's steps) refers to a
+// stack.
 package spec
 
 import (

@@ -1,10 +1,3 @@
-// Package kept stores versions in the state bucket. A version is the cloud assembly and the parameter values that one rollout deploys.
-// Storing them lets any machine continue a rollout, retry a rollout, or revert an environment.
-//
-// Each version has an archive of its manifests and templates. With --local and --direct, a second archive also contains the asset sources.
-// An archive is a compressed tar file. It is stored in parts, because the object store accepts only whole objects. Each part is encrypted,
-// because a template can contain the default value of a NoEcho parameter; see plain.go for the only exception. The version's Manifest is
-// written last, so a version without a Manifest is incomplete.
 package versions
 
 import (
@@ -25,6 +18,11 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/secret"
 )
+
+// Each version has an archive of its manifests and templates. With --local and --direct, a second archive also contains the asset sources.
+// An archive is a compressed tar file. It is stored in parts, because the object store accepts only whole objects. Each part is encrypted,
+// because a template can contain the default value of a NoEcho parameter; see store_plain.go for the only exception. The version's Manifest
+// is written last, so a version without a Manifest is incomplete.
 
 // StorePrefix is the S3 key prefix under which the cloud assemblies and parameters of all rollouts are stored.
 var StorePrefix = layout.KeptFolder.Prefix()

@@ -1,9 +1,11 @@
 // Package versions records which versions rollouts have deployed to each stack, and works out how to revert an environment to an earlier
-// version. A version is everything that one rollout deployed, and has that rollout's ID. The version's assembly and parameters are stored
-// by package kept. A Record holds the version's physical IDs and the external values that its deploy read.
+// version. A version is everything that one rollout deployed, and has that rollout's ID. A Record holds the version's physical IDs and the
+// external values that its deploy read.
 //
-// There is one Record per stack, not per environment, because environment names are not unique: two apps can both have a "production". The
-// package does no I/O.
+// There is one Record per stack, not per environment, because environment names are not unique: two apps can both have a "production".
+//
+// A Store keeps each version's cloud assembly and parameter values in the state bucket. That lets any machine continue a rollout, retry a
+// rollout, or revert an environment. The rest of the package does no I/O.
 package versions
 
 import (

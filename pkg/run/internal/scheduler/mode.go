@@ -1,8 +1,7 @@
-// Package mode describes where an engine runs. The engine derives one Mode from its fields, and code whose behaviour depends on the mode
-// reads that value.
 package scheduler
 
-// Mode is where an engine runs. The zero value is one process whose operations finish at once, as in the sandbox by default.
+// Mode is where an engine runs. The engine derives one Mode from its fields, and code whose behaviour depends on the mode reads that value.
+// The zero value is one process whose operations finish at once, as in the sandbox by default.
 type Mode struct {
 	// Distributed is true if the steps of a run are taken by different processes, as on a control plane. Runs then wait with task tokens,
 	// and the processes share their rate limits through the object store.
