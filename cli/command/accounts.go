@@ -85,26 +85,9 @@ func (g *globalFlags) checkAccounts(getenv func(string) string) error {
 	return nil
 }
 
-// These variables list the commands that accept --state-account.
-var (
-	// stateAccountImplied lists the commands in which --account also sets --state-account. That flag says which account an old state file
-	// belongs to, if the file itself records no account.
-	stateAccountImplied = []string{"drift", "rollback", "scrub", "events prune", "state browse", "state pull", "state push", "state mv", "state rm"}
-	stateAccountOthers  = []string{
-		"deploy", "watch", "outputs", "diff", "plan", "rehearse", "destroy", "import", "migrate", "orphan", "refactor", "export", "state list", "state show", "force-unlock",
-		"state versions", "state restore",
-	}
-)
-
-// addStateAccountFlag adds --state-account to the commands that read the state of stacks.
-func addStateAccountFlag(root *cobra.Command, global *globalFlags) {
-	for _, name := range slices.Concat(stateAccountImplied, stateAccountOthers) {
-		cmd := commandAt(root, name)
-		grouped(cmd.Flags(), groupSelection, func(fs *pflag.FlagSet) {
-			fs.StringVar(&global.StateAccount, "state-account", "", "`ID` of the account that owns state which does not name its account")
-		})
-	}
-}
+// stateAccountImplied lists the commands in which --account also sets --state-account. That flag says which account an old state file
+// belongs to, if the file itself records no account.
+var stateAccountImplied = []string{"drift", "rollback", "scrub", "events prune", "state browse", "state pull", "state push", "state mv", "state rm"}
 
 // scopeOf returns the account and region that a command's flags select.
 func scopeOf(cmd *cobra.Command, g *globalFlags) scope {

@@ -24,7 +24,7 @@ import (
 // matches no resource is passed on unchanged, and the deploy engine reports the error.
 
 // declaredResources lists the resources in the templates of stacks and their nested stacks. It skips a template that it can't read.
-func (env *environment) declaredResources(asm *assembly.Assembly, stacks []*assembly.Stack) (list []addrs.Resource) {
+func (sel *stackSelector) declaredResources(asm *assembly.Assembly, stacks []*assembly.Stack) (list []addrs.Resource) {
 	for _, s := range stacks {
 		var walk func(ref runlog.StackRef, body []byte, tree *construct.Tree, nested map[string]string, outer []string)
 		walk = func(ref runlog.StackRef, body []byte, tree *construct.Tree, nested map[string]string, outer []string) {
@@ -45,7 +45,7 @@ func (env *environment) declaredResources(asm *assembly.Assembly, stacks []*asse
 				}
 			}
 		}
-		walk(targetOf(s, env.home), s.Template, s.Constructs, s.NestedTemplates, nil)
+		walk(targetOf(s, sel.home), s.Template, s.Constructs, s.NestedTemplates, nil)
 	}
 	return list
 }
@@ -74,17 +74,17 @@ func mayBeID(address string) bool { return !strings.ContainsAny(address, "/.") }
 
 // readResources reads the state of the stacks and their nested stacks, but only if that is needed to resolve the addresses. It skips
 // unreadable state: the run reports that error later, and an address that is already a logical ID works without the state.
-func (env *environment) readResources(ctx context.Context, plane Plane, stacks []*assembly.Stack, addresses []string) deployedResources {
-	d := deployedResources{unused: map[string]bool{}, complete: plane.Capabilities().Reports == nil}
-	described := env.describeResources(ctx, plane, stacks, addresses, &d)
+func (book *addressBook) readResources(ctx context.Context, stacks []*assembly.Stack, addresses []string) deployedResources {
+	d := deployedResources{unused: map[string]bool{}, complete: book.plane.Capabilities().Reports == nil}
+	described := book.describeResources(ctx, stacks, addresses, &d)
 	if !slices.ContainsFunc(addresses, func(address string) bool { return d.complete || !mayBeID(address) }) {
 		d.list = described
 		return d
 	}
 	var read func(ref runlog.StackRef, stackPath string)
 	read = func(ref runlog.StackRef, stackPath string) {
-		within := scope{account: ref.Account, region: ref.Region, stateAccount: env.scope.stateAccount}
-		body, err := env.pull(ctx, plane, within, ref.Name)
+		within := scope{account: ref.Account, region: ref.Region, stateAccount: book.scope.stateAccount}
+		body, err := book.pull(ctx, within, ref.Name)
 		if err != nil {
 			return
 		}
@@ -96,7 +96,7 @@ func (env *environment) readResources(ctx context.Context, plane Plane, stacks [
 			d.keep(o.LogicalID, o.Resource)
 		}
 		if d.complete {
-			d.keepCleanup(ctx, plane, within, ref.Name)
+			d.keepCleanup(ctx, book.plane, within, ref.Name)
 		}
 		for _, id := range slices.Sorted(maps.Keys(rec.Resources)) {
 			r := rec.Resources[id]
@@ -107,7 +107,7 @@ func (env *environment) readResources(ctx context.Context, plane Plane, stacks [
 		}
 	}
 	for _, s := range stacks {
-		read(targetOf(s, env.home), env.pathOf(s))
+		read(targetOf(s, book.home), book.pathOf(s))
 	}
 	return d
 }
@@ -117,30 +117,30 @@ var generatedID = lazy.Regexp(`[0-9A-F]{8}$`)
 
 // describeResources requests the resources of the only stack from a control plane, and fills in d.named. It sends the request only if an
 // address is a single word that may be a construct's name. After an error, such a word remains a logical ID.
-func (env *environment) describeResources(ctx context.Context, plane Plane, stacks []*assembly.Stack, addresses []string, d *deployedResources) (list []addrs.Resource) {
-	queries := plane.Capabilities().Queries
+func (book *addressBook) describeResources(ctx context.Context, stacks []*assembly.Stack, addresses []string, d *deployedResources) (list []addrs.Resource) {
+	queries := book.plane.Capabilities().Queries
 	mayBeName := func(address string) bool { return mayBeID(address) && !generatedID().MatchString(address) }
 	if queries == nil || len(stacks) != 1 || !slices.ContainsFunc(addresses, mayBeName) {
 		return nil
 	}
-	ref := targetOf(stacks[0], env.home)
+	ref := targetOf(stacks[0], book.home)
 	response, err := queries.View(ctx, stackview.Query{Subject: stackview.Details, Stacks: []runlog.StackRef{ref}})
 	if err != nil || response.Details == nil {
 		return nil
 	}
 	d.named = map[string]bool{}
 	for _, r := range response.Details.Resources {
-		list = append(list, addrs.Resource{Stack: ref, StackPath: env.pathOf(stacks[0]), LogicalID: r.LogicalID, Path: r.Path})
+		list = append(list, addrs.Resource{Stack: ref, StackPath: book.pathOf(stacks[0]), LogicalID: r.LogicalID, Path: r.Path})
 		d.named[r.Name] = r.Name != ""
 	}
 	return list
 }
 
 // pathOf returns the construct path of a stack in the app, or its display name if the app has not been read.
-func (env *environment) pathOf(s *assembly.Stack) string {
-	if env.addressed != nil {
-		for _, inApp := range env.addressed.stacks {
-			if isStack(inApp, targetOf(s, env.home)) {
+func (book *addressBook) pathOf(s *assembly.Stack) string {
+	if book.addressed != nil {
+		for _, inApp := range book.addressed.stacks {
+			if isStack(inApp, targetOf(s, book.home)) {
 				return inApp.DisplayName
 			}
 		}
@@ -178,8 +178,8 @@ func (d *deployedResources) isLiteral(address string) bool {
 
 // logicalIDs converts resource addresses, such as construct paths, to logical IDs. It searches only the stack that the name argument
 // identifies. That is either the top-level stack, given in outermost, or one of its nested stacks.
-func (env *environment) logicalIDs(ctx context.Context, plane Plane, outermost *assembly.Stack, name string, addresses []string) ([]string, error) {
-	d := env.readResources(ctx, plane, []*assembly.Stack{outermost}, addresses)
+func (book *addressBook) logicalIDs(ctx context.Context, outermost *assembly.Stack, name string, addresses []string) ([]string, error) {
+	d := book.readResources(ctx, []*assembly.Stack{outermost}, addresses)
 	own := slices.DeleteFunc(d.list, func(r addrs.Resource) bool { return r.Stack.Name != name })
 	ids := slices.Clone(addresses)
 	for i, address := range addresses {

@@ -3,32 +3,42 @@ package command
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
-	"os"
 	"slices"
 
 	"github.com/slipway-cdk/slipway/internal/model/addrs"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
-	"github.com/slipway-cdk/slipway/pkg/synth"
 )
 
 // This file resolves stack addresses for the commands that work on deployed stacks and otherwise need no app.
+
+// addressBook finds the stacks and resources that a command line names. It runs the app only if an address needs that.
+type addressBook struct {
+	*stackSelector
+	app *cdkApp
+	// appFlags are the flags, such as --app and --context, with which the app is run.
+	appFlags appFlags
+	// pull reads the state file of a stack.
+	pull func(ctx context.Context, within scope, stack string) ([]byte, error)
+
+	// addressed caches the CDK app's stacks and resources, after the app was run to look up a name or a construct path.
+	addressed *addressedApp
+}
 
 // lookUpStack converts an address (a stack's name or construct path) to a stack name. It also returns the account and region in which to
 // look for the stack.
 //
 // If the address is the name of a known stack, the app is not run. Any other address is looked up in the app, because only the app can map
 // a construct path to a stack name. If the app has no such path, the result is the name that the CDK would give the stack by default.
-func (env *environment) lookUpStack(ctx context.Context, plane Plane, address string) (scope, string, error) {
+func (book *addressBook) lookUpStack(ctx context.Context, address string) (scope, string, error) {
 	a := addrs.ParseStack(address)
 	ref := runlog.StackRef{Account: a.Account, Region: a.Region, Name: a.DefaultName()}
-	if a.IsPath() || !isKnownStack(ctx, plane, a.Name) {
-		app, err := env.appForAddresses(ctx, plane, false)
+	if a.IsPath() || !isKnownStack(ctx, book.plane, a.Name) {
+		app, err := book.appForAddresses(ctx, false)
 		if err != nil && a.IsPath() {
-			return env.scope, "", append(diag.From(err), diag.Diagnostic{
+			return book.scope, "", append(diag.From(err), diag.Diagnostic{
 				Severity: diag.Error, Summary: "the construct path " + a.Name + " can't be looked up without the app",
 				Next: "Use the stack's name instead. `slipway state list` shows the names.",
 			})
@@ -40,13 +50,13 @@ func (env *environment) lookUpStack(ctx context.Context, plane Plane, address st
 			}
 		}
 		if len(found) > 1 {
-			return env.scope, "", usage(address+" matches several stacks of the app", "Use the stack's name. `slipway list --long` shows the names.")
+			return book.scope, "", usage(address+" matches several stacks of the app", "Use the stack's name. `slipway list --long` shows the names.")
 		}
 		if len(found) == 1 {
 			ref = runlog.StackRef{Account: cmp.Or(found[0].Account, a.Account), Region: cmp.Or(found[0].Region, a.Region), Name: found[0].Name}
 		}
 	}
-	within, err := env.scope.narrowed(address, ref)
+	within, err := book.scope.narrowed(address, ref)
 	return within, ref.Name + a.Nested, err
 }
 
@@ -79,26 +89,11 @@ func isKnownStack(ctx context.Context, plane Plane, name string) bool {
 	return err != nil || len(found) > 0
 }
 
-// withStack is like withPlane, for a command that works on one deployed stack. It converts address (a stack's name or construct path) to
-// the stack name that f receives. It also limits the command to that stack's account and region.
-func (env *environment) withStack(ctx context.Context, global *globalFlags, address string, f func(plane Plane, name string) error) error {
-	return env.withPlane(ctx, global, func(plane Plane) error {
-		within, name, err := env.lookUpStack(ctx, plane, address)
-		if err != nil {
-			return err
-		}
-		env.scope = within
-		return f(plane, name)
-	})
-}
-
 // eachStack resolves each address to a stack name, and calls find with that name. The scope that find receives is limited to the address's
-// account and region. eachStack returns all stacks that find returned, without duplicates.
-func (env *environment) eachStack(ctx context.Context, plane Plane, addresses []string,
-	find func(scope, context.Context, Plane, []string) ([]*assembly.Stack, error),
-) (stacks []*assembly.Stack, err error) {
+// account and region. eachStack returns all stacks that find returned, without duplicates. find gets the given Plane.
+func (book *addressBook) eachStack(ctx context.Context, plane Plane, addresses []string, find func(scope, context.Context, Plane, []string) ([]*assembly.Stack, error)) (stacks []*assembly.Stack, err error) {
 	for _, address := range addresses {
-		within, name, err := env.lookUpStack(ctx, plane, address)
+		within, name, err := book.lookUpStack(ctx, address)
 		if err != nil {
 			return nil, err
 		}
@@ -115,24 +110,6 @@ func (env *environment) eachStack(ctx context.Context, plane Plane, addresses []
 	return stacks, nil
 }
 
-// errNoRun is wrapped by the error for an argument that matches no run.
-var errNoRun = errors.New("no run")
-
-// byRunOrStack looks up a command-line argument with the find callback. The argument may be a run ID, part of a run ID, or a stack
-// address.
-func byRunOrStack[T any](ctx context.Context, env *environment, plane Plane, word string, find func(scope, string) (T, error)) (found T, err error) {
-	if a := addrs.ParseStack(word); !a.IsPath() && a.Name+a.Nested == word {
-		if found, err = find(env.scope, word); !errors.Is(err, errNoRun) {
-			return found, err
-		}
-	}
-	within, name, err := env.lookUpStack(ctx, plane, word)
-	if err != nil {
-		return found, err
-	}
-	return find(within, name)
-}
-
 // addressedApp holds the CDK app's stacks and resources, so that a name or construct path on the command line can be looked up among them.
 // It is empty if there is no app.
 type addressedApp struct {
@@ -140,36 +117,18 @@ type addressedApp struct {
 	resources []addrs.Resource
 }
 
-// appForAddresses runs the app, at most once per command. It uses a temporary directory, because a deploy in another terminal may be
-// reading cdk.out. It bundles assets only if withResources is true. Resource addresses need the bundling, because some logical IDs depend
-// on asset hashes.
-func (env *environment) appForAddresses(ctx context.Context, plane Plane, withResources bool) (app addressedApp, err error) {
-	if env.addressed != nil && (env.addressed.resources != nil || !withResources) {
-		return *env.addressed, nil
+// appForAddresses runs the app, at most once per command. It bundles assets only if withResources is true. Resource addresses need the
+// bundling, because some logical IDs depend on asset hashes.
+func (book *addressBook) appForAddresses(ctx context.Context, withResources bool) (app addressedApp, err error) {
+	if book.addressed != nil && (book.addressed.resources != nil || !withResources) {
+		return *book.addressed, nil
 	}
-	opts, err := env.synthOptions(ctx, plane, env.app.withoutFindings(), *env.global)
-	if err != nil {
-		return app, err
-	}
-	if command, _, err := synth.FindApp(opts); err != nil || command == "" {
-		return app, err
-	}
-	if opts.Output, err = os.MkdirTemp("", "slipway-synth-"); err != nil {
-		return app, err
-	}
-	defer os.RemoveAll(opts.Output)
-	if !withResources {
-		opts.Needed = noStacks
-	}
-	defer env.streams.Waiting("Looking up the address in the app", env.clock)()
-	asm, err := synth.Run(ctx, opts)
-	if err != nil {
-		return app, err
-	}
-	app.stacks = asm.Stacks
-	if withResources {
-		app.resources = env.declaredResources(asm, asm.Stacks)
-	}
-	env.addressed = &app
-	return app, nil
+	err = book.app.inspect(ctx, book.plane, book.appFlags, withResources, func(asm *assembly.Assembly) {
+		app.stacks = asm.Stacks
+		if withResources {
+			app.resources = book.declaredResources(asm, asm.Stacks)
+		}
+		book.addressed = &app
+	})
+	return app, err
 }

@@ -15,10 +15,10 @@ import (
 )
 
 // advise prints the next steps after a failed or cancelled run.
-func (env *environment) advise(root runlog.Header, outcomes []views.Outcome) {
+func (pr *progress) advise(root runlog.Header, outcomes []views.Outcome) {
 	if !root.Cancelled() {
 		if root.Result != runlog.ResultSucceeded {
-			env.streams.Notice("To see the cause and what to do, run `slipway diagnose %s`", root.RunID)
+			pr.streams.Notice("To see the cause and what to do, run `slipway diagnose %s`", root.RunID)
 		}
 		return
 	}
@@ -26,9 +26,9 @@ func (env *environment) advise(root runlog.Header, outcomes []views.Outcome) {
 	for _, o := range outcomes {
 		stacks = append(stacks, o.Header)
 	}
-	env.streams.Notice("Stopped: %s. The completed changes are saved, and nothing was rolled back.", root.Failure.Summary)
-	for _, way := range cancellationAdvice(root, stacks, env.home) {
-		env.streams.Notice("%s", way)
+	pr.streams.Notice("Stopped: %s. The completed changes are saved, and nothing was rolled back.", root.Failure.Summary)
+	for _, way := range cancellationAdvice(root, stacks, pr.selector.home) {
+		pr.streams.Notice("%s", way)
 	}
 }
 

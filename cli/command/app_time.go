@@ -8,10 +8,8 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/util/lazy"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
-	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/synth"
 )
 
@@ -20,7 +18,7 @@ const slowSynthesis = 5 * time.Second
 
 // runApp runs the app's command and measures its duration. The optional callback runs concurrently with the app. If the callback fails,
 // the app is stopped. When the app exits, the callback's context is cancelled.
-func (env *environment) runApp(ctx context.Context, command string, opts synth.Options, meanwhile func(context.Context) error) (*assembly.Assembly, error) {
+func (app *cdkApp) runApp(ctx context.Context, command string, opts synth.Options, meanwhile func(context.Context) error) (*assembly.Assembly, error) {
 	ctx, stop := context.WithCancel(ctx)
 	background, ctx := errgroup.WithContext(ctx)
 	if meanwhile != nil {
@@ -28,28 +26,21 @@ func (env *environment) runApp(ctx context.Context, command string, opts synth.O
 	}
 	output := &dockerDetector{next: cmp.Or(opts.Stderr, io.Discard)}
 	opts.Stderr = output
-	began := env.clock.Now()
+	began := app.clock.Now()
 	asm, err := synth.Run(ctx, opts)
-	took := env.clock.Now().Sub(began)
+	took := app.clock.Now().Sub(began)
 	stop()
 	if err := cmp.Or(background.Wait(), err); err != nil {
 		return nil, err
 	}
-	env.waited.addSynthesis(took)
-	if took >= slowSynthesis && !env.advised && !env.streams.Quiet {
+	app.took(took)
+	if took >= slowSynthesis && !app.advised && !app.streams.Quiet {
 		for _, advice := range speedAdvice(command, output.found) {
-			env.advised = true
-			env.streams.Notice("%s", advice)
+			app.advised = true
+			app.streams.Notice("%s", advice)
 		}
 	}
 	return asm, nil
-}
-
-// showSynthesis prints how much of the total time went to synthesis, and how much to the command itself.
-func (env *environment) showSynthesis(synthesis, total time.Duration, command runlog.Command) {
-	if synthesis > 0 && !env.streams.Quiet {
-		env.streams.Notice("Synthesis took %s, and the %s %s.", views.Elapsed(synthesis), command, views.Elapsed(max(total-synthesis, 0)))
-	}
 }
 
 var (

@@ -6,14 +6,26 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 )
 
-// synthesisFlags control which parts of the synthesis the app may skip. The zero value skips nothing.
-type synthesisFlags struct {
+// appFlags select the CDK app and control its synthesis. The zero value skips no part of the synthesis.
+type appFlags struct {
+	App          string
+	Context      []string
+	Output       string
+	Strict       bool
+	IgnoreErrors bool
+
 	Validation, NoValidation bool
 	// flags is the pflag.FlagSet that contains --validation and --no-validation. It is nil if the command does not have those flags.
 	flags *pflag.FlagSet
+	// preview is the value of --preview, for a command that only runs the app.
+	preview stackgroup.Spec
+
+	// leavesAssembly is true if a later command is meant to find the cloud assembly in its usual directory.
+	leavesAssembly bool
 	// noFindings turns off the CDK's built-in validator, unless the user turns it on with a flag or CDK_VALIDATION.
 	noFindings bool
 	// needed selects the stacks whose assets must be bundled; see synth.Options.Needed.
@@ -22,23 +34,20 @@ type synthesisFlags struct {
 	meanwhile func(context.Context) error
 }
 
-func (s *synthesisFlags) register(fs *pflag.FlagSet) {
-	s.flags = fs
-	grouped(fs, groupApp, func(fs *pflag.FlagSet) {
-		fs.BoolVar(&s.NoValidation, "no-validation", false, "skip the CDK's built-in template validator")
-	})
-	hidden(fs, func(fs *pflag.FlagSet) {
-		fs.BoolVar(&s.Validation, "validation", false, "the opposite of --no-validation")
-	})
+// inPreview adds the group's name to the app's context if the group is a preview.
+func (a *appFlags) inPreview(group stackgroup.Spec) {
+	if group.Preview {
+		a.Context = append(a.Context, stackgroup.ContextKey+"="+group.Name)
+	}
 }
 
 // environment returns the app's environment variables. CDK_VALIDATION comes from a flag, or else from the user's environment, or else from
 // the command's default.
-func (s synthesisFlags) environment() []string {
+func (a appFlags) environment() []string {
 	switch {
-	case s.Validation:
+	case a.Validation:
 		return append(os.Environ(), "CDK_VALIDATION=true")
-	case s.NoValidation, s.flags != nil && s.flags.Changed("validation"), s.noFindings && os.Getenv("CDK_VALIDATION") == "":
+	case a.NoValidation, a.flags != nil && a.flags.Changed("validation"), a.noFindings && os.Getenv("CDK_VALIDATION") == "":
 		return append(os.Environ(), "CDK_VALIDATION=false")
 	}
 	return os.Environ()
@@ -57,41 +66,14 @@ func noStacks(*assembly.Assembly) ([]*assembly.Stack, error) { return nil, nil }
 // mayLeavePartial reports whether the command may skip the bundling of assets, which leaves a cloud assembly that can't be deployed. That
 // is allowed for the watch command and at an interactive prompt, unless --output is given. It is unsafe in a script, whose next command may
 // try to deploy the assembly.
-func (env *environment) mayLeavePartial(a appFlags) bool {
-	return a.Output == "" && (env.ownOutput != nil || env.atPrompt && env.streams.InTerminal)
+func (app *cdkApp) mayLeavePartial(a appFlags) bool {
+	return a.Output == "" && (app.ownOutput != nil || app.atPrompt && app.streams.InTerminal)
 }
 
 // forDestroy returns the flags with which destroy runs the app.
-func (env *environment) forDestroy(a appFlags) appFlags {
-	if env.mayLeavePartial(a) {
+func (app *cdkApp) forDestroy(a appFlags) appFlags {
+	if app.mayLeavePartial(a) {
 		a.needed = noStacks
 	}
 	return a.withoutFindings()
-}
-
-// forSelection returns flags that make the app bundle only the assets of the selected stacks. It does so for the watch command and for
-// --exclusively. If the command uses a control plane, all assets are still bundled, because the control plane reads the whole cloud
-// assembly.
-func (env *environment) forSelection(plane Plane, patterns []string, a appFlags, selection selectionFlags) appFlags {
-	narrow := len(patterns) > 0 && (selection.Exclusively || env.ownOutput != nil)
-	if narrow && env.mayLeavePartial(a) && plane.Capabilities().Reports == nil && env.scope.account == "" {
-		a.needed = func(asm *assembly.Assembly) ([]*assembly.Stack, error) {
-			stacks, _, err := assembly.Select(asm, patterns, env.withDefaultEnvironment(assembly.SelectOptions{All: selection.All}))
-			return stacks, err
-		}
-	}
-	return a
-}
-
-// forDeploy returns the synthesis flags for the deploy and watch commands, which may skip parts of the synthesis. Nothing is skipped if
-// looksAhead is true. The plan and rehearse commands pass true, because a later deploy uses their cloud assembly.
-func (env *environment) forDeploy(plane Plane, patterns []string, a appFlags, selection selectionFlags, looksAhead bool) appFlags {
-	if looksAhead {
-		return a
-	}
-	a.meanwhile = plane.Capabilities().WarmUp
-	if env.ownOutput != nil {
-		a = a.withoutFindings()
-	}
-	return env.forSelection(plane, patterns, a, selection)
 }

@@ -6,7 +6,6 @@ import (
 
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/pkg/plan"
-	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
 // The levels that --require-approval and diff --fail-on take. All but "stateful" are the CDK's.
@@ -47,8 +46,8 @@ func reachesLevel(level string, list []plan.StackView) bool {
 }
 
 // duplicatesToApprove returns the stacks of CloudFormation that a deploy would copy, if a person is there to be asked.
-func (env *environment) duplicatesToApprove(list []plan.StackView, f changeFlags) (names []string) {
-	attended := env.streams.InTerminal && (!f.Yes || f.keepsStateful == "watch")
+func (c *change) duplicatesToApprove(list []plan.StackView) (names []string) {
+	attended := c.streams.InTerminal && (!c.flags.Yes || c.flags.keepsStateful == "watch")
 	for _, v := range list {
 		if v.Duplicate && attended {
 			names = append(names, v.Stack)
@@ -57,7 +56,7 @@ func (env *environment) duplicatesToApprove(list []plan.StackView, f changeFlags
 	return names
 }
 
-func (env *environment) approveDuplicates(ctx context.Context, p planned, f changeFlags, names []string) error {
-	env.streams.Notice("This creates a second copy of %s, which CloudFormation manages. `slipway migrate` takes over the original instead.", abridged(names))
-	return env.approve(ctx, p, f, change{command: runlog.CommandDeploy})
+func (c *change) approveDuplicates(ctx context.Context, p planned, names []string) error {
+	c.streams.Notice("This creates a second copy of %s, which CloudFormation manages. `slipway migrate` takes over the original instead.", abridged(names))
+	return c.approve(ctx, p)
 }

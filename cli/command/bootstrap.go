@@ -19,11 +19,11 @@ import (
 	"github.com/slipway-cdk/slipway/internal/feature/storage"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/bootstrap"
+	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/direct"
 	"github.com/slipway-cdk/slipway/pkg/doctor"
 	"github.com/slipway-cdk/slipway/pkg/objectstore/s3"
-	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/statebucket"
@@ -50,7 +50,7 @@ type bootstrapFlags struct {
 	tags map[string]string
 }
 
-func newBootstrap(env *environment, global *globalFlags) *cobra.Command {
+func newBootstrap(inv *invocation) *cobra.Command {
 	f := &bootstrapFlags{}
 	cmd := &cobra.Command{
 		Use:   "bootstrap",
@@ -96,38 +96,7 @@ roles first.`,
   slipway bootstrap --local --no-execution-role --yes`,
 		Args:        noArguments,
 		Annotations: map[string]string{jsonShape: jsonResult},
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			ctx := cmd.Context()
-			f.change.Concurrency = defaultConcurrency
-			if err := bootstrap.CheckPolicies(f.Policies); err != nil {
-				return err
-			}
-			if f.Assets && (f.Destroy || global.Local) {
-				return usage("--assets creates storage in AWS, so it can't be combined with --destroy or --local", "")
-			}
-			if f.BucketOnly && f.Destroy {
-				return usage("--destroy never deletes the state bucket", "Leave out --bucket-only to remove a control plane.")
-			}
-			if f.BucketOnly && global.Local {
-				return usage("--bucket-only creates a bucket in AWS, so it can't be combined with --local", "The simulated AWS needs no state bucket.")
-			}
-			if f.NoRole && len(f.Policies) > 0 {
-				return usage("--no-execution-role and --execution-policy exclude each other", "")
-			}
-			if f.Standby != "" && global.Local {
-				return usage("--standby names a control plane in AWS, so it can't be combined with --local", "")
-			}
-			if err := f.checkGuardrails(); err != nil {
-				return err
-			}
-			if global.Local {
-				return env.bootstrapLocal(ctx, *global, f)
-			}
-			if err := env.offerStorageOnly(ctx, *global, f); err != nil {
-				return err
-			}
-			return env.bootstrap(ctx, *global, f)
-		},
+		RunE:        func(cmd *cobra.Command, _ []string) error { return runBootstrap(cmd.Context(), inv, f) },
 	}
 	grouped(cmd.Flags(), groupRun, func(fs *pflag.FlagSet) {
 		fs.StringVar(&f.Assembly, "assembly", "", "`directory` of the control plane's assembly (default: the package's, or built from this version's source)")
@@ -149,8 +118,41 @@ roles first.`,
 	return cmd
 }
 
+func runBootstrap(ctx context.Context, inv *invocation, f *bootstrapFlags) error {
+	if err := bootstrap.CheckPolicies(f.Policies); err != nil {
+		return err
+	}
+	if f.Assets && (f.Destroy || inv.global.Local) {
+		return usage("--assets creates storage in AWS, so it can't be combined with --destroy or --local", "")
+	}
+	if f.BucketOnly && f.Destroy {
+		return usage("--destroy never deletes the state bucket", "Leave out --bucket-only to remove a control plane.")
+	}
+	if f.BucketOnly && inv.global.Local {
+		return usage("--bucket-only creates a bucket in AWS, so it can't be combined with --local", "The simulated AWS needs no state bucket.")
+	}
+	if f.NoRole && len(f.Policies) > 0 {
+		return usage("--no-execution-role and --execution-policy exclude each other", "")
+	}
+	if f.Standby != "" && inv.global.Local {
+		return usage("--standby names a control plane in AWS, so it can't be combined with --local", "")
+	}
+	if err := f.checkGuardrails(); err != nil {
+		return err
+	}
+	if inv.global.Local {
+		return bootstrapLocal(ctx, inv, f)
+	}
+	if err := offerStorageOnly(ctx, inv.streams, *inv.global, f); err != nil {
+		return err
+	}
+	return bootstrapAWS(ctx, inv, f)
+}
+
 // installation holds the inputs of the bootstrap command, and the information that the command has read from the account.
 type installation struct {
+	streams         *views.Streams
+	clock           clock.Clock
 	f               *bootstrapFlags
 	asm             *assembly.Assembly
 	account, region string
@@ -169,8 +171,8 @@ type installation struct {
 }
 
 // newInstallation reads the control plane's assembly, and its parameters from the command line.
-func (env *environment) newInstallation(ctx context.Context, f *bootstrapFlags) (*installation, error) {
-	in := &installation{f: f, parameters: map[string]string{}}
+func newInstallation(ctx context.Context, inv *invocation, f *bootstrapFlags) (*installation, error) {
+	in := &installation{streams: inv.streams, clock: inv.clock, f: f, parameters: map[string]string{}}
 	for _, p := range f.Parameters {
 		name, value, ok := strings.Cut(p, "=")
 		if !ok || name == "" {
@@ -182,31 +184,35 @@ func (env *environment) newInstallation(ctx context.Context, f *bootstrapFlags) 
 		return nil, err
 	}
 	var err error
-	in.asm, err = env.planeAssembly(ctx, f)
+	in.asm, err = findPlaneAssembly(ctx, inv, f)
 	return in, err
 }
 
 // bootstrapLocal deploys the control plane's stack to the sandbox, which needs no buckets to be created first.
-func (env *environment) bootstrapLocal(ctx context.Context, g globalFlags, f *bootstrapFlags) error {
-	in, err := env.newInstallation(ctx, f)
+func bootstrapLocal(ctx context.Context, inv *invocation, f *bootstrapFlags) (err error) {
+	in, err := newInstallation(ctx, inv, f)
 	if err != nil {
 		return err
 	}
-	in.plane(g)
-	return env.withPlane(ctx, &g, func(plane Plane) error {
-		if in.account, in.region, err = plane.Identity(ctx); err != nil {
-			return err
-		}
-		in.bucket = statebucket.Found{Name: statebucket.DefaultName(in.account), Region: in.region, Owner: in.account}
-		if err := in.readBefore(ctx, plane.States()); err != nil {
-			return err
-		}
-		return env.install(ctx, plane, in)
-	})
+	in.plane(*inv.global)
+	b, err := inv.connect(ctx)
+	if err != nil {
+		return err
+	}
+	defer b.close(&err)
+	if in.account, in.region, err = b.plane.Identity(ctx); err != nil {
+		return err
+	}
+	in.bucket = statebucket.Found{Name: statebucket.DefaultName(in.account), Region: in.region, Owner: in.account}
+	if err := in.readBefore(ctx, b.plane.States()); err != nil {
+		return err
+	}
+	return in.install(ctx, b)
 }
 
-// bootstrap creates the buckets and deploys the control plane to AWS.
-func (env *environment) bootstrap(ctx context.Context, g globalFlags, f *bootstrapFlags) error {
+// bootstrapAWS creates the buckets and deploys the control plane to AWS.
+func bootstrapAWS(ctx context.Context, inv *invocation, f *bootstrapFlags) (err error) {
+	g := *inv.global
 	cfg, err := awsConfig(ctx, g)
 	if err != nil {
 		return err
@@ -215,9 +221,9 @@ func (env *environment) bootstrap(ctx context.Context, g globalFlags, f *bootstr
 	if err != nil {
 		return err
 	}
-	in := &installation{f: f}
+	in := &installation{streams: inv.streams, clock: inv.clock, f: f}
 	if !f.BucketOnly {
-		if in, err = env.newInstallation(ctx, f); err != nil {
+		if in, err = newInstallation(ctx, inv, f); err != nil {
 			return err
 		}
 		in.plane(g)
@@ -236,15 +242,15 @@ func (env *environment) bootstrap(ctx context.Context, g globalFlags, f *bootstr
 	case err != nil:
 		return cmp.Or(storage.DeniedByOrganization(ctx, s3.NewClient(cfg, ""), cmp.Or(choice.Bucket, statebucket.DefaultName(account))), err)
 	}
-	env.streams.Diagnostics(in.bucket.Warnings)
+	inv.streams.Diagnostics(in.bucket.Warnings)
 	if f.Destroy && absent {
 		return diag.Errorf("there is nothing to remove", "account "+account+" has no state bucket")
 	}
 	in.newBucket = absent
 	in.prefix = choice.Prefix
-	objects := &s3.Store{Client: s3.NewClient(cfg, in.bucket.Region), Bucket: in.bucket.Name, Owner: account, Clock: env.clock}
+	objects := &s3.Store{Client: s3.NewClient(cfg, in.bucket.Region), Bucket: in.bucket.Name, Owner: account, Clock: inv.clock}
 	if !f.Destroy && !f.BucketOnly && !absent {
-		if err := env.checkStoredPolicies(ctx, objects, in); err != nil {
+		if err := in.checkStoredPolicies(ctx, objects); err != nil {
 			return err
 		}
 	}
@@ -265,18 +271,18 @@ func (env *environment) bootstrap(ctx context.Context, g globalFlags, f *bootstr
 			in.checkRolePolicies = func(ctx context.Context) []doctor.Check {
 				return doctor.ExecutionPolicies(ctx, cfg, account, bootstrap.RoleName(in.name, in.region), f.Policies)
 			}
-			env.warnOfMissingPermissions(ctx, in)
-			if err := env.fitConcurrency(ctx, cfg, in); err != nil {
+			in.warnOfMissingPermissions(ctx)
+			if err := in.fitConcurrency(ctx, cfg); err != nil {
 				return err
 			}
 		}
-		if err := env.prepareBuckets(ctx, cfg, in); err != nil {
+		if err := in.prepareBuckets(ctx, cfg); err != nil {
 			return err
 		}
-		if err := env.prepareStorage(ctx, cfg, objects, in); err != nil {
+		if err := in.prepareStorage(ctx, cfg, objects); err != nil {
 			return err
 		}
-		if err := env.prepareResponseBucket(ctx, cfg, in); err != nil {
+		if err := in.prepareResponseBucket(ctx, cfg); err != nil {
 			return err
 		}
 		if f.BucketOnly {
@@ -286,51 +292,54 @@ func (env *environment) bootstrap(ctx context.Context, g globalFlags, f *bootstr
 			if !f.change.JSON {
 				return nil
 			}
-			return views.WriteJSON(env.streams.Out, views.ResultDocument{Result: runlog.ResultSucceeded, Runs: []views.RunDocument{}, ExecutionRole: in.role})
+			return views.WriteJSON(inv.streams.Out, views.ResultDocument{Result: runlog.ResultSucceeded, Runs: []views.RunDocument{}, ExecutionRole: in.role})
 		}
 	}
 	g.Direct = true
 	g.StateBucket = in.bucket.Name
 	// The bootstrap deploys directly, so the control plane has no record of this run. Slipway's messages suggest follow-up commands, and
 	// those need --direct too in order to find the run.
-	env.mode = env.mode.with("direct", " --direct")
-	return env.withPlane(ctx, &g, func(plane Plane) error {
-		assets := bootstrap.AssetBucket(account, in.region)
-		marked, err := bootstrap.MarkedBucket(ctx, plane.States().Objects, in.region)
-		if err != nil {
+	inv.mode = inv.mode.with("direct", " --direct")
+	b, err := inv.connectWith(ctx, g)
+	if err != nil {
+		return err
+	}
+	defer b.close(&err)
+	assets := bootstrap.AssetBucket(account, in.region)
+	marked, err := bootstrap.MarkedBucket(ctx, b.plane.States().Objects, in.region)
+	if err != nil {
+		return err
+	}
+	if marked != "" {
+		assets.Name = marked
+	} else if !f.Destroy {
+		bucket := storage.Bucket{Name: assets.Name, Region: in.region, Account: account}
+		if err := in.prepareBucket(ctx, cfg, bucket); err != nil {
 			return err
 		}
-		if marked != "" {
-			assets.Name = marked
-		} else if !f.Destroy {
-			bucket := storage.Bucket{Name: assets.Name, Region: in.region, Account: account}
-			if err := env.prepareBucket(ctx, cfg, in, bucket); err != nil {
-				return err
-			}
+	}
+	if f.Destroy {
+		in.warnOfUnfinishedWork(ctx, cfg, b.plane, in.name)
+	}
+	bootstrap.Redirect(in.asm.Stacks[0], assets.Name)
+	if err := in.install(ctx, b); err != nil || f.change.DryRun {
+		return err
+	}
+	switch {
+	case f.Destroy && marked == "":
+		others, err := bootstrap.RemoveAssets(ctx, cfg, b.plane.States(), assets, in.name)
+		if len(others) > 0 {
+			inv.streams.Notice("Bucket %s is kept, because it has the functions of other control planes in %s: %s.", assets.Name, in.region, strings.Join(others, ", "))
 		}
-		if f.Destroy {
-			env.warnOfUnfinishedWork(ctx, cfg, plane, in.name)
-		}
-		bootstrap.Redirect(in.asm.Stacks[0], assets.Name)
-		if err := env.install(ctx, plane, in); err != nil || f.change.DryRun {
-			return err
-		}
-		switch {
-		case f.Destroy && marked == "":
-			others, err := bootstrap.RemoveAssets(ctx, cfg, plane.States(), assets, in.name)
-			if len(others) > 0 {
-				env.streams.Notice("Bucket %s is kept, because it has the functions of other control planes in %s: %s.", assets.Name, in.region, strings.Join(others, ", "))
-			}
-			return err
-		case f.Destroy || f.NoRole:
-			return nil
-		}
-		return env.writeAdmissionPolicy(ctx, plane, in)
-	})
+		return err
+	case f.Destroy || f.NoRole:
+		return nil
+	}
+	return in.writeAdmissionPolicy(ctx, b.plane)
 }
 
 // prepareBuckets shows the resources that the bootstrap will create, and prepares the buckets. It asks before it creates the state bucket.
-func (env *environment) prepareBuckets(ctx context.Context, cfg aws.Config, in *installation) error {
+func (in *installation) prepareBuckets(ctx context.Context, cfg aws.Config) error {
 	intent := views.BootstrapIntent{Account: in.account, Region: in.region, StateBucket: in.bucket.Name, NewBucket: in.newBucket}
 	if !in.f.BucketOnly {
 		parts, err := bootstrap.Parts(in.asm.Stacks[0].Template)
@@ -342,15 +351,15 @@ func (env *environment) prepareBuckets(ctx context.Context, cfg aws.Config, in *
 		}
 		intent.Monthly = bootstrap.Monthly(parts) + bootstrap.MonthlySweeps()
 	}
-	env.streams.BootstrapIntent(intent)
+	in.streams.BootstrapIntent(intent)
 	if in.newBucket && !in.f.change.Yes && !in.f.change.DryRun {
-		if !env.streams.InTerminal {
+		if !in.streams.InTerminal {
 			return diag.Diagnostics{{
 				Severity: diag.Error, Summary: "approval is needed, but Slipway can't prompt for it", Detail: "standard input is not a terminal",
 				Next: "Review the changes above, then repeat the command with --yes.",
 			}}
 		}
-		yes, err := env.streams.Ask(ctx, "Create the state bucket?")
+		yes, err := in.streams.Ask(ctx, "Create the state bucket?")
 		if err != nil {
 			return err
 		}
@@ -362,19 +371,20 @@ func (env *environment) prepareBuckets(ctx context.Context, cfg aws.Config, in *
 	if days, err := strconv.ParseInt(in.parameter("JournalDays"), 10, 32); err == nil && days >= 0 {
 		bucket.RunDays = cmp.Or(int32(days), storage.Forever)
 	}
-	err := env.prepareBucket(ctx, cfg, in, bucket)
+	err := in.prepareBucket(ctx, cfg, bucket)
 	if err == nil && in.newBucket && !in.f.change.DryRun {
-		env.streams.Notice("Created bucket %s in %s.", in.bucket.Name, in.bucket.Region)
+		in.streams.Notice("Created bucket %s in %s.", in.bucket.Name, in.bucket.Region)
 	}
 	return err
 }
 
 // install deploys or removes the stacks of a control plane.
-func (env *environment) install(ctx context.Context, plane Plane, in *installation) (err error) {
+func (in *installation) install(ctx context.Context, b *backend) (err error) {
+	plane := b.plane
 	if in.installed, err = bootstrap.ReadInstalled(ctx, plane.States(), in.name, in.region); err != nil {
 		return err
 	}
-	if err := env.checkDowngrade(in); err != nil {
+	if err := in.checkDowngrade(); err != nil {
 		return err
 	}
 	own := in.asm.Stacks[0]
@@ -387,7 +397,7 @@ func (env *environment) install(ctx context.Context, plane Plane, in *installati
 		in.parameters["StateBucketRegion"] = in.bucket.Region
 	}
 	if !in.f.NoRole {
-		role, err := env.roleStack(ctx, plane, in)
+		role, err := in.roleStack(ctx, plane)
 		if err != nil {
 			return err
 		}
@@ -395,18 +405,21 @@ func (env *environment) install(ctx context.Context, plane Plane, in *installati
 			stacks = append(stacks, role)
 		}
 	}
+	c := &change{backend: b, desired: desired{asm: in.asm, stacks: stacks}, flags: in.f.change}
+	c.options.Concurrency = defaultConcurrency
 	if in.f.Destroy {
-		if err := bootstrap.Remember(ctx, plane.States(), own.Name, in.region, env.clock.Now()); err != nil {
+		if err := bootstrap.Remember(ctx, plane.States(), own.Name, in.region, in.clock.Now()); err != nil {
 			return err
 		}
-		options := run.Options{Concurrency: defaultConcurrency, RemoveProtection: true}
-		err := env.change(ctx, plane, in.asm, stacks, in.f.change, change{command: runlog.CommandDestroy, options: options})
+		c.command = runlog.CommandDestroy
+		c.options.RemoveProtection = true
+		err := c.run(ctx)
 		if err != nil || in.f.change.DryRun {
 			return err
 		}
 		retained, err := bootstrap.Retained(ctx, plane.States(), own.Name, in.region)
 		for _, o := range retained {
-			env.streams.Notice("%s remains: %s %s", o.LogicalID, o.Resource.ResourceType, o.Resource.PhysicalID)
+			in.streams.Notice("%s remains: %s %s", o.LogicalID, o.Resource.ResourceType, o.Resource.PhysicalID)
 		}
 		return err
 	}
@@ -418,17 +431,21 @@ func (env *environment) install(ctx context.Context, plane Plane, in *installati
 	}
 	// Skip the assets in a dry run. A dry run does not create the bucket for the Lambda functions' code, so the plan must not look for that
 	// bucket.
-	options := run.Options{Concurrency: defaultConcurrency, SkipAssets: in.f.change.DryRun, Tags: in.tags()}
-	return env.change(ctx, plane, in.asm, stacks, in.f.change, change{command: runlog.CommandDeploy, parameters: values, options: options, role: in.role})
+	c.options.SkipAssets = in.f.change.DryRun
+	c.options.Tags = in.tags()
+	c.command = runlog.CommandDeploy
+	c.parameters = values
+	c.role = in.role
+	return c.run(ctx)
 }
 
 // warnOfMissingPermissions warns about permissions that the execution role's policies lack, before the role is created.
-func (env *environment) warnOfMissingPermissions(ctx context.Context, in *installation) {
+func (in *installation) warnOfMissingPermissions(ctx context.Context) {
 	if in.checkRolePolicies == nil || in.f.NoRole || in.f.Destroy {
 		return
 	}
 	in.role = in.checkRolePolicies(ctx)
-	env.streams.Diagnostics(roleWarnings(in.role))
+	in.streams.Diagnostics(roleWarnings(in.role))
 }
 
 // roleWarnings returns a warning for each execution role check that did not pass.
@@ -443,7 +460,7 @@ func roleWarnings(checks []doctor.Check) diag.Diagnostics {
 }
 
 // roleStack returns the execution role's stack. With --destroy, it returns nil if that stack is not deployed.
-func (env *environment) roleStack(ctx context.Context, plane Plane, in *installation) (*assembly.Stack, error) {
+func (in *installation) roleStack(ctx context.Context, plane Plane) (*assembly.Stack, error) {
 	refs, err := plane.States().List(ctx)
 	if err != nil {
 		return nil, err
@@ -456,10 +473,10 @@ func (env *environment) roleStack(ctx context.Context, plane Plane, in *installa
 	case in.f.Destroy && !recorded:
 		return nil, nil
 	case !in.f.Destroy && !recorded && len(in.f.Policies) == 0:
-		if in.f.Policies, err = env.askPolicies(ctx); err != nil {
+		if in.f.Policies, err = in.askPolicies(ctx); err != nil {
 			return nil, err
 		}
-		env.warnOfMissingPermissions(ctx, in)
+		in.warnOfMissingPermissions(ctx)
 	}
 	standby, err := in.chooseStandby(ctx, plane.States())
 	if err != nil {
@@ -481,16 +498,16 @@ func (in *installation) plane(g globalFlags) {
 }
 
 // askPolicies asks for the policies of a new execution role.
-func (env *environment) askPolicies(ctx context.Context) ([]string, error) {
+func (in *installation) askPolicies(ctx context.Context) ([]string, error) {
 	needed := diag.Diagnostics{{
 		Severity: diag.Error, Summary: "the policies of the execution role are needed",
 		Detail: "the control plane deploys stacks under this role, and there is no default for its permissions",
 		Next:   "Name them with --execution-policy ARN, which may be repeated, or pass --no-execution-role.",
 	}}
-	if !env.streams.InTerminal {
+	if !in.streams.InTerminal {
 		return nil, needed
 	}
-	line, err := env.streams.AskText(ctx, "ARNs of the IAM policies for the execution role:")
+	line, err := in.streams.AskText(ctx, "ARNs of the IAM policies for the execution role:")
 	if err != nil {
 		return nil, err
 	}

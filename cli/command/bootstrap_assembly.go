@@ -16,9 +16,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/bootstrap"
 )
 
-// planeAssembly returns the control plane's cloud assembly. It uses the assembly that the user specified, or else the assembly installed
+// findPlaneAssembly returns the control plane's cloud assembly. It uses the assembly that the user specified, or else the assembly installed
 // with the program. Otherwise it builds the assembly from the program's source, after a question at a terminal.
-func (env *environment) planeAssembly(ctx context.Context, f *bootstrapFlags) (*assembly.Assembly, error) {
+func findPlaneAssembly(ctx context.Context, inv *invocation, f *bootstrapFlags) (*assembly.Assembly, error) {
 	program, err := os.Executable()
 	if err != nil {
 		return nil, fmt.Errorf("finding slipway itself: %w", err)
@@ -27,7 +27,7 @@ func (env *environment) planeAssembly(ctx context.Context, f *bootstrapFlags) (*
 	if err != nil {
 		return nil, err
 	}
-	asm, err := bootstrap.FindAssembly(cmp.Or(f.Assembly, env.packagedAssembly), program, workDir)
+	asm, err := bootstrap.FindAssembly(cmp.Or(f.Assembly, inv.packagedAssembly), program, workDir)
 	if !errors.Is(err, bootstrap.ErrNoAssembly) {
 		return asm, err
 	}
@@ -37,10 +37,10 @@ func (env *environment) planeAssembly(ctx context.Context, f *bootstrapFlags) (*
 	}
 	builder := planebuild.Builder{
 		Program: built.Read(), Release: releaseName(), Clones: []string{planebuild.CompiledIn(), workDir},
-		Cache: cache, Progress: env.streams.Notice,
+		Cache: cache, Progress: inv.streams.Notice,
 	}
-	if env.streams.InTerminal && !f.change.Yes {
-		builder.Confirm = env.streams.Ask
+	if inv.streams.InTerminal && !f.change.Yes {
+		builder.Confirm = inv.streams.Ask
 	}
 	dir, err := builder.Assembly(ctx)
 	if err != nil {

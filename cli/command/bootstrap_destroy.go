@@ -20,17 +20,17 @@ import (
 
 // warnOfUnfinishedWork names the open runs and the previews of the control plane that is about to be removed. An error is only a warning,
 // because a broken control plane must be removable too.
-func (env *environment) warnOfUnfinishedWork(ctx context.Context, cfg aws.Config, plane Plane, name string) {
+func (in *installation) warnOfUnfinishedWork(ctx context.Context, cfg aws.Config, plane Plane, name string) {
 	d, err := descriptor.Read(ctx, ssm.NewFromConfig(cfg), name)
 	if errors.Is(err, descriptor.ErrNoPlane) {
 		return
 	}
 	if err != nil {
-		env.streams.Diagnostics(notListed("open runs and previews", "ssm:GetParameter", err))
+		in.streams.Diagnostics(notListed("open runs and previews", "ssm:GetParameter", err))
 		return
 	}
-	env.streams.Diagnostics(openRunsWarning(ctx, remote.Connect(cfg, d, "").Log()))
-	env.streams.Diagnostics(previewsWarning(ctx, stackgroup.Index{Objects: plane.States().Objects, States: statesOf(plane)}, d.StateMachine))
+	in.streams.Diagnostics(openRunsWarning(ctx, remote.Connect(cfg, d, "").Log()))
+	in.streams.Diagnostics(previewsWarning(ctx, stackgroup.Index{Objects: plane.States().Objects, States: statesOf(plane)}, d.StateMachine))
 }
 
 // openRunsWarning names the commands that have not ended.

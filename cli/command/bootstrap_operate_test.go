@@ -174,7 +174,7 @@ func TestBootstrapReadsTheAccountsConcurrency(t *testing.T) {
 			_, _ = io.WriteString(w, `{"AccountLimit": {"ConcurrentExecutions": 50, "UnreservedConcurrentExecutions": 10}}`)
 		}))
 		env, _, errs := environmentAt(t, server)
-		in, err := env.newInstallation(t.Context(), &bootstrapFlags{Assembly: c.dir})
+		in, err := newInstallation(t.Context(), newInvocation(env), &bootstrapFlags{Assembly: c.dir})
 		cfg, unread := awsConfig(t.Context(), globalFlags{})
 		if err := errors.Join(err, unread); err != nil {
 			t.Fatal(err)
@@ -183,7 +183,7 @@ func TestBootstrapReadsTheAccountsConcurrency(t *testing.T) {
 		if c.given != "" {
 			in.parameters[bootstrap.ConcurrencyParameter] = c.given
 		}
-		if err := env.fitConcurrency(t.Context(), cfg, in); err != nil || in.parameters[bootstrap.ConcurrencyParameter] != c.want || !strings.Contains(errs.String(), c.says) {
+		if err := in.fitConcurrency(t.Context(), cfg); err != nil || in.parameters[bootstrap.ConcurrencyParameter] != c.want || !strings.Contains(errs.String(), c.says) {
 			t.Errorf("%s: got parameters %v and error %v, want concurrency %q and the message %q:\n%s", c.name, in.parameters, err, c.want, c.says, errs)
 		}
 		server.Close()

@@ -18,14 +18,14 @@ import (
 
 // checkStoredPolicies stops an upgrade if the new release can't use the stored admission policy or one of its plan policies. After such an
 // upgrade, the control plane would reject every deploy.
-func (env *environment) checkStoredPolicies(ctx context.Context, objects objectstore.Store, in *installation) error {
+func (in *installation) checkStoredPolicies(ctx context.Context, objects objectstore.Store) error {
 	where := "s3://" + in.bucket.Name + "/" + admission.PolicyKey
 	stored, err := objects.Get(ctx, admission.PolicyKey)
 	switch {
 	case errors.Is(err, objectstore.ErrNotFound):
 		return nil
 	case awscall.Code(err) == "AccessDenied":
-		env.streams.Diagnostics(diag.Diagnostics{{
+		in.streams.Diagnostics(diag.Diagnostics{{
 			Severity: diag.Warning, Summary: "the stored policies were not checked", Detail: "s3:GetObject was denied for " + where,
 			Next: "Run `slipway bootstrap --dry-run` with that permission. A policy with an error makes the control plane refuse every deploy.",
 		}})
@@ -46,7 +46,7 @@ func (env *environment) checkStoredPolicies(ctx context.Context, objects objects
 
 // writeAdmissionPolicy writes the admission policy (the file that says who may deploy which stacks), so that deploys use the execution
 // role. If the stored policy has the user's own rules, it is left unchanged.
-func (env *environment) writeAdmissionPolicy(ctx context.Context, plane Plane, in *installation) error {
+func (in *installation) writeAdmissionPolicy(ctx context.Context, plane Plane) error {
 	rec, _, err := plane.States().Load(ctx, bootstrap.RoleStackName(in.name), in.region)
 	if err != nil {
 		return err
@@ -57,11 +57,11 @@ func (env *environment) writeAdmissionPolicy(ctx context.Context, plane Plane, i
 		return err
 	}
 	if !stands {
-		env.streams.Notice("The policy slipway/policy.json has your own rules and was not changed. The execution role is %s.", role)
+		in.streams.Notice("The policy slipway/policy.json has your own rules and was not changed. The execution role is %s.", role)
 	}
 	policy, unread := admission.ReadPolicy(ctx, plane.States().Objects)
 	if lacking := bootstrap.UnnamedCommands(policy); unread == nil && len(lacking) > 0 {
-		env.streams.Notice("Nobody can run these commands until a rule lists them in \"commands\": %s.", strings.Join(lacking, ", "))
+		in.streams.Notice("Nobody can run these commands until a rule lists them in \"commands\": %s.", strings.Join(lacking, ", "))
 	}
 	return nil
 }

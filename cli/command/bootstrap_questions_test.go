@@ -45,7 +45,7 @@ func TestBootstrapWithDirectOffersTheStorageAlone(t *testing.T) {
 		env, _, _ := environmentAt(t, server)
 		env.streams.InTerminal = c.terminal
 		env.streams.In = strings.NewReader(cmp.Or(c.answer, "y") + "\n")
-		err := env.offerStorageOnly(t.Context(), globalFlags{Direct: c.direct}, &c.flags)
+		err := offerStorageOnly(t.Context(), env.streams, globalFlags{Direct: c.direct}, &c.flags)
 		if err != nil || c.flags.BucketOnly != c.wantOnly || c.flags.Assets != c.wantOnly {
 			t.Errorf("%s: --bucket-only is %t and --assets is %t, %v", name, c.flags.BucketOnly, c.flags.Assets, err)
 		}
@@ -62,11 +62,11 @@ func TestADeniedResponseBucketIsOnlyAWarning(t *testing.T) {
 	}))
 	defer server.Close()
 	env, _, errs := environmentAt(t, server)
-	in := &installation{f: &bootstrapFlags{}, account: "111122223333", region: "eu-west-1"}
+	in := &installation{streams: env.streams, clock: env.clock, f: &bootstrapFlags{}, account: "111122223333", region: "eu-west-1"}
 	in.bucket.Region = "us-east-1"
 	cfg, err := awsConfig(t.Context(), globalFlags{})
 	if err == nil {
-		err = env.prepareResponseBucket(t.Context(), cfg, in)
+		err = in.prepareResponseBucket(t.Context(), cfg)
 	}
 	if err != nil || !strings.Contains(errs.String(), "s3:CreateBucket") {
 		t.Errorf("the error is %v, want a warning that names the action:\n%s", err, errs)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 
+	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/aws/awscall"
 	"github.com/slipway-cdk/slipway/internal/aws/descriptor"
 	"github.com/slipway-cdk/slipway/internal/feature/storage"
@@ -23,16 +24,16 @@ const assetStorageParameter = "AssetStorage"
 
 // offerStorageOnly asks a user of --direct whether the storage is enough, and then sets --bucket-only and --assets. It does not ask if a
 // flag shows that a control plane is meant.
-func (env *environment) offerStorageOnly(ctx context.Context, g globalFlags, f *bootstrapFlags) error {
+func offerStorageOnly(ctx context.Context, streams *views.Streams, g globalFlags, f *bootstrapFlags) error {
 	meantPlane := f.Destroy || f.NoRole || f.AllowDowngrade || len(f.Policies)+len(f.Parameters) > 0 || f.Assembly+f.RolePath+f.Boundary+f.Standby != ""
 	if !g.Direct || f.BucketOnly || meantPlane {
 		return nil
 	}
-	env.streams.Notice("--direct needs no control plane, only what `slipway bootstrap --bucket-only --assets` creates.")
-	if f.change.Yes || !env.streams.InTerminal {
+	streams.Notice("--direct needs no control plane, only what `slipway bootstrap --bucket-only --assets` creates.")
+	if f.change.Yes || !streams.InTerminal {
 		return nil
 	}
-	yes, err := env.streams.Ask(ctx, "Set up only the state bucket and the asset storage?")
+	yes, err := streams.Ask(ctx, "Set up only the state bucket and the asset storage?")
 	if yes {
 		f.BucketOnly = true
 		f.Assets = true
@@ -42,30 +43,30 @@ func (env *environment) offerStorageOnly(ctx context.Context, g globalFlags, f *
 
 // prepareResponseBucket creates the bucket for the responses of custom resources, unless the state bucket is in the same region. Only
 // handlers without a route to the internet need it, so a denial is a warning.
-func (env *environment) prepareResponseBucket(ctx context.Context, cfg aws.Config, in *installation) error {
+func (in *installation) prepareResponseBucket(ctx context.Context, cfg aws.Config) error {
 	if in.region == in.bucket.Region {
 		return nil
 	}
 	bucket := storage.ResponseBucket(in.account, in.region)
-	err := env.prepareBucket(ctx, cfg, in, bucket)
+	err := in.prepareBucket(ctx, cfg, bucket)
 	switch {
 	case awscall.Status(err) == http.StatusForbidden:
-		env.streams.Diagnostics(diag.Diagnostics{{
+		in.streams.Diagnostics(diag.Diagnostics{{
 			Severity: diag.Warning, Summary: "custom resources in isolated subnets of " + in.region + " can't respond without bucket " + bucket.Name,
 			Detail: err.Error(), Next: "If you have such resources, allow s3:ListBucket and s3:CreateBucket on that bucket, and repeat the command.",
 		}})
 		return nil
 	case err == nil && !in.f.change.DryRun:
-		env.streams.Notice("Custom resources in %s respond to bucket %s.", in.region, bucket.Name)
+		in.streams.Notice("Custom resources in %s respond to bucket %s.", in.region, bucket.Name)
 	case err == nil:
-		env.streams.Notice("Custom resources in %s would respond to bucket %s.", in.region, bucket.Name)
+		in.streams.Notice("Custom resources in %s would respond to bucket %s.", in.region, bucket.Name)
 	}
 	return err
 }
 
 // prepareStorage creates Slipway's own asset storage if the user requests it, or if the command installs a new control plane. An upgrade
 // keeps the control plane's current storage.
-func (env *environment) prepareStorage(ctx context.Context, cfg aws.Config, objects objectstore.Store, in *installation) error {
+func (in *installation) prepareStorage(ctx context.Context, cfg aws.Config, objects objectstore.Store) error {
 	asked := in.f.Assets || in.parameters[assetStorageParameter] == descriptor.OwnStorage
 	byDefault, err := in.getsOwnStorage()
 	if err != nil || !asked && !byDefault {
@@ -78,13 +79,13 @@ func (env *environment) prepareStorage(ctx context.Context, cfg aws.Config, obje
 		return nil
 	}
 	assets := storage.Assets{Account: in.account, Region: in.region, Tags: in.tags(), Objects: objects}
-	own, marked, err := assets.Prepare(ctx, cfg, func(p *storage.Plan) error { return env.applyStorage(ctx, p, in.f.change) })
+	own, marked, err := assets.Prepare(ctx, cfg, func(p *storage.Plan) error { return in.applyStorage(ctx, p, in.f.change) })
 	if err == nil && !marked && !in.f.change.DryRun {
-		own, err = assetstore.Write(ctx, objects, in.region, own, env.clock.Now())
+		own, err = assetstore.Write(ctx, objects, in.region, own, in.clock.Now())
 	}
 	if !asked && awscall.Denied(err) {
 		delete(in.parameters, assetStorageParameter)
-		env.streams.Diagnostics(diag.Diagnostics{{
+		in.streams.Diagnostics(diag.Diagnostics{{
 			Severity: diag.Warning, Detail: err.Error(),
 			Summary: "Slipway's own asset storage could not be created, so the control plane publishes to the storage of cdk bootstrap",
 			Next: "Don't run `cdk gc` there. Or allow s3:CreateBucket and ecr:CreateRepository, and run `slipway bootstrap --parameter " +
@@ -93,7 +94,7 @@ func (env *environment) prepareStorage(ctx context.Context, cfg aws.Config, obje
 		return nil
 	}
 	if err == nil && !in.f.change.DryRun {
-		env.streams.Notice("Assets of %s go to bucket %s and repository %s.", in.region, own.Bucket, own.Repository)
+		in.streams.Notice("Assets of %s go to bucket %s and repository %s.", in.region, own.Bucket, own.Repository)
 	}
 	return err
 }
@@ -111,42 +112,42 @@ func (in *installation) getsOwnStorage() (bool, error) {
 	return len(in.before.Resources) == 0, nil
 }
 
-func (env *environment) prepareBucket(ctx context.Context, cfg aws.Config, in *installation, bucket storage.Bucket) error {
+func (in *installation) prepareBucket(ctx context.Context, cfg aws.Config, bucket storage.Bucket) error {
 	bucket.Tags = in.tags()
-	bucket.Clock = env.clock
+	bucket.Clock = in.clock
 	p, err := bucket.Plan(ctx, cfg)
 	if err != nil {
 		return err
 	}
-	return env.applyStorage(ctx, p, in.f.change)
+	return in.applyStorage(ctx, p, in.f.change)
 }
 
 // applyStorage creates an asset bucket or an image repository. If the resource already exists, applyStorage lists the changes and asks
 // before applying them. Without the user's consent it only prints a warning, because the storage works without the changes.
-func (env *environment) applyStorage(ctx context.Context, p *storage.Plan, f changeFlags) (err error) {
-	env.streams.Diagnostics(collections.Map(p.Manual, p.ManualWarning))
+func (in *installation) applyStorage(ctx context.Context, p *storage.Plan, f changeFlags) (err error) {
+	in.streams.Diagnostics(collections.Map(p.Manual, p.ManualWarning))
 	if len(p.Changes) > 0 {
-		env.streams.Notice("Changes to the existing %s, which other tools may share:", p.Resource)
+		in.streams.Notice("Changes to the existing %s, which other tools may share:", p.Resource)
 	}
 	for _, c := range p.Changes {
-		env.streams.Notice("  %s", c.Action)
+		in.streams.Notice("  %s", c.Action)
 	}
 	if f.DryRun {
 		return nil
 	}
 	approved := f.Yes || len(p.Changes) == 0
-	if !approved && env.streams.InTerminal {
-		if approved, err = env.streams.Ask(ctx, "Change "+p.Resource+"?"); err != nil {
+	if !approved && in.streams.InTerminal {
+		if approved, err = in.streams.Ask(ctx, "Change "+p.Resource+"?"); err != nil {
 			return err
 		}
 	}
 	if approved {
 		denied, err := p.Apply(ctx)
-		env.streams.Diagnostics(denied)
+		in.streams.Diagnostics(denied)
 		return err
 	}
 	for _, c := range p.Changes {
-		env.streams.Diagnostics(diag.Diagnostics{p.Warning(c, "It is used as it is. To make the listed changes, repeat the command with --yes.")})
+		in.streams.Diagnostics(diag.Diagnostics{p.Warning(c, "It is used as it is. To make the listed changes, repeat the command with --yes.")})
 	}
 	return nil
 }

@@ -21,7 +21,7 @@ func (in *installation) release() string {
 }
 
 // checkDowngrade refuses to replace a control plane with an older release, unless --allow-downgrade is given.
-func (env *environment) checkDowngrade(in *installation) error {
+func (in *installation) checkDowngrade() error {
 	have := in.installed.Release
 	want := in.release()
 	if in.f.Destroy || !built.Older(want, have) {
@@ -38,13 +38,13 @@ func (env *environment) checkDowngrade(in *installation) error {
 	d.Severity = diag.Warning
 	d.Summary = "this downgrades the control plane from " + have + " to " + want
 	d.Next = ""
-	env.streams.Diagnostics(diag.Diagnostics{d})
+	in.streams.Diagnostics(diag.Diagnostics{d})
 	return nil
 }
 
 // fitConcurrency reads the account's Lambda concurrency limit and passes it to the control plane's stack as a parameter. It does nothing if
 // the user has set that parameter.
-func (env *environment) fitConcurrency(ctx context.Context, cfg aws.Config, in *installation) error {
+func (in *installation) fitConcurrency(ctx context.Context, cfg aws.Config) error {
 	if _, given := in.parameters[bootstrap.ConcurrencyParameter]; given {
 		return nil
 	}
@@ -53,13 +53,13 @@ func (env *environment) fitConcurrency(ctx context.Context, cfg aws.Config, in *
 	}
 	concurrency, err := bootstrap.AccountConcurrency(ctx, cfg)
 	if err != nil {
-		env.streams.Diagnostics(diag.Diagnostics{{
+		in.streams.Diagnostics(diag.Diagnostics{{
 			Severity: diag.Warning, Summary: "the account's Lambda concurrency could not be read, so the control plane's limit is not adjusted to it", Detail: err.Error(),
 			Next: "Allow lambda:GetAccountSettings and repeat the command, or pass --parameter " + bootstrap.ConcurrencyParameter + "=N.",
 		}})
 		return ctx.Err()
 	}
 	in.parameters[bootstrap.ConcurrencyParameter] = strconv.Itoa(concurrency)
-	env.streams.Notice("The account's unreserved Lambda concurrency in %s is %d.", in.region, concurrency)
+	in.streams.Notice("The account's unreserved Lambda concurrency in %s is %d.", in.region, concurrency)
 	return nil
 }

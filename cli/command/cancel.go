@@ -15,8 +15,7 @@ import (
 )
 
 // newCancel returns the command for both `slipway cancel` and `slipway runs cancel`.
-func newCancel(env *environment, global *globalFlags, name string) *cobra.Command {
-	asJSON := false
+func newCancel(inv *invocation, name string) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "cancel RUN",
 		Short: "Stop a run or a rollout after its current operations",
@@ -32,26 +31,30 @@ the output then has the command that does.`,
   # The current run of a stack
   slipway ` + name + ` guestbook-web --local`,
 		Args:              oneArgument("a RUN"),
-		ValidArgsFunction: completeRuns(env, global),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			ctx := cmd.Context()
-			return env.withPlane(ctx, global, func(plane Plane) error {
-				h, err := env.findRun(ctx, plane, args[0])
-				if err != nil {
-					return recoverIfNoRun(ctx, plane, err)
-				}
-				return env.cancel(ctx, plane, h, asJSON)
-			})
-		},
+		ValidArgsFunction: completeRuns(inv),
+		RunE:              func(cmd *cobra.Command, args []string) error { return runCancel(cmd.Context(), inv, args) },
 	}
-	jsonFlag(cmd, &asJSON, "print one JSON document")
+	jsonFlag(cmd, new(bool), "print one JSON document")
 	return cmd
 }
 
-// cancel cancels a run and prints what happens next.
-func (env *environment) cancel(ctx context.Context, plane Plane, h runlog.Header, asJSON bool) error {
-	by := caller(env.getenv)
-	switch err := plane.Cancel(ctx, h.RunID, by); {
+func runCancel(ctx context.Context, inv *invocation, args []string) (err error) {
+	b, err := inv.connect(ctx)
+	if err != nil {
+		return err
+	}
+	defer b.close(&err)
+	h, err := b.findRun(ctx, args[0])
+	if err != nil {
+		return recoverIfNoRun(ctx, b.plane, err)
+	}
+	return cancelRun(ctx, b, h, inv.json)
+}
+
+// cancelRun cancels a run and prints what happens next.
+func cancelRun(ctx context.Context, b *backend, h runlog.Header, asJSON bool) error {
+	by := caller(b.getenv)
+	switch err := b.plane.Cancel(ctx, h.RunID, by); {
 	case errors.Is(err, run.ErrEnded):
 		return diag.Diagnostics{{
 			Severity: diag.Error, Summary: "run " + h.RunID + " can't be cancelled any more", Detail: err.Error(),
@@ -61,14 +64,14 @@ func (env *environment) cancel(ctx context.Context, plane Plane, h runlog.Header
 		return err
 	}
 	if h.Root != "" && h.Root != h.RunID {
-		defer env.streams.Notice("This cancels only stack %s. The other stacks of its deployment go on, unless they depend on it. "+
+		defer b.streams.Notice("This cancels only stack %s. The other stacks of its deployment go on, unless they depend on it. "+
 			"To cancel the whole deployment, run `slipway cancel %s`.", addrs.Title(h.Stack.Name), h.Root)
 	}
 	if asJSON {
-		return views.WriteJSON(env.streams.Out, views.CancelDocument{RunID: h.RunID, CancelledBy: by})
+		return views.WriteJSON(b.streams.Out, views.CancelDocument{RunID: h.RunID, CancelledBy: by})
 	}
-	env.streams.Text("Run %s is being cancelled. Operations in progress will finish, and no new ones start.", h.RunID)
-	env.streams.Notice("`slipway runs watch %s` shows the result.", h.RunID)
+	b.streams.Text("Run %s is being cancelled. Operations in progress will finish, and no new ones start.", h.RunID)
+	b.streams.Notice("`slipway runs watch %s` shows the result.", h.RunID)
 	return nil
 }
 

@@ -39,9 +39,9 @@ var metadataFlags = map[string]string{
 }
 
 // addCDKGlobalFlags adds the flags for the global options of the CDK CLI.
-func addCDKGlobalFlags(root *cobra.Command, env *environment) {
-	c := &env.global.cdk
-	streams := env.streams
+func addCDKGlobalFlags(root *cobra.Command, inv *invocation) {
+	c := &inv.global.cdk
+	streams := inv.streams
 	root.Version = releaseName()
 	hidden(root.Flags(), func(fs *pflag.FlagSet) { fs.Bool("version", false, "slipway version") })
 	noLookups := func(fs *pflag.FlagSet) {
@@ -71,7 +71,7 @@ func addCDKGlobalFlags(root *cobra.Command, env *environment) {
 		case takesApp(cmd):
 			grouped(cmd.Flags(), groupApp, noLookups)
 		case cmd.Name() == "rollback" || cmd.Name() == "diagnose":
-			hidden(cmd.Flags(), env.app.register) // These run the app only to find a stack.
+			hidden(cmd.Flags(), func(fs *pflag.FlagSet) { addAppFlags(fs, &inv.addressFlags) }) // These run the app only to find a stack.
 		}
 	}
 	rest := root.PersistentPreRunE

@@ -25,7 +25,7 @@ var ownVariables = map[string][]string{
 
 // inheritedOptions are the options that a command gets from CDK_ variables and from cdk.json.
 type inheritedOptions struct {
-	env     *environment
+	inv     *invocation
 	cmd     *cobra.Command
 	options []cdkcli.Option
 	// settings has the options by their keys in cdk.json. The File of one that comes from a variable is the variable's name.
@@ -45,14 +45,14 @@ func sourceOf(key string, s synth.Setting) string {
 }
 
 // inherit adds the CDK_ variables to the settings of cdk.json.
-func (env *environment) inherit(cmd *cobra.Command, settings *synth.Settings) (*inheritedOptions, error) {
-	in := &inheritedOptions{env: env, cmd: cmd, options: cdkcli.Options(commandName(cmd)), settings: settings}
+func inherit(inv *invocation, cmd *cobra.Command, settings *synth.Settings) (*inheritedOptions, error) {
+	in := &inheritedOptions{inv: inv, cmd: cmd, options: cdkcli.Options(commandName(cmd)), settings: settings}
 	if takesApp(cmd) && cmd.Flag("tags") == nil {
 		tags, _ := cdkcli.Find(cdkcli.Options("deploy"), "tags")
 		in.options = append(in.options, tags) // A command that compares the app with its stacks needs the tags of a deploy.
 	}
 	for _, o := range in.options {
-		if slices.Contains(env.global.cdk.line.Given, o.Name()) {
+		if slices.Contains(inv.global.cdk.line.Given, o.Name()) {
 			delete(settings.Flags, o.Key())
 			continue
 		}
@@ -66,7 +66,7 @@ func (env *environment) inherit(cmd *cobra.Command, settings *synth.Settings) (*
 }
 
 func (in *inheritedOptions) readVariable(o cdkcli.Option, name string) error {
-	value := in.env.getenv(name)
+	value := in.inv.getenv(name)
 	if value == "" || o.Variable == cdkcli.ReadElsewhere {
 		return nil
 	}
@@ -110,7 +110,7 @@ func (in *inheritedOptions) apply() error {
 	// A command without --app may still run the app, to look up a construct path.
 	forAddresses := pflag.NewFlagSet("", pflag.ContinueOnError)
 	if in.cmd.Flag("app") == nil {
-		in.env.app.register(forAddresses)
+		addAppFlags(forAddresses, &in.inv.addressFlags)
 	}
 	for _, o := range in.options {
 		s, ok := in.settings.Flags[o.Key()]
@@ -128,12 +128,12 @@ func (in *inheritedOptions) apply() error {
 			}
 		}
 	}
-	in.env.readOutputFlags(in.cmd)
+	in.inv.readOutputFlags()
 	if len(in.used) > 0 {
-		in.env.streams.Notice("Using %s.", strings.Join(slices.Compact(in.used), ", "))
+		in.inv.streams.Notice("Using %s.", strings.Join(slices.Compact(in.used), ", "))
 	}
 	if len(in.ignored) > 0 {
-		in.env.streams.Notice("Slipway ignores %s. Pass the flag instead.", strings.Join(in.ignored, ", "))
+		in.inv.streams.Notice("Slipway ignores %s. Pass the flag instead.", strings.Join(in.ignored, ", "))
 	}
 	return nil
 }
@@ -142,9 +142,9 @@ func (in *inheritedOptions) apply() error {
 func (in *inheritedOptions) skips(o cdkcli.Option, s synth.Setting) (bool, error) {
 	source := sourceOf(o.Key(), s)
 	for _, name := range ownVariables[o.Name()] {
-		if own := in.env.getenv(name); own != "" {
+		if own := in.inv.getenv(name); own != "" {
 			if own != s.Values[0] {
-				in.env.streams.Notice("Using %s instead of %s.", name, source)
+				in.inv.streams.Notice("Using %s instead of %s.", name, source)
 			}
 			return true, nil
 		}
@@ -158,13 +158,13 @@ func (in *inheritedOptions) skips(o cdkcli.Option, s synth.Setting) (bool, error
 	case "role-arn":
 		appContext, err := projectContext()
 		accounts, _ := synth.Accounts(appContext) // Opening the mode reports an invalid entry.
-		if !in.env.global.Direct || len(accounts) > 0 {
+		if !in.inv.global.Direct || len(accounts) > 0 {
 			in.settings.Ignored = append(in.settings.Ignored, source)
 			return true, err
 		}
 	case "require-approval":
 		if in.cmd.Flag(o.Name()) != nil {
-			in.env.settings.requireApproval = describeSetting(o.Key(), s)
+			in.inv.settings.requireApproval = describeSetting(o.Key(), s)
 			return false, checkLevel(source, s.Values[0])
 		}
 	}

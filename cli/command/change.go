@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/internal/core/option"
 	"github.com/slipway-cdk/slipway/internal/feature/rehearsal"
 	"github.com/slipway-cdk/slipway/internal/feature/resume"
 	"github.com/slipway-cdk/slipway/internal/model/addrs/planaddrs"
@@ -28,24 +29,17 @@ import (
 
 // defaultConcurrency is the default number of resource operations that run in parallel in one wave (a batch of operations that start
 // together because their dependencies are complete).
-const defaultConcurrency = 40
+const defaultConcurrency = plan.MapWidth
 
-// changeFlags are the flags that deploy, destroy and rollback share.
+// changeFlags say how a deploy, destroy or rollback is approved, started and displayed.
 type changeFlags struct {
-	Yes    bool
-	DryRun bool
-	// SkipFinalSnapshot deletes resources without the snapshot that their Snapshot policy requires.
-	SkipFinalSnapshot bool
-	Concurrency       int
-	WaitForLock       time.Duration
-	Detach            bool
-	JSON              bool
-	JSONInto          string
-	CloudControl      []string
-	CloudFormation    []string
-	cdkCompat         cdkFlags
-	policies          policyFiles
-	inspect           deployInspector
+	Yes      bool
+	DryRun   bool
+	Detach   bool
+	JSON     bool
+	JSONInto string
+
+	cdkCompat cdkFlags
 	// keepsStateful, if not empty, makes the deploy always ask before it deletes or replaces a stateful resource. Its value names the
 	// feature that requires the prompt: "watch" or "--hotswap".
 	keepsStateful string
@@ -55,13 +49,6 @@ func (f *changeFlags) register(cmd *cobra.Command, verb string) {
 	grouped(cmd.Flags(), groupRun, func(fs *pflag.FlagSet) {
 		fs.BoolVarP(&f.Yes, "yes", "y", false, "don't ask")
 		fs.BoolVar(&f.DryRun, "dry-run", false, "show the plan and stop")
-		fs.BoolVar(&f.SkipFinalSnapshot, "skip-final-snapshot", false, "skip the final snapshots that deletion policies require")
-		fs.IntVar(&f.Concurrency, "concurrency", defaultConcurrency, "run at most `N` operations of a stack at once")
-		fs.StringSliceVar(&f.CloudControl, "cloud-control", nil, "use Cloud Control instead of SDK providers for these resource `TYPES`: all, or names such as AWS::RDS::*")
-		fs.StringSliceVar(&f.CloudFormation, "cloudformation", nil, "deploy each resource of these `TYPES` in a CloudFormation stack of its own")
-	})
-	grouped(cmd.Flags(), groupRun, func(fs *pflag.FlagSet) {
-		durationFlag(fs, &f.WaitForLock, "wait-for-lock", 0, "wait up to `TIME` (such as 10m) for a locked stack; waiting runs go in order of arrival")
 		fs.BoolVar(&f.Detach, "detach", false, "return once the run has started; follow it with slipway runs watch")
 	})
 	jsonFlag(cmd, &f.JSON, "print one JSON document when the "+verb+" has ended")
@@ -70,12 +57,29 @@ func (f *changeFlags) register(cmd *cobra.Command, verb string) {
 	})
 }
 
-// change is one deploy, destroy or rollback to carry out.
+// check validates the flags, and the options that deploy, destroy and rollback share.
+func (f *changeFlags) check(streams *views.Streams, given option.Given) error {
+	switch {
+	case given.Concurrency < 1:
+		return usage("--concurrency must be at least 1", "")
+	case given.LockTimeout < 0 || given.LockTimeout > run.MaxWaitForLock*time.Second:
+		return usage("--wait-for-lock must be between 0 and 2h", "")
+	case f.Detach && f.JSONInto != "":
+		return usage("--json-into can't be written if the command returns before the run ends", "Leave out --detach.")
+	case f.Detach && f.cdkCompat.OutputsFile != "":
+		return usage("--outputs-file can't be written if the command returns before the run ends", "Leave out --detach.")
+	}
+	return f.cdkCompat.check(streams)
+}
+
+// change is one deploy, destroy or rollback to plan or to carry out.
 type change struct {
+	*backend
+	// desired has the stacks. It has no assembly if the change needs no app.
+	desired
 	command runlog.Command
-	options run.Options
-	// parameters holds each stack's template parameters. The keys are Stack.ID and then the parameter name.
-	parameters map[string]map[string]string
+	options option.Given
+	flags   changeFlags
 	// role holds the results of checking the execution role's permissions. Only the bootstrap command sets it.
 	role []finding.Check
 	// saved is true if the plan will be written to a file for a later deploy. The run that computes the plan is normally discarded, but is
@@ -92,7 +96,7 @@ type change struct {
 
 // words returns three texts for the command's messages. For a deploy, they are the progress title "Deploying", the word "deployed" for the
 // result, and the question "Deploy these changes?".
-func (c change) words() (going, done, question string) {
+func (c *change) words() (going, done, question string) {
 	switch c.command {
 	case runlog.CommandDestroy:
 		return "Destroying", "destroyed", "Destroy this?"
@@ -102,111 +106,102 @@ func (c change) words() (going, done, question string) {
 	return "Deploying", "deployed", "Deploy these changes?"
 }
 
-// change carries out a deploy, destroy or rollback. It computes the plan, asks for approval, shows the progress and prints the result. It
-// returns an exitError for a failure that it has already printed. The caller must print any other error.
-func (env *environment) change(ctx context.Context, plane Plane, asm *assembly.Assembly, stacks []*assembly.Stack, f changeFlags, c change) error {
-	if f.Concurrency < 1 {
-		return usage("--concurrency must be at least 1", "")
-	}
-	if f.WaitForLock < 0 || f.WaitForLock > run.MaxWaitForLock*time.Second {
-		return usage("--wait-for-lock must be between 0 and 2h", "")
-	}
-	if f.Detach && f.JSONInto != "" {
-		return usage("--json-into can't be written if the command returns before the run ends", "Leave out --detach.")
-	}
-	if f.Detach && f.cdkCompat.OutputsFile != "" {
-		return usage("--outputs-file can't be written if the command returns before the run ends", "Leave out --detach.")
-	}
-	if err := f.cdkCompat.check(env.streams); err != nil {
+// run carries out the change. It computes the plan, asks for approval, shows the progress and prints the result. It returns an exitError
+// for a failure that it has already printed. The caller must print any other error.
+func (c *change) run(ctx context.Context) error {
+	if err := c.completeOptions(ctx); err != nil {
 		return err
 	}
-	f.Yes = f.Yes || f.cdkCompat.RequireApproval == approveNever
-	c.options.StateAccount = cmp.Or(c.options.StateAccount, env.scope.stateAccount)
-	c.options.WaitForLock = int((f.WaitForLock + time.Second - 1) / time.Second)
-	if err := env.chooseFormat(&c); err != nil {
-		return err
-	}
-	if err := chooseRoutes(&c.options, f.CloudControl, f.CloudFormation); err != nil {
-		return err
-	}
-	policies, err := f.policies.appendTo(ctx, c.options.Policies)
-	if err != nil {
-		return err
-	}
-	c.options.Policies = policies
-	if f.inspect != nil {
-		return f.inspect(ctx, plane, desired{asm: asm, stacks: stacks, parameters: c.parameters}, c)
-	}
-	return env.executeChange(ctx, plane, asm, stacks, f, c)
+	c.flags.Yes = c.flags.Yes || c.flags.cdkCompat.RequireApproval == approveNever
+	return c.execute(ctx)
 }
 
-// executeChange implements the change method, after the flags have been validated.
-func (env *environment) executeChange(ctx context.Context, plane Plane, asm *assembly.Assembly, stacks []*assembly.Stack, f changeFlags, c change) error {
-	events, err := openEvents(f.JSONInto)
+// completeOptions sets the options that come from the global flags, the environment, cdk.json and policy files.
+func (c *change) completeOptions(ctx context.Context) (err error) {
+	o := &c.options
+	o.StateAccount = cmp.Or(o.StateAccount, c.selector.scope.stateAccount)
+	o.WaitForLock = int((o.LockTimeout + time.Second - 1) / time.Second)
+	if c.command == runlog.CommandDeploy {
+		version, err := state.ParseFormat(c.getenv(state.FormatVariable))
+		if err != nil {
+			return err
+		}
+		o.StateFormat = cmp.Or(o.StateFormat, version)
+	}
+	if err := chooseRoutes(&o.Options); err != nil {
+		return err
+	}
+	o.Policies, err = appendPolicies(ctx, o.Policies, o.PolicyFiles)
+	return err
+}
+
+// execute implements run, after the options are complete.
+func (c *change) execute(ctx context.Context) error {
+	events, err := openEvents(c.flags.JSONInto)
 	if err != nil {
 		return err
 	}
 	defer events.close() //nolint:errcheck // the file stays empty until env.follow, which closes it and reports any error
 
-	sub := run.Submission{Command: c.command, Options: c.options, Parameters: c.parameters, Detach: f.Detach, Caller: caller(env.getenv)}
+	sub := run.Submission{Command: c.command, Options: c.options.Options, Parameters: c.parameters, Detach: c.flags.Detach, Caller: caller(c.getenv)}
 	commit := make(chan string, 1)
-	if c.command == runlog.CommandDeploy && !f.DryRun {
+	if c.command == runlog.CommandDeploy && !c.flags.DryRun {
 		go func() { commit <- gitCommit(ctx) }() // This can be slow, because git compares every tracked file.
 	} else {
 		commit <- ""
 	}
-	c.executed = !f.DryRun
+	c.executed = !c.flags.DryRun
 	var p planned
-	submitted := needsNoPlanRun(plane, stacks, f, c)
+	submitted := c.needsNoPlanRun()
 	if submitted {
 		sub.Commit = <-commit
-		p, err = env.submitAndPlan(ctx, plane, asm, stacks, sub)
-	} else if p, err = env.plan(ctx, plane, asm, stacks, c); err == nil && c.checkSavedPlan != nil {
+		p, err = c.submitAndPlan(ctx, sub)
+	} else if p, err = c.plan(ctx); err == nil && c.checkSavedPlan != nil {
 		err = c.checkSavedPlan(p.views)
 	}
 	if err != nil {
 		return err
 	}
-	if p.views != nil && !f.JSON && !(env.streams.Quiet && f.Yes && !f.DryRun) {
-		env.streams.Plan(env.streams.Out, p.views, views.Summary)
+	if p.views != nil && !c.flags.JSON && !(c.streams.Quiet && c.flags.Yes && !c.flags.DryRun) {
+		c.streams.Plan(c.streams.Out, p.views, views.Summary)
 	}
 	if c.command == runlog.CommandDestroy && !views.CountPlan(p.views).Any() {
-		env.warnDeployedElsewhere(ctx, plane, stacks)
+		warnDeployedElsewhere(ctx, c.backend, c.stacks)
 	}
 	if c.ignoresDeleteRetained {
-		env.warnOfDeleteRetained(p.views)
+		warnOfDeleteRetained(c.streams, p.views)
 	}
-	if env.settings.requireApproval != "" && f.keepsStateful != "watch" {
-		env.streams.Notice("Using %s.", env.settings.requireApproval)
+	if c.settings.requireApproval != "" && c.flags.keepsStateful != "watch" {
+		c.streams.Notice("Using %s.", c.settings.requireApproval)
 	}
-	if f.DryRun {
-		if f.JSON {
-			return views.WriteJSON(env.streams.Out, views.ResultDocument{
+	if c.flags.DryRun {
+		if c.flags.JSON {
+			return views.WriteJSON(c.streams.Out, views.ResultDocument{
 				Result: runlog.ResultSucceeded, Runs: []views.RunDocument{}, Plan: p.views, ExecutionRole: c.role,
-				Simulated: env.streams.Simulated,
+				Simulated: c.streams.Simulated,
 			})
 		}
 		return nil
 	}
 	// Ask for approval if it is needed. A plan without changes needs none, but the run still starts, so that the stack outputs are resolved
 	// again. That is safe, because the run can't make changes that are not in the plan.
-	if atRisk := statefulAtRisk(p.views, c); f.keepsStateful != "" && len(atRisk) > 0 {
-		err = env.approveStateful(ctx, p, f, atRisk)
-	} else if duplicates := env.duplicatesToApprove(p.views, f); len(duplicates) > 0 {
-		err = env.approveDuplicates(ctx, p, f, duplicates)
-	} else if !f.Yes && reachesLevel(f.cdkCompat.RequireApproval, p.views) {
-		err = env.approve(ctx, p, f, c)
+	if atRisk := c.statefulAtRisk(p.views); c.flags.keepsStateful != "" && len(atRisk) > 0 {
+		err = c.approveStateful(ctx, p, atRisk)
+	} else if duplicates := c.duplicatesToApprove(p.views); len(duplicates) > 0 {
+		err = c.approveDuplicates(ctx, p, duplicates)
+	} else if !c.flags.Yes && reachesLevel(c.flags.cdkCompat.RequireApproval, p.views) {
+		err = c.approve(ctx, p)
 	}
 	if err != nil {
 		return err
 	}
 	runID := p.runID
-	command := &resume.Command{Plane: plane, Assembly: asm, Stacks: stacks, Approved: p.views}
+	command := &resume.Command{Plane: c.plane, Assembly: c.asm, Stacks: c.stacks, Approved: p.views}
 	if !submitted {
 		// Setting PlanRun makes the run check that its changes match the plan that was just computed. Skip that check if the user passed
 		// both --yes and --wait-for-lock. The process that holds the stack's lock is likely to change the stack, which would make the plan
 		// stale.
-		if !f.Yes || f.WaitForLock == 0 || c.checkSavedPlan != nil || f.keepsStateful != "" {
+		if !c.flags.Yes || c.options.LockTimeout == 0 || c.checkSavedPlan != nil || c.flags.keepsStateful != "" {
 			sub.PlanRun = p.runID
 		}
 		sub.Commit = <-commit
@@ -214,70 +209,66 @@ func (env *environment) executeChange(ctx context.Context, plane Plane, asm *ass
 		if runID, err = command.Start(ctx); err != nil {
 			return err
 		}
-		env.requests.save(runID)
+		c.requests.save(runID)
 	}
-	if reports := plane.Capabilities().Reports; reports != nil {
+	if reports := c.plane.Capabilities().Reports; reports != nil {
 		if link := reports.Link(runID, c.command); link != "" {
-			env.streams.Notice("Run %s: %s", runID, link)
+			c.streams.Notice("Run %s: %s", runID, link)
 		}
 	}
-	if f.Detach && (!submitted || ctx.Err() == nil) {
-		var names []string
-		for _, s := range stacks {
-			names = append(names, s.Name)
-		}
-		return env.detached(runID, c, f, names)
+	if c.flags.Detach && (!submitted || ctx.Err() == nil) {
+		return c.detached(runID)
 	}
 	if c.command == runlog.CommandDeploy {
-		defer env.reportExpiry(ctx, plane, c.options.Group)
+		defer c.reportExpiry(ctx, c.options.Group)
 	}
 	// After the run, its duration is compared with the estimate that `slipway rehearse` may have saved. The estimate's key is derived from
 	// the plan. Compute the key now, so that the plan need not stay in memory during the run.
 	rehearsed := rehearsal.Key(p.views)
-	if err := env.follow(ctx, command, runID, f, c, events); err != nil {
+	if err := c.follow(ctx, command, runID, events); err != nil {
 		return err
 	}
-	env.compareRehearsal(ctx, plane, runID, rehearsed)
+	compareRehearsal(ctx, c.backend, runID, rehearsed)
 	return nil
 }
 
 // approve asks the user to approve the plan. Without a terminal, it fails and reports the changes that need approval.
-func (env *environment) approve(ctx context.Context, p planned, f changeFlags, c change) error {
+func (c *change) approve(ctx context.Context, p planned) error {
 	_, done, question := c.words()
 	counts := views.CountPlan(p.views)
-	if f.JSON {
-		env.streams.Plan(env.streams.Err, p.views, views.Summary)
+	if c.flags.JSON {
+		c.streams.Plan(c.streams.Err, p.views, views.Summary)
 	}
 	switch { // show the changes that need approval
-	case f.cdkCompat.RequireApproval == approveBroadening && !env.streams.Verbose:
-		env.streams.Security(env.streams.Err, p.views)
-	case f.cdkCompat.RequireApproval == approveDestructive:
-		env.streams.Destructive(env.streams.Err, views.RisksOf(p.views))
-	case f.cdkCompat.RequireApproval == approveStateful:
-		env.streams.Stateful(env.streams.Err, views.RisksOf(p.views))
+	case c.flags.cdkCompat.RequireApproval == approveBroadening && !c.streams.Verbose:
+		c.streams.Security(c.streams.Err, p.views)
+	case c.flags.cdkCompat.RequireApproval == approveDestructive:
+		c.streams.Destructive(c.streams.Err, views.RisksOf(p.views))
+	case c.flags.cdkCompat.RequireApproval == approveStateful:
+		c.streams.Stateful(c.streams.Err, views.RisksOf(p.views))
 	}
-	if !env.streams.InTerminal {
+	if !c.streams.InTerminal {
 		d := diag.Diagnostic{
 			Severity: diag.Error,
 			Summary:  "approval is needed, but Slipway can't prompt for it",
 			Detail:   fmt.Sprintf("standard input is not a terminal, and the plan is not empty: %s", counts),
 			Next:     "Review the plan above, then repeat the command with --yes.",
 		}
-		if !f.JSON {
+		if !c.flags.JSON {
 			return diag.Diagnostics{d}
 		}
 		list := diag.Diagnostics{d}
-		env.streams.Diagnostics(list)
+		c.streams.Diagnostics(list)
 		doc := views.ResultDocument{
 			Result: runlog.ResultFailed, Runs: []views.RunDocument{}, Plan: p.views, Error: views.FirstError(list), Diagnostics: list, ExecutionRole: c.role,
-			Simulated: env.streams.Simulated,
+			Simulated: c.streams.Simulated,
 		}
-		if err := views.WriteJSON(env.streams.Out, doc); err != nil {
+		if err := views.WriteJSON(c.streams.Out, doc); err != nil {
 			return err
 		}
 		return exitError{exitFailed}
 	}
-	yes, err := env.streams.Approve(ctx, question, p.views)
+	yes, err := c.streams.Approve(ctx, question, p.views)
 	if err != nil {
 		return err
 	}
@@ -285,16 +276,6 @@ func (env *environment) approve(ctx context.Context, p planned, f changeFlags, c
 		return diag.Errorf("nothing was "+done, "the plan was not approved")
 	}
 	return nil
-}
-
-// chooseFormat reads the state format version for new stacks from the environment.
-func (env *environment) chooseFormat(c *change) error {
-	if c.command != runlog.CommandDeploy {
-		return nil
-	}
-	version, err := state.ParseFormat(env.getenv(state.FormatVariable))
-	c.options.StateFormat = cmp.Or(c.options.StateFormat, version)
-	return err //nolint:wrapcheck // the error is already a complete message for the user
 }
 
 // planned is the result of a plan run.
@@ -306,42 +287,42 @@ type planned struct {
 
 // plan computes a command's plan and prints its warnings. It returns the plan's errors without printing them, and then only
 // the ID of the run.
-func (env *environment) plan(ctx context.Context, plane Plane, asm *assembly.Assembly, stacks []*assembly.Stack, c change) (p planned, err error) {
-	err = resume.Repeat(ctx, plane, func() (err error) {
-		p, err = env.planOnce(ctx, plane, asm, stacks, c)
+func (c *change) plan(ctx context.Context) (p planned, err error) {
+	err = resume.Repeat(ctx, c.plane, func() (err error) {
+		p, err = c.planOnce(ctx)
 		return err
 	})
 	return p, err
 }
 
-func (env *environment) planOnce(ctx context.Context, plane Plane, asm *assembly.Assembly, stacks []*assembly.Stack, c change) (planned, error) {
-	env.streams.Working("Planning " + subject(stacks))
-	runID, err := plane.Submit(ctx, asm, stacks, run.Submission{
-		Command: runlog.CommandPlan, Of: c.command, Options: c.options, Parameters: c.parameters, Caller: caller(env.getenv), Transient: !c.saved,
+func (c *change) planOnce(ctx context.Context) (planned, error) {
+	c.streams.Working("Planning " + subject(c.stacks))
+	runID, err := c.plane.Submit(ctx, c.asm, c.stacks, run.Submission{
+		Command: runlog.CommandPlan, Of: c.command, Options: c.options.Options, Parameters: c.parameters, Caller: caller(c.getenv), Transient: !c.saved,
 		ReadOnly: !c.executed,
 	})
 	if err != nil {
 		return planned{}, err
 	}
-	header, err := plane.Wait(ctx, runID)
+	header, err := c.plane.Wait(ctx, runID)
 	if err != nil {
 		return planned{}, err
 	}
 	if header.Result != runlog.ResultSucceeded {
-		env.requests.save(runID)
-		return planned{runID: runID}, planFailureReason(header, stacks, c.parameters)
+		c.requests.save(runID)
+		return planned{runID: runID}, planFailureReason(header, c.stacks, c.parameters)
 	}
-	found := withValues(planDiagnostics(header), stacks, c.parameters)
-	env.streams.Diagnostics(found)
-	list, err := plane.PlanViews(ctx, runID)
+	found := withValues(planDiagnostics(header), c.stacks, c.parameters)
+	c.streams.Diagnostics(found)
+	list, err := c.plane.PlanViews(ctx, runID)
 	if err != nil {
 		return planned{}, fmt.Errorf("reading the plan of run %s: %w", runID, err)
 	}
 	if list == nil {
 		list = []plan.StackView{}
 	}
-	if env.reports.wanted {
-		env.reports.Plans = list
+	if c.reports.wanted {
+		c.reports.Plans = list
 	}
 	return planned{runID: runID, views: list, warnings: found}, nil
 }

@@ -7,20 +7,17 @@ import (
 )
 
 // chooseRoutes sets which resource types are provisioned through Cloud Control, and which through CloudFormation.
-func chooseRoutes(o *run.Options, cloudControl, cloudFormation []string) error {
-	if err := chooseTypes(&o.CloudControl, "--cloud-control", cloudControl, "cloudControl", synth.CloudControl); err != nil {
+func chooseRoutes(o *run.Options) error {
+	if err := chooseTypes(&o.CloudControl, "--cloud-control", "cloudControl", synth.CloudControl); err != nil {
 		return err
 	}
-	return chooseTypes(&o.CloudFormation, "--cloudformation", cloudFormation, "cloudFormation", synth.CloudFormation)
+	return chooseTypes(&o.CloudFormation, "--cloudformation", "cloudFormation", synth.CloudFormation)
 }
 
-// chooseTypes fills *types with patterns that match CloudFormation resource types. It uses the first of these lists that is set: the list
-// already in *types (from a saved plan), the flag's values in given, or the list under key in cdk.json, which read extracts.
-func chooseTypes(types *provider.TypePatterns, flag string, given []string, key string, read func(map[string]any) ([]string, error)) error {
+// chooseTypes fills *types with patterns that match CloudFormation resource types. It keeps the list that is already in *types, from the
+// flag or a saved plan. Otherwise it uses the list under key in cdk.json, which read extracts.
+func chooseTypes(types *provider.TypePatterns, flag string, key string, read func(map[string]any) ([]string, error)) error {
 	source := flag
-	if *types == nil {
-		*types = given
-	}
 	if *types == nil {
 		appContext, err := projectContext()
 		if err != nil {

@@ -10,7 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/cli/views"
 )
 
-func newCompletion(env *environment) *cobra.Command {
+func newCompletion(inv *invocation) *cobra.Command {
 	shells := []string{"bash", "fish", "powershell", "zsh"}
 	return &cobra.Command{
 		Use:   "completion SHELL",
@@ -23,22 +23,24 @@ func newCompletion(env *environment) *cobra.Command {
   slipway completion zsh > "${fpath[1]}/_slipway"`,
 		Args:      oneArgument("the name of a SHELL: " + strings.Join(shells, ", ")),
 		ValidArgs: shells,
-		RunE: func(cmd *cobra.Command, args []string) error {
-			root := cmd.Root()
-			out := env.streams.Out
-			switch args[0] {
-			case "bash":
-				return root.GenBashCompletionV2(out, true)
-			case "fish":
-				return root.GenFishCompletion(out, true)
-			case "powershell":
-				return root.GenPowerShellCompletionWithDesc(out)
-			case "zsh":
-				return root.GenZshCompletion(out)
-			default:
-				return usage(fmt.Sprintf("no completion for the shell %q", args[0]), "There is one for "+strings.Join(shells, ", ")+".")
-			}
-		},
+		RunE:      func(_ *cobra.Command, args []string) error { return runCompletion(inv, shells, args) },
+	}
+}
+
+func runCompletion(inv *invocation, shells []string, args []string) error {
+	root := inv.cmd.Root()
+	out := inv.streams.Out
+	switch args[0] {
+	case "bash":
+		return root.GenBashCompletionV2(out, true)
+	case "fish":
+		return root.GenFishCompletion(out, true)
+	case "powershell":
+		return root.GenPowerShellCompletionWithDesc(out)
+	case "zsh":
+		return root.GenZshCompletion(out)
+	default:
+		return usage(fmt.Sprintf("no completion for the shell %q", args[0]), "There is one for "+strings.Join(shells, ", ")+".")
 	}
 }
 
@@ -46,5 +48,5 @@ func newCompletion(env *environment) *cobra.Command {
 // are not meant to be run.
 func Tree() *cobra.Command {
 	unset := func(string) string { return "" }
-	return newRoot(&environment{streams: views.NewStreams(os.Stdin, os.Stdout, os.Stderr, unset), getenv: unset})
+	return newRoot(newInvocation(&environment{streams: views.NewStreams(os.Stdin, os.Stdout, os.Stderr, unset), getenv: unset}))
 }

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -21,9 +22,15 @@ type consoleDocument struct {
 	URL string `json:"url"`
 }
 
-func newConsole(env *environment, global *globalFlags) *cobra.Command {
-	var port uint16
-	var actions, noOpen bool
+// consoleFlags are the flags of console.
+type consoleFlags struct {
+	Port    uint16
+	Actions bool
+	NoOpen  bool
+}
+
+func newConsole(inv *invocation) *cobra.Command {
+	f := &consoleFlags{}
 	cmd := &cobra.Command{
 		Use:   "console [RUN]",
 		Short: "Browse stacks, runs and rollouts in a web page",
@@ -39,50 +46,54 @@ in any form that "slipway diagnose" accepts.`,
   # Approve rollouts from a laptop, through ssh -L 7070:127.0.0.1:7070
   slipway console --allow-actions --port 7070 --no-open`,
 		Args:              optionalRun,
-		ValidArgsFunction: completeRuns(env, global),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			ctx := cmd.Context()
-			return env.withPlane(ctx, global, func(p Plane) (err error) {
-				var runID string
-				if len(args) > 0 {
-					if runID, err = env.runToDiagnose(ctx, p, args); err != nil {
-						return err
-					}
-				}
-				listener, err := net.Listen("tcp", fmt.Sprint("127.0.0.1:", port))
-				if err != nil {
-					return usage("the console can't be served: "+err.Error(), "Choose another --port, or leave it out to use a free one.")
-				}
-				defer func() { _ = listener.Close() }() // Serve may have closed the listener already.
-				server := console.New(p, console.Options{
-					Address: listener.Addr().String(), Place: consoleLocation(global), AllowActions: actions,
-					Caller: caller(env.getenv), Reader: env.diagnosisReader(cmd, global), Checkout: ".",
-					NextLink: func(link string) { fmt.Fprintln(env.streams.Err, "Opened. For another browser:", link) },
-				})
-				if err := env.announceConsole(server.Link(runID), !noOpen); err != nil {
-					return err
-				}
-				return server.Serve(ctx, listener)
-			})
-		},
+		ValidArgsFunction: completeRuns(inv),
+		RunE:              func(cmd *cobra.Command, args []string) error { return runConsole(cmd.Context(), inv, f, args) },
 	}
 	grouped(cmd.Flags(), groupRun, func(fs *pflag.FlagSet) {
-		fs.BoolVar(&actions, "allow-actions", false, "allow the page to approve, reject and cancel as you")
-		fs.Var((*portValue)(&port), "port", "listen on port `N` (default: a free one)")
-		fs.BoolVar(&noOpen, "no-open", false, "don't open a browser (the default without a terminal)")
+		fs.BoolVar(&f.Actions, "allow-actions", false, "allow the page to approve, reject and cancel as you")
+		fs.Var((*portValue)(&f.Port), "port", "listen on port `N` (default: a free one)")
+		fs.BoolVar(&f.NoOpen, "no-open", false, "don't open a browser (the default without a terminal)")
 	})
 	jsonFlag(cmd, new(bool), "print the link as one JSON document")
 	return cmd
 }
 
-func (env *environment) announceConsole(link string, open bool) error {
-	if env.json {
-		return views.WriteJSON(env.streams.Out, consoleDocument{URL: link})
+func runConsole(ctx context.Context, inv *invocation, f *consoleFlags, args []string) (err error) {
+	b, err := inv.connect(ctx)
+	if err != nil {
+		return err
 	}
-	fmt.Fprintln(env.streams.Out, link)
-	env.streams.Notice("The link works once. Press Ctrl-C to stop the console.")
+	defer b.close(&err)
+	var runID string
+	if len(args) > 0 {
+		if runID, err = runToDiagnose(ctx, b, args); err != nil {
+			return err
+		}
+	}
+	listener, err := net.Listen("tcp", fmt.Sprint("127.0.0.1:", f.Port))
+	if err != nil {
+		return usage("the console can't be served: "+err.Error(), "Choose another --port, or leave it out to use a free one.")
+	}
+	defer func() { _ = listener.Close() }() // Serve may have closed the listener already.
+	server := console.New(b.plane, console.Options{
+		Address: listener.Addr().String(), Place: consoleLocation(inv.global), AllowActions: f.Actions,
+		Caller: caller(inv.getenv), Reader: b.diagnosisReader(), Checkout: ".",
+		NextLink: func(link string) { fmt.Fprintln(inv.streams.Err, "Opened. For another browser:", link) },
+	})
+	if err := announceConsole(inv, server.Link(runID), !f.NoOpen); err != nil {
+		return err
+	}
+	return server.Serve(ctx, listener)
+}
+
+func announceConsole(inv *invocation, link string, open bool) error {
+	if inv.json {
+		return views.WriteJSON(inv.streams.Out, consoleDocument{URL: link})
+	}
+	fmt.Fprintln(inv.streams.Out, link)
+	inv.streams.Notice("The link works once. Press Ctrl-C to stop the console.")
 	// Don't open a browser in an SSH session, because it would open on the remote machine or inside this terminal.
-	if open && env.streams.Out.Terminal && env.getenv("SSH_CONNECTION") == "" {
+	if open && inv.streams.Out.Terminal && inv.getenv("SSH_CONNECTION") == "" {
 		browser.Stdout = io.Discard
 		browser.Stderr = io.Discard
 		go func() { _ = browser.OpenURL(link) }() // If there is no browser, the user can copy the printed link.

@@ -15,24 +15,24 @@ type loginError interface {
 	LoginProblem() diag.Diagnostic
 }
 
-// loginProblem returns the diagnostics for a command that failed for lack of credentials, and nil otherwise. If credentials are missing,
+// problem returns the diagnostics for a command that failed for lack of credentials, and nil otherwise. If credentials are missing,
 // all other errors are just consequences of that.
-func (env *environment) loginProblem(ctx context.Context, err error) diag.Diagnostics {
+func (l *login) problem(ctx context.Context, err error) diag.Diagnostics {
 	ended, ok := errors.AsType[loginError](errors.Join(context.Cause(ctx), err))
 	if !ok {
 		return nil
 	}
 	d := ended.LoginProblem()
-	if env.unfinished != "" {
-		d.Next = env.unfinished
+	if l.unfinished != "" {
+		d.Next = l.unfinished
 	}
 	return diag.Diagnostics{d}
 }
 
 // expiredCredentialsAdvice returns the advice to print when credentials expire during a run. It describes the state of the run's stacks, and how to
 // continue.
-func expiredCredentialsAdvice(plane Plane, stacks []*assembly.Stack, runID string, c change) string {
-	if plane.Capabilities().Reports != nil {
+func expiredCredentialsAdvice(stacks []*assembly.Stack, runID string, c *change) string {
+	if c.plane.Capabilities().Reports != nil {
 		return "The control plane continues the run. Log in again, and follow it with `slipway runs watch " + runID + "`."
 	}
 	_, done, _ := c.words()

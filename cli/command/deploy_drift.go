@@ -7,7 +7,6 @@ import (
 	"fmt"
 
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
-	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
@@ -33,13 +32,15 @@ func (o *onDrift) Set(word string) error {
 
 // beforeDeploy runs a drift check on the stacks that are already deployed. Unless --on-drift is "warn", the deploy continues only if the
 // check confirms that there is no drift.
-func (o onDrift) beforeDeploy(ctx context.Context, env *environment, plane Plane, stacks []*assembly.Stack, f changeFlags) error {
+func (o onDrift) beforeDeploy(ctx context.Context, c *change) error {
 	if o == "" {
 		return nil
 	}
+	b := c.backend
+	f := c.flags
 	in := &tasks.DriftInput{SkipAbsent: true}
-	t := taskCall{command: tasks.Drift, input: in, stacks: stacks, changes: !f.DryRun, options: run.Options{WaitForLock: int(f.WaitForLock.Seconds())}}
-	report, sure, err := env.showDrift(ctx, plane, t)
+	t := taskCall{command: tasks.Drift, input: in, stacks: c.stacks, changes: !f.DryRun, options: run.Options{WaitForLock: int(c.options.LockTimeout.Seconds())}}
+	report, sure, err := showDrift(ctx, b, t)
 	if err != nil || o == driftWarns {
 		return err
 	}
@@ -47,16 +48,16 @@ func (o onDrift) beforeDeploy(ctx context.Context, env *environment, plane Plane
 	in.Approved = report.Revertible()
 	if o == driftReverts && sure && left > 0 && left == len(in.Approved) {
 		if f.DryRun {
-			env.streams.Notice("The deploy would revert this drift first.")
+			b.streams.Notice("The deploy would revert this drift first.")
 			return nil
 		}
 		if !f.Yes && f.cdkCompat.RequireApproval != approveNever {
-			if err := env.confirm(ctx, "Revert these changes?"); err != nil {
+			if err := confirm(ctx, b.streams, "Revert these changes?"); err != nil {
 				return err
 			}
 		}
 		t.command = tasks.DriftRevert
-		if report, sure, err = env.showDrift(ctx, plane, t); err != nil {
+		if report, sure, err = showDrift(ctx, b, t); err != nil {
 			return err
 		}
 		left = report.Drifted()
@@ -72,13 +73,13 @@ func (o onDrift) beforeDeploy(ctx context.Context, env *environment, plane Plane
 }
 
 // showDrift checks stacks for drift as part of a deploy, and prints what it finds. sure is true if the check skipped nothing.
-func (env *environment) showDrift(ctx context.Context, plane Plane, t taskCall) (report tasks.DriftReport, sure bool, err error) {
-	out, err := runTask[tasks.DriftReport](ctx, env, plane, t)
+func showDrift(ctx context.Context, b *backend, t taskCall) (report tasks.DriftReport, sure bool, err error) {
+	out, err := runTask[tasks.DriftReport](ctx, b, t)
 	found := headerDiagnostics(out.Header)
 	if err := cmp.Or(err, ctx.Err(), found.Err()); err != nil || out.Report == nil {
 		return report, false, err
 	}
-	env.streams.Drift(env.streams.Err, *out.Report)
-	env.streams.Diagnostics(found)
+	b.streams.Drift(b.streams.Err, *out.Report)
+	b.streams.Diagnostics(found)
 	return *out.Report, out.Header.Result == runlog.ResultSucceeded, nil
 }

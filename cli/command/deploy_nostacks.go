@@ -22,12 +22,12 @@ func unlessNoStacks(patterns []string) func(*assembly.Assembly) ([]string, error
 }
 
 // nothingToDeploy reports that the app has no stacks, which counts as success. Nothing is pruned.
-func (env *environment) nothingToDeploy() error {
-	if env.json {
-		return views.WriteJSON(env.streams.Out, views.ResultDocument{
-			Result: runlog.ResultSucceeded, Runs: []views.RunDocument{}, Simulated: env.streams.Simulated,
+func nothingToDeploy(inv *invocation) error {
+	if inv.json {
+		return views.WriteJSON(inv.streams.Out, views.ResultDocument{
+			Result: runlog.ResultSucceeded, Runs: []views.RunDocument{}, Simulated: inv.streams.Simulated,
 		})
 	}
-	env.streams.Text("There is nothing to deploy: the app has no stacks.")
+	inv.streams.Text("There is nothing to deploy: the app has no stacks.")
 	return nil
 }

@@ -1,17 +1,19 @@
 package command
 
 import (
+	"github.com/slipway-cdk/slipway/internal/core/option"
 	"github.com/slipway-cdk/slipway/internal/model/addrs"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
+	"github.com/slipway-cdk/slipway/pkg/provider"
 )
 
 // resourcesToRecreate converts the resource names or construct paths given with --recreate to the format of request.Options.Recreate. That
 // format identifies a resource without naming its stack.
-func (env *environment) resourcesToRecreate(d desired, addresses []string) ([]string, error) {
+func resourcesToRecreate(b *backend, d desired, addresses []string) ([]string, error) {
 	if len(addresses) == 0 {
 		return nil, nil
 	}
-	declared := env.declaredResources(d.asm, d.stacks)
+	declared := b.selector.declaredResources(d.asm, d.stacks)
 	var resolved []string
 	for _, address := range addresses {
 		r, found, err := addrs.Find(declared, address)
@@ -31,4 +33,28 @@ func (env *environment) resourcesToRecreate(d desired, addresses []string) ([]st
 		resolved = append(resolved, r.Relative())
 	}
 	return collections.SortUnique(resolved), nil
+}
+
+// routesToRecreate returns the resources that flags such as --recreate-via-cc-api move to another provider. The result maps each logical ID
+// to its new provider.
+func routesToRecreate(given option.Given, declared []addrs.Resource) (map[string]provider.Route, error) {
+	via := map[string]provider.Route{}
+	for _, address := range given.ViaCloudControl {
+		id, err := sharedLogicalID(declared, "--recreate-via-cc-api", address)
+		if err != nil {
+			return nil, err
+		}
+		via[id] = provider.RouteCloudControl
+	}
+	for _, address := range given.ViaSDK {
+		id, err := sharedLogicalID(declared, "--recreate-via-sdk-provider", address)
+		if err != nil {
+			return nil, err
+		}
+		if via[id] == provider.RouteCloudControl {
+			return nil, usage("--recreate-via-cc-api and --recreate-via-sdk-provider both name "+id, "")
+		}
+		via[id] = provider.RouteSDK
+	}
+	return via, nil
 }

@@ -15,18 +15,18 @@ import (
 
 // deployedWithNames returns the deployed stacks, in any account and region, that share a name with one of the given stacks. With a control
 // plane, the CLI can't list state and searches the run log instead. The run log has only recent runs.
-func (env *environment) deployedWithNames(ctx context.Context, plane Plane, stacks []*assembly.Stack) (found []runlog.StackRef, err error) {
+func (sel *stackSelector) deployedWithNames(ctx context.Context, stacks []*assembly.Stack) (found []runlog.StackRef, err error) {
 	var names []string
 	for _, s := range stacks {
 		names = append(names, s.Name)
 	}
-	if plane.Capabilities().Reports == nil {
-		states := statesOf(plane)
-		all, err := scope{stateAccount: env.scope.stateAccount}.deployed(ctx, states, "")
+	if sel.plane.Capabilities().Reports == nil {
+		states := statesOf(sel.plane)
+		all, err := scope{stateAccount: sel.scope.stateAccount}.deployed(ctx, states, "")
 		return slices.DeleteFunc(identities(all), func(ref runlog.StackRef) bool { return !slices.Contains(names, ref.Name) }), err
 	}
 	for _, name := range collections.SortUnique(names) {
-		runs, err := plane.Log().ListRuns(ctx, runlog.Filter{Stack: runlog.StackRef{Name: name}, Limit: listedRuns})
+		runs, err := sel.plane.Log().ListRuns(ctx, runlog.Filter{Stack: runlog.StackRef{Name: name}, Limit: listedRuns})
 		if err != nil {
 			return nil, fmt.Errorf("listing the runs of stack %s: %w", name, err)
 		}

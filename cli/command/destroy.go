@@ -1,10 +1,12 @@
 package command
 
 import (
+	"context"
+
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/slipway-cdk/slipway/pkg/run"
+	"github.com/slipway-cdk/slipway/internal/core/option"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
@@ -13,29 +15,11 @@ type destroyFlags struct {
 	app       appFlags
 	selection selectionFlags
 	change    changeFlags
-
-	RemoveProtection bool
-	DeleteRetained   bool
-	FromState        bool
-	Group            string
-	preview          bool
-	// deleteRetainedGiven is true if --delete-retained was passed explicitly.
-	deleteRetainedGiven bool
+	given     option.Given
+	FromState bool
 }
 
-// asChange converts the flags to a change value that describes the destroy.
-func (f destroyFlags) asChange(plane Plane) change {
-	simulated := plane.Capabilities().Simulation != nil
-	return change{
-		command: runlog.CommandDestroy, ignoresDeleteRetained: f.DeleteRetained && f.deleteRetainedGiven && !simulated,
-		options: run.Options{
-			SkipFinalSnapshot: f.change.SkipFinalSnapshot, Concurrency: f.change.Concurrency, RemoveProtection: f.RemoveProtection,
-			DeleteRetained: f.DeleteRetained && simulated,
-		},
-	}
-}
-
-func newDestroy(env *environment, global *globalFlags) *cobra.Command {
+func newDestroy(inv *invocation) *cobra.Command {
 	f := &destroyFlags{}
 	cmd := &cobra.Command{
 		Use:   "destroy [STACK…]",
@@ -61,38 +45,46 @@ A preview is always destroyed with everything that it has created, including ret
   slipway destroy --group pr-12 --local`,
 		Annotations:       map[string]string{jsonShape: jsonResult},
 		ValidArgsFunction: cobra.NoFileCompletions,
-		RunE: func(cmd *cobra.Command, args []string) error {
-			ctx := cmd.Context()
-			f.deleteRetainedGiven = cmd.Flags().Changed("delete-retained")
-			return env.withPlane(ctx, global, func(plane Plane) error {
-				f.preview = cmd.Flags().Changed("preview")
-				if f.preview && cmd.Flags().Changed("group") {
-					return usage("--preview and --group exclude each other", "A preview is a group of its own.")
-				}
-				if f.preview || cmd.Flags().Changed("group") {
-					return env.destroyGroup(ctx, plane, args, *f)
-				}
-				asm, stacks, err := env.stacksToDestroy(ctx, plane, args, *global, *f)
-				if err != nil {
-					return err
-				}
-				return env.change(ctx, plane, asm, stacks, f.change, f.asChange(plane))
-			})
-		},
+		RunE:              func(cmd *cobra.Command, args []string) error { return runDestroy(cmd.Context(), inv, f, args) },
 	}
 	f.selection.register(cmd.Flags(), "the stacks that depend on them")
 	grouped(cmd.Flags(), groupSelection, func(fs *pflag.FlagSet) {
-		fs.StringVar(&f.Group, "group", "", "destroy the group or preview `NAME`, without running the app")
-		fs.StringVar(&f.Group, "preview", "", "destroy the preview `NAME`, without running the app")
 		fs.BoolVar(&f.FromState, "from-state", false, "find the named stacks in the state, without running the app")
 	})
 	f.change.register(cmd, "destroy")
-	f.change.policies.register(cmd.Flags())
+	addOptionFlags(cmd, "destroy", &f.given)
 	hidden(cmd.Flags(), func(fs *pflag.FlagSet) { fs.BoolVarP(&f.change.Yes, "force", "f", false, "--yes") })
-	grouped(cmd.Flags(), groupRun, func(fs *pflag.FlagSet) {
-		fs.BoolVar(&f.DeleteRetained, "delete-retained", true, "with --local: also delete resources with DeletionPolicy: Retain")
-		fs.BoolVar(&f.RemoveProtection, "remove-protection", false, "destroy stacks that have termination protection")
-	})
-	f.app.register(cmd.Flags())
+	addAppFlags(cmd.Flags(), &f.app)
 	return cmd
+}
+
+func runDestroy(ctx context.Context, inv *invocation, f *destroyFlags, args []string) (err error) {
+	b, err := inv.connect(ctx)
+	if err != nil {
+		return err
+	}
+	defer b.close(&err)
+	c := &change{backend: b, command: runlog.CommandDestroy, options: f.given, flags: f.change}
+	simulated := b.plane.Capabilities().Simulation != nil
+	flags := inv.cmd.Flags()
+	c.ignoresDeleteRetained = f.given.DeleteRetained && flags.Changed("delete-retained") && !simulated
+	c.options.DeleteRetained = f.given.DeleteRetained && simulated
+	switch preview, group := flags.Changed("preview"), flags.Changed("group"); {
+	case preview && group:
+		return usage("--preview and --group exclude each other", "A preview is a group of its own.")
+	case preview || group:
+		c.options.Group, c.stacks, err = groupToDestroy(ctx, b, args, f, preview)
+		if err == nil && len(c.stacks) == 0 {
+			return noGroupToDestroy(inv, f.given.GroupName)
+		}
+	default:
+		c.asm, c.stacks, err = stacksToDestroy(ctx, b, args, f)
+	}
+	if err != nil {
+		return err
+	}
+	if err := f.change.check(inv.streams, f.given); err != nil {
+		return err
+	}
+	return c.run(ctx)
 }

@@ -13,49 +13,48 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// destroyGroup destroys the stacks of a group or preview without the app. It succeeds if there is no such group, because a preview may
-// have expired before its pull request is closed.
-func (env *environment) destroyGroup(ctx context.Context, plane Plane, args []string, f destroyFlags) error {
+// groupToDestroy returns the group or preview that the flags name, and its stacks, without the app. There are no stacks if there is no such
+// group. preview is true if the group was named with --preview.
+func groupToDestroy(ctx context.Context, b *backend, args []string, f *destroyFlags, preview bool) (group stackgroup.Spec, _ []*assembly.Stack, _ error) {
+	name := f.given.GroupName
 	switch {
-	case f.Group == "":
-		return usage("--group needs a name, and so does --preview", "")
-	case len(args) > 0 || (f.selection.All && !f.preview) || f.selection.Exclusively || f.FromState:
-		return usage("--group selects the stacks by itself", "Leave out the names of stacks, --all, --exclusively and --from-state.")
+	case name == "":
+		return group, nil, usage("--group needs a name, and so does --preview", "")
+	case len(args) > 0 || (f.selection.All && !preview) || f.selection.Exclusively || f.FromState:
+		return group, nil, usage("--group selects the stacks by itself", "Leave out the names of stacks, --all, --exclusively and --from-state.")
 	}
-	if err := cmp.Or(stackgroup.Spec{Name: f.Group}.Check(runlog.CommandDestroy), env.awaitSetupChecks(ctx, plane)); err != nil {
-		return err
+	if err := cmp.Or(stackgroup.Spec{Name: name}.Check(runlog.CommandDestroy), b.awaitSetupChecks(ctx)); err != nil {
+		return group, nil, err
 	}
-	g, stacks, err := env.stacksOfGroup(ctx, plane, f.Group, env.selectorOfScope(), !f.change.DryRun)
-	if err != nil {
-		return err
+	g, stacks, err := stacksOfGroup(ctx, b, name, b.selector.selectorOfScope(), !f.change.DryRun)
+	if err == nil && len(stacks) > 0 && preview && !g.Preview {
+		err = usage("group "+g.Name+" is not a preview", "To destroy it, pass --group "+g.Name+".")
 	}
-	if len(stacks) == 0 {
-		warning := diag.Diagnostics{{
-			Severity: diag.Warning, Summary: "no stack of group " + f.Group + " was found, so nothing is destroyed",
-			Next: "Check the name and the account. A control plane shows a group only if you have a rule for each of its stacks.",
-		}}
-		env.streams.Diagnostics(warning)
-		if !f.change.JSON {
-			return nil
-		}
-		return views.WriteJSON(env.streams.Out, views.ResultDocument{
-			Result: runlog.ResultSucceeded, Runs: []views.RunDocument{}, Diagnostics: warning,
-			Simulated: env.streams.Simulated,
-		})
+	return stackgroup.Spec{Name: g.Name, Preview: g.Preview}, stacks, err
+}
+
+// noGroupToDestroy reports that a group has no stacks. That counts as success, because a preview may have expired before its pull request is
+// closed.
+func noGroupToDestroy(inv *invocation, name string) error {
+	warning := diag.Diagnostics{{
+		Severity: diag.Warning, Summary: "no stack of group " + name + " was found, so nothing is destroyed",
+		Next: "Check the name and the account. A control plane shows a group only if you have a rule for each of its stacks.",
+	}}
+	inv.streams.Diagnostics(warning)
+	if !inv.json {
+		return nil
 	}
-	if f.preview && !g.Preview {
-		return usage("group "+g.Name+" is not a preview", "To destroy it, pass --group "+g.Name+".")
-	}
-	c := f.asChange(plane)
-	c.options.Group = stackgroup.Spec{Name: g.Name, Preview: g.Preview}
-	return env.change(ctx, plane, nil, stacks, f.change, c)
+	return views.WriteJSON(inv.streams.Out, views.ResultDocument{
+		Result: runlog.ResultSucceeded, Runs: []views.RunDocument{}, Diagnostics: warning,
+		Simulated: inv.streams.Simulated,
+	})
 }
 
 // stacksOfGroup returns a stack group and its selected stacks, with dependencies first. If recoverFirst is true, it first
 // recovers interrupted runs, so that the plan includes the resources that those runs created.
-func (env *environment) stacksOfGroup(ctx context.Context, plane Plane, name string, among selector, recoverFirst bool) (stackgroup.Group, []*assembly.Stack, error) {
-	if recoverDead := plane.Capabilities().Recover; recoverFirst && recoverDead != nil {
-		groups, err := stackgroup.Index{Objects: plane.States().Objects, States: statesOf(plane)}.Read(ctx)
+func stacksOfGroup(ctx context.Context, b *backend, name string, among selector, recoverFirst bool) (stackgroup.Group, []*assembly.Stack, error) {
+	if recoverDead := b.plane.Capabilities().Recover; recoverFirst && recoverDead != nil {
+		groups, err := stackgroup.Index{Objects: b.plane.States().Objects, States: statesOf(b.plane)}.Read(ctx)
 		if err == nil {
 			err = recoverDead(ctx, func(stack runlog.StackRef) bool {
 				return among.has(stack) && slices.ContainsFunc(groups[name].Stacks, func(e stackgroup.Entry) bool { return e.StackRef == stack })
@@ -65,7 +64,7 @@ func (env *environment) stacksOfGroup(ctx context.Context, plane Plane, name str
 			return stackgroup.Group{}, nil, err
 		}
 	}
-	found, err := env.readGroups(ctx, plane, name)
+	found, err := b.readGroups(ctx, name)
 	if err != nil || len(found) == 0 {
 		return stackgroup.Group{}, nil, err
 	}
@@ -82,9 +81,9 @@ func (env *environment) stacksOfGroup(ctx context.Context, plane Plane, name str
 
 // warnOfDeleteRetained warns that --delete-retained has no effect. It prints nothing if all the stacks belong to a preview (a group of
 // temporary stacks), because the flag does work there.
-func (env *environment) warnOfDeleteRetained(plans []plan.StackView) {
+func warnOfDeleteRetained(streams *views.Streams, plans []plan.StackView) {
 	if slices.ContainsFunc(plans, func(v plan.StackView) bool { return v.Nested == nil && v.Preview == "" }) {
-		env.streams.Diagnostics(diag.Diagnostics{{
+		streams.Diagnostics(diag.Diagnostics{{
 			Severity: diag.Warning, Summary: "--delete-retained has no effect outside a preview and --local", Detail: "retained resources stay in AWS",
 			Next: "To delete them, first deploy them with RemovalPolicy.DESTROY. Deploy temporary stacks with --preview.",
 		}})

@@ -16,7 +16,7 @@ import (
 
 // stacksToDestroy selects the stacks to destroy. A name that is not in the app is looked up among the deployed stacks. asm is nil if the
 // app was not used.
-func (env *environment) stacksToDestroy(ctx context.Context, plane Plane, args []string, g globalFlags, f destroyFlags) (asm *assembly.Assembly, stacks []*assembly.Stack, err error) {
+func stacksToDestroy(ctx context.Context, b *backend, args []string, f *destroyFlags) (asm *assembly.Assembly, stacks []*assembly.Stack, err error) {
 	onlyNames := len(args) > 0 && !f.selection.All && !slices.ContainsFunc(args, isPattern)
 	if f.FromState && !onlyNames {
 		return nil, nil, usage("--from-state needs the names of stacks, without patterns and --all", "`slipway state list` shows the stacks that have been deployed.")
@@ -30,11 +30,11 @@ func (env *environment) stacksToDestroy(ctx context.Context, plane Plane, args [
 		withApp = app != ""
 	}
 	if withApp {
-		if asm, err = env.synthesize(ctx, plane, env.forDestroy(f.app), g); err != nil {
+		if asm, err = b.app.synthesize(ctx, b.plane, b.app.forDestroy(f.app)); err != nil {
 			return nil, nil, err
 		}
 	}
-	if err := env.awaitSetupChecks(ctx, plane); err != nil {
+	if err := b.awaitSetupChecks(ctx); err != nil {
 		return nil, nil, err
 	}
 	var patterns []string
@@ -42,12 +42,12 @@ func (env *environment) stacksToDestroy(ctx context.Context, plane Plane, args [
 	for _, arg := range args {
 		var unmatched error
 		if withApp {
-			if _, _, unmatched = assembly.Select(asm, []string{arg}, env.withDefaultEnvironment(assembly.SelectOptions{})); unmatched == nil || isPattern(arg) || f.selection.All {
+			if _, _, unmatched = assembly.Select(asm, []string{arg}, b.selector.withDefaultEnvironment(assembly.SelectOptions{})); unmatched == nil || isPattern(arg) || f.selection.All {
 				patterns = append(patterns, arg)
 				continue
 			}
 		}
-		s, err := env.deployedStack(ctx, plane, arg, f.FromState, unmatched)
+		s, err := deployedStack(ctx, b, arg, f.FromState, unmatched)
 		if err != nil {
 			return nil, nil, err
 		}
@@ -59,15 +59,15 @@ func (env *environment) stacksToDestroy(ctx context.Context, plane Plane, args [
 		return nil, nil, usage("stack "+absent[0].Name+" is not in the app, and can't be destroyed together with stacks of the app", "Destroy it with a separate command.")
 	}
 	if len(absent) > 0 {
-		stacks, err = orderByState(ctx, plane, absent)
+		stacks, err = orderByState(ctx, b.plane, absent)
 		return nil, stacks, err
 	}
 	// Annotations apply only to deploying the templates, so destroy ignores them.
 	opts := assembly.SelectOptions{All: f.selection.All, Exclusively: f.selection.Exclusively, Dependents: true}
-	if stacks, err = env.chooseWithStages(ctx, plane, asm, patterns, opts); err != nil {
+	if stacks, err = b.selector.chooseWithStages(ctx, asm, patterns, opts); err != nil {
 		return nil, nil, err
 	}
-	return asm, stacks, env.checkNotMoved(ctx, plane, g, asm, stacks)
+	return asm, stacks, b.checkNotMoved(ctx, asm, stacks)
 }
 
 func isPattern(arg string) bool { return strings.ContainsAny(arg, "*?[{!") }
@@ -76,26 +76,26 @@ func isPattern(arg string) bool { return strings.ContainsAny(arg, "*?[{!") }
 // never searches other accounts or regions, because a stack there may belong to someone else.
 //
 // unmatched is the error from an earlier attempt to find the address in the CDK app, or nil.
-func (env *environment) deployedStack(ctx context.Context, plane Plane, address string, fromState bool, unmatched error) (*assembly.Stack, error) {
+func deployedStack(ctx context.Context, b *backend, address string, fromState bool, unmatched error) (*assembly.Stack, error) {
 	a := addrs.ParseStack(address)
 	if a.Nested != "" {
 		return nil, usage(address+" is a nested stack", "Destroy "+a.Name+", or remove the nested stack from the app and deploy it.")
 	}
 	name := a.DefaultName()
-	ref := targetOf(&assembly.Stack{Account: a.Account, Region: a.Region, Name: name}, env.home)
-	if _, err := env.scope.narrowed(address, ref); err != nil {
+	ref := targetOf(&assembly.Stack{Account: a.Account, Region: a.Region, Name: name}, b.selector.home)
+	if _, err := b.selector.scope.narrowed(address, ref); err != nil {
 		return nil, err
 	}
 	s := stackAt(ref)
-	s.AccountAssigned = env.scope.account != "" || a.Account != ""
-	deployed, err := env.deployedWithNames(ctx, plane, []*assembly.Stack{s})
+	s.AccountAssigned = b.selector.scope.account != "" || a.Account != ""
+	deployed, err := b.selector.deployedWithNames(ctx, []*assembly.Stack{s})
 	if err != nil {
 		return nil, err
 	}
-	onlyLog := plane.Capabilities().Reports != nil
+	onlyLog := b.plane.Capabilities().Reports != nil
 	if !onlyLog && !isAmong(deployed, ref) {
 		// A first deploy that was killed may have created resources without saving any state. The destroy recovers that interrupted run.
-		locked, err := scope{stateAccount: env.scope.stateAccount}.locks(ctx, statesOf(plane), name)
+		locked, err := scope{stateAccount: b.selector.scope.stateAccount}.locks(ctx, statesOf(b.plane), name)
 		if err != nil {
 			return nil, err
 		}
@@ -103,7 +103,7 @@ func (env *environment) deployedStack(ctx context.Context, plane Plane, address 
 	}
 	if isAmong(deployed, ref) || onlyLog && fromState {
 		if unmatched != nil {
-			env.streams.Notice("The app has no stack %s. Using the state of the stack with that name in %s.", name, describePlace(ref))
+			b.streams.Notice("The app has no stack %s. Using the state of the stack with that name in %s.", name, describePlace(ref))
 		}
 		return s, nil
 	}
@@ -135,23 +135,23 @@ func notDeployed(severity diag.Severity, ref runlog.StackRef, namesakes []runlog
 
 // warnDeployedElsewhere warns if a destroy found nothing in the caller's account, but a stack of the same name exists elsewhere. It applies
 // only if neither the app nor the command names an account.
-func (env *environment) warnDeployedElsewhere(ctx context.Context, plane Plane, stacks []*assembly.Stack) {
+func warnDeployedElsewhere(ctx context.Context, b *backend, stacks []*assembly.Stack) {
 	stacks = slices.DeleteFunc(slices.Clone(stacks), func(s *assembly.Stack) bool { return s.Account != "" })
-	if len(stacks) == 0 || env.scope.account != "" {
+	if len(stacks) == 0 || b.selector.scope.account != "" {
 		return
 	}
-	deployed, err := env.deployedWithNames(ctx, plane, stacks)
+	deployed, err := b.selector.deployedWithNames(ctx, stacks)
 	if err != nil {
-		env.streams.Diagnostics(diag.Diagnostics{{
+		b.streams.Diagnostics(diag.Diagnostics{{
 			Severity: diag.Warning, Summary: "it is not known whether the stacks are deployed in another account", Detail: err.Error(),
 		}})
 		return
 	}
 	for _, s := range stacks {
-		ref := targetOf(s, env.home)
+		ref := targetOf(s, b.selector.home)
 		namesakes := slices.DeleteFunc(slices.Clone(deployed), func(at runlog.StackRef) bool { return at.Name != s.Name })
 		if len(namesakes) > 0 && !isAmong(namesakes, ref) {
-			env.streams.Diagnostics(diag.Diagnostics{notDeployed(diag.Warning, ref, namesakes)})
+			b.streams.Diagnostics(diag.Diagnostics{notDeployed(diag.Warning, ref, namesakes)})
 		}
 	}
 }

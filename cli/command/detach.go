@@ -12,6 +12,8 @@ import (
 	"github.com/slipway-cdk/slipway/cli/internal/outdir"
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
+	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/inprocess"
 )
@@ -53,48 +55,53 @@ func detachedRunner(assembly *outdir.Lease, dir string, where ...string) inproce
 
 // newRunsExecute returns the hidden command `slipway runs carry`. The background process that --detach starts uses it to execute a run or a
 // rollout.
-func newRunsExecute(env *environment, global *globalFlags) *cobra.Command {
+func newRunsExecute(inv *invocation) *cobra.Command {
 	return &cobra.Command{
 		Use:    "carry RUN",
 		Hidden: true,
 		Short:  "Execute a detached run",
 		Args:   oneArgument("a RUN"),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			ctx := cmd.Context()
-			return env.withPlane(ctx, global, func(plane Plane) error {
-				carry := plane.Capabilities().Carry
-				if carry == nil {
-					return diag.Errorf("this command works only with --local or --direct", "")
-				}
-				if spec.ValidID(args[0]) {
-					return env.followRollout(ctx, plane, views.NewRolloutDocument(args[0]), false)
-				}
-				follower, _ := env.follower(plane, "Run "+args[0], views.Expectation{})
-				following, stop := context.WithCancel(ctx)
-				defer stop()
-				followed := make(chan struct{})
-				go func() {
-					defer close(followed)
-					_, _ = follower.Follow(following, args[0]) // The run must continue even if following its events fails.
-				}()
-				if err := carry(ctx, args[0]); err != nil {
-					return err
-				}
-				<-followed
-				return nil
-			})
-		},
+		RunE:   func(cmd *cobra.Command, args []string) error { return runRunsExecute(cmd.Context(), inv, args) },
 	}
 }
 
-// detached prints the ID of a run that was started with --detach, and explains how to follow the run.
-func (env *environment) detached(runID string, c change, f changeFlags, stacks []string) error {
-	if f.JSON {
-		doc := views.NewStartedDocument(runID, c.command, stacks)
-		doc.Simulated = env.streams.Simulated
-		return views.WriteJSON(env.streams.Out, doc)
+func runRunsExecute(ctx context.Context, inv *invocation, args []string) (err error) {
+	b, err := inv.connect(ctx)
+	if err != nil {
+		return err
 	}
-	env.streams.Text("Started run %s.", runID)
-	env.streams.Notice("Follow it with `slipway runs watch %s`, or stop it with `slipway cancel %s`.", runID, runID)
+	defer b.close(&err)
+	carry := b.plane.Capabilities().Carry
+	if carry == nil {
+		return diag.Errorf("this command works only with --local or --direct", "")
+	}
+	if spec.ValidID(args[0]) {
+		return b.rollouts().followRollout(ctx, views.NewRolloutDocument(args[0]), false)
+	}
+	follower := newProgress(b, "Run "+args[0], views.Expectation{}).follower
+	following, stop := context.WithCancel(ctx)
+	defer stop()
+	followed := make(chan struct{})
+	go func() {
+		defer close(followed)
+		_, _ = follower.Follow(following, args[0]) // The run must continue even if following its events fails.
+	}()
+	if err := carry(ctx, args[0]); err != nil {
+		return err
+	}
+	<-followed
+	return nil
+}
+
+// detached prints the ID of a run that was started with --detach, and explains how to follow the run.
+func (c *change) detached(runID string) error {
+	if c.flags.JSON {
+		stacks := collections.Map(c.stacks, func(s *assembly.Stack) string { return s.Name })
+		doc := views.NewStartedDocument(runID, c.command, stacks)
+		doc.Simulated = c.streams.Simulated
+		return views.WriteJSON(c.streams.Out, doc)
+	}
+	c.streams.Text("Started run %s.", runID)
+	c.streams.Notice("Follow it with `slipway runs watch %s`, or stop it with `slipway cancel %s`.", runID, runID)
 	return nil
 }

@@ -19,7 +19,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-func newDiagnose(env *environment, global *globalFlags) *cobra.Command {
+func newDiagnose(inv *invocation) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "diagnose [RUN]",
 		Short: "Explain why a run failed, and what to do",
@@ -36,34 +36,38 @@ and for Python with JSII_HOST_STACK_TRACES=1. It records none for Go.`,
 		Example: `  slipway diagnose --local
   slipway diagnose guestbook-web --json --local`,
 		Args:              optionalRun,
-		ValidArgsFunction: completeRuns(env, global),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			ctx := cmd.Context()
-			return env.withPlane(ctx, global, func(p Plane) error {
-				id, err := env.runToDiagnose(ctx, p, args)
-				if err != nil {
-					return err
-				}
-				c := timeline.New(id)
-				if err := c.Refresh(ctx, p.Log()); err != nil {
-					return err
-				}
-				if err := c.FindAbandoned(ctx, p.Capabilities().Dead); err != nil {
-					return err
-				}
-				reader := env.diagnosisReader(cmd, global)
-				report := reader.Diagnose(c)
-				reader.AddEvidence(ctx, report.Causes)
-				if env.json {
-					return views.WriteJSON(env.streams.Out, report)
-				}
-				env.streams.Diagnosis(report)
-				return nil
-			})
-		},
+		ValidArgsFunction: completeRuns(inv),
+		RunE:              func(cmd *cobra.Command, args []string) error { return runDiagnose(cmd.Context(), inv, args) },
 	}
 	jsonFlag(cmd, new(bool), "print one JSON document")
 	return cmd
+}
+
+func runDiagnose(ctx context.Context, inv *invocation, args []string) (err error) {
+	b, err := inv.connect(ctx)
+	if err != nil {
+		return err
+	}
+	defer b.close(&err)
+	id, err := runToDiagnose(ctx, b, args)
+	if err != nil {
+		return err
+	}
+	c := timeline.New(id)
+	if err := c.Refresh(ctx, b.plane.Log()); err != nil {
+		return err
+	}
+	if err := c.FindAbandoned(ctx, b.plane.Capabilities().Dead); err != nil {
+		return err
+	}
+	reader := b.diagnosisReader()
+	report := reader.Diagnose(c)
+	reader.AddEvidence(ctx, report.Causes)
+	if inv.json {
+		return views.WriteJSON(inv.streams.Out, report)
+	}
+	inv.streams.Diagnosis(report)
+	return nil
 }
 
 func optionalRun(cmd *cobra.Command, args []string) error {
@@ -75,13 +79,13 @@ func optionalRun(cmd *cobra.Command, args []string) error {
 
 // diagnosisReader returns the user's settings that a diagnosis needs, such as the AWS profile and flags like --local or --direct. The
 // diagnosis repeats these flags in the commands that it suggests.
-func (env *environment) diagnosisReader(cmd *cobra.Command, global *globalFlags) diagnosis.Reader {
-	r := diagnosis.Reader{Home: env.home, Profile: global.Profile, Simulated: global.Local, Checkout: os.DirFS(".")}
-	r.WithRequest = env.requests.completeCommand
-	if env.evidence != nil {
-		r.Fetch = env.evidence(*global).Remembering(env.clock)
+func (b *backend) diagnosisReader() diagnosis.Reader {
+	r := diagnosis.Reader{Home: b.selector.home, Profile: b.global.Profile, Simulated: b.global.Local, Checkout: os.DirFS(".")}
+	r.WithRequest = b.requests.completeCommand
+	if b.evidence != nil {
+		r.Fetch = b.evidence(*b.global).Remembering(b.clock)
 	}
-	cmd.Flags().Visit(func(f *pflag.Flag) {
+	b.cmd.Flags().Visit(func(f *pflag.Flag) {
 		switch {
 		case !slices.Contains(f.Annotations[flagGroup], groupMode):
 		case f.Value.Type() == "bool" && f.Value.String() == "true":
@@ -104,11 +108,11 @@ var executionOfRun = regexp.MustCompile(`-(\d{8}T\d{9}Z-[0-9a-f]+)$`)
 var deploying = []runlog.Command{runlog.CommandDeploy, runlog.CommandDestroy, runlog.CommandRollback}
 
 // runToDiagnose resolves the optional argument of the diagnose or console command to a run ID.
-func (env *environment) runToDiagnose(ctx context.Context, p Plane, args []string) (string, error) {
+func runToDiagnose(ctx context.Context, b *backend, args []string) (string, error) {
 	if len(args) == 0 {
-		return env.scope.runToDiagnose(ctx, p.Log(), nil)
+		return b.selector.scope.runToDiagnose(ctx, b.plane.Log(), nil)
 	}
-	return byRunOrStack(ctx, env, p, args[0], func(s scope, word string) (string, error) { return s.runToDiagnose(ctx, p.Log(), []string{word}) })
+	return byRunOrStack(ctx, b, args[0], func(s scope, word string) (string, error) { return s.runToDiagnose(ctx, b.plane.Log(), []string{word}) })
 }
 
 // runToDiagnose returns the ID of the run to diagnose. A deploy has one parent run and a child run for each stack. Unlike resolveRun, this
@@ -158,23 +162,23 @@ func (s scope) wasRejectedIn(h runlog.Header) bool {
 }
 
 // showEvidence fetches and prints the AWS logs that explain a run's errors. The logs go only to standard error, and never into a CI report.
-func (env *environment) showEvidence(ctx context.Context, p Plane, root runlog.Header, failures []runlog.Event) {
+func (pr *progress) showEvidence(ctx context.Context, root runlog.Header, failures []runlog.Event) {
 	denied := func(e runlog.Event) bool { return e.Error != nil && diagnosis.Denied(*e.Error) }
 	if i := slices.IndexFunc(failures, denied); i >= 0 && root.Command == runlog.CommandDeploy {
-		defer env.streams.Notice("To find all missing permissions at once, run `slipway rehearse %s`.", cmp.Or(state.OutermostStack(failures[i].Stack), "--all"))
+		defer pr.streams.Notice("To find all missing permissions at once, run `slipway rehearse %s`.", cmp.Or(state.OutermostStack(failures[i].Stack), "--all"))
 	}
 	promising := func(e runlog.Event) bool { return e.Error != nil && diagnosis.HasLead(*e.Error) }
-	if env.evidence == nil || env.global.Local || root.Result != runlog.ResultPartial && !slices.ContainsFunc(failures, promising) {
+	if pr.evidence == nil || pr.global.Local || root.Result != runlog.ResultPartial && !slices.ContainsFunc(failures, promising) {
 		return
 	}
 	events := timeline.New(root.RunID)
-	if events.Refresh(ctx, p.Log()) != nil {
+	if events.Refresh(ctx, pr.plane.Log()) != nil {
 		// Ignore the failure to read the run's events. The run's errors have already been shown, and the command's last line suggests
 		// `slipway diagnose`.
 		return
 	}
-	reader := diagnosis.Reader{Home: env.home, Profile: env.global.Profile, Fetch: env.evidence(*env.global)}
+	reader := diagnosis.Reader{Home: pr.selector.home, Profile: pr.global.Profile, Fetch: pr.evidence(*pr.global)}
 	causes := reader.Diagnose(events).Causes
 	reader.AddEvidence(ctx, causes)
-	env.streams.Evidence(causes)
+	pr.streams.Evidence(causes)
 }

@@ -9,26 +9,17 @@ import (
 
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/pkg/plan"
-	"github.com/slipway-cdk/slipway/pkg/run"
-	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
 // diffFlags are the flags of diff.
 type diffFlags struct {
-	app       appFlags
-	selection selectionFlags
-	values    parameterFlags
-	group     groupFlags
+	desiredFlags
 
-	Fail              bool
-	FailOn            []string
-	Quiet             bool
-	SecurityOnly      bool
-	Recursive         bool
-	ImportExisting    bool
-	DisableValidation bool
-	NoCloudFormation  bool
-	JSON              bool
+	Fail         bool
+	FailOn       []string
+	Quiet        bool
+	SecurityOnly bool
+	JSON         bool
 }
 
 // failLevels returns the kinds of change that make diff exit with 1.
@@ -54,7 +45,7 @@ func (f *diffFlags) failLevels(fs *pflag.FlagSet) ([]string, error) {
 	return levels, nil
 }
 
-func newDiff(env *environment, global *globalFlags) *cobra.Command {
+func newDiff(inv *invocation) *cobra.Command {
 	f := &diffFlags{}
 	cmd := &cobra.Command{
 		Use:   "diff [STACK…]",
@@ -73,101 +64,96 @@ Use diff for a quick look or as a check in CI. Use "slipway plan" to save the ch
   # Exit code 1 only when the app may lose data, or move to an empty resource
   slipway diff --all --fail-on stateful --local`,
 		ValidArgsFunction: cobra.NoFileCompletions,
-		RunE: func(cmd *cobra.Command, args []string) error {
-			ctx := cmd.Context()
-			levels, err := f.failLevels(cmd.Flags())
-			if err != nil {
-				return err
-			}
-			f.selection.All = f.selection.All || len(args) == 0 // A diff is read-only, so it defaults to all stacks.
-			group, contextDigest, err := f.group.resolve(cmd.Flags(), &f.app, len(args) == 0)
-			if err != nil {
-				return err
-			}
-			return env.withPlane(ctx, global, func(plane Plane) error {
-				d, err := env.desired(ctx, plane, args, *global, env.forSelection(plane, args, f.app, f.selection), f.selection, f.values)
-				if err != nil {
-					return err
-				}
-				p, err := env.plan(ctx, plane, d.asm, d.stacks, change{command: runlog.CommandDeploy, parameters: d.parameters, options: run.Options{
-					Lenient: true, Recursive: f.Recursive, DisableValidation: f.DisableValidation, NoCloudFormation: f.NoCloudFormation,
-					StateAccount: env.scope.stateAccount, Tags: merged(d.tags, env.settings.tags), StackNameTag: d.stackNameTag,
-					Group: group, Context: contextDigest, ImportExisting: f.ImportExisting,
-				}})
-				if err != nil {
-					env.showRefused(ctx, plane, p.runID, f)
-					return err
-				}
-				defer env.reportExpiry(ctx, plane, group)
-				risks := views.RisksOf(p.views)
-				reached := slices.DeleteFunc(levels, func(level string) bool { return !reachesLevel(level, p.views) })
-				if f.JSON {
-					doc := views.DiffDocument{
-						Simulated:   env.streams.Simulated,
-						Differences: views.CountPlan(p.views).Any(), PermissionsBroadened: risks.MayBroaden(), Destructive: risks.MayDestroy(),
-						Stateful: risks.MayLoseData(), Stacks: p.views, Diagnostics: p.warnings,
-					}
-					if err := views.WriteJSON(env.streams.Out, doc); err != nil {
-						return err
-					}
-				} else {
-					env.showDiff(p.views, f)
-				}
-				if len(reached) == 0 {
-					return nil
-				}
-				if slices.Contains(reached, approveDestructive) {
-					env.streams.Destructive(env.streams.Err, risks)
-				}
-				if slices.Contains(reached, approveStateful) {
-					env.streams.Stateful(env.streams.Err, risks)
-				}
-				return exitError{exitFailed}
-			})
-		},
+		RunE:              func(cmd *cobra.Command, args []string) error { return runDiff(cmd.Context(), inv, f, args) },
 	}
-	f.selection.register(cmd.Flags(), "their dependencies")
+	f.register(cmd)
 	grouped(cmd.Flags(), groupRun, func(fs *pflag.FlagSet) {
 		fs.BoolVar(&f.Fail, "fail", false, "exit with 1 when there are differences")
 		fs.StringArrayVar(&f.FailOn, "fail-on", nil, "exit with 1 on `WHAT`: any-change, broadening, destructive, stateful, never; may be repeated")
 		fs.BoolVar(&f.SecurityOnly, "security-only", false, "show only IAM and security group changes")
-		fs.BoolVar(&f.ImportExisting, "import-existing-resources", false, "show what a deploy with this flag would import")
-		fallbackFlag(fs, &f.NoCloudFormation)
-		validationFlag(fs, &f.DisableValidation)
-		fs.BoolVar(&f.Recursive, "recursive", false, "has no effect; nested stacks are always compared")
 	})
 	hidden(cmd.Flags(), func(fs *pflag.FlagSet) {
 		fs.BoolVarP(&f.Quiet, "quiet", "q", false, "leave out stacks without differences")
 	})
 	jsonFlag(cmd, &f.JSON, "print the differences as one JSON document")
-	f.group.register(cmd.Flags())
-	f.values.register(cmd.Flags())
-	f.app.register(cmd.Flags())
+	addAppFlags(cmd.Flags(), &f.app)
 	return cmd
 }
 
+func runDiff(ctx context.Context, inv *invocation, f *diffFlags, args []string) (err error) {
+	levels, err := f.failLevels(inv.cmd.Flags())
+	if err != nil {
+		return err
+	}
+	f.selection.All = f.selection.All || len(args) == 0 // A diff is read-only, so it defaults to all stacks.
+	if err := f.prepare(inv.cmd.Flags(), args); err != nil {
+		return err
+	}
+	b, err := inv.connect(ctx)
+	if err != nil {
+		return err
+	}
+	defer b.close(&err)
+	c, err := f.deployOf(ctx, b, args, forSelection(b, args, f.app, f.selection))
+	if err != nil {
+		return err
+	}
+	c.options.Lenient = true
+	c.options.StateAccount = b.selector.scope.stateAccount
+	p, err := c.plan(ctx)
+	if err != nil {
+		showRefused(ctx, b, p.runID, f)
+		return err
+	}
+	defer b.reportExpiry(ctx, f.given.Group)
+	risks := views.RisksOf(p.views)
+	reached := slices.DeleteFunc(levels, func(level string) bool { return !reachesLevel(level, p.views) })
+	if f.JSON {
+		doc := views.DiffDocument{
+			Simulated:   inv.streams.Simulated,
+			Differences: views.CountPlan(p.views).Any(), PermissionsBroadened: risks.MayBroaden(), Destructive: risks.MayDestroy(),
+			Stateful: risks.MayLoseData(), Stacks: p.views, Diagnostics: p.warnings,
+		}
+		if err := views.WriteJSON(inv.streams.Out, doc); err != nil {
+			return err
+		}
+	} else {
+		showDiff(inv.streams, p.views, f)
+	}
+	if len(reached) == 0 {
+		return nil
+	}
+	if slices.Contains(reached, approveDestructive) {
+		inv.streams.Destructive(inv.streams.Err, risks)
+	}
+	if slices.Contains(reached, approveStateful) {
+		inv.streams.Stateful(inv.streams.Err, risks)
+	}
+	return exitError{exitFailed}
+}
+
 // showDiff prints the differences as text.
-func (env *environment) showDiff(plans []plan.StackView, f *diffFlags) {
+func showDiff(streams *views.Streams, plans []plan.StackView, f *diffFlags) {
 	changed := slices.DeleteFunc(slices.Clone(plans), views.Unchanged)
 	switch {
 	case f.Quiet && len(changed) == 0:
 	case f.SecurityOnly:
-		env.streams.Security(env.streams.Out, plans)
+		streams.Security(streams.Out, plans)
 	case f.Quiet:
-		env.streams.Plan(env.streams.Out, changed, views.Detail)
+		streams.Plan(streams.Out, changed, views.Detail)
 	default:
-		env.streams.Plan(env.streams.Out, plans, views.Detail)
+		streams.Plan(streams.Out, plans, views.Detail)
 	}
 }
 
 // showRefused prints the differences that a refused plan has found. There are none if no stack could be compared, and a control plane of
 // release 0.4.0 reports none.
-func (env *environment) showRefused(ctx context.Context, plane Plane, runID string, f *diffFlags) {
+func showRefused(ctx context.Context, b *backend, runID string, f *diffFlags) {
 	if runID == "" || f.JSON {
 		return
 	}
-	if plans, err := plane.PlanViews(ctx, runID); err == nil && views.CountPlan(plans).Any() {
-		env.showDiff(plans, f)
-		env.streams.Notice("A deploy would be refused, and these changes may be incomplete.")
+	if plans, err := b.plane.PlanViews(ctx, runID); err == nil && views.CountPlan(plans).Any() {
+		showDiff(b.streams, plans, f)
+		b.streams.Notice("A deploy would be refused, and these changes may be incomplete.")
 	}
 }

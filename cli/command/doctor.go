@@ -3,6 +3,8 @@
 package command
 
 import (
+	"context"
+
 	"github.com/aws/aws-sdk-go-v2/service/ssm"
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -15,10 +17,14 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider"
 )
 
-func newDoctor(env *environment, global *globalFlags) *cobra.Command {
-	asJSON := false
-	printPolicy := false
-	var actions doctorActions
+// doctorFlags are the flags of doctor.
+type doctorFlags struct {
+	PrintPolicy bool
+	actions     doctorActions
+}
+
+func newDoctor(inv *invocation) *cobra.Command {
+	f := &doctorFlags{}
 	cmd := &cobra.Command{
 		Use:   "doctor",
 		Short: "Check credentials, state bucket, control plane and permissions",
@@ -43,67 +49,68 @@ It exits with 1 if a check fails. Warnings alone are not a failure.`,
   # Print the IAM policy that callers of the control plane need
   slipway doctor --print-caller-policy`,
 		Args: noArguments,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			ctx := cmd.Context()
-			cfg, err := awsConfig(ctx, *global)
-			if err != nil {
-				return err
-			}
-			if actions.SelfTest || actions.Retry {
-				checks, err := env.doctorAction(ctx, cfg, *global, actions)
-				if err != nil {
-					return err
-				}
-				return env.printChecks(checks, asJSON)
-			}
-			if printPolicy {
-				d, err := descriptor.Read(ctx, ssm.NewFromConfig(cfg), global.Plane)
-				if err != nil {
-					return err
-				}
-				body, err := descriptor.CallerPolicy(d.Scope(global.Plane)).JSON()
-				if err != nil {
-					return err
-				}
-				return views.WriteStored(env.streams.Out, body)
-			}
-			choice, err := stateBucketChoice(*global)
-			if err != nil {
-				return err
-			}
-			qualifier, err := projectQualifier()
-			if err != nil {
-				return err
-			}
-			checks := doctor.Examine(ctx, doctor.Patient{
-				Config: cfg, Bucket: choice, Plane: global.Plane, Release: releaseName(), Qualifier: qualifier,
-				Providers: func(account string) *provider.Registry {
-					clients := &accounts.Accounts{Base: cfg, Own: account, Clock: clock.Real{}}
-					return clients.Providers(clock.Real{}, nil)
-				},
-			})
-			return env.printChecks(checks, asJSON)
-		},
+		RunE: func(cmd *cobra.Command, _ []string) error { return runDoctor(cmd.Context(), inv, f) },
 	}
 	grouped(cmd.Flags(), groupOutput, func(fs *pflag.FlagSet) {
-		fs.BoolVar(&printPolicy, "print-caller-policy", false, "print the IAM policy that callers of the control plane need")
+		fs.BoolVar(&f.PrintPolicy, "print-caller-policy", false, "print the IAM policy that callers of the control plane need")
 	})
 	grouped(cmd.Flags(), groupRun, func(fs *pflag.FlagSet) {
-		fs.BoolVar(&actions.SelfTest, "self-test", false, "deploy and destroy test stacks through the control plane")
-		fs.BoolVar(&actions.Retry, "retry-undelivered", false, "deliver the events in the control plane's dead-letter queue again")
-		fs.BoolVarP(&actions.Yes, "yes", "y", false, "don't ask")
+		fs.BoolVar(&f.actions.SelfTest, "self-test", false, "deploy and destroy test stacks through the control plane")
+		fs.BoolVar(&f.actions.Retry, "retry-undelivered", false, "deliver the events in the control plane's dead-letter queue again")
+		fs.BoolVarP(&f.actions.Yes, "yes", "y", false, "don't ask")
 	})
 	cmd.MarkFlagsMutuallyExclusive("self-test", "retry-undelivered", "print-caller-policy")
-	jsonFlag(cmd, &asJSON, "print one JSON document")
+	jsonFlag(cmd, new(bool), "print one JSON document")
 	return cmd
 }
 
+func runDoctor(ctx context.Context, inv *invocation, f *doctorFlags) error {
+	cfg, err := awsConfig(ctx, *inv.global)
+	if err != nil {
+		return err
+	}
+	if f.actions.SelfTest || f.actions.Retry {
+		checks, err := doctorAction(ctx, inv, cfg, f.actions)
+		if err != nil {
+			return err
+		}
+		return printChecks(inv.streams, checks, inv.json)
+	}
+	if f.PrintPolicy {
+		d, err := descriptor.Read(ctx, ssm.NewFromConfig(cfg), inv.global.Plane)
+		if err != nil {
+			return err
+		}
+		body, err := descriptor.CallerPolicy(d.Scope(inv.global.Plane)).JSON()
+		if err != nil {
+			return err
+		}
+		return views.WriteStored(inv.streams.Out, body)
+	}
+	choice, err := stateBucketChoice(*inv.global)
+	if err != nil {
+		return err
+	}
+	qualifier, err := projectQualifier()
+	if err != nil {
+		return err
+	}
+	checks := doctor.Examine(ctx, doctor.Patient{
+		Config: cfg, Bucket: choice, Plane: inv.global.Plane, Release: releaseName(), Qualifier: qualifier,
+		Providers: func(account string) *provider.Registry {
+			clients := &accounts.Accounts{Base: cfg, Own: account, Clock: clock.Real{}}
+			return clients.Providers(clock.Real{}, nil)
+		},
+	})
+	return printChecks(inv.streams, checks, inv.json)
+}
+
 // printChecks prints the results of checks, and returns an error if any check failed.
-func (env *environment) printChecks(checks []doctor.Check, asJSON bool) (err error) {
+func printChecks(streams *views.Streams, checks []doctor.Check, asJSON bool) (err error) {
 	if asJSON {
-		err = views.WriteJSON(env.streams.Out, views.NewDoctorDocument(checks))
+		err = views.WriteJSON(streams.Out, views.NewDoctorDocument(checks))
 	} else {
-		env.streams.Checks(checks)
+		streams.Checks(checks)
 	}
 	for _, c := range checks {
 		if err == nil && c.Verdict == doctor.Failed {

@@ -24,7 +24,7 @@ type driftFlags struct {
 	Fail                bool
 }
 
-func newDrift(env *environment, global *globalFlags) *cobra.Command {
+func newDrift(inv *invocation) *cobra.Command {
 	f := &driftFlags{}
 	cmd := &cobra.Command{
 		Use:   "drift [STACK…]",
@@ -49,33 +49,37 @@ read, accepted or reverted.`,
   slipway drift guestbook-web --accept
   slipway drift guestbook-web --revert --yes`,
 		ValidArgsFunction: cobra.NoFileCompletions,
-		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := f.check(args); err != nil {
-				return err
-			}
-			ctx := cmd.Context()
-			return env.withPlane(ctx, global, func(plane Plane) error {
-				env.app = f.app
-				stacks, err := env.eachStack(ctx, plane, args, scope.deployedRootStacks)
-				if len(args) == 0 {
-					stacks, err = env.unnamedStacks(ctx, plane, *global, *f)
-				}
-				if err != nil {
-					return err
-				}
-				return env.drift(ctx, plane, stacks, *f)
-			})
-		},
+		RunE:              func(cmd *cobra.Command, args []string) error { return runDrift(cmd.Context(), inv, f, args) },
 	}
-	f.register(cmd)
+	f.register(cmd, "drift")
 	grouped(cmd.Flags(), groupSelection, func(fs *pflag.FlagSet) { fs.BoolVar(&f.All, "all", false, "all stacks") })
 	grouped(cmd.Flags(), groupRun, func(fs *pflag.FlagSet) {
 		fs.BoolVar(&f.Accept, "accept", false, "make the live values the baseline")
 		fs.BoolVar(&f.Revert, "revert", false, "update the resources to their baselines")
 	})
 	hidden(cmd.Flags(), func(fs *pflag.FlagSet) { fs.BoolVar(&f.Fail, "fail", true, "exit with 1 if there is drift") })
-	f.app.register(cmd.Flags())
+	addAppFlags(cmd.Flags(), &f.app)
 	return cmd
+}
+
+func runDrift(ctx context.Context, inv *invocation, f *driftFlags, args []string) (err error) {
+	if err := f.check(args); err != nil {
+		return err
+	}
+	b, err := inv.connect(ctx)
+	if err != nil {
+		return err
+	}
+	defer b.close(&err)
+	b.addresses.appFlags = f.app
+	stacks, err := b.addresses.eachStack(ctx, b.plane, args, scope.deployedRootStacks)
+	if len(args) == 0 {
+		stacks, err = unnamedStacks(ctx, b, *f)
+	}
+	if err != nil {
+		return err
+	}
+	return checkDrift(ctx, b, stacks, *f)
 }
 
 func (f driftFlags) check(args []string) error {
@@ -95,16 +99,16 @@ func (f driftFlags) check(args []string) error {
 
 // unnamedStacks selects stacks when the command line has no stack names. It returns all stacks with --all, and otherwise expects exactly
 // one stack. The stacks normally come from the state. With --app or a control plane, they come from the app.
-func (env *environment) unnamedStacks(ctx context.Context, plane Plane, global globalFlags, f driftFlags) ([]*assembly.Stack, error) {
-	if plane.Capabilities().Reports != nil || f.app.App != "" {
-		asm, err := env.synthesize(ctx, plane, f.app, global)
+func unnamedStacks(ctx context.Context, b *backend, f driftFlags) ([]*assembly.Stack, error) {
+	if b.plane.Capabilities().Reports != nil || f.app.App != "" {
+		asm, err := b.app.synthesize(ctx, b.plane, f.app)
 		if err != nil {
 			return nil, err
 		}
-		return env.chooseStacks(ctx, plane, asm, nil, assembly.SelectOptions{All: f.All})
+		return b.selector.chooseStacks(ctx, asm, nil, assembly.SelectOptions{All: f.All})
 	}
-	states := statesOf(plane)
-	refs, err := env.scope.deployed(ctx, states, "")
+	states := statesOf(b.plane)
+	refs, err := b.selector.scope.deployed(ctx, states, "")
 	if err != nil {
 		return nil, err
 	}
@@ -115,55 +119,55 @@ func (env *environment) unnamedStacks(ctx context.Context, plane Plane, global g
 		}
 	}
 	if len(stacks) > 0 && (f.Accept || f.Revert) {
-		if stacks, err = env.selectorOfApp(ctx, plane).choose(stacks); err != nil {
+		if stacks, err = b.addresses.selectorOfApp(ctx).choose(stacks); err != nil {
 			return nil, err
 		}
 		if len(stacks) == 0 {
-			return nil, usage("no stack of this app has been deployed here"+env.scope.String(), "Name the stacks.")
+			return nil, usage("no stack of this app has been deployed here"+b.selector.scope.String(), "Name the stacks.")
 		}
 	}
 	switch {
 	case len(stacks) == 0:
-		return nil, usage("no stack has been deployed here"+env.scope.String(), "Deploy one first.")
+		return nil, usage("no stack has been deployed here"+b.selector.scope.String(), "Deploy one first.")
 	case len(stacks) > 1 && !f.All:
 		return nil, usage(fmt.Sprintf("%d stacks have been deployed here", len(stacks)), "Name the stacks, or pass --all.")
 	}
 	return stacks, nil
 }
 
-func (env *environment) drift(ctx context.Context, plane Plane, stacks []*assembly.Stack, f driftFlags) error {
+func checkDrift(ctx context.Context, b *backend, stacks []*assembly.Stack, f driftFlags) error {
 	in := &tasks.DriftInput{SkipAbsent: f.All}
-	t := taskCall{command: tasks.Drift, input: in, stacks: stacks, options: run.Options{WaitForLock: int(f.WaitForLock.Seconds())}}
+	t := taskCall{command: tasks.Drift, input: in, stacks: stacks, options: run.Options{WaitForLock: int(f.given.LockTimeout.Seconds())}}
 	switch {
 	case f.Accept:
 		t.command = tasks.DriftAccept
-		return changeState(ctx, env, plane, t, f.taskFlags, "Make these values the baseline?", func(w io.Writer, r tasks.DriftReport) bool {
-			env.streams.DriftToAccept(w, r, refsOf(stacks)...)
+		return changeState(ctx, b, t, f.taskFlags, "Make these values the baseline?", func(w io.Writer, r tasks.DriftReport) bool {
+			b.streams.DriftToAccept(w, r, refsOf(stacks)...)
 			in.Approved = append(r.Revertible(), recordable(r)...)
 			return len(in.Approved) > 0
 		})
 	case f.Revert:
 		t.command = tasks.DriftRevert
-		return changeState(ctx, env, plane, t, f.taskFlags, "Revert these changes?", func(w io.Writer, r tasks.DriftReport) bool {
-			env.streams.DriftAmong(w, r, refsOf(stacks)...)
+		return changeState(ctx, b, t, f.taskFlags, "Revert these changes?", func(w io.Writer, r tasks.DriftReport) bool {
+			b.streams.DriftAmong(w, r, refsOf(stacks)...)
 			in.Approved = r.Revertible()
 			return len(in.Approved) > 0
 		})
 	}
-	out, err := runTask[tasks.DriftReport](ctx, env, plane, t)
+	out, err := runTask[tasks.DriftReport](ctx, b, t)
 	if err != nil {
 		return err
 	}
 	report := cmp.Or(out.Report, &tasks.DriftReport{})
 	out.dryRun = true
 	if !f.JSON {
-		env.streams.DriftAmong(env.streams.Out, *report, refsOf(stacks)...)
+		b.streams.DriftAmong(b.streams.Out, *report, refsOf(stacks)...)
 	}
-	err = out.end(env, f.JSON)
+	err = out.end(b.streams, f.JSON)
 	if out.interrupted {
 		return err
 	}
-	env.streams.DriftAdvice(*report)
+	b.streams.DriftAdvice(*report)
 	if report.Drifted() == 0 || !f.Fail {
 		return err
 	}

@@ -25,7 +25,7 @@ type eventsFlags struct {
 // maxOtherRuns is the maximum number of a stack's other runs that the events command lists.
 const maxOtherRuns = 5
 
-func newEvents(env *environment, global *globalFlags) *cobra.Command {
+func newEvents(inv *invocation) *cobra.Command {
 	f := &eventsFlags{}
 	cmd := &cobra.Command{
 		Use:   "events STACK",
@@ -37,69 +37,73 @@ never deployed, it shows the last plan that was refused. For a summary of a run 
   slipway events guestbook-web --run 20261129T213124236Z-9d519276 --json --local`,
 		Args:              oneArgument("the name of a STACK"),
 		ValidArgsFunction: cobra.NoFileCompletions,
-		RunE: func(cmd *cobra.Command, args []string) error {
-			ctx := cmd.Context()
-			return env.withStack(ctx, global, args[0], func(plane Plane, stack string) error {
-				log, err := env.logWithCdkdRuns(ctx, plane, stack, f.Cdkd)
-				if err != nil {
-					return err
-				}
-				header, earlier, err := env.scope.findRun(ctx, log, stack, f.Run)
-				if err != nil {
-					return err
-				}
-				family := []runlog.Header{header}
-				if header.Kind != runlog.KindDeployment {
-					if family, err = withNested(ctx, plane.Log(), header); err != nil {
-						return err
-					}
-				}
-				var list []runlog.Event
-				for _, h := range family {
-					events, err := log.Events(ctx, h.RunID, "")
-					if err != nil {
-						return fmt.Errorf("reading the events of run %s: %w", h.RunID, err)
-					}
-					list = append(list, events...)
-				}
-				views.SortEvents(list)
-				if f.JSON {
-					entries := []views.EventEntry{}
-					for _, e := range list {
-						entries = append(entries, views.EventEntry{Event: e, LogicalID: e.LogicalID})
-					}
-					return views.WriteJSON(env.streams.Out, entries)
-				}
-				own, _, err := plane.Identity(ctx)
-				if err != nil {
-					return err
-				}
-				heading := header
-				if heading.Stack.Account == own && env.scope.account == "" {
-					heading.Stack.Account = ""
-				}
-				env.streams.RunHeading(heading)
-				env.streams.EventTree(header.Stack.Name, list)
-				if header.Kind == runlog.KindDeployment || header.Command == runlog.CommandPlan {
-					env.streams.Diagnostics(header.Diagnostics)
-				}
-				for i, h := range earlier {
-					if i == 0 {
-						env.streams.Notice("Other runs of this stack, for --run:")
-					}
-					env.streams.Notice("  %s  %s  %s", h.RunID, h.Command, h.Result)
-				}
-				return nil
-			})
-		},
+		RunE:              func(cmd *cobra.Command, args []string) error { return runEvents(cmd.Context(), inv, f, args) },
 	}
 	grouped(cmd.Flags(), groupSelection, func(fs *pflag.FlagSet) {
 		fs.StringVar(&f.Run, "run", "", "show the run with this `ID`")
 		fs.BoolVar(&f.Cdkd, "cdkd", false, "with a control plane: include the runs of cdkd")
 	})
 	jsonFlag(cmd, &f.JSON, "print the events as one JSON document")
-	cmd.AddCommand(newEventsPrune(env, global))
+	cmd.AddCommand(newEventsPrune(inv))
 	return cmd
+}
+
+func runEvents(ctx context.Context, inv *invocation, f *eventsFlags, args []string) (err error) {
+	b, stack, err := inv.connectToStack(ctx, args[0])
+	if err != nil {
+		return err
+	}
+	defer b.close(&err)
+	log, err := logWithCdkdRuns(ctx, b, stack, f.Cdkd)
+	if err != nil {
+		return err
+	}
+	header, earlier, err := b.selector.scope.findRun(ctx, log, stack, f.Run)
+	if err != nil {
+		return err
+	}
+	family := []runlog.Header{header}
+	if header.Kind != runlog.KindDeployment {
+		if family, err = withNested(ctx, b.plane.Log(), header); err != nil {
+			return err
+		}
+	}
+	var list []runlog.Event
+	for _, h := range family {
+		events, err := log.Events(ctx, h.RunID, "")
+		if err != nil {
+			return fmt.Errorf("reading the events of run %s: %w", h.RunID, err)
+		}
+		list = append(list, events...)
+	}
+	views.SortEvents(list)
+	if f.JSON {
+		entries := []views.EventEntry{}
+		for _, e := range list {
+			entries = append(entries, views.EventEntry{Event: e, LogicalID: e.LogicalID})
+		}
+		return views.WriteJSON(inv.streams.Out, entries)
+	}
+	own, _, err := b.plane.Identity(ctx)
+	if err != nil {
+		return err
+	}
+	heading := header
+	if heading.Stack.Account == own && b.selector.scope.account == "" {
+		heading.Stack.Account = ""
+	}
+	inv.streams.RunHeading(heading)
+	inv.streams.EventTree(header.Stack.Name, list)
+	if header.Kind == runlog.KindDeployment || header.Command == runlog.CommandPlan {
+		inv.streams.Diagnostics(header.Diagnostics)
+	}
+	for i, h := range earlier {
+		if i == 0 {
+			inv.streams.Notice("Other runs of this stack, for --run:")
+		}
+		inv.streams.Notice("  %s  %s  %s", h.RunID, h.Command, h.Result)
+	}
+	return nil
 }
 
 // findRun returns the stack's run that runID identifies. If runID is empty, it returns the stack's latest run, and also a short list of the stack's

@@ -31,22 +31,22 @@ type sharedLog struct {
 // logWithCdkdRuns returns a run log that also lists the runs in the stack's history files, such as those of the cdkd tool. If the command
 // uses a control plane, the CLI can't read those files itself and must start an extra run to fetch them. It does so only if asked is true,
 // which means that the user passed --cdkd.
-func (env *environment) logWithCdkdRuns(ctx context.Context, plane Plane, stack string, asked bool) (runlog.Store, error) {
-	log := sharedLog{Store: plane.Log(), states: statesOf(plane), others: map[string]runlog.Header{}, reported: map[string][]state.DeploymentEvent{}}
-	if plane.Capabilities().Reports == nil {
-		if err := log.find(ctx, plane.States().Objects, stack, env.scope); err != nil {
-			env.streams.Notice("Runs of cdkd are left out: %v", err)
+func logWithCdkdRuns(ctx context.Context, b *backend, stack string, asked bool) (runlog.Store, error) {
+	log := sharedLog{Store: b.plane.Log(), states: statesOf(b.plane), others: map[string]runlog.Header{}, reported: map[string][]state.DeploymentEvent{}}
+	if b.plane.Capabilities().Reports == nil {
+		if err := log.find(ctx, b.plane.States().Objects, stack, b.selector.scope); err != nil {
+			b.streams.Notice("Runs of cdkd are left out: %v", err)
 		}
 		return log, nil
 	}
 	if !asked {
 		return log, nil
 	}
-	ref, err := env.scope.guess(ctx, plane, stack)
+	ref, err := b.selector.scope.guess(ctx, b.plane, stack)
 	if err != nil {
 		return log, err
 	}
-	out, err := runTask[[]tasks.PastRun](ctx, env, plane, taskCall{command: tasks.History, stacks: []*assembly.Stack{stackAt(ref)}, dryRun: true})
+	out, err := runTask[[]tasks.PastRun](ctx, b, taskCall{command: tasks.History, stacks: []*assembly.Stack{stackAt(ref)}, dryRun: true})
 	if err != nil || out.Report == nil {
 		return log, cmp.Or(err, headerDiagnostics(out.Header).Err())
 	}
@@ -55,7 +55,7 @@ func (env *environment) logWithCdkdRuns(ctx context.Context, plane Plane, stack 
 		log.add(runlog.StateAddress{StackRef: ref}, past.Run)
 		log.reported[past.Run.RunID] = past.Events
 	}
-	return log, out.end(env, false)
+	return log, out.end(b.streams, false)
 }
 
 func (l sharedLog) add(at runlog.StateAddress, r state.DeploymentRun) {

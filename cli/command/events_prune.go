@@ -1,6 +1,7 @@
 package command
 
 import (
+	"context"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -19,7 +20,7 @@ type pruneFlags struct {
 	All       bool
 }
 
-func newEventsPrune(env *environment, global *globalFlags) *cobra.Command {
+func newEventsPrune(inv *invocation) *cobra.Command {
 	f := &pruneFlags{}
 	cmd := &cobra.Command{
 		Use:   "prune STACK",
@@ -33,31 +34,35 @@ Without STACK, "slipway events prune" shows the events of a stack that is named 
   slipway events prune guestbook-web --older-than 30d --yes`,
 		Args:              oneArgument("the name of a STACK"),
 		ValidArgsFunction: cobra.NoFileCompletions,
-		RunE: func(cmd *cobra.Command, args []string) error {
-			ctx := cmd.Context()
-			if err := f.check(cmd.Flags().Changed("keep")); err != nil {
-				return err
-			}
-			return env.withStack(ctx, global, args[0], func(plane Plane, stack string) error {
-				if err := checkRef(state.Ref{Stack: state.OutermostStack(stack), Region: env.scope.region}); err != nil {
-					return err
-				}
-				stacks, err := env.scope.deployedOrNew(ctx, plane, stack) // a stack can still have events after its state was deleted
-				if err != nil {
-					return err
-				}
-				t := taskCall{command: tasks.EventsPrune, stacks: stacks, input: tasks.PruneInput{Stack: stack, Keep: f.Keep, OlderThan: int64(f.OlderThan.Seconds())}}
-				return changeState(ctx, env, plane, t, f.taskFlags, "Delete them permanently?", views.Pruned)
-			})
-		},
+		RunE:              func(cmd *cobra.Command, args []string) error { return runEventsPrune(cmd.Context(), inv, f, args) },
 	}
-	f.register(cmd)
+	f.register(cmd, "events prune")
 	grouped(cmd.Flags(), groupRun, func(fs *pflag.FlagSet) {
 		fs.IntVar(&f.Keep, "keep", state.KeptDeployments, "keep the newest `N` runs")
 		fs.Var(duration{value: &f.OlderThan, bareDays: true}, "older-than", "prune only runs older than `AGE`, such as 30d or 12h; a number alone means days")
 		fs.BoolVar(&f.All, "all", false, "prune all runs")
 	})
 	return cmd
+}
+
+func runEventsPrune(ctx context.Context, inv *invocation, f *pruneFlags, args []string) (err error) {
+	if err := f.check(inv.cmd.Flags().Changed("keep")); err != nil {
+		return err
+	}
+	b, stack, err := inv.connectToStack(ctx, args[0])
+	if err != nil {
+		return err
+	}
+	defer b.close(&err)
+	if err := checkRef(state.Ref{Stack: state.OutermostStack(stack), Region: b.selector.scope.region}); err != nil {
+		return err
+	}
+	stacks, err := b.selector.scope.deployedOrNew(ctx, b.plane, stack) // a stack can still have events after its state was deleted
+	if err != nil {
+		return err
+	}
+	t := taskCall{command: tasks.EventsPrune, stacks: stacks, input: tasks.PruneInput{Stack: stack, Keep: f.Keep, OlderThan: int64(f.OlderThan.Seconds())}}
+	return changeState(ctx, b, t, f.taskFlags, "Delete them permanently?", views.Pruned)
 }
 
 // check validates the flags. If --all or --older-than is given without --keep, it sets Keep to 0 instead of the default. The argument is

@@ -1,15 +1,22 @@
 package command
 
 import (
+	"context"
+
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
 )
 
-func newExport(env *environment, global *globalFlags) *cobra.Command {
-	f := &ownershipFlags{}
-	in := &tasks.HandoverInput{}
+// exportFlags are the flags of export.
+type exportFlags struct {
+	ownershipFlags
+	handover tasks.HandoverInput
+}
+
+func newExport(inv *invocation) *cobra.Command {
+	f := &exportFlags{}
 	cmd := &cobra.Command{
 		Use:   "export [STACK]",
 		Short: "Migrate a stack to CloudFormation",
@@ -22,24 +29,26 @@ missing meanwhile. A failed import is rolled back. If the command is interrupted
 		Example: `  slipway export --all --dry-run
   slipway export Data --parameters-file values.json --yes`,
 		Args: argumentsBetween(0, 1),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			if in.All {
-				return env.handOverAll(cmd.Context(), args, *f, tasks.Export, *in)
-			}
-			question := "Migrate these to CloudFormation?"
-			outcome := "CloudFormation now manages the stack, and Slipway's state of it is deleted."
-			if in.Abort {
-				question = "Keep these with Slipway?"
-				outcome = ""
-			}
-			return env.changeOwners(cmd.Context(), global, args, *f, taskCall{command: tasks.Export, input: in, outcome: outcome}, question, nil)
-		},
+		RunE: func(cmd *cobra.Command, args []string) error { return runExport(cmd.Context(), inv, f, args) },
 	}
-	handoverAllFlag(cmd, in)
-	handoverFlags(cmd, in)
+	handoverAllFlag(cmd, &f.handover)
+	handoverFlags(cmd, &f.handover)
 	grouped(cmd.Flags(), groupRun, func(fs *pflag.FlagSet) {
-		fs.BoolVar(&in.Custom, "recreate-custom-resources", false, "let CloudFormation send another Create request to the handlers of custom resources")
+		fs.BoolVar(&f.handover.Custom, "recreate-custom-resources", false, "let CloudFormation send another Create request to the handlers of custom resources")
 	})
 	f.register(cmd)
 	return cmd
+}
+
+func runExport(ctx context.Context, inv *invocation, f *exportFlags, args []string) error {
+	if f.handover.All {
+		return handOverAll(ctx, inv, args, f.ownershipFlags, tasks.Export, f.handover)
+	}
+	question := "Migrate these to CloudFormation?"
+	outcome := "CloudFormation now manages the stack, and Slipway's state of it is deleted."
+	if f.handover.Abort {
+		question = "Keep these with Slipway?"
+		outcome = ""
+	}
+	return handOver(ctx, inv, &f.ownershipFlags, args, taskCall{command: tasks.Export, input: f.handover, outcome: outcome}, question)
 }

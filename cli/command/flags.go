@@ -10,7 +10,6 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/slipway-cdk/slipway/cli/internal/outdir"
-	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
@@ -60,6 +59,8 @@ type login struct {
 	ask func(question string) (string, error)
 	// end stops the command when the user's login session has expired.
 	end func(error)
+	// unfinished is the advice to print if the credentials expire while the command is showing a run's progress.
+	unfinished string
 	// credentials has the credentials of each profile, by name.
 	credentials sync.Map
 	// connections has the HTTP client of each profile, so that the watch command reuses connections between deploys.
@@ -159,28 +160,6 @@ func (g *globalFlags) check(getenv func(string) string) error {
 	return nil
 }
 
-// appFlags select the CDK app and control its synthesis.
-type appFlags struct {
-	preview      stackgroup.Spec
-	App          string
-	Context      []string
-	Output       string
-	Strict       bool
-	IgnoreErrors bool
-	synthesisFlags
-}
-
-func (a *appFlags) register(fs *pflag.FlagSet) {
-	grouped(fs, groupApp, func(fs *pflag.FlagSet) {
-		fs.StringVarP(&a.App, "app", "a", "", "`command` that runs the app, or a cloud assembly or template file (env SLIPWAY_APP, \"app\" in cdk.json)")
-		fs.StringArrayVarP(&a.Context, "context", "c", nil, "context for the app as `key=value`; may be repeated")
-		fs.StringVarP(&a.Output, "output", "o", "", "`directory` that the app writes its assembly to (default \"cdk.out\")")
-		fs.BoolVar(&a.Strict, "strict", false, "fail if a construct reports a warning")
-		fs.BoolVar(&a.IgnoreErrors, "ignore-errors", false, "continue even if a construct reports an error")
-	})
-	a.synthesisFlags.register(fs)
-}
-
 // selectionFlags select stacks from the app.
 type selectionFlags struct {
 	All         bool
@@ -196,16 +175,6 @@ func (s *selectionFlags) register(fs *pflag.FlagSet, others string) {
 		fs.BoolVar(&s.All, "all", false, "all stacks of the app")
 		fs.BoolVarP(&s.Exclusively, "exclusively", "e", false, "only the named stacks, without "+others)
 	})
-}
-
-// validationFlag adds --disable-validation to a command that plans a deploy.
-func validationFlag(fs *pflag.FlagSet, into *bool) {
-	fs.BoolVar(into, "disable-validation", false, "treat schema validation errors as warnings, and don't look for taken names")
-}
-
-// fallbackFlag adds --no-cfn-fallback to a command that plans a deploy.
-func fallbackFlag(fs *pflag.FlagSet, into *bool) {
-	fs.BoolVar(into, "no-cfn-fallback", false, "don't look in CloudFormation for exports and outputs that are not in Slipway's state")
 }
 
 // jsonFlag adds --json to a command.

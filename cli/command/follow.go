@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"golang.org/x/sync/errgroup"
 
@@ -22,26 +23,26 @@ import (
 )
 
 // follow shows a run's progress until it has ended, and then reports its result.
-func (env *environment) follow(ctx context.Context, command *resume.Command, runID string, f changeFlags, c change, events *eventFile) error {
+func (c *change) follow(ctx context.Context, command *resume.Command, runID string, events *eventFile) error {
 	var end ending
 	problem := command.Follow(ctx, runID, func(runID string, plans []plan.StackView) (err error) {
-		end, err = env.awaitEnd(ctx, command, runID, plans, c, events)
+		end, err = c.awaitEnd(ctx, command, runID, plans, events)
 		return err
 	})
-	if end.view == nil {
+	if end.progress == nil {
 		return problem
 	}
 	if problem == nil {
-		env.unfinished = ""
+		c.global.login.unfinished = ""
 		var reverted []*assembly.Stack
 		if reverted, problem = command.RollBack(ctx, end.root); problem == nil && len(reverted) > 0 {
-			env.streams.Notice("The changes of %s from before the interruption were rolled back too.", subject(reverted))
+			c.streams.Notice("The changes of %s from before the interruption were rolled back too.", subject(reverted))
 		}
 	}
-	err := env.report(context.WithoutCancel(ctx), command.Plane, end.root, end.outcomes, end.view, f.JSON, env.waited)
-	for _, problem := range []error{writeOutputs(end.outcomes, f.cdkCompat.OutputsFile), problem, events.close()} {
+	err := end.progress.report(context.WithoutCancel(ctx), end.root, end.outcomes, c.flags.JSON, c.waited)
+	for _, problem := range []error{writeOutputs(end.outcomes, c.flags.cdkCompat.OutputsFile), problem, events.close()} {
 		if problem != nil {
-			env.streams.Diagnostics(diag.From(problem))
+			c.streams.Diagnostics(diag.From(problem))
 			err = exitError{exitFailed}
 		}
 	}
@@ -55,32 +56,33 @@ func (env *environment) follow(ctx context.Context, command *resume.Command, run
 type ending struct {
 	root        runlog.Header
 	outcomes    []views.Outcome
-	view        views.ProgressView
+	progress    *progress
 	interrupted bool
 }
 
 // awaitEnd shows a run's progress until it has ended. It returns both an ending and an error if the result could not be stored.
-func (env *environment) awaitEnd(ctx context.Context, command *resume.Command, runID string, plans []plan.StackView, c change, events *eventFile) (ending, error) {
+func (c *change) awaitEnd(ctx context.Context, command *resume.Command, runID string, plans []plan.StackView, events *eventFile) (ending, error) {
 	plane := command.Plane
 	stacks := command.Stacks
 	going, _, _ := c.words()
-	follower, view := env.follower(plane, going+" "+subject(stacks), expectation(plans), plans...)
+	pr := newProgress(c.backend, going+" "+subject(stacks), expectation(plans), plans...)
+	follower := pr.follower
 	if plane.Capabilities().Remembers {
 		follower.Every = 0
 	}
 	if events.view != nil {
 		follower.Renderers = append(follower.Renderers, events.view)
 	}
-	env.unfinished = expiredCredentialsAdvice(plane, stacks, runID, c)
+	c.global.login.unfinished = expiredCredentialsAdvice(stacks, runID, c)
 	early := newEarlyOutcomes(plane, stacks, follower)
-	root, interrupted, err := env.watchOrCancel(ctx, early, follower, runID)
+	root, interrupted, err := pr.watchOrCancel(ctx, early, runID)
 	ctx = context.WithoutCancel(ctx)
 	if errors.Is(err, errInterrupted) {
-		env.streams.Notice("Interrupted: no longer waiting for run %s.", runID)
+		c.streams.Notice("Interrupted: no longer waiting for run %s.", runID)
 		if plane.Capabilities().Reports != nil {
-			env.streams.Notice("The control plane continues it. Follow it with `slipway runs watch %s`.", runID)
+			c.streams.Notice("The control plane continues it. Follow it with `slipway runs watch %s`.", runID)
 		} else {
-			env.streams.Notice("AWS finishes the operations in progress. The next %s of the stack recovers this run and continues.", c.command)
+			c.streams.Notice("AWS finishes the operations in progress. The next %s of the stack recovers this run and continues.", c.command)
 		}
 	}
 	if err != nil {
@@ -95,45 +97,54 @@ func (env *environment) awaitEnd(ctx context.Context, command *resume.Command, r
 	if err != nil {
 		return ending{}, cmp.Or(unstored, err)
 	}
-	return ending{root: root, outcomes: outcomes, view: view, interrupted: interrupted}, unstored
+	return ending{root: root, outcomes: outcomes, progress: pr, interrupted: interrupted}, unstored
 }
 
-// follower creates the Follower that reads a run's events, and the view that shows the progress on standard error.
-func (env *environment) follower(plane Plane, title string, expect views.Expectation, plans ...plan.StackView) (*views.Follower, views.ProgressView) {
-	forecast := timeleft.New(plane.Log(), plans)
-	view := env.streams.Progress(title, expect, forecast.Estimate)
-	views.SetStacks(view, planaddrs.Set(plans))
-	env.warned = shownWarnings{}
-	renderers := []views.Renderer{forecast, view, env.warned}
-	if env.reports.wanted {
-		renderers = append(renderers, &env.reports)
+// progress shows one run's progress on standard error, and then its result.
+type progress struct {
+	*backend
+	// follower reads the run's events.
+	follower *views.Follower
+	view     views.ProgressView
+	// warned has the warnings that were already shown while following the run.
+	warned shownWarnings
+}
+
+func newProgress(b *backend, title string, expect views.Expectation, plans ...plan.StackView) *progress {
+	forecast := timeleft.New(b.plane.Log(), plans)
+	pr := &progress{backend: b, view: b.streams.Progress(title, expect, forecast.Estimate), warned: shownWarnings{}}
+	views.SetStacks(pr.view, planaddrs.Set(plans))
+	renderers := []views.Renderer{forecast, pr.view, pr.warned}
+	if b.reports.wanted {
+		renderers = append(renderers, &b.reports)
 	}
-	can := plane.Capabilities()
-	return &views.Follower{Log: plane.Log(), Clock: cmp.Or(can.Clock, env.clock), Every: can.FollowEvery, Renderers: renderers, Activity: can.Activity}, view
+	can := b.plane.Capabilities()
+	pr.follower = &views.Follower{Log: b.plane.Log(), Clock: cmp.Or(can.Clock, b.clock), Every: can.FollowEvery, Renderers: renderers, Activity: can.Activity}
+	return pr
 }
 
 // report prints the result of a run, and returns an exitError unless the run succeeded. The stopwatch measures how long the user has
 // waited. It is nil if another command started the run.
-func (env *environment) report(ctx context.Context, plane Plane, root runlog.Header, outcomes []views.Outcome, view views.ProgressView, json bool, watch *stopwatch) error {
+func (pr *progress) report(ctx context.Context, root runlog.Header, outcomes []views.Outcome, json bool, watch *stopwatch) error {
 	waited := watch.elapsed()
-	env.reports.Run = root
-	env.reports.Stacks = outcomes
-	env.reports.Waited = waited
-	env.streams.FailuresAmong(view.Failures(), views.StacksOf(outcomes))
-	env.adviseOnGuardrails(view.Failures())
-	env.showEvidence(ctx, plane, root, view.Failures())
+	pr.reports.Run = root
+	pr.reports.Stacks = outcomes
+	pr.reports.Waited = waited
+	pr.streams.FailuresAmong(pr.view.Failures(), views.StacksOf(outcomes))
+	adviseOnGuardrails(pr.streams, pr.view.Failures())
+	pr.showEvidence(ctx, root, pr.view.Failures())
 	reported := map[string]bool{}
-	for _, e := range view.Failures() {
+	for _, e := range pr.view.Failures() {
 		reported[e.RunID+" "+e.LogicalID] = true
 	}
 	unreported := unreportedFailures(root, outcomes, reported)
-	env.streams.Diagnostics(slices.DeleteFunc(unreported, func(d diag.Diagnostic) bool { return root.Cancelled() && d.Summary == root.Failure.Summary }))
-	env.streams.Diagnostics(env.warned.others(root, outcomes))
+	pr.streams.Diagnostics(slices.DeleteFunc(unreported, func(d diag.Diagnostic) bool { return root.Cancelled() && d.Summary == root.Failure.Summary }))
+	pr.streams.Diagnostics(pr.warned.others(root, outcomes))
 
 	if json {
 		doc := views.ResultDocument{
 			Result: root.Result, Runs: []views.RunDocument{}, Cancelled: root.Cancelled(), WaitedMs: waited.Milliseconds(),
-			Simulated: env.streams.Simulated,
+			Simulated: pr.streams.Simulated,
 		}
 		doc.SynthesisMs = watch.synthesis().Milliseconds()
 		explained := false
@@ -146,14 +157,14 @@ func (env *environment) report(ctx context.Context, plane Plane, root runlog.Hea
 			doc.Error = views.NewRunDocument(views.Outcome{Header: root}).Error
 			doc.Diagnostics = root.Diagnostics
 		}
-		if err := views.WriteJSON(env.streams.Out, doc); err != nil {
+		if err := views.WriteJSON(pr.streams.Out, doc); err != nil {
 			return err
 		}
 	} else {
-		env.streams.ResultAfter(waited, root, outcomes)
-		env.showSynthesis(watch.synthesis(), waited, root.Command)
+		pr.streams.ResultAfter(waited, root, outcomes)
+		showSynthesis(pr.streams, watch.synthesis(), waited, root.Command)
 	}
-	env.advise(root, outcomes)
+	pr.advise(root, outcomes)
 	return exitOf(root.Result)
 }
 
@@ -216,13 +227,8 @@ func watch(ctx context.Context, plane Plane, follower *views.Follower, runID str
 	return header, err
 }
 
-// outcomes reads the result of every stack's run, in stack order.
-func (env *environment) outcomes(ctx context.Context, plane Plane, stacks []*assembly.Stack, root runlog.Header, runs []string) ([]views.Outcome, error) {
-	return completeOutcomes(ctx, plane, stacks, root, runs, nil)
-}
-
-// completeOutcomes reads the result of each stack's run, as environment.outcomes does. The known map holds the results that the caller has
-// already read, by run ID.
+// completeOutcomes reads the result of each stack's run, in stack order. The known map holds the results that the caller has already read,
+// by run ID.
 func completeOutcomes(ctx context.Context, plane Plane, stacks []*assembly.Stack, root runlog.Header, runs []string, known map[string]views.Outcome) ([]views.Outcome, error) {
 	runs = slices.DeleteFunc(slices.Clone(runs), func(id string) bool { return id == root.RunID && root.Kind != runlog.KindStack })
 	list, err := readOutcomes(ctx, plane, stacks, runs, known)
@@ -349,14 +355,16 @@ func templateOf(stacks []*assembly.Stack, ref runlog.StackRef) []byte {
 	return nil
 }
 
-// isStack reports whether ref refers to s. An environment-agnostic stack matches any account and region.
-func isStack(s *assembly.Stack, ref runlog.StackRef) bool {
-	return s.Name == ref.Name && (s.Region == "" || s.Region == ref.Region) && (s.Account == "" || s.Account == ref.Account)
-}
-
 func subject(stacks []*assembly.Stack) string {
 	if len(stacks) == 1 {
 		return stacks[0].DisplayName
 	}
 	return fmt.Sprintf("%d stacks", len(stacks))
+}
+
+// showSynthesis prints how much of the total time went to synthesis, and how much to the command itself.
+func showSynthesis(streams *views.Streams, synthesis, total time.Duration, command runlog.Command) {
+	if synthesis > 0 && !streams.Quiet {
+		streams.Notice("Synthesis took %s, and the %s %s.", views.Elapsed(synthesis), command, views.Elapsed(max(total-synthesis, 0)))
+	}
 }

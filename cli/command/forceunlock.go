@@ -13,7 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-func newForceUnlock(env *environment, global *globalFlags) *cobra.Command {
+func newForceUnlock(inv *invocation) *cobra.Command {
 	return &cobra.Command{
 		Use:   "force-unlock STACK",
 		Short: "Remove a stack's lock after its owner has stopped",
@@ -25,53 +25,57 @@ and "slipway cancel" stops a running one.`,
 		Example:           `  slipway force-unlock guestbook-web --local`,
 		Args:              oneArgument("the name of a STACK"),
 		ValidArgsFunction: cobra.NoFileCompletions,
-		RunE: func(cmd *cobra.Command, args []string) error {
-			ctx := cmd.Context()
-			return env.withStack(ctx, global, args[0], func(plane Plane, stack string) error {
-				states := statesOf(plane)
-				locks, err := env.scope.locks(ctx, states, stack)
-				if err := cmp.Or(err, unambiguous(stack, identities(locks))); err != nil {
-					return err
-				}
-				var held *state.StandingLock
-				if len(locks) > 0 {
-					if err := env.scope.oneAccount(ctx, states, stack, locks); err != nil {
-						return err
-					}
-					env.revokeHolder(ctx, plane, locks[0])
-					if held, err = states.Of(locks[0]).ForceUnlock(ctx); err != nil {
-						return err
-					}
-				}
-				if held == nil {
-					return diag.Diagnostics{{
-						Severity: diag.Error,
-						Summary:  fmt.Sprintf("stack %q is not locked", stack),
-						Detail:   "there is no lock of that name" + env.scope.String(),
-						Next:     "Check the name: `slipway state list` shows the stacks and their locks.",
-					}}
-				}
-				where := scope{region: locks[0].Region}
-				if locks[0].Account != states.Account() || env.scope.account != "" {
-					where.account = locks[0].Account
-				}
-				env.streams.Text("Unlocked stack %s%s, which was held by %s.", stack, where, describeLock(*held))
-				return nil
-			})
-		},
+		RunE:              func(cmd *cobra.Command, args []string) error { return runForceUnlock(cmd.Context(), inv, args) },
 	}
 }
 
+func runForceUnlock(ctx context.Context, inv *invocation, args []string) (err error) {
+	b, stack, err := inv.connectToStack(ctx, args[0])
+	if err != nil {
+		return err
+	}
+	defer b.close(&err)
+	states := statesOf(b.plane)
+	locks, err := b.selector.scope.locks(ctx, states, stack)
+	if err := cmp.Or(err, unambiguous(stack, identities(locks))); err != nil {
+		return err
+	}
+	var held *state.StandingLock
+	if len(locks) > 0 {
+		if err := b.selector.scope.oneAccount(ctx, states, stack, locks); err != nil {
+			return err
+		}
+		revokeHolder(ctx, b, locks[0])
+		if held, err = states.Of(locks[0]).ForceUnlock(ctx); err != nil {
+			return err
+		}
+	}
+	if held == nil {
+		return diag.Diagnostics{{
+			Severity: diag.Error,
+			Summary:  fmt.Sprintf("stack %q is not locked", stack),
+			Detail:   "there is no lock of that name" + b.selector.scope.String(),
+			Next:     "Check the name: `slipway state list` shows the stacks and their locks.",
+		}}
+	}
+	where := scope{region: locks[0].Region}
+	if locks[0].Account != states.Account() || b.selector.scope.account != "" {
+		where.account = locks[0].Account
+	}
+	inv.streams.Text("Unlocked stack %s%s, which was held by %s.", stack, where, describeLock(*held))
+	return nil
+}
+
 // revokeHolder fences the run that holds a lock. The lock is removed even if that fails, because the run notices its loss before each wave.
-func (env *environment) revokeHolder(ctx context.Context, plane Plane, at runlog.StateAddress) {
-	revoke := plane.Capabilities().Revoke
-	held, err := statesOf(plane).Of(at).ReadLock(ctx)
+func revokeHolder(ctx context.Context, b *backend, at runlog.StateAddress) {
+	revoke := b.plane.Capabilities().Revoke
+	held, err := statesOf(b.plane).Of(at).ReadLock(ctx)
 	runID, ours := state.RunOfOwner(held.Owner)
 	if revoke == nil || err != nil || !ours {
 		return
 	}
 	if err := revoke(ctx, runID); err != nil {
-		env.streams.Diagnostics(diag.Diagnostics{{Severity: diag.Warning, Stack: at.Name, Summary: "run " + runID + " could not be stopped", Detail: err.Error()}})
+		b.streams.Diagnostics(diag.Diagnostics{{Severity: diag.Warning, Stack: at.Name, Summary: "run " + runID + " could not be stopped", Detail: err.Error()}})
 	}
 }
 

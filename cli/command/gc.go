@@ -14,7 +14,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/unused"
 )
 
-func newGC(env *environment, global *globalFlags) *cobra.Command {
+func newGC(inv *invocation) *cobra.Command {
 	f := &gcFlags{OlderThan: 30 * oneDay}
 	cmd := &cobra.Command{
 		Use:   "gc",
@@ -45,15 +45,7 @@ that by itself. No other form of gc destroys a stack.`,
   # Destroy the previews that have expired
   slipway gc --previews --delete --yes --direct`,
 		Args: noArguments,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			if f.Previews && (f.Runs || cmd.Flags().Changed("older-than")) {
-				return usage("--previews excludes --runs and --older-than", "Each preview has its own expiry.")
-			}
-			if f.OlderThan < oneDay {
-				return usage("--older-than must be at least 1 day", "A deploy publishes an asset before it saves the state that refers to it.")
-			}
-			return env.withPlane(cmd.Context(), global, func(plane Plane) error { return env.collect(cmd.Context(), plane, *f) })
-		},
+		RunE: func(cmd *cobra.Command, _ []string) error { return runGC(cmd.Context(), inv, f) },
 	}
 	grouped(cmd.Flags(), groupRun, func(fs *pflag.FlagSet) {
 		fs.Var(duration{value: &f.OlderThan, bareDays: true, inDays: true}, "older-than", "keep everything newer than `AGE`, such as 30d or 720h; a number alone means days")
@@ -64,6 +56,21 @@ that by itself. No other form of gc destroys a stack.`,
 	})
 	jsonFlag(cmd, &f.JSON, "print what was found as one JSON document")
 	return cmd
+}
+
+func runGC(ctx context.Context, inv *invocation, f *gcFlags) (err error) {
+	if f.Previews && (f.Runs || inv.cmd.Flags().Changed("older-than")) {
+		return usage("--previews excludes --runs and --older-than", "Each preview has its own expiry.")
+	}
+	if f.OlderThan < oneDay {
+		return usage("--older-than must be at least 1 day", "A deploy publishes an asset before it saves the state that refers to it.")
+	}
+	b, err := inv.connect(ctx)
+	if err != nil {
+		return err
+	}
+	defer b.close(&err)
+	return collect(ctx, b, *f)
 }
 
 // gcFlags are the flags of gc.
@@ -77,18 +84,18 @@ type gcFlags struct {
 }
 
 // collect finds unused assets, old runs or expired previews (groups of temporary stacks). It deletes them only if --delete is given.
-func (env *environment) collect(ctx context.Context, plane Plane, f gcFlags) error {
+func collect(ctx context.Context, b *backend, f gcFlags) error {
 	if f.Previews {
-		return env.collectPreviews(ctx, plane, f)
+		return collectPreviews(ctx, b, f)
 	}
-	own, _, err := plane.Identity(ctx)
-	if err := cmp.Or(err, onlyOwnAccount("gc", env.scope.account, own)); err != nil {
+	own, _, err := b.plane.Identity(ctx)
+	if err := cmp.Or(err, onlyOwnAccount("gc", b.selector.scope.account, own)); err != nil {
 		return err
 	}
 	if f.Runs {
-		return env.collectRuns(ctx, plane, f)
+		return collectRuns(ctx, b, f)
 	}
-	published := plane.Capabilities().Published
+	published := b.plane.Capabilities().Published
 	if published == nil {
 		return diag.Diagnostics{{
 			Severity: diag.Error, Summary: "gc needs the state of the stacks, which callers of a control plane can't read", Detail: "the state says which assets are in use", Next: "Add --direct.",
@@ -99,17 +106,17 @@ func (env *environment) collect(ctx context.Context, plane Plane, f gcFlags) err
 		return err
 	}
 	if len(storage) == 0 {
-		env.streams.Notice("The state bucket names no asset storage in this region, so gc has nothing to check.")
+		b.streams.Notice("The state bucket names no asset storage in this region, so gc has nothing to check.")
 	}
-	objects := plane.States().Objects
-	now := env.clock.Now()
+	objects := b.plane.States().Objects
+	now := b.clock.Now()
 	found, err := unused.Find(ctx, objects, storage, now.Add(-f.OlderThan), now)
 	if err != nil {
 		return err
 	}
 	doc := views.NewUnused(found)
 	if f.Delete && len(found.Unused) > 0 {
-		if err := env.approveDeletion(ctx, f, doc); err != nil {
+		if err := approveDeletion(ctx, b.streams, f, doc); err != nil {
 			return err
 		}
 		// Check again, because someone may have deployed during the prompt.
@@ -128,25 +135,25 @@ func (env *environment) collect(ctx context.Context, plane Plane, f gcFlags) err
 		}
 	}
 	doc.Deleted = f.Delete
-	env.streams.Diagnostics(views.WithheldAssets(doc))
+	b.streams.Diagnostics(views.WithheldAssets(doc))
 	if f.JSON {
-		return views.WriteJSON(env.streams.Out, doc)
+		return views.WriteJSON(b.streams.Out, doc)
 	}
-	env.streams.Unused(doc, f.OlderThan)
+	b.streams.Unused(doc, f.OlderThan)
 	return nil
 }
 
-func (env *environment) approveDeletion(ctx context.Context, f gcFlags, doc views.UnusedDocument) error {
+func approveDeletion(ctx context.Context, streams *views.Streams, f gcFlags, doc views.UnusedDocument) error {
 	if f.Yes {
 		return nil
 	}
-	if !env.streams.InTerminal {
+	if !streams.InTerminal {
 		return diag.Diagnostics{{
 			Severity: diag.Error, Summary: "approval is needed, but Slipway can't prompt for it", Detail: fmt.Sprintf("standard input is not a terminal, and %d assets would be deleted", len(doc.Unused)),
 			Next: "Review them without --delete, then repeat the command with --yes.",
 		}}
 	}
-	yes, err := env.streams.Ask(ctx, fmt.Sprintf("Delete %d assets permanently?", len(doc.Unused)))
+	yes, err := streams.Ask(ctx, fmt.Sprintf("Delete %d assets permanently?", len(doc.Unused)))
 	if err == nil && !yes {
 		err = diag.Errorf("nothing was deleted", "it was not approved")
 	}

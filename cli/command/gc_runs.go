@@ -11,19 +11,19 @@ import (
 )
 
 // collectRuns finds the stored data of old runs. It deletes that data only if --delete is given.
-func (env *environment) collectRuns(ctx context.Context, plane Plane, f gcFlags) error {
+func collectRuns(ctx context.Context, b *backend, f gcFlags) error {
 	if f.OlderThan < retention.MinAge {
 		return usage("--older-than must be at least 2 days with --runs", "Recent runs prevent their uploads from being deployed twice.")
 	}
-	if plane.Capabilities().Reports != nil {
+	if b.plane.Capabilities().Reports != nil {
 		return usage("a control plane deletes its old runs and uploads itself", "Its parameters JournalDays and UploadDays set the retention. To clean up the runs of --direct, add --direct.")
 	}
-	old, err := retention.Find(ctx, plane.States().Objects, plane.Log(), env.clock.Now(), f.OlderThan)
+	old, err := retention.Find(ctx, b.plane.States().Objects, b.plane.Log(), b.clock.Now(), f.OlderThan)
 	if err != nil {
 		return err
 	}
 	if f.Delete && !f.Yes && len(old.Runs)+len(old.Templates) > 0 {
-		if err := env.confirm(ctx, "Delete "+views.OldRuns(old.Found)+" permanently?"); err != nil {
+		if err := confirm(ctx, b.streams, "Delete "+views.OldRuns(old.Found)+" permanently?"); err != nil {
 			return err
 		}
 	}
@@ -35,11 +35,11 @@ func (env *environment) collectRuns(ctx context.Context, plane Plane, f gcFlags)
 		done = "Deleted"
 	}
 	if f.JSON {
-		return views.WriteJSON(env.streams.Out, views.UnusedDocument{Deleted: f.Delete, Unused: []unused.Asset{}, Old: &old.Found})
+		return views.WriteJSON(b.streams.Out, views.UnusedDocument{Deleted: f.Delete, Unused: []unused.Asset{}, Old: &old.Found})
 	}
 	for _, name := range slices.Concat(old.Runs, old.Templates) {
-		env.streams.Text("%s", name)
+		b.streams.Text("%s", name)
 	}
-	env.streams.Text("%s: %s.", done, views.OldRuns(old.Found))
+	b.streams.Text("%s: %s.", done, views.OldRuns(old.Found))
 	return nil
 }

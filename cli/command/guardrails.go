@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
@@ -31,8 +32,8 @@ func withGuardrailAdvice(list diag.Diagnostics) diag.Diagnostics {
 }
 
 // adviseOnGuardrails prints guardrailAdvice once if any operation failed because of a service control policy.
-func (env *environment) adviseOnGuardrails(failures []runlog.Event) {
+func adviseOnGuardrails(streams *views.Streams, failures []runlog.Event) {
 	if slices.ContainsFunc(failures, func(e runlog.Event) bool { return e.Error != nil && deniedByOrganization(e.Error.Message) }) {
-		env.streams.Notice("%s", guardrailAdvice)
+		streams.Notice("%s", guardrailAdvice)
 	}
 }

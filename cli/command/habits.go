@@ -2,7 +2,6 @@ package command
 
 import (
 	"fmt"
-	"strings"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -18,17 +17,12 @@ type cdkFlags struct {
 	OutputsFile     string
 	// Progress is "bar" for a view that is redrawn in place, "events" for plain lines, or "errors-only" for --quiet.
 	Progress string
-	// Tags are additional stack tags, as KEY=VALUE.
-	Tags []string
 }
 
 // register adds the flags that `cdk deploy` also has. The flag --no-execute is stored in *dryRun.
 func (h *cdkFlags) register(cmd *cobra.Command, dryRun *bool) {
 	grouped(cmd.Flags(), groupRun, func(fs *pflag.FlagSet) {
 		fs.StringVar(&h.RequireApproval, "require-approval", approveAnyChange, "ask before `WHAT`: any-change, broadening (of permissions and network access), destructive, stateful, never")
-	})
-	grouped(cmd.Flags(), groupRun, func(fs *pflag.FlagSet) {
-		fs.StringArrayVarP(&h.Tags, "tags", "t", nil, "tag the stacks with `KEY=VALUE`; may be repeated")
 	})
 	grouped(cmd.Flags(), groupOutput, func(fs *pflag.FlagSet) {
 		fs.StringVarP(&h.OutputsFile, "outputs-file", "O", "", "write the outputs of the deployed stacks into `FILE`, as JSON")
@@ -67,21 +61,6 @@ func (h *cdkFlags) check(streams *views.Streams) error {
 	}
 	streams.Live = streams.Live && h.Progress != "events"
 	return nil
-}
-
-// parseTags reads the values of --tags. It returns nil if there are none.
-func parseTags(values []string) (tags map[string]string, err error) {
-	for _, given := range values {
-		key, value, ok := strings.Cut(given, "=")
-		if !ok || key == "" {
-			return nil, usage(fmt.Sprintf("--tags takes KEY=VALUE, not %q", given), "")
-		}
-		if tags == nil {
-			tags = map[string]string{}
-		}
-		tags[key] = value
-	}
-	return tags, nil
 }
 
 // writeOutputs writes the --outputs-file, which has the outputs of each deployed stack under the stack's name. Stacks that share a name

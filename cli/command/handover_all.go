@@ -22,57 +22,59 @@ func handoverAllFlag(cmd *cobra.Command, in *tasks.HandoverInput) {
 
 // handOverAll migrates or exports a whole app, one stack at a time. It checks all stacks before it changes one. The run of a stack that was
 // handed over earlier changes nothing, so the command can be repeated.
-func (env *environment) handOverAll(ctx context.Context, args []string, f ownershipFlags, command runlog.Command, in tasks.HandoverInput) error {
+func handOverAll(ctx context.Context, inv *invocation, args []string, f ownershipFlags, command runlog.Command, in tasks.HandoverInput) (err error) {
 	if len(args) > 0 || in.Abort || in.Name != "" {
 		return usage("--all excludes the name of a stack, --abort and --cfn-stack-name", "Use those for one stack at a time.")
 	}
-	return env.withPlane(ctx, env.global, func(plane Plane) error {
-		d, err := env.desired(ctx, plane, nil, *env.global, f.app, selectionFlags{All: true}, f.values)
-		if err != nil {
+	b, err := inv.connect(ctx)
+	if err != nil {
+		return err
+	}
+	defer b.close(&err)
+	d, err := b.desired(ctx, nil, f.app, selectionFlags{All: true}, f.values)
+	if err != nil {
+		return err
+	}
+	d.stacks = stacklinks.SourcesFirst(b.selector.withoutEmpty(d.stacks), func(s *assembly.Stack) runlog.StackRef { return targetOf(s, b.selector.home) })
+	h := appHandover{backend: b, in: in, call: taskCall{command: command, changes: !f.task.DryRun}.on(d), manager: "CloudFormation"}
+	h.call.options.WaitForLock = int(f.task.given.LockTimeout.Seconds())
+	question := "Migrate these to CloudFormation?"
+	if command == tasks.Migrate {
+		slices.Reverse(d.stacks)
+		h.manager = "Slipway"
+		question = "Migrate these, and delete their stacks in CloudFormation?"
+	}
+	out, due, err := h.check(ctx, d.stacks)
+	if err != nil {
+		return err
+	}
+	if out.stops() {
+		inv.streams.Notice("Nothing was changed.")
+		return out.end(inv.streams, f.task.JSON)
+	}
+	w := inv.streams.Out
+	if f.task.JSON {
+		w = inv.streams.Err
+	}
+	if !views.Edits(w, *out.Report) || f.task.DryRun {
+		inv.streams.Notice("Nothing was changed.")
+		return out.end(inv.streams, f.task.JSON)
+	}
+	if !f.task.Yes {
+		inv.streams.Diagnostics(out.Header.Diagnostics)
+		if err := confirm(ctx, inv.streams, question); err != nil {
 			return err
 		}
-		d.stacks = stacklinks.SourcesFirst(env.withoutEmpty(d.stacks), func(s *assembly.Stack) runlog.StackRef { return targetOf(s, env.home) })
-		h := appHandover{env: env, plane: plane, in: in, call: taskCall{command: command, changes: !f.task.DryRun}.on(d), manager: "CloudFormation"}
-		h.call.options.WaitForLock = int(f.task.WaitForLock.Seconds())
-		question := "Migrate these to CloudFormation?"
-		if command == tasks.Migrate {
-			slices.Reverse(d.stacks)
-			h.manager = "Slipway"
-			question = "Migrate these, and delete their stacks in CloudFormation?"
-		}
-		out, due, err := h.check(ctx, d.stacks)
-		if err != nil {
-			return err
-		}
-		if out.stops() {
-			env.streams.Notice("Nothing was changed.")
-			return out.end(env, f.task.JSON)
-		}
-		w := env.streams.Out
-		if f.task.JSON {
-			w = env.streams.Err
-		}
-		if !views.Edits(w, *out.Report) || f.task.DryRun {
-			env.streams.Notice("Nothing was changed.")
-			return out.end(env, f.task.JSON)
-		}
-		if !f.task.Yes {
-			env.streams.Diagnostics(out.Header.Diagnostics)
-			if err := env.confirm(ctx, question); err != nil {
-				return err
-			}
-		}
-		if out, err = h.execute(ctx, due); err != nil {
-			return err
-		}
-		return out.end(env, f.task.JSON)
-	})
+	}
+	if out, err = h.execute(ctx, due); err != nil {
+		return err
+	}
+	return out.end(inv.streams, f.task.JSON)
 }
 
 // appHandover is the migration or export of several stacks. manager is the tool that gets them.
 type appHandover struct {
-	env     *environment
-	plane   Plane
+	*backend
 	call    taskCall
 	in      tasks.HandoverInput
 	manager string
@@ -108,7 +110,7 @@ func (h appHandover) check(ctx context.Context, stacks []*assembly.Stack) (all e
 		t.parameters = map[string]map[string]string{s.ID: t.parameters[s.ID]}
 		t.input = assumed
 		t.dryRun = true
-		out, err := runTask[tasks.EditReport](ctx, h.env, h.plane, t)
+		out, err := runTask[tasks.EditReport](ctx, h.backend, t)
 		all.add(out)
 		if err != nil || out.interrupted {
 			return all, nil, err
@@ -124,14 +126,14 @@ func (h appHandover) check(ctx context.Context, stacks []*assembly.Stack) (all e
 
 func (h appHandover) execute(ctx context.Context, due []taskCall) (all edits, err error) {
 	for _, t := range due {
-		out, err := runTask[tasks.EditReport](ctx, h.env, h.plane, t)
+		out, err := runTask[tasks.EditReport](ctx, h.backend, t)
 		all.add(out)
 		if err != nil || all.stops() {
-			h.env.streams.Notice("The command has stopped at %s. Run it again to continue from there.", subject(t.stacks))
+			h.streams.Notice("The command has stopped at %s. Run it again to continue from there.", subject(t.stacks))
 			return all, err
 		}
 		if len(out.Report.Edits) > 0 {
-			h.env.streams.Notice("%s now manages %s.", h.manager, subject(t.stacks))
+			h.streams.Notice("%s now manages %s.", h.manager, subject(t.stacks))
 		}
 	}
 	return all, nil

@@ -28,11 +28,8 @@ type savedRequests struct {
 	cmd *cobra.Command
 }
 
-func savedRequestsOf(cmd *cobra.Command, global *globalFlags) savedRequests {
-	dir := processDir()
-	if global.Local {
-		dir = global.LocalDir
-	}
+// savedRequestsOf returns the requests that are stored below dir. cmd is the command that runs.
+func savedRequestsOf(cmd *cobra.Command, dir string) savedRequests {
 	return savedRequests{dir: dir, cmd: cmd}
 }
 

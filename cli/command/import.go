@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/slipway-cdk/slipway/cli/internal/mapping"
+	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
 	"github.com/slipway-cdk/slipway/internal/model/addrs"
 )
@@ -23,7 +24,7 @@ type importFlags struct {
 	handover        tasks.HandoverInput
 }
 
-func newImport(env *environment, global *globalFlags) *cobra.Command {
+func newImport(inv *invocation) *cobra.Command {
 	f := &importFlags{}
 	cmd := &cobra.Command{
 		Use:   "import [STACK]",
@@ -40,18 +41,7 @@ To take over a whole CloudFormation stack, use "slipway migrate".`,
 		Example: `  slipway import Data --dry-run --local
   slipway import Data --resource Logs6819BB44=my-logs --resource Data/Jobs=tag:team=shop`,
 		Args: argumentsBetween(0, 1),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			t, question, err := f.call(cmd.Context())
-			if err != nil {
-				return err
-			}
-			return env.changeOwners(cmd.Context(), global, args, f.ownershipFlags, t, question, func(_ Plane, d desired) error {
-				// If the command migrates a CloudFormation stack, the input has another type and this assertion fails. The variable in is
-				// then empty, so there are no resource addresses to resolve.
-				in, _ := t.input.(tasks.ImportInput)
-				return resolveImports(env.declaredResources(d.asm, d.stacks), in.Resources)
-			})
-		},
+		RunE: func(cmd *cobra.Command, args []string) error { return runImport(cmd.Context(), inv, f, args) },
 	}
 	grouped(cmd.Flags(), groupSelection, func(fs *pflag.FlagSet) {
 		fs.StringArrayVar(&f.Resources, "resource", nil, "import a resource as `ID=VALUE`; may be repeated")
@@ -66,6 +56,30 @@ To take over a whole CloudFormation stack, use "slipway migrate".`,
 	handoverFlags(cmd, &f.handover)
 	f.register(cmd)
 	return cmd
+}
+
+func runImport(ctx context.Context, inv *invocation, f *importFlags, args []string) (err error) {
+	t, question, err := f.call(ctx)
+	if err != nil {
+		return err
+	}
+	if f.Migrate {
+		return handOver(ctx, inv, &f.ownershipFlags, args, t, question)
+	}
+	b, err := inv.connect(ctx)
+	if err != nil {
+		return err
+	}
+	defer b.close(&err)
+	d, err := f.oneStack(ctx, b, args, nil)
+	if err != nil {
+		return err
+	}
+	in, _ := t.input.(tasks.ImportInput)
+	if err := resolveImports(b.selector.declaredResources(d.asm, d.stacks), in.Resources); err != nil {
+		return err
+	}
+	return changeState(ctx, b, t.on(d), f.task, question, views.Imports)
 }
 
 func (f *importFlags) call(ctx context.Context) (t taskCall, question string, err error) {

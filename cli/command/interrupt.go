@@ -9,7 +9,6 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
@@ -65,12 +64,12 @@ func withoutEchoes(signals <-chan os.Signal, echo time.Duration, now func() time
 
 // cancelOnInterrupt cancels a run on the first Ctrl-C. On the second Ctrl-C, it stops following the run by calling the leave callback, and
 // returns. It also returns when the done channel is closed. Messages for the user go to the say callback.
-func (env *environment) cancelOnInterrupt(ctx context.Context, plane Plane, runID string, done <-chan struct{}, say func(string), leave func(error)) {
+func (b *backend) cancelOnInterrupt(ctx context.Context, runID string, done <-chan struct{}, say func(string), leave func(error)) {
 	var again <-chan struct{}
-	if env.interrupts != nil {
-		env.interrupts.awaited.Store(true)
-		defer env.interrupts.awaited.Store(false)
-		again = env.interrupts.again
+	if b.interrupts != nil {
+		b.interrupts.awaited.Store(true)
+		defer b.interrupts.awaited.Store(false)
+		again = b.interrupts.again
 	}
 	select {
 	case <-done:
@@ -82,7 +81,7 @@ func (env *environment) cancelOnInterrupt(ctx context.Context, plane Plane, runI
 		return
 	}
 	say("Interrupted: cancelling run " + runID + ".")
-	switch err := plane.Cancel(context.WithoutCancel(ctx), runID, caller(env.getenv)); {
+	switch err := b.plane.Cancel(context.WithoutCancel(ctx), runID, caller(b.getenv)); {
 	case errors.Is(err, run.ErrEnded):
 		say("It is too late for that: " + err.Error() + ".")
 	case err != nil:
@@ -100,25 +99,25 @@ func (env *environment) cancelOnInterrupt(ctx context.Context, plane Plane, runI
 
 // watchOrCancel follows a run's events until the run ends. The first Ctrl-C cancels the run, but watchOrCancel keeps following it and then
 // returns with interrupted set to true. After a second Ctrl-C, it returns errInterrupted at once.
-func (env *environment) watchOrCancel(ctx context.Context, plane Plane, follower *views.Follower, runID string) (root runlog.Header, interrupted bool, err error) {
+func (pr *progress) watchOrCancel(ctx context.Context, plane Plane, runID string) (root runlog.Header, interrupted bool, err error) {
 	watching, leave := context.WithCancelCause(context.WithoutCancel(ctx))
 	defer leave(nil)
 	notices := make(chan string, 8)
-	follower.Notices = notices
+	pr.follower.Notices = notices
 	done := make(chan struct{})
 	over := make(chan struct{})
 	go func() {
 		defer close(over)
-		env.cancelOnInterrupt(ctx, plane, runID, done, func(text string) { notices <- text }, leave)
+		pr.cancelOnInterrupt(ctx, runID, done, func(text string) { notices <- text }, leave)
 	}()
-	root, err = watch(watching, plane, follower, runID)
+	root, err = watch(watching, plane, pr.follower, runID)
 	close(done)
 	<-over
 	if cause := context.Cause(watching); err != nil && errors.Is(cause, errInterrupted) {
 		err = cause
 	}
 	for len(notices) > 0 {
-		env.streams.Notice("%s", <-notices)
+		pr.streams.Notice("%s", <-notices)
 	}
 	return root, errors.Is(context.Cause(ctx), errInterrupted), err
 }

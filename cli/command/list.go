@@ -1,6 +1,8 @@
 package command
 
 import (
+	"context"
+
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
@@ -15,7 +17,7 @@ type listFlags struct {
 	JSON bool
 }
 
-func newList(env *environment, global *globalFlags) *cobra.Command {
+func newList(inv *invocation) *cobra.Command {
 	f := &listFlags{}
 	cmd := &cobra.Command{
 		Use:     "list [STACK…]",
@@ -26,39 +28,43 @@ func newList(env *environment, global *globalFlags) *cobra.Command {
 		Example: `  slipway list
   slipway list --long "Prod/*"`,
 		ValidArgsFunction: cobra.NoFileCompletions,
-		RunE: func(cmd *cobra.Command, args []string) error {
-			ctx := cmd.Context()
-			f.app.inPreview(f.app.preview)
-			return env.withOptionalPlane(ctx, global, func(plane Plane) error {
-				asm, err := env.synthesize(ctx, plane, f.app.withoutFindings(), *global)
-				if err != nil {
-					return err
-				}
-				asm.AssignAccount(global.Account)
-				stacks := asm.Stacks
-				if len(args) > 0 || global.Account != "" {
-					opts := assembly.SelectOptions{All: len(args) == 0, Exclusively: true, Account: global.Account}
-					if stacks, _, err = assembly.Select(asm, args, env.withDefaultEnvironment(opts)); err != nil {
-						return err
-					}
-				}
-				switch entries := stackEntries(stacks); {
-				case f.JSON:
-					return views.WriteJSON(env.streams.Out, entries)
-				case f.Long:
-					env.streams.StackTable(entries)
-				default:
-					env.streams.StackNames(entries)
-				}
-				return nil
-			})
-		},
+		RunE:              func(cmd *cobra.Command, args []string) error { return runList(cmd.Context(), inv, f, args) },
 	}
 	grouped(cmd.Flags(), groupOutput, func(fs *pflag.FlagSet) {
 		fs.BoolVarP(&f.Long, "long", "l", false, "also show stack names, environments and dependencies")
 	})
 	jsonFlag(cmd, &f.JSON, "print the stacks as one JSON document")
-	f.app.register(cmd.Flags())
-	f.app.registerPreview(cmd.Flags())
+	addAppFlags(cmd.Flags(), &f.app)
+	addPreviewFlag(cmd.Flags(), &f.app)
 	return cmd
+}
+
+func runList(ctx context.Context, inv *invocation, f *listFlags, args []string) (err error) {
+	f.app.inPreview(f.app.preview)
+	b, err := inv.connectIfChosen(ctx)
+	if err != nil {
+		return err
+	}
+	defer b.close(&err)
+	asm, err := inv.app.synthesize(ctx, b.plane, f.app.withoutFindings())
+	if err != nil {
+		return err
+	}
+	asm.AssignAccount(inv.global.Account)
+	stacks := asm.Stacks
+	if len(args) > 0 || inv.global.Account != "" {
+		opts := assembly.SelectOptions{All: len(args) == 0, Exclusively: true, Account: inv.global.Account}
+		if stacks, _, err = assembly.Select(asm, args, b.selector.withDefaultEnvironment(opts)); err != nil {
+			return err
+		}
+	}
+	switch entries := stackEntries(stacks); {
+	case f.JSON:
+		return views.WriteJSON(inv.streams.Out, entries)
+	case f.Long:
+		inv.streams.StackTable(entries)
+	default:
+		inv.streams.StackNames(entries)
+	}
+	return nil
 }

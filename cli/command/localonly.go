@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
 	"github.com/slipway-cdk/slipway/internal/feature/diagnosis"
 	"github.com/slipway-cdk/slipway/pkg/lookup"
@@ -25,11 +26,11 @@ func localOnly() error {
 func openDirect(context.Context, globalFlags) (Plane, error) { return nil, localOnly() }
 func openRemote(context.Context, globalFlags) (Plane, error) { return nil, localOnly() }
 
-func (*environment) lookups(opts *synth.Options, _ Plane, _ globalFlags) {
+func setLookups(_ *views.Streams, opts *synth.Options, _ Plane, _ globalFlags) {
 	opts.Lookup = lookup.Local()
 }
 
-func (*environment) checkStacks(context.Context, globalFlags, []string) ([]tasks.CheckedStack, error) {
+func checkStacks(context.Context, *views.Streams, globalFlags, []string) ([]tasks.CheckedStack, error) {
 	return nil, localOnly()
 }
 
@@ -37,10 +38,10 @@ func ownEvidence(globalFlags) diagnosis.Fetcher { return nil }
 
 func prepareInstallation(*cobra.Command, *globalFlags) error { return nil }
 
-func newBootstrap(*environment, *globalFlags) *cobra.Command { return leftOut("bootstrap") }
-func newOnboard(*environment, *globalFlags) *cobra.Command   { return leftOut("onboard") }
-func newPolicy(*environment, *globalFlags) *cobra.Command    { return leftOut("policy") }
-func newDoctor(*environment, *globalFlags) *cobra.Command    { return leftOut("doctor") }
+func newBootstrap(*invocation) *cobra.Command { return leftOut("bootstrap") }
+func newOnboard(*invocation) *cobra.Command   { return leftOut("onboard") }
+func newPolicy(*invocation) *cobra.Command    { return leftOut("policy") }
+func newDoctor(*invocation) *cobra.Command    { return leftOut("doctor") }
 
 func leftOut(name string) *cobra.Command {
 	return &cobra.Command{Use: name, Hidden: true, DisableFlagParsing: true, RunE: func(*cobra.Command, []string) error { return localOnly() }}

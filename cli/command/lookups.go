@@ -9,6 +9,7 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 
+	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/pkg/lookup"
 	"github.com/slipway-cdk/slipway/pkg/lookup/cloud"
 	"github.com/slipway-cdk/slipway/pkg/sandbox"
@@ -22,10 +23,10 @@ const (
 	instanceTimeout = time.Second
 )
 
-// lookups configures the CDK app's context lookups. With --local, the simulated AWS serves them. Otherwise they go to AWS with the user's
+// setLookups configures the CDK app's context lookups. With --local, the simulated AWS serves them. Otherwise they go to AWS with the user's
 // own credentials, even if a control plane runs the deploy. AWS is called only when the app needs a value. If plane is nil, AWS is also
 // called to find out the default account.
-func (env *environment) lookups(opts *synth.Options, plane Plane, g globalFlags) {
+func setLookups(streams *views.Streams, opts *synth.Options, plane Plane, g globalFlags) {
 	if g.Local || plane != nil && plane.Capabilities().Simulation != nil {
 		opts.Lookup, opts.Account = lookup.Local(), cmp.Or(opts.Account, sandbox.DefaultAccount)
 		return
@@ -33,7 +34,7 @@ func (env *environment) lookups(opts *synth.Options, plane Plane, g globalFlags)
 	config := func(ctx context.Context) (aws.Config, error) { return awsConfig(ctx, g) }
 	from := cloud.New(cloud.Options{
 		Config: config,
-		Notice: func(text string) { env.streams.Notice("%s", text) },
+		Notice: func(text string) { streams.Notice("%s", text) },
 	})
 	opts.Lookup = from
 	if plane == nil {

@@ -29,7 +29,6 @@ func setAWSEnv(t *testing.T, variables map[string]string) {
 }
 
 func TestTheModeSelectsTheLookupSource(t *testing.T) {
-	env := &environment{streams: &views.Streams{}}
 	for name, c := range map[string]struct {
 		plane      Plane
 		local      bool
@@ -41,7 +40,7 @@ func TestTheModeSelectsTheLookupSource(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			var opts synth.Options
-			env.lookups(&opts, c.plane, globalFlags{})
+			setLookups(&views.Streams{}, &opts, c.plane, globalFlags{})
 			if _, local := opts.Lookup.(*lookup.Registry); local != c.local || opts.Lookup == nil {
 				t.Errorf("%T looks up", opts.Lookup)
 			}
@@ -57,7 +56,6 @@ func TestWithoutAPlaneTheAccountIsThatOfTheCredentials(t *testing.T) {
 		_, _ = io.WriteString(w, `<GetCallerIdentityResponse><GetCallerIdentityResult><Account>111122223333</Account></GetCallerIdentityResult></GetCallerIdentityResponse>`)
 	}))
 	defer server.Close()
-	env := &environment{streams: &views.Streams{}}
 	for name, c := range map[string]struct {
 		variables map[string]string
 		account   string
@@ -68,7 +66,7 @@ func TestWithoutAPlaneTheAccountIsThatOfTheCredentials(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			setAWSEnv(t, c.variables)
 			var opts synth.Options
-			env.lookups(&opts, nil, globalFlags{})
+			setLookups(&views.Streams{}, &opts, nil, globalFlags{})
 			account, region := opts.Identify(t.Context())
 			if account != c.account || region != "eu-west-1" {
 				t.Errorf("account %q, region %q", account, region)

@@ -1,5 +1,14 @@
 // Package command implements the command line. It parses flags, calls the engine through Plane, and chooses a view, which package views
-// prints. Each command has its own file.
+// prints.
+//
+// Each command has its own file, with a struct for its flags, a function newX that describes the command and its flags, and a function runX
+// that runs it. The flags that set the options of a request come from the table in package option.
+//
+// A command works with three values, each of which contains the one before:
+//
+//   - The environment has the streams, the clock and the openers of the env.
+//   - The invocation has what the command line and the project's settings say. It is complete before the command starts.
+//   - The backend has the open Plane, and finds stacks in it.
 package command
 
 import (
@@ -9,12 +18,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/slipway-cdk/slipway/cli/internal/cdkcli"
-	"github.com/slipway-cdk/slipway/cli/internal/outdir"
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/feature/diagnosis"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/isolated"
-	"github.com/slipway-cdk/slipway/internal/util/activity"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -33,6 +39,8 @@ func Main() int {
 	isolated.Serve()
 	saveMemory()
 	started := readLaunch()
+	ctx, interrupts, stop := interruptible(context.Background(), started.echo)
+	defer stop()
 	env := &environment{
 		streams:          views.NewStreams(os.Stdin, os.Stdout, os.Stderr, os.Getenv),
 		getenv:           os.Getenv,
@@ -40,17 +48,15 @@ func Main() int {
 		open:             openPlane,
 		evidence:         ownEvidence,
 		waited:           startStopwatch(clock.Real{}),
+		interrupts:       interrupts,
 		atPrompt:         leadsProcessGroup(started.pid),
 		packagedAssembly: started.assembly,
 	}
-	ctx, interrupts, stop := interruptible(context.Background(), started.echo)
-	env.interrupts = interrupts
-	defer stop()
 	defer env.streams.KeepAlive(env.clock)()
 	return execute(ctx, env, os.Args[1:])
 }
 
-// environment holds the commands' external dependencies, so that tests can replace them.
+// environment holds the commands' external dependencies, so that tests can replace them. Nothing assigns to its fields after it is created.
 type environment struct {
 	streams *views.Streams
 	getenv  func(string) string
@@ -58,52 +64,15 @@ type environment struct {
 	open    func(context.Context, globalFlags) (Plane, error)
 	// evidence returns a function that fetches the AWS logs that explain a failure. It may be nil.
 	evidence func(globalFlags) diagnosis.Fetcher
-	// json is true if the command prints a JSON document.
-	json bool
-	// mode holds the flags, such as --local, that are added to the commands that Slipway suggests in its messages.
-	mode modeFlags
-	// requests stores the app flags of earlier runs, so that suggested commands can repeat those flags.
-	requests savedRequests
-	// scope limits the command to the stacks of an account or region.
-	scope scope
-	// home has the default account and region for stacks. It is set once the Plane is open.
-	home    diagnosis.Home
-	reports reports
-	// warned has the warnings that were already shown while following the run.
-	warned shownWarnings
-	// settings are the cdk.json settings that are in effect.
-	settings appliedSettings
-	// global holds the global flags. They are needed to run the CDK app when a construct path must be resolved to a stack or a resource.
-	global *globalFlags
-	// app holds the flags, such as --app and --context, for running the CDK app when a construct path must be resolved.
-	app appFlags
-	// addressed caches the CDK app's stacks and resources, after the app was run to look up a name or a construct path.
-	addressed *addressedApp
-	// templateStack names the stack if the app is a template file. If it is empty, the file names the stack.
-	templateStack string
-	// command is the name of the command, such as "runs list".
-	command string
-	// assembly is the lock on the cloud assembly. leavesAssembly is true if a later command is meant to find it in its usual directory.
-	assembly       outdir.Lease
-	leavesAssembly bool
-	// ownOutput detects files that the CDK app itself writes, so that they don't trigger another deploy. It is set only while the watch
-	// command runs an app.
-	ownOutput *ownOutput
-	// packagedAssembly is the directory of the control plane's assembly, if that was installed with npm.
-	packagedAssembly string
-	// atPrompt is true if the command leads its own process group, which indicates an interactive shell instead of a script.
-	atPrompt bool
-	// advised is true once the user was told how to speed up the app.
-	advised bool
 	// waited measures how long the user has waited, which the command prints at the end. If it is nil, the command prints the duration of
 	// its run instead.
 	waited *stopwatch
 	// interrupts reports a second Ctrl-C. It is nil if the command handles no signals.
 	interrupts *interrupts
-	// stop cancels the command.
-	stop context.CancelCauseFunc
-	// unfinished is the advice to print if the credentials expire while the command is showing a run's progress.
-	unfinished string
+	// atPrompt is true if the command leads its own process group, which indicates an interactive shell instead of a script.
+	atPrompt bool
+	// packagedAssembly is the directory of the control plane's assembly, if that was installed with npm.
+	packagedAssembly string
 }
 
 // exitError carries the exit code of a command that has already printed its errors.
@@ -125,27 +94,17 @@ func exitOf(r runlog.Result) error {
 
 // execute runs one command line and returns its exit code.
 func execute(ctx context.Context, env *environment, args []string) int {
-	env.streams.Asking = env.waited.pause
-	ctx, env.stop = context.WithCancelCause(ctx)
-	defer env.stop(nil)
-	defer env.assembly.Release()
-	ctx = activity.With(ctx, &activity.Board{Print: env.streams.PrintBuildLine})
-	root := newRoot(env)
-	env.global.cdk.line = cdkcli.Rewrite(root, args)
-	yieldToStack(root, env.global.cdk.line.Args)
-	root.SetArgs(env.global.cdk.line.Args)
-	cmd, err := root.ExecuteContextC(ctx)
-	return env.reports.write(ctx, env.streams, env.exitCode(ctx, cmd, err))
+	return newInvocation(env).execute(ctx, args)
 }
 
 // exitCode returns the exit code for a command's error, and prints the error unless the command has already done so.
-func (env *environment) exitCode(ctx context.Context, cmd *cobra.Command, err error) int {
+func exitCode(ctx context.Context, inv *invocation, cmd *cobra.Command, err error) int {
 	if err == nil {
 		return exitDone
 	}
-	list := env.loginProblem(ctx, err)
+	list := inv.global.login.problem(ctx, err)
 	if exit, ok := errors.AsType[exitError](err); ok {
-		env.streams.Diagnostics(list)
+		inv.streams.Diagnostics(list)
 		return exit.code
 	}
 	if list == nil {
@@ -156,10 +115,10 @@ func (env *environment) exitCode(ctx context.Context, cmd *cobra.Command, err er
 		code = exitInterrupted
 		list = diag.Errorf("interrupted", "")
 	}
-	env.streams.Diagnostics(list)
+	inv.streams.Diagnostics(list)
 	if wantsJSON(cmd) {
-		if err := views.WriteJSON(env.streams.Out, env.failureDocument(cmd, list)); err != nil {
-			env.streams.Diagnostics(diag.From(err))
+		if err := views.WriteJSON(inv.streams.Out, failureDocument(inv.streams, cmd, list)); err != nil {
+			inv.streams.Diagnostics(diag.From(err))
 		}
 	}
 	return code
@@ -174,12 +133,12 @@ func problems(cmd *cobra.Command, err error) diag.Diagnostics {
 	return list
 }
 
-func (env *environment) failureDocument(cmd *cobra.Command, list diag.Diagnostics) any {
+func failureDocument(streams *views.Streams, cmd *cobra.Command, list diag.Diagnostics) any {
 	first := *views.FirstError(list)
 	if cmd.Annotations[jsonShape] == jsonResult {
 		return views.ResultDocument{
 			Result: runlog.ResultFailed, Runs: []views.RunDocument{}, Error: &first, Diagnostics: list,
-			Simulated: env.streams.Simulated,
+			Simulated: streams.Simulated,
 		}
 	}
 	return views.FailureDocument{Error: first, Diagnostics: list}

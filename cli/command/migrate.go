@@ -14,11 +14,16 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
-func newMigrate(env *environment, global *globalFlags) *cobra.Command {
-	var f ownershipFlags
-	var handover tasks.HandoverInput
-	var check bool
-	var share string
+// migrateFlags are the flags of migrate.
+type migrateFlags struct {
+	ownershipFlags
+	handover tasks.HandoverInput
+	Check    bool
+	Share    string
+}
+
+func newMigrate(inv *invocation) *cobra.Command {
+	f := &migrateFlags{}
 	cmd := &cobra.Command{
 		Use:   "migrate [STACK…]",
 		Short: "Check CloudFormation stacks, or migrate them to Slipway",
@@ -32,38 +37,40 @@ CloudFormation stack or a glob; the default is every stack in the region. It exi
 		Example: `  slipway migrate --check
   slipway migrate --check Data --share report.json
   slipway migrate --all --direct`,
-		RunE: func(cmd *cobra.Command, args []string) error {
-			if check {
-				for _, flag := range []string{"all", "abort", "cfn-stack-name", "parameters", "parameters-file"} {
-					if cmd.Flags().Changed(flag) {
-						return usage("--check does not take --"+flag, "Leave it out, and name the stacks as CloudFormation does.")
-					}
-				}
-				return env.checkMigration(cmd.Context(), *global, args, share)
-			}
-			if share != "" {
-				return usage("--share belongs to --check", "Add that flag.")
-			}
-			if handover.All {
-				return env.handOverAll(cmd.Context(), args, f, tasks.Migrate, handover)
-			}
-			if len(args) > 1 {
-				return usage("migrate works on one stack at a time", "Name one, or use --all or --check.")
-			}
-			t, question := migration(handover)
-			return env.changeOwners(cmd.Context(), global, args, f, t, question, nil)
-		},
+		RunE: func(cmd *cobra.Command, args []string) error { return runMigrate(cmd.Context(), inv, f, args) },
 	}
 	grouped(cmd.Flags(), groupRun, func(fs *pflag.FlagSet) {
-		fs.BoolVar(&check, "check", false, "only read the stacks, and report whether Slipway understands them")
+		fs.BoolVar(&f.Check, "check", false, "only read the stacks, and report whether Slipway understands them")
 	})
 	grouped(cmd.Flags(), groupOutput, func(fs *pflag.FlagSet) {
-		fs.StringVar(&share, "share", "", "save the result of --check in `FILE`, without names, IDs or values")
+		fs.StringVar(&f.Share, "share", "", "save the result of --check in `FILE`, without names, IDs or values")
 	})
-	handoverAllFlag(cmd, &handover)
-	handoverFlags(cmd, &handover)
+	handoverAllFlag(cmd, &f.handover)
+	handoverFlags(cmd, &f.handover)
 	f.register(cmd)
 	return cmd
+}
+
+func runMigrate(ctx context.Context, inv *invocation, f *migrateFlags, args []string) error {
+	if f.Check {
+		for _, flag := range []string{"all", "abort", "cfn-stack-name", "parameters", "parameters-file"} {
+			if inv.cmd.Flags().Changed(flag) {
+				return usage("--check does not take --"+flag, "Leave it out, and name the stacks as CloudFormation does.")
+			}
+		}
+		return checkMigration(ctx, inv, args, f.Share)
+	}
+	if f.Share != "" {
+		return usage("--share belongs to --check", "Add that flag.")
+	}
+	if f.handover.All {
+		return handOverAll(ctx, inv, args, f.ownershipFlags, tasks.Migrate, f.handover)
+	}
+	if len(args) > 1 {
+		return usage("migrate works on one stack at a time", "Name one, or use --all or --check.")
+	}
+	t, question := migration(f.handover)
+	return handOver(ctx, inv, &f.ownershipFlags, args, t, question)
 }
 
 // migration returns the request to migrate a stack from CloudFormation to Slipway, and the question that the user must confirm first.
@@ -75,24 +82,24 @@ func migration(in tasks.HandoverInput) (_ taskCall, question string) {
 	return taskCall{command: tasks.Migrate, input: in, outcome: outcome}, "Migrate these, and delete the stack in CloudFormation?"
 }
 
-func (env *environment) checkMigration(ctx context.Context, g globalFlags, patterns []string, share string) error {
-	checked, err := env.checkStacks(ctx, g, patterns)
+func checkMigration(ctx context.Context, inv *invocation, patterns []string, share string) error {
+	checked, err := checkStacks(ctx, inv.streams, *inv.global, patterns)
 	if err != nil {
 		return err
 	}
 	doc := views.MigrationCheckDocument{Release: build.Number, Stacks: checked}
-	if !env.json {
-		env.streams.MigrationCheck(checked)
-	} else if err := views.WriteJSON(env.streams.Out, doc); err != nil {
+	if !inv.json {
+		inv.streams.MigrationCheck(checked)
+	} else if err := views.WriteJSON(inv.streams.Out, doc); err != nil {
 		return err
 	}
 	if share != "" {
 		doc.Stacks = collections.Map(checked, tasks.CheckedStack.Shareable)
 		if err := saveJSON(share, doc); err != nil {
-			env.streams.Diagnostics(diag.Errorf("the report can't be saved", err.Error()))
+			inv.streams.Diagnostics(diag.Errorf("the report can't be saved", err.Error()))
 			return exitError{exitFailed}
 		}
-		env.streams.Notice("Saved %s, which has no names, IDs or values.", share)
+		inv.streams.Notice("Saved %s, which has no names, IDs or values.", share)
 	}
 	if slices.ContainsFunc(checked, func(s tasks.CheckedStack) bool { return s.Verdict != tasks.VerdictReady }) {
 		return exitError{exitFailed}

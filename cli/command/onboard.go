@@ -33,7 +33,7 @@ type onboardFlags struct {
 	TagList           []string
 }
 
-func newOnboard(env *environment, global *globalFlags) *cobra.Command {
+func newOnboard(inv *invocation) *cobra.Command {
 	f := &onboardFlags{}
 	cmd := &cobra.Command{
 		Use:   "onboard",
@@ -74,34 +74,7 @@ Repeat the command to add a region or change the role. A setting that you leave 
   # Remove the role and the empty storage
   slipway onboard --profile prod --destroy`,
 		Args: noArguments,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			if err := f.complete(*global); err != nil {
-				return err
-			}
-			cfg, err := awsConfig(cmd.Context(), *global)
-			if err != nil {
-				return err
-			}
-			if len(f.Regions) == 0 {
-				if cfg.Region == "" {
-					return usage("no region is known for the asset storage", "Give --region or --asset-region, or set AWS_REGION.")
-				}
-				f.Regions = []string{cfg.Region}
-			}
-			if f.PrintTemplate {
-				return env.printOnboardingTemplate(f.Request)
-			}
-			cfg.Region = cmp.Or(cfg.Region, f.Regions[0])
-			if f.Account, err = direct.Account(cmd.Context(), cfg); err != nil {
-				return err
-			}
-			if f.PlaneAccount == f.Account && !f.Destroy {
-				if f.Local, err = env.localPlane(cmd.Context(), cfg, *global, f.Account); err != nil {
-					return err
-				}
-			}
-			return env.onboard(cmd.Context(), cfg, f)
-		},
+		RunE: func(cmd *cobra.Command, _ []string) error { return runOnboard(cmd.Context(), inv, f) },
 	}
 	grouped(cmd.Flags(), groupRun, func(fs *pflag.FlagSet) {
 		fs.StringVar(&f.PlaneAccount, "trust", "", "let the control plane in this `account` assume the role; --plane names it")
@@ -125,6 +98,35 @@ Repeat the command to add a region or change the role. A setting that you leave 
 	})
 	jsonFlag(cmd, &f.JSON, "print one JSON document")
 	return cmd
+}
+
+func runOnboard(ctx context.Context, inv *invocation, f *onboardFlags) error {
+	if err := f.complete(*inv.global); err != nil {
+		return err
+	}
+	cfg, err := awsConfig(ctx, *inv.global)
+	if err != nil {
+		return err
+	}
+	if len(f.Regions) == 0 {
+		if cfg.Region == "" {
+			return usage("no region is known for the asset storage", "Give --region or --asset-region, or set AWS_REGION.")
+		}
+		f.Regions = []string{cfg.Region}
+	}
+	if f.PrintTemplate {
+		return printOnboardingTemplate(inv.streams, f.Request)
+	}
+	cfg.Region = cmp.Or(cfg.Region, f.Regions[0])
+	if f.Account, err = direct.Account(ctx, cfg); err != nil {
+		return err
+	}
+	if f.PlaneAccount == f.Account && !f.Destroy {
+		if f.Local, err = localPlane(ctx, inv.streams, cfg, *inv.global, f.Account); err != nil {
+			return err
+		}
+	}
+	return onboardAccount(ctx, inv, cfg, f)
 }
 
 // complete fills in the defaults, and refuses flags that are invalid or contradict each other.
@@ -163,7 +165,7 @@ func (f *onboardFlags) complete(g globalFlags) error {
 
 // localPlane describes the control plane that is installed in the account being onboarded. It reads the control plane's SSM parameter to
 // find the state bucket. If that read fails, it assumes the bucket name that `slipway bootstrap` would choose.
-func (env *environment) localPlane(ctx context.Context, cfg aws.Config, g globalFlags, account string) (*bootstrap.Installation, error) {
+func localPlane(ctx context.Context, streams *views.Streams, cfg aws.Config, g globalFlags, account string) (*bootstrap.Installation, error) {
 	cfg.Region = cmp.Or(g.PlaneRegion, cfg.Region)
 	in := &bootstrap.Installation{Plane: g.Plane, Account: account, Region: cfg.Region}
 	d, unread := descriptor.Read(ctx, ssm.NewFromConfig(cfg), g.Plane)
@@ -176,7 +178,7 @@ func (env *environment) localPlane(ctx context.Context, cfg aws.Config, g global
 		return nil, err
 	}
 	in.StateBucket = cmp.Or(choice.Bucket, statebucket.DefaultName(account))
-	env.streams.Diagnostics(diag.Diagnostics{{
+	streams.Diagnostics(diag.Diagnostics{{
 		Severity: diag.Warning, Summary: "the role protects a control plane in " + in.Region + " with the state bucket " + in.StateBucket + ", but none was found",
 		Detail: unread.Error(), Next: "If these are wrong, pass --plane-region, and allow ssm:GetParameter or pass --state-bucket.",
 	}})
@@ -190,10 +192,10 @@ func projectQualifier() (string, error) {
 	return qualifier, err
 }
 
-// onboard prepares an account for deploys. It shows the plan, asks for confirmation and applies the plan. It then prints the rule to add to
+// onboardAccount prepares an account for deploys. It shows the plan, asks for confirmation and applies the plan. It then prints the rule to add to
 // the admission policy (the file that says who may deploy which stacks).
-func (env *environment) onboard(ctx context.Context, cfg aws.Config, f *onboardFlags) error {
-	plan, err := onboarding.NewPlan(ctx, cfg, env.clock, f.Request)
+func onboardAccount(ctx context.Context, inv *invocation, cfg aws.Config, f *onboardFlags) error {
+	plan, err := onboarding.NewPlan(ctx, cfg, inv.clock, f.Request)
 	if err != nil {
 		return err
 	}
@@ -201,13 +203,13 @@ func (env *environment) onboard(ctx context.Context, cfg aws.Config, f *onboardF
 	for _, s := range plan.Steps {
 		doc.Resources = append(doc.Resources, views.OnboardResource{Action: string(s.Action), Type: s.Type, Name: s.Name, Region: s.Region, Details: s.Details})
 	}
-	env.streams.OnboardPlan(doc)
+	inv.streams.OnboardPlan(doc)
 	if role := plan.Role; role != nil {
 		doc.RoleARN = role.ARN
 		doc.ExecutionRole = doctor.ProposedRole(ctx, cfg, doctor.Proposal{
 			ARN: role.ARN, Inline: role.Base, Policies: role.Policies, Boundary: role.Boundary, Region: f.Regions[0], Qualifier: f.Qualifier,
 		})
-		env.streams.Diagnostics(append(roleWarnings(doc.ExecutionRole), roleNameWarning(role)...))
+		inv.streams.Diagnostics(append(roleWarnings(doc.ExecutionRole), roleNameWarning(role)...))
 		// doc.Rule is the rule for the admission policy that lets deploys use this role. It contains the role's external ID. A dry run that
 		// would create or change the role omits the rule, because the real run may generate a different ID.
 		if !f.DryRun || plan.Steps[0].Action == onboarding.Keep {
@@ -216,51 +218,51 @@ func (env *environment) onboard(ctx context.Context, cfg aws.Config, f *onboardF
 	}
 	switch {
 	case !plan.Changes():
-		env.streams.Notice("There is nothing to change.")
+		inv.streams.Notice("There is nothing to change.")
 	case !f.DryRun:
 		if !f.Yes {
-			if err := env.confirm(ctx, "Apply these changes to account "+f.Account+"?"); err != nil {
+			if err := confirm(ctx, inv.streams, "Apply these changes to account "+f.Account+"?"); err != nil {
 				return err
 			}
 		}
-		err := plan.Apply(ctx, func(s onboarding.Step) { env.streams.Notice("The %s %s was %sd.", s.Type, s.Name, s.Action) })
-		env.streams.Diagnostics(plan.Warnings)
+		err := plan.Apply(ctx, func(s onboarding.Step) { inv.streams.Notice("The %s %s was %sd.", s.Type, s.Name, s.Action) })
+		inv.streams.Diagnostics(plan.Warnings)
 		if err != nil {
 			return err
 		}
 	}
 	if f.JSON {
-		return views.WriteJSON(env.streams.Out, doc)
+		return views.WriteJSON(inv.streams.Out, doc)
 	}
-	return env.printOnboarded(doc, plan.Role)
+	return printOnboarded(inv.streams, doc, plan.Role)
 }
 
 // printOnboardingTemplate prints the onboarding template, and explains how to add the onboarded accounts to the admission policy.
-func (env *environment) printOnboardingTemplate(r onboarding.Request) error {
+func printOnboardingTemplate(streams *views.Streams, r onboarding.Request) error {
 	template, err := onboarding.Template(r)
 	if err != nil {
 		return err
 	}
 	if !r.AssetsOnly {
-		env.streams.Notice("Deploy the template with CAPABILITY_NAMED_IAM and a random ExternalId. Only the stack instances in %s create the role. "+
+		streams.Notice("Deploy the template with CAPABILITY_NAMED_IAM and a random ExternalId. Only the stack instances in %s create the role. "+
 			`Then list the account IDs in "accounts" of an admission rule, and give it this role:`, r.Regions[0])
-		env.streams.Notice(`  {"name": %q, "externalId": "EXTERNAL_ID", "sourceIdentity": true}`, r.RoleName)
+		streams.Notice(`  {"name": %q, "externalId": "EXTERNAL_ID", "sourceIdentity": true}`, r.RoleName)
 	}
-	return views.WriteJSON(env.streams.Out, template)
+	return views.WriteJSON(streams.Out, template)
 }
 
 // printOnboarded says how to use the role.
-func (env *environment) printOnboarded(doc views.OnboardDocument, role *onboarding.Role) error {
+func printOnboarded(streams *views.Streams, doc views.OnboardDocument, role *onboarding.Role) error {
 	if role != nil && len(role.Principals) > 0 && !doc.DryRun {
-		env.streams.Notice("To deploy from your machine, pass --direct --role-arn %s", role.ARN)
+		streams.Notice("To deploy from your machine, pass --direct --role-arn %s", role.ARN)
 	}
 	if doc.Rule == nil {
 		return nil
 	}
-	env.streams.Notice("Add this rule to \"rules\" in %s, in the state bucket of account %s. It admits every caller of the control plane, "+
+	streams.Notice("Add this rule to \"rules\" in %s, in the state bucket of account %s. It admits every caller of the control plane, "+
 		"so narrow \"principals\" and \"stacks\" first. Keep the external ID private. With that account's credentials, "+
 		"`slipway policy show` prints the file and `slipway policy put` replaces it.", admission.PolicyKey, role.PlaneAccount)
-	return views.WriteJSON(env.streams.Out, doc.Rule)
+	return views.WriteJSON(streams.Out, doc.Rule)
 }
 
 // roleNameWarning warns if a control plane in another account may not be allowed to assume the role. A control plane may assume only roles

@@ -44,7 +44,7 @@ func emptyAccount(t *testing.T) *atomic.Int32 {
 	return &writes
 }
 
-func runOnboard(t *testing.T, args string) (code int, stdout, stderr string) {
+func onboardWith(t *testing.T, args string) (code int, stdout, stderr string) {
 	var out, errs bytes.Buffer
 	env := &environment{
 		streams: &views.Streams{Out: views.Stream{Writer: &out}, Err: views.Stream{Writer: &errs}, In: strings.NewReader("")},
@@ -78,7 +78,7 @@ func TestOnboardChangesNothingForBadInputOrWithoutApproval(t *testing.T) {
 		onboardForPlane:                        "repeat the command with --yes",
 		onboardForPlane + " --role-name other": "ExecutionRoleNames",
 	} {
-		if code, out, errs := runOnboard(t, args); code != exitFailed || out != "" || !strings.Contains(errs, want) || writes.Load() > 0 {
+		if code, out, errs := onboardWith(t, args); code != exitFailed || out != "" || !strings.Contains(errs, want) || writes.Load() > 0 {
 			t.Errorf("onboard %s: exit code %d after %d writes, want %q:\n%s%s", args, code, writes.Load(), want, out, errs)
 		}
 	}
@@ -86,7 +86,7 @@ func TestOnboardChangesNothingForBadInputOrWithoutApproval(t *testing.T) {
 
 func TestADryRunOfOnboardListsEveryRegionAndPrintsNoRule(t *testing.T) {
 	writes := emptyAccount(t)
-	code, out, errs := runOnboard(t, onboardForPlane+" --asset-region us-east-1 --asset-region eu-north-1 --dry-run --yes --json")
+	code, out, errs := onboardWith(t, onboardForPlane+" --asset-region us-east-1 --asset-region eu-north-1 --dry-run --yes --json")
 	var doc views.OnboardDocument
 	if err := json.Unmarshal([]byte(out), &doc); err != nil || code != exitDone || writes.Load() > 0 {
 		t.Fatalf("exit code %d after %d writes: %v\n%s", code, writes.Load(), err, errs)
@@ -103,18 +103,18 @@ func TestADryRunOfOnboardListsEveryRegionAndPrintsNoRule(t *testing.T) {
 
 func TestOnboardNamesTheStepThatFailed(t *testing.T) {
 	emptyAccount(t)
-	if code, out, errs := runOnboard(t, onboardForPlane+" --yes"); code != exitFailed || out != "" || !strings.Contains(errs, "could not create role slipway-execution-slipway") {
+	if code, out, errs := onboardWith(t, onboardForPlane+" --yes"); code != exitFailed || out != "" || !strings.Contains(errs, "could not create role slipway-execution-slipway") {
 		t.Errorf("exit code %d:\n%s%s", code, out, errs)
 	}
 }
 
 func TestTheTemplateOfOnboardDeploysInAnyAccount(t *testing.T) {
 	writes := emptyAccount(t)
-	code, template, errs := runOnboard(t, onboardForPlane+" --print-template --standby standby --role-path /platform/ --tags team=web")
+	code, template, errs := onboardWith(t, onboardForPlane+" --print-template --standby standby --role-path /platform/ --tags team=web")
 	if code != exitDone || writes.Load() > 0 || strings.Contains(template, "444455556666") || !strings.Contains(template, `"NoEcho": true`) {
 		t.Fatalf("got exit code %d after %d writes, want a template for any account:\n%s%s", code, writes.Load(), template, errs)
 	}
-	_, template, _ = runOnboard(t, "--trust 111122223333 --print-template --standby standby --role-path /platform/ --tags team=web"+powerUser)
+	_, template, _ = onboardWith(t, "--trust 111122223333 --print-template --standby standby --role-path /platform/ --tags team=web"+powerUser)
 	app := projectWith(t, map[string]string{"manifest.json": strings.Replace(planeManifest, "SlipwayControlPlane", "Onboard", 1), "t.template.json": template})
 	o := operator{t, t.TempDir()}
 	deploy := "deploy --yes --parameters ExternalId=made-up-id --app " + app

@@ -2,7 +2,6 @@ package command
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -11,7 +10,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/slipway-cdk/slipway/internal/feature/resume"
 	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/local"
@@ -47,46 +45,6 @@ func openPlane(ctx context.Context, g globalFlags) (p Plane, err error) {
 	return p, nil
 }
 
-// withPlane opens the Plane, calls f with it, and then closes the Plane.
-func (env *environment) withPlane(ctx context.Context, g *globalFlags, f func(Plane) error) (err error) {
-	plane, err := env.open(ctx, *g)
-	if err != nil {
-		return err
-	}
-	plane = resume.Wrap(plane, func(message string) { env.streams.Notice("%s", message) })
-	can := plane.Capabilities()
-	defer func() {
-		closing := plane.Close()
-		if err == nil {
-			err = closing
-		}
-		// The Plane may be able to explain the underlying cause of the error.
-		if explain := plane.Capabilities().Explain; explain != nil {
-			err = explain(err)
-		}
-	}()
-	if env.home, err = homeOf(ctx, plane, g); err != nil {
-		return err
-	}
-	if can.WatchUploads != nil {
-		can.WatchUploads(func() (func(done, total int64), func()) { return env.streams.Upload(env.clock.Now) })
-	}
-	err = f(plane)
-	if err == nil || errors.As(err, new(exitError)) {
-		env.saySimulated()
-	}
-	return err
-}
-
-// withOptionalPlane is for commands that can work without a Plane (the backend that executes commands). With --local or --direct, it still
-// opens the Plane, to get the app's default account. Otherwise it passes nil to f.
-func (env *environment) withOptionalPlane(ctx context.Context, g *globalFlags, f func(Plane) error) error {
-	if !g.Local && !g.Direct {
-		return f(nil)
-	}
-	return env.withPlane(ctx, g, f)
-}
-
 // stateBucketChoice reads the state bucket's name from the flags, the environment or the app's cdk.json.
 func stateBucketChoice(g globalFlags) (statebucket.Choice, error) {
 	appContext, err := projectContext()
@@ -116,9 +74,9 @@ func processDir() string {
 
 // checkStatePrefix refuses to create state where the bucket's lifecycle rules delete it. Other commands only warn, so that state which is
 // already there can be moved.
-func (env *environment) checkStatePrefix(cmd *cobra.Command, g globalFlags) error {
+func checkStatePrefix(inv *invocation, cmd *cobra.Command) error {
 	for _, expiring := range append(layout.StateBucket.ExpiringPrefixes(), layout.LogPrefix) {
-		if !g.Direct || !strings.HasPrefix(g.StatePrefix+"/", expiring) {
+		if !inv.global.Direct || !strings.HasPrefix(inv.global.StatePrefix+"/", expiring) {
 			continue
 		}
 		d := diag.Diagnostic{
@@ -129,8 +87,16 @@ func (env *environment) checkStatePrefix(cmd *cobra.Command, g globalFlags) erro
 			return diag.Diagnostics{d}
 		}
 		d.Severity = diag.Warning
-		env.streams.Diagnostics(diag.Diagnostics{d})
+		inv.streams.Diagnostics(diag.Diagnostics{d})
 		break
 	}
 	return nil
+}
+
+// filesDir returns the directory in which a command keeps files for later commands.
+func (g *globalFlags) filesDir() string {
+	if g.Local {
+		return g.LocalDir
+	}
+	return processDir()
 }

@@ -9,13 +9,14 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
 	"github.com/slipway-cdk/slipway/internal/model/addrs"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/limits"
 )
 
-func newOrphan(env *environment, global *globalFlags) *cobra.Command {
+func newOrphan(inv *invocation) *cobra.Command {
 	f := &ownershipFlags{}
 	cmd := &cobra.Command{
 		Use:   "orphan [STACK] RESOURCE…",
@@ -36,29 +37,37 @@ RESOURCE is a full construct path in the same stack.`,
 			}
 			return argumentsBetween(2, limits.Resources)(cmd, args)
 		},
-		RunE: func(cmd *cobra.Command, args []string) error {
-			ctx := cmd.Context()
-			in := &tasks.OrphanInput{}
-			t := taskCall{command: tasks.Orphan, input: in}
-			var resources []string
-			f.patterns = func(asm *assembly.Assembly) (stack []string, err error) {
-				stack, resources, err = env.splitOrphanArguments(asm, args)
-				return stack, err
-			}
-			return env.changeOwners(ctx, global, args[:1], *f, t, "Remove these from the stack? They stay in AWS.", func(plane Plane, d desired) (err error) {
-				in.Resources, err = env.resolveOrphans(ctx, plane, d, resources)
-				return err
-			})
-		},
+		RunE: func(cmd *cobra.Command, args []string) error { return runOrphan(cmd.Context(), inv, f, args) },
 	}
 	f.register(cmd)
 	return cmd
 }
 
+func runOrphan(ctx context.Context, inv *invocation, f *ownershipFlags, args []string) (err error) {
+	b, err := inv.connect(ctx)
+	if err != nil {
+		return err
+	}
+	defer b.close(&err)
+	var resources []string
+	d, err := f.oneStack(ctx, b, args[:1], func(asm *assembly.Assembly) (stack []string, err error) {
+		stack, resources, err = splitOrphanArguments(b, asm, args)
+		return stack, err
+	})
+	if err != nil {
+		return err
+	}
+	var in tasks.OrphanInput
+	if in.Resources, err = resolveOrphans(ctx, b, d, resources); err != nil {
+		return err
+	}
+	return changeState(ctx, b, taskCall{command: tasks.Orphan, input: in}.on(d), f.task, "Remove these from the stack? They stay in AWS.", views.Edits)
+}
+
 // splitOrphanArguments returns the pattern of the stack, and the addresses of the resources. If the first argument is not a stack, it takes
 // the arguments as the CDK CLI does: each is a construct path that begins with the path of its stack.
-func (env *environment) splitOrphanArguments(asm *assembly.Assembly, args []string) (stack, resources []string, _ error) {
-	_, _, notAStack := assembly.Select(asm, args[:1], env.withDefaultEnvironment(assembly.SelectOptions{}))
+func splitOrphanArguments(b *backend, asm *assembly.Assembly, args []string) (stack, resources []string, _ error) {
+	_, _, notAStack := assembly.Select(asm, args[:1], b.selector.withDefaultEnvironment(assembly.SelectOptions{}))
 	if notAStack == nil && len(args) == 1 {
 		return nil, nil, usage(args[0]+" is a stack, and no resource of it is named", "Add the resources. `slipway state rm` removes the state of a whole stack.")
 	}
@@ -88,8 +97,8 @@ func stackOfPath(asm *assembly.Assembly, path string) (owner *assembly.Stack) {
 
 // resolveOrphans returns the logical IDs of the deployed resources that match the addresses. A construct path matches every resource in
 // that construct.
-func (env *environment) resolveOrphans(ctx context.Context, plane Plane, d desired, addresses []string) (ids []string, err error) {
-	declared := env.declaredResources(d.asm, d.stacks)
+func resolveOrphans(ctx context.Context, b *backend, d desired, addresses []string) (ids []string, err error) {
+	declared := b.selector.declaredResources(d.asm, d.stacks)
 	// Logical IDs and full construct paths are passed on unchanged, because the deploy engine can resolve them itself. The CLI reads the
 	// stack's state only if a resource is named in some other way. Only then does the user need permission to read the state.
 	hasPaths := bytes.Contains(d.stacks[0].Template, []byte(`"aws:cdk:path"`))
@@ -99,7 +108,7 @@ func (env *environment) resolveOrphans(ctx context.Context, plane Plane, d desir
 			return r.Relative() == address || hasPaths && strings.HasPrefix(r.Path+"/", path)
 		})
 	}
-	deployed := env.readResources(ctx, plane, d.stacks, slices.DeleteFunc(slices.Clone(addresses), isPlain))
+	deployed := b.addresses.readResources(ctx, d.stacks, slices.DeleteFunc(slices.Clone(addresses), isPlain))
 	// Take the construct paths from the templates. State that was written by an earlier release, or by the cdkd tool, does not record them.
 	paths := map[string]string{}
 	for _, r := range declared {

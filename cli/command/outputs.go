@@ -1,6 +1,7 @@
 package command
 
 import (
+	"context"
 	"fmt"
 	"maps"
 	"regexp"
@@ -15,7 +16,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-func newOutputs(env *environment, global *globalFlags) *cobra.Command {
+func newOutputs(inv *invocation) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "outputs STACK [NAME]",
 		Short: "Print the outputs of a deployed stack",
@@ -30,22 +31,27 @@ The admission policy of a control plane must allow the command "state-pull".`,
   curl "$(slipway outputs Prod/Web ApiUrl)"`,
 		Args:              argumentsBetween(1, 2),
 		ValidArgsFunction: cobra.NoFileCompletions,
-		RunE: func(cmd *cobra.Command, args []string) error {
-			return env.withStack(cmd.Context(), global, args[0], func(plane Plane, stack string) error {
-				body, err := env.pull(cmd.Context(), plane, env.scope, stack)
-				if err != nil {
-					return err
-				}
-				rec, err := state.Decode(body)
-				if err != nil {
-					return diag.From(err).InStack(stack)
-				}
-				return env.printOutputs(stack, storedOutputs(rec), args[1:])
-			})
-		},
+		RunE:              func(cmd *cobra.Command, args []string) error { return runOutputs(cmd.Context(), inv, args) },
 	}
 	jsonFlag(cmd, new(bool), "print the outputs as one JSON document, in the format of --outputs-file")
 	return cmd
+}
+
+func runOutputs(ctx context.Context, inv *invocation, args []string) (err error) {
+	b, stack, err := inv.connectToStack(ctx, args[0])
+	if err != nil {
+		return err
+	}
+	defer b.close(&err)
+	body, err := b.pull(ctx, b.selector.scope, stack)
+	if err != nil {
+		return err
+	}
+	rec, err := state.Decode(body)
+	if err != nil {
+		return diag.From(err).InStack(stack)
+	}
+	return printOutputs(inv, stack, storedOutputs(rec), args[1:])
 }
 
 var outputName = regexp.MustCompile(`^[A-Za-z0-9]+$`)
@@ -64,24 +70,24 @@ func storedOutputs(rec *state.Record) map[string]any {
 }
 
 // printOutputs prints the stack output that is named on the command line. If no name is given, it prints all outputs.
-func (env *environment) printOutputs(stack string, outputs map[string]any, names []string) error {
+func printOutputs(inv *invocation, stack string, outputs map[string]any, names []string) error {
 	for _, name := range names {
 		v, ok := outputs[name]
 		if !ok {
 			return usage(fmt.Sprintf("stack %s has no output %q", stack, name), "Its outputs are: "+orNone(slices.Sorted(maps.Keys(outputs)))+".")
 		}
 		outputs = map[string]any{name: v}
-		if !env.json {
-			return env.streams.OutputValue(v)
+		if !inv.json {
+			return inv.streams.OutputValue(v)
 		}
 	}
-	if env.json {
-		return views.WriteJSON(env.streams.Out, map[string]map[string]any{stack: outputs})
+	if inv.json {
+		return views.WriteJSON(inv.streams.Out, map[string]map[string]any{stack: outputs})
 	}
 	if len(outputs) == 0 {
-		env.streams.Notice("Stack %s has no outputs.", stack)
+		inv.streams.Notice("Stack %s has no outputs.", stack)
 	}
-	env.streams.Outputs(outputs, "")
+	inv.streams.Outputs(outputs, "")
 	return nil
 }
 

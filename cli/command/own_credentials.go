@@ -10,6 +10,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/cli/internal/evidence"
 	"github.com/slipway-cdk/slipway/cli/internal/migratecheck"
+	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
 	"github.com/slipway-cdk/slipway/internal/feature/accounts"
 	"github.com/slipway-cdk/slipway/internal/feature/diagnosis"
@@ -51,7 +52,7 @@ func ownClients(ctx context.Context, g globalFlags, adjust func(aws.Config) aws.
 }
 
 // checkStacks runs migrate --check.
-func (env *environment) checkStacks(ctx context.Context, g globalFlags, patterns []string) ([]tasks.CheckedStack, error) {
+func checkStacks(ctx context.Context, streams *views.Streams, g globalFlags, patterns []string) ([]tasks.CheckedStack, error) {
 	clients, err := ownClients(ctx, g, migratecheck.ReadOnly)
 	if err != nil {
 		return nil, err
@@ -60,7 +61,7 @@ func (env *environment) checkStacks(ctx context.Context, g globalFlags, patterns
 	if role := clients.Roles[in.Account]; role != "" {
 		in.Role = &run.Role{ARN: role}
 	}
-	return migratecheck.Run(ctx, clients, in, patterns, func(stack string) { env.streams.Working("Checking " + stack) })
+	return migratecheck.Run(ctx, clients, in, patterns, func(stack string) { streams.Working("Checking " + stack) })
 }
 
 // ownEvidence returns a function that fetches the AWS logs that explain a failure. It uses the user's own credentials, and loads them on

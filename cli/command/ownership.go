@@ -7,13 +7,11 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/slipway-cdk/slipway/cli/views"
-	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/input"
 	"github.com/slipway-cdk/slipway/pkg/limits"
-	"github.com/slipway-cdk/slipway/pkg/synth"
 )
 
 // ownershipFlags are the flags that import, orphan, export and refactor share.
@@ -21,55 +19,32 @@ type ownershipFlags struct {
 	task   taskFlags
 	app    appFlags
 	values parameterFlags
-	// patterns is selectionFlags.patterns.
-	patterns func(*assembly.Assembly) ([]string, error)
-	// additional names further deployed stacks from which a refactor may take resources.
-	additional []string
 }
 
 func (f *ownershipFlags) register(cmd *cobra.Command) {
-	f.task.register(cmd)
+	f.task.register(cmd, cmd.Name())
 	f.values.register(cmd.Flags())
-	f.app.register(cmd.Flags())
+	addAppFlags(cmd.Flags(), &f.app)
 	cmd.ValidArgsFunction = cobra.NoFileCompletions
 }
 
-// resolver converts the construct paths in the input of a command, such as import or refactor, to the logical IDs that the deploy engine
-// expects.
-type resolver func(Plane, desired) error
+// oneStack synthesizes the app, and selects the stack whose resources change their owner. patterns is selectionFlags.patterns.
+func (f *ownershipFlags) oneStack(ctx context.Context, b *backend, args []string, patterns func(*assembly.Assembly) ([]string, error)) (desired, error) {
+	return b.desired(ctx, args, f.app, selectionFlags{Exclusively: true, patterns: patterns}, f.values)
+}
 
-// changeOwners runs a command that changes which stack owns a resource, such as import or refactor. The resolve callback converts the
-// construct paths in the command's input to logical IDs. It may be nil.
-func (env *environment) changeOwners(ctx context.Context, global *globalFlags, stacks []string, f ownershipFlags, t taskCall, question string, resolve resolver) error {
-	return env.withPlane(ctx, global, func(plane Plane) error {
-		several := t.command == tasks.Refactor
-		selection := selectionFlags{All: several && len(stacks) == 0, Exclusively: !several, patterns: f.patterns}
-		d, err := env.desired(ctx, plane, stacks, *global, f.app, selection, f.values)
-		if err != nil {
-			return err
-		}
-		if in, refactors := t.input.(*tasks.RefactorInput); refactors {
-			departed, err := env.departedStacks(ctx, plane, d, in.Moves, f.additional, len(stacks) == 0)
-			if err != nil {
-				return err
-			}
-			d.stacks = append(d.stacks, departed...)
-			if len(departed) > 0 {
-				values, _ := synth.ParseContext(f.app.Context) // The synthesis has checked it.
-				in.Context = stackgroup.ContextDigest(values)
-			}
-		}
-		if resolve != nil {
-			if err := resolve(plane, d); err != nil {
-				return err
-			}
-		}
-		t = t.on(d)
-		if t.command == tasks.Import {
-			return changeState(ctx, env, plane, t, f.task, question, views.Imports)
-		}
-		return changeState(ctx, env, plane, t, f.task, question, views.Edits)
-	})
+// handOver migrates one stack from or to CloudFormation.
+func handOver(ctx context.Context, inv *invocation, f *ownershipFlags, args []string, t taskCall, question string) (err error) {
+	b, err := inv.connect(ctx)
+	if err != nil {
+		return err
+	}
+	defer b.close(&err)
+	d, err := f.oneStack(ctx, b, args, nil)
+	if err != nil {
+		return err
+	}
+	return changeState(ctx, b, t.on(d), f.task, question, views.Edits)
 }
 
 // on returns the call for the selected stacks of an app.

@@ -12,34 +12,34 @@ import (
 // needsNoPlanRun reports whether a deploy can start at once, without first computing its plan in a separate run. That is possible if the
 // deploy needs no approval. The command then shows the plan that the deploy computes for itself. Stacks with container images are always
 // planned first, because starting the deploy builds the images.
-func needsNoPlanRun(plane Plane, stacks []*assembly.Stack, f changeFlags, c change) bool {
-	decided := f.Yes && !f.DryRun && f.keepsStateful == "" && c.checkSavedPlan == nil
-	hasImages := slices.ContainsFunc(stacks, func(s *assembly.Stack) bool {
+func (c *change) needsNoPlanRun() bool {
+	decided := c.flags.Yes && !c.flags.DryRun && c.flags.keepsStateful == "" && c.checkSavedPlan == nil
+	hasImages := slices.ContainsFunc(c.stacks, func(s *assembly.Stack) bool {
 		return slices.ContainsFunc(s.Assets, func(a assembly.Asset) bool { return a.Kind == assembly.AssetImage })
 	})
-	return decided && c.command == runlog.CommandDeploy && plane.Capabilities().OwnPlan != nil && !hasImages
+	return decided && c.command == runlog.CommandDeploy && c.plane.Capabilities().OwnPlan != nil && !hasImages
 }
 
 // submitAndPlan starts a deploy, and returns the plan that the deploy computes before it changes anything. Planning errors are reported as
 // if the plan had been requested separately. If the user presses Ctrl-C during the wait, the result contains no plans. The caller must
 // still follow the run, because the code that follows a run also cancels it.
-func (env *environment) submitAndPlan(ctx context.Context, plane Plane, asm *assembly.Assembly, stacks []*assembly.Stack, sub run.Submission) (planned, error) {
-	env.streams.Working("Planning " + subject(stacks))
+func (c *change) submitAndPlan(ctx context.Context, sub run.Submission) (planned, error) {
+	c.streams.Working("Planning " + subject(c.stacks))
 	sub.ShowPlan = true
-	runID, err := plane.Submit(ctx, asm, stacks, sub)
+	runID, err := c.plane.Submit(ctx, c.asm, c.stacks, sub)
 	if err != nil {
 		return planned{}, err
 	}
-	env.requests.save(runID)
-	header, list, err := plane.Capabilities().OwnPlan(ctx, runID)
+	c.requests.save(runID)
+	header, list, err := c.plane.Capabilities().OwnPlan(ctx, runID)
 	switch {
 	case ctx.Err() != nil:
 	case err != nil:
-		env.streams.Notice("The plan of run %s can't be shown: %v", runID, err)
+		c.streams.Notice("The plan of run %s can't be shown: %v", runID, err)
 	case list == nil:
-		return planned{}, planFailureReason(header, stacks, sub.Parameters)
-	case env.reports.wanted:
-		env.reports.Plans = list
+		return planned{}, planFailureReason(header, c.stacks, sub.Parameters)
+	case c.reports.wanted:
+		c.reports.Plans = list
 	}
 	return planned{runID: runID, views: list}, nil
 }

@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"os"
 	"path/filepath"
-	"slices"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -16,40 +15,45 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run"
 )
 
-// deployInspector is a callback that replaces the execution of a deploy. Commands such as plan and rehearse use it to inspect a deploy without
-// running it.
-type deployInspector func(ctx context.Context, plane Plane, d desired, c change) error
+// aheadFlags are the flags of plan and rehearse, which prepare a deploy without running it.
+type aheadFlags struct{ desiredFlags }
 
-// beforeDeploy sets up cmd as a command that inspects a deploy without running it, such as `slipway plan`. cmd accepts the same arguments
-// as `slipway deploy`, and the flags that determine what is deployed. When cmd runs, it prepares the deploy and then calls the last
-// argument of beforeDeploy in place of deploying.
-func beforeDeploy(env *environment, global *globalFlags, cmd *cobra.Command, instead deployInspector) {
-	deploy, f := deployCommand(env, global)
-	f.change.inspect = instead
-	f.change.DryRun = true
-	deploy.Flags().VisitAll(func(flag *pflag.Flag) {
-		if flag.Hidden || isRunOnlyFlag(flag) || flag.Name == "watch" || flag.Name == "plan" {
-			return
-		}
+// register adds the flags. A flag of the app loses its shorthand if the command already uses that.
+func (f *aheadFlags) register(cmd *cobra.Command) {
+	f.desiredFlags.register(cmd)
+	ofApp := pflag.NewFlagSet("", pflag.ContinueOnError)
+	addAppFlags(ofApp, &f.app)
+	ofApp.VisitAll(func(flag *pflag.Flag) {
 		if cmd.Flags().ShorthandLookup(flag.Shorthand) != nil {
 			flag.Shorthand = ""
 		}
-		cmd.Flags().AddFlag(flag)
+		if !flag.Hidden {
+			cmd.Flags().AddFlag(flag)
+		}
 	})
-	cmd.RunE = deploy.RunE
-	cmd.ValidArgsFunction = deploy.ValidArgsFunction
 }
 
-// isRunOnlyFlag reports whether a flag of `slipway deploy` affects only how the deploy is started and displayed, and not what is deployed.
-// Examples are --yes and --detach.
-func isRunOnlyFlag(flag *pflag.Flag) bool {
-	return slices.Contains(flag.Annotations[flagGroup], groupOutput) ||
-		slices.Contains([]string{"yes", "dry-run", "wait-for-lock", "detach", "require-approval", "on-drift"}, flag.Name)
+// laterDeploy runs the app, and returns the deploy that the flags describe, with all its options.
+func (f *aheadFlags) laterDeploy(ctx context.Context, b *backend, args []string) (*change, error) {
+	c, err := f.deployOf(ctx, b, args, f.app)
+	if err != nil {
+		return nil, err
+	}
+	if err := c.flags.check(b.streams, f.given); err != nil {
+		return nil, err
+	}
+	return c, c.completeOptions(ctx)
 }
 
-func newPlan(env *environment, global *globalFlags) *cobra.Command {
-	var out string
-	var fail, asJSON bool
+// planFlags are the flags of plan.
+type planFlags struct {
+	aheadFlags
+	Out  string
+	Fail bool
+}
+
+func newPlan(inv *invocation) *cobra.Command {
+	f := &planFlags{}
 	cmd := &cobra.Command{
 		Use:   "plan [STACK…]",
 		Short: "Save a plan for deploy --plan",
@@ -78,58 +82,74 @@ This policy refuses to delete data:
   slipway plan --all -o plan.json --policy keep-data.cel --local
   slipway show plan.json
   slipway deploy --plan plan.json --local`,
+		ValidArgsFunction: cobra.NoFileCompletions,
+		RunE:              func(cmd *cobra.Command, args []string) error { return runPlan(cmd.Context(), inv, f, args) },
 	}
 	grouped(cmd.Flags(), groupOutput, func(fs *pflag.FlagSet) {
-		fs.StringVarP(&out, "out", "o", "", "save the plan in `FILE`")
+		fs.StringVarP(&f.Out, "out", "o", "", "save the plan in `FILE`")
 	})
 	grouped(cmd.Flags(), groupRun, func(fs *pflag.FlagSet) {
-		fs.BoolVar(&fail, "fail", false, "exit with 1 when there are differences")
+		fs.BoolVar(&f.Fail, "fail", false, "exit with 1 when there are differences")
 	})
-	jsonFlag(cmd, &asJSON, "print the plan as one JSON document, in the format of the file")
-	cmd.PreRun = func(*cobra.Command, []string) { env.leavesAssembly = out != "" }
-	beforeDeploy(env, global, cmd, func(ctx context.Context, plane Plane, d desired, c change) error {
-		file, err := env.planFile(ctx, plane, d, c)
-		if err != nil {
-			return err
-		}
-		if err := savePlan(out, file); err != nil {
-			return err
-		}
-		if asJSON {
-			err = views.WriteJSON(env.streams.Out, file)
-		} else {
-			env.streams.Plan(env.streams.Out, file.Plan, views.Detail)
-		}
-		if out != "" {
-			env.requests.savePlan(file)
-			env.streams.Notice("`slipway deploy --plan %s` deploys this, from the assembly in %s.", out, file.Assembly)
-		}
-		if err == nil && fail && views.CountPlan(file.Plan).Any() {
-			return exitError{exitFailed}
-		}
-		return err
-	})
+	jsonFlag(cmd, new(bool), "print the plan as one JSON document, in the format of the file")
+	f.register(cmd)
 	return cmd
 }
 
+func runPlan(ctx context.Context, inv *invocation, f *planFlags, args []string) (err error) {
+	f.app.leavesAssembly = f.Out != ""
+	if err := f.prepareDeploy(inv, args); err != nil {
+		return err
+	}
+	b, err := inv.connect(ctx)
+	if err != nil {
+		return err
+	}
+	defer b.close(&err)
+	c, err := f.laterDeploy(ctx, b, args)
+	if err != nil {
+		return err
+	}
+	file, err := c.planFile(ctx)
+	if err != nil {
+		return err
+	}
+	if err := savePlan(f.Out, file); err != nil {
+		return err
+	}
+	if inv.json {
+		err = views.WriteJSON(inv.streams.Out, file)
+	} else {
+		inv.streams.Plan(inv.streams.Out, file.Plan, views.Detail)
+	}
+	if f.Out != "" {
+		inv.requests.savePlan(file)
+		inv.streams.Notice("`slipway deploy --plan %s` deploys this, from the assembly in %s.", f.Out, file.Assembly)
+	}
+	if err == nil && f.Fail && views.CountPlan(file.Plan).Any() {
+		return exitError{exitFailed}
+	}
+	return err
+}
+
 // planFile plans a deploy that will be executed later.
-func (env *environment) planFile(ctx context.Context, plane Plane, d desired, c change) (file planfile.File, err error) {
+func (c *change) planFile(ctx context.Context) (file planfile.File, err error) {
 	file = planfile.File{
-		Version: planfile.Version, CreatedAt: env.clock.Now().UTC(), Simulated: plane.Capabilities().Simulation != nil,
-		Assembly: d.asm.Dir, Options: c.options, Parameters: map[string]map[string]string{},
+		Version: planfile.Version, CreatedAt: c.clock.Now().UTC(), Simulated: c.plane.Capabilities().Simulation != nil,
+		Assembly: c.asm.Dir, Options: c.options.Options, Parameters: map[string]map[string]string{},
 	}
 	// Store the assembly's path relative to the working directory if possible. The CI job that deploys the plan may check out the project
 	// in a different directory.
 	if here, err := os.Getwd(); err == nil {
-		if below, err := filepath.Rel(here, d.asm.Dir); err == nil && filepath.IsLocal(below) {
+		if below, err := filepath.Rel(here, c.asm.Dir); err == nil && filepath.IsLocal(below) {
 			file.Assembly = filepath.ToSlash(below)
 		}
 	}
-	if file.Account, file.Region, err = plane.Identity(ctx); err != nil {
+	if file.Account, file.Region, err = c.plane.Identity(ctx); err != nil {
 		return file, err
 	}
-	file.OnlyAccount = env.scope.account
-	for _, s := range d.stacks {
+	file.OnlyAccount = c.selector.scope.account
+	for _, s := range c.stacks {
 		file.Stacks = append(file.Stacks, s.ID)
 		plain, _, err := run.DivideParameters(s.Template, c.parameters[s.ID])
 		if err != nil {
@@ -141,7 +161,7 @@ func (env *environment) planFile(ctx context.Context, plane Plane, d desired, c 
 	}
 	c.options.Outline = true
 	c.saved = true
-	p, err := env.plan(ctx, plane, d.asm, d.stacks, c)
+	p, err := c.plan(ctx)
 	file.Plan = p.views
 	return file, err
 }

@@ -5,8 +5,6 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/spf13/pflag"
-
 	"github.com/slipway-cdk/slipway/internal/feature/planpolicy"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/input"
@@ -14,18 +12,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/plan"
 )
 
-// policyFiles are the files given with --policy.
-type policyFiles []string
-
-func (p *policyFiles) register(fs *pflag.FlagSet) {
-	grouped(fs, groupRun, func(fs *pflag.FlagSet) {
-		fs.StringArrayVar((*[]string)(p), "policy", nil, "refuse a plan that the CEL expression in `FILE` does not allow; may be repeated")
-	})
-}
-
-// appendTo reads and validates the policy files, and appends them to list.
-func (p *policyFiles) appendTo(ctx context.Context, list []plan.Policy) ([]plan.Policy, error) {
-	for _, path := range *p {
+// appendPolicies reads and validates the policy files, and appends them to list.
+func appendPolicies(ctx context.Context, list []plan.Policy, files []string) ([]plan.Policy, error) {
+	for _, path := range files {
 		body, err := input.FileOrPipe(ctx, path, limits.Settings)
 		if err == nil {
 			body, err = input.Text(body)

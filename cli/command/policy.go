@@ -16,7 +16,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/limits"
 )
 
-func newPolicy(env *environment, global *globalFlags) *cobra.Command {
+func newPolicy(inv *invocation) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "policy",
 		Short: "Show, check, replace and explain the admission policy",
@@ -27,11 +27,11 @@ for an administrator with access to the state bucket. They use the control plane
   slipway policy put policy.json`,
 	}
 	subcommandsOnly(cmd)
-	cmd.AddCommand(newPolicyShow(env, global), newPolicyCheck(env, global), newPolicyPut(env, global), newPolicyExplain(env, global))
+	cmd.AddCommand(newPolicyShow(inv), newPolicyCheck(inv), newPolicyPut(inv), newPolicyExplain(inv))
 	return cmd
 }
 
-func newPolicyShow(env *environment, global *globalFlags) *cobra.Command {
+func newPolicyShow(inv *invocation) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "show",
 		Short: "Print the admission policy",
@@ -39,25 +39,30 @@ func newPolicyShow(env *environment, global *globalFlags) *cobra.Command {
 that the control plane then applies.`,
 		Example: `  slipway policy show > policy.json`,
 		Args:    noArguments,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			return env.withPolicy(cmd.Context(), global, func(stored *storedPolicy) error {
-				body, warnings, err := stored.inForce()
-				if err != nil {
-					return err
-				}
-				env.streams.Diagnostics(warnings)
-				if env.json {
-					return env.writePolicy(views.PolicyDocument{Location: stored.location, Warnings: warnings}, body)
-				}
-				return views.WriteStored(env.streams.Out, body)
-			})
-		},
+		RunE:    func(cmd *cobra.Command, _ []string) error { return runPolicyShow(cmd.Context(), inv) },
 	}
 	jsonFlag(cmd, new(bool), "print one JSON document")
 	return cmd
 }
 
-func newPolicyCheck(env *environment, global *globalFlags) *cobra.Command {
+func runPolicyShow(ctx context.Context, inv *invocation) (err error) {
+	stored, err := openPolicy(ctx, inv)
+	if err != nil {
+		return err
+	}
+	defer stored.close(&err)
+	body, warnings, err := stored.inForce()
+	if err != nil {
+		return err
+	}
+	inv.streams.Diagnostics(warnings)
+	if inv.json {
+		return writePolicy(inv.streams, views.PolicyDocument{Location: stored.location, Warnings: warnings}, body)
+	}
+	return views.WriteStored(inv.streams.Out, body)
+}
+
+func newPolicyCheck(inv *invocation) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "check [FILE]",
 		Short: "Check the admission policy, or a file",
@@ -69,48 +74,53 @@ It exits with 1 if the policy can't be used. Warnings alone are not a failure.`,
 		Example: `  slipway policy check
   slipway policy check policy.json`,
 		Args: argumentsBetween(0, 1),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			if len(args) == 1 {
-				body, err := readAdmissionPolicy(cmd.Context(), args[0])
-				if err != nil {
-					return err
-				}
-				return env.reportPolicy(args[0], body, policyfile.Target{}, nil)
-			}
-			return env.withPolicy(cmd.Context(), global, func(stored *storedPolicy) error {
-				body, warnings, err := stored.inForce()
-				if err != nil {
-					return err
-				}
-				return env.reportPolicy(stored.location, body, stored.target, warnings)
-			})
-		},
+		RunE: func(cmd *cobra.Command, args []string) error { return runPolicyCheck(cmd.Context(), inv, args) },
 	}
 	jsonFlag(cmd, new(bool), "print one JSON document")
 	return cmd
 }
 
+func runPolicyCheck(ctx context.Context, inv *invocation, args []string) (err error) {
+	if len(args) == 1 {
+		body, err := readAdmissionPolicy(ctx, args[0])
+		if err != nil {
+			return err
+		}
+		return reportPolicy(inv, args[0], body, policyfile.Target{}, nil)
+	}
+	stored, err := openPolicy(ctx, inv)
+	if err != nil {
+		return err
+	}
+	defer stored.close(&err)
+	body, warnings, err := stored.inForce()
+	if err != nil {
+		return err
+	}
+	return reportPolicy(inv, stored.location, body, stored.target, warnings)
+}
+
 // reportPolicy checks a policy and prints the result.
-func (env *environment) reportPolicy(location string, body []byte, target policyfile.Target, warnings diag.Diagnostics) error {
+func reportPolicy(inv *invocation, location string, body []byte, target policyfile.Target, warnings diag.Diagnostics) error {
 	target.Strict = true
 	_, found := policyfile.Check(body, target)
 	if found = append(warnings, found...); found.HasErrors() {
 		return found
 	}
-	env.streams.Diagnostics(found)
-	if env.json {
-		return env.writePolicy(views.PolicyDocument{Location: location, Warnings: found}, body)
+	inv.streams.Diagnostics(found)
+	if inv.json {
+		return writePolicy(inv.streams, views.PolicyDocument{Location: location, Warnings: found}, body)
 	}
-	env.streams.Text("%s has no errors.", location)
+	inv.streams.Text("%s has no errors.", location)
 	return nil
 }
 
 // writePolicy adds the policy in body to doc, and prints doc as JSON.
-func (env *environment) writePolicy(doc views.PolicyDocument, body []byte) (err error) {
+func writePolicy(streams *views.Streams, doc views.PolicyDocument, body []byte) (err error) {
 	if doc.Policy, err = input.JSON(body); err != nil {
 		return diag.Diagnostics{{Severity: diag.Error, Summary: doc.Location + " is not valid JSON", Detail: err.Error(), Next: "Leave out --json to print it as it is."}}
 	}
-	return views.WriteJSON(env.streams.Out, doc)
+	return views.WriteJSON(streams.Out, doc)
 }
 
 // inForce returns the admission policy that the control plane enforces. It also returns a warning if no policy is stored.

@@ -16,9 +16,15 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-func newPolicyExplain(env *environment, global *globalFlags) *cobra.Command {
-	var options []string
-	var file, role string
+// policyExplainFlags are the flags of `slipway policy explain`.
+type policyExplainFlags struct {
+	Options []string
+	File    string
+	Role    string
+}
+
+func newPolicyExplain(inv *invocation) *cobra.Command {
+	f := &policyExplainFlags{}
 	cmd := &cobra.Command{
 		Use:   "explain CALLER COMMAND STACK",
 		Short: "Explain why the admission policy allows or refuses a request",
@@ -35,53 +41,57 @@ It exits with 1 if the request is refused.`,
   slipway policy explain inbox/web deploy web-prod --option noRollback --file policy.json`,
 		Args:              argumentsBetween(3, 3),
 		ValidArgsFunction: cobra.NoFileCompletions,
-		RunE: func(cmd *cobra.Command, args []string) (err error) {
-			ctx := cmd.Context()
-			ask := admission.Ask{Command: runlog.Command(args[1]), Role: role}
-			if ask.Options, err = policyfile.Options(args[1], options); err != nil {
-				return usage(err.Error(), "docs/reference/admission.md lists the commands and options of rules.")
-			}
-			if ask.Command == runlog.CommandPlan || ask.Command == runlog.CommandCancel {
-				ask.Of = runlog.CommandDeploy
-			}
-			return env.withPolicy(ctx, global, func(stored *storedPolicy) error {
-				policy, err := env.policyToExplain(ctx, stored, file)
-				if err != nil {
-					return err
-				}
-				if ask.Who, err = stored.directory.Who(ctx, args[0]); err != nil {
-					return err
-				}
-				ask.Own = stored.target.Account
-				ask.Stack = runlog.StackRef{Name: state.OutermostStack(args[2]), Account: cmp.Or(global.Account, ask.Own), Region: cmp.Or(global.Region, stored.region)}
-				doc := explanationOf(policy, ask)
-				if env.json {
-					err = views.WriteJSON(env.streams.Out, doc)
-				} else {
-					env.streams.Explanation(doc)
-				}
-				if err == nil && !doc.Allowed {
-					return exitError{exitFailed}
-				}
-				return err
-			})
-		},
+		RunE:              func(cmd *cobra.Command, args []string) error { return runPolicyExplain(cmd.Context(), inv, f, args) },
 	}
 	grouped(cmd.Flags(), groupSelection, func(fs *pflag.FlagSet) {
-		fs.StringSliceVar(&options, "option", nil, "`name` of an option that the request has, as in a rule's \"options\"; may be repeated")
-		fs.StringVar(&role, "role", "", "`ARN` of the execution role that the request names")
-		fs.StringVar(&file, "file", "", "use the policy in this `file` instead of the stored one")
+		fs.StringSliceVar(&f.Options, "option", nil, "`name` of an option that the request has, as in a rule's \"options\"; may be repeated")
+		fs.StringVar(&f.Role, "role", "", "`ARN` of the execution role that the request names")
+		fs.StringVar(&f.File, "file", "", "use the policy in this `file` instead of the stored one")
 	})
 	jsonFlag(cmd, new(bool), "print one JSON document")
 	return cmd
 }
 
+func runPolicyExplain(ctx context.Context, inv *invocation, f *policyExplainFlags, args []string) (err error) {
+	ask := admission.Ask{Command: runlog.Command(args[1]), Role: f.Role}
+	if ask.Options, err = policyfile.Options(args[1], f.Options); err != nil {
+		return usage(err.Error(), "docs/reference/admission.md lists the commands and options of rules.")
+	}
+	if ask.Command == runlog.CommandPlan || ask.Command == runlog.CommandCancel {
+		ask.Of = runlog.CommandDeploy
+	}
+	stored, err := openPolicy(ctx, inv)
+	if err != nil {
+		return err
+	}
+	defer stored.close(&err)
+	policy, err := policyToExplain(ctx, inv.streams, stored, f.File)
+	if err != nil {
+		return err
+	}
+	if ask.Who, err = stored.directory.Who(ctx, args[0]); err != nil {
+		return err
+	}
+	ask.Own = stored.target.Account
+	ask.Stack = runlog.StackRef{Name: state.OutermostStack(args[2]), Account: cmp.Or(inv.global.Account, ask.Own), Region: cmp.Or(inv.global.Region, stored.region)}
+	doc := explanationOf(policy, ask)
+	if inv.json {
+		err = views.WriteJSON(inv.streams.Out, doc)
+	} else {
+		inv.streams.Explanation(doc)
+	}
+	if err == nil && !doc.Allowed {
+		return exitError{exitFailed}
+	}
+	return err
+}
+
 // policyToExplain returns the stored policy. If a file is given, it returns the policy that `slipway policy put` would store for that
 // file.
-func (env *environment) policyToExplain(ctx context.Context, stored *storedPolicy, file string) (admission.Policy, error) {
+func policyToExplain(ctx context.Context, streams *views.Streams, stored *storedPolicy, file string) (admission.Policy, error) {
 	body, warnings, err := stored.inForce()
 	if file == "" {
-		env.streams.Diagnostics(warnings)
+		streams.Diagnostics(warnings)
 	} else if body, err = readAdmissionPolicy(ctx, file); err == nil {
 		body, err = stored.directory.Resolve(ctx, body)
 	}

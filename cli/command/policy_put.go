@@ -20,7 +20,7 @@ import (
 
 type policyPutFlags struct{ Yes, DryRun bool }
 
-func newPolicyPut(env *environment, global *globalFlags) *cobra.Command {
+func newPolicyPut(inv *invocation) *cobra.Command {
 	f := &policyPutFlags{}
 	cmd := &cobra.Command{
 		Use:   "put FILE",
@@ -34,13 +34,7 @@ stores their IDs, and keeps each ARN as a comment. A role that is deleted and re
 		Example: `  slipway policy put policy.json --dry-run
   slipway policy put policy.json --yes`,
 		Args: oneArgument("a FILE"),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			body, err := readAdmissionPolicy(cmd.Context(), args[0])
-			if err != nil {
-				return err
-			}
-			return env.withPolicy(cmd.Context(), global, func(stored *storedPolicy) error { return env.putPolicy(cmd.Context(), stored, body, *f) })
-		},
+		RunE: func(cmd *cobra.Command, args []string) error { return runPolicyPut(cmd.Context(), inv, f, args) },
 	}
 	grouped(cmd.Flags(), groupRun, func(fs *pflag.FlagSet) {
 		fs.BoolVarP(&f.Yes, "yes", "y", false, "don't ask")
@@ -50,7 +44,20 @@ stores their IDs, and keeps each ARN as a comment. A role that is deleted and re
 	return cmd
 }
 
-func (env *environment) putPolicy(ctx context.Context, stored *storedPolicy, file []byte, f policyPutFlags) error {
+func runPolicyPut(ctx context.Context, inv *invocation, f *policyPutFlags, args []string) (err error) {
+	body, err := readAdmissionPolicy(ctx, args[0])
+	if err != nil {
+		return err
+	}
+	stored, err := openPolicy(ctx, inv)
+	if err != nil {
+		return err
+	}
+	defer stored.close(&err)
+	return putPolicy(ctx, inv, stored, body, *f)
+}
+
+func putPolicy(ctx context.Context, inv *invocation, stored *storedPolicy, file []byte, f policyPutFlags) error {
 	// Check the file once before its ARNs are resolved, so that the positions in errors match the user's file.
 	stored.target.Strict = true
 	if _, found := policyfile.Check(file, stored.target); found.HasErrors() {
@@ -64,18 +71,18 @@ func (env *environment) putPolicy(ctx context.Context, stored *storedPolicy, fil
 	if _, doc.Warnings = policyfile.Check(body, stored.target); doc.Warnings.HasErrors() {
 		return doc.Warnings
 	}
-	to := env.streams.Out
-	if env.json {
-		to = env.streams.Err
+	to := inv.streams.Out
+	if inv.json {
+		to = inv.streams.Err
 	}
-	env.streams.PolicyChanges(to, doc.Changes)
-	env.streams.Diagnostics(doc.Warnings)
+	inv.streams.PolicyChanges(to, doc.Changes)
+	inv.streams.Diagnostics(doc.Warnings)
 	switch {
 	case len(doc.Changes) == 0:
-		env.streams.Notice("There is nothing to change.")
+		inv.streams.Notice("There is nothing to change.")
 	case !f.DryRun:
 		if !f.Yes {
-			if err := env.confirm(ctx, "Replace "+stored.location+"?"); err != nil {
+			if err := confirm(ctx, inv.streams, "Replace "+stored.location+"?"); err != nil {
 				return err
 			}
 		}
@@ -83,26 +90,26 @@ func (env *environment) putPolicy(ctx context.Context, stored *storedPolicy, fil
 			return err
 		}
 		doc.Stored = true
-		env.streams.Notice("Stored %s. It applies to new requests.", stored.location)
-		unrecorded := env.auditPolicy(ctx, stored, body)
-		env.streams.Diagnostics(unrecorded)
+		inv.streams.Notice("Stored %s. It applies to new requests.", stored.location)
+		unrecorded := auditPolicy(ctx, inv, stored, body)
+		inv.streams.Diagnostics(unrecorded)
 		doc.Warnings = append(doc.Warnings, unrecorded...)
 	}
-	if env.json {
-		return env.writePolicy(doc, body)
+	if inv.json {
+		return writePolicy(inv.streams, doc, body)
 	}
 	return nil
 }
 
 // auditPolicy writes an audit record that says who has stored an admission policy. The record has only the policy's SHA-256 digest and not
 // its text, because every user of the control plane can read the audit trail.
-func (env *environment) auditPolicy(ctx context.Context, stored *storedPolicy, body []byte) diag.Diagnostics {
-	now := env.clock.Now()
+func auditPolicy(ctx context.Context, inv *invocation, stored *storedPolicy, body []byte) diag.Diagnostics {
+	now := inv.clock.Now()
 	id := run.NewRunID(now)
 	err := audit.Write(context.WithoutCancel(ctx), stored.objects, runlog.Header{
 		RunID: id, Root: id, Kind: runlog.KindDeployment, Command: "policy-put", Result: runlog.ResultSucceeded,
 		CreatedAt: now, StartedAt: now, FinishedAt: now,
-		Audit: &runlog.Audit{Principal: stored.principal, Name: caller(env.getenv), Assembly: fmt.Sprintf("%x", sha256.Sum256(body))},
+		Audit: &runlog.Audit{Principal: stored.principal, Name: caller(inv.getenv), Assembly: fmt.Sprintf("%x", sha256.Sum256(body))},
 	})
 	if err == nil {
 		return nil

@@ -34,27 +34,36 @@ type storedPolicy struct {
 	directory policyfile.Directory
 	// principal is the aws:userid of the caller. It is "" with --local.
 	principal string
+	// close is backend.close with --local, and otherwise does nothing.
+	close func(result *error)
 
 	exists bool
 	body   []byte
 	etag   string
 }
 
-// withPolicy reads the stored policy and calls f with it.
-func (env *environment) withPolicy(ctx context.Context, g *globalFlags, f func(*storedPolicy) error) error {
-	use := func(p *storedPolicy, err error) error {
-		if err == nil {
-			err = p.read(ctx)
+// openPolicy reads the stored policy. The caller has to close it.
+func openPolicy(ctx context.Context, inv *invocation) (p *storedPolicy, err error) {
+	if !inv.global.Local {
+		if p, err = remotePolicy(ctx, inv); err != nil {
+			return nil, err
 		}
-		if err != nil {
-			return err
-		}
-		return f(p)
+		p.close = func(*error) {}
+		return p, p.read(ctx)
 	}
-	if g.Local {
-		return env.withPlane(ctx, g, func(plane Plane) error { return use(localPolicy(ctx, plane)) })
+	b, err := inv.connect(ctx)
+	if err != nil {
+		return nil, err
 	}
-	return use(env.remotePolicy(ctx, *g))
+	if p, err = localPolicy(ctx, b.plane); err == nil {
+		err = p.read(ctx)
+	}
+	if err != nil {
+		b.close(&err)
+		return nil, err
+	}
+	p.close = b.close
+	return p, nil
 }
 
 // localPolicy returns the admission policy for --local, which is stored in the local database. IAM roles are the only principals whose IDs
@@ -80,31 +89,31 @@ func localPolicy(ctx context.Context, plane Plane) (*storedPolicy, error) {
 
 // remotePolicy returns the admission policy in the control plane's state bucket. It uses the state bucket of --direct mode instead if
 // --direct or --state-bucket is given, or if there is no control plane.
-func (env *environment) remotePolicy(ctx context.Context, g globalFlags) (*storedPolicy, error) {
-	cfg, err := awsConfig(ctx, g)
+func remotePolicy(ctx context.Context, inv *invocation) (*storedPolicy, error) {
+	cfg, err := awsConfig(ctx, *inv.global)
 	if err != nil {
 		return nil, err
 	}
-	region := cmp.Or(cfg.Region, g.PlaneRegion)
-	cfg.Region = cmp.Or(g.PlaneRegion, cfg.Region)
+	region := cmp.Or(cfg.Region, inv.global.PlaneRegion)
+	cfg.Region = cmp.Or(inv.global.PlaneRegion, cfg.Region)
 	who, err := sts.NewFromConfig(cfg).GetCallerIdentity(ctx, &sts.GetCallerIdentityInput{})
 	if err != nil {
 		return nil, fmt.Errorf("verifying the AWS credentials: %w", err)
 	}
 	account := aws.ToString(who.Account)
-	d, unread := descriptor.Read(ctx, ssm.NewFromConfig(cfg), g.Plane)
+	d, unread := descriptor.Read(ctx, ssm.NewFromConfig(cfg), inv.global.Plane)
 	bucket := statebucket.Found{Name: d.StateBucket, Region: cmp.Or(d.StateBucketRegion, d.Region)}
 	switch {
-	case g.Direct || g.StateBucket != "" || errors.Is(unread, descriptor.ErrNoPlane):
-		choice, err := stateBucketChoice(g)
+	case inv.global.Direct || inv.global.StateBucket != "" || errors.Is(unread, descriptor.ErrNoPlane):
+		choice, err := stateBucketChoice(*inv.global)
 		if err == nil {
 			bucket, err = statebucket.Resolve(ctx, cfg, account, cfg.Region, choice)
 		}
 		if err != nil {
 			return nil, err
 		}
-		if !g.Direct && g.StateBucket == "" {
-			env.streams.Notice("There is no control plane %s in %s, so the policy in bucket %s is used.", g.Plane, cfg.Region, bucket.Name)
+		if !inv.global.Direct && inv.global.StateBucket == "" {
+			inv.streams.Notice("There is no control plane %s in %s, so the policy in bucket %s is used.", inv.global.Plane, cfg.Region, bucket.Name)
 		}
 	case unread != nil:
 		return nil, diag.Diagnostics{{
@@ -112,7 +121,7 @@ func (env *environment) remotePolicy(ctx context.Context, g globalFlags) (*store
 		}}
 	}
 	p := &storedPolicy{
-		objects:  &s3.Store{Client: s3.NewClient(cfg, bucket.Region), Bucket: bucket.Name, Owner: cmp.Or(bucket.Owner, account), Clock: env.clock},
+		objects:  &s3.Store{Client: s3.NewClient(cfg, bucket.Region), Bucket: bucket.Name, Owner: cmp.Or(bucket.Owner, account), Clock: inv.clock},
 		location: "s3://" + bucket.Name + "/" + admission.PolicyKey, target: policyfile.Target{Account: account}, region: region,
 		directory: policyfile.IAM(cfg, account), principal: aws.ToString(who.UserId),
 	}

@@ -1,23 +1,27 @@
 package command
 
 import (
+	"context"
 	"fmt"
 
 	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
 
 	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/internal/core/option"
 	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-func newPublishAssets(env *environment, global *globalFlags) *cobra.Command {
-	var f struct {
-		app         appFlags
-		selection   selectionFlags
-		BuildImages bool
-		JSON        bool
-	}
+// publishFlags are the flags of publish-assets.
+type publishFlags struct {
+	app       appFlags
+	selection selectionFlags
+	given     option.Given
+	JSON      bool
+}
+
+func newPublishAssets(inv *invocation) *cobra.Command {
+	f := &publishFlags{}
 	cmd := &cobra.Command{
 		Use:   "publish-assets [STACK…]",
 		Short: "Publish files and container images without deploying",
@@ -33,56 +37,56 @@ already published, changes no stack, and asks for no approval.
   slipway publish-assets Prod/Web --build --local`,
 		Annotations:       map[string]string{jsonShape: jsonResult},
 		ValidArgsFunction: cobra.NoFileCompletions,
-		RunE: func(cmd *cobra.Command, args []string) error {
-			ctx := cmd.Context()
-			return env.withPlane(ctx, global, func(plane Plane) error {
-				d, err := env.desired(ctx, plane, args, *global, f.app, f.selection, parameterFlags{})
-				if err != nil {
-					return err
-				}
-				runID, err := plane.Submit(ctx, d.asm, d.stacks, run.Submission{
-					Command: runlog.CommandDeploy, Options: run.Options{AssetsOnly: true, BuildImages: f.BuildImages}, Caller: caller(env.getenv),
-				})
-				if err != nil {
-					return err
-				}
-				follower, view := env.follower(plane, "Publishing the assets of "+subject(d.stacks), views.Expectation{})
-				root, interrupted, err := env.watchOrCancel(ctx, plane, follower, runID)
-				if err != nil {
-					return err
-				}
-				env.streams.Failures(view.Failures())
-				if len(view.Failures()) == 0 {
-					env.streams.Diagnostics(unreportedFailures(root, nil, nil))
-				}
-				events, err := plane.Log().Events(cmd.Context(), runID, "")
-				if err != nil {
-					return fmt.Errorf("reading the events of run %s: %w", runID, err)
-				}
-				doc := views.NewPublished(root, events)
-				if f.JSON {
-					err = views.WriteJSON(env.streams.Out, doc)
-				} else {
-					env.streams.Published(doc)
-				}
-				if interrupted {
-					return exitError{exitInterrupted}
-				}
-				if err != nil {
-					return err
-				}
-				return exitOf(root.Result)
-			})
-		},
+		RunE:              func(cmd *cobra.Command, args []string) error { return runPublishAssets(cmd.Context(), inv, f, args) },
 	}
 	f.selection.register(cmd.Flags(), "their dependencies")
-	grouped(cmd.Flags(), groupRun, func(fs *pflag.FlagSet) { buildFlag(fs, &f.BuildImages) })
+	addOptionFlags(cmd, "publish-assets", &f.given)
 	jsonFlag(cmd, &f.JSON, "print the result for each asset as one JSON document")
-	f.app.register(cmd.Flags())
+	addAppFlags(cmd.Flags(), &f.app)
 	return cmd
 }
 
-// buildFlag registers --build.
-func buildFlag(fs *pflag.FlagSet, into *bool) {
-	fs.BoolVar(into, "build", false, "with --local: fail if a container image can't be built")
+func runPublishAssets(ctx context.Context, inv *invocation, f *publishFlags, args []string) (err error) {
+	b, err := inv.connect(ctx)
+	if err != nil {
+		return err
+	}
+	defer b.close(&err)
+	d, err := b.desired(ctx, args, f.app, f.selection, parameterFlags{})
+	if err != nil {
+		return err
+	}
+	f.given.AssetsOnly = true
+	runID, err := b.plane.Submit(ctx, d.asm, d.stacks, run.Submission{
+		Command: runlog.CommandDeploy, Options: f.given.Options, Caller: caller(inv.getenv),
+	})
+	if err != nil {
+		return err
+	}
+	pr := newProgress(b, "Publishing the assets of "+subject(d.stacks), views.Expectation{})
+	root, interrupted, err := pr.watchOrCancel(ctx, b.plane, runID)
+	if err != nil {
+		return err
+	}
+	inv.streams.Failures(pr.view.Failures())
+	if len(pr.view.Failures()) == 0 {
+		inv.streams.Diagnostics(unreportedFailures(root, nil, nil))
+	}
+	events, err := b.plane.Log().Events(ctx, runID, "")
+	if err != nil {
+		return fmt.Errorf("reading the events of run %s: %w", runID, err)
+	}
+	doc := views.NewPublished(root, events)
+	if f.JSON {
+		err = views.WriteJSON(inv.streams.Out, doc)
+	} else {
+		inv.streams.Published(doc)
+	}
+	if interrupted {
+		return exitError{exitInterrupted}
+	}
+	if err != nil {
+		return err
+	}
+	return exitOf(root.Result)
 }

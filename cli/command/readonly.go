@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/feature/resume"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -14,7 +15,7 @@ import (
 )
 
 // reportInterrupted names the interrupted runs of the stacks that a listing shows.
-func (env *environment) reportInterrupted(ctx context.Context, p Plane, shown func(runlog.Header) bool) {
+func reportInterrupted(ctx context.Context, streams *views.Streams, p Plane, shown func(runlog.Header) bool) {
 	findDead := p.Capabilities().Dead
 	if findDead == nil {
 		return
@@ -22,7 +23,7 @@ func (env *environment) reportInterrupted(ctx context.Context, p Plane, shown fu
 	dead, _ := findDead(ctx) // A run that can't be checked is listed as it is stored.
 	for _, h := range dead {
 		if h.Kind == runlog.KindStack && shown(h) {
-			env.streams.Notice("%s", resume.InterruptedNotice(h))
+			streams.Notice("%s", resume.InterruptedNotice(h))
 		}
 	}
 }
@@ -30,14 +31,14 @@ func (env *environment) reportInterrupted(ctx context.Context, p Plane, shown fu
 // readOnlyPlane reports the interrupted runs that its Plane would recover.
 type readOnlyPlane struct {
 	Plane
-	env *environment
+	streams *views.Streams
 }
 
 // Capabilities implements Plane.
 func (p readOnlyPlane) Capabilities() plane.Capabilities {
 	can := p.Plane.Capabilities()
 	can.Recover = func(ctx context.Context, stacks func(runlog.StackRef) bool) error {
-		p.env.reportInterrupted(ctx, p.Plane, func(h runlog.Header) bool { return stacks(h.Stack) })
+		reportInterrupted(ctx, p.streams, p.Plane, func(h runlog.Header) bool { return stacks(h.Stack) })
 		return nil
 	}
 	return can

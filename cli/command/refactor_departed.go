@@ -16,8 +16,8 @@ import (
 
 // departedStacks returns the deployed stacks that may have left the app, so that a refactor can take resources from them. The refactor
 // itself ignores those of another variant of the app.
-func (env *environment) departedStacks(ctx context.Context, plane Plane, d desired, moves []tasks.Move, named []string, search bool) ([]*assembly.Stack, error) {
-	account, region, err := plane.Identity(ctx)
+func departedStacks(ctx context.Context, b *backend, d desired, moves []tasks.Move, named []string, search bool) ([]*assembly.Stack, error) {
+	account, region, err := b.plane.Identity(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -26,7 +26,7 @@ func (env *environment) departedStacks(ctx context.Context, plane Plane, d desir
 	})
 	var found []runlog.StackRef
 	if search {
-		if found, err = env.formerSiblings(ctx, plane, own); err != nil {
+		if found, err = formerSiblings(ctx, b, own); err != nil {
 			return nil, err
 		}
 	}
@@ -51,9 +51,9 @@ func (env *environment) departedStacks(ctx context.Context, plane Plane, d desir
 }
 
 // formerSiblings returns the stacks that were deployed with the given ones. The caller of a control plane sees only their groups.
-func (env *environment) formerSiblings(ctx context.Context, plane Plane, own []runlog.StackRef) (found []runlog.StackRef, _ error) {
-	if plane.Capabilities().Reports != nil {
-		groups, _ := env.readGroups(ctx, plane, "") // An older control plane has none.
+func formerSiblings(ctx context.Context, b *backend, own []runlog.StackRef) (found []runlog.StackRef, _ error) {
+	if b.plane.Capabilities().Reports != nil {
+		groups, _ := b.readGroups(ctx, "") // An older control plane has none.
 		for _, g := range groups {
 			members := collections.Map(g.Stacks, func(e stackgroup.Entry) runlog.StackRef { return e.StackRef })
 			if slices.ContainsFunc(members, func(s runlog.StackRef) bool { return slices.Contains(own, s) }) {
@@ -62,7 +62,7 @@ func (env *environment) formerSiblings(ctx context.Context, plane Plane, own []r
 		}
 		return found, nil
 	}
-	stored, err := stackgroup.Inspect(ctx, statesOf(plane), own)
+	stored, err := stackgroup.Inspect(ctx, statesOf(b.plane), own)
 	for _, s := range stored {
 		if s.App != nil {
 			found = slices.Concat(found, s.App.Siblings, s.App.Left)

@@ -19,9 +19,15 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-func newRehearse(env *environment, global *globalFlags) *cobra.Command {
-	var failAt string
-	var asJSON, printPolicy bool
+// rehearseFlags are the flags of rehearse.
+type rehearseFlags struct {
+	aheadFlags
+	FailAt      string
+	PrintPolicy bool
+}
+
+func newRehearse(inv *invocation) *cobra.Command {
+	f := &rehearseFlags{}
 	cmd := &cobra.Command{
 		Use:   "rehearse [STACK…]",
 		Short: "Estimate a deploy's duration, and check names, quotas and permissions",
@@ -39,49 +45,65 @@ Use rehearse before a large or first deploy. To see the changes property by prop
 
   # Which permissions does the app need?
   slipway rehearse --all --print-policy --direct`,
+		ValidArgsFunction: cobra.NoFileCompletions,
+		RunE:              func(cmd *cobra.Command, args []string) error { return runRehearse(cmd.Context(), inv, f, args) },
 	}
 	grouped(cmd.Flags(), groupRun, func(fs *pflag.FlagSet) {
-		fs.BoolVar(&printPolicy, "print-policy", false, "print the IAM policy that the stacks need for their whole life, and nothing else")
-		fs.StringVar(&failAt, "fail-at", "", "simulate a failure of the resource `[STACK/]ID` or construct path, and the rollback")
+		fs.BoolVar(&f.PrintPolicy, "print-policy", false, "print the IAM policy that the stacks need for their whole life, and nothing else")
+		fs.StringVar(&f.FailAt, "fail-at", "", "simulate a failure of the resource `[STACK/]ID` or construct path, and the rollback")
 	})
-	jsonFlag(cmd, &asJSON, "print the rehearsal as one JSON document")
-	beforeDeploy(env, global, cmd, func(ctx context.Context, plane Plane, d desired, c change) error {
-		c.options.Rehearse = true
-		p, err := env.plan(ctx, plane, d.asm, d.stacks, c)
-		if err != nil {
-			return err
-		}
-		if printPolicy {
-			policy, problems := rehearsal.Policy(p.views)
-			if problems.HasErrors() {
-				return problems
-			}
-			env.streams.Diagnostics(problems)
-			return views.WriteJSON(env.streams.Out, policy)
-		}
-		failing, err := resolveFailAt(p.views, d, failAt)
-		if err != nil {
-			return err
-		}
-		r, err := rehearsal.Play(rehearsal.Input{Plan: p.views, Options: c.options, Latency: sandbox.Latency, FailAt: failing})
-		if err != nil {
-			return err
-		}
-		if failAt == "" && r.Seconds > 0 {
-			env.saveRehearsal(p.views, r)
-		}
-		if asJSON {
-			err = views.WriteJSON(env.streams.Out, r)
-		} else {
-			env.streams.Rehearsal(r)
-		}
-		env.streams.Diagnostics(r.Obstacles)
-		if err == nil && r.Obstacles.HasErrors() {
-			return exitError{exitFailed}
-		}
-		return err
-	})
+	jsonFlag(cmd, new(bool), "print the rehearsal as one JSON document")
+	f.register(cmd)
 	return cmd
+}
+
+func runRehearse(ctx context.Context, inv *invocation, f *rehearseFlags, args []string) (err error) {
+	if err := f.prepareDeploy(inv, args); err != nil {
+		return err
+	}
+	b, err := inv.connect(ctx)
+	if err != nil {
+		return err
+	}
+	defer b.close(&err)
+	c, err := f.laterDeploy(ctx, b, args)
+	if err != nil {
+		return err
+	}
+	c.options.Rehearse = true
+	p, err := c.plan(ctx)
+	if err != nil {
+		return err
+	}
+	if f.PrintPolicy {
+		policy, problems := rehearsal.Policy(p.views)
+		if problems.HasErrors() {
+			return problems
+		}
+		inv.streams.Diagnostics(problems)
+		return views.WriteJSON(inv.streams.Out, policy)
+	}
+	failing, err := resolveFailAt(p.views, c.desired, f.FailAt)
+	if err != nil {
+		return err
+	}
+	r, err := rehearsal.Play(rehearsal.Input{Plan: p.views, Options: c.options.Options, Latency: sandbox.Latency, FailAt: failing})
+	if err != nil {
+		return err
+	}
+	if f.FailAt == "" && r.Seconds > 0 {
+		saveRehearsal(inv.streams, p.views, r)
+	}
+	if inv.json {
+		err = views.WriteJSON(inv.streams.Out, r)
+	} else {
+		inv.streams.Rehearsal(r)
+	}
+	inv.streams.Diagnostics(r.Obstacles)
+	if err == nil && r.Obstacles.HasErrors() {
+		return exitError{exitFailed}
+	}
+	return err
 }
 
 // resolveFailAt looks up the resource that --fail-at names, for example by its construct path. It returns the resource's name in the form
@@ -118,18 +140,18 @@ func rehearsalFile(key string) (string, error) {
 	return filepath.Join(dir, "slipway", "rehearsals", key+".json"), err
 }
 
-func (env *environment) saveRehearsal(list []plan.StackView, r rehearsal.Rehearsal) {
+func saveRehearsal(streams *views.Streams, list []plan.StackView, r rehearsal.Rehearsal) {
 	path, err := rehearsalFile(rehearsal.Key(list))
 	if err == nil {
 		err = saveJSON(path, r)
 	}
 	if err != nil {
-		env.streams.Notice("The estimate could not be saved for the deploy: %v", err)
+		streams.Notice("The estimate could not be saved for the deploy: %v", err)
 	}
 }
 
 // compareRehearsal compares a deploy's duration with its saved rehearsal. It prints nothing if there is none, or on any error.
-func (env *environment) compareRehearsal(ctx context.Context, plane Plane, runID, key string) {
+func compareRehearsal(ctx context.Context, b *backend, runID, key string) {
 	path, err := rehearsalFile(key)
 	if err != nil {
 		return
@@ -141,19 +163,19 @@ func (env *environment) compareRehearsal(ctx context.Context, plane Plane, runID
 	}
 	// Delete the saved estimate of `slipway rehearse`, so that it is compared with only one deploy.
 	_ = os.Remove(path)
-	runs, err := plane.Log().ListRuns(ctx, runlog.Filter{Root: runID})
+	runs, err := b.plane.Log().ListRuns(ctx, runlog.Filter{Root: runID})
 	if err != nil {
 		return
 	}
 	var all []runlog.Event
 	for _, h := range runs {
-		events, err := plane.Log().Events(ctx, h.RunID, "")
+		events, err := b.plane.Log().Events(ctx, h.RunID, "")
 		if err != nil {
 			return
 		}
 		all = append(all, events...)
 	}
 	if c, ok := r.Compare(all); ok {
-		env.streams.Rehearsed(c)
+		b.streams.Rehearsed(c)
 	}
 }

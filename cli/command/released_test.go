@@ -135,8 +135,8 @@ func commandLines(t *testing.T) []string {
 	return lines
 }
 
-func commandTree(getenv func(string) string) *environment {
-	return &environment{streams: &views.Streams{}, getenv: getenv}
+func commandTree(getenv func(string) string) *invocation {
+	return newInvocation(&environment{streams: &views.Streams{}, getenv: getenv})
 }
 
 // environmentLines lists the environment variables that the program reads, by recording its lookups.

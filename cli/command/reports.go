@@ -60,10 +60,10 @@ func readPipelineSettings(getenv func(string) string) pipelineSettings {
 }
 
 // addReportFlags adds the report flags to the commands, and prepares the reports before each command runs.
-func addReportFlags(root *cobra.Command, env *environment) {
-	r := &env.reports
+func addReportFlags(root *cobra.Command, inv *invocation) {
+	r := &inv.reports
 	reporting := map[*cobra.Command]bool{}
-	r.pipelineSettings = readPipelineSettings(env.getenv)
+	r.pipelineSettings = readPipelineSettings(inv.getenv)
 	give := func(commands []string, flags func(*pflag.FlagSet)) {
 		for _, name := range commands {
 			cmd, _, _ := root.Find(strings.Fields(name))
@@ -85,10 +85,10 @@ func addReportFlags(root *cobra.Command, env *environment) {
 	rest := root.PersistentPreRunE
 	root.PersistentPreRunE = func(cmd *cobra.Command, args []string) error {
 		if r.github {
-			r.guardLog(cmd, env.streams)
+			r.guardLog(cmd, inv.streams)
 		}
 		if reporting[cmd] {
-			if err := r.prepare(cmd, env.streams); err != nil {
+			if err := r.prepare(cmd, inv.streams); err != nil {
 				return err
 			}
 		}

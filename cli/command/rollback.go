@@ -8,15 +8,14 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
 
 	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/internal/core/option"
 	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
 	"github.com/slipway-cdk/slipway/internal/model/addrs"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/diag"
-	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
@@ -24,13 +23,10 @@ import (
 // rollbackFlags are the flags of rollback.
 type rollbackFlags struct {
 	change changeFlags
-
-	RevertFailed bool
-	Force        bool
-	Orphans      []string
+	given  option.Given
 }
 
-func newRollback(env *environment, global *globalFlags) *cobra.Command {
+func newRollback(inv *invocation) *cobra.Command {
 	f := &rollbackFlags{}
 	cmd := &cobra.Command{
 		Use:   "rollback [STACK…]",
@@ -53,49 +49,47 @@ Changes that could not be reverted stay in the journal for another attempt.`,
   slipway rollback guestbook-web --revert-failed --orphan TableCD117FA1 --yes --local`,
 		Annotations:       map[string]string{jsonShape: jsonResult},
 		ValidArgsFunction: cobra.NoFileCompletions,
-		RunE: func(cmd *cobra.Command, args []string) error {
-			ctx := cmd.Context()
-			return env.withPlane(ctx, global, func(plane Plane) error {
-				finder := plane
-				if f.change.DryRun {
-					finder = readOnlyPlane{plane, env}
-				}
-				stacks, err := env.eachStack(ctx, finder, args, scope.journaled)
-				if len(args) == 0 {
-					stacks, err = env.scope.onlyJournaled(ctx, finder, env.selectorOfApp(ctx, plane), f.RevertFailed)
-				}
-				if err != nil {
-					return err
-				}
-				if len(stacks) == 0 {
-					return env.nothingToRollBack(args, f.change.JSON)
-				}
-				deployed := env.readResources(ctx, plane, stacks, f.Orphans)
-				for i, address := range f.Orphans {
-					if deployed.isLiteral(address) {
-						continue
-					}
-					if f.Orphans[i], err = sharedLogicalID(deployed.list, "--orphan", address); err != nil {
-						return err
-					}
-				}
-				return env.change(ctx, plane, nil, stacks, f.change, change{
-					command: runlog.CommandRollback,
-					options: run.Options{
-						SkipFinalSnapshot: f.change.SkipFinalSnapshot,
-						Concurrency:       f.change.Concurrency, RevertFailed: f.RevertFailed, Force: f.Force, Orphans: f.Orphans,
-					},
-				})
-			})
-		},
+		RunE:              func(cmd *cobra.Command, args []string) error { return runRollback(cmd.Context(), inv, f, args) },
 	}
 	f.change.register(cmd, "rollback")
-	grouped(cmd.Flags(), groupRun, func(fs *pflag.FlagSet) {
-		fs.BoolVar(&f.RevertFailed, "revert-failed", false, "also revert partial changes of the operations that failed")
-		fs.StringArrayVar(&f.Orphans, "orphan", nil, "skip the resource with this `LOGICALID` or construct path; may be repeated")
-		fs.BoolVar(&f.Force, "force", false, "skip changes that can't be reverted because a previous secret value is not stored")
-	})
+	addOptionFlags(cmd, "rollback", &f.given)
 	return cmd
+}
+
+func runRollback(ctx context.Context, inv *invocation, f *rollbackFlags, args []string) (err error) {
+	b, err := inv.connect(ctx)
+	if err != nil {
+		return err
+	}
+	defer b.close(&err)
+	finder := b.plane
+	if f.change.DryRun {
+		finder = readOnlyPlane{b.plane, inv.streams}
+	}
+	stacks, err := b.addresses.eachStack(ctx, finder, args, scope.journaled)
+	if len(args) == 0 {
+		stacks, err = b.selector.scope.onlyJournaled(ctx, finder, b.addresses.selectorOfApp(ctx), f.given.RevertFailed)
+	}
+	if err != nil {
+		return err
+	}
+	if len(stacks) == 0 {
+		return nothingToRollBack(inv.streams, args, f.change.JSON)
+	}
+	deployed := b.addresses.readResources(ctx, stacks, f.given.Orphans)
+	for i, address := range f.given.Orphans {
+		if deployed.isLiteral(address) {
+			continue
+		}
+		if f.given.Orphans[i], err = sharedLogicalID(deployed.list, "--orphan", address); err != nil {
+			return err
+		}
+	}
+	if err := f.change.check(inv.streams, f.given); err != nil {
+		return err
+	}
+	c := &change{backend: b, command: runlog.CommandRollback, desired: desired{stacks: stacks}, options: f.given, flags: f.change}
+	return c.run(ctx)
 }
 
 // journals lists the stacks that have a rollback journal. It first recovers the selected stacks.
@@ -216,17 +210,17 @@ func severalJournals(refs []runlog.StackRef) error {
 }
 
 // nothingToRollBack reports that no stack needs a rollback, which counts as success.
-func (env *environment) nothingToRollBack(names []string, asJSON bool) error {
+func nothingToRollBack(streams *views.Streams, names []string, asJSON bool) error {
 	if asJSON {
-		return views.WriteJSON(env.streams.Out, views.ResultDocument{
+		return views.WriteJSON(streams.Out, views.ResultDocument{
 			Result: runlog.ResultSucceeded, Runs: []views.RunDocument{},
-			Simulated: env.streams.Simulated,
+			Simulated: streams.Simulated,
 		})
 	}
 	if len(names) == 0 {
-		env.streams.Text("There is nothing to roll back: no failed deploy has left changes.")
+		streams.Text("There is nothing to roll back: no failed deploy has left changes.")
 		return nil
 	}
-	env.streams.Text("There is nothing to roll back in %s: its last deploy succeeded or was rolled back.", strings.Join(names, ", "))
+	streams.Text("There is nothing to roll back in %s: its last deploy succeeded or was rolled back.", strings.Join(names, ", "))
 	return nil
 }

@@ -12,10 +12,11 @@ import (
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/eventlog"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
+	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/plane"
 )
 
-func newRollout(env *environment, global *globalFlags) *cobra.Command {
+func newRollout(inv *invocation) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "rollout",
 		Short: "Deploy one version to several environments, in stages",
@@ -28,10 +29,10 @@ To look at a rollout, follow it, decide its approval or stop it, give its whole 
   slipway rollout list --local`,
 	}
 	subcommandsOnly(cmd)
-	cmd.AddCommand(newRolloutValidate(env, global), newRolloutAssemble(env), newRolloutRun(env, global), newRolloutRetry(env, global), newRolloutRevert(env, global),
-		newRolloutList(env, global), newRolloutShow(env, global), newRolloutWatch(env, global), newRolloutCancel(env, global),
-		newRolloutDecide(env, global, spec.Approve, "Approve a rollout that is waiting for approval"),
-		newRolloutDecide(env, global, spec.Reject, "Reject a rollout that is waiting for approval"))
+	cmd.AddCommand(newRolloutValidate(inv), newRolloutAssemble(inv), newRolloutRun(inv), newRolloutRetry(inv), newRolloutRevert(inv),
+		newRolloutList(inv), newRolloutShow(inv), newRolloutWatch(inv), newRolloutCancel(inv),
+		newRolloutDecide(inv, spec.Approve, "Approve a rollout that is waiting for approval"),
+		newRolloutDecide(inv, spec.Reject, "Reject a rollout that is waiting for approval"))
 	return cmd
 }
 
@@ -52,29 +53,38 @@ func rolloutQueriesOf(p Plane) (plane.RolloutQueries, error) {
 	return nil, usage("this control plane does not remember the versions of rollouts", "`slipway bootstrap` upgrades it.")
 }
 
-// withRollout configures cmd to load the rollout given as its argument and pass that rollout to the callback.
-func (env *environment) withRollout(cmd *cobra.Command, global *globalFlags, do func(context.Context, Plane, *views.RolloutDocument) error) *cobra.Command {
+// rolloutClient reads and follows the rollouts of a Plane.
+type rolloutClient struct {
+	plane   Plane
+	streams *views.Streams
+	clock   clock.Clock
+	// json is true if the command prints a JSON document.
+	json bool
+}
+
+func (b *backend) rollouts() rolloutClient {
+	return rolloutClient{plane: b.plane, streams: b.streams, clock: b.clock, json: b.json}
+}
+
+// takesRollout configures cmd to take a rollout as its argument.
+func takesRollout(cmd *cobra.Command) *cobra.Command {
 	cmd.Args = oneArgument("a ROLLOUT")
 	cmd.ValidArgsFunction = cobra.NoFileCompletions
-	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		ctx := cmd.Context()
-		return env.withPlane(ctx, global, func(p Plane) error {
-			if err := requireRollouts(p); err != nil {
-				return err
-			}
-			id, err := findRollout(ctx, p, args[0])
-			if err != nil {
-				return err
-			}
-			r := views.NewRolloutDocument(id)
-			if err := env.readNewRolloutEvents(ctx, p, r); err != nil {
-				return err
-			}
-			return do(ctx, p, r)
-		})
-	}
 	jsonFlag(cmd, new(bool), "print one JSON document")
 	return cmd
+}
+
+// load reads the rollout that word, a command-line argument, identifies.
+func (rc rolloutClient) load(ctx context.Context, word string) (*views.RolloutDocument, error) {
+	if err := requireRollouts(rc.plane); err != nil {
+		return nil, err
+	}
+	id, err := findRollout(ctx, rc.plane, word)
+	if err != nil {
+		return nil, err
+	}
+	r := views.NewRolloutDocument(id)
+	return r, rc.readNewRolloutEvents(ctx, r)
 }
 
 func findRollout(ctx context.Context, p Plane, word string) (string, error) {
@@ -95,12 +105,12 @@ func findRollout(ctx context.Context, p Plane, word string) (string, error) {
 }
 
 // readNewRolloutEvents appends the events that a rollout has emitted since it was last read.
-func (env *environment) readNewRolloutEvents(ctx context.Context, p Plane, r *views.RolloutDocument) error {
-	events, err := eventlog.Log{Store: p.Log()}.Events(ctx, r.ID, len(r.Events))
+func (rc rolloutClient) readNewRolloutEvents(ctx context.Context, r *views.RolloutDocument) error {
+	events, err := eventlog.Log{Store: rc.plane.Log()}.Events(ctx, r.ID, len(r.Events))
 	r.Events = append(r.Events, events...)
 	r.Add(events...)
 	r.Reverts = append(r.Reverts, eventlog.Reverts(events)...)
-	r.Expire(cmp.Or(p.Capabilities().Clock, env.clock).Now())
+	r.Expire(cmp.Or(rc.plane.Capabilities().Clock, rc.clock).Now())
 	return err
 }
 

@@ -13,9 +13,14 @@ import (
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 )
 
-func newRolloutRetry(env *environment, global *globalFlags) *cobra.Command {
-	f := &rolloutRunFlags{}
-	allowStale := false
+// rolloutRetryFlags are the flags of `slipway rollout retry`.
+type rolloutRetryFlags struct {
+	rolloutRunFlags
+	AllowStale bool
+}
+
+func newRolloutRetry(inv *invocation) *cobra.Command {
+	f := &rolloutRetryFlags{}
 	cmd := &cobra.Command{
 		Use:   "retry ROLLOUT",
 		Short: "Run a failed rollout again from the stage that failed",
@@ -27,20 +32,37 @@ The retry is as old as the failed rollout, so it fails as stale if something new
 
   # Overwrite what was deployed after the failed rollout began
   slipway rollout retry 261226040701878845 --allow-stale`,
+		RunE: func(cmd *cobra.Command, args []string) error { return runRolloutRetry(cmd.Context(), inv, f, args) },
 	}
 	grouped(cmd.Flags(), groupRun, func(fs *pflag.FlagSet) {
-		fs.BoolVar(&allowStale, "allow-stale", false, "overwrite what was deployed after the failed rollout began")
+		fs.BoolVar(&f.AllowStale, "allow-stale", false, "overwrite what was deployed after the failed rollout began")
 		f.registerReceiver(fs)
 	})
 	f.registerWaiting(cmd)
-	return env.withRollout(cmd, global, func(ctx context.Context, p Plane, r *views.RolloutDocument) error {
-		return env.beginWithoutApp(ctx, p, f, &spec.Order{Retry: &spec.Retry{Of: r.ID, AllowStale: allowStale}})
-	})
+	return takesRollout(cmd)
 }
 
-func newRolloutRevert(env *environment, global *globalFlags) *cobra.Command {
-	f := &rolloutRunFlags{}
-	revert := &spec.Revert{}
+func runRolloutRetry(ctx context.Context, inv *invocation, f *rolloutRetryFlags, args []string) (err error) {
+	b, err := inv.connect(ctx)
+	if err != nil {
+		return err
+	}
+	defer b.close(&err)
+	r, err := b.rollouts().load(ctx, args[0])
+	if err != nil {
+		return err
+	}
+	return beginWithoutApp(ctx, b, &f.rolloutRunFlags, &spec.Order{Retry: &spec.Retry{Of: r.ID, AllowStale: f.AllowStale}})
+}
+
+// rolloutRevertFlags are the flags of `slipway rollout revert`.
+type rolloutRevertFlags struct {
+	rolloutRunFlags
+	revert spec.Revert
+}
+
+func newRolloutRevert(inv *invocation) *cobra.Command {
+	f := &rolloutRevertFlags{}
 	cmd := &cobra.Command{
 		Use:   "revert ENVIRONMENT…",
 		Short: "Return environments to their previous version",
@@ -61,31 +83,35 @@ To roll back a single failed deploy, use "slipway rollback".`,
 			return nil
 		},
 		ValidArgsFunction: cobra.NoFileCompletions,
-		RunE: func(cmd *cobra.Command, args []string) error {
-			ctx := cmd.Context()
-			for _, name := range args {
-				if !slices.Contains(revert.Environments, name) {
-					revert.Environments = append(revert.Environments, name)
-				}
-			}
-			return env.withPlane(ctx, global, func(p Plane) (err error) {
-				if revert.To, err = env.versionOf(ctx, p, revert.To); err != nil {
-					return err
-				}
-				return env.beginWithoutApp(ctx, p, f, &spec.Order{Name: "revert " + strings.Join(revert.Environments, " "), Revert: revert})
-			})
-		},
+		RunE:              func(cmd *cobra.Command, args []string) error { return runRolloutRevert(cmd.Context(), inv, f, args) },
 	}
 	grouped(cmd.Flags(), groupSelection, func(fs *pflag.FlagSet) {
-		fs.StringVar(&revert.To, "to", "", "return to this `VERSION` (default: the previous one)")
-		fs.StringVar(&revert.Stack, "stack", "", "choose the app with this `STACK`, if several have an environment of that name")
+		fs.StringVar(&f.revert.To, "to", "", "return to this `VERSION` (default: the previous one)")
+		fs.StringVar(&f.revert.Stack, "stack", "", "choose the app with this `STACK`, if several have an environment of that name")
 	})
 	grouped(cmd.Flags(), groupRun, func(fs *pflag.FlagSet) {
-		fs.BoolVar(&revert.Review, "review", false, "wait for an approval of the plan in any case")
+		fs.BoolVar(&f.revert.Review, "review", false, "wait for an approval of the plan in any case")
 	})
 	f.registerWaiting(cmd)
 	jsonFlag(cmd, new(bool), "print one JSON document at the end")
 	return cmd
+}
+
+func runRolloutRevert(ctx context.Context, inv *invocation, f *rolloutRevertFlags, args []string) (err error) {
+	for _, name := range args {
+		if !slices.Contains(f.revert.Environments, name) {
+			f.revert.Environments = append(f.revert.Environments, name)
+		}
+	}
+	b, err := inv.connect(ctx)
+	if err != nil {
+		return err
+	}
+	defer b.close(&err)
+	if f.revert.To, err = b.rollouts().versionOf(ctx, f.revert.To); err != nil {
+		return err
+	}
+	return beginWithoutApp(ctx, b, &f.rolloutRunFlags, &spec.Order{Name: "revert " + strings.Join(f.revert.Environments, " "), Revert: &f.revert})
 }
 
 // versionOf returns the ID of the app version that a rollout deployed. The word argument identifies the rollout, as the user typed it. A
@@ -93,32 +119,32 @@ To roll back a single failed deploy, use "slipway rollback".`,
 // repeats.
 //
 // A full rollout ID is accepted even if that rollout has expired from the run log, because a stack may still record the version.
-func (env *environment) versionOf(ctx context.Context, p Plane, word string) (id string, err error) {
+func (rc rolloutClient) versionOf(ctx context.Context, word string) (id string, err error) {
 	id = word
 	if word == "" {
 		return "", nil
 	}
 	if !spec.ValidID(word) {
-		if id, err = findRollout(ctx, p, word); err != nil {
+		if id, err = findRollout(ctx, rc.plane, word); err != nil {
 			return "", err
 		}
 	}
 	r := views.NewRolloutDocument(id)
-	err = env.readNewRolloutEvents(ctx, p, r)
+	err = rc.readNewRolloutEvents(ctx, r)
 	return cmp.Or(r.Version, id), err
 }
 
 // beginWithoutApp starts a rollout of a version that is already stored, without running the app.
-func (env *environment) beginWithoutApp(ctx context.Context, p Plane, f *rolloutRunFlags, o *spec.Order) error {
-	token, err := f.check(env.getenv)
+func beginWithoutApp(ctx context.Context, b *backend, f *rolloutRunFlags, o *spec.Order) error {
+	token, err := f.check(b.getenv)
 	if err != nil {
 		return err
 	}
-	if _, err := rolloutQueriesOf(p); err != nil {
+	if _, err := rolloutQueriesOf(b.plane); err != nil {
 		return err
 	}
-	if err := env.awaitSetupChecks(ctx, p); err != nil {
+	if err := b.awaitSetupChecks(ctx); err != nil {
 		return err
 	}
-	return env.beginRollout(ctx, p, f, o, spec.Secrets{Token: token}, nil)
+	return beginRollout(ctx, b, f, o, spec.Secrets{Token: token}, nil)
 }

@@ -19,11 +19,11 @@ import (
 // Some errors in the flow (the file that lists the rollout's steps) would also make the rollout itself fail before its first step. For
 // those, checkRollout returns nil and lets the rollout start. Scripts and --callback endpoints expect to see a failed rollout in that case.
 // See flowcheck.LeftToRollout.
-func (env *environment) checkRollout(ctx context.Context, p Plane, o *spec.Order, asm *assembly.Assembly, secrets spec.Secrets) (err error) {
-	if o.Origin.Account, o.Origin.Region, err = p.Identity(ctx); err != nil {
+func (rc rolloutClient) checkRollout(ctx context.Context, o *spec.Order, asm *assembly.Assembly, secrets spec.Secrets) (err error) {
+	if o.Origin.Account, o.Origin.Region, err = rc.plane.Identity(ctx); err != nil {
 		return err
 	}
-	problems := slices.Concat(flowcheck.Problems(o), appProblems(ctx, p, o, asm, secrets))
+	problems := slices.Concat(flowcheck.Problems(o), appProblems(ctx, rc.plane, o, asm, secrets))
 	if len(problems) == 0 {
 		return nil
 	}
@@ -40,7 +40,7 @@ func (env *environment) checkRollout(ctx context.Context, p Plane, o *spec.Order
 	if flowcheck.LeftToRollout(o, len(rejected) > 0 || failed && !failure.Lost) {
 		return nil
 	}
-	return env.streams.FlowRefusal(o.Name, problems)
+	return rc.streams.FlowRefusal(o.Name, problems)
 }
 
 // appProblems checks a rollout's steps and parameter values against the app's templates.

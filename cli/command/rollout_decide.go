@@ -13,16 +13,22 @@ import (
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 )
 
+// decideFlags are the flags of `slipway rollout approve` and `slipway rollout reject`.
+type decideFlags struct {
+	decision spec.Decision
+	Yes      bool
+}
+
 // newRolloutDecide returns the command for `slipway rollout approve` or `slipway rollout reject`.
-func newRolloutDecide(env *environment, global *globalFlags, result, short string) *cobra.Command {
-	d := spec.Decision{Result: result}
-	yes := false
+func newRolloutDecide(inv *invocation, result, short string) *cobra.Command {
+	f := &decideFlags{decision: spec.Decision{Result: result}}
 	cmd := &cobra.Command{
 		Use:   result + " ROLLOUT",
 		Short: short,
 		Long: short + `. The first decision is final, and is recorded with your name.
 "slipway rollout show" prints the request with its plans. "latest" is an error while several rollouts are waiting.`,
 		Example: `  slipway rollout ` + result + ` latest --comment "seen in staging" --local`,
+		RunE:    func(cmd *cobra.Command, args []string) error { return runRolloutDecide(cmd.Context(), inv, f, args) },
 	}
 	if result == spec.Approve {
 		cmd.Long += `
@@ -31,40 +37,53 @@ Approve prints the plans of the steps up to the next approval. In a terminal it 
 fails as stale if anything else changes one of their stacks first.`
 	}
 	grouped(cmd.Flags(), groupRun, func(fs *pflag.FlagSet) {
-		fs.StringVar(&d.Comment, "comment", "", "`TEXT` to record with the decision")
-		fs.StringVar(&d.Reply, "reply", "", "decide only the request with this reply `CHANNEL` (default: the open request)")
+		fs.StringVar(&f.decision.Comment, "comment", "", "`TEXT` to record with the decision")
+		fs.StringVar(&f.decision.Reply, "reply", "", "decide only the request with this reply `CHANNEL` (default: the open request)")
 		if result == spec.Approve {
-			fs.BoolVarP(&yes, "yes", "y", false, "don't ask in a terminal")
-			fs.BoolVar(&d.AllowStale, "allow-stale", false, "approve although an earlier stage has been reverted")
+			fs.BoolVarP(&f.Yes, "yes", "y", false, "don't ask in a terminal")
+			fs.BoolVar(&f.decision.AllowStale, "allow-stale", false, "approve although an earlier stage has been reverted")
 		}
 	})
-	return env.withRollout(cmd, global, func(ctx context.Context, p Plane, r *views.RolloutDocument) error {
-		if cmd.Flags().Arg(0) == "latest" {
-			if err := env.checkOnlyWaiting(ctx, p, result); err != nil {
-				return err
-			}
-		}
-		asks := env.streams.InTerminal && !yes && !env.json && d.Reply == ""
-		switch {
-		case d.Reply != "":
-		case r.Approval == nil:
-			return usage("rollout "+r.ID+" is not waiting for approval: it is "+r.Status, "`slipway runs watch "+r.ID+" --until-approval` returns when it does.")
-		default:
-			d.Reply = r.Approval.Reply
-		}
-		if result == spec.Approve && r.Status == eventlog.Waiting && d.Reply == r.Approval.Reply {
-			if err := env.reviewPlans(ctx, p, r, asks); err != nil {
-				return err
-			}
-			d.AllowStale = d.AllowStale || asks && len(r.Reverted) > 0
-		}
-		d.Name = caller(env.getenv)
-		d.ID = d.Name
-		if err := p.Capabilities().Rollouts.Decide(ctx, r.ID, d); err != nil {
+	return takesRollout(cmd)
+}
+
+func runRolloutDecide(ctx context.Context, inv *invocation, f *decideFlags, args []string) (err error) {
+	b, err := inv.connect(ctx)
+	if err != nil {
+		return err
+	}
+	defer b.close(&err)
+	r, err := b.rollouts().load(ctx, args[0])
+	if err != nil {
+		return err
+	}
+	d := f.decision
+	result := d.Result
+	if inv.cmd.Flags().Arg(0) == "latest" {
+		if err := b.rollouts().checkOnlyWaiting(ctx, result); err != nil {
 			return err
 		}
-		return env.leaveRollout(ctx, p, r, "is "+strings.TrimSuffix(result, "e")+"ed", d.Reply)
-	})
+	}
+	asks := inv.streams.InTerminal && !f.Yes && !inv.json && d.Reply == ""
+	switch {
+	case d.Reply != "":
+	case r.Approval == nil:
+		return usage("rollout "+r.ID+" is not waiting for approval: it is "+r.Status, "`slipway runs watch "+r.ID+" --until-approval` returns when it does.")
+	default:
+		d.Reply = r.Approval.Reply
+	}
+	if result == spec.Approve && r.Status == eventlog.Waiting && d.Reply == r.Approval.Reply {
+		if err := b.rollouts().reviewPlans(ctx, r, asks); err != nil {
+			return err
+		}
+		d.AllowStale = d.AllowStale || asks && len(r.Reverted) > 0
+	}
+	d.Name = caller(inv.getenv)
+	d.ID = d.Name
+	if err := b.plane.Capabilities().Rollouts.Decide(ctx, r.ID, d); err != nil {
+		return err
+	}
+	return b.rollouts().leaveRollout(ctx, r, "is "+strings.TrimSuffix(result, "e")+"ed", d.Reply)
 }
 
 // maxRolloutsSearched is how many of the newest rollouts checkOnlyWaiting reads.
@@ -72,8 +91,8 @@ const maxRolloutsSearched = 100
 
 // checkOnlyWaiting returns an error if several rollouts are waiting for approval. In that case, "latest" might not refer to the rollout
 // that the user reviewed.
-func (env *environment) checkOnlyWaiting(ctx context.Context, p Plane, command string) error {
-	list, err := env.newestRollouts(ctx, p, maxRolloutsSearched)
+func (rc rolloutClient) checkOnlyWaiting(ctx context.Context, command string) error {
+	list, err := rc.newestRollouts(ctx, maxRolloutsSearched)
 	if err != nil {
 		return fmt.Errorf("listing the rollouts: %w", err)
 	}
@@ -92,33 +111,46 @@ func (env *environment) checkOnlyWaiting(ctx context.Context, p Plane, command s
 
 // reviewPlans prints the plans that are awaiting approval. If asks is true, it then prompts for confirmation, but only if there is
 // something to review: a plan, or an environment that was reverted while the rollout waited.
-func (env *environment) reviewPlans(ctx context.Context, p Plane, r *views.RolloutDocument, asks bool) error {
-	if err := readPlans(ctx, p, r); err != nil {
+func (rc rolloutClient) reviewPlans(ctx context.Context, r *views.RolloutDocument, asks bool) error {
+	if err := readPlans(ctx, rc.plane, r); err != nil {
 		return err
 	}
-	if !env.json {
-		env.streams.RolloutPlans(r)
+	if !rc.json {
+		rc.streams.RolloutPlans(r)
 	}
 	switch {
 	case !asks || len(r.Plans)+len(r.Reverted) == 0:
 		return nil
 	case len(r.Reverted) > 0:
-		return env.confirm(ctx, "Approve rollout "+r.ID+" although an earlier stage has been reverted?")
+		return confirm(ctx, rc.streams, "Approve rollout "+r.ID+" although an earlier stage has been reverted?")
 	}
-	return env.confirm(ctx, "Approve rollout "+r.ID+"?")
+	return confirm(ctx, rc.streams, "Approve rollout "+r.ID+"?")
 }
 
-func newRolloutCancel(env *environment, global *globalFlags) *cobra.Command {
-	return env.withRollout(&cobra.Command{
+func newRolloutCancel(inv *invocation) *cobra.Command {
+	cmd := &cobra.Command{
 		Use:   "cancel ROLLOUT",
 		Short: "Stop a rollout after its current operations",
 		Long: `Cancel stops a rollout. Its current runs are cancelled, its step and stage are reported as failed, and nothing is
 rolled back. The command returns at once.`,
 		Example: `  slipway rollout cancel latest --local`,
-	}, global, func(ctx context.Context, p Plane, r *views.RolloutDocument) error {
-		if err := p.Capabilities().Rollouts.Cancel(ctx, r.ID, caller(env.getenv)); err != nil {
-			return err
-		}
-		return env.leaveRollout(ctx, p, r, "is being cancelled", "")
-	})
+		RunE:    func(cmd *cobra.Command, args []string) error { return runRolloutCancel(cmd.Context(), inv, args) },
+	}
+	return takesRollout(cmd)
+}
+
+func runRolloutCancel(ctx context.Context, inv *invocation, args []string) (err error) {
+	b, err := inv.connect(ctx)
+	if err != nil {
+		return err
+	}
+	defer b.close(&err)
+	r, err := b.rollouts().load(ctx, args[0])
+	if err != nil {
+		return err
+	}
+	if err := b.plane.Capabilities().Rollouts.Cancel(ctx, r.ID, caller(inv.getenv)); err != nil {
+		return err
+	}
+	return b.rollouts().leaveRollout(ctx, r, "is being cancelled", "")
 }

@@ -32,7 +32,7 @@ type flowFlags struct {
 }
 
 func (f *flowFlags) register(fs *pflag.FlagSet) {
-	f.app.register(fs)
+	addAppFlags(fs, &f.app)
 	grouped(fs, groupRun, func(fs *pflag.FlagSet) {
 		f.drivers.register(fs)
 		fs.StringVar(&f.Environments, "environments", "", "`FILE` with account, region, role and parameters of each environment")
@@ -120,25 +120,25 @@ func hasGroup(flow any) bool {
 
 // addApp synthesizes the app if the flow needs one or --app is given, and adds the app's stacks to the rollout request. It moves the
 // parameter values from the request to the returned secrets. The Plane may be nil.
-func (env *environment) addApp(ctx context.Context, p Plane, g globalFlags, f *flowFlags, o *spec.Order) (asm *assembly.Assembly, s spec.Secrets, err error) {
+func addApp(ctx context.Context, b *backend, f *flowFlags, o *spec.Order) (asm *assembly.Assembly, s spec.Secrets, err error) {
 	values, err := f.values(o)
 	if err != nil || f.app.App == "" && !needsApp(o.Flow) {
 		return nil, s, err
 	}
-	if asm, err = env.synthesize(ctx, p, f.app, g); err != nil {
+	if asm, err = b.app.synthesize(ctx, b.plane, f.app); err != nil {
 		return nil, s, err
 	}
 	if err := o.Expand(asm); err != nil {
 		return nil, s, err
 	}
-	if o.Settings, err = env.rolloutSettings(); err != nil {
+	if o.Settings, err = rolloutSettings(b.invocation); err != nil {
 		return nil, s, err
 	}
 	if hasGroup(o.Flow) {
 		given, _ := synth.ParseContext(f.app.Context) // Synthesis has already validated the context.
 		o.Settings[durable.ContextSetting] = stackgroup.ContextDigest(given)
 	}
-	assignAccount(o, g.Account)
+	assignAccount(o, b.global.Account)
 	stacks := spec.Among(asm, o.Targets()...)
 	if f.VersionSet == "" {
 		o.VersionSet = versionsOf(stacks)
@@ -149,17 +149,17 @@ func (env *environment) addApp(ctx context.Context, p Plane, g globalFlags, f *f
 			return nil, s, err
 		}
 	}
-	return asm, s, env.annotations(stacks, f.app)
+	return asm, s, printAnnotations(b.streams, stacks, f.app)
 }
 
 // rolloutSettings converts the cdk.json settings that apply to the deploy command into options for a rollout step.
-func (env *environment) rolloutSettings() (map[string]any, error) {
-	o := run.Options{Tags: env.settings.tags}
+func rolloutSettings(inv *invocation) (map[string]any, error) {
+	o := run.Options{Tags: inv.settings.tags}
 	var err error
 	if o.StackNameTag, err = stackNameTag(); err != nil {
 		return nil, err
 	}
-	if err := chooseRoutes(&o, nil, nil); err != nil {
+	if err := chooseRoutes(&o); err != nil {
 		return nil, err
 	}
 	var settings map[string]any

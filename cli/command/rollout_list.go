@@ -13,9 +13,14 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
-func newRolloutList(env *environment, global *globalFlags) *cobra.Command {
-	limit := 0
-	onlyVersions := false
+// rolloutListFlags are the flags of `slipway rollout list`.
+type rolloutListFlags struct {
+	Limit        int
+	OnlyVersions bool
+}
+
+func newRolloutList(inv *invocation) *cobra.Command {
+	f := &rolloutListFlags{}
 	cmd := &cobra.Command{
 		Use:     "list",
 		Aliases: []string{"ls"},
@@ -26,42 +31,47 @@ of the rollout that synthesized it. With --json, list prints the rollouts, and w
   slipway rollout list --versions --json --local`,
 		Args:              noArguments,
 		ValidArgsFunction: cobra.NoFileCompletions,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			if limit < 1 {
-				return usage("--limit must be at least 1", "")
-			}
-			return env.withPlane(cmd.Context(), global, func(p Plane) error {
-				if onlyVersions {
-					return env.listVersions(cmd.Context(), p)
-				}
-				list, err := env.newestRollouts(cmd.Context(), p, limit)
-				if err != nil {
-					return fmt.Errorf("listing the rollouts: %w", err)
-				}
-				if err := env.streams.Rollouts(list, env.json); err != nil || env.json || p.Capabilities().RolloutQueries == nil {
-					return err
-				}
-				deployed, err := p.Capabilities().RolloutQueries.Versions(cmd.Context())
-				if err != nil {
-					env.streams.Diagnostics(diag.Diagnostics{{Severity: diag.Warning, Summary: "the versions of the environments can't be read", Detail: err.Error()}})
-				} else if len(deployed) > 0 {
-					env.streams.Text("")
-					return env.streams.Versions(deployed, false)
-				}
-				return nil
-			})
-		},
+		RunE:              func(cmd *cobra.Command, _ []string) error { return runRolloutList(cmd.Context(), inv, f) },
 	}
 	grouped(cmd.Flags(), groupSelection, func(fs *pflag.FlagSet) {
-		fs.IntVar(&limit, "limit", 20, "at most `N` rollouts")
-		fs.BoolVar(&onlyVersions, "versions", false, "list only the version in each environment")
+		fs.IntVar(&f.Limit, "limit", 20, "at most `N` rollouts")
+		fs.BoolVar(&f.OnlyVersions, "versions", false, "list only the version in each environment")
 	})
 	jsonFlag(cmd, new(bool), "print one JSON document")
 	return cmd
 }
 
-func (env *environment) listVersions(ctx context.Context, p Plane) error {
-	queries, err := rolloutQueriesOf(p)
+func runRolloutList(ctx context.Context, inv *invocation, f *rolloutListFlags) (err error) {
+	if f.Limit < 1 {
+		return usage("--limit must be at least 1", "")
+	}
+	b, err := inv.connect(ctx)
+	if err != nil {
+		return err
+	}
+	defer b.close(&err)
+	if f.OnlyVersions {
+		return b.rollouts().listVersions(ctx)
+	}
+	list, err := b.rollouts().newestRollouts(ctx, f.Limit)
+	if err != nil {
+		return fmt.Errorf("listing the rollouts: %w", err)
+	}
+	if err := inv.streams.Rollouts(list, inv.json); err != nil || inv.json || b.plane.Capabilities().RolloutQueries == nil {
+		return err
+	}
+	deployed, err := b.plane.Capabilities().RolloutQueries.Versions(ctx)
+	if err != nil {
+		inv.streams.Diagnostics(diag.Diagnostics{{Severity: diag.Warning, Summary: "the versions of the environments can't be read", Detail: err.Error()}})
+	} else if len(deployed) > 0 {
+		inv.streams.Text("")
+		return inv.streams.Versions(deployed, false)
+	}
+	return nil
+}
+
+func (rc rolloutClient) listVersions(ctx context.Context) error {
+	queries, err := rolloutQueriesOf(rc.plane)
 	if err != nil {
 		return err
 	}
@@ -69,11 +79,11 @@ func (env *environment) listVersions(ctx context.Context, p Plane) error {
 	if err != nil {
 		return err
 	}
-	return env.streams.Versions(deployed, env.json)
+	return rc.streams.Versions(deployed, rc.json)
 }
 
-func (env *environment) newestRollouts(ctx context.Context, p Plane, limit int) ([]eventlog.Summary, error) {
-	ids, err := eventlog.Log{Store: p.Log()}.IDs(ctx)
+func (rc rolloutClient) newestRollouts(ctx context.Context, limit int) ([]eventlog.Summary, error) {
+	ids, err := eventlog.Log{Store: rc.plane.Log()}.IDs(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -83,9 +93,9 @@ func (env *environment) newestRollouts(ctx context.Context, p Plane, limit int) 
 	for i := range list {
 		reading.Go(func() error {
 			r := views.NewRolloutDocument(ids[i])
-			err := env.readNewRolloutEvents(ctx, p, r)
+			err := rc.readNewRolloutEvents(ctx, r)
 			if err == nil {
-				err = notePaused(ctx, p, r)
+				err = notePaused(ctx, rc.plane, r)
 			}
 			list[i] = r.Summary
 			return err
@@ -94,18 +104,31 @@ func (env *environment) newestRollouts(ctx context.Context, p Plane, limit int) 
 	return list, reading.Wait()
 }
 
-func newRolloutShow(env *environment, global *globalFlags) *cobra.Command {
-	return env.withRollout(&cobra.Command{
+func newRolloutShow(inv *invocation) *cobra.Command {
+	cmd := &cobra.Command{
 		Use:   "show ROLLOUT",
 		Short: "Show the events and the status of a rollout",
 		Long: `Show prints the events of a rollout, with its runs and decisions, and what it is waiting for. For an approval, it
 prints the plans of the steps that the approval releases. To follow it until it ends, use "slipway runs watch".`,
 		Example: `  slipway rollout show latest --json --local`,
-	}, global, func(ctx context.Context, p Plane, r *views.RolloutDocument) error {
-		if err := notePaused(ctx, p, r); err != nil {
-			return err
-		}
-		env.offerPlans(ctx, p, r)
-		return env.streams.Rollout(r, env.json)
-	})
+		RunE:    func(cmd *cobra.Command, args []string) error { return runRolloutShow(cmd.Context(), inv, args) },
+	}
+	return takesRollout(cmd)
+}
+
+func runRolloutShow(ctx context.Context, inv *invocation, args []string) (err error) {
+	b, err := inv.connect(ctx)
+	if err != nil {
+		return err
+	}
+	defer b.close(&err)
+	r, err := b.rollouts().load(ctx, args[0])
+	if err != nil {
+		return err
+	}
+	if err := notePaused(ctx, b.plane, r); err != nil {
+		return err
+	}
+	b.rollouts().offerPlans(ctx, r)
+	return inv.streams.Rollout(r, inv.json)
 }

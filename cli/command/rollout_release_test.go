@@ -46,7 +46,7 @@ func (e *example) document(args ...string) (r views.RolloutDocument) {
 // release rolls the app out to staging, waits while the rollout watches the alarms, approves it, and lets it deploy to production. It kills
 // the slipway process at random moments. The most argument is the maximum number of kills.
 func (e *example) release(p *local.Plane, most int, draw func(time.Duration) time.Duration) (r *views.RolloutDocument, kills int) {
-	ctx, env := e.Context(), &environment{clock: clock.Real{}}
+	ctx := e.Context()
 	args := []string{"rollout", "run", "flow.yaml", "--environments", "places.yaml", "--app", "app"}
 	r = &views.RolloutDocument{}
 	for life := 50 * time.Millisecond; !r.Over(); args = []string{"rollout", "watch", "latest"} {
@@ -59,7 +59,7 @@ func (e *example) release(p *local.Plane, most int, draw func(time.Duration) tim
 		before := len(r.Events)
 		id, err := findRollout(ctx, p, "latest")
 		r.ID = id
-		e.must(errors.Join(err, env.readNewRolloutEvents(ctx, p, r)))
+		e.must(errors.Join(err, rolloutClient{plane: p, clock: clock.Real{}}.readNewRolloutEvents(ctx, r)))
 		life = life * 5 / 4
 		if len(r.Events) > before {
 			life /= 2

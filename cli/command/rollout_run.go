@@ -47,7 +47,7 @@ func (f *rolloutRunFlags) registerWaiting(cmd *cobra.Command) {
 
 const defaultPolicyTimeout = 5 * time.Minute
 
-func newRolloutRun(env *environment, global *globalFlags) *cobra.Command {
+func newRolloutRun(inv *invocation) *cobra.Command {
 	f := &rolloutRunFlags{}
 	cmd := &cobra.Command{
 		Use:   "run FLOW",
@@ -65,22 +65,7 @@ pauses until "slipway runs watch" or a decision resumes it, as it does after a c
   # With a driver of your own, and the function that it calls
   slipway rollout run canary.yaml --driver canary.star --function traffic=./traffic.sh --local`,
 		Args: oneArgument("the file of a FLOW"),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			ctx := cmd.Context()
-			token, err := f.check(env.getenv)
-			if err != nil {
-				return err
-			}
-			o, err := f.flow.order(ctx, args[0])
-			if err != nil {
-				return err
-			}
-			o.Organization, o.PolicyTimeout = f.Organization, int(math.Ceil(f.PolicyTimeout.Seconds()))
-			if o.StateFormat, err = state.ParseFormat(env.getenv(state.FormatVariable)); err != nil {
-				return err
-			}
-			return env.withPlane(ctx, global, func(p Plane) error { return env.runRollout(ctx, p, *global, f, o, token) })
-		},
+		RunE: func(cmd *cobra.Command, args []string) error { return runRolloutRun(cmd.Context(), inv, f, args) },
 	}
 	f.flow.register(cmd.Flags())
 	grouped(cmd.Flags(), groupRun, func(fs *pflag.FlagSet) {
@@ -91,6 +76,27 @@ pauses until "slipway runs watch" or a decision resumes it, as it does after a c
 	f.registerWaiting(cmd)
 	jsonFlag(cmd, new(bool), "print one JSON document at the end")
 	return cmd
+}
+
+func runRolloutRun(ctx context.Context, inv *invocation, f *rolloutRunFlags, args []string) (err error) {
+	token, err := f.check(inv.getenv)
+	if err != nil {
+		return err
+	}
+	o, err := f.flow.order(ctx, args[0])
+	if err != nil {
+		return err
+	}
+	o.Organization, o.PolicyTimeout = f.Organization, int(math.Ceil(f.PolicyTimeout.Seconds()))
+	if o.StateFormat, err = state.ParseFormat(inv.getenv(state.FormatVariable)); err != nil {
+		return err
+	}
+	b, err := inv.connect(ctx)
+	if err != nil {
+		return err
+	}
+	defer b.close(&err)
+	return startRollout(ctx, b, f, o, token)
 }
 
 // check validates the flags, and returns the bearer token for the --callback endpoint. Without --callback, the token is "".
@@ -110,38 +116,38 @@ func (f *rolloutRunFlags) check(getenv func(string) string) (string, error) {
 	return token, err
 }
 
-func (env *environment) runRollout(ctx context.Context, p Plane, g globalFlags, f *rolloutRunFlags, o *spec.Order, token string) error {
-	if err := requireRollouts(p); err != nil {
+func startRollout(ctx context.Context, b *backend, f *rolloutRunFlags, o *spec.Order, token string) error {
+	if err := requireRollouts(b.plane); err != nil {
 		return err
 	}
-	asm, secrets, err := env.addApp(ctx, p, g, &f.flow, o)
+	asm, secrets, err := addApp(ctx, b, &f.flow, o)
 	if err != nil {
 		return err
 	}
-	if err := env.awaitSetupChecks(ctx, p); err != nil {
+	if err := b.awaitSetupChecks(ctx); err != nil {
 		return err
 	}
-	if err := env.checkRollout(ctx, p, o, asm, secrets); err != nil {
+	if err := b.rollouts().checkRollout(ctx, o, asm, secrets); err != nil {
 		return err
 	}
 	o.Origin.Commit, o.Origin.Subject = gitCommit(ctx), gitSubject(ctx)
 	secrets.Token = token
-	return env.beginRollout(ctx, p, f, o, secrets, asm)
+	return beginRollout(ctx, b, f, o, secrets, asm)
 }
 
 // beginRollout starts a rollout and, depending on the flags, follows its progress. asm is nil if no cloud assembly is submitted with the
 // rollout.
-func (env *environment) beginRollout(ctx context.Context, p Plane, f *rolloutRunFlags, o *spec.Order, secrets spec.Secrets, asm *assembly.Assembly) error {
-	o.Callback, o.Number, o.Caller, o.ApprovalTimeout = f.Callback, f.Number, caller(env.getenv), int(math.Ceil(f.ApprovalTimeout.Seconds()))
-	o.CreatedAt = cmp.Or(p.Capabilities().Clock, env.clock).Now().UTC()
+func beginRollout(ctx context.Context, b *backend, f *rolloutRunFlags, o *spec.Order, secrets spec.Secrets, asm *assembly.Assembly) error {
+	o.Callback, o.Number, o.Caller, o.ApprovalTimeout = f.Callback, f.Number, caller(b.getenv), int(math.Ceil(f.ApprovalTimeout.Seconds()))
+	o.CreatedAt = cmp.Or(b.plane.Capabilities().Clock, b.clock).Now().UTC()
 	o.ID = spec.NewID(o.CreatedAt)
-	if err := p.Capabilities().Rollouts.Begin(ctx, o, secrets, asm); err != nil {
+	if err := b.plane.Capabilities().Rollouts.Begin(ctx, o, secrets, asm); err != nil {
 		return err
 	}
-	env.assembly.Release() // The rollout has its own copy.
+	b.global.assembly.Release() // The rollout has its own copy.
 	r := views.NewRolloutDocument(o.ID)
 	if f.Detach {
-		return env.leaveRollout(ctx, p, r, "has started", "")
+		return b.rollouts().leaveRollout(ctx, r, "has started", "")
 	}
-	return env.followRollout(ctx, p, r, f.UntilApproval)
+	return b.rollouts().followRollout(ctx, r, f.UntilApproval)
 }

@@ -176,7 +176,7 @@ func (e *example) killed(app string, most int, draw func(time.Duration) time.Dur
 		}
 		before := len(r.Events)
 		r.ID, err = findRollout(ctx, p, "latest")
-		e.must(errors.Join(err, (&environment{clock: clock.Real{}}).readNewRolloutEvents(ctx, p, r)))
+		e.must(errors.Join(err, rolloutClient{plane: p, clock: clock.Real{}}.readNewRolloutEvents(ctx, r)))
 		// life is how long the next process may run before it is killed. It grows while the rollout makes no progress, and shrinks after
 		// progress. This adapts the test to the machine's speed.
 		life = life * 5 / 4

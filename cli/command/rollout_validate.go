@@ -16,9 +16,14 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/rollout"
 )
 
-func newRolloutValidate(env *environment, global *globalFlags) *cobra.Command {
-	f := &flowFlags{}
-	all := false
+// rolloutValidateFlags are the flags of `slipway rollout validate`.
+type rolloutValidateFlags struct {
+	flowFlags
+	All bool
+}
+
+func newRolloutValidate(inv *invocation) *cobra.Command {
+	f := &rolloutValidateFlags{}
 	cmd := &cobra.Command{
 		Use:   "validate FLOW",
 		Short: "Validate a flow without running it",
@@ -27,54 +32,61 @@ its drivers. It deploys nothing. It reports the first problem and its location, 
 		Example: `  slipway rollout validate flow.yaml --environments environments.yaml --all
   slipway rollout validate flow.json --driver canary.star`,
 		Args: oneArgument("the file of a FLOW"),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			ctx := cmd.Context()
-			o, err := f.order(ctx, args[0])
-			if err != nil {
-				return err
-			}
-			var problems []rollout.Data
-			err = env.withOptionalPlane(ctx, global, func(p Plane) (err error) {
-				o.Origin.Region = global.Region
-				if p != nil {
-					if o.Origin.Account, o.Origin.Region, err = p.Identity(ctx); err != nil {
-						return err
-					}
-				}
-				asm, secrets, err := env.addApp(ctx, p, *global, f, o)
-				if err != nil {
-					return err
-				}
-				for _, note := range o.Notes() {
-					env.streams.Diagnostics(diag.Diagnostics{{Severity: diag.Warning, Summary: note}})
-				}
-				problems, err = env.flowProblems(ctx, o, appProblems(ctx, p, o, asm, secrets), all)
-				return err
-			})
-			if err != nil {
-				return err
-			}
-			if err := env.streams.Flow(args[0], problems, env.json); err != nil || len(problems) == 0 {
-				return err
-			}
-			return exitError{exitFailed}
-		},
+		RunE: func(cmd *cobra.Command, args []string) error { return runRolloutValidate(cmd.Context(), inv, f, args) },
 	}
 	f.register(cmd.Flags())
-	grouped(cmd.Flags(), groupOutput, func(fs *pflag.FlagSet) { fs.BoolVar(&all, "all", false, "report every problem") })
+	grouped(cmd.Flags(), groupOutput, func(fs *pflag.FlagSet) { fs.BoolVar(&f.All, "all", false, "report every problem") })
 	jsonFlag(cmd, new(bool), "print a JSON document")
 	return cmd
 }
 
+func runRolloutValidate(ctx context.Context, inv *invocation, f *rolloutValidateFlags, args []string) error {
+	o, err := f.order(ctx, args[0])
+	if err != nil {
+		return err
+	}
+	problems, err := validateRollout(ctx, inv, f, o)
+	if err != nil {
+		return err
+	}
+	if err := inv.streams.Flow(args[0], problems, inv.json); err != nil || len(problems) == 0 {
+		return err
+	}
+	return exitError{exitFailed}
+}
+
+// validateRollout adds the app to a rollout, and returns the rollout's problems.
+func validateRollout(ctx context.Context, inv *invocation, f *rolloutValidateFlags, o *spec.Order) (_ []rollout.Data, err error) {
+	b, err := inv.connectIfChosen(ctx)
+	if err != nil {
+		return nil, err
+	}
+	defer b.close(&err)
+	o.Origin.Region = inv.global.Region
+	if b.plane != nil {
+		if o.Origin.Account, o.Origin.Region, err = b.plane.Identity(ctx); err != nil {
+			return nil, err
+		}
+	}
+	asm, secrets, err := addApp(ctx, b, &f.flowFlags, o)
+	if err != nil {
+		return nil, err
+	}
+	for _, note := range o.Notes() {
+		inv.streams.Diagnostics(diag.Diagnostics{{Severity: diag.Warning, Summary: note}})
+	}
+	return flowProblems(ctx, inv.streams, o, appProblems(ctx, b.plane, o, asm, secrets), f.All)
+}
+
 // flowProblems validates a rollout. It returns every problem if the all argument is true, and otherwise only the first. Problems with the
 // rollout's steps come first, and problems with template parameters come last.
-func (env *environment) flowProblems(ctx context.Context, o *spec.Order, parameters []rollout.Data, all bool) ([]rollout.Data, error) {
+func flowProblems(ctx context.Context, streams *views.Streams, o *spec.Order, parameters []rollout.Data, all bool) ([]rollout.Data, error) {
 	for _, p := range o.Policies {
 		if err := durable.CheckPolicy(ctx, p); p.Language != "" && err != nil {
 			return nil, err
 		}
 	}
-	problems, err := engineProblems(ctx, *o, all, func(line string) { env.streams.Notice("%s", line) })
+	problems, err := engineProblems(ctx, *o, all, func(line string) { streams.Notice("%s", line) })
 	if err != nil && !errors.Is(err, rollout.ErrCalls) {
 		return nil, driverDiagnostic(err)
 	}
@@ -100,8 +112,13 @@ func driverDiagnostic(err error) error {
 	return diag.Diagnostics{d}
 }
 
-func newRolloutAssemble(env *environment) *cobra.Command {
-	var drivers driverFlags
+// rolloutAssembleFlags are the flags of `slipway rollout assemble`.
+type rolloutAssembleFlags struct {
+	drivers driverFlags
+}
+
+func newRolloutAssemble(inv *invocation) *cobra.Command {
+	f := &rolloutAssembleFlags{}
 	cmd := &cobra.Command{
 		Use:   "assemble",
 		Short: "Print the engine and drivers as one program",
@@ -110,23 +127,25 @@ share a namespace, so it is an error if two of them define the same name.`,
 		Example:           `  slipway rollout assemble --driver canary.star --driver probes.star > program.star`,
 		Args:              cobra.NoArgs,
 		ValidArgsFunction: cobra.NoFileCompletions,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			list, err := drivers.read(cmd.Context())
-			if err != nil {
-				return err
-			}
-			program, err := rollout.Assemble(list)
-			if err != nil {
-				return driverDiagnostic(err)
-			}
-			if env.json {
-				return views.WriteJSON(env.streams.Out, views.ProgramDocument{Program: program})
-			}
-			_, err = fmt.Fprintln(env.streams.Out, program)
-			return err
-		},
+		RunE:              func(cmd *cobra.Command, _ []string) error { return runRolloutAssemble(cmd.Context(), inv, f) },
 	}
-	grouped(cmd.Flags(), groupRun, drivers.register)
+	grouped(cmd.Flags(), groupRun, f.drivers.register)
 	jsonFlag(cmd, new(bool), "print a JSON document")
 	return cmd
+}
+
+func runRolloutAssemble(ctx context.Context, inv *invocation, f *rolloutAssembleFlags) error {
+	list, err := f.drivers.read(ctx)
+	if err != nil {
+		return err
+	}
+	program, err := rollout.Assemble(list)
+	if err != nil {
+		return driverDiagnostic(err)
+	}
+	if inv.json {
+		return views.WriteJSON(inv.streams.Out, views.ProgramDocument{Program: program})
+	}
+	_, err = fmt.Fprintln(inv.streams.Out, program)
+	return err
 }

@@ -13,19 +13,36 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-func newRolloutWatch(env *environment, global *globalFlags) *cobra.Command {
-	untilApproval := false
+// rolloutWatchFlags are the flags of `slipway rollout watch`.
+type rolloutWatchFlags struct {
+	UntilApproval bool
+}
+
+func newRolloutWatch(inv *invocation) *cobra.Command {
+	f := &rolloutWatchFlags{}
 	cmd := &cobra.Command{
 		Use:   "watch ROLLOUT",
 		Short: "Follow a rollout, and resume it if it is paused",
 		Long: `Watch shows the events of a rollout as they happen, and has the exit codes of "rollout run". With --local and
 --direct it resumes a rollout whose process has ended.`,
 		Example: `  slipway rollout watch latest --local`,
+		RunE:    func(cmd *cobra.Command, args []string) error { return runRolloutWatch(cmd.Context(), inv, f, args) },
 	}
-	untilApprovalFlag(cmd, &untilApproval)
-	return env.withRollout(cmd, global, func(ctx context.Context, p Plane, r *views.RolloutDocument) error {
-		return env.followRollout(ctx, p, r, untilApproval)
-	})
+	untilApprovalFlag(cmd, &f.UntilApproval)
+	return takesRollout(cmd)
+}
+
+func runRolloutWatch(ctx context.Context, inv *invocation, f *rolloutWatchFlags, args []string) (err error) {
+	b, err := inv.connect(ctx)
+	if err != nil {
+		return err
+	}
+	defer b.close(&err)
+	r, err := b.rollouts().load(ctx, args[0])
+	if err != nil {
+		return err
+	}
+	return b.rollouts().followRollout(ctx, r, f.UntilApproval)
 }
 
 func untilApprovalFlag(cmd *cobra.Command, into *bool) {
@@ -40,26 +57,26 @@ func pollInterval(p Plane) time.Duration {
 }
 
 // followRollout shows a rollout's progress until it ends, and returns an exitError if it failed.
-func (env *environment) followRollout(ctx context.Context, p Plane, r *views.RolloutDocument, untilApproval bool) error {
+func (rc rolloutClient) followRollout(ctx context.Context, r *views.RolloutDocument, untilApproval bool) error {
 	for shown := 0; ; shown = len(r.Events) {
-		busy, err := p.Capabilities().Rollouts.Attend(ctx, r.ID)
+		busy, err := rc.plane.Capabilities().Rollouts.Attend(ctx, r.ID)
 		if err == nil {
-			err = env.readNewRolloutEvents(ctx, p, r)
+			err = rc.readNewRolloutEvents(ctx, r)
 		}
-		env.streams.RolloutProgress(r, shown)
+		rc.streams.RolloutProgress(r, shown)
 		if err == nil && !busy && (r.Over() || untilApproval && r.Approval != nil) {
 			break
 		}
 		if err == nil {
-			err = env.clock.Sleep(ctx, pollInterval(p))
+			err = rc.clock.Sleep(ctx, pollInterval(rc.plane))
 		}
 		if err != nil {
-			env.streams.Notice("No longer following rollout %s, which has not ended. Resume with `slipway runs watch %s`.", r.ID, r.ID)
+			rc.streams.Notice("No longer following rollout %s, which has not ended. Resume with `slipway runs watch %s`.", r.ID, r.ID)
 			return err
 		}
 	}
-	env.offerPlans(ctx, p, r)
-	switch err := env.streams.RolloutResult(r, env.json); {
+	rc.offerPlans(ctx, r)
+	switch err := rc.streams.RolloutResult(r, rc.json); {
 	case err != nil || !r.Over() && r.Failure == nil:
 		return err
 	case !r.Over(): // the rollout has failed, and is waiting for approval to revert its changes
@@ -70,9 +87,9 @@ func (env *environment) followRollout(ctx context.Context, p Plane, r *views.Rol
 
 // offerPlans adds to r the plans that are awaiting approval. If they can't be read, it only prints a warning, because the command can
 // continue without them.
-func (env *environment) offerPlans(ctx context.Context, p Plane, r *views.RolloutDocument) {
-	if err := readPlans(ctx, p, r); err != nil {
-		env.streams.Diagnostics(diag.Diagnostics{{Severity: diag.Warning, Summary: "the plans of the approval can't be read", Detail: err.Error()}})
+func (rc rolloutClient) offerPlans(ctx context.Context, r *views.RolloutDocument) {
+	if err := readPlans(ctx, rc.plane, r); err != nil {
+		rc.streams.Diagnostics(diag.Diagnostics{{Severity: diag.Warning, Summary: "the plans of the approval can't be read", Detail: err.Error()}})
 	}
 }
 
@@ -80,28 +97,28 @@ func (env *environment) offerPlans(ctx context.Context, p Plane, r *views.Rollou
 //
 // answered identifies the approval request that the user has just approved or rejected, if any. leaveRollout waits up to 30 seconds for
 // that request to close, so that the next command does not see it as pending.
-func (env *environment) leaveRollout(ctx context.Context, p Plane, r *views.RolloutDocument, done, answered string) error {
-	if !env.json {
-		env.streams.Text("Rollout %s %s.", r.ID, done)
+func (rc rolloutClient) leaveRollout(ctx context.Context, r *views.RolloutDocument, done, answered string) error {
+	if !rc.json {
+		rc.streams.Text("Rollout %s %s.", r.ID, done)
 	}
-	if err := p.Capabilities().Rollouts.Detach(ctx, r.ID); err != nil {
+	if err := rc.plane.Capabilities().Rollouts.Detach(ctx, r.ID); err != nil {
 		return err
 	}
-	for until := env.clock.Now().Add(30 * time.Second); ; {
-		if err := env.readNewRolloutEvents(ctx, p, r); err != nil {
+	for until := rc.clock.Now().Add(30 * time.Second); ; {
+		if err := rc.readNewRolloutEvents(ctx, r); err != nil {
 			return err
 		}
-		if r.Approval == nil || r.Approval.Reply != answered || env.clock.Now().After(until) {
+		if r.Approval == nil || r.Approval.Reply != answered || rc.clock.Now().After(until) {
 			break
 		}
-		if err := env.clock.Sleep(ctx, pollInterval(p)); err != nil {
+		if err := rc.clock.Sleep(ctx, pollInterval(rc.plane)); err != nil {
 			return err
 		}
 	}
-	if env.json {
-		r.Simulated = env.streams.Simulated
-		return views.WriteJSON(env.streams.Out, r)
+	if rc.json {
+		r.Simulated = rc.streams.Simulated
+		return views.WriteJSON(rc.streams.Out, r)
 	}
-	env.streams.Notice("`slipway runs watch %s` follows it.", r.ID)
+	rc.streams.Notice("`slipway runs watch %s` follows it.", r.ID)
 	return nil
 }

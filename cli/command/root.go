@@ -11,9 +11,7 @@ import (
 )
 
 // newRoot builds the command tree. Building it opens nothing and reads no file, so that help is instant.
-func newRoot(env *environment) *cobra.Command {
-	global := &globalFlags{}
-	env.global = global
+func newRoot(inv *invocation) *cobra.Command {
 	root := &cobra.Command{
 		Use:   "slipway",
 		Short: "Deploy AWS CDK apps without CloudFormation",
@@ -33,43 +31,10 @@ put {"context": {"slipway": {"mode": "direct"}}} into cdk.json.`,
 		SilenceUsage:      true,
 		SilenceErrors:     true,
 		CompletionOptions: cobra.CompletionOptions{DisableDefaultCmd: true},
-		PersistentPreRunE: func(cmd *cobra.Command, args []string) error {
-			env.templateStack = firstStackName(cmd, args)
-			env.readOutputFlags(cmd)
-			env.mode, global.login = modeFlagsOf(cmd), &login{end: env.stop}
-			if env.streams.InTerminal {
-				global.login.ask = func(question string) (string, error) { return env.streams.AskText(cmd.Context(), question) }
-			}
-			env.streams.CompleteCommands = func(message string) string { return env.mode.complete(requestOf(cmd).complete(cmd.Root(), message)) }
-			if err := global.cdk.line.Refusal; err != nil {
-				return err
-			}
-			if err := global.choose(cmd.Flags()); err != nil {
-				return err
-			}
-			if err := env.applySettings(cmd, global); err != nil {
-				return err
-			}
-			if err := global.cdk.applyNetwork(env.streams); err != nil {
-				return err
-			}
-			if err := global.check(env.getenv); err != nil {
-				return err
-			}
-			if err := env.checkStatePrefix(cmd, *global); err != nil {
-				return err
-			}
-			global.assembly = &env.assembly
-			env.streams.Simulated = global.Local
-			env.command = commandName(cmd)
-			env.reports.Simulated = global.Local
-			env.scope = scopeOf(cmd, global)
-			env.requests = savedRequestsOf(cmd, global)
-			return prepareInstallation(cmd, global)
-		},
+		PersistentPreRunE: inv.prepare,
 	}
 	subcommandsOnly(root)
-	global.register(root.PersistentFlags(), env.getenv)
+	inv.global.register(root.PersistentFlags(), inv.getenv)
 	group := func(title string, commands ...*cobra.Command) {
 		root.AddGroup(&cobra.Group{ID: title, Title: title})
 		for _, c := range commands {
@@ -77,26 +42,26 @@ put {"context": {"slipway": {"mode": "direct"}}} into cdk.json.`,
 			root.AddCommand(c)
 		}
 	}
-	group("Preview (changes nothing)", newSynth(env, global), newList(env, global), newDiff(env, global), newPlan(env, global), newShow(env), newRehearse(env, global))
-	group("Deploy and delete", newDeploy(env, global), newWatch(env, global), newRollout(env, global), newPublishAssets(env, global), newRollback(env, global), newDestroy(env, global))
-	group("Manage runs and rollouts", newRuns(env, global), newEvents(env, global), newDiagnose(env, global), newConsole(env, global), newCancel(env, global, "cancel"))
-	group("Manage deployed stacks", newOutputs(env, global), newDrift(env, global), newState(env, global),
-		newImport(env, global), newOrphan(env, global), newRefactor(env, global), newMigrate(env, global), newExport(env, global))
-	group("Clean up and repair", newGC(env, global), newScrub(env, global), newForceUnlock(env, global))
-	group("Set up", newBootstrap(env, global), newOnboard(env, global), newPolicy(env, global), newDoctor(env, global), newSandbox(env, global))
+	group("Preview (changes nothing)", newSynth(inv), newList(inv), newDiff(inv), newPlan(inv), newShow(inv), newRehearse(inv))
+	group("Deploy and delete", newDeploy(inv), newWatch(inv), newRollout(inv), newPublishAssets(inv), newRollback(inv), newDestroy(inv))
+	group("Manage runs and rollouts", newRuns(inv), newEvents(inv), newDiagnose(inv), newConsole(inv), newCancel(inv, "cancel"))
+	group("Manage deployed stacks", newOutputs(inv), newDrift(inv), newState(inv),
+		newImport(inv), newOrphan(inv), newRefactor(inv), newMigrate(inv), newExport(inv))
+	group("Clean up and repair", newGC(inv), newScrub(inv), newForceUnlock(inv))
+	group("Set up", newBootstrap(inv), newOnboard(inv), newPolicy(inv), newDoctor(inv), newSandbox(inv))
 	const other = "Other"
-	group(other, newVersion(env), newSchema(env), newCompletion(env))
-	addCDKGlobalFlags(root, env)
-	addReportFlags(root, env)
-	addStateAccountFlag(root, global)
+	group(other, newVersion(inv), newSchema(inv), newCompletion(inv))
+	addCDKGlobalFlags(root, inv)
+	addReportFlags(root, inv)
+	addGlobalOptionFlags(root, inv.global)
 	mergeCommands(root)
-	env.acceptLatest(commandAt(root, "runs approve"), global)
-	env.acceptLatest(commandAt(root, "runs reject"), global)
+	acceptLatest(inv, commandAt(root, "runs approve"))
+	acceptLatest(inv, commandAt(root, "runs reject"))
 	root.SetHelpCommandGroupID(other)
-	root.SetHelpFunc(func(cmd *cobra.Command, _ []string) { env.streams.Help(helpText(cmd)) })
-	root.SetUsageFunc(func(cmd *cobra.Command) error { env.streams.Help(helpText(cmd)); return nil })
-	root.SetOut(env.streams.Out)
-	root.SetErr(env.streams.Err)
+	root.SetHelpFunc(func(cmd *cobra.Command, _ []string) { inv.streams.Help(helpText(cmd)) })
+	root.SetUsageFunc(func(cmd *cobra.Command) error { inv.streams.Help(helpText(cmd)); return nil })
+	root.SetOut(inv.streams.Out)
+	root.SetErr(inv.streams.Err)
 	root.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error {
 		if args := cmd.Flags().Args(); cmd.HasSubCommands() && cmd.Use == cmd.Name() && len(args) > 0 {
 			return cmd.Args(cmd, args) // Report the unknown command instead of its unknown flags.
@@ -104,14 +69,6 @@ put {"context": {"slipway": {"mode": "direct"}}} into cdk.json.`,
 		return usage(err.Error(), "`"+cmd.CommandPath()+" --help` lists the flags.")
 	})
 	return root
-}
-
-// readOutputFlags applies the flags that say how much a command prints, and in which form.
-func (env *environment) readOutputFlags(cmd *cobra.Command) {
-	env.streams.Verbose = env.global.Verbose
-	env.json = wantsJSON(cmd)
-	// Look up --quiet by name, because diff and synth define their own --quiet flag with a wider meaning.
-	env.streams.Quiet, _ = cmd.Flags().GetBool("quiet")
 }
 
 // subcommandsOnly makes cmd a command group. Without a subcommand, it shows its help. An unknown subcommand causes an error that suggests

@@ -20,7 +20,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-func newRuns(env *environment, global *globalFlags) *cobra.Command {
+func newRuns(inv *invocation) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "runs",
 		Short: "List runs, and show, follow or approve a run or a rollout",
@@ -30,28 +30,16 @@ run of its own.`,
   slipway runs watch guestbook-web --local`,
 	}
 	subcommandsOnly(cmd)
-	cmd.AddCommand(newRunsList(env, global), newRunsShow(env, global), newRunsWatch(env, global), newRunsReview(env, global, approval.Approve), newRunsReview(env, global, approval.Reject),
-		newCancel(env, global, "runs cancel"), newRunsExecute(env, global))
+	cmd.AddCommand(newRunsList(inv), newRunsShow(inv), newRunsWatch(inv), newRunsReview(inv, approval.Approve), newRunsReview(inv, approval.Reject),
+		newCancel(inv, "runs cancel"), newRunsExecute(inv))
 	return cmd
 }
 
 // listedRuns is the number of recent runs that are read to resolve a partial ID, or to find the stacks of listed runs.
 const listedRuns = 500
 
-// withRun opens the Plane (the backend that executes commands) and looks up the run that word, a command-line argument, identifies. It then
-// calls f with the Plane and the run.
-func (env *environment) withRun(ctx context.Context, global *globalFlags, word string, f func(Plane, runlog.Header) error) error {
-	return env.withPlane(ctx, global, func(plane Plane) error {
-		h, err := env.findRun(ctx, plane, word)
-		if err != nil {
-			return err
-		}
-		return f(plane, h)
-	})
-}
-
-func (env *environment) findRun(ctx context.Context, plane Plane, word string) (runlog.Header, error) {
-	return byRunOrStack(ctx, env, plane, word, func(s scope, word string) (runlog.Header, error) { return s.resolveRun(ctx, plane.Log(), word) })
+func (b *backend) findRun(ctx context.Context, word string) (runlog.Header, error) {
+	return byRunOrStack(ctx, b, word, func(s scope, word string) (runlog.Header, error) { return s.resolveRun(ctx, b.plane.Log(), word) })
 }
 
 // resolveRun finds a run by its ID, or by a prefix or suffix of its ID. For a stack's name, it returns the stack's current or latest run.
@@ -218,24 +206,48 @@ func exists(path string) bool {
 }
 
 // completeRuns provides shell completion for the IDs and stack names of the newest runs.
-func completeRuns(env *environment, global *globalFlags) cobra.CompletionFunc {
+func completeRuns(inv *invocation) cobra.CompletionFunc {
 	return func(cmd *cobra.Command, args []string, word string) ([]cobra.Completion, cobra.ShellCompDirective) {
-		var list []cobra.Completion
-		if len(args) > 0 || global.check(env.getenv) != nil || global.Local && !exists(global.LocalDir) {
+		if g := inv.global; len(args) > 0 || g.check(inv.getenv) != nil || g.Local && !exists(g.LocalDir) {
 			return nil, cobra.ShellCompDirectiveNoFileComp
 		}
-		err := env.withPlane(cmd.Context(), global, func(plane Plane) error {
-			runs, err := plane.Log().ListRuns(cmd.Context(), runlog.Filter{Limit: 50})
-			for _, h := range changes(runs) {
-				if strings.HasPrefix(h.RunID, word) {
-					list = append(list, cobra.CompletionWithDesc(h.RunID, views.RunSummary(h)))
-				}
-			}
-			return err
-		})
+		list, err := runsBeginningWith(cmd.Context(), inv, word)
 		if err != nil {
 			return nil, cobra.ShellCompDirectiveError
 		}
 		return list, cobra.ShellCompDirectiveNoFileComp | cobra.ShellCompDirectiveKeepOrder
 	}
+}
+
+func runsBeginningWith(ctx context.Context, inv *invocation, word string) (list []cobra.Completion, err error) {
+	b, err := inv.connect(ctx)
+	if err != nil {
+		return nil, err
+	}
+	defer b.close(&err)
+	runs, err := b.plane.Log().ListRuns(ctx, runlog.Filter{Limit: 50})
+	for _, h := range changes(runs) {
+		if strings.HasPrefix(h.RunID, word) {
+			list = append(list, cobra.CompletionWithDesc(h.RunID, views.RunSummary(h)))
+		}
+	}
+	return list, err
+}
+
+// errNoRun is wrapped by the error for an argument that matches no run.
+var errNoRun = errors.New("no run")
+
+// byRunOrStack looks up a command-line argument with the find callback. The argument may be a run ID, part of a run ID, or a stack
+// address.
+func byRunOrStack[T any](ctx context.Context, b *backend, word string, find func(scope, string) (T, error)) (found T, err error) {
+	if a := addrs.ParseStack(word); !a.IsPath() && a.Name+a.Nested == word {
+		if found, err = find(b.selector.scope, word); !errors.Is(err, errNoRun) {
+			return found, err
+		}
+	}
+	within, name, err := b.addresses.lookUpStack(ctx, word)
+	if err != nil {
+		return found, err
+	}
+	return find(within, name)
 }

@@ -44,7 +44,7 @@ func (f *auditFlags) given() bool {
 }
 
 // auditedRuns returns the unfinished runs and the audit records, both filtered by the flags of `slipway runs list`.
-func (env *environment) auditedRuns(ctx context.Context, plane Plane, f *runsListFlags, stack runlog.StackRef) ([]views.RunEntry, error) {
+func auditedRuns(ctx context.Context, b *backend, f *runsListFlags, stack runlog.StackRef) ([]views.RunEntry, error) {
 	if f.audit.until < 0 || f.audit.since < 0 || f.audit.since != 0 && f.audit.since <= f.audit.until {
 		return nil, usage("--since must be longer ago than --until, and neither can be negative", "")
 	}
@@ -52,23 +52,23 @@ func (env *environment) auditedRuns(ctx context.Context, plane Plane, f *runsLis
 	if filter.Commit == audit.ShortCommit(filter.Commit) {
 		filter.Commit = strings.TrimSuffix(filter.Commit, "-dirty") // The list prints that after the beginning of a hash.
 	}
-	now := env.clock.Now()
+	now := b.clock.Now()
 	filter.Since = now.Add(-cmp.Or(f.audit.since, f.audit.until+defaultAuditPeriod))
 	if f.audit.until > 0 {
 		filter.Until = now.Add(-f.audit.until)
 	}
 	filter.Stack = stack
 	filter.Limit = f.Limit
-	filter.Stack.Account = env.scope.account
+	filter.Stack.Account = b.selector.scope.account
 	if !f.All {
 		filter.Except = readingCommands
 	}
 	// Read the open runs before the audit trail, so that a run that ends between the two reads is not missed.
-	open, err := plane.Log().ListRuns(ctx, runlog.Filter{Open: true})
+	open, err := b.plane.Log().ListRuns(ctx, runlog.Filter{Open: true})
 	if err != nil {
 		return nil, fmt.Errorf("listing the open runs: %w", err)
 	}
-	list, err := env.searchAudit(ctx, plane, filter)
+	list, err := searchAudit(ctx, b, filter)
 	if err != nil {
 		return nil, err
 	}
@@ -85,27 +85,27 @@ func (env *environment) auditedRuns(ctx context.Context, plane Plane, f *runsLis
 	return entries, nil
 }
 
-func (env *environment) searchAudit(ctx context.Context, plane Plane, filter audit.Filter) ([]runlog.Header, error) {
-	switch can := plane.Capabilities(); {
+func searchAudit(ctx context.Context, b *backend, filter audit.Filter) ([]runlog.Header, error) {
+	switch can := b.plane.Capabilities(); {
 	case can.Queries != nil:
 		return can.Queries.Audit(ctx, filter)
 	case can.Reports != nil:
 		return nil, diag.Diagnostics{{Severity: diag.Error, Summary: "this control plane keeps no audit trail", Next: "`slipway bootstrap` upgrades it."}}
 	}
-	return audit.Search(ctx, plane.States().Objects, filter, env.clock.Now())
+	return audit.Search(ctx, b.plane.States().Objects, filter, b.clock.Now())
 }
 
 // expiredRun returns the audit record of a run that has expired from the run log. If there is no audit record either, it returns the
 // notFound error.
-func (env *environment) expiredRun(ctx context.Context, plane Plane, word string, notFound error) (runlog.Header, error) {
-	if can := plane.Capabilities(); !run.ValidRunID(word) || can.Reports != nil && can.Queries == nil {
+func expiredRun(ctx context.Context, b *backend, word string, notFound error) (runlog.Header, error) {
+	if can := b.plane.Capabilities(); !run.ValidRunID(word) || can.Reports != nil && can.Queries == nil {
 		return runlog.Header{}, notFound
 	}
-	found, err := env.searchAudit(ctx, plane, audit.Filter{RunID: word, Limit: 1})
+	found, err := searchAudit(ctx, b, audit.Filter{RunID: word, Limit: 1})
 	if len(found) == 0 {
 		return runlog.Header{}, cmp.Or(err, notFound)
 	}
-	env.streams.Notice("The run's operations and events have expired. This is its record in the audit trail.")
+	b.streams.Notice("The run's operations and events have expired. This is its record in the audit trail.")
 	return found[0], nil
 }
 

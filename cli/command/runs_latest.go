@@ -13,18 +13,14 @@ import (
 )
 
 // acceptLatest makes `runs approve` or `runs reject` take "latest" for the only run or rollout that waits for approval.
-func (env *environment) acceptLatest(cmd *cobra.Command, global *globalFlags) {
+func acceptLatest(inv *invocation, cmd *cobra.Command) {
 	cmd.Long += "\n\n\"latest\" is the only run or rollout that waits for approval. It is an error if several are waiting."
 	withID := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if args[0] != "latest" {
 			return withID(cmd, args)
 		}
-		var ids []string
-		err := env.withPlane(cmd.Context(), global, func(p Plane) (err error) {
-			ids, err = env.awaitingApproval(cmd.Context(), p)
-			return err
-		})
+		ids, err := awaitingApproval(cmd.Context(), inv)
 		switch {
 		case err != nil:
 			return err
@@ -39,8 +35,13 @@ func (env *environment) acceptLatest(cmd *cobra.Command, global *globalFlags) {
 }
 
 // awaitingApproval returns the IDs of the deployments and rollouts that wait for approval.
-func (env *environment) awaitingApproval(ctx context.Context, p Plane) (ids []string, err error) {
-	open, err := p.Log().ListRuns(ctx, runlog.Filter{Open: true})
+func awaitingApproval(ctx context.Context, inv *invocation) (ids []string, err error) {
+	b, err := inv.connect(ctx)
+	if err != nil {
+		return nil, err
+	}
+	defer b.close(&err)
+	open, err := b.plane.Log().ListRuns(ctx, runlog.Filter{Open: true})
 	if err != nil {
 		return nil, fmt.Errorf("listing the runs: %w", err)
 	}
@@ -49,10 +50,10 @@ func (env *environment) awaitingApproval(ctx context.Context, p Plane) (ids []st
 			ids = append(ids, h.Root)
 		}
 	}
-	if p.Capabilities().Rollouts == nil {
+	if b.plane.Capabilities().Rollouts == nil {
 		return ids, nil
 	}
-	rollouts, err := env.newestRollouts(ctx, p, maxRolloutsSearched)
+	rollouts, err := b.rollouts().newestRollouts(ctx, maxRolloutsSearched)
 	if err != nil {
 		return nil, fmt.Errorf("listing the rollouts: %w", err)
 	}

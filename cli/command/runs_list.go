@@ -24,7 +24,7 @@ type runsListFlags struct {
 	resource string
 }
 
-func newRunsList(env *environment, global *globalFlags) *cobra.Command {
+func newRunsList(inv *invocation) *cobra.Command {
 	f := &runsListFlags{}
 	cmd := &cobra.Command{
 		Use:     "list [RESOURCE]",
@@ -46,38 +46,7 @@ has the runs that have expired from the run log.`,
   slipway runs list --by ann --since 365d --local`,
 		Args:              argumentsBetween(0, 1),
 		ValidArgsFunction: cobra.NoFileCompletions,
-		RunE: func(cmd *cobra.Command, args []string) error {
-			ctx := cmd.Context()
-			if f.Limit < 1 {
-				return usage("--limit must be at least 1", "")
-			}
-			return env.withPlane(ctx, global, func(plane Plane) error {
-				stack, err := env.selectRuns(ctx, plane, f, args)
-				if err != nil {
-					return err
-				}
-				list := env.loggedRuns
-				if f.resource != "" {
-					list = env.resourceRuns
-				} else if f.audit.given() {
-					list = env.auditedRuns
-				}
-				entries, err := list(ctx, plane, f, stack)
-				if err != nil {
-					return err
-				}
-				env.reportInterrupted(ctx, plane, func(h runlog.Header) bool { return stack.Name == "" || h.Stack.Name == stack.Name })
-				if f.JSON {
-					return views.WriteJSON(env.streams.Out, entries)
-				}
-				if f.resource != "" && len(entries) == 0 {
-					env.streams.Notice("No run has changed a resource named %s. Give its path as a plan prints it, or its logical ID.", f.resource)
-					return nil
-				}
-				env.streams.RunTable(entries)
-				return nil
-			})
-		},
+		RunE:              func(cmd *cobra.Command, args []string) error { return runRunsList(cmd.Context(), inv, f, args) },
 	}
 	grouped(cmd.Flags(), groupSelection, func(fs *pflag.FlagSet) {
 		fs.StringVar(&f.Stack, "stack", "", "show only the runs of the stack with this `NAME` or path")
@@ -89,11 +58,46 @@ has the runs that have expired from the run log.`,
 	return cmd
 }
 
+func runRunsList(ctx context.Context, inv *invocation, f *runsListFlags, args []string) (err error) {
+	if f.Limit < 1 {
+		return usage("--limit must be at least 1", "")
+	}
+	b, err := inv.connect(ctx)
+	if err != nil {
+		return err
+	}
+	defer b.close(&err)
+	stack, err := selectRuns(ctx, b, f, args)
+	if err != nil {
+		return err
+	}
+	list := loggedRuns
+	if f.resource != "" {
+		list = resourceRuns
+	} else if f.audit.given() {
+		list = auditedRuns
+	}
+	entries, err := list(ctx, b, f, stack)
+	if err != nil {
+		return err
+	}
+	reportInterrupted(ctx, inv.streams, b.plane, func(h runlog.Header) bool { return stack.Name == "" || h.Stack.Name == stack.Name })
+	if f.JSON {
+		return views.WriteJSON(inv.streams.Out, entries)
+	}
+	if f.resource != "" && len(entries) == 0 {
+		inv.streams.Notice("No run has changed a resource named %s. Give its path as a plan prints it, or its logical ID.", f.resource)
+		return nil
+	}
+	inv.streams.RunTable(entries)
+	return nil
+}
+
 // selectRuns returns the stack whose runs are listed, if any, and sets f.resource. The argument and --stack each take a stack or a resource.
-func (env *environment) selectRuns(ctx context.Context, plane Plane, f *runsListFlags, args []string) (runlog.StackRef, error) {
+func selectRuns(ctx context.Context, b *backend, f *runsListFlags, args []string) (runlog.StackRef, error) {
 	if len(args) > 0 {
 		f.resource = args[0]
-		if a := addrs.ParseStack(f.resource); f.Stack == "" && !a.IsPath() && isKnownStack(ctx, plane, a.Name+a.Nested) {
+		if a := addrs.ParseStack(f.resource); f.Stack == "" && !a.IsPath() && isKnownStack(ctx, b.plane, a.Name+a.Nested) {
 			f.Stack = f.resource
 			f.resource = ""
 		}
@@ -102,16 +106,16 @@ func (env *environment) selectRuns(ctx context.Context, plane Plane, f *runsList
 		return runlog.StackRef{}, nil
 	}
 	// Don't filter by region, because the user may have passed --region only to say where the control plane is.
-	env.scope.region = ""
-	within, name, err := env.lookUpStack(ctx, plane, f.Stack)
+	b.selector.scope.region = ""
+	within, name, err := b.addresses.lookUpStack(ctx, f.Stack)
 	if err != nil {
 		return runlog.StackRef{}, err
 	}
-	if f.resource == "" && addrs.ParseStack(f.Stack).IsPath() && !isKnownStack(ctx, plane, name) && !f.audit.given() {
+	if f.resource == "" && addrs.ParseStack(f.Stack).IsPath() && !isKnownStack(ctx, b.plane, name) && !f.audit.given() {
 		f.resource = f.Stack
 		return runlog.StackRef{}, nil
 	}
-	env.scope = within
+	b.selector.scope = within
 	return runlog.StackRef{Region: within.region, Name: name}, nil
 }
 
@@ -126,8 +130,8 @@ func recentRuns(ctx context.Context, plane Plane, stack runlog.StackRef, limit i
 }
 
 // loggedRuns returns the newest runs of the run log.
-func (env *environment) loggedRuns(ctx context.Context, plane Plane, f *runsListFlags, stack runlog.StackRef) ([]views.RunEntry, error) {
-	all, err := recentRuns(ctx, plane, stack, f.Limit)
+func loggedRuns(ctx context.Context, b *backend, f *runsListFlags, stack runlog.StackRef) ([]views.RunEntry, error) {
+	all, err := recentRuns(ctx, b.plane, stack, f.Limit)
 	if err != nil {
 		return nil, err
 	}
@@ -149,9 +153,9 @@ func (env *environment) loggedRuns(ctx context.Context, plane Plane, f *runsList
 		if h.Kind == runlog.KindStack {
 			of = []runlog.Header{h}
 		}
-		if e := runEntry(h, of); env.scope.account == "" || slices.Contains(e.Accounts, env.scope.account) {
+		if e := runEntry(h, of); b.selector.scope.account == "" || slices.Contains(e.Accounts, b.selector.scope.account) {
 			entries = append(entries, e)
 		}
 	}
-	return entries, withRequesters(ctx, plane.Log(), entries, all)
+	return entries, withRequesters(ctx, b.plane.Log(), entries, all)
 }

@@ -12,13 +12,13 @@ import (
 )
 
 // resourceRuns returns the newest runs that have changed the resource f.resource, or have tried to.
-func (env *environment) resourceRuns(ctx context.Context, plane Plane, f *runsListFlags, stack runlog.StackRef) ([]views.RunEntry, error) {
+func resourceRuns(ctx context.Context, b *backend, f *runsListFlags, stack runlog.StackRef) ([]views.RunEntry, error) {
 	// The log can't filter by an outermost stack, and the resource may be in a nested one.
-	all, err := recentRuns(ctx, plane, runlog.StackRef{}, f.Limit)
+	all, err := recentRuns(ctx, b.plane, runlog.StackRef{}, f.Limit)
 	if err != nil {
 		return nil, err
 	}
-	within := scope{account: env.scope.account, region: stack.Region}
+	within := scope{account: b.selector.scope.account, region: stack.Region}
 	runs := slices.DeleteFunc(slices.Clone(all), func(h runlog.Header) bool {
 		inStack := stack.Name == "" || stack.Name == h.Stack.Name || stack.Name == state.OutermostStack(h.Stack.Name)
 		return !inStack || !within.has(h.Stack) || h.Command == runlog.CommandPlan
@@ -26,7 +26,7 @@ func (env *environment) resourceRuns(ctx context.Context, plane Plane, f *runsLi
 	if f.audit.given() {
 		wide := *f
 		wide.Limit = len(all)
-		audited, err := env.auditedRuns(ctx, plane, &wide, stack)
+		audited, err := auditedRuns(ctx, b, &wide, stack)
 		if err != nil {
 			return nil, err
 		}
@@ -34,7 +34,7 @@ func (env *environment) resourceRuns(ctx context.Context, plane Plane, f *runsLi
 			return !slices.ContainsFunc(audited, func(e views.RunEntry) bool { return e.RunID == h.Root })
 		})
 	}
-	found, err := runchanges.OfResource(ctx, plane.Log(), runs, f.resource)
+	found, err := runchanges.OfResource(ctx, b.plane.Log(), runs, f.resource)
 	if err != nil {
 		return nil, err
 	}
@@ -46,12 +46,12 @@ func (env *environment) resourceRuns(ctx context.Context, plane Plane, f *runsLi
 			entries = append(entries, e)
 		}
 	}
-	if err := withRequesters(ctx, plane.Log(), entries, all); err != nil {
+	if err := withRequesters(ctx, b.plane.Log(), entries, all); err != nil {
 		return nil, err
 	}
 	entries = slices.DeleteFunc(entries, func(e views.RunEntry) bool { return audit.IsDryRun(e.Audit) })
 	if len(entries) < f.Limit && len(all) >= max(listedRuns, f.Limit) {
-		env.streams.Notice("Only the newest %d runs were searched. A --limit above that searches more.", len(all))
+		b.streams.Notice("Only the newest %d runs were searched. A --limit above that searches more.", len(all))
 	}
 	return entries[:min(len(entries), f.Limit)], nil
 }

@@ -16,10 +16,15 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
+// reviewFlags are the flags of `slipway runs approve` and `slipway runs reject`.
+type reviewFlags struct {
+	taskFlags
+	decision approval.Decision
+}
+
 // newRunsReview returns the command for `slipway runs approve` or `slipway runs reject`.
-func newRunsReview(env *environment, global *globalFlags, verdict string) *cobra.Command {
-	f := &taskFlags{}
-	decision := approval.Decision{Verdict: verdict}
+func newRunsReview(inv *invocation, verdict string) *cobra.Command {
+	f := &reviewFlags{decision: approval.Decision{Verdict: verdict}}
 	cmd := &cobra.Command{
 		Use:   "reject RUN",
 		Short: "Reject a run or a rollout that waits for approval",
@@ -29,11 +34,8 @@ change. Only the rule's approvers may do that. To withdraw your own run, use "sl
 With the ID of a rollout, it ends the rollout at the step that it waits at.`,
 		Example:           `  slipway runs reject 20261129T213124236Z-9d519276 --comment "this replaces the database"`,
 		Args:              oneArgument("a RUN"),
-		ValidArgsFunction: completeRuns(env, global),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			ctx := cmd.Context()
-			return env.withRun(ctx, global, args[0], func(plane Plane, h runlog.Header) error { return env.review(ctx, plane, h, *f, decision) })
-		},
+		ValidArgsFunction: completeRuns(inv),
+		RunE:              func(cmd *cobra.Command, args []string) error { return runRunsReview(cmd.Context(), inv, f, args) },
 	}
 	if verdict == approval.Approve {
 		cmd.Use = "approve RUN"
@@ -52,22 +54,35 @@ approval, and asks in a terminal. The rollout fails as stale if anything else ch
 	grouped(cmd.Flags(), groupRun, func(fs *pflag.FlagSet) {
 		fs.BoolVarP(&f.Yes, "yes", "y", false, "don't ask")
 		fs.BoolVar(&f.DryRun, "dry-run", false, "show the plan and stop")
-		fs.StringVar(&decision.Comment, "comment", "", "`TEXT` to record with the decision; all callers can read it")
+		fs.StringVar(&f.decision.Comment, "comment", "", "`TEXT` to record with the decision; all callers can read it")
 	})
 	f.registerReading(cmd)
 	return cmd
 }
 
-// review shows the plan of a run that is waiting for approval, asks for confirmation, and submits the decision.
-func (env *environment) review(ctx context.Context, plane Plane, h runlog.Header, f taskFlags, decision approval.Decision) error {
-	queries := plane.Capabilities().Queries
+func runRunsReview(ctx context.Context, inv *invocation, f *reviewFlags, args []string) (err error) {
+	b, err := inv.connect(ctx)
+	if err != nil {
+		return err
+	}
+	defer b.close(&err)
+	h, err := b.findRun(ctx, args[0])
+	if err != nil {
+		return err
+	}
+	return reviewRun(ctx, b, h, f.taskFlags, f.decision)
+}
+
+// reviewRun shows the plan of a run that is waiting for approval, asks for confirmation, and submits the decision.
+func reviewRun(ctx context.Context, b *backend, h runlog.Header, f taskFlags, decision approval.Decision) error {
+	queries := b.plane.Capabilities().Queries
 	if queries == nil {
 		return diag.Diagnostics{{
 			Severity: diag.Error, Summary: "run " + h.RunID + " is not waiting for approval", Detail: "only a control plane newer than 0.2.0 demands approvals",
 			Next: "To approve a step of a rollout, give the rollout's ID. `slipway rollout list` shows it.",
 		}}
 	}
-	h, err := runToReview(ctx, plane.Log(), h)
+	h, err := runToReview(ctx, b.plane.Log(), h)
 	if err != nil {
 		return err
 	}
@@ -75,30 +90,30 @@ func (env *environment) review(ctx context.Context, plane Plane, h runlog.Header
 	if f.DryRun || !f.Yes {
 		first = approval.Decision{}
 	}
-	asked, err := queries.Review(ctx, h.RunID, caller(env.getenv), first)
+	asked, err := queries.Review(ctx, h.RunID, caller(b.getenv), first)
 	if err != nil {
 		return err
 	}
-	w := env.streams.Out
+	w := b.streams.Out
 	if f.JSON {
-		w = env.streams.Err
+		w = b.streams.Err
 	}
-	if err := env.streams.Review(w, h, asked); err != nil {
+	if err := b.streams.Review(w, h, asked); err != nil {
 		return err
 	}
 	if !f.DryRun && !f.Yes {
-		if err := env.confirm(ctx, strings.ToUpper(decision.Verdict[:1])+decision.Verdict[1:]+" this run?"); err != nil {
+		if err := confirm(ctx, b.streams, strings.ToUpper(decision.Verdict[:1])+decision.Verdict[1:]+" this run?"); err != nil {
 			return err
 		}
 		decision.Digest = asked.Digest
-		if asked, err = queries.Review(ctx, h.RunID, caller(env.getenv), decision); err != nil {
+		if asked, err = queries.Review(ctx, h.RunID, caller(b.getenv), decision); err != nil {
 			return err
 		}
 	}
 	doc := views.NewReviewDocument(h, asked)
-	env.streams.ReviewOutcome(doc)
+	b.streams.ReviewOutcome(doc)
 	if f.JSON {
-		return views.WriteJSON(env.streams.Out, doc)
+		return views.WriteJSON(b.streams.Out, doc)
 	}
 	return nil
 }
@@ -128,7 +143,7 @@ func runToReview(ctx context.Context, log runlog.Store, h runlog.Header) (runlog
 
 // noticeApproval tells the user if the run with the given ID has to wait for approval. It returns when the run starts or the done channel
 // is closed.
-func (env *environment) noticeApproval(ctx context.Context, log runlog.Store, runID string, done <-chan struct{}) {
+func noticeApproval(ctx context.Context, streams *views.Streams, log runlog.Store, runID string, done <-chan struct{}) {
 	every := time.NewTicker(2 * time.Second)
 	defer every.Stop()
 	for {
@@ -137,7 +152,7 @@ func (env *environment) noticeApproval(ctx context.Context, log runlog.Store, ru
 			return // the code that waits for the run reports any error
 		}
 		if h.Waiting.Kind() == runlog.ForApproval {
-			env.streams.Notice("Run %s needs an approval. An approver can run `slipway runs approve %s`. Ctrl-C cancels the run.", runID, runID)
+			streams.Notice("Run %s needs an approval. An approver can run `slipway runs approve %s`. Ctrl-C cancels the run.", runID, runID)
 			return
 		}
 		select {

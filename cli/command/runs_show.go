@@ -18,8 +18,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-func newRunsShow(env *environment, global *globalFlags) *cobra.Command {
-	asJSON := false
+func newRunsShow(inv *invocation) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "show RUN",
 		Short: "Show the progress or the result of a run or a rollout",
@@ -32,38 +31,42 @@ events, what the rollout is waiting for, and the plans that an approval would re
 		Example: `  slipway runs show guestbook-web --local
   slipway runs show 20261129T213124236Z-9d519276 --json --local`,
 		Args:              oneArgument("a RUN"),
-		ValidArgsFunction: completeRuns(env, global),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			ctx := cmd.Context()
-			return env.withPlane(ctx, global, func(plane Plane) error {
-				h, err := env.findRun(ctx, plane, args[0])
-				if errors.Is(err, errNoRun) {
-					h, err = env.expiredRun(ctx, plane, args[0], err)
-				}
-				if err != nil {
-					return err
-				}
-				doc, err := describeRun(ctx, plane.Log(), h, env.home)
-				if err != nil {
-					return err
-				}
-				if err := env.addChanges(ctx, plane, &doc); err != nil {
-					env.streams.Diagnostics(diag.Diagnostics{{Severity: diag.Warning, Summary: "the run's diff can't be read", Detail: err.Error()}})
-				}
-				if request, known := env.requests.load(h.Root); known {
-					doc.Next = request.complete(cmd.Root(), doc.Next)
-				}
-				if asJSON {
-					doc.Simulated = env.streams.Simulated
-					return views.WriteJSON(env.streams.Out, doc)
-				}
-				env.streams.RunDetail(doc)
-				return nil
-			})
-		},
+		ValidArgsFunction: completeRuns(inv),
+		RunE:              func(cmd *cobra.Command, args []string) error { return runRunsShow(cmd.Context(), inv, args) },
 	}
-	jsonFlag(cmd, &asJSON, "print the run as one JSON document")
+	jsonFlag(cmd, new(bool), "print the run as one JSON document")
 	return cmd
+}
+
+func runRunsShow(ctx context.Context, inv *invocation, args []string) (err error) {
+	b, err := inv.connect(ctx)
+	if err != nil {
+		return err
+	}
+	defer b.close(&err)
+	h, err := b.findRun(ctx, args[0])
+	if errors.Is(err, errNoRun) {
+		h, err = expiredRun(ctx, b, args[0], err)
+	}
+	if err != nil {
+		return err
+	}
+	doc, err := describeRun(ctx, b.plane.Log(), h, b.selector.home)
+	if err != nil {
+		return err
+	}
+	if err := addChanges(ctx, b, &doc); err != nil {
+		inv.streams.Diagnostics(diag.Diagnostics{{Severity: diag.Warning, Summary: "the run's diff can't be read", Detail: err.Error()}})
+	}
+	if request, known := inv.requests.load(h.Root); known {
+		doc.Next = request.complete(inv.cmd.Root(), doc.Next)
+	}
+	if inv.json {
+		doc.Simulated = inv.streams.Simulated
+		return views.WriteJSON(inv.streams.Out, doc)
+	}
+	inv.streams.RunDetail(doc)
+	return nil
 }
 
 // describeRun reads a run, the runs of its stacks and all their operations.
@@ -107,23 +110,23 @@ func describeRun(ctx context.Context, log runlog.Store, h runlog.Header, home di
 }
 
 // addChanges adds a run's diff to its description, and to each operation the construct path and the names of the changed properties.
-func (env *environment) addChanges(ctx context.Context, plane Plane, doc *views.RunDetailDocument) (err error) {
+func addChanges(ctx context.Context, b *backend, doc *views.RunDetailDocument) (err error) {
 	if doc.Command == runlog.CommandPlan {
-		doc.Plan, err = runchanges.Plans(ctx, plane, doc.RunID)
+		doc.Plan, err = runchanges.Plans(ctx, b.plane, doc.RunID)
 		return err
 	}
 	if len(doc.Runs) == 0 {
 		return nil
 	}
 	past := timeline.New(doc.RunID)
-	if err := past.Refresh(ctx, plane.Log()); err != nil {
+	if err := past.Refresh(ctx, b.plane.Log()); err != nil {
 		return err
 	}
 	byID := map[string]*timeline.Run{}
 	for _, run := range past.Runs {
 		byID[run.RunID] = run
 	}
-	values, err := runchanges.Read(ctx, plane, past.Runs, runchanges.Values{})
+	values, err := runchanges.Read(ctx, b.plane, past.Runs, runchanges.Values{})
 	lacking := false
 	for _, r := range doc.Runs {
 		run := byID[r.RunID]
@@ -145,10 +148,10 @@ func (env *environment) addChanges(ctx context.Context, plane Plane, doc *views.
 	}
 	switch {
 	case err != nil || !lacking:
-	case plane.Capabilities().Reports != nil:
-		env.streams.Notice("The properties' values have expired, or they need the command state-pull in your admission rule.")
+	case b.plane.Capabilities().Reports != nil:
+		b.streams.Notice("The properties' values have expired, or they need the command state-pull in your admission rule.")
 	default:
-		env.streams.Notice("The properties' values are no longer stored.")
+		b.streams.Notice("The properties' values are no longer stored.")
 	}
 	return err
 }

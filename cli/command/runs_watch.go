@@ -12,8 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-func newRunsWatch(env *environment, global *globalFlags) *cobra.Command {
-	asJSON := false
+func newRunsWatch(inv *invocation) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "watch RUN",
 		Short: "Follow a run or a rollout until it ends",
@@ -28,31 +27,39 @@ also resumes a rollout whose process has ended.`,
   slipway runs watch 20261129T213124236Z-9d519276 --json --local`,
 		Annotations:       map[string]string{jsonShape: jsonResult},
 		Args:              oneArgument("a RUN"),
-		ValidArgsFunction: completeRuns(env, global),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			ctx := cmd.Context()
-			return env.withRun(ctx, global, args[0], func(plane Plane, h runlog.Header) error {
-				family, err := plane.Log().ListRuns(ctx, runlog.Filter{Root: h.RunID})
-				if err != nil {
-					return fmt.Errorf("listing the runs of %s: %w", h.RunID, err)
-				}
-				follower, view := env.follower(plane, "Run "+h.RunID, views.Expectation{})
-				views.SetStacks(view, addrs.OfRuns(family))
-				root, err := watch(ctx, readOnlyPlane{plane, env}, follower, h.RunID)
-				if err != nil {
-					if errors.Is(context.Cause(ctx), errInterrupted) {
-						env.streams.Notice("No longer watching run %s, which continues.", h.RunID)
-					}
-					return err
-				}
-				outcomes, err := env.outcomes(ctx, plane, nil, root, follower.Runs())
-				if err != nil {
-					return err
-				}
-				return env.report(ctx, plane, root, outcomes, view, asJSON, nil)
-			})
-		},
+		ValidArgsFunction: completeRuns(inv),
+		RunE:              func(cmd *cobra.Command, args []string) error { return runRunsWatch(cmd.Context(), inv, args) },
 	}
-	jsonFlag(cmd, &asJSON, "print one JSON document when the run has ended")
+	jsonFlag(cmd, new(bool), "print one JSON document when the run has ended")
 	return cmd
+}
+
+func runRunsWatch(ctx context.Context, inv *invocation, args []string) (err error) {
+	b, err := inv.connect(ctx)
+	if err != nil {
+		return err
+	}
+	defer b.close(&err)
+	h, err := b.findRun(ctx, args[0])
+	if err != nil {
+		return err
+	}
+	family, err := b.plane.Log().ListRuns(ctx, runlog.Filter{Root: h.RunID})
+	if err != nil {
+		return fmt.Errorf("listing the runs of %s: %w", h.RunID, err)
+	}
+	pr := newProgress(b, "Run "+h.RunID, views.Expectation{})
+	views.SetStacks(pr.view, addrs.OfRuns(family))
+	root, err := watch(ctx, readOnlyPlane{b.plane, inv.streams}, pr.follower, h.RunID)
+	if err != nil {
+		if errors.Is(context.Cause(ctx), errInterrupted) {
+			inv.streams.Notice("No longer watching run %s, which continues.", h.RunID)
+		}
+		return err
+	}
+	outcomes, err := completeOutcomes(ctx, b.plane, nil, root, pr.follower.Runs(), nil)
+	if err != nil {
+		return err
+	}
+	return pr.report(ctx, root, outcomes, inv.json, nil)
 }

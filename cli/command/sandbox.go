@@ -7,7 +7,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/slipway-cdk/slipway/cli/views"
-	"github.com/slipway-cdk/slipway/pkg/plane"
 	"github.com/slipway-cdk/slipway/pkg/sandbox"
 )
 
@@ -24,7 +23,7 @@ func sandboxEntries(list []sandbox.Resource) []views.SandboxEntry {
 	return entries
 }
 
-func newSandbox(env *environment, global *globalFlags) *cobra.Command {
+func newSandbox(inv *invocation) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "sandbox",
 		Short: "Inspect or reset the simulated AWS of --local",
@@ -34,18 +33,18 @@ func newSandbox(env *environment, global *globalFlags) *cobra.Command {
   slipway sandbox reset --yes`,
 	}
 	subcommandsOnly(cmd)
-	cmd.AddCommand(newSandboxList(env, global), newSandboxShow(env, global), newSandboxSetAlarm(env, global), newSandboxReset(env, global))
+	cmd.AddCommand(newSandboxList(inv), newSandboxShow(inv), newSandboxSetAlarm(inv), newSandboxReset(inv))
 	return cmd
 }
 
-// withSimulation opens the sandbox and calls f with it, even if --local was not given.
-func (env *environment) withSimulation(ctx context.Context, global *globalFlags, f func(Plane, *plane.Simulation) error) error {
-	g := *global
+// connectToSandbox opens the sandbox, even if --local was not given.
+func connectToSandbox(ctx context.Context, inv *invocation) (*backend, error) {
+	g := *inv.global
 	g.Local = true
-	if err := g.check(env.getenv); err != nil {
-		return err
+	if err := g.check(inv.getenv); err != nil {
+		return nil, err
 	}
-	return env.withPlane(ctx, &g, func(p Plane) error { return f(p, p.Capabilities().Simulation) })
+	return inv.connectWith(ctx, g)
 }
 
 // The output of these commands in the sandbox could be mistaken for a result in AWS. That of listings is data, which scripts read.
@@ -58,9 +57,10 @@ var (
 )
 
 // saySimulated ends the text that a command prints in the sandbox. A JSON document has a key instead.
-func (env *environment) saySimulated() {
-	listing := slices.Contains(listingCommands, env.command) && env.streams.Out.Terminal
-	if !env.json && !env.streams.Quiet && (listing || slices.Contains(resultCommands, env.command)) {
-		env.streams.SaySimulated()
+func (b *backend) saySimulated() {
+	command := commandName(b.cmd)
+	listing := slices.Contains(listingCommands, command) && b.streams.Out.Terminal
+	if !b.json && !b.streams.Quiet && (listing || slices.Contains(resultCommands, command)) {
+		b.streams.SaySimulated()
 	}
 }

@@ -2,6 +2,7 @@ package command
 
 import (
 	"cmp"
+	"context"
 	"slices"
 	"strings"
 
@@ -10,11 +11,15 @@ import (
 
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
-	"github.com/slipway-cdk/slipway/pkg/plane"
 )
 
-func newSandboxSetAlarm(env *environment, global *globalFlags) *cobra.Command {
-	afterDeploy := false
+// sandboxSetAlarmFlags are the flags of `slipway sandbox set-alarm`.
+type sandboxSetAlarmFlags struct {
+	AfterDeploy bool
+}
+
+func newSandboxSetAlarm(inv *invocation) *cobra.Command {
+	f := &sandboxSetAlarmFlags{}
 	cmd := &cobra.Command{
 		Use:   "set-alarm NAME STATE",
 		Short: "Set the state of a simulated CloudWatch alarm",
@@ -30,29 +35,34 @@ An alarm that fires before a deploy reverts nothing. To try a revert, pass --aft
 			return nil
 		},
 		ValidArgsFunction: cobra.NoFileCompletions,
-		RunE: func(cmd *cobra.Command, args []string) error {
-			ctx := cmd.Context()
-			return env.withSimulation(ctx, global, func(p Plane, sim *plane.Simulation) error {
-				account, region, err := p.Identity(ctx)
-				if err != nil {
-					return err
-				}
-				doc := views.AlarmDocument{Account: cmp.Or(global.Account, account), Region: region, Name: args[0], State: strings.ToUpper(args[1])}
-				to := spec.Alarm{Name: doc.Name, State: doc.State, Reason: "`slipway sandbox set-alarm` has set it", Raised: afterDeploy}
-				if err := sim.SetAlarm(ctx, doc.Account, doc.Region, to); err != nil {
-					return err
-				}
-				if env.json {
-					return views.WriteJSON(env.streams.Out, doc)
-				}
-				env.streams.Text("The alarm %s in %s/%s is %s.", doc.Name, doc.Account, doc.Region, doc.State)
-				return nil
-			})
-		},
+		RunE:              func(cmd *cobra.Command, args []string) error { return runSandboxSetAlarm(cmd.Context(), inv, f, args) },
 	}
 	grouped(cmd.Flags(), groupRun, func(fs *pflag.FlagSet) {
-		fs.BoolVar(&afterDeploy, "after-deploy", false, "treat the alarm as if each later deploy had made it fire")
+		fs.BoolVar(&f.AfterDeploy, "after-deploy", false, "treat the alarm as if each later deploy had made it fire")
 	})
 	jsonFlag(cmd, new(bool), "print a JSON document")
 	return cmd
+}
+
+func runSandboxSetAlarm(ctx context.Context, inv *invocation, f *sandboxSetAlarmFlags, args []string) (err error) {
+	b, err := connectToSandbox(ctx, inv)
+	if err != nil {
+		return err
+	}
+	defer b.close(&err)
+	sim := b.plane.Capabilities().Simulation
+	account, region, err := b.plane.Identity(ctx)
+	if err != nil {
+		return err
+	}
+	doc := views.AlarmDocument{Account: cmp.Or(inv.global.Account, account), Region: region, Name: args[0], State: strings.ToUpper(args[1])}
+	to := spec.Alarm{Name: doc.Name, State: doc.State, Reason: "`slipway sandbox set-alarm` has set it", Raised: f.AfterDeploy}
+	if err := sim.SetAlarm(ctx, doc.Account, doc.Region, to); err != nil {
+		return err
+	}
+	if inv.json {
+		return views.WriteJSON(inv.streams.Out, doc)
+	}
+	inv.streams.Text("The alarm %s in %s/%s is %s.", doc.Name, doc.Account, doc.Region, doc.State)
+	return nil
 }

@@ -1,15 +1,15 @@
 package command
 
 import (
+	"context"
+
 	"github.com/spf13/cobra"
 
 	"github.com/slipway-cdk/slipway/cli/views"
-	"github.com/slipway-cdk/slipway/pkg/plane"
 	"github.com/slipway-cdk/slipway/pkg/sandbox"
 )
 
-func newSandboxList(env *environment, global *globalFlags) *cobra.Command {
-	asJSON := false
+func newSandboxList(inv *invocation) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "list",
 		Aliases: []string{"ls"},
@@ -17,25 +17,30 @@ func newSandboxList(env *environment, global *globalFlags) *cobra.Command {
 		Example: `  slipway sandbox list
   slipway sandbox list --json`,
 		Args: noArguments,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			ctx := cmd.Context()
-			return env.withSimulation(ctx, global, func(_ Plane, sim *plane.Simulation) error {
-				list, err := sim.List(ctx, sandbox.Filter{Account: global.Account})
-				if err != nil {
-					return err
-				}
-				if asJSON {
-					return views.WriteJSON(env.streams.Out, sandboxEntries(list))
-				}
-				if len(list) == 0 && global.Account != "" {
-					env.streams.Notice("The sandbox has no resources in account %s.", global.Account)
-					return nil
-				}
-				env.streams.SandboxTable(sandboxEntries(list))
-				return nil
-			})
-		},
+		RunE: func(cmd *cobra.Command, _ []string) error { return runSandboxList(cmd.Context(), inv) },
 	}
-	jsonFlag(cmd, &asJSON, "print the resources with their properties as one JSON document")
+	jsonFlag(cmd, new(bool), "print the resources with their properties as one JSON document")
 	return cmd
+}
+
+func runSandboxList(ctx context.Context, inv *invocation) (err error) {
+	b, err := connectToSandbox(ctx, inv)
+	if err != nil {
+		return err
+	}
+	defer b.close(&err)
+	sim := b.plane.Capabilities().Simulation
+	list, err := sim.List(ctx, sandbox.Filter{Account: inv.global.Account})
+	if err != nil {
+		return err
+	}
+	if inv.json {
+		return views.WriteJSON(inv.streams.Out, sandboxEntries(list))
+	}
+	if len(list) == 0 && inv.global.Account != "" {
+		inv.streams.Notice("The sandbox has no resources in account %s.", inv.global.Account)
+		return nil
+	}
+	inv.streams.SandboxTable(sandboxEntries(list))
+	return nil
 }

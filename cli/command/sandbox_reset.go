@@ -1,12 +1,13 @@
 package command
 
 import (
+	"context"
+
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/pkg/diag"
-	"github.com/slipway-cdk/slipway/pkg/plane"
 	"github.com/slipway-cdk/slipway/pkg/sandbox"
 )
 
@@ -15,8 +16,13 @@ type removedDocument struct {
 	Removed int `json:"removed"`
 }
 
-func newSandboxReset(env *environment, global *globalFlags) *cobra.Command {
-	var yes, asJSON bool
+// sandboxResetFlags are the flags of `slipway sandbox reset`.
+type sandboxResetFlags struct {
+	Yes bool
+}
+
+func newSandboxReset(inv *invocation) *cobra.Command {
+	f := &sandboxResetFlags{}
 	cmd := &cobra.Command{
 		Use:   "reset",
 		Short: "Delete everything in the simulated AWS",
@@ -24,47 +30,52 @@ func newSandboxReset(env *environment, global *globalFlags) *cobra.Command {
 command uses the directory. To delete single stacks, use "slipway destroy --local".`,
 		Example: `  slipway sandbox reset --yes`,
 		Args:    noArguments,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			if cmd.Flags().Changed("account") {
-				return usage("sandbox reset removes all accounts, so it does not take --account", "`slipway destroy --all --local --account ID` removes one account's stacks.")
-			}
-			ctx := cmd.Context()
-			return env.withSimulation(ctx, global, func(_ Plane, sim *plane.Simulation) error {
-				if !yes {
-					if !env.streams.InTerminal {
-						return diag.Diagnostics{{
-							Severity: diag.Error,
-							Summary:  "approval is needed, but Slipway can't prompt for it",
-							Detail:   "standard input is not a terminal, and every resource of the simulated AWS would be deleted, with all state and runs",
-							Next:     "Repeat the command with --yes.",
-						}}
-					}
-					ok, err := env.streams.Ask(ctx, "Delete every resource of the simulated AWS, with all state and runs?")
-					if err != nil {
-						return err
-					}
-					if !ok {
-						return diag.Errorf("nothing was removed", "the reset was not approved")
-					}
-				}
-				list, err := sim.List(ctx, sandbox.Filter{})
-				if err != nil {
-					return err
-				}
-				if err := sim.StartOver(ctx); err != nil {
-					return err
-				}
-				if asJSON {
-					return views.WriteJSON(env.streams.Out, removedDocument{len(list)})
-				}
-				env.streams.Text("The simulated AWS is empty. Resources removed: %d.", len(list))
-				return nil
-			})
-		},
+		RunE:    func(cmd *cobra.Command, _ []string) error { return runSandboxReset(cmd.Context(), inv, f) },
 	}
 	grouped(cmd.Flags(), groupRun, func(fs *pflag.FlagSet) {
-		fs.BoolVarP(&yes, "yes", "y", false, "don't ask")
+		fs.BoolVarP(&f.Yes, "yes", "y", false, "don't ask")
 	})
-	jsonFlag(cmd, &asJSON, "print what was removed as one JSON document")
+	jsonFlag(cmd, new(bool), "print what was removed as one JSON document")
 	return cmd
+}
+
+func runSandboxReset(ctx context.Context, inv *invocation, f *sandboxResetFlags) (err error) {
+	if inv.cmd.Flags().Changed("account") {
+		return usage("sandbox reset removes all accounts, so it does not take --account", "`slipway destroy --all --local --account ID` removes one account's stacks.")
+	}
+	b, err := connectToSandbox(ctx, inv)
+	if err != nil {
+		return err
+	}
+	defer b.close(&err)
+	sim := b.plane.Capabilities().Simulation
+	if !f.Yes {
+		if !inv.streams.InTerminal {
+			return diag.Diagnostics{{
+				Severity: diag.Error,
+				Summary:  "approval is needed, but Slipway can't prompt for it",
+				Detail:   "standard input is not a terminal, and every resource of the simulated AWS would be deleted, with all state and runs",
+				Next:     "Repeat the command with --yes.",
+			}}
+		}
+		ok, err := inv.streams.Ask(ctx, "Delete every resource of the simulated AWS, with all state and runs?")
+		if err != nil {
+			return err
+		}
+		if !ok {
+			return diag.Errorf("nothing was removed", "the reset was not approved")
+		}
+	}
+	list, err := sim.List(ctx, sandbox.Filter{})
+	if err != nil {
+		return err
+	}
+	if err := sim.StartOver(ctx); err != nil {
+		return err
+	}
+	if inv.json {
+		return views.WriteJSON(inv.streams.Out, removedDocument{len(list)})
+	}
+	inv.streams.Text("The simulated AWS is empty. Resources removed: %d.", len(list))
+	return nil
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/cli/views"
 )
 
-func newSchema(env *environment) *cobra.Command {
+func newSchema(inv *invocation) *cobra.Command {
 	names, _ := fs.Glob(schemas.Files, "*.json") // Glob fails only for a malformed pattern.
 	for i := range names {
 		names[i] = strings.TrimSuffix(names[i], ".json")
@@ -28,23 +28,25 @@ lists them. A command that fails prints "failure" or "result" instead of its own
   # For your editor
   slipway schema policy-file > policy.schema.json`,
 		ValidArgs: names,
-		RunE: func(cmd *cobra.Command, args []string) error {
-			if len(args) == 0 {
-				return env.listSchemas(names)
-			}
-			name := strings.Join(args, " ")
-			body, err := schemas.Files.ReadFile(name + ".json")
-			if err != nil {
-				return usage(fmt.Sprintf("there is no schema %q", name), "`slipway schema` lists them with their commands.")
-			}
-			return views.WriteStored(env.streams.Out, body)
-		},
+		RunE:      func(_ *cobra.Command, args []string) error { return runSchema(inv, names, args) },
 	}
 	jsonFlag(cmd, new(bool), "print the list as one JSON document")
 	return cmd
 }
 
-func (env *environment) listSchemas(names []string) error {
+func runSchema(inv *invocation, names []string, args []string) error {
+	if len(args) == 0 {
+		return listSchemas(inv, names)
+	}
+	name := strings.Join(args, " ")
+	body, err := schemas.Files.ReadFile(name + ".json")
+	if err != nil {
+		return usage(fmt.Sprintf("there is no schema %q", name), "`slipway schema` lists them with their commands.")
+	}
+	return views.WriteStored(inv.streams.Out, body)
+}
+
+func listSchemas(inv *invocation, names []string) error {
 	list := make([]views.SchemaEntry, len(names))
 	for i, name := range names {
 		body, err := schemas.Files.ReadFile(name + ".json")
@@ -56,9 +58,9 @@ func (env *environment) listSchemas(names []string) error {
 			return fmt.Errorf("reading the schema %s: %w", name, err)
 		}
 	}
-	if env.json {
-		return views.WriteJSON(env.streams.Out, list)
+	if inv.json {
+		return views.WriteJSON(inv.streams.Out, list)
 	}
-	env.streams.SchemaTable(list)
+	inv.streams.SchemaTable(list)
 	return nil
 }

@@ -64,11 +64,12 @@ func scriptCommand(args []string, in, out, errs *os.File) int {
 	env.interrupts = interrupts
 	var stdout bytes.Buffer
 	env.streams.Out.Writer = io.MultiWriter(env.streams.Out.Writer, &stdout)
-	code := execute(ctx, env, args)
+	inv := newInvocation(env)
+	code := inv.execute(ctx, args)
 	stop()
 	// If the script runs against the sandbox instead of a fake, validate the command's JSON output against its schema. Skip the
 	// commands that print a state file, because the scripts supply their own state files as test data.
-	if env.json && os.Getenv("SIMULATED") != "" && !slices.Contains(documents["record"].commands, strings.Join(args[:2], " ")) {
+	if inv.json && os.Getenv("SIMULATED") != "" && !slices.Contains(documents["record"].commands, strings.Join(args[:2], " ")) {
 		if _, err := documentOf(args, code, stdout.Bytes()); err != nil {
 			fmt.Fprintln(errs, err)
 			// Invert the exit code. The script expects the original code, so the schema error then makes the script fail.

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"context"
 	"io"
 
 	"github.com/spf13/cobra"
@@ -20,7 +21,7 @@ type scrubFlags struct {
 	Fail      bool
 }
 
-func newScrub(env *environment, global *globalFlags) *cobra.Command {
+func newScrub(inv *invocation) *cobra.Command {
 	f := &scrubFlags{selection: selectionFlags{otherAccounts: true}}
 	cmd := &cobra.Command{
 		Use:   "scrub [STACK…]",
@@ -36,30 +37,34 @@ the earlier versions of the files, so rotate every secret that scrub finds.`,
   # In a pipeline: exit code 1 when there is something to scrub
   slipway scrub --all --dry-run --fail`,
 		ValidArgsFunction: cobra.NoFileCompletions,
-		RunE: func(cmd *cobra.Command, args []string) error {
-			ctx := cmd.Context()
-			return env.withPlane(ctx, global, func(plane Plane) error {
-				d, err := env.desired(ctx, plane, args, *global, f.app, f.selection, f.values)
-				if err != nil {
-					return err
-				}
-				t := taskCall{command: tasks.Scrub, asm: d.asm, stacks: env.withoutEmpty(d.stacks), parameters: d.parameters, options: run.Options{Tags: d.tags}}
-				found := false
-				err = changeState(ctx, env, plane, t, f.taskFlags, "Replace these secrets?", func(w io.Writer, r tasks.EditReport) bool {
-					found = views.Edits(w, r)
-					return found
-				})
-				if err == nil && found && f.Fail {
-					return exitError{exitFailed}
-				}
-				return err
-			})
-		},
+		RunE:              func(cmd *cobra.Command, args []string) error { return runScrub(cmd.Context(), inv, f, args) },
 	}
 	f.selection.register(cmd.Flags(), "their dependencies")
-	f.register(cmd)
+	f.register(cmd, "scrub")
 	grouped(cmd.Flags(), groupRun, func(fs *pflag.FlagSet) { fs.BoolVar(&f.Fail, "fail", false, "exit with 1 when a secret is found") })
 	f.values.register(cmd.Flags())
-	f.app.register(cmd.Flags())
+	addAppFlags(cmd.Flags(), &f.app)
 	return cmd
+}
+
+func runScrub(ctx context.Context, inv *invocation, f *scrubFlags, args []string) (err error) {
+	b, err := inv.connect(ctx)
+	if err != nil {
+		return err
+	}
+	defer b.close(&err)
+	d, err := b.desired(ctx, args, f.app, f.selection, f.values)
+	if err != nil {
+		return err
+	}
+	t := taskCall{command: tasks.Scrub, asm: d.asm, stacks: b.selector.withoutEmpty(d.stacks), parameters: d.parameters, options: run.Options{Tags: d.tags}}
+	found := false
+	err = changeState(ctx, b, t, f.taskFlags, "Replace these secrets?", func(w io.Writer, r tasks.EditReport) bool {
+		found = views.Edits(w, r)
+		return found
+	})
+	if err == nil && found && f.Fail {
+		return exitError{exitFailed}
+	}
+	return err
 }

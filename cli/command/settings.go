@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/util/userfile"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -41,7 +42,7 @@ func describeSetting(key string, s synth.Setting) string {
 }
 
 // applySettings applies the CDK_ variables and the settings of cdk.json that nothing overrides, and warns of those that Slipway ignores.
-func (env *environment) applySettings(cmd *cobra.Command, g *globalFlags) error {
+func applySettings(inv *invocation, cmd *cobra.Command) error {
 	command, _, _ := strings.Cut(commandName(cmd), " ")
 	if slices.Contains([]string{"slipway", "help", "version", "schema", "completion", "show"}, command) || cmd.Hidden {
 		return nil
@@ -50,41 +51,41 @@ func (env *environment) applySettings(cmd *cobra.Command, g *globalFlags) error 
 	settings, err := synth.ReadSettings("", home)
 	hasApp := takesApp(cmd)
 	if err != nil {
-		if !hasApp && (g.Local || command == "doctor" || command == "sandbox") {
+		if !hasApp && (inv.global.Local || command == "doctor" || command == "sandbox") {
 			// Ignore the invalid settings. These commands change nothing in AWS, and the user may need them while the project is broken.
 			return nil
 		}
 		return err
 	}
-	inherited, err := env.inherit(cmd, &settings)
+	inherited, err := inherit(inv, cmd, &settings)
 	if err != nil {
 		return err
 	}
-	if err := env.applyMode(cmd, g, settings); err != nil {
+	if err := applyMode(inv, cmd, settings); err != nil {
 		return err
 	}
-	if err := env.applyProfileAndRegion(cmd, g, settings); err != nil {
+	if err := applyProfileAndRegion(inv, cmd, settings); err != nil {
 		return err
 	}
 	if hasApp {
-		env.warnOfDuplicateKeys(home)
+		warnOfDuplicateKeys(inv.streams, home)
 	}
 	if err := inherited.apply(); err != nil {
 		return err
 	}
 	if hasApp && cmd.Flag("tags") == nil {
-		if env.settings.tags, err = parseTags(settings.Flags["tags"].Values); err != nil {
+		if inv.settings.tags, err = parseTags(settings.Flags["tags"].Values); err != nil {
 			return err
 		}
 	}
 	if hasApp && len(settings.Ignored) > 0 {
-		env.streams.Notice("Slipway ignores %s.", strings.Join(settings.Ignored, ", "))
+		inv.streams.Notice("Slipway ignores %s.", strings.Join(settings.Ignored, ", "))
 	}
 	return nil
 }
 
 // applyMode takes the mode from cdk.json, unless a flag or an environment variable selects a mode or a control plane.
-func (env *environment) applyMode(cmd *cobra.Command, g *globalFlags, settings synth.Settings) error {
+func applyMode(inv *invocation, cmd *cobra.Command, settings synth.Settings) error {
 	s, ok := settings.Flags["mode"]
 	if !ok {
 		return nil
@@ -94,53 +95,53 @@ func (env *environment) applyMode(cmd *cobra.Command, g *globalFlags, settings s
 		return usage(describeSetting("mode", s)+" is not a valid mode", `Set it to "local", "direct" or "control-plane".`)
 	}
 	for _, name := range []string{"local", "direct", "plane"} {
-		named := cmd.Flags().Changed(name) || env.getenv("SLIPWAY_"+strings.ToUpper(name)) != ""
+		named := cmd.Flags().Changed(name) || inv.getenv("SLIPWAY_"+strings.ToUpper(name)) != ""
 		// A flag or variable that only turns off some other mode does not override cdk.json. For example, if cdk.json sets the mode to
 		// "local", SLIPWAY_DIRECT=0 must not send the deploy to AWS.
-		turnsOffAnother := name != mode && (name == "local" && !g.Local || name == "direct" && !g.Direct)
+		turnsOffAnother := name != mode && (name == "local" && !inv.global.Local || name == "direct" && !inv.global.Direct)
 		if named && !turnsOffAnother {
 			return nil
 		}
 	}
-	g.Local = mode == "local"
-	g.Direct = mode == "direct"
-	env.streams.Notice("Using %s.", describeSetting("mode", s))
+	inv.global.Local = mode == "local"
+	inv.global.Direct = mode == "direct"
+	inv.streams.Notice("Using %s.", describeSetting("mode", s))
 	return nil
 }
 
 // warnOfDuplicateKeys warns about duplicate keys in the CDK's configuration files. The last value wins, as in the CDK CLI.
-func (env *environment) warnOfDuplicateKeys(home string) {
+func warnOfDuplicateKeys(streams *views.Streams, home string) {
 	for _, path := range []string{"cdk.json", "cdk.context.json", filepath.Join(home, ".cdk.json")} {
 		body, _ := input.File(path, limits.Settings) // The code that loads the settings reports any read error.
 		if err := userfile.DuplicateKey(body); err != nil {
-			env.streams.Diagnostics(diag.Diagnostics{{
+			streams.Diagnostics(diag.Diagnostics{{
 				Severity: diag.Warning, Summary: path + " has a duplicate key", Detail: err.Error(), Next: "Merge the two values into one.",
 			}})
 		}
 	}
 }
 
-func (env *environment) applyProfileAndRegion(cmd *cobra.Command, g *globalFlags, settings synth.Settings) error {
-	if s, ok := settings.Flags["profile"]; ok && !g.Local && !cmd.Flags().Changed("profile") {
-		switch other := cmp.Or(env.getenv("AWS_PROFILE"), env.getenv("AWS_DEFAULT_PROFILE")); {
+func applyProfileAndRegion(inv *invocation, cmd *cobra.Command, settings synth.Settings) error {
+	if s, ok := settings.Flags["profile"]; ok && !inv.global.Local && !cmd.Flags().Changed("profile") {
+		switch other := cmp.Or(inv.getenv("AWS_PROFILE"), inv.getenv("AWS_DEFAULT_PROFILE")); {
 		case other == "":
-			g.Profile, env.settings.profile = s.Values[0], describeSetting("profile", s)
+			inv.global.Profile, inv.settings.profile = s.Values[0], describeSetting("profile", s)
 		case other != s.Values[0]:
-			env.streams.Notice("Using the profile %q of the environment instead of %s.", other, describeSetting("profile", s))
+			inv.streams.Notice("Using the profile %q of the environment instead of %s.", other, describeSetting("profile", s))
 		}
 	}
 	if s, ok := settings.Flags["region"]; ok && !cmd.Flags().Changed("region") {
-		switch other := cmp.Or(env.getenv("AWS_REGION"), env.getenv("AWS_DEFAULT_REGION")); {
+		switch other := cmp.Or(inv.getenv("AWS_REGION"), inv.getenv("AWS_DEFAULT_REGION")); {
 		case other == "" && !regionName.MatchString(s.Values[0]):
 			return usage(describeSetting("region", s)+" is not a valid region", "Set it to a region such as eu-west-1.")
 		case other == "":
-			g.Region, env.settings.region = s.Values[0], describeSetting("region", s)
+			inv.global.Region, inv.settings.region = s.Values[0], describeSetting("region", s)
 		case other != s.Values[0]:
-			env.streams.Notice("Using the region %s of the environment instead of %s.", other, describeSetting("region", s))
+			inv.streams.Notice("Using the region %s of the environment instead of %s.", other, describeSetting("region", s))
 		}
 	}
-	if place := env.settings.profileAndRegion(); place != "" {
-		env.streams.Notice("Using %s.", place)
+	if place := inv.settings.profileAndRegion(); place != "" {
+		inv.streams.Notice("Using %s.", place)
 	}
 	return nil
 }
@@ -148,41 +149,44 @@ func (env *environment) applyProfileAndRegion(cmd *cobra.Command, g *globalFlags
 // checkNotMoved returns an error if the "profile" or "region" setting in cdk.json points to a different account or region than the one in
 // which a stack is already deployed. Earlier releases ignored both settings, so they may have deployed the stack elsewhere. Without this
 // check, a deploy would create a second copy, and a destroy would miss the stack.
-func (env *environment) checkNotMoved(ctx context.Context, plane Plane, g globalFlags, asm *assembly.Assembly, stacks []*assembly.Stack) error {
-	if env.settings.profileAndRegion() == "" {
+func (b *backend) checkNotMoved(ctx context.Context, asm *assembly.Assembly, stacks []*assembly.Stack) error {
+	if b.settings.profileAndRegion() == "" {
 		return nil
 	}
-	deployed, err := env.deployedWithNames(ctx, plane, stacks)
+	deployed, err := b.selector.deployedWithNames(ctx, stacks)
 	if err != nil {
 		return err
 	}
-	fresh := slices.DeleteFunc(slices.Clone(stacks), func(s *assembly.Stack) bool { return isAmong(deployed, targetOf(s, env.home)) })
+	fresh := slices.DeleteFunc(slices.Clone(stacks), func(s *assembly.Stack) bool { return isAmong(deployed, targetOf(s, b.selector.home)) })
 	if len(fresh) == 0 {
 		return nil
 	}
-	before := env.home
+	before := b.selector.home
+	g := *b.global
 	if g.Local {
 		before.Region = localRegion
 	} else {
-		if env.settings.profile != "" {
+		if b.settings.profile != "" {
 			g.Profile = ""
 		}
-		if env.settings.region != "" {
+		if b.settings.region != "" {
 			g.Region = ""
 		}
 		// Earlier releases ignored the "profile" and "region" settings in cdk.json. Connect without them, to find where such a release
 		// would have deployed. If there are no credentials, no state bucket or no control plane there, it can't have deployed the stacks.
-		former, unusable := env.open(ctx, g)
+		former, unusable := b.open(ctx, g)
 		if unusable != nil {
 			return ctx.Err()
 		}
 		defer former.Close() //nolint:errcheck // this plane is used only for reading, so a close error loses nothing
 		if before, err = homeOf(ctx, former, &g); err == nil {
-			deployed, err = env.deployedWithNames(ctx, former, fresh)
+			there := *b.selector
+			there.plane = former
+			deployed, err = there.deployedWithNames(ctx, fresh)
 		}
 		if err != nil {
-			env.streams.Diagnostics(diag.Diagnostics{{
-				Severity: diag.Warning, Summary: "it is not known whether the stacks were deployed without " + env.settings.profileAndRegion(), Detail: err.Error(),
+			b.streams.Diagnostics(diag.Diagnostics{{
+				Severity: diag.Warning, Summary: "it is not known whether the stacks were deployed without " + b.settings.profileAndRegion(), Detail: err.Error(),
 			}})
 			return ctx.Err()
 		}
@@ -191,23 +195,23 @@ func (env *environment) checkNotMoved(ctx context.Context, plane Plane, g global
 	for _, s := range fresh {
 		// Check stacks with an explicit env too. The app may take that env from CDK_DEFAULT_ACCOUNT and CDK_DEFAULT_REGION, which the
 		// settings change.
-		now := targetOf(s, env.home)
+		now := targetOf(s, b.selector.home)
 		for _, was := range deployed {
 			sameStack := was.Name == now.Name &&
-				(was.Account == now.Account || was.Account == before.Account && now.Account == env.home.Account) &&
-				(was.Region == now.Region || was.Region == before.Region && now.Region == env.home.Region)
-			ofAnother := slices.ContainsFunc(asm.Stacks, func(other *assembly.Stack) bool { return other != s && targetOf(other, env.home) == was })
+				(was.Account == now.Account || was.Account == before.Account && now.Account == b.selector.home.Account) &&
+				(was.Region == now.Region || was.Region == before.Region && now.Region == b.selector.home.Region)
+			ofAnother := slices.ContainsFunc(asm.Stacks, func(other *assembly.Stack) bool { return other != s && targetOf(other, b.selector.home) == was })
 			if sameStack && !ofAnother {
-				moved = append(moved, env.movedStack(was, now))
+				moved = append(moved, b.settings.movedStack(was, now))
 			}
 		}
 	}
 	return moved.Err()
 }
 
-func (env *environment) movedStack(was, now runlog.StackRef) diag.Diagnostic {
+func (a appliedSettings) movedStack(was, now runlog.StackRef) diag.Diagnostic {
 	d := diag.Diagnostic{
-		Severity: diag.Error, Summary: env.settings.profileAndRegion() + " would move stack " + now.Name,
+		Severity: diag.Error, Summary: a.profileAndRegion() + " would move stack " + now.Name,
 		Detail: "the stack is deployed in " + describePlace(was) + ", and the setting sends it to " + describePlace(now) + ", where it has no state",
 		Next:   "Correct or remove the setting to keep the stack where it is. To work in the new place, pass the same values as --profile or --region.",
 	}

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"context"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -9,7 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/core/planfile"
 )
 
-func newShow(env *environment) *cobra.Command {
+func newShow(inv *invocation) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "show FILE",
 		Short: "Print a saved plan",
@@ -20,25 +21,27 @@ To show a stack, use "slipway state show". To show a run, use "slipway runs show
 		Example: `  slipway show plan.json
   slipway show plan.json --json`,
 		Args: oneArgument("the FILE of a saved plan"),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			file, err := planfile.Read(cmd.Context(), args[0])
-			if err != nil {
-				return err
-			}
-			if env.json {
-				return views.WriteJSON(env.streams.Out, file)
-			}
-			env.streams.Plan(env.streams.Out, file.Plan, views.Detail)
-			env.streams.Simulated = file.Simulated
-			env.streams.SaySimulated()
-			target := "AWS"
-			if file.Simulated {
-				target = "the simulated AWS"
-			}
-			env.streams.Notice("The plan was created at %s for %s, from the assembly in %s.", file.CreatedAt.UTC().Format(time.DateTime+" UTC"), target, file.Assembly)
-			return nil
-		},
+		RunE: func(cmd *cobra.Command, args []string) error { return runShow(cmd.Context(), inv, args) },
 	}
 	jsonFlag(cmd, new(bool), "print the plan as one JSON document")
 	return cmd
+}
+
+func runShow(ctx context.Context, inv *invocation, args []string) error {
+	file, err := planfile.Read(ctx, args[0])
+	if err != nil {
+		return err
+	}
+	if inv.json {
+		return views.WriteJSON(inv.streams.Out, file)
+	}
+	inv.streams.Plan(inv.streams.Out, file.Plan, views.Detail)
+	inv.streams.Simulated = file.Simulated
+	inv.streams.SaySimulated()
+	target := "AWS"
+	if file.Simulated {
+		target = "the simulated AWS"
+	}
+	inv.streams.Notice("The plan was created at %s for %s, from the assembly in %s.", file.CreatedAt.UTC().Format(time.DateTime+" UTC"), target, file.Assembly)
+	return nil
 }

@@ -8,7 +8,7 @@ import (
 	"github.com/spf13/cobra"
 )
 
-func newState(env *environment, global *globalFlags) *cobra.Command {
+func newState(inv *invocation) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "state",
 		Short: "Show and edit the state of deployed stacks",
@@ -17,9 +17,9 @@ func newState(env *environment, global *globalFlags) *cobra.Command {
   slipway state show guestbook-web --local`,
 	}
 	subcommandsOnly(cmd)
-	cmd.AddCommand(newStateList(env, global), newStateShow(env, global), newStateBrowse(env, global),
-		newStatePull(env, global), newStatePush(env, global), newStateVersions(env, global), newStateRestore(env, global),
-		newStateMove(env, global), newStateRemove(env, global))
+	cmd.AddCommand(newStateList(inv), newStateShow(inv), newStateBrowse(inv),
+		newStatePull(inv), newStatePush(inv), newStateVersions(inv), newStateRestore(inv),
+		newStateMove(inv), newStateRemove(inv))
 	return cmd
 }
 

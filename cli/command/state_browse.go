@@ -1,6 +1,7 @@
 package command
 
 import (
+	"context"
 	"fmt"
 	"strings"
 
@@ -12,7 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/secret"
 )
 
-func newStateBrowse(env *environment, global *globalFlags) *cobra.Command {
+func newStateBrowse(inv *invocation) *cobra.Command {
 	f := &taskFlags{}
 	cmd := &cobra.Command{
 		Use:   "browse STACK [KEY…]",
@@ -23,25 +24,27 @@ to search, and "q" or an empty line to quit. Each KEY argument starts one level 
   slipway state browse guestbook-data resources TableCD117FA1 properties --json`,
 		Args:              argumentsBetween(1, limits.Depth),
 		ValidArgsFunction: cobra.NoFileCompletions,
-		RunE: func(cmd *cobra.Command, args []string) error {
-			body, err := env.pullAddress(cmd.Context(), global, args[0])
-			if err != nil {
-				return err
-			}
-			var record any
-			if format.Unmarshal(redactInstanceID(body), &record) != nil {
-				return usage("the state of stack "+args[0]+" is not JSON", "`slipway state pull "+args[0]+"` prints it as it is.")
-			}
-			member, ok := secret.At(record, args[1:])
-			if !ok {
-				return usage(fmt.Sprintf("the state of stack %s has no key %q", args[0], strings.Join(args[1:], " ")), "Leave out the last key to list the keys.")
-			}
-			if f.JSON {
-				return views.WriteJSON(env.streams.Out, member)
-			}
-			return env.streams.Browse(cmd.Context(), args[0], record, args[1:])
-		},
+		RunE:              func(cmd *cobra.Command, args []string) error { return runStateBrowse(cmd.Context(), inv, f, args) },
 	}
 	f.registerReading(cmd)
 	return cmd
+}
+
+func runStateBrowse(ctx context.Context, inv *invocation, f *taskFlags, args []string) error {
+	body, err := pullAddress(ctx, inv, args[0])
+	if err != nil {
+		return err
+	}
+	var record any
+	if format.Unmarshal(redactInstanceID(body), &record) != nil {
+		return usage("the state of stack "+args[0]+" is not JSON", "`slipway state pull "+args[0]+"` prints it as it is.")
+	}
+	member, ok := secret.At(record, args[1:])
+	if !ok {
+		return usage(fmt.Sprintf("the state of stack %s has no key %q", args[0], strings.Join(args[1:], " ")), "Leave out the last key to list the keys.")
+	}
+	if f.JSON {
+		return views.WriteJSON(inv.streams.Out, member)
+	}
+	return inv.streams.Browse(ctx, args[0], record, args[1:])
 }

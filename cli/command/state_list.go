@@ -12,8 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-func newStateList(env *environment, global *globalFlags) *cobra.Command {
-	asJSON := false
+func newStateList(inv *invocation) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "list",
 		Aliases: []string{"ls"},
@@ -23,46 +22,50 @@ lists the stacks for which its admission policy has a rule for you.`,
 		Example: `  slipway state list --local
   slipway state list --json --local`,
 		Args: noArguments,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			ctx := cmd.Context()
-			return env.withPlane(ctx, global, func(plane Plane) error {
-				list, err := env.listStacks(ctx, plane)
-				if err != nil {
-					return err
-				}
-				interrupted := map[runlog.StackRef]bool{}
-				env.reportInterrupted(ctx, plane, func(h runlog.Header) bool {
-					interrupted[h.Stack] = true
-					return cmp.Or(env.scope.account, h.Stack.Account) == h.Stack.Account
-				})
-				entries := []views.StateEntry{}
-				for _, e := range list {
-					if interrupted[runlog.StackRef{Account: e.Account, Region: e.Region, Name: e.Stack}] {
-						e.Status = stacklist.Interrupted
-					}
-					entries = append(entries, views.StateEntry(e))
-				}
-				if asJSON {
-					return views.WriteJSON(env.streams.Out, entries)
-				}
-				env.streams.StateTable(entries)
-				return nil
-			})
-		},
+		RunE: func(cmd *cobra.Command, _ []string) error { return runStateList(cmd.Context(), inv) },
 	}
-	jsonFlag(cmd, &asJSON, "print the list as one JSON document")
+	jsonFlag(cmd, new(bool), "print the list as one JSON document")
 	return cmd
 }
 
-func (env *environment) listStacks(ctx context.Context, plane Plane) ([]stacklist.Entry, error) {
-	if queries := plane.Capabilities().Queries; queries != nil {
-		list, err := queries.Stacks(ctx)
-		return slices.DeleteFunc(list, func(e stacklist.Entry) bool { return cmp.Or(env.scope.account, e.Account) != e.Account }), err
+func runStateList(ctx context.Context, inv *invocation) (err error) {
+	b, err := inv.connect(ctx)
+	if err != nil {
+		return err
 	}
-	states := statesOf(plane)
-	refs, err := scope{account: env.scope.account, stateAccount: env.scope.stateAccount}.deployed(ctx, states, "")
+	defer b.close(&err)
+	list, err := listStacks(ctx, b)
+	if err != nil {
+		return err
+	}
+	interrupted := map[runlog.StackRef]bool{}
+	reportInterrupted(ctx, inv.streams, b.plane, func(h runlog.Header) bool {
+		interrupted[h.Stack] = true
+		return cmp.Or(b.selector.scope.account, h.Stack.Account) == h.Stack.Account
+	})
+	entries := []views.StateEntry{}
+	for _, e := range list {
+		if interrupted[runlog.StackRef{Account: e.Account, Region: e.Region, Name: e.Stack}] {
+			e.Status = stacklist.Interrupted
+		}
+		entries = append(entries, views.StateEntry(e))
+	}
+	if inv.json {
+		return views.WriteJSON(inv.streams.Out, entries)
+	}
+	inv.streams.StateTable(entries)
+	return nil
+}
+
+func listStacks(ctx context.Context, b *backend) ([]stacklist.Entry, error) {
+	if queries := b.plane.Capabilities().Queries; queries != nil {
+		list, err := queries.Stacks(ctx)
+		return slices.DeleteFunc(list, func(e stacklist.Entry) bool { return cmp.Or(b.selector.scope.account, e.Account) != e.Account }), err
+	}
+	states := statesOf(b.plane)
+	refs, err := scope{account: b.selector.scope.account, stateAccount: b.selector.scope.stateAccount}.deployed(ctx, states, "")
 	if err != nil {
 		return nil, err
 	}
-	return stacklist.Describe(ctx, states, plane.Log(), refs)
+	return stacklist.Describe(ctx, states, b.plane.Log(), refs)
 }

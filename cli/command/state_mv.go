@@ -12,7 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 )
 
-func newStateMove(env *environment, global *globalFlags) *cobra.Command {
+func newStateMove(inv *invocation) *cobra.Command {
 	f := &taskFlags{}
 	cmd := &cobra.Command{
 		Use:   "mv STACK FROM TO",
@@ -26,38 +26,42 @@ deletion. A nested stack is named PARENT~LOGICALID.`,
   slipway state mv guestbook-data TableCD117FA1 Entries3E0F8A2B --yes --json`,
 		Args:              argumentsBetween(3, 3),
 		ValidArgsFunction: cobra.NoFileCompletions,
-		RunE: func(cmd *cobra.Command, args []string) error {
-			ctx := cmd.Context()
-			return env.withStack(ctx, global, args[0], func(plane Plane, stack string) error {
-				stacks, err := env.scope.deployedRootStacks(ctx, plane, []string{stack})
-				if err != nil {
-					return err
-				}
-				in, err := env.moveInput(ctx, plane, stacks[0], tasks.MoveInput{Stack: stack, From: args[1], To: args[2]})
-				if err != nil {
-					return err
-				}
-				return changeState(ctx, env, plane, taskCall{command: tasks.StateMove, stacks: stacks, input: in}, *f, "Rename it?", views.Edits)
-			})
-		},
+		RunE:              func(cmd *cobra.Command, args []string) error { return runStateMove(cmd.Context(), inv, f, args) },
 	}
-	f.register(cmd)
+	f.register(cmd, "state mv")
 	return cmd
+}
+
+func runStateMove(ctx context.Context, inv *invocation, f *taskFlags, args []string) (err error) {
+	b, stack, err := inv.connectToStack(ctx, args[0])
+	if err != nil {
+		return err
+	}
+	defer b.close(&err)
+	stacks, err := b.selector.scope.deployedRootStacks(ctx, b.plane, []string{stack})
+	if err != nil {
+		return err
+	}
+	in, err := moveInput(ctx, b, stacks[0], tasks.MoveInput{Stack: stack, From: args[1], To: args[2]})
+	if err != nil {
+		return err
+	}
+	return changeState(ctx, b, taskCall{command: tasks.StateMove, stacks: stacks, input: in}, *f, "Rename it?", views.Edits)
 }
 
 // moveInput resolves the source and target addresses of a move. Only the app can supply the new logical ID, so moveInput runs the app
 // unless both addresses are plain logical IDs.
-func (env *environment) moveInput(ctx context.Context, plane Plane, outermost *assembly.Stack, in tasks.MoveInput) (tasks.MoveInput, error) {
-	from, err := env.logicalIDs(ctx, plane, outermost, in.Stack, []string{in.From})
+func moveInput(ctx context.Context, b *backend, outermost *assembly.Stack, in tasks.MoveInput) (tasks.MoveInput, error) {
+	from, err := b.addresses.logicalIDs(ctx, outermost, in.Stack, []string{in.From})
 	if err != nil || from[0] == in.From && mayBeID(in.To) {
 		return in, err
 	}
 	in.From = from[0]
-	app, err := env.appForAddresses(ctx, plane, true)
+	app, err := b.addresses.appForAddresses(ctx, true)
 	if err != nil {
 		return in, err
 	}
-	stack := targetOf(outermost, env.home)
+	stack := targetOf(outermost, b.selector.home)
 	stack.Name = in.Stack
 	to, ok, err := addrs.Find(slices.DeleteFunc(slices.Clone(app.resources), func(r addrs.Resource) bool { return r.Stack != stack }), in.To)
 	if ok {

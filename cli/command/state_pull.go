@@ -10,7 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
 )
 
-func newStatePull(env *environment, global *globalFlags) *cobra.Command {
+func newStatePull(inv *invocation) *cobra.Command {
 	f := &taskFlags{}
 	cmd := &cobra.Command{
 		Use:   "pull STACK",
@@ -23,42 +23,45 @@ Keep the file private. It has the stack's instance ID, from which the names of f
   slipway state pull guestbook-web --local | jq .outputs`,
 		Args:              oneArgument("the name of a STACK"),
 		ValidArgsFunction: cobra.NoFileCompletions,
-		RunE: func(cmd *cobra.Command, args []string) error {
-			body, err := env.pullAddress(cmd.Context(), global, args[0])
-			if err != nil {
-				return err
-			}
-			return views.WriteStored(env.streams.Out, body)
-		},
+		RunE:              func(cmd *cobra.Command, args []string) error { return runStatePull(cmd.Context(), inv, args) },
 	}
 	f.registerReading(cmd)
 	return cmd
 }
 
-// pullAddress opens the Plane and reads the state file of the stack at an address.
-func (env *environment) pullAddress(ctx context.Context, global *globalFlags, address string) (body []byte, err error) {
-	err = env.withStack(ctx, global, address, func(plane Plane, stack string) error {
-		body, err = env.pull(ctx, plane, env.scope, stack)
+func runStatePull(ctx context.Context, inv *invocation, args []string) error {
+	body, err := pullAddress(ctx, inv, args[0])
+	if err != nil {
 		return err
-	})
-	return body, err
+	}
+	return views.WriteStored(inv.streams.Out, body)
+}
+
+// pullAddress opens the Plane and reads the state file of the stack at an address.
+func pullAddress(ctx context.Context, inv *invocation, address string) (body []byte, err error) {
+	b, stack, err := inv.connectToStack(ctx, address)
+	if err != nil {
+		return nil, err
+	}
+	defer b.close(&err)
+	return b.pull(ctx, b.selector.scope, stack)
 }
 
 // pull reads a stack's state file. If the command uses a control plane, pull must start a run that returns the file. With --local and
 // --direct it reads the file directly, because a run would store another copy of the state as its result.
-func (env *environment) pull(ctx context.Context, plane Plane, within scope, stack string) ([]byte, error) {
-	if plane.Capabilities().Reports == nil {
-		files, err := within.find(ctx, statesOf(plane), stack)
+func (b *backend) pull(ctx context.Context, within scope, stack string) ([]byte, error) {
+	if b.plane.Capabilities().Reports == nil {
+		files, err := within.find(ctx, statesOf(b.plane), stack)
 		if err != nil {
 			return nil, err
 		}
 		return files.Stored(ctx)
 	}
-	stacks, err := within.deployedRootStacks(ctx, plane, []string{stack})
+	stacks, err := within.deployedRootStacks(ctx, b.plane, []string{stack})
 	if err != nil {
 		return nil, err
 	}
-	out, err := runTask[tasks.PullReport](ctx, env, plane, taskCall{command: tasks.StatePull, input: tasks.PullInput{Stack: stack}, stacks: stacks})
+	out, err := runTask[tasks.PullReport](ctx, b, taskCall{command: tasks.StatePull, input: tasks.PullInput{Stack: stack}, stacks: stacks})
 	if err := cmp.Or(err, headerDiagnostics(out.Header).Err()); err != nil {
 		return nil, err
 	}

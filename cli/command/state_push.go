@@ -7,7 +7,6 @@ import (
 	"regexp"
 
 	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
 
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
@@ -17,9 +16,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-func newStatePush(env *environment, global *globalFlags) *cobra.Command {
+func newStatePush(inv *invocation) *cobra.Command {
 	f := &taskFlags{}
-	t := taskCall{command: tasks.StatePush}
 	cmd := &cobra.Command{
 		Use:   "push STACK FILE",
 		Short: "Replace a stack's state with a file",
@@ -33,34 +31,34 @@ export that another stack imports.`,
   # Restore a copy from before the last deploy
   slipway state push guestbook-web yesterday.json --force --yes`,
 		Args: argumentsBetween(2, 2),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			ctx := cmd.Context()
-			body, rec, err := readStateFile(ctx, args[1])
-			if err != nil {
-				return diag.From(err).InStack(args[0])
-			}
-			return env.withStack(ctx, global, args[0], func(plane Plane, stack string) error {
-				ref := state.Ref{Stack: state.OutermostStack(stack), Region: cmp.Or(env.scope.region, rec.Region)}
-				if err := checkRef(ref); err != nil {
-					return err
-				}
-				within := env.scope
-				within.region = ref.Region
-				t.input = tasks.PushInput{Stack: stack, Record: body}
-				if t.stacks, err = within.deployedOrNew(ctx, plane, ref.Stack); err != nil {
-					return err
-				}
-				return changeState(ctx, env, plane, t, *f, "Replace the state?", views.Edits)
-			})
-		},
+		RunE: func(cmd *cobra.Command, args []string) error { return runStatePush(cmd.Context(), inv, f, args) },
 	}
-	f.register(cmd)
-	forceFlag(cmd, &t.options.Force, "push the file even if it is outdated, has unknown fields or removes an export that is in use")
+	f.register(cmd, "state push")
 	return cmd
 }
 
-func forceFlag(cmd *cobra.Command, into *bool, usage string) {
-	grouped(cmd.Flags(), groupRun, func(fs *pflag.FlagSet) { fs.BoolVar(into, "force", false, usage) })
+func runStatePush(ctx context.Context, inv *invocation, f *taskFlags, args []string) (err error) {
+	t := taskCall{command: tasks.StatePush}
+	body, rec, err := readStateFile(ctx, args[1])
+	if err != nil {
+		return diag.From(err).InStack(args[0])
+	}
+	b, stack, err := inv.connectToStack(ctx, args[0])
+	if err != nil {
+		return err
+	}
+	defer b.close(&err)
+	ref := state.Ref{Stack: state.OutermostStack(stack), Region: cmp.Or(b.selector.scope.region, rec.Region)}
+	if err := checkRef(ref); err != nil {
+		return err
+	}
+	within := b.selector.scope
+	within.region = ref.Region
+	t.input = tasks.PushInput{Stack: stack, Record: body}
+	if t.stacks, err = within.deployedOrNew(ctx, b.plane, ref.Stack); err != nil {
+		return err
+	}
+	return changeState(ctx, b, t, *f, "Replace the state?", views.Edits)
 }
 
 // keyPart matches the names that are valid in the S3 keys of a stack's files.

@@ -1,16 +1,16 @@
 package command
 
 import (
+	"context"
+
 	"github.com/spf13/cobra"
 
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
-	"github.com/slipway-cdk/slipway/pkg/assembly"
 )
 
-func newStateRestore(env *environment, global *globalFlags) *cobra.Command {
+func newStateRestore(inv *invocation) *cobra.Command {
 	f := &taskFlags{}
-	t := taskCall{command: tasks.StateRestore, outcome: "No resource was changed. `slipway drift` compares the restored state with AWS."}
 	cmd := &cobra.Command{
 		Use:   "restore STACK VERSION",
 		Short: "Restore an earlier version of a stack's state",
@@ -24,16 +24,24 @@ account or has a resource of another stack.`,
   slipway state restore guestbook-web 3sL4kqtJlcpXroDTDmJ.rmSpXd3dIbrH --yes --direct`,
 		Args:              argumentsBetween(2, 2),
 		ValidArgsFunction: cobra.NoFileCompletions,
-		RunE: func(cmd *cobra.Command, args []string) error {
-			ctx := cmd.Context()
-			return env.withVersionedStack(ctx, global, args[0], func(plane Plane, stack string, stacks []*assembly.Stack) error {
-				t.input = tasks.RestoreInput{Stack: stack, Version: args[1]}
-				t.stacks = stacks
-				return changeState(ctx, env, plane, t, *f, "Restore this version?", views.Edits)
-			})
-		},
+		RunE:              func(cmd *cobra.Command, args []string) error { return runStateRestore(cmd.Context(), inv, f, args) },
 	}
-	f.register(cmd)
-	forceFlag(cmd, &t.options.Force, "restore even after a failed deploy, from an earlier stack of this name, or without an export that is in use")
+	f.register(cmd, "state restore")
 	return cmd
+}
+
+func runStateRestore(ctx context.Context, inv *invocation, f *taskFlags, args []string) (err error) {
+	t := taskCall{command: tasks.StateRestore, outcome: "No resource was changed. `slipway drift` compares the restored state with AWS."}
+	b, stack, err := inv.connectToStack(ctx, args[0])
+	if err != nil {
+		return err
+	}
+	defer b.close(&err)
+	stacks, err := versionedStack(ctx, b, stack)
+	if err != nil {
+		return err
+	}
+	t.input = tasks.RestoreInput{Stack: stack, Version: args[1]}
+	t.stacks = stacks
+	return changeState(ctx, b, t, *f, "Restore this version?", views.Edits)
 }

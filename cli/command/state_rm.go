@@ -1,6 +1,8 @@
 package command
 
 import (
+	"context"
+
 	"github.com/spf13/cobra"
 
 	"github.com/slipway-cdk/slipway/cli/views"
@@ -8,9 +10,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/limits"
 )
 
-func newStateRemove(env *environment, global *globalFlags) *cobra.Command {
+func newStateRemove(inv *invocation) *cobra.Command {
 	f := &taskFlags{}
-	t := taskCall{command: tasks.StateRemove}
 	cmd := &cobra.Command{
 		Use:   "rm STACK [LOGICALID…]",
 		Short: "Remove resources or a whole stack from the state",
@@ -28,22 +29,26 @@ Without --force, rm refuses state that is damaged, protected or left by a failed
   slipway state rm guestbook-web --dry-run`,
 		Args:              argumentsBetween(1, 1+limits.Resources),
 		ValidArgsFunction: cobra.NoFileCompletions,
-		RunE: func(cmd *cobra.Command, args []string) error {
-			ctx := cmd.Context()
-			return env.withStack(ctx, global, args[0], func(plane Plane, stack string) (err error) {
-				if t.stacks, err = env.scope.deployedRootStacks(ctx, plane, []string{stack}); err != nil {
-					return err
-				}
-				ids, err := env.logicalIDs(ctx, plane, t.stacks[0], stack, args[1:])
-				if err != nil {
-					return err
-				}
-				t.input = tasks.RemoveInput{Stack: stack, LogicalIDs: ids}
-				return changeState(ctx, env, plane, t, *f, "Remove these from the state? They stay in AWS.", views.Edits)
-			})
-		},
+		RunE:              func(cmd *cobra.Command, args []string) error { return runStateRemove(cmd.Context(), inv, f, args) },
 	}
-	f.register(cmd)
-	forceFlag(cmd, &t.options.Force, "remove state even if it is damaged, protected, left by a failed deploy, or its exports are in use")
+	f.register(cmd, "state rm")
 	return cmd
+}
+
+func runStateRemove(ctx context.Context, inv *invocation, f *taskFlags, args []string) (err error) {
+	t := taskCall{command: tasks.StateRemove}
+	b, stack, err := inv.connectToStack(ctx, args[0])
+	if err != nil {
+		return err
+	}
+	defer b.close(&err)
+	if t.stacks, err = b.selector.scope.deployedRootStacks(ctx, b.plane, []string{stack}); err != nil {
+		return err
+	}
+	ids, err := b.addresses.logicalIDs(ctx, t.stacks[0], stack, args[1:])
+	if err != nil {
+		return err
+	}
+	t.input = tasks.RemoveInput{Stack: stack, LogicalIDs: ids}
+	return changeState(ctx, b, t, *f, "Remove these from the state? They stay in AWS.", views.Edits)
 }

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"context"
 	"maps"
 	"slices"
 	"time"
@@ -12,8 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider"
 )
 
-func newStateShow(env *environment, global *globalFlags) *cobra.Command {
-	asJSON := false
+func newStateShow(inv *invocation) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "show STACK",
 		Short: "Show a stack's resources and outputs",
@@ -24,44 +24,48 @@ For a backup use "slipway state pull", and for the outputs alone "slipway output
   slipway state show guestbook-web --json --local`,
 		Args:              oneArgument("the name of a STACK"),
 		ValidArgsFunction: cobra.NoFileCompletions,
-		RunE: func(cmd *cobra.Command, args []string) error {
-			ctx := cmd.Context()
-			return env.withStack(ctx, global, args[0], func(plane Plane, stack string) error {
-				states := statesOf(plane)
-				files, err := env.scope.find(ctx, states, stack)
-				if err != nil {
-					return err
-				}
-				if asJSON {
-					body, err := files.Stored(ctx)
-					if err != nil {
-						return err
-					}
-					return views.WriteStored(env.streams.Out, redactInstanceID(body))
-				}
-				rec, _, warnings, err := files.LoadLenient(ctx)
-				if err != nil {
-					return err
-				}
-				env.streams.Diagnostics(warnings)
-				var list []views.RecordResource
-				for _, id := range slices.Sorted(maps.Keys(rec.Resources)) {
-					r := rec.Resources[id]
-					route := r.ProvisionedBy
-					if ownstack.Of(r) != nil {
-						route = string(provider.RouteCloudFormation)
-					}
-					list = append(list, views.RecordResource{LogicalID: id, Type: r.ResourceType, PhysicalID: r.PhysicalID, ProvisionedBy: route})
-				}
-				entry := views.StateEntry{Stack: files.Name, Region: files.Region, LastModified: time.UnixMilli(rec.LastModified).UTC()}
-				if files.Account != states.Account() || env.scope.account != "" {
-					entry.Account, entry.StatePrefix = files.Account, files.Prefix()
-				}
-				env.streams.Record(entry, list, rec.Outputs)
-				return nil
-			})
-		},
+		RunE:              func(cmd *cobra.Command, args []string) error { return runStateShow(cmd.Context(), inv, args) },
 	}
-	jsonFlag(cmd, &asJSON, "print the state file, without the stack's instance ID")
+	jsonFlag(cmd, new(bool), "print the state file, without the stack's instance ID")
 	return cmd
+}
+
+func runStateShow(ctx context.Context, inv *invocation, args []string) (err error) {
+	b, stack, err := inv.connectToStack(ctx, args[0])
+	if err != nil {
+		return err
+	}
+	defer b.close(&err)
+	states := statesOf(b.plane)
+	files, err := b.selector.scope.find(ctx, states, stack)
+	if err != nil {
+		return err
+	}
+	if inv.json {
+		body, err := files.Stored(ctx)
+		if err != nil {
+			return err
+		}
+		return views.WriteStored(inv.streams.Out, redactInstanceID(body))
+	}
+	rec, _, warnings, err := files.LoadLenient(ctx)
+	if err != nil {
+		return err
+	}
+	inv.streams.Diagnostics(warnings)
+	var list []views.RecordResource
+	for _, id := range slices.Sorted(maps.Keys(rec.Resources)) {
+		r := rec.Resources[id]
+		route := r.ProvisionedBy
+		if ownstack.Of(r) != nil {
+			route = string(provider.RouteCloudFormation)
+		}
+		list = append(list, views.RecordResource{LogicalID: id, Type: r.ResourceType, PhysicalID: r.PhysicalID, ProvisionedBy: route})
+	}
+	entry := views.StateEntry{Stack: files.Name, Region: files.Region, LastModified: time.UnixMilli(rec.LastModified).UTC()}
+	if files.Account != states.Account() || b.selector.scope.account != "" {
+		entry.Account, entry.StatePrefix = files.Account, files.Prefix()
+	}
+	inv.streams.Record(entry, list, rec.Outputs)
+	return nil
 }

@@ -13,7 +13,7 @@ import (
 // statefulAtRisk lists the stateful resources that the plans replace or remove from a stack. That includes resources with a Retain policy:
 // their data survives, but the app no longer uses it. If the plan of a deployed stack can't rule out such a change, the stack itself is
 // listed.
-func statefulAtRisk(list []plan.StackView, c change) []string {
+func (c *change) statefulAtRisk(list []plan.StackView) []string {
 	return views.RisksOf(list).AtRisk(func(d diff.Change) bool {
 		// The plan does not say whether an updated resource is stateful. During the deploy, an update may turn out to need a replacement.
 		// The engine replaces a stateful resource in that case only if ForceStatefulRecreation is set, so only then is every update a risk.
@@ -23,21 +23,21 @@ func statefulAtRisk(list []plan.StackView, c change) []string {
 
 // approveStateful asks for confirmation before the watch command or --hotswap deletes or replaces a stateful resource. Users don't expect
 // that, because these two features never delete a resource in the CDK CLI. So neither --yes nor --require-approval skips this prompt.
-func (env *environment) approveStateful(ctx context.Context, p planned, f changeFlags, atRisk []string) error {
-	if f.JSON || env.streams.Quiet && f.Yes { // With these flags the plan has not been printed yet, so print it now.
-		env.streams.Plan(env.streams.Err, p.views, views.Summary)
+func (c *change) approveStateful(ctx context.Context, p planned, atRisk []string) error {
+	if c.flags.JSON || c.streams.Quiet && c.flags.Yes { // With these flags the plan has not been printed yet, so print it now.
+		c.streams.Plan(c.streams.Err, p.views, views.Summary)
 	}
 	d := diag.Diagnostic{
-		Severity: diag.Warning, Summary: f.keepsStateful + " does not delete or replace a stateful resource without asking",
+		Severity: diag.Warning, Summary: c.flags.keepsStateful + " does not delete or replace a stateful resource without asking",
 		Detail: "this deploy would affect " + strings.Join(atRisk, ", "),
 	}
-	if !env.streams.InTerminal {
+	if !c.streams.InTerminal {
 		d.Severity, d.Detail = diag.Error, d.Detail+"; standard input is not a terminal, so nothing was deployed"
 		d.Next = "Revert the change in the app. If you mean it, run `slipway deploy` once without --watch and --hotswap."
 		return diag.Diagnostics{d}
 	}
-	env.streams.Diagnostics(diag.Diagnostics{d})
-	yes, err := env.streams.Approve(ctx, "Deploy these changes?", p.views)
+	c.streams.Diagnostics(diag.Diagnostics{d})
+	yes, err := c.streams.Approve(ctx, "Deploy these changes?", p.views)
 	if err == nil && !yes {
 		return diag.Errorf("nothing was deployed", "the plan was not approved")
 	}

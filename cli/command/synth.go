@@ -28,7 +28,7 @@ type synthDocument struct {
 	Stacks    []views.StackEntry `json:"stacks"`
 }
 
-func newSynth(env *environment, global *globalFlags) *cobra.Command {
+func newSynth(inv *invocation) *cobra.Command {
 	f := &synthFlags{}
 	cmd := &cobra.Command{
 		Use:     "synth [STACK…]",
@@ -45,41 +45,7 @@ template. Other commands synthesize by themselves, so use synth to read a templa
   # Print one template
   slipway synth Prod/Web --app "go run ."`,
 		ValidArgsFunction: cobra.NoFileCompletions,
-		RunE: func(cmd *cobra.Command, args []string) error {
-			ctx := cmd.Context()
-			f.app.inPreview(f.app.preview)
-			env.leavesAssembly = true
-			return env.withOptionalPlane(ctx, global, func(plane Plane) error {
-				asm, err := env.synthesize(ctx, plane, f.app, *global)
-				if err != nil {
-					return err
-				}
-				opts := assembly.SelectOptions{All: len(args) == 0, Exclusively: true}
-				stacks, err := env.chooseStacks(ctx, plane, asm, args, opts)
-				if err != nil {
-					return err
-				}
-				if err := env.annotations(stacks, f.app); err != nil {
-					return err
-				}
-				if f.Images {
-					if err := env.includeImages(ctx, asm, stacks); err != nil {
-						return err
-					}
-				}
-				switch {
-				case f.JSON:
-					return views.WriteJSON(env.streams.Out, synthDocument{asm.Dir, stackEntries(stacks)})
-				case f.Quiet:
-					return nil
-				case len(args) == 1 && len(stacks) == 1:
-					return views.WriteStored(env.streams.Out, stacks[0].Template)
-				}
-				env.streams.StackTable(stackEntries(stacks))
-				env.streams.Notice("The cloud assembly is in %s.", asm.Dir)
-				return nil
-			})
-		},
+		RunE:              func(cmd *cobra.Command, args []string) error { return runSynth(cmd.Context(), inv, f, args) },
 	}
 	grouped(cmd.Flags(), groupRun, func(fs *pflag.FlagSet) {
 		fs.BoolVar(&f.Images, "images", false, "build the container images into the assembly")
@@ -89,14 +55,52 @@ template. Other commands synthesize by themselves, so use synth to read a templa
 		fs.BoolP("exclusively", "e", false, "has no effect; only the named stack is printed")
 	})
 	jsonFlag(cmd, &f.JSON, "print directory and stacks as one JSON document")
-	f.app.register(cmd.Flags())
-	f.app.registerPreview(cmd.Flags())
+	addAppFlags(cmd.Flags(), &f.app)
+	addPreviewFlag(cmd.Flags(), &f.app)
 	return cmd
 }
 
+func runSynth(ctx context.Context, inv *invocation, f *synthFlags, args []string) (err error) {
+	f.app.inPreview(f.app.preview)
+	f.app.leavesAssembly = true
+	b, err := inv.connectIfChosen(ctx)
+	if err != nil {
+		return err
+	}
+	defer b.close(&err)
+	asm, err := inv.app.synthesize(ctx, b.plane, f.app)
+	if err != nil {
+		return err
+	}
+	opts := assembly.SelectOptions{All: len(args) == 0, Exclusively: true}
+	stacks, err := b.selector.chooseStacks(ctx, asm, args, opts)
+	if err != nil {
+		return err
+	}
+	if err := printAnnotations(inv.streams, stacks, f.app); err != nil {
+		return err
+	}
+	if f.Images {
+		if err := includeImages(ctx, inv, asm, stacks); err != nil {
+			return err
+		}
+	}
+	switch {
+	case f.JSON:
+		return views.WriteJSON(inv.streams.Out, synthDocument{asm.Dir, stackEntries(stacks)})
+	case f.Quiet:
+		return nil
+	case len(args) == 1 && len(stacks) == 1:
+		return views.WriteStored(inv.streams.Out, stacks[0].Template)
+	}
+	inv.streams.StackTable(stackEntries(stacks))
+	inv.streams.Notice("The cloud assembly is in %s.", asm.Dir)
+	return nil
+}
+
 // includeImages builds the stacks' container images and command-generated file assets, and adds them to the assembly.
-func (env *environment) includeImages(ctx context.Context, asm *assembly.Assembly, stacks []*assembly.Stack) error {
-	builder := &image.Builder{Command: env.getenv(imageBuilder)}
+func includeImages(ctx context.Context, inv *invocation, asm *assembly.Assembly, stacks []*assembly.Stack) error {
+	builder := &image.Builder{Command: inv.getenv(imageBuilder)}
 	images := map[string]*image.Image{}
 	defer func() {
 		for _, i := range images {
@@ -113,7 +117,7 @@ func (env *environment) includeImages(ctx context.Context, asm *assembly.Assembl
 			if a.Kind != assembly.AssetImage || images[a.ID] != nil {
 				continue
 			}
-			env.streams.Working("Building " + cmp.Or(a.DisplayName, a.ID))
+			inv.streams.Working("Building " + cmp.Or(a.DisplayName, a.ID))
 			i, err := builder.Image(ctx, a)
 			if err != nil {
 				return diag.From(err).InStack(s.Name)

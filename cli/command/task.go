@@ -8,12 +8,12 @@ import (
 	"io"
 	"slices"
 	"sync"
-	"time"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/internal/core/option"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/format"
@@ -25,18 +25,19 @@ import (
 
 // taskFlags are shared by the commands that inspect or edit state.
 type taskFlags struct {
-	Yes         bool
-	DryRun      bool
-	WaitForLock time.Duration
-	JSON        bool
+	Yes    bool
+	DryRun bool
+	JSON   bool
+	given  option.Given
 }
 
-func (f *taskFlags) register(cmd *cobra.Command) {
+// register adds the flags of a command that edits state. name is the command as a user types it after "slipway".
+func (f *taskFlags) register(cmd *cobra.Command, name string) {
 	grouped(cmd.Flags(), groupRun, func(fs *pflag.FlagSet) {
 		fs.BoolVarP(&f.Yes, "yes", "y", false, "don't ask")
 		fs.BoolVar(&f.DryRun, "dry-run", false, "show the changes and stop")
-		durationFlag(fs, &f.WaitForLock, "wait-for-lock", 0, "wait up to `TIME` (such as 10m) for a locked stack")
 	})
+	addOptionFlags(cmd, name, &f.given)
 	f.registerReading(cmd)
 }
 
@@ -72,7 +73,7 @@ type taskOutcome[R any] struct {
 }
 
 // runTask submits a task and waits for it. A failed run is reported in the outcome, and not as an error.
-func runTask[R any](ctx context.Context, env *environment, plane Plane, t taskCall) (taskOutcome[R], error) {
+func runTask[R any](ctx context.Context, b *backend, t taskCall) (taskOutcome[R], error) {
 	out := taskOutcome[R]{dryRun: t.dryRun}
 	if wait := t.options.WaitForLock; wait < 0 || wait > run.MaxWaitForLock {
 		return out, usage("--wait-for-lock must be between 0 and 2h", "")
@@ -81,23 +82,23 @@ func runTask[R any](ctx context.Context, env *environment, plane Plane, t taskCa
 	if err != nil {
 		return out, fmt.Errorf("encoding the input of %s: %w", t.command, err)
 	}
-	t.options.StateAccount = env.scope.stateAccount
+	t.options.StateAccount = b.selector.scope.stateAccount
 	if t.asm != nil {
-		t.options.Tags = merged(t.options.Tags, env.settings.tags)
+		t.options.Tags = merged(t.options.Tags, b.settings.tags)
 	}
 	t.options.Task = &request.Task{Input: asked, Templates: t.asm != nil, DryRun: t.dryRun, Seen: t.seen}
-	if t.options.StateFormat, err = state.ParseFormat(env.getenv(state.FormatVariable)); err != nil {
+	if t.options.StateFormat, err = state.ParseFormat(b.getenv(state.FormatVariable)); err != nil {
 		return out, err
 	}
-	env.streams.Working("Working on " + subject(t.stacks))
-	runID, err := plane.Submit(ctx, t.asm, t.stacks, run.Submission{Command: t.command, Options: t.options, Parameters: t.parameters, Caller: caller(env.getenv), ReadOnly: !t.changes})
+	b.streams.Working("Working on " + subject(t.stacks))
+	runID, err := b.plane.Submit(ctx, t.asm, t.stacks, run.Submission{Command: t.command, Options: t.options, Parameters: t.parameters, Caller: caller(b.getenv), ReadOnly: !t.changes})
 	if err != nil {
 		return out, err
 	}
-	if out.Header, err = env.awaitOrCancel(ctx, plane, runID); err != nil {
+	if out.Header, err = b.awaitOrCancel(ctx, runID); err != nil {
 		return out, err
 	}
-	report, err := plane.Capabilities().TaskReport(context.WithoutCancel(ctx), runID)
+	report, err := b.plane.Capabilities().TaskReport(context.WithoutCancel(ctx), runID)
 	if err == nil && len(report.Body) > 0 {
 		err = format.Unmarshal(report.Body, &out.Report)
 	}
@@ -112,32 +113,32 @@ func runTask[R any](ctx context.Context, env *environment, plane Plane, t taskCa
 }
 
 // awaitOrCancel waits for a run to end. The first Ctrl-C cancels the run, and the second stops waiting.
-func (env *environment) awaitOrCancel(ctx context.Context, plane Plane, runID string) (runlog.Header, error) {
+func (b *backend) awaitOrCancel(ctx context.Context, runID string) (runlog.Header, error) {
 	waiting, leave := context.WithCancelCause(context.WithoutCancel(ctx))
 	defer leave(nil)
 	done := make(chan struct{})
 	var listening sync.WaitGroup
 	listening.Go(func() {
-		env.cancelOnInterrupt(ctx, plane, runID, done, func(text string) { env.streams.Notice("%s", text) }, leave)
+		b.cancelOnInterrupt(ctx, runID, done, func(text string) { b.streams.Notice("%s", text) }, leave)
 	})
-	if plane.Capabilities().Queries != nil {
-		listening.Go(func() { env.noticeApproval(ctx, plane.Log(), runID, done) })
+	if b.plane.Capabilities().Queries != nil {
+		listening.Go(func() { noticeApproval(ctx, b.streams, b.plane.Log(), runID, done) })
 	}
 	defer listening.Wait()
 	defer close(done)
-	return plane.Wait(waiting, runID)
+	return b.plane.Wait(waiting, runID)
 }
 
 // end prints a task's diagnostics, and its JSON document if asJSON is set. It returns the exit code as an error.
-func (o taskOutcome[R]) end(env *environment, asJSON bool) error {
+func (o taskOutcome[R]) end(streams *views.Streams, asJSON bool) error {
 	found := headerDiagnostics(o.Header)
-	env.streams.Diagnostics(found)
+	streams.Diagnostics(found)
 	if asJSON {
 		doc := views.TaskDocument[R]{
 			Result: o.Header.Result, RunID: o.Header.RunID, DryRun: o.dryRun, Report: o.Report, Error: views.FirstError(found), Diagnostics: found,
-			Simulated: env.streams.Simulated,
+			Simulated: streams.Simulated,
 		}
-		if err := views.WriteJSON(env.streams.Out, doc); err != nil {
+		if err := views.WriteJSON(streams.Out, doc); err != nil {
 			return err
 		}
 	}
@@ -151,51 +152,52 @@ func (o taskOutcome[R]) end(env *environment, asJSON bool) error {
 // the same version of the state. --yes skips the dry run.
 //
 // show prints the result of either run, and returns true if that result contains any changes.
-func changeState[R any](ctx context.Context, env *environment, plane Plane, t taskCall, f taskFlags, question string, show func(io.Writer, R) bool) error {
-	t.options.WaitForLock = int(f.WaitForLock.Seconds())
+func changeState[R any](ctx context.Context, b *backend, t taskCall, f taskFlags, question string, show func(io.Writer, R) bool) error {
+	t.options.WaitForLock = int(f.given.LockTimeout.Seconds())
+	t.options.Force = f.given.Force
 	t.dryRun = f.DryRun || !f.Yes
 	t.changes = !f.DryRun
-	out, err := runTask[R](ctx, env, plane, t)
+	out, err := runTask[R](ctx, b, t)
 	if err != nil {
 		return err
 	}
-	w := env.streams.Out
+	w := b.streams.Out
 	if f.JSON {
-		w = env.streams.Err
+		w = b.streams.Err
 	}
 	anything := out.Report != nil && show(w, *out.Report)
 	if anything && !f.Yes && !f.DryRun && !out.interrupted && out.Header.Result != runlog.ResultFailed {
-		env.streams.Diagnostics(out.Header.Diagnostics)
-		if err := env.confirm(ctx, question); err != nil {
+		b.streams.Diagnostics(out.Header.Diagnostics)
+		if err := confirm(ctx, b.streams, question); err != nil {
 			return err
 		}
 		t.dryRun = false
 		t.seen = out.seen
-		if out, err = runTask[R](ctx, env, plane, t); err != nil {
+		if out, err = runTask[R](ctx, b, t); err != nil {
 			return err
 		}
 	}
 	switch {
 	case anything && out.dryRun:
-		env.streams.Notice("Nothing was changed.")
+		b.streams.Notice("Nothing was changed.")
 	case anything && out.Header.Result == runlog.ResultSucceeded:
-		env.streams.Notice("Done in run %s.", out.Header.RunID)
+		b.streams.Notice("Done in run %s.", out.Header.RunID)
 		if t.outcome != "" {
-			env.streams.Notice("%s", t.outcome)
+			b.streams.Notice("%s", t.outcome)
 		}
 	}
-	return out.end(env, f.JSON)
+	return out.end(b.streams, f.JSON)
 }
 
 // confirm asks a question, and returns an error unless the answer is yes.
-func (env *environment) confirm(ctx context.Context, question string) error {
-	if !env.streams.InTerminal {
+func confirm(ctx context.Context, streams *views.Streams, question string) error {
+	if !streams.InTerminal {
 		return diag.Diagnostics{{
 			Severity: diag.Error, Summary: "approval is needed, but Slipway can't prompt for it", Detail: "standard input is not a terminal",
 			Next: "Review the changes, then repeat the command with --yes.",
 		}}
 	}
-	yes, err := env.streams.Ask(ctx, question)
+	yes, err := streams.Ask(ctx, question)
 	if err == nil && !yes {
 		err = diag.Errorf("nothing was changed", "it was not approved")
 	}

@@ -41,22 +41,23 @@ func versionLine(b built.Build) string {
 	return "slipway " + v.Version + " (commit " + commit + ", " + v.Go + ", " + v.Platform + ")"
 }
 
-func newVersion(env *environment) *cobra.Command {
-	asJSON := false
+func newVersion(inv *invocation) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "version",
 		Short: "Print the version number and the commit",
 		Example: `  slipway version
   slipway version --json`,
 		Args: noArguments,
-		RunE: func(*cobra.Command, []string) error {
-			if asJSON {
-				return views.WriteJSON(env.streams.Out, versionOf(built.Read()))
-			}
-			env.streams.Text("%s", versionLine(built.Read()))
-			return nil
-		},
+		RunE: func(_ *cobra.Command, _ []string) error { return runVersion(inv) },
 	}
-	jsonFlag(cmd, &asJSON, "print the version as one JSON document")
+	jsonFlag(cmd, new(bool), "print the version as one JSON document")
 	return cmd
+}
+
+func runVersion(inv *invocation) error {
+	if inv.json {
+		return views.WriteJSON(inv.streams.Out, versionOf(built.Read()))
+	}
+	inv.streams.Text("%s", versionLine(built.Read()))
+	return nil
 }

@@ -12,11 +12,12 @@ import (
 )
 
 // newWatch returns the watch command, which is the CDK CLI's name for deploy --watch.
-func newWatch(env *environment, global *globalFlags) *cobra.Command {
-	cmd := newDeploy(env, global)
-	cmd.Use = "watch [STACK…]"
-	cmd.Short = "Deploy whenever a file of the app changes"
-	cmd.Long = `Watch deploys now, and again whenever a file of the app changes. It is the same as "slipway deploy --watch". Use it for
+func newWatch(inv *invocation) *cobra.Command {
+	f := &deployFlags{}
+	cmd := &cobra.Command{
+		Use:   "watch [STACK…]",
+		Short: "Deploy whenever a file of the app changes",
+		Long: `Watch deploys now, and again whenever a file of the app changes. It is the same as "slipway deploy --watch". Use it for
 your own development stacks. To follow a deploy that is already running, use "slipway runs watch".
 
 Unlike cdk watch it does not hotswap: every change is a full deploy. It asks only before it deletes or replaces a
@@ -26,15 +27,20 @@ After the first deploy it prints only what has changed. --verbose prints every p
 
 With --direct it shows the logs of the deployed Lambda functions between deploys, unless you pass --no-logs.
 
-"watch" in cdk.json says which files count ("include") and which don't ("exclude").`
-	cmd.Example = `  slipway watch Dev/Web --direct`
+"watch" in cdk.json says which files count ("include") and which don't ("exclude").`,
+		Example:           `  slipway watch Dev/Web --direct`,
+		Annotations:       map[string]string{jsonShape: jsonResult},
+		ValidArgsFunction: cobra.NoFileCompletions,
+		RunE:              func(cmd *cobra.Command, args []string) error { return runDeploy(cmd.Context(), inv, f, args) },
+	}
+	f.register(cmd)
 	return cmd
 }
 
 // redeploy deploys immediately, and again whenever the app's files change. If a deploy fails, it reports the failure and waits for the
 // next change.
-func (env *environment) redeploy(ctx context.Context, f deployFlags, global globalFlags, deploy func(context.Context, *watchedLogs) error) error {
-	opts := synth.Options{App: f.app.App, Output: f.app.Output, Notice: func(text string) { env.streams.Notice("%s", text) }}
+func redeploy(ctx context.Context, inv *invocation, f *deployFlags, args []string) error {
+	opts := synth.Options{App: f.app.App, Output: f.app.Output, Notice: func(text string) { inv.streams.Notice("%s", text) }}
 	_, ready, err := synth.FindApp(opts)
 	if err != nil {
 		return err
@@ -43,7 +49,7 @@ func (env *environment) redeploy(ctx context.Context, f deployFlags, global glob
 	if err != nil {
 		return err
 	}
-	for _, written := range []string{global.LocalDir, f.change.JSONInto, f.change.cdkCompat.OutputsFile} {
+	for _, written := range []string{inv.global.LocalDir, f.change.JSONInto, f.change.cdkCompat.OutputsFile} {
 		files = files.Without(written)
 	}
 	changes, err := filewatch.Open(files)
@@ -54,29 +60,28 @@ func (env *environment) redeploy(ctx context.Context, f deployFlags, global glob
 		}}
 	}
 	defer changes.Close() //nolint:errcheck // a failure to close the file watcher loses no data
-	own := newOwnOutput(changes.Pending, env.streams)
 	if !ready {
-		env.ownOutput = own
+		inv.app.ignoreOwnOutput(changes.Pending)
 	}
 	var logs *watchedLogs
 	if f.Logs && !f.NoLogs && !f.change.DryRun {
-		logs = env.newWatchedLogs()
+		logs = newWatchedLogs(inv.streams, inv.clock)
 	}
 	waiting := "Waiting for a change in " + files.Root + ". Ctrl-C ends the watch."
 	for {
 		if !f.change.DryRun {
-			env.streams.BeginWatchedDeploy()
+			inv.streams.BeginWatchedDeploy()
 		}
-		if err := deploy(ctx, logs); err != nil {
+		if err := deployOnce(ctx, inv, f, args, logs); err != nil {
 			if ctx.Err() != nil {
 				return err
 			}
 			if !errors.As(err, new(exitError)) { // an exitError has already been reported
-				env.streams.Diagnostics(diag.From(err))
+				inv.streams.Diagnostics(diag.From(err))
 			}
 		}
-		env.assembly.Release()
-		env.streams.Notice("%s", waiting)
+		inv.global.assembly.Release()
+		inv.streams.Notice("%s", waiting)
 		waiting = "Waiting for a change."
 		stop := logs.show(ctx)
 		changed, err := changes.Next(ctx)
@@ -84,8 +89,8 @@ func (env *environment) redeploy(ctx context.Context, f deployFlags, global glob
 		if err != nil {
 			return err
 		}
-		env.waited.restart()
-		own.edited[changed] = true
-		env.streams.Notice("%s has changed. Synthesizing and deploying…", changed)
+		inv.waited.restart()
+		inv.app.noteEdit(changed)
+		inv.streams.Notice("%s has changed. Synthesizing and deploying…", changed)
 	}
 }

@@ -5,34 +5,35 @@ import (
 	"sync"
 	"time"
 
+	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/feature/functionlogs"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
+	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
 // watchedLogs shows the logs of the deployed functions while the watch command waits for a file change. A nil watchedLogs shows nothing.
 type watchedLogs struct {
-	env  *environment
 	tail functionlogs.Tail
 }
 
-func (env *environment) newWatchedLogs() *watchedLogs {
-	return &watchedLogs{env: env, tail: functionlogs.Tail{
-		Clock: env.clock,
-		Show:  func(label string, e functionlogs.Event) { env.streams.LogEvent(label, e.Time, e.Message) },
-		Warn:  func(d diag.Diagnostic) { env.streams.Diagnostics(diag.Diagnostics{d}) },
+func newWatchedLogs(streams *views.Streams, clk clock.Clock) *watchedLogs {
+	return &watchedLogs{tail: functionlogs.Tail{
+		Clock: clk,
+		Show:  func(label string, e functionlogs.Event) { streams.LogEvent(label, e.Time, e.Message) },
+		Warn:  func(d diag.Diagnostic) { streams.Diagnostics(diag.Diagnostics{d}) },
 	}}
 }
 
 // update refreshes the list of the stacks' functions after a deploy, even a failed deploy. The began argument is the deploy's start time.
-func (l *watchedLogs) update(ctx context.Context, plane Plane, stacks []*assembly.Stack, began time.Time) {
-	reader := plane.Capabilities().FunctionLogs
+func (l *watchedLogs) update(ctx context.Context, b *backend, stacks []*assembly.Stack, began time.Time) {
+	reader := b.plane.Capabilities().FunctionLogs
 	if l == nil || reader == nil {
 		return
 	}
-	states := statesOf(plane)
+	states := statesOf(b.plane)
 	for _, s := range stacks {
-		ref := targetOf(s, l.env.home)
+		ref := targetOf(s, b.selector.home)
 		files, err := states.Find(ctx, ref)
 		var groups map[string]string
 		if err == nil {

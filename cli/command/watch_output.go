@@ -56,3 +56,19 @@ func (o *ownOutput) synthesize(ctx context.Context, run func() (*assembly.Assemb
 		return asm, failure
 	}
 }
+
+// ignoreOwnOutput makes the app detect the files that it writes itself, for the watch command. pending returns the files that have changed
+// since its last call.
+func (app *cdkApp) ignoreOwnOutput(pending func(context.Context) ([]string, error)) {
+	app.ownOutput = newOwnOutput(pending, app.streams)
+}
+
+// watched reports whether the watch command runs the app.
+func (app *cdkApp) watched() bool { return app.ownOutput != nil }
+
+// noteEdit records that a change of the file has triggered a deploy.
+func (app *cdkApp) noteEdit(path string) {
+	if app.watched() {
+		app.ownOutput.edited[path] = true
+	}
+}

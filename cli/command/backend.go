@@ -1,0 +1,104 @@
+package command
+
+import (
+	"context"
+	"errors"
+
+	"github.com/slipway-cdk/slipway/internal/feature/resume"
+)
+
+// backend is a command's open Plane, with the means to find stacks in it. A command that gets one from a connect method has to close it.
+type backend struct {
+	*invocation
+	// plane is nil only after connectIfChosen.
+	plane Plane
+	// selector chooses among the app's stacks. It has the command's scope, and the default account and region of stacks.
+	selector *stackSelector
+	// addresses finds the stacks and resources that the command line names.
+	addresses *addressBook
+}
+
+func newBackend(inv *invocation, plane Plane) *backend {
+	b := &backend{invocation: inv, plane: plane}
+	b.selector = &stackSelector{streams: inv.streams, plane: plane, scope: scopeOf(inv.cmd, inv.global)}
+	b.addresses = &addressBook{stackSelector: b.selector, app: inv.app, appFlags: inv.addressFlags, pull: b.pull}
+	return b
+}
+
+// connect opens the Plane of the mode that the flags select.
+func (inv *invocation) connect(ctx context.Context) (*backend, error) {
+	return inv.connectWith(ctx, *inv.global)
+}
+
+// connectWith is like connect, for a command that chooses the mode itself.
+func (inv *invocation) connectWith(ctx context.Context, g globalFlags) (*backend, error) {
+	plane, err := inv.open(ctx, g)
+	if err != nil {
+		return nil, err
+	}
+	b := newBackend(inv, resume.Wrap(plane, func(message string) { inv.streams.Notice("%s", message) }))
+	can := b.plane.Capabilities()
+	if b.selector.home, err = homeOf(ctx, b.plane, &g); err != nil {
+		b.close(&err)
+		return nil, err
+	}
+	if can.WatchUploads != nil {
+		can.WatchUploads(func() (func(done, total int64), func()) { return inv.streams.Upload(inv.clock.Now) })
+	}
+	return b, nil
+}
+
+// connectIfChosen is for commands that can work without a Plane. With --local or --direct, it still opens the Plane, to get the app's
+// default account. Otherwise the backend has none.
+func (inv *invocation) connectIfChosen(ctx context.Context) (*backend, error) {
+	if !inv.global.Local && !inv.global.Direct {
+		return newBackend(inv, nil), nil
+	}
+	return inv.connect(ctx)
+}
+
+// connectToStack is like connect, for a command that works on one deployed stack. It converts address (a stack's name or construct path) to
+// the stack's name. It also limits the backend to that stack's account and region.
+func (inv *invocation) connectToStack(ctx context.Context, address string) (*backend, string, error) {
+	b, err := inv.connect(ctx)
+	if err != nil {
+		return nil, "", err
+	}
+	within, name, err := b.addresses.lookUpStack(ctx, address)
+	if err != nil {
+		b.close(&err)
+		return nil, "", err
+	}
+	b.selector.scope = within
+	return b, name, nil
+}
+
+// close closes the Plane. result points to the command's error, which close sets if the command has succeeded but the Plane can't be closed.
+func (b *backend) close(result *error) {
+	if b.plane == nil {
+		return
+	}
+	if *result == nil || errors.As(*result, new(exitError)) {
+		b.saySimulated()
+	}
+	closing := b.plane.Close()
+	if *result == nil {
+		*result = closing
+	}
+	// The Plane may be able to explain the underlying cause of the error.
+	if explain := b.plane.Capabilities().Explain; explain != nil {
+		*result = explain(*result)
+	}
+}
+
+// awaitSetupChecks waits for the checks that started in the background when the Plane (the backend that executes the command) was opened.
+// They run while the app synthesizes. It prints their warnings and errors.
+func (b *backend) awaitSetupChecks(ctx context.Context) error {
+	wait := b.plane.Capabilities().Ready
+	if wait == nil {
+		return nil
+	}
+	found, err := wait(ctx)
+	b.streams.Diagnostics(found)
+	return err
+}

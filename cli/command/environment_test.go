@@ -1,0 +1,53 @@
+package command
+
+import (
+	"go/ast"
+	"go/parser"
+	"go/token"
+	"path/filepath"
+	"reflect"
+	"strings"
+	"testing"
+)
+
+// The test goes by the names of the fields, so it also covers the types that embed the environment.
+func TestNothingAssignsToTheEnvironment(t *testing.T) {
+	fields := map[string]bool{"environment": true}
+	for field := range reflect.TypeFor[environment]().Fields() {
+		fields[field.Name] = true
+	}
+	paths, err := filepath.Glob("*.go")
+	if err != nil || len(paths) == 0 {
+		t.Fatalf("found %d source files: %v", len(paths), err)
+	}
+	positions := token.NewFileSet()
+	for _, path := range paths {
+		if strings.HasSuffix(path, "_test.go") {
+			continue
+		}
+		file, err := parser.ParseFile(positions, path, nil, parser.SkipObjectResolution)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for node := range ast.Preorder(file) {
+			for _, target := range writtenBy(node) {
+				if field, ok := target.(*ast.SelectorExpr); ok && fields[field.Sel.Name] {
+					t.Errorf("%s changes the environment's %s; keep what changes in the type that uses it", positions.Position(field.Pos()), field.Sel.Name)
+				}
+			}
+		}
+	}
+}
+
+// writtenBy returns the variables that a node assigns to, or whose address it takes.
+func writtenBy(node ast.Node) []ast.Expr {
+	switch node := node.(type) {
+	case *ast.AssignStmt:
+		return node.Lhs
+	case *ast.UnaryExpr:
+		if node.Op == token.AND {
+			return []ast.Expr{node.X}
+		}
+	}
+	return nil
+}

@@ -1,0 +1,95 @@
+package command
+
+import (
+	"context"
+
+	"github.com/spf13/cobra"
+
+	"github.com/slipway-cdk/slipway/cli/internal/cdkcli"
+	"github.com/slipway-cdk/slipway/cli/internal/outdir"
+	"github.com/slipway-cdk/slipway/internal/util/activity"
+)
+
+// invocation is one command line. Its method prepare completes it before the command starts.
+type invocation struct {
+	*environment
+	// cmd is the command that runs.
+	cmd    *cobra.Command
+	global *globalFlags
+	// json is true if the command prints a JSON document.
+	json bool
+	// settings are the cdk.json settings that are in effect.
+	settings appliedSettings
+	// app runs the CDK app.
+	app *cdkApp
+	// addressFlags holds the flags, such as --app and --context, for running the CDK app when a construct path must be resolved.
+	addressFlags appFlags
+	// mode holds the flags, such as --local, that are added to the commands that Slipway suggests in its messages.
+	mode modeFlags
+	// requests stores the app flags of earlier runs, so that suggested commands can repeat those flags.
+	requests savedRequests
+	reports  reports
+}
+
+func newInvocation(env *environment) *invocation {
+	return &invocation{environment: env, global: &globalFlags{login: &login{}, assembly: &outdir.Lease{}}}
+}
+
+// execute runs the command line and returns its exit code.
+func (inv *invocation) execute(ctx context.Context, args []string) int {
+	inv.streams.Asking = inv.waited.pause
+	ctx, stop := context.WithCancelCause(ctx)
+	defer stop(nil)
+	inv.global.login.end = stop
+	defer inv.global.assembly.Release()
+	ctx = activity.With(ctx, &activity.Board{Print: inv.streams.PrintBuildLine})
+	root := newRoot(inv)
+	inv.global.cdk.line = cdkcli.Rewrite(root, args)
+	yieldToStack(root, inv.global.cdk.line.Args)
+	root.SetArgs(inv.global.cdk.line.Args)
+	cmd, err := root.ExecuteContextC(ctx)
+	return inv.reports.write(ctx, inv.streams, exitCode(ctx, inv, cmd, err))
+}
+
+// prepare applies the variables and settings to the parsed flags of cmd, and validates the global flags.
+func (inv *invocation) prepare(cmd *cobra.Command, args []string) error {
+	global := inv.global
+	inv.cmd = cmd
+	inv.readOutputFlags()
+	inv.mode = modeFlagsOf(cmd)
+	if inv.streams.InTerminal {
+		global.login.ask = func(question string) (string, error) { return inv.streams.AskText(cmd.Context(), question) }
+	}
+	inv.streams.CompleteCommands = func(message string) string { return inv.mode.complete(requestOf(cmd).complete(cmd.Root(), message)) }
+	if err := global.cdk.line.Refusal; err != nil {
+		return err
+	}
+	if err := global.choose(cmd.Flags()); err != nil {
+		return err
+	}
+	if err := applySettings(inv, cmd); err != nil {
+		return err
+	}
+	if err := global.cdk.applyNetwork(inv.streams); err != nil {
+		return err
+	}
+	if err := global.check(inv.getenv); err != nil {
+		return err
+	}
+	if err := checkStatePrefix(inv, cmd); err != nil {
+		return err
+	}
+	inv.streams.Simulated = global.Local
+	inv.reports.Simulated = global.Local
+	inv.requests = savedRequestsOf(cmd, global.filesDir())
+	inv.app = newApp(inv, firstStackName(cmd, args))
+	return prepareInstallation(cmd, global)
+}
+
+// readOutputFlags applies the flags that say how much a command prints, and in which form.
+func (inv *invocation) readOutputFlags() {
+	inv.streams.Verbose = inv.global.Verbose
+	inv.json = wantsJSON(inv.cmd)
+	// Look up --quiet by name, because diff and synth define their own --quiet flag with a wider meaning.
+	inv.streams.Quiet, _ = inv.cmd.Flags().GetBool("quiet")
+}
