@@ -7,15 +7,13 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
 
+	"github.com/slipway-cdk/slipway/cli/internal/locate"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/synth"
 )
 
 // This file has the flags about accounts: --account, --state-account and --role-arn.
-
-const accountVariable = "SLIPWAY_ACCOUNT"
 
 // roleFlag is the pflag.Value of --role-arn, which can be given several times. Its Type method still returns "string", as in earlier
 // releases.
@@ -23,6 +21,9 @@ type roleFlag struct{ g *globalFlags }
 
 func (f roleFlag) Type() string   { return "string" }
 func (f roleFlag) String() string { return strings.Join(f.g.roleARNs(), ",") }
+
+// Values returns each role that was given, for the commands that Slipway suggests.
+func (f roleFlag) Values() []string { return f.g.roleARNs() }
 
 func (f roleFlag) Set(role string) error {
 	switch {
@@ -33,17 +34,6 @@ func (f roleFlag) Set(role string) error {
 		f.g.MoreRoleARNs = append(f.g.MoreRoleARNs, role)
 	}
 	return nil
-}
-
-// flagValues returns the values of a flag. To pass them on a command line, repeat the flag once for each value.
-func flagValues(f *pflag.Flag) []string {
-	if roles, ok := f.Value.(roleFlag); ok {
-		return roles.g.roleARNs()
-	}
-	if list, ok := f.Value.(pflag.SliceValue); ok {
-		return list.GetSlice()
-	}
-	return []string{f.Value.String()}
 }
 
 func (g *globalFlags) roleARNs() []string {
@@ -74,8 +64,8 @@ func (g *globalFlags) checkRoles() error {
 func (g *globalFlags) checkAccounts(getenv func(string) string) error {
 	from := "--account"
 	if g.Account == "" {
-		g.Account = getenv(accountVariable)
-		from = accountVariable
+		g.Account = getenv(locate.AccountVariable)
+		from = locate.AccountVariable
 	}
 	for _, given := range [][2]string{{from, g.Account}, {"--state-account", g.StateAccount}} {
 		if id := given[1]; id != "" && !synth.ValidAccount(id) {
@@ -90,13 +80,13 @@ func (g *globalFlags) checkAccounts(getenv func(string) string) error {
 var stateAccountImplied = []string{"drift", "rollback", "scrub", "events prune", "state browse", "state pull", "state push", "state mv", "state rm"}
 
 // scopeOf returns the account and region that a command's flags select.
-func scopeOf(cmd *cobra.Command, g *globalFlags) scope {
-	s := scope{account: g.Account, region: explicitRegion(cmd, g), stateAccount: g.StateAccount}
+func scopeOf(cmd *cobra.Command, g *globalFlags) locate.Scope {
+	s := locate.Scope{Account: g.Account, Region: explicitRegion(cmd, g), StateAccount: g.StateAccount}
 	// A control plane of release 0.2.0 rejects requests that carry --state-account. So --account serves as the default for --state-account
 	// only with --local or --direct, which use no control plane.
 	implied := slices.Contains(stateAccountImplied, commandName(cmd)) && (g.Local || g.Direct)
 	if implied && cmd.Flags().Changed("account") {
-		s.stateAccount = cmp.Or(s.stateAccount, g.Account)
+		s.StateAccount = cmp.Or(s.StateAccount, g.Account)
 	}
 	return s
 }
@@ -110,6 +100,6 @@ func onlyOwnAccount(command, asked, own string) error {
 	return diag.Diagnostics{{
 		Severity: diag.Error, Summary: command + " can't work in account " + asked,
 		Detail: "it works in the account of your credentials, which is " + own,
-		Next:   "Use credentials of account " + asked + ", or leave out --account and " + accountVariable + ".",
+		Next:   "Use credentials of account " + asked + ", or leave out --account and " + locate.AccountVariable + ".",
 	}}
 }

@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"context"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/cli/internal/suggest"
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/feature/diagnosis"
 	"github.com/slipway-cdk/slipway/internal/model/addrs"
@@ -27,7 +27,7 @@ func (pr *progress) advise(root runlog.Header, outcomes []views.Outcome) {
 		stacks = append(stacks, o.Header)
 	}
 	pr.streams.Notice("Stopped: %s. The completed changes are saved, and nothing was rolled back.", root.Failure.Summary)
-	for _, way := range cancellationAdvice(root, stacks, pr.selector.home) {
+	for _, way := range cancellationAdvice(root, stacks, pr.selector.Home) {
 		pr.streams.Notice("%s", way)
 	}
 }
@@ -47,7 +47,7 @@ func cancellationAdvice(root runlog.Header, stacks []runlog.Header, home diagnos
 		case h.Command != runlog.CommandDeploy || !changed(h.Counts) && !changed(h.Nested) || strings.Contains(h.Stack.Name, "~"):
 		case h.Cancelled():
 			flags := strings.Join(append([]string{""}, home.StateFlags(h.Stack, several)...), " ")
-			names[flags] += " " + forShell(h.Stack.Name)
+			names[flags] += " " + suggest.ForShell(h.Stack.Name)
 		case h.Result == runlog.ResultSucceeded:
 			whole = true
 		}
@@ -69,14 +69,4 @@ func homeOf(ctx context.Context, plane Plane, g *globalFlags) (home diagnosis.Ho
 		home.PlaneRegion = cmp.Or(g.PlaneRegion, home.Region)
 	}
 	return home, err
-}
-
-var needsNoQuotes = regexp.MustCompile(`^[\w@%+=:,./-]+$`)
-
-// forShell quotes text as one argument for a POSIX shell.
-func forShell(text string) string {
-	if needsNoQuotes.MatchString(text) {
-		return text
-	}
-	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
 }

@@ -6,6 +6,8 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/slipway-cdk/slipway/cli/internal/cdkapp"
+	"github.com/slipway-cdk/slipway/cli/internal/locate"
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
 	"github.com/slipway-cdk/slipway/internal/model/addrs"
@@ -19,12 +21,12 @@ import (
 )
 
 // newApp returns the CDK app of a command. templateStack names the stack if the app is a template file.
-func newApp(inv *invocation, templateStack string) *cdkApp {
+func newApp(inv *invocation, templateStack string) *cdkapp.App {
 	g := inv.global
-	return &cdkApp{
-		streams: inv.streams, clock: inv.clock, verbose: g.Verbose, json: inv.json, atPrompt: inv.atPrompt,
-		account: g.Account, region: g.Region, templateStack: templateStack, lease: g.assembly, took: inv.waited.addSynthesis,
-		configure: func(opts *synth.Options, plane Plane) {
+	return &cdkapp.App{
+		Streams: inv.streams, Clock: inv.clock, Verbose: g.Verbose, JSON: inv.json, AtPrompt: inv.atPrompt,
+		Account: g.Account, Region: g.Region, TemplateStack: templateStack, Lease: g.assembly, Took: inv.waited.addSynthesis,
+		Configure: func(opts *synth.Options, plane Plane) {
 			g.cdk.applyTo(opts, inv.getenv)
 			setLookups(inv.streams, opts, plane, *g)
 		},
@@ -32,8 +34,8 @@ func newApp(inv *invocation, templateStack string) *cdkApp {
 }
 
 // addAppFlags adds the flags that select the CDK app and control its synthesis.
-func addAppFlags(fs *pflag.FlagSet, a *appFlags) {
-	a.flags = fs
+func addAppFlags(fs *pflag.FlagSet, a *cdkapp.Flags) {
+	a.FlagSet = fs
 	grouped(fs, groupApp, func(fs *pflag.FlagSet) {
 		fs.StringVarP(&a.App, "app", "a", "", "`command` that runs the app, or a cloud assembly or template file (env SLIPWAY_APP, \"app\" in cdk.json)")
 		fs.StringArrayVarP(&a.Context, "context", "c", nil, "context for the app as `key=value`; may be repeated")
@@ -48,11 +50,11 @@ func addAppFlags(fs *pflag.FlagSet, a *appFlags) {
 }
 
 // addPreviewFlag adds --preview to a command that only runs the app.
-func addPreviewFlag(fs *pflag.FlagSet, a *appFlags) {
+func addPreviewFlag(fs *pflag.FlagSet, a *cdkapp.Flags) {
 	grouped(fs, groupSelection, func(fs *pflag.FlagSet) {
 		fs.Func("preview", "give the app the name of the preview `NAME`", func(name string) error {
-			a.preview = stackgroup.Spec{Name: name, Preview: true, Seconds: 1}
-			return a.preview.Check(runlog.CommandDeploy)
+			a.Preview = stackgroup.Spec{Name: name, Preview: true, Seconds: 1}
+			return a.Preview.Check(runlog.CommandDeploy)
 		})
 	})
 }
@@ -60,11 +62,11 @@ func addPreviewFlag(fs *pflag.FlagSet, a *appFlags) {
 // forSelection returns flags that make the app bundle only the assets of the selected stacks. It does so for the watch command and for
 // --exclusively. If the command uses a control plane, all assets are still bundled, because the control plane reads the whole cloud
 // assembly.
-func forSelection(b *backend, patterns []string, a appFlags, selection selectionFlags) appFlags {
-	narrow := len(patterns) > 0 && (selection.Exclusively || b.app.watched())
-	if narrow && b.app.mayLeavePartial(a) && b.plane.Capabilities().Reports == nil && b.selector.scope.account == "" {
-		a.needed = func(asm *assembly.Assembly) ([]*assembly.Stack, error) {
-			stacks, _, err := assembly.Select(asm, patterns, b.selector.withDefaultEnvironment(assembly.SelectOptions{All: selection.All}))
+func forSelection(b *backend, patterns []string, a cdkapp.Flags, selection selectionFlags) cdkapp.Flags {
+	narrow := len(patterns) > 0 && (selection.Exclusively || b.app.Watched())
+	if narrow && b.app.MayLeavePartial(a) && b.plane.Capabilities().Reports == nil && b.selector.Scope.Account == "" {
+		a.Needed = func(asm *assembly.Assembly) ([]*assembly.Stack, error) {
+			stacks, _, err := assembly.Select(asm, patterns, b.selector.WithDefaultEnvironment(assembly.SelectOptions{All: selection.All}))
 			return stacks, err
 		}
 	}
@@ -73,10 +75,10 @@ func forSelection(b *backend, patterns []string, a appFlags, selection selection
 
 // forDeploy returns the synthesis flags for the deploy and watch commands, which may skip parts of the synthesis. The plan and rehearse
 // commands skip nothing, because a later deploy uses their cloud assembly.
-func forDeploy(b *backend, patterns []string, a appFlags, selection selectionFlags) appFlags {
-	a.meanwhile = b.plane.Capabilities().WarmUp
-	if b.app.watched() {
-		a = a.withoutFindings()
+func forDeploy(b *backend, patterns []string, a cdkapp.Flags, selection selectionFlags) cdkapp.Flags {
+	a.Meanwhile = b.plane.Capabilities().WarmUp
+	if b.app.Watched() {
+		a = a.WithoutFindings()
 	}
 	return forSelection(b, patterns, a, selection)
 }
@@ -93,14 +95,14 @@ func firstStackName(cmd *cobra.Command, args []string) string {
 }
 
 // printAnnotations prints the CDK annotations and validation findings of the stacks. It returns the fatal ones as an error.
-func printAnnotations(streams *views.Streams, stacks []*assembly.Stack, a appFlags) error {
+func printAnnotations(streams *views.Streams, stacks []*assembly.Stack, a cdkapp.Flags) error {
 	rules := findings.Rules{Strict: a.Strict, StrictName: "--strict", IgnoreErrors: a.IgnoreErrors, IgnoreErrorsName: "--ignore-errors"}
 	var fatal diag.Diagnostics
-	names := addrs.Of(refsOf(stacks)...)
+	names := addrs.Of(locate.RefsOf(stacks)...)
 	for _, s := range stacks {
 		for _, m := range s.Messages {
 			d := rules.Diagnostic(s, m)
-			d.Account = names.Account(refOf(s))
+			d.Account = names.Account(locate.RefOf(s))
 			switch {
 			case m.Level == assembly.LevelInfo:
 				streams.Note(m.Text, d.Where())

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 
+	"github.com/slipway-cdk/slipway/cli/internal/locate"
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 )
@@ -57,6 +58,6 @@ func (c *change) duplicatesToApprove(list []plan.StackView) (names []string) {
 }
 
 func (c *change) approveDuplicates(ctx context.Context, p planned, names []string) error {
-	c.streams.Notice("This creates a second copy of %s, which CloudFormation manages. `slipway migrate` takes over the original instead.", abridged(names))
+	c.streams.Notice("This creates a second copy of %s, which CloudFormation manages. `slipway migrate` takes over the original instead.", locate.Abridged(names))
 	return c.approve(ctx, p)
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 
+	"github.com/slipway-cdk/slipway/cli/internal/locate"
 	"github.com/slipway-cdk/slipway/internal/feature/resume"
 )
 
@@ -13,15 +14,15 @@ type backend struct {
 	// plane is nil only after connectIfChosen.
 	plane Plane
 	// selector chooses among the app's stacks. It has the command's scope, and the default account and region of stacks.
-	selector *stackSelector
+	selector *locate.Selector
 	// addresses finds the stacks and resources that the command line names.
-	addresses *addressBook
+	addresses *locate.Addresses
 }
 
 func newBackend(inv *invocation, plane Plane) *backend {
 	b := &backend{invocation: inv, plane: plane}
-	b.selector = &stackSelector{streams: inv.streams, plane: plane, scope: scopeOf(inv.cmd, inv.global)}
-	b.addresses = &addressBook{stackSelector: b.selector, app: inv.app, appFlags: inv.addressFlags, pull: b.pull}
+	b.selector = &locate.Selector{Streams: inv.streams, Plane: plane, Scope: scopeOf(inv.cmd, inv.global)}
+	b.addresses = &locate.Addresses{Selector: b.selector, App: inv.app, AppFlags: inv.addressFlags, Pull: b.pull}
 	return b
 }
 
@@ -38,7 +39,7 @@ func (inv *invocation) connectWith(ctx context.Context, g globalFlags) (*backend
 	}
 	b := newBackend(inv, resume.Wrap(plane, func(message string) { inv.streams.Notice("%s", message) }))
 	can := b.plane.Capabilities()
-	if b.selector.home, err = homeOf(ctx, b.plane, &g); err != nil {
+	if b.selector.Home, err = homeOf(ctx, b.plane, &g); err != nil {
 		b.close(&err)
 		return nil, err
 	}
@@ -64,12 +65,12 @@ func (inv *invocation) connectToStack(ctx context.Context, address string) (*bac
 	if err != nil {
 		return nil, "", err
 	}
-	within, name, err := b.addresses.lookUpStack(ctx, address)
+	within, name, err := b.addresses.LookUpStack(ctx, address)
 	if err != nil {
 		b.close(&err)
 		return nil, "", err
 	}
-	b.selector.scope = within
+	b.selector.Scope = within
 	return b, name, nil
 }
 

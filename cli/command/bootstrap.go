@@ -299,7 +299,7 @@ func bootstrapAWS(ctx context.Context, inv *invocation, f *bootstrapFlags) (err 
 	g.StateBucket = in.bucket.Name
 	// The bootstrap deploys directly, so the control plane has no record of this run. Slipway's messages suggest follow-up commands, and
 	// those need --direct too in order to find the run.
-	inv.mode = inv.mode.with("direct", " --direct")
+	inv.mode = inv.mode.With("direct", " --direct")
 	b, err := inv.connectWith(ctx, g)
 	if err != nil {
 		return err

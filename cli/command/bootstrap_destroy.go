@@ -11,6 +11,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/ssm"
 
+	"github.com/slipway-cdk/slipway/cli/internal/locate"
 	"github.com/slipway-cdk/slipway/internal/aws/descriptor"
 	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -30,7 +31,7 @@ func (in *installation) warnOfUnfinishedWork(ctx context.Context, cfg aws.Config
 		return
 	}
 	in.streams.Diagnostics(openRunsWarning(ctx, remote.Connect(cfg, d, "").Log()))
-	in.streams.Diagnostics(previewsWarning(ctx, stackgroup.Index{Objects: plane.States().Objects, States: statesOf(plane)}, d.StateMachine))
+	in.streams.Diagnostics(previewsWarning(ctx, stackgroup.Index{Objects: plane.States().Objects, States: locate.StatesOf(plane)}, d.StateMachine))
 }
 
 // openRunsWarning names the commands that have not ended.
@@ -47,7 +48,7 @@ func openRunsWarning(ctx context.Context, log runlog.Store) diag.Diagnostics {
 	}
 	var names []string
 	for _, h := range open {
-		if h.Root == h.RunID && !changesNothing(h) {
+		if h.Root == h.RunID && !locate.ChangesNothing(h) {
 			what := append([]string{string(h.Command)}, runEntry(h, children[h.RunID]).Stacks...)
 			names = append(names, fmt.Sprintf("%s (%s)", h.RunID, strings.Join(what, " ")))
 		}

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/slipway-cdk/slipway/cli/internal/locate"
 	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/local"
@@ -93,7 +94,7 @@ func TestTheRemovalOfAControlPlaneNamesItsOpenRunsAndPreviews(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer plane.Close() //nolint:errcheck // the directory is temporary
-	index := stackgroup.Index{Objects: plane.States().Objects, States: statesOf(plane)}
+	index := stackgroup.Index{Objects: plane.States().Objects, States: locate.StatesOf(plane)}
 	err = index.Update(t.Context(), func(all stackgroup.Groups) error {
 		for name, machine := range map[string]string{"pr-1": "ours", "pr-2": "ours", "pr-3": "theirs", "pr-4": ""} {
 			all[name] = stackgroup.Group{Name: name, Preview: true, Plane: machine}

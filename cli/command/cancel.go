@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/slipway-cdk/slipway/cli/internal/locate"
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/model/addrs"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -80,7 +81,7 @@ func cancelRun(ctx context.Context, b *backend, h runlog.Header, asJSON bool) er
 // err, unless the recovery fails.
 func recoverIfNoRun(ctx context.Context, plane Plane, err error) error {
 	recoverDead := plane.Capabilities().Recover
-	if recoverDead == nil || !errors.Is(err, errNoRun) {
+	if recoverDead == nil || !errors.Is(err, locate.ErrNoRun) {
 		return err
 	}
 	return cmp.Or(recoverDead(ctx, func(runlog.StackRef) bool { return false }), err)

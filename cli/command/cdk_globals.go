@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/slipway-cdk/slipway/cli/internal/cdkcli"
+	"github.com/slipway-cdk/slipway/cli/internal/suggest"
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/synth"
@@ -68,7 +69,7 @@ func addCDKGlobalFlags(root *cobra.Command, inv *invocation) {
 	for _, cmd := range root.Commands() {
 		hidden(cmd.Flags(), func(fs *pflag.FlagSet) { fs.BoolVar(&ci, "ci", false, "progress as lines") })
 		switch {
-		case takesApp(cmd):
+		case suggest.TakesApp(cmd):
 			grouped(cmd.Flags(), groupApp, noLookups)
 		case cmd.Name() == "rollback" || cmd.Name() == "diagnose":
 			hidden(cmd.Flags(), func(fs *pflag.FlagSet) { addAppFlags(fs, &inv.addressFlags) }) // These run the app only to find a stack.
@@ -80,12 +81,6 @@ func addCDKGlobalFlags(root *cobra.Command, inv *invocation) {
 		streams.Live = streams.Live && !ci
 		return err
 	}
-}
-
-// takesApp reports whether a command's help has --app.
-func takesApp(cmd *cobra.Command) bool {
-	f := cmd.Flags().Lookup("app")
-	return f != nil && !f.Hidden
 }
 
 // switchFunc adds a switch that calls set only if it is given.

@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/slipway-cdk/slipway/cli/internal/cdkcli"
+	"github.com/slipway-cdk/slipway/cli/internal/suggest"
 	"github.com/slipway-cdk/slipway/pkg/synth"
 )
 
@@ -47,7 +48,7 @@ func sourceOf(key string, s synth.Setting) string {
 // inherit adds the CDK_ variables to the settings of cdk.json.
 func inherit(inv *invocation, cmd *cobra.Command, settings *synth.Settings) (*inheritedOptions, error) {
 	in := &inheritedOptions{inv: inv, cmd: cmd, options: cdkcli.Options(commandName(cmd)), settings: settings}
-	if takesApp(cmd) && cmd.Flag("tags") == nil {
+	if suggest.TakesApp(cmd) && cmd.Flag("tags") == nil {
 		tags, _ := cdkcli.Find(cdkcli.Options("deploy"), "tags")
 		in.options = append(in.options, tags) // A command that compares the app with its stacks needs the tags of a deploy.
 	}

@@ -119,7 +119,7 @@ func (c *change) run(ctx context.Context) error {
 // completeOptions sets the options that come from the global flags, the environment, cdk.json and policy files.
 func (c *change) completeOptions(ctx context.Context) (err error) {
 	o := &c.options
-	o.StateAccount = cmp.Or(o.StateAccount, c.selector.scope.stateAccount)
+	o.StateAccount = cmp.Or(o.StateAccount, c.selector.Scope.StateAccount)
 	o.WaitForLock = int((o.LockTimeout + time.Second - 1) / time.Second)
 	if c.command == runlog.CommandDeploy {
 		version, err := state.ParseFormat(c.getenv(state.FormatVariable))
@@ -209,7 +209,7 @@ func (c *change) execute(ctx context.Context) error {
 		if runID, err = command.Start(ctx); err != nil {
 			return err
 		}
-		c.requests.save(runID)
+		c.requests.Save(runID)
 	}
 	if reports := c.plane.Capabilities().Reports; reports != nil {
 		if link := reports.Link(runID, c.command); link != "" {
@@ -309,7 +309,7 @@ func (c *change) planOnce(ctx context.Context) (planned, error) {
 		return planned{}, err
 	}
 	if header.Result != runlog.ResultSucceeded {
-		c.requests.save(runID)
+		c.requests.Save(runID)
 		return planned{runID: runID}, planFailureReason(header, c.stacks, c.parameters)
 	}
 	found := withValues(planDiagnostics(header), c.stacks, c.parameters)

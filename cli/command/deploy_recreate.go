@@ -1,6 +1,7 @@
 package command
 
 import (
+	"github.com/slipway-cdk/slipway/cli/internal/locate"
 	"github.com/slipway-cdk/slipway/internal/core/option"
 	"github.com/slipway-cdk/slipway/internal/model/addrs"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
@@ -13,7 +14,7 @@ func resourcesToRecreate(b *backend, d desired, addresses []string) ([]string, e
 	if len(addresses) == 0 {
 		return nil, nil
 	}
-	declared := b.selector.declaredResources(d.asm, d.stacks)
+	declared := b.selector.DeclaredResources(d.asm, d.stacks)
 	var resolved []string
 	for _, address := range addresses {
 		r, found, err := addrs.Find(declared, address)
@@ -40,14 +41,14 @@ func resourcesToRecreate(b *backend, d desired, addresses []string) ([]string, e
 func routesToRecreate(given option.Given, declared []addrs.Resource) (map[string]provider.Route, error) {
 	via := map[string]provider.Route{}
 	for _, address := range given.ViaCloudControl {
-		id, err := sharedLogicalID(declared, "--recreate-via-cc-api", address)
+		id, err := locate.SharedLogicalID(declared, "--recreate-via-cc-api", address)
 		if err != nil {
 			return nil, err
 		}
 		via[id] = provider.RouteCloudControl
 	}
 	for _, address := range given.ViaSDK {
-		id, err := sharedLogicalID(declared, "--recreate-via-sdk-provider", address)
+		id, err := locate.SharedLogicalID(declared, "--recreate-via-sdk-provider", address)
 		if err != nil {
 			return nil, err
 		}

@@ -44,12 +44,12 @@ func deploySaved(ctx context.Context, inv *invocation, f *deployFlags, args []st
 	if err := file.CheckTarget(account, region, b.plane.Capabilities().Simulation != nil); err != nil {
 		return err
 	}
-	f.app.inPreview(file.Options.Group)
+	f.app.InPreview(file.Options.Group)
 	d, err := desiredFromPlan(ctx, b, file, f)
 	if err != nil {
 		return err
 	}
-	b.selector.scope.stateAccount = file.Options.StateAccount
+	b.selector.Scope.StateAccount = file.Options.StateAccount
 	c := &change{backend: b, command: runlog.CommandDeploy, desired: d, options: f.given, flags: f.change}
 	if err := f.OnDrift.beforeDeploy(ctx, c); err != nil {
 		return err
@@ -59,7 +59,7 @@ func deploySaved(ctx context.Context, inv *invocation, f *deployFlags, args []st
 	}
 	c.options.Options = file.Options
 	c.options.Outline = true
-	c.checkSavedPlan = func(now []plan.StackView) error { return inv.requests.checkFresh(file, now) }
+	c.checkSavedPlan = func(now []plan.StackView) error { return inv.requests.CheckFresh(file, now) }
 	c.flags.Yes = true
 	return c.run(ctx)
 }
@@ -91,13 +91,13 @@ func decidedByPlan(cmd *cobra.Command, args []string) (name string) {
 // desiredFromPlan finds the stacks of a saved plan. It runs the app only if --app is given, because a plan file must never be able to execute
 // a shell command.
 func desiredFromPlan(ctx context.Context, b *backend, file planfile.File, f *deployFlags) (d desired, err error) {
-	b.app.account = file.OnlyAccount
+	b.app.Account = file.OnlyAccount
 	if len(file.Stacks) == 1 {
-		b.app.templateStack = file.Stacks[0]
+		b.app.TemplateStack = file.Stacks[0]
 	}
 	if f.app.App != "" {
-		d.asm, err = b.app.synthesize(ctx, b.plane, f.app)
-	} else if d.asm, err = b.app.readAssembly(ctx, file.Assembly); err != nil {
+		d.asm, err = b.app.Synthesize(ctx, b.plane, f.app)
+	} else if d.asm, err = b.app.ReadAssembly(ctx, file.Assembly); err != nil {
 		err = diag.Diagnostics{{
 			Severity: diag.Error, Summary: "the cloud assembly of the plan can't be read", Detail: err.Error(),
 			Next: "Bring " + file.Assembly + " along with the plan, or name it with --app.",
@@ -112,9 +112,9 @@ func desiredFromPlan(ctx context.Context, b *backend, file planfile.File, f *dep
 	d.asm.AssignAccount(file.OnlyAccount)
 	d.stacks = slices.DeleteFunc(slices.Clone(d.asm.Stacks), func(s *assembly.Stack) bool { return !slices.Contains(file.Stacks, s.ID) })
 	if len(d.stacks) == 0 {
-		return d, b.requests.checkFresh(file, nil)
+		return d, b.requests.CheckFresh(file, nil)
 	}
-	f.values.home = b.selector.home
+	f.values.home = b.selector.Home
 	given, _, err := f.values.resolve(ctx, d.stacks) // ignore the returned tags, because the saved plan already contains the tags
 	d.parameters = map[string]map[string]string{}
 	for _, s := range d.stacks {

@@ -6,6 +6,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/slipway-cdk/slipway/cli/internal/cdkapp"
 	"github.com/slipway-cdk/slipway/internal/core/option"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/diff"
@@ -15,7 +16,7 @@ import (
 
 // desiredFlags say what a deploy changes. The commands deploy, watch, plan, rehearse and diff share them.
 type desiredFlags struct {
-	app       appFlags
+	app       cdkapp.Flags
 	selection selectionFlags
 	values    parameterFlags
 	given     option.Given
@@ -54,14 +55,14 @@ func (f *desiredFlags) prepareDeploy(inv *invocation, args []string) (err error)
 }
 
 // deployOf runs the app with the flags in app, and returns the deploy of the selected stacks.
-func (f *desiredFlags) deployOf(ctx context.Context, b *backend, args []string, app appFlags) (*change, error) {
+func (f *desiredFlags) deployOf(ctx context.Context, b *backend, args []string, app cdkapp.Flags) (*change, error) {
 	d, err := b.desired(ctx, args, app, f.selection, f.values)
 	if err != nil {
 		return nil, err
 	}
 	o := f.given
 	if len(o.ViaCloudControl)+len(o.ViaSDK) > 0 {
-		if o.RecreateVia, err = routesToRecreate(o, b.selector.declaredResources(d.asm, d.stacks)); err != nil {
+		if o.RecreateVia, err = routesToRecreate(o, b.selector.DeclaredResources(d.asm, d.stacks)); err != nil {
 			return nil, err
 		}
 	}
@@ -90,8 +91,8 @@ type desired struct {
 
 // desired synthesizes the app, selects stacks and their dependencies, and resolves their parameters. It fails if a selected stack has an
 // error annotation.
-func (b *backend) desired(ctx context.Context, args []string, app appFlags, selection selectionFlags, values parameterFlags) (d desired, err error) {
-	if d.asm, err = b.app.synthesize(ctx, b.plane, app); err != nil {
+func (b *backend) desired(ctx context.Context, args []string, app cdkapp.Flags, selection selectionFlags, values parameterFlags) (d desired, err error) {
+	if d.asm, err = b.app.Synthesize(ctx, b.plane, app); err != nil {
 		return d, err
 	}
 	if err = b.awaitSetupChecks(ctx); err != nil {
@@ -103,7 +104,7 @@ func (b *backend) desired(ctx context.Context, args []string, app appFlags, sele
 		}
 	}
 	opts := assembly.SelectOptions{All: selection.All, Exclusively: selection.Exclusively, OtherAccounts: selection.otherAccounts}
-	if d.stacks, err = b.selector.chooseWithStages(ctx, d.asm, args, opts); err != nil {
+	if d.stacks, err = b.selector.ChooseWithStages(ctx, d.asm, args, opts); err != nil {
 		return d, err
 	}
 	if err = b.checkNotMoved(ctx, d.asm, d.stacks); err != nil {
@@ -115,7 +116,7 @@ func (b *backend) desired(ctx context.Context, args []string, app appFlags, sele
 	if d.stackNameTag, err = stackNameTag(); err != nil {
 		return d, err
 	}
-	values.home = b.selector.home
+	values.home = b.selector.Home
 	d.parameters, d.tags, err = values.resolve(ctx, d.stacks)
 	return d, err
 }

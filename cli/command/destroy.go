@@ -6,13 +6,14 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/slipway-cdk/slipway/cli/internal/cdkapp"
 	"github.com/slipway-cdk/slipway/internal/core/option"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
 // destroyFlags are the flags of destroy.
 type destroyFlags struct {
-	app       appFlags
+	app       cdkapp.Flags
 	selection selectionFlags
 	change    changeFlags
 	given     option.Given

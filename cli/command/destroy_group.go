@@ -5,6 +5,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/slipway-cdk/slipway/cli/internal/locate"
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
@@ -26,7 +27,7 @@ func groupToDestroy(ctx context.Context, b *backend, args []string, f *destroyFl
 	if err := cmp.Or(stackgroup.Spec{Name: name}.Check(runlog.CommandDestroy), b.awaitSetupChecks(ctx)); err != nil {
 		return group, nil, err
 	}
-	g, stacks, err := stacksOfGroup(ctx, b, name, b.selector.selectorOfScope(), !f.change.DryRun)
+	g, stacks, err := stacksOfGroup(ctx, b, name, b.selector.FilterOfScope(), !f.change.DryRun)
 	if err == nil && len(stacks) > 0 && preview && !g.Preview {
 		err = usage("group "+g.Name+" is not a preview", "To destroy it, pass --group "+g.Name+".")
 	}
@@ -52,12 +53,12 @@ func noGroupToDestroy(inv *invocation, name string) error {
 
 // stacksOfGroup returns a stack group and its selected stacks, with dependencies first. If recoverFirst is true, it first
 // recovers interrupted runs, so that the plan includes the resources that those runs created.
-func stacksOfGroup(ctx context.Context, b *backend, name string, among selector, recoverFirst bool) (stackgroup.Group, []*assembly.Stack, error) {
+func stacksOfGroup(ctx context.Context, b *backend, name string, among locate.Filter, recoverFirst bool) (stackgroup.Group, []*assembly.Stack, error) {
 	if recoverDead := b.plane.Capabilities().Recover; recoverFirst && recoverDead != nil {
-		groups, err := stackgroup.Index{Objects: b.plane.States().Objects, States: statesOf(b.plane)}.Read(ctx)
+		groups, err := stackgroup.Index{Objects: b.plane.States().Objects, States: locate.StatesOf(b.plane)}.Read(ctx)
 		if err == nil {
 			err = recoverDead(ctx, func(stack runlog.StackRef) bool {
-				return among.has(stack) && slices.ContainsFunc(groups[name].Stacks, func(e stackgroup.Entry) bool { return e.StackRef == stack })
+				return among.Has(stack) && slices.ContainsFunc(groups[name].Stacks, func(e stackgroup.Entry) bool { return e.StackRef == stack })
 			})
 		}
 		if err != nil {
@@ -70,12 +71,12 @@ func stacksOfGroup(ctx context.Context, b *backend, name string, among selector,
 	}
 	var stacks []*assembly.Stack
 	for _, e := range found[0].Stacks {
-		s := stackAt(e.StackRef)
+		s := locate.StackAt(e.StackRef)
 		s.ID = e.String()
 		s.DependsOn = e.DependsOn
 		stacks = append(stacks, s)
 	}
-	stacks, err = among.choose(stacks)
+	stacks, err = among.Choose(stacks)
 	return found[0], stacks, err
 }
 

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/cli/internal/locate"
 	"github.com/slipway-cdk/slipway/internal/model/addrs"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -30,7 +31,7 @@ func stacksToDestroy(ctx context.Context, b *backend, args []string, f *destroyF
 		withApp = app != ""
 	}
 	if withApp {
-		if asm, err = b.app.synthesize(ctx, b.plane, b.app.forDestroy(f.app)); err != nil {
+		if asm, err = b.app.Synthesize(ctx, b.plane, b.app.ForDestroy(f.app)); err != nil {
 			return nil, nil, err
 		}
 	}
@@ -42,7 +43,7 @@ func stacksToDestroy(ctx context.Context, b *backend, args []string, f *destroyF
 	for _, arg := range args {
 		var unmatched error
 		if withApp {
-			if _, _, unmatched = assembly.Select(asm, []string{arg}, b.selector.withDefaultEnvironment(assembly.SelectOptions{})); unmatched == nil || isPattern(arg) || f.selection.All {
+			if _, _, unmatched = assembly.Select(asm, []string{arg}, b.selector.WithDefaultEnvironment(assembly.SelectOptions{})); unmatched == nil || isPattern(arg) || f.selection.All {
 				patterns = append(patterns, arg)
 				continue
 			}
@@ -51,7 +52,7 @@ func stacksToDestroy(ctx context.Context, b *backend, args []string, f *destroyF
 		if err != nil {
 			return nil, nil, err
 		}
-		if !slices.ContainsFunc(absent, func(other *assembly.Stack) bool { return refOf(other) == refOf(s) }) {
+		if !slices.ContainsFunc(absent, func(other *assembly.Stack) bool { return locate.RefOf(other) == locate.RefOf(s) }) {
 			absent = append(absent, s)
 		}
 	}
@@ -64,7 +65,7 @@ func stacksToDestroy(ctx context.Context, b *backend, args []string, f *destroyF
 	}
 	// Annotations apply only to deploying the templates, so destroy ignores them.
 	opts := assembly.SelectOptions{All: f.selection.All, Exclusively: f.selection.Exclusively, Dependents: true}
-	if stacks, err = b.selector.chooseWithStages(ctx, asm, patterns, opts); err != nil {
+	if stacks, err = b.selector.ChooseWithStages(ctx, asm, patterns, opts); err != nil {
 		return nil, nil, err
 	}
 	return asm, stacks, b.checkNotMoved(ctx, asm, stacks)
@@ -82,28 +83,28 @@ func deployedStack(ctx context.Context, b *backend, address string, fromState bo
 		return nil, usage(address+" is a nested stack", "Destroy "+a.Name+", or remove the nested stack from the app and deploy it.")
 	}
 	name := a.DefaultName()
-	ref := targetOf(&assembly.Stack{Account: a.Account, Region: a.Region, Name: name}, b.selector.home)
-	if _, err := b.selector.scope.narrowed(address, ref); err != nil {
+	ref := locate.TargetOf(&assembly.Stack{Account: a.Account, Region: a.Region, Name: name}, b.selector.Home)
+	if _, err := b.selector.Scope.Narrowed(address, ref); err != nil {
 		return nil, err
 	}
-	s := stackAt(ref)
-	s.AccountAssigned = b.selector.scope.account != "" || a.Account != ""
-	deployed, err := b.selector.deployedWithNames(ctx, []*assembly.Stack{s})
+	s := locate.StackAt(ref)
+	s.AccountAssigned = b.selector.Scope.Account != "" || a.Account != ""
+	deployed, err := b.selector.DeployedWithNames(ctx, []*assembly.Stack{s})
 	if err != nil {
 		return nil, err
 	}
 	onlyLog := b.plane.Capabilities().Reports != nil
-	if !onlyLog && !isAmong(deployed, ref) {
+	if !onlyLog && !locate.IsAmong(deployed, ref) {
 		// A first deploy that was killed may have created resources without saving any state. The destroy recovers that interrupted run.
-		locked, err := scope{stateAccount: b.selector.scope.stateAccount}.locks(ctx, statesOf(b.plane), name)
+		locked, err := locate.Scope{StateAccount: b.selector.Scope.StateAccount}.Locks(ctx, locate.StatesOf(b.plane), name)
 		if err != nil {
 			return nil, err
 		}
-		deployed = append(deployed, identities(locked)...)
+		deployed = append(deployed, locate.Identities(locked)...)
 	}
-	if isAmong(deployed, ref) || onlyLog && fromState {
+	if locate.IsAmong(deployed, ref) || onlyLog && fromState {
 		if unmatched != nil {
-			b.streams.Notice("The app has no stack %s. Using the state of the stack with that name in %s.", name, describePlace(ref))
+			b.streams.Notice("The app has no stack %s. Using the state of the stack with that name in %s.", name, locate.DescribePlace(ref))
 		}
 		return s, nil
 	}
@@ -123,11 +124,11 @@ func deployedStack(ctx context.Context, b *backend, address string, fromState bo
 // name that are deployed elsewhere.
 func notDeployed(severity diag.Severity, ref runlog.StackRef, namesakes []runlog.StackRef) diag.Diagnostic {
 	d := diag.Diagnostic{
-		Severity: severity, Summary: fmt.Sprintf("stack %q is not deployed in %s", ref.Name, describePlace(ref)),
+		Severity: severity, Summary: fmt.Sprintf("stack %q is not deployed in %s", ref.Name, locate.DescribePlace(ref)),
 		Next: "`slipway state list` shows the stacks that have been deployed.",
 	}
 	if len(namesakes) > 0 {
-		d.Detail = "a stack with that name is deployed in " + describePlace(namesakes[0])
+		d.Detail = "a stack with that name is deployed in " + locate.DescribePlace(namesakes[0])
 		d.Next = "To destroy that one, add --account " + namesakes[0].Account + " --region " + namesakes[0].Region + "."
 	}
 	return d
@@ -137,10 +138,10 @@ func notDeployed(severity diag.Severity, ref runlog.StackRef, namesakes []runlog
 // only if neither the app nor the command names an account.
 func warnDeployedElsewhere(ctx context.Context, b *backend, stacks []*assembly.Stack) {
 	stacks = slices.DeleteFunc(slices.Clone(stacks), func(s *assembly.Stack) bool { return s.Account != "" })
-	if len(stacks) == 0 || b.selector.scope.account != "" {
+	if len(stacks) == 0 || b.selector.Scope.Account != "" {
 		return
 	}
-	deployed, err := b.selector.deployedWithNames(ctx, stacks)
+	deployed, err := b.selector.DeployedWithNames(ctx, stacks)
 	if err != nil {
 		b.streams.Diagnostics(diag.Diagnostics{{
 			Severity: diag.Warning, Summary: "it is not known whether the stacks are deployed in another account", Detail: err.Error(),
@@ -148,9 +149,9 @@ func warnDeployedElsewhere(ctx context.Context, b *backend, stacks []*assembly.S
 		return
 	}
 	for _, s := range stacks {
-		ref := targetOf(s, b.selector.home)
+		ref := locate.TargetOf(s, b.selector.Home)
 		namesakes := slices.DeleteFunc(slices.Clone(deployed), func(at runlog.StackRef) bool { return at.Name != s.Name })
-		if len(namesakes) > 0 && !isAmong(namesakes, ref) {
+		if len(namesakes) > 0 && !locate.IsAmong(namesakes, ref) {
 			b.streams.Diagnostics(diag.Diagnostics{notDeployed(diag.Warning, ref, namesakes)})
 		}
 	}
@@ -170,7 +171,7 @@ func orderByState(ctx context.Context, plane Plane, stacks []*assembly.Stack) (o
 	}
 	reads := map[*assembly.Stack][]string{}
 	for _, s := range stacks {
-		files, err := statesOf(plane).Find(ctx, refOf(s))
+		files, err := locate.StatesOf(plane).Find(ctx, locate.RefOf(s))
 		if err != nil {
 			return nil, err
 		}

@@ -3,18 +3,17 @@ package command
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"os"
-	"regexp"
 	"slices"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/slipway-cdk/slipway/cli/internal/locate"
+	"github.com/slipway-cdk/slipway/cli/internal/suggest"
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/feature/diagnosis"
 	"github.com/slipway-cdk/slipway/internal/feature/timeline"
-	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
@@ -80,8 +79,8 @@ func optionalRun(cmd *cobra.Command, args []string) error {
 // diagnosisReader returns the user's settings that a diagnosis needs, such as the AWS profile and flags like --local or --direct. The
 // diagnosis repeats these flags in the commands that it suggests.
 func (b *backend) diagnosisReader() diagnosis.Reader {
-	r := diagnosis.Reader{Home: b.selector.home, Profile: b.global.Profile, Simulated: b.global.Local, Checkout: os.DirFS(".")}
-	r.WithRequest = b.requests.completeCommand
+	r := diagnosis.Reader{Home: b.selector.Home, Profile: b.global.Profile, Simulated: b.global.Local, Checkout: os.DirFS(".")}
+	r.WithRequest = b.requests.CompleteCommand
 	if b.evidence != nil {
 		r.Fetch = b.evidence(*b.global).Remembering(b.clock)
 	}
@@ -91,7 +90,7 @@ func (b *backend) diagnosisReader() diagnosis.Reader {
 		case f.Value.Type() == "bool" && f.Value.String() == "true":
 			r.Flags = append(r.Flags, "--"+f.Name)
 		default:
-			for _, value := range flagValues(f) {
+			for _, value := range suggest.FlagValues(f) {
 				r.Flags = append(r.Flags, "--"+f.Name+"="+value)
 			}
 		}
@@ -99,66 +98,14 @@ func (b *backend) diagnosisReader() diagnosis.Reader {
 	return r
 }
 
-// executionOfRun matches the run ID at the end of the name of a Step Functions execution. The function execution.Name builds those names.
-var executionOfRun = regexp.MustCompile(`-(\d{8}T\d{9}Z-[0-9a-f]+)$`)
-
-// deploying lists the commands that change resources. Without a run ID, `slipway diagnose` picks the latest run that either belongs to one
-// of these commands or has failed. It skips successful runs of other commands, because users often run those while they investigate a
-// failure.
-var deploying = []runlog.Command{runlog.CommandDeploy, runlog.CommandDestroy, runlog.CommandRollback}
-
 // runToDiagnose resolves the optional argument of the diagnose or console command to a run ID.
 func runToDiagnose(ctx context.Context, b *backend, args []string) (string, error) {
 	if len(args) == 0 {
-		return b.selector.scope.runToDiagnose(ctx, b.plane.Log(), nil)
+		return b.selector.Scope.RunToDiagnose(ctx, b.plane.Log(), nil)
 	}
-	return byRunOrStack(ctx, b, args[0], func(s scope, word string) (string, error) { return s.runToDiagnose(ctx, b.plane.Log(), []string{word}) })
-}
-
-// runToDiagnose returns the ID of the run to diagnose. A deploy has one parent run and a child run for each stack. Unlike resolveRun, this
-// method also finds a parent run that was rejected before any child run started.
-func (s scope) runToDiagnose(ctx context.Context, log runlog.Store, args []string) (string, error) {
-	latest, err := log.ListRuns(ctx, runlog.Filter{Limit: 100})
-	if err != nil {
-		return "", fmt.Errorf("listing the runs: %w", err)
-	}
-	newestFirst(latest)
-	if len(args) == 0 {
-		for _, h := range latest {
-			if s.account != "" && h.Stack.Account != s.account && !s.wasRejectedIn(h) {
-				continue
-			}
-			if slices.Contains(deploying, h.Command) || h.Command != runlog.CommandCancel && h.Result == runlog.ResultFailed {
-				return h.Root, nil
-			}
-		}
-		return "", usage("there is no recent run", "`slipway runs list` shows the runs.")
-	}
-	word := args[0]
-	if m := executionOfRun.FindStringSubmatch(word); m != nil {
-		word = m[1]
-	}
-	refuses := func(d diag.Diagnostic) bool { return s.isErrorFor(d, word) }
-	for _, h := range latest {
-		if slices.ContainsFunc(h.Diagnostics, refuses) && (scope{account: s.account}).has(h.Stack) {
-			return h.RunID, nil
-		}
-		if h.Stack.Name == word && (scope{account: s.account}).has(h.Stack) {
-			break
-		}
-	}
-	h, err := s.resolveRun(ctx, log, word)
-	if h.Failure.NotBegun() {
-		// This stack's deploy never started, because of a problem in another stack. Diagnose the parent run, which covers all the stacks.
-		return h.Root, err
-	}
-	return h.RunID, err
-}
-
-// wasRejectedIn reports whether the run h has an error about a stack that may be in the account and region of s. It applies only to parent
-// runs, which cover several stacks. For the run of a single stack, it returns false.
-func (s scope) wasRejectedIn(h runlog.Header) bool {
-	return h.Stack.Name == "" && slices.ContainsFunc(h.Diagnostics, func(d diag.Diagnostic) bool { return s.isErrorFor(d, d.Stack) })
+	return byRunOrStack(ctx, b, args[0], func(s locate.Scope, word string) (string, error) {
+		return s.RunToDiagnose(ctx, b.plane.Log(), []string{word})
+	})
 }
 
 // showEvidence fetches and prints the AWS logs that explain a run's errors. The logs go only to standard error, and never into a CI report.
@@ -177,7 +124,7 @@ func (pr *progress) showEvidence(ctx context.Context, root runlog.Header, failur
 		// `slipway diagnose`.
 		return
 	}
-	reader := diagnosis.Reader{Home: pr.selector.home, Profile: pr.global.Profile, Fetch: pr.evidence(*pr.global)}
+	reader := diagnosis.Reader{Home: pr.selector.Home, Profile: pr.global.Profile, Fetch: pr.evidence(*pr.global)}
 	causes := reader.Diagnose(events).Causes
 	reader.AddEvidence(ctx, causes)
 	pr.streams.Evidence(causes)

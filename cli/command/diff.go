@@ -99,7 +99,7 @@ func runDiff(ctx context.Context, inv *invocation, f *diffFlags, args []string) 
 		return err
 	}
 	c.options.Lenient = true
-	c.options.StateAccount = b.selector.scope.stateAccount
+	c.options.StateAccount = b.selector.Scope.StateAccount
 	p, err := c.plan(ctx)
 	if err != nil {
 		showRefused(ctx, b, p.runID, f)

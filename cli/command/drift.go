@@ -9,6 +9,8 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/slipway-cdk/slipway/cli/internal/cdkapp"
+	"github.com/slipway-cdk/slipway/cli/internal/locate"
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
 	"github.com/slipway-cdk/slipway/internal/model/addrs"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
@@ -19,7 +21,7 @@ import (
 // driftFlags are the flags of drift.
 type driftFlags struct {
 	taskFlags
-	app                 appFlags
+	app                 cdkapp.Flags
 	All, Accept, Revert bool
 	Fail                bool
 }
@@ -71,8 +73,8 @@ func runDrift(ctx context.Context, inv *invocation, f *driftFlags, args []string
 		return err
 	}
 	defer b.close(&err)
-	b.addresses.appFlags = f.app
-	stacks, err := b.addresses.eachStack(ctx, b.plane, args, scope.deployedRootStacks)
+	b.addresses.AppFlags = f.app
+	stacks, err := b.addresses.EachStack(ctx, b.plane, args, locate.Scope.DeployedRootStacks)
 	if len(args) == 0 {
 		stacks, err = unnamedStacks(ctx, b, *f)
 	}
@@ -101,34 +103,34 @@ func (f driftFlags) check(args []string) error {
 // one stack. The stacks normally come from the state. With --app or a control plane, they come from the app.
 func unnamedStacks(ctx context.Context, b *backend, f driftFlags) ([]*assembly.Stack, error) {
 	if b.plane.Capabilities().Reports != nil || f.app.App != "" {
-		asm, err := b.app.synthesize(ctx, b.plane, f.app)
+		asm, err := b.app.Synthesize(ctx, b.plane, f.app)
 		if err != nil {
 			return nil, err
 		}
-		return b.selector.chooseStacks(ctx, asm, nil, assembly.SelectOptions{All: f.All})
+		return b.selector.ChooseStacks(ctx, asm, nil, assembly.SelectOptions{All: f.All})
 	}
-	states := statesOf(b.plane)
-	refs, err := b.selector.scope.deployed(ctx, states, "")
+	states := locate.StatesOf(b.plane)
+	refs, err := b.selector.Scope.Deployed(ctx, states, "")
 	if err != nil {
 		return nil, err
 	}
 	var stacks []*assembly.Stack
 	for _, ref := range refs {
 		if state.OutermostStack(ref.Name) == ref.Name {
-			stacks = append(stacks, stackAt(ref.StackRef))
+			stacks = append(stacks, locate.StackAt(ref.StackRef))
 		}
 	}
 	if len(stacks) > 0 && (f.Accept || f.Revert) {
-		if stacks, err = b.addresses.selectorOfApp(ctx).choose(stacks); err != nil {
+		if stacks, err = b.addresses.FilterOfApp(ctx).Choose(stacks); err != nil {
 			return nil, err
 		}
 		if len(stacks) == 0 {
-			return nil, usage("no stack of this app has been deployed here"+b.selector.scope.String(), "Name the stacks.")
+			return nil, usage("no stack of this app has been deployed here"+b.selector.Scope.String(), "Name the stacks.")
 		}
 	}
 	switch {
 	case len(stacks) == 0:
-		return nil, usage("no stack has been deployed here"+b.selector.scope.String(), "Deploy one first.")
+		return nil, usage("no stack has been deployed here"+b.selector.Scope.String(), "Deploy one first.")
 	case len(stacks) > 1 && !f.All:
 		return nil, usage(fmt.Sprintf("%d stacks have been deployed here", len(stacks)), "Name the stacks, or pass --all.")
 	}
@@ -142,14 +144,14 @@ func checkDrift(ctx context.Context, b *backend, stacks []*assembly.Stack, f dri
 	case f.Accept:
 		t.command = tasks.DriftAccept
 		return changeState(ctx, b, t, f.taskFlags, "Make these values the baseline?", func(w io.Writer, r tasks.DriftReport) bool {
-			b.streams.DriftToAccept(w, r, refsOf(stacks)...)
+			b.streams.DriftToAccept(w, r, locate.RefsOf(stacks)...)
 			in.Approved = append(r.Revertible(), recordable(r)...)
 			return len(in.Approved) > 0
 		})
 	case f.Revert:
 		t.command = tasks.DriftRevert
 		return changeState(ctx, b, t, f.taskFlags, "Revert these changes?", func(w io.Writer, r tasks.DriftReport) bool {
-			b.streams.DriftAmong(w, r, refsOf(stacks)...)
+			b.streams.DriftAmong(w, r, locate.RefsOf(stacks)...)
 			in.Approved = r.Revertible()
 			return len(in.Approved) > 0
 		})
@@ -161,7 +163,7 @@ func checkDrift(ctx context.Context, b *backend, stacks []*assembly.Stack, f dri
 	report := cmp.Or(out.Report, &tasks.DriftReport{})
 	out.dryRun = true
 	if !f.JSON {
-		b.streams.DriftAmong(b.streams.Out, *report, refsOf(stacks)...)
+		b.streams.DriftAmong(b.streams.Out, *report, locate.RefsOf(stacks)...)
 	}
 	err = out.end(b.streams, f.JSON)
 	if out.interrupted {

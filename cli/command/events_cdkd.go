@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/slipway-cdk/slipway/cli/internal/locate"
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
 	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/internal/model/stackstate"
@@ -32,9 +33,9 @@ type sharedLog struct {
 // uses a control plane, the CLI can't read those files itself and must start an extra run to fetch them. It does so only if asked is true,
 // which means that the user passed --cdkd.
 func logWithCdkdRuns(ctx context.Context, b *backend, stack string, asked bool) (runlog.Store, error) {
-	log := sharedLog{Store: b.plane.Log(), states: statesOf(b.plane), others: map[string]runlog.Header{}, reported: map[string][]state.DeploymentEvent{}}
+	log := sharedLog{Store: b.plane.Log(), states: locate.StatesOf(b.plane), others: map[string]runlog.Header{}, reported: map[string][]state.DeploymentEvent{}}
 	if b.plane.Capabilities().Reports == nil {
-		if err := log.find(ctx, b.plane.States().Objects, stack, b.selector.scope); err != nil {
+		if err := log.find(ctx, b.plane.States().Objects, stack, b.selector.Scope); err != nil {
 			b.streams.Notice("Runs of cdkd are left out: %v", err)
 		}
 		return log, nil
@@ -42,11 +43,11 @@ func logWithCdkdRuns(ctx context.Context, b *backend, stack string, asked bool) 
 	if !asked {
 		return log, nil
 	}
-	ref, err := b.selector.scope.guess(ctx, b.plane, stack)
+	ref, err := b.selector.Scope.Guess(ctx, b.plane, stack)
 	if err != nil {
 		return log, err
 	}
-	out, err := runTask[[]tasks.PastRun](ctx, b, taskCall{command: tasks.History, stacks: []*assembly.Stack{stackAt(ref)}, dryRun: true})
+	out, err := runTask[[]tasks.PastRun](ctx, b, taskCall{command: tasks.History, stacks: []*assembly.Stack{locate.StackAt(ref)}, dryRun: true})
 	if err != nil || out.Report == nil {
 		return log, cmp.Or(err, headerDiagnostics(out.Header).Err())
 	}
@@ -67,8 +68,8 @@ func (l sharedLog) add(at runlog.StateAddress, r state.DeploymentRun) {
 }
 
 // find adds the runs from the history files of every stack with the given name.
-func (l sharedLog) find(ctx context.Context, objects objectstore.Store, stack string, within scope) error {
-	found, err := within.list(ctx, l.states, func(ctx context.Context) ([]runlog.StateAddress, error) { return l.histories(ctx, objects, stack) }, stack)
+func (l sharedLog) find(ctx context.Context, objects objectstore.Store, stack string, within locate.Scope) error {
+	found, err := within.List(ctx, l.states, func(ctx context.Context) ([]runlog.StateAddress, error) { return l.histories(ctx, objects, stack) }, stack)
 	if err != nil {
 		return err
 	}
@@ -87,7 +88,7 @@ func (l sharedLog) find(ctx context.Context, objects objectstore.Store, stack st
 // histories returns the stacks with the given name that may have history files. A stack qualifies if it has a state file. A destroyed stack
 // also qualifies if its history files are still in the state bucket, where the cdkd tool would store them.
 func (l sharedLog) histories(ctx context.Context, objects objectstore.Store, stack string) ([]runlog.StateAddress, error) {
-	found, err := scope{}.deployed(ctx, l.states, stack)
+	found, err := locate.Scope{}.Deployed(ctx, l.states, stack)
 	if err != nil {
 		return nil, err
 	}

@@ -54,10 +54,10 @@ func runEventsPrune(ctx context.Context, inv *invocation, f *pruneFlags, args []
 		return err
 	}
 	defer b.close(&err)
-	if err := checkRef(state.Ref{Stack: state.OutermostStack(stack), Region: b.selector.scope.region}); err != nil {
+	if err := checkRef(state.Ref{Stack: state.OutermostStack(stack), Region: b.selector.Scope.Region}); err != nil {
 		return err
 	}
-	stacks, err := b.selector.scope.deployedOrNew(ctx, b.plane, stack) // a stack can still have events after its state was deleted
+	stacks, err := b.selector.Scope.DeployedOrNew(ctx, b.plane, stack) // a stack can still have events after its state was deleted
 	if err != nil {
 		return err
 	}

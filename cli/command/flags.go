@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/slipway-cdk/slipway/cli/internal/locate"
 	"github.com/slipway-cdk/slipway/cli/internal/outdir"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -115,7 +116,7 @@ func (g *globalFlags) register(fs *pflag.FlagSet, getenv func(string) string) {
 		fs.StringVar(&g.Profile, "profile", "", "AWS `profile` whose credentials are used (env AWS_PROFILE)")
 		fs.BoolVar(&g.CDKStorage, "use-cdk-bootstrap-assets", false, "with --direct: publish assets to the storage of cdk bootstrap")
 		fs.VarP(roleFlag{g}, "role-arn", "r", "with --direct: `ARN` of the role that creates the resources, one for each account; may be repeated")
-		fs.StringVar(&g.Account, "account", "", "`ID` of the account to work in, and the default for stacks without one (env "+accountVariable+")")
+		fs.StringVar(&g.Account, "account", "", "`ID` of the account to work in, and the default for stacks without one (env "+locate.AccountVariable+")")
 		fs.StringVar(&g.PlaneRegion, "plane-region", "", "`region` of the control plane, if it differs from --region (env "+planeRegionVariable+")")
 		fs.StringVar(&g.Region, "region", "", "default `region` for stacks without one (env AWS_REGION, AWS_DEFAULT_REGION)")
 	})

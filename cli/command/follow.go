@@ -10,6 +10,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/slipway-cdk/slipway/cli/internal/locate"
 	"github.com/slipway-cdk/slipway/cli/internal/timeleft"
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/feature/resume"
@@ -320,10 +321,10 @@ func outputsOf(ctx context.Context, plane Plane, h runlog.Header, template []byt
 		return reports.Outputs(ctx, h.RunID)
 	}
 	ctx = new(ahead.Shared).In(ctx) // The state is read only once.
-	if rec, etag, err := statesOf(plane).Of(h.State()).Load(ctx); err == nil && etag == h.StateETag {
+	if rec, etag, err := locate.StatesOf(plane).Of(h.State()).Load(ctx); err == nil && etag == h.StateETag {
 		return stackOutputs(rec, template), nil
 	}
-	files, err := statesOf(plane).Find(ctx, h.Stack)
+	files, err := locate.StatesOf(plane).Find(ctx, h.Stack)
 	if err != nil {
 		return nil, err
 	}
@@ -339,10 +340,10 @@ func outputsOf(ctx context.Context, plane Plane, h runlog.Header, template []byt
 
 // position returns the index of ref in stacks, or len(stacks) if it is not there.
 func position(stacks []*assembly.Stack, ref runlog.StackRef) int {
-	if i := slices.IndexFunc(stacks, func(s *assembly.Stack) bool { return isStack(s, ref) && s.Account == ref.Account }); i >= 0 {
+	if i := slices.IndexFunc(stacks, func(s *assembly.Stack) bool { return locate.IsStack(s, ref) && s.Account == ref.Account }); i >= 0 {
 		return i
 	}
-	if i := slices.IndexFunc(stacks, func(s *assembly.Stack) bool { return isStack(s, ref) }); i >= 0 {
+	if i := slices.IndexFunc(stacks, func(s *assembly.Stack) bool { return locate.IsStack(s, ref) }); i >= 0 {
 		return i
 	}
 	return len(stacks)

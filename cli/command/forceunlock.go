@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/slipway-cdk/slipway/cli/internal/locate"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -35,14 +36,14 @@ func runForceUnlock(ctx context.Context, inv *invocation, args []string) (err er
 		return err
 	}
 	defer b.close(&err)
-	states := statesOf(b.plane)
-	locks, err := b.selector.scope.locks(ctx, states, stack)
-	if err := cmp.Or(err, unambiguous(stack, identities(locks))); err != nil {
+	states := locate.StatesOf(b.plane)
+	locks, err := b.selector.Scope.Locks(ctx, states, stack)
+	if err := cmp.Or(err, locate.Unambiguous(stack, locate.Identities(locks))); err != nil {
 		return err
 	}
 	var held *state.StandingLock
 	if len(locks) > 0 {
-		if err := b.selector.scope.oneAccount(ctx, states, stack, locks); err != nil {
+		if err := b.selector.Scope.OneAccount(ctx, states, stack, locks); err != nil {
 			return err
 		}
 		revokeHolder(ctx, b, locks[0])
@@ -54,13 +55,13 @@ func runForceUnlock(ctx context.Context, inv *invocation, args []string) (err er
 		return diag.Diagnostics{{
 			Severity: diag.Error,
 			Summary:  fmt.Sprintf("stack %q is not locked", stack),
-			Detail:   "there is no lock of that name" + b.selector.scope.String(),
+			Detail:   "there is no lock of that name" + b.selector.Scope.String(),
 			Next:     "Check the name: `slipway state list` shows the stacks and their locks.",
 		}}
 	}
-	where := scope{region: locks[0].Region}
-	if locks[0].Account != states.Account() || b.selector.scope.account != "" {
-		where.account = locks[0].Account
+	where := locate.Scope{Region: locks[0].Region}
+	if locks[0].Account != states.Account() || b.selector.Scope.Account != "" {
+		where.Account = locks[0].Account
 	}
 	inv.streams.Text("Unlocked stack %s%s, which was held by %s.", stack, where, describeLock(*held))
 	return nil
@@ -69,7 +70,7 @@ func runForceUnlock(ctx context.Context, inv *invocation, args []string) (err er
 // revokeHolder fences the run that holds a lock. The lock is removed even if that fails, because the run notices its loss before each wave.
 func revokeHolder(ctx context.Context, b *backend, at runlog.StateAddress) {
 	revoke := b.plane.Capabilities().Revoke
-	held, err := statesOf(b.plane).Of(at).ReadLock(ctx)
+	held, err := locate.StatesOf(b.plane).Of(at).ReadLock(ctx)
 	runID, ours := state.RunOfOwner(held.Owner)
 	if revoke == nil || err != nil || !ours {
 		return

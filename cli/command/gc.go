@@ -89,7 +89,7 @@ func collect(ctx context.Context, b *backend, f gcFlags) error {
 		return collectPreviews(ctx, b, f)
 	}
 	own, _, err := b.plane.Identity(ctx)
-	if err := cmp.Or(err, onlyOwnAccount("gc", b.selector.scope.account, own)); err != nil {
+	if err := cmp.Or(err, onlyOwnAccount("gc", b.selector.Scope.Account, own)); err != nil {
 		return err
 	}
 	if f.Runs {

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/cli/internal/locate"
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
@@ -34,7 +35,7 @@ func collectPreviews(ctx context.Context, b *backend, f gcFlags) error {
 	var lines []string
 	var failed error
 	for _, g := range all {
-		if !g.Preview || !slices.ContainsFunc(g.Stacks, func(e stackgroup.Entry) bool { return cmp.Or(b.selector.scope.account, e.Account) == e.Account }) {
+		if !g.Preview || !slices.ContainsFunc(g.Stacks, func(e stackgroup.Entry) bool { return cmp.Or(b.selector.Scope.Account, e.Account) == e.Account }) {
 			continue
 		}
 		status := stackgroup.Status{Name: g.Name, Expires: g.Expires, State: "active"}
@@ -74,14 +75,14 @@ func collectPreviews(ctx context.Context, b *backend, f gcFlags) error {
 // destroyExpired destroys an expired preview with an ordinary destroy run. That run checks the expiry again while holding each stack's
 // lock. The plan and the result go to standard error, because the gc command treats them as progress output.
 func destroyExpired(ctx context.Context, b *backend, name string, f gcFlags) error {
-	among := b.selector.selectorOfScope()
-	among.scope.region = "" // A preview expires in all its regions.
+	among := b.selector.FilterOfScope()
+	among.Scope.Region = "" // A preview expires in all its regions.
 	g, stacks, err := stacksOfGroup(ctx, b, name, among, true)
 	switch {
 	case err != nil:
 		return err
 	case len(g.Stacks) == 0:
-		return stackgroup.Index{Objects: b.plane.States().Objects, States: statesOf(b.plane)}.Forget(ctx, g)
+		return stackgroup.Index{Objects: b.plane.States().Objects, States: locate.StatesOf(b.plane)}.Forget(ctx, g)
 	case len(stacks) == 0:
 		return nil
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"github.com/slipway-cdk/slipway/cli/internal/cdkapp"
 	"github.com/slipway-cdk/slipway/internal/core/option"
 	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
 	"github.com/slipway-cdk/slipway/internal/feature/stackview"
@@ -19,7 +20,7 @@ const defaultPreviewLife = 3 * oneDay
 
 // resolveGroup returns the stack group that a deploy belongs to, and a digest of the CDK context. For a preview, it adds the preview's name
 // to the app's context. wholeApp is true if the command selects all stacks.
-func resolveGroup(given option.Given, fs *pflag.FlagSet, app *appFlags, wholeApp bool) (group stackgroup.Spec, contextDigest string, err error) {
+func resolveGroup(given option.Given, fs *pflag.FlagSet, app *cdkapp.Flags, wholeApp bool) (group stackgroup.Spec, contextDigest string, err error) {
 	// An unset variable in a pipeline can leave a flag's value empty. An empty --preview must not deploy the permanent stacks instead of a
 	// preview.
 	group = stackgroup.Spec{Name: given.GroupName, Preview: fs.Changed("preview"), Prune: given.Group.Prune, Change: given.Group.Change}
@@ -32,7 +33,7 @@ func resolveGroup(given option.Given, fs *pflag.FlagSet, app *appFlags, wholeApp
 		if fs.Changed("expires") {
 			group.Seconds = int64(given.Expires.Seconds())
 		}
-		app.inPreview(group)
+		app.InPreview(group)
 	case fs.Changed("expires"):
 		err = usage("only a preview can expire", "Name one with --preview, or leave out --expires.")
 	case fs.Changed("group") && given.GroupName == "":

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/slipway-cdk/slipway/cli/internal/locate"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/local"
@@ -85,7 +86,7 @@ func (w groupWorld) expect(code int, command string, texts ...string) {
 
 func (w groupWorld) wantStacks(want ...string) {
 	w.Helper()
-	list, err := statesOf(w.plane).List(w.Context())
+	list, err := locate.StatesOf(w.plane).List(w.Context())
 	got := collections.Map(list, func(at runlog.StateAddress) string { return at.Name })
 	if err != nil || !slices.Equal(got, want) {
 		w.Fatalf("the deployed stacks are %q (%v), want %q", got, err, want)

@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/slipway-cdk/slipway/cli/internal/locate"
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
 	"github.com/slipway-cdk/slipway/internal/model/stacklinks"
@@ -35,7 +36,7 @@ func handOverAll(ctx context.Context, inv *invocation, args []string, f ownershi
 	if err != nil {
 		return err
 	}
-	d.stacks = stacklinks.SourcesFirst(b.selector.withoutEmpty(d.stacks), func(s *assembly.Stack) runlog.StackRef { return targetOf(s, b.selector.home) })
+	d.stacks = stacklinks.SourcesFirst(b.selector.WithoutEmpty(d.stacks), func(s *assembly.Stack) runlog.StackRef { return locate.TargetOf(s, b.selector.Home) })
 	h := appHandover{backend: b, in: in, call: taskCall{command: command, changes: !f.task.DryRun}.on(d), manager: "CloudFormation"}
 	h.call.options.WaitForLock = int(f.task.given.LockTimeout.Seconds())
 	question := "Migrate these to CloudFormation?"

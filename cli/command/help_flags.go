@@ -38,20 +38,20 @@ var referenceFlags = []string{
 	"--state-account",
 }
 
-// subcommandPath returns a command's name as a user types it after "slipway", such as "state list".
-func subcommandPath(cmd *cobra.Command) string {
+// commandName returns a command's name as a user types it after "slipway", such as "state list".
+func commandName(cmd *cobra.Command) string {
 	return strings.TrimPrefix(cmd.CommandPath(), "slipway ")
 }
 
 // inHelp reports whether a command's help shows one of its flags.
 func inHelp(cmd *cobra.Command, f *pflag.Flag) bool {
 	name := "--" + f.Name
-	return !f.Hidden && !slices.Contains(referenceFlags, name) && !slices.Contains(referenceFlags, subcommandPath(cmd)+" "+name)
+	return !f.Hidden && !slices.Contains(referenceFlags, name) && !slices.Contains(referenceFlags, commandName(cmd)+" "+name)
 }
 
 // headingOf returns the heading under which a command's help shows a flag, or "" if the flag has none.
 func headingOf(cmd *cobra.Command, f *pflag.Flag) string {
-	if slices.Contains(everydayFlags[subcommandPath(cmd)], f.Name) {
+	if slices.Contains(everydayFlags[commandName(cmd)], f.Name) {
 		return everydayHeading
 	}
 	if group := f.Annotations[flagGroup]; len(group) > 0 {

@@ -29,13 +29,13 @@ func TestAReferenceFlagExistsAndIsNotInTheHelp(t *testing.T) {
 	visitCommands(root, func(cmd *cobra.Command) {
 		help := helpText(cmd)
 		check := func(f *pflag.Flag) {
-			for _, key := range []string{"--" + f.Name, subcommandPath(cmd) + " --" + f.Name} {
+			for _, key := range []string{"--" + f.Name, commandName(cmd) + " --" + f.Name} {
 				if !slices.Contains(referenceFlags, key) {
 					continue
 				}
 				seen[key] = true
 				if strings.Contains(help, " --"+f.Name+" ") {
-					t.Errorf("the help of %s has --%s", subcommandPath(cmd), f.Name)
+					t.Errorf("the help of %s has --%s", commandName(cmd), f.Name)
 				}
 			}
 		}

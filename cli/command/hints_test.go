@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/slipway-cdk/slipway/cli/internal/cdkcli"
+	"github.com/slipway-cdk/slipway/cli/internal/suggest"
 )
 
 func TestASuggestedCommandGetsTheModeFlags(t *testing.T) {
@@ -32,7 +33,7 @@ func TestASuggestedCommandGetsTheModeFlags(t *testing.T) {
 		if err := root.ParseFlags(strings.Fields(c.given)); err != nil {
 			t.Fatal(err)
 		}
-		got := modeFlagsOf(root).complete("Run `slipway " + c.suggested + "`, not `cdk deploy`.")
+		got := suggest.ModeOf(root).Complete("Run `slipway " + c.suggested + "`, not `cdk deploy`.")
 		if want := "Run `slipway " + c.suggested + c.added + "`, not `cdk deploy`."; got != want {
 			t.Errorf("after %q: %s\nwant %s", c.given, got, want)
 		}
@@ -73,7 +74,7 @@ func TestASuggestedCommandIsAboutTheSameAppAndStacks(t *testing.T) {
 		if err == nil {
 			err = cmd.ParseFlags(rest)
 		}
-		if got, want := requestOf(cmd).complete(cmd.Root(), "`slipway "+c.suggested+"`"), "`slipway "+c.suggested+c.added+"`"; got != want || err != nil {
+		if got, want := suggest.RequestOf(cmd).Complete(cmd.Root(), "`slipway "+c.suggested+"`"), "`slipway "+c.suggested+c.added+"`"; got != want || err != nil {
 			t.Errorf("after %q: %s, %v\nwant %s", c.given, got, err, want)
 		}
 	}
@@ -148,7 +149,7 @@ func TestEveryCommandThatAMessageQuotesExists(t *testing.T) {
 			return err
 		}
 		source, err := os.ReadFile(path)
-		for _, line := range suggestedCommand.FindAllString(string(source), -1) {
+		for _, line := range suggest.QuotedCommand.FindAllString(string(source), -1) {
 			quoted++
 			literal, _, _ := strings.Cut(strings.Trim(line, "`"), `"`)
 			cmd, rest, _ := root.Find(strings.Fields(literal)[1:])

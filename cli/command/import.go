@@ -76,7 +76,7 @@ func runImport(ctx context.Context, inv *invocation, f *importFlags, args []stri
 		return err
 	}
 	in, _ := t.input.(tasks.ImportInput)
-	if err := resolveImports(b.selector.declaredResources(d.asm, d.stacks), in.Resources); err != nil {
+	if err := resolveImports(b.selector.DeclaredResources(d.asm, d.stacks), in.Resources); err != nil {
 		return err
 	}
 	return changeState(ctx, b, t.on(d), f.task, question, views.Imports)

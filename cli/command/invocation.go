@@ -5,8 +5,10 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/slipway-cdk/slipway/cli/internal/cdkapp"
 	"github.com/slipway-cdk/slipway/cli/internal/cdkcli"
 	"github.com/slipway-cdk/slipway/cli/internal/outdir"
+	"github.com/slipway-cdk/slipway/cli/internal/suggest"
 	"github.com/slipway-cdk/slipway/internal/util/activity"
 )
 
@@ -21,13 +23,13 @@ type invocation struct {
 	// settings are the cdk.json settings that are in effect.
 	settings appliedSettings
 	// app runs the CDK app.
-	app *cdkApp
+	app *cdkapp.App
 	// addressFlags holds the flags, such as --app and --context, for running the CDK app when a construct path must be resolved.
-	addressFlags appFlags
+	addressFlags cdkapp.Flags
 	// mode holds the flags, such as --local, that are added to the commands that Slipway suggests in its messages.
-	mode modeFlags
+	mode suggest.Mode
 	// requests stores the app flags of earlier runs, so that suggested commands can repeat those flags.
-	requests savedRequests
+	requests suggest.Saved
 	reports  reports
 }
 
@@ -56,11 +58,13 @@ func (inv *invocation) prepare(cmd *cobra.Command, args []string) error {
 	global := inv.global
 	inv.cmd = cmd
 	inv.readOutputFlags()
-	inv.mode = modeFlagsOf(cmd)
+	inv.mode = suggest.ModeOf(cmd)
 	if inv.streams.InTerminal {
 		global.login.ask = func(question string) (string, error) { return inv.streams.AskText(cmd.Context(), question) }
 	}
-	inv.streams.CompleteCommands = func(message string) string { return inv.mode.complete(requestOf(cmd).complete(cmd.Root(), message)) }
+	inv.streams.CompleteCommands = func(message string) string {
+		return inv.mode.Complete(suggest.RequestOf(cmd).Complete(cmd.Root(), message))
+	}
 	if err := global.cdk.line.Refusal; err != nil {
 		return err
 	}
@@ -81,7 +85,7 @@ func (inv *invocation) prepare(cmd *cobra.Command, args []string) error {
 	}
 	inv.streams.Simulated = global.Local
 	inv.reports.Simulated = global.Local
-	inv.requests = savedRequestsOf(cmd, global.filesDir())
+	inv.requests = suggest.SavedIn(cmd, global.filesDir())
 	inv.app = newApp(inv, firstStackName(cmd, args))
 	return prepareInstallation(cmd, global)
 }

@@ -6,13 +6,14 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/slipway-cdk/slipway/cli/internal/cdkapp"
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 )
 
 // listFlags are the flags of list.
 type listFlags struct {
-	app  appFlags
+	app  cdkapp.Flags
 	Long bool
 	JSON bool
 }
@@ -40,13 +41,13 @@ func newList(inv *invocation) *cobra.Command {
 }
 
 func runList(ctx context.Context, inv *invocation, f *listFlags, args []string) (err error) {
-	f.app.inPreview(f.app.preview)
+	f.app.InPreview(f.app.Preview)
 	b, err := inv.connectIfChosen(ctx)
 	if err != nil {
 		return err
 	}
 	defer b.close(&err)
-	asm, err := inv.app.synthesize(ctx, b.plane, f.app.withoutFindings())
+	asm, err := inv.app.Synthesize(ctx, b.plane, f.app.WithoutFindings())
 	if err != nil {
 		return err
 	}
@@ -54,7 +55,7 @@ func runList(ctx context.Context, inv *invocation, f *listFlags, args []string) 
 	stacks := asm.Stacks
 	if len(args) > 0 || inv.global.Account != "" {
 		opts := assembly.SelectOptions{All: len(args) == 0, Exclusively: true, Account: inv.global.Account}
-		if stacks, _, err = assembly.Select(asm, args, b.selector.withDefaultEnvironment(opts)); err != nil {
+		if stacks, _, err = assembly.Select(asm, args, b.selector.WithDefaultEnvironment(opts)); err != nil {
 			return err
 		}
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/slipway-cdk/slipway/cli/internal/suggest"
 	"github.com/slipway-cdk/slipway/internal/testsupport/golden"
 )
 
@@ -68,10 +69,10 @@ func manualTables(root *cobra.Command) string {
 	shared, appFlags := manualRows(deploy)
 	b.WriteString("\n### Flags of the app\n" + flagTableHead + strings.Join(appFlags, ""))
 	visitCommands(root, func(cmd *cobra.Command) {
-		name := subcommandPath(cmd)
+		name := commandName(cmd)
 		fmt.Fprintf(&b, "\n### slipway %s\n\n`%s`: %s.\n", name, strings.TrimSuffix(cmd.UseLine(), " [flags]"), cmd.Short)
 		rows, ofApp := manualRows(cmd)
-		if takesApp(cmd) {
+		if suggest.TakesApp(cmd) {
 			b.WriteString("It takes the [flags of the app](#flags-of-the-app).\n")
 		}
 		rows = append(rows, without(ofApp, appFlags)...)
@@ -124,14 +125,14 @@ func unlistedTables(root *cobra.Command) string {
 	var visit func(*cobra.Command)
 	visit = func(cmd *cobra.Command) {
 		if why := cmd.Annotations[unlisted]; why != "" {
-			fmt.Fprintf(&commands, "|`%s`|%s|\n", subcommandPath(cmd), why)
+			fmt.Fprintf(&commands, "|`%s`|%s|\n", commandName(cmd), why)
 		}
 		if !isListed(cmd) {
 			return
 		}
 		cmd.LocalNonPersistentFlags().VisitAll(func(f *pflag.Flag) {
 			if !inHelp(cmd, f) && f.Name != "ci" { // Every command has --ci, and the page describes it once.
-				flags = addManualFlag(flags, f, subcommandPath(cmd))
+				flags = addManualFlag(flags, f, commandName(cmd))
 			}
 		})
 		for _, sub := range cmd.Commands() {

@@ -67,7 +67,7 @@ func runOrphan(ctx context.Context, inv *invocation, f *ownershipFlags, args []s
 // splitOrphanArguments returns the pattern of the stack, and the addresses of the resources. If the first argument is not a stack, it takes
 // the arguments as the CDK CLI does: each is a construct path that begins with the path of its stack.
 func splitOrphanArguments(b *backend, asm *assembly.Assembly, args []string) (stack, resources []string, _ error) {
-	_, _, notAStack := assembly.Select(asm, args[:1], b.selector.withDefaultEnvironment(assembly.SelectOptions{}))
+	_, _, notAStack := assembly.Select(asm, args[:1], b.selector.WithDefaultEnvironment(assembly.SelectOptions{}))
 	if notAStack == nil && len(args) == 1 {
 		return nil, nil, usage(args[0]+" is a stack, and no resource of it is named", "Add the resources. `slipway state rm` removes the state of a whole stack.")
 	}
@@ -98,7 +98,7 @@ func stackOfPath(asm *assembly.Assembly, path string) (owner *assembly.Stack) {
 // resolveOrphans returns the logical IDs of the deployed resources that match the addresses. A construct path matches every resource in
 // that construct.
 func resolveOrphans(ctx context.Context, b *backend, d desired, addresses []string) (ids []string, err error) {
-	declared := b.selector.declaredResources(d.asm, d.stacks)
+	declared := b.selector.DeclaredResources(d.asm, d.stacks)
 	// Logical IDs and full construct paths are passed on unchanged, because the deploy engine can resolve them itself. The CLI reads the
 	// stack's state only if a resource is named in some other way. Only then does the user need permission to read the state.
 	hasPaths := bytes.Contains(d.stacks[0].Template, []byte(`"aws:cdk:path"`))
@@ -108,22 +108,22 @@ func resolveOrphans(ctx context.Context, b *backend, d desired, addresses []stri
 			return r.Relative() == address || hasPaths && strings.HasPrefix(r.Path+"/", path)
 		})
 	}
-	deployed := b.addresses.readResources(ctx, d.stacks, slices.DeleteFunc(slices.Clone(addresses), isPlain))
+	deployed := b.addresses.ReadResources(ctx, d.stacks, slices.DeleteFunc(slices.Clone(addresses), isPlain))
 	// Take the construct paths from the templates. State that was written by an earlier release, or by the cdkd tool, does not record them.
 	paths := map[string]string{}
 	for _, r := range declared {
 		paths[r.String()] = r.Path
 	}
-	for i, r := range deployed.list {
-		deployed.list[i].Path = cmp.Or(paths[r.String()], r.Path)
+	for i, r := range deployed.List {
+		deployed.List[i].Path = cmp.Or(paths[r.String()], r.Path)
 	}
-	if len(deployed.list) == 0 {
-		deployed.list = declared
+	if len(deployed.List) == 0 {
+		deployed.List = declared
 	}
 	for _, address := range addresses {
 		var found []addrs.Resource
-		if !isPlain(address) && !deployed.isLiteral(address) {
-			if found, err = addrs.FindAll(deployed.list, address); err != nil {
+		if !isPlain(address) && !deployed.IsLiteral(address) {
+			if found, err = addrs.FindAll(deployed.List, address); err != nil {
 				return nil, err
 			}
 		}

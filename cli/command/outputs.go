@@ -43,7 +43,7 @@ func runOutputs(ctx context.Context, inv *invocation, args []string) (err error)
 		return err
 	}
 	defer b.close(&err)
-	body, err := b.pull(ctx, b.selector.scope, stack)
+	body, err := b.pull(ctx, b.selector.Scope, stack)
 	if err != nil {
 		return err
 	}

@@ -6,6 +6,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/slipway-cdk/slipway/cli/internal/cdkapp"
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
@@ -17,7 +18,7 @@ import (
 // ownershipFlags are the flags that import, orphan, export and refactor share.
 type ownershipFlags struct {
 	task   taskFlags
-	app    appFlags
+	app    cdkapp.Flags
 	values parameterFlags
 }
 

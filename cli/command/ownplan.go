@@ -30,7 +30,7 @@ func (c *change) submitAndPlan(ctx context.Context, sub run.Submission) (planned
 	if err != nil {
 		return planned{}, err
 	}
-	c.requests.save(runID)
+	c.requests.Save(runID)
 	header, list, err := c.plane.Capabilities().OwnPlan(ctx, runID)
 	switch {
 	case ctx.Err() != nil:

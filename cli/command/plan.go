@@ -97,7 +97,7 @@ This policy refuses to delete data:
 }
 
 func runPlan(ctx context.Context, inv *invocation, f *planFlags, args []string) (err error) {
-	f.app.leavesAssembly = f.Out != ""
+	f.app.LeavesAssembly = f.Out != ""
 	if err := f.prepareDeploy(inv, args); err != nil {
 		return err
 	}
@@ -123,7 +123,7 @@ func runPlan(ctx context.Context, inv *invocation, f *planFlags, args []string) 
 		inv.streams.Plan(inv.streams.Out, file.Plan, views.Detail)
 	}
 	if f.Out != "" {
-		inv.requests.savePlan(file)
+		inv.requests.SavePlan(file)
 		inv.streams.Notice("`slipway deploy --plan %s` deploys this, from the assembly in %s.", f.Out, file.Assembly)
 	}
 	if err == nil && f.Fail && views.CountPlan(file.Plan).Any() {
@@ -148,7 +148,7 @@ func (c *change) planFile(ctx context.Context) (file planfile.File, err error) {
 	if file.Account, file.Region, err = c.plane.Identity(ctx); err != nil {
 		return file, err
 	}
-	file.OnlyAccount = c.selector.scope.account
+	file.OnlyAccount = c.selector.Scope.Account
 	for _, s := range c.stacks {
 		file.Stacks = append(file.Stacks, s.ID)
 		plain, _, err := run.DivideParameters(s.Template, c.parameters[s.ID])

@@ -6,6 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/slipway-cdk/slipway/cli/internal/cdkapp"
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/core/option"
 	"github.com/slipway-cdk/slipway/pkg/run"
@@ -14,7 +15,7 @@ import (
 
 // publishFlags are the flags of publish-assets.
 type publishFlags struct {
-	app       appFlags
+	app       cdkapp.Flags
 	selection selectionFlags
 	given     option.Given
 	JSON      bool

@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/slipway-cdk/slipway/cli/internal/locate"
 	"github.com/slipway-cdk/slipway/cli/internal/mapping"
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
@@ -136,8 +137,8 @@ func resolveMoves(ctx context.Context, b *backend, d desired, moves []tasks.Move
 			sources = append(sources, m.From)
 		}
 	}
-	deployed := b.addresses.readResources(ctx, d.stacks, sources).list
-	declared := b.selector.declaredResources(d.asm, d.stacks)
+	deployed := b.addresses.ReadResources(ctx, d.stacks, sources).List
+	declared := b.selector.DeclaredResources(d.asm, d.stacks)
 	for i := range moves {
 		m := &moves[i]
 		for _, side := range []struct {
@@ -148,8 +149,8 @@ func resolveMoves(ctx context.Context, b *backend, d desired, moves []tasks.Move
 				continue
 			}
 			// A resource can't move to another account or region, so look for the target only in the source's account and region.
-			here := scope{account: m.Account, region: m.Region}
-			r, ok, err := addrs.Find(slices.DeleteFunc(slices.Clone(side.list), func(r addrs.Resource) bool { return !here.has(r.Stack) }), *side.address)
+			here := locate.Scope{Account: m.Account, Region: m.Region}
+			r, ok, err := addrs.Find(slices.DeleteFunc(slices.Clone(side.list), func(r addrs.Resource) bool { return !here.Has(r.Stack) }), *side.address)
 			if err != nil {
 				return err
 			}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/cli/internal/locate"
 	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
@@ -47,7 +48,7 @@ func departedStacks(ctx context.Context, b *backend, d desired, moves []tasks.Mo
 			!slices.ContainsFunc(own, func(s runlog.StackRef) bool { return s.Account == ref.Account && s.Region == ref.Region })
 	})
 	slices.SortFunc(found, stackgroup.Compare)
-	return collections.Map(slices.Compact(found), stackAt), nil
+	return collections.Map(slices.Compact(found), locate.StackAt), nil
 }
 
 // formerSiblings returns the stacks that were deployed with the given ones. The caller of a control plane sees only their groups.
@@ -62,7 +63,7 @@ func formerSiblings(ctx context.Context, b *backend, own []runlog.StackRef) (fou
 		}
 		return found, nil
 	}
-	stored, err := stackgroup.Inspect(ctx, statesOf(b.plane), own)
+	stored, err := stackgroup.Inspect(ctx, locate.StatesOf(b.plane), own)
 	for _, s := range stored {
 		if s.App != nil {
 			found = slices.Concat(found, s.App.Siblings, s.App.Left)

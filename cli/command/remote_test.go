@@ -12,6 +12,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/credentials/ec2rolecreds"
 	"github.com/aws/aws-sdk-go-v2/feature/ec2/imds"
 
+	"github.com/slipway-cdk/slipway/cli/internal/locate"
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/clock"
@@ -61,11 +62,11 @@ func TestOutputsComeFromAControlPlanesReports(t *testing.T) {
 
 func TestARollbackOfNamedStacksNeedsNoStateAccess(t *testing.T) {
 	plane := reportingFake{&fakePlane{}, nil}
-	stacks, err := scope{region: "eu-west-1"}.journaled(context.Background(), plane, []string{"web", "api"})
+	stacks, err := locate.Scope{Region: "eu-west-1"}.Journaled(context.Background(), plane, []string{"web", "api"})
 	if err != nil || len(stacks) != 2 || stacks[1].Name != "api" || stacks[1].Region != "eu-west-1" || stacks[1].Account == "" {
 		t.Errorf("got %+v and error %v, want two stacks, the second being api in eu-west-1 with an account", stacks, err)
 	}
-	if _, err := (scope{}).onlyJournaled(context.Background(), plane, selector{}, false); err == nil || !strings.Contains(err.Error(), "no stack was named") {
+	if _, err := (locate.Scope{}).OnlyJournaled(context.Background(), plane, locate.Filter{}, false); err == nil || !strings.Contains(err.Error(), "no stack was named") {
 		t.Errorf("got %v, want the error that no stack was named", err)
 	}
 }
@@ -107,7 +108,7 @@ func TestAnUploadIsShownWhereverItIsMade(t *testing.T) {
 }
 
 func TestRunsThatOnlyCancelAreNotListed(t *testing.T) {
-	list := changes([]runlog.Header{{RunID: "1", Command: runlog.CommandCancel}, {RunID: "2", Command: runlog.CommandPlan}, {RunID: "3", Command: runlog.CommandDeploy}})
+	list := locate.Changes([]runlog.Header{{RunID: "1", Command: runlog.CommandCancel}, {RunID: "2", Command: runlog.CommandPlan}, {RunID: "3", Command: runlog.CommandDeploy}})
 	if len(list) != 1 || list[0].RunID != "3" {
 		t.Errorf("got runs %+v, want only run 3", list)
 	}

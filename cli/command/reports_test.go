@@ -16,6 +16,7 @@ import (
 
 	"go.yaml.in/yaml/v4"
 
+	"github.com/slipway-cdk/slipway/cli/internal/suggest"
 	"github.com/slipway-cdk/slipway/pkg/admission"
 	"github.com/slipway-cdk/slipway/pkg/iampolicy"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -108,8 +109,8 @@ func pipelineExample(t *testing.T, name string) []byte {
 func runner(t *testing.T) (p project, script func(lines ...string)) {
 	p, bin := newProject(t), t.TempDir()
 	exe, _ := os.Executable()
-	install := "mkdir -p node_modules/.bin && ln -sf " + forShell(filepath.Join(bin, "slipway")) + " node_modules/.bin"
-	for name, text := range map[string]string{"slipway": "exec " + forShell(exe) + ` "$@"`, "npm": install} {
+	install := "mkdir -p node_modules/.bin && ln -sf " + suggest.ForShell(filepath.Join(bin, "slipway")) + " node_modules/.bin"
+	for name, text := range map[string]string{"slipway": "exec " + suggest.ForShell(exe) + ` "$@"`, "npm": install} {
 		if err := os.WriteFile(filepath.Join(bin, name), []byte("#!/bin/sh\n"+text), 0o700); err != nil {
 			t.Fatal(err)
 		}

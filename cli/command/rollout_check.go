@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/slipway-cdk/slipway/cli/internal/locate"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/durable"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/flowcheck"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/isolated"
@@ -65,7 +66,7 @@ func previousValues(ctx context.Context, p Plane) flowcheck.Previous {
 		if p == nil {
 			return true
 		}
-		files, err := statesOf(p).Find(ctx, stack.Place)
+		files, err := locate.StatesOf(p).Find(ctx, stack.Place)
 		if err != nil {
 			return true
 		}

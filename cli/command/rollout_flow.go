@@ -12,6 +12,7 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"github.com/slipway-cdk/slipway/cli/internal/cdkapp"
 	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/durable"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
@@ -24,7 +25,7 @@ import (
 
 // flowFlags are the inputs of a rollout, shared by rollout validate and rollout run.
 type flowFlags struct {
-	app     appFlags
+	app     cdkapp.Flags
 	drivers driverFlags
 
 	Environments, VersionSet                    string
@@ -125,7 +126,7 @@ func addApp(ctx context.Context, b *backend, f *flowFlags, o *spec.Order) (asm *
 	if err != nil || f.app.App == "" && !needsApp(o.Flow) {
 		return nil, s, err
 	}
-	if asm, err = b.app.synthesize(ctx, b.plane, f.app); err != nil {
+	if asm, err = b.app.Synthesize(ctx, b.plane, f.app); err != nil {
 		return nil, s, err
 	}
 	if err := o.Expand(asm); err != nil {

@@ -16,6 +16,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/slipway-cdk/slipway/cli/internal/locate"
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/callbacktest"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
@@ -232,7 +233,7 @@ func (e *example) deployedOnce(p *local.Plane) {
 		e.must(err)
 		recorded := 0
 		for _, stack := range []string{"GuestbookData", "GuestbookWeb"} {
-			files, err := statesOf(p).Find(e.Context(), runlog.StackRef{Account: account, Region: region, Name: stack})
+			files, err := locate.StatesOf(p).Find(e.Context(), runlog.StackRef{Account: account, Region: region, Name: stack})
 			e.must(err)
 			rec, _, err := files.Load(e.Context())
 			e.must(err)

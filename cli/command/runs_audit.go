@@ -12,6 +12,7 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"github.com/slipway-cdk/slipway/cli/internal/locate"
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/core/audit"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -59,9 +60,9 @@ func auditedRuns(ctx context.Context, b *backend, f *runsListFlags, stack runlog
 	}
 	filter.Stack = stack
 	filter.Limit = f.Limit
-	filter.Stack.Account = b.selector.scope.account
+	filter.Stack.Account = b.selector.Scope.Account
 	if !f.All {
-		filter.Except = readingCommands
+		filter.Except = locate.ReadingCommands
 	}
 	// Read the open runs before the audit trail, so that a run that ends between the two reads is not missed.
 	open, err := b.plane.Log().ListRuns(ctx, runlog.Filter{Open: true})
@@ -77,7 +78,7 @@ func auditedRuns(ctx context.Context, b *backend, f *runsListFlags, stack runlog
 			list = append(list, h)
 		}
 	}
-	newestFirst(list)
+	locate.NewestFirst(list)
 	entries := []views.RunEntry{}
 	for _, h := range list[:min(len(list), f.Limit)] {
 		entries = append(entries, runEntry(h, nil))

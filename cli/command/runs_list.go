@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/slipway-cdk/slipway/cli/internal/locate"
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/model/addrs"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -97,7 +98,7 @@ func runRunsList(ctx context.Context, inv *invocation, f *runsListFlags, args []
 func selectRuns(ctx context.Context, b *backend, f *runsListFlags, args []string) (runlog.StackRef, error) {
 	if len(args) > 0 {
 		f.resource = args[0]
-		if a := addrs.ParseStack(f.resource); f.Stack == "" && !a.IsPath() && isKnownStack(ctx, b.plane, a.Name+a.Nested) {
+		if a := addrs.ParseStack(f.resource); f.Stack == "" && !a.IsPath() && locate.IsKnownStack(ctx, b.plane, a.Name+a.Nested) {
 			f.Stack = f.resource
 			f.resource = ""
 		}
@@ -106,26 +107,26 @@ func selectRuns(ctx context.Context, b *backend, f *runsListFlags, args []string
 		return runlog.StackRef{}, nil
 	}
 	// Don't filter by region, because the user may have passed --region only to say where the control plane is.
-	b.selector.scope.region = ""
-	within, name, err := b.addresses.lookUpStack(ctx, f.Stack)
+	b.selector.Scope.Region = ""
+	within, name, err := b.addresses.LookUpStack(ctx, f.Stack)
 	if err != nil {
 		return runlog.StackRef{}, err
 	}
-	if f.resource == "" && addrs.ParseStack(f.Stack).IsPath() && !isKnownStack(ctx, b.plane, name) && !f.audit.given() {
+	if f.resource == "" && addrs.ParseStack(f.Stack).IsPath() && !locate.IsKnownStack(ctx, b.plane, name) && !f.audit.given() {
 		f.resource = f.Stack
 		return runlog.StackRef{}, nil
 	}
-	b.selector.scope = within
-	return runlog.StackRef{Region: within.region, Name: name}, nil
+	b.selector.Scope = within
+	return runlog.StackRef{Region: within.Region, Name: name}, nil
 }
 
-// recentRuns returns the newest runs of a stack, or of all stacks, newest first. It reads at least listedRuns of them.
+// recentRuns returns the newest runs of a stack, or of all stacks, newest first. It reads at least locate.ListedRuns of them.
 func recentRuns(ctx context.Context, plane Plane, stack runlog.StackRef, limit int) ([]runlog.Header, error) {
-	all, err := plane.Log().ListRuns(ctx, runlog.Filter{Stack: stack, Limit: max(listedRuns, limit)})
+	all, err := plane.Log().ListRuns(ctx, runlog.Filter{Stack: stack, Limit: max(locate.ListedRuns, limit)})
 	if err != nil {
 		return nil, fmt.Errorf("listing the runs: %w", err)
 	}
-	newestFirst(all)
+	locate.NewestFirst(all)
 	return all, nil
 }
 
@@ -143,7 +144,7 @@ func loggedRuns(ctx context.Context, b *backend, f *runsListFlags, stack runlog.
 	}
 	entries := []views.RunEntry{}
 	for _, h := range all {
-		if !f.All && (changesNothing(h) || f.Stack == "" && h.Root != h.RunID) {
+		if !f.All && (locate.ChangesNothing(h) || f.Stack == "" && h.Root != h.RunID) {
 			continue
 		}
 		if len(entries) == f.Limit {
@@ -153,7 +154,7 @@ func loggedRuns(ctx context.Context, b *backend, f *runsListFlags, stack runlog.
 		if h.Kind == runlog.KindStack {
 			of = []runlog.Header{h}
 		}
-		if e := runEntry(h, of); b.selector.scope.account == "" || slices.Contains(e.Accounts, b.selector.scope.account) {
+		if e := runEntry(h, of); b.selector.Scope.Account == "" || slices.Contains(e.Accounts, b.selector.Scope.Account) {
 			entries = append(entries, e)
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/slipway-cdk/slipway/cli/internal/locate"
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/core/audit"
 	"github.com/slipway-cdk/slipway/internal/feature/runchanges"
@@ -18,10 +19,10 @@ func resourceRuns(ctx context.Context, b *backend, f *runsListFlags, stack runlo
 	if err != nil {
 		return nil, err
 	}
-	within := scope{account: b.selector.scope.account, region: stack.Region}
+	within := locate.Scope{Account: b.selector.Scope.Account, Region: stack.Region}
 	runs := slices.DeleteFunc(slices.Clone(all), func(h runlog.Header) bool {
 		inStack := stack.Name == "" || stack.Name == h.Stack.Name || stack.Name == state.OutermostStack(h.Stack.Name)
-		return !inStack || !within.has(h.Stack) || h.Command == runlog.CommandPlan
+		return !inStack || !within.Has(h.Stack) || h.Command == runlog.CommandPlan
 	})
 	if f.audit.given() {
 		wide := *f
@@ -50,7 +51,7 @@ func resourceRuns(ctx context.Context, b *backend, f *runsListFlags, stack runlo
 		return nil, err
 	}
 	entries = slices.DeleteFunc(entries, func(e views.RunEntry) bool { return audit.IsDryRun(e.Audit) })
-	if len(entries) < f.Limit && len(all) >= max(listedRuns, f.Limit) {
+	if len(entries) < f.Limit && len(all) >= max(locate.ListedRuns, f.Limit) {
 		b.streams.Notice("Only the newest %d runs were searched. A --limit above that searches more.", len(all))
 	}
 	return entries[:min(len(entries), f.Limit)], nil

@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/slipway-cdk/slipway/cli/internal/locate"
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/feature/diagnosis"
 	"github.com/slipway-cdk/slipway/internal/feature/runchanges"
@@ -45,21 +46,21 @@ func runRunsShow(ctx context.Context, inv *invocation, args []string) (err error
 	}
 	defer b.close(&err)
 	h, err := b.findRun(ctx, args[0])
-	if errors.Is(err, errNoRun) {
+	if errors.Is(err, locate.ErrNoRun) {
 		h, err = expiredRun(ctx, b, args[0], err)
 	}
 	if err != nil {
 		return err
 	}
-	doc, err := describeRun(ctx, b.plane.Log(), h, b.selector.home)
+	doc, err := describeRun(ctx, b.plane.Log(), h, b.selector.Home)
 	if err != nil {
 		return err
 	}
 	if err := addChanges(ctx, b, &doc); err != nil {
 		inv.streams.Diagnostics(diag.Diagnostics{{Severity: diag.Warning, Summary: "the run's diff can't be read", Detail: err.Error()}})
 	}
-	if request, known := inv.requests.load(h.Root); known {
-		doc.Next = request.complete(inv.cmd.Root(), doc.Next)
+	if request, known := inv.requests.Load(h.Root); known {
+		doc.Next = request.Complete(inv.cmd.Root(), doc.Next)
 	}
 	if inv.json {
 		doc.Simulated = inv.streams.Simulated

@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/slipway-cdk/slipway/cli/internal/cdkapp"
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
 	"github.com/slipway-cdk/slipway/pkg/run"
@@ -15,7 +16,7 @@ import (
 // scrubFlags are the flags of scrub.
 type scrubFlags struct {
 	taskFlags
-	app       appFlags
+	app       cdkapp.Flags
 	selection selectionFlags
 	values    parameterFlags
 	Fail      bool
@@ -57,7 +58,7 @@ func runScrub(ctx context.Context, inv *invocation, f *scrubFlags, args []string
 	if err != nil {
 		return err
 	}
-	t := taskCall{command: tasks.Scrub, asm: d.asm, stacks: b.selector.withoutEmpty(d.stacks), parameters: d.parameters, options: run.Options{Tags: d.tags}}
+	t := taskCall{command: tasks.Scrub, asm: d.asm, stacks: b.selector.WithoutEmpty(d.stacks), parameters: d.parameters, options: run.Options{Tags: d.tags}}
 	found := false
 	err = changeState(ctx, b, t, f.taskFlags, "Replace these secrets?", func(w io.Writer, r tasks.EditReport) bool {
 		found = views.Edits(w, r)

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/slipway-cdk/slipway/cli/internal/locate"
 	"github.com/slipway-cdk/slipway/internal/model/stackstate"
 	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 	"github.com/slipway-cdk/slipway/internal/testsupport/testwriter"
@@ -43,9 +44,9 @@ func (p project) eachStack(f func(*local.Plane, stackstate.Files) error) {
 	if err != nil {
 		p.Fatal(err)
 	}
-	all, err := statesOf(plane).List(p.Context())
+	all, err := locate.StatesOf(plane).List(p.Context())
 	for _, at := range all {
-		err = errors.Join(err, f(plane, statesOf(plane).Of(at)))
+		err = errors.Join(err, f(plane, locate.StatesOf(plane).Of(at)))
 	}
 	if err := errors.Join(err, plane.Close()); err != nil {
 		p.Fatal(err)

@@ -11,6 +11,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/slipway-cdk/slipway/cli/internal/locate"
+	"github.com/slipway-cdk/slipway/cli/internal/suggest"
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/util/userfile"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
@@ -49,7 +51,7 @@ func applySettings(inv *invocation, cmd *cobra.Command) error {
 	}
 	home, _ := os.UserHomeDir() // Without a home directory, there is no ~/.cdk.json.
 	settings, err := synth.ReadSettings("", home)
-	hasApp := takesApp(cmd)
+	hasApp := suggest.TakesApp(cmd)
 	if err != nil {
 		if !hasApp && (inv.global.Local || command == "doctor" || command == "sandbox") {
 			// Ignore the invalid settings. These commands change nothing in AWS, and the user may need them while the project is broken.
@@ -153,15 +155,15 @@ func (b *backend) checkNotMoved(ctx context.Context, asm *assembly.Assembly, sta
 	if b.settings.profileAndRegion() == "" {
 		return nil
 	}
-	deployed, err := b.selector.deployedWithNames(ctx, stacks)
+	deployed, err := b.selector.DeployedWithNames(ctx, stacks)
 	if err != nil {
 		return err
 	}
-	fresh := slices.DeleteFunc(slices.Clone(stacks), func(s *assembly.Stack) bool { return isAmong(deployed, targetOf(s, b.selector.home)) })
+	fresh := slices.DeleteFunc(slices.Clone(stacks), func(s *assembly.Stack) bool { return locate.IsAmong(deployed, locate.TargetOf(s, b.selector.Home)) })
 	if len(fresh) == 0 {
 		return nil
 	}
-	before := b.selector.home
+	before := b.selector.Home
 	g := *b.global
 	if g.Local {
 		before.Region = localRegion
@@ -181,8 +183,8 @@ func (b *backend) checkNotMoved(ctx context.Context, asm *assembly.Assembly, sta
 		defer former.Close() //nolint:errcheck // this plane is used only for reading, so a close error loses nothing
 		if before, err = homeOf(ctx, former, &g); err == nil {
 			there := *b.selector
-			there.plane = former
-			deployed, err = there.deployedWithNames(ctx, fresh)
+			there.Plane = former
+			deployed, err = there.DeployedWithNames(ctx, fresh)
 		}
 		if err != nil {
 			b.streams.Diagnostics(diag.Diagnostics{{
@@ -195,12 +197,12 @@ func (b *backend) checkNotMoved(ctx context.Context, asm *assembly.Assembly, sta
 	for _, s := range fresh {
 		// Check stacks with an explicit env too. The app may take that env from CDK_DEFAULT_ACCOUNT and CDK_DEFAULT_REGION, which the
 		// settings change.
-		now := targetOf(s, b.selector.home)
+		now := locate.TargetOf(s, b.selector.Home)
 		for _, was := range deployed {
 			sameStack := was.Name == now.Name &&
-				(was.Account == now.Account || was.Account == before.Account && now.Account == b.selector.home.Account) &&
-				(was.Region == now.Region || was.Region == before.Region && now.Region == b.selector.home.Region)
-			ofAnother := slices.ContainsFunc(asm.Stacks, func(other *assembly.Stack) bool { return other != s && targetOf(other, b.selector.home) == was })
+				(was.Account == now.Account || was.Account == before.Account && now.Account == b.selector.Home.Account) &&
+				(was.Region == now.Region || was.Region == before.Region && now.Region == b.selector.Home.Region)
+			ofAnother := slices.ContainsFunc(asm.Stacks, func(other *assembly.Stack) bool { return other != s && locate.TargetOf(other, b.selector.Home) == was })
 			if sameStack && !ofAnother {
 				moved = append(moved, b.settings.movedStack(was, now))
 			}
@@ -212,11 +214,11 @@ func (b *backend) checkNotMoved(ctx context.Context, asm *assembly.Assembly, sta
 func (a appliedSettings) movedStack(was, now runlog.StackRef) diag.Diagnostic {
 	d := diag.Diagnostic{
 		Severity: diag.Error, Summary: a.profileAndRegion() + " would move stack " + now.Name,
-		Detail: "the stack is deployed in " + describePlace(was) + ", and the setting sends it to " + describePlace(now) + ", where it has no state",
+		Detail: "the stack is deployed in " + locate.DescribePlace(was) + ", and the setting sends it to " + locate.DescribePlace(now) + ", where it has no state",
 		Next:   "Correct or remove the setting to keep the stack where it is. To work in the new place, pass the same values as --profile or --region.",
 	}
 	if was == now {
-		d.Detail = "the state of the stack in " + describePlace(was) + " is in the bucket or control plane that is used without the setting, " +
+		d.Detail = "the state of the stack in " + locate.DescribePlace(was) + " is in the bucket or control plane that is used without the setting, " +
 			"and not in the one that the setting leads to"
 	}
 	return d

@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/slipway-cdk/slipway/cli/internal/locate"
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/feature/stacklist"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -41,7 +42,7 @@ func runStateList(ctx context.Context, inv *invocation) (err error) {
 	interrupted := map[runlog.StackRef]bool{}
 	reportInterrupted(ctx, inv.streams, b.plane, func(h runlog.Header) bool {
 		interrupted[h.Stack] = true
-		return cmp.Or(b.selector.scope.account, h.Stack.Account) == h.Stack.Account
+		return cmp.Or(b.selector.Scope.Account, h.Stack.Account) == h.Stack.Account
 	})
 	entries := []views.StateEntry{}
 	for _, e := range list {
@@ -60,10 +61,10 @@ func runStateList(ctx context.Context, inv *invocation) (err error) {
 func listStacks(ctx context.Context, b *backend) ([]stacklist.Entry, error) {
 	if queries := b.plane.Capabilities().Queries; queries != nil {
 		list, err := queries.Stacks(ctx)
-		return slices.DeleteFunc(list, func(e stacklist.Entry) bool { return cmp.Or(b.selector.scope.account, e.Account) != e.Account }), err
+		return slices.DeleteFunc(list, func(e stacklist.Entry) bool { return cmp.Or(b.selector.Scope.Account, e.Account) != e.Account }), err
 	}
-	states := statesOf(b.plane)
-	refs, err := scope{account: b.selector.scope.account, stateAccount: b.selector.scope.stateAccount}.deployed(ctx, states, "")
+	states := locate.StatesOf(b.plane)
+	refs, err := locate.Scope{Account: b.selector.Scope.Account, StateAccount: b.selector.Scope.StateAccount}.Deployed(ctx, states, "")
 	if err != nil {
 		return nil, err
 	}

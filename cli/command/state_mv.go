@@ -6,6 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/slipway-cdk/slipway/cli/internal/locate"
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
 	"github.com/slipway-cdk/slipway/internal/model/addrs"
@@ -38,7 +39,7 @@ func runStateMove(ctx context.Context, inv *invocation, f *taskFlags, args []str
 		return err
 	}
 	defer b.close(&err)
-	stacks, err := b.selector.scope.deployedRootStacks(ctx, b.plane, []string{stack})
+	stacks, err := b.selector.Scope.DeployedRootStacks(ctx, b.plane, []string{stack})
 	if err != nil {
 		return err
 	}
@@ -52,21 +53,21 @@ func runStateMove(ctx context.Context, inv *invocation, f *taskFlags, args []str
 // moveInput resolves the source and target addresses of a move. Only the app can supply the new logical ID, so moveInput runs the app
 // unless both addresses are plain logical IDs.
 func moveInput(ctx context.Context, b *backend, outermost *assembly.Stack, in tasks.MoveInput) (tasks.MoveInput, error) {
-	from, err := b.addresses.logicalIDs(ctx, outermost, in.Stack, []string{in.From})
-	if err != nil || from[0] == in.From && mayBeID(in.To) {
+	from, err := b.addresses.LogicalIDs(ctx, outermost, in.Stack, []string{in.From})
+	if err != nil || from[0] == in.From && locate.MayBeID(in.To) {
 		return in, err
 	}
 	in.From = from[0]
-	app, err := b.addresses.appForAddresses(ctx, true)
+	app, err := b.addresses.AppForAddresses(ctx, true)
 	if err != nil {
 		return in, err
 	}
-	stack := targetOf(outermost, b.selector.home)
+	stack := locate.TargetOf(outermost, b.selector.Home)
 	stack.Name = in.Stack
-	to, ok, err := addrs.Find(slices.DeleteFunc(slices.Clone(app.resources), func(r addrs.Resource) bool { return r.Stack != stack }), in.To)
+	to, ok, err := addrs.Find(slices.DeleteFunc(slices.Clone(app.Resources), func(r addrs.Resource) bool { return r.Stack != stack }), in.To)
 	if ok {
 		in.To = to.LogicalID
-	} else if err == nil && mayBeID(in.To) {
+	} else if err == nil && locate.MayBeID(in.To) {
 		// The target looks like a logical ID, but the app has no such resource, and it could be a construct name instead. Fail, because
 		// moving the resource to a wrong logical ID would make the next deploy delete it.
 		err = usage("the app has no resource "+in.To+" in stack "+in.Stack, "To rename it anyway, give both resources by their logical IDs. FROM is "+in.From+".")

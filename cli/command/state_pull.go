@@ -6,6 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/slipway-cdk/slipway/cli/internal/locate"
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
 )
@@ -44,20 +45,20 @@ func pullAddress(ctx context.Context, inv *invocation, address string) (body []b
 		return nil, err
 	}
 	defer b.close(&err)
-	return b.pull(ctx, b.selector.scope, stack)
+	return b.pull(ctx, b.selector.Scope, stack)
 }
 
 // pull reads a stack's state file. If the command uses a control plane, pull must start a run that returns the file. With --local and
 // --direct it reads the file directly, because a run would store another copy of the state as its result.
-func (b *backend) pull(ctx context.Context, within scope, stack string) ([]byte, error) {
+func (b *backend) pull(ctx context.Context, within locate.Scope, stack string) ([]byte, error) {
 	if b.plane.Capabilities().Reports == nil {
-		files, err := within.find(ctx, statesOf(b.plane), stack)
+		files, err := within.Find(ctx, locate.StatesOf(b.plane), stack)
 		if err != nil {
 			return nil, err
 		}
 		return files.Stored(ctx)
 	}
-	stacks, err := within.deployedRootStacks(ctx, b.plane, []string{stack})
+	stacks, err := within.DeployedRootStacks(ctx, b.plane, []string{stack})
 	if err != nil {
 		return nil, err
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/slipway-cdk/slipway/cli/internal/locate"
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -48,14 +49,14 @@ func runStatePush(ctx context.Context, inv *invocation, f *taskFlags, args []str
 		return err
 	}
 	defer b.close(&err)
-	ref := state.Ref{Stack: state.OutermostStack(stack), Region: cmp.Or(b.selector.scope.region, rec.Region)}
+	ref := state.Ref{Stack: state.OutermostStack(stack), Region: cmp.Or(b.selector.Scope.Region, rec.Region)}
 	if err := checkRef(ref); err != nil {
 		return err
 	}
-	within := b.selector.scope
-	within.region = ref.Region
+	within := b.selector.Scope
+	within.Region = ref.Region
 	t.input = tasks.PushInput{Stack: stack, Record: body}
-	if t.stacks, err = within.deployedOrNew(ctx, b.plane, ref.Stack); err != nil {
+	if t.stacks, err = within.DeployedOrNew(ctx, b.plane, ref.Stack); err != nil {
 		return err
 	}
 	return changeState(ctx, b, t, *f, "Replace the state?", views.Edits)
@@ -67,7 +68,7 @@ var keyPart = regexp.MustCompile(`^[A-Za-z0-9][-\w.]*$`)
 // checkRef validates a stack name and region that come from the user instead of from existing state.
 func checkRef(ref state.Ref) error {
 	if !keyPart.MatchString(ref.Stack) || ref.Region != "" && !keyPart.MatchString(ref.Region) {
-		return usage(fmt.Sprintf("%q%s is not a valid stack", ref.Stack, inRegion(ref.Region)), "Stacks and regions have names of letters, digits and hyphens.")
+		return usage(fmt.Sprintf("%q%s is not a valid stack", ref.Stack, locate.InRegion(ref.Region)), "Stacks and regions have names of letters, digits and hyphens.")
 	}
 	return nil
 }

@@ -42,10 +42,10 @@ func runStateRemove(ctx context.Context, inv *invocation, f *taskFlags, args []s
 		return err
 	}
 	defer b.close(&err)
-	if t.stacks, err = b.selector.scope.deployedRootStacks(ctx, b.plane, []string{stack}); err != nil {
+	if t.stacks, err = b.selector.Scope.DeployedRootStacks(ctx, b.plane, []string{stack}); err != nil {
 		return err
 	}
-	ids, err := b.addresses.logicalIDs(ctx, t.stacks[0], stack, args[1:])
+	ids, err := b.addresses.LogicalIDs(ctx, t.stacks[0], stack, args[1:])
 	if err != nil {
 		return err
 	}

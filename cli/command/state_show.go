@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/slipway-cdk/slipway/cli/internal/locate"
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/model/ownstack"
 	"github.com/slipway-cdk/slipway/pkg/provider"
@@ -36,8 +37,8 @@ func runStateShow(ctx context.Context, inv *invocation, args []string) (err erro
 		return err
 	}
 	defer b.close(&err)
-	states := statesOf(b.plane)
-	files, err := b.selector.scope.find(ctx, states, stack)
+	states := locate.StatesOf(b.plane)
+	files, err := b.selector.Scope.Find(ctx, states, stack)
 	if err != nil {
 		return err
 	}
@@ -63,7 +64,7 @@ func runStateShow(ctx context.Context, inv *invocation, args []string) (err erro
 		list = append(list, views.RecordResource{LogicalID: id, Type: r.ResourceType, PhysicalID: r.PhysicalID, ProvisionedBy: route})
 	}
 	entry := views.StateEntry{Stack: files.Name, Region: files.Region, LastModified: time.UnixMilli(rec.LastModified).UTC()}
-	if files.Account != states.Account() || b.selector.scope.account != "" {
+	if files.Account != states.Account() || b.selector.Scope.Account != "" {
 		entry.Account, entry.StatePrefix = files.Account, files.Prefix()
 	}
 	inv.streams.Record(entry, list, rec.Outputs)

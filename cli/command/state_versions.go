@@ -65,9 +65,9 @@ func runStateVersions(ctx context.Context, inv *invocation, f *stateVersionsFlag
 // versionedStack finds a stack whose current state file may have been deleted. It returns a one-element list to put in the request for the
 // run. That list holds the stack itself or, for a nested stack, its top-level stack.
 func versionedStack(ctx context.Context, b *backend, stack string) ([]*assembly.Stack, error) {
-	ref := state.Ref{Stack: state.OutermostStack(stack), Region: b.selector.scope.region}
+	ref := state.Ref{Stack: state.OutermostStack(stack), Region: b.selector.Scope.Region}
 	if err := checkRef(ref); err != nil {
 		return nil, err
 	}
-	return b.selector.scope.deployedOrNew(ctx, b.plane, ref.Stack)
+	return b.selector.Scope.DeployedOrNew(ctx, b.plane, ref.Stack)
 }

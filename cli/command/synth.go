@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/slipway-cdk/slipway/cli/internal/cdkapp"
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/asset"
@@ -16,7 +17,7 @@ import (
 
 // synthFlags are the flags of synth.
 type synthFlags struct {
-	app    appFlags
+	app    cdkapp.Flags
 	Images bool
 	Quiet  bool
 	JSON   bool
@@ -61,19 +62,19 @@ template. Other commands synthesize by themselves, so use synth to read a templa
 }
 
 func runSynth(ctx context.Context, inv *invocation, f *synthFlags, args []string) (err error) {
-	f.app.inPreview(f.app.preview)
-	f.app.leavesAssembly = true
+	f.app.InPreview(f.app.Preview)
+	f.app.LeavesAssembly = true
 	b, err := inv.connectIfChosen(ctx)
 	if err != nil {
 		return err
 	}
 	defer b.close(&err)
-	asm, err := inv.app.synthesize(ctx, b.plane, f.app)
+	asm, err := inv.app.Synthesize(ctx, b.plane, f.app)
 	if err != nil {
 		return err
 	}
 	opts := assembly.SelectOptions{All: len(args) == 0, Exclusively: true}
-	stacks, err := b.selector.chooseStacks(ctx, asm, args, opts)
+	stacks, err := b.selector.ChooseStacks(ctx, asm, args, opts)
 	if err != nil {
 		return err
 	}

@@ -1,12 +1,10 @@
 package command
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
-	"slices"
 	"sync"
 
 	"github.com/spf13/cobra"
@@ -82,7 +80,7 @@ func runTask[R any](ctx context.Context, b *backend, t taskCall) (taskOutcome[R]
 	if err != nil {
 		return out, fmt.Errorf("encoding the input of %s: %w", t.command, err)
 	}
-	t.options.StateAccount = b.selector.scope.stateAccount
+	t.options.StateAccount = b.selector.Scope.StateAccount
 	if t.asm != nil {
 		t.options.Tags = merged(t.options.Tags, b.settings.tags)
 	}
@@ -202,43 +200,4 @@ func confirm(ctx context.Context, streams *views.Streams, question string) error
 		err = diag.Errorf("nothing was changed", "it was not approved")
 	}
 	return err
-}
-
-// deployedRootStacks finds deployed stacks by name, without running the app. For a nested stack it returns the root stack, because admission
-// policies and locks apply to root stacks.
-func (s scope) deployedRootStacks(ctx context.Context, plane Plane, wanted []string) ([]*assembly.Stack, error) {
-	var stacks []*assembly.Stack
-	for _, name := range wanted {
-		outermost := state.OutermostStack(name)
-		if slices.ContainsFunc(stacks, func(s *assembly.Stack) bool { return s.Name == outermost }) {
-			continue
-		}
-		ref, err := s.deployedByName(ctx, plane, name)
-		if err != nil {
-			return nil, err
-		}
-		ref.Name = outermost
-		stacks = append(stacks, stackAt(ref))
-	}
-	return stacks, nil
-}
-
-// deployedByName returns the deployed stack with the given name. With a control plane, it does not check that the stack exists; the run checks
-// that later.
-func (s scope) deployedByName(ctx context.Context, plane Plane, name string) (runlog.StackRef, error) {
-	if plane.Capabilities().Reports != nil {
-		return s.guess(ctx, plane, state.OutermostStack(name))
-	}
-	files, err := s.find(ctx, statesOf(plane), name)
-	return runlog.StackRef{Account: files.Account, Region: cmp.Or(files.Region, s.region), Name: name}, err
-}
-
-// deployedOrNew finds one stack by name, as deployedRootStacks does. It also accepts a stack that has no state, and assumes that such a
-// stack is in the account and region of s.
-func (s scope) deployedOrNew(ctx context.Context, plane Plane, name string) ([]*assembly.Stack, error) {
-	stacks, err := s.deployedRootStacks(ctx, plane, []string{name})
-	if errors.Is(err, errNoState) {
-		return []*assembly.Stack{stackAt(runlog.StackRef{Account: s.account, Region: s.region, Name: state.OutermostStack(name)})}, nil
-	}
-	return stacks, err
 }

@@ -61,7 +61,7 @@ func redeploy(ctx context.Context, inv *invocation, f *deployFlags, args []strin
 	}
 	defer changes.Close() //nolint:errcheck // a failure to close the file watcher loses no data
 	if !ready {
-		inv.app.ignoreOwnOutput(changes.Pending)
+		inv.app.IgnoreOwnOutput(changes.Pending)
 	}
 	var logs *watchedLogs
 	if f.Logs && !f.NoLogs && !f.change.DryRun {
@@ -90,7 +90,7 @@ func redeploy(ctx context.Context, inv *invocation, f *deployFlags, args []strin
 			return err
 		}
 		inv.waited.restart()
-		inv.app.noteEdit(changed)
+		inv.app.NoteEdit(changed)
 		inv.streams.Notice("%s has changed. Synthesizing and deploying…", changed)
 	}
 }

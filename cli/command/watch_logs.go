@@ -5,6 +5,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/slipway-cdk/slipway/cli/internal/locate"
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/feature/functionlogs"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
@@ -31,9 +32,9 @@ func (l *watchedLogs) update(ctx context.Context, b *backend, stacks []*assembly
 	if l == nil || reader == nil {
 		return
 	}
-	states := statesOf(b.plane)
+	states := locate.StatesOf(b.plane)
 	for _, s := range stacks {
-		ref := targetOf(s, b.selector.home)
+		ref := locate.TargetOf(s, b.selector.Home)
 		files, err := states.Find(ctx, ref)
 		var groups map[string]string
 		if err == nil {

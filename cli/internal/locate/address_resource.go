@@ -1,4 +1,4 @@
-package command
+package locate
 
 import (
 	"cmp"
@@ -23,8 +23,8 @@ import (
 // This file converts resource addresses, such as construct paths, to the logical IDs that the deploy engine expects. An address that
 // matches no resource is passed on unchanged, and the deploy engine reports the error.
 
-// declaredResources lists the resources in the templates of stacks and their nested stacks. It skips a template that it can't read.
-func (sel *stackSelector) declaredResources(asm *assembly.Assembly, stacks []*assembly.Stack) (list []addrs.Resource) {
+// DeclaredResources lists the resources in the templates of stacks and their nested stacks. It skips a template that it can't read.
+func (sel *Selector) DeclaredResources(asm *assembly.Assembly, stacks []*assembly.Stack) (list []addrs.Resource) {
 	for _, s := range stacks {
 		var walk func(ref runlog.StackRef, body []byte, tree *construct.Tree, nested map[string]string, outer []string)
 		walk = func(ref runlog.StackRef, body []byte, tree *construct.Tree, nested map[string]string, outer []string) {
@@ -45,7 +45,7 @@ func (sel *stackSelector) declaredResources(asm *assembly.Assembly, stacks []*as
 				}
 			}
 		}
-		walk(targetOf(s, sel.home), s.Template, s.Constructs, s.NestedTemplates, nil)
+		walk(TargetOf(s, sel.Home), s.Template, s.Constructs, s.NestedTemplates, nil)
 	}
 	return list
 }
@@ -57,7 +57,7 @@ func nestedRef(parent runlog.StackRef, logicalID string) runlog.StackRef {
 
 // deployedResources are the resources in the state of some stacks.
 type deployedResources struct {
-	list []addrs.Resource
+	List []addrs.Resource
 	// unused holds the logical and physical IDs of retained resources (orphans), and of replaced resources that await deletion. An address
 	// that equals one of these IDs is passed to the run unchanged, even if a construct has the same name.
 	unused map[string]bool
@@ -69,22 +69,22 @@ type deployedResources struct {
 	named map[string]bool
 }
 
-// mayBeID reports whether an address has the form of a logical ID or a resource's name.
-func mayBeID(address string) bool { return !strings.ContainsAny(address, "/.") }
+// MayBeID reports whether an address has the form of a logical ID or a resource's name.
+func MayBeID(address string) bool { return !strings.ContainsAny(address, "/.") }
 
-// readResources reads the state of the stacks and their nested stacks, but only if that is needed to resolve the addresses. It skips
+// ReadResources reads the state of the stacks and their nested stacks, but only if that is needed to resolve the addresses. It skips
 // unreadable state: the run reports that error later, and an address that is already a logical ID works without the state.
-func (book *addressBook) readResources(ctx context.Context, stacks []*assembly.Stack, addresses []string) deployedResources {
-	d := deployedResources{unused: map[string]bool{}, complete: book.plane.Capabilities().Reports == nil}
+func (book *Addresses) ReadResources(ctx context.Context, stacks []*assembly.Stack, addresses []string) deployedResources {
+	d := deployedResources{unused: map[string]bool{}, complete: book.Plane.Capabilities().Reports == nil}
 	described := book.describeResources(ctx, stacks, addresses, &d)
-	if !slices.ContainsFunc(addresses, func(address string) bool { return d.complete || !mayBeID(address) }) {
-		d.list = described
+	if !slices.ContainsFunc(addresses, func(address string) bool { return d.complete || !MayBeID(address) }) {
+		d.List = described
 		return d
 	}
 	var read func(ref runlog.StackRef, stackPath string)
 	read = func(ref runlog.StackRef, stackPath string) {
-		within := scope{account: ref.Account, region: ref.Region, stateAccount: book.scope.stateAccount}
-		body, err := book.pull(ctx, within, ref.Name)
+		within := Scope{Account: ref.Account, Region: ref.Region, StateAccount: book.Scope.StateAccount}
+		body, err := book.Pull(ctx, within, ref.Name)
 		if err != nil {
 			return
 		}
@@ -96,18 +96,18 @@ func (book *addressBook) readResources(ctx context.Context, stacks []*assembly.S
 			d.keep(o.LogicalID, o.Resource)
 		}
 		if d.complete {
-			d.keepCleanup(ctx, book.plane, within, ref.Name)
+			d.keepCleanup(ctx, book.Plane, within, ref.Name)
 		}
 		for _, id := range slices.Sorted(maps.Keys(rec.Resources)) {
 			r := rec.Resources[id]
-			d.list = append(d.list, addrs.Resource{Stack: ref, StackPath: stackPath, LogicalID: id, Path: r.ConstructPath()})
+			d.List = append(d.List, addrs.Resource{Stack: ref, StackPath: stackPath, LogicalID: id, Path: r.ConstructPath()})
 			if r != nil && resourcetype.IsStack(r.ResourceType) {
 				read(nestedRef(ref, id), stackPath)
 			}
 		}
 	}
 	for _, s := range stacks {
-		read(targetOf(s, book.home), book.pathOf(s))
+		read(TargetOf(s, book.Home), book.pathOf(s))
 	}
 	return d
 }
@@ -117,13 +117,13 @@ var generatedID = lazy.Regexp(`[0-9A-F]{8}$`)
 
 // describeResources requests the resources of the only stack from a control plane, and fills in d.named. It sends the request only if an
 // address is a single word that may be a construct's name. After an error, such a word remains a logical ID.
-func (book *addressBook) describeResources(ctx context.Context, stacks []*assembly.Stack, addresses []string, d *deployedResources) (list []addrs.Resource) {
-	queries := book.plane.Capabilities().Queries
-	mayBeName := func(address string) bool { return mayBeID(address) && !generatedID().MatchString(address) }
+func (book *Addresses) describeResources(ctx context.Context, stacks []*assembly.Stack, addresses []string, d *deployedResources) (list []addrs.Resource) {
+	queries := book.Plane.Capabilities().Queries
+	mayBeName := func(address string) bool { return MayBeID(address) && !generatedID().MatchString(address) }
 	if queries == nil || len(stacks) != 1 || !slices.ContainsFunc(addresses, mayBeName) {
 		return nil
 	}
-	ref := targetOf(stacks[0], book.home)
+	ref := TargetOf(stacks[0], book.Home)
 	response, err := queries.View(ctx, stackview.Query{Subject: stackview.Details, Stacks: []runlog.StackRef{ref}})
 	if err != nil || response.Details == nil {
 		return nil
@@ -137,10 +137,10 @@ func (book *addressBook) describeResources(ctx context.Context, stacks []*assemb
 }
 
 // pathOf returns the construct path of a stack in the app, or its display name if the app has not been read.
-func (book *addressBook) pathOf(s *assembly.Stack) string {
+func (book *Addresses) pathOf(s *assembly.Stack) string {
 	if book.addressed != nil {
 		for _, inApp := range book.addressed.stacks {
-			if isStack(inApp, targetOf(s, book.home)) {
+			if IsStack(inApp, TargetOf(s, book.Home)) {
 				return inApp.DisplayName
 			}
 		}
@@ -155,8 +155,8 @@ func (d *deployedResources) keep(logicalID string, r *state.Resource) {
 	}
 }
 
-func (d *deployedResources) keepCleanup(ctx context.Context, plane Plane, within scope, name string) {
-	files, err := within.find(ctx, statesOf(plane), name)
+func (d *deployedResources) keepCleanup(ctx context.Context, plane Plane, within Scope, name string) {
+	files, err := within.Find(ctx, StatesOf(plane), name)
 	var sidecar *state.Sidecar
 	if err == nil {
 		sidecar, _, err = files.LoadSidecar(ctx)
@@ -170,20 +170,20 @@ func (d *deployedResources) keepCleanup(ctx context.Context, plane Plane, within
 	}
 }
 
-// isLiteral reports whether a resource name from the command line must be used as it is, instead of being looked up as a construct path.
+// IsLiteral reports whether a resource name from the command line must be used as it is, instead of being looked up as a construct path.
 // That is so if it is, or might be, the ID of a retained or replaced resource.
-func (d *deployedResources) isLiteral(address string) bool {
-	return d.unused[address] || (!d.complete && mayBeID(address) && !d.named[address])
+func (d *deployedResources) IsLiteral(address string) bool {
+	return d.unused[address] || (!d.complete && MayBeID(address) && !d.named[address])
 }
 
-// logicalIDs converts resource addresses, such as construct paths, to logical IDs. It searches only the stack that the name argument
+// LogicalIDs converts resource addresses, such as construct paths, to logical IDs. It searches only the stack that the name argument
 // identifies. That is either the top-level stack, given in outermost, or one of its nested stacks.
-func (book *addressBook) logicalIDs(ctx context.Context, outermost *assembly.Stack, name string, addresses []string) ([]string, error) {
-	d := book.readResources(ctx, []*assembly.Stack{outermost}, addresses)
-	own := slices.DeleteFunc(d.list, func(r addrs.Resource) bool { return r.Stack.Name != name })
+func (book *Addresses) LogicalIDs(ctx context.Context, outermost *assembly.Stack, name string, addresses []string) ([]string, error) {
+	d := book.ReadResources(ctx, []*assembly.Stack{outermost}, addresses)
+	own := slices.DeleteFunc(d.List, func(r addrs.Resource) bool { return r.Stack.Name != name })
 	ids := slices.Clone(addresses)
 	for i, address := range addresses {
-		if d.isLiteral(address) {
+		if d.IsLiteral(address) {
 			continue
 		}
 		r, ok, err := addrs.Find(own, address)
@@ -197,10 +197,10 @@ func (book *addressBook) logicalIDs(ctx context.Context, outermost *assembly.Sta
 	return ids, nil
 }
 
-// sharedLogicalID converts a resource address, such as a construct path, to a logical ID. It is for flags that apply the logical ID to
+// SharedLogicalID converts a resource address, such as a construct path, to a logical ID. It is for flags that apply the logical ID to
 // every selected stack. It fails if the path names a resource in one stack and another stack has a resource with the same logical ID,
 // because the flag would affect both.
-func sharedLogicalID(list []addrs.Resource, flag, address string) (string, error) {
+func SharedLogicalID(list []addrs.Resource, flag, address string) (string, error) {
 	if slices.ContainsFunc(list, func(r addrs.Resource) bool { return r.LogicalID == address }) {
 		return address, nil
 	}

@@ -1,4 +1,7 @@
-package command
+// Package suggest completes the commands that Slipway suggests in its messages, so that they work on the same target, app and stacks as the
+// user's command. Mode has the flags that select the target, Request has those of the app and the stacks, and Saved keeps the Request of
+// each recent run.
+package suggest
 
 import (
 	"regexp"
@@ -6,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
 )
@@ -14,12 +18,12 @@ import (
 // leading space.
 type modeFlag struct{ name, text string }
 
-// modeFlags are the flags that make a suggested command run against the same target as the current command. Without --local, for example,
+// Mode are the flags that make a suggested command run against the same target as the current command. Without --local, for example,
 // the suggested command would go to AWS. Settings from the environment and from cdk.json are not included, because they apply to the next
 // command anyway.
-type modeFlags []modeFlag
+type Mode []modeFlag
 
-func modeFlagsOf(cmd *cobra.Command) (flags modeFlags) {
+func ModeOf(cmd *cobra.Command) (flags Mode) {
 	if cmd.Name() == "onboard" {
 		// Add no flags to the commands that `slipway onboard` suggests. The user must run those with credentials for a different account.
 		return nil
@@ -30,28 +34,28 @@ func modeFlagsOf(cmd *cobra.Command) (flags modeFlags) {
 		case f.NoOptDefVal != "" && f.Value.String() == f.NoOptDefVal:
 			flags = append(flags, modeFlag{name, " --" + name})
 		default:
-			for _, value := range flagValues(f) {
-				flags = append(flags, modeFlag{name, " --" + name + "=" + forShell(value)})
+			for _, value := range FlagValues(f) {
+				flags = append(flags, modeFlag{name, " --" + name + "=" + ForShell(value)})
 			}
 		}
 	}
 	return flags
 }
 
-// with adds a flag, unless the list already has a flag of that name.
-func (flags modeFlags) with(name, text string) modeFlags {
+// With adds a flag, unless the list already has a flag of that name.
+func (flags Mode) With(name, text string) Mode {
 	if slices.ContainsFunc(flags, func(f modeFlag) bool { return f.name == name }) {
 		return flags
 	}
 	return append(flags, modeFlag{name, text})
 }
 
-var suggestedCommand = regexp.MustCompile("`slipway [a-z][^`\n]*`")
+var QuotedCommand = regexp.MustCompile("`slipway [a-z][^`\n]*`")
 
-// complete adds the flags, such as --local, to each slipway command that the message suggests in backquotes. It skips flags that the
+// Complete adds the flags, such as --local, to each slipway command that the message suggests in backquotes. It skips flags that the
 // suggested command already has.
-func (flags modeFlags) complete(message string) string {
-	return suggestedCommand.ReplaceAllStringFunc(message, func(quoted string) string {
+func (flags Mode) Complete(message string) string {
+	return QuotedCommand.ReplaceAllStringFunc(message, func(quoted string) string {
 		command := strings.Trim(quoted, "`")
 		words := strings.Fields(command)[1:]
 		for _, f := range flags {
@@ -84,9 +88,9 @@ func takesFlag(words []string, name string) bool {
 	return true
 }
 
-// appRequest holds a command's stack selection and app flags, quoted for a shell. A suggested command that runs the app must repeat these
+// Request holds a command's stack selection and app flags, quoted for a shell. A suggested command that runs the app must repeat these
 // arguments, or it would act on different templates or stacks.
-type appRequest struct {
+type Request struct {
 	// Command is the command without the program's name, such as "deploy".
 	Command string `json:"command"`
 	// Stacks has the arguments and flags that select stacks.
@@ -95,20 +99,20 @@ type appRequest struct {
 	Flags []string `json:"flags,omitempty"`
 }
 
-// These flags of the user's command are always remembered (in an appRequest), so that the commands that Slipway suggests can repeat them.
+// These flags of the user's command are always remembered (in a Request), so that the commands that Slipway suggests can repeat them.
 var (
 	stackFlags   = []string{"all", "exclusively"}
 	requestFlags = []string{"app", "context", "parameters", "parameters-file", "group", "preview", "expires", "no-lookups", "no-previous-parameters"}
 )
 
-func commandName(cmd *cobra.Command) string { return strings.TrimPrefix(cmd.CommandPath(), "slipway ") }
+func commandPath(cmd *cobra.Command) string { return strings.TrimPrefix(cmd.CommandPath(), "slipway ") }
 
-// requestOf collects the stack arguments and app flags of cmd, so that a suggested command can repeat them. The more argument names
+// RequestOf collects the stack arguments and app flags of cmd, so that a suggested command can repeat them. The more argument names
 // additional flags to collect.
-func requestOf(cmd *cobra.Command, more ...string) appRequest {
-	r := appRequest{Command: commandName(cmd)}
+func RequestOf(cmd *cobra.Command, more ...string) Request {
+	r := Request{Command: commandPath(cmd)}
 	for _, stack := range cmd.Flags().Args() {
-		r.Stacks = append(r.Stacks, forShell(stack))
+		r.Stacks = append(r.Stacks, ForShell(stack))
 	}
 	for _, name := range stackFlags {
 		if on, _ := cmd.Flags().GetBool(name); on {
@@ -120,39 +124,39 @@ func requestOf(cmd *cobra.Command, more ...string) appRequest {
 		if f == nil || !f.Changed {
 			continue
 		}
-		for _, value := range flagValues(f) {
+		for _, value := range FlagValues(f) {
 			if name == "parameters" {
 				key, _, _ := strings.Cut(value, "=")
 				// Keep only the parameter's name, because its value may be a secret.
-				r.Flags = append(r.Flags, "--parameters="+forShell(key)+"=<value>")
+				r.Flags = append(r.Flags, "--parameters="+ForShell(key)+"=<value>")
 			} else {
-				r.Flags = append(r.Flags, "--"+name+"="+forShell(value))
+				r.Flags = append(r.Flags, "--"+name+"="+ForShell(value))
 			}
 		}
 	}
 	return r
 }
 
-// complete adds the stack arguments and flags of the user's original command to each command that a message suggests in backquotes.
-func (r appRequest) complete(root *cobra.Command, message string) string {
-	return suggestedCommand.ReplaceAllStringFunc(message, func(quoted string) string {
+// Complete adds the stack arguments and flags of the user's original command to each command that a message suggests in backquotes.
+func (r Request) Complete(root *cobra.Command, message string) string {
+	return QuotedCommand.ReplaceAllStringFunc(message, func(quoted string) string {
 		return "`" + r.completeCommand(root, strings.Trim(quoted, "`")) + "`"
 	})
 }
 
-// completeCommand adds the stack arguments and flags of the user's original command to line, which is a command that Slipway suggests. It
+// CompleteCommand adds the stack arguments and flags of the user's original command to line, which is a command that Slipway suggests. It
 // skips those that the suggested command does not accept or already has.
-func (r appRequest) completeCommand(root *cobra.Command, line string) string {
+func (r Request) completeCommand(root *cobra.Command, line string) string {
 	target, rest, err := root.Find(strings.Fields(line)[1:])
 	// A saved plan already specifies its app.
-	if err != nil || !takesApp(target) || hasFlag(rest, "help") || hasFlag(rest, "plan") {
+	if err != nil || !TakesApp(target) || hasFlag(rest, "help") || hasFlag(rest, "plan") {
 		return line
 	}
-	words := append([]string{line}, r.stacksFor(commandName(target), rest)...)
+	words := append([]string{line}, r.stacksFor(commandPath(target), rest)...)
 	for _, flag := range r.Flags {
 		name, value, _ := strings.Cut(strings.TrimPrefix(flag, "--"), "=")
 		switch {
-		case commandName(target) == "destroy" && (name == "group" && len(rest) > 0 || hasFlag(rest, "group") && name == "preview"):
+		case commandPath(target) == "destroy" && (name == "group" && len(rest) > 0 || hasFlag(rest, "group") && name == "preview"):
 			// Leave the flag out, because the suggested destroy command already says which stacks to destroy.
 		case name == "preview" && target.Flag(name) == nil:
 			// The suggested command has no --preview flag, so pass the preview's name as CDK context. Otherwise the app would synthesize
@@ -168,7 +172,7 @@ func (r appRequest) completeCommand(root *cobra.Command, line string) string {
 // stacksFor returns the stack arguments to copy from the user's command to a suggested command. They are copied only between commands of
 // the same kind: from destroy to destroy, or among deploy, diff, plan, rehearse and watch. If the suggested command already selects stacks,
 // only --exclusively is copied.
-func (r appRequest) stacksFor(command string, given []string) []string {
+func (r Request) stacksFor(command string, given []string) []string {
 	deploys := []string{"deploy", "diff", "plan", "rehearse", "watch"}
 	sameKind := slices.Contains(deploys, r.Command) && slices.Contains(deploys, command) || r.Command == "destroy" && command == "destroy"
 	if !sameKind {
@@ -182,4 +186,31 @@ func (r appRequest) stacksFor(command string, given []string) []string {
 
 func hasFlag(words []string, name string) bool {
 	return slices.ContainsFunc(words, func(word string) bool { return word == "--"+name || strings.HasPrefix(word, "--"+name+"=") })
+}
+
+var needsNoQuotes = regexp.MustCompile(`^[\w@%+=:,./-]+$`)
+
+// ForShell quotes text as one argument for a POSIX shell.
+func ForShell(text string) string {
+	if needsNoQuotes.MatchString(text) {
+		return text
+	}
+	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
+}
+
+// FlagValues returns the values of a flag. To pass them on a command line, repeat the flag once for each value.
+func FlagValues(f *pflag.Flag) []string {
+	if roles, ok := f.Value.(interface{ Values() []string }); ok {
+		return roles.Values()
+	}
+	if list, ok := f.Value.(pflag.SliceValue); ok {
+		return list.GetSlice()
+	}
+	return []string{f.Value.String()}
+}
+
+// TakesApp reports whether a command's help has --app.
+func TakesApp(cmd *cobra.Command) bool {
+	f := cmd.Flags().Lookup("app")
+	return f != nil && !f.Hidden
 }

@@ -1,4 +1,4 @@
-package command
+package suggest
 
 import (
 	"encoding/json"
@@ -17,30 +17,30 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// keptRequests is the number of recent runs for which savedRequests keeps the command-line arguments.
+// keptRequests is the number of recent runs for which Saved keeps the command-line arguments.
 const keptRequests = 200
 
-// savedRequests stores the appRequest of each recent run on the user's machine, so that a later command can suggest how to repeat the run.
+// Saved stores the Request of each recent run on the user's machine, so that a later command can suggest how to repeat the run.
 // Requests are not stored in the run log, because context values may be confidential and every caller of a control plane can read the log.
 // File errors are ignored, because the files only improve hints. The zero value stores nothing.
-type savedRequests struct {
+type Saved struct {
 	dir string
 	cmd *cobra.Command
 }
 
-// savedRequestsOf returns the requests that are stored below dir. cmd is the command that runs.
-func savedRequestsOf(cmd *cobra.Command, dir string) savedRequests {
-	return savedRequests{dir: dir, cmd: cmd}
+// SavedIn returns the requests that are stored below dir. cmd is the command that runs.
+func SavedIn(cmd *cobra.Command, dir string) Saved {
+	return Saved{dir: dir, cmd: cmd}
 }
 
-func (s savedRequests) folder() string { return filepath.Join(s.dir, localdir.Logs, "requests") }
+func (s Saved) folder() string { return filepath.Join(s.dir, localdir.Logs, "requests") }
 
-// save stores the current command's appRequest under a run ID. The remaining arguments are the names of additional flags to include.
-func (s savedRequests) save(runID string, more ...string) {
+// Save stores the current command's Request under a run ID. The remaining arguments are the names of additional flags to include.
+func (s Saved) Save(runID string, more ...string) {
 	if s.cmd == nil {
 		return
 	}
-	body, err := json.Marshal(requestOf(s.cmd, append([]string{"account", "region", "plane-region"}, more...)...))
+	body, err := json.Marshal(RequestOf(s.cmd, append([]string{"account", "region", "plane-region"}, more...)...))
 	if err != nil || os.MkdirAll(s.folder(), 0o700) != nil {
 		return
 	}
@@ -51,8 +51,8 @@ func (s savedRequests) save(runID string, more ...string) {
 	_ = os.WriteFile(filepath.Join(s.folder(), runID+".json"), body, 0o600)
 }
 
-// load returns the appRequest that was saved for a deployment, and reports whether one was found.
-func (s savedRequests) load(runID string) (r appRequest, known bool) {
+// Load returns the Request that was saved for a deployment, and reports whether one was found.
+func (s Saved) Load(runID string) (r Request, known bool) {
 	if s.cmd == nil || !run.ValidRunID(runID) {
 		return r, false
 	}
@@ -61,9 +61,9 @@ func (s savedRequests) load(runID string) (r appRequest, known bool) {
 	return r, known
 }
 
-// completeCommand implements diagnosis.Reader.WithRequest.
-func (s savedRequests) completeCommand(runID, line string) (string, bool) {
-	r, known := s.load(runID)
+// CompleteCommand implements diagnosis.Reader.WithRequest.
+func (s Saved) CompleteCommand(runID, line string) (string, bool) {
+	r, known := s.Load(runID)
 	if !known {
 		return line, false
 	}
@@ -76,8 +76,8 @@ func planID(file planfile.File) string {
 	return state.DeploymentRunID(file.CreatedAt, uint32(file.CreatedAt.Nanosecond()))
 }
 
-// savePlan records the command line that produced a plan file. It includes all of the command's own flags, such as --policy.
-func (s savedRequests) savePlan(file planfile.File) {
+// SavePlan records the command line that produced a plan file. It includes all of the command's own flags, such as --policy.
+func (s Saved) SavePlan(file planfile.File) {
 	if s.cmd == nil {
 		return
 	}
@@ -87,17 +87,17 @@ func (s savedRequests) savePlan(file planfile.File) {
 			names = append(names, f.Name)
 		}
 	})
-	s.save(planID(file), names...)
+	s.Save(planID(file), names...)
 }
 
-// checkFresh returns an error if a saved plan is out of date, as planfile.File.CheckFresh does. If the plan was saved on this machine, the
+// CheckFresh returns an error if a saved plan is out of date, as planfile.File.CheckFresh does. If the plan was saved on this machine, the
 // error also includes the command that regenerates the plan.
-func (s savedRequests) checkFresh(file planfile.File, now []plan.StackView) error {
+func (s Saved) CheckFresh(file planfile.File, now []plan.StackView) error {
 	stale := diag.From(file.CheckFresh(now))
 	if len(stale) == 0 {
 		return nil
 	}
-	if command, known := s.completeCommand(planID(file), "slipway plan"); known {
+	if command, known := s.CompleteCommand(planID(file), "slipway plan"); known {
 		for i := range stale {
 			stale[i].Next = "Nothing was changed. Create a new plan with `" + command + "`, and review it."
 		}

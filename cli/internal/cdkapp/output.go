@@ -1,4 +1,4 @@
-package command
+package cdkapp
 
 import (
 	"context"
@@ -57,18 +57,18 @@ func (o *ownOutput) synthesize(ctx context.Context, run func() (*assembly.Assemb
 	}
 }
 
-// ignoreOwnOutput makes the app detect the files that it writes itself, for the watch command. pending returns the files that have changed
+// IgnoreOwnOutput makes the app detect the files that it writes itself, for the watch command. pending returns the files that have changed
 // since its last call.
-func (app *cdkApp) ignoreOwnOutput(pending func(context.Context) ([]string, error)) {
-	app.ownOutput = newOwnOutput(pending, app.streams)
+func (app *App) IgnoreOwnOutput(pending func(context.Context) ([]string, error)) {
+	app.ownOutput = newOwnOutput(pending, app.Streams)
 }
 
-// watched reports whether the watch command runs the app.
-func (app *cdkApp) watched() bool { return app.ownOutput != nil }
+// Watched reports whether the watch command runs the app.
+func (app *App) Watched() bool { return app.ownOutput != nil }
 
-// noteEdit records that a change of the file has triggered a deploy.
-func (app *cdkApp) noteEdit(path string) {
-	if app.watched() {
+// NoteEdit records that a change of the file has triggered a deploy.
+func (app *App) NoteEdit(path string) {
+	if app.Watched() {
 		app.ownOutput.edited[path] = true
 	}
 }

@@ -1,4 +1,4 @@
-package command
+package locate
 
 import (
 	"context"
@@ -9,23 +9,23 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
-// chooseWithStages is like chooseStacks, but also applies the rules for CDK Stages.
+// ChooseWithStages is like ChooseStacks, but also applies the rules for CDK Stages.
 //
 // In the CDK CLI, --all and '*' select only top-level stacks. Slipway also selects the stacks inside Stages, and tells the user about this
 // difference. It leaves out a Stage that belongs to a pipeline, unless Slipway has already deployed that Stage. The destroy command leaves
 // it out even then.
-func (sel *stackSelector) chooseWithStages(ctx context.Context, asm *assembly.Assembly, patterns []string, opts assembly.SelectOptions) ([]*assembly.Stack, error) {
-	asm.AssignAccount(sel.scope.account)
-	implied := impliedStacks(asm, patterns, sel.withDefaultEnvironment(opts))
+func (sel *Selector) ChooseWithStages(ctx context.Context, asm *assembly.Assembly, patterns []string, opts assembly.SelectOptions) ([]*assembly.Stack, error) {
+	asm.AssignAccount(sel.Scope.Account)
+	implied := impliedStacks(asm, patterns, sel.WithDefaultEnvironment(opts))
 	pipelines := asm.PipelineStages()
 	ofPipeline := slices.DeleteFunc(slices.Clone(implied), func(s *assembly.Stack) bool { return !slices.Contains(pipelines, s.Stage()) })
 	var kept []string
 	if len(ofPipeline) > 0 && !opts.Dependents {
-		deployed, err := sel.deployedWithNames(ctx, ofPipeline)
+		deployed, err := sel.DeployedWithNames(ctx, ofPipeline)
 		if err != nil {
 			return nil, err
 		}
-		kept = stagesOf(ofPipeline, func(s *assembly.Stack) bool { return isAmong(deployed, targetOf(s, sel.home)) })
+		kept = stagesOf(ofPipeline, func(s *assembly.Stack) bool { return IsAmong(deployed, TargetOf(s, sel.Home)) })
 	}
 	leftOut := stagesOf(ofPipeline, func(s *assembly.Stack) bool { return !slices.Contains(kept, s.Stage()) })
 	patterns = slices.Clone(patterns)
@@ -35,18 +35,18 @@ func (sel *stackSelector) chooseWithStages(ctx context.Context, asm *assembly.As
 		}
 	}
 	if len(leftOut) > 0 {
-		sel.streams.Notice("Leaving out the Stages that belong to a pipeline: %s. '**' or '%s/*' selects them.", strings.Join(leftOut, ", "), leftOut[0])
+		sel.Streams.Notice("Leaving out the Stages that belong to a pipeline: %s. '**' or '%s/*' selects them.", strings.Join(leftOut, ", "), leftOut[0])
 	}
 	if len(kept) > 0 {
-		sel.streams.Diagnostics(diag.Diagnostics{{
+		sel.Streams.Diagnostics(diag.Diagnostics{{
 			Severity: diag.Warning, Summary: "the selection includes Stages that belong to a pipeline: " + strings.Join(kept, ", "),
 			Detail: "Slipway has deployed them before; the cdk command would leave them out", Next: "Add '!" + kept[0] + "/**' to leave a Stage out.",
 		}})
 	}
 	if others := stagesOf(implied, func(s *assembly.Stack) bool { return !slices.Contains(pipelines, s.Stage()) }); len(others) > 0 {
-		sel.streams.Notice("Including the stacks of these Stages, which the cdk command would leave out: %s. '!%s/**' leaves one out.", strings.Join(others, ", "), others[0])
+		sel.Streams.Notice("Including the stacks of these Stages, which the cdk command would leave out: %s. '!%s/**' leaves one out.", strings.Join(others, ", "), others[0])
 	}
-	return sel.chooseStacks(ctx, asm, patterns, opts)
+	return sel.ChooseStacks(ctx, asm, patterns, opts)
 }
 
 // impliedStacks returns the stacks inside Stages that are selected only implicitly: by --all, by '*', or by a list of patterns that are

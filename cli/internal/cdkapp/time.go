@@ -1,4 +1,4 @@
-package command
+package cdkapp
 
 import (
 	"cmp"
@@ -18,7 +18,7 @@ const slowSynthesis = 5 * time.Second
 
 // runApp runs the app's command and measures its duration. The optional callback runs concurrently with the app. If the callback fails,
 // the app is stopped. When the app exits, the callback's context is cancelled.
-func (app *cdkApp) runApp(ctx context.Context, command string, opts synth.Options, meanwhile func(context.Context) error) (*assembly.Assembly, error) {
+func (app *App) runApp(ctx context.Context, command string, opts synth.Options, meanwhile func(context.Context) error) (*assembly.Assembly, error) {
 	ctx, stop := context.WithCancel(ctx)
 	background, ctx := errgroup.WithContext(ctx)
 	if meanwhile != nil {
@@ -26,18 +26,18 @@ func (app *cdkApp) runApp(ctx context.Context, command string, opts synth.Option
 	}
 	output := &dockerDetector{next: cmp.Or(opts.Stderr, io.Discard)}
 	opts.Stderr = output
-	began := app.clock.Now()
+	began := app.Clock.Now()
 	asm, err := synth.Run(ctx, opts)
-	took := app.clock.Now().Sub(began)
+	took := app.Clock.Now().Sub(began)
 	stop()
 	if err := cmp.Or(background.Wait(), err); err != nil {
 		return nil, err
 	}
-	app.took(took)
-	if took >= slowSynthesis && !app.advised && !app.streams.Quiet {
+	app.Took(took)
+	if took >= slowSynthesis && !app.advised && !app.Streams.Quiet {
 		for _, advice := range speedAdvice(command, output.found) {
 			app.advised = true
-			app.streams.Notice("%s", advice)
+			app.Streams.Notice("%s", advice)
 		}
 	}
 	return asm, nil

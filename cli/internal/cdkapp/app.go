@@ -1,0 +1,160 @@
+// Package cdkapp runs the CDK app for a command. It locks the cloud assembly, decides which parts of the synthesis may be skipped, and
+// advises on slow apps. Package synth starts the app's process.
+package cdkapp
+
+import (
+	"cmp"
+	"context"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/slipway-cdk/slipway/cli/internal/outdir"
+	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
+	"github.com/slipway-cdk/slipway/pkg/assembly"
+	"github.com/slipway-cdk/slipway/pkg/clock"
+	"github.com/slipway-cdk/slipway/pkg/plane"
+	"github.com/slipway-cdk/slipway/pkg/synth"
+)
+
+// Plane executes a command's runs in one of the modes: --local, --direct or a control plane.
+type Plane = plane.Plane
+
+// App runs the CDK app of one command, and keeps the lock on its cloud assembly.
+type App struct {
+	Streams *views.Streams
+	Clock   clock.Clock
+	// Verbose is true with --verbose, and JSON is true if the command prints a JSON document.
+	Verbose, JSON bool
+	// AtPrompt is true if an interactive shell has started the command, instead of a script.
+	AtPrompt bool
+	// Account and Region are the app's defaults. If one is empty, the Plane supplies it.
+	Account, Region string
+	// TemplateStack names the stack if the app is a template file. If it is empty, the file names the stack.
+	TemplateStack string
+	// Lease is the lock on the cloud assembly. The command releases it.
+	Lease *outdir.Lease
+	// Configure adds the context lookups and the global options of the CDK CLI. The Plane may be nil.
+	Configure func(*synth.Options, Plane)
+	// Took receives the duration of each run of the app.
+	Took func(time.Duration)
+
+	// ownOutput detects files that the CDK app itself writes, so that they don't trigger another deploy. It is set only while the watch
+	// command runs an app.
+	ownOutput *ownOutput
+	// advised is true once the user was told how to speed up the app.
+	advised bool
+}
+
+// Synthesize runs the CDK app, or reads the cloud assembly given by --app. The plane argument (the backend that executes the command)
+// supplies the app's default account and region. It may be nil.
+func (app *App) Synthesize(ctx context.Context, plane Plane, a Flags) (*assembly.Assembly, error) {
+	opts, err := app.synthOptions(ctx, plane, a)
+	if err != nil {
+		return nil, err
+	}
+	if app.Verbose || !app.JSON { // With --json, the output of a failed app goes into the JSON document instead.
+		opts.Stderr = app.Streams.Passthrough()
+		opts.Shown = !app.JSON
+	}
+	opts.Notice = func(text string) { app.Streams.Notice("%s", text) }
+	defer app.Streams.Waiting("Synthesizing the app", app.Clock)()
+	command, ready, err := synth.FindApp(opts)
+	if err != nil || command == "" {
+		return synth.Run(ctx, opts)
+	}
+	if err := app.lockAssembly(ctx, opts, ready, a.LeavesAssembly); err != nil {
+		return nil, err
+	}
+	if ready {
+		return synth.Run(ctx, opts)
+	}
+	opts.Output = app.Lease.Dir
+	run := func() (*assembly.Assembly, error) { return app.runApp(ctx, command, opts, a.Meanwhile) }
+	var asm *assembly.Assembly
+	if app.ownOutput != nil {
+		asm, err = app.ownOutput.synthesize(ctx, run)
+	} else {
+		asm, err = run()
+	}
+	if err != nil {
+		return nil, err
+	}
+	return asm, app.Lease.Written()
+}
+
+// lockAssembly locks the directory of the app's assembly until the command ends. ready is true if the assembly is only read.
+// leaves is Flags.LeavesAssembly.
+func (app *App) lockAssembly(ctx context.Context, opts synth.Options, ready, leaves bool) error {
+	dir, err := synth.AssemblyDir(opts)
+	switch {
+	case err != nil:
+		return err
+	case ready:
+		return app.Lease.Read(ctx, dir, opts.Notice)
+	case opts.Output != "" || leaves:
+		return app.Lease.Write(ctx, dir, opts.Notice)
+	}
+	return app.Lease.WriteAnywhere(dir, opts.Notice)
+}
+
+// synthOptions returns the options for running the app without showing its output.
+func (app *App) synthOptions(ctx context.Context, plane Plane, a Flags) (opts synth.Options, err error) {
+	opts = synth.Options{App: a.App, Output: a.Output, Account: app.Account, Region: app.Region, Env: a.environment(), Needed: a.Needed}
+	opts.StackName = app.TemplateStack
+	if opts.Context, err = synth.ParseContext(a.Context); err != nil {
+		return opts, err
+	}
+	// As with the CDK CLI, validation errors don't fail the synthesis. Slipway decides afterwards whether they are fatal, because that depends
+	// on the selected stacks and the flags.
+	opts.Context = collections.Merge(map[string]any{"@aws-cdk/core:failSynthOnValidationErrors": false}, opts.Context)
+	// Without a home directory, the optional ~/.cdk.json is skipped.
+	opts.HomeDir, _ = os.UserHomeDir()
+	if plane != nil {
+		account, region, err := plane.Identity(ctx)
+		if err != nil {
+			return opts, err
+		}
+		opts.Account, opts.Region = cmp.Or(app.Account, account), cmp.Or(app.Region, region)
+	}
+	app.Configure(&opts, plane)
+	return opts, nil
+}
+
+// ReadAssembly locks and reads a cloud assembly without running the app.
+func (app *App) ReadAssembly(ctx context.Context, dir string) (*assembly.Assembly, error) {
+	dir, err := filepath.Abs(dir)
+	if err == nil {
+		err = app.Lease.Read(ctx, dir, func(text string) { app.Streams.Notice("%s", text) })
+	}
+	if err != nil {
+		return nil, err
+	}
+	return assembly.Read(dir)
+}
+
+// Inspect runs the app without showing its output, and passes its assembly to look. It does nothing if there is no app. It uses a temporary
+// directory, because a deploy in another terminal may be reading cdk.out. It bundles assets only if bundles is true.
+func (app *App) Inspect(ctx context.Context, plane Plane, a Flags, bundles bool, look func(*assembly.Assembly)) error {
+	opts, err := app.synthOptions(ctx, plane, a.WithoutFindings())
+	if err != nil {
+		return err
+	}
+	if command, _, err := synth.FindApp(opts); err != nil || command == "" {
+		return err
+	}
+	if opts.Output, err = os.MkdirTemp("", "slipway-synth-"); err != nil {
+		return err
+	}
+	defer os.RemoveAll(opts.Output)
+	if !bundles {
+		opts.Needed = noStacks
+	}
+	defer app.Streams.Waiting("Looking up the address in the app", app.Clock)()
+	asm, err := synth.Run(ctx, opts)
+	if err == nil {
+		look(asm)
+	}
+	return err
+}

@@ -1,0 +1,53 @@
+package locate
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/slipway-cdk/slipway/internal/feature/diagnosis"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
+	"github.com/slipway-cdk/slipway/pkg/assembly"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// DeployedWithNames returns the deployed stacks, in any account and region, that share a name with one of the given stacks. With a control
+// plane, the CLI can't list state and searches the run log instead. The run log has only recent runs.
+func (sel *Selector) DeployedWithNames(ctx context.Context, stacks []*assembly.Stack) (found []runlog.StackRef, err error) {
+	var names []string
+	for _, s := range stacks {
+		names = append(names, s.Name)
+	}
+	if sel.Plane.Capabilities().Reports == nil {
+		states := StatesOf(sel.Plane)
+		all, err := Scope{StateAccount: sel.Scope.StateAccount}.Deployed(ctx, states, "")
+		return slices.DeleteFunc(Identities(all), func(ref runlog.StackRef) bool { return !slices.Contains(names, ref.Name) }), err
+	}
+	for _, name := range collections.SortUnique(names) {
+		runs, err := sel.Plane.Log().ListRuns(ctx, runlog.Filter{Stack: runlog.StackRef{Name: name}, Limit: ListedRuns})
+		if err != nil {
+			return nil, fmt.Errorf("listing the runs of stack %s: %w", name, err)
+		}
+		found = append(found, deployedStacks(runs)...)
+	}
+	return found, nil
+}
+
+// TargetOf returns the account and region to which a stack is deployed. An environment-agnostic stack gets the command's default account
+// and region, which are in home.
+func TargetOf(s *assembly.Stack, home diagnosis.Home) runlog.StackRef {
+	return runlog.StackRef{Account: cmp.Or(s.Account, home.Account), Region: state.Region(cmp.Or(s.Region, home.Region)), Name: s.Name}
+}
+
+// IsAmong reports whether a stack is one of the deployed ones.
+func IsAmong(deployed []runlog.StackRef, ref runlog.StackRef) bool {
+	return slices.ContainsFunc(deployed, func(at runlog.StackRef) bool {
+		return at.Name == ref.Name && Scope{Account: ref.Account, Region: ref.Region}.Has(at)
+	})
+}
+
+func DescribePlace(ref runlog.StackRef) string {
+	return "account " + ref.Account + InRegion(ref.Region)
+}

@@ -1,0 +1,193 @@
+package locate
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/internal/core/tasks"
+	"github.com/slipway-cdk/slipway/internal/model/addrs"
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+)
+
+// ListedRuns is the number of recent runs that are read to resolve a partial ID, or to find the stacks of listed runs.
+const ListedRuns = 500
+
+// ErrNoRun is wrapped by the error for an argument that matches no run.
+var ErrNoRun = errors.New("no run")
+
+// ResolveRun finds a run by its ID, or by a prefix or suffix of its ID. For a stack's name, it returns the stack's current or latest run.
+func (s Scope) ResolveRun(ctx context.Context, log runlog.Store, word string) (runlog.Header, error) {
+	h, err := log.Header(ctx, word)
+	if err == nil || !errors.Is(err, runlog.ErrNotFound) {
+		return h, err
+	}
+	of, err := log.ListRuns(ctx, runlog.Filter{Stack: runlog.StackRef{Account: s.Account, Name: word}, Limit: ListedRuns})
+	if err != nil {
+		return h, fmt.Errorf("listing the runs of stack %s: %w", word, err)
+	}
+	if of = Changes(of); len(of) > 0 {
+		// Filter the runs by region only if the stack has runs in that region. Otherwise the user may have passed --region only to say
+		// where the control plane is.
+		if inRegion := slices.DeleteFunc(slices.Clone(of), func(h runlog.Header) bool { return !s.Has(h.Stack) }); len(inRegion) > 0 {
+			of = inRegion
+		}
+		if names := addrs.OfRuns(of); names.SeveralAccounts() {
+			return h, Unambiguous(word, names.Named(word))
+		}
+		for _, h := range of {
+			if h.Status != runlog.StatusClosed && h.Status != runlog.StatusNew {
+				return h, nil
+			}
+		}
+		return of[0], nil
+	}
+	all, err := log.ListRuns(ctx, runlog.Filter{Limit: ListedRuns})
+	if err != nil {
+		return h, fmt.Errorf("listing the runs: %w", err)
+	}
+	var found []runlog.Header
+	for _, h := range Changes(all) {
+		if strings.HasPrefix(h.RunID, word) || strings.HasSuffix(h.RunID, word) {
+			found = append(found, h)
+		}
+	}
+	// A deploy has a parent run (the deployment) and one run for each stack. Their IDs start alike, so one prefix can match them all. In
+	// that case, choose the parent run.
+	if roots := slices.DeleteFunc(slices.Clone(found), func(h runlog.Header) bool { return h.Kind != runlog.KindDeployment }); len(roots) == 1 {
+		if !slices.ContainsFunc(found, func(h runlog.Header) bool { return h.Root != roots[0].RunID }) {
+			found = roots
+		}
+	}
+	switch len(found) {
+	case 1:
+		return found[0], nil
+	case 0:
+		return runlog.Header{}, fmt.Errorf("%w: %w", ErrNoRun, diag.Diagnostics{{
+			Severity: diag.Error, Summary: fmt.Sprintf("run %q was not found", word),
+			Detail: "there is no run with that ID, and no run of a stack with that name" + Scope{Account: s.Account}.String(),
+			Next:   "`slipway runs list` shows the runs. For a rollout, give its whole ID, which `slipway rollout list` shows.",
+		}})
+	}
+	var ids []string
+	for _, h := range found[:min(len(found), 5)] {
+		ids = append(ids, h.RunID)
+	}
+	return runlog.Header{}, diag.Diagnostics{{
+		Severity: diag.Error, Summary: fmt.Sprintf("%q matches several runs", word), Detail: strings.Join(ids, ", "),
+		Next: "Give more of the ID.",
+	}}
+}
+
+// Changes returns only the runs that directly change a stack.
+func Changes(list []runlog.Header) []runlog.Header {
+	return slices.DeleteFunc(slices.Clone(list), ChangesNothing)
+}
+
+// ReadingCommands lists the commands that don't change a stack directly. They only plan, read, or act on another run.
+var ReadingCommands = []runlog.Command{
+	runlog.CommandPlan, runlog.CommandCancel, tasks.Drift, tasks.StatePull, tasks.StateVersions, tasks.Approve, tasks.StateList, tasks.StackView, tasks.Audit,
+}
+
+func ChangesNothing(h runlog.Header) bool { return slices.Contains(ReadingCommands, h.Command) }
+
+// NewestFirst sorts runs by their creation time.
+func NewestFirst(list []runlog.Header) {
+	slices.SortStableFunc(list, func(a, b runlog.Header) int {
+		return cmp.Or(b.CreatedAt.Compare(a.CreatedAt), strings.Compare(b.RunID, a.RunID))
+	})
+}
+
+// SortByStartTime sorts the runs of a deployment's stacks by start time. Runs that have not started come last.
+func SortByStartTime(list []runlog.Header) {
+	slices.SortStableFunc(list, func(a, b runlog.Header) int {
+		if a.StartedAt.IsZero() != b.StartedAt.IsZero() {
+			return b.StartedAt.Compare(a.StartedAt)
+		}
+		return cmp.Or(a.StartedAt.Compare(b.StartedAt), strings.Compare(a.Stack.Name, b.Stack.Name), strings.Compare(a.Stack.String(), b.Stack.String()))
+	})
+	copy(list, groupNestedRuns(list))
+}
+
+// groupNestedRuns puts the run of each nested stack after the run of its parent stack.
+func groupNestedRuns(list []runlog.Header) []runlog.Header {
+	known := map[string]bool{}
+	for _, h := range list {
+		known[h.RunID] = true
+	}
+	var out []runlog.Header
+	var add func(h runlog.Header)
+	add = func(h runlog.Header) {
+		out = append(out, h)
+		for _, inner := range list {
+			if inner.Parent == h.RunID && inner.RunID != h.RunID {
+				add(inner)
+			}
+		}
+	}
+	for _, h := range list {
+		if !known[h.Parent] || h.Parent == h.RunID {
+			add(h)
+		}
+	}
+	return out
+}
+
+// executionOfRun matches the run ID at the end of the name of a Step Functions execution. The function execution.Name builds those names.
+var executionOfRun = regexp.MustCompile(`-(\d{8}T\d{9}Z-[0-9a-f]+)$`)
+
+// deploying lists the commands that change resources. Without a run ID, `slipway diagnose` picks the latest run that either belongs to one
+// of these commands or has failed. It skips successful runs of other commands, because users often run those while they investigate a
+// failure.
+var deploying = []runlog.Command{runlog.CommandDeploy, runlog.CommandDestroy, runlog.CommandRollback}
+
+// RunToDiagnose returns the ID of the run to diagnose. A deploy has one parent run and a child run for each stack. Unlike ResolveRun, this
+// method also finds a parent run that was rejected before any child run started.
+func (s Scope) RunToDiagnose(ctx context.Context, log runlog.Store, args []string) (string, error) {
+	latest, err := log.ListRuns(ctx, runlog.Filter{Limit: 100})
+	if err != nil {
+		return "", fmt.Errorf("listing the runs: %w", err)
+	}
+	NewestFirst(latest)
+	if len(args) == 0 {
+		for _, h := range latest {
+			if s.Account != "" && h.Stack.Account != s.Account && !s.wasRejectedIn(h) {
+				continue
+			}
+			if slices.Contains(deploying, h.Command) || h.Command != runlog.CommandCancel && h.Result == runlog.ResultFailed {
+				return h.Root, nil
+			}
+		}
+		return "", usage("there is no recent run", "`slipway runs list` shows the runs.")
+	}
+	word := args[0]
+	if m := executionOfRun.FindStringSubmatch(word); m != nil {
+		word = m[1]
+	}
+	refuses := func(d diag.Diagnostic) bool { return s.isErrorFor(d, word) }
+	for _, h := range latest {
+		if slices.ContainsFunc(h.Diagnostics, refuses) && (Scope{Account: s.Account}).Has(h.Stack) {
+			return h.RunID, nil
+		}
+		if h.Stack.Name == word && (Scope{Account: s.Account}).Has(h.Stack) {
+			break
+		}
+	}
+	h, err := s.ResolveRun(ctx, log, word)
+	if h.Failure.NotBegun() {
+		// This stack's deploy never started, because of a problem in another stack. Diagnose the parent run, which covers all the stacks.
+		return h.Root, err
+	}
+	return h.RunID, err
+}
+
+// wasRejectedIn reports whether the run h has an error about a stack that may be in the account and region of s. It applies only to parent
+// runs, which cover several stacks. For the run of a single stack, it returns false.
+func (s Scope) wasRejectedIn(h runlog.Header) bool {
+	return h.Stack.Name == "" && slices.ContainsFunc(h.Diagnostics, func(d diag.Diagnostic) bool { return s.isErrorFor(d, d.Stack) })
+}
