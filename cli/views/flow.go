@@ -38,24 +38,24 @@ func (s *Streams) Flow(file string, problems []rollout.Data, asJSON bool) error 
 func (s *Streams) FlowRefusal(file string, problems []rollout.Data) diag.Diagnostics {
 	var list diag.Diagnostics
 	for _, p := range problems {
-		list = append(list, s.flowDiagnostic(file+" can't be rolled out", p))
+		list = append(list, s.flowDiagnostic("invalid_flow", file+" can't be rolled out", p))
 	}
 	return list
 }
 
 func (s *Streams) flowFailure(what string, d rollout.Data) {
-	s.Diagnostics(diag.Diagnostics{s.flowDiagnostic(what, d)})
+	s.Diagnostics(diag.Diagnostics{s.flowDiagnostic("rollout_failed", what, d)})
 }
 
-func (s *Streams) flowDiagnostic(what string, d rollout.Data) diag.Diagnostic {
-	problem := diag.Diagnostic{Severity: diag.Error, Summary: what + ": " + d.Error, Path: d.Path()}
-	if code := d.Reason; code != "" {
+func (s *Streams) flowDiagnostic(code, what string, d rollout.Data) diag.Diagnostic {
+	problem := diag.Diagnostic{Severity: diag.Error, Code: code, Summary: what + ": " + d.Error, Path: d.Path()}
+	if reason := d.Reason; reason != "" {
 		// Shorten a built-in reason code by removing a prefix such as "com.slipway.reason.". A code from a driver (a plug-in that adds step
 		// types) has a different prefix. That prefix stays, because it shows which driver failed.
 		if !s.Verbose {
-			code = strings.TrimPrefix(strings.TrimPrefix(code, "com.gitlab.cd.reason."), "com.slipway.reason.")
+			reason = strings.TrimPrefix(strings.TrimPrefix(reason, "com.gitlab.cd.reason."), "com.slipway.reason.")
 		}
-		problem.Detail = "reason code " + code
+		problem.Detail = "reason code " + reason
 	}
 	return problem
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/eventlog"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/versions"
+	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/rollout"
@@ -139,10 +140,12 @@ func (s *Streams) RolloutPlans(r *RolloutDocument) {
 		warnings := slices.Clone(p.Warnings)
 		switch {
 		case p.Error != "" && p.Version != "":
-			warnings = append(warnings, diag.Diagnostic{Severity: diag.Warning, Summary: "this revert can't be planned, and will fail", Detail: p.Error})
+			warnings = append(warnings, diag.Diagnostic{
+				Severity: diag.Warning, Code: "plan_failed", Summary: "this revert can't be planned, and will fail", Detail: p.Error,
+			})
 		case p.Error != "":
 			warnings = append(warnings, diag.Diagnostic{
-				Severity: diag.Warning, Summary: "the changes of this step are not known yet", Detail: p.Error,
+				Severity: diag.Warning, Code: "plan_unknown", Summary: "the changes of this step are not known yet", Detail: p.Error,
 				Next: "If you approve, the rollout plans the step when it gets there, and fails if that plan deletes or replaces anything.",
 			})
 		case p.Withheld:
@@ -151,7 +154,9 @@ func (s *Streams) RolloutPlans(r *RolloutDocument) {
 			s.Plan(s.Out, p.Stacks, Detail)
 		}
 		for _, why := range p.Stale {
-			warnings = append(warnings, diag.Diagnostic{Severity: diag.Warning, Summary: "this step will fail even if it is approved", Detail: why})
+			warnings = append(warnings, diag.Diagnostic{
+				Severity: diag.Warning, Code: "plan_blocked", Summary: "this step will fail even if it is approved", Detail: why,
+			})
 		}
 		s.Diagnostics(warnings)
 	}
@@ -160,7 +165,7 @@ func (s *Streams) RolloutPlans(r *RolloutDocument) {
 	}
 	for _, sentence := range r.Reverted {
 		s.Diagnostics(diag.Diagnostics{{
-			Severity: diag.Warning, Summary: strings.TrimSuffix(sentence, "."),
+			Severity: diag.Warning, Code: codes.RevertDiffers, Summary: strings.TrimSuffix(sentence, "."),
 			Next: "An approval has to confirm that, in a terminal or with --allow-stale. Otherwise the rollout fails as stale.",
 		}})
 	}
@@ -255,7 +260,7 @@ func (s *Streams) RolloutResult(r *RolloutDocument, asJSON bool) error {
 		}
 		reverted = false
 		s.Diagnostics(diag.Diagnostics{{
-			Severity: diag.Error, Summary: revert.Environment + " has not returned to version " + revert.Version, Detail: revert.Error,
+			Severity: diag.Error, Code: "revert_failed", Summary: revert.Environment + " has not returned to version " + revert.Version, Detail: revert.Error,
 			Next: texts.JoinNonEmpty(" ", revert.Note, "To try again, run `slipway rollout revert "+revert.Environment+" --to "+revert.Version+"`."),
 		}})
 	}

@@ -67,14 +67,14 @@ func WithheldAssets(doc UnusedDocument) diag.Diagnostics {
 	var warnings diag.Diagnostics
 	if doc.Withheld > 0 && len(doc.Unrecorded) > 0 {
 		warnings = append(warnings, diag.Diagnostic{
-			Severity: diag.Warning, Summary: "all assets are kept, because some stacks have not recorded which ones they use",
+			Severity: diag.Warning, Code: "assets_withheld", Summary: "all assets are kept, because some stacks have not recorded which ones they use",
 			Detail: "cdkd, an earlier release or a state command last wrote " + strings.Join(doc.Unrecorded, ", "),
 			Next:   "Deploy each of these stacks with this release, then run gc again. A deploy without changes is enough.",
 		})
 	}
 	if len(doc.Uncertain) > 0 {
 		warnings = append(warnings, diag.Diagnostic{
-			Severity: diag.Warning, Summary: "older assets are kept for retained resources whose assets are not known",
+			Severity: diag.Warning, Code: "assets_withheld", Summary: "older assets are kept for retained resources whose assets are not known",
 			Detail: "these files describe the resources: " + strings.Join(doc.Uncertain, ", "),
 			Next:   "Assets that were published after the resources were retained are not affected.",
 		})

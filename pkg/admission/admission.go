@@ -17,6 +17,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/core/audit"
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
+	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -64,7 +65,8 @@ var _ run.Admission = (*Desk)(nil)
 func (d *Desk) Caller(ref run.UploadRef) (string, error) {
 	p, ok := parseUploadKey(ref.Key)
 	if !ok {
-		return "", rejection("the upload has no known owner", fmt.Sprintf("%q is neither below uploads/CALLER/ nor below inbox/NAME/", clip(ref.Key)),
+		return "", rejection(codes.NotAdmitted, "the upload has no known owner",
+			fmt.Sprintf("%q is neither below uploads/CALLER/ nor below inbox/NAME/", clip(ref.Key)),
 			"Upload archives to an inbox: inbox/NAME/FILE.zip.")
 	}
 	return p.who.String(), nil
@@ -134,16 +136,17 @@ func (a *uploadAdmission) caller(name string) string {
 func (a *uploadAdmission) read(ctx context.Context) (Submission, error) {
 	var s Submission
 	if a.ref.Key != SubmissionKey(a.uploadKey.who.Principal, a.runID) {
-		return s, rejection("the upload is not a submission of this run", fmt.Sprintf("it is %q", clip(a.ref.Key)), "")
+		return s, rejection("invalid_submission", "the upload is not a submission of this run", fmt.Sprintf("it is %q", clip(a.ref.Key)), "")
 	}
 	if err := a.document(ctx, &s); err != nil {
 		return s, err
 	}
 	switch {
 	case s.Version != submissionVersion:
-		return s, rejection("the submission can't be read", fmt.Sprintf("its version is %d, and this control plane reads version %d", s.Version, submissionVersion), "Use the release of Slipway that the control plane has.")
+		return s, rejection("invalid_submission", "the submission can't be read",
+			fmt.Sprintf("its version is %d, and this control plane reads version %d", s.Version, submissionVersion), "Use the release of Slipway that the control plane has.")
 	case s.RunID != a.runID || s.Command != a.command:
-		return s, rejection("the submission is for another run", "", "")
+		return s, rejection("invalid_submission", "the submission is for another run", "", "")
 	}
 	return s, nil
 }
@@ -156,16 +159,16 @@ func (a *uploadAdmission) document(ctx context.Context, into any) error {
 	}
 	switch {
 	case obj.Size > maxSubmission:
-		return rejection("the submission is too large", fmt.Sprintf("it has %d bytes, and the limit is %d", obj.Size, maxSubmission), "")
+		return rejection("invalid_submission", "the submission is too large", fmt.Sprintf("it has %d bytes, and the limit is %d", obj.Size, maxSubmission), "")
 	case !obj.Modified.IsZero() && a.admitter.Engine.Clock.Now().Sub(obj.Modified) > submissionTTL:
-		return rejection("the submission has expired", "it was uploaded more than a day ago and never started", "Run the command again.")
+		return rejection("submission_expired", "the submission has expired", "it was uploaded more than a day ago and never started", "Run the command again.")
 	}
 	body, err := io.ReadAll(io.NewSectionReader(obj, 0, obj.Size))
 	if err != nil {
 		return err
 	}
 	if err := decodeStrict(body, into); err != nil {
-		return rejection("the submission can't be read", err.Error(), "Use the release of Slipway that the control plane has.")
+		return rejection("invalid_submission", "the submission can't be read", err.Error(), "Use the release of Slipway that the control plane has.")
 	}
 	return nil
 }
@@ -185,7 +188,7 @@ func (a *uploadAdmission) submission(ctx context.Context) (run.Request, error) {
 		a.audit.Options = collections.SortUnique(append(a.audit.Options, audit.Detach))
 	}
 	if s.Command == runlog.CommandPlan && !slices.Contains([]runlog.Command{runlog.CommandDeploy, runlog.CommandDestroy, runlog.CommandRollback}, s.Of) {
-		return run.Request{}, rejection("the submission does not say what to plan", "", "")
+		return run.Request{}, rejection("invalid_submission", "the submission does not say what to plan", "", "")
 	}
 	a.account = s.Account
 	req, err := a.submitted(ctx, s, sub)
@@ -228,7 +231,7 @@ func (a *uploadAdmission) submitted(ctx context.Context, s Submission, sub run.S
 // uploaded opens the uploaded zip file that has the given SHA-256 digest, and reads the cloud assembly in it.
 func (a *uploadAdmission) uploaded(ctx context.Context, digest string) (*archive, *assembly.Assembly, error) {
 	if b, err := hex.DecodeString(digest); err != nil || len(b) != sha256.Size {
-		return nil, nil, rejection("the submission has no assembly", "it has no assembly digest", "")
+		return nil, nil, rejection("invalid_submission", "the submission has no assembly", "it has no assembly digest", "")
 	}
 	arch, err := a.admitter.open(ctx, upload.Ref{Key: ArchiveKey(cmp.Or(a.uploader, a.uploadKey.who.Principal), digest)})
 	if err != nil {
@@ -274,7 +277,8 @@ func (s Submission) stacksIn(asm *assembly.Assembly, command runlog.Command) ([]
 		}
 	}
 	if len(wanted) > 0 {
-		return nil, rejection("the assembly lacks some of the submission's stacks", "it lacks "+clip(strings.Join(slices.Sorted(maps.Keys(wanted)), ", ")), "")
+		return nil, rejection("invalid_submission", "the assembly lacks some of the submission's stacks",
+			"it lacks "+clip(strings.Join(slices.Sorted(maps.Keys(wanted)), ", ")), "")
 	}
 	return out, nil
 }
@@ -283,18 +287,20 @@ func (s Submission) stacksIn(asm *assembly.Assembly, command runlog.Command) ([]
 // stack ID and then by parameter name.
 func (a *uploadAdmission) unseal(ctx context.Context, s Submission) (map[string]map[string]string, error) {
 	if a.admitter.Engine.Vault == nil {
-		return nil, rejection("sealed parameters can't be opened", "this control plane has no vault key", "")
+		return nil, rejection("vault_key_missing", "sealed parameters can't be opened", "this control plane has no vault key", "")
 	}
 	plain, err := a.admitter.Engine.Vault.Sealer.Open(ctx, s.Sealed, a.ref.Key)
 	if errors.Is(err, secret.ErrSealed) {
-		return nil, rejection("sealed parameters can't be opened", "they were sealed with another key, or for another submission", "Run the command again.")
+		return nil, rejection("invalid_submission", "sealed parameters can't be opened", "they were sealed with another key, or for another submission",
+			"Run the command again.")
 	}
 	if err != nil {
 		return nil, fmt.Errorf("opening the sealed parameters of run %s: %w", a.runID, err)
 	}
 	var secrets map[string]map[string]string
 	if json.NewDecoder(bytes.NewReader(plain)).Decode(&secrets) != nil {
-		return nil, rejection("sealed parameters can't be read", "they are not what was expected", "") // omit the decoder's error, because it could quote a secret
+		return nil, rejection("invalid_submission", "sealed parameters can't be read",
+			"they are not what was expected", "") // omit the decoder's error, because it could quote a secret
 	}
 	all := map[string]map[string]string{}
 	for _, values := range []map[string]map[string]string{s.Parameters, secrets} {
@@ -318,7 +324,7 @@ func rejectPlaintextSecrets(stacks []*assembly.Stack, parameters map[string]map[
 		}
 		if len(secret) > 0 {
 			return diag.Diagnostics{{
-				Severity: diag.Error, Stack: s.Name, Path: "Parameters",
+				Severity: diag.Error, Code: "secret_in_plaintext", Stack: s.Name, Path: "Parameters",
 				Summary: "the value of parameter " + slices.Sorted(maps.Keys(secret))[0] + " was uploaded in plaintext",
 				Detail:  "it is a NoEcho parameter, or one that the template does not declare",
 				Next:    "Rotate that secret. Use a dynamic reference instead of the parameter, or pass its value to `slipway deploy`, which encrypts it.",
@@ -352,7 +358,7 @@ func (a *uploadAdmission) request(ctx context.Context, asm *assembly.Assembly, s
 	d := a.admitter
 	region = cmp.Or(region, d.Region)
 	if len(stacks) == 0 {
-		return run.Request{}, rejection("the submission names no stack", "", "")
+		return run.Request{}, rejection("invalid_submission", "the submission names no stack", "", "")
 	}
 	roles := map[string]*run.Role{}
 	desk := submit.Desk{
@@ -367,7 +373,7 @@ func (a *uploadAdmission) request(ctx context.Context, asm *assembly.Assembly, s
 	approvals := map[runlog.StackRef]*request.Approval{}
 	for i, s := range stacks {
 		if why := whyInvalid(desk.Place(s)); why != "" {
-			return run.Request{}, rejection("the submission names an invalid stack", clip(s.Name)+": "+why, "Synthesize the app again.")
+			return run.Request{}, rejection("invalid_stack_name", "the submission names an invalid stack", clip(s.Name)+": "+why, "Synthesize the app again.")
 		}
 		ask := Ask{Who: a.uploadKey.who, Command: sub.Command, Of: sub.Of, Stack: desk.Place(s), Options: sub.Options, Role: role, Own: d.Account}
 		ask.Options.Group = group

@@ -10,6 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/aws/descriptor"
 	"github.com/slipway-cdk/slipway/internal/core/option"
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
+	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/internal/util/lazy"
 	"github.com/slipway-cdk/slipway/internal/util/texts"
@@ -236,7 +237,7 @@ func describeCommand(a Ask) string {
 
 func denied(a Ask, why string) *diag.Diagnostic {
 	return &diag.Diagnostic{
-		Severity: diag.Error, Stack: a.Stack.Name, Summary: "the control plane does not allow this", Detail: why,
+		Severity: diag.Error, Code: codes.NotAdmitted, Stack: a.Stack.Name, Summary: "the control plane does not allow this", Detail: why,
 		Next: "An administrator of the control plane can add a rule to " + PolicyKey + ". Your ID in that file is " + a.Who.String() + ".",
 	}
 }

@@ -32,7 +32,7 @@ type Grant struct{ a uploadAdmission }
 func (d *Desk) Grant(ctx context.Context, key string) (*Grant, error) {
 	p, ok := parseUploadKey(key)
 	if !ok || p.who.Principal == "" || !strings.HasPrefix(key, layout.RolloutMessage.Prefix(p.who.Principal)) {
-		return nil, rejection("the upload is not a valid rollout message", "it is not below "+layout.RolloutMessage.Prefix("CALLER"), "")
+		return nil, rejection("invalid_submission", "the upload is not a valid rollout message", "it is not below "+layout.RolloutMessage.Prefix("CALLER"), "")
 	}
 	policy, err := ReadPolicy(ctx, d.Engine.Objects)
 	if err != nil {
@@ -73,7 +73,7 @@ func (g *Grant) Stack(ask Ask) error {
 	ask.Who = g.a.uploadKey.who
 	ask.Own = g.a.admitter.Account
 	if why := whyInvalid(ask.Stack); why != "" && ask.Command != CommandApprove && ask.Command != runlog.CommandCancel {
-		return rejection("the rollout names an invalid stack", clip(ask.Stack.Name)+": "+why, "Synthesize the app again.")
+		return rejection("invalid_stack_name", "the rollout names an invalid stack", clip(ask.Stack.Name)+": "+why, "Synthesize the app again.")
 	}
 	if _, no := g.a.policy.Decide(ask); no != nil {
 		return diag.Diagnostics{*no}

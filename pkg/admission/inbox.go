@@ -21,7 +21,7 @@ import (
 // The options come from the file slipway.json in the archive.
 func (a *uploadAdmission) inbox(ctx context.Context) (run.Request, error) {
 	if a.command != runlog.CommandDeploy {
-		return run.Request{}, rejection("an inbox is for deploys", "the run is a "+string(a.command), "")
+		return run.Request{}, rejection("invalid_submission", "an inbox is for deploys", "the run is a "+string(a.command), "")
 	}
 	arch, err := a.admitter.open(ctx, upload.Ref{Key: a.ref.Key, Version: a.ref.Version})
 	if err != nil {
@@ -45,7 +45,8 @@ func (a *uploadAdmission) inbox(ctx context.Context) (run.Request, error) {
 		return run.Request{}, err
 	}
 	if o.Commit != "" && audit.Commit(o.Commit) == "" {
-		return run.Request{}, rejection(upload.OptionsFile+" in the upload can't be read", "its commit is not a valid git commit", "Use the output of `git rev-parse HEAD`.")
+		return run.Request{}, rejection("invalid_submission", upload.OptionsFile+" in the upload can't be read", "its commit is not a valid git commit",
+			"Use the output of `git rev-parse HEAD`.")
 	}
 	stacks, _, err := assembly.Select(asm, o.Stacks, assembly.SelectOptions{All: len(o.Stacks) == 0, Exclusively: o.Exclusively})
 	if err != nil {
@@ -75,7 +76,8 @@ func (a *uploadAdmission) inbox(ctx context.Context) (run.Request, error) {
 	if body, err := fs.ReadFile(arch.reader.FS(), upload.OptionsFile); err == nil && len(req.Stacks) > 0 {
 		if twice := userfile.DuplicateKey(body); twice != nil {
 			req.Stacks[0].Warnings = append(req.Stacks[0].Warnings, diag.Diagnostic{
-				Severity: diag.Warning, Summary: upload.OptionsFile + " in the upload has a duplicate key", Detail: twice.Error(), Next: "Merge the two values into one.",
+				Severity: diag.Warning, Code: "duplicate_key", Summary: upload.OptionsFile + " in the upload has a duplicate key",
+				Detail: twice.Error(), Next: "Merge the two values into one.",
 			})
 		}
 	}
@@ -108,13 +110,15 @@ func (a *archive) options() (Options, error) {
 		err = decodeStrict(body, &o)
 	}
 	if err != nil {
-		return o, rejection(upload.OptionsFile+" in the upload can't be read", err.Error(), "Correct it. docs/reference/admission.md lists its fields.")
+		return o, rejection("invalid_submission", upload.OptionsFile+" in the upload can't be read", err.Error(),
+			"Correct it. docs/reference/admission.md lists its fields.")
 	}
 	if !setsWaitForLock(body) {
 		o.Options.WaitForLock = run.MaxWaitForLock
 	}
 	if o.Version != submissionVersion {
-		return o, rejection(upload.OptionsFile+" in the upload can't be read", fmt.Sprintf("its version is %d, and this control plane reads version %d", o.Version, submissionVersion), "Set its version.")
+		return o, rejection("invalid_submission", upload.OptionsFile+" in the upload can't be read",
+			fmt.Sprintf("its version is %d, and this control plane reads version %d", o.Version, submissionVersion), "Set its version.")
 	}
 	return o, nil
 }

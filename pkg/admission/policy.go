@@ -156,7 +156,7 @@ func ReadPolicy(ctx context.Context, objects objectstore.Store) (Policy, error) 
 	p, err := ParsePolicy(obj.Body)
 	if err != nil {
 		return Policy{}, diag.Diagnostics{{
-			Severity: diag.Error, Summary: "this control plane admits nothing: its policy can't be used", Detail: err.Error(),
+			Severity: diag.Error, Code: "invalid_admission_policy", Summary: "this control plane admits nothing: its policy can't be used", Detail: err.Error(),
 			Next: "An administrator of the control plane has to correct " + PolicyKey + " in its state bucket.",
 		}}
 	}

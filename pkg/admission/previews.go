@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
+	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/internal/model/stackstate"
 	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/internal/util/userfile"
@@ -140,7 +141,8 @@ func (a *uploadAdmission) admitGroup(ctx context.Context, req *run.Request) erro
 	for _, member := range all[group.Name].Stacks {
 		extend := Ask{Who: deploy.Who, Command: req.Command, Of: req.Of, Stack: member.StackRef, Options: run.Options{Group: group}, Own: deploy.Own}
 		if _, no := a.policy.ruleFor(extend); no != nil {
-			return rejection("the name "+group.Name+" is taken", "its group has a stack for which your rules don't allow this preview", "Choose another name.")
+			return rejection(codes.NotAdmitted, "the name "+group.Name+" is taken", "its group has a stack for which your rules don't allow this preview",
+				"Choose another name.")
 		}
 	}
 	return err

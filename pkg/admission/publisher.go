@@ -43,7 +43,7 @@ func (p *Publisher) PublishUpload(ctx context.Context, req run.Request, a assemb
 	}
 	out, err := to.Publish(ctx, a, env)
 	if errors.Is(err, errNoSource) {
-		return out, rejection("the asset "+clip(cmp.Or(a.DisplayName, a.ID))+" is no longer at its destination",
+		return out, rejection("asset_unusable", "the asset "+clip(cmp.Or(a.DisplayName, a.ID))+" is no longer at its destination",
 			"it was there when the deploy was planned, so it was not uploaded", request.NextForOmitted)
 	}
 	return out, asRejection(err)

@@ -11,6 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
 	"github.com/slipway-cdk/slipway/internal/feature/stacklist"
 	"github.com/slipway-cdk/slipway/internal/feature/stackview"
+	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/internal/model/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
@@ -62,7 +63,7 @@ func (d *Desk) Answer(ctx context.Context, runID string, command runlog.Command,
 func (d *Desk) query(ctx context.Context, runID string, command runlog.Command, ref run.UploadRef) (*uploadAdmission, Submission, error) {
 	p, ok := parseUploadKey(ref.Key)
 	if !ok || p.who.Principal == "" {
-		return nil, Submission{}, rejection("the upload can't "+string(command)+" a run", "it is not under a caller's prefix", "")
+		return nil, Submission{}, rejection(codes.NotAdmitted, "the upload can't "+string(command)+" a run", "it is not under a caller's prefix", "")
 	}
 	policy, err := ReadPolicy(ctx, d.Engine.Objects)
 	if err != nil {
@@ -92,7 +93,8 @@ func (d *Desk) Cancellation(ctx context.Context, runID string, ref run.UploadRef
 	if err != nil {
 		return "", "", err
 	}
-	unknown := rejection("there is no run "+clip(sub.Run)+" that you may cancel", "the run does not exist, or your rules do not allow it", "`slipway runs list` shows the runs.")
+	unknown := rejection(codes.NotAdmitted, "there is no run "+clip(sub.Run)+" that you may cancel", "the run does not exist, or your rules do not allow it",
+		"`slipway runs list` shows the runs.")
 	of, err := d.requestOf(ctx, sub, unknown)
 	if err != nil {
 		return "", "", err

@@ -33,9 +33,9 @@ func whyInvalid(s runlog.StackRef) string {
 	return ""
 }
 
-func rejection(summary, detail, next string) diag.Diagnostics {
+func rejection(code, summary, detail, next string) diag.Diagnostics {
 	next = cmp.Or(next, "Run the command again, with the release of Slipway that the control plane has.")
-	return diag.Diagnostics{{Severity: diag.Error, Summary: summary, Detail: detail, Next: next}}
+	return diag.Diagnostics{{Severity: diag.Error, Code: code, Summary: summary, Detail: detail, Next: next}}
 }
 
 // asRejection converts an error that is the uploader's fault, such as an invalid zip file, into diagnostics for the user. It returns other
@@ -47,9 +47,9 @@ func asRejection(err error) error {
 	case errors.As(err, &diags):
 		return diags
 	case errors.As(err, &no):
-		return rejection("the upload is refused", no.Detail(), "Create the archive again from a cdk.out that the app has synthesized.")
+		return rejection("invalid_submission", "the upload is refused", no.Detail(), "Create the archive again from a cdk.out that the app has synthesized.")
 	case errors.Is(err, upload.ErrNoUpload):
-		return rejection("the upload is gone", err.Error(), "Upload it again: uploads are kept for a limited time.")
+		return rejection("submission_expired", "the upload is gone", err.Error(), "Upload it again: uploads are kept for a limited time.")
 	}
 	return err
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/core/approval"
 	"github.com/slipway-cdk/slipway/internal/core/planrisk"
+	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -25,12 +26,13 @@ func (a *uploadAdmission) review(ctx context.Context, sub Submission) (approval.
 	engine := a.admitter.Engine
 	decision := *cmp.Or(sub.Decision, &approval.Decision{})
 	if !slices.Contains([]string{"", approval.Approve, approval.Reject}, decision.Verdict) {
-		return approval.Request{}, rejection("the submission can't be read", "its verdict is neither approve nor reject", "")
+		return approval.Request{}, rejection("invalid_submission", "the submission can't be read", "its verdict is neither approve nor reject", "")
 	}
 	if len(decision.Comment) > maxComment {
-		return approval.Request{}, rejection("the comment is too long", fmt.Sprintf("the limit is %d bytes", maxComment), "Shorten it.")
+		return approval.Request{}, rejection("invalid_submission", "the comment is too long", fmt.Sprintf("the limit is %d bytes", maxComment), "Shorten it.")
 	}
-	notWaiting := rejection("run "+clip(sub.Run)+" is not waiting for approval", "it does not exist, needs none, has been decided, or has ended",
+	notWaiting := rejection("not_awaiting_approval", "run "+clip(sub.Run)+" is not waiting for approval",
+		"it does not exist, needs none, has been decided, or has ended",
 		"`slipway runs list` shows the runs that wait.")
 	req, err := a.admitter.requestOf(ctx, sub, notWaiting)
 	// A command on several stacks has one parent run, and a child run for each stack. Root is the parent's ID. Check the policy against the
@@ -62,12 +64,14 @@ func (a *uploadAdmission) review(ctx context.Context, sub Submission) (approval.
 		case h.Result != "" || !asked.Pending(review.At):
 			return nil, notWaiting
 		case len(review.Stacks) == 0:
-			return nil, rejection("the stacks that you may review have been approved", "run "+sub.Run+" waits for the approvers of its other stacks",
+			return nil, rejection("not_awaiting_approval", "the stacks that you may review have been approved",
+				"run "+sub.Run+" waits for the approvers of its other stacks",
 				"`slipway runs show "+sub.Run+"` shows who has approved it.")
 		case decision.Verdict == "":
 			return nil, nil
 		case review.Approved && decision.Digest != "" && decision.Digest != digestOf(sub.Run, mine):
-			return nil, rejection("the approval is not for the plan that you would approve now", "the admission policy has changed which stacks you may review",
+			return nil, rejection(codes.StalePlan, "the approval is not for the plan that you would approve now",
+				"the admission policy has changed which stacks you may review",
 				"Read the plan again, and then decide.")
 		}
 		if review.Approved {
@@ -132,7 +136,7 @@ func (a *uploadAdmission) reviewable(req run.Request, asked approval.Request) (m
 	// A command that edits the state shows its changes as one document (asked.Task.Body), which can't be split by stack. The reviewer of such
 	// a command must therefore be allowed to review all of its stacks.
 	if len(mine) == 0 || len(asked.Task.Body) > 0 && len(mine) < len(asked.Stacks) {
-		return nil, nil, rejection("you may not review run "+req.RunID, why, "Ask an approver whom the admission policy names.")
+		return nil, nil, rejection(codes.NotAdmitted, "you may not review run "+req.RunID, why, "Ask an approver whom the admission policy names.")
 	}
 	return mine, completed, nil
 }

@@ -46,7 +46,7 @@ func InOneAccount(name string, matches []*Stack, home string) ([]*Stack, error) 
 		return exact, nil
 	}
 	return nil, diag.Diagnostics{{
-		Severity: diag.Error, Summary: fmt.Sprintf("stack %q is in several accounts", name), Detail: withAccounts(matches, home),
+		Severity: diag.Error, Code: "ambiguous_stack", Summary: fmt.Sprintf("stack %q is in several accounts", name), Detail: withAccounts(matches, home),
 		Next: "Name the stack by its path, such as " + matches[0].DisplayName + ", or choose the account with --account.",
 	}}
 }
@@ -89,7 +89,7 @@ func (o SelectOptions) narrow(pattern string, matches []*Stack) ([]*Stack, error
 
 func (o SelectOptions) wrongAccountError(summary string, stacks []*Stack) error {
 	return diag.Diagnostics{{
-		Severity: diag.Error, Summary: summary, Detail: "the app has " + withAccounts(stacks, o.Home),
+		Severity: diag.Error, Code: "wrong_environment", Summary: summary, Detail: "the app has " + withAccounts(stacks, o.Home),
 		Next: "Check --account and SLIPWAY_ACCOUNT. They don't override the account in a stack's env.",
 	}}
 }

@@ -57,6 +57,7 @@ func (r *reader) assets(dir, file string, s *Stack) ([]Asset, error) {
 		if errors.Is(err, fs.ErrNotExist) {
 			return nil, diag.Diagnostics{{
 				Severity: diag.Error,
+				Code:     "invalid_assembly",
 				Summary:  "the asset manifest is missing",
 				Detail:   path + " does not exist",
 				Next:     "Synthesize the app again, or copy the whole cloud assembly.",
@@ -201,6 +202,7 @@ func destinations(in ordered[destination]) []Destination {
 func badAsset(id, why string) error {
 	return diag.Diagnostics{{
 		Severity: diag.Error,
+		Code:     "asset_unusable",
 		Summary:  "the asset " + id + " cannot be used",
 		Detail:   why,
 		Next:     "Synthesize the app again.",

@@ -131,6 +131,7 @@ func (r *reader) readManifest(dir string) (*manifest, error) {
 func (r *reader) notAnAssembly(dir string) error {
 	d := diag.Diagnostic{
 		Severity: diag.Error,
+		Code:     "assembly_not_found",
 		Summary:  "no cloud assembly in " + dir,
 		Detail:   "the directory has no " + ManifestFile,
 		Next:     "Give --app a directory that an app has synthesized (cdk.out), or the command that runs the app.",
@@ -157,6 +158,7 @@ func checkVersion(path, version, minimumCLI string) error {
 	}
 	return diag.Diagnostics{{
 		Severity: diag.Error,
+		Code:     "newer_format",
 		Summary:  "the cloud assembly is newer than this Slipway: " + path,
 		Detail:   detail,
 		Next:     "Upgrade slipway, or pin the app to an older aws-cdk-lib.",
@@ -197,6 +199,7 @@ func decodeJSON(path string, text []byte, into any) error {
 func unreadable(path, why string) error {
 	return diag.Diagnostics{{
 		Severity: diag.Error,
+		Code:     "invalid_assembly",
 		Summary:  "cannot read " + path,
 		Detail:   why,
 		Next:     "Synthesize the app again, or correct the file if it was written by hand.",
@@ -210,6 +213,7 @@ func resolve(root, dir, path, what string) (string, error) {
 	refuse := func(why string) error {
 		return diag.Diagnostics{{
 			Severity: diag.Error,
+			Code:     "invalid_assembly",
 			Summary:  fmt.Sprintf("%s lies outside of the cloud assembly", what),
 			Detail:   fmt.Sprintf("%q %s", path, why),
 			Next:     "Synthesize the app into one directory, with asset staging on. If the last command has bundled only some stacks, synthesize the whole app first.",
@@ -217,7 +221,7 @@ func resolve(root, dir, path, what string) (string, error) {
 	}
 	switch {
 	case path == "":
-		return "", diag.Diagnostics{{Severity: diag.Error, Summary: what + " has no path", Next: "Synthesize the app again."}}
+		return "", diag.Diagnostics{{Severity: diag.Error, Code: "invalid_assembly", Summary: what + " has no path", Next: "Synthesize the app again."}}
 	case filepath.IsAbs(path), strings.HasPrefix(path, "/"), strings.HasPrefix(path, `\`):
 		return "", refuse("is an absolute path")
 	}

@@ -85,6 +85,7 @@ func cycleError(stacks []*Stack, placed map[*Stack]bool) error {
 	}
 	return diag.Diagnostics{{
 		Severity: diag.Error,
+		Code:     "circular_dependency",
 		Summary:  "stacks have a circular dependency",
 		Detail:   strings.Join(path, " → "),
 		Next:     "Move what they share into a stack of its own.",

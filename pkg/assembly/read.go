@@ -188,6 +188,7 @@ func parseEnvironment(env string) (account, region string, err error) {
 	if !ok || !both || account == "" || region == "" || strings.Contains(region, "/") {
 		return "", "", diag.Diagnostics{{
 			Severity: diag.Error,
+			Code:     "invalid_assembly",
 			Summary:  "the environment of the stack is not of the form aws://account/region",
 			Detail:   fmt.Sprintf("%q", env),
 			Next:     "Synthesize the app again.",
@@ -237,6 +238,7 @@ func (r *reader) nestedTemplates(dir string, s *Stack) (map[string]string, error
 		if err := r.files.stat(path); err != nil {
 			return nil, diag.Diagnostics{{
 				Severity:  diag.Error,
+				Code:      "invalid_assembly",
 				Summary:   "the template of a nested stack is missing",
 				Detail:    path + " cannot be read",
 				LogicalID: id,
@@ -286,6 +288,7 @@ func (r *reader) unique() error {
 		if other := seen[k]; other != nil {
 			return diag.Diagnostics{{
 				Severity: diag.Error,
+				Code:     "duplicate_stack",
 				Stack:    s.Name,
 				Summary:  "two stacks have one name in one environment",
 				Detail:   fmt.Sprintf("%s and %s are both %q in %s", other.DisplayName, s.DisplayName, s.Name, k.env),

@@ -51,6 +51,7 @@ func Select(asm *Assembly, patterns []string, opts SelectOptions) (selected, add
 	if len(asm.Stacks) == 0 {
 		return nil, nil, diag.Diagnostics{{
 			Severity: diag.Error,
+			Code:     "no_stacks",
 			Summary:  "the app has no stacks",
 			Detail:   "the cloud assembly in " + asm.Dir + " has none",
 			Next:     "Define a stack in the app, and check the context that decides about it.",
@@ -70,7 +71,7 @@ func Select(asm *Assembly, patterns []string, opts SelectOptions) (selected, add
 	named := map[*Stack]bool{}
 	switch {
 	case opts.All && len(patterns) > 0:
-		return nil, nil, diag.Errorf("stacks were named together with --all", strings.Join(patterns, ", "))
+		return nil, nil, diag.Errorf("stacks were named together with --all", strings.Join(patterns, ", ")).WithCode("invalid_usage")
 	case opts.All, len(patterns) == 0 && len(excluded) > 0:
 		for _, s := range eligible {
 			named[s] = true
@@ -79,6 +80,7 @@ func Select(asm *Assembly, patterns []string, opts SelectOptions) (selected, add
 		if len(eligible) > 1 {
 			return nil, nil, diag.Diagnostics{{
 				Severity: diag.Error,
+				Code:     "no_stack_selected",
 				Summary:  "the app has several stacks, and none was named",
 				Detail:   listing(asm),
 				Next:     "Name one or more of them, or give --all.",
@@ -111,7 +113,8 @@ func Select(asm *Assembly, patterns []string, opts SelectOptions) (selected, add
 	}
 	if len(named) == 0 {
 		return nil, nil, diag.Diagnostics{{
-			Severity: diag.Error, Summary: "every selected stack is excluded", Detail: "the app has " + listing(asm), Next: "Name the stacks that you mean.",
+			Severity: diag.Error, Code: "no_stacks", Summary: "every selected stack is excluded", Detail: "the app has " + listing(asm),
+			Next: "Name the stacks that you mean.",
 		}}
 	}
 	for s := range named {
@@ -149,7 +152,7 @@ func (o SelectOptions) exclusions(asm *Assembly, patterns []string) (selecting [
 		found, err := o.match(asm, rest)
 		if err != nil {
 			return nil, nil, diag.Diagnostics{{
-				Severity: diag.Error, Summary: fmt.Sprintf("%q excludes no stack", p), Detail: "the app has " + listing(asm),
+				Severity: diag.Error, Code: "stack_not_found", Summary: fmt.Sprintf("%q excludes no stack", p), Detail: "the app has " + listing(asm),
 				Next: "Correct the pattern. '!Prod/**' excludes the stacks of the Stage Prod.",
 			}}
 		}
@@ -184,6 +187,7 @@ func (o SelectOptions) match(asm *Assembly, pattern string) ([]*Stack, error) {
 	if !doublestar.ValidatePattern(pattern) {
 		return nil, diag.Diagnostics{{
 			Severity: diag.Error,
+			Code:     "invalid_usage",
 			Summary:  fmt.Sprintf("%q is not a valid pattern", pattern),
 			Detail:   "a bracket or brace is not closed",
 			Next:     "The app has " + listing(asm) + ".",
@@ -202,6 +206,7 @@ func (o SelectOptions) match(asm *Assembly, pattern string) ([]*Stack, error) {
 	}
 	d := diag.Diagnostic{
 		Severity: diag.Error,
+		Code:     "stack_not_found",
 		Summary:  fmt.Sprintf("no stack matches %q", pattern),
 		Detail:   "the app has " + listing(asm),
 		Next:     "`slipway list` shows the stacks.",

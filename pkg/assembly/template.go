@@ -40,6 +40,7 @@ func (f files) template(path string) ([]byte, error) {
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, diag.Diagnostics{{
 			Severity: diag.Error,
+			Code:     "invalid_assembly",
 			Summary:  "the template is missing",
 			Detail:   path + " does not exist",
 			Next:     "Synthesize the app again, or copy the whole cloud assembly.",

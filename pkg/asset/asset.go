@@ -105,7 +105,10 @@ func (p *Publisher) Publish(ctx context.Context, a assembly.Asset, env Env) (Out
 	}
 	if a.Kind == assembly.AssetImage {
 		if p.Images == nil {
-			return Outcome{}, diag.Diagnostics{{Severity: diag.Error, Summary: "the container image " + label(a) + " cannot be published", Detail: "nothing here publishes images"}}
+			return Outcome{}, diag.Diagnostics{{
+				Severity: diag.Error, Code: "asset_unusable", Summary: "the container image " + label(a) + " cannot be published",
+				Detail: "nothing here publishes images",
+			}}
 		}
 		return p.Images.PublishImage(ctx, a, env)
 	}
@@ -212,6 +215,7 @@ func (p *Publisher) missing(a assembly.Asset, out Outcome) (Outcome, error) {
 	}
 	return Outcome{}, diag.Diagnostics{{
 		Severity: diag.Error,
+		Code:     "asset_unusable",
 		Summary:  "the asset " + label(a) + " cannot be published",
 		Detail:   reason,
 		Next:     "Synthesize the app again, or copy the whole cloud assembly.",

@@ -24,7 +24,7 @@ func Check(a assembly.Asset) error {
 		return nil
 	}
 	return diag.Diagnostics{{
-		Severity: diag.Error, Summary: "the asset " + label(a) + " cannot be published",
+		Severity: diag.Error, Code: "asset_unusable", Summary: "the asset " + label(a) + " cannot be published",
 		Detail: "it is built by a command, and a control plane does not run commands",
 		Next:   "Put it into the assembly with `slipway synth --images`, or use `slipway deploy`.",
 	}}
@@ -51,7 +51,7 @@ func Make(ctx context.Context, a assembly.Asset) (path string, err error) {
 		err = errors.New("it has not printed the path of a file")
 	}
 	return "", diag.Diagnostics{{
-		Severity: diag.Error, Summary: "the asset " + label(a) + " could not be built",
+		Severity: diag.Error, Code: "asset_build_failed", Summary: "the asset " + label(a) + " could not be built",
 		Detail: strings.TrimSpace(fmt.Sprintf("its command %s: %v\n%s", a.Executable[0], err, last)), // show only the program's name, because its arguments may contain secrets
 		Next:   "Run the command by hand in " + dir + ".",
 	}}

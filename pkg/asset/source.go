@@ -69,6 +69,7 @@ func (p *Publisher) fetch(ctx context.Context, a assembly.Asset) (body io.ReadSe
 func notAFile(a assembly.Asset) error {
 	return diag.Diagnostics{{
 		Severity: diag.Error,
+		Code:     "asset_unusable",
 		Summary:  "the asset " + label(a) + " cannot be published",
 		Detail:   "its packaging is file, and " + a.Path + " is not a file",
 		Next:     "Synthesize the app again.",

@@ -49,7 +49,8 @@ func Read(ctx context.Context, objects objectstore.Store, region string) (Storag
 	}
 	var m marker
 	if err := json.Unmarshal(obj.Body, &m); err != nil || m.Bucket == "" || m.Repository == "" || m.Version != markerVersion {
-		return Storage{}, diag.Errorf("cdkd's bootstrap marker can't be used", fmt.Sprintf("the object %s of the state bucket is not a marker of version %d", key, markerVersion))
+		return Storage{}, diag.Errorf("cdkd's bootstrap marker can't be used",
+			fmt.Sprintf("the object %s of the state bucket is not a marker of version %d", key, markerVersion)).WithCode("invalid_bootstrap_marker")
 	}
 	return m.Storage, nil
 }

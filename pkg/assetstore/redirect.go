@@ -164,7 +164,8 @@ var accountRegionSuffix = lazy.Regexp(`^(?:[0-9]{12}|\$\{AWS::AccountId\})-[a-z]
 
 func cannotRedirectError(where string) error {
 	return diag.Diagnostics{{
-		Severity: diag.Error, Summary: "the template refers to the storage of CDK's bootstrap in a way that can't be redirected", Detail: "near " + where,
+		Severity: diag.Error, Code: "asset_not_redirectable",
+		Summary: "the template refers to the storage of CDK's bootstrap in a way that can't be redirected", Detail: "near " + where,
 		Next: "Refer to assets by what their constructs give, or use the CDK's storage: pass --use-cdk-bootstrap-assets with --direct, or give a control plane the parameter AssetStorage=cdk.",
 	}}
 }

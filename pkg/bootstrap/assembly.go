@@ -52,7 +52,7 @@ func FindAssembly(named, program, workDir string) (*assembly.Assembly, error) {
 		return asm, nil
 	}
 	return nil, fmt.Errorf("%w: %w", ErrNoAssembly, diag.Diagnostics{{
-		Severity: diag.Error, Summary: "the assembly of the control plane is not here",
+		Severity: diag.Error, Code: "control_plane_assembly_missing", Summary: "the assembly of the control plane is not here",
 		Detail: fmt.Sprintf("it is neither in %s nor in %s", packaged, synthesized),
 		Next:   "Name it with --assembly; `make synth` builds it from the source, in infra/cdk.out.",
 	}})
@@ -65,7 +65,7 @@ func readAssembly(dir string) (*assembly.Assembly, error) {
 	}
 	if len(asm.Stacks) != 1 || asm.Stacks[0].Name != stackName {
 		return nil, diag.Diagnostics{{
-			Severity: diag.Error, Summary: dir + " is not the assembly of the control plane",
+			Severity: diag.Error, Code: "invalid_assembly", Summary: dir + " is not the assembly of the control plane",
 			Detail: "it does not have the one stack " + stackName, Next: "`make synth` builds it from the source, in infra/cdk.out.",
 		}}
 	}

@@ -86,7 +86,7 @@ func CheckRegion(ctx context.Context, states *state.Store, plane, region string)
 		return nil
 	}
 	return diag.Diagnostics{{
-		Severity: diag.Error, Summary: "there is a control plane named " + plane + " in " + elsewhere,
+		Severity: diag.Error, Code: "control_plane_exists", Summary: "there is a control plane named " + plane + " in " + elsewhere,
 		Detail: "both would have IAM roles with the same names, and role names are global in an account",
 		Next:   "Give the one in " + region + " another name: --plane NAME.",
 	}}

@@ -41,7 +41,7 @@ func CheckPolicies(policies []string) error {
 		a, err := arn.Parse(p)
 		if err != nil || a.Service != "iam" || !strings.HasPrefix(a.Resource, "policy/") {
 			return diag.Diagnostics{{
-				Severity: diag.Error, Summary: fmt.Sprintf("%q is not the ARN of an IAM policy", p),
+				Severity: diag.Error, Code: "invalid_usage", Summary: fmt.Sprintf("%q is not the ARN of an IAM policy", p),
 				Next: "An ARN looks like arn:aws:iam::111122223333:policy/deploy, one of AWS's own like arn:aws:iam::aws:policy/PowerUserAccess.",
 			}}
 		}

@@ -135,7 +135,7 @@ func (in *Input) unchecked(v any) bool {
 
 func unknownType(r *template.Resource) diag.Diagnostic {
 	d := diag.Diagnostic{
-		Severity: diag.Error, LogicalID: r.LogicalID, Path: "Type", Summary: "unknown resource type " + r.Type,
+		Severity: diag.Error, Code: "unknown_resource_type", LogicalID: r.LogicalID, Path: "Type", Summary: "unknown resource type " + r.Type,
 		Next: "Correct the type, or remove the resource.",
 	}
 	if !strings.HasPrefix(r.Type, "AWS::") {
@@ -149,7 +149,7 @@ func unknownType(r *template.Resource) diag.Diagnostic {
 
 func problem(r *template.Resource, t *schema.Type, p schema.Problem) diag.Diagnostic {
 	d := diag.Diagnostic{
-		Severity: diag.Error, LogicalID: r.LogicalID, Path: dotted(append([]string{"Properties"}, p.Path...)), Summary: p.Message,
+		Severity: diag.Error, Code: "invalid_property", LogicalID: r.LogicalID, Path: dotted(append([]string{"Properties"}, p.Path...)), Summary: p.Message,
 	}
 	switch p.Kind {
 	case schema.ProblemType, schema.ProblemEnum, schema.ProblemPattern, schema.ProblemRange:
@@ -170,7 +170,7 @@ func overridden(r *template.Resource, t *schema.Type, properties map[string]any)
 			continue
 		}
 		diags = append(diags, diag.Diagnostic{
-			Severity: diag.Warning, LogicalID: r.LogicalID, Path: "Properties." + name, Summary: name + " is set by AWS",
+			Severity: diag.Warning, Code: "read_only_property", LogicalID: r.LogicalID, Path: "Properties." + name, Summary: name + " is set by AWS",
 			Detail: "the value in the template may be ignored",
 		})
 	}
@@ -188,7 +188,7 @@ func attribute(in Input, ref template.Reference, reader string) diag.Diagnostics
 		return nil
 	}
 	d := diag.Diagnostic{
-		Severity: diag.Error, LogicalID: reader, Path: propertyPathOf(ref.Path),
+		Severity: diag.Error, Code: "unknown_attribute", LogicalID: reader, Path: propertyPathOf(ref.Path),
 		Summary: fmt.Sprintf("%s %s has no attribute %s", target.Type, ref.Target, ref.Attribute),
 	}
 	if near := t.SuggestAttribute(ref.Attribute); near != "" {
@@ -213,7 +213,7 @@ func cycles(g *graph.Graph) diag.Diagnostics {
 			summary = "the resource " + members[0] + " depends on itself"
 		}
 		diags = append(diags, diag.Diagnostic{
-			Severity: diag.Error, LogicalID: members[0], Summary: summary, Detail: strings.Join(reasons, ", "),
+			Severity: diag.Error, Code: "circular_dependency", LogicalID: members[0], Summary: summary, Detail: strings.Join(reasons, ", "),
 			Next: "Remove one of these references or DependsOn.",
 		})
 	}

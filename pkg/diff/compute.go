@@ -219,12 +219,12 @@ func (d *differ) policy(id, name string, v any) string {
 	s, ok := resolved.(string)
 	if !ok {
 		d.diags = append(d.diags, diag.Diagnostic{
-			Severity: diag.Error, LogicalID: id, Path: name, Summary: name + " is not text that is known before the deploy",
+			Severity: diag.Error, Code: "invalid_template", LogicalID: id, Path: name, Summary: name + " is not text that is known before the deploy",
 			Next: "Use Delete, Retain, RetainExceptOnCreate or Snapshot, or a parameter that holds one of them.",
 		})
 	} else if !template.IsPolicy(name, s) {
 		d.diags = append(d.diags, diag.Diagnostic{
-			Severity: diag.Error, LogicalID: id, Path: name, Summary: fmt.Sprintf("%s is not a valid %s", s, name),
+			Severity: diag.Error, Code: "invalid_template", LogicalID: id, Path: name, Summary: fmt.Sprintf("%s is not a valid %s", s, name),
 			Next: "Use Delete, Retain, RetainExceptOnCreate (for DeletionPolicy) or Snapshot.",
 		})
 	}

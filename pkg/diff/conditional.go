@@ -52,7 +52,7 @@ func (d *differ) conditional(change *Change, was *state.Resource, desired map[st
 	retained := change.UpdateReplacePolicy == "Retain" && !t.DeleteBeforeCreate
 	name := collision(t, was.Properties, desired)
 	warning := diag.Diagnostic{
-		Severity: diag.Warning, LogicalID: change.LogicalID, Path: "Properties." + change.Changes[i].Path,
+		Severity: diag.Warning, Code: "replacement_name_conflict", LogicalID: change.LogicalID, Path: "Properties." + change.Changes[i].Path,
 		Summary: "the update of " + change.LogicalID + " may need a replacement, and would then fail",
 	}
 	switch {

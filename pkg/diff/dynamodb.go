@@ -17,7 +17,7 @@ func (d *differ) tableUpdate(c *Change, old, desired map[string]any) {
 	c.RebuiltIndexes = rebuiltIndexes(old, desired)
 	if was, is := ttlAttribute(old), ttlAttribute(desired); was != "" && is != "" && was != is {
 		d.diags = append(d.diags, diag.Diagnostic{
-			Severity: diag.Error, LogicalID: c.LogicalID, Path: "Properties.TimeToLiveSpecification.AttributeName",
+			Severity: diag.Error, Code: "invalid_update", LogicalID: c.LogicalID, Path: "Properties.TimeToLiveSpecification.AttributeName",
 			Summary: "the TTL attribute of " + c.LogicalID + " can't be changed while the TTL is enabled",
 			Detail:  "DynamoDB has to disable the TTL first, and then rejects further changes to it for up to an hour",
 			Next:    "Deploy with the TTL disabled, wait an hour, and then enable it with the new attribute.",

@@ -46,8 +46,9 @@ func (d *differ) replacement(c *Change, was *state.Resource) {
 			// deleted despite UpdateReplacePolicy: Retain. CloudFormation also ignores the policy in this case.
 			c.Retain = false
 			d.diags = append(d.diags, diag.Diagnostic{
-				Severity: diag.Warning, LogicalID: c.LogicalID, Path: "UpdateReplacePolicy", Summary: "the old " + c.LogicalID + " is deleted, not retained",
-				Detail: "the new " + c.Type + " can't be created while the old one exists",
+				Severity: diag.Warning, Code: "retain_ignored", LogicalID: c.LogicalID, Path: "UpdateReplacePolicy",
+				Summary: "the old " + c.LogicalID + " is deleted, not retained",
+				Detail:  "the new " + c.Type + " can't be created while the old one exists",
 			})
 		}
 		return
@@ -63,7 +64,7 @@ func (d *differ) replacement(c *Change, was *state.Resource) {
 			next = fmt.Sprintf("Change %s or remove it: UpdateReplacePolicy Retain keeps the old one and its name.", name)
 		}
 		d.diags = append(d.diags, diag.Diagnostic{
-			Severity: diag.Error, LogicalID: c.LogicalID, Path: "Properties." + name,
+			Severity: diag.Error, Code: "replacement_name_conflict", LogicalID: c.LogicalID, Path: "Properties." + name,
 			Summary: fmt.Sprintf("%s has to be replaced but keeps its custom name", c.LogicalID),
 			Detail:  strings.Join(replacementCauses(c.Changes), ", ") + " can't be changed in place, and " + nameTaken(c.Type, name),
 			Next:    next,
@@ -118,7 +119,7 @@ func (d *differ) renames() diag.Diagnostics {
 		key := identityOf(c.Type)
 		for _, old := range leaving[resourcetype.Canonical(c.Type)+customName(key, d.result.Desired[c.LogicalID])] {
 			diags = append(diags, diag.Diagnostic{
-				Severity: diag.Error, LogicalID: c.LogicalID, Path: "Properties." + key[0],
+				Severity: diag.Error, Code: "replacement_name_conflict", LogicalID: c.LogicalID, Path: "Properties." + key[0],
 				Summary: fmt.Sprintf("%s takes the name of %s, which leaves the template", c.LogicalID, old),
 				Detail:  nameTaken(c.Type, key[0]),
 				Next:    fmt.Sprintf("Run `slipway refactor` if it is the same resource. Else keep the logical ID %s, change %s, or remove the old one in a deploy of its own first.", old, key[0]),

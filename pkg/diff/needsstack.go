@@ -22,8 +22,9 @@ const (
 func needsStack(in *Input, r *template.Resource, properties map[string]any, stack string) diag.Diagnostics {
 	warn := func(property, what, next string) diag.Diagnostics {
 		return diag.Diagnostics{{
-			Severity: diag.Warning, LogicalID: r.LogicalID, Path: "Properties." + property, Summary: r.LogicalID + " " + what,
-			Detail: "CloudFormation does not know the stacks that Slipway deploys", Next: next,
+			Severity: diag.Warning, Code: "needs_cloudformation_stack", LogicalID: r.LogicalID, Path: "Properties." + property,
+			Summary: r.LogicalID + " " + what,
+			Detail:  "CloudFormation does not know the stacks that Slipway deploys", Next: next,
 		}}
 	}
 	switch resourcetype.Of(r.Type).StackUse {

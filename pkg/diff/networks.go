@@ -69,7 +69,9 @@ func (n *networks) vpcOf(r *template.Resource, properties map[string]any) string
 }
 
 func (n *networks) addError(id, rule, next string) {
-	n.diags = append(n.diags, diag.Diagnostic{Severity: diag.Error, LogicalID: id, Path: "Properties.CidrBlock", Summary: rule, Next: next, ShowValue: true})
+	n.diags = append(n.diags, diag.Diagnostic{
+		Severity: diag.Error, Code: "invalid_property", LogicalID: id, Path: "Properties.CidrBlock", Summary: rule, Next: next, ShowValue: true,
+	})
 }
 
 // check compares the subnets with their VPCs and with each other.

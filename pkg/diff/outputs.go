@@ -103,7 +103,7 @@ func (o *outputs) live() []string {
 
 func (o *outputs) warn(name, summary, detail string) {
 	o.set.Diagnostics = append(o.set.Diagnostics, diag.Diagnostic{
-		Severity: diag.Warning, Path: "Outputs." + name, Summary: summary, Detail: detail,
+		Severity: diag.Warning, Code: "output_unresolved", Path: "Outputs." + name, Summary: summary, Detail: detail,
 	})
 }
 
@@ -122,7 +122,7 @@ func (o *outputs) value(out *template.Output) {
 	v, marks, err := o.resolver.ResolveMarked(out.Value, "Outputs."+out.Name+".Value")
 	if err == nil {
 		if _, none := v.(intrinsic.NoValue); none {
-			err = diag.Errorf("its value is AWS::NoValue", "")
+			err = diag.Errorf("its value is AWS::NoValue", "").WithCode("invalid_template")
 		}
 	}
 	if err != nil {
@@ -341,7 +341,7 @@ func Carry(in Input, set OutputSet) (map[string]any, diag.Diagnostics) {
 		case export == nil || !exported || o.isActiveOutput(alias):
 		case o.revealsSecret(alias):
 			diags = append(diags, diag.Diagnostic{
-				Severity: diag.Warning, Path: "Outputs." + name, Summary: "the export of " + name + " is left out",
+				Severity: diag.Warning, Code: "export_withheld", Path: "Outputs." + name, Summary: "the export of " + name + " is left out",
 				Detail: "its name holds the value of a NoEcho parameter",
 			})
 		default:
@@ -360,7 +360,7 @@ func Carry(in Input, set OutputSet) (map[string]any, diag.Diagnostics) {
 
 func keepAll(name, why string) diag.Diagnostic {
 	return diag.Diagnostic{
-		Severity: diag.Warning, Path: "Outputs." + name, Summary: "all outputs keep their deployed values",
+		Severity: diag.Warning, Code: "output_unresolved", Path: "Outputs." + name, Summary: "all outputs keep their deployed values",
 		Detail: fmt.Sprintf("the output %s can't be resolved, and %s", name, why),
 	}
 }

@@ -46,7 +46,7 @@ func (d *differ) renamed(refused diag.Diagnostics) diag.Diagnostics {
 			continue
 		}
 		warning := diag.Diagnostic{
-			Severity: diag.Warning, LogicalID: c.LogicalID,
+			Severity: diag.Warning, Code: "probable_rename", LogicalID: c.LogicalID,
 			Summary: fmt.Sprintf("%s looks like %s under another logical ID", c.LogicalID, old),
 			Detail:  fmt.Sprintf("both are %s with the same properties; %s is created and %s %s", c.Type, c.LogicalID, old, d.removal(old)),
 			Next:    fmt.Sprintf("If it is meant to be the same resource, run `slipway refactor` first, or keep the logical ID %s.", old),
@@ -55,7 +55,7 @@ func (d *differ) renamed(refused diag.Diagnostics) diag.Diagnostics {
 	}
 	if more > 0 {
 		diags = append(diags, diag.Diagnostic{
-			Severity: diag.Warning, Summary: fmt.Sprintf("%d more resources look like others under another logical ID", more),
+			Severity: diag.Warning, Code: "probable_rename", Summary: fmt.Sprintf("%d more resources look like others under another logical ID", more),
 			Next: "If they are meant to be the same resources, run `slipway refactor` first, or keep their logical IDs.",
 		})
 	}

@@ -115,7 +115,7 @@ func reserved(key string) bool { return len(key) >= 4 && strings.EqualFold(key[:
 func CheckStackTags(tags map[string]string) diag.Diagnostics {
 	var diags diag.Diagnostics
 	refuse := func(summary, next string) {
-		diags = append(diags, diag.Diagnostic{Severity: diag.Error, Path: "Tags", Summary: summary, Next: next})
+		diags = append(diags, diag.Diagnostic{Severity: diag.Error, Code: "invalid_tags", Path: "Tags", Summary: summary, Next: next})
 	}
 	const most, longestKey, longestValue = 50, 128, 256
 	if len(tags) > most {

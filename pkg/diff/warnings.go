@@ -19,7 +19,8 @@ func updateWarnings(c Change, route provider.Route, old, desired map[string]any)
 	var diags diag.Diagnostics
 	warn := func(property, summary, detail, next string) {
 		diags = append(diags, diag.Diagnostic{
-			Severity: diag.Warning, LogicalID: c.LogicalID, Path: "Properties." + property, Summary: summary, Detail: detail, Next: next,
+			Severity: diag.Warning, Code: "update_side_effect", LogicalID: c.LogicalID, Path: "Properties." + property,
+			Summary: summary, Detail: detail, Next: next,
 		})
 	}
 	var kept, reset, values []string

@@ -24,7 +24,7 @@ func Account(ctx context.Context, cfg aws.Config) (string, error) {
 	out, err := sts.NewFromConfig(cfg).GetCallerIdentity(ctx, &sts.GetCallerIdentityInput{})
 	if err != nil {
 		return "", fmt.Errorf("%w: %w", err, diag.Diagnostics{{
-			Severity: diag.Error, Summary: "the AWS credentials could not be verified", Detail: err.Error(),
+			Severity: diag.Error, Code: "credentials_unavailable", Summary: "the AWS credentials could not be verified", Detail: err.Error(),
 			Next: "Check the credentials: `aws sts get-caller-identity` must work, or name others with --profile.",
 		}})
 	}
@@ -71,7 +71,7 @@ func verified(ctx context.Context, bucket *statebucket.Store, guess string, cfg 
 		if account != guess {
 			remember(account)
 			return nil, statebucket.Found{}, diag.Diagnostics{{
-				Severity: diag.Error, Summary: "the credentials belong to account " + account + ", and not to " + guess,
+				Severity: diag.Error, Code: "wrong_environment", Summary: "the credentials belong to account " + account + ", and not to " + guess,
 				Detail: "the app was started for the account that they had before, or that their source has named", Next: "Nothing was changed. Run the command again.",
 			}}
 		}

@@ -128,7 +128,7 @@ func open(ctx context.Context, opts Options, network *network) (*Plane, error) {
 	}
 	if cfg.Region == "" {
 		return nil, diag.Diagnostics{{
-			Severity: diag.Error, Summary: "no region is known", Detail: "neither the command line nor the AWS configuration names one",
+			Severity: diag.Error, Code: "region_missing", Summary: "no region is known", Detail: "neither the command line nor the AWS configuration names one",
 			Next: "Give --region, or set AWS_REGION.",
 		}}
 	}

@@ -59,7 +59,7 @@ func requireNoControlPlaneKey(ctx context.Context, bucket objectstore.Store, pla
 		return fmt.Errorf("looking for the key of a control plane: %w", err)
 	}
 	return fmt.Errorf("%w: %w", denied, diag.Diagnostics{{
-		Severity: diag.Error, Summary: "the key for secrets can't be found",
+		Severity: diag.Error, Code: "vault_key_missing", Summary: "the key for secrets can't be found",
 		Detail: "a control plane has encrypted secrets in this state bucket, and reading the name of its key is denied",
 		Next:   "Allow ssm:GetParameter on " + descriptor.Parameter(cmp.Or(plane, descriptor.DefaultName)) + ", and kms:GenerateDataKey and kms:Decrypt on the key.",
 	}})

@@ -23,7 +23,7 @@ func (p *Plane) successor(ctx context.Context) (plane.Plane, error) {
 	err := network.await(ctx, inTime)
 	if errors.Is(err, errOfflineTooLong) || !inTime() {
 		return nil, diag.Diagnostics{{
-			Severity: diag.Error, Summary: "the run was interrupted", Detail: errOfflineTooLong.Error(),
+			Severity: diag.Error, Code: "interrupted", Summary: "the run was interrupted", Detail: errOfflineTooLong.Error(),
 			Next: "Run the command again. It recovers the interrupted run and continues.",
 		}}
 	}

@@ -27,7 +27,7 @@ func (e *NewerError) Error() string {
 // Unwrap returns the problem as a diagnostic, for diag.From.
 func (e *NewerError) Unwrap() error {
 	return diag.Diagnostic{
-		Severity: diag.Error, Summary: fmt.Sprintf("%s has the newer format version %d", e.File, e.Version),
+		Severity: diag.Error, Code: "newer_format", Summary: fmt.Sprintf("%s has the newer format version %d", e.File, e.Version),
 		Detail: fmt.Sprintf("this Slipway reads up to %d", e.Reads), Next: "Nothing was changed. Upgrade Slipway, then run the command again.",
 	}
 }
@@ -55,7 +55,7 @@ func (e *DamagedError) summary() string {
 // Unwrap returns the problem as a diagnostic, for diag.From.
 func (e *DamagedError) Unwrap() error {
 	return diag.Diagnostic{
-		Severity: diag.Error, Summary: e.summary(), Detail: e.Reason,
+		Severity: diag.Error, Code: "file_damaged", Summary: e.summary(), Detail: e.Reason,
 		Next: "Nothing was changed. Restore the file's last good version, or move it away if Slipway has not written it.",
 	}
 }

@@ -36,7 +36,7 @@ func Missing(g iampolicy.Grants, s Session, role, stack string, needs []plan.Nee
 		warn := func(verb string, actions []string, why string) {
 			if len(actions) > 0 {
 				warnings = append(warnings, diag.Diagnostic{
-					Severity: diag.Warning, LogicalID: n.LogicalID, Detail: why,
+					Severity: diag.Warning, Code: "permission_missing", LogicalID: n.LogicalID, Detail: why,
 					Summary: fmt.Sprintf("the role %s %s %s on %s", role, verb, strings.Join(actions, ", "), n.Resources[0]),
 				})
 			}

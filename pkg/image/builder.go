@@ -293,7 +293,7 @@ func explained(a assembly.Asset, err error) error {
 		return nil
 	}
 	name := cmp.Or(a.DisplayName, a.ID)
-	d := diag.Diagnostic{Severity: diag.Error, Summary: "the image " + name + " could not be built", Detail: err.Error()}
+	d := diag.Diagnostic{Severity: diag.Error, Code: "asset_build_failed", Summary: "the image " + name + " could not be built", Detail: err.Error()}
 	var none *NoBuilder
 	switch {
 	case errors.As(err, &none):

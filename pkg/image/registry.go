@@ -13,6 +13,7 @@ import (
 	"github.com/google/go-containerregistry/pkg/v1/remote"
 	"github.com/google/go-containerregistry/pkg/v1/remote/transport"
 
+	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/internal/util/activity"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
@@ -173,14 +174,16 @@ func registryError(ctx context.Context, at Place, err error) error {
 		return fmt.Errorf("the registry of account %s in %s: %w", at.Account, at.Region, err)
 	}
 	d := diag.Diagnostic{
-		Severity: diag.Error, Summary: fmt.Sprintf("the registry of account %s in %s refuses image %s:%s", at.Account, at.Region, at.Repository, at.Tag),
-		Detail: clip(httpErr.Error()),
+		Severity: diag.Error, Code: "registry_error",
+		Summary: fmt.Sprintf("the registry of account %s in %s refuses image %s:%s", at.Account, at.Region, at.Repository, at.Tag),
+		Detail:  clip(httpErr.Error()),
 	}
 	has := func(codes ...transport.ErrorCode) bool {
 		return slices.ContainsFunc(httpErr.Errors, func(e transport.Diagnostic) bool { return slices.Contains(codes, e.Code) })
 	}
 	switch {
 	case has(transport.NameUnknownErrorCode) || httpErr.StatusCode == http.StatusNotFound:
+		d.Code = codes.AssetStorageNotFound
 		d.Next = "Create the repository " + at.Repository + ". `slipway onboard --assets-only` and `cdk bootstrap` create the one that CDK apps use by default."
 	case httpErr.StatusCode == http.StatusUnauthorized || httpErr.StatusCode == http.StatusForbidden:
 		d.Next = "The publishing role needs ecr:GetAuthorizationToken, and on the repository ecr:BatchGetImage, BatchCheckLayerAvailability, InitiateLayerUpload, UploadLayerPart, CompleteLayerUpload and PutImage."

@@ -41,7 +41,7 @@ func (p *Plane) start(ctx context.Context, h runlog.Header) error {
 // does not execute it.
 func (p *Plane) startDetached(ctx context.Context, h runlog.Header) error {
 	if p.Carrier == nil {
-		return diag.Errorf("the run can't be detached", "no background process is available")
+		return diag.Errorf("the run can't be detached", "no background process is available").WithCode("detach_failed")
 	}
 	ended, err := p.Carrier(ctx, h.RunID)
 	if err != nil {
@@ -63,7 +63,7 @@ func (p *Plane) startDetached(ctx context.Context, h runlog.Header) error {
 		select {
 		case <-ended:
 			return errors.Join(
-				diag.Errorf("the run was not started", "the background process for run "+h.RunID+" has ended; see its log"),
+				diag.Errorf("the run was not started", "the background process for run "+h.RunID+" has ended; see its log").WithCode("detach_failed"),
 				p.recoverRun(ctx, h.RunID))
 		default:
 		}

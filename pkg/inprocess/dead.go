@@ -189,7 +189,7 @@ func (p *Plane) checkLocks(ctx context.Context, runID string) error {
 		held, err := stackstate.New(p.States(), p.Log()).Of(h.State()).ReadLock(ctx)
 		if err == nil && held.Owner != h.Owner && !p.hasEnded(ctx, held) {
 			return diag.Diagnostics{{
-				Severity: diag.Error, Stack: h.Stack.Name, Summary: "run " + runID + " was interrupted, and can't be recovered yet",
+				Severity: diag.Error, Code: "recovery_blocked", Stack: h.Stack.Name, Summary: "run " + runID + " was interrupted, and can't be recovered yet",
 				Detail: "it has lost its lock, which is held by " + held.Who(), Next: "Run the command again when the stack is unlocked.",
 			}}
 		}
@@ -258,8 +258,9 @@ func (p *Plane) recoverRun(ctx context.Context, runID string) error {
 	var cause struct{ ErrorMessage string }
 	_ = json.Unmarshal([]byte(x.Cause), &cause) // Only the cause of a function's error is JSON.
 	d := diag.Diagnostic{
-		Severity: diag.Error, Summary: "run " + runID + " was interrupted, and can't be recovered", Detail: cmp.Or(cause.ErrorMessage, x.Cause, x.Error),
-		Next: "Correct this and run the command again.",
+		Severity: diag.Error, Code: "recovery_failed", Summary: "run " + runID + " was interrupted, and can't be recovered",
+		Detail: cmp.Or(cause.ErrorMessage, x.Cause, x.Error),
+		Next:   "Correct this and run the command again.",
 	}
 	if x.Error == run.ErrorUnreadable {
 		d.Next = "Give the run up with `slipway cancel " + runID + "`, which names the resources whose outcome stays unknown."

@@ -54,7 +54,10 @@ func (r rollouts) handle(ctx context.Context, payload []byte) ([]byte, error) {
 }
 
 func pausedBy(why error) error {
-	return diag.Diagnostics{{Severity: diag.Error, Summary: "the rollout is paused", Detail: why.Error(), Next: "Resume it with `slipway runs watch`."}}
+	return diag.Diagnostics{{
+		Severity: diag.Error, Code: "rollout_paused", Summary: "the rollout is paused", Detail: why.Error(),
+		Next: "Resume it with `slipway runs watch`.",
+	}}
 }
 
 // Begin implements plane.Rollouts.
@@ -139,7 +142,7 @@ func (r rollouts) resumable(ctx context.Context, id string) error {
 		why = err.Error()
 	}
 	return diag.Diagnostics{{
-		Severity: diag.Error, Summary: "rollout " + id + " is paused, and can't be resumed here", Detail: why,
+		Severity: diag.Error, Code: "rollout_paused", Summary: "rollout " + id + " is paused, and can't be resumed here", Detail: why,
 		Next: "Run `slipway runs watch " + id + "` on a machine that has this, or end it with `slipway cancel " + id + "`.",
 	}}
 }

@@ -180,7 +180,10 @@ func CheckAttributes(t *template.Template, lookup func(string) (*schema.Type, bo
 		if best := template.Closest(ref.Attribute, slices.Sorted(maps.Keys(typ.Attributes))); best != "" {
 			detail = "did you mean " + best + "?"
 		}
-		ds = append(ds, diag.Diagnostic{Severity: diag.Error, Summary: r.Type + " has no attribute " + ref.Attribute, Detail: detail, LogicalID: id, Path: ref.Path})
+		ds = append(ds, diag.Diagnostic{
+			Severity: diag.Error, Code: "unknown_attribute", Summary: r.Type + " has no attribute " + ref.Attribute, Detail: detail, LogicalID: id,
+			Path: ref.Path,
+		})
 	}
 	for _, id := range t.Order {
 		for _, ref := range t.References(id) {

@@ -67,13 +67,17 @@ func dynamicIn(s, path string) (out []DynamicReference, ds diag.Diagnostics) {
 		}
 		length := strings.Index(s[start:], dynamicClose)
 		if length < 0 {
-			return out, append(ds, diag.Diagnostic{Severity: diag.Error, Summary: "malformed dynamic reference", Detail: "it is not closed by }}", Path: path})
+			return out, append(ds, diag.Diagnostic{
+				Severity: diag.Error, Code: "invalid_template", Summary: "malformed dynamic reference", Detail: "it is not closed by }}", Path: path,
+			})
 		}
 		whole := s[start : start+length+len(dynamicClose)]
 		s = s[start+len(whole):]
 		ref, err := ParseDynamicReference(whole)
 		if err != nil {
-			ds = append(ds, diag.Diagnostic{Severity: diag.Error, Summary: "malformed dynamic reference", Detail: err.Error(), Path: path})
+			ds = append(ds, diag.Diagnostic{
+				Severity: diag.Error, Code: "invalid_template", Summary: "malformed dynamic reference", Detail: err.Error(), Path: path,
+			})
 			continue
 		}
 		ref.Path = path

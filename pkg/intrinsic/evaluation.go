@@ -95,8 +95,13 @@ func (e *evaluation) suggest(name string, candidates []string) string {
 
 // fail reports a problem and returns failed{}.
 func (e *evaluation) fail(path, summary, detail string) any {
+	return e.failWith("invalid_template", path, summary, detail)
+}
+
+// failWith is like fail, for a problem that is not a mistake in the template.
+func (e *evaluation) failWith(code, path, summary, detail string) any {
 	if !e.stopped {
-		e.diags = append(e.diags, diag.Diagnostic{Severity: diag.Error, Summary: summary, Detail: detail, Path: path})
+		e.diags = append(e.diags, diag.Diagnostic{Severity: diag.Error, Code: code, Summary: summary, Detail: detail, Path: path})
 		e.spend(perDiagnostic+len(summary)+len(detail), path)
 	}
 	return failed{}

@@ -94,7 +94,7 @@ type expanded struct {
 }
 
 func (x *expansion) fail(path, summary, detail, next string) {
-	x.diags = append(x.diags, diag.Diagnostic{Severity: diag.Error, Summary: summary, Detail: detail, Path: path, Next: next})
+	x.diags = append(x.diags, diag.Diagnostic{Severity: diag.Error, Code: "invalid_template", Summary: summary, Detail: detail, Path: path, Next: next})
 }
 
 func (x *expansion) prepareConditions(section any) {

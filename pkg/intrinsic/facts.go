@@ -90,7 +90,8 @@ func (e *evaluation) getAZs(arg any, path string) any {
 			e.needs.zone(region)
 			return unknown([]string{"zones:" + region})
 		}
-		return e.fail(path, "the availability zones of "+region+" are not known", "the region does not exist or is not enabled for the account")
+		return e.failWith("lookup_failed", path, "the availability zones of "+region+" are not known",
+			"the region does not exist or is not enabled for the account")
 	}
 	return collections.AnyList(zones)
 }
@@ -130,7 +131,7 @@ func (e *evaluation) importValue(arg any, path string) any {
 		e.needs.imported(name)
 		return unknown([]string{ExportPrefix + name})
 	}
-	return e.fail(path, "no stack exports "+name, "")
+	return e.failWith("export_not_found", path, "no stack exports "+name, "")
 }
 
 // StackOutput identifies an output of another stack, by the arguments of Fn::GetStackOutput.
@@ -207,7 +208,7 @@ func (e *evaluation) getStackOutput(arg any, path string) any {
 		e.needs.output(o)
 		return unknown([]string{OutputPrefix + key})
 	}
-	return e.fail(path, "the stack "+o.Stack+" in "+o.Region+" has no output "+o.Output, "")
+	return e.failWith("output_not_found", path, "the stack "+o.Stack+" in "+o.Region+" has no output "+o.Output, "")
 }
 
 // parseInteger parses an integer that may be written as a string.

@@ -77,8 +77,11 @@ func (c *collector) output(o StackOutput) { c.needs.StackOutputs = append(c.need
 // depends on a resource that does not exist yet. It does nothing on a nil receiver.
 func (c *collector) unresolvable(v any, path string) {
 	if refs := HasUnknown(v); c != nil && refs != nil {
-		c.diags = append(c.diags, diag.Diagnostic{Severity: diag.Error, Summary: "the name depends on a resource", Detail: "it waits for " + strings.Join(refs, ", "),
-			LogicalID: c.logicalID, Path: path, Next: "Build the name from parameters and pseudo parameters only."})
+		c.diags = append(c.diags, diag.Diagnostic{
+			Severity: diag.Error, Code: "invalid_template", Summary: "the name depends on a resource",
+			Detail:    "it waits for " + strings.Join(refs, ", "),
+			LogicalID: c.logicalID, Path: path, Next: "Build the name from parameters and pseudo parameters only.",
+		})
 	}
 }
 

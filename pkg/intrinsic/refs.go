@@ -44,7 +44,7 @@ func (e *evaluation) named(name, path string) any {
 		return v
 	}
 	if t := e.scope.Template; t != nil && t.IsParameter(name) {
-		return e.fail(path, "the parameter "+name+" has no value", "")
+		return e.failWith("parameter_missing", path, "the parameter "+name+" has no value", "")
 	}
 	if e.place != inProperties {
 		return e.fail(path, "unknown parameter "+name, e.refersOutside(name))

@@ -153,7 +153,7 @@ func (r *Resolver) ResolvePropertiesMarked(props map[string]any, path string) (m
 	}
 	m, ok := v.(map[string]any)
 	if !ok {
-		return nil, nil, diag.Diagnostics{{Severity: diag.Error, Summary: "the properties as a whole are not an object", Path: path}}
+		return nil, nil, diag.Diagnostics{{Severity: diag.Error, Code: "invalid_template", Summary: "the properties as a whole are not an object", Path: path}}
 	}
 	return m, marks, nil
 }

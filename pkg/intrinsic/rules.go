@@ -78,7 +78,7 @@ func (e *evaluation) checkRule(name string, rule map[string]any) {
 		at := item(child(path, "Assertions"), i)
 		if holds, ok := e.boolean(m["Assert"], child(at, "Assert")).(bool); ok && !holds {
 			description, _ := m["AssertDescription"].(string)
-			e.fail(at, "the rule "+name+" is not satisfied", description)
+			e.failWith("rule_violated", at, "the rule "+name+" is not satisfied", description)
 		}
 	}
 }
@@ -218,7 +218,7 @@ func (e *evaluation) valueOf(arg any, path string) any {
 func (e *evaluation) valueOfFact(name, attribute, path string) any {
 	v, ok := e.facts[ValueOfFact(name, attribute)]
 	if !ok {
-		return e.fail(path, "the rule can't be checked", "the attribute "+attribute+" of what the parameter "+name+" names is not known")
+		return e.failWith("lookup_failed", path, "the rule can't be checked", "the attribute "+attribute+" of what the parameter "+name+" names is not known")
 	}
 	return v
 }

@@ -45,6 +45,7 @@ func (p *Plane) StartOver(ctx context.Context) error {
 		}
 		return diag.Diagnostics{{
 			Severity: diag.Error,
+			Code:     "local_folder_in_use",
 			Summary:  what + " is running in the simulated AWS",
 			Detail:   "nothing was removed",
 			Next:     "Wait for its end, or end it with `slipway " + cancel + where + "`, then repeat this command.",

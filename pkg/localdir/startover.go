@@ -35,6 +35,7 @@ func startOver(ctx context.Context, dir string, lockTimeout time.Duration) error
 	if errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil {
 		return diag.Diagnostics{{
 			Severity: diag.Error,
+			Code:     "local_folder_in_use",
 			Summary:  "the local folder " + dir + " is in use",
 			Detail:   "another slipway command works in it, and nothing was removed",
 			Next:     "Wait for that command or end it, then repeat this one.",

@@ -39,7 +39,7 @@ func Explain(dir string, err error) error {
 		return err
 	}
 	const another = "name another folder with --local-dir; it begins empty."
-	d := diag.Diagnostic{Severity: diag.Error, Detail: err.Error()}
+	d := diag.Diagnostic{Severity: diag.Error, Code: "local_folder_unwritable", Detail: err.Error()}
 	switch {
 	case full(err):
 		d.Summary = "no space is left for the local folder " + dir

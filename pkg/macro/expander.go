@@ -171,7 +171,7 @@ func (e *Expander) Discard(ctx context.Context, h Handle) error {
 // Left returns the warning for a temporary stack that Discard could not delete.
 func Left(stack string, h Handle, err error) diag.Diagnostic {
 	return diag.Diagnostic{
-		Severity: diag.Warning, Stack: stack, Summary: "the stack " + h.StackName + " is left over from running macros",
+		Severity: diag.Warning, Code: "macro_stack_left", Stack: stack, Summary: "the stack " + h.StackName + " is left over from running macros",
 		Detail: printable(err.Error()), Next: "Delete it: it holds no resources.",
 	}
 }
@@ -179,5 +179,5 @@ func Left(stack string, h Handle, err error) diag.Diagnostic {
 func (e *Expander) waited(h Handle) time.Duration { return e.Clock.Now().Sub(h.Started) }
 
 func problem(req Request, summary, detail, next string) diag.Diagnostics {
-	return diag.Diagnostics{{Severity: diag.Error, Stack: req.Stack, Path: "Transform", Summary: summary, Detail: detail, Next: next}}
+	return diag.Diagnostics{{Severity: diag.Error, Code: "macro_failed", Stack: req.Stack, Path: "Transform", Summary: summary, Detail: detail, Next: next}}
 }

@@ -48,7 +48,7 @@ func Refuse(stack string, uses []template.MacroUse) diag.Diagnostics {
 		seen = append(seen, u.Name)
 		name := cmp.Or(u.Name, "that it does not name")
 		ds = append(ds, diag.Diagnostic{
-			Severity: diag.Error, Stack: stack, Path: u.Path,
+			Severity: diag.Error, Code: "macro_unavailable", Stack: stack, Path: u.Path,
 			Summary: "the template of stack " + stack + " needs the macro " + name,
 			Detail:  "macros are run by AWS CloudFormation, and there is no AWS endpoint here",
 			Next:    alternativeAdvice(u.Name),

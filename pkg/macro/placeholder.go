@@ -38,8 +38,9 @@ func placeholders(req Request) ([]types.Parameter, error) {
 			var ok bool
 			if value, ok = placeholder(p); !ok {
 				ds = append(ds, diag.Diagnostic{
-					Severity: diag.Error, Path: "Parameters." + p.Name, Summary: "parameter " + p.Name + " needs a value before the macros can run",
-					Detail: "no placeholder satisfies its constraints", Next: "Supply it: --parameters " + p.Name + "=…, or give it a Default.",
+					Severity: diag.Error, Code: "parameter_missing", Path: "Parameters." + p.Name,
+					Summary: "parameter " + p.Name + " needs a value before the macros can run",
+					Detail:  "no placeholder satisfies its constraints", Next: "Supply it: --parameters " + p.Name + "=…, or give it a Default.",
 				})
 				continue
 			}

@@ -79,6 +79,7 @@ func (r *Registry) For(typeName string, recorded Route, properties []string) (Pr
 	}
 	return nil, "", diag.Diagnostic{
 		Severity: diag.Error,
+		Code:     "no_provider",
 		Summary:  fmt.Sprintf("no provider for resource type %s", typeName),
 		Detail:   "Cloud Control cannot provision this type and Slipway has no SDK provider for it",
 		Next:     "Remove the resource from the stack, or manage it with another tool and import its id.",
@@ -89,6 +90,7 @@ func (r *Registry) For(typeName string, recorded Route, properties []string) (Pr
 func unsettable(typeName string, properties []string) error {
 	return diag.Diagnostic{
 		Severity: diag.Error,
+		Code:     "unsupported_property",
 		Summary:  fmt.Sprintf("Slipway can't set %s of %s", strings.Join(properties, ", "), typeName),
 		Detail:   "its SDK provider does not have the property, and Cloud Control cannot provision this type",
 		Next:     "Remove the property, or manage the resource with another tool and import its id.",

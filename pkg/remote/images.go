@@ -35,7 +35,7 @@ func (t *transfer) image(ctx context.Context, a assembly.Asset) (string, error) 
 		return digest, err
 	}
 	if t.plane.Images == nil {
-		return "", diag.Errorf("the container image "+cmp.Or(a.DisplayName, a.ID)+" can't be built", "nothing here builds images")
+		return "", diag.Errorf("the container image "+cmp.Or(a.DisplayName, a.ID)+" can't be built", "nothing here builds images").WithCode("asset_unusable")
 	}
 	i, err := t.plane.Images.Image(ctx, a)
 	if err != nil {

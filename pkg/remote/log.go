@@ -152,7 +152,7 @@ var _ objectstore.Store = unreachable{}
 // ErrUnreachable returns the error for any attempt to use the state bucket.
 func ErrUnreachable() diag.Diagnostics {
 	return diag.Diagnostics{{
-		Severity: diag.Error, Summary: "this needs the state of the stacks, which callers of a control plane can't read",
+		Severity: diag.Error, Code: "unsupported_in_mode", Summary: "this needs the state of the stacks, which callers of a control plane can't read",
 		Detail: "it is in the control plane's state bucket",
 		Next:   "If you have permissions for the state bucket, add --direct.",
 	}}

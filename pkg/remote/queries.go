@@ -63,7 +63,10 @@ func submitQuery[R any](ctx context.Context, p *Plane, command runlog.Command, f
 	case h.Diagnostics.HasErrors():
 		return response, h.Diagnostics
 	case h.Result != runlog.ResultSucceeded:
-		return response, diag.Diagnostics{{Severity: diag.Error, Summary: "run " + s.RunID + " was interrupted", Detail: h.Interruption(), Next: "Run the command again."}}
+		return response, diag.Diagnostics{{
+			Severity: diag.Error, Code: "interrupted", Summary: "run " + s.RunID + " was interrupted", Detail: h.Interruption(),
+			Next: "Run the command again.",
+		}}
 	}
 	report, err := p.taskReport(ctx, s.RunID)
 	if err == nil {

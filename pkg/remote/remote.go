@@ -176,7 +176,8 @@ func (p *Plane) draft(stacks []*assembly.Stack, sub run.Submission) (draft, erro
 		s.Options.Context = ""
 		if s.Options.Group != (stackgroup.Spec{}) {
 			return draft{}, diag.Diagnostics{{
-				Severity: diag.Error, Summary: "this control plane does not support groups and previews", Next: "Upgrade it with `slipway bootstrap`.",
+				Severity: diag.Error, Code: "control_plane_outdated",
+				Summary: "this control plane does not support groups and previews", Next: "Upgrade it with `slipway bootstrap`.",
 			}}
 		}
 	}
@@ -250,9 +251,10 @@ func (p *Plane) parameters(s *draft, stacks []*assembly.Stack, sub run.Submissio
 		}
 		for name := range plaintext {
 			return diag.Diagnostics{{
-				Severity: diag.Error, Stack: stack.Name, Path: "Parameters", Summary: "the assembly holds the value of parameter " + name + " in plaintext",
-				Detail: "it is a NoEcho parameter, or one that the template does not declare, and the app gives it a value: that would be uploaded as it is",
-				Next:   "Leave the value out of the app and give it with --parameters or --parameters-file, which are sealed.",
+				Severity: diag.Error, Code: "secret_in_plaintext", Stack: stack.Name, Path: "Parameters",
+				Summary: "the assembly holds the value of parameter " + name + " in plaintext",
+				Detail:  "it is a NoEcho parameter, or one that the template does not declare, and the app gives it a value: that would be uploaded as it is",
+				Next:    "Leave the value out of the app and give it with --parameters or --parameters-file, which are sealed.",
 			}}
 		}
 		plain, hidden, err := run.DivideParameters(stack.Template, sub.Parameters[stack.ID])
@@ -271,8 +273,9 @@ func (p *Plane) parameters(s *draft, stacks []*assembly.Stack, sub run.Submissio
 	}
 	if len(s.secrets) > 0 && p.Sealer == nil {
 		return diag.Diagnostics{{
-			Severity: diag.Error, Path: "Parameters", Summary: "a NoEcho parameter needs the control plane's vault key, and it has none",
-			Next: "Use a dynamic reference instead of the parameter, or add --direct.",
+			Severity: diag.Error, Code: "vault_key_missing", Path: "Parameters",
+			Summary: "a NoEcho parameter needs the control plane's vault key, and it has none",
+			Next:    "Use a dynamic reference instead of the parameter, or add --direct.",
 		}}
 	}
 	return nil
@@ -318,8 +321,9 @@ func (p *Plane) admit(ctx context.Context, s admission.Submission, subject strin
 		return fmt.Errorf("encoding the input of run %s: %w", s.RunID, err)
 	}
 	late := diag.Diagnostics{{
-		Severity: diag.Error, Summary: "the control plane has not started the run", Detail: "run " + s.RunID + " was submitted, and has not been admitted",
-		Next: "Look at its execution " + p.Link(s.RunID, s.Command) + " and run `slipway doctor`. The run may still begin: `slipway cancel " + s.RunID + "` ends it then.",
+		Severity: diag.Error, Code: "control_plane_unresponsive", Summary: "the control plane has not started the run",
+		Detail: "run " + s.RunID + " was submitted, and has not been admitted",
+		Next:   "Look at its execution " + p.Link(s.RunID, s.Command) + " and run `slipway doctor`. The run may still begin: `slipway cancel " + s.RunID + "` ends it then.",
 	}}
 	return p.start(ctx, p.Start, x.Name(), input, late, func(ctx context.Context) (bool, error) {
 		_, err := p.Runs.Header(ctx, s.RunID)
@@ -369,7 +373,7 @@ func (p *Plane) Cancel(ctx context.Context, runID, by string) error {
 	if h.Diagnostics.HasErrors() {
 		return h.Diagnostics
 	}
-	return diag.Errorf("run "+runID+" could not be cancelled", "the control plane reported an error; try again")
+	return diag.Errorf("run "+runID+" could not be cancelled", "the control plane reported an error; try again").WithCode("cancel_failed")
 }
 
 // PlanViews returns the redacted plans that a plan run has computed, in stack order.
@@ -380,8 +384,9 @@ func (p *Plane) PlanViews(ctx context.Context, runID string) ([]plan.StackView, 
 	}
 	if r == nil {
 		return nil, diag.Diagnostics{{
-			Severity: diag.Error, Summary: "there is no plan of run " + runID + " for you", Detail: "only the caller who requested a plan can read it",
-			Next: "Run `slipway diff`.",
+			Severity: diag.Error, Code: "plan_not_found", Summary: "there is no plan of run " + runID + " for you",
+			Detail: "only the caller who requested a plan can read it",
+			Next:   "Run `slipway diff`.",
 		}}
 	}
 	return r.Plans, nil

@@ -184,7 +184,7 @@ func (r rollouts) sendAs(ctx context.Context, id string, m spec.Message, secrets
 	}
 	input, _ := format.Marshal(map[string]string{"upload": key}) // encoding strings can't fail
 	late := diag.Diagnostics{{
-		Severity: diag.Error, Summary: "the control plane has not responded", Detail: "its execution is message-" + id,
+		Severity: diag.Error, Code: "control_plane_unresponsive", Summary: "the control plane has not responded", Detail: "its execution is message-" + id,
 		Next: "Run `slipway doctor`. The request may still succeed: `slipway runs show " + m.Rollout + "` shows whether it has.",
 	}}
 	if m.Query != "" {

@@ -125,8 +125,9 @@ func (e *Engine) proveUpload(ctx context.Context, in PlannerInput) (provenUpload
 		}
 		if notice == nil || notice.Execution.Upload.Key != u.Key || notice.Execution.Command != in.Command {
 			u.refusal = diag.Diagnostics{{
-				Severity: diag.Error, Summary: "the upload was not announced by the trigger", Detail: "only the trigger starts the runs of an inbox",
-				Next: "Upload the archive to the inbox again.",
+				Severity: diag.Error, Code: codes.NotAdmitted, Summary: "the upload was not announced by the trigger",
+				Detail: "only the trigger starts the runs of an inbox",
+				Next:   "Upload the archive to the inbox again.",
 			}}
 			return u, nil
 		}
@@ -219,7 +220,7 @@ func (e *Engine) admitCancel(ctx context.Context, h runlog.Header, upload proven
 	err = e.Cancel(ctx, target, by)
 	if errors.Is(err, ErrEnded) || errors.Is(err, runlog.ErrNotFound) {
 		return e.refuseUpload(ctx, h, diag.Diagnostics{{
-			Severity: diag.Error, Summary: "run " + target + " can't be cancelled", Detail: err.Error(), Path: target,
+			Severity: diag.Error, Code: "cancel_failed", Summary: "run " + target + " can't be cancelled", Detail: err.Error(), Path: target,
 			Next: "`slipway runs show " + target + "` shows how it ended.",
 		}})
 	}

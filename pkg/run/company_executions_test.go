@@ -146,7 +146,7 @@ func TestTheExecutionsTellWhatWasDeployedAndWhyItFailed(t *testing.T) {
 			func(c *company) {
 				c.requestDeploy(admin, "web", resources(object{"A": topic(object{"Colour": value})}))
 			},
-			[]string{"web FAILED refused: stack web, resource A, invalid_plan"}, nil,
+			[]string{"web FAILED refused: stack web, resource A, invalid_property"}, nil,
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

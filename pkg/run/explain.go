@@ -131,7 +131,6 @@ func (c failureCause) withDiagnostics(h runlog.Header) failureCause {
 		c.code = ""
 	case h.Epoch == 0, d.Code == codes.StackLocked: // a state command opens its run before it takes its locks
 		c.kind = kindRefused
-		c.code = cmp.Or(c.code, "invalid_plan")
 	}
 	return c
 }

@@ -50,7 +50,8 @@ func (e *Engine) approvePlans(ctx context.Context, h *runlog.Header, req request
 		return e.refuseAtGate(ctx, *h, stale(diag.From(why)))
 	}
 	if !maps.Equal(first.Bindings, now.Bindings) {
-		return e.refuseAtGate(ctx, *h, stale(diag.Errorf("the plan is stale", "the rollback journal or the result of a macro has changed")))
+		return e.refuseAtGate(ctx, *h, stale(diag.Errorf("the plan is stale",
+			"the rollback journal or the result of a macro has changed").WithCode(codes.StalePlan)))
 	}
 	asked, err := approval.Create(ctx, e.Objects, h.RunID, asked)
 	if err != nil {
@@ -64,7 +65,7 @@ func (e *Engine) approvePlans(ctx context.Context, h *runlog.Header, req request
 func (e *Engine) approveTask(ctx context.Context, h *runlog.Header, req request.Request) (held *step.Step, seen map[string]string, err error) {
 	if req.OldClient { // it would wait without showing anything
 		held, err = e.refuseAtGate(ctx, *h, diag.Diagnostics{{
-			Severity: diag.Error, Summary: "the admission policy demands an approval for " + string(h.Command),
+			Severity: diag.Error, Code: "approval_required", Summary: "the admission policy demands an approval for " + string(h.Command),
 			Detail: "this release of the command line can't wait for one", Next: "Use the release of Slipway that the control plane has.",
 		}})
 		return held, nil, err
@@ -85,7 +86,8 @@ func (e *Engine) approveTask(ctx context.Context, h *runlog.Header, req request.
 	}
 	now, held, err := e.previewTask(ctx, *h, "approved")
 	if held == nil && err == nil && (!bytes.Equal(now.Body, asked.Task.Body) || !maps.Equal(now.Seen, asked.Task.Seen)) {
-		held, err = e.refuseAtGate(ctx, *h, stale(diag.Errorf("the plan is stale", "the state or a resource has changed since the approval was requested")))
+		held, err = e.refuseAtGate(ctx, *h, stale(diag.Errorf("the plan is stale",
+			"the state or a resource has changed since the approval was requested").WithCode(codes.StalePlan)))
 	}
 	return held, asked.Task.Seen, err
 }

@@ -76,7 +76,7 @@ func (e *Engine) awaitEarlier(ctx context.Context, h runlog.Header, req request.
 			return &s, err
 		case overtaker != "":
 			return e.refuseAtGate(ctx, h, diag.Diagnostics{{
-				Severity: diag.Error, Summary: "a newer upload has already deployed some of this upload's stacks", Path: req.InboxKey,
+				Severity: diag.Error, Code: "superseded", Summary: "a newer upload has already deployed some of this upload's stacks", Path: req.InboxKey,
 				Detail: "the event of this upload arrived after run " + overtaker + " had begun, and that run does not have all of its stacks",
 				Next:   "Nothing was changed. Upload the current version of the other stacks again.",
 			}})

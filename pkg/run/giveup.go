@@ -104,7 +104,7 @@ func (e stackRun) salvage(ctx context.Context, h runlog.Header) (unknown diag.Di
 
 func unknownOutcome(h runlog.Header, logicalID, summary, detail string) diag.Diagnostic {
 	return diag.Diagnostic{
-		Severity: diag.Warning, Stack: h.Stack.Name, LogicalID: logicalID, Summary: summary, Detail: detail,
+		Severity: diag.Warning, Code: "outcome_unknown", Stack: h.Stack.Name, LogicalID: logicalID, Summary: summary, Detail: detail,
 		Next: "Compare the stack with `slipway drift " + state.OutermostStack(h.Stack.Name) + "`. Import or delete a new resource that its state lacks.",
 	}
 }

@@ -48,7 +48,7 @@ func checkExpired(g stackgroup.Group, name string, now time.Time) error {
 		return nil
 	}
 	return diag.Diagnostics{{
-		Severity: diag.Error, Summary: "preview " + name + " is no longer due to be destroyed",
+		Severity: diag.Error, Code: "preview_not_expired", Summary: "preview " + name + " is no longer due to be destroyed",
 		Detail: "another run has deployed or destroyed it since its expiry", Next: "`slipway gc --previews` shows when each preview expires.",
 	}}
 }

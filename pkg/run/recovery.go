@@ -232,7 +232,7 @@ func (e *Engine) recoverBeforeRollback(ctx context.Context, req request.Request,
 		return nil, nil
 	}
 	d := diag.Diagnostic{
-		Severity: diag.Error, Summary: "stack " + s.Name + " can't be rolled back while another run has its lock",
+		Severity: diag.Error, Code: "stack_busy", Summary: "stack " + s.Name + " can't be rolled back while another run has its lock",
 		Detail: "its lock is held by " + held.Who(), Next: "Wait for the end of that run, or cancel it, and roll back then.",
 	}
 	if ours && req.ReadOnly {

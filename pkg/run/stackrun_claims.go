@@ -34,8 +34,9 @@ func (e stackRun) planAndClaim(ctx context.Context, h runlog.Header, req request
 		case awscall.Code(err) == "AccessDenied":
 			// The plan has checked the saved states, which is all that the roles of earlier releases had to allow.
 			return file, append(diags, diag.Diagnostic{
-				Severity: diag.Warning, Stack: h.Stack.Name, Summary: "the run can't claim its exports and slots, so it does not see concurrent runs",
-				Detail: err.Error(), Next: "Allow s3:GetObject and s3:PutObject on " + layout.Claims.Prefix() + "* in the state bucket.",
+				Severity: diag.Warning, Code: "claims_unchecked", Stack: h.Stack.Name,
+				Summary: "the run can't claim its exports and slots, so it does not see concurrent runs",
+				Detail:  err.Error(), Next: "Allow s3:GetObject and s3:PutObject on " + layout.Claims.Prefix() + "* in the state bucket.",
 			}), 0, nil
 		case err != nil:
 			diags, err = runstore.AsDiagnostics(err)
@@ -83,7 +84,7 @@ func (e stackRun) claim(ctx context.Context, h runlog.Header, req request.Reques
 
 func refuseConflict(c claims.Conflict) diag.Diagnostics {
 	d := diag.Diagnostic{
-		Severity: diag.Error, LogicalID: c.Claim.LogicalID,
+		Severity: diag.Error, Code: "claim_conflict", LogicalID: c.Claim.LogicalID,
 		Summary: "stack " + c.Claimant.Stack.Name + " (" + c.Claimant.Stack.Region + ") has claimed " + c.Claim.Subject,
 		Detail:  "its run " + c.Claimant.RunID + " has not ended", Next: "Wait for that run, and then run the command again.",
 	}

@@ -25,5 +25,5 @@ func ForgetterOf(s Store) (Forgetter, error) {
 	case interface{ Unwrap() Store }:
 		return ForgetterOf(s.Unwrap())
 	}
-	return nil, diag.Errorf("nothing can be deleted from this run log", "")
+	return nil, diag.Errorf("nothing can be deleted from this run log", "").WithCode("unsupported_in_mode")
 }

@@ -36,7 +36,7 @@ func (s *Sandbox) register(dir string) error {
 		path := filepath.Join(dir, file.Name())
 		if err := s.registerFile(path, registered); err != nil {
 			return diag.Diagnostic{
-				Severity: diag.Error, Summary: path + " can't be registered as a resource type", Detail: err.Error(),
+				Severity: diag.Error, Code: "invalid_type_schema", Summary: path + " can't be registered as a resource type", Detail: err.Error(),
 				Next: "Put there what `aws cloudformation describe-type --query Schema --output text` prints, or remove the file.",
 			}
 		}

@@ -107,14 +107,14 @@ func (d *decoder) report(logicalID, path, detail string) {
 		next = nextUnread
 	}
 	d.found = append(d.found, diag.Diagnostic{
-		Severity: d.severity, Stack: d.stack, LogicalID: Printable(logicalID), Path: Printable(path),
+		Severity: d.severity, Code: "state_damaged", Stack: d.stack, LogicalID: Printable(logicalID), Path: Printable(path),
 		Summary: "the state is damaged", Detail: detail, Next: next,
 	})
 }
 
 func notJSON(what string, err error) error {
 	return &DamagedError{Diagnostics: diag.Diagnostics{{
-		Severity: diag.Error, Summary: what + " is not JSON", Detail: err.Error(), Next: nextRestore,
+		Severity: diag.Error, Code: "state_damaged", Summary: what + " is not JSON", Detail: err.Error(), Next: nextRestore,
 	}}}
 }
 
@@ -127,7 +127,7 @@ func (d *decoder) decodeState(data []byte) (*Record, error) {
 	m, ok := v.(map[string]any)
 	if !ok {
 		return nil, &DamagedError{Diagnostics: diag.Diagnostics{{
-			Severity: diag.Error, Summary: "the state is damaged",
+			Severity: diag.Error, Code: "state_damaged", Summary: "the state is damaged",
 			Detail: "it must be an object, and is " + jsonvalue.Kind(v), Next: nextRestore,
 		}}}
 	}

@@ -65,7 +65,7 @@ func (e *VersionError) version() string {
 // Unwrap returns the problem as a diagnostic, for diag.From.
 func (e *VersionError) Unwrap() error {
 	return diag.Diagnostic{
-		Severity: diag.Error, Stack: e.Stack, Summary: "the " + e.File + " has the " + e.version(),
+		Severity: diag.Error, Code: "newer_format", Stack: e.Stack, Summary: "the " + e.File + " has the " + e.version(),
 		Detail: fmt.Sprintf("this Slipway reads up to %d", e.Known),
 		Next:   "Nothing was changed. Upgrade Slipway, then run the command again.",
 	}

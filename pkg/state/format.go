@@ -56,7 +56,7 @@ func CheckNewVersion(version int) error {
 
 func noNewVersion(value string) error {
 	return diag.Diagnostic{
-		Severity: diag.Error, Summary: "a new stack can't get the state format " + strconv.Quote(Printable(value)),
+		Severity: diag.Error, Code: "invalid_state_format", Summary: "a new stack can't get the state format " + strconv.Quote(Printable(value)),
 		Detail: FormatVariable + " sets the version of cdkd's state format for new stacks",
 		Next:   fmt.Sprintf("Set it to a number from %d to %d, the highest that every cdkd of your team reads, or leave it out.", OldestNewVersion, DefaultVersion),
 	}

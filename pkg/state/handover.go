@@ -57,7 +57,7 @@ func (h *Handover) Refusal(stack string, severity diag.Severity) diag.Diagnostic
 		way, again = "from", "slipway migrate "+OutermostStack(stack)
 	}
 	return diag.Diagnostics{{
-		Severity: severity, Stack: stack, Summary: "stack " + stack + " is being migrated " + way + " CloudFormation",
+		Severity: severity, Code: "stack_in_transit", Stack: stack, Summary: "stack " + stack + " is being migrated " + way + " CloudFormation",
 		Detail: "run " + cmp.Or(h.RunID, "(unknown)") + " started the migration and did not finish it",
 		Next:   "`" + again + "` finishes it, or rolls it back with --abort.",
 	}}

@@ -39,7 +39,7 @@ func versioned(data []byte, into json.Unmarshaler, version *int, file, stack, ve
 
 func damagedFile(file, stack string, err error) error {
 	return &DamagedError{Diagnostics: diag.Diagnostics{{
-		Severity: diag.Error, Stack: stack, Summary: "the " + file + " is damaged", Detail: err.Error(),
+		Severity: diag.Error, Code: "state_damaged", Stack: stack, Summary: "the " + file + " is damaged", Detail: err.Error(),
 		Next: "Restore its last good version from the bucket's version history, then run the command again.",
 	}}}
 }

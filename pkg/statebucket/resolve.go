@@ -84,7 +84,7 @@ func Resolve(ctx context.Context, cfg aws.Config, account, region string, c Choi
 			return Found{}, err
 		case at.presence == missing:
 			return Found{}, fmt.Errorf("%w: %w", ErrNone, diag.Diagnostics{{
-				Severity: diag.Error, Summary: "there is no state bucket " + c.Bucket, Detail: "it is named by " + c.From,
+				Severity: diag.Error, Code: "state_bucket_missing", Summary: "there is no state bucket " + c.Bucket, Detail: "it is named by " + c.From,
 				Next: "Correct the name, or create the bucket with `slipway bootstrap --bucket-only --state-bucket " + c.Bucket + "`.",
 			}})
 		case at.presence == denied:
@@ -115,15 +115,16 @@ func (r resolver) defaults(ctx context.Context, region string) (Found, error) {
 	}
 	found := Found{Name: name, Region: now.region, Owner: r.account}
 	old := Found{Name: legacy, Region: before.region, Owner: r.account, Legacy: true, Warnings: diag.Diagnostics{{
-		Severity: diag.Warning, Summary: "the state bucket has a legacy name: " + legacy,
+		Severity: diag.Warning, Code: "state_bucket_legacy", Summary: "the state bucket has a legacy name: " + legacy,
 		Detail: "the default is one bucket for all regions, " + name,
 		Next:   "Move its objects there, or name it with --state-bucket to keep using it.",
 	}}}
 	switch {
 	case now.presence == missing && before.presence == missing:
 		return Found{}, fmt.Errorf("%w: %w", ErrNone, diag.Diagnostics{{
-			Severity: diag.Error, Summary: "account " + r.account + " has no state bucket", Detail: "there is no bucket " + name + ", and no other bucket is configured",
-			Next: "For --direct, create it with `slipway bootstrap --bucket-only --assets`. To use another bucket, pass --state-bucket.",
+			Severity: diag.Error, Code: "state_bucket_missing", Summary: "account " + r.account + " has no state bucket",
+			Detail: "there is no bucket " + name + ", and no other bucket is configured",
+			Next:   "For --direct, create it with `slipway bootstrap --bucket-only --assets`. To use another bucket, pass --state-bucket.",
 		}})
 	case now.presence == missing && before.presence == denied:
 		return Found{}, accessDeniedError(legacy, r.account, before.err)
@@ -188,7 +189,7 @@ func (r resolver) hasState(ctx context.Context, f Found) (bool, error) {
 
 func accessDeniedError(bucket, account string, err error) error {
 	return fmt.Errorf("looking at the state bucket: %w: %w", err, diag.Diagnostics{{
-		Severity: diag.Error, Summary: "the state bucket " + bucket + " can't be used",
+		Severity: diag.Error, Code: "access_denied", Summary: "the state bucket " + bucket + " can't be used",
 		Detail: "the credentials of account " + account + " may not look at it, or it is another account's",
 		Next:   "Ask for s3:ListBucket on it, or name another bucket with --state-bucket.",
 	}})

@@ -137,6 +137,7 @@ func ParseContext(pairs []string) (map[string]any, error) {
 		if !ok || k == "" {
 			return nil, diag.Diagnostics{{
 				Severity: diag.Error,
+				Code:     "invalid_usage",
 				Summary:  fmt.Sprintf("the context %q is not of the form key=value", p),
 				Next:     "Write -c key=value.",
 			}}
@@ -144,6 +145,7 @@ func ParseContext(pairs []string) (map[string]any, error) {
 		if strings.HasPrefix(k, "aws:") {
 			return nil, diag.Diagnostics{{
 				Severity: diag.Error,
+				Code:     "invalid_usage",
 				Summary:  fmt.Sprintf("the context key %q is reserved", k),
 				Detail:   "keys that start with aws: belong to the CDK",
 			}}
@@ -177,6 +179,7 @@ func readOptional(path string, into any) (*hujson.Value, error) {
 func badFile(path, why string) error {
 	return diag.Diagnostics{{
 		Severity: diag.Error,
+		Code:     "invalid_settings",
 		Summary:  "cannot read " + path,
 		Detail:   why,
 		Next:     "Correct the file.",

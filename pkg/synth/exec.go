@@ -70,6 +70,7 @@ func (s *session) exec(ctx context.Context, what, line string) error {
 func failed(what, line string, err error, tail string) error {
 	d := diag.Diagnostic{
 		Severity: diag.Error,
+		Code:     "app_failed",
 		Summary:  "the " + what + " failed",
 		Next:     "Run it on its own to see more: " + line,
 	}
@@ -151,6 +152,7 @@ func withNode(command string) (string, error) {
 	if err != nil {
 		return "", diag.Diagnostics{{
 			Severity: diag.Error,
+			Code:     "app_failed",
 			Summary:  "the app could not be started",
 			Detail:   "it is a JavaScript file and node is not on the PATH",
 			Next:     "Install Node.js, or give the whole command with --app.",

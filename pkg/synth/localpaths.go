@@ -26,7 +26,7 @@ func localPaths(file string, body []byte) (diags diag.Diagnostics) {
 	check := func(value any, id, path string) {
 		if location, isText := value.(string); isText && !remoteLocation().MatchString(location) {
 			diags = append(diags, diag.Diagnostic{
-				Severity: diag.Error, LogicalID: id, Path: path, Summary: "the template refers to the local path " + location,
+				Severity: diag.Error, Code: "invalid_template", LogicalID: id, Path: path, Summary: "the template refers to the local path " + location,
 				Detail: "Slipway uploads only the assets of a CDK app", Next: next + ", and pass packaged.yaml to --app.",
 			})
 		}

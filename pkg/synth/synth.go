@@ -131,6 +131,7 @@ func Run(ctx context.Context, opts Options) (*assembly.Assembly, error) {
 		if opts.NoLookups {
 			return nil, diag.Diagnostics{{
 				Severity: diag.Error,
+				Code:     "context_missing",
 				Summary:  "the app needs context that " + contextFile + " lacks, and lookups are turned off",
 				Detail:   strings.Join(slices.Sorted(maps.Keys(missing)), ", "),
 				Next:     "Run `slipway synth --lookups` with credentials for the account, and commit " + contextFile + ".",
@@ -176,6 +177,7 @@ func newSession(opts Options) (*session, error) {
 	if strings.TrimSpace(s.app) == "" {
 		return nil, diag.Diagnostics{{
 			Severity: diag.Error,
+			Code:     "app_not_found",
 			Summary:  "no app to synthesize",
 			Detail:   "--app is not given, SLIPWAY_APP is not set, and " + filepath.Join(s.workDir, "cdk.json") + " names no \"app\"",
 			Next:     `Give one of the three: --app "node app.js", SLIPWAY_APP, or {"app": "…"} in cdk.json. A directory such as cdk.out is taken as a ready assembly, and a CloudFormation template as an app with one stack.`,
@@ -208,6 +210,7 @@ func readExistingAssembly(ctx context.Context, dir string) (*assembly.Assembly, 
 	if len(asm.Missing) > 0 {
 		return nil, diag.Diagnostics{{
 			Severity: diag.Error,
+			Code:     "context_missing",
 			Summary:  "the cloud assembly is not complete: " + dir,
 			Detail:   "the app was still missing context when it was synthesized: " + strings.Join(slices.Sorted(maps.Keys(keys(asm.Missing))), ", "),
 			Next:     "Synthesize it from the app (--app with a command), so that the context can be looked up.",
@@ -229,6 +232,7 @@ func (s *session) runOnce(ctx context.Context) (*assembly.Assembly, error) {
 	if !rewritten(manifest, oldManifest) {
 		return nil, diag.Diagnostics{{
 			Severity: diag.Error,
+			Code:     "assembly_not_found",
 			Summary:  "the app wrote no cloud assembly",
 			Detail:   "it exited successfully, but there is no new " + assembly.ManifestFile + " in " + s.outDir,
 			Next:     "Check that the app calls synth() at its end and that it does not set its own outdir.",
@@ -356,6 +360,7 @@ func noProgress(missing map[string]bool, failures []failure) error {
 	if len(failures) == 0 {
 		return diag.Diagnostics{{
 			Severity: diag.Error,
+			Code:     "context_missing",
 			Summary:  summary,
 			Detail:   "it still asks for " + strings.Join(slices.Sorted(maps.Keys(missing)), ", ") + ", which was already looked up",
 			Next:     "Check that the app does not override this context or ask for something new in each run.",
@@ -387,7 +392,7 @@ func noProgress(missing map[string]bool, failures []failure) error {
 		if len(same) == 1 {
 			detail = same[0].key + ": " + same[0].err.Error()
 		}
-		out = append(out, diag.Diagnostic{Severity: diag.Error, Summary: summary, Detail: detail, Next: next})
+		out = append(out, diag.Diagnostic{Severity: diag.Error, Code: "lookup_failed", Summary: summary, Detail: detail, Next: next})
 	}
 	return out
 }

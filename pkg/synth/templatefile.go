@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/internal/util/lazy"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
@@ -57,7 +58,10 @@ func defaultStackName(path string) string {
 func (s *session) assemble(ctx context.Context, path string) (*assembly.Assembly, error) {
 	source, err := os.Stat(path)
 	if isMissing(err) {
-		return nil, diag.Diagnostics{{Severity: diag.Error, Summary: "the template is missing", Detail: path + " does not exist", Next: "Check the path in --app."}}
+		return nil, diag.Diagnostics{{
+			Severity: diag.Error, Code: "app_not_found", Summary: "the template is missing", Detail: path + " does not exist",
+			Next: "Check the path in --app.",
+		}}
 	}
 	body, err := input.Until(ctx, func() ([]byte, error) { return new(assembly.Assembly).ReadTemplate(path) })
 	if err != nil {
@@ -67,12 +71,13 @@ func (s *session) assemble(ctx context.Context, path string) (*assembly.Assembly
 	switch {
 	case !validStackName().MatchString(name):
 		return nil, diag.Diagnostics{{
-			Severity: diag.Error, Summary: fmt.Sprintf("%q is not a valid name for the stack of %s", name, s.app),
+			Severity: diag.Error, Code: "invalid_stack_name", Summary: fmt.Sprintf("%q is not a valid name for the stack of %s", name, s.app),
 			Next: "Give the command the stack's name: a letter, then letters, digits and hyphens.",
 		}}
 	case template.IsEmpty(body): // A deploy would destroy the stack.
 		return nil, diag.Diagnostics{{
-			Severity: diag.Error, Summary: s.app + " has no Resources", Next: "Add a resource, or remove the stack with `slipway destroy " + name + " --from-state`.",
+			Severity: diag.Error, Code: codes.NoResources, Summary: s.app + " has no Resources",
+			Next: "Add a resource, or remove the stack with `slipway destroy " + name + " --from-state`.",
 		}}
 	case s.opts.StackName == "" && s.opts.Notice != nil:
 		s.opts.Notice("The stack of " + s.app + " is named " + name + ". To choose another name, pass it as the STACK.")

@@ -60,7 +60,8 @@ func (p *Parameter) checkFormat(text string) (diag.Diagnostic, bool) {
 
 // impossibleValue returns the diagnostic for a value that can't identify an existing resource.
 func (p *Parameter) impossibleValue(why string) diag.Diagnostic {
-	d := p.problem("there can't be such a value", "the type is "+p.Type+", and "+why, "Supply one that exists in the stack's account and region.")
+	d := p.problem("invalid_parameter", "there can't be such a value", "the type is "+p.Type+", and "+why,
+		"Supply one that exists in the stack's account and region.")
 	d.ShowValue = !p.NoEcho
 	return d
 }

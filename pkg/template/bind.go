@@ -39,8 +39,11 @@ func (t *Template) BindParameters(supplied map[string]string, facts map[string]a
 	names := slices.Sorted(maps.Keys(t.Parameters))
 	for _, name := range slices.Sorted(maps.Keys(supplied)) {
 		if t.Parameters[name] == nil {
-			ds = append(ds, diag.Diagnostic{Severity: diag.Error, Summary: "unknown parameter " + name, Detail: didYouMean(name, names), Path: "Parameters." + name,
-				Next: "Supply only parameters that the template declares."})
+			ds = append(ds, diag.Diagnostic{
+				Severity: diag.Error, Code: "unknown_parameter", Summary: "unknown parameter " + name,
+				Detail: didYouMean(name, names), Path: "Parameters." + name,
+				Next: "Supply only parameters that the template declares.",
+			})
 		}
 	}
 	used := t.usedParameters("Resources", "Outputs", "Conditions")
@@ -55,7 +58,8 @@ func (t *Template) BindParameters(supplied map[string]string, facts map[string]a
 		text, ok := supplied[name]
 		if !ok {
 			if p.Default == nil {
-				ds = append(ds, p.problem("the parameter has no value", "it was not supplied and has no Default", "Supply it: --parameters "+name+"=…"))
+				ds = append(ds, p.problem("parameter_missing", "the parameter has no value", "it was not supplied and has no Default",
+					"Supply it: --parameters "+name+"=…"))
 				continue
 			}
 			text, _ = jsonvalue.ScalarText(p.Default)
@@ -111,8 +115,10 @@ func (t *Template) usedParameters(sections ...string) map[string]bool {
 	return used
 }
 
-func (p *Parameter) problem(summary, detail, next string) diag.Diagnostic {
-	return diag.Diagnostic{Severity: diag.Error, Summary: "parameter " + p.Name + ": " + summary, Detail: detail, Path: "Parameters." + p.Name, Next: next}
+func (p *Parameter) problem(code, summary, detail, next string) diag.Diagnostic {
+	return diag.Diagnostic{
+		Severity: diag.Error, Code: code, Summary: "parameter " + p.Name + ": " + summary, Detail: detail, Path: "Parameters." + p.Name, Next: next,
+	}
 }
 
 func (p *Parameter) bind(text string, facts map[string]any) (any, diag.Diagnostics) {
@@ -132,7 +138,7 @@ func (p *Parameter) bind(text string, facts map[string]any) (any, diag.Diagnosti
 		if typ == typeNumber || typ == typeNumbers {
 			number, inJSON := isNumber(s)
 			if !number {
-				ds = append(ds, p.problem("the value is not a number", "its type is "+p.Type, ""))
+				ds = append(ds, p.problem("invalid_parameter", "the value is not a number", "its type is "+p.Type, ""))
 				continue
 			}
 			if inJSON {
@@ -156,11 +162,12 @@ func (p *Parameter) bind(text string, facts map[string]any) (any, diag.Diagnosti
 	}
 	fact, ok := facts[SSMFact(text)]
 	if !ok {
-		return nil, diag.Diagnostics{p.problem("the SSM parameter that it names was not found", "SSM parameter "+text, "Create the SSM parameter in the stack's account and region, or supply the name of another.")}
+		return nil, diag.Diagnostics{p.problem("lookup_failed", "the SSM parameter that it names was not found", "SSM parameter "+text,
+			"Create the SSM parameter in the stack's account and region, or supply the name of another.")}
 	}
 	v, err := ssmValue(fact, isListType(inner))
 	if err != "" {
-		return nil, diag.Diagnostics{p.problem("the SSM parameter's value does not fit", err, "")}
+		return nil, diag.Diagnostics{p.problem("invalid_parameter", "the SSM parameter's value does not fit", err, "")}
 	}
 	return v, nil
 }
@@ -205,7 +212,7 @@ func (p *Parameter) check(text, typ string) (diag.Diagnostic, bool) {
 		if p.ConstraintDescription != "" {
 			detail += "; " + p.ConstraintDescription
 		}
-		return p.problem("the value does not satisfy a constraint", detail, "Supply a value that the template allows."), true
+		return p.problem("invalid_parameter", "the value does not satisfy a constraint", detail, "Supply a value that the template allows."), true
 	}
 	if len(p.AllowedValues) > 0 {
 		found := false

@@ -40,15 +40,17 @@ type decoder struct {
 // decode reads one JSON object.
 func decode(data []byte) (*document, error) {
 	if len(data) > limits.Template {
-		return nil, diag.Errorf("the template is too large", fmt.Sprintf("it has %d bytes, and the limit is %d", len(data), limits.Template))
+		return nil, diag.Errorf("the template is too large",
+			fmt.Sprintf("it has %d bytes, and the limit is %d", len(data), limits.Template)).WithCode("template_too_large")
 	}
 	data = bytes.TrimPrefix(data, []byte("\xef\xbb\xbf"))
 	if !utf8.Valid(data) {
-		return nil, diag.Errorf("the template is not UTF-8", "JSON text is UTF-8 (RFC 8259 §8.1)")
+		return nil, diag.Errorf("the template is not UTF-8", "JSON text is UTF-8 (RFC 8259 §8.1)").WithCode("invalid_template")
 	}
 	if at := loneSurrogate(data); at >= 0 {
 		line, column := position(data, at)
-		return nil, diag.Errorf("the template is not Unicode", fmt.Sprintf("line %d, column %d: unpaired surrogate (RFC 8259 §8.2)", line, column))
+		return nil, diag.Errorf("the template is not Unicode",
+			fmt.Sprintf("line %d, column %d: unpaired surrogate (RFC 8259 §8.2)", line, column)).WithCode("invalid_template")
 	}
 	d := &decoder{data: data, json: json.NewDecoder(bytes.NewReader(data)), order: map[string][]string{}}
 	d.json.UseNumber()
@@ -61,11 +63,14 @@ func decode(data []byte) (*document, error) {
 	}
 	root, ok := v.(map[string]any)
 	if !ok {
-		return nil, diag.Errorf("the template is not a JSON object", "found "+jsonvalue.Kind(v))
+		return nil, diag.Errorf("the template is not a JSON object", "found "+jsonvalue.Kind(v)).WithCode("invalid_template")
 	}
 	if n := len(d.order["Resources"]); n > limits.Resources {
-		return nil, diag.Diagnostics{{Severity: diag.Error, Summary: "the template has too many resources", Detail: fmt.Sprintf("it declares %d, and the limit is %d", n, limits.Resources),
-			Next: "Split the stack."}}
+		return nil, diag.Diagnostics{{
+			Severity: diag.Error, Code: "template_too_large", Summary: "the template has too many resources",
+			Detail: fmt.Sprintf("it declares %d, and the limit is %d", n, limits.Resources),
+			Next:   "Split the stack.",
+		}}
 	}
 	return &document{root: root, order: d.order}, nil
 }
@@ -83,7 +88,10 @@ func (d *decoder) value(path []string) (any, error) {
 		return tok, nil
 	}
 	if len(path) >= limits.Depth {
-		return nil, diag.Diagnostics{{Severity: diag.Error, Summary: fmt.Sprintf("the template nests deeper than %d levels", limits.Depth), Path: joinPath(path[:4]) + ".…"}}
+		return nil, diag.Diagnostics{{
+			Severity: diag.Error, Code: "template_too_large",
+			Summary: fmt.Sprintf("the template nests deeper than %d levels", limits.Depth), Path: joinPath(path[:4]) + ".…",
+		}}
 	}
 	if delim == '[' {
 		list := []any{}
@@ -114,11 +122,11 @@ func (d *decoder) object(path []string) (any, error) {
 		}
 		here := append(path, key)
 		if _, dup := m[key]; dup {
-			return nil, diag.Diagnostics{{Severity: diag.Error, Summary: "the key occurs twice in the same object", Path: joinPath(here),
+			return nil, diag.Diagnostics{{Severity: diag.Error, Code: "invalid_template", Summary: "the key occurs twice in the same object", Path: joinPath(here),
 				Next: "Remove one of the two: JSON does not say which would count."}}
 		}
 		if key == orderKey {
-			return nil, diag.Diagnostics{{Severity: diag.Error, Summary: "a key begins with the character NUL", Path: joinPath(path)}}
+			return nil, diag.Diagnostics{{Severity: diag.Error, Code: "invalid_template", Summary: "a key begins with the character NUL", Path: joinPath(path)}}
 		}
 		v, err := d.field(key, here)
 		if err != nil {
@@ -158,7 +166,7 @@ func (d *decoder) explain(err error) error {
 		offset = syntax.Offset
 	}
 	line, column := position(d.data, min(int(offset), len(d.data)))
-	return diag.Errorf("the template is not valid JSON", fmt.Sprintf("line %d, column %d: %s", line, column, err))
+	return diag.Errorf("the template is not valid JSON", fmt.Sprintf("line %d, column %d: %s", line, column, err)).WithCode("invalid_template")
 }
 
 // position returns the 1-based line and column of the character before an offset.

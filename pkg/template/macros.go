@@ -104,7 +104,7 @@ func macroDiagnostics(uses []MacroUse) diag.Diagnostics {
 		if u.Name == "" {
 			summary = "the template needs a macro that it does not name"
 		}
-		ds = append(ds, diag.Diagnostic{Severity: diag.Error, Path: u.Path, Summary: summary, Detail: "only CloudFormation can run it",
+		ds = append(ds, diag.Diagnostic{Severity: diag.Error, Code: "macro_unavailable", Path: u.Path, Summary: summary, Detail: "only CloudFormation can run it",
 			Next: "Expand the template before deploying it, or write out what the macro would produce."})
 	}
 	return ds

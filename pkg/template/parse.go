@@ -124,11 +124,11 @@ func (p *parser) skips(key string) bool {
 }
 
 func (p *parser) fail(path, summary, detail string) {
-	p.diags = append(p.diags, diag.Diagnostic{Severity: diag.Error, Summary: summary, Detail: detail, Path: path})
+	p.diags = append(p.diags, diag.Diagnostic{Severity: diag.Error, Code: "invalid_template", Summary: summary, Detail: detail, Path: path})
 }
 
 func (p *parser) failResource(id, path, summary, detail string) {
-	p.diags = append(p.diags, diag.Diagnostic{Severity: diag.Error, Summary: summary, Detail: detail, LogicalID: id, Path: path})
+	p.diags = append(p.diags, diag.Diagnostic{Severity: diag.Error, Code: "invalid_template", Summary: summary, Detail: detail, LogicalID: id, Path: path})
 }
 
 func (p *parser) template() *Template {

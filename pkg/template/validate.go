@@ -57,7 +57,9 @@ type validator struct {
 }
 
 func (v *validator) add(id, path, summary, detail, next string) {
-	v.diags = append(v.diags, diag.Diagnostic{Severity: diag.Error, Summary: summary, Detail: detail, LogicalID: id, Path: path, Next: next})
+	v.diags = append(v.diags, diag.Diagnostic{
+		Severity: diag.Error, Code: "invalid_template", Summary: summary, Detail: detail, LogicalID: id, Path: path, Next: next,
+	})
 }
 
 func (v *validator) resource(r *Resource) {

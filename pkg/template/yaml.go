@@ -26,7 +26,7 @@ func FromYAML(text []byte) ([]byte, error) {
 		return nil, notYAML(err)
 	}
 	if doc.Kind != yaml.DocumentNode || len(doc.Content) != 1 {
-		return nil, diag.Errorf(invalidYAML, "it holds no value")
+		return nil, diag.Errorf(invalidYAML, "it holds no value").WithCode("invalid_template")
 	}
 	w := yamlWriter{writer: newWriter()}
 	if err := w.value(doc.Content[0], 0); err != nil {
@@ -40,7 +40,7 @@ const invalidYAML = "the template is not valid YAML"
 func notYAML(err error) error {
 	var at *yaml.LoadError
 	if !errors.As(err, &at) || at.Mark.Line == 0 {
-		return diag.Errorf(invalidYAML, strings.TrimPrefix(err.Error(), "yaml: construct errors: <unknown position>: yaml: "))
+		return diag.Errorf(invalidYAML, strings.TrimPrefix(err.Error(), "yaml: construct errors: <unknown position>: yaml: ")).WithCode("invalid_template")
 	}
 	why := at.Message
 	if strings.Contains(why, "cannot start any token") {
@@ -48,7 +48,7 @@ func notYAML(err error) error {
 	} else if at.ContextMsg != "" {
 		why = at.ContextMsg + ": " + why
 	}
-	return diag.Errorf(invalidYAML, fmt.Sprintf("line %d, column %d: %s", at.Mark.Line, at.Mark.Column, why))
+	return diag.Errorf(invalidYAML, fmt.Sprintf("line %d, column %d: %s", at.Mark.Line, at.Mark.Column, why)).WithCode("invalid_template")
 }
 
 // yamlWriter writes nodes as JSON.
@@ -64,7 +64,10 @@ type yamlWriter struct {
 const maxAliased = limits.Value / budget.PerValue
 
 func nodeError(n *yaml.Node, why, next string) error {
-	return diag.Diagnostics{{Severity: diag.Error, Summary: "the template can't be read", Detail: fmt.Sprintf("line %d, column %d: %s", n.Line, n.Column, why), Next: next}}
+	return diag.Diagnostics{{
+		Severity: diag.Error, Code: "invalid_template", Summary: "the template can't be read",
+		Detail: fmt.Sprintf("line %d, column %d: %s", n.Line, n.Column, why), Next: next,
+	}}
 }
 
 func (w *yamlWriter) value(n *yaml.Node, depth int) error {

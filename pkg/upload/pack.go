@@ -128,7 +128,7 @@ func (g *fileCollector) asset(ctx context.Context, a assembly.Asset) error {
 	files, err := asset.Files(a.Path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return diag.Diagnostics{{
-			Severity: diag.Error, Summary: "the source of an asset is missing",
+			Severity: diag.Error, Code: "asset_unusable", Summary: "the source of an asset is missing",
 			Detail: a.Path + " does not exist", Next: "Synthesize the app again, or copy the whole cloud assembly.",
 		}}
 	}
@@ -194,7 +194,7 @@ func (g *fileCollector) digest(ctx context.Context) (*Package, error) {
 
 func notPackable(name, why string) error {
 	return diag.Diagnostics{{
-		Severity: diag.Error, Summary: "the cloud assembly can't be uploaded", Detail: quoted(name) + " " + why,
+		Severity: diag.Error, Code: "invalid_assembly", Summary: "the cloud assembly can't be uploaded", Detail: quoted(name) + " " + why,
 		Next: "Change the app so that its assembly has no such file.",
 	}}
 }

@@ -106,11 +106,13 @@ func (o Option) Variables() (variables []string) {
 // the option as source, such as "--method" or "CDK_METHOD", and never quotes the value.
 func (o Option) Translate(source, value string) ([]Flag, error) {
 	if !o.TakesValue && !isBoolean(value) {
-		return nil, diag.Diagnostics{{Severity: diag.Error, Summary: source + " must be true or false"}}
+		return nil, diag.Diagnostics{{Severity: diag.Error, Code: "invalid_usage", Summary: source + " must be true or false"}}
 	}
 	flags, advice := o.becomes(o.Name(), value)
 	if advice != "" {
-		return nil, diag.Diagnostics{{Severity: diag.Error, Summary: "Slipway can't do what " + source + " asks for", Next: advice}}
+		return nil, diag.Diagnostics{{
+			Severity: diag.Error, Code: "unsupported_cdk_option", Summary: "Slipway can't do what " + source + " asks for", Next: advice,
+		}}
 	}
 	return flags, nil
 }

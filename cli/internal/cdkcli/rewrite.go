@@ -259,6 +259,7 @@ func (r *rewriter) refuse(err error) {
 // refuseMissingValue refuses an option that a flag follows in place of its value. `--outputs-file $EMPTY --no-execute` must not deploy.
 func (r *rewriter) refuseMissingValue(w word) {
 	r.refuse(diag.Diagnostics{{
-		Severity: diag.Error, Summary: w.String() + " needs a value", Next: "If the value begins with a dash, write " + w.String() + "=VALUE.",
+		Severity: diag.Error, Code: "invalid_usage", Summary: w.String() + " needs a value",
+		Next: "If the value begins with a dash, write " + w.String() + "=VALUE.",
 	}})
 }

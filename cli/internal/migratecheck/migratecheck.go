@@ -128,7 +128,10 @@ func selectStacks(ctx context.Context, cfg aws.Config, patterns []string) ([]str
 			}
 		}
 		if len(names) == before {
-			return nil, diag.Diagnostics{{Severity: diag.Error, Summary: "no CloudFormation stack in " + cfg.Region + " matches " + pattern, Next: "Check --region and --profile."}}
+			return nil, diag.Diagnostics{{
+				Severity: diag.Error, Code: "stack_not_found",
+				Summary: "no CloudFormation stack in " + cfg.Region + " matches " + pattern, Next: "Check --region and --profile.",
+			}}
 		}
 	}
 	return collections.SortUnique(names), nil

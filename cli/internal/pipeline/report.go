@@ -15,6 +15,7 @@ import (
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/model/addrs"
 	"github.com/slipway-cdk/slipway/internal/model/addrs/planaddrs"
+	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/construct"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -79,7 +80,9 @@ func (r *Report) Events(list []runlog.Event) {
 			// Skip a warning that is already in the report, because a run repeats the warnings of its plan.
 			if !slices.ContainsFunc(r.reported[[2]string{e.Stack, e.LogicalID}], same) {
 				account := r.stacks().Account(addrs.OfEvent(e))
-				r.Problem(diag.Diagnostic{Severity: diag.Warning, Summary: e.Message, Stack: e.Stack, Account: account, LogicalID: e.LogicalID, Origin: e.Origin})
+				r.Problem(diag.Diagnostic{Severity: diag.Warning, Code: cmp.Or(
+					e.Code, "unclassified",
+				), Summary: e.Message, Stack: e.Stack, Account: account, LogicalID: e.LogicalID, Origin: e.Origin})
 			}
 		}
 	}
@@ -194,12 +197,12 @@ func (r *Report) findings() (list diag.Diagnostics) {
 	stacks := r.stacks()
 	for _, s := range failed {
 		list = append(list, diag.Diagnostic{
-			Severity: diag.Error, Summary: s.name() + " failed", Detail: messageOf(s.Event),
+			Severity: diag.Error, Code: "operation_failed", Summary: s.name() + " failed", Detail: messageOf(s.Event),
 			Stack: s.Stack, Account: stacks.Account(addrs.OfEvent(s.Event)), LogicalID: s.LogicalID, Origin: s.Origin,
 		})
 	}
 	if r.Run.Cancelled() {
-		list = append(list, diag.Diagnostic{Severity: diag.Warning, Summary: r.Run.Failure.Summary, Detail: r.Run.Failure.Detail})
+		list = append(list, diag.Diagnostic{Severity: diag.Warning, Code: codes.Cancelled, Summary: r.Run.Failure.Summary, Detail: r.Run.Failure.Detail})
 	}
 	list = append(list, r.Problems...)
 	slices.SortStableFunc(list, func(a, b diag.Diagnostic) int { return cmp.Compare(a.Severity, b.Severity) })

@@ -94,7 +94,7 @@ func (b Builder) confirm(ctx context.Context) error {
 		return err
 	}
 	return diag.Diagnostics{{
-		Severity: diag.Error, Summary: "the control plane was not built", Detail: "it was not approved",
+		Severity: diag.Error, Code: "not_approved", Summary: "the control plane was not built", Detail: "it was not approved",
 		Next: "For --direct, run `slipway bootstrap --bucket-only --assets`, which builds nothing. Otherwise " + installPackageAdvice,
 	}}
 }
@@ -131,7 +131,7 @@ func checkTools() error {
 
 func buildError(why, next string) error {
 	return diag.Diagnostics{{
-		Severity: diag.Error, Summary: "the assembly of the control plane is not here and can't be built",
+		Severity: diag.Error, Code: "control_plane_assembly_missing", Summary: "the assembly of the control plane is not here and can't be built",
 		Detail: why, Next: next + ", or " + installPackageAdvice,
 	}}
 }

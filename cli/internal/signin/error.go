@@ -19,10 +19,11 @@ var _ smithy.APIError = (*Error)(nil)
 // LoginProblem returns the error as it is shown to the user.
 func (e *Error) LoginProblem() diag.Diagnostic {
 	d := diag.Diagnostic{
-		Severity: diag.Error, Summary: "your AWS credentials could not be loaded", Detail: e.cause,
+		Severity: diag.Error, Code: "credentials_unavailable", Summary: "your AWS credentials could not be loaded", Detail: e.cause,
 		Next: "Log in again, for example with `aws sso login`. `aws sts get-caller-identity` checks the same credentials.",
 	}
 	if e.expired {
+		d.Code = "credentials_expired"
 		d.Summary = "your AWS login has ended"
 	}
 	if e.profile != "" {

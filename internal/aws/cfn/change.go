@@ -38,7 +38,8 @@ func (d Driver) Apply(ctx context.Context, step string, c Change) (done bool, er
 	case p.Status == "CREATE_PENDING", p.Status == "CREATE_IN_PROGRESS", p.Execution == "EXECUTE_IN_PROGRESS":
 		return false, nil
 	case p.Execution == "AVAILABLE" && len(p.Lost) > 0:
-		return false, permanentError(codes.CloudFormationWouldReplace, p.Lost[0], "CloudFormation would remove or replace resources of its stack "+Name(c.Stack),
+		return false, permanentError(codes.CloudFormationWouldReplace, p.Lost[0],
+			"CloudFormation would remove or replace resources of its stack "+Name(c.Stack),
 			strings.Join(p.Lost, ", "))
 	case p.Execution == "AVAILABLE" && c.PoliciesOnly && len(p.Edited) > 0:
 		// Only DeletionPolicy was edited, yet the change set would change properties too. That can happen because the template came from
@@ -48,7 +49,8 @@ func (d Driver) Apply(ctx context.Context, step string, c Change) (done bool, er
 	case p.Execution == "AVAILABLE":
 		return false, d.Execute(ctx, d.Begun[name])
 	case p.Status == "FAILED", p.Execution == "UNAVAILABLE", p.Execution == "OBSOLETE":
-		return false, permanentError("cloudformation_failed", "", "CloudFormation rejected the change to its stack "+Name(c.Stack), cmp.Or(p.Reason, p.Execution))
+		return false, permanentError("cloudformation_failed", "", "CloudFormation rejected the change to its stack "+Name(c.Stack),
+			cmp.Or(p.Reason, p.Execution))
 	}
 	s, err := d.Stack(ctx, c.Stack)
 	if err != nil || s.Busy() {

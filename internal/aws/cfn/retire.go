@@ -35,7 +35,8 @@ func (d Driver) SetPolicy(ctx context.Context, step, stack, policy string) (done
 	}
 	applied := d.Attempt + "-" + step + "-applied"
 	if d.Begun[applied] != "" {
-		return false, permanentError("cloudformation_stack_changed", "", "CloudFormation does not "+strings.ToLower(policy)+" the resources of its stack "+s.Name,
+		return false, permanentError("cloudformation_stack_changed", "",
+			"CloudFormation does not "+strings.ToLower(policy)+" the resources of its stack "+s.Name,
 			"its template is not the one that it was given")
 	}
 	if done, err = d.Apply(ctx, step, c); done {

@@ -31,7 +31,7 @@ func FindStandby(ctx context.Context, cfg aws.Config, name string) (*Standby, er
 	d, err := Read(ctx, ssm.NewFromConfig(cfg), name)
 	if err != nil {
 		return nil, diag.Diagnostics{{
-			Severity: diag.Error, Summary: "the standby " + name + " was not found in " + cfg.Region, Detail: err.Error(),
+			Severity: diag.Error, Code: "control_plane_not_found", Summary: "the standby " + name + " was not found in " + cfg.Region, Detail: err.Error(),
 			Next: "Install it first. docs/control-plane/operating.md has the steps.",
 		}}
 	}

@@ -81,8 +81,9 @@ func Search(ctx context.Context, objects objectstore.Store, f Filter, now time.T
 		for some := range slices.Chunk(infos, batch) {
 			if read += len(some); read > maxRead {
 				return nil, diag.Diagnostics{{
-					Severity: diag.Error, Summary: "the period has too many runs to search", Detail: fmt.Sprintf("a search reads at most %d records", maxRead),
-					Next: "Narrow it with --since and --until.",
+					Severity: diag.Error, Code: "too_many_runs", Summary: "the period has too many runs to search",
+					Detail: fmt.Sprintf("a search reads at most %d records", maxRead),
+					Next:   "Narrow it with --since and --until.",
 				}}
 			}
 			records, err := readAll(ctx, objects, some)

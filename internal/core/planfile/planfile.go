@@ -11,6 +11,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/core/plancheck"
 	"github.com/slipway-cdk/slipway/internal/model/addrs/planaddrs"
+	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/input"
@@ -66,7 +67,10 @@ func Read(ctx context.Context, path string) (File, error) {
 		err = errors.New("it lacks stacks, plan, or the outline of a stack")
 	}
 	if err != nil {
-		return f, diag.Diagnostics{{Severity: diag.Error, Summary: path + " can't be read as a plan", Detail: err.Error(), Next: "`slipway plan -o FILE` writes one."}}
+		return f, diag.Diagnostics{{
+			Severity: diag.Error, Code: "invalid_plan_file", Summary: path + " can't be read as a plan", Detail: err.Error(),
+			Next: "`slipway plan -o FILE` writes one.",
+		}}
 	}
 	return f, nil
 }
@@ -86,7 +90,7 @@ func (f File) CheckTarget(account, region string, simulated bool) error {
 		return nil
 	}
 	return diag.Diagnostics{{
-		Severity: diag.Error, Stack: f.Plan[0].Stack, Summary: "the plan is for " + was, Detail: "this command works in " + is,
+		Severity: diag.Error, Code: "wrong_environment", Stack: f.Plan[0].Stack, Summary: "the plan is for " + was, Detail: "this command works in " + is,
 		Next: "Use the credentials and the --region that the plan was created with, or create a new plan.",
 	}}
 }
@@ -96,7 +100,7 @@ func (f File) CheckAccount(account string) error {
 	for _, v := range f.Plan {
 		if account != "" && v.Account != account {
 			return diag.Diagnostics{{
-				Severity: diag.Error, Stack: v.Stack, Summary: "the plan has stack " + v.Stack + " in account " + v.Account,
+				Severity: diag.Error, Code: "wrong_environment", Stack: v.Stack, Summary: "the plan has stack " + v.Stack + " in account " + v.Account,
 				Detail: "this command is limited to account " + account,
 				Next:   "Leave out --account and SLIPWAY_ACCOUNT, or create a new plan for that account.",
 			}}
@@ -117,7 +121,7 @@ func (f File) CheckFresh(now []plan.StackView) error {
 			diags[len(diags)-1].LogicalID = d.LogicalID // The input that has changed is the cause of the other action.
 		default:
 			diags = append(diags, diag.Diagnostic{
-				Severity: diag.Error, Stack: d.Stack.Name, Account: names.Account(d.Stack), LogicalID: d.LogicalID,
+				Severity: diag.Error, Code: codes.StalePlan, Stack: d.Stack.Name, Account: names.Account(d.Stack), LogicalID: d.LogicalID,
 				Summary: "the plan is stale", Detail: whyStale(d), Next: planAgain,
 			})
 		}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/aws/awscall"
+	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/internal/model/stackstate"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
@@ -80,7 +81,7 @@ func (all Groups) Admits(spec Spec, limit *Limit) diag.Diagnostics {
 	g, exists := all[spec.Name]
 	if exists && g.Preview != spec.Preview {
 		return diag.Diagnostics{{
-			Severity: diag.Error, Summary: "the name " + spec.Name + " is taken by " + Title(g.Name, g.Preview),
+			Severity: diag.Error, Code: "group_name_taken", Summary: "the name " + spec.Name + " is taken by " + Title(g.Name, g.Preview),
 			Detail: "a group can't become a preview, and a preview can't become permanent", Next: "Choose another name.",
 		}}
 	}
@@ -97,8 +98,9 @@ func (all Groups) Admits(spec Spec, limit *Limit) diag.Diagnostics {
 		return nil
 	}
 	return diag.Diagnostics{{
-		Severity: diag.Error, Summary: "the admission rule allows no further preview", Detail: fmt.Sprintf("its limit is %d, and it has %d", limit.Max, count),
-		Next: "Destroy one with `slipway destroy --group NAME`, or wait until one expires. `slipway gc --previews` lists them.",
+		Severity: diag.Error, Code: codes.NotAdmitted, Summary: "the admission rule allows no further preview",
+		Detail: fmt.Sprintf("its limit is %d, and it has %d", limit.Max, count),
+		Next:   "Destroy one with `slipway destroy --group NAME`, or wait until one expires. `slipway gc --previews` lists them.",
 	}}
 }
 
@@ -231,7 +233,7 @@ func (x Index) explain(err error) error {
 		return nil
 	case awscall.Code(err) == "AccessDenied":
 		return diag.Diagnostics{{
-			Severity: diag.Error, Summary: "access to the index of groups is denied", Detail: err.Error(),
+			Severity: diag.Error, Code: "access_denied", Summary: "access to the index of groups is denied", Detail: err.Error(),
 			Next: "Allow s3:GetObject and s3:PutObject on " + x.key() + " in the state bucket.",
 		}}
 	}

@@ -58,7 +58,7 @@ var (
 // Check validates the group settings of a request for the given command. If they are not valid, the error is a diag.Diagnostics.
 func (s Spec) Check(command runlog.Command) error {
 	invalid := func(summary, next string) error {
-		return diag.Diagnostics{{Severity: diag.Error, Summary: summary, Next: next}}
+		return diag.Diagnostics{{Severity: diag.Error, Code: "invalid_group", Summary: summary, Next: next}}
 	}
 	deploys := command == runlog.CommandDeploy
 	name := strconv.Quote(texts.Clip(s.Name, 130))
@@ -132,8 +132,9 @@ type Status struct {
 // NothingInCommon is the refusal of a prune that looks like the deploy of another app, or of another variant.
 func NothingInCommon(group, stack string) diag.Diagnostic {
 	return diag.Diagnostic{
-		Severity: diag.Error, Summary: "stack " + stack + " of group " + group + " was deployed without any stack of this app, so it is not pruned",
-		Detail: "it may belong to another app or variant, which needs a group of its own",
-		Next:   "If you have renamed it, keep its resources with `slipway refactor --move " + stack + ".ID=NEW.ID`. Then run `slipway destroy " + stack + "`.",
+		Severity: diag.Error, Code: "prune_refused",
+		Summary: "stack " + stack + " of group " + group + " was deployed without any stack of this app, so it is not pruned",
+		Detail:  "it may belong to another app or variant, which needs a group of its own",
+		Next:    "If you have renamed it, keep its resources with `slipway refactor --move " + stack + ".ID=NEW.ID`. Then run `slipway destroy " + stack + "`.",
 	}
 }

@@ -33,7 +33,7 @@ func (f facts) MissingPermissions(ctx context.Context, needs []plan.Need) diag.D
 	if err == nil {
 		return missing
 	}
-	d := diag.Diagnostic{Severity: diag.Warning, Summary: "the permissions for the deploy were not checked", Detail: err.Error()}
+	d := diag.Diagnostic{Severity: diag.Warning, Code: "permissions_unchecked", Summary: "the permissions for the deploy were not checked", Detail: err.Error()}
 	if strings.HasPrefix(awscall.Code(err), "AccessDenied") {
 		d.Next = "Allow the role iam:GetRole, ListRolePolicies, GetRolePolicy and ListAttachedRolePolicies on itself, and iam:GetPolicy and GetPolicyVersion on its policies."
 	}

@@ -227,7 +227,10 @@ func (a *Accounts) Check(ctx context.Context, account string) (*diag.Diagnostic,
 	if !errors.As(err, &unusable) {
 		return nil, err
 	}
-	return &diag.Diagnostic{Severity: diag.Error, Summary: "no credentials for account " + account, Detail: unusable.Error(), Next: unusable.Next()}, nil
+	return &diag.Diagnostic{
+		Severity: diag.Error, Code: "role_unusable", Summary: "no credentials for account " + account, Detail: unusable.Error(),
+		Next: unusable.Next(),
+	}, nil
 }
 
 // credentials returns the credentials for an account. If the stack in ctx has a role, that role is used. Otherwise the process uses its

@@ -135,5 +135,8 @@ func getPresigned(ctx context.Context, cfg aws.Config, u *url.URL) (io.ReadClose
 }
 
 func unreadable(why, next string) error {
-	return diag.Diagnostics{{Severity: diag.Error, Path: "Properties.TemplateURL", Summary: "the TemplateURL of the nested stack can't be read", Detail: why, Next: next}}
+	return diag.Diagnostics{{
+		Severity: diag.Error, Code: "template_unreadable", Path: "Properties.TemplateURL",
+		Summary: "the TemplateURL of the nested stack can't be read", Detail: why, Next: next,
+	}}
 }

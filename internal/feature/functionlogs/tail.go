@@ -159,7 +159,7 @@ func (t *Tail) warn(g *group, err error) {
 	}
 	t.warned[p] = true
 	d := diag.Diagnostic{
-		Severity: diag.Warning, Stack: g.stack.Name, Summary: "the logs of " + g.label + " can't be read", Detail: err.Error(),
+		Severity: diag.Warning, Code: "logs_unreadable", Stack: g.stack.Name, Summary: "the logs of " + g.label + " can't be read", Detail: err.Error(),
 		Next: "The watch goes on and tries again. --no-logs turns the logs off.",
 	}
 	if g.denied {

@@ -104,7 +104,7 @@ var (
 // Check ignores Account and does not require a region.
 func (r Request) Check() error {
 	invalid := func(value, what, next string) error {
-		return diag.Diagnostics{{Severity: diag.Error, Summary: fmt.Sprintf("%q is not %s", value, what), Next: next}}
+		return diag.Diagnostics{{Severity: diag.Error, Code: "invalid_usage", Summary: fmt.Sprintf("%q is not %s", value, what), Next: next}}
 	}
 	for _, region := range r.Regions {
 		if !regionName().MatchString(region) {
@@ -131,7 +131,7 @@ func (r Request) Check() error {
 	}
 	switch {
 	case len(r.Standbys) > 0 && r.PlaneAccount == "":
-		return problem("--standby needs --trust", "", "Add --trust with the account of both control planes.")
+		return problem("invalid_usage", "--standby needs --trust", "", "Add --trust with the account of both control planes.")
 	case !qualifier().MatchString(r.Qualifier):
 		return invalid(r.Qualifier, "a valid qualifier", "A qualifier has at most 10 lowercase letters and digits.")
 	case r.PlaneAccount != "" && !accountID().MatchString(r.PlaneAccount):
@@ -147,7 +147,7 @@ func (r Request) Check() error {
 // CheckGuardrails validates the values of --role-path and --permissions-boundary. Both may be empty.
 func CheckGuardrails(path, boundary string) error {
 	if path != "" && !rolePath().MatchString(path) {
-		return problem(fmt.Sprintf("%q is not a valid role path", path), "", "A path begins and ends with a slash, as in /platform/.")
+		return problem("invalid_usage", fmt.Sprintf("%q is not a valid role path", path), "", "A path begins and ends with a slash, as in /platform/.")
 	}
 	if boundary == "" || boundary == None {
 		return nil
@@ -235,7 +235,7 @@ func (p *Plan) Apply(ctx context.Context, done func(Step)) error {
 		}
 		if err := s.apply(ctx); err != nil {
 			return diag.Diagnostics{{
-				Severity: diag.Error, Summary: fmt.Sprintf("could not %s %s %s", s.Action, s.Type, s.Name), Detail: err.Error(),
+				Severity: diag.Error, Code: "onboarding_failed", Summary: fmt.Sprintf("could not %s %s %s", s.Action, s.Type, s.Name), Detail: err.Error(),
 				Next: "Fix the cause and repeat the command. It continues with what is missing.",
 			}}
 		}

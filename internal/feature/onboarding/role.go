@@ -80,13 +80,15 @@ func (p *Plan) addRole(ctx context.Context, cfg aws.Config, clk clock.Clock, r R
 	case r.Destroy && have == nil:
 		return nil
 	case have != nil && !have.ours:
-		return problem("role "+have.ARN+" was not created by slipway onboard", "it does not have the tag "+tagKey+"="+tagValue+", so it is left as it is",
+		return problem("role_conflict", "role "+have.ARN+" was not created by slipway onboard",
+			"it does not have the tag "+tagKey+"="+tagValue+", so it is left as it is",
 			"Name another role with --role-name, or pass --assets-only to work on the asset storage alone.")
 	case have != nil && r.PlaneAccount != "" && have.PlaneAccount != "" && r.PlaneAccount != have.PlaneAccount:
-		return problem("role "+have.ARN+" trusts the control plane of account "+have.PlaneAccount, "--trust names account "+r.PlaneAccount,
+		return problem("role_conflict", "role "+have.ARN+" trusts the control plane of account "+have.PlaneAccount, "--trust names account "+r.PlaneAccount,
 			"Each control plane needs its own role. Name it with --role-name.")
 	case have != nil && r.RolePath != "" && !strings.HasSuffix(have.ARN, ":role/"+r.RoleName):
-		return problem("role "+have.ARN+" has another path", "IAM can't change the path of a role", "Leave out --role-path, or name a new role with --role-name.")
+		return problem("role_conflict", "role "+have.ARN+" has another path", "IAM can't change the path of a role",
+			"Leave out --role-path, or name a new role with --role-name.")
 	case r.Destroy:
 		step.Action, step.apply = Delete, func(ctx context.Context) error { return c.delete(ctx, have) }
 		step.Details = []string{"stacks that were deployed under it stay, but Slipway can no longer change them"}
@@ -109,12 +111,12 @@ func (p *Plan) addRole(ctx context.Context, cfg aws.Config, clk clock.Clock, r R
 	return nil
 }
 
-func problem(summary, detail, next string) error {
-	return diag.Diagnostics{{Severity: diag.Error, Summary: summary, Detail: detail, Next: next}}
+func problem(code, summary, detail, next string) error {
+	return diag.Diagnostics{{Severity: diag.Error, Code: code, Summary: summary, Detail: detail, Next: next}}
 }
 
 func noPolicies() error {
-	return problem("the policies of the execution role are needed", "they decide which resources stacks may have, and there is no default",
+	return problem("invalid_usage", "the policies of the execution role are needed", "they decide which resources stacks may have, and there is no default",
 		"Name them with --execution-policy ARN, which may be repeated.")
 }
 
@@ -156,13 +158,14 @@ func (c roleClient) wanted(ctx context.Context, r Request, have *existingRole) (
 	}
 	switch {
 	case want.PlaneAccount == "" && (r.ExternalID != "" || len(r.PlaneRoles) > 0):
-		return nil, problem("the role trusts no control plane", "--external-id and --control-plane-roles apply to a control plane only", "Add --trust ACCOUNT.")
+		return nil, problem("invalid_usage", "the role trusts no control plane", "--external-id and --control-plane-roles apply to a control plane only",
+			"Add --trust ACCOUNT.")
 	case have != nil && c.sameTrust(want.Trust, have.Trust):
 	case !unedited:
-		return nil, problem("the trust policy of role "+have.ARN+" was changed outside Slipway", "replacing it would discard that change",
+		return nil, problem("role_conflict", "the trust policy of role "+have.ARN+" was changed outside Slipway", "replacing it would discard that change",
 			"Edit the trust policy in IAM, or remove the role with --destroy and onboard the account again.")
 	case want.PlaneAccount == "" && len(want.Principals) == 0:
-		return nil, problem("no principal could assume the execution role", "it would trust neither a control plane nor a principal",
+		return nil, problem("invalid_usage", "no principal could assume the execution role", "it would trust neither a control plane nor a principal",
 			"Give --trust with the account of your control plane, or --trust-principal for --direct. --assets-only creates no role.")
 	}
 	if len(want.Policies) == 0 {
@@ -198,7 +201,7 @@ func (c roleClient) policiesExist(ctx context.Context, policies []string) error 
 			continue
 		}
 		if _, err := c.GetPolicy(ctx, &iam.GetPolicyInput{PolicyArn: &policy}); awscall.Code(err) == "NoSuchEntity" {
-			return problem("policy "+policy+" does not exist", "a role can use only AWS managed policies and policies of its own account",
+			return problem("policy_not_found", "policy "+policy+" does not exist", "a role can use only AWS managed policies and policies of its own account",
 				"Correct the ARN, or create the policy in this account first.")
 		}
 	}

@@ -102,7 +102,8 @@ func (b bucket) read(ctx context.Context) (found, error) {
 		if denied := storage.DeniedByOrganization(ctx, b.client, b.Name); denied != nil {
 			return found{}, denied
 		}
-		return found{}, problem("bucket "+b.Name+" exists and can't be used", "it belongs to another account, or your credentials lack s3:ListBucket on it",
+		return found{}, problem("bucket_unusable", "bucket "+b.Name+" exists and can't be used",
+			"it belongs to another account, or your credentials lack s3:ListBucket on it",
 			"If another account owns the name, give your app another qualifier (@aws-cdk/core:bootstrapQualifier) and pass it with --qualifier.")
 	case err != nil:
 		return found{}, err

@@ -78,9 +78,10 @@ func Template(r Request) (any, error) {
 func (r Request) roleResource() (object, error) {
 	switch {
 	case r.PlaneAccount == "" || len(r.Principals) > 0:
-		return nil, problem("the template's role trusts only control planes", "", "Pass --trust ACCOUNT, and leave out --trust-principal.")
+		return nil, problem("invalid_usage", "the template's role trusts only control planes", "", "Pass --trust ACCOUNT, and leave out --trust-principal.")
 	case r.ExternalID != "":
-		return nil, problem("the template must not contain the external ID", "", "Leave out --external-id, and set the template's parameter ExternalId.")
+		return nil, problem("invalid_usage", "the template must not contain the external ID", "",
+			"Leave out --external-id, and set the template's parameter ExternalId.")
 	case len(r.Policies) == 0:
 		return nil, noPolicies()
 	}

@@ -53,7 +53,7 @@ func Judge(ctx context.Context, policies []plan.Policy, view plan.StackView, pro
 
 func unusable(p plan.Policy, err error) diag.Diagnostic {
 	d := diag.Diagnostic{
-		Severity: diag.Error, Summary: "the policy " + p.Name + " can't be used", Detail: err.Error(),
+		Severity: diag.Error, Code: "invalid_policy", Summary: "the policy " + p.Name + " can't be used", Detail: err.Error(),
 		Next: "Correct the expression. `slipway plan --help` lists its variables, and has(c.properties.Name) tests whether a property is set.",
 	}
 	if wrong, ok := errors.AsType[*typeError](err); ok && wrong.corrected != "" {
@@ -109,7 +109,10 @@ func evaluate(ctx context.Context, p plan.Policy, input map[string]any, changes 
 // violation converts one item of the list that a policy returned to a diagnostic. The item is a string that gives a reason, one of the
 // plan's changes, or an object with the keys "logicalId" and "reason".
 func violation(p plan.Policy, item ref.Val) diag.Diagnostic {
-	d := diag.Diagnostic{Severity: diag.Error, Summary: "the policy " + p.Name + " does not allow this", Next: "Change the app, or ask the owner of the policy."}
+	d := diag.Diagnostic{
+		Severity: diag.Error, Code: "policy_violation", Summary: "the policy " + p.Name + " does not allow this",
+		Next: "Change the app, or ask the owner of the policy.",
+	}
 	d.Detail, _ = item.Value().(string)
 	if object, ok := item.(traits.Mapper); ok {
 		member := func(name string) string {

@@ -15,7 +15,7 @@ func bypassWarnings(p admission.Policy, i int, own string) (found diag.Diagnosti
 	for j, lax := range p.Rules[:i] {
 		if strict.Approval != nil && lax.Approval == nil && (lax.Previews == nil) == (strict.Previews == nil) && rulesOverlap(strict, lax, own) {
 			other := RuleName(p, j)
-			found = append(found, warning(other+" shadows the approval of "+RuleName(p, i),
+			found = append(found, warning("approval_bypassed", other+" shadows the approval of "+RuleName(p, i),
 				"the first rule that allows a request decides, so a request that both rules allow needs no approval",
 				"Narrow or remove "+other+", unless it is an intended exception."))
 		}

@@ -27,11 +27,12 @@ type Target struct {
 func Check(body []byte, t Target) (admission.Policy, diag.Diagnostics) {
 	p, err := admission.ParsePolicy(body)
 	if err != nil {
-		return p, diag.Diagnostics{{Severity: diag.Error, Summary: "the admission policy can't be used", Detail: err.Error()}}
+		return p, diag.Diagnostics{{Severity: diag.Error, Code: "invalid_admission_policy", Summary: "the admission policy can't be used", Detail: err.Error()}}
 	}
 	found := unknownTo(t.Release, p)
 	if err := userfile.DuplicateField(body); err != nil {
-		d := warning("the admission policy has a duplicate key", err.Error()+", so the first value may be lost", "Merge the two values into one.")
+		d := warning("duplicate_key", "the admission policy has a duplicate key", err.Error()+", so the first value may be lost",
+			"Merge the two values into one.")
 		if t.Strict {
 			d.Severity = diag.Error
 		}
@@ -48,7 +49,7 @@ func Check(body []byte, t Target) (admission.Policy, diag.Diagnostics) {
 
 // Missing returns the warning for a control plane that has no admission policy.
 func Missing() diag.Diagnostic {
-	return warning("there is no "+admission.PolicyKey,
+	return warning("admission_policy_missing", "there is no "+admission.PolicyKey,
 		"every caller may do everything in the control plane's account, with the functions' own permissions",
 		"Write a policy, and store it with `slipway policy put FILE`.")
 }
@@ -61,8 +62,8 @@ func RuleName(p admission.Policy, i int) string {
 	return fmt.Sprintf("rule %d", i+1)
 }
 
-func warning(summary, detail, next string) diag.Diagnostic {
-	return diag.Diagnostic{Severity: diag.Warning, Summary: summary, Detail: detail, Next: next}
+func warning(code, summary, detail, next string) diag.Diagnostic {
+	return diag.Diagnostic{Severity: diag.Warning, Code: code, Summary: summary, Detail: detail, Next: next}
 }
 
 // principalWarnings warns about principals and approvers in a rule that are written in a form that won't match the intended caller.
@@ -76,19 +77,22 @@ func principalWarnings(p admission.Policy, i int) (found diag.Diagnostics) {
 	for _, principal := range slices.Concat(rule.Principals, approvers) {
 		switch {
 		case isARN(principal):
-			found = append(found, warning(name+" names "+principal+" by its ARN", "the control plane knows principals only by their IDs, so an ARN matches no caller",
+			found = append(found, warning("principal_never_matches", name+" names "+principal+" by its ARN",
+				"the control plane knows principals only by their IDs, so an ARN matches no caller",
 				"Store the file with `slipway policy put FILE`, which replaces ARNs with IDs."))
 		case isName(principal):
-			found = append(found, warning(name+" names "+principal+", which is not the ID of a principal", "callers have IDs such as AIDA… or AROA…:SESSION, so it matches none",
+			found = append(found, warning("principal_never_matches", name+" names "+principal+", which is not the ID of a principal",
+				"callers have IDs such as AIDA… or AROA…:SESSION, so it matches none",
 				"Write the ARN of the user or role, and store the file with `slipway policy put FILE`. For a session name, write ROLE_ID:"+principal+"."))
 		case isRoleID(principal):
-			found = append(found, warning(name+" names the role "+principal+" without a session", "a role's callers have IDs such as "+principal+":SESSION, so it matches none",
+			found = append(found, warning("principal_never_matches", name+" names the role "+principal+" without a session",
+				"a role's callers have IDs such as "+principal+":SESSION, so it matches none",
 				"Write "+principal+":* for all sessions of the role."))
 		}
 	}
 	for _, approver := range approvers {
 		if _, session, ok := strings.Cut(approver, ":"); ok && session != "*" && !isARN(approver) && !rule.Approval.TrustSessionNames {
-			found = append(found, warning(name+" names the approver "+approver+" by a session name",
+			found = append(found, warning("approver_unverified", name+" names the approver "+approver+" by a session name",
 				"any user of the role can usually choose that name, and all sessions of one role count as one principal",
 				`Name a role that only approvers can assume. If its users can't choose their session names, as with IAM Identity Center, set "trustSessionNames".`))
 		}

@@ -64,7 +64,7 @@ func (d Directory) ID(ctx context.Context, principal string) (string, error) {
 	id, err := d.id(ctx, principal)
 	if err != nil {
 		return "", diag.Diagnostics{{
-			Severity: diag.Error, Summary: "the ID of " + principal + " can't be found", Detail: err.Error(),
+			Severity: diag.Error, Code: "principal_not_found", Summary: "the ID of " + principal + " can't be found", Detail: err.Error(),
 			Next: "Correct the ARN, or write the ID, which `aws sts get-caller-identity --query UserId` prints for that principal.",
 		}}
 	}

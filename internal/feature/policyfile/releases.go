@@ -62,7 +62,7 @@ func unknownTo(release string, p admission.Policy) diag.Diagnostics {
 		return nil
 	}
 	return diag.Diagnostics{{
-		Severity: diag.Error, Summary: "a control plane of release " + release + " can't use the admission policy",
+		Severity: diag.Error, Code: "control_plane_outdated", Summary: "a control plane of release " + release + " can't use the admission policy",
 		Detail: "that release does not know " + strings.Join(unknown, ", "), Next: "Remove these from the policy, or use a newer control plane.",
 	}}
 }

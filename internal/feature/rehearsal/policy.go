@@ -27,10 +27,16 @@ func Policy(plans []plan.StackView) (iampolicy.Document, diag.Diagnostics) {
 	var warnings diag.Diagnostics
 	for _, v := range plans {
 		if v.Outline == nil || len(v.Outline.Needs) == 0 {
-			return iampolicy.Document{}, diag.Diagnostics{{Severity: diag.Error, Summary: "this control plane can't work out a policy", Next: "Upgrade it, or add --direct."}}
+			return iampolicy.Document{}, diag.Diagnostics{{
+				Severity: diag.Error, Code: "control_plane_outdated", Summary: "this control plane can't work out a policy",
+				Next: "Upgrade it, or add --direct.",
+			}}
 		}
 		if why := planrisk.Undecided(v); why != "" {
-			warnings = append(warnings, diag.Diagnostic{Severity: diag.Warning, Stack: v.Stack, Summary: "the policy lacks the resources of this stack", Detail: why})
+			warnings = append(warnings, diag.Diagnostic{
+				Severity: diag.Warning, Code: "policy_incomplete", Stack: v.Stack,
+				Summary: "the policy lacks the resources of this stack", Detail: why,
+			})
 		}
 	}
 	policy := merge(plans, func(_, resource string) string { return resource })
@@ -39,7 +45,7 @@ func Policy(plans []plan.StackView) (iampolicy.Document, diag.Diagnostics) {
 	}
 	policy = merge(plans, widened)
 	d := diag.Diagnostic{
-		Severity: diag.Warning, Summary: "the policy allows all names that begin with a stack's name",
+		Severity: diag.Warning, Code: "policy_broad", Summary: "the policy allows all names that begin with a stack's name",
 		Detail: fmt.Sprintf("a policy that names each resource would exceed IAM's limit of %d characters", inlineLimit),
 	}
 	if size(policy) > inlineLimit {

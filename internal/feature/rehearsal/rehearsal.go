@@ -99,7 +99,7 @@ func Play(in Input) (Rehearsal, error) {
 	r := Rehearsal{Version: Version}
 	for _, v := range in.Plan {
 		if v.Outline == nil {
-			return r, diag.Errorf("the plan of stack "+v.Stack+" can't be simulated", "it has no outline")
+			return r, diag.Errorf("the plan of stack "+v.Stack+" can't be simulated", "it has no outline").WithCode("plan_unknown")
 		}
 		r.Obstacles = append(r.Obstacles, v.Outline.Obstacles...)
 	}
@@ -145,7 +145,7 @@ func (in Input) failing() (resource, error) {
 			names = append(names, label+"/"+id)
 		}
 	}
-	d := diag.Diagnostic{Severity: diag.Error, LogicalID: in.FailAt}
+	d := diag.Diagnostic{Severity: diag.Error, Code: "invalid_usage", LogicalID: in.FailAt}
 	switch {
 	case in.FailAt == "":
 		return resource{}, nil

@@ -145,7 +145,7 @@ func (s Store) CheckRegion(ctx context.Context) *diag.Diagnostic {
 	}
 	region := regional.Client.Options().Region
 	d := &diag.Diagnostic{
-		Severity: diag.Warning, Summary: "a handler in a VPC can respond only if it reaches S3 in " + home.Client.Options().Region,
+		Severity: diag.Warning, Code: "response_region", Summary: "a handler in a VPC can respond only if it reaches S3 in " + home.Client.Options().Region,
 		Detail: "a gateway endpoint serves only " + region + ", and the response bucket " + regional.Name,
 	}
 	if awscall.Code(err) == "NoSuchBucket" {

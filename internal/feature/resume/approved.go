@@ -12,7 +12,7 @@ const changedByOthers = "somebody else has changed the stack meanwhile"
 // stopped returns the error of a command that must not go on.
 func stopped(stack, why string) error {
 	return diag.Diagnostics{{
-		Severity: diag.Error, Stack: stack, Summary: "the run was interrupted, and is not resumed", Detail: why,
+		Severity: diag.Error, Code: "interrupted", Stack: stack, Summary: "the run was interrupted, and is not resumed", Detail: why,
 		Next: "What it had done is saved. Run the command again, and look at the new plan.",
 	}}
 }

@@ -108,7 +108,8 @@ func (c *Command) execute(ctx context.Context, stacks []*assembly.Stack, sub run
 		return h, h.Diagnostics
 	}
 	return h, diag.Diagnostics{{
-		Severity: diag.Error, Summary: fmt.Sprintf("the %s has ended as %s", sub.Command, h.Result), Next: "See `slipway diagnose " + runID + "`.",
+		Severity: diag.Error, Code: "run_failed", Summary: fmt.Sprintf("the %s has ended as %s", sub.Command, h.Result),
+		Next: "See `slipway diagnose " + runID + "`.",
 	}}
 }
 

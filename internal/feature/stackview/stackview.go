@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
+	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/internal/model/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
@@ -113,8 +114,9 @@ func (r Reader) Read(ctx context.Context, q Query) (out Response, err error) {
 		out.Template, err = r.templateText(ctx, q.Stacks[0])
 	default:
 		err = diag.Diagnostics{{
-			Severity: diag.Error, Summary: "the query about stacks is not valid", Detail: "its subject is unknown, or it names too many or too few stacks or runs",
-			Next: "Use the release of Slipway that the control plane has.",
+			Severity: diag.Error, Code: "invalid_submission", Summary: "the query about stacks is not valid",
+			Detail: "its subject is unknown, or it names too many or too few stacks or runs",
+			Next:   "Use the release of Slipway that the control plane has.",
 		}}
 	}
 	return out, err
@@ -137,11 +139,11 @@ func (r Reader) open(ctx context.Context, ref runlog.StackRef) (stackstate.Files
 	switch {
 	case ref.Name == "" || strings.Contains(ref.Account+ref.Region+ref.Name, "/"):
 		return stackstate.Files{}, rights, diag.Diagnostics{{
-			Severity: diag.Error, Summary: "that is not a valid stack", Next: "Choose a stack from the list.",
+			Severity: diag.Error, Code: "invalid_stack_name", Summary: "that is not a valid stack", Next: "Choose a stack from the list.",
 		}}
 	case !rights.Names:
 		return stackstate.Files{}, rights, diag.Diagnostics{{
-			Severity: diag.Error, Summary: "the admission policy has no rule for you and stack " + state.Printable(ref.String()),
+			Severity: diag.Error, Code: codes.NotAdmitted, Summary: "the admission policy has no rule for you and stack " + state.Printable(ref.String()),
 			Next: "An administrator of the control plane can add one.",
 		}}
 	}

@@ -10,6 +10,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/internal/model/stackstate"
 	"github.com/slipway-cdk/slipway/internal/util/lazy"
@@ -90,7 +91,8 @@ func (r Reader) templateText(ctx context.Context, ref runlog.StackRef) (string, 
 	}
 	if !rights.Values {
 		return "", diag.Diagnostics{{
-			Severity: diag.Error, Summary: "the template needs the command state-pull in your admission rule", Next: "An administrator of the control plane can add it.",
+			Severity: diag.Error, Code: codes.NotAdmitted, Summary: "the template needs the command state-pull in your admission rule",
+			Next: "An administrator of the control plane can add it.",
 		}}
 	}
 	rec, _, _, err := files.LoadLenient(ctx)

@@ -143,7 +143,7 @@ func (p *Plan) retry(ctx context.Context, step func(context.Context) error) erro
 
 // Warning returns a warning about a change that was not made. The argument next tells the user what to do about it.
 func (p *Plan) Warning(c Change, next string) diag.Diagnostic {
-	return diag.Diagnostic{Severity: diag.Warning, Summary: p.Resource + ": " + c.Problem, Next: next}
+	return diag.Diagnostic{Severity: diag.Warning, Code: "storage_setting", Summary: p.Resource + ": " + c.Problem, Next: next}
 }
 
 // ManualWarning reports a change that Slipway can't make.

@@ -132,6 +132,7 @@ func ambiguous(address string, found []Resource) error {
 	}
 	slices.Sort(names)
 	return diag.Diagnostics{{
-		Severity: diag.Error, Summary: address + " matches several resources", Detail: strings.Join(names, ", "), Next: "Use one of these addresses.",
+		Severity: diag.Error, Code: "ambiguous_resource", Summary: address + " matches several resources", Detail: strings.Join(names, ", "),
+		Next: "Use one of these addresses.",
 	}}
 }

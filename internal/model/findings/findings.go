@@ -17,7 +17,7 @@ type Rules struct {
 // Diagnostic converts a CDK annotation or validation finding of a stack to a diagnostic. The result is an error if the message stops the
 // deploy, and a warning otherwise.
 func (r Rules) Diagnostic(s *assembly.Stack, m assembly.Message) diag.Diagnostic {
-	d := diag.Diagnostic{Severity: diag.Warning, Summary: m.Text, Stack: s.Name, Path: m.Path}
+	d := diag.Diagnostic{Severity: diag.Warning, Code: "app_finding", Summary: m.Text, Stack: s.Name, Path: m.Path}
 	switch {
 	case m.Level == assembly.LevelError && !r.IgnoreErrors:
 		d.Severity = diag.Error

@@ -44,7 +44,7 @@ func (f Files) loadExported(ctx context.Context) (stackID, etag string, err erro
 	var file exportedFile
 	if json.Unmarshal(obj.Body, &file) != nil || file.Version != exportedVersion || file.StackID == "" {
 		return "", "", diag.Diagnostics{{
-			Severity: diag.Error, Summary: "the marker of the stack's export to CloudFormation can't be read",
+			Severity: diag.Error, Code: "state_damaged", Summary: "the marker of the stack's export to CloudFormation can't be read",
 			Detail: fmt.Sprintf("the object %s of the state bucket is damaged, or its version is not %d", f.exportedKey(), exportedVersion),
 			Next:   "Use the release that exported the stack. If CloudFormation no longer has the stack, delete that object.",
 		}}

@@ -29,7 +29,7 @@ func (b Bucket) Locate(ctx context.Context, ref runlog.StackRef, assumed string)
 	at := runlog.StateAddress{StackRef: ref}
 	if folder, _, _ := strings.Cut(ref.Name, "/"); folder == state.AccountsFolder || strings.Contains(ref.Account+ref.Region, "/") {
 		return at, diag.Diagnostics{{
-			Severity: diag.Error, Summary: fmt.Sprintf("%q does not name a stack", state.Printable(ref.String())),
+			Severity: diag.Error, Code: "invalid_stack_name", Summary: fmt.Sprintf("%q does not name a stack", state.Printable(ref.String())),
 			Next: "Check the stack's name, account and region.",
 		}}
 	}
@@ -96,7 +96,7 @@ func (f Files) Occupant(ctx context.Context, rec *state.Record, sidecar *state.S
 
 func (f Files) unknownAccount() error {
 	return diag.Diagnostics{{
-		Severity: diag.Error, Stack: f.Name, Account: f.Account,
+		Severity: diag.Error, Code: "state_account_unknown", Stack: f.Name, Account: f.Account,
 		Summary: fmt.Sprintf("the state of stack %s in %s does not say which account it belongs to", f.Name, f.Region),
 		Detail:  "an earlier release or cdkd wrote it, and its resources have no ARNs that name one account",
 		Next: fmt.Sprintf("Find the resources that `slipway state show %s` lists. Then repeat the command with --state-account and their account: "+
@@ -137,7 +137,7 @@ func (f Files) Confirm(ctx context.Context, exists bool) error {
 
 func (f Files) moved() diag.Diagnostics {
 	return diag.Diagnostics{{
-		Severity: diag.Error, Stack: f.Name, Account: f.Account,
+		Severity: diag.Error, Code: "state_moved", Stack: f.Name, Account: f.Account,
 		Summary: fmt.Sprintf("the state of stack %s in %s has moved since the run was submitted", f.Name, f.Region),
 		Next:    "Nothing was changed. Run the command again.",
 	}}
@@ -148,7 +148,7 @@ func (f Files) moved() diag.Diagnostics {
 func (f Files) Occupied(occupant string) diag.Diagnostics {
 	if f.Name != state.OutermostStack(f.Name) && f.bucket.Account() == f.Account {
 		return diag.Diagnostics{{
-			Severity: diag.Error, Stack: f.Name, Account: f.Account,
+			Severity: diag.Error, Code: "state_key_occupied", Stack: f.Name, Account: f.Account,
 			Summary: fmt.Sprintf("the state of nested stack %s in %s belongs to account %s", f.Name, f.Region, occupant),
 			Detail:  "an earlier release left it under this key when it removed the parent stack in that account",
 			Next: fmt.Sprintf("It lists the resources that were retained there. Download %s and %s, remove both from the bucket, then run the command again.",
@@ -159,9 +159,10 @@ func (f Files) Occupied(occupant string) diag.Diagnostics {
 		return f.moved()
 	}
 	return diag.Diagnostics{{
-		Severity: diag.Error, Stack: f.Name, Summary: "stack " + f.Name + " is deployed in account " + occupant + ", not in " + f.Account,
-		Detail: "the store does not name the bucket's own account, so it holds one stack for a name and region",
-		Next:   "Pass --account " + occupant + ".",
+		Severity: diag.Error, Code: "state_key_occupied", Stack: f.Name,
+		Summary: "stack " + f.Name + " is deployed in account " + occupant + ", not in " + f.Account,
+		Detail:  "the store does not name the bucket's own account, so it holds one stack for a name and region",
+		Next:    "Pass --account " + occupant + ".",
 	}}
 }
 

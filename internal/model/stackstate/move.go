@@ -266,7 +266,7 @@ func (m move) delete(ctx context.Context, files []movedFile) error {
 
 func (m move) errorDiagnostics(detail, next string) diag.Diagnostics {
 	return diag.Diagnostics{{
-		Severity: diag.Error, Stack: m.Stack.Name, Detail: detail, Next: next,
+		Severity: diag.Error, Code: "state_key_occupied", Stack: m.Stack.Name, Detail: detail, Next: next,
 		Summary: fmt.Sprintf("stack %s of account %s uses this stack's state key and can't be moved", m.Stack.Name, m.Stack.Account),
 	}}
 }

@@ -67,7 +67,7 @@ func (f Files) History(ctx context.Context) (*History, error) {
 func (h *History) sidecarKey() string { return h.files.store.SidecarKey(h.files.Name, h.files.Region) }
 
 func (h *History) errorDiagnostics(summary, detail, next string) diag.Diagnostics {
-	return diag.Diagnostics{{Severity: diag.Error, Stack: h.files.Name, Summary: summary, Detail: detail, Next: next}}
+	return diag.Diagnostics{{Severity: diag.Error, Code: "state_versions_unavailable", Stack: h.files.Name, Summary: summary, Detail: detail, Next: next}}
 }
 
 // explain converts an access-denied error into a diag.Diagnostics error, which names the permissions to grant and is not retried. It

@@ -62,6 +62,7 @@ const EraseAdvice = "Allow s3:ListBucketVersions and s3:DeleteObjectVersion on t
 // objects in words.
 func EraseWarning(what string, cause error) diag.Diagnostic {
 	return diag.Diagnostic{
-		Severity: diag.Warning, Summary: "the state bucket may keep old versions of " + what, Detail: cause.Error(), Next: EraseAdvice,
+		Severity: diag.Warning, Code: "secret_not_erased", Summary: "the state bucket may keep old versions of " + what,
+		Detail: cause.Error(), Next: EraseAdvice,
 	}
 }

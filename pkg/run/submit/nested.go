@@ -42,7 +42,7 @@ func (w *nestedWalk) store(ctx context.Context, parent string, paths map[string]
 		what := "nested stack " + id + " of " + parent
 		refuse := func(summary, detail string) error {
 			return diag.Diagnostics{{
-				Severity: diag.Error, Stack: w.stack.Name, LogicalID: id, Summary: summary, Detail: detail,
+				Severity: diag.Error, Code: "invalid_nested_stack", Stack: w.stack.Name, LogicalID: id, Summary: summary, Detail: detail,
 				Next: "Correct the app.",
 			}}
 		}

@@ -43,11 +43,12 @@ func WrapError(action string, err error) error {
 	if code == "" || retry.IsErrorRetryables(retry.DefaultRetryables).IsErrorRetryable(err).Bool() {
 		return fmt.Errorf("%s: %w", action, err)
 	}
-	d := diag.Diagnostic{Severity: diag.Error, Summary: "AWS refuses " + action, Detail: err.Error()}
+	d := diag.Diagnostic{Severity: diag.Error, Code: "aws_error", Summary: "AWS refuses " + action, Detail: err.Error()}
 	if _, message, ok := strings.Cut(d.Detail, code+": "); ok {
 		d.Detail = code + ": " + message
 	}
 	if strings.HasPrefix(code, "AccessDenied") {
+		d.Code = "access_denied"
 		d.Next = "Allow it to the stack's execution role, or with --direct to yourself."
 	}
 	return diag.Diagnostics{d}

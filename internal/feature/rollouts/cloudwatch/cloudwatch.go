@@ -46,7 +46,8 @@ func Reader(config func(account, region string) aws.Config, as acting.Acting) sp
 		list, err := Read(acting.With(ctx, as), client, names, since)
 		if code := awscall.Code(err); code == "AccessDenied" || code == "AccessDeniedException" || awscall.Status(err) == http.StatusForbidden {
 			return nil, diag.Diagnostics{{
-				Severity: diag.Error, Summary: "the alarms of " + as.Stack.Account + "/" + as.Stack.Region + " can't be read", Detail: err.Error(),
+				Severity: diag.Error, Code: "alarms_unreadable",
+				Summary: "the alarms of " + as.Stack.Account + "/" + as.Stack.Region + " can't be read", Detail: err.Error(),
 				Next: "Allow cloudwatch:DescribeAlarms and cloudwatch:DescribeAlarmHistory on all resources.",
 			}}
 		}

@@ -27,7 +27,7 @@ func (e *Engine) Begin(ctx context.Context, o *spec.Order, secrets spec.Secrets)
 		return err
 	}
 	if !stored.CreatedAt.Equal(o.CreatedAt) || stored.Origin.Upload != o.Origin.Upload {
-		return commandError("there is another rollout "+o.ID, "", "Run the command again.")
+		return commandError("rollout_exists", "there is another rollout "+o.ID, "", "Run the command again.")
 	}
 	sealed, err := secrets.Seal(ctx, e.Runs.Vault.Sealer, openKey(o.ID))
 	if err != nil {
@@ -51,7 +51,7 @@ func (e *Engine) create(ctx context.Context, o *spec.Order, secrets spec.Secrets
 	var err error
 	switch {
 	case o.Retry != nil && o.Revert != nil:
-		err = commandError("a rollout can't be both a retry and a revert", "", "")
+		err = commandError("invalid_submission", "a rollout can't be both a retry and a revert", "", "")
 	case o.Retry != nil:
 		err = e.prepareRetry(ctx, o)
 	case o.Revert != nil:
@@ -85,7 +85,7 @@ func (e *Engine) create(ctx context.Context, o *spec.Order, secrets spec.Secrets
 // stacks could send those secrets to a stack of their own.
 func (e *Engine) prepareRetry(ctx context.Context, o *spec.Order) error {
 	if !spec.ValidID(o.Retry.Of) {
-		return commandError("the retry names no rollout", "", "")
+		return commandError("invalid_submission", "the retry names no rollout", "", "")
 	}
 	failed, err := e.Order(ctx, o.Retry.Of)
 	if err != nil {
@@ -97,13 +97,13 @@ func (e *Engine) prepareRetry(ctx context.Context, o *spec.Order) error {
 	case err != nil:
 		return err
 	case !summary.Over() && summary.Failure != nil:
-		return commandError(what, "its revert has not ended", "`slipway runs show "+failed.ID+"` shows what it waits for.")
+		return commandError("retry_refused", what, "its revert has not ended", "`slipway runs show "+failed.ID+"` shows what it waits for.")
 	case summary.Failure == nil:
-		return commandError(what, "it is "+cmp.Or(summary.Status, eventlog.Running), "Only a rollout that has failed can be run again.")
+		return commandError("retry_refused", what, "it is "+cmp.Or(summary.Status, eventlog.Running), "Only a rollout that has failed can be run again.")
 	case failed.Revert != nil:
-		return commandError(what, "it is a revert", "`slipway runs show "+failed.ID+"` prints the commands that repeat it.")
+		return commandError("retry_refused", what, "it is a revert", "`slipway runs show "+failed.ID+"` prints the commands that repeat it.")
 	case failed.Start == nil:
-		return commandError(what, "release 0.2.0 began it, and did not keep its assembly", "Start a new rollout.")
+		return commandError("retry_refused", what, "release 0.2.0 began it, and did not keep its assembly", "Start a new rollout.")
 	}
 	o.Name = failed.Name
 	o.Drivers = failed.Drivers
@@ -139,7 +139,8 @@ func (e *Engine) prepareRetry(ctx context.Context, o *spec.Order) error {
 	if err != nil || len(reverted) == 0 {
 		return err
 	}
-	return commandError(what, strings.Join(reverted, " "), "Start a new rollout, or skip that stage nevertheless with `slipway rollout retry "+failed.ID+" --allow-stale`.")
+	return commandError("retry_refused", what, strings.Join(reverted, " "),
+		"Start a new rollout, or skip that stage nevertheless with `slipway rollout retry "+failed.ID+" --allow-stale`.")
 }
 
 // hasBegun reports whether a rollout has passed its checks and started a stage or a step.
@@ -175,12 +176,13 @@ func (e *Engine) prepareRevert(ctx context.Context, o *spec.Order) error {
 			why = "it remembers no version before " + versions.Latest(stacks)
 		}
 		if len(returns) == 0 {
-			return commandError("the environment "+environment+" can't be reverted", why, "`slipway rollout list` shows the versions of each environment.")
+			return commandError("revert_refused", "the environment "+environment+" can't be reverted", why,
+				"`slipway rollout list` shows the versions of each environment.")
 		}
 		o.Start.Returns = append(o.Start.Returns, returns...)
 	}
 	if len(o.Start.Returns) == 0 {
-		return commandError("the revert names no environment", "", "")
+		return commandError("invalid_submission", "the revert names no environment", "", "")
 	}
 	for i := range o.Start.Returns {
 		if err := e.checkReturn(ctx, o, &o.Start.Returns[i]); err != nil {
@@ -195,7 +197,7 @@ func (e *Engine) prepareRevert(ctx context.Context, o *spec.Order) error {
 func (e *Engine) checkReturn(ctx context.Context, o *spec.Order, r *spec.Return) error {
 	w, err := e.returnWork(ctx, o, *r)
 	if failed, ok := errors.AsType[*spec.Failure](err); ok {
-		return commandError("the environment "+r.Environment+" can't be reverted", failed.Message, "")
+		return commandError("revert_refused", "the environment "+r.Environment+" can't be reverted", failed.Message, "")
 	}
 	if err != nil {
 		return err

@@ -45,7 +45,8 @@ func CallbackOrigin(address string) (string, error) {
 	}
 	if err != nil {
 		return "", diag.Diagnostics{{
-			Severity: diag.Error, Summary: "the callback can't be used", Detail: err.Error(), Next: "Give the part of the URL before /api/v4, such as https://gitlab.example.com.",
+			Severity: diag.Error, Code: "invalid_callback", Summary: "the callback can't be used", Detail: err.Error(),
+			Next: "Give the part of the URL before /api/v4, such as https://gitlab.example.com.",
 		}}
 	}
 	return origin, nil

@@ -9,6 +9,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/eventlog"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
+	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -21,7 +22,7 @@ import (
 func (e *Engine) Order(ctx context.Context, id string) (*spec.Order, error) {
 	o, _, err := read[spec.Order](ctx, e, orderKey(id))
 	if err == nil && o == nil {
-		err = commandError("there is no rollout "+id, "", "`slipway rollout list` shows the rollouts.")
+		err = commandError("rollout_not_found", "there is no rollout "+id, "", "`slipway rollout list` shows the rollouts.")
 	}
 	return o, err
 }
@@ -36,7 +37,7 @@ func (e *Engine) Decide(ctx context.Context, id string, d spec.Decision) error {
 	var stored *spec.Decision
 	switch {
 	case d.Result != spec.Approve && d.Result != spec.Reject:
-		return commandError("the decision neither approves nor rejects", "", "")
+		return commandError("invalid_submission", "the decision neither approves nor rejects", "", "")
 	case now.Approval != nil && now.Approval.Reply == d.Reply:
 		stored, err = e.storeDecision(ctx, id, j, d)
 	case slices.ContainsFunc(j.Events, func(e eventlog.Event) bool { return e.Data.Reply == d.Reply }):
@@ -46,12 +47,12 @@ func (e *Engine) Decide(ctx context.Context, id string, d spec.Decision) error {
 	case err != nil:
 		return err
 	case stored == nil:
-		return commandError("rollout "+id+" does not wait for this approval", "", next)
+		return commandError("not_awaiting_approval", "rollout "+id+" does not wait for this approval", "", next)
 	case stored.Result == expired:
-		return commandError("the approval request of rollout "+id+" has expired", "nobody decided within --approval-timeout",
+		return commandError(codes.ApprovalExpired, "the approval request of rollout "+id+" has expired", "nobody decided within --approval-timeout",
 			"`slipway runs watch "+id+"` ends the rollout, and prints the command that asks again.")
 	case stored.Result != d.Result:
-		return commandError("the approval is decided already", strings.TrimSpace(stored.Name+" "+stored.Result), next)
+		return commandError("not_awaiting_approval", "the approval is decided already", strings.TrimSpace(stored.Name+" "+stored.Result), next)
 	}
 	return nil
 }
@@ -82,7 +83,8 @@ func (e *Engine) Cancel(ctx context.Context, id, by string) error {
 	case err != nil:
 		return err
 	case j.ProgramEnded && !j.Revert.Open() && !wasStopped(j, stop):
-		return commandError("rollout "+id+" can't be cancelled any more", "it has no step left", "`slipway runs show "+id+"` shows its result.")
+		return commandError("cancel_failed", "rollout "+id+" can't be cancelled any more", "it has no step left",
+			"`slipway runs show "+id+"` shows its result.")
 	}
 	for _, runID := range j.Pending.Running() {
 		err = errors.Join(err, e.cancelRun(ctx, runID, by))
@@ -128,8 +130,8 @@ func (e *Engine) cancelRun(ctx context.Context, runID, by string) error {
 	return nil
 }
 
-func commandError(summary, detail, next string) error {
-	return diag.Diagnostics{{Severity: diag.Error, Summary: summary, Detail: detail, Next: next}}
+func commandError(code, summary, detail, next string) error {
+	return diag.Diagnostics{{Severity: diag.Error, Code: code, Summary: summary, Detail: detail, Next: next}}
 }
 
 // asFailure converts diag.Diagnostics to a *spec.Failure with the given code. Other errors are returned unchanged.

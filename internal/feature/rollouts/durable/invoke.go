@@ -62,7 +62,7 @@ func (h *outputHead) Write(p []byte) (int, error) {
 func ParseFunctionARN(text string) (arn.ARN, error) {
 	a, err := arn.Parse(text)
 	if err != nil || a.Service != "lambda" || a.Region == "" || a.AccountID == "" || !strings.HasPrefix(a.Resource, "function:") {
-		return a, diag.Errorf(text+" is not a valid function", "a function's ARN is arn:aws:lambda:REGION:ACCOUNT:function:NAME")
+		return a, diag.Errorf(text+" is not a valid function", "a function's ARN is arn:aws:lambda:REGION:ACCOUNT:function:NAME").WithCode("invalid_function")
 	}
 	return a, nil
 }

@@ -237,7 +237,7 @@ func eventDataFor(w Work) rollout.Data {
 // cause describes why a run did not succeed.
 func cause(h runlog.Header) string {
 	if f := h.Failure; f != nil {
-		d := diag.Diagnostic{Summary: f.Summary, Detail: f.Detail}
+		d := diag.Diagnostic{Code: f.Code, Summary: f.Summary, Detail: f.Detail}
 		if !slices.Contains(strings.Fields(f.Summary), f.LogicalID) {
 			d.LogicalID = f.LogicalID
 		}

@@ -85,7 +85,7 @@ func (s LocalSite) Alarms(_ context.Context, o *spec.Order, at spec.Target) (spe
 	case s.Accounts == nil:
 		return spec.SimulatedAlarms{Objects: s.Runs.Objects, Clock: s.Runs.Clock}.In(at.Place.Account, at.Place.Region), nil
 	case s.CloudWatch == nil:
-		return nil, diag.Errorf("alarms can't be read", "this program has no client for CloudWatch")
+		return nil, diag.Errorf("alarms can't be read", "this program has no client for CloudWatch").WithCode("unsupported_in_mode")
 	}
 	return s.CloudWatch(actingFor(o, at)), nil
 }
@@ -97,7 +97,7 @@ func (LocalSite) MayReach(context.Context, *spec.Order, string) error { return n
 func (s LocalSite) Function(_ context.Context, o *spec.Order, f spec.Function) (Function, error) {
 	if f.Program != "" {
 		if _, err := exec.LookPath(f.Program); err != nil {
-			return nil, diag.Errorf("the program of a function can't be run", err.Error())
+			return nil, diag.Errorf("the program of a function can't be run", err.Error()).WithCode("invalid_function")
 		}
 		return programFunction(f.Program), nil
 	}
@@ -107,7 +107,7 @@ func (s LocalSite) Function(_ context.Context, o *spec.Order, f spec.Function) (
 	}
 	if s.Accounts == nil {
 		return nil, diag.Diagnostics{{
-			Severity: diag.Error, Summary: f.ARN + " can't be called with --local", Detail: "the simulated AWS runs no code",
+			Severity: diag.Error, Code: "unsupported_in_mode", Summary: f.ARN + " can't be called with --local", Detail: "the simulated AWS runs no code",
 			Next: "Name a program in place of a function, and a file in place of a policy.",
 		}}
 	}

@@ -51,7 +51,10 @@ func (s LocalSite) Copy(id string, asm *assembly.Assembly) error {
 }
 
 func cannotKeep(why, next string) error {
-	return diag.Diagnostics{{Severity: diag.Error, Summary: "the assembly can't be kept for the rollout", Detail: why + ", and may change between the stages", Next: next}}
+	return diag.Diagnostics{{
+		Severity: diag.Error, Code: "invalid_assembly", Summary: "the assembly can't be kept for the rollout",
+		Detail: why + ", and may change between the stages", Next: next,
+	}}
 }
 
 // filteredFS shows part of an assembly's directory, in order to hide the assets left over from earlier CDK syntheses. At the top level it
@@ -77,7 +80,7 @@ func (s LocalSite) Keep(ctx context.Context, o *spec.Order) error {
 		m, err := versions.StoreOf(s.Runs).Manifest(ctx, o.Version())
 		if errors.Is(err, versions.ErrAbsent) || err == nil && m.Whole == 0 {
 			return diag.Diagnostics{{
-				Severity: diag.Error, Summary: "the assembly of rollout " + o.Version() + " is not available",
+				Severity: diag.Error, Code: "assembly_unavailable", Summary: "the assembly of rollout " + o.Version() + " is not available",
 				Detail: "the rollout ended more than a week ago, or a control plane has run it", Next: "Start a new rollout, or run this one again in the same mode.",
 			}}
 		}

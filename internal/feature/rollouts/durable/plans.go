@@ -314,7 +314,10 @@ func (e *Engine) Plans(ctx context.Context, id string, visible func(runlog.Stack
 		if p.Step.StepType == spec.DestroyType && slices.ContainsFunc(request.Plans, func(earlier spec.Plan) bool {
 			return earlier.Step.StepType == spec.DeployType && earlier.Step.Environment == p.Step.Environment
 		}) {
-			shown.Warnings = append(shown.Warnings, diag.Diagnostic{Severity: diag.Warning, Summary: "this step also deletes what the earlier steps create in its stacks"})
+			shown.Warnings = append(shown.Warnings, diag.Diagnostic{
+				Severity: diag.Warning, Code: "plan_incomplete",
+				Summary: "this step also deletes what the earlier steps create in its stacks",
+			})
 		}
 		for _, stack := range p.Stacks {
 			approved := &p

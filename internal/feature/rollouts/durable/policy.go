@@ -81,7 +81,10 @@ func CheckPolicy(ctx context.Context, p spec.Policy) (err error) {
 		err = fmt.Errorf("there is no language %q", p.Language)
 	}
 	if err != nil {
-		return diag.Diagnostics{{Severity: diag.Error, Summary: "the policy " + p.Name + " can't be used", Detail: err.Error(), Next: "Correct it, or give another one."}}
+		return diag.Diagnostics{{
+			Severity: diag.Error, Code: "invalid_policy", Summary: "the policy " + p.Name + " can't be used", Detail: err.Error(),
+			Next: "Correct it, or give another one.",
+		}}
 	}
 	return nil
 }

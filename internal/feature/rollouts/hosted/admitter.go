@@ -113,7 +113,10 @@ func (d Admitter) respond(ctx context.Context, grant *admission.Grant, key strin
 }
 
 func unreadable(why string) error {
-	return diag.Diagnostics{{Severity: diag.Error, Summary: "the message can't be read", Detail: why, Next: "Use the release of Slipway that the control plane has."}}
+	return diag.Diagnostics{{
+		Severity: diag.Error, Code: "invalid_submission", Summary: "the message can't be read", Detail: why,
+		Next: "Use the release of Slipway that the control plane has.",
+	}}
 }
 
 func (d Admitter) begin(ctx context.Context, grant *admission.Grant, key string, m spec.Message) error {
@@ -126,7 +129,9 @@ func (d Admitter) begin(ctx context.Context, grant *admission.Grant, key string,
 	}
 	o := m.Order
 	if o.CreatedAt.After(d.Engine.Runs.Clock.Now().Add(maxSkew)) {
-		return diag.Diagnostics{{Severity: diag.Error, Summary: "the rollout is dated in the future", Next: "Set the clock of this machine."}}
+		return diag.Diagnostics{{
+			Severity: diag.Error, Code: "invalid_submission", Summary: "the rollout is dated in the future", Next: "Set the clock of this machine.",
+		}}
 	}
 	o.ID = m.Rollout
 	o.Caller = grant.Caller(m.Caller)

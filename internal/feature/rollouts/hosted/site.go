@@ -88,7 +88,7 @@ func (s Site) Keep(ctx context.Context, o *spec.Order) error {
 	})
 	if _, refused := errors.AsType[diag.Diagnostics](err); o.Retry != nil && (refused || errors.Is(err, versions.ErrAbsent)) {
 		return diag.Diagnostics{{
-			Severity: diag.Error, Summary: "the assembly of rollout " + o.Version() + " is not available",
+			Severity: diag.Error, Code: "assembly_unavailable", Summary: "the assembly of rollout " + o.Version() + " is not available",
 			Detail: "the rollout ended more than a week ago, its upload has expired, or it ran with --direct", Next: "Start a new rollout.",
 		}}
 	}
@@ -122,7 +122,8 @@ func (s Site) MayReach(ctx context.Context, o *spec.Order, origin string) error 
 func (s Site) Function(ctx context.Context, o *spec.Order, f spec.Function) (durable.Function, error) {
 	if f.Program != "" {
 		return nil, diag.Diagnostics{{
-			Severity: diag.Error, Summary: "a control plane does not run its callers' programs", Next: "Name the ARN of a Lambda function, or add --direct.",
+			Severity: diag.Error, Code: "unsupported_in_mode", Summary: "a control plane does not run its callers' programs",
+			Next: "Name the ARN of a Lambda function, or add --direct.",
 		}}
 	}
 	function, err := durable.ParseFunctionARN(f.ARN)

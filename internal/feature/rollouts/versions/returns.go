@@ -34,7 +34,10 @@ func InEnvironment(all []Observed, environment, stack string) ([]Observed, error
 	if len(apps) == 1 {
 		return apps[0], nil
 	}
-	d := diag.Diagnostic{Severity: diag.Error, Summary: "no rollout has deployed " + cmp.Or(stack, "anything") + " to an environment " + environment, Next: seeList}
+	d := diag.Diagnostic{
+		Severity: diag.Error, Code: "environment_not_found",
+		Summary: "no rollout has deployed " + cmp.Or(stack, "anything") + " to an environment " + environment, Next: seeList,
+	}
 	if len(apps) > 1 {
 		var names []string
 		for _, app := range apps {

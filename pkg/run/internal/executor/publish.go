@@ -11,6 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/util/activity"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/asset"
+	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
@@ -88,15 +89,24 @@ func (e Executor) publish(ctx context.Context, o Invocation, input runstore.Oper
 		op.Reason = errCancelled.Error()
 	default:
 		op = failed(op, &provider.Error{Kind: provider.KindOf(failure), Err: failure})
-		if _, missing := errors.AsType[*asset.MissingTargetError](failure); missing {
-			op.Code = codes.AssetStorageMissing
-		}
+		op.Code = codeOfFailure(failure)
 	}
 	op.Lease, op.FinishedAt = runlog.Lease{}, e.Clock.Now()
 	if op, err = e.record(ctx, o, input, op, assetEvent(op)); err != nil {
 		return op, fmt.Errorf("recording the result of %s: %w", planned.ID, err)
 	}
 	return op, nil
+}
+
+// codeOfFailure returns the code for the error of a publisher, or "" if the error is not of a known kind.
+func codeOfFailure(err error) string {
+	if _, missing := errors.AsType[*asset.MissingTargetError](err); missing {
+		return codes.AssetStorageMissing
+	}
+	if list, ok := errors.AsType[diag.Diagnostics](err); ok && len(list) > 0 {
+		return list[0].Code
+	}
+	return ""
 }
 
 // assetEvent returns the type of the event that reports the result of an asset's operation.

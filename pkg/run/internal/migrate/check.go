@@ -47,9 +47,9 @@ func (c *checker) run(ctx context.Context, s *statecmd.Session, st *statecmd.Sta
 	case err != nil:
 		return err
 	case old == nil:
-		return st.Refusal("", "CloudFormation has no stack "+st.Name+" in "+st.Region, "Check the name, --region and --profile.")
+		return st.Refusal("stack_not_found", "", "CloudFormation has no stack "+st.Name+" in "+st.Region, "Check the name, --region and --profile.")
 	case old.Parent != "":
-		return st.Refusal("", old.Name+" is nested in "+cfn.Name(old.Parent), "Check the outermost stack.")
+		return st.Refusal("stack_is_nested", "", old.Name+" is nested in "+cfn.Name(old.Parent), "Check the outermost stack.")
 	}
 	c.deployed = newDeployed(s, service, st.Name, old)
 	c.checkSettings(st, old)
@@ -61,7 +61,8 @@ func (c *checker) run(ctx context.Context, s *statecmd.Session, st *statecmd.Sta
 	attached := attachments(root.Family())
 	for _, d := range root.Family() {
 		if d.Template == nil {
-			c.add(tasks.FoundUnchecked, d, d.Refusal("", "stack "+d.Name+" can't be evaluated without the value of a NoEcho parameter or a custom resource",
+			c.add(tasks.FoundUnchecked, d, d.Refusal("secret_missing", "",
+				"stack "+d.Name+" can't be evaluated without the value of a NoEcho parameter or a custom resource",
 				"`slipway migrate --dry-run` takes --parameters."))
 			continue
 		}
@@ -84,13 +85,16 @@ func (c *checker) checkSettings(st *statecmd.Stack, old *cfn.Stack) {
 		c.add(tasks.FoundStep, nil, protected(st, old))
 	}
 	if len(old.Topics) > 0 {
-		c.add(tasks.FoundBehavior, nil, st.Refusal("", "the stack's notification topics will get no events", "Subscribe to the events of a control plane."))
+		c.add(tasks.FoundBehavior, nil, st.Refusal("setting_not_migrated", "", "the stack's notification topics will get no events",
+			"Subscribe to the events of a control plane."))
 	}
 	if len(old.Alarms) > 0 {
-		c.add(tasks.FoundBehavior, nil, st.Refusal("", "the stack's rollback triggers will not be watched", "Watch the alarms in the bake step of a rollout."))
+		c.add(tasks.FoundBehavior, nil, st.Refusal("setting_not_migrated", "", "the stack's rollback triggers will not be watched",
+			"Watch the alarms in the bake step of a rollout."))
 	}
 	if old.Role != "" {
-		c.add(tasks.FoundBehavior, nil, st.Refusal("", "Slipway does not deploy with the service role "+old.Role, "`slipway rehearse` checks the permissions of the role that it uses."))
+		c.add(tasks.FoundBehavior, nil, st.Refusal("setting_not_migrated", "", "Slipway does not deploy with the service role "+old.Role,
+			"`slipway rehearse` checks the permissions of the role that it uses."))
 	}
 }
 

@@ -55,13 +55,13 @@ func openHandover(ctx context.Context, s *statecmd.Session, command string) (con
 	h.cfn = cfn.Driver{Service: cloudFormation(ctx, s), Attempt: "slipway-" + s.Request.RunID, Begun: h.memo.Begun}
 	switch {
 	case h.cfn.Service == nil:
-		err = h.root.Refusal("", "the simulated AWS has no CloudFormation", "Leave out --local.")
+		err = h.root.Refusal("unsupported_in_mode", "", "the simulated AWS has no CloudFormation", "Leave out --local.")
 	case h.mark == nil && h.in.Abort:
-		err = h.root.Refusal("", "there is no unfinished "+command+" of stack "+h.root.Name, "Leave out --abort.")
+		err = h.root.Refusal("nothing_to_abort", "", "there is no unfinished "+command+" of stack "+h.root.Name, "Leave out --abort.")
 	case h.mark == nil:
 		err = h.root.RequireIdle(ctx)
 	case h.mark.Version != state.HandoverVersion || len(h.mark.Stacks) == 0:
-		err = h.root.Refusal("", "this release can't read the state's slipwayHandover", "Finish it with the release that has begun it.")
+		err = h.root.Refusal("newer_format", "", "this release can't read the state's slipwayHandover", "Finish it with the release that has begun it.")
 	case h.mark.Command != command:
 		err = h.mark.Refusal(h.root.Name, diag.Error)
 	}
@@ -132,7 +132,7 @@ func always(action string) func(*state.Resource) string {
 func requireTemplates(root *stackDraft) error {
 	for _, d := range root.Family() {
 		if d.Template == nil {
-			return d.Refusal("", "the template of stack "+d.Name+" can't be read: "+d.Undecided, "")
+			return d.Refusal("secret_missing", "", "the template of stack "+d.Name+" can't be read: "+d.Undecided, "")
 		}
 	}
 	return nil
@@ -140,7 +140,8 @@ func requireTemplates(root *stackDraft) error {
 
 // valueNeeded returns the error for a missing value of a NoEcho parameter. Neither Slipway nor CloudFormation can return that value.
 func valueNeeded(st *statecmd.Stack, name string) error {
-	refused := st.Refusal("", "the value of the NoEcho parameter "+name+" is needed", "Pass the one that is deployed: --parameters "+name+"=VALUE.")
+	refused := st.Refusal("secret_missing", "", "the value of the NoEcho parameter "+name+" is needed",
+		"Pass the one that is deployed: --parameters "+name+"=VALUE.")
 	refused[0].Path = "Parameters." + name
 	return refused
 }

@@ -42,9 +42,10 @@ func (h *handover) buildState(ctx context.Context) (family []*statecmd.Stack, er
 	case err != nil, old == nil && (h.root.Working.Persisted != nil || h.in.All):
 		return nil, err
 	case old == nil:
-		return nil, h.root.Refusal("", "CloudFormation has no stack "+h.in.Name+" in "+h.root.Region, "Name it with --cfn-stack-name, if it is called otherwise.")
+		return nil, h.root.Refusal("stack_not_found", "", "CloudFormation has no stack "+h.in.Name+" in "+h.root.Region,
+			"Name it with --cfn-stack-name, if it is called otherwise.")
 	case old.Parent != "":
-		return nil, h.root.Refusal("", old.Name+" is nested in "+cfn.Name(old.Parent), "Take over the outermost stack.")
+		return nil, h.root.Refusal("stack_is_nested", "", old.Name+" is nested in "+cfn.Name(old.Parent), "Take over the outermost stack.")
 	case old.Protected:
 		return nil, protected(h.root, old)
 	}
@@ -85,12 +86,13 @@ func (h *handover) buildState(ctx context.Context) (family []*statecmd.Stack, er
 }
 
 func protected(st *statecmd.Stack, old *cfn.Stack) diag.Diagnostics {
-	return st.Refusal("", "CloudFormation protects its stack "+old.Name+" against termination",
+	return st.Refusal("termination_protection", "", "CloudFormation protects its stack "+old.Name+" against termination",
 		"Turn that off: aws cloudformation update-termination-protection --no-enable-termination-protection --stack-name "+old.Name)
 }
 
 func notInTemplate(d *stackDraft, id string) diag.Diagnostics {
-	return d.Refusal(id, "CloudFormation has "+id+", and its template does not", "Deploy the stack with cdk once more, so that it is deleted.")
+	return d.Refusal("template_differs", id, "CloudFormation has "+id+", and its template does not",
+		"Deploy the stack with cdk once more, so that it is deleted.")
 }
 
 // prepare implements drafter.Prepare.
@@ -183,11 +185,12 @@ func formerly(old *cfn.Stack, body []byte) (f state.Former) {
 func checkSteady(d *stackDraft, old *cfn.Stack) error {
 	switch {
 	case d.Working.Persisted != nil:
-		return d.Refusal("", "stack "+d.Name+" already has state, in addition to the stack in CloudFormation", "Destroy it, or remove its state with `slipway state rm`.")
+		return d.Refusal("stack_exists", "", "stack "+d.Name+" already has state, in addition to the stack in CloudFormation",
+			"Destroy it, or remove its state with `slipway state rm`.")
 	case old == nil:
-		return d.Refusal("", "CloudFormation has lost the nested stack "+d.Name, "Deploy the app with cdk once more.")
+		return d.Refusal("stack_not_found", "", "CloudFormation has lost the nested stack "+d.Name, "Deploy the app with cdk once more.")
 	case !old.Steady():
-		return d.Refusal("", "CloudFormation's stack "+old.Name+" is "+old.Status, "Wait for it, or repair it there.")
+		return d.Refusal("cloudformation_stack_busy", "", "CloudFormation's stack "+old.Name+" is "+old.Status, "Wait for it, or repair it there.")
 	}
 	return nil
 }
@@ -216,7 +219,7 @@ func (from deployed) exportsInUse(ctx context.Context, d *stackDraft) (diag.Diag
 			gone := slices.ContainsFunc(from.gone, func(name string) bool { return strings.HasPrefix(importer+"-", name+"-") })
 			if !seen[importer] && !gone {
 				seen[importer] = true
-				inUse = append(inUse, d.Refusal("", "CloudFormation's stack "+importer+" imports "+export,
+				inUse = append(inUse, d.Refusal("export_in_use", "", "CloudFormation's stack "+importer+" imports "+export,
 					"Migrate "+importer+" first. CloudFormation can't delete a stack while its exports are in use.")...)
 			}
 		}
@@ -231,8 +234,9 @@ func (from deployed) warnStackPolicy(ctx context.Context, d *stackDraft, old *cf
 		return
 	}
 	warning := diag.Diagnostic{
-		Severity: diag.Warning, Stack: d.Name, Summary: "the stack policy of " + old.Name + " will no longer protect its resources",
-		Next: "Slipway does not enforce stack policies. Write the rules as a plan policy.",
+		Severity: diag.Warning, Code: "setting_not_migrated", Stack: d.Name,
+		Summary: "the stack policy of " + old.Name + " will no longer protect its resources",
+		Next:    "Slipway does not enforce stack policies. Write the rules as a plan policy.",
 	}
 	policy, err := reader.StackPolicy(ctx, old.ID)
 	if err != nil {

@@ -93,7 +93,7 @@ func (h *handover) begin(ctx context.Context, p *exportPlan, family []*statecmd.
 			return err
 		}
 		if taken != nil {
-			return h.root.Refusal("", "CloudFormation has a stack "+name+" already", "Choose another name with --cfn-stack-name.")
+			return h.root.Refusal("stack_exists", "", "CloudFormation has a stack "+name+" already", "Choose another name with --cfn-stack-name.")
 		}
 	}
 	h.mark = &state.Handover{Version: state.HandoverVersion, Command: "export", RunID: p.runID, Stacks: p.stacks}
@@ -166,7 +166,7 @@ func (h *handover) step(ctx context.Context, name string, n int, c cfn.Change) (
 }
 
 func (h *handover) foreign(s *cfn.Stack) error {
-	return h.root.Refusal("", "someone else has deployed CloudFormation's stack "+s.Name+" meanwhile",
+	return h.root.Refusal("cloudformation_stack_changed", "", "someone else has deployed CloudFormation's stack "+s.Name+" meanwhile",
 		"If it has the resources, remove Slipway's state with `slipway state rm "+h.root.Name+" --force`.")
 }
 
@@ -177,7 +177,7 @@ func (h *handover) finish(ctx context.Context, name string, c cfn.Change, family
 	case err != nil, s.Busy():
 		return false, err
 	case s == nil:
-		return false, h.root.Refusal("", "someone has deleted CloudFormation's stack "+c.Stack, "Keep the stack with --abort.")
+		return false, h.root.Refusal("cloudformation_stack_changed", "", "someone has deleted CloudFormation's stack "+c.Stack, "Keep the stack with --abort.")
 	case reached == 0 && s.Steady():
 		return true, nil
 	case !h.memo.Done["policies"] && s.Steady():
@@ -203,7 +203,7 @@ func dropPolicies(ctx context.Context, family []*statecmd.Stack) (done bool, err
 				progress, err = p.Delete(ctx, req)
 			}
 			if err != nil {
-				return false, st.Refusal(id, "the policy can't be removed so that CloudFormation can create its own: "+err.Error(), "")
+				return false, st.Refusal("migration_failed", id, "the policy can't be removed so that CloudFormation can create its own: "+err.Error(), "")
 			}
 			if !progress.Done {
 				return false, nil
@@ -218,7 +218,8 @@ func dropPolicies(ctx context.Context, family []*statecmd.Stack) (done bool, err
 func (h *handover) abortExport(ctx context.Context, family []*statecmd.Stack) error {
 	if h.mark.Decided {
 		if s, err := h.cfn.Stack(ctx, h.in.Name); err != nil || s != nil {
-			return cmp.Or(err, h.root.Refusal("", "CloudFormation has all resources already", "Finish the export, without --abort. `slipway migrate` then returns the stack to Slipway.").Err())
+			return cmp.Or(err, h.root.Refusal("too_late_to_abort", "", "CloudFormation has all resources already",
+				"Finish the export, without --abort. `slipway migrate` then returns the stack to Slipway.").Err())
 		}
 	}
 	h.report(family, false, always(tasks.Aborted))
@@ -246,7 +247,7 @@ func (h *handover) abortExport(ctx context.Context, family []*statecmd.Stack) er
 		setMark(st, nil)
 	}
 	if !h.in.Abort {
-		h.Note(h.root.Refusal("", "the export was aborted", "Run the command again to start over.")...)
+		h.Note(h.root.Refusal("migration_aborted", "", "the export was aborted", "Run the command again to start over.")...)
 	}
 	return nil
 }

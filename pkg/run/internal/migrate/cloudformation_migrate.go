@@ -61,12 +61,16 @@ func (h *handover) abortMigration(ctx context.Context, family []*statecmd.Stack)
 		return err
 	}
 	if old == nil || strings.HasPrefix(old.Status, "DELETE_") {
-		return h.root.Refusal("", "CloudFormation has let go of the stack already", "Finish the import, without --abort. `slipway export` then hands it back.")
+		return h.root.Refusal("too_late_to_abort", "", "CloudFormation has let go of the stack already",
+			"Finish the import, without --abort. `slipway export` then hands it back.")
 	}
 	for _, st := range family {
 		st.Remove = true
 	}
-	h.Note(diag.Diagnostic{Severity: diag.Warning, Stack: h.root.Name, Summary: "CloudFormation may retain every resource of the stack until the next cdk deploy"})
+	h.Note(diag.Diagnostic{
+		Severity: diag.Warning, Code: "migration_aborted", Stack: h.root.Name,
+		Summary: "CloudFormation may retain every resource of the stack until the next cdk deploy",
+	})
 	h.report(family, true, always(tasks.Aborted))
 	return nil
 }
@@ -98,7 +102,7 @@ func (h *handover) retire(ctx context.Context, family []*statecmd.Stack) (bool, 
 func (h *handover) retain(ctx context.Context, step string, st *statecmd.Stack) (bool, error) {
 	mark := st.Working.Record.Handover()
 	if mark == nil || len(mark.Stacks) == 0 {
-		return false, st.Refusal("", "another tool has written the state of stack "+st.Name, "")
+		return false, st.Refusal("state_conflict", "", "another tool has written the state of stack "+st.Name, "")
 	}
 	if done, err := h.cfn.Retain(ctx, step, mark.Stacks[0]); !done {
 		return false, err
@@ -109,7 +113,7 @@ func (h *handover) retain(ctx context.Context, step string, st *statecmd.Stack) 
 	}
 	ids, err := h.cfn.Resources(ctx, old.ID)
 	if err == nil && digest(ids) != mark.Resources {
-		err = st.Refusal("", "CloudFormation has changed the resources of its stack "+old.Name+" since they were imported", "")
+		err = st.Refusal("cloudformation_stack_changed", "", "CloudFormation has changed the resources of its stack "+old.Name+" since they were imported", "")
 	}
 	return err == nil, err
 }

@@ -107,7 +107,8 @@ func (h *handover) inOwnStacks(ctx context.Context, d *stackDraft) (diag.Diagnos
 			return nil, err
 		}
 		if s != nil {
-			refused = append(refused, d.Refusal(id, "it is in the CloudFormation stack "+s.Name, "Delete that stack, which keeps the resource, and export again.")...)
+			refused = append(refused, d.Refusal("managed_by_cloudformation", id, "it is in the CloudFormation stack "+s.Name,
+				"Delete that stack, which keeps the resource, and export again.")...)
 		}
 	}
 	return refused, nil
@@ -126,7 +127,8 @@ func (h *handover) undeployed(ctx context.Context, d *stackDraft) (refused diag.
 		if c.Action == diff.ActionNone {
 			continue
 		}
-		problem := d.Refusal(c.LogicalID, "the app differs from what is deployed: a deploy would "+string(c.Action)+" "+c.LogicalID, "Deploy it first, or export the version that is deployed.")
+		problem := d.Refusal("template_differs", c.LogicalID, "the app differs from what is deployed: a deploy would "+string(c.Action)+" "+c.LogicalID,
+			"Deploy it first, or export the version that is deployed.")
 		if len(c.Changes) > 0 {
 			problem[0].Path = "Properties." + c.Changes[0].Path
 		}
@@ -137,7 +139,9 @@ func (h *handover) undeployed(ctx context.Context, d *stackDraft) (refused diag.
 
 // blockers returns an error for everything that CloudFormation would reject, or that would be lost with the state.
 func (h *handover) blockers(d *stackDraft) (refused diag.Diagnostics) {
-	add := func(id, summary, next string) { refused = append(refused, d.Refusal(id, summary, next)...) }
+	add := func(id, summary, next string) {
+		refused = append(refused, d.Refusal("not_exportable", id, summary, next)...)
+	}
 	rec := d.Working.Record
 	for _, id := range slices.Sorted(maps.Keys(rec.Resources)) {
 		switch r := rec.Resources[id]; {
@@ -165,7 +169,10 @@ func (h *handover) blockers(d *stackDraft) (refused diag.Diagnostics) {
 		add(old.LogicalID, old.Resource.PhysicalID+" awaits its deletion", "Deploy the stack first.")
 	}
 	for _, o := range rec.Orphans {
-		h.Note(diag.Diagnostic{Severity: diag.Warning, Stack: d.Name, LogicalID: o.LogicalID, Summary: o.Resource.PhysicalID + ", which a rollback has left, is not handed over"})
+		h.Note(diag.Diagnostic{
+			Severity: diag.Warning, Code: "orphan_retained", Stack: d.Name, LogicalID: o.LogicalID,
+			Summary: o.Resource.PhysicalID + ", which a rollback has left, is not handed over",
+		})
 	}
 	if d.Requested.Passed == nil {
 		return refused
@@ -194,7 +201,8 @@ func (h *handover) planStack(ctx context.Context, p *exportPlan, d *stackDraft, 
 		case exportAction(r) == tasks.Exported:
 			var missing string
 			if adopted.Identifier, missing = physical.Identifier(d.Wanted[id].Schema, r); missing != "" {
-				return c, d.Refusal(id, "the state does not have the "+missing+" that CloudFormation knows it by", "Orphan it and import it again, which reads its attributes.")
+				return c, d.Refusal("not_exportable", id, "the state does not have the "+missing+" that CloudFormation knows it by",
+					"Orphan it and import it again, which reads its attributes.")
 			}
 			own = append(own, adopted)
 		}
@@ -220,8 +228,9 @@ func (h *handover) planStack(ctx context.Context, p *exportPlan, d *stackDraft, 
 	c.Template, err = t.finalTemplate()
 	if read := formerly(&cfn.Stack{ID: name, Name: name}, c.Template); read.StackID != "" || cmp.Or(read.StackName, d.Facts.Pseudo.StackName) != d.Facts.Pseudo.StackName {
 		h.Note(diag.Diagnostic{
-			Severity: diag.Warning, Stack: d.Name, Summary: "the template reads AWS::StackId or AWS::StackName, which CloudFormation gives another value",
-			Next: "Write the names that are derived from them into the app first.",
+			Severity: diag.Warning, Code: "stack_reference_changes", Stack: d.Name,
+			Summary: "the template reads AWS::StackId or AWS::StackName, which CloudFormation gives another value",
+			Next:    "Write the names that are derived from them into the app first.",
 		})
 	}
 	return c, err
@@ -235,7 +244,7 @@ func (h *handover) planNested(ctx context.Context, p *exportPlan, parent templat
 	}
 	bucket, folder := bucketOf(physical.Text(parent.Wanted[id].Record.Properties["TemplateURL"]))
 	if bucket == "" {
-		return nil, parent.Refusal(id, "its TemplateURL names no bucket", "Create the nested stack with NestedStack of the CDK.")
+		return nil, parent.Refusal("not_exportable", id, "its TemplateURL names no bucket", "Create the nested stack with NestedStack of the CDK.")
 	}
 	publish := func(body []byte) string {
 		key := fmt.Sprintf("%x.json", sha256.Sum256(body))

@@ -26,8 +26,9 @@ func (h *handover) checkReaders(ctx context.Context, old *cfn.Stack) error {
 		if link.Reader.Account != source.Account {
 			if !h.in.All {
 				h.Note(diag.Diagnostic{
-					Severity: diag.Warning, Stack: h.root.Name, Summary: "stack " + name + " in account " + link.Reader.Account + " depends on this stack",
-					Next: "Migrate it first, if CloudFormation still manages it.",
+					Severity: diag.Warning, Code: "export_in_use", Stack: h.root.Name,
+					Summary: "stack " + name + " in account " + link.Reader.Account + " depends on this stack",
+					Next:    "Migrate it first, if CloudFormation still manages it.",
 				})
 			}
 			continue
@@ -38,7 +39,8 @@ func (h *handover) checkReaders(ctx context.Context, old *cfn.Stack) error {
 			return err
 		}
 		if slices.Contains(sources, source) {
-			return h.root.Refusal("", "CloudFormation's stack "+name+" reads an output of "+old.Name, "Migrate "+name+" first, or the whole app with --all.")
+			return h.root.Refusal("export_in_use", "", "CloudFormation's stack "+name+" reads an output of "+old.Name,
+				"Migrate "+name+" first, or the whole app with --all.")
 		}
 	}
 	return nil

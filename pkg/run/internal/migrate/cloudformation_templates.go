@@ -150,7 +150,8 @@ func (t templates) valueOf(id string, function any, present map[string]bool) (an
 	}
 	value, marks, err := t.Resolver.ResolveMarked(function, "Properties")
 	if err != nil || len(marks)+len(intrinsic.HasUnknown(value)) > 0 {
-		return nil, t.Refusal(id, "the value that it derives from "+absent+" is secret or not known, and the template of the import would have to contain it",
+		return nil, t.Refusal("secret_missing", id,
+			"the value that it derives from "+absent+" is secret or not known, and the template of the import would have to contain it",
 			"Use a dynamic reference for the secret, and deploy that first.")
 	}
 	if _, none := value.(intrinsic.NoValue); none {

@@ -131,7 +131,9 @@ func openSoleStack(ctx context.Context, s *statecmd.Session, input any) (*statec
 		return nil, err
 	}
 	if len(s.Request.Stacks) != 1 {
-		return nil, diag.Diagnostics{{Severity: diag.Error, Summary: string(s.Request.Command) + " works on one stack at a time", Next: "Name one."}}
+		return nil, diag.Diagnostics{{
+			Severity: diag.Error, Code: "invalid_usage", Summary: string(s.Request.Command) + " works on one stack at a time", Next: "Name one.",
+		}}
 	}
 	return s.Stack(ctx, s.Request.Stacks[0].StackRef)
 }

@@ -115,7 +115,8 @@ func (im importer) checkUnusedEntries(ctx context.Context, root *stackDraft) err
 			selector, given := im.selector(d, d.Wanted[id])
 			recorded := d.Working.Record.Resources[id]
 			if given && resourcetype.IsStack(d.Wanted[id].Type) {
-				refused = append(refused, d.Refusal(id, id+" is a nested stack", "Name its resources: "+planner.ResourceAddress(d.Name, id)+"/ID.")...)
+				refused = append(refused, d.Refusal("stack_is_nested", id, id+" is a nested stack",
+					"Name its resources: "+planner.ResourceAddress(d.Name, id)+"/ID.")...)
 				continue
 			}
 			if !given || recorded == nil || recorded.PhysicalID == selector.Name {
@@ -128,14 +129,15 @@ func (im importer) checkUnusedEntries(ctx context.Context, root *stackDraft) err
 			if f, err := q.selected(ctx, selector); err != nil {
 				return err
 			} else if f.PhysicalID != recorded.PhysicalID {
-				refused = append(refused, d.Refusal(id, id+" is "+recorded.PhysicalID+" already",
+				refused = append(refused, d.Refusal("resource_exists", id, id+" is "+recorded.PhysicalID+" already",
 					"Remove that resource from the stack with `slipway orphan "+root.Name+" "+planner.ResourceAddress(d.Name, id)+"`, which leaves it in AWS. Then import the other one.")...)
 			}
 		}
 	}
 	for _, key := range slices.Sorted(maps.Keys(im.in.Resources)) {
 		if !im.used[key] {
-			refused = append(refused, root.Refusal(key, "the template has no resource "+key, "Name each resource once, by its logical ID or construct path: `slipway diff` lists those that are not deployed.")...)
+			refused = append(refused, root.Refusal("resource_not_found", key, "the template has no resource "+key,
+				"Name each resource once, by its logical ID or construct path: `slipway diff` lists those that are not deployed.")...)
 		}
 	}
 	return refused.Err()

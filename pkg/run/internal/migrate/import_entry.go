@@ -40,7 +40,8 @@ func (q *search) entry(f *found) (*state.Resource, error) {
 			}
 		}
 		if len(awaited) > 0 {
-			refused := q.refusal("the next deploy would replace it: "+name+" is derived from "+strings.Join(awaited, ", ")+", which is not known", "Import that too, or write the value into the app.")
+			refused := q.refusal("import_mismatch",
+				"the next deploy would replace it: "+name+" is derived from "+strings.Join(awaited, ", ")+", which is not known", "Import that too, or write the value into the app.")
 			refused[0].Path = "Properties." + name
 			return nil, refused
 		}
@@ -53,10 +54,11 @@ func (q *search) entry(f *found) (*state.Resource, error) {
 // imported returns the entry for a resource that was not created from the template, and the properties that the next deploy will send.
 func (q *search) imported(f *found) (_ *state.Resource, differing []string, _ error) {
 	if !q.hasName(f) {
-		return nil, nil, q.refusal(f.PhysicalID+" has another name than the template gives it", "Give it its name in the app, or none.")
+		return nil, nil, q.refusal("import_mismatch", f.PhysicalID+" has another name than the template gives it", "Give it its name in the app, or none.")
 	}
 	if resourcetype.Of(q.Type.Name).ValueInTemplate && f.Properties["Type"] == "SecureString" {
-		return nil, nil, q.refusal(f.PhysicalID+" is a SecureString, which a template can't describe", "Refer to it instead of declaring it.")
+		return nil, nil, q.refusal("import_mismatch", f.PhysicalID+" is a SecureString, which a template can't describe",
+			"Refer to it instead of declaring it.")
 	}
 	r, err := q.entry(f)
 	if err != nil {
@@ -74,7 +76,10 @@ func (q *search) imported(f *found) (_ *state.Resource, differing []string, _ er
 }
 
 func (q *search) warn(path, summary, detail string) {
-	q.adopter.session.Note(diag.Diagnostic{Severity: diag.Warning, Stack: q.draft.Name, LogicalID: q.want.LogicalID, Path: path, Summary: summary, Detail: detail})
+	q.adopter.session.Note(diag.Diagnostic{
+		Severity: diag.Warning, Code: "import_unread_property", Stack: q.draft.Name, LogicalID: q.want.LogicalID, Path: path,
+		Summary: summary, Detail: detail,
+	})
 }
 
 // createOnly reports whether changing a property, or a part of it, replaces the resource.

@@ -24,7 +24,7 @@ func (q *search) refuseReplacement(r *state.Resource, f *found) error {
 		if err != nil {
 			return err
 		}
-		refused := q.refusal(f.PhysicalID+" has another "+name+" than the template, and that can't be updated",
+		refused := q.refusal("import_mismatch", f.PhysicalID+" has another "+name+" than the template, and that can't be updated",
 			"Write the value that AWS reports into the app, or import another resource.")
 		refused[0].Path, refused[0].Detail = "Properties."+name, "AWS reports "+strings.Join(strings.Fields(string(live)), " ")
 		return refused

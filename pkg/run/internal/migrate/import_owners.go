@@ -86,7 +86,7 @@ func (a *adopter) Apply(ctx context.Context, d *stackDraft) error {
 		return err
 	}
 	if d.Working.Persisted == nil && prefix != "" && prefix != d.Files().Prefix() {
-		return d.Refusal("", "stack "+d.Name+" is deployed under the prefix "+prefix+" of this bucket", "Use that prefix.")
+		return d.Refusal("stack_under_other_prefix", "", "stack "+d.Name+" is deployed under the prefix "+prefix+" of this bucket", "Use that prefix.")
 	}
 	taken, err := s.Planner.Exports.GuardOwners(d.Context(ctx), s.Request, d.Requested, d.Working.Persisted, d.Outputs, nil)
 	if err = cmp.Or(err, taken.InStack(d.Name).Err()); err == nil {
@@ -114,7 +114,7 @@ func (a *adopter) own(ctx context.Context, d *stackDraft, id string, r *state.Re
 				next = "Release it with `slipway state rm " + o.Stack + " " + r.PhysicalID + "`, then import it."
 			}
 			if !o.Unused || o.Ref != here {
-				return d.Refusal(id, fmt.Sprintf("%s would have two owners: it is %s of stack %s", r.PhysicalID, o.Label, o.Stack), next)
+				return d.Refusal("resource_owned", id, fmt.Sprintf("%s would have two owners: it is %s of stack %s", r.PhysicalID, o.Label, o.Stack), next)
 			}
 		}
 	}
@@ -148,11 +148,14 @@ func (a *adopter) refuseIfInCloudFormation(ctx context.Context, d *stackDraft, r
 	stack, err := service.Owner(ctx, r.ResourceType, physical.Text(ref))
 	refused, err := runstore.AsDiagnostics(err)
 	if len(refused) > 0 {
-		a.session.Note(diag.Diagnostic{Severity: diag.Warning, Summary: "it could not be checked whether a CloudFormation stack has these resources too", Detail: refused[0].Summary})
+		a.session.Note(diag.Diagnostic{
+			Severity: diag.Warning, Code: "owner_unchecked",
+			Summary: "it could not be checked whether a CloudFormation stack has these resources too", Detail: refused[0].Summary,
+		})
 	}
 	if stack == "" {
 		return err
 	}
-	return d.Refusal("", r.PhysicalID+" would have two owners: CloudFormation has it in stack "+stack,
+	return d.Refusal("resource_owned", "", r.PhysicalID+" would have two owners: CloudFormation has it in stack "+stack,
 		"Take that stack over with `slipway migrate`, or remove the resource from it under the DeletionPolicy Retain.")
 }

@@ -76,8 +76,8 @@ func (a *adopter) search(ctx context.Context, d *stackDraft, want *wantedResourc
 	return q, nil
 }
 
-func (q *search) refusal(summary, next string) diag.Diagnostics {
-	return q.draft.Refusal(q.want.LogicalID, secret.NewRedactor(q.hidden, q.named).Text(summary), next)
+func (q *search) refusal(code, summary, next string) diag.Diagnostics {
+	return q.draft.Refusal(code, q.want.LogicalID, secret.NewRedactor(q.hidden, q.named).Text(summary), next)
 }
 
 // selected finds the resource that an entry of the mapping selects. It returns an error if there is none.
@@ -85,7 +85,8 @@ func (q *search) selected(ctx context.Context, s tasks.Selector) (f *found, err 
 	if len(s.Identifier) > 0 {
 		key := q.Type.PrimaryIdentifier
 		if !slices.Equal(slices.Sorted(maps.Keys(s.Identifier)), slices.Sorted(slices.Values(key))) {
-			return nil, q.refusal(q.Type.Name+" is not identified by "+strings.Join(slices.Sorted(maps.Keys(s.Identifier)), ", "), "Give "+strings.Join(key, ", ")+", or the physical ID as a text.")
+			return nil, q.refusal("invalid_usage", q.Type.Name+" is not identified by "+strings.Join(slices.Sorted(maps.Keys(s.Identifier)), ", "),
+				"Give "+strings.Join(key, ", ")+", or the physical ID as a text.")
 		}
 		for _, part := range key {
 			s.Name = strings.TrimPrefix(s.Name+"|"+s.Identifier[part], "|")
@@ -99,7 +100,7 @@ func (q *search) selected(ctx context.Context, s tasks.Selector) (f *found, err 
 		f, err = q.byName(ctx, s.Name)
 	}
 	if err == nil && f == nil {
-		err = q.refusal(fmt.Sprintf("there is no %s %s in account %s, %s", q.Type.Name, what, q.Account, q.Region),
+		err = q.refusal("resource_not_found", fmt.Sprintf("there is no %s %s in account %s, %s", q.Type.Name, what, q.Account, q.Region),
 			"Check that it exists, and that what it belongs to is imported too.")
 	}
 	return f, err
@@ -131,7 +132,7 @@ func (q *search) ambiguous(ids []string) error {
 	if len(ids) < 2 {
 		return nil
 	}
-	return q.refusal(fmt.Sprintf("%d resources could be %s, among them %s and %s", len(ids), q.want.LogicalID, ids[0], ids[1]),
+	return q.refusal("ambiguous_resource", fmt.Sprintf("%d resources could be %s, among them %s and %s", len(ids), q.want.LogicalID, ids[0], ids[1]),
 		"Say which: --resource "+planner.ResourceAddress(q.draft.Name, q.want.LogicalID)+"=ID.")
 }
 
@@ -176,7 +177,7 @@ func (q *search) read(ctx context.Context, id string) (*found, error) {
 		return nil, nil
 	}
 	q.denied = provider.KindOf(err) == provider.KindAccessDenied
-	refused := q.refusal(q.Type.Name+" "+id+" can't be read: "+err.Error(), "")
+	refused := q.refusal("resource_unreadable", q.Type.Name+" "+id+" can't be read: "+err.Error(), "")
 	if provider.IsThrottled(err) || provider.IsUnavailable(err) {
 		return nil, errors.New(refused[0].Summary)
 	}
@@ -212,7 +213,8 @@ func (q *search) tagged(ctx context.Context, tags map[string]string) (*found, er
 		return nil, err
 	}
 	if len(listed) > maxTagSearch {
-		return nil, q.refusal(fmt.Sprintf("there are more than %d of %s to search for tags", maxTagSearch, q.Type.Name), "Name it with --resource.")
+		return nil, q.refusal("ambiguous_resource", fmt.Sprintf("there are more than %d of %s to search for tags", maxTagSearch, q.Type.Name),
+			"Name it with --resource.")
 	}
 	var ids []string
 	withTags := *q

@@ -36,7 +36,8 @@ func Orphan(ctx context.Context, s *statecmd.Session) error {
 	var refused diag.Diagnostics
 	for _, name := range slices.Sorted(maps.Keys(o.matched)) {
 		if !o.matched[name] {
-			refused = append(refused, root.Refusal(name, "the state has no resource "+name, "`slipway state show "+root.Name+"` lists the logical IDs.")...)
+			refused = append(refused, root.Refusal("resource_not_found", name, "the state has no resource "+name,
+				"`slipway state show "+root.Name+"` lists the logical IDs.")...)
 		}
 	}
 	if len(refused) > 0 {
@@ -44,8 +45,9 @@ func Orphan(ctx context.Context, s *statecmd.Session) error {
 	}
 	if len(o.declared) > 0 {
 		s.Note(diag.Diagnostic{
-			Severity: diag.Warning, Stack: root.Name, Summary: "the app still has " + strings.Join(o.declared[:min(len(o.declared), 10)], ", "),
-			Next: "Remove the orphaned resources from the app, or the next deploy creates them again.",
+			Severity: diag.Warning, Code: "still_in_app", Stack: root.Name,
+			Summary: "the app still has " + strings.Join(o.declared[:min(len(o.declared), 10)], ", "),
+			Next:    "Remove the orphaned resources from the app, or the next deploy creates them again.",
 		})
 	}
 	s.Report = o.report
@@ -130,7 +132,7 @@ func (o *orphaner) stack(ctx context.Context, st *statecmd.Stack, source request
 	}
 	importers, _, err := st.Files().FindImporters(ctx, nil)
 	if len(importers) > 0 {
-		return st.Refusal("", "stack "+importers[0].Stack+" imports "+importers[0].ExportName, "Deploy that stack without the import first.")
+		return st.Refusal("export_in_use", "", "stack "+importers[0].Stack+" imports "+importers[0].ExportName, "Deploy that stack without the import first.")
 	}
 	return err
 }

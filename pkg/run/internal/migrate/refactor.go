@@ -190,7 +190,7 @@ func (r *refactoring) apply(ctx context.Context) error {
 		}
 		want := r.drafts[m.to.stack].Wanted[m.to.id]
 		if action, _ := diff.Reassess(want.Schema, want.Type, m.from.recorded().Properties, want.Record.Properties); action == diff.ActionReplace {
-			r.warn(m.to, "the next deploy would replace "+m.to.id+" all the same", "`slipway diff` shows why.")
+			r.warn("replacement_pending", m.to, "the next deploy would replace "+m.to.id+" all the same", "`slipway diff` shows why.")
 		}
 	}
 	for _, st := range r.stacks {
@@ -205,14 +205,15 @@ func (r *refactoring) apply(ctx context.Context) error {
 		}
 	}
 	for _, m := range r.uncertain {
-		r.warn(m.to, "it is not certain which resource "+m.to.id+" was, so it is left out", "If it was "+m.from.id+", pass --move "+m.from.String()+"="+m.to.String()+".")
+		r.warn("ambiguous_resource", m.to, "it is not certain which resource "+m.to.id+" was, so it is left out",
+			"If it was "+m.from.id+", pass --move "+m.from.String()+"="+m.to.String()+".")
 	}
 	r.session.Report = report
 	return nil
 }
 
-func (r *refactoring) warn(p location, summary, next string) {
-	d := diag.Diagnostic{Severity: diag.Warning, Stack: p.stack.Name, LogicalID: p.id, Summary: summary, Next: next}
+func (r *refactoring) warn(code string, p location, summary, next string) {
+	d := diag.Diagnostic{Severity: diag.Warning, Code: code, Stack: p.stack.Name, LogicalID: p.id, Summary: summary, Next: next}
 	if slices.ContainsFunc(r.roots, func(st *statecmd.Stack) bool { return st.Account != p.stack.Account }) {
 		d.Account = p.stack.Account
 	}

@@ -24,11 +24,12 @@ func (r *refactoring) mapping(moves []tasks.Move) (map[location]location, error)
 			continue
 		}
 		if from.recorded() == nil && to.recorded() != nil {
-			r.warn(from, "the state has no "+from.id+", and "+m.To+" is in the state, so it is assumed to have moved already", "")
+			r.warn("already_moved", from, "the state has no "+from.id+", and "+m.To+" is in the state, so it is assumed to have moved already", "")
 			continue
 		}
 		if _, twice := mapped[to]; twice || taken[from] {
-			problem = to.stack.Refusal(to.id, "the mapping names "+m.From+" or "+m.To+" twice", "A resource has one place, and a place one resource.")
+			problem = to.stack.Refusal("invalid_move", to.id, "the mapping names "+m.From+" or "+m.To+" twice",
+				"A resource has one place, and a place one resource.")
 		} else {
 			problem = r.check(from, to)
 		}
@@ -49,11 +50,12 @@ func (r *refactoring) find(m tasks.Move, text string) (location, diag.Diagnostic
 		return location{matching[0], id}, nil
 	}
 	d := diag.Diagnostic{
-		Severity: diag.Error, Stack: name, LogicalID: id, Summary: "stack " + name + " is not among those that are refactored",
+		Severity: diag.Error, Code: "stack_not_found", Stack: name, LogicalID: id, Summary: "stack " + name + " is not among those that are refactored",
 		Next: "Select it too.",
 	}
 	if len(matching) > 1 {
 		var candidates []string
+		d.Code = "ambiguous_stack"
 		d.Summary = "stack " + name + " is in several regions"
 		d.Next = "Select one of them, or name the environment in the mapping."
 		for _, st := range matching {
@@ -73,19 +75,23 @@ func (r *refactoring) check(from, to location) diag.Diagnostics {
 	d := r.drafts[to.stack]
 	switch {
 	case was == nil:
-		return from.stack.Refusal(from.id, "the state has no resource "+from.id, "`slipway state show "+from.stack.Name+"` lists the logical IDs.")
+		return from.stack.Refusal("resource_not_found", from.id, "the state has no resource "+from.id,
+			"`slipway state show "+from.stack.Name+"` lists the logical IDs.")
 	case statecmd.IsNested(was):
-		return from.stack.Refusal(from.id, from.id+" is a nested stack", "Move its resources: "+state.NestedStackName(from.stack.Name, from.id)+".ID.")
+		return from.stack.Refusal("stack_is_nested", from.id, from.id+" is a nested stack",
+			"Move its resources: "+state.NestedStackName(from.stack.Name, from.id)+".ID.")
 	case d == nil || d.Wanted[to.id] == nil:
-		return to.stack.Refusal(to.id, "the template has no resource "+to.id, "Change the app first.")
+		return to.stack.Refusal("resource_not_found", to.id, "the template has no resource "+to.id, "Change the app first.")
 	case to.recorded() != nil:
-		return to.stack.Refusal(to.id, to.id+" is "+to.recorded().PhysicalID+" already", "Choose a logical ID that is new.")
+		return to.stack.Refusal("resource_exists", to.id, to.id+" is "+to.recorded().PhysicalID+" already", "Choose a logical ID that is new.")
 	case !r.removedFromApp(from):
-		return from.stack.Refusal(from.id, "the template still has "+from.id+", so the resource would have two owners", "Take it out of the app there.")
+		return from.stack.Refusal("resource_owned", from.id, "the template still has "+from.id+", so the resource would have two owners",
+			"Take it out of the app there.")
 	case was.ResourceType != d.Wanted[to.id].Type:
-		return to.stack.Refusal(to.id, "its Type is "+d.Wanted[to.id].Type+", and "+from.String()+" is "+was.ResourceType, "Correct the mapping.")
+		return to.stack.Refusal("invalid_move", to.id, "its Type is "+d.Wanted[to.id].Type+", and "+from.String()+" is "+was.ResourceType,
+			"Correct the mapping.")
 	case from.stack.Account != to.stack.Account || from.stack.Region != to.stack.Region:
-		return to.stack.Refusal(to.id, from.String()+" is in another account or region", "Create it again here.")
+		return to.stack.Refusal("invalid_move", to.id, from.String()+" is in another account or region", "Create it again here.")
 	}
 	return nil
 }

@@ -102,5 +102,5 @@ func (f Fetcher) read(ctx context.Context, root, stack, url string) (n request.N
 }
 
 func templateURLError(summary, detail, next string) error {
-	return diag.Diagnostics{{Severity: diag.Error, Path: "Properties.TemplateURL", Summary: summary, Detail: detail, Next: next}}
+	return diag.Diagnostics{{Severity: diag.Error, Code: "invalid_nested_stack", Path: "Properties.TemplateURL", Summary: summary, Detail: detail, Next: next}}
 }

@@ -43,7 +43,7 @@ func (p *parameters) conditions(ctx context.Context, f *FactSet) (map[string]boo
 		was, ok := recorded[name]
 		if !ok || was.Basis != basis {
 			diags = append(diags, diag.Diagnostic{
-				Severity: diag.Error, Path: "Conditions." + name,
+				Severity: diag.Error, Code: "secret_missing", Path: "Conditions." + name,
 				Summary: "parameter " + used[i] + " is needed: the condition " + name + " can't be evaluated without it",
 				Detail:  "it is a NoEcho parameter, so its value was not kept, and what the condition says has changed",
 				Next:    "Supply it: --parameters " + used[i] + "=…",

@@ -56,7 +56,7 @@ func (g ExportGuard) Guard(ctx context.Context, req request.Request, s request.S
 	diags := warnUnread(s, unread)
 	for _, name := range slices.Sorted(maps.Keys(users)) {
 		d := diag.Diagnostic{
-			Severity: severity, Path: "Outputs",
+			Severity: severity, Code: "export_in_use", Path: "Outputs",
 			Summary: "the export " + name + " would go, and it is imported",
 			Detail:  "by " + strings.Join(users[name], ", "),
 			Next:    "Deploy those stacks without the import first, or together with this one.",
@@ -204,7 +204,7 @@ func (g ExportGuard) GuardOwners(ctx context.Context, req request.Request, s req
 			continue
 		}
 		rejection := diag.Diagnostic{
-			Severity: severity, Path: "Outputs." + outputs.Sources[name] + ".Export.Name",
+			Severity: severity, Code: "export_taken", Path: "Outputs." + outputs.Sources[name] + ".Export.Name",
 			Summary: name + " is already exported by stack " + owner.Stack + " (" + owner.Region + ")",
 			Detail:  "a name is exported once in an account and region",
 			Next:    "Give this export another name, or take it out of that stack and deploy both together.",
@@ -240,7 +240,7 @@ func (g ExportGuard) GuardRemoval(ctx context.Context, removed, deployment []req
 		for _, i := range importers {
 			if importerID(deployment, s, i) == "" {
 				diags = append(diags, diag.Diagnostic{
-					Severity: diag.Error, Stack: s.Name,
+					Severity: diag.Error, Code: "export_in_use", Stack: s.Name,
 					Summary: fmt.Sprintf("stack %s (%s) still imports %s from %s", i.Stack, i.Region, i.ExportName, s.Name),
 					Next:    "Destroy that stack first, or take the import out of it and deploy it.",
 				})
@@ -256,7 +256,7 @@ func warnUnread(s request.Stack, unread []state.Unread) diag.Diagnostics {
 	var diags diag.Diagnostics
 	for _, u := range unread {
 		diags = append(diags, diag.Diagnostic{
-			Severity: diag.Warning, Stack: s.Name,
+			Severity: diag.Warning, Code: "importers_unchecked", Stack: s.Name,
 			Summary: fmt.Sprintf("it is not known whether stack %s (%s) imports from %s", u.Stack, u.Region, s.Name),
 			Detail:  u.Err.Error(),
 		})

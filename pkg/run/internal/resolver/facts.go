@@ -274,7 +274,8 @@ func (g Gatherer) Gather(ctx context.Context, req request.Request, s request.Sta
 		zones, err := g.Account.Zones(ctx, s.Account, region)
 		if err != nil {
 			return f, nil, append(diags, diag.Diagnostic{
-				Severity: diag.Error, Stack: s.Name, Summary: "the availability zones of " + region + " can't be read", Detail: err.Error(),
+				Severity: diag.Error, Code: "lookup_failed", Stack: s.Name,
+				Summary: "the availability zones of " + region + " can't be read", Detail: err.Error(),
 			}), nil
 		}
 		f.Zones[region] = zones

@@ -45,7 +45,7 @@ func (g Gatherer) ssmParameters(ctx context.Context, req request.Request, s requ
 		}
 		if err != nil {
 			return nil, diag.Diagnostics{{
-				Severity: diag.Error, Stack: s.Name, Path: "Parameters",
+				Severity: diag.Error, Code: "lookup_failed", Stack: s.Name, Path: "Parameters",
 				Summary: fmt.Sprintf("SSM parameter %s can't be read", name), Detail: err.Error(),
 				Next: next,
 			}}
@@ -81,7 +81,7 @@ func (g Gatherer) ruleAttributes(ctx context.Context, s request.Stack, t *templa
 			text, known, err := source.Attribute(ctx, s.Account, s.Region, a.Type, id, a.Name)
 			if err != nil {
 				return nil, diag.Diagnostics{{
-					Severity: diag.Error, Stack: s.Name, Path: "Parameters." + a.Parameter,
+					Severity: diag.Error, Code: "lookup_failed", Stack: s.Name, Path: "Parameters." + a.Parameter,
 					Summary: fmt.Sprintf("%s of what the parameter %s names can't be read", a.Name, a.Parameter), Detail: err.Error(),
 					Next: "A rule of the template needs it. Pass the ID of a resource that exists and that the role may read.",
 				}}

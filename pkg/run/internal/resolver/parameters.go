@@ -197,7 +197,7 @@ func (p *parameters) bind(ctx context.Context, f *FactSet, ssm map[string]any) (
 		return nil, err
 	}
 	if f.Undecided = p.undecided(unchanged...); f.Undecided != "" {
-		return diag.Diagnostics{{Severity: diag.Error, Summary: f.Undecided}}, nil
+		return diag.Diagnostics{{Severity: diag.Error, Code: "secret_missing", Summary: f.Undecided}}, nil
 	}
 	expanded, more := intrinsic.Expand(p.t, f.values(), f.Pseudo)
 	if diags = append(diags, more...); diags.HasErrors() {

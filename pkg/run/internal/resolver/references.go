@@ -68,7 +68,7 @@ func (r references) export(ctx context.Context, name string) error {
 		f.Reads = append(f.Reads, planned.Owner.ID())
 	}
 	missing := diag.Diagnostic{
-		Severity: diag.Error, Summary: "no stack exports " + name,
+		Severity: diag.Error, Code: "export_not_found", Summary: "no stack exports " + name,
 		Detail: fmt.Sprintf("the template imports it with Fn::ImportValue, which sees only account %s and region %s", r.stack.Account, r.stack.Region),
 		Next:   "Deploy the stack that exports it first, or together with this one.",
 	}
@@ -140,7 +140,7 @@ func (r references) output(ctx context.Context, o intrinsic.StackOutput) error {
 // currentOutput returns the value that an output has now.
 func (r references) currentOutput(ctx context.Context, o intrinsic.StackOutput, of runlog.StackRef) (any, error) {
 	missing := diag.Diagnostic{
-		Severity: diag.Error, Summary: fmt.Sprintf("stack %s in %s has no output %s", o.Stack, o.Region, o.Output),
+		Severity: diag.Error, Code: "output_not_found", Summary: fmt.Sprintf("stack %s in %s has no output %s", o.Stack, o.Region, o.Output),
 		Detail: "the template reads it with Fn::GetStackOutput, in account " + of.Account, Next: "Deploy that stack first, or correct the name.",
 	}
 	files, err := r.States.Find(ctx, of)

@@ -110,8 +110,9 @@ func (r references) accountOf(o intrinsic.StackOutput) (string, error) {
 		return m[1], nil
 	}
 	return "", diag.Diagnostics{{
-		Severity: diag.Error, Summary: "the RoleArn for the output " + o.Output + " of stack " + o.Stack + " is not the ARN of a role",
-		Next: "Give Fn::GetStackOutput one like arn:aws:iam::ACCOUNT:role/NAME.",
+		Severity: diag.Error, Code: "invalid_template",
+		Summary: "the RoleArn for the output " + o.Output + " of stack " + o.Stack + " is not the ARN of a role",
+		Next:    "Give Fn::GetStackOutput one like arn:aws:iam::ACCOUNT:role/NAME.",
 	}}
 }
 
@@ -139,7 +140,8 @@ func (r references) assume(ctx context.Context, o intrinsic.StackOutput) error {
 		return err
 	}
 	return diag.Diagnostics{{
-		Severity: diag.Error, Summary: "the output " + o.Output + " of stack " + o.Stack + " in " + o.Region + " can't be read", Detail: denied,
+		Severity: diag.Error, Code: "output_unreadable",
+		Summary: "the output " + o.Output + " of stack " + o.Stack + " in " + o.Region + " can't be read", Detail: denied,
 		Next: "Deploy stack " + o.Stack + " first, with the same state bucket. Its role must trust the CDK's execution role of account " +
 			r.stack.Account + " in " + r.stack.Region + ", or allow sts:AssumeRole to the role or user that deploys this stack.",
 	}}
@@ -149,8 +151,9 @@ func isSecret(v any) bool { return secrets.HasMask(v) || secret.HasReference(v) 
 
 func crossAccountSecretError(o intrinsic.StackOutput) error {
 	return diag.Diagnostics{{
-		Severity: diag.Error, Summary: "the output " + o.Output + " of stack " + o.Stack + " is derived from a secret, and can't be read with a RoleArn",
-		Next: "Share the secret with this account, and refer to it by its ARN.",
+		Severity: diag.Error, Code: "output_unreadable",
+		Summary: "the output " + o.Output + " of stack " + o.Stack + " is derived from a secret, and can't be read with a RoleArn",
+		Next:    "Share the secret with this account, and refer to it by its ARN.",
 	}}
 }
 

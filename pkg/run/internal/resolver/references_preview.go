@@ -11,7 +11,7 @@ func (r references) refusePreview(producer, preview string) error {
 		return nil
 	}
 	return diag.Diagnostics{{
-		Severity: diag.Error, Summary: "the template reads a value of stack " + producer + ", which belongs to preview " + preview,
+		Severity: diag.Error, Code: "preview_value_used", Summary: "the template reads a value of stack " + producer + ", which belongs to preview " + preview,
 		Detail: "only the stacks of a preview can use its exports and outputs, because it expires", Next: "Read the value from a permanent stack.",
 	}}
 }

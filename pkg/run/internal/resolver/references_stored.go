@@ -40,7 +40,7 @@ func (r references) keepImport(ctx context.Context, name string, rejection error
 	f := r.facts
 	f.Imports[name], f.ImportedFrom, f.outside = value, append(f.ImportedFrom, imports[at]), append(f.outside, value)
 	*r.warnings = append(*r.warnings, diag.Diagnostic{
-		Severity: diag.Warning, Stack: r.stack.Name, Summary: "the import " + name + " keeps the value that it was deployed with",
+		Severity: diag.Warning, Code: "stored_value_used", Stack: r.stack.Name, Summary: "the import " + name + " keeps the value that it was deployed with",
 		Detail: "no stack in account " + r.stack.Account + " and region " + r.stack.Region + " exports it, and Fn::ImportValue sees no others",
 		Next:   "Export it in this account and region, or read it with Fn::GetStackOutput, which takes a Region and a RoleArn.",
 	})
@@ -68,7 +68,7 @@ func (r references) keepOutput(ctx context.Context, o intrinsic.StackOutput, rej
 		r.facts.OutputsFrom = append(r.facts.OutputsFrom, read)
 	}
 	*r.warnings = append(*r.warnings, diag.Diagnostic{
-		Severity: diag.Warning, Stack: r.stack.Name, Detail: why[0].Error(), Next: next,
+		Severity: diag.Warning, Code: "stored_value_used", Stack: r.stack.Name, Detail: why[0].Error(), Next: next,
 		Summary: "the output " + o.Output + " of stack " + o.Stack + " keeps the value that this stack was deployed with",
 	})
 	return value, nil

@@ -55,6 +55,7 @@ func describe(ctx context.Context, source Registry, in runlog.StackRef, name str
 	document, err := source.TypeSchema(ctx, in.Account, in.Region, name)
 	if err != nil {
 		d := &diag.Diagnostic{
+			Code:    "unknown_resource_type",
 			Summary: "unknown resource type " + name + ", and it can't be looked up in the account's registry", Detail: err.Error(),
 			Next: "Correct the type, or allow cloudformation:DescribeType for the role that deploys the stack.",
 		}
@@ -72,6 +73,7 @@ func describe(ctx context.Context, source Registry, in runlog.StackRef, name str
 	}
 	if err != nil {
 		return nil, &diag.Diagnostic{
+			Code:    "no_provider",
 			Summary: "the registered type " + name + " can't be deployed", Detail: err.Error(),
 			Next: "Register another version of the type, and make it the default.",
 		}

@@ -25,7 +25,8 @@ func Template(ctx context.Context, s objectstore.Store, key string) (*template.T
 func TemplateObject(ctx context.Context, s objectstore.Store, key string) (objectstore.Object, error) {
 	if key == "" {
 		return objectstore.Object{}, diag.Diagnostics{{
-			Severity: diag.Error, Summary: "the submission has no template, and its command needs one", Next: "Use the release of Slipway that the control plane has.",
+			Severity: diag.Error, Code: "invalid_submission", Summary: "the submission has no template, and its command needs one",
+			Next: "Use the release of Slipway that the control plane has.",
 		}}
 	}
 	return s.Get(ctx, key)

@@ -158,7 +158,7 @@ func (in *OperationInput) RestoreUndone(u plan.Undone) error {
 	}
 	if path := plan.Unrestorable(u.Before); path != "" {
 		return diag.Diagnostics{{
-			Severity: diag.Error, LogicalID: u.LogicalID, Path: "Properties." + path,
+			Severity: diag.Error, Code: "secret_missing", LogicalID: u.LogicalID, Path: "Properties." + path,
 			Summary: "it can't be restored: the value that it had is a secret and is not kept",
 			Next:    "Deploy again with the value, or pass --force to leave the resource as it is.",
 		}}

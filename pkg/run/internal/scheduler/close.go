@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/planner"
@@ -154,19 +155,21 @@ func (c Closer) Deployment(ctx context.Context, h *runlog.Header) (runlog.Result
 			result = runlog.ResultFailed
 			if h.Failure == nil && op.Error != nil {
 				h.Failure = &runlog.Failure{
-					Code: cmp.Or(op.Code, "asset_not_published"), Summary: op.LogicalID + " could not be published", Detail: op.Error.Message, LogicalID: op.LogicalID,
+					Code: cmp.Or(
+						op.Code, "asset_not_published",
+					), Summary: op.LogicalID + " could not be published", Detail: op.Error.Message, LogicalID: op.LogicalID,
 				}
 			}
 		}
 		if stack, _ := strings.CutSuffix(id, plan.OldSuffix); op.Kind == string(plan.KindStack) && op.Status == runlog.OpSkipped &&
 			stack != id && ops[stack].Status == runlog.OpSucceeded {
 			h.Diagnostics = append(h.Diagnostics, diag.Diagnostic{
-				Severity: diag.Warning, Stack: op.LogicalID, Summary: "the stack keeps its old resources and exports",
+				Severity: diag.Warning, Code: codes.DeletePostponed, Stack: op.LogicalID, Summary: "the stack keeps its old resources and exports",
 				Detail: "not all stacks that use them were deployed", Next: "Deploy the stacks together again. The plan shows what is deleted then.",
 			})
 		}
 		if op.Kind == string(plan.KindAsset) && op.Status == runlog.OpSucceeded && op.Reason != "" && !runstore.AlreadyPublished(op) {
-			h.Diagnostics = append(h.Diagnostics, diag.Diagnostic{Severity: diag.Warning, Summary: op.Reason})
+			h.Diagnostics = append(h.Diagnostics, diag.Diagnostic{Severity: diag.Warning, Code: "asset_warning", Summary: op.Reason})
 		}
 	}
 	return result, nil

@@ -107,7 +107,7 @@ func (c Closer) finishDeploy(ctx context.Context, h *runlog.Header, req request.
 func (c Closer) indexExports(ctx context.Context, h *runlog.Header, req request.Request, exports map[string]any) {
 	if err := c.States.Of(h.State()).UpdateExports(ctx, req.Region, exports); err != nil {
 		h.Diagnostics = append(h.Diagnostics, diag.Diagnostic{
-			Severity: diag.Warning, Stack: h.Stack.Name, Summary: "the exports index was not updated", Detail: err.Error(),
+			Severity: diag.Warning, Code: "exports_index_outdated", Stack: h.Stack.Name, Summary: "the exports index was not updated", Detail: err.Error(),
 		})
 	}
 }
@@ -125,7 +125,7 @@ func (c Closer) reportOutputs(ctx context.Context, h *runlog.Header, req request
 	}
 	if err := c.Reports.Deployed(ctx, req, h.RunID, outputs); err != nil {
 		h.Diagnostics = append(h.Diagnostics, diag.Diagnostic{
-			Severity: diag.Warning, Stack: h.Stack.Name, Summary: "the outputs could not be reported to the caller", Detail: err.Error(),
+			Severity: diag.Warning, Code: "report_failed", Stack: h.Stack.Name, Summary: "the outputs could not be reported to the caller", Detail: err.Error(),
 		})
 	}
 }

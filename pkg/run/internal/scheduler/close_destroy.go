@@ -179,7 +179,8 @@ func (c Closer) reportDestroyed(ctx context.Context, h *runlog.Header, ws *worki
 	for _, err := range problems {
 		if err != nil {
 			h.Diagnostics = append(h.Diagnostics, diag.Diagnostic{
-				Severity: diag.Warning, Stack: h.Stack.Name, Summary: "the stack could not be removed from cdkd's files", Detail: err.Error(),
+				Severity: diag.Warning, Code: "cdkd_files_outdated", Stack: h.Stack.Name,
+				Summary: "the stack could not be removed from cdkd's files", Detail: err.Error(),
 			})
 		}
 	}

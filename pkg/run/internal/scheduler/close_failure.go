@@ -82,7 +82,7 @@ func (c Closer) rollbackComplete(ctx context.Context, h *runlog.Header, ops map[
 		if ops[planned.ID].Status != runlog.OpSucceeded {
 			clean = false
 			h.Diagnostics = append(h.Diagnostics, diag.Diagnostic{
-				Severity: diag.Warning, Stack: h.Stack.Name, LogicalID: planned.LogicalID,
+				Severity: diag.Warning, Code: "rollback_incomplete", Stack: h.Stack.Name, LogicalID: planned.LogicalID,
 				Summary: "the rollback could not revert the change of " + planned.LogicalID,
 			})
 		}

@@ -29,7 +29,8 @@ func (c Closer) reportFailure(ctx context.Context, h *runlog.Header, req request
 	}
 	if err != nil {
 		h.Diagnostics = append(h.Diagnostics, diag.Diagnostic{
-			Severity: diag.Warning, Stack: h.Stack.Name, Summary: "the whole error could not be reported to the caller", Detail: err.Error(),
+			Severity: diag.Warning, Code: "report_failed", Stack: h.Stack.Name,
+			Summary: "the whole error could not be reported to the caller", Detail: err.Error(),
 		})
 	}
 }

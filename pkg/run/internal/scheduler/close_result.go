@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/planner"
@@ -150,10 +151,13 @@ func warnOfOperations(h *runlog.Header, ops map[string]runlog.Op) {
 	for _, id := range slices.Sorted(maps.Keys(ops)) {
 		switch op := ops[id]; {
 		case op.Status == runlog.OpSucceeded && op.Reason != "" && !runstore.Unchanged(op):
-			h.Diagnostics = append(h.Diagnostics, diag.Diagnostic{Severity: diag.Warning, Stack: h.Stack.Name, LogicalID: op.LogicalID, Summary: op.Reason})
+			h.Diagnostics = append(h.Diagnostics, diag.Diagnostic{
+				Severity: diag.Warning, Code: "resource_warning", Stack: h.Stack.Name, LogicalID: op.LogicalID, Summary: op.Reason,
+			})
 		case runstore.Postponed(op):
 			h.Diagnostics = append(h.Diagnostics, diag.Diagnostic{
-				Severity: diag.Warning, Stack: h.Stack.Name, LogicalID: op.LogicalID, Summary: op.PhysicalID + " is not deleted yet", Detail: op.Reason,
+				Severity: diag.Warning, Code: codes.DeletePostponed, Stack: h.Stack.Name, LogicalID: op.LogicalID,
+				Summary: op.PhysicalID + " is not deleted yet", Detail: op.Reason,
 				Next: "Run the command again in a few hours. It deletes the resource once AWS allows that.",
 			})
 		}
@@ -167,7 +171,7 @@ func warnLeftovers(h *runlog.Header, ws *workingstate.State, file planner.File, 
 			continue // it was left on purpose
 		}
 		h.Diagnostics = append(h.Diagnostics, diag.Diagnostic{
-			Severity: diag.Warning, Stack: h.Stack.Name, LogicalID: old.LogicalID,
+			Severity: diag.Warning, Code: "resource_left_over", Stack: h.Stack.Name, LogicalID: old.LogicalID,
 			Summary: fmt.Sprintf("%s %s still exists", old.Resource.ResourceType, old.Resource.PhysicalID),
 			Detail:  "it was replaced, or left behind by a creation that failed, and could not be removed",
 			Next:    "The next deploy or destroy deletes it, and shows that in its plan. To keep it, run `slipway state rm " + h.Stack.Name + " " + old.Resource.PhysicalID + "`.",

@@ -30,7 +30,7 @@ func nameRetained(h *runlog.Header, file planner.File, ops map[string]runlog.Op,
 			continue
 		}
 		h.Diagnostics = append(h.Diagnostics, diag.Diagnostic{
-			Severity: diag.Warning, Stack: h.Stack.Name, LogicalID: op.LogicalID, Origin: file.Display.Origins[op.LogicalID],
+			Severity: diag.Warning, Code: "resource_retained", Stack: h.Stack.Name, LogicalID: op.LogicalID, Origin: file.Display.Origins[op.LogicalID],
 			Summary: was.ResourceType + " " + was.PhysicalID + " stays in AWS, and Slipway no longer manages it",
 		})
 	}

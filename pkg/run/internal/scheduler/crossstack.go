@@ -59,7 +59,7 @@ func withoutDeleted(h *runlog.Header, outputs map[string]any, set diff.OutputSet
 			return name == e.Name || slices.Contains(set.Failed, name) && reflect.DeepEqual(v, old)
 		})
 		h.Diagnostics = append(h.Diagnostics, diag.Diagnostic{
-			Severity: diag.Warning, Stack: h.Stack.Name, Path: "Outputs", Summary: "the export " + e.Name + " is removed",
+			Severity: diag.Warning, Code: "export_removed", Stack: h.Stack.Name, Path: "Outputs", Summary: "the export " + e.Name + " is removed",
 			Detail: "its new value can't be resolved, and its old value comes from a resource that leaves the stack", Next: "Correct the output, and deploy again.",
 		})
 	}

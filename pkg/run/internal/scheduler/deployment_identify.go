@@ -117,7 +117,7 @@ func Displacer(stacks []request.Stack, s request.Stack) string {
 
 func duplicate(first, second request.Stack) diag.Diagnostics {
 	return diag.Diagnostics{{
-		Severity: diag.Error, Stack: first.Name,
+		Severity: diag.Error, Code: "duplicate_stack", Stack: first.Name,
 		Summary: fmt.Sprintf("two stacks are both %s in account %s and region %s", first.Name, first.Account, first.Region),
 		Detail:  "they are " + first.DisplayName + " and " + second.DisplayName,
 		Next:    "Give one of them another stackName or env, or select only one.",

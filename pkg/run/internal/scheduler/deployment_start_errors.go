@@ -15,9 +15,10 @@ const NotStarted = "NotStarted"
 // NotStartedDiagnostic says which run could not be started, why, and what to do.
 func NotStartedDiagnostic(h runlog.Header, why *runlog.OpError) diag.Diagnostic {
 	d := diag.Diagnostic{
-		Severity: diag.Error, Stack: h.Stack.Name, Summary: "the run of stack " + h.Stack.Name + " could not be started; nothing of it was touched",
-		Detail: "its execution was requested several times, and never started",
-		Next:   "Look at the execution of the deployment, run `slipway doctor`, then deploy again.",
+		Severity: diag.Error, Code: "start_failed", Stack: h.Stack.Name,
+		Summary: "the run of stack " + h.Stack.Name + " could not be started; nothing of it was touched",
+		Detail:  "its execution was requested several times, and never started",
+		Next:    "Look at the execution of the deployment, run `slipway doctor`, then deploy again.",
 	}
 	if why == nil || why.Code != NotStarted {
 		return d

@@ -183,7 +183,7 @@ func (w StateWriter) ApplyResults(ctx context.Context, h *runlog.Header, file pl
 // conflictWarning returns the warning for a resource whose entry in the state another tool changed during the run.
 func conflictWarning(stack, id string) diag.Diagnostic {
 	return diag.Diagnostic{
-		Severity: diag.Warning, Stack: stack, LogicalID: id,
+		Severity: diag.Warning, Code: "state_conflict", Stack: stack, LogicalID: id,
 		Summary: "the state of " + id + " was changed by another tool during the run",
 		Next:    "Compare the resource with its state: `slipway state show " + stack + "`.",
 	}

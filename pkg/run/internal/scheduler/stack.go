@@ -237,6 +237,7 @@ func (s *StackTurn) reportConflicts(ctx context.Context) {
 		s.Header.Diagnostics = append(s.Header.Diagnostics, d)
 		ev := runstore.RunEvent(s.Header, s.Number, runlog.Warned)
 		ev.ID = runlog.EventID(s.Number, "conflict."+id, runlog.Warned, 0)
+		ev.Code = "state_conflict"
 		ev.Wave = s.Number
 		ev.LogicalID = id
 		ev.Message = d.Summary

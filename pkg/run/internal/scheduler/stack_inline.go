@@ -20,8 +20,9 @@ import (
 func (s *StackTurn) endInline(ctx context.Context, planned plan.Operation) (bool, error) {
 	if user := s.unfinishedUser(planned); user != "" {
 		return true, s.failUnresolvable(ctx, planned, diag.Diagnostics{{
-			Severity: diag.Error, LogicalID: planned.LogicalID, Summary: "the nested stack " + user + " was not rolled back, and may still use it",
-			Next: "Deploy again, or run `slipway rollback`.",
+			Severity: diag.Error, Code: "rollback_incomplete", LogicalID: planned.LogicalID,
+			Summary: "the nested stack " + user + " was not rolled back, and may still use it",
+			Next:    "Deploy again, or run `slipway rollback`.",
 		}})
 	}
 	current := s.before(planned)
@@ -43,7 +44,7 @@ func (s *StackTurn) endInline(ctx context.Context, planned plan.Operation) (bool
 	}
 	if current == nil && planned.Action == plan.ActionUpdate {
 		return true, s.failUnresolvable(ctx, planned, diag.Diagnostics{{
-			Severity: diag.Error, LogicalID: planned.LogicalID, Summary: "another tool has removed it from the state during the run",
+			Severity: diag.Error, Code: "state_conflict", LogicalID: planned.LogicalID, Summary: "another tool has removed it from the state during the run",
 			Next: "See what still exists in AWS, then deploy again.",
 		}})
 	}
@@ -53,7 +54,7 @@ func (s *StackTurn) endInline(ctx context.Context, planned plan.Operation) (bool
 	switch {
 	case planned.Action == plan.ActionUpdate && in.Operation.Action == plan.ActionReplace:
 		return true, s.failUnresolvable(ctx, planned, diag.Diagnostics{{
-			Severity: diag.Error, LogicalID: planned.LogicalID,
+			Severity: diag.Error, Code: "unforeseen_replacement", LogicalID: planned.LogicalID,
 			Summary: "what it refers to has changed in a way that needs a replacement, which the plan did not foresee",
 			Next:    "Deploy with --no-rollback, and then once more: the second plan will show the replacement.",
 		}})

@@ -121,7 +121,8 @@ func (s *StackTurn) resolve(ctx context.Context, planned plan.Operation, link bo
 	switch {
 	case planned.Action == plan.ActionDelete && before != nil && before.ResourceType != planned.Type && plan.RoleOf(planned.ID) == (plan.Role{}):
 		why := fmt.Sprintf("it is %s (%s) now, and the plan deletes a resource of type %s", before.PhysicalID, before.ResourceType, planned.Type)
-		return in, intrinsic.InResource(diag.Errorf("another process has replaced the resource during the run", why), planned.LogicalID)
+		return in, intrinsic.InResource(diag.Errorf("another process has replaced the resource during the run",
+			why).WithCode("state_conflict"), planned.LogicalID)
 	case planned.Action == plan.ActionDelete || planned.Action == plan.ActionForget:
 		in.FinalSnapshot, in.Signals = s.finalSnapshot(planned, before, ""), s.signalsAfterUndo(planned, before)
 		return in, nil
@@ -167,7 +168,8 @@ func (s *StackTurn) resolve(ctx context.Context, planned plan.Operation, link bo
 		return in, intrinsic.InResource(err, planned.LogicalID)
 	}
 	if waits := intrinsic.HasUnknown(in.Properties); len(waits) > 0 && !link {
-		return in, intrinsic.InResource(diag.Errorf("a value it refers to does not exist", strings.Join(waits, ", ")), planned.LogicalID)
+		return in, intrinsic.InResource(diag.Errorf("a value it refers to does not exist",
+			strings.Join(waits, ", ")).WithCode("value_missing"), planned.LogicalID)
 	}
 	if err := s.checkHandler(planned, before, compared); err != nil {
 		return in, err

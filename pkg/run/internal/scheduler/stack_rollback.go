@@ -52,6 +52,7 @@ func (s *StackTurn) reportIrreversible(ctx context.Context, list []plan.Irrevers
 		s.Header.Diagnostics = append(s.Header.Diagnostics, d)
 		ev := runstore.RunEvent(s.Header, s.Number, runlog.Warned)
 		ev.ID = runlog.EventID(s.Number, "irreversible."+i.ID, runlog.Warned, 0)
+		ev.Code = "rollback_incomplete"
 		ev.LogicalID, ev.Message = i.LogicalID, d.Error()
 		s.Events.Write(ctx, ev)
 	}

@@ -34,6 +34,7 @@ func (t *Turn) BackOff(ctx context.Context) int {
 	if t.Decision.ThrottledWaves == warnAfter {
 		ev := runstore.RunEvent(t.Header, t.Number, runlog.Warned)
 		ev.ID = runlog.EventID(0, "throttled", runlog.Warned, 0) // once for each run
+		ev.Code = "throttled"
 		ev.Wave = t.Number
 		ev.Message = "AWS is throttling the control plane; the run waits, and continues by itself"
 		if len(t.Unavailable) > 0 {

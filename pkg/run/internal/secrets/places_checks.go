@@ -34,7 +34,7 @@ func (pl *Places) WarnClearText(result diff.Result, rec *state.Record) (diags di
 				continue
 			}
 			diags = append(diags, diag.Diagnostic{
-				Severity: diag.Warning, LogicalID: id, Path: "Properties." + strings.Join(m.Path, "."),
+				Severity: diag.Warning, Code: "secret_in_state", LogicalID: id, Path: "Properties." + strings.Join(m.Path, "."),
 				Summary: "the state has the value of NoEcho parameter " + m.Secrets[i] + " in clear text",
 				Detail:  "the value was stored before it was treated as a secret, and this deploy does not update the resource",
 				Next: "Run `slipway scrub " + state.OutermostStack(pl.Stack.Name) + "` with the same parameters. " +
@@ -69,7 +69,7 @@ func (pl *Places) CheckSSMValueReads(result diff.Result, references map[string][
 			}
 			source := strings.Join(marks[i].Secrets, ", ")
 			diags = append(diags, diag.Diagnostic{
-				Severity: diag.Error, LogicalID: id, Path: ref.Path,
+				Severity: diag.Error, Code: "secret_read_back", LogicalID: id, Path: ref.Path,
 				Summary: "Fn::GetAtt can't read " + ref.Target + "." + attribute,
 				Detail:  "the value is derived from the secret " + source + ", so Slipway does not store it",
 				Next:    "Refer to " + source + " directly.",

@@ -133,7 +133,7 @@ func (pl *Places) needed(name, why string) diag.Diagnostic {
 	}
 	if pl.isNestedOutput(name) {
 		return diag.Diagnostic{
-			Severity: diag.Error, Summary: "attribute " + name + " is needed and not known",
+			Severity: diag.Error, Code: "secret_missing", Summary: "attribute " + name + " is needed and not known",
 			Detail: "it is derived from a secret that the nested stack does not have in this deployment, and " + why,
 			Next:   "Change the source of the secret too, so that it is read again.",
 		}
@@ -141,7 +141,7 @@ func (pl *Places) needed(name, why string) diag.Diagnostic {
 	if pl.isAttribute(name) {
 		id, _, _ := strings.Cut(name, ".")
 		d := diag.Diagnostic{
-			Severity: diag.Error, Summary: "attribute " + name + " is needed and not known",
+			Severity: diag.Error, Code: "secret_missing", Summary: "attribute " + name + " is needed and not known",
 			Detail: "the handler of " + id + " returned it with NoEcho, Slipway has no copy that it can decrypt, and " + why,
 			Next:   "Change a property of " + id + " too, so that its handler is invoked again.",
 		}
@@ -155,7 +155,7 @@ func (pl *Places) needed(name, why string) diag.Diagnostic {
 		return d
 	}
 	return diag.Diagnostic{
-		Severity: diag.Error, Summary: "parameter " + name + " is needed and was not given",
+		Severity: diag.Error, Code: "secret_missing", Summary: "parameter " + name + " is needed and was not given",
 		Detail: "it is a NoEcho parameter, so its value was not kept, and " + why,
 		Next:   "Supply it: --parameters " + name + "=…",
 	}
@@ -174,10 +174,12 @@ func (pl *Places) keeps(name string) bool {
 func SecretWaits(waits []string) error {
 	for _, wait := range waits {
 		if name, ok := strings.CutPrefix(wait, secretPrefix); ok {
-			return diag.Errorf("it reads "+name+", which is secret and is not kept", "refer to the NoEcho parameter that it contains instead; if it is the response of a custom resource, change a property of that resource, so that its handler is invoked again")
+			return diag.Errorf("it reads "+name+", which is secret and is not kept",
+				"refer to the NoEcho parameter that it contains instead; if it is the response of a custom resource, change a property of that resource, so that its handler is invoked again").WithCode("secret_missing")
 		}
 		if name, ok := strings.CutPrefix(wait, KeptPrefix); ok {
-			return diag.Errorf("parameter "+name+" is needed and was not given", "it is a NoEcho parameter, so its value was not kept")
+			return diag.Errorf("parameter "+name+" is needed and was not given",
+				"it is a NoEcho parameter, so its value was not kept").WithCode("secret_missing")
 		}
 	}
 	return nil
@@ -186,8 +188,9 @@ func SecretWaits(waits []string) error {
 // NotRelayed returns the error for a secret output of another stack whose value this deployment does not have.
 func NotRelayed(name, why string) diag.Diagnostic {
 	return diag.Diagnostic{
-		Severity: diag.Error, Summary: "the " + strings.Replace(name, ":", " ", 1) + " is derived from a NoEcho value, so it was not kept",
-		Detail: why,
-		Next:   "Deploy its stack together with this one, with that value; or take a dynamic reference to a secret.",
+		Severity: diag.Error, Code: "secret_missing",
+		Summary: "the " + strings.Replace(name, ":", " ", 1) + " is derived from a NoEcho value, so it was not kept",
+		Detail:  why,
+		Next:    "Deploy its stack together with this one, with that value; or take a dynamic reference to a secret.",
 	}
 }

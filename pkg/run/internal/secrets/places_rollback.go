@@ -26,7 +26,7 @@ func RestoreForRollback(in *runstore.OperationInput, forward runstore.OperationI
 		sent, ok := secret.At(forward.Properties, path)
 		if !ok || forward.Secrets == nil {
 			return diag.Diagnostics{{
-				Severity: diag.Error, LogicalID: in.Operation.LogicalID, Path: "Properties." + strings.Join(path, "."),
+				Severity: diag.Error, Code: "secret_missing", LogicalID: in.Operation.LogicalID, Path: "Properties." + strings.Join(path, "."),
 				Summary: "it can't be restored: the value of its NoEcho parameter is not known any more",
 				Next:    "Deploy again with the value.",
 			}}

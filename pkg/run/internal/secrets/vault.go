@@ -26,7 +26,7 @@ type Vault struct {
 
 // ErrNoVault is the error for a NoEcho value in an engine that has no vault to store it in.
 var ErrNoVault = diag.Diagnostics{{
-	Severity: diag.Error, Path: "Parameters", Summary: "there is no run vault here, and a NoEcho parameter needs one",
+	Severity: diag.Error, Code: "vault_key_missing", Path: "Parameters", Summary: "there is no run vault here, and a NoEcho parameter needs one",
 	Next: "Configure the run vault, or use a dynamic reference instead of the parameter.",
 }}
 

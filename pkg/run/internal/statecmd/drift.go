@@ -122,8 +122,8 @@ func (c *driftCheck) missingCredentials(ctx context.Context, s request.Stack) (*
 }
 
 // diagnostic returns a diagnostic about a stack. It includes the account if the run has stacks in several accounts.
-func (c *driftCheck) diagnostic(st *Stack, id, summary, detail, next string) diag.Diagnostic {
-	d := diag.Diagnostic{Stack: st.Name, LogicalID: id, Summary: summary, Detail: detail, Next: next}
+func (c *driftCheck) diagnostic(st *Stack, code, id, summary, detail, next string) diag.Diagnostic {
+	d := diag.Diagnostic{Code: code, Stack: st.Name, LogicalID: id, Summary: summary, Detail: detail, Next: next}
 	if slices.ContainsFunc(c.Request.Stacks, func(s request.Stack) bool { return s.Account != st.Account }) {
 		d.Account = st.Account
 	}
@@ -180,7 +180,8 @@ func (c *driftCheck) busy(ctx context.Context, st *Stack, etag string) (bool, er
 			return false, err
 		}
 	}
-	c.Partial(c.diagnostic(st, "", "another run has locked stack "+st.Name+", so its drift can't be checked", "", "Run the command again when that has ended."))
+	c.Partial(c.diagnostic(st, "stack_busy", "", "another run has locked stack "+st.Name+", so its drift can't be checked", "",
+		"Run the command again when that has ended."))
 	return true, err
 }
 
@@ -229,7 +230,8 @@ func (c *driftCheck) acceptOrRevert(st *Stack, seen *observation, index int) {
 	properties := drift.Properties(seen.Differences)
 	if len(properties) > 0 && c.Request.Command != tasks.DriftAccept {
 		for _, name := range seen.subject.AwayFromTemplate(properties) {
-			d := c.diagnostic(st, seen.LogicalID, "the revert gives "+name+" its accepted value, which is not the template's", "", "To get another value, set it in AWS and pass --accept.")
+			d := c.diagnostic(st, "drift_accepted_value", seen.LogicalID, "the revert gives "+name+" its accepted value, which is not the template's", "",
+				"To get another value, set it in AWS and pass --accept.")
 			d.Severity = diag.Warning
 			c.Note(d)
 		}
@@ -252,7 +254,7 @@ func (c *driftCheck) acceptOrRevert(st *Stack, seen *observation, index int) {
 
 // skip reports why a resource is left unchanged, and makes the run's result PARTIAL.
 func (c *driftCheck) skip(st *Stack, f tasks.Finding, summary, detail, next string) {
-	c.Partial(c.diagnostic(st, f.LogicalID, summary, detail, next))
+	c.Partial(c.diagnostic(st, "drift_skipped", f.LogicalID, summary, detail, next))
 	ev := findingEvent(runlog.OpSkip, f, "")
 	ev.Message = summary
 	st.Emit(ev)

@@ -72,7 +72,8 @@ func prunable(ctx context.Context, s *Session, st *Stack, in tasks.PruneInput) (
 		return nil, err
 	}
 	if len(ids)+len(headers) == 0 {
-		return nil, st.Refusal("", fmt.Sprintf("stack %q has no runs in %s", st.Name, st.Region), "`slipway runs list` shows the runs; --region says where the stack was.")
+		return nil, st.Refusal("run_not_found", "", fmt.Sprintf("stack %q has no runs in %s", st.Name, st.Region),
+			"`slipway runs list` shows the runs; --region says where the stack was.")
 	}
 	for _, h := range headers {
 		events, err := s.Planner.Runs.Events(ctx, h.RunID, "")

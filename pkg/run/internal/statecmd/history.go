@@ -23,7 +23,9 @@ func History(ctx context.Context, s *Session) error {
 		for _, r := range index.Runs {
 			events, err := files.LoadDeploymentEvents(ctx, r.RunID)
 			if err != nil {
-				s.Note(diag.Diagnostic{Severity: diag.Warning, Stack: st.Name, Summary: "run " + r.RunID + " is left out", Detail: err.Error()})
+				s.Note(diag.Diagnostic{
+					Severity: diag.Warning, Code: "run_unreadable", Stack: st.Name, Summary: "run " + r.RunID + " is left out", Detail: err.Error(),
+				})
 				continue
 			}
 			runs = append(runs, tasks.PastRun{Region: st.Region, Run: r, Events: events})

@@ -27,7 +27,10 @@ func (s *Session) VisitOwned(ctx context.Context, account string, visit func(Own
 		}) {
 			continue // The task has opened this stack, and handles the damage itself.
 		}
-		s.Note(diag.Diagnostic{Severity: diag.Warning, Summary: "it could not be checked whether stack " + ref.Stack + " has these resources too", Detail: "its state can't be read"})
+		s.Note(diag.Diagnostic{
+			Severity: diag.Warning, Code: "owner_unchecked",
+			Summary: "it could not be checked whether stack " + ref.Stack + " has these resources too", Detail: "its state can't be read",
+		})
 		complete = false
 	}
 	return complete, nil

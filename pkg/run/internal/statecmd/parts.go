@@ -38,7 +38,7 @@ func (st *Stack) LeaveParts(kept func(id string) bool) (edits []tasks.Edit) {
 	}
 	if len(left) > 0 {
 		st.session.Note(diag.Diagnostic{
-			Severity: diag.Warning, Stack: st.Name, Summary: "these parts stay behind: " + strings.Join(slices.Compact(left), ", "),
+			Severity: diag.Warning, Code: "parts_left_behind", Stack: st.Name, Summary: "these parts stay behind: " + strings.Join(slices.Compact(left), ", "),
 			Next: "A deploy deletes each one that the app no longer has. To keep it, move or release it too.",
 		})
 	}

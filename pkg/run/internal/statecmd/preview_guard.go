@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
+	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
@@ -25,7 +26,7 @@ func (s *Session) refusePreviews(ctx context.Context) error {
 		rec, _ := files.Look(ctx) // Without a readable state, the sidecar decides.
 		if m := stackgroup.MemberOf(rec, sidecar); m.Preview {
 			return diag.Diagnostics{{
-				Severity: diag.Error, Stack: stack.Name, Summary: "stack " + stack.Name + " belongs to preview " + m.Name,
+				Severity: diag.Error, Code: codes.StackInPreview, Stack: stack.Name, Summary: "stack " + stack.Name + " belongs to preview " + m.Name,
 				Detail: "nothing can be imported or moved into a preview, because it is destroyed when it expires", Next: "Use a permanent stack.",
 			}}
 		}

@@ -138,7 +138,7 @@ func (r Runner) Recover(ctx context.Context, h runlog.Header) error {
 	}
 	if s.file.Result == "" {
 		err := s.fail(ctx, diag.Diagnostics{{
-			Severity: diag.Error, Summary: "the run was interrupted", Detail: h.Interruption() + "; no state is partly changed",
+			Severity: diag.Error, Code: "interrupted", Summary: "the run was interrupted", Detail: h.Interruption() + "; no state is partly changed",
 			Next: "Run the command again.",
 		}})
 		if err != nil {
@@ -181,7 +181,9 @@ func (s *Session) work(ctx context.Context, kind Kind) error {
 		return err
 	}
 	if stop != nil {
-		return diag.Diagnostics{{Severity: diag.Error, Code: codes.Cancelled, Summary: stop.Summary(), Next: "Run the command again when you want the rest of it."}}
+		return diag.Diagnostics{{
+			Severity: diag.Error, Code: codes.Cancelled, Summary: stop.Summary(), Next: "Run the command again when you want the rest of it.",
+		}}
 	}
 	if err := s.lockAll(ctx); err != nil {
 		return err

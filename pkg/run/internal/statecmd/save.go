@@ -151,7 +151,7 @@ func (s *Session) loadUnchanged(ctx context.Context) ([]*workingstate.State, err
 		}
 		etag := st.Working.StateETag
 		if done := c.Record == nil && etag == "" || c.Record != nil && st.Generation.RunID == s.header.RunID; etag != c.From && !done {
-			return nil, st.Refusal("", "another tool has written the state of stack "+st.Name+" in spite of its lock",
+			return nil, st.Refusal("state_conflict", "", "another tool has written the state of stack "+st.Name+" in spite of its lock",
 				"Check the state of the run's stacks with `slipway state show`, then run the command again.")
 		}
 		states = append(states, st.Working)
@@ -191,7 +191,9 @@ func (s *Session) write(ctx context.Context, c change, l *workingstate.State) er
 		return err
 	}
 	if err := files.UpdateExports(ctx, s.Request.Region, exports); err != nil {
-		s.Note(diag.Diagnostic{Severity: diag.Warning, Stack: name, Summary: "the exports index was not updated", Detail: err.Error()})
+		s.Note(diag.Diagnostic{
+			Severity: diag.Warning, Code: "exports_index_outdated", Stack: name, Summary: "the exports index was not updated", Detail: err.Error(),
+		})
 	}
 	return nil
 }

@@ -72,7 +72,7 @@ func (s *Session) Input(into any) error {
 	}
 	if err := input.DecodeKnown(raw, into); err != nil {
 		return diag.Diagnostics{{
-			Severity: diag.Error, Summary: "the input of " + string(s.header.Command) + " can't be read", Detail: err.Error(),
+			Severity: diag.Error, Code: "invalid_submission", Summary: "the input of " + string(s.header.Command) + " can't be read", Detail: err.Error(),
 			Next: "Use the release of Slipway that the control plane has.",
 		}}
 	}
@@ -151,7 +151,10 @@ func (s *Session) StackEvenIfDamaged(ctx context.Context, ref runlog.StackRef) (
 			state.Region(cmp.Or(ref.Region, requested.Region)) == state.Region(requested.Region)
 	})
 	if at < 0 {
-		return nil, diag.Diagnostics{{Severity: diag.Error, Summary: fmt.Sprintf("stack %q is not part of the run", name), Next: "Name that stack too."}}
+		return nil, diag.Diagnostics{{
+			Severity: diag.Error, Code: "stack_not_found", Summary: fmt.Sprintf("stack %q is not part of the run", name),
+			Next: "Name that stack too.",
+		}}
 	}
 	requested := s.Request.Stacks[at]
 	if requested.Name != name {

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
+	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/internal/model/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/provider"
@@ -105,7 +106,7 @@ func (st *Stack) check(ctx context.Context) error {
 		return nil
 	}
 	if was, shown := s.taskOptions().Seen[key]; shown && was != etag {
-		return st.Refusal("", "the state of stack "+st.Name+" has changed since it was shown", "Run the command again.")
+		return st.Refusal(codes.StalePlan, "", "the state of stack "+st.Name+" has changed since it was shown", "Run the command again.")
 	}
 	if s.Planner.Roles != nil {
 		problem, err := s.Planner.Roles.Check(st.Context(ctx), st.Account)
@@ -124,8 +125,8 @@ func (st *Stack) check(ctx context.Context) error {
 }
 
 // Refusal returns an error about the stack or, if id is not empty, about one of its resources.
-func (st *Stack) Refusal(id, summary, next string) diag.Diagnostics {
-	return diag.Diagnostics{{Severity: diag.Error, Stack: st.Name, LogicalID: id, Summary: summary, Next: next}}
+func (st *Stack) Refusal(code, id, summary, next string) diag.Diagnostics {
+	return diag.Diagnostics{{Severity: diag.Error, Code: code, Stack: st.Name, LogicalID: id, Summary: summary, Next: next}}
 }
 
 // Context returns the context for AWS requests on behalf of the stack.
@@ -152,7 +153,8 @@ func (st *Stack) RequireDeployed() error {
 	if st.Working.Persisted != nil || st.Damage != nil {
 		return nil
 	}
-	return st.Refusal("", fmt.Sprintf("no state of stack %q in %s of account %s", st.Name, st.Region, st.Account), "`slipway state list` shows the stacks that have been deployed.")
+	return st.Refusal("stack_not_found", "", fmt.Sprintf("no state of stack %q in %s of account %s", st.Name, st.Region, st.Account),
+		"`slipway state list` shows the stacks that have been deployed.")
 }
 
 // RequireIdle returns an error if an unfinished operation relies on the current state: a migration, a cdkd refactor, or a failed deploy
@@ -166,7 +168,8 @@ func (st *Stack) RequireIdle(ctx context.Context) error {
 		return err
 	}
 	if moving || len(st.Working.Record.Moves()) > 0 {
-		return st.Refusal("", "resources of stack "+st.Name+" are being moved to or from another stack", "Run cdkd refactor again: it finishes the move.")
+		return st.Refusal("move_unfinished", "", "resources of stack "+st.Name+" are being moved to or from another stack",
+			"Run cdkd refactor again: it finishes the move.")
 	}
 	j, _, err := st.Files().LoadJournal(ctx)
 	if state.IsNotFound(err) {
@@ -176,7 +179,8 @@ func (st *Stack) RequireIdle(ctx context.Context) error {
 	if err != nil || !slices.ContainsFunc(j.Segments, unreverted) {
 		return err
 	}
-	return st.Refusal("", "a deploy of stack "+st.Name+" has failed and was not rolled back", "Deploy it again, or run `slipway rollback "+state.OutermostStack(st.Name)+"`.")
+	return st.Refusal("rollback_pending", "", "a deploy of stack "+st.Name+" has failed and was not rolled back",
+		"Deploy it again, or run `slipway rollback "+state.OutermostStack(st.Name)+"`.")
 }
 
 // Call returns the provider of a resource in the state, and a request for that resource. The provider's responses are not redacted.

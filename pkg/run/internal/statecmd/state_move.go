@@ -36,15 +36,17 @@ func Move(ctx context.Context, s *Session) error {
 	}
 	switch {
 	case len(unused) > 1:
-		return st.Refusal(in.From, "several unused resources had the logical ID "+in.From, "Name one by its physical ID, which `slipway diff` shows.")
+		return st.Refusal("ambiguous_resource", in.From, "several unused resources had the logical ID "+in.From,
+			"Name one by its physical ID, which `slipway diff` shows.")
 	case r == nil:
 		return requireResources(st, in.From)
 	case !logicalID().MatchString(in.To):
-		return st.Refusal(in.From, fmt.Sprintf("%q is not a valid logical ID", in.To), "A logical ID has up to 255 letters and digits.")
+		return st.Refusal("invalid_move", in.From, fmt.Sprintf("%q is not a valid logical ID", in.To), "A logical ID has up to 255 letters and digits.")
 	case rec.Resources[in.To] != nil || slices.ContainsFunc(rec.Orphans, func(o state.Orphan) bool { return o.LogicalID == in.To }):
-		return st.Refusal(in.To, "the state has "+in.To+" already", "Choose another logical ID, or move that resource away first.")
+		return st.Refusal("resource_exists", in.To, "the state has "+in.To+" already", "Choose another logical ID, or move that resource away first.")
 	case IsNested(r):
-		return st.Refusal(in.From, "a nested stack can't be renamed, because its name contains its logical ID", "Keep the logical ID in the app, with overrideLogicalId.")
+		return st.Refusal("stack_is_nested", in.From, "a nested stack can't be renamed, because its name contains its logical ID",
+			"Keep the logical ID in the app, with overrideLogicalId.")
 	}
 	if len(unused) == 1 {
 		rec.Resources[in.To] = r
@@ -61,7 +63,8 @@ func requireResources(st *Stack, ids ...string) error {
 	var unknown diag.Diagnostics
 	for _, id := range ids {
 		if st.Working.Record.Resources[id] == nil {
-			unknown = append(unknown, st.Refusal(id, fmt.Sprintf("the state has no resource %q", id), "`slipway state browse "+st.Name+" resources` lists them.")...)
+			unknown = append(unknown, st.Refusal("resource_not_found", id, fmt.Sprintf("the state has no resource %q", id),
+				"`slipway state browse "+st.Name+" resources` lists them.")...)
 		}
 	}
 	return unknown.Err()

@@ -67,7 +67,7 @@ func checkOthers(ctx context.Context, s *Session, st *Stack, rec *state.Record) 
 }
 
 func fieldError(id, field, summary, next string) diag.Diagnostic {
-	return diag.Diagnostic{Severity: diag.Error, LogicalID: id, Path: field, Summary: summary, Next: next}
+	return diag.Diagnostic{Severity: diag.Error, Code: "invalid_state", LogicalID: id, Path: field, Summary: summary, Next: next}
 }
 
 // validateState returns the errors that make a state invalid for the stack, even with --force.

@@ -42,13 +42,15 @@ func Remove(ctx context.Context, s *Session) error {
 func (r *removal) stack(ctx context.Context, st *Stack) error {
 	if !r.Request.Options.Force {
 		if i := strings.LastIndexByte(st.Name, '~'); i >= 0 {
-			return st.Refusal("", "stack "+st.Name+" is a resource of another one", "Run `slipway state rm "+st.Name[:i]+" "+st.Name[i+1:]+"`, or pass --force.")
+			return st.Refusal("stack_is_nested", "", "stack "+st.Name+" is a resource of another one",
+				"Run `slipway state rm "+st.Name[:i]+" "+st.Name[i+1:]+"`, or pass --force.")
 		}
 		if st.Damage != nil {
-			return st.Refusal("", "the state is damaged, so its resources can't be shown", "Repair it with `slipway state pull` and `slipway state push`, or pass --force.")
+			return st.Refusal("state_damaged", "", "the state is damaged, so its resources can't be shown",
+				"Repair it with `slipway state pull` and `slipway state push`, or pass --force.")
 		}
 		if st.Working.Protected(false) {
-			return st.Refusal("", "stack "+st.Name+" is protected against termination", "Pass --force to remove its state anyway.")
+			return st.Refusal("termination_protection", "", "stack "+st.Name+" is protected against termination", "Pass --force to remove its state anyway.")
 		}
 		if err := st.RequireIdle(ctx); err != nil {
 			return err
@@ -128,7 +130,8 @@ func requireUnimported(ctx context.Context, s *Session, st *Stack, exports []str
 	importers, _, err := st.Files().FindImporters(ctx, exports)
 	for _, i := range importers {
 		if !slices.ContainsFunc(removed, func(other *Stack) bool { return other.Account == st.Account && other.Name == i.Stack }) {
-			return st.Refusal("", "stack "+i.Stack+" still imports "+i.ExportName, "Deploy that stack without the import first, or pass --force.")
+			return st.Refusal("export_in_use", "", "stack "+i.Stack+" still imports "+i.ExportName,
+				"Deploy that stack without the import first, or pass --force.")
 		}
 	}
 	return err

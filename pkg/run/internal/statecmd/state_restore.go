@@ -61,7 +61,8 @@ func (r *restoration) load(ctx context.Context, id string) error {
 		return err
 	}
 	refuse := func(why string) diag.Diagnostics {
-		return st.Refusal("", fmt.Sprintf("version %q of the state %s", state.Printable(id), why), "Choose a version that `slipway state versions "+st.Name+"` lists as earlier.")
+		return st.Refusal("state_version_unusable", "", fmt.Sprintf("version %q of the state %s", state.Printable(id), why),
+			"Choose a version that `slipway state versions "+st.Name+"` lists as earlier.")
 	}
 	i := slices.IndexFunc(history.States, func(v objectstore.Version) bool { return v.ID == id })
 	if i < 0 {
@@ -105,10 +106,11 @@ func (r *restoration) checkCurrent(ctx context.Context) error {
 		if err != nil || exported == "" {
 			return err
 		}
-		return st.Refusal("", "stack "+st.Name+" was exported to CloudFormation, which may still manage its resources",
+		return st.Refusal("exported_to_cloudformation", "", "stack "+st.Name+" was exported to CloudFormation, which may still manage its resources",
 			"Migrate it again with `slipway migrate "+state.OutermostStack(st.Name)+"`. If CloudFormation no longer has the stack, pass --force.")
 	case current.StackInstanceID != r.Record.StackInstanceID:
-		return st.Refusal("", "the version belongs to an earlier stack of the same name, which was destroyed or removed from the state",
+		return st.Refusal("state_version_unusable", "",
+			"the version belongs to an earlier stack of the same name, which was destroyed or removed from the state",
 			"Choose a later version, or pass --force to forget the resources of the current stack.")
 	}
 	return st.RequireIdle(ctx)
@@ -132,18 +134,20 @@ func (r *restoration) checkNested(ctx context.Context) error {
 		case restored && exists:
 			unchanged = append(unchanged, inner.Name)
 		case restored && !r.Request.Options.Force:
-			return st.Refusal(id, "the version has the nested stack "+inner.Name+", which has no state",
+			return st.Refusal("state_version_unusable", id, "the version has the nested stack "+inner.Name+", which has no state",
 				"Restore that stack first: `slipway state versions "+inner.Name+"` lists its versions. If its resources are gone, pass --force.")
 		case exists:
 			r.Note(diag.Diagnostic{
-				Severity: diag.Warning, Stack: st.Name, LogicalID: id, Summary: "the version does not have the nested stack " + inner.Name + ", whose state remains",
-				Next: "If the app no longer has it, delete its resources and run `slipway state rm " + inner.Name + " --force`.",
+				Severity: diag.Warning, Code: "restore_incomplete", Stack: st.Name, LogicalID: id,
+				Summary: "the version does not have the nested stack " + inner.Name + ", whose state remains",
+				Next:    "If the app no longer has it, delete its resources and run `slipway state rm " + inner.Name + " --force`.",
 			})
 		}
 	}
 	if len(unchanged) > 0 {
 		r.Note(diag.Diagnostic{
-			Severity: diag.Warning, Stack: st.Name, Summary: "the state of nested stacks is not restored with their parent", Detail: strings.Join(unchanged, ", "),
+			Severity: diag.Warning, Code: "restore_incomplete", Stack: st.Name,
+			Summary: "the state of nested stacks is not restored with their parent", Detail: strings.Join(unchanged, ", "),
 			Next: "Restore each one that needs it by that name.",
 		})
 	}
@@ -204,8 +208,9 @@ func (r *restoration) generation() state.Generation {
 		}
 		if gen = &given; len(gen.Parameters)+len(gen.NoEcho) > 0 {
 			r.Note(diag.Diagnostic{
-				Severity: diag.Warning, Stack: st.Name, Summary: "no sidecar was found for this version, so the parameters keep their last given values",
-				Detail: "another tool wrote the version, or its sidecar has expired", Next: "Check the values with `slipway diff` before you deploy.",
+				Severity: diag.Warning, Code: "restore_incomplete", Stack: st.Name,
+				Summary: "no sidecar was found for this version, so the parameters keep their last given values",
+				Detail:  "another tool wrote the version, or its sidecar has expired", Next: "Check the values with `slipway diff` before you deploy.",
 			})
 		}
 	}

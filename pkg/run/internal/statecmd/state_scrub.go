@@ -70,8 +70,9 @@ func Scrub(ctx context.Context, s *Session) error {
 	}
 	if len(report.Edits) > 0 {
 		s.Note(diag.Diagnostic{
-			Severity: diag.Warning, Summary: "earlier versions of the state in the bucket, and old runs, still contain these secrets",
-			Next: "Change the secrets. `slipway gc --runs` deletes old runs.",
+			Severity: diag.Warning, Code: "secret_not_erased",
+			Summary: "earlier versions of the state in the bucket, and old runs, still contain these secrets",
+			Next:    "Change the secrets. `slipway gc --runs` deletes old runs.",
 		})
 	}
 	erased, err := scrubVersions(ctx, s)
@@ -112,7 +113,8 @@ func (c *scrubbing) collectSecrets(ctx context.Context) error {
 	st := c.stack
 	rec := c.stack.Working.Record
 	if c.wanted.Places == nil {
-		c.Partial(st.Refusal("", "the app does not show where this stack has secrets", "Scrub it with the app that it was deployed from.")[0])
+		c.Partial(st.Refusal("secret_not_erased", "", "the app does not show where this stack has secrets",
+			"Scrub it with the app that it was deployed from.")[0])
 	}
 	note := func(value, placeholder string) {
 		if len(value) >= minSearchedLength && c.known[value] == "" {
@@ -134,8 +136,9 @@ func (c *scrubbing) collectSecrets(ctx context.Context) error {
 			note(fmt.Sprint(plaintext), placeholder)
 			if placeholder != secret.Mask && (err != nil || now.Value != plaintext) {
 				c.Note(diag.Diagnostic{
-					Severity: diag.Warning, Stack: st.Name, LogicalID: id, Summary: "what was deployed is not what " + placeholder + " comes to now",
-					Next: "If the reference is new in the app, deploy instead. After a scrub, a deploy sees no change.",
+					Severity: diag.Warning, Code: "secret_changed", Stack: st.Name, LogicalID: id,
+					Summary: "what was deployed is not what " + placeholder + " comes to now",
+					Next:    "If the reference is new in the app, deploy instead. After a scrub, a deploy sees no change.",
 				})
 			}
 		})
@@ -239,7 +242,8 @@ func (c *scrubbing) resource(ctx context.Context, id string, r *state.Resource) 
 		r.MarkNoEcho(true, len(r.NoEchoAttributeNames) > 0)
 	}
 	if c.redactor.Text(r.PhysicalID) != r.PhysicalID {
-		c.Partial(c.stack.Refusal(id, "its physical ID holds a secret, and has to stay", "Give the resource a name that is not secret.")[0])
+		c.Partial(c.stack.Refusal("secret_not_erased", id, "its physical ID holds a secret, and has to stay",
+			"Give the resource a name that is not secret.")[0])
 	}
 	return changedFields(&was, r)
 }

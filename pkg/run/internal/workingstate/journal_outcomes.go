@@ -47,7 +47,7 @@ func AsExecuted(p plan.Plan, ops map[string]runlog.Op) plan.Plan {
 // IrreversibleWarning returns the warning for a change that a rollback can't revert.
 func IrreversibleWarning(i plan.Irreversible) diag.Diagnostic {
 	d := diag.Diagnostic{
-		Severity: diag.Warning, LogicalID: i.LogicalID,
+		Severity: diag.Warning, Code: "rollback_incomplete", LogicalID: i.LogicalID,
 		Summary: "the rollback leaves " + i.LogicalID + " as it is now", Detail: i.Reason,
 		Next: "Deploy a version that fits what is there.",
 	}

@@ -51,7 +51,7 @@ func unknownOrphans(j *state.Journal, orphans []string) diag.Diagnostics {
 		})
 		if !known {
 			diags = append(diags, diag.Diagnostic{
-				Severity: diag.Error, Summary: "the rollback journal says nothing of " + id,
+				Severity: diag.Error, Code: "resource_not_found", Summary: "the rollback journal says nothing of " + id,
 				Detail: "--orphan names what the rollback is to leave as it is", Next: "Name the resource by its logical ID, or leave --orphan out.",
 			})
 		}
@@ -102,7 +102,7 @@ func replayWarnings(r plan.Replay) diag.Diagnostics {
 		undone := r.Undone[id]
 		if path := plan.Unrestorable(undone.Before); path != "" && sends(r.Plan, id) {
 			diags = append(diags, diag.Diagnostic{
-				Severity: diag.Warning, LogicalID: undone.LogicalID, Path: "Properties." + path,
+				Severity: diag.Warning, Code: "rollback_incomplete", LogicalID: undone.LogicalID, Path: "Properties." + path,
 				Summary: undone.LogicalID + " can't be restored: the value that a property had is a secret and is not kept",
 				Next:    "Deploy again with the value, or pass --force to leave the resource as it is.",
 			})

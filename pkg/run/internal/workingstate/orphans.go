@@ -170,7 +170,7 @@ func (live LiveReader) Adoptable(ctx context.Context, s request.Stack, t *templa
 		}
 		a.Decisions = append(a.Decisions, decisionFor(o, orphanDrop))
 		a.Diags = append(a.Diags, diag.Diagnostic{
-			Severity: diag.Warning, LogicalID: o.LogicalID,
+			Severity: diag.Warning, Code: "orphan_gone", LogicalID: o.LogicalID,
 			Summary: "an orphan of " + o.LogicalID + " is gone",
 			Detail:  fmt.Sprintf("a rollback had left %s %s in AWS; it does not exist any more and is recreated", o.Resource.ResourceType, o.Resource.PhysicalID),
 		})
@@ -180,7 +180,7 @@ func (live LiveReader) Adoptable(ctx context.Context, s request.Stack, t *templa
 
 func orphanWarning(stack string, o state.Orphan, why string) diag.Diagnostic {
 	return diag.Diagnostic{
-		Severity: diag.Warning, LogicalID: o.LogicalID,
+		Severity: diag.Warning, Code: "orphan_retained", LogicalID: o.LogicalID,
 		Summary: fmt.Sprintf("%s %s, which a rollback has left, stays in AWS as an orphan", o.Resource.ResourceType, o.Resource.PhysicalID),
 		Detail:  why, Next: "If you don't need it, delete it by hand and release it with `slipway state rm " + stack + " " + o.Resource.PhysicalID + "`.",
 	}
