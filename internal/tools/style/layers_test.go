@@ -17,6 +17,7 @@ const module = "github.com/slipway-cdk/slipway/"
 func eachFile(t *testing.T, mode parser.Mode, visit func(path string, positions *token.FileSet, file *ast.File)) {
 	t.Helper()
 	root := os.DirFS("../../..")
+	positions := token.NewFileSet()
 	err := fs.WalkDir(root, ".", func(path string, entry fs.DirEntry, err error) error {
 		if err != nil || path == "." {
 			return err
@@ -31,7 +32,6 @@ func eachFile(t *testing.T, mode parser.Mode, visit func(path string, positions 
 		if err != nil {
 			return err
 		}
-		positions := token.NewFileSet()
 		file, err := parser.ParseFile(positions, path, source, mode|parser.SkipObjectResolution)
 		if err == nil {
 			visit(path, positions, file)
