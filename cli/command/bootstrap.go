@@ -244,7 +244,7 @@ func bootstrapAWS(ctx context.Context, inv *invocation, f *bootstrapFlags) (err 
 	}
 	inv.streams.Diagnostics(in.bucket.Warnings)
 	if f.Destroy && absent {
-		return diag.Errorf("there is nothing to remove", "account "+account+" has no state bucket")
+		return diag.Errorf("there is nothing to remove", "account "+account+" has no state bucket").WithCode("state_bucket_missing")
 	}
 	in.newBucket = absent
 	in.prefix = choice.Prefix
@@ -355,7 +355,7 @@ func (in *installation) prepareBuckets(ctx context.Context, cfg aws.Config) erro
 	if in.newBucket && !in.f.change.Yes && !in.f.change.DryRun {
 		if !in.streams.InTerminal {
 			return diag.Diagnostics{{
-				Severity: diag.Error, Summary: "approval is needed, but Slipway can't prompt for it", Detail: "standard input is not a terminal",
+				Severity: diag.Error, Code: "approval_needed", Summary: "approval is needed, but Slipway can't prompt for it", Detail: "standard input is not a terminal",
 				Next: "Review the changes above, then repeat the command with --yes.",
 			}}
 		}
@@ -364,7 +364,7 @@ func (in *installation) prepareBuckets(ctx context.Context, cfg aws.Config) erro
 			return err
 		}
 		if !yes {
-			return diag.Errorf("nothing was created", "it was not approved")
+			return diag.Errorf("nothing was created", "it was not approved").WithCode("not_approved")
 		}
 	}
 	bucket := storage.StateBucket(in.bucket.Name, in.bucket.Region, in.account, in.prefix)
@@ -453,7 +453,10 @@ func roleWarnings(checks []doctor.Check) diag.Diagnostics {
 	var warnings diag.Diagnostics
 	for _, c := range checks {
 		if c.Verdict != doctor.OK {
-			warnings = append(warnings, diag.Diagnostic{Severity: diag.Warning, Summary: "the execution role may lack permissions", Detail: c.Detail, Next: c.Next})
+			warnings = append(warnings, diag.Diagnostic{
+				Severity: diag.Warning, Code: "role_lacks_permissions", Summary: "the execution role may lack permissions", Detail: c.Detail,
+				Next: c.Next,
+			})
 		}
 	}
 	return warnings
@@ -500,7 +503,7 @@ func (in *installation) plane(g globalFlags) {
 // askPolicies asks for the policies of a new execution role.
 func (in *installation) askPolicies(ctx context.Context) ([]string, error) {
 	needed := diag.Diagnostics{{
-		Severity: diag.Error, Summary: "the policies of the execution role are needed",
+		Severity: diag.Error, Code: "execution_policies_needed", Summary: "the policies of the execution role are needed",
 		Detail: "the control plane deploys stacks under this role, and there is no default for its permissions",
 		Next:   "Name them with --execution-policy ARN, which may be repeated, or pass --no-execution-role.",
 	}}

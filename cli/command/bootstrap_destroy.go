@@ -57,7 +57,7 @@ func openRunsWarning(ctx context.Context, log runlog.Store) diag.Diagnostics {
 		return nil
 	}
 	return diag.Diagnostics{{
-		Severity: diag.Warning, Summary: "open runs would stop without a rollback, and keep their locks", Detail: strings.Join(names, ", "),
+		Severity: diag.Warning, Code: "runs_open", Summary: "open runs would stop without a rollback, and keep their locks", Detail: strings.Join(names, ", "),
 		Next: "Wait for them first, or end them with `slipway cancel RUN`.",
 	}}
 }
@@ -78,14 +78,14 @@ func previewsWarning(ctx context.Context, index stackgroup.Index, machine string
 		return nil
 	}
 	return diag.Diagnostics{{
-		Severity: diag.Warning, Summary: "previews would no longer be destroyed when they expire", Detail: strings.Join(names, ", "),
+		Severity: diag.Warning, Code: "previews_left", Summary: "previews would no longer be destroyed when they expire", Detail: strings.Join(names, ", "),
 		Next: "Destroy them first with `slipway destroy --preview NAME`, or later with `slipway gc --previews --delete --direct`.",
 	}}
 }
 
 func notListed(what, actions string, err error) diag.Diagnostics {
 	return diag.Diagnostics{{
-		Severity: diag.Warning, Summary: "the control plane's " + what + " could not be listed", Detail: err.Error(),
+		Severity: diag.Warning, Code: "unfinished_work_unchecked", Summary: "the control plane's " + what + " could not be listed", Detail: err.Error(),
 		Next: "Listing them needs " + actions + ". The command goes on without this check.",
 	}}
 }

@@ -82,7 +82,7 @@ func (in *installation) readBefore(ctx context.Context, states *state.Store) (er
 	if role := in.before.Resources["PlannerRole"]; role != nil {
 		have, _ := role.Properties["Path"].(string)
 		if cmp.Or(have, "/") != want && !in.f.Destroy {
-			return usage("the control plane's roles have the path "+cmp.Or(have, "/")+", and IAM can't change the path of a role",
+			return refusal("role_path_changed", "the control plane's roles have the path "+cmp.Or(have, "/")+", and IAM can't change the path of a role",
 				"Leave out --role-path, or remove the control plane with --destroy and install it again.")
 		}
 		return nil

@@ -26,7 +26,7 @@ func (in *installation) checkStoredPolicies(ctx context.Context, objects objects
 		return nil
 	case awscall.Code(err) == "AccessDenied":
 		in.streams.Diagnostics(diag.Diagnostics{{
-			Severity: diag.Warning, Summary: "the stored policies were not checked", Detail: "s3:GetObject was denied for " + where,
+			Severity: diag.Warning, Code: "admission_policy_unchecked", Summary: "the stored policies were not checked", Detail: "s3:GetObject was denied for " + where,
 			Next: "Run `slipway bootstrap --dry-run` with that permission. A policy with an error makes the control plane refuse every deploy.",
 		}})
 		return nil
@@ -39,7 +39,7 @@ func (in *installation) checkStoredPolicies(ctx context.Context, objects objects
 		return nil
 	}
 	return append(problems, diag.Diagnostic{
-		Severity: diag.Error, Summary: "nothing was changed, because the control plane would refuse every deploy with this policy",
+		Severity: diag.Error, Code: "invalid_admission_policy", Summary: "nothing was changed, because the control plane would refuse every deploy with this policy",
 		Next: "Get " + where + " with `slipway policy show`, correct it, store it with `slipway policy put FILE`, and repeat this command.",
 	})
 }

@@ -52,7 +52,7 @@ func (in *installation) prepareResponseBucket(ctx context.Context, cfg aws.Confi
 	switch {
 	case awscall.Status(err) == http.StatusForbidden:
 		in.streams.Diagnostics(diag.Diagnostics{{
-			Severity: diag.Warning, Summary: "custom resources in isolated subnets of " + in.region + " can't respond without bucket " + bucket.Name,
+			Severity: diag.Warning, Code: "response_bucket_missing", Summary: "custom resources in isolated subnets of " + in.region + " can't respond without bucket " + bucket.Name,
 			Detail: err.Error(), Next: "If you have such resources, allow s3:ListBucket and s3:CreateBucket on that bucket, and repeat the command.",
 		}})
 		return nil
@@ -86,7 +86,7 @@ func (in *installation) prepareStorage(ctx context.Context, cfg aws.Config, obje
 	if !asked && awscall.Denied(err) {
 		delete(in.parameters, assetStorageParameter)
 		in.streams.Diagnostics(diag.Diagnostics{{
-			Severity: diag.Warning, Detail: err.Error(),
+			Severity: diag.Warning, Code: "asset_storage_not_created", Detail: err.Error(),
 			Summary: "Slipway's own asset storage could not be created, so the control plane publishes to the storage of cdk bootstrap",
 			Next: "Don't run `cdk gc` there. Or allow s3:CreateBucket and ecr:CreateRepository, and run `slipway bootstrap --parameter " +
 				assetStorageParameter + "=" + descriptor.OwnStorage + "`.",

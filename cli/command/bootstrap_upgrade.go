@@ -28,7 +28,7 @@ func (in *installation) checkDowngrade() error {
 		return nil
 	}
 	d := diag.Diagnostic{
-		Severity: diag.Error, Summary: "this would downgrade the control plane from " + have + " to " + want,
+		Severity: diag.Error, Code: "downgrade", Summary: "this would downgrade the control plane from " + have + " to " + want,
 		Detail: "an older release may not be able to read the admission policy, open runs and state that a newer one has written",
 		Next:   "Use Slipway " + have + " or later. To downgrade, follow \"Downgrade\" in docs/control-plane/operating.md, and pass --allow-downgrade.",
 	}
@@ -54,8 +54,9 @@ func (in *installation) fitConcurrency(ctx context.Context, cfg aws.Config) erro
 	concurrency, err := bootstrap.AccountConcurrency(ctx, cfg)
 	if err != nil {
 		in.streams.Diagnostics(diag.Diagnostics{{
-			Severity: diag.Warning, Summary: "the account's Lambda concurrency could not be read, so the control plane's limit is not adjusted to it", Detail: err.Error(),
-			Next: "Allow lambda:GetAccountSettings and repeat the command, or pass --parameter " + bootstrap.ConcurrencyParameter + "=N.",
+			Severity: diag.Warning, Code: "concurrency_unchecked", Summary: "the account's Lambda concurrency could not be read, so the control plane's limit is not adjusted to it",
+			Detail: err.Error(),
+			Next:   "Allow lambda:GetAccountSettings and repeat the command, or pass --parameter " + bootstrap.ConcurrencyParameter + "=N.",
 		}})
 		return ctx.Err()
 	}

@@ -58,7 +58,7 @@ func cancelRun(ctx context.Context, b *backend, h runlog.Header, asJSON bool) er
 	switch err := b.plane.Cancel(ctx, h.RunID, by); {
 	case errors.Is(err, run.ErrEnded):
 		return diag.Diagnostics{{
-			Severity: diag.Error, Summary: "run " + h.RunID + " can't be cancelled any more", Detail: err.Error(),
+			Severity: diag.Error, Code: "run_ended", Summary: "run " + h.RunID + " can't be cancelled any more", Detail: err.Error(),
 			Next: "`slipway runs show " + h.RunID + "` shows its result.",
 		}}
 	case err != nil:

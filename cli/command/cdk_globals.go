@@ -115,7 +115,7 @@ func (c cdkGlobals) applyNetwork(streams *views.Streams) error {
 		u, err := url.Parse(*c.proxy)
 		if valid := err == nil && u.Host != "" && slices.Contains([]string{"http", "https", "socks5", "socks5h"}, u.Scheme); !valid && *c.proxy != "" {
 			// The address may contain a password, so it is not quoted.
-			return usage("the address of the proxy is not valid", `Set --proxy, CDK_PROXY or "proxy" in cdk.json to a URL such as http://proxy.example.com:3128.`)
+			return refusal("invalid_setting", "the address of the proxy is not valid", `Set --proxy, CDK_PROXY or "proxy" in cdk.json to a URL such as http://proxy.example.com:3128.`)
 		}
 		if err := errors.Join(os.Setenv("HTTPS_PROXY", *c.proxy), os.Setenv("https_proxy", *c.proxy)); err != nil {
 			return err
@@ -131,7 +131,7 @@ func (c cdkGlobals) applyNetwork(streams *views.Streams) error {
 	if err != nil {
 		// The CDK CLI goes on too, so a shared cdk.json may name a file that only some machines have.
 		streams.Diagnostics(diag.Diagnostics{{
-			Severity: diag.Warning, Summary: "the CA bundle can't be read, so it is not used", Detail: err.Error(),
+			Severity: diag.Warning, Code: "file_unreadable", Summary: "the CA bundle can't be read, so it is not used", Detail: err.Error(),
 			Next: `Correct --ca-bundle-path, CDK_CA_BUNDLE_PATH or "caBundlePath" in cdk.json.`,
 		}})
 		return nil

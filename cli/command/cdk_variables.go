@@ -185,7 +185,7 @@ func (in *inheritedOptions) set(o cdkcli.Option, s synth.Setting, value string, 
 			continue
 		}
 		if err := flag.Value.Set(f.Value); err != nil {
-			return usage(source+" is not a valid value for --"+f.Name, "Correct or remove it.")
+			return refusal("invalid_setting", source+" is not a valid value for --"+f.Name, "Correct or remove it.")
 		}
 		if isVariable(s) && in.isOwn(f) && o.Name() != "require-approval" { // The level of approval is printed with the plan.
 			in.used = append(in.used, source)

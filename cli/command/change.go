@@ -250,6 +250,7 @@ func (c *change) approve(ctx context.Context, p planned) error {
 	if !c.streams.InTerminal {
 		d := diag.Diagnostic{
 			Severity: diag.Error,
+			Code:     "approval_needed",
 			Summary:  "approval is needed, but Slipway can't prompt for it",
 			Detail:   fmt.Sprintf("standard input is not a terminal, and the plan is not empty: %s", counts),
 			Next:     "Review the plan above, then repeat the command with --yes.",
@@ -273,7 +274,7 @@ func (c *change) approve(ctx context.Context, p planned) error {
 		return err
 	}
 	if !yes {
-		return diag.Errorf("nothing was "+done, "the plan was not approved")
+		return diag.Errorf("nothing was "+done, "the plan was not approved").WithCode("not_approved")
 	}
 	return nil
 }
@@ -331,7 +332,10 @@ func (c *change) planOnce(ctx context.Context) (planned, error) {
 func planFailureReason(h runlog.Header, stacks []*assembly.Stack, parameters map[string]map[string]string) diag.Diagnostics {
 	found := withValues(planDiagnostics(h), stacks, parameters)
 	if !found.HasErrors() {
-		found = append(found, diag.Diagnostic{Severity: diag.Error, Summary: "the plan could not be computed", Detail: "run " + h.RunID + " ended as " + string(h.Result)})
+		found = append(found, diag.Diagnostic{
+			Severity: diag.Error, Code: "plan_failed", Summary: "the plan could not be computed",
+			Detail: "run " + h.RunID + " ended as " + string(h.Result),
+		})
 	}
 	return found
 }
@@ -413,7 +417,10 @@ func openEvents(path string) (*eventFile, error) {
 	}
 	file, err := os.Create(path)
 	if err != nil {
-		return nil, diag.Diagnostics{{Severity: diag.Error, Summary: "the event file can't be written", Detail: err.Error(), Next: "Give --json-into a path that can be written."}}
+		return nil, diag.Diagnostics{{
+			Severity: diag.Error, Code: "file_not_written", Summary: "the event file can't be written", Detail: err.Error(),
+			Next: "Give --json-into a path that can be written.",
+		}}
 	}
 	return &eventFile{file: file, view: views.NewNDJSON(file)}, nil
 }

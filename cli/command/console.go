@@ -72,7 +72,7 @@ func runConsole(ctx context.Context, inv *invocation, f *consoleFlags, args []st
 	}
 	listener, err := net.Listen("tcp", fmt.Sprint("127.0.0.1:", f.Port))
 	if err != nil {
-		return usage("the console can't be served: "+err.Error(), "Choose another --port, or leave it out to use a free one.")
+		return refusal("port_unavailable", "the console can't be served: "+err.Error(), "Choose another --port, or leave it out to use a free one.")
 	}
 	defer func() { _ = listener.Close() }() // Serve may have closed the listener already.
 	server := console.New(b.plane, console.Options{

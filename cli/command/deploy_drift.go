@@ -64,10 +64,10 @@ func (o onDrift) beforeDeploy(ctx context.Context, c *change) error {
 	}
 	switch {
 	case left > 0:
-		return usage(fmt.Sprintf("nothing was deployed: there is drift in %d of the resources", left),
+		return refusal("drift_found", fmt.Sprintf("nothing was deployed: there is drift in %d of the resources", left),
 			"For modified resources, run `slipway drift STACK` with --revert or --accept. To recreate deleted ones, run `slipway state rm STACK LOGICALID` and deploy again.")
 	case !sure:
-		return usage("nothing was deployed: it is not known whether there is drift", "Run the command again, or with --on-drift warn.")
+		return refusal("drift_unchecked", "nothing was deployed: it is not known whether there is drift", "Run the command again, or with --on-drift warn.")
 	}
 	return nil
 }

@@ -27,7 +27,7 @@ func resourcesToRecreate(b *backend, d desired, addresses []string) ([]string, e
 		}
 		for _, other := range declared {
 			if other.Relative() == r.Relative() && other.Stack != r.Stack {
-				return nil, usage("--recreate "+address+" would also replace "+other.String()+", which has the same logical ID",
+				return nil, refusal("ambiguous_resource", "--recreate "+address+" would also replace "+other.String()+", which has the same logical ID",
 					"Select only the stack that you mean, with --exclusively.")
 			}
 		}

@@ -133,7 +133,7 @@ func stackNameTag() (string, error) {
 	}
 	key, _ := settings["stackNameTag"].(string)
 	if diff.CheckStackTags(map[string]string{key: ""}).HasErrors() {
-		return "", usage(`"stackNameTag" in cdk.json is not a valid tag key`, `Use 1 to 128 characters without the prefix aws:, such as "slipway:stack-name".`)
+		return "", refusal("invalid_setting", `"stackNameTag" in cdk.json is not a valid tag key`, `Use 1 to 128 characters without the prefix aws:, such as "slipway:stack-name".`)
 	}
 	return key, nil
 }

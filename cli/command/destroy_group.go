@@ -29,7 +29,7 @@ func groupToDestroy(ctx context.Context, b *backend, args []string, f *destroyFl
 	}
 	g, stacks, err := stacksOfGroup(ctx, b, name, b.selector.FilterOfScope(), !f.change.DryRun)
 	if err == nil && len(stacks) > 0 && preview && !g.Preview {
-		err = usage("group "+g.Name+" is not a preview", "To destroy it, pass --group "+g.Name+".")
+		err = refusal("not_a_preview", "group "+g.Name+" is not a preview", "To destroy it, pass --group "+g.Name+".")
 	}
 	return stackgroup.Spec{Name: g.Name, Preview: g.Preview}, stacks, err
 }
@@ -38,7 +38,7 @@ func groupToDestroy(ctx context.Context, b *backend, args []string, f *destroyFl
 // closed.
 func noGroupToDestroy(inv *invocation, name string) error {
 	warning := diag.Diagnostics{{
-		Severity: diag.Warning, Summary: "no stack of group " + name + " was found, so nothing is destroyed",
+		Severity: diag.Warning, Code: "group_not_found", Summary: "no stack of group " + name + " was found, so nothing is destroyed",
 		Next: "Check the name and the account. A control plane shows a group only if you have a rule for each of its stacks.",
 	}}
 	inv.streams.Diagnostics(warning)
@@ -85,7 +85,7 @@ func stacksOfGroup(ctx context.Context, b *backend, name string, among locate.Fi
 func warnOfDeleteRetained(streams *views.Streams, plans []plan.StackView) {
 	if slices.ContainsFunc(plans, func(v plan.StackView) bool { return v.Nested == nil && v.Preview == "" }) {
 		streams.Diagnostics(diag.Diagnostics{{
-			Severity: diag.Warning, Summary: "--delete-retained has no effect outside a preview and --local", Detail: "retained resources stay in AWS",
+			Severity: diag.Warning, Code: "flag_ignored", Summary: "--delete-retained has no effect outside a preview and --local", Detail: "retained resources stay in AWS",
 			Next: "To delete them, first deploy them with RemovalPolicy.DESTROY. Deploy temporary stacks with --preview.",
 		}})
 	}

@@ -124,7 +124,7 @@ func deployedStack(ctx context.Context, b *backend, address string, fromState bo
 // name that are deployed elsewhere.
 func notDeployed(severity diag.Severity, ref runlog.StackRef, namesakes []runlog.StackRef) diag.Diagnostic {
 	d := diag.Diagnostic{
-		Severity: severity, Summary: fmt.Sprintf("stack %q is not deployed in %s", ref.Name, locate.DescribePlace(ref)),
+		Severity: severity, Code: "stack_not_deployed", Summary: fmt.Sprintf("stack %q is not deployed in %s", ref.Name, locate.DescribePlace(ref)),
 		Next: "`slipway state list` shows the stacks that have been deployed.",
 	}
 	if len(namesakes) > 0 {
@@ -144,7 +144,7 @@ func warnDeployedElsewhere(ctx context.Context, b *backend, stacks []*assembly.S
 	deployed, err := b.selector.DeployedWithNames(ctx, stacks)
 	if err != nil {
 		b.streams.Diagnostics(diag.Diagnostics{{
-			Severity: diag.Warning, Summary: "it is not known whether the stacks are deployed in another account", Detail: err.Error(),
+			Severity: diag.Warning, Code: "stack_not_searched", Summary: "it is not known whether the stacks are deployed in another account", Detail: err.Error(),
 		}})
 		return
 	}
@@ -167,7 +167,7 @@ func orderByState(ctx context.Context, plane Plane, stacks []*assembly.Stack) (o
 		return nil, usage("stacks that are not in the app can be destroyed together only in one account and region", "Destroy the stacks one at a time.")
 	}
 	if plane.Capabilities().Reports != nil {
-		return nil, usage("the order of the stacks is in their state, which the callers of a control plane can't read", "Destroy the stacks one at a time.")
+		return nil, refusal("wrong_mode", "the order of the stacks is in their state, which the callers of a control plane can't read", "Destroy the stacks one at a time.")
 	}
 	reads := map[*assembly.Stack][]string{}
 	for _, s := range stacks {

@@ -125,14 +125,14 @@ func unnamedStacks(ctx context.Context, b *backend, f driftFlags) ([]*assembly.S
 			return nil, err
 		}
 		if len(stacks) == 0 {
-			return nil, usage("no stack of this app has been deployed here"+b.selector.Scope.String(), "Name the stacks.")
+			return nil, refusal("stack_not_deployed", "no stack of this app has been deployed here"+b.selector.Scope.String(), "Name the stacks.")
 		}
 	}
 	switch {
 	case len(stacks) == 0:
-		return nil, usage("no stack has been deployed here"+b.selector.Scope.String(), "Deploy one first.")
+		return nil, refusal("stack_not_deployed", "no stack has been deployed here"+b.selector.Scope.String(), "Deploy one first.")
 	case len(stacks) > 1 && !f.All:
-		return nil, usage(fmt.Sprintf("%d stacks have been deployed here", len(stacks)), "Name the stacks, or pass --all.")
+		return nil, refusal("ambiguous_stack", fmt.Sprintf("%d stacks have been deployed here", len(stacks)), "Name the stacks, or pass --all.")
 	}
 	return stacks, nil
 }

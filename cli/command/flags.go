@@ -204,8 +204,11 @@ func grouped(fs *pflag.FlagSet, heading string, add func(*pflag.FlagSet)) {
 }
 
 // usage returns the error for an invalid command line.
-func usage(summary, next string) error {
-	return diag.Diagnostics{{Severity: diag.Error, Summary: summary, Next: next}}
+func usage(summary, next string) error { return refusal("invalid_usage", summary, next) }
+
+// refusal returns the error of a command that can't do what was asked.
+func refusal(code, summary, next string) error {
+	return diag.Diagnostics{{Severity: diag.Error, Code: code, Summary: summary, Next: next}}
 }
 
 // noArguments returns an error if the command has positional arguments.

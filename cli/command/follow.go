@@ -185,7 +185,7 @@ func unreportedFailures(root runlog.Header, outcomes []views.Outcome, reported m
 	if len(list) == 0 && len(reported) == 0 && root.Result != runlog.ResultSucceeded {
 		list = headerDiagnostics(root)
 		if !list.HasErrors() && root.Result != runlog.ResultPartial {
-			list = append(list, diag.Diagnostic{Severity: diag.Error, Summary: fmt.Sprintf("run %s ended as %s", root.RunID, root.Result)})
+			list = append(list, diag.Diagnostic{Severity: diag.Error, Code: "run_failed", Summary: fmt.Sprintf("run %s ended as %s", root.RunID, root.Result)})
 		}
 	}
 	return list

@@ -54,6 +54,7 @@ func runForceUnlock(ctx context.Context, inv *invocation, args []string) (err er
 	if held == nil {
 		return diag.Diagnostics{{
 			Severity: diag.Error,
+			Code:     "stack_not_locked",
 			Summary:  fmt.Sprintf("stack %q is not locked", stack),
 			Detail:   "there is no lock of that name" + b.selector.Scope.String(),
 			Next:     "Check the name: `slipway state list` shows the stacks and their locks.",
@@ -76,7 +77,10 @@ func revokeHolder(ctx context.Context, b *backend, at runlog.StateAddress) {
 		return
 	}
 	if err := revoke(ctx, runID); err != nil {
-		b.streams.Diagnostics(diag.Diagnostics{{Severity: diag.Warning, Stack: at.Name, Summary: "run " + runID + " could not be stopped", Detail: err.Error()}})
+		b.streams.Diagnostics(diag.Diagnostics{{
+			Severity: diag.Warning, Code: "run_not_stopped", Stack: at.Name, Summary: "run " + runID + " could not be stopped",
+			Detail: err.Error(),
+		}})
 	}
 }
 

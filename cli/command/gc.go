@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/unused"
 )
@@ -98,7 +99,8 @@ func collect(ctx context.Context, b *backend, f gcFlags) error {
 	published := b.plane.Capabilities().Published
 	if published == nil {
 		return diag.Diagnostics{{
-			Severity: diag.Error, Summary: "gc needs the state of the stacks, which callers of a control plane can't read", Detail: "the state says which assets are in use", Next: "Add --direct.",
+			Severity: diag.Error, Code: "wrong_mode", Summary: "gc needs the state of the stacks, which callers of a control plane can't read",
+			Detail: "the state says which assets are in use", Next: "Add --direct.",
 		}}
 	}
 	storage, err := published(ctx)
@@ -125,8 +127,9 @@ func collect(ctx context.Context, b *backend, f gcFlags) error {
 		}
 		if len(found.Locked) > 0 {
 			return diag.Diagnostics{{
-				Severity: diag.Error, Summary: "a stack is locked", Detail: "there is " + found.Locked[0] + "; the run in progress may need assets that are not in the state yet",
-				Next: "Try again when that run has ended.",
+				Severity: diag.Error, Code: codes.StackLocked, Summary: "a stack is locked",
+				Detail: "there is " + found.Locked[0] + "; the run in progress may need assets that are not in the state yet",
+				Next:   "Try again when that run has ended.",
 			}}
 		}
 		doc = views.NewUnused(found)
@@ -149,13 +152,14 @@ func approveDeletion(ctx context.Context, streams *views.Streams, f gcFlags, doc
 	}
 	if !streams.InTerminal {
 		return diag.Diagnostics{{
-			Severity: diag.Error, Summary: "approval is needed, but Slipway can't prompt for it", Detail: fmt.Sprintf("standard input is not a terminal, and %d assets would be deleted", len(doc.Unused)),
-			Next: "Review them without --delete, then repeat the command with --yes.",
+			Severity: diag.Error, Code: "approval_needed", Summary: "approval is needed, but Slipway can't prompt for it",
+			Detail: fmt.Sprintf("standard input is not a terminal, and %d assets would be deleted", len(doc.Unused)),
+			Next:   "Review them without --delete, then repeat the command with --yes.",
 		}}
 	}
 	yes, err := streams.Ask(ctx, fmt.Sprintf("Delete %d assets permanently?", len(doc.Unused)))
 	if err == nil && !yes {
-		err = diag.Errorf("nothing was deleted", "it was not approved")
+		err = diag.Errorf("nothing was deleted", "it was not approved").WithCode("not_approved")
 	}
 	return err
 }

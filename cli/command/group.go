@@ -60,7 +60,7 @@ func groupSetting() (string, error) {
 	}
 	name, _ := settings["group"].(string)
 	if name == "" {
-		return "", usage(`"group" in cdk.json is not a valid name for a group`, `Set it to a string such as "shop".`)
+		return "", refusal("invalid_setting", `"group" in cdk.json is not a valid name for a group`, `Set it to a string such as "shop".`)
 	}
 	return name, nil
 }
@@ -72,7 +72,7 @@ func (b *backend) readGroups(ctx context.Context, name string) ([]stackgroup.Gro
 	case can.Queries != nil:
 		read = can.Queries.View
 	case can.Reports != nil:
-		return nil, usage("this control plane does not support groups and previews", "Upgrade it with `slipway bootstrap`.")
+		return nil, refusal("control_plane_outdated", "this control plane does not support groups and previews", "Upgrade it with `slipway bootstrap`.")
 	default:
 		read = stackview.Reader{States: b.plane.States(), Log: b.plane.Log()}.Read
 	}

@@ -113,7 +113,7 @@ func exitCode(ctx context.Context, inv *invocation, cmd *cobra.Command, err erro
 	code := exitFailed
 	if errors.Is(context.Cause(ctx), errInterrupted) {
 		code = exitInterrupted
-		list = diag.Errorf("interrupted", "")
+		list = diag.Errorf("interrupted", "").WithCode("interrupted")
 	}
 	inv.streams.Diagnostics(list)
 	if wantsJSON(cmd) {
@@ -128,7 +128,7 @@ func exitCode(ctx context.Context, inv *invocation, cmd *cobra.Command, err erro
 func problems(cmd *cobra.Command, err error) diag.Diagnostics {
 	list := diag.From(err)
 	if !list.HasErrors() {
-		list = append(list, diag.Diagnostic{Severity: diag.Error, Summary: "slipway " + cmd.Name() + " failed"})
+		list = append(list, diag.Diagnostic{Severity: diag.Error, Code: "command_failed", Summary: "slipway " + cmd.Name() + " failed"})
 	}
 	return list
 }

@@ -96,7 +96,7 @@ func checkMigration(ctx context.Context, inv *invocation, patterns []string, sha
 	if share != "" {
 		doc.Stacks = collections.Map(checked, tasks.CheckedStack.Shareable)
 		if err := saveJSON(share, doc); err != nil {
-			inv.streams.Diagnostics(diag.Errorf("the report can't be saved", err.Error()))
+			inv.streams.Diagnostics(diag.Errorf("the report can't be saved", err.Error()).WithCode("file_not_written"))
 			return exitError{exitFailed}
 		}
 		inv.streams.Notice("Saved %s, which has no names, IDs or values.", share)

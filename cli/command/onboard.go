@@ -110,7 +110,7 @@ func runOnboard(ctx context.Context, inv *invocation, f *onboardFlags) error {
 	}
 	if len(f.Regions) == 0 {
 		if cfg.Region == "" {
-			return usage("no region is known for the asset storage", "Give --region or --asset-region, or set AWS_REGION.")
+			return refusal("region_missing", "no region is known for the asset storage", "Give --region or --asset-region, or set AWS_REGION.")
 		}
 		f.Regions = []string{cfg.Region}
 	}
@@ -179,7 +179,7 @@ func localPlane(ctx context.Context, streams *views.Streams, cfg aws.Config, g g
 	}
 	in.StateBucket = cmp.Or(choice.Bucket, statebucket.DefaultName(account))
 	streams.Diagnostics(diag.Diagnostics{{
-		Severity: diag.Warning, Summary: "the role protects a control plane in " + in.Region + " with the state bucket " + in.StateBucket + ", but none was found",
+		Severity: diag.Warning, Code: "control_plane_assumed", Summary: "the role protects a control plane in " + in.Region + " with the state bucket " + in.StateBucket + ", but none was found",
 		Detail: unread.Error(), Next: "If these are wrong, pass --plane-region, and allow ssm:GetParameter or pass --state-bucket.",
 	}})
 	return in, nil
@@ -277,7 +277,7 @@ func roleNameWarning(role *onboarding.Role) diag.Diagnostics {
 		return nil
 	}
 	return diag.Diagnostics{{
-		Severity: diag.Warning, Summary: "the control plane may not be allowed to assume " + role.ARN,
+		Severity: diag.Warning, Code: "role_name_not_allowed", Summary: "the control plane may not be allowed to assume " + role.ARN,
 		Detail: "its parameter ExecutionRoleNames must match the role's path and name, and the default is " + planePath + onboarding.RoleNamePrefix + "*",
 		Next:   "After you have added the rule, `slipway doctor` in the control plane's account checks this.",
 	}}

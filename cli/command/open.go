@@ -80,7 +80,7 @@ func checkStatePrefix(inv *invocation, cmd *cobra.Command) error {
 			continue
 		}
 		d := diag.Diagnostic{
-			Severity: diag.Error, Summary: "--state-prefix is below " + expiring + ", where objects expire",
+			Severity: diag.Error, Code: "state_prefix_expires", Summary: "--state-prefix is below " + expiring + ", where objects expire",
 			Next: "Choose another prefix, and copy any objects of this one there with `aws s3 sync`.",
 		}
 		if slices.Contains([]string{"deploy", "watch", "rollout run", "import", "migrate", "state push"}, commandName(cmd)) {

@@ -74,7 +74,7 @@ func printOutputs(inv *invocation, stack string, outputs map[string]any, names [
 	for _, name := range names {
 		v, ok := outputs[name]
 		if !ok {
-			return usage(fmt.Sprintf("stack %s has no output %q", stack, name), "Its outputs are: "+orNone(slices.Sorted(maps.Keys(outputs)))+".")
+			return refusal("output_not_found", fmt.Sprintf("stack %s has no output %q", stack, name), "Its outputs are: "+orNone(slices.Sorted(maps.Keys(outputs)))+".")
 		}
 		outputs = map[string]any{name: v}
 		if !inv.json {

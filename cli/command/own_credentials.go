@@ -29,7 +29,7 @@ func ownClients(ctx context.Context, g globalFlags, adjust func(aws.Config) aws.
 		return nil, err
 	}
 	if cfg.Region == "" {
-		return nil, usage("no region is known", "Give --region, or set AWS_REGION.")
+		return nil, refusal("region_missing", "no region is known", "Give --region, or set AWS_REGION.")
 	}
 	appContext, err := projectContext()
 	if err != nil {

@@ -77,7 +77,10 @@ func readMapping(ctx context.Context, path string, read func([]byte) error) erro
 		err = read(body)
 	}
 	if err != nil {
-		return diag.Diagnostics{{Severity: diag.Error, Summary: "the mapping " + path + " can't be read", Detail: err.Error(), Next: "--help describes the format."}}
+		return diag.Diagnostics{{
+			Severity: diag.Error, Code: "file_unreadable", Summary: "the mapping " + path + " can't be read", Detail: err.Error(),
+			Next: "--help describes the format.",
+		}}
 	}
 	return nil
 }

@@ -114,7 +114,7 @@ func assign(list []given, stacks []*assembly.Stack) (map[string]map[string]strin
 			}
 			if _, twice := out[s.ID][g.key]; twice {
 				diags = append(diags, diag.Diagnostic{
-					Severity: diag.Error, Stack: s.Name, Summary: "the parameter " + g.key + " is given twice",
+					Severity: diag.Error, Code: "duplicate_parameter", Stack: s.Name, Summary: "the parameter " + g.key + " is given twice",
 					Next: "Give it once, in --parameters or in --parameters-file.",
 				})
 				continue
@@ -148,7 +148,7 @@ func (g given) stacks(all []*assembly.Stack) ([]*assembly.Stack, *diag.Diagnosti
 		return chosen, nil
 	}
 	d := diag.Diagnostic{
-		Severity: diag.Error, Summary: "unknown stack " + g.stack + " in " + g.from,
+		Severity: diag.Error, Code: "stack_not_found", Summary: "unknown stack " + g.stack + " in " + g.from,
 		Detail: "it is not among the selected ones: " + strings.Join(names, ", "),
 		Next:   "Name a selected stack, or leave out the stack to set the parameter in all of them.",
 	}
@@ -160,7 +160,7 @@ func (g given) stacks(all []*assembly.Stack) ([]*assembly.Stack, *diag.Diagnosti
 
 func (g given) unknown(known []string) diag.Diagnostic {
 	d := diag.Diagnostic{
-		Severity: diag.Error, Stack: g.stack, Summary: "unknown parameter " + g.key + " in " + g.from,
+		Severity: diag.Error, Code: "unknown_parameter", Stack: g.stack, Summary: "unknown parameter " + g.key + " in " + g.from,
 		Detail: "no template of the selected stacks declares it",
 		Next:   "Give only parameters that a template declares.",
 	}
@@ -184,7 +184,10 @@ func (f parameterFlags) readFlags() ([]given, error) {
 			key = left
 		}
 		if !found || key == "" || prefixed && stack == "" {
-			d := diag.Diagnostic{Severity: diag.Error, Summary: "--parameters takes KEY=VALUE or STACK:KEY=VALUE", Next: "For example: --parameters Size=3"}
+			d := diag.Diagnostic{
+				Severity: diag.Error, Code: "invalid_usage", Summary: "--parameters takes KEY=VALUE or STACK:KEY=VALUE",
+				Next: "For example: --parameters Size=3",
+			}
 			if found || len(f.Values) > 1 {
 				// Identify the argument by its position instead of quoting it. The user may have typed a secret value and forgotten its
 				// key.
@@ -213,7 +216,10 @@ func (f parameterFlags) readFile(ctx context.Context, stacks []*assembly.Stack) 
 		err = fmt.Errorf("%s: %w", f.File, err)
 	}
 	if err != nil {
-		return nil, nil, diag.Diagnostics{{Severity: diag.Error, Summary: "the parameters file can't be read", Detail: err.Error(), Next: "Give --parameters-file a JSON file."}}
+		return nil, nil, diag.Diagnostics{{
+			Severity: diag.Error, Code: "file_unreadable", Summary: "the parameters file can't be read", Detail: err.Error(),
+			Next: "Give --parameters-file a JSON file.",
+		}}
 	}
 	// A top-level key "Parameters" normally indicates CodePipeline's file format. But if the app has a stack named "Parameters", the key
 	// refers to that stack.
@@ -225,7 +231,7 @@ func (f parameterFlags) readFile(ctx context.Context, stacks []*assembly.Stack) 
 	list, problem := parseParameters(body)
 	if problem != "" {
 		return nil, nil, diag.Diagnostics{{
-			Severity: diag.Error, Summary: "the parameters file " + f.File + " has an unknown format", Detail: problem,
+			Severity: diag.Error, Code: "invalid_parameters_file", Summary: "the parameters file " + f.File + " has an unknown format", Detail: problem,
 			Next: `Use {"Key": "Value"}, {"Stack": {"Key": "Value"}}, CloudFormation's [{"ParameterKey": …, "ParameterValue": …}] or CodePipeline's {"Parameters": {…}}.`,
 		}}
 	}
@@ -238,11 +244,11 @@ func fromCodePipeline(path string, body []byte) (parameters []byte, tags map[str
 	otherKey := func(key string) bool { return key != "Parameters" && key != "Tags" && key != "StackPolicy" }
 	if json.Unmarshal(body, &file) == nil && bytes.HasPrefix(file["Parameters"], []byte("{")) && !slices.ContainsFunc(slices.Collect(maps.Keys(file)), otherKey) {
 		if file["StackPolicy"] != nil {
-			return nil, nil, usage("the parameters file "+path+" has a StackPolicy, which Slipway can't enforce",
+			return nil, nil, refusal("invalid_parameters_file", "the parameters file "+path+" has a StackPolicy, which Slipway can't enforce",
 				"Remove it, and protect the resources with a plan policy. `slipway plan --help` describes --policy.")
 		}
 		if file["Tags"] != nil && json.Unmarshal(file["Tags"], &tags) != nil {
-			return nil, nil, usage("the Tags in the parameters file "+path+" are not an object of strings", `Write them as {"Tags": {"team": "shop"}}.`)
+			return nil, nil, refusal("invalid_parameters_file", "the Tags in the parameters file "+path+" are not an object of strings", `Write them as {"Tags": {"team": "shop"}}.`)
 		}
 		body = file["Parameters"]
 	}

@@ -171,7 +171,10 @@ func savePlan(path string, file planfile.File) error {
 		return nil
 	}
 	if err := saveJSON(path, file); err != nil {
-		return diag.Diagnostics{{Severity: diag.Error, Summary: "the plan could not be written", Detail: err.Error(), Next: "Give --out a path that can be written."}}
+		return diag.Diagnostics{{
+			Severity: diag.Error, Code: "file_not_written", Summary: "the plan could not be written", Detail: err.Error(),
+			Next: "Give --out a path that can be written.",
+		}}
 	}
 	return nil
 }

@@ -20,7 +20,10 @@ func appendPolicies(ctx context.Context, list []plan.Policy, files []string) ([]
 			body, err = input.Text(body)
 		}
 		if err != nil {
-			return nil, diag.Diagnostics{{Severity: diag.Error, Summary: "the policy " + path + " can't be read", Detail: err.Error(), Next: "Give --policy a file with an expression in CEL."}}
+			return nil, diag.Diagnostics{{
+				Severity: diag.Error, Code: "file_unreadable", Summary: "the policy " + path + " can't be read", Detail: err.Error(),
+				Next: "Give --policy a file with an expression in CEL.",
+			}}
 		}
 		// Normalize line endings. In CEL, a lone carriage return does not end a comment, so the rest of the policy would be commented out.
 		policy := plan.Policy{Name: filepath.Base(path), CEL: strings.NewReplacer("\r\n", "\r\n", "\r", "\n").Replace(string(body))}

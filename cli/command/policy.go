@@ -118,7 +118,10 @@ func reportPolicy(inv *invocation, location string, body []byte, target policyfi
 // writePolicy adds the policy in body to doc, and prints doc as JSON.
 func writePolicy(streams *views.Streams, doc views.PolicyDocument, body []byte) (err error) {
 	if doc.Policy, err = input.JSON(body); err != nil {
-		return diag.Diagnostics{{Severity: diag.Error, Summary: doc.Location + " is not valid JSON", Detail: err.Error(), Next: "Leave out --json to print it as it is."}}
+		return diag.Diagnostics{{
+			Severity: diag.Error, Code: "invalid_admission_policy", Summary: doc.Location + " is not valid JSON", Detail: err.Error(),
+			Next: "Leave out --json to print it as it is.",
+		}}
 	}
 	return views.WriteJSON(streams.Out, doc)
 }
@@ -135,7 +138,10 @@ func (p *storedPolicy) inForce() ([]byte, diag.Diagnostics, error) {
 func readAdmissionPolicy(ctx context.Context, path string) ([]byte, error) {
 	body, err := input.FileOrPipe(ctx, path, limits.Settings)
 	if err != nil {
-		return nil, diag.Diagnostics{{Severity: diag.Error, Summary: path + " can't be read", Detail: err.Error(), Next: "`slipway policy show` prints the stored policy."}}
+		return nil, diag.Diagnostics{{
+			Severity: diag.Error, Code: "file_unreadable", Summary: path + " can't be read", Detail: err.Error(),
+			Next: "`slipway policy show` prints the stored policy.",
+		}}
 	}
 	return body, nil
 }

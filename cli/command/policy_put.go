@@ -61,7 +61,10 @@ func putPolicy(ctx context.Context, inv *invocation, stored *storedPolicy, file 
 	// Check the file once before its ARNs are resolved, so that the positions in errors match the user's file.
 	stored.target.Strict = true
 	if _, found := policyfile.Check(file, stored.target); found.HasErrors() {
-		return append(errorsOf(found), diag.Diagnostic{Severity: diag.Error, Summary: "nothing was stored", Next: "Correct the file, and repeat the command."})
+		return append(errorsOf(found), diag.Diagnostic{
+			Severity: diag.Error, Code: "invalid_admission_policy", Summary: "nothing was stored",
+			Next: "Correct the file, and repeat the command.",
+		})
 	}
 	body, err := stored.directory.Resolve(ctx, file)
 	if err != nil {
@@ -115,7 +118,7 @@ func auditPolicy(ctx context.Context, inv *invocation, stored *storedPolicy, bod
 		return nil
 	}
 	return diag.Diagnostics{{
-		Severity: diag.Warning, Summary: "the change is not in the audit trail", Detail: err.Error(),
+		Severity: diag.Warning, Code: "audit_not_recorded", Summary: "the change is not in the audit trail", Detail: err.Error(),
 		Next: "Allow s3:PutObject on " + audit.Prefix + "* in the state bucket.",
 	}}
 }

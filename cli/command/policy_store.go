@@ -117,7 +117,8 @@ func remotePolicy(ctx context.Context, inv *invocation) (*storedPolicy, error) {
 		}
 	case unread != nil:
 		return nil, diag.Diagnostics{{
-			Severity: diag.Error, Summary: "the control plane's state bucket can't be found", Detail: unread.Error(), Next: "Name it with --state-bucket.",
+			Severity: diag.Error, Code: "state_bucket_unknown", Summary: "the control plane's state bucket can't be found",
+			Detail: unread.Error(), Next: "Name it with --state-bucket.",
 		}}
 	}
 	p := &storedPolicy{
@@ -138,7 +139,7 @@ func (p *storedPolicy) read(ctx context.Context) error {
 		return nil
 	case err != nil:
 		return diag.Diagnostics{{
-			Severity: diag.Error, Summary: p.location + " can't be read", Detail: err.Error(),
+			Severity: diag.Error, Code: "admission_policy_unreadable", Summary: p.location + " can't be read", Detail: err.Error(),
 			Next: "Use an administrator's credentials, with s3:GetObject and s3:ListBucket on the state bucket. Callers can't read the policy.",
 		}}
 	}
@@ -156,7 +157,7 @@ func (p *storedPolicy) replace(ctx context.Context, body []byte) error {
 		return nil
 	case !errors.Is(err, objectstore.ErrPrecondition) && !errors.Is(err, objectstore.ErrNotFound):
 		return diag.Diagnostics{{
-			Severity: diag.Error, Summary: p.location + " can't be written", Detail: err.Error(),
+			Severity: diag.Error, Code: "admission_policy_not_stored", Summary: p.location + " can't be written", Detail: err.Error(),
 			Next: "Check that you have s3:PutObject on it, and repeat the command.",
 		}}
 	}
@@ -164,8 +165,9 @@ func (p *storedPolicy) replace(ctx context.Context, body []byte) error {
 		return nil // an earlier attempt to store this policy succeeded, but its response was lost
 	}
 	return diag.Diagnostics{{
-		Severity: diag.Error, Summary: "nothing was stored", Detail: "somebody else has changed " + p.location + " since the command read it",
-		Next: "Get their version with `slipway policy show`, and apply your changes to that.",
+		Severity: diag.Error, Code: "admission_policy_changed", Summary: "nothing was stored",
+		Detail: "somebody else has changed " + p.location + " since the command read it",
+		Next:   "Get their version with `slipway policy show`, and apply your changes to that.",
 	}}
 }
 

@@ -64,8 +64,9 @@ func (p readOnlyPlane) Wait(ctx context.Context, runID string) (runlog.Header, e
 		dead, _ := can.Dead(ctx) // A run that can't be checked counts as alive.
 		if slices.ContainsFunc(dead, func(d runlog.Header) bool { return d.RunID == h.Root }) {
 			return h, diag.Diagnostics{{
-				Severity: diag.Error, Summary: "the run was interrupted", Detail: "its process has ended, and the state may lack what it has created, changed or deleted",
-				Next: "Run its command again, or recover it with `slipway cancel " + runID + "`.",
+				Severity: diag.Error, Code: "interrupted", Summary: "the run was interrupted",
+				Detail: "its process has ended, and the state may lack what it has created, changed or deleted",
+				Next:   "Run its command again, or recover it with `slipway cancel " + runID + "`.",
 			}}
 		}
 		if err := (clock.Real{}).Sleep(ctx, deadCheck); err != nil {

@@ -153,7 +153,10 @@ func (r *reports) prepare(cmd *cobra.Command, streams *views.Streams) (err error
 			r.files[path], err = os.Create(path)
 		}
 		if err != nil {
-			return diag.Diagnostics{{Severity: diag.Error, Summary: "the report " + path + " can't be written", Detail: err.Error(), Next: "Name a path that can be written."}}
+			return diag.Diagnostics{{
+				Severity: diag.Error, Code: "file_not_written", Summary: "the report " + path + " can't be written", Detail: err.Error(),
+				Next: "Name a path that can be written.",
+			}}
 		}
 	}
 	r.Command, r.tracing.Version, streams.Told = cmd.CommandPath(), releaseName(), r.Problem
@@ -169,7 +172,7 @@ func (r *reports) write(ctx context.Context, streams *views.Streams, code int) i
 	}
 	tell := func(severity diag.Severity, what, next string, err error) {
 		if err != nil {
-			streams.Diagnostics(diag.Diagnostics{{Severity: severity, Summary: what, Detail: err.Error(), Next: next}})
+			streams.Diagnostics(diag.Diagnostics{{Severity: severity, Code: "report_not_written", Summary: what, Detail: err.Error(), Next: next}})
 		}
 	}
 	for path, file := range r.files {

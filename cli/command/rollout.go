@@ -41,7 +41,7 @@ func requireRollouts(p Plane) error {
 	if p.Capabilities().Rollouts != nil {
 		return nil
 	}
-	return usage("this control plane has no rollouts", "`slipway bootstrap` upgrades it.")
+	return refusal("control_plane_outdated", "this control plane has no rollouts", "`slipway bootstrap` upgrades it.")
 }
 
 // rolloutQueriesOf returns the Go interface through which a command queries rollouts and the versions that they have deployed. It returns
@@ -50,7 +50,7 @@ func rolloutQueriesOf(p Plane) (plane.RolloutQueries, error) {
 	if q := p.Capabilities().RolloutQueries; q != nil {
 		return q, nil
 	}
-	return nil, usage("this control plane does not remember the versions of rollouts", "`slipway bootstrap` upgrades it.")
+	return nil, refusal("control_plane_outdated", "this control plane does not remember the versions of rollouts", "`slipway bootstrap` upgrades it.")
 }
 
 // rolloutClient reads and follows the rollouts of a Plane.
@@ -97,11 +97,11 @@ func findRollout(ctx context.Context, p Plane, word string) (string, error) {
 	}
 	switch ids = slices.DeleteFunc(ids, func(id string) bool { return word == "" || !strings.HasSuffix(id, word) }); len(ids) {
 	case 0:
-		return "", usage(fmt.Sprintf("there is no rollout %q here", word), "`slipway rollout list` shows the rollouts.")
+		return "", refusal("rollout_not_found", fmt.Sprintf("there is no rollout %q here", word), "`slipway rollout list` shows the rollouts.")
 	case 1:
 		return ids[0], nil
 	}
-	return "", usage(fmt.Sprintf("%d rollouts end with %s", len(ids), word), "Give more digits; `slipway rollout list` shows them.")
+	return "", refusal("ambiguous_run", fmt.Sprintf("%d rollouts end with %s", len(ids), word), "Give more digits; `slipway rollout list` shows them.")
 }
 
 // readNewRolloutEvents appends the events that a rollout has emitted since it was last read.

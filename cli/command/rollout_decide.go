@@ -68,7 +68,7 @@ func runRolloutDecide(ctx context.Context, inv *invocation, f *decideFlags, args
 	switch {
 	case d.Reply != "":
 	case r.Approval == nil:
-		return usage("rollout "+r.ID+" is not waiting for approval: it is "+r.Status, "`slipway runs watch "+r.ID+" --until-approval` returns when it does.")
+		return refusal("not_awaiting_approval", "rollout "+r.ID+" is not waiting for approval: it is "+r.Status, "`slipway runs watch "+r.ID+" --until-approval` returns when it does.")
 	default:
 		d.Reply = r.Approval.Reply
 	}
@@ -105,7 +105,7 @@ func (rc rolloutClient) checkOnlyWaiting(ctx context.Context, command string) er
 	if len(waiting) < 2 {
 		return nil
 	}
-	return usage(fmt.Sprintf("%d rollouts are waiting for approval: %s", len(waiting), strings.Join(waiting, ", ")),
+	return refusal("ambiguous_run", fmt.Sprintf("%d rollouts are waiting for approval: %s", len(waiting), strings.Join(waiting, ", ")),
 		"Name one: `slipway runs "+command+" ROLLOUT`. `slipway runs show ROLLOUT` prints its plans.")
 }
 

@@ -70,7 +70,7 @@ func unreadable(path string, err error, next string) error {
 	if err == nil {
 		return nil
 	}
-	return diag.Diagnostics{{Severity: diag.Error, Summary: "cannot read " + path, Detail: err.Error(), Next: next}}
+	return diag.Diagnostics{{Severity: diag.Error, Code: "file_unreadable", Summary: "cannot read " + path, Detail: err.Error(), Next: next}}
 }
 
 // readDocument decodes a JSON or YAML file into a JSON value. It does nothing if path is empty.

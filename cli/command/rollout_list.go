@@ -62,7 +62,10 @@ func runRolloutList(ctx context.Context, inv *invocation, f *rolloutListFlags) (
 	}
 	deployed, err := b.plane.Capabilities().RolloutQueries.Versions(ctx)
 	if err != nil {
-		inv.streams.Diagnostics(diag.Diagnostics{{Severity: diag.Warning, Summary: "the versions of the environments can't be read", Detail: err.Error()}})
+		inv.streams.Diagnostics(diag.Diagnostics{{
+			Severity: diag.Warning, Code: "versions_unreadable", Summary: "the versions of the environments can't be read",
+			Detail: err.Error(),
+		}})
 	} else if len(deployed) > 0 {
 		inv.streams.Text("")
 		return inv.streams.Versions(deployed, false)

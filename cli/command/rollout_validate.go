@@ -73,7 +73,7 @@ func validateRollout(ctx context.Context, inv *invocation, f *rolloutValidateFla
 		return nil, err
 	}
 	for _, note := range o.Notes() {
-		inv.streams.Diagnostics(diag.Diagnostics{{Severity: diag.Warning, Summary: note}})
+		inv.streams.Diagnostics(diag.Diagnostics{{Severity: diag.Warning, Code: "flow_warning", Summary: note}})
 	}
 	return flowProblems(ctx, inv.streams, o, appProblems(ctx, b.plane, o, asm, secrets), f.All)
 }
@@ -93,7 +93,10 @@ func flowProblems(ctx context.Context, streams *views.Streams, o *spec.Order, pa
 	problems = append(flowcheck.Merge(o, problems), parameters...)
 	switch {
 	case len(problems) == 0 && err != nil:
-		return nil, diag.Diagnostics{{Severity: diag.Error, Summary: "the flow can't be checked here", Detail: err.Error(), Next: "A rollout checks it before its first step."}}
+		return nil, diag.Diagnostics{{
+			Severity: diag.Error, Code: "flow_unchecked", Summary: "the flow can't be checked here", Detail: err.Error(),
+			Next: "A rollout checks it before its first step.",
+		}}
 	case len(problems) > 1 && !all:
 		return problems[:1], nil
 	}
@@ -105,7 +108,7 @@ func driverDiagnostic(err error) error {
 	if err == nil {
 		return nil
 	}
-	d := diag.Diagnostic{Severity: diag.Error, Summary: "the drivers can't be used", Detail: err.Error(), Next: "Correct the driver."}
+	d := diag.Diagnostic{Severity: diag.Error, Code: "invalid_driver", Summary: "the drivers can't be used", Detail: err.Error(), Next: "Correct the driver."}
 	if errors.Is(err, rollout.ErrNoDeploy) {
 		d.Next = "Register its step types in a function deploy(): register(\"com.example.steps.roll\", run = …)."
 	}

@@ -89,7 +89,10 @@ func (rc rolloutClient) followRollout(ctx context.Context, r *views.RolloutDocum
 // continue without them.
 func (rc rolloutClient) offerPlans(ctx context.Context, r *views.RolloutDocument) {
 	if err := readPlans(ctx, rc.plane, r); err != nil {
-		rc.streams.Diagnostics(diag.Diagnostics{{Severity: diag.Warning, Summary: "the plans of the approval can't be read", Detail: err.Error()}})
+		rc.streams.Diagnostics(diag.Diagnostics{{
+			Severity: diag.Warning, Code: "plan_unreadable", Summary: "the plans of the approval can't be read",
+			Detail: err.Error(),
+		}})
 	}
 }
 

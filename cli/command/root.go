@@ -80,6 +80,7 @@ func subcommandsOnly(cmd *cobra.Command) {
 		}
 		d := diag.Diagnostic{
 			Severity: diag.Error,
+			Code:     "invalid_usage",
 			Summary:  fmt.Sprintf("unknown command %q for %q", args[0], cmd.CommandPath()),
 			Next:     "`" + cmd.CommandPath() + " --help` lists the commands.",
 		}

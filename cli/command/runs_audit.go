@@ -91,7 +91,10 @@ func searchAudit(ctx context.Context, b *backend, filter audit.Filter) ([]runlog
 	case can.Queries != nil:
 		return can.Queries.Audit(ctx, filter)
 	case can.Reports != nil:
-		return nil, diag.Diagnostics{{Severity: diag.Error, Summary: "this control plane keeps no audit trail", Next: "`slipway bootstrap` upgrades it."}}
+		return nil, diag.Diagnostics{{
+			Severity: diag.Error, Code: "control_plane_outdated", Summary: "this control plane keeps no audit trail",
+			Next: "`slipway bootstrap` upgrades it.",
+		}}
 	}
 	return audit.Search(ctx, b.plane.States().Objects, filter, b.clock.Now())
 }

@@ -25,9 +25,9 @@ func acceptLatest(inv *invocation, cmd *cobra.Command) {
 		case err != nil:
 			return err
 		case len(ids) == 0:
-			return usage("nothing is waiting for approval", "`slipway runs list` and `slipway rollout list` show what has been started.")
+			return refusal("not_awaiting_approval", "nothing is waiting for approval", "`slipway runs list` and `slipway rollout list` show what has been started.")
 		case len(ids) > 1:
-			return usage(fmt.Sprintf("%d runs or rollouts are waiting for approval: %s", len(ids), strings.Join(ids, ", ")),
+			return refusal("ambiguous_run", fmt.Sprintf("%d runs or rollouts are waiting for approval: %s", len(ids), strings.Join(ids, ", ")),
 				"Name one instead of latest. `slipway runs show ID` describes it.")
 		}
 		return withID(cmd, ids)

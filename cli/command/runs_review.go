@@ -78,8 +78,9 @@ func reviewRun(ctx context.Context, b *backend, h runlog.Header, f taskFlags, de
 	queries := b.plane.Capabilities().Queries
 	if queries == nil {
 		return diag.Diagnostics{{
-			Severity: diag.Error, Summary: "run " + h.RunID + " is not waiting for approval", Detail: "only a control plane newer than 0.2.0 demands approvals",
-			Next: "To approve a step of a rollout, give the rollout's ID. `slipway rollout list` shows it.",
+			Severity: diag.Error, Code: "not_awaiting_approval", Summary: "run " + h.RunID + " is not waiting for approval",
+			Detail: "only a control plane newer than 0.2.0 demands approvals",
+			Next:   "To approve a step of a rollout, give the rollout's ID. `slipway rollout list` shows it.",
 		}}
 	}
 	h, err := runToReview(ctx, b.plane.Log(), h)

@@ -57,7 +57,7 @@ func runRunsShow(ctx context.Context, inv *invocation, args []string) (err error
 		return err
 	}
 	if err := addChanges(ctx, b, &doc); err != nil {
-		inv.streams.Diagnostics(diag.Diagnostics{{Severity: diag.Warning, Summary: "the run's diff can't be read", Detail: err.Error()}})
+		inv.streams.Diagnostics(diag.Diagnostics{{Severity: diag.Warning, Code: "plan_unreadable", Summary: "the run's diff can't be read", Detail: err.Error()}})
 	}
 	if request, known := inv.requests.Load(h.Root); known {
 		doc.Next = request.Complete(inv.cmd.Root(), doc.Next)

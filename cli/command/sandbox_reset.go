@@ -53,6 +53,7 @@ func runSandboxReset(ctx context.Context, inv *invocation, f *sandboxResetFlags)
 		if !inv.streams.InTerminal {
 			return diag.Diagnostics{{
 				Severity: diag.Error,
+				Code:     "approval_needed",
 				Summary:  "approval is needed, but Slipway can't prompt for it",
 				Detail:   "standard input is not a terminal, and every resource of the simulated AWS would be deleted, with all state and runs",
 				Next:     "Repeat the command with --yes.",
@@ -63,7 +64,7 @@ func runSandboxReset(ctx context.Context, inv *invocation, f *sandboxResetFlags)
 			return err
 		}
 		if !ok {
-			return diag.Errorf("nothing was removed", "the reset was not approved")
+			return diag.Errorf("nothing was removed", "the reset was not approved").WithCode("not_approved")
 		}
 	}
 	list, err := sim.List(ctx, sandbox.Filter{})

@@ -49,12 +49,14 @@ func runSandboxShow(ctx context.Context, inv *invocation, args []string) (err er
 	case 0:
 		return diag.Diagnostics{{
 			Severity: diag.Error,
+			Code:     "resource_not_found",
 			Summary:  fmt.Sprintf("no %s %q in the simulated AWS", args[0], args[1]),
 			Next:     "`slipway sandbox list` shows the resources.",
 		}}
 	default:
 		return diag.Diagnostics{{
 			Severity: diag.Error,
+			Code:     "ambiguous_resource",
 			Summary:  fmt.Sprintf("%d resources are called %q in the simulated AWS", len(list), args[1]),
 			Detail:   "an identifier is unique in one account and region only",
 			Next:     "Say which with --account or --region; `slipway sandbox list --json` shows all.",

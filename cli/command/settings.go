@@ -94,7 +94,7 @@ func applyMode(inv *invocation, cmd *cobra.Command, settings synth.Settings) err
 	}
 	mode := strings.ToLower(s.Values[0])
 	if !slices.Contains([]string{"local", "direct", "control-plane"}, mode) {
-		return usage(describeSetting("mode", s)+" is not a valid mode", `Set it to "local", "direct" or "control-plane".`)
+		return refusal("invalid_setting", describeSetting("mode", s)+" is not a valid mode", `Set it to "local", "direct" or "control-plane".`)
 	}
 	for _, name := range []string{"local", "direct", "plane"} {
 		named := cmd.Flags().Changed(name) || inv.getenv("SLIPWAY_"+strings.ToUpper(name)) != ""
@@ -117,7 +117,7 @@ func warnOfDuplicateKeys(streams *views.Streams, home string) {
 		body, _ := input.File(path, limits.Settings) // The code that loads the settings reports any read error.
 		if err := userfile.DuplicateKey(body); err != nil {
 			streams.Diagnostics(diag.Diagnostics{{
-				Severity: diag.Warning, Summary: path + " has a duplicate key", Detail: err.Error(), Next: "Merge the two values into one.",
+				Severity: diag.Warning, Code: "duplicate_key", Summary: path + " has a duplicate key", Detail: err.Error(), Next: "Merge the two values into one.",
 			}})
 		}
 	}
@@ -135,7 +135,7 @@ func applyProfileAndRegion(inv *invocation, cmd *cobra.Command, settings synth.S
 	if s, ok := settings.Flags["region"]; ok && !cmd.Flags().Changed("region") {
 		switch other := cmp.Or(inv.getenv("AWS_REGION"), inv.getenv("AWS_DEFAULT_REGION")); {
 		case other == "" && !regionName.MatchString(s.Values[0]):
-			return usage(describeSetting("region", s)+" is not a valid region", "Set it to a region such as eu-west-1.")
+			return refusal("invalid_setting", describeSetting("region", s)+" is not a valid region", "Set it to a region such as eu-west-1.")
 		case other == "":
 			inv.global.Region, inv.settings.region = s.Values[0], describeSetting("region", s)
 		case other != s.Values[0]:
@@ -188,7 +188,8 @@ func (b *backend) checkNotMoved(ctx context.Context, asm *assembly.Assembly, sta
 		}
 		if err != nil {
 			b.streams.Diagnostics(diag.Diagnostics{{
-				Severity: diag.Warning, Summary: "it is not known whether the stacks were deployed without " + b.settings.profileAndRegion(), Detail: err.Error(),
+				Severity: diag.Warning, Code: "stack_not_searched", Summary: "it is not known whether the stacks were deployed without " + b.settings.profileAndRegion(),
+				Detail: err.Error(),
 			}})
 			return ctx.Err()
 		}
@@ -213,7 +214,7 @@ func (b *backend) checkNotMoved(ctx context.Context, asm *assembly.Assembly, sta
 
 func (a appliedSettings) movedStack(was, now runlog.StackRef) diag.Diagnostic {
 	d := diag.Diagnostic{
-		Severity: diag.Error, Summary: a.profileAndRegion() + " would move stack " + now.Name,
+		Severity: diag.Error, Code: "stack_would_move", Summary: a.profileAndRegion() + " would move stack " + now.Name,
 		Detail: "the stack is deployed in " + locate.DescribePlace(was) + ", and the setting sends it to " + locate.DescribePlace(now) + ", where it has no state",
 		Next:   "Correct or remove the setting to keep the stack where it is. To work in the new place, pass the same values as --profile or --region.",
 	}

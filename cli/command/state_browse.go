@@ -37,11 +37,11 @@ func runStateBrowse(ctx context.Context, inv *invocation, f *taskFlags, args []s
 	}
 	var record any
 	if format.Unmarshal(redactInstanceID(body), &record) != nil {
-		return usage("the state of stack "+args[0]+" is not JSON", "`slipway state pull "+args[0]+"` prints it as it is.")
+		return refusal("invalid_state", "the state of stack "+args[0]+" is not JSON", "`slipway state pull "+args[0]+"` prints it as it is.")
 	}
 	member, ok := secret.At(record, args[1:])
 	if !ok {
-		return usage(fmt.Sprintf("the state of stack %s has no key %q", args[0], strings.Join(args[1:], " ")), "Leave out the last key to list the keys.")
+		return refusal("key_not_found", fmt.Sprintf("the state of stack %s has no key %q", args[0], strings.Join(args[1:], " ")), "Leave out the last key to list the keys.")
 	}
 	if f.JSON {
 		return views.WriteJSON(inv.streams.Out, member)

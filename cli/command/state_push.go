@@ -80,7 +80,10 @@ func readStateFile(ctx context.Context, path string) ([]byte, *state.Record, err
 		body, err = input.JSON(body)
 	}
 	if err != nil {
-		return nil, nil, diag.Diagnostics{{Severity: diag.Error, Summary: path + " can't be read", Detail: err.Error(), Next: "`slipway state pull` prints a state file."}}
+		return nil, nil, diag.Diagnostics{{
+			Severity: diag.Error, Code: "file_unreadable", Summary: path + " can't be read", Detail: err.Error(),
+			Next: "`slipway state pull` prints a state file.",
+		}}
 	}
 	rec, err := state.Decode(body)
 	wrong := diag.From(err)

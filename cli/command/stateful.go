@@ -28,7 +28,7 @@ func (c *change) approveStateful(ctx context.Context, p planned, atRisk []string
 		c.streams.Plan(c.streams.Err, p.views, views.Summary)
 	}
 	d := diag.Diagnostic{
-		Severity: diag.Warning, Summary: c.flags.keepsStateful + " does not delete or replace a stateful resource without asking",
+		Severity: diag.Warning, Code: "stateful_at_risk", Summary: c.flags.keepsStateful + " does not delete or replace a stateful resource without asking",
 		Detail: "this deploy would affect " + strings.Join(atRisk, ", "),
 	}
 	if !c.streams.InTerminal {
@@ -39,7 +39,7 @@ func (c *change) approveStateful(ctx context.Context, p planned, atRisk []string
 	c.streams.Diagnostics(diag.Diagnostics{d})
 	yes, err := c.streams.Approve(ctx, "Deploy these changes?", p.views)
 	if err == nil && !yes {
-		return diag.Errorf("nothing was deployed", "the plan was not approved")
+		return diag.Errorf("nothing was deployed", "the plan was not approved").WithCode("not_approved")
 	}
 	return err
 }

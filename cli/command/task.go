@@ -191,13 +191,13 @@ func changeState[R any](ctx context.Context, b *backend, t taskCall, f taskFlags
 func confirm(ctx context.Context, streams *views.Streams, question string) error {
 	if !streams.InTerminal {
 		return diag.Diagnostics{{
-			Severity: diag.Error, Summary: "approval is needed, but Slipway can't prompt for it", Detail: "standard input is not a terminal",
+			Severity: diag.Error, Code: "approval_needed", Summary: "approval is needed, but Slipway can't prompt for it", Detail: "standard input is not a terminal",
 			Next: "Review the changes, then repeat the command with --yes.",
 		}}
 	}
 	yes, err := streams.Ask(ctx, question)
 	if err == nil && !yes {
-		err = diag.Errorf("nothing was changed", "it was not approved")
+		err = diag.Errorf("nothing was changed", "it was not approved").WithCode("not_approved")
 	}
 	return err
 }

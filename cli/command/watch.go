@@ -55,7 +55,7 @@ func redeploy(ctx context.Context, inv *invocation, f *deployFlags, args []strin
 	changes, err := filewatch.Open(files)
 	if err != nil {
 		return diag.Diagnostics{{
-			Severity: diag.Error, Summary: "the app's files can't be watched", Detail: err.Error(),
+			Severity: diag.Error, Code: "watch_failed", Summary: "the app's files can't be watched", Detail: err.Error(),
 			Next: `Name fewer of them in cdk.json: {"watch": {"include": ["lib/**"]}}.`,
 		}}
 	}

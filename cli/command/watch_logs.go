@@ -45,7 +45,7 @@ func (l *watchedLogs) update(ctx context.Context, b *backend, stacks []*assembly
 			return
 		case err != nil:
 			l.tail.Warn(diag.Diagnostic{
-				Severity: diag.Warning, Stack: s.Name, Summary: "the log groups of the stack's functions are not known", Detail: err.Error(),
+				Severity: diag.Warning, Code: "log_group_unchecked", Stack: s.Name, Summary: "the log groups of the stack's functions are not known", Detail: err.Error(),
 				Next: "The watch goes on, and looks for them again after the next deploy.",
 			})
 		default:

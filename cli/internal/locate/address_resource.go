@@ -210,7 +210,7 @@ func SharedLogicalID(list []addrs.Resource, flag, address string) (string, error
 	}
 	for _, other := range list {
 		if other.LogicalID == r.LogicalID && other.Stack != r.Stack {
-			return "", usage(flag+" "+address+" would also apply to "+other.String()+", which has the same logical ID",
+			return "", refusal("ambiguous_resource", flag+" "+address+" would also apply to "+other.String()+", which has the same logical ID",
 				"Select only the stack that you mean. If the flag should apply to both, give the logical ID "+r.LogicalID+".")
 		}
 	}

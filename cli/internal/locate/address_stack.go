@@ -39,7 +39,7 @@ func (book *Addresses) LookUpStack(ctx context.Context, address string) (Scope, 
 		app, err := book.AppForAddresses(ctx, false)
 		if err != nil && a.IsPath() {
 			return book.Scope, "", append(diag.From(err), diag.Diagnostic{
-				Severity: diag.Error, Summary: "the construct path " + a.Name + " can't be looked up without the app",
+				Severity: diag.Error, Code: "app_unavailable", Summary: "the construct path " + a.Name + " can't be looked up without the app",
 				Next: "Use the stack's name instead. `slipway state list` shows the names.",
 			})
 		}
@@ -50,7 +50,7 @@ func (book *Addresses) LookUpStack(ctx context.Context, address string) (Scope, 
 			}
 		}
 		if len(found) > 1 {
-			return book.Scope, "", usage(address+" matches several stacks of the app", "Use the stack's name. `slipway list --long` shows the names.")
+			return book.Scope, "", refusal("ambiguous_stack", address+" matches several stacks of the app", "Use the stack's name. `slipway list --long` shows the names.")
 		}
 		if len(found) == 1 {
 			ref = runlog.StackRef{Account: cmp.Or(found[0].Account, a.Account), Region: cmp.Or(found[0].Region, a.Region), Name: found[0].Name}

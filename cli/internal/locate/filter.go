@@ -36,7 +36,7 @@ func (book *Addresses) FilterOfApp(ctx context.Context) Filter {
 		app, err := book.AppForAddresses(ctx, false)
 		if err != nil {
 			return nil, append(diag.From(err), diag.Diagnostic{
-				Severity: diag.Error, Summary: "it is not known which stacks belong to this app", Next: "Name the stacks. The command then needs no app.",
+				Severity: diag.Error, Code: "app_unavailable", Summary: "it is not known which stacks belong to this app", Next: "Name the stacks. The command then needs no app.",
 			})
 		}
 		if book.addressed == nil {

@@ -106,8 +106,9 @@ func (s Scope) Journaled(ctx context.Context, plane Plane, names []string) ([]*a
 func (s Scope) named(ctx context.Context, plane Plane, names []string) ([]*assembly.Stack, error) {
 	if len(names) == 0 {
 		return nil, diag.Diagnostics{{
-			Severity: diag.Error, Summary: "no stack was named", Detail: "callers of a control plane can't read the rollback journals, so Slipway can't choose a stack",
-			Next: "Name the stacks.",
+			Severity: diag.Error, Code: "ambiguous_stack", Summary: "no stack was named",
+			Detail: "callers of a control plane can't read the rollback journals, so Slipway can't choose a stack",
+			Next:   "Name the stacks.",
 		}}
 	}
 	var stacks []*assembly.Stack
@@ -128,7 +129,7 @@ func severalJournals(refs []runlog.StackRef) error {
 		list = append(list, fmt.Sprintf("%s (%s)", ref.Name, names.Environment(ref)))
 	}
 	return diag.Diagnostics{{
-		Severity: diag.Error, Summary: "several stacks can be rolled back", Detail: strings.Join(list, ", "),
+		Severity: diag.Error, Code: "ambiguous_stack", Summary: "several stacks can be rolled back", Detail: strings.Join(list, ", "),
 		Next: "Name the stacks to roll back.",
 	}}
 }

@@ -69,7 +69,7 @@ func (s Scope) ResolveRun(ctx context.Context, log runlog.Store, word string) (r
 		return found[0], nil
 	case 0:
 		return runlog.Header{}, fmt.Errorf("%w: %w", ErrNoRun, diag.Diagnostics{{
-			Severity: diag.Error, Summary: fmt.Sprintf("run %q was not found", word),
+			Severity: diag.Error, Code: "run_not_found", Summary: fmt.Sprintf("run %q was not found", word),
 			Detail: "there is no run with that ID, and no run of a stack with that name" + Scope{Account: s.Account}.String(),
 			Next:   "`slipway runs list` shows the runs. For a rollout, give its whole ID, which `slipway rollout list` shows.",
 		}})
@@ -79,7 +79,7 @@ func (s Scope) ResolveRun(ctx context.Context, log runlog.Store, word string) (r
 		ids = append(ids, h.RunID)
 	}
 	return runlog.Header{}, diag.Diagnostics{{
-		Severity: diag.Error, Summary: fmt.Sprintf("%q matches several runs", word), Detail: strings.Join(ids, ", "),
+		Severity: diag.Error, Code: "ambiguous_run", Summary: fmt.Sprintf("%q matches several runs", word), Detail: strings.Join(ids, ", "),
 		Next: "Give more of the ID.",
 	}}
 }
@@ -163,7 +163,7 @@ func (s Scope) RunToDiagnose(ctx context.Context, log runlog.Store, args []strin
 				return h.Root, nil
 			}
 		}
-		return "", usage("there is no recent run", "`slipway runs list` shows the runs.")
+		return "", refusal("run_not_found", "there is no recent run", "`slipway runs list` shows the runs.")
 	}
 	word := args[0]
 	if m := executionOfRun.FindStringSubmatch(word); m != nil {

@@ -42,6 +42,7 @@ func (s Scope) FindRun(ctx context.Context, log runlog.Store, stack, runID strin
 		}
 		return runlog.Header{}, nil, diag.Diagnostics{{
 			Severity: diag.Error,
+			Code:     "run_not_found",
 			Summary:  fmt.Sprintf("stack %q has no runs", stack),
 			Detail:   "it has not been deployed here" + s.String(),
 			Next:     next,
@@ -61,7 +62,7 @@ func (s Scope) FindRun(ctx context.Context, log runlog.Store, stack, runID strin
 func (s Scope) runOfStack(ctx context.Context, log runlog.Store, stack, word string) (runlog.Header, []runlog.Header, error) {
 	isOfStack := func(ref runlog.StackRef) bool { return ref.Name == stack && (Scope{Account: s.Account}).Has(ref) }
 	missing := diag.Diagnostics{{
-		Severity: diag.Error, Stack: stack,
+		Severity: diag.Error, Code: "run_not_found", Stack: stack,
 		Summary: fmt.Sprintf("stack %q has no run %q", stack, word),
 		Next:    "`slipway events " + stack + "` shows the latest run and names the others.",
 	}}

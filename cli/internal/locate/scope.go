@@ -124,7 +124,7 @@ func (s Scope) Find(ctx context.Context, states stackstate.Bucket, name string) 
 // that name.
 func (s Scope) noState(ctx context.Context, states stackstate.Bucket, name string) error {
 	d := diag.Diagnostic{
-		Severity: diag.Error, Summary: fmt.Sprintf("stack %q has no state", name), Detail: "it has not been deployed here" + s.String(),
+		Severity: diag.Error, Code: "stack_not_deployed", Summary: fmt.Sprintf("stack %q has no state", name), Detail: "it has not been deployed here" + s.String(),
 		Next: "`slipway state list` shows the stacks that have been deployed.",
 	}
 	if s.Account != "" && name != "" {
@@ -161,7 +161,7 @@ func (s Scope) Guess(ctx context.Context, plane Plane, name string) (runlog.Stac
 		return ref, Unambiguous(name, known)
 	}
 	return ref, diag.Diagnostics{{
-		Severity: diag.Error, Summary: fmt.Sprintf("stack %q was deployed in account %s", name, known[0].Account),
+		Severity: diag.Error, Code: "ambiguous_stack", Summary: fmt.Sprintf("stack %q was deployed in account %s", name, known[0].Account),
 		Detail: "without --account the command would work in the control plane's account, " + own, Next: "Say which account with --account.",
 	}}
 }
@@ -199,7 +199,10 @@ func Unambiguous(name string, candidates []runlog.StackRef) error {
 	slices.Sort(regions)
 	slices.Sort(places)
 	regions, places = slices.Compact(regions), slices.Compact(places)
-	d := diag.Diagnostic{Severity: diag.Error, Summary: fmt.Sprintf("stack %q is in several accounts", name), Detail: strings.Join(places, ", ")}
+	d := diag.Diagnostic{
+		Severity: diag.Error, Code: "ambiguous_stack", Summary: fmt.Sprintf("stack %q is in several accounts", name),
+		Detail: strings.Join(places, ", "),
+	}
 	switch accounts := addrs.Of(candidates...).SeveralAccounts(); {
 	case accounts && len(regions) > 1:
 		d.Next = "Say which with --account, and with --region if that account has several."
@@ -222,7 +225,7 @@ func StackAt(ref runlog.StackRef) *assembly.Stack {
 // --region, just as the region in a CDK stack's env property does.
 func (s Scope) Narrowed(address string, ref runlog.StackRef) (Scope, error) {
 	if s.Account != "" && ref.Account != "" && ref.Account != s.Account {
-		return s, usage(fmt.Sprintf("stack %s is in account %s, and this command is limited to account %s", address, ref.Account, s.Account),
+		return s, refusal("wrong_account", fmt.Sprintf("stack %s is in account %s, and this command is limited to account %s", address, ref.Account, s.Account),
 			"Leave out --account and "+AccountVariable+".")
 	}
 	s.Account, s.Region = cmp.Or(ref.Account, s.Account), cmp.Or(ref.Region, s.Region)

@@ -110,7 +110,7 @@ func IsStack(s *assembly.Stack, ref runlog.StackRef) bool {
 	return s.Name == ref.Name && (s.Region == "" || s.Region == ref.Region) && (s.Account == "" || s.Account == ref.Account)
 }
 
-// usage returns the error for an invalid command line.
-func usage(summary, next string) error {
-	return diag.Diagnostics{{Severity: diag.Error, Summary: summary, Next: next}}
+// refusal returns the error of a command that can't do what was asked.
+func refusal(code, summary, next string) error {
+	return diag.Diagnostics{{Severity: diag.Error, Code: code, Summary: summary, Next: next}}
 }

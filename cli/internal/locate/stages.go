@@ -39,7 +39,7 @@ func (sel *Selector) ChooseWithStages(ctx context.Context, asm *assembly.Assembl
 	}
 	if len(kept) > 0 {
 		sel.Streams.Diagnostics(diag.Diagnostics{{
-			Severity: diag.Warning, Summary: "the selection includes Stages that belong to a pipeline: " + strings.Join(kept, ", "),
+			Severity: diag.Warning, Code: "pipeline_stage_selected", Summary: "the selection includes Stages that belong to a pipeline: " + strings.Join(kept, ", "),
 			Detail: "Slipway has deployed them before; the cdk command would leave them out", Next: "Add '!" + kept[0] + "/**' to leave a Stage out.",
 		}})
 	}

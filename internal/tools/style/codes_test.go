@@ -9,9 +9,6 @@ import (
 	"testing"
 )
 
-// withoutCodes lists the directories whose diagnostics need no code.
-var withoutCodes = []string{"cli/command", "cli/internal/locate"}
-
 var wellFormedCode = regexp.MustCompile(`^[a-z][a-z0-9]*(_[a-z0-9]+)*$`)
 
 const plantedCodes = `package planted
@@ -62,9 +59,7 @@ func TestEveryDiagnosticAndFailureHasACode(t *testing.T) {
 	p := loadProgram(t, plantedCodes)
 	holders, found := p.checkCodes()
 	found = append(found, p.missingCodes(holders)...)
-	report(t, plantedCodes, slices.DeleteFunc(found, func(v violation) bool {
-		return slices.ContainsFunc(withoutCodes, func(dir string) bool { return within(v.Filename, dir) })
-	}))
+	report(t, plantedCodes, found)
 }
 
 // codeField returns the field Code if the type is diag.Diagnostic or runlog.Failure, and otherwise nil.
