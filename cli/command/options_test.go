@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"reflect"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/slipway-cdk/slipway/internal/core/option"
@@ -67,6 +68,37 @@ func TestEachFlagSetsItsOwnOptionInTheRequest(t *testing.T) {
 				if changed := slices.Sorted(maps.Keys(keys)); !slices.Equal(changed, []string{o.Key}) {
 					t.Errorf("%s %s changes the options %q, want only %s", command, flag, changed, o.Key)
 				}
+			}
+		}
+	}
+}
+
+func TestASavedPlanTreatsEverySpellingOfAFlagAlike(t *testing.T) {
+	t.Parallel()
+	in := newInProcess(t, `{"Resources": {"Queue": {"Type": "AWS::SQS::Queue"}}}`)
+	saved := filepath.Join(in.dir, "plan.json")
+	if text, code := in.execute("plan", "--app", in.app, "--out", saved); code != exitDone {
+		t.Fatal(text)
+	}
+	// refused names the flag that the plan decides, or is empty if the plan accepts the flags.
+	for _, c := range []struct{ flags, refused string }{
+		{"--no-rollback -R --rollback=false", "--no-rollback"},
+		{"--no-wait --express", "--no-wait"},
+		{"--no-previous-parameters --previous-parameters=false", "--no-previous-parameters"},
+		{"--tags=a=b -ta=b", "--tags"},
+		{"--exclusively -e", "--exclusively"},
+		{"--disable-validation", "--disable-validation"},
+		// These are no spellings of --disable-validation. They turn off the CDK's validator in the app, which decides nothing in a plan.
+		{"--no-validation --validation=false", ""},
+		{"--no-execute --execute=false --method=prepare-change-set", ""},
+		{"--wait-for-lock=1m", ""},
+	} {
+		for flag := range strings.FieldsSeq(c.flags) {
+			text, code := in.execute("deploy", "--plan", saved, "--dry-run", flag)
+			accepted := c.refused == "" && code == exitDone
+			refused := code == exitFailed && strings.Contains(text, "--plan and "+c.refused+" exclude each other")
+			if !accepted && !refused {
+				t.Errorf("%s: got exit code %d, want the refusal of %q:\n%s", flag, code, c.refused, text)
 			}
 		}
 	}
