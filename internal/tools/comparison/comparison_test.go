@@ -138,17 +138,22 @@ type tally struct {
 	sync.Mutex
 	commands  map[string]int
 	documents int
+	// repeated counts the commands that needed more than one attempt.
+	repeated int
 }
 
-func (c *tally) add(command string, o *outcome) {
+func (c *tally) add(command string, o *outcome, repeated bool) {
 	c.Lock()
 	defer c.Unlock()
 	c.commands[fmt.Sprintf("%s with exit code %d", command, o.exitCode)]++
 	c.documents += len(o.documents)
+	if repeated {
+		c.repeated++
+	}
 }
 
 func (c *tally) String() string {
-	lines := []string{fmt.Sprintf("%d documents are the same, from these commands:", c.documents)}
+	lines := []string{fmt.Sprintf("%d documents are the same. They are from these commands, of which %d were repeated:", c.documents, c.repeated)}
 	for _, name := range slices.Sorted(maps.Keys(c.commands)) {
 		lines = append(lines, fmt.Sprintf("%5d %s", c.commands[name], name))
 	}

@@ -22,6 +22,8 @@ var (
 	// accidental matches a run ID, a time, a duration and a UUID.
 	accidental = regexp.MustCompile(`\d{8}T\d{9}Z-[0-9a-f]{8}|(\d{4}-\d\d-\d\d[T ])?\d\d:\d\d:\d\d(\.\d+)?|\b1\d{12}\b|\b\d+\.\d s\b|[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}`)
 	digest     = regexp.MustCompile(`^[0-9a-f]{16,}$`)
+	// templateField matches the path of a template's digest, which covers no generated value.
+	templateField = regexp.MustCompile(`\.template\w*$`)
 	// masks matches generated words that only punctuation separates. A generated value may have any number of them.
 	masks = regexp.MustCompile(`\x00([^A-Za-z0-9 ]*\x00)*`)
 )
@@ -213,8 +215,10 @@ func (m *matcher) sameWords(path, was, is string) bool {
 	if was == is {
 		return true
 	}
-	ignoreDigests := m.hashesGenerated && !strings.Contains(strings.ToLower(path), "template")
-	isGenerated := func(w string) bool { return m.generated[w] || (ignoreDigests && digest.MatchString(w)) }
+	ignoreDigests := m.hashesGenerated && !templateField.MatchString(path)
+	isGenerated := func(w string) bool {
+		return m.generated[w] || isEndOfUUID(w) || (ignoreDigests && digest.MatchString(w))
+	}
 	mask := func(text string) string {
 		return masks.ReplaceAllString(word.ReplaceAllStringFunc(text, func(w string) string {
 			if isGenerated(w) {
@@ -232,6 +236,11 @@ func (m *matcher) sameWords(path, was, is string) bool {
 		slices.EqualFunc(word.FindAllString(was, -1), word.FindAllString(is, -1), sameWord)
 }
 
+// isEndOfUUID recognizes what some templates cut out of AWS::StackId for a name. The plan of a new stack has an ID that no sandbox gets.
+func isEndOfUUID(w string) bool {
+	return len(w) == 12 && strings.Trim(w, "0123456789abcdef") == "" && strings.ContainsAny(w, "abcdef")
+}
+
 func TestOnlyChanceAndNewCodesAreIgnored(t *testing.T) {
 	for _, c := range []struct {
 		name, was, is string
@@ -247,6 +256,7 @@ func TestOnlyChanceAndNewCodesAreIgnored(t *testing.T) {
 		{"a new code of something else", `{"message": "m"}`, `{"message": "m", "code": "c"}`, false},
 		{"another new key", `{"summary": "s"}`, `{"summary": "s", "next": "n"}`, false},
 		{"another order", `[{"summary": "a"}, {"summary": "b"}]`, `[{"summary": "b"}, {"summary": "a"}]`, false},
+		{"another account", `["123456789012"]`, `["210987654321"]`, false},
 		{"a further line", "a\n", "a\nb\n", false},
 		{"a digest in the output", `["0123456789abcdef"]`, `["fedcba9876543210"]`, false},
 	} {

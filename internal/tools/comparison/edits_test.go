@@ -30,8 +30,9 @@ func index(projection string) string {
 	return "GlobalSecondaryIndexes: [{IndexName: byKey, KeySchema: [{AttributeName: a, KeyType: HASH}], Projection: {ProjectionType: " + projection + "}}]"
 }
 
+// domain waits for the resource Table, so that both are always replaced in the same order.
 func domain(version string) string {
-	return resource("Domain", "AWS::OpenSearchService::Domain", "EngineVersion: OpenSearch_"+version)
+	return resource("Domain", "AWS::OpenSearchService::Domain", "EngineVersion: OpenSearch_"+version, "DependsOn: Table")
 }
 
 func service(image string) string {

@@ -21,7 +21,7 @@ import (
 )
 
 // attempts is how often each program runs a command before a difference counts. Concurrent operations may end in any order, so a program
-// does not always repeat its own result.
+// does not always repeat its own result. If that happens, both programs get the command again with one operation at a time.
 const attempts = 5
 
 // waitingLine matches the progress that --quiet still shows. Whether a run has to wait depends on the speed of the machine.
@@ -89,19 +89,22 @@ func (s *session) rollback(flags ...string) *outcome {
 // run gives a command to both programs, and ends the test if their outcomes differ. It returns the outcome of the earlier program.
 func (s *session) run(args ...string) *outcome {
 	s.t.Helper()
+	const oneAtATime = "--concurrency=1"
+	canSlowDown := slices.Contains([]string{"deploy", "destroy", "rollback"}, args[0]) && !slices.Contains(args, oneAtATime)
+	same := func(a, b *outcome) bool { return len(differences(a, b, s.given)) == 0 }
 	var before, now []*outcome
 	for attempt := range attempts {
 		before = append(before, s.execute(s.before, args))
 		now = append(now, s.execute(s.now, args))
 		for _, was := range before {
-			if slices.ContainsFunc(now, func(is *outcome) bool { return len(differences(was, is, s.given)) == 0 }) {
-				if attempt > 0 {
-					s.t.Logf("slipway %s had the same outcome only in attempt %d:\n%s", args[0], attempt+1, report(before[0], now[0], s.given))
-				}
-				totals.add(args[0], was)
+			if slices.ContainsFunc(now, func(is *outcome) bool { return same(was, is) }) {
+				totals.add(args[0], was, attempt > 0 || slices.Contains(args, oneAtATime))
 				s.local = was.local
 				return was
 			}
+		}
+		if canSlowDown && (!same(before[0], before[attempt]) || !same(now[0], now[attempt])) {
+			return s.run(append(slices.Clone(args), oneAtATime)...)
 		}
 	}
 	s.t.Fatalf("slipway %s\n%s", strings.Join(args, " "), report(before[0], now[0], s.given))
