@@ -115,7 +115,8 @@ func (c cdkGlobals) applyNetwork(streams *views.Streams) error {
 		u, err := url.Parse(*c.proxy)
 		if valid := err == nil && u.Host != "" && slices.Contains([]string{"http", "https", "socks5", "socks5h"}, u.Scheme); !valid && *c.proxy != "" {
 			// The address may contain a password, so it is not quoted.
-			return refusal("invalid_setting", "the address of the proxy is not valid", `Set --proxy, CDK_PROXY or "proxy" in cdk.json to a URL such as http://proxy.example.com:3128.`)
+			return refusal("invalid_setting", "the address of the proxy is not valid",
+				`Set --proxy, CDK_PROXY or "proxy" in cdk.json to a URL such as http://proxy.example.com:3128.`)
 		}
 		if err := errors.Join(os.Setenv("HTTPS_PROXY", *c.proxy), os.Setenv("https_proxy", *c.proxy)); err != nil {
 			return err

@@ -141,7 +141,7 @@ func (c *change) execute(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	defer events.close() //nolint:errcheck // the file stays empty until env.follow, which closes it and reports any error
+	defer events.close() //nolint:errcheck // the file stays empty until follow, which closes it and reports any error
 
 	sub := run.Submission{Command: c.command, Options: c.options.Options, Parameters: c.parameters, Detach: c.flags.Detach, Caller: caller(c.getenv)}
 	commit := make(chan string, 1)

@@ -27,7 +27,7 @@ func newCompletion(inv *invocation) *cobra.Command {
 	}
 }
 
-func runCompletion(inv *invocation, shells []string, args []string) error {
+func runCompletion(inv *invocation, shells, args []string) error {
 	root := inv.cmd.Root()
 	out := inv.streams.Out
 	switch args[0] {

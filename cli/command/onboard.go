@@ -179,8 +179,9 @@ func localPlane(ctx context.Context, streams *views.Streams, cfg aws.Config, g g
 	}
 	in.StateBucket = cmp.Or(choice.Bucket, statebucket.DefaultName(account))
 	streams.Diagnostics(diag.Diagnostics{{
-		Severity: diag.Warning, Code: "control_plane_assumed", Summary: "the role protects a control plane in " + in.Region + " with the state bucket " + in.StateBucket + ", but none was found",
-		Detail: unread.Error(), Next: "If these are wrong, pass --plane-region, and allow ssm:GetParameter or pass --state-bucket.",
+		Severity: diag.Warning, Code: "control_plane_assumed",
+		Summary: "the role protects a control plane in " + in.Region + " with the state bucket " + in.StateBucket + ", but none was found",
+		Detail:  unread.Error(), Next: "If these are wrong, pass --plane-region, and allow ssm:GetParameter or pass --state-bucket.",
 	}})
 	return in, nil
 }

@@ -248,7 +248,8 @@ func fromCodePipeline(path string, body []byte) (parameters []byte, tags map[str
 				"Remove it, and protect the resources with a plan policy. `slipway plan --help` describes --policy.")
 		}
 		if file["Tags"] != nil && json.Unmarshal(file["Tags"], &tags) != nil {
-			return nil, nil, refusal("invalid_parameters_file", "the Tags in the parameters file "+path+" are not an object of strings", `Write them as {"Tags": {"team": "shop"}}.`)
+			return nil, nil, refusal("invalid_parameters_file", "the Tags in the parameters file "+path+" are not an object of strings",
+				`Write them as {"Tags": {"team": "shop"}}.`)
 		}
 		body = file["Parameters"]
 	}

@@ -68,7 +68,8 @@ func runRolloutDecide(ctx context.Context, inv *invocation, f *decideFlags, args
 	switch {
 	case d.Reply != "":
 	case r.Approval == nil:
-		return refusal("not_awaiting_approval", "rollout "+r.ID+" is not waiting for approval: it is "+r.Status, "`slipway runs watch "+r.ID+" --until-approval` returns when it does.")
+		return refusal("not_awaiting_approval", "rollout "+r.ID+" is not waiting for approval: it is "+r.Status,
+			"`slipway runs watch "+r.ID+" --until-approval` returns when it does.")
 	default:
 		d.Reply = r.Approval.Reply
 	}

@@ -197,7 +197,8 @@ func (f *flowFlags) values(o *spec.Order) (map[string][]given, error) {
 		body, _ := format.Marshal(written) // The value was decoded from JSON, so it can be encoded.
 		list, problem := parseParameters(body)
 		if problem != "" {
-			return nil, refusal("invalid_parameters_file", "the parameters of the environment "+name+" can't be read: "+problem, `They are {"Key": "Value"} or {"Stack": {"Key": "Value"}}.`)
+			return nil, refusal("invalid_parameters_file", "the parameters of the environment "+name+" can't be read: "+problem,
+				`They are {"Key": "Value"} or {"Stack": {"Key": "Value"}}.`)
 		}
 		for _, one := range list {
 			one.from = "the environment " + name

@@ -34,7 +34,7 @@ lists them. A command that fails prints "failure" or "result" instead of its own
 	return cmd
 }
 
-func runSchema(inv *invocation, names []string, args []string) error {
+func runSchema(inv *invocation, names, args []string) error {
 	if len(args) == 0 {
 		return listSchemas(inv, names)
 	}

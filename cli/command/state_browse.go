@@ -41,7 +41,8 @@ func runStateBrowse(ctx context.Context, inv *invocation, f *taskFlags, args []s
 	}
 	member, ok := secret.At(record, args[1:])
 	if !ok {
-		return refusal("key_not_found", fmt.Sprintf("the state of stack %s has no key %q", args[0], strings.Join(args[1:], " ")), "Leave out the last key to list the keys.")
+		return refusal("key_not_found", fmt.Sprintf("the state of stack %s has no key %q", args[0], strings.Join(args[1:], " ")),
+			"Leave out the last key to list the keys.")
 	}
 	if f.JSON {
 		return views.WriteJSON(inv.streams.Out, member)

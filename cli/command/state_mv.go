@@ -70,7 +70,8 @@ func moveInput(ctx context.Context, b *backend, outermost *assembly.Stack, in ta
 	} else if err == nil && locate.MayBeID(in.To) {
 		// The target looks like a logical ID, but the app has no such resource, and it could be a construct name instead. Fail, because
 		// moving the resource to a wrong logical ID would make the next deploy delete it.
-		err = refusal("resource_not_found", "the app has no resource "+in.To+" in stack "+in.Stack, "To rename it anyway, give both resources by their logical IDs. FROM is "+in.From+".")
+		err = refusal("resource_not_found", "the app has no resource "+in.To+" in stack "+in.Stack,
+			"To rename it anyway, give both resources by their logical IDs. FROM is "+in.From+".")
 	}
 	return in, err
 }

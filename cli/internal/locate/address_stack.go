@@ -50,7 +50,8 @@ func (book *Addresses) LookUpStack(ctx context.Context, address string) (Scope, 
 			}
 		}
 		if len(found) > 1 {
-			return book.Scope, "", refusal("ambiguous_stack", address+" matches several stacks of the app", "Use the stack's name. `slipway list --long` shows the names.")
+			return book.Scope, "", refusal("ambiguous_stack", address+" matches several stacks of the app",
+				"Use the stack's name. `slipway list --long` shows the names.")
 		}
 		if len(found) == 1 {
 			ref = runlog.StackRef{Account: cmp.Or(found[0].Account, a.Account), Region: cmp.Or(found[0].Region, a.Region), Name: found[0].Name}
@@ -80,7 +81,9 @@ func IsKnownStack(ctx context.Context, plane Plane, name string) bool {
 
 // EachStack resolves each address to a stack name, and calls find with that name. The scope that find receives is limited to the address's
 // account and region. EachStack returns all stacks that find returned, without duplicates. find gets the given Plane.
-func (book *Addresses) EachStack(ctx context.Context, plane Plane, addresses []string, find func(Scope, context.Context, Plane, []string) ([]*assembly.Stack, error)) (stacks []*assembly.Stack, err error) {
+func (book *Addresses) EachStack(ctx context.Context, plane Plane, addresses []string,
+	find func(Scope, context.Context, Plane, []string) ([]*assembly.Stack, error),
+) (stacks []*assembly.Stack, err error) {
 	for _, address := range addresses {
 		within, name, err := book.LookUpStack(ctx, address)
 		if err != nil {

@@ -48,6 +48,7 @@ func IsAmong(deployed []runlog.StackRef, ref runlog.StackRef) bool {
 	})
 }
 
+// DescribePlace returns the account and region of a stack, for a message.
 func DescribePlace(ref runlog.StackRef) string {
 	return "account " + ref.Account + InRegion(ref.Region)
 }

@@ -94,6 +94,7 @@ var ReadingCommands = []runlog.Command{
 	runlog.CommandPlan, runlog.CommandCancel, tasks.Drift, tasks.StatePull, tasks.StateVersions, tasks.Approve, tasks.StateList, tasks.StackView, tasks.Audit,
 }
 
+// ChangesNothing reports whether a run only plans, reads, or acts on another run.
 func ChangesNothing(h runlog.Header) bool { return slices.Contains(ReadingCommands, h.Command) }
 
 // NewestFirst sorts runs by their creation time.

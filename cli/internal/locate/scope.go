@@ -49,6 +49,7 @@ func (s Scope) String() string {
 	return " in account " + s.Account + InRegion(s.Region)
 }
 
+// InRegion returns a text such as " in eu-west-1" to append to a message, or "" if the region is empty.
 func InRegion(region string) string {
 	if region == "" {
 		return ""
@@ -181,6 +182,7 @@ func deployedStacks(runs []runlog.Header) (deployed []runlog.StackRef) {
 	return deployed
 }
 
+// Identities returns the stacks that the state files belong to.
 func Identities(list []runlog.StateAddress) []runlog.StackRef {
 	refs := make([]runlog.StackRef, len(list))
 	for i, at := range list {

@@ -101,6 +101,7 @@ func RefOf(s *assembly.Stack) runlog.StackRef {
 	return runlog.StackRef{Account: s.Account, Region: s.Region, Name: s.Name}
 }
 
+// RefsOf returns the identity of each stack, as RefOf does.
 func RefsOf(stacks []*assembly.Stack) []runlog.StackRef {
 	return collections.Map(stacks, RefOf)
 }

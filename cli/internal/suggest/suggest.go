@@ -23,6 +23,7 @@ type modeFlag struct{ name, text string }
 // command anyway.
 type Mode []modeFlag
 
+// ModeOf returns those flags of the user's command that select where it runs.
 func ModeOf(cmd *cobra.Command) (flags Mode) {
 	if cmd.Name() == "onboard" {
 		// Add no flags to the commands that `slipway onboard` suggests. The user must run those with credentials for a different account.
@@ -50,6 +51,7 @@ func (flags Mode) With(name, text string) Mode {
 	return append(flags, modeFlag{name, text})
 }
 
+// QuotedCommand matches a command that a message suggests in backquotes.
 var QuotedCommand = regexp.MustCompile("`slipway [a-z][^`\n]*`")
 
 // Complete adds the flags, such as --local, to each slipway command that the message suggests in backquotes. It skips flags that the
@@ -144,7 +146,7 @@ func (r Request) Complete(root *cobra.Command, message string) string {
 	})
 }
 
-// CompleteCommand adds the stack arguments and flags of the user's original command to line, which is a command that Slipway suggests. It
+// completeCommand adds the stack arguments and flags of the user's original command to line, which is a command that Slipway suggests. It
 // skips those that the suggested command does not accept or already has.
 func (r Request) completeCommand(root *cobra.Command, line string) string {
 	target, rest, err := root.Find(strings.Fields(line)[1:])
