@@ -98,7 +98,7 @@ func onlyOwnAccount(command, asked, own string) error {
 		return nil
 	}
 	return diag.Diagnostics{{
-		Severity: diag.Error, Code: "wrong_account", Summary: command + " can't work in account " + asked,
+		Severity: diag.Error, Code: "wrong_environment", Summary: command + " can't work in account " + asked,
 		Detail: "it works in the account of your credentials, which is " + own,
 		Next:   "Use credentials of account " + asked + ", or leave out --account and " + locate.AccountVariable + ".",
 	}}

@@ -454,7 +454,7 @@ func roleWarnings(checks []doctor.Check) diag.Diagnostics {
 	for _, c := range checks {
 		if c.Verdict != doctor.OK {
 			warnings = append(warnings, diag.Diagnostic{
-				Severity: diag.Warning, Code: "role_lacks_permissions", Summary: "the execution role may lack permissions", Detail: c.Detail,
+				Severity: diag.Warning, Code: "permission_missing", Summary: "the execution role may lack permissions", Detail: c.Detail,
 				Next: c.Next,
 			})
 		}

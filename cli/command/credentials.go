@@ -20,7 +20,7 @@ import (
 // keep sandbox commands from reaching AWS.
 func awsConfig(ctx context.Context, g globalFlags) (aws.Config, error) {
 	if g.Local {
-		return aws.Config{}, refusal("wrong_mode", "this command works on a real AWS account, so it can't be used with --local",
+		return aws.Config{}, refusal("unsupported_in_mode", "this command works on a real AWS account, so it can't be used with --local",
 			"Leave out --local, or add --local=false if SLIPWAY_LOCAL or cdk.json sets it.")
 	}
 	l := cmp.Or(g.login, &login{})

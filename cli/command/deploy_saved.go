@@ -99,7 +99,7 @@ func desiredFromPlan(ctx context.Context, b *backend, file planfile.File, f *dep
 		d.asm, err = b.app.Synthesize(ctx, b.plane, f.app)
 	} else if d.asm, err = b.app.ReadAssembly(ctx, file.Assembly); err != nil {
 		err = diag.Diagnostics{{
-			Severity: diag.Error, Code: "assembly_unreadable", Summary: "the cloud assembly of the plan can't be read", Detail: err.Error(),
+			Severity: diag.Error, Code: "invalid_assembly", Summary: "the cloud assembly of the plan can't be read", Detail: err.Error(),
 			Next: "Bring " + file.Assembly + " along with the plan, or name it with --app.",
 		}}
 	}

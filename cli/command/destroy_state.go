@@ -167,7 +167,7 @@ func orderByState(ctx context.Context, plane Plane, stacks []*assembly.Stack) (o
 		return nil, usage("stacks that are not in the app can be destroyed together only in one account and region", "Destroy the stacks one at a time.")
 	}
 	if plane.Capabilities().Reports != nil {
-		return nil, refusal("wrong_mode", "the order of the stacks is in their state, which the callers of a control plane can't read",
+		return nil, refusal("unsupported_in_mode", "the order of the stacks is in their state, which the callers of a control plane can't read",
 			"Destroy the stacks one at a time.")
 	}
 	reads := map[*assembly.Stack][]string{}

@@ -73,7 +73,7 @@ func runRunsExecute(ctx context.Context, inv *invocation, args []string) (err er
 	defer b.close(&err)
 	carry := b.plane.Capabilities().Carry
 	if carry == nil {
-		return diag.Errorf("this command works only with --local or --direct", "").WithCode("wrong_mode")
+		return diag.Errorf("this command works only with --local or --direct", "").WithCode("unsupported_in_mode")
 	}
 	if spec.ValidID(args[0]) {
 		return b.rollouts().followRollout(ctx, views.NewRolloutDocument(args[0]), false)

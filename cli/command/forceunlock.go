@@ -78,7 +78,7 @@ func revokeHolder(ctx context.Context, b *backend, at runlog.StateAddress) {
 	}
 	if err := revoke(ctx, runID); err != nil {
 		b.streams.Diagnostics(diag.Diagnostics{{
-			Severity: diag.Warning, Code: "run_not_stopped", Stack: at.Name, Summary: "run " + runID + " could not be stopped",
+			Severity: diag.Warning, Code: "cancel_failed", Stack: at.Name, Summary: "run " + runID + " could not be stopped",
 			Detail: err.Error(),
 		}})
 	}

@@ -99,7 +99,7 @@ func collect(ctx context.Context, b *backend, f gcFlags) error {
 	published := b.plane.Capabilities().Published
 	if published == nil {
 		return diag.Diagnostics{{
-			Severity: diag.Error, Code: "wrong_mode", Summary: "gc needs the state of the stacks, which callers of a control plane can't read",
+			Severity: diag.Error, Code: "unsupported_in_mode", Summary: "gc needs the state of the stacks, which callers of a control plane can't read",
 			Detail: "the state says which assets are in use", Next: "Add --direct.",
 		}}
 	}

@@ -16,7 +16,7 @@ func collectRuns(ctx context.Context, b *backend, f gcFlags) error {
 		return usage("--older-than must be at least 2 days with --runs", "Recent runs prevent their uploads from being deployed twice.")
 	}
 	if b.plane.Capabilities().Reports != nil {
-		return refusal("wrong_mode", "a control plane deletes its old runs and uploads itself",
+		return refusal("unsupported_in_mode", "a control plane deletes its old runs and uploads itself",
 			"Its parameters JournalDays and UploadDays set the retention. To clean up the runs of --direct, add --direct.")
 	}
 	old, err := retention.Find(ctx, b.plane.States().Objects, b.plane.Log(), b.clock.Now(), f.OlderThan)

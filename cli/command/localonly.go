@@ -20,7 +20,7 @@ import (
 const defaultPlane = ""
 
 func localOnly() error {
-	return refusal("wrong_mode", "this build supports only --local", "`make build` builds the full program.")
+	return refusal("unsupported_in_mode", "this build supports only --local", "`make build` builds the full program.")
 }
 
 func openDirect(context.Context, globalFlags) (Plane, error) { return nil, localOnly() }

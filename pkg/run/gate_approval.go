@@ -65,7 +65,7 @@ func (e *Engine) approvePlans(ctx context.Context, h *runlog.Header, req request
 func (e *Engine) approveTask(ctx context.Context, h *runlog.Header, req request.Request) (held *step.Step, seen map[string]string, err error) {
 	if req.OldClient { // it would wait without showing anything
 		held, err = e.refuseAtGate(ctx, *h, diag.Diagnostics{{
-			Severity: diag.Error, Code: "approval_required", Summary: "the admission policy demands an approval for " + string(h.Command),
+			Severity: diag.Error, Code: "approval_needed", Summary: "the admission policy demands an approval for " + string(h.Command),
 			Detail: "this release of the command line can't wait for one", Next: "Use the release of Slipway that the control plane has.",
 		}})
 		return held, nil, err

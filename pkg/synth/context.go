@@ -179,7 +179,7 @@ func readOptional(path string, into any) (*hujson.Value, error) {
 func badFile(path, why string) error {
 	return diag.Diagnostics{{
 		Severity: diag.Error,
-		Code:     "invalid_settings",
+		Code:     "invalid_setting",
 		Summary:  "cannot read " + path,
 		Detail:   why,
 		Next:     "Correct the file.",

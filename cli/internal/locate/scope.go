@@ -227,7 +227,7 @@ func StackAt(ref runlog.StackRef) *assembly.Stack {
 // --region, just as the region in a CDK stack's env property does.
 func (s Scope) Narrowed(address string, ref runlog.StackRef) (Scope, error) {
 	if s.Account != "" && ref.Account != "" && ref.Account != s.Account {
-		return s, refusal("wrong_account", fmt.Sprintf("stack %s is in account %s, and this command is limited to account %s", address, ref.Account, s.Account),
+		return s, refusal("wrong_environment", fmt.Sprintf("stack %s is in account %s, and this command is limited to account %s", address, ref.Account, s.Account),
 			"Leave out --account and "+AccountVariable+".")
 	}
 	s.Account, s.Region = cmp.Or(ref.Account, s.Account), cmp.Or(ref.Region, s.Region)
