@@ -98,6 +98,13 @@ func TestAnUnknownProgramIsNotRun(t *testing.T) {
 	}
 }
 
+func TestTheErrorOfADriverWithoutDeployIsRecognizedAcrossProcesses(t *testing.T) {
+	job := isolated.Job{Drivers: []rollout.Driver{{Name: "empty", Source: "x = 1\n"}}}
+	if err := isolated.Run(t.Context(), job, rollout.Replay(nil), nil); !errors.Is(err, rollout.ErrNoDeploy) {
+		t.Errorf("the job ends with %v, want %v", err, rollout.ErrNoDeploy)
+	}
+}
+
 func must(t *testing.T, err error) {
 	t.Helper()
 	if err != nil {
