@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"sync/atomic"
 	"time"
+
+	"github.com/slipway-cdk/slipway/internal/util/backoff"
 )
 
 // run holds what this executor keeps in memory about one running execution of a state machine.
@@ -134,25 +136,26 @@ func (r *run) outcome(out doc, last int64, err error) (Outcome, Event) {
 	return o, e
 }
 
-// finishAttempts is the maximum number of attempts to store an execution's outcome.
-const finishAttempts = 5
+// finishRetries limits the attempts to store an execution's outcome.
+var finishRetries = backoff.Policy{First: 100 * time.Millisecond, Attempts: 5, Interrupted: backoff.LastError}
 
 // finish stores the execution's final status and its last history event. If another process has already ended the execution, finish returns
 // what that process stored.
 func (r *run) finish(o Outcome, end Event) (Execution, error) {
-	delay := 100 * time.Millisecond
-	for attempt := 1; ; attempt++ {
+	var x Execution
+	err := finishRetries.Retry(r.e.base, r.e.timers, func(error) bool { return true }, func() (err error) {
 		// Use a background context, so that the outcome is stored even while the executor closes.
-		x, err := r.e.Store.Finish(context.Background(), r.record.ARN, o, append(r.history.unwritten(), end))
+		x, err = r.e.Store.Finish(context.Background(), r.record.ARN, o, append(r.history.unwritten(), end))
 		if err == nil || errors.Is(err, ErrNotRunning) {
-			return x, nil
+			return nil
 		}
 		r.history.outcomeUnknown = true
-		if attempt == finishAttempts || r.e.timers.Sleep(r.e.base, delay) != nil {
-			return Execution{}, fmt.Errorf("recording the end of execution %s: %w", r.record.ARN, err)
-		}
-		delay *= 2
+		return err
+	})
+	if err != nil {
+		return Execution{}, fmt.Errorf("recording the end of execution %s: %w", r.record.ARN, err)
 	}
+	return x, nil
 }
 
 // add appends an event to the execution history, and returns its ID. previous becomes its previousEventId. add fails if r.ctx has been

@@ -16,7 +16,9 @@ import (
 	"modernc.org/sqlite"
 	sqlite3 "modernc.org/sqlite/lib"
 
+	"github.com/slipway-cdk/slipway/internal/util/backoff"
 	"github.com/slipway-cdk/slipway/internal/util/fileurl"
+	"github.com/slipway-cdk/slipway/pkg/clock"
 )
 
 // BusyTimeout is how long one statement waits for another process's write before it fails with SQLITE_BUSY.
@@ -85,21 +87,11 @@ func hasCode(err error, primary ...int) bool {
 // retry as a whole, such as one statement or one transaction.
 func Retry(ctx context.Context, f func() error) error {
 	deadline := time.Now().Add(BusyTimeout)
-	wait := time.Millisecond
-	for {
-		err := f()
-		if err == nil || !IsBusy(err) || time.Now().After(deadline) {
-			return err
-		}
-		timer := time.NewTimer(wait)
-		select {
-		case <-ctx.Done():
-			timer.Stop()
-			return errors.Join(ctx.Err(), err)
-		case <-timer.C:
-		}
-		wait = min(2*wait, 100*time.Millisecond)
+	retries := backoff.Policy{
+		First: time.Millisecond, Max: 100 * time.Millisecond,
+		Interrupted: func(last, cause error) error { return errors.Join(cause, last) },
 	}
+	return retries.Retry(ctx, clock.Real{}, func(err error) bool { return IsBusy(err) && !time.Now().After(deadline) }, f)
 }
 
 // Exec runs a statement and returns the number of changed rows. It retries while another process has locked the file.

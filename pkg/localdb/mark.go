@@ -14,6 +14,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/util/backoff"
+	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/format"
 )
 
@@ -37,13 +39,9 @@ type Conn interface {
 // Check returns a *format.DamagedError if the file belongs to another program or is incomplete, and a *format.NewerError if a newer Slipway
 // wrote it. It writes nothing. A missing or empty file is accepted.
 func (m Mark) Check(ctx context.Context, path string) error {
-	err := m.check(ctx, path)
 	// Retry, because the file can look damaged if another process has just checkpointed its write-ahead log.
-	for wait := time.Millisecond; isDamaged(err) && wait < 100*time.Millisecond; wait *= 4 {
-		time.Sleep(wait)
-		err = m.check(ctx, path)
-	}
-	return err
+	retries := backoff.Policy{First: time.Millisecond, Factor: 4, Attempts: 5}
+	return retries.Retry(context.WithoutCancel(ctx), clock.Real{}, isDamaged, func() error { return m.check(ctx, path) })
 }
 
 func isDamaged(err error) bool {

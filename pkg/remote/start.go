@@ -2,11 +2,10 @@ package remote
 
 import (
 	"context"
-	"errors"
-	"math/rand/v2"
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/aws/awscall"
+	"github.com/slipway-cdk/slipway/internal/util/backoff"
 )
 
 const (
@@ -70,29 +69,25 @@ func (p *Plane) start(ctx context.Context, machine Starter, name string, input [
 
 // retryThrottled retries a call while AWS throttles it, responds with server errors or can't be reached.
 func (p *Plane) retryThrottled(ctx context.Context, call func() error) error {
+	retries := backoff.Policy{First: time.Second, Max: maxPause, Jitter: backoff.EqualJitter, Interrupted: backoff.BothErrors}
 	var began time.Time
-	for pause := time.Second; ; pause = min(2*pause, maxPause) {
-		err := call()
+	retryable := func(err error) bool {
 		limit := maxThrottledWait
 		message := "AWS throttles the requests to the control plane, or responds with server errors. This command is waiting."
 		if awscall.Unanswered(err) {
 			limit = maxOfflineWait
 			message = "This machine is offline. The control plane goes on, and this command waits for up to 30 minutes."
 		} else if !awscall.Temporary(err) {
-			return err
+			return false
 		}
 		now := p.Clock.Now().Round(0) // The monotonic clock stops while the machine sleeps.
 		if began.IsZero() {
 			began = now
 			p.notify(message)
 		}
-		if now.Sub(began) > limit {
-			return err
-		}
-		if p.Clock.Sleep(ctx, pause/2+rand.N(pause/2)) != nil {
-			return errors.Join(err, ctx.Err())
-		}
+		return now.Sub(began) <= limit
 	}
+	return retries.Retry(ctx, p.Clock, retryable, call)
 }
 
 func (p *Plane) notify(message string) {

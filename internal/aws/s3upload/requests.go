@@ -12,13 +12,11 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/aws/awscall"
 	"github.com/slipway-cdk/slipway/internal/util/activity"
+	"github.com/slipway-cdk/slipway/internal/util/backoff"
 )
 
-// The pause after a failed request doubles from firstPause to longestPause.
-const (
-	firstPause   = 250 * time.Millisecond
-	longestPause = 8 * time.Second
-)
+// requestRetries has the pauses after failed requests. Uploader.Patience limits their number.
+var requestRetries = backoff.Policy{First: 250 * time.Millisecond, Max: 8 * time.Second}
 
 // repeat sends a request until it succeeds or fails for good, or until the upload has made no progress for Patience. The request must
 // pass the given option to the SDK. The HTTP client ends a request that stalls.
@@ -26,18 +24,21 @@ func (t *transfer) repeat(ctx context.Context, request func(retries func(*sdk.Op
 	if t.Patience == 0 {
 		return request(func(*sdk.Options) {})
 	}
-	for pause := firstPause; ; pause = min(2*pause, longestPause) {
-		err := request(func(o *sdk.Options) { o.Retryer = aws.NopRetryer{} })
-		if err == nil || ctx.Err() != nil || !temporary(err) {
-			return err
+	stalled := false
+	retryable := func(err error) bool {
+		if ctx.Err() != nil || !temporary(err) {
+			return false
 		}
-		if t.failingFor() >= t.Patience {
-			return fmt.Errorf("there was no progress for %.0f minutes: %w", t.Patience.Minutes(), err)
-		}
-		if err := t.Clock.Sleep(ctx, pause); err != nil {
-			return err
-		}
+		stalled = t.failingFor() >= t.Patience
+		return !stalled
 	}
+	err := requestRetries.Retry(ctx, t.Clock, retryable, func() error {
+		return request(func(o *sdk.Options) { o.Retryer = aws.NopRetryer{} })
+	})
+	if stalled {
+		return fmt.Errorf("there was no progress for %.0f minutes: %w", t.Patience.Minutes(), err)
+	}
+	return err
 }
 
 // temporary reports whether a failed request may succeed later. The SDK would not retry an unknown host, which is how a machine that is

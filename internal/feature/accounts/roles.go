@@ -14,6 +14,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/sts/types"
 	"github.com/aws/smithy-go"
 
+	"github.com/slipway-cdk/slipway/internal/util/backoff"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/run"
@@ -95,12 +96,10 @@ func (e *RoleError) ErrorMessage() string { return e.Error() + ". " + e.Next() }
 // ErrorFault implements smithy.APIError.
 func (e *RoleError) ErrorFault() smithy.ErrorFault { return smithy.FaultClient }
 
-// retryDelays returns the delays between attempts to assume a role that STS has denied. IAM is eventually consistent, so a new role or a
+// denialRetries has the delays between attempts to assume a role that STS has denied. IAM is eventually consistent, so a new role or a
 // changed policy takes some seconds to take effect everywhere
 // (https://docs.aws.amazon.com/IAM/latest/UserGuide/troubleshoot.html#troubleshoot_general_eventual-consistency).
-func retryDelays() []time.Duration {
-	return []time.Duration{time.Second, 2 * time.Second, 4 * time.Second, 8 * time.Second}
-}
+var denialRetries = backoff.Policy{First: time.Second, Attempts: 5}
 
 const (
 	// denialTTL is how long an AccessDenied error from AssumeRole is cached. Without the cache, every request in a run would wait through the
@@ -191,16 +190,22 @@ func (s *session) retrieve(ctx context.Context, clk clock.Clock) (aws.Credential
 	if s.denied != nil && clk.Now().Before(s.until) {
 		return c, s.denied
 	}
-	for _, pause := range retryDelays() {
-		if err := clk.Sleep(ctx, pause); err != nil {
-			return c, err
+	first := true // The request above was the first attempt.
+	interrupted := denialRetries.Poll(ctx, clk, func() bool {
+		if !first {
+			c, err = s.cache.Retrieve(ctx)
 		}
-		if c, err = s.cache.Retrieve(ctx); !isDenied(err) {
-			s.denied = nil
-			return c, err
-		}
+		first = false
+		return !isDenied(err)
+	})
+	switch {
+	case interrupted != nil:
+		return c, interrupted
+	case isDenied(err):
+		s.denied, s.until = err, clk.Now().Add(denialTTL)
+	default:
+		s.denied = nil
 	}
-	s.denied, s.until = err, clk.Now().Add(denialTTL)
 	return c, err
 }
 

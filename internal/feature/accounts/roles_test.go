@@ -184,7 +184,7 @@ func TestADeniedRoleIsAnErrorWithANextStep(t *testing.T) {
 		t.Error("Cloud Control was called")
 	}
 	asked := len(s.requests)
-	if asked != 1+len(retryDelays()) {
+	if asked != denialRetries.Attempts {
 		t.Errorf("STS was asked %d times", asked)
 	}
 	// After the first call has used up its retries, each later call sends only one request to STS, although that request is denied too.

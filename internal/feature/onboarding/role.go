@@ -18,6 +18,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/aws/awscall"
 	"github.com/slipway-cdk/slipway/internal/feature/executionrole"
+	"github.com/slipway-cdk/slipway/internal/util/backoff"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/admission"
 	"github.com/slipway-cdk/slipway/pkg/asset"
@@ -331,20 +332,12 @@ func (c roleClient) create(ctx context.Context, nameWithPath string, want *Role)
 	}
 	// IAM is eventually consistent, and may not find the new role for some seconds
 	// (https://docs.aws.amazon.com/IAM/latest/UserGuide/troubleshoot.html#troubleshoot_general_eventual-consistency).
-	for pause := time.Second; ; pause *= 2 {
-		err := c.updatePolicies(ctx, &Role{}, want)
-		if awscall.Code(err) != "NoSuchEntity" || pause > maxBackoff {
-			return err
-		}
-		if err := c.clock.Sleep(ctx, pause); err != nil {
-			return err
-		}
-	}
+	notFound := func(err error) bool { return awscall.Code(err) == "NoSuchEntity" }
+	return newRoleRetries.Retry(ctx, c.clock, notFound, func() error { return c.updatePolicies(ctx, &Role{}, want) })
 }
 
-// maxBackoff is the longest pause between retries while IAM does not yet find a newly created role. The pauses double up to this value, so
-// they add up to about half a minute.
-const maxBackoff = 16 * time.Second
+// newRoleRetries applies while IAM does not yet find a newly created role. The pauses add up to about half a minute.
+var newRoleRetries = backoff.Policy{First: time.Second, Attempts: 6}
 
 // update updates the role. It sets a new permissions boundary before all other changes, and removes an old boundary after them. An
 // interruption therefore never leaves the policies without their boundary.

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/aws/awscall"
+	"github.com/slipway-cdk/slipway/internal/util/backoff"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
@@ -47,8 +48,8 @@ type Plan struct {
 	clock     clock.Clock
 }
 
-// maxPause is the longest pause before a step is repeated. The pauses double up to it, so they add up to about a minute.
-const maxPause = 32 * time.Second
+// stepRetries repeats a step. The pauses add up to about a minute.
+var stepRetries = backoff.Policy{First: time.Second, Attempts: 7}
 
 // read reads each setting of an existing resource, and lists the changes that it needs in p.Changes or p.Manual. Settings that need no
 // change are removed from p.settings.
@@ -127,18 +128,20 @@ func (p *Plan) applySetting(ctx context.Context, i int) (warnings diag.Diagnosti
 
 // retry repeats a step while its error is transient, for about a minute.
 func (p *Plan) retry(ctx context.Context, step func(context.Context) error) error {
-	for pause := time.Second; ; pause *= 2 {
-		err := step(ctx)
-		if p.transient == nil || !p.transient(err) {
-			return err
-		}
-		if pause > maxPause {
-			return fmt.Errorf("%w; repeat the command in a few minutes", err)
-		}
-		if err := p.clock.Sleep(ctx, pause); err != nil {
-			return err
-		}
+	var err error
+	transient := false
+	interrupted := stepRetries.Poll(ctx, p.clock, func() bool {
+		err = step(ctx)
+		transient = p.transient != nil && p.transient(err)
+		return !transient
+	})
+	switch {
+	case interrupted != nil:
+		return interrupted
+	case transient:
+		return fmt.Errorf("%w; repeat the command in a few minutes", err)
 	}
+	return err
 }
 
 // Warning returns a warning about a change that was not made. The argument next tells the user what to do about it.

@@ -8,14 +8,9 @@ import (
 	"math/rand/v2"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/util/backoff"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
-)
-
-// The pause after a conflict has a limit that doubles from firstPause to 64 times that.
-const (
-	firstPause   = 20 * time.Millisecond
-	maxDoublings = 6
 )
 
 // ErrBusy means that every attempt has conflicted with another writer. The update can be retried.
@@ -37,35 +32,40 @@ type Shared struct {
 //
 // change must be idempotent, because a write whose response was lost can conflict with itself.
 func (o Shared) Update(ctx context.Context, change func() (body []byte, etag string, err error)) error {
-	for attempt := 1; ; attempt++ {
-		body, etag, err := change()
-		if err != nil || body == nil {
-			return err
-		}
-		_, err = o.Store.Put(ctx, o.Key, body, objectstore.Condition{IfMatch: etag, IfNoneMatch: etag == ""})
-		conflict := errors.Is(err, objectstore.ErrPrecondition) || errors.Is(err, objectstore.ErrNotFound)
-		switch {
-		case err == nil:
-			return nil
-		case !conflict:
-			return fmt.Errorf("writing %s: %w", o.Key, err)
-		case attempt >= o.Attempts:
-			return fmt.Errorf("writing %s: %w: %w", o.Key, ErrBusy, objectstore.ErrPrecondition)
-		}
-		if err := o.pause(ctx, attempt, body); err != nil {
-			return fmt.Errorf("writing %s: %w", o.Key, err)
-		}
-	}
-}
-
-// pause waits with jitter, so that conflicting writers retry at different times. The jitter is derived from the time and the body, which
-// makes it reproducible in the simulation.
-func (o Shared) pause(ctx context.Context, attempt int, body []byte) error {
 	clk := o.Clock
 	if clk == nil {
 		clk = clock.Real{}
 	}
-	seed := sha256.Sum256(fmt.Appendf(nil, "%d %s", clk.Now().UnixNano(), body))
-	limit := firstPause << min(attempt-1, maxDoublings)
-	return clk.Sleep(ctx, time.Duration(rand.New(rand.NewChaCha8(seed)).Int64N(int64(limit))))
+	var body []byte
+	var changeErr error
+	retries := backoff.Policy{
+		First: 20 * time.Millisecond, Max: 1280 * time.Millisecond, Attempts: max(o.Attempts, 1),
+		Jitter: func(limit time.Duration) time.Duration { return jitter(limit, clk.Now(), body) },
+	}
+	err := retries.Retry(ctx, clk, isConflict, func() error {
+		var etag string
+		if body, etag, changeErr = change(); changeErr != nil || body == nil {
+			return nil
+		}
+		_, err := o.Store.Put(ctx, o.Key, body, objectstore.Condition{IfMatch: etag, IfNoneMatch: etag == ""})
+		return err
+	})
+	switch {
+	case isConflict(err):
+		return fmt.Errorf("writing %s: %w: %w", o.Key, ErrBusy, objectstore.ErrPrecondition)
+	case err != nil:
+		return fmt.Errorf("writing %s: %w", o.Key, err)
+	}
+	return changeErr
+}
+
+func isConflict(err error) bool {
+	return errors.Is(err, objectstore.ErrPrecondition) || errors.Is(err, objectstore.ErrNotFound)
+}
+
+// jitter returns a pause below limit, so that conflicting writers retry at different times. It is derived from the time and the body, which
+// makes it reproducible in the simulation.
+func jitter(limit time.Duration, now time.Time, body []byte) time.Duration {
+	seed := sha256.Sum256(fmt.Appendf(nil, "%d %s", now.UnixNano(), body))
+	return time.Duration(rand.New(rand.NewChaCha8(seed)).Int64N(int64(limit)))
 }

@@ -12,18 +12,16 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/aws/awscall"
 	"github.com/slipway-cdk/slipway/internal/model/layout"
+	"github.com/slipway-cdk/slipway/internal/util/backoff"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 )
 
-const (
-	// tries is the maximum number of attempts of a write.
-	tries = 7
-	// grace is a last short delay before a run's root object (its head) is written, so that one write can include more changes. The delay
-	// starts once the preceding writes are stored. It ends early if a caller starts waiting for the write.
-	grace = 5 * time.Millisecond
-	// firstPause is the delay before the first retry of a write. The delay doubles with each retry.
-	firstPause = 500 * time.Millisecond
-)
+// grace is a last short delay before a run's root object (its head) is written, so that one write can include more changes. The delay
+// starts once the preceding writes are stored. It ends early if a caller starts waiting for the write.
+const grace = 5 * time.Millisecond
+
+// writeRetries limits the attempts of a write.
+var writeRetries = backoff.Policy{First: 500 * time.Millisecond, Attempts: 7}
 
 // write is a pending put or delete. Until done is closed, writer.mu protects the other fields.
 type write struct {
@@ -234,21 +232,18 @@ func (s *writer) perform(ctx context.Context, w *write) {
 	}
 	s.mu.Unlock()
 	var etag string
-	pause := firstPause
-	for n := 1; err == nil; n++ {
-		if etag, err = s.try(ctx, w); err == nil || errors.Is(err, objectstore.ErrPrecondition) || n == tries {
-			break
-		}
-		// The S3 client has already tried to renew expired credentials.
-		if awscall.Code(err) == "ExpiredToken" || awscall.Final(err) {
-			break
-		}
-		if err = s.clock.Sleep(ctx, pause); err != nil {
-			break
-		}
-		pause *= 2
+	if err == nil {
+		err = writeRetries.Retry(ctx, s.clock, isRetryable, func() (err error) {
+			etag, err = s.try(ctx, w)
+			return err
+		})
 	}
 	s.recordResult(w, etag, err)
+}
+
+// isRetryable reports whether a failed write may succeed later. The S3 client has already tried to renew expired credentials.
+func isRetryable(err error) bool {
+	return !errors.Is(err, objectstore.ErrPrecondition) && awscall.Code(err) != "ExpiredToken" && !awscall.Final(err)
 }
 
 // errTakenOver means that another process has changed the stored objects of a run that this process was executing.

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"net/http"
 	"net/url"
 	"time"
@@ -12,15 +11,13 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
 
 	"github.com/slipway-cdk/slipway/internal/aws/awscall"
+	"github.com/slipway-cdk/slipway/internal/util/backoff"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 )
 
-// These constants limit the retries of a call. The delay between attempts grows from 50 ms to 1.6 s.
-const (
-	attempts  = 7
-	firstWait = 50 * time.Millisecond
-)
+// retries limits the retries of a call. The delay between attempts grows from 50 ms to 1.6 s. The jitter spreads out competing writers.
+var retries = backoff.Policy{First: 50 * time.Millisecond, Attempts: 7, Jitter: backoff.EqualJitter, Interrupted: backoff.BothErrors}
 
 // retry calls f, and retries while again(err) is true.
 func (s *Store) retry(ctx context.Context, again func(error) bool, f func() error) error {
@@ -28,18 +25,7 @@ func (s *Store) retry(ctx context.Context, again func(error) bool, f func() erro
 	if clk == nil {
 		clk = clock.Real{}
 	}
-	for n := 0; ; n++ {
-		err := f()
-		if err == nil || n == attempts-1 || !again(err) {
-			return err
-		}
-		// Add jitter of up to half the delay, to spread out competing writers.
-		wait := firstWait << n
-		wait = wait/2 + rand.N(wait/2)
-		if sleepErr := clk.Sleep(ctx, wait); sleepErr != nil {
-			return errors.Join(err, sleepErr)
-		}
-	}
+	return retries.Retry(ctx, clk, again, f)
 }
 
 // inFlight reports whether S3 rejected a conditional request because of a concurrent one. The request had no effect and can be retried.

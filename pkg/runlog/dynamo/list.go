@@ -166,11 +166,11 @@ func (s *Store) headers(ctx context.Context, keys []map[string]types.AttributeVa
 	found := map[string]map[string]types.AttributeValue{}
 	want := &types.KeysAndAttributes{Keys: keys, ConsistentRead: aws.Bool(true)}
 	for n := 0; len(want.Keys) > 0; n++ {
-		if n == attempts {
+		if n == retries.Attempts {
 			return nil, fmt.Errorf("%d headers were not returned: %w", len(want.Keys), awscall.ErrThrottled)
 		}
 		if n > 0 {
-			if err := s.pause(ctx, n-1); err != nil {
+			if err := retries.Sleep(ctx, s.clock(), n); err != nil {
 				return nil, err
 			}
 		}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"slices"
 	"time"
 
@@ -13,16 +12,15 @@ import (
 	"github.com/aws/smithy-go"
 
 	"github.com/slipway-cdk/slipway/internal/aws/awscall"
+	"github.com/slipway-cdk/slipway/internal/util/backoff"
 )
 
-// These constants limit the retries of a call, which take about seven seconds in total. Retries are needed because concurrent transactions
-// on one item cancel each other. Dozens of Lambda invocations can write operations of one run at once, and each of their transactions
-// checks the run's header item.
-const (
-	attempts  = 14
-	firstWait = 20 * time.Millisecond
-	maxWait   = time.Second
-)
+// retries limits the retries of a call, which take about seven seconds in total. Retries are needed because concurrent transactions on one
+// item cancel each other. Dozens of Lambda invocations can write operations of one run at once, and each of their transactions checks the
+// run's header item. The jitter spreads them out.
+var retries = backoff.Policy{
+	First: 20 * time.Millisecond, Max: time.Second, Attempts: 14, Jitter: backoff.EqualJitter, Interrupted: backoff.BothErrors,
+}
 
 // The reasons for which a transaction is cancelled
 // (https://docs.aws.amazon.com/amazondynamodb/latest/APIReference/API_TransactWriteItems.html).
@@ -35,15 +33,7 @@ const (
 
 // retry retries f after transient errors.
 func (s *Store) retry(ctx context.Context, f func() error) error {
-	for n := 0; ; n++ {
-		err := f()
-		if err == nil || n == attempts-1 || !transient(err) {
-			return markThrottled(err)
-		}
-		if sleepErr := s.pause(ctx, n); sleepErr != nil {
-			return errors.Join(markThrottled(err), sleepErr)
-		}
-	}
+	return retries.Retry(ctx, s.clock(), transient, func() error { return markThrottled(f()) })
 }
 
 // markThrottled adds awscall.ErrThrottled to the error of a transaction that DynamoDB has cancelled because of throttling.
@@ -55,12 +45,6 @@ func markThrottled(err error) error {
 		return fmt.Errorf("%w: %w", awscall.ErrThrottled, err)
 	}
 	return err
-}
-
-// pause waits before retry n, with exponential backoff. Jitter of up to half the delay spreads out competing writers.
-func (s *Store) pause(ctx context.Context, n int) error {
-	wait := min(firstWait<<min(n, 10), maxWait)
-	return s.clock().Sleep(ctx, wait/2+rand.N(wait/2))
 }
 
 // transient reports whether an error is transient: throttling, or a concurrent transaction on the same item.

@@ -11,19 +11,16 @@ import (
 	"sync"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/util/backoff"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// A write that conflicts with another process's write is retried on the updated object. These constants limit the retries. The delay starts
-// at firstWait, and doubles up to waitSteps times.
-const (
-	attempts  = 20
-	firstWait = 20 * time.Millisecond
-	waitSteps = 6
-	// gatherStep is how often a delayed write checks whether the changes that it waits for have been submitted.
-	gatherStep = 2 * time.Millisecond
-)
+// A write that conflicts with another process's write is retried on the updated object. conflictRetries limits the retries.
+var conflictRetries = backoff.Policy{First: 20 * time.Millisecond, Max: 1280 * time.Millisecond, Attempts: 20}
+
+// gatherStep is how often a delayed write checks whether the changes that it waits for have been submitted.
+const gatherStep = 2 * time.Millisecond
 
 // change is a function that applies one caller's modification to doc, the content of a run's run.json. If the modification is rejected, the
 // function returns a runlog error and leaves doc unchanged. It returns true if doc already has the modification, which happens after a lost
@@ -216,7 +213,8 @@ func (d *batcher) write(ctx context.Context, batch []*queuedChange) {
 			close(h.result)
 		}
 	}(batch)
-	for n := 0; len(batch) > 0; n++ {
+	retries := conflictRetries
+	for attempt := 1; len(batch) > 0; attempt++ {
 		fresh := d.etag == ""
 		if fresh {
 			doc, etag, err := d.store.read(ctx, d.runID)
@@ -278,16 +276,17 @@ func (d *batcher) write(ctx context.Context, batch []*queuedChange) {
 			}
 			completeBatch(batch, err)
 			return
-		case n == attempts-1:
+		case attempt == retries.Attempts:
 			d.etag = ""
-			completeBatch(batch, fmt.Errorf("somebody else wrote first, %d times in a row: %w", attempts, err))
+			completeBatch(batch, fmt.Errorf("somebody else wrote first, %d times in a row: %w", attempt, err))
 			return
 		}
 		d.etag = ""
-		wait := firstWait << min(n, waitSteps)
 		// Derive the jitter from the body. The body contains a random ID, so competing writers wait for different times.
-		jitter := time.Duration(crc32.ChecksumIEEE(body)) % (wait / 2)
-		if err := d.store.clock().Sleep(ctx, wait/2+jitter); err != nil {
+		retries.Jitter = func(pause time.Duration) time.Duration {
+			return pause/2 + time.Duration(crc32.ChecksumIEEE(body))%(pause/2)
+		}
+		if err := retries.Sleep(ctx, d.store.clock(), attempt); err != nil {
 			completeBatch(batch, err)
 			return
 		}

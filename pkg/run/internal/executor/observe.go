@@ -6,6 +6,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/internal/model/customresource"
+	"github.com/slipway-cdk/slipway/internal/util/backoff"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/retry"
@@ -13,8 +14,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// maxObservations is how often an outcome is looked for again in case the request is in progress. The pauses add up to half a minute.
-const maxObservations = 5
+// observations says how often an outcome is looked for, in case the request is in progress. The pauses add up to half a minute.
+var observations = backoff.Policy{First: time.Second, Attempts: 6}
 
 // changesExisting reports whether the call's next request may update or delete a resource. The polls of most providers do so too, because
 // they send the remaining requests. A poll of Cloud Control's delete only reads, and a nested stack's run is recovered by itself.
@@ -28,12 +29,11 @@ func (c *providerCall) changesExisting(op runlog.Op) bool {
 // resource as it is. A delete has succeeded if the resource is gone, and an update if a handler has reported a replacement. Any other
 // outcome stays unknown.
 func (e Executor) observe(ctx context.Context, o Invocation, c *providerCall, op runlog.Op) (runlog.Op, error) {
-	progress, final := c.outcome(ctx)
-	for n := 0; n < maxObservations && !final; n++ {
-		if e.Clock.Sleep(ctx, time.Second<<n) == nil {
-			progress, final = c.outcome(ctx)
-		}
-	}
+	var progress provider.Progress
+	_ = observations.Poll(ctx, e.Clock, func() (final bool) { // The context is checked below.
+		progress, final = c.outcome(ctx)
+		return final
+	})
 	updates := c.input.Operation.Action == plan.ActionUpdate
 	switch {
 	case ctx.Err() != nil:

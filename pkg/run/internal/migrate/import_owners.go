@@ -10,6 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/aws/cfn"
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
 	"github.com/slipway-cdk/slipway/internal/model/physical"
+	"github.com/slipway-cdk/slipway/internal/util/backoff"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
@@ -45,8 +46,8 @@ type located struct {
 	err    error
 }
 
-// readAttempts limits the attempts to read a resource while its service throttles or fails.
-const readAttempts = 6
+// readRetries limits the attempts to read a resource while its service throttles or fails.
+var readRetries = backoff.Policy{First: time.Second, Step: time.Second, Attempts: 6, Interrupted: backoff.LastError}
 
 // locate reads a resource that CloudFormation has created from the draft's template.
 func (a *adopter) locate(ctx context.Context, d *stackDraft, want *wantedResource, physicalID string) located {
@@ -54,16 +55,19 @@ func (a *adopter) locate(ctx context.Context, d *stackDraft, want *wantedResourc
 	if err != nil {
 		return located{err: err}
 	}
-	for attempt := 1; ; attempt++ {
-		f, err := q.byName(ctx, q.Derived())
+	isTransient := func(err error) bool {
+		_, transient := runstore.AsDiagnostics(err)
+		return transient != nil
+	}
+	var f *found
+	err = readRetries.Retry(ctx, a.session.Clock, isTransient, func() (err error) {
+		f, err = q.byName(ctx, q.Derived())
 		if err == nil && f == nil {
 			f, err = q.selected(ctx, tasks.Selector{Name: physicalID})
 		}
-		_, transient := runstore.AsDiagnostics(err)
-		if transient == nil || attempt == readAttempts || a.session.Clock.Sleep(ctx, time.Duration(attempt)*time.Second) != nil {
-			return located{q, f, err}
-		}
-	}
+		return err
+	})
+	return located{q, f, err}
 }
 
 // FromCloudFormation returns the entry for a resource that locate has read.

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/core/drift"
+	"github.com/slipway-cdk/slipway/internal/util/backoff"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 )
 
@@ -18,10 +19,12 @@ func (c *driftCheck) read(ctx context.Context, st *Stack, id string, subject dri
 		if len(also) > 0 {
 			again = provider.IsThrottled // After any other error the properties are read one by one, which is a second attempt.
 		}
-		found, err := st.Read(ctx, id, subject.Resource, also...)
-		for try := 1; try < maxAttempts && again(err) && c.Clock.Sleep(ctx, time.Duration(try)*time.Second) == nil; try++ {
+		retries := backoff.Policy{First: time.Second, Step: time.Second, Attempts: maxAttempts, Interrupted: backoff.LastError}
+		var found provider.Snapshot
+		err := retries.Retry(ctx, c.Clock, again, func() (err error) {
 			found, err = st.Read(ctx, id, subject.Resource, also...)
-		}
+			return err
+		})
 		return found, err
 	}
 	also := subject.AlsoRead()
