@@ -3,10 +3,10 @@ package spec
 import (
 	"maps"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/util/lazy"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/rollout"
 )
@@ -157,14 +157,14 @@ func stacksOfStage(asm *assembly.Assembly, environment string) []*assembly.Stack
 	})
 }
 
-var stackName = regexp.MustCompile(`^[A-Za-z][A-Za-z0-9-]*$`)
+var stackName = lazy.Regexp(`^[A-Za-z][A-Za-z0-9-]*$`)
 
 // addRemoved allows a destroy step to refer to a deployed stack that has been removed from the app.
 func (o *Order) addRemoved(environment, service string) {
 	written := Members(o.Flow, "environments", environment)
 	name := stackOfService(service, Members(written, "services")[service])
 	inApp := slices.ContainsFunc(o.Stacks, func(s Stack) bool { return !s.Removed && (s.Path == name || s.ID == name || s.Name == name) })
-	if _, added := o.removed(environment, service); added || inApp || !stackName.MatchString(name) || Members(written, "services") == nil {
+	if _, added := o.removed(environment, service); added || inApp || !stackName().MatchString(name) || Members(written, "services") == nil {
 		return
 	}
 	written = maps.Clone(written)

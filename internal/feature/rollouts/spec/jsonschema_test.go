@@ -10,7 +10,7 @@ import (
 func TestJSONSchemas(t *testing.T) {
 	members := map[string]*shapes.Schema{"parameters": {AnyOf: shapes.Read(t, "cli/schemas/parameters-file.json").AnyOf}}
 	for name, form := range forms {
-		members[name] = &shapes.Schema{Type: "string", Pattern: form.String()}
+		members[name] = &shapes.Schema{Type: "string", Pattern: form().String()}
 	}
 	members["account"].Type = ""
 	members["account"].Types = []string{"string", "integer"}

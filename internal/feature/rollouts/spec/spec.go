@@ -10,10 +10,10 @@ import (
 	"cmp"
 	"fmt"
 	"math/rand/v2"
-	"regexp"
 	"strings"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/util/lazy"
 	"github.com/slipway-cdk/slipway/pkg/rollout"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -239,10 +239,10 @@ func NewID(now time.Time) string {
 	return fmt.Sprintf("%s%06d", now.UTC().Format("060102150405"), rand.IntN(1_000_000))
 }
 
-var idPattern = regexp.MustCompile(`^[0-9]{18}$`)
+var idPattern = lazy.Regexp(`^[0-9]{18}$`)
 
 // ValidID reports whether s has the form of a rollout ID.
-func ValidID(s string) bool { return idPattern.MatchString(s) }
+func ValidID(s string) bool { return idPattern().MatchString(s) }
 
 // PublicID returns the ID under which other systems know the rollout: Number if it is set, and otherwise ID. It is sent to the callback
 // URL, and appears in the rollout's full name, "organizations/ORGANIZATION/rollouts/ID".

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/util/lazy"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
@@ -57,10 +58,10 @@ func Members(v any, path ...string) map[string]any {
 }
 
 // forms maps the name of an environment setting, such as "account", to the pattern that its value must match.
-var forms = map[string]*regexp.Regexp{
-	"account": regexp.MustCompile(`^[0-9]{12}$`),
-	"region":  regexp.MustCompile(`^[a-z]{2,8}(-[a-z]+)+-[0-9]{1,2}$`),
-	"role":    regexp.MustCompile(`^arn:[a-z-]+:iam::[0-9]{12}:role/.+$`),
+var forms = map[string]func() *regexp.Regexp{
+	"account": lazy.Regexp(`^[0-9]{12}$`),
+	"region":  lazy.Regexp(`^[a-z]{2,8}(-[a-z]+)+-[0-9]{1,2}$`),
+	"role":    lazy.Regexp(`^arn:[a-z-]+:iam::[0-9]{12}:role/.+$`),
 }
 
 // Target finds the stack, account, region and IAM role for a service (a flow's name for a stack) in an environment. Any error is a
@@ -100,7 +101,7 @@ func (o *Order) targetSettings(environment string) (map[string]string, error) {
 	where := map[string]string{}
 	for _, name := range slices.Sorted(maps.Keys(forms)) {
 		if v, ok := given[name]; ok {
-			if where[name] = fmt.Sprint(v); !forms[name].MatchString(where[name]) {
+			if where[name] = fmt.Sprint(v); !forms[name]().MatchString(where[name]) {
 				return nil, Failf("environment_invalid", "the environment %s has %q as its %s, which is not valid", environment, where[name], name)
 			}
 		} else if meant := misspelt(name, given); meant != "" && (name != "role" || where["account"] == "") {
@@ -115,7 +116,7 @@ func (o *Order) targetSettings(environment string) (map[string]string, error) {
 // example, it finds an account ID under "acount". Ignoring such a typo would deploy production to the caller's own account.
 func misspelt(name string, given map[string]any) string {
 	for _, field := range slices.Sorted(maps.Keys(given)) {
-		if forms[name].MatchString(fmt.Sprint(given[field])) {
+		if forms[name]().MatchString(fmt.Sprint(given[field])) {
 			return field
 		}
 	}
