@@ -49,7 +49,7 @@ func (at situation) severity() diag.Severity {
 }
 
 // situations is a set of situations. The constants of one group are alternatives, and a set that names none of a group has all of them.
-// For example, deploy|destroy|ownRun has the own runs of both commands, nested or not.
+// For example, deploy|destroy|ownRun has the own runs of both commands, nested or not. The zero value has every situation.
 type situations uint
 
 const (
@@ -65,8 +65,6 @@ const (
 
 	carriedOut
 	displayed
-
-	always situations = 0
 )
 
 var situationGroups = []situations{deploy | destroy | rollback, inDeployment | ownRun, outermost | inNested, carriedOut | displayed}

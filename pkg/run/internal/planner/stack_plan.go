@@ -60,7 +60,7 @@ func (planner Planner) planStack(
 		return c.refuse(err)
 	}
 	if at.command != runlog.CommandRollback {
-		from.locate(c.diags)
+		c.diags = from.locate(c.diags)
 	}
 	c.plan.display(from, req.PlanRun)
 	c.plan.diags = slices.Concat(c.notes, c.diags).InStack(s.Name)
