@@ -366,8 +366,10 @@ func (planner Planner) planGone(ctx context.Context, req request.Request, child 
 		return c.refuse(err)
 	}
 	c.pending = ws.Cleanup
-	if err := c.judge(ctx, afterLoading, ofState, beforeDestroy); err != nil {
-		return c.refuse(err)
+	if !n.retained { // A retained stack gets no run, and stays as it is.
+		if err := c.judge(ctx, afterLoading, ofState, beforeDestroy); err != nil {
+			return c.refuse(err)
+		}
 	}
 	c.diags = append(c.diags, cp.destroy(ws, whole.command == runlog.CommandDestroy && req.Options.DeleteRetained)...)
 	_, cp.removed = moveCandidates(nil, child.Name, cp.View.Changes, ws.Persisted, nil)
@@ -380,6 +382,8 @@ func (planner Planner) planGone(ctx context.Context, req request.Request, child 
 	}
 	cp.nested = cp.goneNested()
 	err = c.keepHeldSlots(ctx)
+	from := &origins{tree: child.Constructs, record: ws.Persisted}
+	c.diags = from.locate(c.diags)
 	cp.nameRetained()
 	cp.noteLiftedLimits(child)
 	return cp, slices.Concat(c.notes, c.diags).InStack(child.Name), err

@@ -8,9 +8,6 @@ import "github.com/slipway-cdk/slipway/internal/model/codes"
 // codeResourcePolicy is the code of a rule that Foresee applies too.
 const codeResourcePolicy = "resource_policy"
 
-// removedNested is the plan of a nested stack that its parent removes. The nested stack's own run plans that removal again.
-var removedNested = []situations{destroy | inDeployment | inNested}
-
 // These rules judge a stack before its changes are planned.
 var (
 	// The stack's account can't be read without the role. A nested stack has the role of its parent.
@@ -19,11 +16,11 @@ var (
 	}
 	// This phase comes first, because any other error would be about a state that the caller has not seen.
 	afterLoading = phase[*planning]{
-		{code: "unexpected_state", except: removedNested, judge: (*planning).checkStateIsExpected},
+		{code: "unexpected_state", judge: (*planning).checkStateIsExpected},
 	}
 	ofState = phase[*planning]{
-		{code: "state_overwritten", except: removedNested, judge: (*planning).warnOverwritten},
-		{code: "stack_in_transit", except: removedNested, lenient: true, judge: (*planning).checkOwnership},
+		{code: "state_overwritten", judge: (*planning).warnOverwritten},
+		{code: "stack_in_transit", lenient: true, judge: (*planning).checkOwnership},
 	}
 	// A nested stack is destroyed and rolled back with its parent, and its name is derived.
 	ofIdentity = phase[*planning]{
@@ -87,15 +84,15 @@ var (
 // These rules judge what a plan deletes.
 var (
 	beforeDestroy = phase[*planning]{
-		{code: "termination_protection", in: destroy, except: removedNested, judge: pure((*planning).checkProtection)},
-		{code: "termination_protection", in: destroy, except: removedNested, lenient: true, judge: pure((*planning).checkProtectionOfEmptied)},
+		{code: "termination_protection", in: destroy, judge: pure((*planning).checkProtection)},
+		{code: "termination_protection", in: destroy, lenient: true, judge: pure((*planning).checkProtectionOfEmptied)},
 	}
 	ofRemovals = phase[*planning]{
-		{code: "deletion_protection", in: destroy, except: removedNested, judge: pure((*planning).warnOfDestroy)},
-		{code: "own_stack", in: deploy | destroy, except: removedNested, lenient: true, judge: pure((*planning).checkOwnStackRemovals)},
+		{code: "deletion_protection", in: deploy | destroy, judge: pure((*planning).warnOfDeletes)},
+		{code: "own_stack", in: deploy | destroy, lenient: true, judge: pure((*planning).checkOwnStackRemovals)},
 	}
 	ofDeletes = phase[*planning]{
-		{code: "delete_option_dropped", except: removedNested, lenient: true, judge: pure((*planning).checkDeleteOptions)},
+		{code: "delete_option_dropped", lenient: true, judge: pure((*planning).checkDeleteOptions)},
 	}
 )
 

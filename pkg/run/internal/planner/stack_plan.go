@@ -59,9 +59,7 @@ func (planner Planner) planStack(
 	if err != nil {
 		return c.refuse(err)
 	}
-	if at.command != runlog.CommandRollback {
-		c.diags = from.locate(c.diags)
-	}
+	c.diags = from.locate(c.diags)
 	c.plan.display(from, req.PlanRun)
 	c.plan.diags = slices.Concat(c.notes, c.diags).InStack(s.Name)
 	return c.plan, slices.Clone(c.plan.diags), nil

@@ -9,12 +9,17 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diff"
 )
 
-// warnOfDestroy names the deletes that will fail after others have succeeded, and those that make retained data unreadable.
-func (c *planning) warnOfDestroy() (diags diag.Diagnostics) {
+// warnOfDeletes names the deletes that will fail after others have succeeded, and those that make retained data unreadable.
+func (c *planning) warnOfDeletes() (diags diag.Diagnostics) {
 	ws := c.working
 	deleted := map[string]bool{}
+	retained := map[string]bool{}
 	for _, change := range c.plan.View.Changes {
-		deleted[change.LogicalID] = deleted[change.LogicalID] || (!change.Retain && change.Leftover == "")
+		removes := change.Action == diff.ActionDelete || change.Action == diff.ActionReplace
+		if removes && change.Leftover == "" && !change.Speculative {
+			deleted[change.LogicalID] = !change.Retain
+			retained[change.LogicalID] = change.Retain
+		}
 	}
 	for _, id := range slices.Sorted(maps.Keys(ws.Record.Resources)) {
 		r := ws.Record.Resources[id]
@@ -27,7 +32,7 @@ func (c *planning) warnOfDestroy() (diags diag.Diagnostics) {
 			}
 		}
 		for _, used := range r.Dependencies {
-			if !deleted[id] && deleted[used] && diff.Stateful(r) && resourcetype.IsEncryptionKey(ws.Record.Resources[used].ResourceType) {
+			if retained[id] && deleted[used] && diff.Stateful(r) && resourcetype.IsEncryptionKey(ws.Record.Resources[used].ResourceType) {
 				diags = append(diags, diag.Diagnostic{
 					Severity: diag.Warning, Code: "key_of_retained_data", LogicalID: used, Summary: "the key " + used + " is deleted, and the retained " + id + " uses it",
 					Detail: "its data can't be read without the key", Next: "Deploy the key with RemovalPolicy.RETAIN first.",
