@@ -48,7 +48,7 @@ func sourceOf(key string, s synth.Setting) string {
 // inherit adds the CDK_ variables to the settings of cdk.json.
 func inherit(inv *invocation, cmd *cobra.Command, settings *synth.Settings) (*inheritedOptions, error) {
 	in := &inheritedOptions{inv: inv, cmd: cmd, options: cdkcli.Options(commandName(cmd)), settings: settings}
-	if suggest.TakesApp(cmd) && cmd.Flag("tags") == nil {
+	if _, hasTags := cdkcli.Find(in.options, "tags"); suggest.TakesApp(cmd) && !hasTags {
 		tags, _ := cdkcli.Find(cdkcli.Options("deploy"), "tags")
 		in.options = append(in.options, tags) // A command that compares the app with its stacks needs the tags of a deploy.
 	}

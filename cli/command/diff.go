@@ -52,6 +52,7 @@ func newDiff(inv *invocation) *cobra.Command {
 		Short: "Compare the app with the deployed stacks",
 		Long: `Diff synthesizes the app and compares it with the state of the deployed stacks, property by property. It changes
 nothing. Without a STACK it compares all stacks. If a stack's state is damaged, diff warns and deploy refuses.
+It takes every flag of deploy that changes the plan, such as --recreate or --tags, and shows what that deploy would do.
 
 Use diff for a quick look or as a check in CI. Use "slipway plan" to save the changes for a later deploy,
 "slipway rehearse" to estimate the duration and find name conflicts, and "slipway drift" to compare with AWS itself.`,
@@ -96,6 +97,9 @@ func runDiff(ctx context.Context, inv *invocation, f *diffFlags, args []string) 
 	defer b.close(&err)
 	c, err := f.deployOf(ctx, b, args, forSelection(b, args, f.app, f.selection))
 	if err != nil {
+		return err
+	}
+	if err := chooseRoutes(&c.options.Options); err != nil {
 		return err
 	}
 	c.options.Lenient = true

@@ -103,3 +103,23 @@ func TestASavedPlanTreatsEverySpellingOfAFlagAlike(t *testing.T) {
 		}
 	}
 }
+
+func TestDiffShowsWhatADeployWithTheSameFlagsWouldChange(t *testing.T) {
+	t.Parallel()
+	in := newInProcess(t, `{"Parameters": {"Delay": {"Type": "Number", "Default": 1}},
+		"Resources": {"Topic": {"Type": "AWS::SNS::Topic"}, "Queue": {"Type": "AWS::SQS::Queue", "Properties": {"DelaySeconds": {"Ref": "Delay"}}}}}`)
+	if text, code := in.execute("deploy", "--yes", "--app", in.app, "--parameters", "Delay=7"); code != exitDone {
+		t.Fatal(text)
+	}
+	for flags, want := range map[string]string{
+		"--replace":                "",
+		"--recreate Topic":         "1 to replace",
+		"--no-previous-parameters": "1 to update",
+		"--tags team=shop":         "2 to update",
+	} {
+		text, code := in.execute(append([]string{"diff", "--fail", "--app", in.app}, strings.Fields(flags)...)...)
+		if differs := code == exitFailed; differs != (want != "") || !strings.Contains(text, want) {
+			t.Errorf("diff %s: got exit code %d, want %q:\n%s", flags, code, want, text)
+		}
+	}
+}

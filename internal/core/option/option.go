@@ -19,7 +19,7 @@ type Option struct {
 	Key string
 	// Flags set the option on the command line. There are none if Slipway sets the option itself.
 	Flags []Flag
-	// ChangesPlan is true if a deploy's plan depends on the option: its changes, their order or the reasons to refuse them.
+	// ChangesPlan is true if the option affects which changes a deploy makes, or which ones the planner refuses. diff takes every such option.
 	ChangesPlan bool
 	// WithSavedPlan is true if `deploy --plan` accepts the flags. The saved plan decides every other option.
 	WithSavedPlan bool

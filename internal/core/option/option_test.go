@@ -69,3 +69,13 @@ func TestTheOptionsOfAStep(t *testing.T) {
 		t.Errorf("a revert leaves out %q, want %s", got, oneTime)
 	}
 }
+
+func TestDiffTakesEveryOptionThatChangesAPlan(t *testing.T) {
+	for _, o := range Table {
+		for _, f := range o.FlagsOf("deploy") {
+			if o.ChangesPlan && !slices.ContainsFunc(o.FlagsOf("diff"), func(own Flag) bool { return own.Name == f.Name }) {
+				t.Errorf("--%s changes the plan of a deploy, but diff does not take it", f.Name)
+			}
+		}
+	}
+}

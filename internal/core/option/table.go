@@ -39,23 +39,23 @@ var Table = []Option{
 	// These options decide what a deploy changes.
 	{
 		Key: "replace", ChangesPlan: true, Step: "replace", OneTime: true, Guard: "replace",
-		Flags: []Flag{{Name: "replace", Commands: preparing, Usage: "allow replacing resources that have a custom name; the old resource is deleted first"}},
+		Flags: []Flag{{Name: "replace", Commands: planning, Usage: "allow replacing resources that have a custom name; the old resource is deleted first"}},
 	},
 	{
 		Key: "forceStatefulRecreation", ChangesPlan: true, Step: "forceStatefulRecreation", OneTime: true, Guard: "forceStatefulRecreation",
-		Flags: []Flag{{Name: "force-stateful-recreation", Commands: preparing, Usage: "allow replacing stateful resources"}},
+		Flags: []Flag{{Name: "force-stateful-recreation", Commands: planning, Usage: "allow replacing stateful resources"}},
 	},
 	{
 		Key: "recreate", ChangesPlan: true, Guard: "recreateVia",
-		Flags: []Flag{{Name: "recreate", Commands: preparing, Usage: "replace the resource with this logical `ID` or path; may be repeated"}},
+		Flags: []Flag{{Name: "recreate", Commands: planning, Usage: "replace the resource with this logical `ID` or path; may be repeated"}},
 	},
 	{
 		Key: "recreateVia", ChangesPlan: true, Step: "recreateVia", OneTime: true, Guard: "recreateVia",
 		Flags: []Flag{{
-			Name: "recreate-via-cc-api", Commands: preparing, Into: func(g *Given) any { return &g.ViaCloudControl },
+			Name: "recreate-via-cc-api", Commands: planning, Into: func(g *Given) any { return &g.ViaCloudControl },
 			Usage: "recreate the resource with this logical `ID` or path through Cloud Control; may be repeated",
 		}, {
-			Name: "recreate-via-sdk-provider", Commands: preparing, Into: func(g *Given) any { return &g.ViaSDK },
+			Name: "recreate-via-sdk-provider", Commands: planning, Into: func(g *Given) any { return &g.ViaSDK },
 			Usage: "recreate the resource with this logical `ID` or path through its SDK provider; may be repeated",
 		}},
 	},
@@ -68,11 +68,11 @@ var Table = []Option{
 	},
 	{
 		Key: "noPreviousParameters", ChangesPlan: true, Harmless: asTemplate,
-		Flags: []Flag{{Name: "no-previous-parameters", Commands: preparing, Usage: "give parameters that you don't pass their defaults, not the values of the last deploy"}},
+		Flags: []Flag{{Name: "no-previous-parameters", Commands: planning, Usage: "give parameters that you don't pass their defaults, not the values of the last deploy"}},
 	},
 	{
 		Key: "allowHandlerChange", ChangesPlan: true, Step: "allowHandlerChange", Harmless: asTemplate,
-		Flags: []Flag{{Name: "allow-handler-change", Commands: preparing, Usage: "allow another ServiceToken or type name for custom resources"}},
+		Flags: []Flag{{Name: "allow-handler-change", Commands: planning, Usage: "allow another ServiceToken or type name for custom resources"}},
 	},
 	{
 		Key: "disableValidation", ChangesPlan: true, Step: "disableValidation", Harmless: asTemplate,
@@ -80,7 +80,7 @@ var Table = []Option{
 	},
 	{
 		Key: "relaxVpcRoutes", ChangesPlan: true, Step: "relaxVpcRoutes", Harmless: asTemplate,
-		Flags: []Flag{{Name: "relax-vpc-routes", Commands: preparing, Usage: "create functions and roles without waiting for VPC routes that only DependsOn names"}},
+		Flags: []Flag{{Name: "relax-vpc-routes", Commands: planning, Usage: "create functions and roles without waiting for VPC routes that only DependsOn names"}},
 	},
 	{
 		Key: "noCfnFallback", ChangesPlan: true, Step: "noCfnFallback", Harmless: doesLess,
@@ -89,7 +89,7 @@ var Table = []Option{
 	{
 		Key: "tags", ChangesPlan: true, Step: "tags", Harmless: asTemplate,
 		Flags: []Flag{{
-			Name: "tags", Shorthand: "t", Commands: preparing, Into: func(g *Given) any { return &g.TagPairs },
+			Name: "tags", Shorthand: "t", Commands: planning, Into: func(g *Given) any { return &g.TagPairs },
 			Usage: "tag the stacks with `KEY=VALUE`; may be repeated",
 		}},
 	},
@@ -97,20 +97,20 @@ var Table = []Option{
 	{
 		Key: "cloudControl", ChangesPlan: true, Step: "cloudControl", Harmless: howOrWhen,
 		Flags: []Flag{{
-			Name: "cloud-control", Commands: and(preparing, "destroy", "rollback"),
+			Name: "cloud-control", Commands: and(planning, "destroy", "rollback"),
 			Usage: "use Cloud Control instead of SDK providers for these resource `TYPES`: all, or names such as AWS::RDS::*",
 		}},
 	},
 	{
 		Key: "cloudFormation", ChangesPlan: true, Step: "cloudFormation", Harmless: howOrWhen,
 		Flags: []Flag{{
-			Name: "cloudformation", Commands: and(preparing, "destroy", "rollback"),
+			Name: "cloudformation", Commands: and(planning, "destroy", "rollback"),
 			Usage: "deploy each resource of these `TYPES` in a CloudFormation stack of its own",
 		}},
 	},
 	{
 		Key: "skipFinalSnapshot", ChangesPlan: true, Step: "skipFinalSnapshot", OneTime: true, Guard: "skipFinalSnapshot",
-		Flags: []Flag{{Name: "skip-final-snapshot", Commands: and(preparing, "destroy", "rollback"), Usage: "skip the final snapshots that deletion policies require"}},
+		Flags: []Flag{{Name: "skip-final-snapshot", Commands: and(planning, "destroy", "rollback"), Usage: "skip the final snapshots that deletion policies require"}},
 	},
 	{
 		Key: "group", ChangesPlan: true, Harmless: ofGroup,
