@@ -123,3 +123,30 @@ func TestDiffShowsWhatADeployWithTheSameFlagsWouldChange(t *testing.T) {
 		}
 	}
 }
+
+func TestAStepOfAFlowImportsRecreatesAndResetsParameters(t *testing.T) {
+	t.Parallel()
+	const template = `{"Parameters": {"Delay": {"Type": "Number", "Default": 1}}, "Resources": {"Topic": {"Type": "AWS::SNS::Topic"},
+		"Logs": {"Type": "AWS::Logs::LogGroup", "DeletionPolicy": "Retain", "Properties": {"LogGroupName": "kept"}},
+		"Queue": {"Type": "AWS::SQS::Queue", "Properties": {"DelaySeconds": {"Ref": "Delay"}}}}, "Outputs": {"Topic": {"Value": {"Ref": "Topic"}}}}`
+	in := newInProcess(t, template)
+	succeeds := func(args ...string) string {
+		t.Helper()
+		text, code := in.execute(args...)
+		if code != exitDone {
+			t.Fatalf("%q: got exit code %d:\n%s", args, code, text)
+		}
+		return text
+	}
+	succeeds("deploy", "--yes", "--app", in.app, "--parameters", "Delay=7")
+	succeeds("state", "rm", "App", "Logs", "--yes")
+	topic := succeeds("outputs", "App", "Topic")
+
+	in.write("flow.json", `{"environments": {"dev": {"services": {"App": {}}}}, "steps": [{"type": "deploy", "environment": "dev",
+		"options": {"importExistingResources": true, "noPreviousParameters": true, "recreate": ["Topic"]}}]}`)
+	succeeds("rollout", "run", filepath.Join(in.app, "flow.json"), "--app", in.app)
+	succeeds("diff", "--fail", "--app", in.app, "--parameters", "Delay=1")
+	if now := succeeds("outputs", "App", "Topic"); now == topic {
+		t.Errorf("the topic is still %s", now)
+	}
+}

@@ -4,11 +4,13 @@ import (
 	"bytes"
 	"context"
 	"fmt"
+	"strings"
 	"sync"
 
 	"golang.org/x/sync/errgroup"
 
 	"github.com/slipway-cdk/slipway/internal/aws/descriptor"
+	"github.com/slipway-cdk/slipway/internal/core/option"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/eventlog"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/versions"
@@ -17,6 +19,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/plane"
+	"github.com/slipway-cdk/slipway/pkg/rollout"
 	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/upload"
@@ -33,6 +36,9 @@ var _ plane.Rollouts = rollouts{}
 // Begin implements plane.Rollouts.
 func (r rollouts) Begin(ctx context.Context, o *spec.Order, secrets spec.Secrets, asm *assembly.Assembly) (err error) {
 	p := r.plane
+	if err := checkStepOptions(o.Flow, option.UnknownInSteps(p.Protocol)); err != nil {
+		return err
+	}
 	o.Origin = spec.Origin{Account: p.Account, Region: p.Region, Commit: o.Origin.Commit, Subject: o.Origin.Subject}
 	if p.Protocol < descriptor.RolloutSettings {
 		if len(o.Settings) > 0 && p.notice != nil {
@@ -199,4 +205,25 @@ func (r rollouts) sendAs(ctx context.Context, id string, m spec.Message, secrets
 		return err
 	}
 	return receipt.Refusal.Err()
+}
+
+// checkStepOptions refuses a flow or a stage if one of its built-in steps has an option that the control plane does not know. The rollout
+// would otherwise fail at that step, after it has deployed the earlier ones.
+func checkStepOptions(flow any, unknown []string) error {
+	steps, _ := spec.Members(flow)["steps"].([]any)
+	for _, step := range steps {
+		kind, _ := spec.Members(step)["type"].(string)
+		for _, name := range unknown {
+			if _, has := spec.Members(step, "options")[name]; has && strings.HasPrefix(kind, rollout.StacksSteps) {
+				return diag.Diagnostics{{
+					Severity: diag.Error, Code: "control_plane_outdated",
+					Summary: "this control plane does not support the option " + name + " in a step", Next: "Upgrade it with `slipway bootstrap`.",
+				}}
+			}
+		}
+		if err := checkStepOptions(step, unknown); err != nil {
+			return err
+		}
+	}
+	return nil
 }

@@ -306,3 +306,21 @@ func TestARolloutsDeployWaitsForTheApprovalThatARuleDemands(t *testing.T) {
 		t.Errorf("the run has ended as %s, with the audit record %+v", h.Result, h.Audit)
 	}
 }
+
+func TestAFlowWithANewerOptionIsNotSentToAnOlderControlPlane(t *testing.T) {
+	s := newStaging(t, toStaging, `{"type":"com.gitlab.cd.steps.stage","name":"last","steps":[
+		{"type":"com.slipway.steps.deploy","environment":"production","options":{"importExistingResources":true}}]}`)
+	begin := func(protocol int) error {
+		p := s.as(ann)
+		p.StartRollout = s
+		p.Protocol = protocol
+		asm := s.synthesized(webApp())
+		s.order.Stacks = spec.StacksOf(asm)
+		return p.Capabilities().Rollouts.Begin(s.ctx, s.order, spec.Secrets{}, asm)
+	}
+	s.refused(begin(descriptor.OmittedAssets), "does not support the option importExistingResources")
+	if s.executionName != "" {
+		t.Errorf("the execution %s was started", s.executionName)
+	}
+	s.must(begin(descriptor.Protocol))
+}

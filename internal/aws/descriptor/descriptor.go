@@ -72,7 +72,8 @@ type Descriptor struct {
 // Version 1 added git commits, approvals and queries. The following constants describe the later versions.
 const Protocol = NamedExecutions
 
-// NamedExecutions is the first protocol version in which a caller may name an execution after one of the request's stacks.
+// NamedExecutions is the first protocol version in which a caller may name an execution after one of the request's stacks. It also has
+// more options for the steps of a flow, which option.Table lists.
 const NamedExecutions = 6
 
 // OmittedAssets is the first protocol version in which a plan reports the assets that are published, a deploy may omit those, and a file

@@ -26,6 +26,8 @@ type Option struct {
 
 	// Step is the option's name in the steps of a flow. It is empty if a step can't set the option.
 	Step string
+	// StepProtocol is the first protocol version (see descriptor.Protocol) in which a control plane accepts the option in a step.
+	StepProtocol int
 	// OneTime is true if a step's option applies to a single deploy, so that a revert to that version does not reuse it.
 	OneTime bool
 
@@ -128,6 +130,16 @@ func stepNames(wanted func(Option) bool) []string {
 		}
 	}
 	slices.Sort(names)
+	return names
+}
+
+// UnknownInSteps returns the names of the options that a control plane with the given protocol version does not yet accept in a step.
+func UnknownInSteps(protocol int) (names []string) {
+	for _, o := range Table {
+		if o.StepProtocol > protocol {
+			names = append(names, o.Step)
+		}
+	}
 	return names
 }
 

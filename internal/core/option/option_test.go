@@ -58,10 +58,11 @@ func TestARequestNeedsTheGuardsOfTheOptionsThatItUses(t *testing.T) {
 
 // Flows are stored, so a step's options keep their names.
 func TestTheOptionsOfAStep(t *testing.T) {
-	all := `allowHandlerChange buildImages cloudControl cloudFormation concurrency disableValidation forceStatefulRecreation group moves
-		noCfnFallback noRollback onDrift policies prune recreateVia relaxVpcRoutes removeProtection replace skipAssets skipFinalSnapshot
-		stackConcurrency stackNameTag tags wait waitForLock`
-	oneTime := `forceStatefulRecreation group moves noRollback onDrift prune recreateVia removeProtection replace skipFinalSnapshot waitForLock`
+	all := `allowHandlerChange buildImages cloudControl cloudFormation concurrency disableValidation forceStatefulRecreation group
+		importExistingResources moves noCfnFallback noPreviousParameters noRollback onDrift policies prune recreate recreateVia relaxVpcRoutes
+		removeProtection replace skipAssets skipFinalSnapshot stackConcurrency stackNameTag tags wait waitForLock`
+	oneTime := `forceStatefulRecreation group importExistingResources moves noPreviousParameters noRollback onDrift prune recreate recreateVia
+		removeProtection replace skipFinalSnapshot waitForLock`
 	if got := StepNames(); !slices.Equal(got, strings.Fields(all)) {
 		t.Errorf("a step may have %q, want %s", got, all)
 	}

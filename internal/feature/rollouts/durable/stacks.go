@@ -173,7 +173,7 @@ func (t *turn) request(ctx context.Context, w Work, runID string) (run.Request, 
 		if s == nil || hasOthers {
 			return req, spec.Failf("stack_not_found", "the assembly does not have the stack %s as the rollout describes it", target.Place.Name)
 		}
-		s.Inherits = w.Inherits[target.Place.String()]
+		s.Inherits = cmp.Or(w.Inherits[target.Place.String()], s.Inherits)
 		if w.Command == runlog.CommandDeploy && !w.Returning {
 			for _, id := range s.DependsOn {
 				if err := t.checkDependency(ctx, w, target, byStackID[id]); err != nil {
