@@ -121,7 +121,7 @@ var (
 	}
 	// This phase is judged for each stack that has no state yet.
 	ofNewStack = phase[*planning]{
-		{code: "in_cloudformation", in: deploy | inDeployment | outermost, judge: pure((*planning).checkDuplicate)},
+		{code: "name_in_cloudformation", in: deploy | inDeployment | outermost, judge: pure((*planning).checkDuplicate)},
 		{code: "exported_to_cloudformation", in: deploy | inDeployment | outermost, lenient: true, judge: pure((*planning).checkExported)},
 	}
 	ofTargets = phase[*deployment]{
