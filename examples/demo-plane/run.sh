@@ -49,7 +49,7 @@ prepare() {
 	echo "$(($(date +%s) - began)) s"
 }
 
-echo "The demo needs no AWS account. Its first run compiles the AWS SDK and the CDK for Go, which takes many minutes. Later runs reuse that."
+echo "The demo needs no AWS account. Its first run compiles the AWS SDK and the CDK for Go, which takes several minutes. Later runs reuse that."
 echo
 prepare "Installing MiniStack, an emulator of AWS, with pip" "$emulators/python.sh"
 prepare "Installing the CDK and the AWS SDK for JavaScript with npm" install_node_packages
