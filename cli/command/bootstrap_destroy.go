@@ -79,7 +79,8 @@ func previewsWarning(ctx context.Context, index stackgroup.Index, machine string
 	}
 	return diag.Diagnostics{{
 		Severity: diag.Warning, Code: "previews_left", Summary: "previews would no longer be destroyed when they expire", Detail: strings.Join(names, ", "),
-		Next: "Destroy them first with `slipway destroy --preview NAME`, or later with `slipway gc --previews --delete --direct`.",
+		Next: "Destroy them first with `slipway destroy --preview NAME`, or later with `slipway gc --previews --delete --direct`. " +
+			"That deletes all their data, which `slipway destroy --preview NAME --dry-run` lists.",
 	}}
 }
 

@@ -129,7 +129,7 @@ func notDeployed(severity diag.Severity, ref runlog.StackRef, namesakes []runlog
 	}
 	if len(namesakes) > 0 {
 		d.Detail = "a stack with that name is deployed in " + locate.DescribePlace(namesakes[0])
-		d.Next = "To destroy that one, add --account " + namesakes[0].Account + " --region " + namesakes[0].Region + "."
+		d.Next = "To see what a destroy of that one would delete, add --account " + namesakes[0].Account + " --region " + namesakes[0].Region + " --dry-run."
 	}
 	return d
 }

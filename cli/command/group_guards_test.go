@@ -81,7 +81,7 @@ func TestARefactorSeesAStackThatHasLeftTheApp(t *testing.T) {
 	w.synth("Api", oneQueue, "Old", keptBucket)
 	w.expect(0, deployShop)
 	w.synth("Api", oneQueue, "New", keptBucket)
-	w.expect(0, "refactor --yes -c env=dev", "nothing to change")
+	w.expect(1, "refactor --yes -c env=dev", "nothing was changed", "--additional-stack-name Old", "!to New.Files")
 	w.expect(0, "refactor --yes", "to New.Files")
 	w.expect(0, pruneShop)
 	w.wantStacks("Api", "New")

@@ -2,6 +2,8 @@ package command
 
 import (
 	"context"
+	"fmt"
+	"io"
 	"slices"
 	"strings"
 
@@ -10,10 +12,12 @@ import (
 
 	"github.com/slipway-cdk/slipway/cli/internal/locate"
 	"github.com/slipway-cdk/slipway/cli/internal/mapping"
+	"github.com/slipway-cdk/slipway/cli/internal/suggest"
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
 	"github.com/slipway-cdk/slipway/internal/model/addrs"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/synth"
@@ -25,8 +29,8 @@ type refactorFlags struct {
 	File               string
 	Moves              []string
 	OnlyMapped, Revert bool
-	// Additional names further deployed stacks from which a refactor may take resources.
-	Additional []string
+	// Additional names stacks outside the app from which a refactor may take resources, and Ignored those in which it looks for none.
+	Additional, Ignored []string
 }
 
 func newRefactor(inv *invocation) *cobra.Command {
@@ -40,19 +44,24 @@ ID without the app, use "slipway state mv".
 
 It pairs a removed resource with a new one if only these two have the same custom name or the same properties.
 Name other pairs with --move, or in a file: {"STACK.ID": "STACK.ID"}, or the override file of cdk refactor.
-Both also take construct paths. A nested stack is named PARENT~LOGICALID.`,
+Both also take construct paths. A nested stack is named PARENT~LOGICALID.
+
+It takes resources from a stack that is not in the app only if you name that stack, or if it is in the app's group.
+It ends with the stateful resources that a deploy would still drop or create.`,
 		Example: `  slipway refactor --dry-run --local
-  slipway refactor --move Web.TableCD117FA1=Data.Entries3E0F8A2B --yes`,
+  slipway refactor --move Web.TableCD117FA1=Data.Entries3E0F8A2B --yes
+  slipway refactor --additional-stack-name OldName`,
 		RunE: func(cmd *cobra.Command, args []string) error { return runRefactor(cmd.Context(), inv, f, args) },
 	}
 	grouped(cmd.Flags(), groupSelection, func(fs *pflag.FlagSet) {
 		fs.StringArrayVar(&f.Moves, "move", nil, "move a resource, as `STACK.ID=STACK.ID` or with construct paths; may be repeated")
 		fs.StringVar(&f.File, "override-file", "", "JSON `FILE` with resources to move")
 		fs.BoolVar(&f.OnlyMapped, "only-mapped", false, "move only the resources that you name")
+		fs.StringArrayVar(&f.Additional, "additional-stack-name", nil, "also take resources from the deployed `STACK`, which is not in the app; may be repeated")
+		fs.StringArrayVar(&f.Ignored, "ignore-stack", nil, "don't look for resources in `STACK`, which is not in the app; may be repeated")
 	})
 	hidden(cmd.Flags(), func(fs *pflag.FlagSet) {
 		fs.BoolVar(&f.Revert, "revert", false, "move the resources of --override-file in the other direction")
-		fs.StringArrayVar(&f.Additional, "additional-stack-name", nil, "also take resources from this deployed stack")
 	})
 	f.register(cmd)
 	return cmd
@@ -72,7 +81,7 @@ func runRefactor(ctx context.Context, inv *invocation, f *refactorFlags, args []
 	if err != nil {
 		return err
 	}
-	departed, err := departedStacks(ctx, b, d, in.Moves, f.Additional, len(args) == 0)
+	departed, err := departedStacks(ctx, b, d, in)
 	if err != nil {
 		return err
 	}
@@ -81,15 +90,66 @@ func runRefactor(ctx context.Context, inv *invocation, f *refactorFlags, args []
 		values, _ := synth.ParseContext(f.app.Context) // The synthesis has checked it.
 		in.Context = stackgroup.ContextDigest(values)
 	}
-	if err := resolveMoves(ctx, b, d, in.Moves); err != nil {
-		return err
+	moved := false
+	complete := b.streams.CompleteCommands
+	b.streams.CompleteCommands = func(message string) string {
+		const command = "`slipway refactor"
+		return complete(strings.ReplaceAll(message, command, command+f.repeated(args, moved)))
 	}
-	return changeState(ctx, b, taskCall{command: tasks.Refactor, input: in}.on(d), f.task, "Move these?", views.Edits)
+	var report tasks.EditReport
+	err = changeState(ctx, b, taskCall{command: tasks.Refactor, input: in}.on(d), f.task, "Move these?", func(w io.Writer, r tasks.EditReport) bool {
+		report = r
+		if len(r.Edits) == 0 && len(r.Remaining) > 0 {
+			_, _ = fmt.Fprintln(w, "There is nothing to change, because no pair of resources is certain.")
+			return false
+		}
+		return views.Edits(w, r)
+	})
+	moved = err == nil && !f.task.DryRun
+	w := b.streams.Out
+	if f.task.JSON {
+		w = b.streams.Err
+	}
+	printRemaining(w, report, b.streams.CompleteCommands)
+	return err
+}
+
+// repeated returns the arguments of this refactor that a suggested one needs too, each after a space. It needs the moves unless they have
+// been made.
+func (f *refactorFlags) repeated(stacks []string, moved bool) string {
+	words := slices.Clone(stacks)
+	add := func(flag string, values ...string) {
+		for _, value := range values {
+			words = append(words, flag, value)
+		}
+	}
+	add("--additional-stack-name", f.Additional...)
+	add("--ignore-stack", f.Ignored...)
+	if f.OnlyMapped {
+		words = append(words, "--only-mapped")
+	}
+	if !moved {
+		add("--move", f.Moves...)
+	}
+	if !moved && f.File != "" {
+		add("--override-file", f.File)
+	}
+	if !moved && f.Revert {
+		words = append(words, "--revert")
+	}
+	return strings.Join(collections.Map(words, func(word string) string { return " " + suggest.ForShell(word) }), "")
 }
 
 // input returns the moves that the flags name.
 func (f *refactorFlags) input(ctx context.Context) (in tasks.RefactorInput, err error) {
 	in.Only = f.OnlyMapped
+	in.Named = f.Additional
+	in.Ignored = f.Ignored
+	for _, name := range f.Ignored {
+		if slices.Contains(f.Additional, name) {
+			return in, usage("--additional-stack-name and --ignore-stack both name "+name, "Leave one of them out.")
+		}
+	}
 	err = readMapping(ctx, f.File, func(body []byte) (err error) {
 		in.Moves, err = mapping.Moves(body)
 		return err

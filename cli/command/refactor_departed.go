@@ -9,15 +9,18 @@ import (
 	"github.com/slipway-cdk/slipway/cli/internal/locate"
 	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
+	"github.com/slipway-cdk/slipway/internal/model/addrs"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// departedStacks returns the deployed stacks that may have left the app, so that a refactor can take resources from them. The refactor
-// itself ignores those of another variant of the app.
-func departedStacks(ctx context.Context, b *backend, d desired, moves []tasks.Move, named []string, search bool) ([]*assembly.Stack, error) {
+// departedStacks returns the stacks outside the app from which a refactor may take resources: those that the user has named, and those of
+// the app's group. The refactor itself checks that the latter were deployed with the same context.
+//
+// It also resolves in.Moves, which may name such stacks.
+func departedStacks(ctx context.Context, b *backend, d desired, in tasks.RefactorInput) ([]*assembly.Stack, error) {
 	account, region, err := b.plane.Identity(ctx)
 	if err != nil {
 		return nil, err
@@ -25,49 +28,92 @@ func departedStacks(ctx context.Context, b *backend, d desired, moves []tasks.Mo
 	own := collections.Map(d.stacks, func(s *assembly.Stack) runlog.StackRef {
 		return runlog.StackRef{Account: cmp.Or(s.Account, account), Region: cmp.Or(s.Region, region), Name: s.Name}
 	})
-	var found []runlog.StackRef
-	if search {
-		if found, err = formerSiblings(ctx, b, own); err != nil {
-			return nil, err
-		}
+	unusable := func(ref runlog.StackRef) bool {
+		return slices.ContainsFunc(d.asm.Stacks, func(s *assembly.Stack) bool { return s.Name == ref.Name || s.ID == ref.Name }) ||
+			!slices.ContainsFunc(own, func(s runlog.StackRef) bool { return s.Account == ref.Account && s.Region == ref.Region })
 	}
-	for _, name := range named {
+	found, err := groupMembers(ctx, b, own, unusable)
+	if err != nil {
+		return nil, err
+	}
+	found = slices.DeleteFunc(found, func(ref runlog.StackRef) bool { return slices.Contains(in.Ignored, ref.Name) })
+	for _, name := range in.Named {
 		for _, s := range own {
 			found = append(found, runlog.StackRef{Account: s.Account, Region: s.Region, Name: name})
 		}
 	}
-	for _, m := range moves {
+	var possible []runlog.StackRef
+	for _, m := range in.Moves {
 		from, _, plain := strings.Cut(m.From, ".")
 		to, _, _ := strings.Cut(m.To, ".")
-		if i := slices.IndexFunc(own, func(s runlog.StackRef) bool { return s.Name == state.OutermostStack(to) }); plain && i >= 0 && !strings.Contains(from, "/") {
+		if !plain || strings.Contains(from, "/") {
+			sources, err := stacksInPath(ctx, b, m.From, unusable)
+			if err != nil {
+				return nil, err
+			}
+			possible = append(possible, sources...)
+		} else if i := slices.IndexFunc(own, func(s runlog.StackRef) bool { return s.Name == state.OutermostStack(to) }); i >= 0 {
 			found = append(found, runlog.StackRef{Account: own[i].Account, Region: own[i].Region, Name: state.OutermostStack(from)})
+		} else if target := addrs.ParseStack(m.To); target.Account != "" {
+			found = append(found, runlog.StackRef{Account: target.Account, Region: target.Region, Name: state.OutermostStack(from)})
 		}
 	}
-	found = slices.DeleteFunc(found, func(ref runlog.StackRef) bool {
-		return slices.ContainsFunc(d.asm.Stacks, func(s *assembly.Stack) bool { return s.Name == ref.Name || s.ID == ref.Name }) ||
-			!slices.ContainsFunc(own, func(s runlog.StackRef) bool { return s.Account == ref.Account && s.Region == ref.Region })
+	stacksAt := func(refs []runlog.StackRef) []*assembly.Stack {
+		refs = slices.DeleteFunc(slices.Clone(refs), unusable)
+		slices.SortFunc(refs, stackgroup.Compare)
+		return collections.Map(slices.Compact(refs), locate.StackAt)
+	}
+	d.stacks = slices.Concat(d.stacks, stacksAt(slices.Concat(found, possible)))
+	if err := resolveMoves(ctx, b, d, in.Moves); err != nil {
+		return nil, err
+	}
+	// The beginning of a path may equal the name of an unrelated stack.
+	possible = slices.DeleteFunc(possible, func(ref runlog.StackRef) bool {
+		return !slices.ContainsFunc(in.Moves, func(m tasks.Move) bool {
+			stack, _, _ := strings.Cut(m.From, ".")
+			return state.OutermostStack(stack) == ref.Name && locate.Scope{Account: m.Account, Region: m.Region}.Has(ref)
+		})
 	})
-	slices.SortFunc(found, stackgroup.Compare)
-	return collections.Map(slices.Compact(found), locate.StackAt), nil
+	return stacksAt(slices.Concat(found, possible)), nil
 }
 
-// formerSiblings returns the stacks that were deployed with the given ones. The caller of a control plane sees only their groups.
-func formerSiblings(ctx context.Context, b *backend, own []runlog.StackRef) (found []runlog.StackRef, _ error) {
-	if b.plane.Capabilities().Reports != nil {
-		groups, _ := b.readGroups(ctx, "") // An older control plane has none.
-		for _, g := range groups {
-			members := collections.Map(g.Stacks, func(e stackgroup.Entry) runlog.StackRef { return e.StackRef })
-			if slices.ContainsFunc(members, func(s runlog.StackRef) bool { return slices.Contains(own, s) }) {
-				found = append(found, members...)
-			}
-		}
-		return found, nil
+// groupMembers returns the stacks of the app's group. That is the only group with stacks of the app or, if there is none, the group in
+// cdk.json. An app whose stacks are in several groups has no group, because a shared stack may be in that of another variant.
+func groupMembers(ctx context.Context, b *backend, own []runlog.StackRef, unusable func(runlog.StackRef) bool) ([]runlog.StackRef, error) {
+	configured, err := groupSetting()
+	if err != nil {
+		return nil, err
 	}
-	stored, err := stackgroup.Inspect(ctx, locate.StatesOf(b.plane), own)
-	for _, s := range stored {
-		if s.App != nil {
-			found = slices.Concat(found, s.App.Siblings, s.App.Left)
+	all, _ := b.readGroups(ctx, "") // An older control plane has none. Without them, the user has to name the stacks.
+	groups := slices.DeleteFunc(slices.Clone(all), func(g stackgroup.Group) bool {
+		return !slices.ContainsFunc(g.Stacks, func(e stackgroup.Entry) bool { return slices.Contains(own, e.StackRef) })
+	})
+	if len(groups) == 0 {
+		groups = slices.DeleteFunc(all, func(g stackgroup.Group) bool { return g.Name != configured })
+	}
+	if len(groups) != 1 || groups[0].Preview || !slices.ContainsFunc(groups[0].Stacks, func(e stackgroup.Entry) bool { return !unusable(e.StackRef) }) {
+		return nil, nil
+	}
+	// The list of all groups may still have a stack that has left its group.
+	if groups, err = b.readGroups(ctx, groups[0].Name); err != nil || len(groups) == 0 {
+		return nil, err
+	}
+	return collections.Map(groups[0].Stacks, func(e stackgroup.Entry) runlog.StackRef { return e.StackRef }), nil
+}
+
+// stacksInPath returns the deployed stack outside the app that a path begins with, such as Prod-Data for Prod/Data/Orders. It returns one
+// for each account and region that has it, unless the path names them.
+func stacksInPath(ctx context.Context, b *backend, path string, unusable func(runlog.StackRef) bool) ([]runlog.StackRef, error) {
+	for i := strings.LastIndexByte(path, '/'); i > 0; i = strings.LastIndexByte(path[:i], '/') {
+		a := addrs.ParseStack(path[:i])
+		deployed, err := b.selector.DeployedWithNames(ctx, []*assembly.Stack{{Name: a.DefaultName()}})
+		if err != nil {
+			return nil, err
+		}
+		a.Name = a.DefaultName()
+		if deployed = slices.DeleteFunc(deployed, func(ref runlog.StackRef) bool { return !a.Matches(ref) }); len(deployed) > 0 {
+			return slices.DeleteFunc(deployed, unusable), nil
 		}
 	}
-	return found, err
+	return nil, nil
 }

@@ -24,6 +24,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/aws/descriptor"
 	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
+	"github.com/slipway-cdk/slipway/internal/core/tasks"
 	"github.com/slipway-cdk/slipway/pkg/admission"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/clock"
@@ -179,6 +180,12 @@ func (p *Plane) draft(stacks []*assembly.Stack, sub run.Submission) (draft, erro
 				Severity: diag.Error, Code: "control_plane_outdated",
 				Summary: "this control plane does not support groups and previews", Next: "Upgrade it with `slipway bootstrap`.",
 			}}
+		}
+	}
+	if sub.Command == tasks.Refactor && p.Protocol < descriptor.NamedExecutions {
+		var err error
+		if s.Options.Task, err = olderRefactor(s.Options.Task); err != nil {
+			return draft{}, err
 		}
 	}
 	for _, stack := range stacks {

@@ -6,7 +6,8 @@
 // store the group's expiry (index.go). A run adds its stack to the index before the first operation, and removes the stack only after the
 // last operation. It holds the stack's lock both times. After a crash the index may therefore list too many stacks, but never too few.
 //
-// app.go defines the information that a sidecar records about the stack's app, whether or not the stack is in a group.
+// app.go defines the information that a sidecar records about the stack's app, whether or not the stack is in a group. data.go finds the
+// stateful resources of a stack that has left its app.
 package stackgroup
 
 import (
@@ -130,11 +131,12 @@ type Status struct {
 }
 
 // NothingInCommon is the refusal of a prune that looks like the deploy of another app, or of another variant.
-func NothingInCommon(group, stack string) diag.Diagnostic {
+func NothingInCommon(group, stack string, data Data) diag.Diagnostic {
 	return diag.Diagnostic{
 		Severity: diag.Error, Code: "prune_refused",
 		Summary: "stack " + stack + " of group " + group + " was deployed without any stack of this app, so it is not pruned",
 		Detail:  "it may belong to another app or variant, which needs a group of its own",
-		Next:    "If you have renamed it, keep its resources with `slipway refactor --move " + stack + ".ID=NEW.ID`. Then run `slipway destroy " + stack + "`.",
+		Next: data.Sentence() + " If you have renamed it, keep its resources with `slipway refactor --additional-stack-name " + stack + "`. " +
+			"If you need nothing that is left in it, run `slipway destroy " + stack + "`.",
 	}
 }

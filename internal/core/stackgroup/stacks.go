@@ -19,6 +19,8 @@ const concurrentReads = 16
 type Stored struct {
 	// Exists is true if the stack has a state.
 	Exists bool
+	// Record is that state, or nil.
+	Record *state.Record
 	Member Member
 	App    *App
 }
@@ -43,7 +45,7 @@ func Inspect(ctx context.Context, states stackstate.Bucket, stacks []runlog.Stac
 			if err != nil && !state.IsNotFound(err) {
 				return err
 			}
-			found[i] = Stored{Exists: rec != nil, Member: MemberOf(rec, sidecar), App: AppOf(sidecar)}
+			found[i] = Stored{Exists: rec != nil, Record: rec, Member: MemberOf(rec, sidecar), App: AppOf(sidecar)}
 			return nil
 		})
 	}

@@ -59,9 +59,35 @@ type RefactorInput struct {
 	Moves []Move `json:"moves,omitempty"`
 	// Only restricts the refactor to the listed Moves. If it is true, no other moves are inferred.
 	Only bool `json:"only,omitempty"`
-	// Context is the digest of the app's context. Moves are inferred from a stack that has left the app only if it had the same.
+	// Context is the digest of the app's context. A stack of the app's group that has left the app gives resources only if it had the same.
 	Context string `json:"context,omitempty"`
+	// Named lists stacks outside the app that the user has named as sources. The source of a move counts as named too.
+	Named []string `json:"named,omitempty"`
+	// Ignored lists stacks outside the app in which the refactor does not look for resources.
+	Ignored []string `json:"ignored,omitempty"`
 }
+
+// Remaining is a stateful resource that a deploy would still drop or create after a refactor.
+type Remaining struct {
+	// Action is "drop" if the app no longer has the resource, and "create" if no state has it.
+	Action     string `json:"action"`
+	Stack      string `json:"stack"`
+	Account    string `json:"account"`
+	Region     string `json:"region"`
+	LogicalID  string `json:"logicalId"`
+	Type       string `json:"type"`
+	PhysicalID string `json:"physicalId,omitempty"`
+	// Address names the resource on its side of --move.
+	Address string `json:"address"`
+	// Move is the value of --move that pairs the resource with its likely counterpart, if it has one.
+	Move string `json:"move,omitempty"`
+}
+
+// The values of Remaining.Action.
+const (
+	Drop   = "drop"
+	Create = "create"
+)
 
 // Move holds the old and the new location of a resource, each as "Stack.LogicalID". An empty Account or Region is a wildcard.
 type Move struct {

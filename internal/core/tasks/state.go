@@ -29,6 +29,11 @@ type MoveInput struct {
 // EditReport lists the changes to the state.
 type EditReport struct {
 	Edits []Edit `json:"edits"`
+	// Remaining lists the stateful resources that a deploy would still drop or create. Only a refactor sets it.
+	Remaining []Remaining `json:"remaining,omitempty"`
+	// OtherStacks names the stacks with stateful resources that the app no longer has, and from which a refactor may not take any. It is set
+	// only if a deploy would create a stateful resource.
+	OtherStacks []string `json:"otherStacks,omitempty"`
 }
 
 // Edit describes a change to a resource's entry in the state. If the logical ID is empty, the change applies to the state as a whole. An

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
+	"github.com/slipway-cdk/slipway/internal/core/tasks"
 	"github.com/slipway-cdk/slipway/internal/model/stackstate"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
@@ -12,10 +13,11 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run"
 )
 
-// describeApp adds the stacks of the whole assembly to the request of a deploy, and appends the stacks that it prunes.
+// describeApp adds the stacks of the whole assembly to the request of a deploy or a refactor, and appends the stacks that a deploy prunes.
 func (d Desk) describeApp(ctx context.Context, req *run.Request, asm *assembly.Assembly, stacks []*assembly.Stack) error {
 	group := req.Options.Group
-	if asm == nil || req.Options.AssetsOnly || group.Name == "" && req.Options.Context == "" {
+	needsApp := group.Name != "" || req.Options.Context != "" || req.Command == tasks.Refactor
+	if asm == nil || req.Options.AssetsOnly || !needsApp {
 		return nil
 	}
 	req.App = collections.Map(asm.Stacks, d.Place)
@@ -64,7 +66,7 @@ func (d Desk) pruned(ctx context.Context, req run.Request) ([]stackgroup.Entry, 
 	g.Stacks = slices.DeleteFunc(g.Stacks, func(e stackgroup.Entry) bool { return names[e.Name] || !places[[2]string{e.Account, e.Region}] })
 	members, err := index.Members(ctx, g)
 	if err == nil && len(members) > 0 && !related {
-		return nil, diag.Diagnostics{stackgroup.NothingInCommon(g.Name, members[0].Name)}
+		return nil, diag.Diagnostics{stackgroup.NothingInCommon(g.Name, members[0].Name, stackgroup.ReadData(ctx, index.States, members[0].StackRef))}
 	}
 	return members, err
 }

@@ -101,6 +101,9 @@ func (e Executor) succeeded(ctx context.Context, op runlog.Op, input runstore.Op
 	if p.Mark != "" && input.Creates() {
 		stackgroup.SetMark(after, p.Mark)
 	}
+	if input.Moved {
+		customresource.MarkMoved(after) // It has the handler of its former stack again.
+	}
 	customresource.SetStackID(after, input.StackID)
 	after.SetConstructPath(input.Origin.ConstructPath)
 	if state.MarksNoEcho(input.Format) {

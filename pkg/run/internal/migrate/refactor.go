@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
 	"github.com/slipway-cdk/slipway/internal/model/customresource"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
@@ -16,6 +15,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run/internal/secrets"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/statecmd"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/secret"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
@@ -36,6 +36,8 @@ func (p location) recorded() *state.Resource {
 type refactoring struct {
 	session *statecmd.Session
 	roots   []*statecmd.Stack
+	// held lists the stacks of the request from which the refactor may take nothing.
+	held []runlog.StackRef
 	// stacks lists the stacks that have state or a template. drafts has the drafts of those with a template.
 	stacks []*statecmd.Stack
 	drafts map[*statecmd.Stack]*stackDraft
@@ -43,7 +45,8 @@ type refactoring struct {
 }
 
 // Refactor moves resources in the state to another logical ID or stack, after their constructs have moved. It applies the moves of the
-// mapping, and those that it can infer with certainty. It changes only state, and changes all stacks atomically.
+// mapping, and those that it can infer with certainty. It changes only state, and changes all stacks atomically. Its report
+// also has the stateful resources that a deploy would still drop or create.
 func Refactor(ctx context.Context, s *statecmd.Session) (err error) {
 	var in tasks.RefactorInput
 	if err := s.Input(&in); err != nil {
@@ -53,6 +56,7 @@ func Refactor(ctx context.Context, s *statecmd.Session) (err error) {
 	if r.roots, err = s.Stacks(ctx); err != nil {
 		return err
 	}
+	r.holdBack(in)
 	if err := r.draft(ctx, nil); err != nil {
 		return err
 	}
@@ -60,17 +64,25 @@ func Refactor(ctx context.Context, s *statecmd.Session) (err error) {
 		return err
 	}
 	if !in.Only {
-		r.index(slices.DeleteFunc(r.departed(), func(p location) bool { return r.inOtherVariant(p, in.Context) }))
+		r.index(r.departed())
 	}
 	for r.begin() {
 		if err := r.draft(ctx, r.claim); err != nil {
 			return err
 		}
 	}
+	left := r.remainder()
+	report := tasks.EditReport{Edits: []tasks.Edit{}, Remaining: r.describe(left)}
+	if !in.Only {
+		r.warnOfUndecided()
+		if report.OtherStacks, err = r.checkOutside(ctx, left, in.Ignored); err != nil {
+			return err
+		}
+	}
 	if err := s.LockOwners(ctx); err != nil {
 		return err
 	}
-	return r.apply(ctx)
+	return r.apply(ctx, report)
 }
 
 func (r *refactoring) draft(ctx context.Context, claim func(context.Context, *stackDraft, *wantedResource) (*state.Resource, error)) error {
@@ -105,21 +117,6 @@ func (r *refactoring) removedFromApp(p location) bool {
 	return !slices.ContainsFunc(r.stacks, func(parent *statecmd.Stack) bool {
 		inside := parent.Account == p.stack.Account && parent.Region == p.stack.Region && strings.HasPrefix(p.stack.Name, parent.Name+"~")
 		return inside && r.drafts[parent] != nil && r.drafts[parent].Template == nil
-	})
-}
-
-// inOtherVariant reports whether a location is in a stack that the app lacks, and that may never have been part of it under this context.
-func (r *refactoring) inOtherVariant(p location, digest string) bool {
-	names := map[string]bool{}
-	for st := range r.drafts {
-		names[st.Name] = true
-	}
-	return slices.ContainsFunc(r.roots, func(root *statecmd.Stack) bool {
-		if r.drafts[root] != nil || root.Part.Emptied || root.Name != state.OutermostStack(p.stack.Name) {
-			return false
-		}
-		app := stackgroup.AppOf(root.Working.Sidecar)
-		return app == nil || app.Context != digest || app.Unrelated(names)
 	})
 }
 
@@ -176,8 +173,7 @@ func (r *refactoring) claim(ctx context.Context, d *stackDraft, want *wantedReso
 	return &moved, nil
 }
 
-func (r *refactoring) apply(ctx context.Context) error {
-	report := tasks.EditReport{Edits: []tasks.Edit{}}
+func (r *refactoring) apply(ctx context.Context, report tasks.EditReport) error {
 	for _, m := range r.moves {
 		e := describeEdit(m.from.stack, tasks.Moved, m.from.id, m.from.recorded())
 		e.To = m.to.String()
@@ -206,7 +202,7 @@ func (r *refactoring) apply(ctx context.Context) error {
 	}
 	for _, m := range r.uncertain {
 		r.warn("ambiguous_resource", m.to, "it is not certain which resource "+m.to.id+" was, so it is left out",
-			"If it was "+m.from.id+", pass --move "+m.from.String()+"="+m.to.String()+".")
+			"If it was "+m.from.id+", pass --move "+r.address(m.from)+"="+r.address(m.to)+".")
 	}
 	r.session.Report = report
 	return nil

@@ -73,7 +73,8 @@ func (c *planning) checkMemberToRemove() diag.Diagnostics {
 		return c.refuseMember("does not belong to "+stackgroup.Title(spec.Name, spec.Preview), "", "Run the command again.")
 	case c.at.command == runlog.CommandDestroy && s.Part.Pruned && exists && !was.Preview && was.Context != c.req.Options.Context:
 		return c.refuseMember("was deployed with other context, so it is not pruned", "the app may still have it under that context",
-			"Give each context a group of its own. If the app no longer has the stack, run `slipway destroy "+s.Name+"`.")
+			stackgroup.DataOf(c.working.Persisted).Sentence()+
+				" Give each context a group of its own. If the app no longer has the stack, run `slipway destroy "+s.Name+"`.")
 	}
 	return nil
 }

@@ -35,7 +35,7 @@ func (planner Planner) noticeLeft(ctx context.Context, req request.Request, plan
 		case !found[i].Exists || found[i].App.TakenFrom(names):
 			forget[ref] = err == nil
 		case !pruned[ref]:
-			notes = append(notes, leftNote(ref, found[i].Member.Name, req.Options.Group))
+			notes = append(notes, leftNote(ref, found[i].Member.Name, req.Options.Group, stackgroup.ReadData(ctx, planner.States, ref)))
 		}
 	}
 	for i, p := range plans {
@@ -48,14 +48,19 @@ func (planner Planner) noticeLeft(ctx context.Context, req request.Request, plan
 	return notes
 }
 
-func leftNote(ref runlog.StackRef, group string, requested stackgroup.Spec) diag.Diagnostic {
+func leftNote(ref runlog.StackRef, group string, requested stackgroup.Spec, data stackgroup.Data) diag.Diagnostic {
 	command := "run `slipway destroy " + ref.String() + "`."
 	if group != "" && group == requested.Name && !requested.Prune {
 		command = "deploy with --all --prune, or " + command
 	}
+	next := "If you no longer need it, " + command
+	if data.Possible() {
+		next = "If you have renamed it, run `slipway refactor --additional-stack-name " + ref.Name + "` before you deploy. " +
+			"If you no longer need it or its data, " + command
+	}
 	return diag.Diagnostic{
 		Severity: diag.Warning, Code: "stack_left_app", Summary: "stack " + ref.Name + " is still deployed, but the app did not synthesize it this time",
 		Detail: "it may have been removed from the app, or may depend on something that Slipway can't see, such as an environment variable",
-		Next:   "If you no longer need it, " + command,
+		Next:   data.Sentence() + " " + next,
 	}
 }

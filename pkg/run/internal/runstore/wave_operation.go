@@ -63,6 +63,8 @@ type OperationInput struct {
 	Pinned map[string]string `json:"pinned,omitempty"`
 	// Revision is the restore.Revision that a rollback or a revert returns to.
 	Revision *int `json:"revision,omitempty"`
+	// Moved is true if a rollback returns to an entry for which customresource.HasMoved holds.
+	Moved bool `json:"moved,omitempty"`
 	// Preview is passed on in provider.Request.
 	Preview bool `json:"preview,omitempty"`
 	// PolicyWritten is set for a nested stack, whose run inherits it.
@@ -195,6 +197,7 @@ func (in *OperationInput) Restore(was *state.Resource) {
 	in.Properties = was.Properties
 	in.Pinned = restore.Pins(was.Resolved())
 	in.Revision = new(restore.Revision(was))
+	in.Moved = customresource.HasMoved(was)
 	in.Dependencies = was.Dependencies
 	in.DeletionPolicy = was.DeletionPolicy
 	in.UpdateReplacePolicy = was.UpdateReplacePolicy
