@@ -282,6 +282,7 @@ func bootstrapAWS(ctx context.Context, inv *invocation, f *bootstrapFlags) (err 
 		if err := in.prepareStorage(ctx, cfg, objects); err != nil {
 			return err
 		}
+		in.registerBucket(ctx, cfg, objects)
 		if err := in.prepareResponseBucket(ctx, cfg); err != nil {
 			return err
 		}

@@ -5,18 +5,23 @@ package command
 import (
 	"context"
 	"net/http"
+	"strings"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/aws/awscall"
 	"github.com/slipway-cdk/slipway/internal/aws/descriptor"
+	"github.com/slipway-cdk/slipway/internal/feature/accounts"
 	"github.com/slipway-cdk/slipway/internal/feature/storage"
+	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
+	"github.com/slipway-cdk/slipway/pkg/asset"
 	"github.com/slipway-cdk/slipway/pkg/assetstore"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/template"
+	"github.com/slipway-cdk/slipway/pkg/unused"
 )
 
 // assetStorageParameter is the stack parameter that selects where the control plane publishes assets.
@@ -97,6 +102,45 @@ func (in *installation) prepareStorage(ctx context.Context, cfg aws.Config, obje
 		in.streams.Notice("Assets of %s go to bucket %s and repository %s.", in.region, own.Bucket, own.Repository)
 	}
 	return err
+}
+
+// registerBucket registers the state bucket in the asset storage of every region for which it has a marker, so that the gc of another state
+// bucket reads this one too. It only warns of a failure.
+func (in *installation) registerBucket(ctx context.Context, cfg aws.Config, objects objectstore.Store) {
+	if in.f.change.DryRun {
+		return
+	}
+	warn := func(err error) {
+		in.streams.Diagnostics(diag.Diagnostics{{
+			Severity: diag.Warning, Code: "state_bucket_not_registered", Summary: "the state bucket could not be registered in its asset storage",
+			Detail: err.Error(), Next: "Repeat the command with s3:ListBucket on the state bucket, and s3:GetObject on its " + layout.MarkerPrefix + "*.",
+		}})
+	}
+	markers, err := objects.List(ctx, layout.MarkerPrefix)
+	if err != nil {
+		warn(err)
+	}
+	assets := accounts.NewAssetStorage(&accounts.Accounts{Base: cfg, Own: in.account, Clock: in.clock, Direct: true}, true)
+	for _, marker := range markers {
+		region := layout.StorageMarker.Value(marker.Key, "region")
+		if region == "" {
+			continue
+		}
+		own, err := assetstore.Read(ctx, objects, region)
+		if err != nil {
+			warn(err)
+		}
+		if own.Bucket == "" {
+			continue
+		}
+		target := asset.Target{Account: in.account, Region: region, Bucket: own.Bucket}
+		in.streams.Diagnostics(assets.Register(ctx, target, in.bucket.Name))
+		// The list is needed only for this notice.
+		if users, err := assets.Registered(ctx, target, in.bucket.Name); err == nil && len(users) > 1 {
+			others := collections.Map(users[1:], func(b unused.StateBucket) string { return b.Name })
+			in.streams.Notice("The asset storage of %s is shared, so gc also reads these state buckets: %s.", region, strings.Join(others, ", "))
+		}
+	}
 }
 
 // getsOwnStorage reports whether the control plane should publish assets to Slipway's own bucket and image repository by default. It should

@@ -30,6 +30,9 @@ last, its assets are not known, and gc keeps everything.
 It checks the storage that "slipway bootstrap --assets" or cdkd created for the region, or that of --local. It never
 touches the storage of cdk bootstrap, because CloudFormation stacks use that too.
 
+Several state buckets can share that storage. Gc reads each one that a bootstrap or a deploy has registered there,
+and names them. It ignores a bucket that no longer exists, and deletes no asset if it can't read one.
+
 With --runs it checks finished runs and their uploaded templates instead. It keeps the last run that changed each
 stack, and the runs that a lock, a rollback journal or a rollout refers to. A control plane does this every day.
 To delete only the events of one stack, use "slipway events prune".
@@ -112,7 +115,7 @@ func collect(ctx context.Context, b *backend, f gcFlags) error {
 	}
 	objects := b.plane.States().Objects
 	now := b.clock.Now()
-	found, err := unused.Find(ctx, objects, storage, now.Add(-f.OlderThan), now)
+	found, err := unused.FindShared(ctx, objects, b.plane.Capabilities().StateBuckets, storage, now.Add(-f.OlderThan), now)
 	if err != nil {
 		return err
 	}
@@ -137,12 +140,50 @@ func collect(ctx context.Context, b *backend, f gcFlags) error {
 			return fmt.Errorf("not everything was deleted; gc may be run again: %w", err)
 		}
 	}
+	if f.Delete && found.Withheld > 0 {
+		if problems := unreadableBuckets(found, diag.Error); len(problems) > 0 {
+			return problems
+		}
+	}
 	doc.Deleted = f.Delete
+	b.streams.Diagnostics(unreadableBuckets(found, diag.Warning))
+	if len(storage) > 0 {
+		b.streams.Diagnostics(unregisteredBucket(found))
+	}
 	b.streams.Diagnostics(views.WithheldAssets(doc))
 	if f.JSON {
 		return views.WriteJSON(b.streams.Out, doc)
 	}
 	b.streams.Unused(doc, f.OlderThan)
+	return nil
+}
+
+// unreadableBuckets returns a diagnostic for each state bucket that could not be read.
+func unreadableBuckets(found unused.Found, severity diag.Severity) (problems diag.Diagnostics) {
+	for _, b := range found.StateBuckets {
+		if b.Error != "" {
+			problems = append(problems, diag.Diagnostic{
+				Severity: severity, Code: "state_bucket_unreadable",
+				Summary: "all assets are kept, because the state bucket " + b.Name + " uses the same storage and can't be read", Detail: b.Error,
+				Next: "Run gc with credentials that have s3:ListBucket and s3:GetObject on that bucket. If none of its stacks uses the storage any more, delete " +
+					b.Registration + ".",
+			})
+		}
+	}
+	return problems
+}
+
+// unregisteredBucket returns a warning if the command's own state bucket is not registered in the asset storage.
+func unregisteredBucket(found unused.Found) diag.Diagnostics {
+	for _, b := range found.StateBuckets {
+		if b.Own && b.Registration == "" {
+			return diag.Diagnostics{{
+				Severity: diag.Warning, Code: "state_bucket_not_registered", Summary: "the state bucket " + b.Name + " is not registered in its asset storage",
+				Detail: "gc reads only its own state bucket and the registered ones, and may delete the assets of any other",
+				Next:   "Run `slipway bootstrap --bucket-only --state-bucket NAME` for this bucket, and for every other state bucket of the account.",
+			}}
+		}
+	}
 	return nil
 }
 

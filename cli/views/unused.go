@@ -27,8 +27,11 @@ type UnusedDocument struct {
 	// Uncertain lists the S3 keys of files that describe a retained resource but don't say which assets it uses. `slipway gc` keeps every
 	// asset that is old enough for that resource to be using it.
 	Uncertain []string `json:"uncertain,omitempty"`
-	// Withheld is the number of assets that appear unused, but are kept because a file in Unrecorded or Uncertain may depend on them.
+	// Withheld is the number of assets that appear unused, but are kept because a file in Unrecorded or Uncertain may depend on them, or
+	// because a state bucket could not be read.
 	Withheld int `json:"withheld,omitempty"`
+	// StateBuckets lists the state buckets that use the asset storage, and says which of them could not be read. It is absent with --local.
+	StateBuckets []unused.StateBucket `json:"stateBuckets,omitempty"`
 	// Old holds the old runs that `slipway gc --runs` has found.
 	Old *retention.Found `json:"old,omitempty"`
 	// Previews lists the previews found with --previews.
@@ -38,6 +41,7 @@ type UnusedDocument struct {
 // NewUnused builds the document from the result of a search for unused assets.
 func NewUnused(f unused.Found) UnusedDocument {
 	doc := UnusedDocument{Unused: []unused.Asset{}, Published: f.Published, Records: f.Documents, Unrecorded: f.Unrecorded, Uncertain: f.Uncertain, Withheld: f.Withheld}
+	doc.StateBuckets = f.StateBuckets
 	for _, a := range f.Unused {
 		doc.Unused = append(doc.Unused, a)
 		doc.Bytes += a.Size
@@ -49,6 +53,16 @@ func NewUnused(f unused.Found) UnusedDocument {
 func (s *Streams) Unused(doc UnusedDocument, age time.Duration) {
 	for _, a := range doc.Unused {
 		s.Text("%s  %s  %s/%s", a.Modified.UTC().Format(time.DateOnly), size(a.Size), a.Store, a.Name)
+	}
+	for _, b := range doc.StateBuckets {
+		switch {
+		case b.Gone:
+			s.Text("State bucket %s no longer exists, and was ignored.", b.Name)
+		case b.Error != "":
+			s.Text("State bucket %s could not be read.", b.Name)
+		default:
+			s.Text("State bucket %s was read.", b.Name)
+		}
 	}
 	what := "not needed"
 	if doc.Deleted {

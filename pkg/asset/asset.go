@@ -11,9 +11,11 @@ import (
 	"io"
 	"io/fs"
 	"os"
+	"path"
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/model/contenttype"
+	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/internal/model/partition"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -222,7 +224,8 @@ func (p *Publisher) missing(a assembly.Asset, out Outcome) (Outcome, error) {
 	}}
 }
 
-// Resolve fills in the placeholders of a destination: ${AWS::AccountId}, ${AWS::Region}, ${AWS::Partition}.
+// Resolve fills in the placeholders of a destination: ${AWS::AccountId}, ${AWS::Region}, ${AWS::Partition}. It returns diag.Diagnostics
+// for a key that is reserved for the registrations of state buckets.
 func Resolve(d assembly.Destination, env Env) (Location, error) {
 	env.Partition = cmp.Or(env.Partition, PartitionOf(env.Region))
 	var loc Location
@@ -246,6 +249,14 @@ func Resolve(d assembly.Destination, env Env) (Location, error) {
 			return Location{}, fmt.Errorf("destination %s has no %s", d.ID, f.what)
 		}
 		*f.to = v
+	}
+	// A forged registration would stop gc for everybody who shares the storage. The key is cleaned, because a proxy may do that too.
+	if reserved := layout.Registration.Prefix(); strings.HasPrefix(path.Clean("/"+loc.Key)+"/", "/"+reserved) {
+		return Location{}, diag.Diagnostics{{
+			Severity: diag.Error, Code: "asset_key_reserved", Summary: "no asset can be published below " + reserved,
+			Detail: "Slipway registers there which state buckets use an asset bucket",
+			Next:   "Choose another bucketPrefix in the app's stack synthesizer.",
+		}}
 	}
 	loc.Region = cmp.Or(loc.Region, env.Region)
 	return loc, nil

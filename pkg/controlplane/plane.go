@@ -1,6 +1,7 @@
 package controlplane
 
 import (
+	"context"
 	"crypto/rand"
 	"encoding/hex"
 	"log/slog"
@@ -54,7 +55,10 @@ func withoutProviders(cfg aws.Config, env Environment, logger *slog.Logger) (*Pl
 	p := newPlane(cfg, env, logger, connectUploads(cfg, env, aws))
 	e := p.Engine
 	e.Assets = &asset.Publisher{Bucket: aws.AssetBuckets()}
-	e.AssetTargets = accounts.NewAssetStorage(aws, env.OwnStorage)
+	storage := accounts.NewAssetStorage(aws, env.OwnStorage)
+	e.AssetTargets = storage
+	registrar := &accounts.Registrar{Storage: storage, StateBucket: func(context.Context) (string, error) { return env.StateBucket, nil }}
+	e.RegisterBucket = registrar.Register
 	aws.Connect(e, macro.Bucket{Client: p.bucket, Name: env.StateBucket}, p.clock, ownRoleMacros)
 	p.notifyOfRuns(cfg)
 	return p, aws

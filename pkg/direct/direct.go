@@ -157,6 +157,7 @@ func open(ctx context.Context, opts Options, network *network) (*Plane, error) {
 	storage := accounts.NewAssetStorage(clients, !opts.CDKStorage)
 	storage.Notes = filepath.Join(opts.Dir, "uploads")
 	engine.AssetTargets = storage
+	engine.RegisterBucket = (&accounts.Registrar{Storage: storage, StateBucket: p.bucketName}).Register
 	engine.Assets = &asset.Publisher{
 		Commands: true,
 		Create: new(func(ctx context.Context, at asset.Location, body io.ReadSeeker, size int64) (bool, error) {
@@ -250,6 +251,7 @@ func (p *Plane) Capabilities() plane.Capabilities {
 	c.Remembers = true
 	c.Activity = &p.activity
 	c.Published = p.configuredAssetStorage
+	c.StateBuckets = p.stateBuckets
 	c.WarmUp = p.warmUp
 	c.FunctionLogs = p.functionLogs
 	c.Successor = p.successor
@@ -269,6 +271,26 @@ func (p *Plane) configuredAssetStorage(ctx context.Context) ([]unused.Storage, e
 		return nil, err
 	}
 	return p.accounts.Published(p.Region, own), nil
+}
+
+// stateBuckets returns the state buckets that use the storage of configuredAssetStorage.
+func (p *Plane) stateBuckets(ctx context.Context) ([]unused.StateBucket, error) {
+	name, err := p.bucketName(ctx)
+	if err != nil {
+		return nil, err
+	}
+	own, err := assetstore.Read(ctx, p.bucket, p.Region)
+	if err != nil || own == (assetstore.Storage{}) {
+		return []unused.StateBucket{{Name: name, Account: p.Account, Own: true}}, err
+	}
+	in := asset.Target{Account: p.Account, Region: p.Region, Bucket: own.Bucket}
+	return accounts.NewAssetStorage(p.accounts, p.OwnStorage).StateBuckets(ctx, in, name)
+}
+
+// bucketName waits until the state bucket is found, and returns its name.
+func (p *Plane) bucketName(ctx context.Context) (string, error) {
+	found, err := p.bucket.Found(ctx)
+	return found.Name, err
 }
 
 // Ready waits until the state bucket is found, and returns the warnings about it.

@@ -104,9 +104,11 @@ type Capabilities struct {
 	Activity *activity.Board
 	// Explain takes an error that this Plane has returned, and adds the underlying cause if that is known. It also works after Close.
 	Explain func(error) error
-	// Published lists the S3 buckets and ECR repositories that hold only assets published through this Plane. This Plane stores the state
-	// of every stack that uses those assets, so `slipway gc` can tell which assets are unused.
+	// Published lists the S3 buckets and ECR repositories that only Slipway's stacks use, so that `slipway gc` can tell which assets
+	// are unused.
 	Published func(ctx context.Context) ([]unused.Storage, error)
+	// StateBuckets lists the state buckets whose stacks use that storage. It is nil in a mode whose storage can't be shared.
+	StateBuckets func(ctx context.Context) ([]unused.StateBucket, error)
 	// FunctionLogs returns the reader of a stack's log groups, in a mode that has credentials for the stack. It also works after Close.
 	FunctionLogs func(stack runlog.StackRef) functionlogs.Reader
 	// Clock is the clock that timestamps the events of runs, if it differs from the system clock.

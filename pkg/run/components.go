@@ -121,7 +121,8 @@ func (e *Engine) executor() executor.Executor {
 	return executor.Executor{
 		Log: e.Log, States: e.states(), Clock: e.Clock, Providers: e.providers(), Sealing: e.secrets(), Events: e.events(), Logger: e.logger(),
 		Holder: e.Holder, AtWork: cmp.Or(e.Work, &e.ownWork), Waves: e.waves(), HolderAlive: e.Executions.HolderAlive, Assets: e.Assets, Uploads: e.Uploads,
-		Cleaner: e.cleanerOf, PublicEvents: e.Plane != "" || e.mode().Admits,
+		RegisterBucket: e.RegisterBucket,
+		Cleaner:        e.cleanerOf, PublicEvents: e.Plane != "" || e.mode().Admits,
 	}
 }
 

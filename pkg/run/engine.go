@@ -13,6 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/asset"
 	"github.com/slipway-cdk/slipway/pkg/clock"
+	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/provider"
@@ -77,6 +78,9 @@ type Engine struct {
 	// AssetPublished reports whether every destination has an asset whose source was not uploaded. If it is nil, plans report no asset as
 	// published, and a deploy notices a missing one only when it publishes.
 	AssetPublished func(ctx context.Context, a assembly.Asset, env asset.Env) (bool, error)
+	// RegisterBucket is called after an asset has been uploaded. It registers the state bucket in the asset's storage, so that the gc of
+	// another state bucket keeps the asset. It returns a warning for each storage in which that has failed. It may be nil.
+	RegisterBucket func(ctx context.Context, a request.Asset, env asset.Env) diag.Diagnostics
 	// TaskReports sends the report of a state command to its caller. It is nil where nothing is uploaded.
 	TaskReports statecmd.Reports
 	// Queries handles the uploads that need no stack run, such as approvals. It may be nil.

@@ -7,8 +7,8 @@
 // If the list of assets is missing for any stack, every asset counts as needed. As a second check, an asset is also kept if its name
 // appears in any state file, or in any list of changes to roll back.
 //
-// The search is valid only if all stacks that use the asset storage keep their state in the state bucket that is searched. That does not
-// hold for the storage that cdk bootstrap creates, because CloudFormation stacks use it too.
+// The search is valid only if all stacks that use the asset storage keep their state in the state buckets that are searched. That does
+// not hold for the storage that cdk bootstrap creates, because CloudFormation stacks use it too.
 package unused
 
 import (
@@ -41,7 +41,7 @@ type Storage interface {
 	Delete(ctx context.Context, a Asset) error
 }
 
-// Found is the result of a search for unused assets.
+// Found is the result of a search for unused assets. Its lists name a file of another state bucket as s3://BUCKET/KEY.
 type Found struct {
 	// Unused are the assets that nothing refers to, and that were published before the cutoff time.
 	Unused []Asset
@@ -57,10 +57,14 @@ type Found struct {
 	// asset that was published before it was retained. A file is listed only if at least one asset is kept for that reason.
 	Uncertain []string
 	// Withheld is the number of assets that are kept although nothing is known to refer to them. They are kept because, for some stacks or
-	// resources, Slipway does not know which assets they use. See Unrecorded and Uncertain.
+	// resources, Slipway does not know which assets they use. See Unrecorded, Uncertain and StateBuckets.
 	Withheld int
+	// StateBuckets lists the state buckets that use the storage. If one of them has an Error, the Unused field is empty.
+	StateBuckets []StateBucket
 
-	read map[string]*document // the documents that have been read, by object key
+	buckets func(context.Context) ([]StateBucket, error)
+	// read has the documents that have been read, by the name of their bucket and their key. The searching bucket's name is "" here.
+	read map[string]map[string]*document
 	from map[Asset]Storage
 }
 
@@ -76,7 +80,13 @@ func (f *Found) Delete(ctx context.Context) error {
 // Find searches the given asset buckets and repositories for unused assets. An asset is unused if it was published earlier than "before",
 // and no file in the state bucket (objects) refers to it.
 func Find(ctx context.Context, objects objectstore.Store, storage []Storage, before, now time.Time) (Found, error) {
-	found := Found{read: map[string]*document{}, from: map[Asset]Storage{}}
+	return FindShared(ctx, objects, nil, storage, before, now)
+}
+
+// FindShared is like Find, for storage that other state buckets may use too. buckets lists them, and may be nil. An asset is unused only
+// if none of them needs it. Again calls buckets once more.
+func FindShared(ctx context.Context, objects objectstore.Store, buckets func(context.Context) ([]StateBucket, error), storage []Storage, before, now time.Time) (Found, error) {
+	found := Found{buckets: buckets, read: map[string]map[string]*document{}, from: map[Asset]Storage{}}
 	for _, s := range storage {
 		list, err := s.Published(ctx)
 		if err != nil {
@@ -90,7 +100,8 @@ func Find(ctx context.Context, objects objectstore.Store, storage []Storage, bef
 			}
 		}
 	}
-	return found, found.dropReferenced(ctx, objects, now)
+	err := found.dropReferenced(ctx, objects, now)
+	return found, err
 }
 
 // Again repeats the search, in case a deploy has started to use an asset since Find. It rereads the documents that have changed, and
@@ -99,18 +110,18 @@ func (f *Found) Again(ctx context.Context, objects objectstore.Store, now time.T
 	return f.dropReferenced(ctx, objects, now)
 }
 
-// dropReferenced removes the assets that are still needed from f.Unused. To find them, it reads the files in the state bucket that are new
-// or have changed since its last call.
+// dropReferenced removes the assets that are still needed from f.Unused. To find them, it reads the files in the state buckets that are
+// new or have changed since its last call.
 func (f *Found) dropReferenced(ctx context.Context, objects objectstore.Store, now time.Time) error {
 	var candidates []string
 	for _, a := range f.Unused {
 		candidates = append(candidates, a.Name)
 	}
-	b := bucket{objects: objects, candidates: assetname.NewSet(candidates), documents: f.read}
-	n, err := b.needs(ctx, now)
+	n, err := f.needs(ctx, objects, assetname.NewSet(candidates), now)
 	if err != nil {
 		return err
 	}
+	unreadable := slices.ContainsFunc(f.StateBuckets, func(b StateBucket) bool { return b.Error != "" })
 	f.Documents = n.documents
 	f.Locked = n.locked
 	f.Unrecorded = n.unrecorded
@@ -118,7 +129,7 @@ func (f *Found) dropReferenced(ctx context.Context, objects objectstore.Store, n
 		if n.keys[assetname.Key(a.Name)] {
 			return true
 		}
-		withheld := len(n.unrecorded) > 0
+		withheld := unreadable || len(n.unrecorded) > 0
 		for key, before := range n.publishedBefore {
 			if a.Modified.Before(before) {
 				withheld = true

@@ -4,12 +4,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/ecr"
 	ecrtypes "github.com/aws/aws-sdk-go-v2/service/ecr/types"
 	sdk "github.com/aws/aws-sdk-go-v2/service/s3"
 
+	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/pkg/assetstore"
 	"github.com/slipway-cdk/slipway/pkg/objectstore/s3"
 	"github.com/slipway-cdk/slipway/pkg/unused"
@@ -30,7 +32,7 @@ type publishedFiles struct {
 	bucket, owner string
 }
 
-// Published implements unused.Storage.
+// Published implements unused.Storage. The registrations of state buckets are not assets.
 func (f publishedFiles) Published(ctx context.Context) ([]unused.Asset, error) {
 	infos, err := (&s3.Store{Client: f.client, Bucket: f.bucket, Owner: f.owner}).List(ctx, "")
 	if err != nil {
@@ -38,7 +40,9 @@ func (f publishedFiles) Published(ctx context.Context) ([]unused.Asset, error) {
 	}
 	var out []unused.Asset
 	for _, i := range infos {
-		out = append(out, unused.Asset{Store: f.bucket, Name: i.Key, Size: i.Size, Modified: i.LastModified})
+		if !strings.HasPrefix(i.Key, layout.Registration.Prefix()) {
+			out = append(out, unused.Asset{Store: f.bucket, Name: i.Key, Size: i.Size, Modified: i.LastModified})
+		}
 	}
 	return out, nil
 }

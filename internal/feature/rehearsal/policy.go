@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/core/planrisk"
+	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/assetstore"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -77,7 +78,7 @@ func widened(stack, resource string) string {
 func merge(plans []plan.StackView, pattern func(stack, resource string) string) iampolicy.Document {
 	resources := map[string][]string{}
 	for _, v := range plans {
-		for _, n := range append(storageProbe(v), v.Outline.Needs...) {
+		for _, n := range slices.Concat(storageProbe(v), registration(v), v.Outline.Needs) {
 			patterns := collections.Map(n.Resources, func(resource string) string { return pattern(v.Stack, resource) })
 			for _, action := range n.Actions {
 				resources[action] = append(resources[action], patterns...)
@@ -112,6 +113,21 @@ func storageProbe(v plan.StackView) []plan.Need {
 		Actions:   []string{"s3:ListBucket"},
 		Resources: []string{buckets + assetstore.OwnNames(v.Account, v.Region).Bucket, buckets + assetstore.OnboardedNames(v.Account, v.Region).Bucket},
 	}}
+}
+
+// registration returns the permission to register the state bucket, if the stack pushes images to Slipway's own repository. The permission
+// to publish files already includes it.
+func registration(v plan.StackView) []plan.Need {
+	own := assetstore.OwnNames(v.Account, v.Region)
+	isOwn := func(arn string) bool { return strings.HasSuffix(arn, ":repository/"+own.Repository) }
+	pushes := func(n plan.Need) bool {
+		return n.LogicalID == "" && slices.Contains(n.Actions, "ecr:PutImage") && slices.ContainsFunc(n.Resources, isOwn)
+	}
+	if !slices.ContainsFunc(v.Outline.Needs, pushes) {
+		return nil
+	}
+	objects := "arn:" + intrinsic.PartitionOf(v.Region) + ":s3:::" + own.Bucket + "/" + layout.Registration.Prefix() + "*"
+	return []plan.Need{{Actions: []string{"s3:PutObject"}, Resources: []string{objects}}}
 }
 
 // widest sorts ARN patterns and drops the redundant ones. For example, "MyStack-Queue-*" is dropped if the list also has "MyStack-*".

@@ -1,4 +1,4 @@
-// Package layout has the table of the files in the state bucket and the uploads bucket. The table gives each file's
+// Package layout has the table of the files in the state bucket, the uploads bucket and the asset bucket. The table gives each file's
 // key, its place in the order of writes, its retention and who may access it. No other product code hard-codes a key.
 //
 // An entry is a file or a folder. A folder's Access and Expires apply to everything below the folder. Its other fields apply only to keys
@@ -60,6 +60,8 @@ type Bucket int
 const (
 	StateBucket Bucket = iota
 	UploadsBucket
+	// AssetBucket is the bucket of Slipway's own asset storage. The table does not list its assets.
+	AssetBucket
 )
 
 // Order says when a file is written relative to other writes, and whether the writer waits for it. It matters with --direct, which writes

@@ -21,7 +21,7 @@ func TestTheManualListsTheStoredFiles(t *testing.T) {
 		t.Fatal(err)
 	}
 	written, _, _ := strings.Cut(string(text), marker)
-	golden.Check(t, page, written+marker+describe(StateBucket, "State bucket")+describe(UploadsBucket, "Uploads bucket"))
+	golden.Check(t, page, written+marker+describe(StateBucket, "State bucket")+describe(UploadsBucket, "Uploads bucket")+describe(AssetBucket, "Asset bucket"))
 }
 
 func describe(bucket Bucket, title string) string {
@@ -41,8 +41,11 @@ func describe(bucket Bucket, title string) string {
 			fmt.Fprintf(&access, "| %s | %s |\n", key, describeAccess(e.Access))
 		}
 	}
-	return fmt.Sprintf("\n### %s\n\n| Key | Contents | Deleted |\n|---|---|---|\n%s\n| Folder or file | Roles and their S3 actions |\n|---|---|\n%s",
-		title, &files, &access)
+	text := fmt.Sprintf("\n### %s\n\n| Key | Contents | Deleted |\n|---|---|---|\n%s", title, &files)
+	if access.Len() > 0 {
+		text += "\n| Folder or file | Roles and their S3 actions |\n|---|---|\n" + access.String()
+	}
+	return text
 }
 
 func describeRetention(e *Entry) string {

@@ -491,3 +491,11 @@ var (
 		Contents: "a cloud assembly that starts a deployment",
 	})
 )
+
+// The asset bucket. A registration has everything in its key, so that gc needs no permission to read the bucket's objects.
+var (
+	Registration = add(Entry{
+		Bucket: AssetBucket, Pattern: "_slipway/state-buckets/{account}/{bucket}",
+		Contents: "nothing; the key names a state bucket whose stacks use this bucket or the repository that belongs to it",
+	})
+)

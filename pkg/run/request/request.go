@@ -216,6 +216,8 @@ type Asset struct {
 	Source *Upload `json:"source,omitempty"`
 	// Omitted is true if the source was not uploaded. A deploy then needs the asset to be at its destinations, and a plan looks for it there.
 	Omitted bool `json:"omitted,omitempty"`
+	// StorageBucket is set if the asset goes to Slipway's own storage, and that storage has custom names. It is the name of its bucket.
+	StorageBucket string `json:"storageBucket,omitempty"`
 	// Present is true once a run has found that it does not need the omitted source. Unchecked is why it could not find that out.
 	Present   bool   `json:"-"`
 	Unchecked string `json:"-"`

@@ -17,10 +17,16 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
+// redirect sends the assets of a stack to a storage. The zero value changes nothing.
+type redirect struct {
+	assetstore.Redirect
+	to assetstore.Storage
+}
+
 // redirected returns the stacks with their assets and references redirected to Slipway's own storage, where their account and
-// region have one. It also returns the redirects, for the nested templates.
-func (d Desk) redirected(ctx context.Context, stacks []*assembly.Stack, sub run.Submission) ([]*assembly.Stack, []assetstore.Redirect, error) {
-	redirects := make([]assetstore.Redirect, len(stacks))
+// region have one. It also returns the redirect of each stack.
+func (d Desk) redirected(ctx context.Context, stacks []*assembly.Stack, sub run.Submission) ([]*assembly.Stack, []redirect, error) {
+	redirects := make([]redirect, len(stacks))
 	if !d.OwnStorage || !sub.Deploys() {
 		return stacks, redirects, nil
 	}
@@ -48,7 +54,7 @@ func (d Desk) redirected(ctx context.Context, stacks []*assembly.Stack, sub run.
 			}
 			known[user{at.Account, at.Region, role}] = own
 		}
-		redirects[i] = assetstore.NewRedirect(s.Assets, at.Account, at.Region, own)
+		redirects[i] = redirect{Redirect: assetstore.NewRedirect(s.Assets, at.Account, at.Region, own), to: own}
 		redirected := *s
 		redirected.Assets = redirects[i].Assets(s.Assets)
 		if redirected.Template, err = redirects[i].Template(s.Template); err != nil {
@@ -57,6 +63,26 @@ func (d Desk) redirected(ctx context.Context, stacks []*assembly.Stack, sub run.
 		out[i] = &redirected
 	}
 	return out, redirects, nil
+}
+
+// noteCustomStorage sets StorageBucket for the assets that go to a storage with custom names. The publisher of a control plane may not read
+// the marker that has those names. redirects are in the order of the request's stacks.
+func (d Desk) noteCustomStorage(req *run.Request, redirects []redirect) {
+	for i, r := range redirects {
+		s := req.Stacks[i]
+		if s.Account != d.home() || r.to == (assetstore.Storage{}) || r.to == assetstore.OwnNames(s.Account, s.Region) {
+			continue
+		}
+		inStorage := func(to assembly.Destination) bool {
+			loc, err := asset.Resolve(to, asset.Env{Account: s.Account, Region: s.Region})
+			return err == nil && (loc.Bucket == r.to.Bucket || loc.Repository == r.to.Repository)
+		}
+		for j, a := range req.Assets {
+			if slices.Contains(s.Assets, a.ID) && slices.ContainsFunc(a.Asset.Destinations, inStorage) {
+				req.Assets[j].StorageBucket = r.to.Bucket
+			}
+		}
+	}
 }
 
 // ownStorage returns Slipway's asset storage for a stack, or the zero value if there is none. In the account of the state bucket, a marker

@@ -71,6 +71,7 @@ func (d Desk) Prepare(ctx context.Context, asm *assembly.Assembly, stacks []*ass
 	if err != nil {
 		return req, err
 	}
+	d.noteCustomStorage(&req, redirects)
 	d.bypassEmpty(&req, stacks, empty)
 	if err := d.addEmpty(ctx, &req, empty); err != nil {
 		return req, err
@@ -91,7 +92,7 @@ func (d Desk) Prepare(ctx context.Context, asm *assembly.Assembly, stacks []*ass
 		if req.Stacks[i].TemplateKey, req.Stacks[i].Defaults, err = d.Engine.KeepSealed(ctx, req.RunID, s.Template, "template of stack "+s.Name); err != nil {
 			return req, err
 		}
-		if req.Stacks[i].Nested, err = d.nestedTemplates(ctx, req.RunID, asm, s, redirects[i], app); err != nil {
+		if req.Stacks[i].Nested, err = d.nestedTemplates(ctx, req.RunID, asm, s, redirects[i].Redirect, app); err != nil {
 			return req, err
 		}
 		templates = append(templates, req.Stacks[i].TemplateKey) // the key has the digest of the template without its secrets

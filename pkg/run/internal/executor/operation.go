@@ -8,13 +8,16 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/model/stackstate"
 	"github.com/slipway-cdk/slipway/internal/util/storecall"
+	"github.com/slipway-cdk/slipway/pkg/asset"
 	"github.com/slipway-cdk/slipway/pkg/clock"
+	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/nested"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/retry"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/secrets"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
+	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
@@ -44,6 +47,8 @@ type Executor struct {
 	// Assets publishes assets, and Uploads publishes those whose source is in an upload. Uploads is nil if uploads are not supported.
 	Assets  Publisher
 	Uploads UploadPublisher
+	// RegisterBucket is run.Engine.RegisterBucket, and may be nil.
+	RegisterBucket func(ctx context.Context, a request.Asset, env asset.Env) diag.Diagnostics
 	// Cleaner returns the provider.Cleaner that removes a provider's temporary data, or nil if there is none.
 	Cleaner func(typeName string, p provider.Provider) provider.Cleaner
 }

@@ -49,6 +49,7 @@ func (e Executor) publish(ctx context.Context, o Invocation, input runstore.Oper
 		e.Events.Operation(ctx, o.RunID, input, op, assetEvent(op))
 		return op, nil
 	}
+	repeated := op.Version != 0
 	now := e.Clock.Now()
 	started := op.StartedAt
 	if started.IsZero() || op.Attempt < input.Attempt {
@@ -71,6 +72,10 @@ func (e Executor) publish(ctx context.Context, o Invocation, input runstore.Oper
 		ctx, end := activity.Begin(ctx, task)
 		defer end()
 		outcome, failure = e.publishAsset(ctx, req, input)
+		// An interrupted attempt may have uploaded the asset that this one has found.
+		if failure == nil && (outcome.Status == asset.Published || repeated) {
+			e.registerBucket(ctx, o, req, input)
+		}
 	}
 	if o.Untimed {
 		op, stopped = e.attend(ctx, o, op, work)
@@ -139,14 +144,39 @@ func withOutcome(op runlog.Op, outcome asset.Outcome) runlog.Op {
 	return op
 }
 
-// publishAsset finds an operation's asset in the request, and publishes it.
-func (e Executor) publishAsset(ctx context.Context, req request.Request, input runstore.OperationInput) (asset.Outcome, error) {
+// assetOf finds an operation's asset in the request, and returns it with the environment that it is published to.
+func assetOf(req request.Request, input runstore.OperationInput) (_ request.Asset, _ asset.Env, ok bool) {
 	for _, a := range req.Assets {
 		if assetname.Operation(a.ID) == input.Operation.ID {
-			return e.publishFrom(input.Acting(ctx, req.RunID), req, a.Asset, asset.Env{Account: input.Account, Region: input.Region, Build: req.Options.BuildImages})
+			return a, asset.Env{Account: input.Account, Region: input.Region, Build: req.Options.BuildImages}, true
 		}
 	}
-	return asset.Outcome{}, &provider.Error{Kind: provider.KindInvalid, Message: "the request has no such asset"}
+	return request.Asset{}, asset.Env{}, false
+}
+
+// publishAsset publishes the asset of an operation.
+func (e Executor) publishAsset(ctx context.Context, req request.Request, input runstore.OperationInput) (asset.Outcome, error) {
+	a, env, ok := assetOf(req, input)
+	if !ok {
+		return asset.Outcome{}, &provider.Error{Kind: provider.KindInvalid, Message: "the request has no such asset"}
+	}
+	return e.publishFrom(input.Acting(ctx, req.RunID), req, a.Asset, env)
+}
+
+// registerBucket registers the state bucket in the storage that has received the asset of an operation. A failure is only a warning. The
+// ID of its event does not depend on the asset, so that the publishers of a wave report it once.
+func (e Executor) registerBucket(ctx context.Context, o Invocation, req request.Request, input runstore.OperationInput) {
+	a, env, ok := assetOf(req, input)
+	if !ok || e.RegisterBucket == nil {
+		return
+	}
+	for _, d := range e.RegisterBucket(input.Acting(ctx, req.RunID), a, env) {
+		e.Events.Write(ctx, runlog.Event{
+			ID: runlog.EventID(o.Wave, "registration."+runstore.Digest(d.Summary)[:8], runlog.Warned, 0), Type: runlog.Warned,
+			RunID: o.RunID, Root: input.Root, Command: input.Command, Stack: input.Stack, Account: input.Account, Region: input.Region,
+			LogicalID: input.Operation.LogicalID, Wave: o.Wave, Code: d.Code, Message: d.Summary + ": " + d.Detail + ". " + d.Next,
+		})
+	}
 }
 
 // publishFrom publishes an asset from the request's upload if it has one, and with Assets otherwise.
