@@ -24,15 +24,18 @@ type groupWorld struct {
 	inProcess
 	plane *local.Plane
 	clock *clock.Fake
+	reads *readWatch
 }
 
 func newGroupWorld(t *testing.T) groupWorld {
 	t.Parallel()
-	w := groupWorld{inProcess: newInProcess(t, "{}"), clock: clock.NewFake(time.Now())}
+	w := groupWorld{inProcess: newInProcess(t, "{}"), clock: clock.NewFake(time.Now()), reads: &readWatch{}}
 	var err error
 	w.plane, err = local.Open(t.Context(), local.Options{
 		Dir: filepath.Join(w.dir, "local"), Region: localRegion, Clock: offsetClock{offset: w.clock, zero: w.clock.Now()},
-		WrapProvider: func(p provider.Provider) provider.Provider { return walkFaults{p, &walkWorld{}} },
+		WrapProvider: func(p provider.Provider) provider.Provider {
+			return walkFaults{watchedProvider{p, w.reads}, &walkWorld{}}
+		},
 	})
 	if err != nil {
 		t.Fatal(err)

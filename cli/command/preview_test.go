@@ -224,7 +224,7 @@ func (p outsideSandbox) Capabilities() plane.Capabilities {
 
 func TestDeleteRetainedWarnsOutsideAPreview(t *testing.T) {
 	w := newGroupWorld(t)
-	w.synth("Permanent", templateWith(guardedTable("kept")), "App", oneQueue)
+	w.synth("Permanent", templateWith(strings.Replace(guardedTable("kept"), "true", "false", 1)), "App", oneQueue)
 	w.expect(0, "deploy Permanent --yes")
 	w.expect(0, "deploy App --yes --preview pr-1")
 	w.expect(0, "destroy Permanent --dry-run --delete-retained", "!no effect")

@@ -94,7 +94,7 @@ func (e *Engine) exports() resolver.ExportGuard {
 // planner plans stacks.
 func (e *Engine) planner() planner.Planner {
 	return planner.Planner{
-		Objects: e.Objects, States: e.states(), Runs: e.runs(), Providers: e.providers(), Roles: e.Roles,
+		Clock: e.Clock, Objects: e.Objects, States: e.states(), Runs: e.runs(), Providers: e.providers(), Roles: e.Roles,
 		Facts:      resolver.Gatherer{Objects: e.Objects, States: e.states(), Account: e.Facts, Lookups: e.lookups(), Sealing: e.secrets()},
 		Identities: workingstate.IdentityFinder{States: e.states(), StateFormat: e.StateFormat, NewInstance: e.NewInstance},
 		Live:       e.liveReader(), Journal: e.journal(), Macros: e.macros(), Exports: e.exports(),

@@ -9,7 +9,8 @@ import (
 	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 )
 
-// This file has the facts that are needed to destroy a preview (a temporary group of stacks) without leaving anything behind.
+// This file has the facts that are needed to recognize deletion protection, and to destroy a preview (a temporary group of stacks)
+// without leaving anything behind.
 
 // protectionSwitches lists the property names that registry schemas use for deletion protection.
 var protectionSwitches = []string{
@@ -66,6 +67,13 @@ func Unprotected(value any) (_ any, wasOn bool) {
 		return off, true
 	}
 	return value, false
+}
+
+// BlocksDelete reports whether a property value makes a delete fail. MayProtect must be true for the property. An Auto Scaling group that
+// only prevents a forced deletion can still be deleted once it has been scaled in.
+func BlocksDelete(value any) bool {
+	_, on := Unprotected(value)
+	return on && fmt.Sprint(value) != "prevent-force-deletion"
 }
 
 // EmptiedBySDK reports whether a type's SDK provider (Slipway's own code for the type) can empty a resource in order to delete it. That

@@ -24,3 +24,11 @@ func TestUnprotectedTurnsOffOnlyDeletionProtection(t *testing.T) {
 		}
 	}
 }
+
+func TestWhichProtectionBlocksADelete(t *testing.T) {
+	for value, want := range map[any]bool{true: true, "ACTIVE": true, "prevent-all-deletion": true, "prevent-force-deletion": false, false: false, nil: false} {
+		if got := BlocksDelete(value); got != want {
+			t.Errorf("BlocksDelete(%v) = %t, want %t", value, got, want)
+		}
+	}
+}

@@ -106,6 +106,9 @@ func (planner Planner) family(
 	case p != nil && p.undecided != "":
 		p, diags = notCompared(s, p)
 		return p, diags, nil
+	case diags.HasErrors() && p != nil && at.command == runlog.CommandDestroy: // Report all that is in the way at once.
+		more, err := planner.planNested(ctx, req, s, p, earlier)
+		return nil, append(diags, more...), err
 	case diags.HasErrors():
 		return nil, diags, nil
 	}

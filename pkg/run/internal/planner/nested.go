@@ -201,7 +201,8 @@ func (planner Planner) planBelow(ctx context.Context, req request.Request, s req
 		if budget.Exceeded(more) != nil {
 			return diags, nil
 		}
-		if more.HasErrors() {
+		destroyed := cp != nil && situationOf(req).command == runlog.CommandDestroy // A destroy reports all that is in its way at once.
+		if more.HasErrors() && !destroyed {
 			continue
 		}
 		if cp.View.Nested == nil {

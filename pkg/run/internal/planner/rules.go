@@ -88,7 +88,9 @@ var (
 		{code: "termination_protection", in: destroy, lenient: true, judge: pure((*planning).checkProtectionOfEmptied)},
 	}
 	ofRemovals = phase[*planning]{
-		{code: "deletion_protection", in: deploy | destroy, judge: pure((*planning).warnOfDeletes)},
+		{code: "deletion_protection", in: deploy, judge: pure((*planning).warnOfDeletionProtection)},
+		{code: "deletion_protection", in: destroy, lenient: true, judge: (*planning).checkDeletionProtection},
+		{code: "key_of_retained_data", in: deploy | destroy, judge: pure((*planning).warnOfDeletedKeys)},
 		{code: "own_stack", in: deploy | destroy, lenient: true, judge: pure((*planning).checkOwnStackRemovals)},
 	}
 	ofDeletes = phase[*planning]{

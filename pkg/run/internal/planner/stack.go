@@ -9,6 +9,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
 	"github.com/slipway-cdk/slipway/internal/model/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/asset"
+	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
@@ -36,6 +37,7 @@ import (
 // The methods return problems with a stack as diagnostics. A returned error is transient, such as the failure of a store, and the call can
 // be retried. A Planner only holds its dependencies, and keeps nothing but Reads between calls.
 type Planner struct {
+	Clock      clock.Clock
 	Objects    objectstore.Store
 	States     stackstate.Bucket
 	Runs       runstore.Runs
