@@ -53,6 +53,10 @@ type Change struct {
 	MayReplace bool `json:"mayReplace,omitempty"`
 	// Stateful is true if replacing or deleting the deployed resource loses data.
 	Stateful bool `json:"stateful,omitempty"`
+	// StatefulExempt is true if the approval level "stateful" does not count the removal or replacement of this resource. That applies to a
+	// nested stack whose own plan lists its resources, to a function's retained log group, and to a removed SSM parameter that still has the
+	// template's value. The planner sets it.
+	StatefulExempt bool `json:"statefulExempt,omitempty"`
 	// RebuiltIndexes lists the global secondary indexes that are deleted and recreated when a DynamoDB table is updated. The planner requires
 	// the user's consent to rebuild them.
 	RebuiltIndexes []string `json:"rebuiltIndexes,omitempty"`

@@ -31,6 +31,8 @@ func lossOf(s resourcetype.Safeguard, was, is []string) string {
 		return deletedPart(s.Part, was, is)
 	case s.Expires != "":
 		return newExpiry(s.Expires, was, is)
+	case s.Starts != "":
+		return startedExpiry(s.Starts, was, is)
 	case s.On != nil:
 		return lostProtection(name, s.On, was, is)
 	}
@@ -73,6 +75,20 @@ func newExpiry(what string, was, is []string) string {
 	return ""
 }
 
+// startedExpiry treats a value that is neither true nor false, such as a dynamic reference, as the worse case.
+func startedExpiry(what string, was, is []string) string {
+	for i := range was {
+		switch {
+		case was[i] == "true" || is[i] == "false":
+		case is[i] == "true":
+			return "turns on " + what
+		default:
+			return "may turn on " + what
+		}
+	}
+	return ""
+}
+
 func deletedPart(what string, was, is []string) string {
 	gone := slices.DeleteFunc(slices.Clone(was), func(name string) bool { return name == "" || slices.Contains(is, name) })
 	switch {
@@ -85,7 +101,7 @@ func deletedPart(what string, was, is []string) string {
 }
 
 // Losses lists the ways in which an in-place update puts data at risk: it deletes a stateful part of the resource, shortens a retention
-// period, or turns off backups or a protection.
+// period, lets data expire, or turns off backups or a protection.
 func (c Change) Losses() []Loss {
 	if c.Action != ActionUpdate {
 		return nil

@@ -13,6 +13,9 @@ func TestAnUpdateThatLosesDataOrASafeguardIsDestructive(t *testing.T) {
 	expires := func(id, days string) string {
 		return `{"Id":"` + id + `","Status":"Enabled","ExpirationInDays":` + days + `}`
 	}
+	ttl := func(enabled string) string {
+		return `"TimeToLiveSpecification":{"AttributeName":"at","Enabled":` + enabled + `}`
+	}
 	const lowered = "lowers LifecycleConfiguration.Rules.ExpirationInDays from "
 	const images = `"LifecyclePolicy":{"LifecyclePolicyText":"{\"rules\":[{\"rulePriority\":1,\"action\":{\"type\":\"expire\"},` +
 		`\"selection\":{\"tagStatus\":\"any\",\"countType\":\"imageCountMoreThan\",\"countNumber\":5}}]}"}`
@@ -35,6 +38,12 @@ func TestAnUpdateThatLosesDataOrASafeguardIsDestructive(t *testing.T) {
 		{"fewer images", "ECR::Repository", images, strings.Replace(images, "5", "3", 1), "changes when images expire"},
 		{"no more rules for images", "ECR::Repository", images, ``, ""},
 		{"a key that is disabled", "KMS::Key", ``, `"Enabled":false`, "turns off Enabled"},
+		{"a new time to live", "DynamoDB::Table", ``, ttl("true"), "turns on the time to live of its items"},
+		{"a time to live that is enabled", "DynamoDB::GlobalTable", ttl("false"), ttl(`"true"`), "turns on the time to live of its items"},
+		{"a time to live from a dynamic reference", "DynamoDB::Table", ``, ttl(`"{{resolve:ssm:a}}"`), "may turn on the time to live of its items"},
+		{"a new time to live that is disabled", "DynamoDB::Table", ``, ttl("false"), ""},
+		{"a time to live that is disabled", "DynamoDB::Table", ttl("true"), ttl("false"), ""},
+		{"no more time to live", "DynamoDB::Table", ttl("true"), ``, ""},
 		{"an index that is removed", "DynamoDB::Table", index("a", "b"), index("b"), "deletes the global secondary index a"},
 		{"an index that is renamed", "DynamoDB::Table", index("a"), index("b"), "deletes the global secondary index a"},
 		{"all indexes", "DynamoDB::Table", index("a", "b"), ``, "deletes the global secondary index a, b"},

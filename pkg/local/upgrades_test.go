@@ -67,10 +67,13 @@ func TestTheLevelsStopTheUpgradesThatLoseAResource(t *testing.T) {
 			}
 
 			lost := lostSince(t, p, before, h.RunID)
+			after := entriesOf(t, p)
 			if len(lost) > 0 && !risks.MayDestroy() {
 				t.Errorf("the plan is not destructive, and the deploy has deleted or replaced %q", lost)
 			}
-			stateful := slices.DeleteFunc(slices.Clone(lost), func(name string) bool { return !diff.Stateful(before[name]) })
+			stateful := slices.DeleteFunc(slices.Clone(lost), func(name string) bool {
+				return !diff.Stateful(before[name]) || losesNoData(name, before, after)
+			})
 			var reasons []string
 			for _, risk := range risks.Stateful {
 				reasons = append(reasons, risk.LogicalID+" "+risk.Reason)
@@ -82,6 +85,28 @@ func TestTheLevelsStopTheUpgradesThatLoseAResource(t *testing.T) {
 				risks.MayDestroy(), len(lost), risks.MayLoseData(), len(stateful), strings.Join(reasons, "; "))
 		})
 	}
+}
+
+// losesNoData reports whether a stateful resource that a deploy has removed or replaced is one that the level does not count. The resources
+// of a nested stack have entries of their own, and nothing but the deploys writes to a parameter here.
+func losesNoData(name string, before, after map[string]*state.Resource) bool {
+	was := before[name]
+	switch was.ResourceType {
+	case "AWS::CloudFormation::Stack", "AWS::SSM::Parameter":
+		return after[name] == nil
+	case "AWS::Logs::LogGroup":
+		retained := diff.Retained(was.DeletionPolicy)
+		if after[name] != nil {
+			retained = after[name].UpdateReplacePolicy == "Retain"
+		}
+		for _, r := range before {
+			logging, _ := r.Properties["LoggingConfig"].(map[string]any)
+			if r.ResourceType == "AWS::Lambda::Function" && (was.PhysicalID == "/aws/lambda/"+r.PhysicalID || logging["LogGroup"] == any(was.PhysicalID)) {
+				return retained
+			}
+		}
+	}
+	return false
 }
 
 // namesStatefulType reports whether any template of an assembly, nested or not, has a stateful resource.

@@ -38,3 +38,29 @@ func TestACallerCannotHideADuplicateStackFromItsApprovers(t *testing.T) {
 		})
 	}
 }
+
+// A deployment of two stacks plans each of them again in its own run, which has no plans of nested stacks.
+func TestARemovedNestedStackNeedsAnApprovalOnlyForItsData(t *testing.T) {
+	deploy := func(c *company, inner object) string {
+		web := object{"A": showing("old")}
+		if inner != nil {
+			web["Inner"] = object{
+				"Type": "AWS::CloudFormation::Stack", "Metadata": object{"aws:asset:path": "inner.json"},
+				"Properties": object{"TemplateURL": "https://assets.s3.amazonaws.com/inner.json"},
+			}
+		}
+		files := filesOf(map[string]object{"config": one("A", showing("old")), "web": resources(web)})
+		files["inner.json"] = encoded(one("B", inner))
+		asm := c.assemblyOf(files)
+		return must(c.as(ann).Submit(c.Context(), asm, asm.Stacks, run.Submission{Command: runlog.CommandDeploy}))(c)
+	}
+	inCompany(t, 1000, whenStateful, func(c *company) {
+		c.succeeds(deploy(c, topic(object{})))
+		c.succeeds(deploy(c, nil))
+		c.succeeds(deploy(c, object{"Type": "AWS::SQS::Queue"}))
+		id := deploy(c, nil)
+		c.waiting(id)
+		must(c.review(olivia, id, approval.Approve))(c)
+		c.succeeds(id)
+	})
+}

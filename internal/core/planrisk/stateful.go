@@ -67,7 +67,7 @@ func (s surroundings) ofRemoval(c diff.Change) DataRisk {
 	facts := resourcetype.Of(c.Type)
 	// The app has already left the old resource of an earlier replacement, so retaining it changes nothing.
 	unused := c.Leftover != "" && !s.adopted[c.LogicalID]
-	if !c.Stateful && !facts.ManagesStore || c.HeldBy != "" || c.Retain && unused {
+	if (!c.Stateful && !facts.ManagesStore) || c.StatefulExempt || c.HeldBy != "" || (c.Retain && unused) {
 		return DataRisk{}
 	}
 	risk := DataRisk{Deletes: !c.Retain, Empty: c.Leftover == "" && s.created[resourcetype.Canonical(c.Type)] && s.startsEmpty(c)}
@@ -90,7 +90,7 @@ func (s surroundings) ofRemoval(c diff.Change) DataRisk {
 // ofReplacement also describes an update that may turn out to be a replacement.
 func (s surroundings) ofReplacement(c diff.Change) DataRisk {
 	// The plan of a rollback does not mark a retained resource as stateful.
-	if !c.Stateful && !statefulType(cmp.Or(c.OldType, c.Type)) || c.HeldBy != "" {
+	if (!c.Stateful && !statefulType(cmp.Or(c.OldType, c.Type))) || c.StatefulExempt || c.HeldBy != "" {
 		return DataRisk{}
 	}
 	certain := c.Action == diff.ActionReplace && !c.Speculative

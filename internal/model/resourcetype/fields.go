@@ -32,10 +32,11 @@ type Write struct {
 	Properties        map[string]any
 }
 
-// Safeguard is a setting whose change can lose data or turn off a protection. There are four kinds:
+// Safeguard is a setting whose change can lose data or turn off a protection. There are five kinds:
 //   - If On is set, the setting enables a protection.
 //   - If Part is set, the setting lists parts of the resource that store data.
 //   - If Expires is set, the setting is a document with rules that delete data.
+//   - If Starts is set, the setting is a switch that lets data expire.
 //   - Otherwise, the setting is a retention period.
 type Safeguard struct {
 	// Path is the setting's dot-separated property path. "*" stands for every item of a list.
@@ -48,6 +49,8 @@ type Safeguard struct {
 	Part string
 	// Expires says in words what the setting's rules delete.
 	Expires string
+	// Starts says in words what the switch turns on.
+	Starts string
 }
 
 // Unlimited is the value of a retention period that never ends.
@@ -60,6 +63,10 @@ func protection(path, unset string, on ...string) Safeguard {
 }
 
 func expiry(path, what string) Safeguard { return Safeguard{Path: path, Expires: what} }
+
+func expirySwitch(path, what string) Safeguard {
+	return Safeguard{Path: path, Unset: "false", Starts: what}
+}
 
 func part(path, what string) Safeguard { return Safeguard{Path: path, Part: what} }
 

@@ -62,6 +62,7 @@ func tableSafeguards(regional string) []Safeguard {
 	return []Safeguard{
 		part("GlobalSecondaryIndexes.*.IndexName", "global secondary index"),
 		part("StreamSpecification.StreamViewType", "stream of type"),
+		expirySwitch("TimeToLiveSpecification.Enabled", "the time to live of its items"),
 		protection(regional+"DeletionProtectionEnabled", "false", "true"),
 		protection(regional+recovery+"PointInTimeRecoveryEnabled", "false", "true"),
 		retention(regional+recovery+"RecoveryPeriodInDays", "35"),

@@ -40,7 +40,7 @@ func (d *deployment) judgeNewStacks(ctx context.Context) error {
 		}
 		// The plan run has warned of stacks with the same name. Only the refusal of an exported stack is checked again.
 		byName := !req.Options.NoCloudFormation && req.PlanRun == ""
-		if s.Approval != nil && s.Approval.Stateful {
+		if asksIfStateful(s) {
 			byName = true // The admission rule asks about a duplicate, whatever the caller has seen or chosen.
 		}
 		group.Go(func() (err error) {

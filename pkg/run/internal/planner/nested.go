@@ -211,6 +211,9 @@ func (planner Planner) planBelow(ctx context.Context, req request.Request, s req
 		cp.View.Nested.Parent, cp.View.Nested.LogicalID, cp.View.Nested.Gone = s.Name, n.logicalID, n.gone && cp.View.Command == string(runlog.CommandDeploy)
 		p.Children = append(p.Children, cp)
 		cp.nestIn(p)
+		if n.gone {
+			p.exemptNested(n.logicalID)
+		}
 		if cp.View.Nested.Undecided == "" && !n.gone {
 			at := situationOf(req)
 			if more, err = planner.judgePlan(ctx, ofNested, at.below(at.command), req, s, cp); err != nil {
@@ -386,6 +389,7 @@ func (planner Planner) planGone(ctx context.Context, req request.Request, child 
 	from := &origins{tree: child.Constructs, record: ws.Persisted}
 	c.diags = from.locate(c.diags)
 	cp.nameRetained()
+	c.exemptRemovals(ctx)
 	cp.noteLiftedLimits(child)
 	return cp, slices.Concat(c.notes, c.diags).InStack(child.Name), err
 }

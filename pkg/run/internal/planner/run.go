@@ -32,6 +32,11 @@ func (planner Planner) Run(ctx context.Context, h runlog.Header, req request.Req
 	if diags = append(diags, more...); diags.HasErrors() {
 		return File{}, diags, nil
 	}
+	if asksIfStateful(s) && (!at.nested || at.command == runlog.CommandDeploy) { // Only these runs are judged again.
+		if err := planner.exemptNestedWithoutData(ctx, req, s, p); err != nil {
+			return File{}, nil, err
+		}
+	}
 	if refused, err := planner.judgePlan(ctx, ofApproval, at, req, s, p); err != nil || refused != nil {
 		return File{}, refused, err
 	}

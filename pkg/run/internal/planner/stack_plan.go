@@ -61,6 +61,7 @@ func (planner Planner) planStack(
 	}
 	c.diags = from.locate(c.diags)
 	c.plan.display(from, req.PlanRun)
+	c.exemptRemovals(ctx)
 	c.plan.diags = slices.Concat(c.notes, c.diags).InStack(s.Name)
 	return c.plan, slices.Clone(c.plan.diags), nil
 }

@@ -1,0 +1,104 @@
+package planner
+
+import (
+	"context"
+	"slices"
+
+	"github.com/slipway-cdk/slipway/internal/core/planrisk"
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
+	"github.com/slipway-cdk/slipway/pkg/diff"
+	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
+	"github.com/slipway-cdk/slipway/pkg/run/request"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+)
+
+// This file sets diff.Change.StatefulExempt. Each exemption needs evidence that the plan's changes alone don't have. Without that evidence,
+// the change counts as data at risk.
+
+// exemptRemovals marks the stateful resources that leave a stack without a risk to its data. The plan must name its retained resources.
+func (c *planning) exemptRemovals(ctx context.Context) {
+	c.plan.exemptRetainedLogs()
+	byDeploy := situationOf(c.req).command == runlog.CommandDeploy || c.req.Stacks[0].Part.Pruned
+	if byDeploy && (c.at.pass == deploymentPass || asksIfStateful(c.stack)) {
+		c.exemptParameters(ctx)
+	}
+}
+
+// asksIfStateful reports whether a stack's own run is judged by the level stateful again.
+func asksIfStateful(s request.Stack) bool { return s.Approval != nil && s.Approval.Stateful }
+
+// exemptRetainedLogs marks the retained log groups of the stack's functions. The logs stay, and a function does not read them.
+func (p *Stack) exemptRetainedLogs() {
+	for i, change := range p.View.Changes {
+		if change.RetainedID == "" || !resourcetype.IsLogGroup(change.Type) || change.OldType != "" || p.current == nil {
+			continue
+		}
+		for _, r := range p.current.Resources {
+			if name, _ := resourcetype.ImplicitLogGroup(r.ResourceType, r.PhysicalID, r.Properties); name == change.RetainedID {
+				p.View.Changes[i].StatefulExempt = true
+			}
+		}
+	}
+}
+
+// exemptParameters marks the removed SSM parameters that still have the value which the template gave them. It reads them, because a
+// template often has only a placeholder, which somebody overwrites later. The state lacks a secret value, so that never matches.
+func (c *planning) exemptParameters(ctx context.Context) {
+	const value = "Value"
+	changes := c.plan.View.Changes
+	var reads []*liveRead
+	for i, change := range changes {
+		r := workingstate.Entry(c.plan.current, change.LogicalID)
+		if r != nil && change.Action == diff.ActionDelete && change.Leftover == "" && resourcetype.Of(change.Type).ValueInTemplate {
+			reads = append(reads, &liveRead{change: i, resource: r, properties: []string{value}})
+		}
+	}
+	c.readLive(ctx, reads)
+	for _, read := range reads {
+		given, _ := jsonvalue.FormatScalar(read.resource.Properties[value])
+		live, _ := jsonvalue.FormatScalar(read.found.Properties[value])
+		unchanged := read.err == nil && given != "" && live == given
+		changes[read.change].StatefulExempt = unchanged || provider.IsNotFound(read.err)
+	}
+}
+
+// exemptNested marks the removal of a nested stack whose own plan shows what happens to its resources.
+func (p *Stack) exemptNested(logicalID string) {
+	for i, change := range p.View.Changes {
+		if change.LogicalID == logicalID && removesNested(change) {
+			p.View.Changes[i].StatefulExempt = true
+		}
+	}
+}
+
+func removesNested(change diff.Change) bool {
+	return resourcetype.IsStack(change.Type) && change.Action == diff.ActionDelete && change.Leftover == ""
+}
+
+// exemptNestedWithoutData marks the removed nested stacks in which no data is at risk. It is for a stack's own run, whose plan has no plans
+// of nested stacks. The run that destroys a nested stack is not judged again, so its parent has to look.
+func (planner Planner) exemptNestedWithoutData(ctx context.Context, req request.Request, s request.Stack, p *Stack) error {
+	for _, change := range slices.Clone(p.View.Changes) {
+		if !removesNested(change) {
+			continue
+		}
+		n := nestedStack{logicalID: change.LogicalID, gone: true, retained: change.Retain}
+		child := nestedRequest(s, n)
+		gone, diags, err := planner.planGone(ctx, req, child, n, nil)
+		if err != nil {
+			return err
+		}
+		if diags.HasErrors() {
+			continue
+		}
+		if err := planner.exemptNestedWithoutData(ctx, req, child, gone); err != nil {
+			return err
+		}
+		if len(planrisk.DataRisks(gone.View)) == 0 {
+			p.exemptNested(change.LogicalID)
+		}
+	}
+	return nil
+}
