@@ -18,6 +18,7 @@ var notSimulated = map[string]string{
 	"Roles":          "no stack has an execution role",
 	"AssetTargets":   "the simulated publisher needs no bucket",
 	"AssetPublished": "the simulated callers omit no asset",
+	"RegisterBucket": "the simulated publisher has no bucket to register in",
 	"Judge":          "no command has plan policies",
 	"Alias":          "only the programs of release 0.2.0 look for the alias",
 	"StateFormat":    "new stacks get the default format",
