@@ -96,7 +96,7 @@ func (r *refactoring) describe(left remainder) (list []tasks.Remaining) {
 // address returns a location as --move takes it. It has the account and the region if another stack has the same name.
 func (r *refactoring) address(p location) string {
 	if slices.ContainsFunc(r.stacks, func(st *statecmd.Stack) bool { return st != p.stack && st.Name == p.stack.Name }) {
-		return p.stack.StackRef.String() + "/" + p.id
+		return p.stack.String() + "/" + p.id
 	}
 	return p.String()
 }
