@@ -167,11 +167,11 @@ func TestOnAControlPlaneAFailureStopsTheChainsOfOtherProvisioners(t *testing.T) 
 func TestOnAControlPlaneAChainNeedsOneProvisioner(t *testing.T) {
 	onControlPlane(t, func(h *hosted) {
 		invocations := map[string]int{}
-		h.before = func(call string) error {
+		h.beforeInvocations(func(call string) error {
 			function, _, _ := strings.Cut(call, " ")
 			invocations[function]++
 			return nil
-		}
+		})
 		h.succeeded(h.execute(h.submitApp(only(chained()))), did(counts{Created: 4}))
 		same(h, "the invocations", map[string]int{"planner": 2, "provisioner": 1}, invocations)
 	})

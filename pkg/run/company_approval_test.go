@@ -211,12 +211,12 @@ func TestAnApprovedStackIsHeldToTheValuesThatItsPlanHasRead(t *testing.T) {
 			c.ssm["name"] = "approved"
 			template := resources(object{"A": showing(ref("Name"))})
 			template["Parameters"] = object{"Name": object{"Type": "AWS::SSM::Parameter::Value<String>", "Default": "name"}}
-			c.before = func(call string) error {
+			c.beforeInvocations(func(call string) error {
 				if strings.Contains(call, `"action":"open"`) && strings.Contains(call, `"execution":"web-`) {
 					c.ssm["name"] = value
 				}
 				return nil
-			}
+			})
 			// With a second stack, each has an execution of its own, and is planned again in it.
 			asm := c.synthesize(map[string]object{"web": template, "web2": one("B", showing("x"))})
 			id := must(c.as(ann).Submit(c.Context(), asm, asm.Stacks, run.Submission{Command: runlog.CommandDeploy}))(c)

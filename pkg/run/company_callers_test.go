@@ -186,7 +186,7 @@ func TestACallerCannotPoseAsASuccessorOrAnotherRun(t *testing.T) {
 		c.waiting(id)
 
 		var once sync.Once
-		c.before = func(call string) error {
+		c.beforeInvocations(func(call string) error {
 			if strings.Contains(call, `"action":"next"`) && strings.Contains(call, `"execution":"web-deploy-`+id) {
 				once.Do(func() { // the stack's run exists, and its execution does not
 					child := c.children(id)["web"]
@@ -196,7 +196,7 @@ func TestACallerCannotPoseAsASuccessorOrAnotherRun(t *testing.T) {
 				})
 			}
 			return nil
-		}
+		})
 		must(c.review(olivia, id, approval.Approve))(c)
 		equal(c, 2, c.succeeds(id).Counts.Created, "created: %v")
 	})

@@ -146,12 +146,12 @@ func TestEveryAnnouncedUploadEndsInARun(t *testing.T) {
 	app := map[string]object{"web": resources(object{"A": topic(object{})})}
 	inCompany(t, 1000, everybody, func(c *company) {
 		unstarted := c.drop("inbox/ci/a.zip", app, func(context.Context, string, []byte) error { return nil })
-		c.before = func(call string) error {
+		c.beforeInvocations(func(call string) error {
 			if strings.Contains(call, "b.zip") {
 				return &asl.FunctionError{Type: "Runtime.ExitError", Message: "signal: killed"}
 			}
 			return nil
-		}
+		})
 		crashed := c.drop("inbox/ci/b.zip", app, c.StartExecution)
 		time.Sleep(10 * time.Minute)
 		must(c.engine.Sweep(c.Context()))(c)
@@ -164,12 +164,12 @@ func TestEveryAnnouncedUploadEndsInARun(t *testing.T) {
 
 func TestARunThatDiedShowsTheCause(t *testing.T) {
 	inCompany(t, 1000, everybody, func(c *company) {
-		c.before = func(call string) error {
+		c.beforeInvocations(func(call string) error {
 			if strings.Contains(call, `"action":"next"`) && strings.Contains(call, `"decision":2`) {
 				return &asl.FunctionError{Type: "Runtime.ExitError", Message: "signal: killed"}
 			}
 			return nil
-		}
+		})
 		root := c.outcome(c.requestDeploy(ann, "web", resources(object{"A": topic(object{})})))
 		c.fails(c.children(root.RunID)["web"].RunID, "its execution ended with Runtime.ExitError: signal: killed")
 	})

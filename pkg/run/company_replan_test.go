@@ -62,7 +62,7 @@ func TestAStackThatBroadensWhenItIsPlannedAgainStopsAndAsks(t *testing.T) {
 				inCompany(t, 1000, whenBroadening, func(c *company) {
 					c.ssm["trusted"] = before
 					c.succeeds(c.deployTrusting(admin, "one", stack != "web"))
-					c.before = func(call string) error {
+					c.beforeInvocations(func(call string) error {
 						switch {
 						case strings.Contains(call, `"op":"Setting"`):
 							c.ssm["trusted"] = after
@@ -70,7 +70,7 @@ func TestAStackThatBroadensWhenItIsPlannedAgainStopsAndAsks(t *testing.T) {
 							c.ssm["trusted"] = test.then
 						}
 						return nil
-					}
+					})
 					id := c.deployTrusting(ann, "two", stack != "web")
 					time.Sleep(time.Hour)
 					asking := timeline.WaitingRun(c.header(id), must(c.log.ListRuns(c.Context(), runlog.Filter{Root: id}))(c))

@@ -71,10 +71,10 @@ func metered(c *company) *meteredCompany {
 		}
 		return c.StartExecution(ctx, name, input)
 	}
-	c.before = func(string) error {
+	c.beforeInvocations(func(string) error {
 		m.count("invocation")
 		return nil
-	}
+	})
 	return m
 }
 

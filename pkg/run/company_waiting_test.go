@@ -107,10 +107,10 @@ func TestARunThatWaitsForALockReportsItUsesNoCapacityAndIsWoken(t *testing.T) {
 func TestAPollThatFindsNothingNewIsOneInvocationAndWritesNothing(t *testing.T) {
 	inCompany(t, 1000, everybody, func(c *company) {
 		var invocations, writes atomic.Int64
-		c.before = func(string) error {
+		c.beforeInvocations(func(string) error {
 			invocations.Add(1)
 			return nil
-		}
+		})
 		c.aroundStores(func(call intercept.Call) error {
 			if call.Writes {
 				writes.Add(1)
@@ -182,12 +182,12 @@ func TestServerErrorsAreRetriedAndADenialIsNot(t *testing.T) {
 
 func TestAnOperationThatAlwaysMeetsServerErrorsFailsAfterTwoHours(t *testing.T) {
 	onControlPlane(t, func(h *hosted) {
-		h.before = func(call string) error {
+		h.beforeInvocations(func(call string) error {
 			if strings.HasPrefix(call, "provisioner ") {
 				return &asl.FunctionError{Type: "Lambda.ServiceException"}
 			}
 			return nil
-		}
+		})
 		began := time.Now()
 		stack := h.execute(h.submitDeploy(one("A", topic(object{}))))
 		if took := time.Since(began); stack.Result != runlog.ResultFailed || took < 2*time.Hour || took > 130*time.Minute {

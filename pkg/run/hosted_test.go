@@ -4,6 +4,7 @@ import (
 	"context"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -30,8 +31,8 @@ const (
 type hosted struct {
 	*world
 	x *asl.Executor
-	// before runs ahead of every invocation, which it can fail. call is the function's name and its payload.
-	before func(call string) error
+	// before is atomic, because tests set it while executions are running.
+	before atomic.Pointer[func(call string) error]
 
 	mu sync.Mutex
 	// throttled has the end of each service's throttling, and refused counts the requests that have met it.
@@ -44,7 +45,7 @@ type hosted struct {
 func onControlPlane(t *testing.T, test func(h *hosted)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		h := &hosted{world: newWorld(t), throttled: map[string]time.Time{}, before: func(string) error { return nil }}
+		h := &hosted{world: newWorld(t), throttled: map[string]time.Time{}}
 		h.clk, h.cloud.clk = clock.NewFake(time.Now()), clock.Real{}
 		e := h.engine
 		e.Objects = intercept.Objects(func(_ intercept.Call, do func(objectstore.Store) error) error {
@@ -72,9 +73,12 @@ func onControlPlane(t *testing.T, test func(h *hosted)) {
 	})
 }
 
+// beforeInvocations runs hook ahead of every invocation, which it can fail. call is the function's name and its payload.
+func (h *hosted) beforeInvocations(hook func(call string) error) { h.before.Store(&hook) }
+
 // throttleFrom throttles a service for a time, from the first invocation that contains all parts.
 func (h *hosted) throttleFrom(service string, d time.Duration, parts ...string) {
-	h.before = func(call string) error {
+	h.beforeInvocations(func(call string) error {
 		h.mu.Lock()
 		defer h.mu.Unlock()
 		begins := h.throttled[service].IsZero()
@@ -85,7 +89,7 @@ func (h *hosted) throttleFrom(service string, d time.Duration, parts ...string) 
 			h.throttled[service] = time.Now().Add(d)
 		}
 		return nil
-	}
+	})
 }
 
 func (h *hosted) throttles(service string) bool {
@@ -100,8 +104,10 @@ func (h *hosted) throttles(service string) bool {
 
 // Invoke implements asl.Functions.
 func (h *hosted) Invoke(ctx context.Context, function string, payload []byte) ([]byte, error) {
-	if err := h.before(function + " " + string(payload)); err != nil {
-		return nil, err
+	if before := h.before.Load(); before != nil {
+		if err := (*before)(function + " " + string(payload)); err != nil {
+			return nil, err
+		}
 	}
 	if h.throttles("Lambda") || h.throttles(function) {
 		return nil, &asl.FunctionError{Type: "Lambda.TooManyRequestsException", Message: "Rate Exceeded."}

@@ -109,7 +109,7 @@ func TestThePlannersOwnRetriesCountTowardsTheHistory(t *testing.T) {
 func TestStrikesEndAnOperationWhoseFunctionCrashesBetweenThrottling(t *testing.T) {
 	onControlPlane(t, func(h *hosted) {
 		calls, crashes := 0, 0
-		h.before = func(call string) error {
+		h.beforeInvocations(func(call string) error {
 			if !strings.HasPrefix(call, "provisioner ") {
 				return nil
 			}
@@ -118,7 +118,7 @@ func TestStrikesEndAnOperationWhoseFunctionCrashesBetweenThrottling(t *testing.T
 			}
 			crashes++
 			return &asl.FunctionError{Type: "Runtime.ExitError"}
-		}
+		})
 		stack := h.execute(h.submitDeploy(one("A", topic(object{}))))
 		equal(h, runlog.ResultFailed, stack.Result, "the result is %s")
 		equal(h, 5, crashes, "it crashed %d times")
@@ -129,7 +129,7 @@ func TestStrikesEndAnOperationWhoseFunctionCrashesBetweenThrottling(t *testing.T
 func TestStrikesEndAPollThatCrashesBetweenWaits(t *testing.T) {
 	onControlPlane(t, func(h *hosted) {
 		began, crashes := time.Now(), 0
-		h.before = func(call string) error {
+		h.beforeInvocations(func(call string) error {
 			if !strings.HasPrefix(call, "provisioner ") || time.Since(began) < time.Minute {
 				return nil
 			}
@@ -137,7 +137,7 @@ func TestStrikesEndAPollThatCrashesBetweenWaits(t *testing.T) {
 				crashes++
 			}
 			return &asl.FunctionError{Type: "Runtime.ExitError"}
-		}
+		})
 		stack := h.execute(h.submitDeploy(topics(h.world, "T", 1, time.Hour), noRollback))
 		equal(h, runlog.ResultFailed, stack.Result, "the result is %s")
 		equal(h, 5, crashes, "it crashed %d times")
@@ -201,14 +201,14 @@ func TestRunsOfOneAccountShareAPace(t *testing.T) {
 		var second []time.Time
 		first, other := topics(h.world, "A", 1, 0), topics(h.world, "B", 6, 0)
 		h.cloud.script("create A00", script{fails: failsUntil(2, provider.KindThrottled)})
-		h.before = func(call string) error {
+		h.beforeInvocations(func(call string) error {
 			if strings.Contains(call, `"op":"B`) {
 				mu.Lock()
 				defer mu.Unlock()
 				second = append(second, time.Now())
 			}
 			return nil
-		}
+		})
 		h.succeeded(h.execute(h.submit(order{stack: "One", template: first})))
 		var stored struct {
 			Paces map[string]struct{ PerSecond float64 }

@@ -54,12 +54,12 @@ func TestADeployIsBoundToItsOwnPlanUnlessItMayWaitForALock(t *testing.T) {
 			}
 			first, _ := c.ownPlan(version("1"), run.Options{})
 			c.succeeds(first.RunID)
-			c.before = func(call string) error {
+			c.beforeInvocations(func(call string) error {
 				if strings.Contains(call, `"action":"open"`) && strings.Contains(call, `"execution":"App-`) {
 					c.edit(func(rec *state.Record) { rec.Resources["A"].Properties = object{"DisplayName": "theirs"} })
 				}
 				return nil
-			}
+			})
 			h, _ := c.ownPlan(version("2"), run.Options{WaitForLock: waitForLock})
 			equal(c, result, c.outcome(h.RunID).Result, "the result is %s")
 		})
