@@ -24,6 +24,8 @@ type Client struct {
 	HTTP     *http.Client // normally from NewHTTPClient; nil means http.DefaultClient
 	// FullWait makes creates and updates finish only when CloudFormation would consider the resource stable.
 	FullWait bool
+	// DeleteContents makes Delete empty a bucket or repository first.
+	DeleteContents bool
 }
 
 // Connections is the number of idle connections that a client from NewHTTPClient keeps. It exceeds the number of calls that a run has in
@@ -59,7 +61,7 @@ func (c *Client) Update(ctx context.Context, typeName, identifier string, known,
 // Delete starts deleting a resource. The properties in `known` distinguish resources that have the same ID under different parents.
 func (c *Client) Delete(ctx context.Context, typeName, identifier string, known map[string]any, clientToken string) (ProgressEvent, error) {
 	var e ProgressEvent
-	return e, c.call(ctx, "Delete", directInput{Type: typeName, Identifier: identifier, Known: known, ClientToken: clientToken}, &e)
+	return e, c.call(ctx, "Delete", directInput{Type: typeName, Identifier: identifier, Known: known, ClientToken: clientToken, DeleteContents: c.DeleteContents}, &e)
 }
 
 // Snapshot takes a named final snapshot of a resource of any type. It is idempotent. If the resource does not exist, the error code is

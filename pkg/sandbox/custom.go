@@ -6,6 +6,7 @@ import (
 	"database/sql"
 	"encoding/hex"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"maps"
 	"strings"
@@ -90,7 +91,7 @@ func (s *Sandbox) invokeCustom(ctx context.Context, caller Caller, e CustomResou
 			err = apiError(codeValidation, "RequestType must be Create, Update or Delete")
 		}
 		if err == nil && response.Status == statusSuccess {
-			err = c.writeExports()
+			err = errors.Join(c.writeExports(), c.removeContents())
 		}
 		if err != nil {
 			return err
@@ -165,6 +166,9 @@ func (c *customCall) link(row *resourceRow) error {
 }
 
 func (c *customCall) update() (CustomResourceResponse, error) {
+	if store := c.autoDeletedStore(); store != "" {
+		return c.updateAutoDelete(store)
+	}
 	physical := c.event.PhysicalResourceID
 	// Look the resource up without its resource type, because an update of a custom resource may change the type's name.
 	var id int64

@@ -25,6 +25,7 @@ const DatabaseName = "sandbox.db"
 //
 // The `cascades` table lists the resources that are being deleted together with the resource that owns them. The `news` table lists recent
 // writes, to simulate eventual consistency (eventual.go). The `versions` table has the versions of parameters and secrets (versions.go).
+// The `claims` table has the names that resources reserve, and the contents of stores (contents.go).
 const tables = `
 CREATE TABLE IF NOT EXISTS resources (
 	id INTEGER PRIMARY KEY, account TEXT NOT NULL, region TEXT NOT NULL, type TEXT NOT NULL, identifier TEXT NOT NULL,

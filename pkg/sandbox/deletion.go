@@ -21,6 +21,11 @@ func (o *operation) delete() error {
 	if by := protectedBy(row.model); by != "" {
 		return o.recordFailure(o.identifier, fail(failureInvalidRequest, "the %s is currently protected against deletion by its %s", o.typeName, by))
 	}
+	if blocked, err := o.blockedByContents(row); err != nil {
+		return err
+	} else if blocked {
+		return o.recordFailure(o.identifier, fail(failureInvalidRequest, "the %s is not empty", o.typeName))
+	}
 	d := &deletion{o: o, deleting: map[int64]resourceRow{row.id: row}, order: []int64{row.id}}
 	if err := d.cascade(); err != nil {
 		return err

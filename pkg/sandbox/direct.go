@@ -25,6 +25,8 @@ type directInput struct {
 	Settled bool `json:"settled,omitempty"`
 	// Unattended is true if the request should return at once, without waiting for the custom resource's handler to respond.
 	Unattended bool `json:"unattended,omitempty"`
+	// DeleteContents is true if a delete empties the bucket or repository first.
+	DeleteContents bool `json:"deleteContents,omitempty"`
 }
 
 // DirectResource is a resource as its service's own API returns it.
@@ -61,6 +63,7 @@ func (s *Sandbox) direct(ctx context.Context, caller Caller, operation string, b
 		m.op = opDelete
 		m.desired = nil
 		m.label = ""
+		m.deleteContents = in.DeleteContents
 		return s.submit(ctx, m)
 	case "Get":
 		return s.get(ctx, caller, in)

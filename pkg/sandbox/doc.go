@@ -11,9 +11,10 @@
 //   - The lifecycle of a request: engine.go (acceptance), lifecycle.go (create, update, cancel), deletion.go (delete and cascading
 //     deletes), requests.go (operations and client tokens), custom.go (custom resource handlers), eventual.go (eventual consistency, by
 //     the rules of package eventual).
+//   - Data: contents.go (the keys that tests put into a store), emptying.go (the CDK's handlers that remove them).
 //   - Storage: database.go, resources.go, inventory.go.
 //   - Wire protocols: http.go, cloudcontrol.go, direct.go, sts.go.
 //   - The Go API: sandbox.go, client.go.
 //
-// The sandbox does not simulate S3 objects, policy evaluation, networks or running code. It stores only each resource's properties.
+// The sandbox does not simulate the S3 API, policy evaluation, networks or running code.
 package sandbox

@@ -112,6 +112,8 @@ type mutation struct {
 	label string
 	// stabilize is true if the caller waits for the resource to stabilize, as CloudFormation does.
 	stabilize bool
+	// deleteContents is true if a delete empties the bucket or repository first.
+	deleteContents bool
 }
 
 // digest returns a hash that is equal for identical requests.

@@ -49,10 +49,11 @@ func (d *Direct) Create(ctx context.Context, req provider.Request) (provider.Pro
 	return d.progress(ctx, req, ev, 0, err)
 }
 
-// clientFor returns a copy of the sandbox's client. Its FullWait field is true if the request asks to wait as long as CloudFormation would.
+// clientFor returns a copy of the sandbox's client, with the options of the request.
 func (d *Direct) clientFor(req provider.Request) *sandbox.Client {
 	c := *d.Client(req.Account, req.Region)
 	c.FullWait = req.Wait == provider.WaitFull
+	c.DeleteContents = req.DeleteContents
 	return &c
 }
 
@@ -68,7 +69,7 @@ func (d *Direct) Delete(ctx context.Context, req provider.Request) (provider.Pro
 		// This provider can't take a final snapshot. Wrap it in Snapshots for that.
 		return provider.Progress{}, provider.NoFinalSnapshot(req, "the direct API")
 	}
-	ev, err := d.Client(req.Account, req.Region).Delete(ctx, req.Type, req.PhysicalID, cloudcontrol.Coerce(req.Type, req.Previous), req.Token)
+	ev, err := d.clientFor(req).Delete(ctx, req.Type, req.PhysicalID, cloudcontrol.Coerce(req.Type, req.Previous), req.Token)
 	if provider.IsNotFound(wrap(err)) {
 		return provider.Progress{Done: true, PhysicalID: req.PhysicalID}, nil
 	}
