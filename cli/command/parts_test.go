@@ -88,17 +88,6 @@ func TestARetainedPartNeedsItsOwnConsent(t *testing.T) {
 	p.does("deploy --recreate Topic --replace --force-stateful-recreation", 0)
 }
 
-func TestTheEmptierOfABucketIsReleasedWithIt(t *testing.T) {
-	t.Parallel()
-	p := newProject(t)
-	const bucket = `"Files": {"Type": "AWS::S3::Bucket", "Properties": {"Tags": [{"Key": "aws-cdk:auto-delete-objects", "Value": "true"}]}}`
-	p.declare(namedTopic, bucket, `"Emptier": {"Type": "Custom::S3AutoDeleteObjects", "Properties": {"ServiceToken": {"Ref": "Topic"}, "BucketName": {"Ref": "Files"}}}`)
-	p.does("deploy", 0)
-	p.declare(namedTopic, bucket)
-	p.does("deploy --dry-run", 0, "Emptier", "stateful")
-	p.does("state rm line Files", 0, "forget  line/Emptier")
-}
-
 func TestAnImportedSecretHasOneOwner(t *testing.T) {
 	t.Parallel()
 	p := newProject(t)

@@ -431,7 +431,6 @@ func (d *differ) finish() {
 		}
 	}
 	d.orderRemovals()
-	d.markEmptying()
 	refused := d.renames()
 	d.diags = append(d.diags, refused...)
 	d.diags = append(d.diags, d.renamed(refused)...)

@@ -73,6 +73,8 @@ type Change struct {
 	// HeldBy applies to a resource that is really a setting of another resource, such as a queue's policy. If this resource is removed or
 	// replaced, but another resource in a template now manages the same setting, HeldBy names that resource. Nothing is deleted then, and
 	// Retain is true. See also TakesOver.
+	//
+	// For the custom resource that empties a bucket or repository, it names that store if the store stays. The handler then gets no Delete.
 	HeldBy string `json:"heldBy,omitempty"`
 	// DeletionPolicy and UpdateReplacePolicy are the policies that apply to the change. They come from the state for a deletion, and from the
 	// template otherwise. Each is "" if it is not specified.

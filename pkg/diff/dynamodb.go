@@ -6,6 +6,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
 // tableUpdate checks the update of a DynamoDB table. It records the indexes that must be rebuilt, and rejects changing the TTL attribute
@@ -23,6 +24,14 @@ func (d *differ) tableUpdate(c *Change, old, desired map[string]any) {
 			Next:    "Deploy with the TTL disabled, wait an hour, and then enable it with the new attribute.",
 		})
 	}
+}
+
+// RebuiltIndexes returns Change.RebuiltIndexes for the update of a resource from one entry to another. Either may be nil.
+func RebuiltIndexes(from, to *state.Resource) []string {
+	if from == nil || to == nil || !resourcetype.Of(to.ResourceType).HasIndexesAndTTL {
+		return nil
+	}
+	return rebuiltIndexes(from.Properties, to.Properties)
 }
 
 // ttlAttribute returns the attribute of an enabled TTL, or "" if the TTL is disabled or not known yet.

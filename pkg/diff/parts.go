@@ -1,9 +1,7 @@
 package diff
 
 import (
-	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/model/physical"
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
@@ -113,25 +111,4 @@ func (d *differ) hasStayingPart(id string) bool {
 	return slices.ContainsFunc(physical.PartsOf(d.in.Record.Resources, id), func(part string) bool {
 		return d.result.Desired[part] != nil || Retained(d.in.recorded(part).DeletionPolicy) || d.hasStayingPart(part)
 	})
-}
-
-// markEmptying counts a delete as a loss of data if it empties a store that is not deleted too. The CDK's handlers spare a store that has
-// lost their tag.
-func (d *differ) markEmptying() {
-	for i, c := range d.result.Changes {
-		was := d.in.recorded(c.LogicalID)
-		if c.Action != ActionDelete || c.Retain || !physical.Empties(was) {
-			continue
-		}
-		d.result.Changes[i].Stateful = !slices.ContainsFunc(was.Dependencies, func(id string) bool {
-			store := d.in.recorded(id)
-			if !physical.IsPart(was, store) {
-				return false
-			}
-			if desired := d.result.Desired[id]; desired != nil {
-				return !strings.Contains(fmt.Sprint(desired["Tags"]), resourcetype.Of(c.Type).EmptiesIfTagged)
-			}
-			return !Retained(store.DeletionPolicy)
-		})
-	}
 }

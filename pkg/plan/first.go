@@ -130,6 +130,13 @@ func (s sequence) require(first, then string) {
 	}
 }
 
+// prefer is like require, but the second operation also runs if the first one fails.
+func (s sequence) prefer(first, then string) {
+	if s[first] != nil && s[then] != nil && !slices.Contains(s[then].DependsOn, first) && !s.waitsFor(first, then, map[string]bool{}) {
+		s[then].After = appendNew(slices.Clip(s[then].After), first)
+	}
+}
+
 func (s sequence) waitsFor(id, other string, seen map[string]bool) bool {
 	if id == other || seen[id] || s[id] == nil {
 		return id == other

@@ -2,6 +2,7 @@ package plan
 
 import (
 	"cmp"
+	"math"
 	"slices"
 	"time"
 )
@@ -96,9 +97,10 @@ type Wave struct {
 // decision gives the same result.
 //
 // An operation is ready when everything in its DependsOn has succeeded and everything in its After has ended. A cleanup operation also
-// needs every forward operation to have succeeded. After a failure in the forward phase (unless Options.KeepGoing is set), or with
-// Options.Stop, nothing new starts and the running operations are polled until they end. An operation that depends on itself or on
-// something outside the plan is skipped, so a run always terminates.
+// needs every forward operation to have succeeded, and an operation of a rollback needs the earlier passes to have ended.
+// After a failure in the forward phase (unless Options.KeepGoing is set), or with Options.Stop, nothing new starts and the running
+// operations are polled until they end. An operation that depends on itself or on something outside the plan is skipped, so a run
+// always terminates.
 //
 // Next takes O(V·E/64) for V operations with E dependencies, which is about 20 ms for 10,000 operations. With a reused Order, later
 // calls take O(V+E).
@@ -123,6 +125,7 @@ func (o *Order) Next(states map[string]OpState, opts Options) Wave {
 		return !at.After(opts.Now)
 	}
 	n.spreadFailures()
+	pass := n.currentPass()
 	for i := range p.Operations {
 		op := &p.Operations[i]
 		switch {
@@ -133,7 +136,7 @@ func (o *Order) Next(states map[string]OpState, opts Options) Wave {
 			// A create or update has failed, so this cleanup operation must not run. It is marked as skipped below, once all other
 			// operations have ended.
 		case stopped && op.Phase == PhaseForward:
-		case !n.ready(i):
+		case n.pass[i] > pass || !n.ready(i):
 		case opts.Delays == nil || due(opts.Delays.NotBefore(*op)):
 			w.Start = append(w.Start, op.ID)
 		default:
@@ -262,6 +265,17 @@ func (n *choice) ready(i int) bool {
 		}
 	}
 	return true
+}
+
+// currentPass returns the lowest Pass of the operations that are running or may still run.
+func (n *choice) currentPass() int {
+	pass := math.MaxInt
+	for i := range n.plan.Operations {
+		if !n.status[i].Ended() && !n.blocked[i] {
+			pass = min(pass, n.pass[i])
+		}
+	}
+	return pass
 }
 
 // spreadFailures marks the waiting operations that will never run. Those are the operations that depend, directly or indirectly, on a

@@ -11,6 +11,8 @@ type Order struct {
 	// is stored as the constant "unknown".
 	needs, after [][]int
 	dependents   [][]int
+	// pass has the Pass of each operation, or that of an operation which it waits for if that is higher.
+	pass []int
 	// following caches the results of the successors method. It is computed on first use.
 	following [][]int
 	// rank counts the operations that wait for each operation, directly or indirectly.
@@ -37,7 +39,32 @@ func NewOrder(p Plan) *Order {
 			}
 		}
 	}
+	o.setPasses()
 	return o
+}
+
+func (o *Order) setPasses() {
+	o.pass = make([]int, len(o.plan.Operations))
+	visited := make([]bool, len(o.pass))
+	var passOf func(i int) int
+	passOf = func(i int) int {
+		if i == unknown {
+			return 0
+		}
+		if !visited[i] {
+			visited[i] = true
+			o.pass[i] = o.plan.Operations[i].Pass
+			for _, before := range slices.Concat(o.needs[i], o.after[i]) {
+				o.pass[i] = max(o.pass[i], passOf(before))
+			}
+		}
+		return o.pass[i]
+	}
+	if slices.ContainsFunc(o.plan.Operations, func(op Operation) bool { return op.Pass > 0 }) {
+		for i := range o.pass {
+			passOf(i)
+		}
+	}
 }
 
 func (o *Order) positions(ids []string) []int {

@@ -10,6 +10,7 @@
 //   - plan.go, outline.go and policy.go have the data types.
 //   - build.go plans the deploy or destroy of one stack, and deployment.go plans a deployment of several stacks.
 //   - rollback.go plans the rollback of the current run, and replay.go plans a rollback from the rollback journal.
+//     rollback_order.go orders both.
 //   - next.go and order.go choose waves. pace.go slows them down for throttling, and delay.go for IAM's eventual consistency.
 package plan
 
@@ -78,6 +79,9 @@ type Operation struct {
 	DependsOn []string `json:"dependsOn,omitempty"`
 	// After lists the IDs of the operations that must have ended before this one starts, successfully or not.
 	After []string `json:"after,omitempty"`
+	// Pass divides a rollback into consecutive parts. An operation starts only when all operations with a lower Pass have ended. One that
+	// waits for an operation of a later pass belongs to that pass.
+	Pass int `json:"pass,omitempty"`
 	// Speculative is true if the operation may turn out to have nothing to do. An example is the deletion of the old resource after an
 	// update that may or may not replace it.
 	Speculative bool `json:"speculative,omitempty"`

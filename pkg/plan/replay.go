@@ -115,8 +115,7 @@ type Undone struct {
 // change: those that were already reverted, those whose resource is no longer in the state, and those whose logical ID now belongs to
 // another resource.
 //
-// Independent operations run in parallel. Their order follows the dependencies in the state. If several deploys changed a resource, the
-// newer change is reverted first.
+// The order of one deploy's operations follows the dependencies in the state, and independent operations run in parallel.
 func BuildReplay(in ReplayInput) Replay {
 	r := &replay{in: in, now: map[string]*state.Resource{}, revertCount: map[string]int{}}
 	r.out.Undone = map[string]Undone{}
@@ -145,7 +144,7 @@ func BuildReplay(in ReplayInput) Replay {
 			}
 		}
 	}
-	r.out.Plan.Operations = arrange(r.reverts, r.order())
+	r.out.Plan.Operations = arrange(r.reverts, r.order(), in.Types)
 	return r.out
 }
 
@@ -431,7 +430,7 @@ func (r *replay) planRevert(segment int, undone Undone, policy string, old oldSt
 	r.out.Undone[of] = undone
 	r.reverts = append(r.reverts, &revertGroup{
 		node: undone.LogicalID, segment: segment, ops: ops, allowsDependencyDeletes: undone.Failed && undone.Action == ActionUpdate,
-		uses: dependenciesOf(r.now[undone.LogicalID]),
+		uses: dependenciesOf(r.now[undone.LogicalID]), from: r.now[undone.LogicalID], to: undone.Before,
 	})
 	r.entry(segment, undone.LogicalID, undone.Type, undone.Failed, EntryUndone, reason)
 	entry := &r.out.Entries[len(r.out.Entries)-1]

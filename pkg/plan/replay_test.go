@@ -11,7 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// formatRollback renders a plan, with each operation's After in brackets.
+// formatRollback renders a plan, with each operation's After in brackets, and its Pass after a slash.
 func formatRollback(p Plan) string {
 	var lines []string
 	for _, op := range p.Operations {
@@ -21,6 +21,9 @@ func formatRollback(p Plan) string {
 		}
 		if len(op.After) > 0 {
 			line += " [" + strings.Join(op.After, ",") + "]"
+		}
+		if op.Pass > 0 {
+			line += fmt.Sprint(" /", op.Pass)
 		}
 		lines = append(lines, line)
 	}
@@ -66,8 +69,8 @@ func TestAReplayIsOrderedByTheDependenciesInTheState(t *testing.T) {
 		lives func(*state.Resource) bool
 		want  string
 	}{
-		{"the old half lives", always, "delete D.undo\ndelete C.undo\nupdate B.undo [C.undo]\ndelete A.undo <B.undo,D.undo"},
-		{"the old half is gone", never, "delete D.undo [A.undo]\ndelete C.undo\nupdate B.undo <A.undo [C.undo]\nreplace A.undo\ndelete A.undo.old <B.undo,D.undo,A.undo"},
+		{"the old half lives", always, "delete D.undo /1\ndelete C.undo /1\nupdate B.undo\ndelete A.undo <B.undo,D.undo [C.undo] /1"},
+		{"the old half is gone", never, "delete D.undo /1\ndelete C.undo /1\nupdate B.undo <A.undo\nreplace A.undo\ndelete A.undo.old <B.undo,D.undo,A.undo [C.undo] /1"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			r := BuildReplay(ReplayInput{Journal: j, Record: rec, Lives: c.lives})
@@ -91,7 +94,7 @@ func TestAnOlderSegmentIsRevertedAfterANewerOne(t *testing.T) {
 		[]state.CompletedOperation{updated("A", topicRecord("a", "one"), "a"), created("B", "b")},
 		[]state.CompletedOperation{updated("A", topicRecord("a", "two"), "a")},
 	)})
-	want := "update A.undo\ndelete B.undo\nupdate A.2.undo <A.undo [B.undo]\ndelete A.3.undo <A.2.undo,B.undo"
+	want := "update A.undo\ndelete B.undo /3\nupdate A.2.undo <A.undo /2\ndelete A.3.undo <A.2.undo,B.undo /5"
 	if got := formatRollback(r.Plan); got != want {
 		t.Errorf("got:\n%s\nwant:\n%s", got, want)
 	}
@@ -110,7 +113,7 @@ func TestAFailedRevertBlocksOnlyDeletionsOfResourcesInUse(t *testing.T) {
 
 	// B depends on A, but B's create did not succeed. The rollback deletes A without waiting for B.
 	undo := BuildRollback(ops("A B<A"), map[string]Outcome{"A": {Succeeded: true}})
-	if got := formatRollback(undo); got != "delete A.undo" {
+	if got := formatRollback(undo); got != "delete A.undo /1" {
 		t.Errorf("got %q, want delete A.undo", got)
 	}
 	p := ops("A B<A")

@@ -4,8 +4,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
-	"github.com/slipway-cdk/slipway/pkg/graph"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
@@ -26,8 +24,8 @@ type Outcome struct {
 	Entries [2]*state.Resource
 }
 
-// BuildRollback plans the rollback of a run. Every forward operation that changed something is reverted by an operation "{id}.undo", in
-// reverse dependency order (docs/maintainers/state-format.md#rollback-journal;
+// BuildRollback plans the rollback of a run. Every forward operation that changed something is reverted by an operation "{id}.undo".
+// Updates are reverted first, and new resources are deleted afterwards (docs/maintainers/state-format.md#rollback-journal;
 // https://docs.aws.amazon.com/AWSCloudFormation/latest/UserGuide/stack-failure-options.html).
 //
 //   - A created resource is deleted. With the DeletionPolicy Retain it stays in AWS and is only removed from the state.
@@ -91,10 +89,10 @@ func BuildRollback(p Plan, done map[string]Outcome) Plan {
 		}
 		undos = append(undos, &revertGroup{
 			node: op.ID, ops: revertOperations(op, op.ID+UndoSuffix, old, o.UpdateReplacePolicy), allowsDependencyDeletes: !o.Succeeded && !o.Gone,
-			uses: dependenciesOf(o.Entries[:]...),
+			uses: dependenciesOf(o.Entries[:]...), from: o.Entries[1], to: o.Entries[0],
 		})
 	}
-	undo.Operations = arrange(undos, order)
+	undo.Operations = arrange(undos, order, nil)
 	return undo
 }
 
@@ -103,7 +101,7 @@ func restoration(early Operation, deleted, created Outcome) *revertGroup {
 	early.Action = ActionReplace
 	u := &revertGroup{
 		node: early.LogicalID, ops: revertOperations(early, early.ID+UndoSuffix, oldMissing, ""),
-		restores: true, uses: dependenciesOf(deleted.Entries[0], created.Entries[1]),
+		restores: true, uses: dependenciesOf(deleted.Entries[0], created.Entries[1]), from: created.Entries[1], to: deleted.Entries[0],
 	}
 	if created.Succeeded {
 		create := Operation{ID: early.LogicalID, Action: ActionCreate, LogicalID: early.LogicalID, Type: early.Type}
@@ -216,6 +214,8 @@ type revertGroup struct {
 	clears   *Operation
 	// uses has the logical IDs that the resource depends on. follows has the last operation that reverts its change in a later run.
 	uses, follows []string
+	// from and to are the resource's entries before and after ops. Either may be nil.
+	from, to *state.Resource
 }
 
 func (u *revertGroup) first() *Operation { return &u.ops[0] }
@@ -225,96 +225,4 @@ func (u *revertGroup) last() *Operation  { return &u.ops[len(u.ops)-1] }
 // before they are reverted.
 func (u *revertGroup) recreates() bool {
 	return u.ops[0].Action == ActionCreate || u.ops[0].Action == ActionReplace
-}
-
-// arrange orders the operations of a rollback. Normally a resource is reverted after the resources that depend on it. If the rollback
-// deletes the resource, it does so only if those dependents were reverted successfully. Any other operation runs even if they were not, so
-// that one failure does not block everything else. A resource that must be recreated is the exception: it comes before its dependents. The
-// dependency graph must have no cycle.
-func arrange(undos []*revertGroup, order *graph.Graph) []Operation {
-	byNode := map[string][]*revertGroup{}
-	for _, u := range undos {
-		byNode[u.node] = append(byNode[u.node], u)
-	}
-	for _, list := range byNode {
-		slices.SortStableFunc(list, func(a, b *revertGroup) int { return b.segment - a.segment })
-	}
-	for _, u := range undos {
-		for i, other := range byNode[u.node] {
-			if other == u && i > 0 {
-				u.follows = []string{byNode[u.node][i-1].last().ID}
-				u.first().DependsOn = appendNew(u.first().DependsOn, byNode[u.node][i-1].last().ID)
-			}
-		}
-		for _, d := range dependents(order, u, byNode) {
-			last := u.last()
-			// Treat the rollback of a nested stack as a deletion, because it may delete resources.
-			deletes := last.Action == ActionDelete || resourcetype.IsStack(last.Type)
-			if deletes && !d.allowsDependencyDeletes {
-				last.DependsOn = appendNew(last.DependsOn, d.last().ID)
-			} else if !u.recreates() || len(u.ops) == 2 {
-				last.After = appendNew(last.After, d.last().ID)
-			}
-		}
-		if len(u.ops) == 2 {
-			u.last().DependsOn = appendNew(u.last().DependsOn, u.first().ID)
-		}
-		if !u.recreates() {
-			continue
-		}
-		for _, id := range order.Dependents(u.node) {
-			for _, d := range byNode[id] {
-				if d.segment > u.segment {
-					continue
-				}
-				switch d.first().Action {
-				case ActionDelete, ActionForget:
-					if u.deletion() != "" && d.segment == u.segment {
-						break // orderRestores puts it before u.
-					}
-					d.first().After = appendNew(d.first().After, u.first().ID)
-				default:
-					d.first().DependsOn = appendNew(d.first().DependsOn, u.first().ID)
-				}
-				break
-			}
-		}
-	}
-	var ops []Operation
-	for _, u := range undos {
-		ops = append(ops, u.ops...)
-	}
-	return orderRestores(undos, ops)
-}
-
-// dependents returns the rollback steps that u must wait for, because their resources depend on u's resource. It returns at most one step
-// for each such resource.
-//
-// A resource has several steps if several runs changed it. Only the steps for u's run or a later run count, and dependents returns the one
-// that executes last. If a resource has no such step, the search continues with the resources that depend on it in turn.
-func dependents(order *graph.Graph, u *revertGroup, byNode map[string][]*revertGroup) []*revertGroup {
-	var out []*revertGroup
-	seen := map[string]bool{u.node: true}
-	var visit func(node string)
-	visit = func(node string) {
-		for _, id := range order.Dependents(node) {
-			if seen[id] {
-				continue
-			}
-			seen[id] = true
-			var last *revertGroup
-			for _, d := range byNode[id] {
-				if d.segment >= u.segment {
-					last = d
-				}
-			}
-			if last == nil {
-				visit(id)
-				continue
-			}
-			out = append(out, last)
-		}
-	}
-	visit(u.node)
-	return out
 }

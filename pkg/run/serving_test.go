@@ -238,3 +238,23 @@ func TestAnAttributeIsReadAgainAfterAnotherResourceHasChangedIt(t *testing.T) {
 	same[any](w, "the output", "192.0.2.1", w.record("App").Outputs["Ip"])
 	same[any](w, "the property", "192.0.2.1", w.record("App").Resources["Reader"].Properties["DisplayName"])
 }
+
+func TestAnEmptierAndItsHandlerWaitWithTheirBucket(t *testing.T) {
+	app := func(uses any, more object) object {
+		return resources(with(object{
+			"Site": typed("CloudFront::Distribution", object{"DistributionConfig": object{
+				"Enabled": true, "Origins": []any{object{"Id": "o", "DomainName": uses}},
+				"DefaultCacheBehavior": object{"TargetOriginId": "o", "ViewerProtocolPolicy": "allow-all"},
+			}}),
+		}, more))
+	}
+	w := newWorld(t)
+	w.succeeded(w.deploy(app(ref("Files"), object{
+		"Files": typed("S3::Bucket", object{}), "Handler": topic(object{}),
+		"Emptier": object{"Type": "Custom::S3AutoDeleteObjects", "DependsOn": "Handler", "Properties": object{"ServiceToken": firstHandler, "BucketName": ref("Files")}},
+	})))
+	w.succeeded(w.deploy(app("example.com", nil), noWait), lives(4))
+	w.cloud.forget()
+	w.succeeded(w.deploy(app("example.com", nil)), lives(1))
+	equal(t, 1, len(w.cloud.steps("delete Emptier")), "the emptier got %d Deletes")
+}

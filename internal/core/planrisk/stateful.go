@@ -74,7 +74,7 @@ func (s surroundings) ofRemoval(c diff.Change) DataRisk {
 	switch {
 	case c.Retain:
 		risk.Reason = "leaves the stack and stays in AWS"
-	case facts.EmptiesIfTagged != "":
+	case facts.ContentOnly:
 		risk.Reason = "is deleted, which empties its bucket or repository"
 	case c.Leftover != "":
 		risk.Reason = "is " + deletion(cmp.Or(c.UpdateReplacePolicy, c.DeletionPolicy))

@@ -304,6 +304,8 @@ func (d describer) notes(c diff.Change) (notes []string) {
 		add("a part of " + d.name(c.DeletedBefore[0]) + ": deleted before it and created after it")
 	case len(c.DeletedBefore) > 0:
 		add("deleted before the change of " + d.name(c.DeletedBefore[0]))
+	case c.DeleteFirst && resourcetype.Of(c.Type).EmptiesIfTagged != "":
+		add("the old one gets no Delete, which would empty its bucket or repository")
 	case c.DeleteFirst:
 		add("the old one is deleted before the new one is created")
 	}
@@ -313,6 +315,8 @@ func (d describer) notes(c diff.Change) (notes []string) {
 // retention says why a resource stays in AWS, or why it does not despite its policy.
 func (d describer) retention(c diff.Change) string {
 	switch {
+	case c.HeldBy != "" && resourcetype.Of(c.Type).EmptiesIfTagged != "":
+		return "gets no Delete, which would empty " + c.HeldBy
 	case c.HeldBy != "":
 		return "stays in AWS: held by " + d.name(c.HeldBy)
 	case c.Retain && c.Action == diff.ActionReplace:

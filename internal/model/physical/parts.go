@@ -10,8 +10,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// IsPart reports whether a resource names another in a property that makes it a part of that one. Names are unique only within a type, so
-// the caller needs other evidence that the two are related, such as a dependency.
+// IsPart reports whether a resource names another in a property that makes it a part of that one. Names are unique only within a type, and
+// not every property says which type it names. So the caller needs other evidence that the two are related, such as a dependency.
 func IsPart(part, whole *state.Resource) bool {
 	if part == nil || whole == nil {
 		return false
@@ -20,12 +20,33 @@ func IsPart(part, whole *state.Resource) bool {
 	if t, known := schema.Lookup(part.ResourceType); known && len(t.PrimaryIdentifier) > 1 && serviceOf(part) == serviceOf(whole) && part.ResourceType != whole.ResourceType {
 		properties = append(properties, t.PrimaryIdentifier...)
 	}
-	return slices.ContainsFunc(properties, func(property string) bool { return namesWhole(part.Properties[property], whole) })
+	return slices.ContainsFunc(properties, func(property string) bool {
+		return namesWhole(part.Properties[property], whole, mayName(part, property, whole))
+	})
+}
+
+// mayName reports whether a property of a part can hold the ID or name of a resource like whole. Unless the table of parts has the type,
+// the property's name says it: the Bucket of a bucket policy is an AWS::S3::Bucket, and an ApiId may also be that of a GraphQLApi.
+func mayName(part *state.Resource, property string, whole *state.Resource) bool {
+	if typeName := resourcetype.WholeType(part.ResourceType, property); typeName != "" {
+		return whole.ResourceType == typeName
+	}
+	noun := strings.TrimSuffix(property, "s")
+	for _, kind := range []string{"Arn", "ARN", "Id", "Identifier", "Name"} {
+		noun = strings.TrimSuffix(noun, kind)
+	}
+	if _, isType := schema.Lookup("AWS::" + serviceOf(part) + "::" + noun); isType {
+		return serviceOf(whole) == serviceOf(part) && strings.HasSuffix(whole.ResourceType, noun)
+	}
+	// A resource that has the ID of its own whole, as a bucket's policy does, is not what that ID names.
+	return !slices.ContainsFunc(resourcetype.WholeProperties(whole.ResourceType), func(own string) bool {
+		return whole.Properties[own] == any(whole.PhysicalID)
+	})
 }
 
 // IsDistantPart is IsPart for resources that are not known to be related.
 func IsDistantPart(part, whole *state.Resource) bool {
-	related := serviceOf(part) == serviceOf(whole) || (serviceOf(part) == "" && len(resourcetype.WholeProperties(whole.ResourceType)) == 0)
+	related := serviceOf(part) == serviceOf(whole) || serviceOf(part) == ""
 	return related && IsPart(part, whole)
 }
 
@@ -40,11 +61,35 @@ func PartsOf(resources map[string]*state.Resource, id string) (ids []string) {
 	return ids
 }
 
-// Empties reports whether the delete of a part removes data from the resource that it belongs to.
+// Empties reports whether the delete of a part removes data from the resource that it belongs to. part may be nil.
 func Empties(part *state.Resource) bool {
-	facts := resourcetype.Of(part.ResourceType)
-	retains, _ := jsonvalue.FormatScalar(part.Properties["RetainOnDelete"])
-	return facts.EmptiesIfTagged != "" || (facts.ContentOnly && retains == "false")
+	if part == nil {
+		return false
+	}
+	setting := resourcetype.Of(part.ResourceType).EmptiesIf
+	value, isSet := jsonvalue.FormatScalar(part.Properties[setting[0]])
+	return OnlyEmpties(part) || (isSet && value == setting[1])
+}
+
+// MayEmpty reports whether Empties can be true for a resource of a type.
+func MayEmpty(typeName string) bool {
+	facts := resourcetype.Of(typeName)
+	return facts.EmptiesIfTagged != "" || facts.EmptiesIf[0] != ""
+}
+
+// OnlyEmpties reports whether a part exists only to empty a store before that is deleted.
+func OnlyEmpties(part *state.Resource) bool {
+	return resourcetype.Of(part.ResourceType).EmptiesIfTagged != ""
+}
+
+// StoreOf returns the type and the name of the store that a part empties.
+func StoreOf(part *state.Resource) (typeName, name string) {
+	for _, property := range resourcetype.WholeProperties(part.ResourceType) {
+		if typeName := resourcetype.WholeType(part.ResourceType, property); typeName != "" {
+			return typeName, Text(part.Properties[property])
+		}
+	}
+	return "", ""
 }
 
 // serviceOf returns "" for a custom resource.
@@ -55,16 +100,17 @@ func serviceOf(r *state.Resource) string {
 	return ""
 }
 
-// namesWhole reports whether a value, or an item of it, is the ID, name or ARN of a resource.
-func namesWhole(value any, r *state.Resource) bool {
+// namesWhole reports whether a value, or an item of it, is the ID, name or ARN of a resource. An ARN includes a type, so it counts
+// even if the value is not expected to name the resource's type.
+func namesWhole(value any, r *state.Resource, expected bool) bool {
 	if list, isList := value.([]any); isList {
-		return slices.ContainsFunc(list, func(item any) bool { return namesWhole(item, r) })
+		return slices.ContainsFunc(list, func(item any) bool { return namesWhole(item, r, expected) })
 	}
 	text, _ := value.(string)
-	if text == "" {
+	if text == "" || (!expected && !isARN(text)) {
 		return false
 	}
-	inARN := strings.HasPrefix(text, "arn:") && (strings.HasSuffix(text, ":"+r.PhysicalID) || strings.HasSuffix(text, "/"+r.PhysicalID))
+	inARN := expected && strings.HasPrefix(text, "arn:") && (strings.HasSuffix(text, ":"+r.PhysicalID) || strings.HasSuffix(text, "/"+r.PhysicalID))
 	if text == r.PhysicalID || inARN {
 		return true
 	}

@@ -271,6 +271,8 @@ type Facts struct {
 	ContentOnly bool
 	// EmptiesIfTagged is set if a Delete empties the store that this resource is a part of. It is the tag that the store must have.
 	EmptiesIfTagged string
+	// EmptiesIf is set if a Delete removes the data of that store only when the template asks for it. It is the property and its value.
+	EmptiesIf [2]string
 	// ManagesStore is true for the CDK's custom resources whose Delete deletes a stateful resource, such as the replica of a table.
 	ManagesStore bool
 }

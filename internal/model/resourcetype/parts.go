@@ -63,6 +63,24 @@ var wholes = map[string][]string{
 	"Custom::S3BucketNotifications": {"BucketName"},
 }
 
+// wholeTypes has the type that a property of wholes names, where the part's service and the property's name don't say it.
+var wholeTypes = map[[2]string]string{
+	{"AWS::ApiGateway::Resource", "ParentId"}:                    "AWS::ApiGateway::Resource",
+	{"AWS::ApiGateway::UsagePlanKey", "KeyId"}:                   "AWS::ApiGateway::ApiKey",
+	{"AWS::BedrockAgentCore::RuntimeEndpoint", "AgentRuntimeId"}: "AWS::BedrockAgentCore::Runtime",
+	{"AWS::SSM::Association", "Name"}:                            "AWS::SSM::Document",
+	{"AWS::Scheduler::Schedule", "GroupName"}:                    "AWS::Scheduler::ScheduleGroup",
+
+	{"Custom::CDKBucketDeployment", "DestinationBucketName"}: "AWS::S3::Bucket",
+	{"Custom::ECRAutoDeleteImages", "RepositoryName"}:        "AWS::ECR::Repository",
+	{"Custom::LogRetention", "LogGroupName"}:                 "AWS::Logs::LogGroup",
+	{"Custom::S3AutoDeleteObjects", "BucketName"}:            "AWS::S3::Bucket",
+	{"Custom::S3BucketNotifications", "BucketName"}:          "AWS::S3::Bucket",
+}
+
+// WholeType returns the type of the resource that a property of a part names, or "" if the table does not have it.
+func WholeType(typeName, property string) string { return wholeTypes[[2]string{typeName, property}] }
+
 // WholeProperties returns the properties that the table knows to name a resource of which one of this type is a part.
 func WholeProperties(typeName string) []string {
 	properties := slices.Clone(wholes[typeName])

@@ -108,6 +108,9 @@ func (e Executor) prepareCall(ctx context.Context, o Invocation, input runstore.
 	if input.Dispose {
 		p = disposer{p}
 	}
+	if input.SparesStore {
+		p = sparing{p}
+	}
 	deleting := input.Operation.DeleteFirst && op.Stage == ""
 	if deleting && before == nil {
 		deleting = false

@@ -12,6 +12,7 @@
 //   - publish_attend.go: the lease and the cancellation of an asset that is published without a time limit.
 //   - runlog.go: the reads and writes of the run log, which both share.
 //   - calls.go and route.go: the provider calls, and the choice between an SDK provider and Cloud Control.
+//   - spare.go: the provider of an operation that must not empty a store.
 //   - results.go: the state entry after a success, with credential.go for secret attributes and nested.go for nested stacks.
 //   - baseline.go and former.go: the values that are read before an update, for drift detection and for a rollback.
 //   - failures.go: errors, and what a failed create or update leaves behind.

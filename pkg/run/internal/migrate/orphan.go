@@ -127,7 +127,7 @@ func (o *orphaner) stack(ctx context.Context, st *statecmd.Stack, source request
 		o.report.Edits = append(o.report.Edits, emitEdit(st, describeEdit(st, tasks.Forgotten, id, r)))
 	}
 	if !st.Remove {
-		o.report.Edits = append(o.report.Edits, st.LeaveParts(func(string) bool { return false })...)
+		st.LeaveParts(func(string) bool { return false })
 		return nil
 	}
 	importers, _, err := st.Files().FindImporters(ctx, nil)

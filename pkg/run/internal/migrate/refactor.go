@@ -193,7 +193,7 @@ func (r *refactoring) apply(ctx context.Context, report tasks.EditReport) error 
 		if d := r.drafts[st]; d != nil && len(d.Added) > 0 {
 			d.Apply(false) // Only a deploy changes which stack has an export.
 		}
-		report.Edits = append(report.Edits, st.LeaveParts(func(id string) bool { return !r.removedFromApp(location{st, id}) })...)
+		st.LeaveParts(func(id string) bool { return !r.removedFromApp(location{st, id}) })
 		if st.Working.Changed {
 			if err := st.RequireIdle(ctx); err != nil {
 				return err

@@ -269,6 +269,7 @@ func (c *comparison) buildOperations(ctx context.Context) error {
 		Changes: collections.Map(c.result.Changes, worstCase), Dependencies: c.result.Dependencies, Record: ws.Persisted, Unchanged: c.result.Unchanged,
 		DeleteEdges: deleteEdges(ws), Leftovers: old,
 	}))
+	c.plan.showEmptying(entriesIn(ws.Persisted, c.pending))
 	c.postponeDeletions(ctx, importers)
 	if c.req.Cleanup {
 		file.Plan.Unchanged = 0 // the first run has counted them

@@ -50,8 +50,7 @@ func (c *comparison) postponeDeletions(ctx context.Context, importers []resolver
 	services := c.servicesInUse(ctx)
 	users := map[string][]User{}
 	add := func(user User, deletes []plan.Operation) {
-		// The dependencies of a resource have to stay as long as it does.
-		for id := range file.Plan.WithDependents(collections.Map(deletes, func(op plan.Operation) string { return op.ID })) {
+		for id := range c.waitingWith(deletes) {
 			users[id] = append(users[id], user)
 		}
 	}

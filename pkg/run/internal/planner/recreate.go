@@ -37,7 +37,7 @@ func (c *comparison) toRecreate() (map[string]string, diag.Diagnostics) {
 		case provider.IsCustom(before.ResourceType) && !c.req.Options.ForceStatefulRecreation:
 			diags = append(diags, diag.Diagnostic{
 				Severity: diag.Error, Code: codes.DataLoss, LogicalID: id, Summary: "recreating the custom resource " + id + " may lose data",
-				Detail: "its handler gets a Delete and then a Create; the handler of autoDeleteObjects, for example, empties its bucket",
+				Detail: "its handler gets a Delete and then a Create, and may delete the data that it manages",
 				Next:   "Pass --force-stateful-recreation if that is meant.",
 			})
 		default:

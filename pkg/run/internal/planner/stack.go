@@ -180,6 +180,7 @@ func (p *Stack) destroy(ws *workingstate.State, deleteRetained bool) diag.Diagno
 			})
 		}
 	}
+	p.showEmptying(entriesIn(ws.Persisted, pending))
 	return diags
 }
 

@@ -213,6 +213,7 @@ func (c *planning) planRollback(ctx context.Context, from *origins) error {
 	p.file.Replay = &replay
 	p.View.Changes = workingstate.ReplayChanges(types, replay, ws.Persisted)
 	p.View.Replay = replay.Entries
+	p.showEmptying(workingstate.StartingEntries(replay, ws))
 	p.View.Broadened, p.View.Access = workingstate.ReplayAccess(types, replay, ws.Persisted, from.label)
 	if err := c.judge(ctx, ofRemovals, ofDeletes); err != nil {
 		return err

@@ -108,7 +108,20 @@ func policyOf(op runlog.Op) (p policy, ok bool) {
 // Due reports whether an operation has failed and will be retried. At returns the time of the retry.
 func Due(op runlog.Op) bool {
 	p, ok := policyOf(op)
-	return ok && Failures(op)[cause(op)] < p.tries && op.Attempt < maxAttempts
+	return (ok && Failures(op)[cause(op)] < p.tries && op.Attempt < maxAttempts) || AfterDeletes(op)
+}
+
+// AfterDeletes reports whether a revert has used up its retries on a conflict, and has one more attempt after the rollback's deletes. A new
+// resource may hold something that it needs, in a way that the plan could not know.
+func AfterDeletes(op runlog.Op) bool {
+	if op.Status != runlog.OpFailed || op.Error == nil || op.Attempt >= maxAttempts {
+		return false
+	}
+	reverts := plan.RoleOf(op.OpID).Undo && op.Action != string(plan.ActionDelete) && !resourcetype.IsStack(op.Type)
+	kind := op.Error.Kind
+	conflict := kind == provider.KindAlreadyExists || kind == provider.KindConflict || kind == provider.KindDependencyViolation
+	p, _ := policyOf(op)
+	return reverts && conflict && Failures(op)[cause(op)] == max(p.tries, 1)
 }
 
 // Failures counts the failed attempts of an operation by cause, including the latest attempt.

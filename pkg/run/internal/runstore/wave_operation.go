@@ -107,6 +107,8 @@ type OperationInput struct {
 	FinalSnapshot string `json:"finalSnapshot,omitempty"`
 	// Dispose is true if the operation deletes a resource that its preview has created, whatever protects it.
 	Dispose bool `json:"dispose,omitempty"`
+	// SparesStore is true if the operation must send no Delete, because the handler would empty a store that stays.
+	SparesStore bool `json:"sparesStore,omitempty"`
 	// NewAccess is true if a role, policy or key that the resource relies on was created or changed a moment ago.
 	NewAccess bool `json:"newAccess,omitempty"`
 	// Written is when this deployment last wrote a resource that the operation refers to. It is zero if it has written none.

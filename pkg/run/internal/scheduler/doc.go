@@ -18,6 +18,7 @@
 //     provider, stack_chains.go prepares the operations that follow within a wave, stack_rollback.go starts a rollback,
 //     and stack_nested.go follows nested stacks. stack_queue.go, stack_pacing.go and stack_width.go limit
 //     a wave, stack_consistency.go tracks recent writes for eventual consistency, and stack_wait_mode.go applies --no-wait.
+//   - stack_identity.go and stack_emptying.go: the deletes that are not sent. stack_conflicts.go: the last attempt of a revert.
 //   - deployment.go: the turn of a deployment. deployment_plan.go builds its plan, deployment_identify.go locates its stacks, and
 //     deployment_start_errors.go explains why an execution did not start.
 //   - waits.go, polling.go and notifier.go: how long waits and slices last, and how a waiting run is woken.

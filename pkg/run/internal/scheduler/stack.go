@@ -146,7 +146,7 @@ func (s *StackTurn) advance(ctx context.Context) (plan.Wave, error) {
 				return plan.Wave{}, err
 			}
 		}
-		next := s.order.Next(s.OpStates(), plan.Options{
+		next := s.nextWave(plan.Options{
 			Concurrency: s.Request.Options.Concurrency, Now: s.Now(), Ahead: s.Ahead(), KeepGoing: s.Header.Command != runlog.CommandDeploy || s.Undo != nil,
 			Stop: s.Stop != nil, Delays: s,
 		})

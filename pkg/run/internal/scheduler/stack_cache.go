@@ -80,7 +80,7 @@ func (c *stackCache) update(recent []runlog.Op) {
 			c.withSecrets[op.OpID] = true
 		}
 		// An operation's dependencies end before it begins, but a policy that is attached to one of them may end at any time.
-		if runstore.GrantsAccess(op.Type) && slices.ContainsFunc(c.byID[op.OpID].DependsOn, func(d string) bool { return len(c.attached[d]) > 0 }) {
+		if runstore.GrantsAccess(op.Type) && slices.ContainsFunc(predecessors(c.byID[op.OpID]), func(d string) bool { return len(c.attached[d]) > 0 }) {
 			c.access = nil
 		}
 		delete(c.readable, op.LogicalID)

@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/slipway-cdk/slipway/internal/model/physical"
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
@@ -58,7 +59,7 @@ func (s *StackTurn) link(ctx context.Context, before, planned plan.Operation) (l
 	}
 	switch current := s.before(planned); {
 	case planned.Action == plan.ActionDelete && planned.Phase == plan.PhaseCleanup:
-		ok = current != nil && !s.slotStillHeld(planned, current)
+		ok = current != nil && !physical.Empties(current) && !s.stillOwned(planned, current)
 	case planned.Action == plan.ActionCreate && current == nil:
 		ok = !planned.RunsCode() && !sharesSlots(planned.Type) && !s.changesAttributes(before) && s.export(planned, &link)
 	}

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"reflect"
+	"slices"
 	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/clock"
@@ -103,7 +104,7 @@ func (s *StackTurn) writesBefore(planned plan.Operation) recentWrites {
 		w = recentWrites{access: true, at: s.Header.StartedAt}
 	}
 	w.add(s.accessWrites(planned.ID))
-	for _, d := range s.byID[planned.ID].DependsOn {
+	for _, d := range predecessors(s.byID[planned.ID]) {
 		if op := s.Ops[d]; op.Kind == string(plan.KindResource) && changed(op) {
 			w.add(recentWrites{at: op.FinishedAt})
 		}
@@ -122,7 +123,7 @@ func (s *StackTurn) accessWrites(id string) recentWrites {
 	}
 	s.access[id] = recentWrites{} // this ends the recursion in a cycle
 	var w recentWrites
-	for _, d := range s.byID[id].DependsOn {
+	for _, d := range predecessors(s.byID[id]) {
 		for _, writer := range append([]string{d}, s.attached[d]...) {
 			if op := s.Ops[writer]; (runstore.GrantsAccess(op.Type) || !op.PolicyWritten.IsZero()) && changed(op) {
 				w.add(recentWrites{access: true, at: op.FinishedAt, policy: policyWritten(s.byID[writer], op)})
@@ -141,7 +142,7 @@ func attachedTo(byID map[string]plan.Operation) map[string][]string {
 		if !runstore.GrantsAccess(op.Type) {
 			continue
 		}
-		for _, d := range op.DependsOn {
+		for _, d := range predecessors(op) {
 			if runstore.GrantsAccess(byID[d].Type) {
 				attached[d] = append(attached[d], id)
 			}
@@ -149,6 +150,9 @@ func attachedTo(byID map[string]plan.Operation) map[string][]string {
 	}
 	return attached
 }
+
+// predecessors returns the operations that one waits for. A revert waits for those of its dependencies even if they fail.
+func predecessors(op plan.Operation) []string { return slices.Concat(op.DependsOn, op.After) }
 
 // changed reports whether an operation has succeeded and changed a resource.
 func changed(op runlog.Op) bool {

@@ -17,8 +17,12 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// stillOwned reports whether a delete has to hold back, because an entry that stays in the state means the same resource.
+// stillOwned reports whether a delete has to hold back, because an entry that stays in the state means the same resource, or because
+// it would empty a store that stays. The entry then only leaves the state.
 func (s *StackTurn) stillOwned(planned plan.Operation, deleted *state.Resource) bool {
+	if s.sparesStore(planned, deleted) {
+		return true
+	}
 	if deleted == nil || strings.HasSuffix(planned.ID, plan.FirstSuffix) {
 		return false
 	}

@@ -25,6 +25,9 @@ func (s *StackTurn) endInline(ctx context.Context, planned plan.Operation) (bool
 			Next:    "Deploy again, or run `slipway rollback`.",
 		}})
 	}
+	if s.waitsForStore(planned, s.mayStillRun) {
+		return true, s.keepEmptier(ctx, planned)
+	}
 	current := s.before(planned)
 	if planned.Action == plan.ActionDelete {
 		if s.stillOwned(planned, current) {

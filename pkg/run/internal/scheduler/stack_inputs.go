@@ -113,6 +113,7 @@ func (s *StackTurn) resolve(ctx context.Context, planned plan.Operation, link bo
 		in.Dispose = (planned.Action == plan.ActionDelete || planned.DeleteFirst) && s.working.Group.Disposable(stackgroup.KeyOf(before))
 		in.Route = provider.Route(before.ProvisionedBy)
 	}
+	in.SparesStore = s.sparesStore(planned, before)
 	in.Yielding = s.yielding(planned)
 	in.BalancedName = s.File.Identity.BalancedNames
 	in.StackID = s.handlerStackID(planned, before)

@@ -14,7 +14,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// beginRollback switches the run to the rollback phase, whose waves revert its changes in reverse order. It writes the rollback journal
+// beginRollback switches the run to the rollback phase, whose waves revert its changes. It writes the rollback journal
 // first, so that `slipway rollback` can finish the work if the run dies.
 func (s *StackTurn) beginRollback(ctx context.Context) error {
 	done := map[string]plan.Outcome{}

@@ -89,7 +89,7 @@ func (r *removal) resources(ctx context.Context, st *Stack, ids []string) error 
 			return err
 		}
 	}
-	r.edits = append(r.edits, st.LeaveParts(func(string) bool { return false })...)
+	st.LeaveParts(func(string) bool { return false })
 	return nil
 }
 

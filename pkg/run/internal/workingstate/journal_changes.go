@@ -73,6 +73,7 @@ func eachChange(types schema.Registered, r plan.Replay, rec *state.Record, visit
 			}
 		case op.Action == plan.ActionUpdate:
 			c.Action, c.Changes = diff.ActionUpdate, propertyChanges(types, current, undone.Before)
+			c.RebuiltIndexes = diff.RebuiltIndexes(current, undone.Before)
 		case op.Action == plan.ActionRecord:
 			c.RecordOnly = true
 		case op.Action == plan.ActionDelete || op.Action == plan.ActionForget:
@@ -88,6 +89,19 @@ func eachChange(types schema.Registered, r plan.Replay, rec *state.Record, visit
 func Restored(r plan.Replay) map[string]*state.Resource {
 	_, byResource := statesOf(r)
 	return byResource
+}
+
+// StartingEntries returns a function that gives the entry from which an operation of a replay starts, or nil if there is none.
+func StartingEntries(r plan.Replay, ws *State) func(plan.Operation) *state.Resource {
+	reverted, _ := statesOf(r)
+	return func(op plan.Operation) *state.Resource {
+		for _, old := range ws.Cleanup {
+			if plan.RoleOf(op.ID).Old && old.LogicalID == op.LogicalID && old.Resource.PhysicalID == op.PhysicalID {
+				return old.Resource
+			}
+		}
+		return cmp.Or(reverted[op.ID], Entry(ws.Persisted, op.LogicalID))
+	}
 }
 
 // statesOf follows the states through a replay. byOperation has the state to which the rollback of a later deploy has returned an

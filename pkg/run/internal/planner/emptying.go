@@ -1,0 +1,107 @@
+package planner
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/slipway-cdk/slipway/internal/model/physical"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
+	"github.com/slipway-cdk/slipway/pkg/diff"
+	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// An emptier is a custom resource whose Delete removes the contents of a store (see physical.Empties). The scheduler decides whether it
+// gets that Delete, in stack_emptying.go. This file makes the plan say the same, and keeps an emptier for as long as its store has to wait.
+
+// EntryOf returns the entry of the resource that an operation deletes, or nil if there is none.
+type EntryOf func(plan.Operation) *state.Resource
+
+// StoreRemovals returns those of ops that delete an emptier's store in the given phase. A delete in a later phase is not due, because the
+// run may still fail and roll back.
+func StoreRemovals(emptier *state.Resource, phase plan.Phase, ops []plan.Operation, entryOf EntryOf) (found []plan.Operation) {
+	storeType, _ := physical.StoreOf(emptier)
+	for _, op := range ops {
+		deletes := op.Action == plan.ActionDelete || (op.DeleteFirst && !op.Speculative)
+		if deletes && op.Phase == phase && op.Type == storeType && physical.IsPart(emptier, entryOf(op)) {
+			found = append(found, op)
+		}
+	}
+	return found
+}
+
+// entriesIn returns the EntryOf for a deploy or a destroy.
+func entriesIn(rec *state.Record, pending []state.OldHalf) EntryOf {
+	return func(op plan.Operation) *state.Resource {
+		for _, old := range pending {
+			if plan.RoleOf(op.ID).Old && old.LogicalID == op.LogicalID && old.Resource.PhysicalID == op.PhysicalID {
+				return old.Resource
+			}
+		}
+		return workingstate.Entry(rec, op.LogicalID)
+	}
+}
+
+// emptierOf returns the entry of the emptier that an operation deletes, or nil if it deletes none.
+func emptierOf(op plan.Operation, entryOf EntryOf) *state.Resource {
+	if op.Action != plan.ActionDelete || !physical.MayEmpty(op.Type) {
+		return nil
+	}
+	if r := entryOf(op); physical.Empties(r) {
+		return r
+	}
+	return nil
+}
+
+// showEmptying marks the deletes of the emptiers whose stores stay. One that exists only to let its store be deleted gets no Delete. Any
+// other one gets it, and loses data. The plan must still have the deletes that will be postponed.
+func (p *Stack) showEmptying(entryOf EntryOf) {
+	ops := p.file.Plan.Operations
+	for _, op := range ops {
+		emptier := emptierOf(op, entryOf)
+		if emptier == nil || len(StoreRemovals(emptier, op.Phase, ops, entryOf)) > 0 {
+			continue
+		}
+		leftover := ""
+		if plan.RoleOf(op.ID).Old {
+			leftover = op.PhysicalID
+		}
+		for i := range p.View.Changes {
+			change := &p.View.Changes[i]
+			switch {
+			case change.LogicalID != op.LogicalID || change.Leftover != leftover || change.Action != diff.ActionDelete:
+			case physical.OnlyEmpties(emptier):
+				_, store := physical.StoreOf(emptier)
+				change.Retain = true
+				change.HeldBy = cmp.Or(store, "its store")
+			default:
+				change.Stateful = true
+			}
+		}
+	}
+}
+
+// waitingWith returns the IDs of the operations that have to wait if some deletes do. The dependencies of a resource stay as long as it
+// does. So does the emptier of a store, and with it its handler.
+func (c *comparison) waitingWith(deletes []plan.Operation) map[string]bool {
+	whole := c.plan.file.Plan
+	entryOf := entriesIn(c.working.Persisted, c.pending)
+	ids := collections.Map(deletes, func(op plan.Operation) string { return op.ID })
+	for {
+		waiting := whole.WithDependents(ids)
+		before := len(ids)
+		for _, op := range whole.Operations {
+			emptier := emptierOf(op, entryOf)
+			if emptier == nil || waiting[op.ID] {
+				continue
+			}
+			if slices.ContainsFunc(StoreRemovals(emptier, op.Phase, whole.Operations, entryOf), func(store plan.Operation) bool { return waiting[store.ID] }) {
+				ids = append(ids, op.ID)
+			}
+		}
+		if len(ids) == before {
+			return waiting
+		}
+	}
+}
