@@ -57,6 +57,9 @@ type Change struct {
 	// nested stack whose own plan lists its resources, to a function's retained log group, and to a removed SSM parameter that still has the
 	// template's value. The planner sets it.
 	StatefulExempt bool `json:"statefulExempt,omitempty"`
+	// Switches lists the values of the resource that named one stateful resource, and come to name another. A switch is left out if the
+	// same stack's plan removes or replaces the earlier resource. The planner sets it.
+	Switches []Switch `json:"switches,omitempty"`
 	// RebuiltIndexes lists the global secondary indexes that are deleted and recreated when a DynamoDB table is updated. The planner requires
 	// the user's consent to rebuild them.
 	RebuiltIndexes []string `json:"rebuiltIndexes,omitempty"`
@@ -84,6 +87,16 @@ type Change struct {
 	PolicyChanges []PolicyChange `json:"policyChanges,omitempty"`
 	// Origin holds the resource's construct path and source location in the CDK app.
 	construct.Origin
+}
+
+// Switch describes a value that moves an app from one stateful resource to another.
+type Switch struct {
+	// From and To name the two resources as "Stack/Resource". One of them is "" if the planner does not find it in a stack.
+	From string `json:"from,omitempty"`
+	To   string `json:"to,omitempty"`
+	// FromID and ToID are their physical IDs, or the values that name them. ToID is "" if the deploy creates the resource.
+	FromID string `json:"fromId"`
+	ToID   string `json:"toId,omitempty"`
 }
 
 // PolicyChange describes a changed DeletionPolicy or UpdateReplacePolicy. A value is "" if the policy is not specified.

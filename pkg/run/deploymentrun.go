@@ -72,12 +72,14 @@ func (e deploymentRun) makePlan(ctx context.Context, h runlog.Header, req reques
 	order.Stacks = planned.Stacks
 	warnings := diags
 	req.Slots = planner.SlotOwners(plans)
+	others := planner.OtherAccounts(req, plans)
 	var cleanups map[string][]string
+	var ofReaders diag.Diagnostics
 	if h.Command == runlog.CommandDeploy {
 		req.Again = planner.NestedStacksToRun(plans)
 		order.Assets = planner.AssetsToPublish(ctx, planned, plans)
 		req.Assets = order.Assets // the others need no place in the queue
-		if order.Stacks, err = e.planner().OrderPruned(ctx, order.Stacks); err != nil {
+		if order.Stacks, err = e.planner().OrderPruned(ctx, order.Stacks, others); err != nil {
 			return step.Step{}, err
 		}
 		order.Stacks, cleanups = resolver.OrderByExports(order.Stacks, planner.Exchanges(plans))
@@ -89,18 +91,18 @@ func (e deploymentRun) makePlan(ctx context.Context, h runlog.Header, req reques
 		// Both calls read the state of every stack in the bucket.
 		var both errgroup.Group
 		both.Go(func() (err error) {
-			diags, err = e.exports().GuardDestroy(ctx, req)
+			ofReaders, err = e.exports().GuardDestroy(ctx, req, others)
 			return err
 		})
 		both.Go(func() (err error) {
-			order.Stacks, err = e.exports().ImportersFirst(ctx, req.Stacks)
+			order.Stacks, err = e.exports().ReadersFirst(ctx, req.Stacks, others)
 			return err
 		})
 		if err := both.Wait(); err != nil {
 			return step.Step{}, err
 		}
-		if diags.HasErrors() {
-			return e.refuse(ctx, h, diags)
+		if ofReaders.HasErrors() {
+			return e.refuse(ctx, h, ofReaders)
 		}
 	}
 	shown := req.PlanRun != ""
@@ -158,7 +160,7 @@ func (e deploymentRun) makePlan(ctx context.Context, h runlog.Header, req reques
 	switch {
 	case shown:
 	case req.ShowPlan || req.Audit != nil && req.Audit.Rollout != "":
-		file.Warnings = warnings // no plan run has reported them
+		file.Warnings = slices.Concat(warnings, ofReaders) // no plan run has reported them
 	default:
 		file.Warnings = slices.Concat(planner.EmptyStacks(req), planner.InCloudFormation(plans), planner.UncheckedNames(plans))
 	}
@@ -222,7 +224,7 @@ func (e deploymentRun) openPlan(ctx context.Context, h runlog.Header, req reques
 	if err != nil {
 		return step.Step{}, err
 	}
-	more, err := e.exports().GuardDestroy(ctx, req)
+	more, err := e.exports().GuardDestroy(ctx, req, planner.OtherAccounts(req, plans))
 	if err != nil {
 		return step.Step{}, err
 	}

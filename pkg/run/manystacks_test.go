@@ -114,10 +114,35 @@ func TestAStackSeesAnEarlierStackThatItDoesNotDeclare(t *testing.T) {
 	w.succeeded(w.finish(w.submitApp(a)), did(counts{Created: 2}))
 }
 
-func TestAStackDoesNotSeeALaterStack(t *testing.T) {
+func TestAStackIsDeployedAfterALaterStackThatItReads(t *testing.T) {
+	for _, read := range []object{importOf("out"), {"Fn::GetStackOutput": object{"StackName": "Base", "OutputName": "Out"}}} {
+		w := newWorld(t, read)
+		for _, value := range []string{"1", "2"} {
+			a := fanOut(value, 0)
+			reader := appStack{name: "Reader", template: one("R", showing(read)), dependsOn: []string{"First"}}
+			a.stacks = []appStack{{name: "First", template: one("F", showing("x"))}, reader, a.stacks[0]}
+			w.succeeded(w.finish(w.submitApp(a)))
+			equal(w, value, w.record("Reader").Resources["R"].Properties["DisplayName"], "the reader has %v")
+		}
+	}
+}
+
+func TestStacksThatReadEachOtherKeepTheirDeclaredOrder(t *testing.T) {
 	w := newWorld(t)
-	a := fanOut("1", 1)
-	a.stacks[1].dependsOn = []string{"First"}
-	a.stacks = []appStack{{name: "First", template: one("F", showing("x"))}, a.stacks[1], a.stacks[0]}
-	w.failed(w.finish(w.submitApp(a)), says("no stack exports out"), unbegun)
+	stack := func(name, value, other string) appStack {
+		var read any = "nothing"
+		if other != "" {
+			read = object{"Fn::GetStackOutput": object{"StackName": other, "OutputName": "Out"}}
+		}
+		return appStack{name: name, template: with(one(name, showing(read)), object{"Outputs": object{"Out": object{"Value": value}}})}
+	}
+	deploy := func(stacks ...appStack) runlog.Header {
+		return w.finish(w.submitApp(app{command: runlog.CommandDeploy, stacks: stacks}))
+	}
+	w.failed(deploy(stack("A", "a1", "B"), stack("B", "b1", "A")), says("has no output Out"), unbegun)
+	w.succeeded(deploy(stack("A", "a1", ""), stack("B", "b1", "A")))
+	w.succeeded(deploy(stack("A", "a2", "B"), stack("B", "b2", "A")))
+	equal(t, "b1", w.record("A").Resources["A"].Properties["DisplayName"], "A has %v")
+	equal(t, "a2", w.record("B").Resources["B"].Properties["DisplayName"], "B has %v")
+	w.succeeded(w.destroyStacks("A", "B"), lives(0))
 }

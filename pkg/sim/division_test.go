@@ -35,6 +35,10 @@ func TestDivisionsWithFaults(t *testing.T) {
 	}.replay(t)
 }
 
+func TestDivisionsWithWeakReferences(t *testing.T) {
+	playScenarios(t, 20)
+}
+
 // divided is a simulation in which one set of interdependent resources is split among several stacks, so that references cross stacks.
 type divided struct {
 	*world
@@ -117,6 +121,37 @@ func withFaults(w *world) func() {
 		w.quiesce()
 		w.recover()
 		d.checkRivals()
+		d.deployAll()
+		d.finish()
+	}
+}
+
+// withWeakReferences is withFaults for an app that uses Fn::GetStackOutput. Such a reference stops neither a destroy nor a concurrent run,
+// so one command follows the other, and none is a destroy.
+func withWeakReferences(w *world) func() {
+	d := divide(w)
+	d.division = d.division.WithWeakReferences()
+	play := func(stacks []*stack, command runlog.Command) {
+		d.submitAny(stacks, command)
+		w.quiesce()
+		w.recover()
+	}
+	return func() {
+		for range 3 {
+			play(d.app, runlog.CommandDeploy)
+			for range w.rng.IntN(4) {
+				if w.rng.IntN(2) == 0 {
+					d.graph.Edit()
+				}
+				commands := []runlog.Command{runlog.CommandDeploy, runlog.CommandDeploy, runlog.CommandDeploy, runlog.CommandRollback}
+				play([]*stack{d.app[w.rng.IntN(len(d.app))]}, commands[w.rng.IntN(len(commands))])
+			}
+			d.graph.Edit()
+		}
+		w.checkAfterRecovery("after recovery")
+		w.next(phaseRedeployed)
+		w.quiesce()
+		w.recover()
 		d.deployAll()
 		d.finish()
 	}

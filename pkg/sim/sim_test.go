@@ -53,6 +53,8 @@ func play(t *testing.T, seed uint64, opts Options) (r Result) {
 		opts.scenario = withoutFaults
 	case strings.HasPrefix(t.Name(), "TestDivisionsWithFaults"):
 		opts.scenario = withFaults
+	case strings.HasPrefix(t.Name(), "TestDivisionsWithWeakReferences"):
+		opts.scenario = withWeakReferences
 	}
 	synctest.Test(t, func(*testing.T) { r = Run(seed, opts) })
 	return r

@@ -147,10 +147,7 @@ func (d *decoder) decodeState(data []byte) (*Record, error) {
 	rec.Resources = d.resources(m)
 	rec.Outputs = orEmpty(d.object(m, "outputs", false, "", "outputs"))
 	rec.Imports = d.imports(m)
-	rec.OutputReads = list(d, m, "outputReads", "sourceStack, sourceRegion and outputName", func(get func(string) string) (OutputRead, bool) {
-		o := OutputRead{get("sourceStack"), get("sourceRegion"), get("outputName")}
-		return o, o.SourceStack != "" && o.OutputName != ""
-	})
+	rec.OutputReads = d.outputReads(m)
 	rec.Orphans = d.orphans(m)
 	d.fields(m, rec)
 	rec.Extra = d.extra(m, stateJSON{}, "", "")
@@ -162,6 +159,13 @@ func (d *decoder) imports(m map[string]any) []Import {
 	return list(d, m, "imports", "sourceStack, sourceRegion and exportName", func(get func(string) string) (Import, bool) {
 		i := Import{get("sourceStack"), get("sourceRegion"), get("exportName")}
 		return i, i.SourceStack != "" && i.ExportName != ""
+	})
+}
+
+func (d *decoder) outputReads(m map[string]any) []OutputRead {
+	return list(d, m, "outputReads", "sourceStack, sourceRegion and outputName", func(get func(string) string) (OutputRead, bool) {
+		o := OutputRead{get("sourceStack"), get("sourceRegion"), get("outputName")}
+		return o, o.SourceStack != "" && o.OutputName != ""
 	})
 }
 

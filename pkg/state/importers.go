@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -28,21 +27,54 @@ func (s *Store) FindImporters(ctx context.Context, stack, region string, exportN
 
 // FindImportersIn is like FindImporters, but searches only the stacks in the scope.
 func (s *Store) FindImportersIn(ctx context.Context, scope Scope, stack, region string, exportNames []string) (found []Importer, unread []Unread, err error) {
+	wanted := collections.Set(exportNames)
+	readers, unread, err := s.findReaders(ctx, scope, stack, region, func(r Reader) bool {
+		return !r.Weak && (len(wanted) == 0 || (r.SourceStack == stack && wanted[r.Name]))
+	})
+	for _, r := range readers {
+		found = append(found, Importer{Stack: r.Stack, Region: r.Region, ExportName: r.Name})
+	}
+	return found, unread, err
+}
+
+// Reader is a stack that may use a value of another stack.
+type Reader struct {
+	Stack, Region string
+	// SourceStack is the stack that publishes the value. Name is the name of the export, or that of the output if Weak is true.
+	SourceStack, Name string
+	// Weak is true for Fn::GetStackOutput, and false for Fn::ImportValue.
+	Weak bool
+}
+
+// FindReadersIn is like FindImportersIn for all exports, and also lists the stacks that read an output with Fn::GetStackOutput.
+func (s *Store) FindReadersIn(ctx context.Context, scope Scope, stack, region string) (found []Reader, unread []Unread, err error) {
+	return s.findReaders(ctx, scope, stack, region, func(Reader) bool { return true })
+}
+
+func (s *Store) findReaders(ctx context.Context, scope Scope, stack, region string, wanted func(Reader) bool) (found []Reader, unread []Unread, err error) {
 	records, err := s.scan(ctx, scope, Ref{stack, Region(region)})
 	if err != nil {
 		return nil, nil, fmt.Errorf("searching the importers of stack %s: %w", stack, err)
 	}
-	wanted := collections.Set(exportNames)
 	for _, r := range records {
 		if r.ref.Region == Region(region) && within(r.ref.Stack, stack) {
 			continue
 		}
-		imports, unreadable := s.importsOf(ctx, r)
-		imports = slices.DeleteFunc(imports, func(i Import) bool {
-			its := i.SourceStack == stack && wanted[i.ExportName] || len(wanted) == 0 && within(i.SourceStack, stack)
-			return !its || Region(i.SourceRegion) != Region(region)
-		})
-		if errors.Is(unreadable, ErrNotFound) || unreadable == nil && len(imports) == 0 {
+		var readers []Reader
+		add := func(source, sourceRegion, name string, weak bool) {
+			reader := Reader{Stack: r.ref.Stack, Region: r.ref.Region, SourceStack: source, Name: name, Weak: weak}
+			if within(source, stack) && Region(sourceRegion) == Region(region) && wanted(reader) {
+				readers = append(readers, reader)
+			}
+		}
+		reads, unreadable := s.readsOf(ctx, r)
+		for _, i := range reads.Imports {
+			add(i.SourceStack, i.SourceRegion, i.ExportName, false)
+		}
+		for _, o := range reads.OutputReads {
+			add(o.SourceStack, o.SourceRegion, o.OutputName, true)
+		}
+		if errors.Is(unreadable, ErrNotFound) || unreadable == nil && len(readers) == 0 {
 			continue
 		}
 		if ok, err := scope.matches(ctx, r.ref); err != nil {
@@ -53,36 +85,35 @@ func (s *Store) FindImportersIn(ctx context.Context, scope Scope, stack, region 
 		if unreadable != nil {
 			unread = append(unread, Unread{Stack: r.ref.Stack, Region: r.ref.Region, Err: unreadable})
 		}
-		for _, i := range imports {
-			found = append(found, Importer{Stack: r.ref.Stack, Region: r.ref.Region, ExportName: i.ExportName})
-		}
+		found = append(found, readers...)
 	}
 	return found, unread, nil
 }
 
-// importsOf returns the imports of a stack that can be read. It also returns an error if the list may be incomplete.
-func (s *Store) importsOf(ctx context.Context, r scanned) ([]Import, error) {
+// readsOf returns the values that a stack reads, as far as its state can be read. It also returns an error if its imports may be incomplete.
+func (s *Store) readsOf(ctx context.Context, r scanned) (PreviousReads, error) {
 	if r.rec != nil {
+		reads := PreviousReads{Imports: r.rec.Imports, OutputReads: r.rec.OutputReads}
 		if r.importsUnread {
-			return r.rec.Imports, r.err
+			return reads, r.err
 		}
-		return r.rec.Imports, nil
+		return reads, nil
 	}
 	var version *VersionError
 	if !errors.As(r.err, &version) {
-		return nil, r.err
+		return PreviousReads{}, r.err
 	}
 	body, _, _, err := s.read(ctx, r.ref.Stack, r.ref.Region)
 	if err != nil {
-		return nil, err
+		return PreviousReads{}, err
 	}
 	var m map[string]any
 	if err := unmarshal(body, &m); err != nil {
-		return nil, r.err
+		return PreviousReads{}, r.err
 	}
 	d := decoder{severity: diag.Warning}
 	// Return the error along with the imports. The file may have a newer format, which could list more imports in another field.
-	return d.imports(m), r.err
+	return PreviousReads{Imports: d.imports(m), OutputReads: d.outputReads(m)}, r.err
 }
 
 // Importers is like FindImporters, but fails if the imports of any stack can't be read.

@@ -90,7 +90,7 @@ type Import struct {
 	ExportName   string `json:"exportName"`
 }
 
-// OutputRead is one Fn::GetStackOutput that the stack's last deploy has read. It is informational.
+// OutputRead is one Fn::GetStackOutput that the stack's last deploy has read, in the stack's own account.
 type OutputRead struct {
 	SourceStack  string `json:"sourceStack"`
 	SourceRegion string `json:"sourceRegion"`

@@ -47,6 +47,9 @@ func DataRisks(v plan.StackView) (risks []DataRisk) {
 		case diff.ActionUpdate:
 			risk = around.ofUpdate(c)
 		}
+		if len(c.Switches) > 0 {
+			risk = withSwitches(risk, c)
+		}
 		if risk.Reason != "" {
 			risk.StackChange = StackChange{v.Stack, c}
 			risks = append(risks, risk)
@@ -135,6 +138,34 @@ func (s surroundings) ofUpdate(c diff.Change) DataRisk {
 	default:
 		risk.Reason += "; its update " + strings.Join(effects, " and ")
 	}
+	return risk
+}
+
+// withSwitches adds that a resource comes to use other stateful resources.
+func withSwitches(risk DataRisk, c diff.Change) DataRisk {
+	describe := func(name, id string) string {
+		if name == "" || id == "" {
+			return name + id
+		}
+		return name + " (" + id + ")"
+	}
+	var moves []string
+	for _, s := range c.Switches {
+		to := describe(s.To, s.ToID)
+		if s.ToID == "" {
+			to = "the new, empty resource " + to
+			risk.Empty = true
+		}
+		moves = append(moves, "from "+describe(s.From, s.FromID)+" to "+to)
+	}
+	reason := "switches " + strings.Join(moves, ", and ")
+	if c.Action == diff.ActionDelete {
+		reason = "gives way to a resource that " + reason
+	}
+	if risk.Reason != "" {
+		reason = risk.Reason + "; it " + reason
+	}
+	risk.Reason = reason
 	return risk
 }
 

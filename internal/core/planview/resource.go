@@ -163,6 +163,8 @@ func (d describer) resource(c diff.Change) Resource {
 		r.DeletesData = risk.Deletes
 		if d.NoValues && (len(c.Losses()) > 0 || len(c.RebuiltIndexes) > 0) {
 			r.Risk = "Its update may delete data, or weakens its protection."
+		} else if d.NoValues && len(c.Switches) > 0 {
+			r.Risk = "It switches the app to another stateful resource."
 		}
 	}
 	if c.Action != diff.ActionCreate || d.NewProperties {

@@ -3,6 +3,7 @@ package planpolicy
 import (
 	"encoding/json"
 
+	"github.com/slipway-cdk/slipway/internal/core/planrisk"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/diff"
@@ -39,6 +40,7 @@ type change struct {
 	Speculative         bool        `json:"speculative"`
 	Leftover            string      `json:"leftover"`
 	Stateful            bool        `json:"stateful"`
+	DataAtRisk          bool        `json:"dataAtRisk"`
 	Retain              bool        `json:"retain"`
 	DeletionPolicy      string      `json:"deletionPolicy"`
 	UpdateReplacePolicy string      `json:"updateReplacePolicy"`
@@ -67,11 +69,15 @@ func variables(view plan.StackView, properties map[string]map[string]any) (value
 		Command: view.Command, Stack: stack{Name: view.Stack, Account: view.Account, Region: view.Region},
 		Changes: []change{}, Outputs: append([]diff.OutputChange{}, view.Outputs...), Broadened: append([]diff.Broadening{}, view.Broadened...),
 	}
+	atRisk := map[[2]string]bool{}
+	for _, risk := range planrisk.DataRisks(view) {
+		atRisk[[2]string{risk.LogicalID, risk.Leftover}] = true
+	}
 	for _, c := range view.Changes {
 		in.Changes = append(in.Changes, change{
 			LogicalID: c.LogicalID, Type: c.Type, Action: c.Action, Destructive: c.Destructive(), Speculative: c.Speculative, Leftover: c.Leftover,
 			Stateful: c.Stateful, Retain: c.Retain, DeletionPolicy: c.DeletionPolicy, UpdateReplacePolicy: c.UpdateReplacePolicy,
-			Changes: collections.Map(c.Changes, propertyOf), Properties: known(properties[c.LogicalID]),
+			DataAtRisk: atRisk[[2]string{c.LogicalID, c.Leftover}], Changes: collections.Map(c.Changes, propertyOf), Properties: known(properties[c.LogicalID]),
 		})
 	}
 	body, err := json.Marshal(in)

@@ -91,10 +91,24 @@ func (f Files) ExportOwners(ctx context.Context, names []string) (map[string]sta
 // FindImporters returns the stacks in the account that import any of the given exports of this stack. If exportNames is empty, all of the
 // stack's exports count. The result unread lists the stacks whose imports can't be read.
 func (f Files) FindImporters(ctx context.Context, exportNames []string) (found []state.Importer, unread []state.Unread, err error) {
+	return search(f, func(s scopedStore) ([]state.Importer, []state.Unread, error) {
+		return s.FindImportersIn(ctx, s.scope, f.Name, f.Region, exportNames)
+	})
+}
+
+// FindReaders returns the stacks in the account that import an export or read an output of this stack or of its nested stacks.
+func (f Files) FindReaders(ctx context.Context) (found []state.Reader, unread []state.Unread, err error) {
+	return search(f, func(s scopedStore) ([]state.Reader, []state.Unread, error) {
+		return s.FindReadersIn(ctx, s.scope, f.Name, f.Region)
+	})
+}
+
+// search joins the results of find for all stores of the account.
+func search[T any](f Files, find func(scopedStore) ([]T, []state.Unread, error)) (found []T, unread []state.Unread, err error) {
 	// A stack's files can be moved from keys without an account prefix to keys with one, but never back. Search in that same order, so that
 	// the search can't miss a stack that is being moved.
 	for _, s := range slices.Backward(f.accountStores(false)) {
-		more, moreUnread, err := s.FindImportersIn(ctx, s.scope, f.Name, f.Region, exportNames)
+		more, moreUnread, err := find(s)
 		if err != nil {
 			return nil, nil, err
 		}

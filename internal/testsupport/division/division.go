@@ -20,6 +20,8 @@ type Division struct {
 	direct bool
 	// relays is true if stack "S3" imports the topics of stack "S1" indirectly, through exports of stack "S2".
 	relays bool
+	// weak is true if the stacks use Fn::GetStackOutput in place of exports.
+	weak bool
 }
 
 // Divide randomly assigns the SNS topics of a generated test app to stacks and nested stacks. The same seed gives the same assignment.
@@ -41,6 +43,13 @@ func Divide(seed uint64) Division {
 		d.stacks[at] = order[i]
 	}
 	d.relays = rng.IntN(3) == 0 && slices.Contains(d.Stacks(), "S2")
+	return d
+}
+
+// WithWeakReferences returns the same division with Fn::GetStackOutput in place of exports.
+func (d Division) WithWeakReferences() Division {
+	d.weak = true
+	d.direct = false
 	return d
 }
 
@@ -151,10 +160,15 @@ func (s synthesis) reference(stack string, at int) any {
 			owner = "S2"
 			key = "Relayed" + key
 		}
-		s.drafts[owner].Outputs["Export"+key] = object{"Value": s.reference(owner, at), "Export": object{"Name": "export:" + key}}
+		output := object{"Value": s.reference(owner, at)}
+		s.drafts[owner].Outputs["Export"+key] = output
 		if reader := outermost(stack); !slices.Contains(s.DependsOn[reader], outermost(owner)) {
 			s.DependsOn[reader] = append(s.DependsOn[reader], outermost(owner))
 		}
+		if s.weak {
+			return object{"Fn::GetStackOutput": object{"StackName": owner, "OutputName": "Export" + key}}
+		}
+		output["Export"] = object{"Name": "export:" + key}
 		return object{"Fn::ImportValue": "export:" + key}
 	}
 	parent, _ := split(stack)

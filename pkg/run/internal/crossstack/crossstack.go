@@ -1,6 +1,9 @@
 // Package crossstack has the data with which stacks protect each other: the resources that an export comes from, and the values that an
 // importer may still use. It does no I/O.
 //
+// An output that stacks read with Fn::GetStackOutput is a weak reference. It is described like an export, under the name that OutputName
+// gives it.
+//
 // A family is an outermost stack with all its nested stacks. A resource of a family is named by its path, such as "Data~Nested~Table". The
 // path of a stack stands for all its resources.
 package crossstack
@@ -12,6 +15,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/schema"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
@@ -28,15 +32,17 @@ func Overlap(a, b string) bool {
 type Forecast struct {
 	// Replacements has the resources that a value from another stack will replace or may replace, by path.
 	Replacements map[string]schema.Replacement `json:"replacements,omitempty"`
-	// Exports are the family's present and former exports, sorted by name.
+	// Exports are the family's present and former exports, and the outputs of its outermost stack, sorted by name.
 	Exports []Export `json:"exports,omitempty"`
+	// Readers are the stacks that may read an output with a role, usually from another account. No search of the states finds them.
+	Readers []runlog.StackRef `json:"readers,omitempty"`
 	// Written are the SSM parameters that the family reads and an earlier stack of the deployment writes.
 	Written []string `json:"written,omitempty"`
 	// Approved is true if the values from outside have to be those of the plan that was shown.
 	Approved bool `json:"approved,omitempty"`
 }
 
-// Export describes one export in a Forecast.
+// Export describes one export or output in a Forecast.
 type Export struct {
 	Name string `json:"name"`
 	// Sources are the paths of the resources that its value comes from, or that an earlier value came from.
@@ -46,12 +52,18 @@ type Export struct {
 	// Changing is true if the deploy may change its value. Dropped is true if the deploy removes it.
 	Changing bool `json:"changing,omitempty"`
 	Dropped  bool `json:"dropped,omitempty"`
+	// NoReaders is true for an output that the plan of the deployment has searched the readers of, without finding one.
+	NoReaders bool `json:"noReaders,omitempty"`
 }
 
 // Protects reports whether the deletion of a resource has to wait for the export's importers.
 func (e Export) Protects(path string) bool {
-	overlaps := func(other string) bool { return Overlap(other, path) }
-	return slices.ContainsFunc(e.Sources, overlaps) || slices.ContainsFunc(e.Deletions, overlaps)
+	return ComesFrom(e, path) || slices.ContainsFunc(e.Deletions, func(other string) bool { return Overlap(other, path) })
+}
+
+// ComesFrom reports whether a present or earlier value of an export may come from a resource.
+func ComesFrom(e Export, path string) bool {
+	return slices.ContainsFunc(e.Sources, func(source string) bool { return Overlap(source, path) })
 }
 
 // ForCleanup returns the forecast for the run of a deferred cleanup, which starts when all new values are known.
@@ -60,13 +72,15 @@ func (f Forecast) ForCleanup() Forecast {
 	for i := range exports {
 		exports[i].Changing = false
 	}
-	return Forecast{Exports: exports, Written: f.Written, Approved: f.Approved}
+	return Forecast{Exports: exports, Readers: f.Readers, Written: f.Written, Approved: f.Approved}
 }
 
 // Stored is what the sidecar keeps about a stack's exports and imports.
 type Stored struct {
 	// Sources has Export.Sources by the export's name. Only the outermost stack has it, for its whole family.
 	Sources map[string][]string `json:"sources,omitempty"`
+	// Readers is Forecast.Readers.
+	Readers []runlog.StackRef `json:"readers,omitempty"`
 	// Imports are the imported values that the stack's resources may have, or that a rollback may restore.
 	Imports []Import `json:"imports,omitempty"`
 	// Dependencies has the dependencies that a nested stack has had since its last complete cleanup, by its logical ID, if they have
@@ -74,7 +88,7 @@ type Stored struct {
 	Dependencies map[string][]string `json:"dependencies,omitempty"`
 }
 
-// Import is one value of an export.
+// Import is one value of an export or an output.
 type Import struct {
 	Name string `json:"name"`
 	// Digest identifies the value. It is empty if another tool or an earlier release has imported it.

@@ -200,6 +200,7 @@ func (r *refactoring) apply(ctx context.Context, report tasks.EditReport) error 
 			}
 		}
 	}
+	r.redirectReaders()
 	for _, m := range r.uncertain {
 		r.warn("ambiguous_resource", m.to, "it is not certain which resource "+m.to.id+" was, so it is left out",
 			"If it was "+m.from.id+", pass --move "+r.address(m.from)+"="+r.address(m.to)+".")

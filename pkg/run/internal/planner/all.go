@@ -74,7 +74,9 @@ func (d *deployment) acrossStacks(ctx context.Context) (err error) {
 	for _, p := range all {
 		p.exportChanges = pr.exports[runstore.StackID(p.ref())]
 	}
+	others := OtherAccounts(req, plans)
 	for i, s := range req.Stacks[:deployedCount(req.Stacks)] {
+		plans[i].Forecast.Readers = others[s.StackRef]
 		plans[i].Forecast.Replacements = pr.replacements[familyID(s.StackRef)]
 		plans[i].Forecast.Approved = isApproved(req, s)
 		for _, p := range withNested(plans[i : i+1]) {
@@ -90,6 +92,9 @@ func (d *deployment) acrossStacks(ctx context.Context) (err error) {
 		if expected, found := pr.changes[runstore.StackID(p.ref())]; found {
 			p.hideUnchanged(expected)
 		}
+	}
+	if err := planner.markSwitches(ctx, plans); err != nil {
+		return err
 	}
 	if err := d.judge(ctx, ofApp); err != nil {
 		return err
@@ -130,6 +135,7 @@ func (planner Planner) inOrder(ctx context.Context, req request.Request) ([]*Sta
 			plans = append(plans, d.plan)
 		}
 	}
+	planner.order.note(stacks, drafts)
 	if !diags.HasErrors() {
 		if err := ofOrder.judge(ctx, at, &deployment{Planner: planner, at: at, req: req, plans: plans, earlier: earlier}, &diags); err != nil {
 			return nil, nil, err
@@ -160,6 +166,7 @@ func Occupants(plans []*Stack) (accounts []string) {
 // announce records what a planned stack will publish, for the plans of later stacks.
 func (p *Stack) announce(s request.Stack, earlier *resolver.EarlierStacks) {
 	earlier.Add(s, p.Outputs, p.writes, p.View.Changes)
+	earlier.DropOutputs(s, p.Outputs)
 	earlier.AddSecrets(s.StackRef, p.hidden, p.Outputs.Exports)
 }
 

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/slipway-cdk/slipway/pkg/run/internal/claims"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/crossstack"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
@@ -19,7 +20,11 @@ func (p *Stack) claims(req request.Request) []claims.Claim {
 	if req.Command == runlog.CommandRollback {
 		return list
 	}
-	export := func(name string, mode claims.Mode) { list = append(list, claims.Export(p.View.Region, name, mode)) }
+	export := func(name string, mode claims.Mode) {
+		if !crossstack.IsWeak(name) { // A claim makes another run fail, and a weak reference never does that.
+			list = append(list, claims.Export(p.View.Region, name, mode))
+		}
+	}
 	for _, name := range slices.Sorted(maps.Keys(p.Outputs.Exports)) {
 		if _, had := p.exported[name]; !had {
 			export(name, claims.Own)
@@ -42,7 +47,7 @@ func (p *Stack) claims(req request.Request) []claims.Claim {
 			}
 		}
 	}
-	for _, v := range p.file.Facts.ImportedValues() {
+	for _, v := range p.file.Facts.FromStacks().Values {
 		if !v.In(p.imported) {
 			export(v.Name, claims.Use)
 		}

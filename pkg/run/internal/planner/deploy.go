@@ -251,17 +251,20 @@ func (c *comparison) buildOperations(ctx context.Context) error {
 	c.plan.ownLeftovers = leftByDeployment(c.pending, c.req)
 	c.plan.current, c.plan.wanted = ws.Persisted, c.redacted()
 	c.plan.unused = c.pending
+	c.plan.declared = c.template.Resources
 	c.startNameChecks(ctx)
-	file.ReleasesImports = slices.ContainsFunc(c.plan.imported, c.facts.Supersedes)
-	c.plan.dropsImports = slices.ContainsFunc(c.plan.imported, func(v crossstack.Import) bool { return v.Digest != "" && c.facts.Supersedes(v) })
-	importers, err := c.findImporters(ctx)
+	superseded := c.facts.Superseded(c.plan.imported)
+	file.ReleasesImports = len(superseded) > 0
+	c.plan.dropsImports = slices.ContainsFunc(superseded, func(v crossstack.Import) bool { return v.Digest != "" })
+	readers, err := c.findReaders(ctx)
 	if err != nil {
 		return err
 	}
+	importers := outdated(readers)
 	old := deleteConflictingFirst(c.facts.Types, leftovers(c.pending, unused), c.pending, c.result.Changes)
 	for i := range old {
 		path := crossstack.Path(c.stack.Name, old[i].LogicalID)
-		if !c.pending[i].Remnant && slices.ContainsFunc(importers, func(u resolver.ExportUser) bool { return u.Export.Protects(path) }) {
+		if !c.pending[i].Remnant && slices.ContainsFunc(importers, func(u resolver.ExportUser) bool { return !u.Weak() && u.Export.Protects(path) }) {
 			old[i].DeleteFirst = false
 		}
 	}
@@ -270,6 +273,8 @@ func (c *comparison) buildOperations(ctx context.Context) error {
 		DeleteEdges: deleteEdges(ws), Leftovers: old,
 	}))
 	c.plan.showEmptying(entriesIn(ws.Persisted, c.pending))
+	c.add(c.plan.warnOfEarlyDeletes(readers))
+	c.add(c.plan.leaveToReaders(importers))
 	c.postponeDeletions(ctx, importers)
 	if c.req.Cleanup {
 		file.Plan.Unchanged = 0 // the first run has counted them

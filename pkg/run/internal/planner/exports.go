@@ -16,6 +16,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run/internal/secrets"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/schema"
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
@@ -26,6 +27,9 @@ type stackExports struct {
 	exported      map[string]any
 	exportSources map[string][]string
 	imported      []crossstack.Import
+	// outputs are the stack's outputs before the run, and otherAccounts is the crossstack.Forecast.Readers of its last deploy.
+	outputs       map[string]any
+	otherAccounts []runlog.StackRef
 	// dropsImports is true if the template may no longer use an imported value that the sidecar knows.
 	dropsImports bool
 	// exportChanges has the exports that the prediction expects to change. guarded are those that the stack's own plan has checked.
@@ -33,10 +37,15 @@ type stackExports struct {
 	guarded       []string
 	// rechecks is resolver.ExportExchange.Rechecks.
 	rechecks bool
+	// hasReaders is true if the plan of the deployment has found a reader of something that the family deletes.
+	hasReaders bool
 }
 
 func storedExports(ws *workingstate.State) stackExports {
-	return stackExports{exported: ws.Record.Exports(), exportSources: ws.CrossStack.Sources, imported: ws.ImportedValues()}
+	return stackExports{
+		exported: ws.Record.Exports(), exportSources: ws.CrossStack.Sources, imported: ws.ImportedValues(),
+		outputs: ws.Record.Outputs, otherAccounts: ws.CrossStack.Readers,
+	}
 }
 
 // checkExportOwners refuses a new export whose name another stack has.
@@ -52,11 +61,11 @@ func (d *deployment) checkExportClaims() diag.Diagnostics { return d.earlier.Ope
 
 // checkImporters refuses to destroy a stack whose exports are imported.
 func (c *planning) checkImporters(ctx context.Context) (diag.Diagnostics, error) {
-	return c.Exports.GuardDestroy(ctx, c.req)
+	return c.Exports.GuardDestroy(ctx, c.req, nil)
 }
 
-// protectExports completes the forecast of a family with its exports, and finds the importers that its deletions wait for. all are the plans
-// of the whole deployment.
+// protectExports completes the forecast of a family with its exports and outputs, and finds the readers that its deletions wait for. all
+// are the plans of the whole deployment.
 func (planner Planner) protectExports(ctx context.Context, req request.Request, s request.Stack, root *Stack, all []*Stack) (diag.Diagnostics, error) {
 	family := withNested([]*Stack{root})
 	root.Forecast.Exports = exportsOf(family)
@@ -67,11 +76,16 @@ func (planner Planner) protectExports(ctx context.Context, req request.Request, 
 	if err != nil || diags.HasErrors() {
 		return diags, err
 	}
+	req.Forecast = root.Forecast
 	users, err := planner.Exports.Users(ctx, req, s, slices.DeleteFunc(slices.Clone(root.Forecast.Exports), func(e crossstack.Export) bool {
-		return len(e.Deletions) == 0 && !undecided[e.Name]
+		return len(e.Deletions) == 0 && (!undecided[e.Name] || crossstack.IsWeak(e.Name))
 	}))
+	if err != nil {
+		return nil, err
+	}
+	root.noteReaders(users)
 	var outside []resolver.ExportUser
-	for _, user := range users {
+	for _, user := range outdated(users) {
 		deletes := len(user.Export.Deletions) > 0
 		switch {
 		case user.ID != "":
@@ -81,28 +95,38 @@ func (planner Planner) protectExports(ctx context.Context, req request.Request, 
 					p.mustRun = true // Only its run records that it has the new value.
 				}
 			}
-		case undecided[user.Export.Name]:
+		case undecided[user.Name]:
 			root.rechecks = root.rechecks || deletes
-			diags = append(diags, diag.Diagnostic{
-				Severity: diag.Warning, Code: "export_in_use", Stack: s.Name, Path: "Outputs", Summary: "the value of the export " + user.Export.Name + " may change, and it is imported",
-				Detail: "stack " + user.Stack.Name + " would keep the old value, and the resources behind it would not be deleted yet",
-				Next:   "Deploy that stack together with this one.",
-			})
-		case s.Restore.Reverts() || !user.Export.Changing && !user.Export.Dropped: // ExportGuard.Guard has refused the others.
+			diags = append(diags, warnOfUndecided(s.StackRef, user.Reader))
+		case user.Weak() || s.Restore.Reverts() || (!user.Export.Changing && !user.Export.Dropped): // ExportGuard.Guard has refused the others.
 			outside = append(outside, user)
 		}
 	}
 	for _, p := range family {
-		diags = append(diags, p.leaveToImporters(outside)...)
+		diags = slices.Concat(diags, p.warnOfEarlyDeletes(users), p.leaveToReaders(outside))
 	}
-	return diags, err
+	return diags, nil
+}
+
+// outputName returns the name under which a forecast has an output of the stack.
+func (p *Stack) outputName(name string) string {
+	return crossstack.OutputName(crossstack.Output{Stack: p.View.Stack, Region: p.View.Region, Name: name})
+}
+
+// isReadable reports whether Fn::GetStackOutput can read what a change is about. A template can't name a nested stack.
+func (p *Stack) isReadable(c diff.OutputChange) bool {
+	return p.parent == nil && (!c.Export || (p.input.Template != nil && p.input.Template.Outputs[c.Name] != nil))
 }
 
 // noteSecretChanges marks the secret exports that may change together with a deletion. The prediction sees only their redacted values.
 func (p *Stack) noteSecretChanges(exports []crossstack.Export) {
 	for i, e := range exports {
-		output, hidden := p.hidden[e.Name]
-		same := output.Digest != "" && output.Digest == secrets.OutputDigest(p.file.Masked, e.Name)
+		name := e.Name
+		if o, weak := crossstack.ParseOutput(name); weak && p.parent == nil {
+			name = o.Name
+		}
+		output, hidden := p.hidden[name]
+		same := output.Digest != "" && output.Digest == secrets.OutputDigest(p.file.Masked, name)
 		if hidden && !same && !e.Changing && len(e.Deletions) > 0 {
 			exports[i].Changing = true
 			p.exportChanges = collections.Merge(p.exportChanges, map[string]schema.Replacement{e.Name: schema.ReplaceMaybe})
@@ -121,7 +145,7 @@ func (planner Planner) guardPredicted(ctx context.Context, req request.Request, 
 			switch {
 			case p.exportChanges[name] == schema.ReplaceMaybe:
 				undecided[name] = true
-			case !slices.Contains(p.guarded, name):
+			case !slices.Contains(p.guarded, name) && !crossstack.IsWeak(name):
 				certain.Changes = append(certain.Changes, diff.OutputChange{Name: name, Export: true, Kind: "modify"})
 			}
 		}
@@ -136,7 +160,7 @@ func (planner Planner) guardPredicted(ctx context.Context, req request.Request, 
 	return diags, undecided, nil
 }
 
-// exportsOf describes the exports of a family, whose first plan is that of the outermost stack.
+// exportsOf describes the exports and outputs of a family, whose first plan is that of the outermost stack.
 func exportsOf(family []*Stack) []crossstack.Export {
 	stored := family[0].exportSources
 	planned := map[string][]string{}
@@ -144,6 +168,13 @@ func exportsOf(family []*Stack) []crossstack.Export {
 	dropped := map[string]bool{}
 	tracked := map[string]bool{}
 	var deletions, released, notCompared []string
+	if root := family[0]; root.input.Template != nil {
+		for name, output := range root.input.Template.Outputs {
+			if output.Condition == "" || root.input.Conditions[output.Condition] {
+				planned[root.outputName(name)] = root.sourcesOf(output.Value, map[string]bool{})
+			}
+		}
+	}
 	for _, p := range family {
 		for name, output := range p.Outputs.Sources {
 			planned[name] = p.sourcesOf(p.input.Template.Outputs[output].Value, map[string]bool{})
@@ -229,14 +260,17 @@ func (p *Stack) sourcesOf(expression any, seen map[string]bool) []string {
 // keeps that value, and its producer keeps the resource, until the importers of this stack have the new one.
 func (p *Stack) importsPath() string { return crossstack.Path(p.View.Stack, importFunction) }
 
-const importFunction = "Fn::ImportValue"
+const (
+	importFunction = "Fn::ImportValue"
+	outputFunction = "Fn::GetStackOutput"
+)
 
 func hasImport(expression any) bool {
 	switch e := expression.(type) {
 	case []any:
 		return slices.ContainsFunc(e, hasImport)
 	case map[string]any:
-		return e[importFunction] != nil || slices.ContainsFunc(slices.Collect(maps.Values(e)), hasImport)
+		return e[importFunction] != nil || e[outputFunction] != nil || slices.ContainsFunc(slices.Collect(maps.Values(e)), hasImport)
 	}
 	return false
 }
@@ -256,7 +290,7 @@ func (p *Stack) isUndecided() bool {
 	return p.View.Undecided != "" || p.View.Nested != nil && p.View.Nested.Undecided != ""
 }
 
-// droppedExports returns the exports that the plan removes.
+// droppedExports returns the exports and outputs that the plan removes.
 func (p *Stack) droppedExports() []string {
 	if p.View.Nested != nil && p.View.Nested.Gone {
 		return slices.Sorted(maps.Keys(p.exported))
@@ -265,6 +299,9 @@ func (p *Stack) droppedExports() []string {
 	for _, c := range p.Outputs.Changes {
 		if _, had := p.exported[c.Name]; had && c.Kind == "remove" {
 			names = append(names, c.Name)
+		}
+		if c.Kind == "remove" && p.isReadable(c) {
+			names = append(names, p.outputName(c.Name))
 		}
 	}
 	return names

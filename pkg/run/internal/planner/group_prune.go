@@ -46,9 +46,9 @@ func (planner Planner) planPruned(ctx context.Context, at situation, req request
 	return plans, diags, err
 }
 
-// checkPrunedExports refuses to prune a stack whose exports are imported.
+// checkPrunedExports refuses to prune a stack whose exports are imported, and warns of its other readers.
 func (d *deployment) checkPrunedExports(ctx context.Context) (diag.Diagnostics, error) {
-	return d.Exports.GuardRemoval(ctx, d.req.Stacks[deployedCount(d.req.Stacks):], d.req.Stacks)
+	return d.Exports.GuardRemoval(ctx, d.req.Stacks[deployedCount(d.req.Stacks):], d.req.Stacks, OtherAccounts(d.req, d.plans))
 }
 
 // checkPruned refuses to prune a stack whose outputs another stack still reads, or that the plan which was shown does not have.
@@ -98,9 +98,9 @@ func (d *deployment) checkPruned(ctx context.Context) (diags diag.Diagnostics, _
 }
 
 // OrderPruned makes the pruned stacks of a deploy wait for all deployed stacks, and for the pruned stacks that depend on them.
-func (planner Planner) OrderPruned(ctx context.Context, stacks []request.Stack) ([]request.Stack, error) {
+func (planner Planner) OrderPruned(ctx context.Context, stacks []request.Stack, others resolver.OtherAccounts) ([]request.Stack, error) {
 	first := deployedCount(stacks)
-	pruned, err := planner.Exports.ImportersFirst(ctx, stacks[first:])
+	pruned, err := planner.Exports.ReadersFirst(ctx, stacks[first:], others)
 	if err != nil {
 		return nil, err
 	}

@@ -27,7 +27,7 @@ func (planner Planner) Deployable(ctx context.Context, req *request.Request) ([]
 }
 
 func (planner Planner) withoutStaying(ctx context.Context, req *request.Request) ([]*Stack, diag.Diagnostics, error) {
-	plans, diags, err := planner.All(ctx, *req)
+	plans, diags, err := planner.inOrderOfReads(ctx, req)
 	deploys := req.Command == runlog.CommandDeploy || req.Of == runlog.CommandDeploy
 	checked := planner.CloudFormation != nil && !req.Options.NoCloudFormation && !req.Options.Group.Preview
 	if err != nil || !deploys || !checked || len(req.Links) == 0 {

@@ -4,10 +4,8 @@ import (
 	"context"
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/util/collections"
-	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/crossstack"
@@ -103,18 +101,16 @@ func (f File) Postpones(logicalID string) bool {
 	})
 }
 
-// findImporters returns the stacks that the deletions of a stack's own run wait for. In the plan of a deployment, protectExports finds them.
-func (c *comparison) findImporters(ctx context.Context) ([]resolver.ExportUser, error) {
+// findReaders returns the readers of what a stack's own run deletes. In the plan of a deployment, protectExports finds them.
+func (c *comparison) findReaders(ctx context.Context) ([]resolver.ExportUser, error) {
 	if c.at.pass == deploymentPass || c.req.DeferCleanup {
 		return nil, nil
 	}
 	deletions := c.plan.deletionPaths()
 	exports := slices.DeleteFunc(slices.Clone(c.req.Forecast.Exports), func(e crossstack.Export) bool {
-		return len(e.Deletions) == 0 && !slices.ContainsFunc(deletions, e.Protects)
+		return e.NoReaders || (len(e.Deletions) == 0 && !slices.ContainsFunc(deletions, e.Protects))
 	})
-	users, err := c.Exports.Users(ctx, c.req, c.stack, exports)
-	c.add(c.plan.leaveToImporters(users))
-	return users, err
+	return c.Exports.Users(ctx, c.req, c.stack, exports)
 }
 
 // deletionPaths returns the paths of the resources that a plan deletes or may delete.
@@ -130,32 +126,6 @@ func (p *Stack) deletionPaths() []string {
 
 func mayDelete(c diff.Change) bool {
 	return !c.Retain && (c.Action == diff.ActionDelete || c.Action == diff.ActionReplace || c.MayReplace && c.UpdateReplacePolicy != "Retain")
-}
-
-// leaveToImporters takes the deletions that wait for importers out of the plan that is shown, and warns of each.
-func (p *Stack) leaveToImporters(users []resolver.ExportUser) (warnings diag.Diagnostics) {
-	p.View.Changes = slices.DeleteFunc(p.View.Changes, func(c diff.Change) bool {
-		var stacks []string
-		for _, user := range users {
-			if mayDelete(c) && user.Export.Protects(crossstack.Path(p.View.Stack, c.LogicalID)) {
-				stacks = append(stacks, user.Stack.Name)
-			}
-		}
-		if len(stacks) == 0 {
-			return false
-		}
-		name := p.physicalID(c)
-		if c.Leftover != "" {
-			name = "the replaced " + name
-		}
-		warnings = append(warnings, diag.Diagnostic{
-			Severity: diag.Warning, Code: "delete_postponed", Stack: p.View.Stack, LogicalID: c.LogicalID, Origin: c.Origin, Summary: name + " is not deleted yet",
-			Detail: "stack " + strings.Join(collections.SortUnique(stacks), " or ") + " imports from this stack and may still use it",
-			Next:   "Deploy that stack together with this one.",
-		})
-		return c.Action == diff.ActionDelete
-	})
-	return warnings
 }
 
 // physicalID returns the physical ID of the existing resource that a change concerns, or "".

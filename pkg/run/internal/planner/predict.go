@@ -36,7 +36,7 @@ type prediction struct {
 	unplanned bool
 	// again are the nested stacks whose outputs change although their parents pass the same values.
 	again []string
-	// exports has the exports that change or may change, by the ID of their stack.
+	// exports has the exports and outputs that change or may change, by the ID of their stack.
 	exports map[string]map[string]schema.Replacement
 	// changes has the changes of the stacks that could be compared, by their ID.
 	changes map[string]predictedChanges
@@ -66,7 +66,8 @@ func predict(plans []*Stack) *prediction {
 		changes: map[string]predictedChanges{},
 	}
 	for _, p := range plans {
-		alone := len(plans) == 1 && len(p.Children) == 0 && (len(p.exported) == 0 || len(p.Outputs.Changes)+len(p.Outputs.Failed) == 0)
+		protects := len(p.exported) > 0 || len(p.deletionPaths()) > 0 || p.dropsImports
+		alone := len(plans) == 1 && len(p.Children) == 0 && (!protects || len(p.Outputs.Changes)+len(p.Outputs.Failed) == 0)
 		idle := len(p.Children)+len(p.Reads)+len(p.View.Changes)+len(p.Outputs.Changes) == 0 && !p.isUndecided()
 		if !alone && !idle {
 			pr.compare(p, nil)
@@ -81,6 +82,13 @@ func (pr *prediction) compare(p *Stack, parameters map[string]predicted) map[str
 	pr.exports[runstore.StackID(p.ref())] = exports
 	for name := range p.exported {
 		exports[name] = schema.ReplaceMaybe
+	}
+	var readable []string
+	for name := range p.outputs {
+		if p.parent == nil {
+			readable = append(readable, p.outputName(name))
+			exports[p.outputName(name)] = schema.ReplaceMaybe
+		}
 	}
 	if p.input.Template == nil {
 		return nil
@@ -115,6 +123,9 @@ func (pr *prediction) compare(p *Stack, parameters map[string]predicted) map[str
 	}
 	// An export that can't be resolved may be dropped.
 	maps.DeleteFunc(exports, func(name string, _ schema.Replacement) bool { return len(set.Failed) == 0 || set.Exports[name] })
+	for _, name := range readable {
+		delete(exports, name)
+	}
 	pr.noteOutputs(p, set.Changes, outputs)
 	pr.changes[runstore.StackID(p.ref())] = newPredictedChanges(result, set, outputs)
 	return outputs
@@ -133,6 +144,9 @@ func (pr *prediction) noteOutputs(p *Stack, changes []diff.OutputChange, outputs
 		}
 		if c.Export {
 			pr.exports[id][c.Name] = effect
+		}
+		if p.isReadable(c) {
+			pr.exports[id][p.outputName(c.Name)] = effect
 		}
 		if p.parent != nil && !slices.ContainsFunc(p.parent.View.Changes, func(c diff.Change) bool {
 			return c.LogicalID == p.View.Nested.LogicalID && c.Action != diff.ActionNone

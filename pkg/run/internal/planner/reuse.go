@@ -3,7 +3,7 @@ package planner
 // Reusing returns a planner whose Run uses the plan that a deployment has just made for its only stack, unless the stack's state has changed
 // since. p may be nil. It is not used if it depends on other stacks of the deployment, such as nested ones.
 func (planner Planner) Reusing(p *Stack) Planner {
-	if p == nil || !p.compared || len(p.nested) > 0 || p.Occupant != "" || p.undecided != "" || len(p.slots.between) > 0 {
+	if p == nil || !p.compared || len(p.nested) > 0 || p.Occupant != "" || p.undecided != "" || len(p.slots.between) > 0 || p.hasReaders {
 		return planner
 	}
 	planner.known = p

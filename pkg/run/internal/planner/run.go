@@ -37,6 +37,11 @@ func (planner Planner) Run(ctx context.Context, h runlog.Header, req request.Req
 			return File{}, nil, err
 		}
 	}
+	if at.command == runlog.CommandDeploy && (asksIfStateful(s) || len(req.Options.Policies) > 0) {
+		if err := planner.markSwitches(ctx, []*Stack{p}); err != nil {
+			return File{}, nil, err
+		}
+	}
 	if refused, err := planner.judgePlan(ctx, ofApproval, at, req, s, p); err != nil || refused != nil {
 		return File{}, refused, err
 	}

@@ -72,6 +72,8 @@ type Planner struct {
 	preflight *preflight
 	// predicted has prediction.replacements when a deployment is planned for the second time.
 	predicted map[string]map[string]schema.Replacement
+	// order collects which stacks of a deployment read from which. It is nil unless the planner may sort them.
+	order readOrder
 	// known is the plan to reuse, if any.
 	known *Stack
 }
@@ -101,6 +103,8 @@ type Stack struct {
 	// current is the state that the plan starts from. wanted has the desired properties of the resources, with secrets redacted.
 	current *state.Record
 	wanted  map[string]map[string]any
+	// declared has the resources as the template declares them.
+	declared map[string]*template.Resource
 	// recordedAssets are the assets that the sidecar lists for the resources of current. It is set only in the plan of a deployment.
 	recordedAssets map[string][]string
 	// newNames are the custom names that the plan needs. notImported says why an existing resource is not imported, by logical ID.

@@ -9,6 +9,8 @@
 //
 //   - The facts are the gathered values of one stack. They are fixed for the whole run.
 //   - A producer is a stack that publishes an export or an output. An importer is a stack that reads an export with Fn::ImportValue.
+//   - A reader is an importer, or a stack that reads an output with Fn::GetStackOutput. That is a weak reference. Both kinds order stacks
+//     and postpone deletions, and only an import makes Slipway refuse a change.
 //   - An earlier stack is one that is planned before this one in the same deployment. A value is pending if it is unknown until an
 //     earlier stack has been deployed.
 //   - An external stack has no state in this state bucket. It belongs to CloudFormation, or to another account's bucket.
@@ -24,7 +26,7 @@
 //   - references_stored.go, placeholder.go: recovering the deployed value of a reference that is out of scope.
 //   - madeup.go: the values that the sandbox makes up.
 //   - earlier.go: what earlier stacks will publish.
-//   - exports_guards.go, exports_order.go, exports_users.go: which exports may change, the order of stacks, and the importers that
-//     still use a replaced resource.
+//   - readers.go, readers_values.go: the readers of a stack, and whether they still have an earlier value.
+//   - exports_guards.go, exports_order.go: which exports may change, and the order of stacks.
 //   - macros.go, macros_source.go, macros_expansion.go: expanding macros in CloudFormation.
 package resolver

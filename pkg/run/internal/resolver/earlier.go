@@ -28,6 +28,8 @@ type EarlierStacks struct {
 	// below is nil unless this is a Layer. read has what the layer has found below, with nil for an entry that is absent.
 	below *EarlierStacks
 	read  map[entryKey]*entry
+	// wanted are the exports and outputs that the templates of the layer refer to.
+	wanted []entryKey
 }
 
 // PlannedExport is what a deployment does with an export name in one account and region. The zero value means nothing.
@@ -46,6 +48,8 @@ type plannedOutput struct {
 	by      string
 	value   any
 	pending bool
+	// gone is true if the deploy removes the output.
+	gone bool
 }
 
 // NoEarlierStacks returns an empty EarlierStacks, for the first stack of a deployment.
@@ -153,6 +157,13 @@ func (e *EarlierStacks) Add(s request.Stack, outputs diff.OutputSet, writes map[
 	}
 	if callsCustom(changes) {
 		e.put(customEntry, runstore.StackID(s.StackRef), true)
+	}
+}
+
+// DropOutputs records the outputs that a planned stack removes.
+func (e *EarlierStacks) DropOutputs(s request.Stack, outputs diff.OutputSet) {
+	for _, name := range removedExports(outputs) {
+		e.put(outputEntry, outputKey(s.StackRef, name), plannedOutput{by: s.ID(), gone: true})
 	}
 }
 

@@ -1,6 +1,9 @@
 package resolver
 
-import "maps"
+import (
+	"maps"
+	"slices"
+)
 
 // Stacks are planned concurrently, each in a Layer of its own. A layer remembers which entries it has read from below. If those are the
 // entries that the stack would have read in the deployment's order, its plan is the one that it would have had then.
@@ -43,6 +46,33 @@ func (e *EarlierStacks) Agrees(layer *EarlierStacks) bool {
 
 // Merge adds the entries that were added to a layer.
 func (e *EarlierStacks) Merge(layer *EarlierStacks) { maps.Copy(e.own, layer.own) }
+
+// Producers returns for each layer the indexes of the other layers whose exports and outputs it refers to, wherever they are in the list. A
+// layer that only gives an export up counts if no other takes it.
+func Producers(layers []*EarlierStacks) [][]int {
+	by := map[entryKey]int{}
+	for i, layer := range layers {
+		for key, published := range layer.own {
+			export, _ := published.value.(PlannedExport)
+			if _, taken := by[key]; !taken || !export.Gone {
+				by[key] = i
+			}
+		}
+	}
+	producers := make([][]int, len(layers))
+	for i, layer := range layers {
+		for _, key := range layer.wanted {
+			if k, found := by[key]; found && k != i && !slices.Contains(producers[i], k) {
+				producers[i] = append(producers[i], k)
+			}
+		}
+	}
+	return producers
+}
+
+func (e *EarlierStacks) want(kind entryKind, name string) {
+	e.wanted = append(e.wanted, entryKey{kind, name})
+}
 
 func (e *EarlierStacks) find(key entryKey) *entry {
 	for ; e != nil; e = e.below {

@@ -13,14 +13,15 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/crossstack"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// ExportGuard protects the exports that other stacks import, and keeps export names unique. It finds importers and owners in the state
-// bucket.
+// ExportGuard protects the exports and outputs that other stacks read, and keeps export names unique. It finds readers and owners in the
+// state bucket.
 type ExportGuard struct {
 	Objects objectstore.Store
 	States  stackstate.Bucket
@@ -93,16 +94,7 @@ func (g ExportGuard) Imported(ctx context.Context, req request.Request, s reques
 
 // importerID returns the ID of the stack that an importer of a producer is, or is nested in. It returns "" if that is none of these stacks.
 func importerID(stacks []request.Stack, producer request.Stack, i state.Importer) string {
-	if at := slices.IndexFunc(stacks, func(s request.Stack) bool { return imports(s, producer, i) }); at >= 0 {
-		return stacks[at].ID()
-	}
-	return ""
-}
-
-// imports reports whether an importer of a producer is s, or nested in s. Importers are always in their producer's account.
-func imports(s, producer request.Stack, i state.Importer) bool {
-	return s.Account == producer.Account && state.Region(s.Region) == state.Region(i.Region) &&
-		(s.Name == i.Stack || s.Name == state.OutermostStack(i.Stack))
+	return Reader{Stack: runlog.StackRef{Account: producer.Account, Region: i.Region, Name: i.Stack}}.idAmong(stacks)
 }
 
 func removedExports(outputs diff.OutputSet) []string {
@@ -219,32 +211,46 @@ func (g ExportGuard) GuardOwners(ctx context.Context, req request.Request, s req
 	return diags, nil
 }
 
-// GuardDestroy rejects the destroy of a stack whose exports are still imported by a stack that is not destroyed with it
-// (docs/maintainers/state-format.md#outputs-and-exports). It returns nothing for other commands.
-func (g ExportGuard) GuardDestroy(ctx context.Context, req request.Request) (diag.Diagnostics, error) {
+// GuardDestroy is GuardRemoval for the stacks of a destroy (docs/maintainers/state-format.md#outputs-and-exports). It returns nothing for
+// other commands.
+func (g ExportGuard) GuardDestroy(ctx context.Context, req request.Request, others OtherAccounts) (diag.Diagnostics, error) {
 	if req.Command != runlog.CommandDestroy && req.Of != runlog.CommandDestroy {
 		return nil, nil
 	}
-	return g.GuardRemoval(ctx, req.Stacks, req.Stacks)
+	return g.GuardRemoval(ctx, req.Stacks, req.Stacks, others)
 }
 
-// GuardRemoval rejects the removal of stacks whose exports are imported by a stack that is not among those of the deployment.
-func (g ExportGuard) GuardRemoval(ctx context.Context, removed, deployment []request.Stack) (diag.Diagnostics, error) {
+// GuardRemoval reports the readers of removed stacks that are not among the stacks of the deployment. An importer is an error. A weak
+// reader is a warning, because CloudFormation does not protect it either.
+func (g ExportGuard) GuardRemoval(ctx context.Context, removed, deployment []request.Stack, others OtherAccounts) (diag.Diagnostics, error) {
 	var diags diag.Diagnostics
 	for _, s := range removed {
-		importers, unread, err := g.States.Of(s.State()).FindImporters(ctx, nil)
+		readers, unread, err := g.readers(ctx, s.State(), others[s.StackRef])
 		if err != nil {
 			return nil, err
 		}
 		diags = append(diags, warnUnread(s, unread)...)
-		for _, i := range importers {
-			if importerID(deployment, s, i) == "" {
+		outputs := map[string][]string{}
+		for _, r := range readers {
+			output, weak := crossstack.ParseOutput(r.Name)
+			switch {
+			case r.idAmong(deployment) != "":
+			case weak:
+				outputs[r.Label(s.StackRef)] = append(outputs[r.Label(s.StackRef)], output.Name)
+			default:
 				diags = append(diags, diag.Diagnostic{
 					Severity: diag.Error, Code: "export_in_use", Stack: s.Name,
-					Summary: fmt.Sprintf("stack %s (%s) still imports %s from %s", i.Stack, i.Region, i.ExportName, s.Name),
+					Summary: fmt.Sprintf("stack %s (%s) still imports %s from %s", r.Stack.Name, r.Stack.Region, r.Name, s.Name),
 					Next:    "Destroy that stack first, or take the import out of it and deploy it.",
 				})
 			}
+		}
+		for _, reader := range slices.Sorted(maps.Keys(outputs)) {
+			diags = append(diags, diag.Diagnostic{
+				Severity: diag.Warning, Code: "output_in_use", Stack: s.Name, Summary: "stack " + reader + " still uses " + s.Name + ", which is being destroyed",
+				Detail: "it reads " + strings.Join(outputs[reader], ", ") + " with Fn::GetStackOutput, which does not prevent a destroy",
+				Next:   "Destroy that stack too, or deploy it without the reference.",
+			})
 		}
 	}
 	return diags, nil

@@ -33,18 +33,11 @@ type ExportExchange struct {
 // cleanup.
 func OrderByExports(stacks []request.Stack, plans []ExportExchange) (ordered []request.Stack, cleanups map[string][]string) {
 	stacks = slices.Clone(stacks)
-	after := func(k int, id string) bool {
-		possible := !DependsOn(stacks, id, stacks[k].ID())
-		if possible && !slices.Contains(stacks[k].DependsOn, id) {
-			stacks[k].DependsOn = append(slices.Clone(stacks[k].DependsOn), id)
-		}
-		return possible
-	}
 	readers := map[string][]string{}
 	for k, p := range plans {
 		for _, id := range p.Reads {
 			if id != stacks[k].ID() {
-				after(k, id)
+				addDependency(stacks, k, id)
 				readers[id] = append(readers[id], stacks[k].ID())
 			}
 		}
@@ -54,7 +47,7 @@ func OrderByExports(stacks []request.Stack, plans []ExportExchange) (ordered []r
 		id := stacks[k].ID()
 		deferred := p.Rechecks || p.Retires && len(readers[id]) > 0
 		for _, i := range p.Importers {
-			if i.ID == id || i.LosesExport && after(k, i.ID) {
+			if i.ID == id || i.LosesExport && addDependency(stacks, k, i.ID) {
 				continue
 			}
 			deferred = deferred || i.LosesExport || i.UsesLeftover || p.Retires
@@ -67,22 +60,35 @@ func OrderByExports(stacks []request.Stack, plans []ExportExchange) (ordered []r
 	return stacks, cleanups
 }
 
-// ImportersFirst adds dependencies so that an importer is destroyed before its producer, whether or not the app declares them.
-func (g ExportGuard) ImportersFirst(ctx context.Context, stacks []request.Stack) ([]request.Stack, error) {
+// ReadersFirst adds dependencies so that a reader is destroyed before its producer, whether or not the app declares them. In a cycle the
+// declared dependencies win, and then the imports.
+func (g ExportGuard) ReadersFirst(ctx context.Context, stacks []request.Stack, others OtherAccounts) ([]request.Stack, error) {
 	stacks = slices.Clone(stacks)
-	for _, producer := range stacks {
-		importers, _, err := g.States.Of(producer.State()).FindImporters(ctx, nil) // GuardDestroy has warned about unreadable states
-		if err != nil {
+	readers := make([][]Reader, len(stacks))
+	for i, producer := range stacks {
+		var err error
+		if readers[i], _, err = g.readers(ctx, producer.State(), others[producer.StackRef]); err != nil { // GuardDestroy has warned about unreadable states
 			return nil, err
 		}
-		for _, i := range importers {
-			for k, s := range stacks {
-				if !imports(s, producer, i) || slices.Contains(s.DependsOn, producer.ID()) || slices.Contains(producer.DependsOn, s.ID()) {
-					continue
+	}
+	for _, weak := range []bool{false, true} {
+		for i, producer := range stacks {
+			for _, r := range readers[i] {
+				id := r.idAmong(stacks)
+				if k := slices.IndexFunc(stacks, func(s request.Stack) bool { return s.ID() == id }); k >= 0 && r.Weak() == weak {
+					addDependency(stacks, k, producer.ID())
 				}
-				stacks[k].DependsOn = append(slices.Clone(s.DependsOn), producer.ID())
 			}
 		}
 	}
 	return stacks, nil
+}
+
+// addDependency makes stacks[k] depend on the stack with an ID. It returns false if that would close a cycle.
+func addDependency(stacks []request.Stack, k int, id string) bool {
+	possible := !DependsOn(stacks, id, stacks[k].ID())
+	if possible && !slices.Contains(stacks[k].DependsOn, id) {
+		stacks[k].DependsOn = append(slices.Clone(stacks[k].DependsOn), id)
+	}
+	return possible
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/crossstack"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/secrets"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
@@ -129,6 +130,8 @@ type FactSet struct {
 	outside []any
 	// planned has the keys of Outside whose values come from the plan of an earlier stack.
 	planned map[string]bool
+	// plannedReads has the imports and outputs that ImportedFrom and OutputsFrom lack for that reason.
+	plannedReads crossstack.Reads
 	// producers are the outputs in other stacks' state that values come from, by their intrinsic.Foreign names.
 	producers map[string]producer
 	// madeUp describes the values that the sandbox lacks and has made up.

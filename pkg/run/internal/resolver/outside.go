@@ -8,6 +8,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/model/restore"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/crossstack"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/template"
@@ -58,6 +59,18 @@ const exportPhrase = "the export "
 func outputKeyOf(key string) string {
 	parts := strings.Split(key, "|")
 	return "the output " + parts[2] + " of stack " + parts[0] + " in " + strings.Join(slices.Concat(parts[1:2], parts[3:]), " under ")
+}
+
+// outputWithRole is the inverse of outputKeyOf, for an output that is read with a role.
+func outputWithRole(key string) (o crossstack.Output, ok bool) {
+	var role string
+	_, err := fmt.Sscanf(key, "the output %s of stack %s in %s under %s", &o.Name, &o.Stack, &o.Region, &role)
+	m := roleARN().FindStringSubmatch(role)
+	if err != nil || m == nil {
+		return o, false
+	}
+	o.Account = m[1]
+	return o, true
 }
 
 // Unplanned returns the sorted keys of f.Outside whose values don't come from a stack of the same deployment.

@@ -63,9 +63,11 @@ func (g Gatherer) fetchReferences(ctx context.Context, req request.Request, s re
 // export looks up the value of an export. Only an export from the state bucket is protected from changes while it is imported.
 func (r references) export(ctx context.Context, name string) error {
 	f := r.facts
+	r.earlier.want(exportEntry, exportKey(r.stack.StackRef, name))
 	planned := r.earlier.Export(r.stack.StackRef, name)
 	if planned.Owner != nil {
 		f.Reads = append(f.Reads, planned.Owner.ID())
+		f.plannedReads.Imports = append(f.plannedReads.Imports, state.Import{SourceStack: planned.Owner.Name, SourceRegion: planned.Owner.Region, ExportName: name})
 	}
 	missing := diag.Diagnostic{
 		Severity: diag.Error, Code: "export_not_found", Summary: "no stack exports " + name,
@@ -111,11 +113,20 @@ func (r references) output(ctx context.Context, o intrinsic.StackOutput) error {
 	}
 	f := r.facts
 	of := runlog.StackRef{Account: account, Region: o.Region, Name: o.Stack}
+	r.earlier.want(outputEntry, outputKey(of, o.Output))
 	planned, together := lookUp[plannedOutput](r.earlier, outputEntry, outputKey(of, o.Output))
+	if planned.gone {
+		missing := missingOutput(o, of)
+		missing.Next = "This deploy removes the output. Remove the reference too, or keep the output."
+		return diag.Diagnostics{missing}
+	}
 	v := planned.value
 	if together {
 		// The deployment may be about to create the role. The stack's own run checks that the role trusts it.
 		f.Reads = append(f.Reads, planned.by)
+		if o.RoleARN == "" {
+			f.plannedReads.Outputs = append(f.plannedReads.Outputs, state.OutputRead{SourceStack: o.Stack, SourceRegion: o.Region, OutputName: o.Output})
+		}
 		f.planned[outputKeyOf(o.Key())] = true
 		if _, hidden := r.earlier.Secret(of, OutputName(o.Stack, o.Region, o.Output)); hidden && o.RoleARN != "" {
 			return crossAccountSecretError(o)
@@ -133,16 +144,20 @@ func (r references) output(ctx context.Context, o intrinsic.StackOutput) error {
 	if o.RoleARN != "" && isSecret(v) {
 		return crossAccountSecretError(o)
 	}
-	f.StackOutputs[o.Key()] = r.anchored(v, o.Region)
+	f.StackOutputs[o.Key()] = anchored(v, o.Region, r.stack.StackRef)
 	return nil
+}
+
+func missingOutput(o intrinsic.StackOutput, of runlog.StackRef) diag.Diagnostic {
+	return diag.Diagnostic{
+		Severity: diag.Error, Code: "output_not_found", Summary: fmt.Sprintf("stack %s in %s has no output %s", o.Stack, o.Region, o.Output),
+		Detail: "the template reads it with Fn::GetStackOutput, in account " + of.Account, Next: "Deploy that stack first, or correct the name.",
+	}
 }
 
 // currentOutput returns the value that an output has now.
 func (r references) currentOutput(ctx context.Context, o intrinsic.StackOutput, of runlog.StackRef) (any, error) {
-	missing := diag.Diagnostic{
-		Severity: diag.Error, Code: "output_not_found", Summary: fmt.Sprintf("stack %s in %s has no output %s", o.Stack, o.Region, o.Output),
-		Detail: "the template reads it with Fn::GetStackOutput, in account " + of.Account, Next: "Deploy that stack first, or correct the name.",
-	}
+	missing := missingOutput(o, of)
 	files, err := r.States.Find(ctx, of)
 	if err != nil {
 		return nil, err

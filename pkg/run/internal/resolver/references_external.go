@@ -14,6 +14,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/secrets"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/secret"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
@@ -159,9 +160,9 @@ func crossAccountSecretError(o intrinsic.StackOutput) error {
 
 // anchored replaces the names in the dynamic references of a value from another region with ARNs. A plain name would be resolved in the
 // reader's region.
-func (r references) anchored(v any, region string) any {
+func anchored(v any, region string, reader runlog.StackRef) any {
 	text, ok := v.(string)
-	if !ok || region == "" || state.Region(region) == state.Region(r.stack.Region) {
+	if !ok || region == "" || state.Region(region) == state.Region(reader.Region) {
 		return v
 	}
 	refs, _ := intrinsic.DynamicReferences(text, "") // malformed references are rejected when they are resolved
@@ -176,7 +177,7 @@ func (r references) anchored(v any, region string) any {
 			service = ref.Service
 			resource = "secret:" + ref.Name
 		}
-		arn := strings.Join([]string{"arn", intrinsic.PartitionOf(region), service, region, r.stack.Account, resource}, ":")
+		arn := strings.Join([]string{"arn", intrinsic.PartitionOf(region), service, region, reader.Account, resource}, ":")
 		pairs = append(pairs, ref.Text, strings.Replace(ref.Text, ref.Service+":"+ref.Name, ref.Service+":"+arn, 1))
 	}
 	return strings.NewReplacer(pairs...).Replace(text)

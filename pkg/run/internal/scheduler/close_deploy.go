@@ -62,12 +62,11 @@ func (c Closer) finishDeploy(ctx context.Context, h *runlog.Header, req request.
 		exports[name] = true
 	}
 	exported := ws.Record.ExportList(exports)
-	if !reflect.DeepEqual(ws.Record.Outputs, outputs) || !slices.Equal(ws.Record.OutputReads, file.Facts.OutputsFrom) || ws.Persisted == nil ||
+	if !reflect.DeepEqual(ws.Record.Outputs, outputs) || ws.Persisted == nil ||
 		exported != nil && !slices.Equal(ws.Record.ExportNames, exported) {
 		ws.Record.Outputs = outputs
 		ws.Record.ExportNames = exported
 		ws.Record.DropOutputDetails()
-		ws.Record.OutputReads = file.Facts.OutputsFrom
 		ws.Changed = true
 	}
 	if ws.Record.SetResolved(c.Sealing.Plain(ctx, h.Root, req.Stacks[0].Role, secret.Where{Account: h.Stack.Account, Region: h.Stack.Region}, outputs)) {

@@ -21,10 +21,10 @@ func recordCrossStack(ws *workingstate.State, req request.Request, file planner.
 	if req.Command != runlog.CommandDeploy {
 		return
 	}
-	ws.AddImports(req.RunID, file.Facts.ImportedFrom, file.Facts.ImportedValues())
+	ws.AddImports(req.RunID, file.Facts.FromStacks())
 	ws.AddNestedDependencies(file.Dependencies)
 	if req.Stacks[0].Passed == nil && (ws.Changed || len(file.Plan.Operations) > 0) { // A deploy without changes writes nothing for them.
-		ws.SetExportSources(req.Forecast.Exports)
+		ws.SetExportSources(req.Forecast)
 	}
 }
 
@@ -33,7 +33,7 @@ func releaseImports(ws *workingstate.State, file planner.File, ops map[string]ru
 	unfinished := func(op plan.Operation) bool { return ops[op.ID].Status != runlog.OpSucceeded }
 	if !file.KeepsImports && !slices.ContainsFunc(file.Plan.Operations, unfinished) {
 		ws.CrossStack.Dependencies = nil
-		ws.KeepOnlyImports(file.Facts.ImportedFrom, file.Facts.ImportedValues())
+		ws.KeepOnlyImports(file.Facts.FromStacks())
 	}
 }
 

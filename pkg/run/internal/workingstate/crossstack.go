@@ -26,7 +26,7 @@ func (ws *State) storedCrossStack() crossstack.Stored {
 
 // encodeCrossStack returns nil if there is nothing to store.
 func encodeCrossStack(stored crossstack.Stored) json.RawMessage {
-	if len(stored.Sources)+len(stored.Imports)+len(stored.Dependencies) == 0 {
+	if len(stored.Sources)+len(stored.Readers)+len(stored.Imports)+len(stored.Dependencies) == 0 {
 		return nil
 	}
 	raw, _ := json.Marshal(stored) // Strings can always be encoded.
@@ -44,44 +44,57 @@ func (ws *State) withCrossStack(extra map[string]json.RawMessage) map[string]jso
 	return all
 }
 
-// ImportedValues returns the values that the stack may use, at least one for each import in its state.
+// ImportedValues returns the values of other stacks that the stack may use, at least one for each import and output in its state.
 func (ws *State) ImportedValues() []crossstack.Import {
-	values := slices.DeleteFunc(slices.Clone(ws.CrossStack.Imports), func(v crossstack.Import) bool {
-		return !slices.ContainsFunc(ws.Record.Imports, func(i state.Import) bool { return i.ExportName == v.Name })
-	})
+	var names []string
 	for _, i := range ws.Record.Imports {
-		if !hasValueOf(values, i.ExportName) {
-			values = append(values, crossstack.Import{Name: i.ExportName})
+		names = append(names, i.ExportName)
+	}
+	names = append(names, collections.Map(ws.Record.OutputReads, crossstack.NameOfRead)...)
+	inState := collections.Set(names)
+	values := slices.DeleteFunc(slices.Clone(ws.CrossStack.Imports), func(v crossstack.Import) bool {
+		output, _ := crossstack.ParseOutput(v.Name)
+		return !inState[v.Name] && output.Account == ""
+	})
+	for _, name := range names {
+		if !hasValueOf(values, name) {
+			values = append(values, crossstack.Import{Name: name})
 		}
 	}
 	return values
 }
 
-func hasValueOf(values []crossstack.Import, export string) bool {
-	return slices.ContainsFunc(values, func(v crossstack.Import) bool { return v.Name == export })
+func hasValueOf(values []crossstack.Import, name string) bool {
+	return slices.ContainsFunc(values, func(v crossstack.Import) bool { return v.Name == name })
 }
 
-// AddImports records the imports of a run in addition to the earlier ones. It is idempotent.
-func (ws *State) AddImports(runID string, imports []state.Import, values []crossstack.Import) {
+// AddImports records what a run reads, in addition to what earlier runs have read. It is idempotent.
+func (ws *State) AddImports(runID string, reads crossstack.Reads) {
 	held := ws.ImportedValues()
-	for _, v := range values {
+	for _, v := range reads.Values {
 		if !v.In(held) {
 			v.RunID = runID
 			held = append(held, v)
 		}
 	}
-	all := slices.Clone(ws.Record.Imports)
-	for _, i := range imports {
-		if !slices.Contains(all, i) {
-			all = append(all, i)
-		}
-	}
-	ws.setImports(all, held)
+	ws.setImports(crossstack.Reads{Imports: union(ws.Record.Imports, reads.Imports), Outputs: union(ws.Record.OutputReads, reads.Outputs), Values: held})
 }
 
-// KeepOnlyImports forgets all other imports and values.
-func (ws *State) KeepOnlyImports(imports []state.Import, values []crossstack.Import) {
-	ws.setImports(imports, slices.DeleteFunc(ws.ImportedValues(), func(v crossstack.Import) bool { return !v.In(values) }))
+// union returns a copy of list, followed by the items of more that it lacks.
+func union[T comparable](list, more []T) []T {
+	all := slices.Clone(list)
+	for _, item := range more {
+		if !slices.Contains(all, item) {
+			all = append(all, item)
+		}
+	}
+	return all
+}
+
+// KeepOnlyImports forgets all other imports, outputs and values.
+func (ws *State) KeepOnlyImports(reads crossstack.Reads) {
+	reads.Values = slices.DeleteFunc(ws.ImportedValues(), func(v crossstack.Import) bool { return !v.In(reads.Values) })
+	ws.setImports(reads)
 }
 
 // RevertImports forgets the values that the given runs have added, and reports whether there were any.
@@ -91,23 +104,28 @@ func (ws *State) RevertImports(runIDs ...string) bool {
 		return false
 	}
 	held := slices.DeleteFunc(ws.ImportedValues(), added)
-	imports := slices.DeleteFunc(slices.Clone(ws.Record.Imports), func(i state.Import) bool { return !hasValueOf(held, i.ExportName) })
-	ws.setImports(imports, held)
+	ws.setImports(crossstack.Reads{
+		Imports: slices.DeleteFunc(slices.Clone(ws.Record.Imports), func(i state.Import) bool { return !hasValueOf(held, i.ExportName) }),
+		Outputs: slices.DeleteFunc(slices.Clone(ws.Record.OutputReads), func(o state.OutputRead) bool { return !hasValueOf(held, crossstack.NameOfRead(o)) }),
+		Values:  held,
+	})
 	return true
 }
 
-func (ws *State) setImports(imports []state.Import, values []crossstack.Import) {
-	ws.CrossStack.Imports = values
-	if !slices.Equal(ws.Record.Imports, imports) {
-		ws.Record.Imports = append([]state.Import(nil), imports...) // The state omits an empty list.
+func (ws *State) setImports(reads crossstack.Reads) {
+	ws.CrossStack.Imports = reads.Values
+	if !slices.Equal(ws.Record.Imports, reads.Imports) || !slices.Equal(ws.Record.OutputReads, reads.Outputs) {
+		ws.Record.Imports = append([]state.Import(nil), reads.Imports...) // The state omits an empty list.
+		ws.Record.OutputReads = append([]state.OutputRead(nil), reads.Outputs...)
 		ws.Changed = true
 	}
 }
 
-// SetExportSources records which resources the exports of the stack's family come from.
-func (ws *State) SetExportSources(exports []crossstack.Export) {
+// SetExportSources records which resources the exports and outputs of the stack's family come from, and its readers in other accounts.
+func (ws *State) SetExportSources(forecast crossstack.Forecast) {
+	ws.CrossStack.Readers = forecast.Readers
 	ws.CrossStack.Sources = map[string][]string{}
-	for _, e := range exports {
+	for _, e := range forecast.Exports {
 		ws.CrossStack.Sources[e.Name] = e.Sources
 	}
 }

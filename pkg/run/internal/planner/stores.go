@@ -1,0 +1,321 @@
+package planner
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"strings"
+	"unicode"
+
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
+	"github.com/slipway-cdk/slipway/internal/model/restore"
+	"github.com/slipway-cdk/slipway/internal/model/stackstate"
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
+	"github.com/slipway-cdk/slipway/pkg/construct"
+	"github.com/slipway-cdk/slipway/pkg/diff"
+	"github.com/slipway-cdk/slipway/pkg/intrinsic"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/crossstack"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/nested"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/resolver"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/secrets"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/state"
+	"github.com/slipway-cdk/slipway/pkg/template"
+)
+
+// This file finds the stores that a value names. A known value is compared with the names in the states, because the state does not say
+// where a value came from. An unknown value is followed through the plans to its resource.
+
+// store is a stateful resource from which an app reads its data.
+type store struct {
+	stack               runlog.StackRef
+	logicalID, typeName string
+	// label is "Stack/Resource". physicalID is empty if the deploy creates the store.
+	label, physicalID string
+	// name is the token that its physical ID, ARN and URL have in common. Two stores with one name count as the same.
+	name string
+}
+
+// isStore leaves out logs and parameters, which may start empty, and keys, which the data names itself.
+func isStore(typeName string) bool {
+	return diff.Stateful(&state.Resource{ResourceType: typeName}) && !restore.MayStartEmpty(typeName) && !resourcetype.IsEncryptionKey(typeName)
+}
+
+// tokens splits a text at the characters that the name of a store and a host name lack.
+func tokens(text string) []string {
+	return strings.FieldsFunc(text, func(r rune) bool {
+		return !unicode.IsLetter(r) && !unicode.IsDigit(r) && !strings.ContainsRune("_.-", r)
+	})
+}
+
+func lastToken(text string) string {
+	if all := tokens(text); len(all) > 0 {
+		return all[len(all)-1]
+	}
+	return ""
+}
+
+// stackStores describes the resources of one stack.
+type stackStores struct {
+	// byToken has the stores by their names and host names. others has the names of the resources that are known not to be stores.
+	byToken map[string]store
+	others  map[string]bool
+	// nested are its nested stacks, and sources are the stacks that it reads from.
+	nested, sources []runlog.StackRef
+}
+
+func existingStore(stack runlog.StackRef, id string, r *state.Resource) store {
+	return store{
+		stack: stack, logicalID: id, typeName: r.ResourceType, physicalID: r.PhysicalID, name: lastToken(r.PhysicalID),
+		label: stack.Name + "/" + construct.NewOrigin(r.ConstructPath(), "").Label(id),
+	}
+}
+
+// storesOf describes a state, which may be nil.
+func storesOf(stack runlog.StackRef, rec *state.Record) *stackStores {
+	found := &stackStores{byToken: map[string]store{}, others: map[string]bool{}}
+	if rec == nil {
+		return found
+	}
+	for _, id := range slices.Sorted(maps.Keys(rec.Resources)) {
+		r := rec.Resources[id]
+		// A setting or a custom resource often has the ID of the resource that it is about.
+		borrowsID := len(resourcetype.Of(r.ResourceType).Slots) > 0 || template.IsCustomResource(r.ResourceType)
+		switch {
+		case resourcetype.IsStack(r.ResourceType):
+			found.nested = append(found.nested, nested.RefOf(stack, id))
+		case isStore(r.ResourceType):
+			found.add(existingStore(stack, id, r), r.Attributes)
+		case !borrowsID:
+			found.others[lastToken(r.PhysicalID)] = true
+		}
+	}
+	found.addSources(stack, crossstack.Reads{Imports: rec.Imports, Outputs: rec.OutputReads})
+	return found
+}
+
+func (s *stackStores) add(one store, attributes map[string]any) {
+	s.byToken[one.name] = one
+	jsonvalue.Walk(attributes, nil, func(path []string, leaf any) {
+		text, _ := leaf.(string)
+		key := strings.Join(path, ".")
+		isEndpoint := strings.Contains(key, "Endpoint") || strings.Contains(key, "Address") || strings.Contains(key, "DomainName")
+		all := tokens(strings.TrimPrefix(text, "https://"))
+		for _, token := range all {
+			if strings.HasPrefix(token, one.name+".") || (isEndpoint && len(all) == 1 && strings.Contains(token, ".")) {
+				s.byToken[token] = one
+			}
+		}
+	})
+}
+
+func (s *stackStores) addSources(reader runlog.StackRef, reads crossstack.Reads) {
+	add := func(account, region, name string) {
+		s.sources = append(s.sources, runlog.StackRef{Account: account, Region: region, Name: state.OutermostStack(name)})
+	}
+	for _, i := range reads.Imports {
+		add(reader.Account, i.SourceRegion, i.SourceStack)
+	}
+	for _, o := range reads.Outputs {
+		add(reader.Account, o.SourceRegion, o.SourceStack)
+	}
+	for _, v := range reads.Values {
+		if o, _ := crossstack.ParseOutput(v.Name); o.Account != "" {
+			add(o.Account, o.Region, o.Stack)
+		}
+	}
+}
+
+// storeSearch serves all stacks of a deployment, and reads each state at most once.
+type storeSearch struct {
+	states stackstate.Bucket
+	plans  map[runlog.StackRef]*Stack
+	// published has the planned exports and outputs, by publishedKey.
+	published map[string]plannedValue
+	read      map[runlog.StackRef]*stackStores
+}
+
+// plannedValue is an output or a reference of a planned stack.
+type plannedValue struct {
+	by   *Stack
+	name string
+}
+
+func newStoreSearch(states stackstate.Bucket, plans []*Stack) *storeSearch {
+	s := &storeSearch{states: states, plans: map[runlog.StackRef]*Stack{}, published: map[string]plannedValue{}, read: map[runlog.StackRef]*stackStores{}}
+	for _, p := range withNested(plans) {
+		s.plans[p.ref()] = p
+		for name := range p.Outputs.UnknownRefs {
+			s.published[publishedKey(p.ref(), resolver.OutputName(p.View.Stack, p.View.Region, name))] = plannedValue{p, name}
+			if p.Outputs.Exports[name] {
+				s.published[publishedKey(p.ref(), intrinsic.ExportPrefix+name)] = plannedValue{p, name}
+			}
+		}
+	}
+	return s
+}
+
+func (s *storeSearch) of(ctx context.Context, stack runlog.StackRef) (*stackStores, error) {
+	if found := s.read[stack]; found != nil {
+		return found, nil
+	}
+	var found *stackStores
+	if p := s.plans[stack]; p != nil && (p.current != nil || p.isNew) {
+		found = storesOf(stack, p.current)
+		reads := p.file.Facts.Named()
+		reads.Values = slices.Concat(p.imported, p.file.Facts.FromStacks().Values)
+		found.addSources(stack, reads)
+		for _, child := range p.Children {
+			found.nested = append(found.nested, child.ref())
+		}
+	} else {
+		files, err := s.states.Find(ctx, stack)
+		var rec *state.Record
+		if err == nil {
+			rec, err = files.Look(ctx)
+		}
+		// Without the state, the other end of a switch still shows it.
+		if _, transient := runstore.AsDiagnostics(err); transient != nil && !state.IsNotFound(err) {
+			return nil, transient
+		}
+		found = storesOf(stack, rec)
+	}
+	s.read[stack] = found
+	return found, nil
+}
+
+// visibleStores are the stores that the values of one family may name. Its own come first.
+type visibleStores struct {
+	*storeSearch
+	stacks []*stackStores
+	// followed has the results of follow.
+	followed map[plannedValue][]store
+}
+
+// visibleFrom describes a stack and its nested stacks. With sources it adds the stacks that they read from or have read from, directly or
+// not.
+func (s *storeSearch) visibleFrom(ctx context.Context, root runlog.StackRef, sources bool) (visibleStores, error) {
+	visible := visibleStores{storeSearch: s, followed: map[plannedValue][]store{}}
+	seen := map[runlog.StackRef]bool{}
+	for open := []runlog.StackRef{root}; len(open) > 0; {
+		stack := open[0]
+		open = open[1:]
+		if seen[stack] {
+			continue
+		}
+		seen[stack] = true
+		found, err := s.of(ctx, stack)
+		if err != nil {
+			return visible, err
+		}
+		visible.stacks = append(visible.stacks, found)
+		open = slices.Concat(found.nested, open)
+		if sources {
+			open = append(open, found.sources...)
+		}
+	}
+	return visible, nil
+}
+
+func (v visibleStores) lookUp(token string) (store, bool) {
+	for _, stack := range v.stacks {
+		if one, found := stack.byToken[token]; found {
+			return one, true
+		}
+	}
+	return store{}, false
+}
+
+// isOther reports whether a token is the name of a resource that is not a store.
+func (v visibleStores) isOther(token string) bool {
+	return slices.ContainsFunc(v.stacks, func(stack *stackStores) bool { return stack.others[token] })
+}
+
+// named returns the stores that a value of a planned stack names. A policy's statements don't count, because they only allow a use.
+func (v visibleStores) named(p *Stack, value any) (stores []store) {
+	jsonvalue.Walk(value, nil, func(path []string, leaf any) {
+		if slices.Contains(path, policyStatements) {
+			return
+		}
+		text, _ := leaf.(string)
+		if unknown, ok := leaf.(intrinsic.Unknown); ok {
+			text = unknown.Draft
+			for _, ref := range unknown.Refs {
+				stores = append(stores, v.follow(p, ref)...)
+			}
+		}
+		for _, token := range tokens(placeholder().ReplaceAllString(text, " ")) {
+			if one, found := v.lookUp(token); found {
+				stores = append(stores, one)
+			}
+		}
+	})
+	return stores
+}
+
+// follow returns the stores behind one reference of an intrinsic.Unknown.
+func (v visibleStores) follow(p *Stack, ref string) []store {
+	key := plannedValue{p, ref}
+	if _, begun := v.followed[key]; !begun {
+		v.followed[key] = nil // This ends a cycle between stacks.
+		stores := v.behind(p, ref)
+		slices.SortStableFunc(stores, func(a, b store) int { return strings.Compare(a.name, b.name) })
+		v.followed[key] = slices.Compact(stores)
+	}
+	return v.followed[key]
+}
+
+func (v visibleStores) behind(p *Stack, ref string) []store {
+	output := func(of *Stack, name string) []store {
+		return v.named(of, []any{of.Outputs.Values[name], intrinsic.Unknown{Refs: of.Outputs.UnknownRefs[name]}})
+	}
+	if intrinsic.Foreign(ref) {
+		if value, found := v.published[publishedKey(p.ref(), ref)]; found {
+			return output(value.by, value.name)
+		}
+		return nil
+	}
+	if name, isParameter := strings.CutPrefix(ref, secrets.KeptPrefix); isParameter {
+		if p.parent == nil {
+			return nil
+		}
+		passed, _ := p.parent.wanted[p.View.Nested.LogicalID]["Parameters"].(map[string]any)
+		return v.named(p.parent, passed[name])
+	}
+	id, attribute, _ := strings.Cut(ref, ".")
+	declared := p.declared[id]
+	switch child := p.child(id); {
+	case child != nil:
+		return output(child, strings.TrimPrefix(attribute, nested.OutputPrefix))
+	case declared == nil:
+		return nil
+	case isStore(declared.Type):
+		return []store{p.plannedStore(id, declared.Type)}
+	}
+	// The Ref of a setting may be the ID of its resource, as that of a secret's attachment is.
+	var stores []store
+	for _, slot := range resourcetype.Of(declared.Type).Slots {
+		if attribute == "" {
+			stores = append(stores, v.named(p, p.wanted[id][slot.On])...)
+		}
+	}
+	return stores
+}
+
+// plannedStore returns the store that a logical ID has after the deploy.
+func (p *Stack) plannedStore(id, typeName string) store {
+	var change diff.Change
+	if at := slices.IndexFunc(p.View.Changes, func(c diff.Change) bool { return c.LogicalID == id && c.Leftover == "" }); at >= 0 {
+		change = p.View.Changes[at]
+	}
+	if entry := workingstate.Entry(p.current, id); entry != nil && change.Action != diff.ActionReplace {
+		return existingStore(p.ref(), id, entry)
+	}
+	created := store{stack: p.ref(), logicalID: id, typeName: typeName, label: p.View.Stack + "/" + change.Label(id), name: crossstack.Path(p.View.Stack, id)}
+	if names := givenNames(p.file.Facts.Types, typeName, p.wanted[id]); len(names) > 0 {
+		created.name = lastToken(names[0])
+	}
+	return created
+}

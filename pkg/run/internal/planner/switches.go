@@ -1,0 +1,291 @@
+package planner
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/internal/core/planrisk"
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
+	"github.com/slipway-cdk/slipway/internal/util/lazy"
+	"github.com/slipway-cdk/slipway/pkg/diff"
+	"github.com/slipway-cdk/slipway/pkg/intrinsic"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/crossstack"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
+)
+
+// This file sets diff.Change.Switches: a value that named a store comes to name another one. Often only one of the two is in a state that
+// the stack refers to, for example after a refactor or an orphan. The value that stands in the same place then counts as the other.
+
+const policyStatements = "Statement"
+
+// placeholder matches what diff.Redact shows for an unknown part of a value.
+var placeholder = lazy.Regexp(`\(known after deploy: [^)]*\)`)
+
+// markSwitches marks the switches in the plans of a deploy. It reads the states of other stacks only for a family in which a value from one
+// of them changes.
+func (planner Planner) markSwitches(ctx context.Context, plans []*Stack) error {
+	var search *storeSearch
+	for _, root := range plans {
+		family := withNested([]*Stack{root})
+		if root.destroyedLast || !slices.ContainsFunc(family, (*Stack).changesExisting) {
+			continue
+		}
+		if search == nil {
+			search = newStoreSearch(planner.States, plans)
+		}
+		visible, err := search.visibleFrom(ctx, root.ref(), changesForeignValue(family))
+		if err != nil {
+			return err
+		}
+		finder := switchFinder{visibleStores: visible, reported: map[string]bool{}}
+		for _, p := range family {
+			for _, risk := range planrisk.DataRisks(p.View) {
+				leaves := risk.Action != diff.ActionUpdate || risk.MayReplace
+				if leaves && risk.Leftover == "" {
+					finder.reported[crossstack.Path(p.View.Stack, risk.LogicalID)] = true
+				}
+			}
+		}
+		finder.mark(family)
+	}
+	return nil
+}
+
+func (p *Stack) changesExisting() bool {
+	return slices.ContainsFunc(p.View.Changes, func(c diff.Change) bool { return c.Action != diff.ActionCreate && c.Action != diff.ActionNone })
+}
+
+// changesForeignValue reports whether a family stops reading a value from another stack, or uses one in other places than before.
+func changesForeignValue(family []*Stack) bool {
+	read := map[string]bool{}
+	for _, p := range family {
+		if p.file.ReleasesImports || (p.wanted == nil && len(p.imported) > 0) {
+			return true
+		}
+		for _, value := range p.file.Facts.Foreign() {
+			for _, text := range jsonvalue.Texts(value) {
+				read[lastToken(text)] = true
+			}
+		}
+	}
+	usesRead := func(leaf any) bool {
+		text, _ := leaf.(string)
+		return slices.ContainsFunc(tokens(text), func(token string) bool { return read[token] })
+	}
+	for _, p := range family {
+		for _, c := range p.View.Changes {
+			if entry := workingstate.Entry(p.current, c.LogicalID); entry != nil && c.Action == diff.ActionDelete && jsonvalue.Any(entry.Properties, usesRead) {
+				return true
+			}
+			for _, pc := range c.Changes {
+				if c.Action != diff.ActionCreate && jsonvalue.Any([]any{pc.Old, pc.New}, usesRead) {
+					return true
+				}
+			}
+		}
+	}
+	return false
+}
+
+// switchFinder finds the switches of one family.
+type switchFinder struct {
+	visibleStores
+	// reported has the paths of the family's stores whose removal or replacement is a risk in itself.
+	reported map[string]bool
+}
+
+// storeSwitch is a diff.Switch. A store that is not known has only a physicalID, which is the value that names it.
+type storeSwitch struct{ from, to store }
+
+func (f switchFinder) mark(family []*Stack) {
+	// A resource that is deleted gives way to a new one that differs only in its stores. The CDK renames an event source mapping with its source.
+	created := map[string][]store{}
+	deleted := map[string][]store{}
+	for _, p := range family {
+		for _, c := range p.View.Changes {
+			switch entry := workingstate.Entry(p.current, c.LogicalID); {
+			case c.Action == diff.ActionCreate:
+				rest, stores := f.split(p, c, p.wanted[c.LogicalID])
+				created[rest] = append(created[rest], stores...)
+			case c.Action == diff.ActionDelete && c.Leftover == "" && entry != nil:
+				rest, stores := f.split(p, c, entry.Properties)
+				deleted[rest] = append(deleted[rest], stores...)
+			}
+		}
+	}
+	for _, p := range family {
+		for i, c := range p.View.Changes {
+			entry := workingstate.Entry(p.current, c.LogicalID)
+			child := p.child(c.LogicalID)
+			if entry == nil || c.Leftover != "" || (child != nil && !child.isUndecided()) { // The plan of a nested stack has the real readers.
+				continue
+			}
+			var found []storeSwitch
+			switch c.Action {
+			case diff.ActionUpdate, diff.ActionReplace:
+				found = f.inUpdate(p, c)
+			case diff.ActionDelete:
+				rest, stores := f.split(p, c, entry.Properties)
+				found = ofSameType(except(stores, created[rest]), except(created[rest], deleted[rest]))
+			}
+			p.View.Changes[i].Switches = f.describe(found, p)
+		}
+	}
+}
+
+// usedBy returns the stores that a value of a resource names. A store does not use itself, although its properties may have its name.
+func (f switchFinder) usedBy(p *Stack, id string, value any) []store {
+	return slices.DeleteFunc(f.named(p, value), func(s store) bool { return s.stack == p.ref() && s.logicalID == id })
+}
+
+// split returns the stores that a resource uses, and a key for its type and its other properties.
+func (f switchFinder) split(p *Stack, c diff.Change, properties map[string]any) (rest string, stores []store) {
+	others := map[string]any{}
+	for _, name := range slices.Sorted(maps.Keys(properties)) {
+		used := f.usedBy(p, c.LogicalID, properties[name])
+		if len(used) == 0 {
+			others[name] = properties[name]
+		}
+		stores = append(stores, used...)
+	}
+	if len(stores) == 0 {
+		return "", nil
+	}
+	return fmt.Sprint(c.Type, others), stores
+}
+
+func (f switchFinder) describe(found []storeSwitch, reader *Stack) (switches []diff.Switch) {
+	for _, s := range found {
+		samePlace := s.from.stack.Account == reader.View.Account && s.from.stack.Region == reader.View.Region
+		if samePlace && f.reported[crossstack.Path(s.from.stack.Name, s.from.logicalID)] {
+			continue
+		}
+		one := diff.Switch{From: s.from.label, FromID: s.from.physicalID, To: s.to.label, ToID: s.to.physicalID}
+		if !slices.ContainsFunc(switches, func(other diff.Switch) bool {
+			return other.From == one.From && other.To == one.To && other.ToID == one.ToID
+		}) {
+			switches = append(switches, one)
+		}
+	}
+	return switches
+}
+
+// inUpdate returns the switches of a resource that is updated or replaced.
+func (f switchFinder) inUpdate(p *Stack, c diff.Change) (found []storeSwitch) {
+	others := func(value any) []store { return f.usedBy(p, c.LogicalID, value) }
+	for _, pc := range c.Changes {
+		path := strings.Split(pc.Path, ".")
+		if pc.Old == nil || (pc.New == nil && !pc.Unknown) || slices.Contains(path, policyStatements) {
+			continue
+		}
+		now := []any{pc.New, pc.Draft, intrinsic.Unknown{Refs: pc.NewRefs}}
+		before := others(pc.Old)
+		after := others(now)
+		gained := except(after, before)
+		if pc.Label == "" && slices.ContainsFunc(path, isIndex) { // The old item may only have moved within its list.
+			now = append(now, p.wanted[c.LogicalID][path[0]])
+			after = others(now)
+		}
+		text, _ := pc.New.(string)
+		switch lost := except(before, after); {
+		case len(lost) > 0 && len(gained) > 0:
+			for _, from := range lost {
+				to := max(0, slices.IndexFunc(gained, func(s store) bool { return sameType(s, from) }))
+				found = append(found, storeSwitch{from, gained[to]})
+			}
+		case len(gained) > 0 && !p.writesLiterally(c.LogicalID, path[0], pc.New):
+			if value, ok := f.displaced(pc, now, gained); ok {
+				found = append(found, storeSwitch{store{physicalID: value}, gained[0]})
+			}
+		case len(lost) > 0 && f.isOutsideStore(pc.New) && isWord(pc.Old) && p.refersTo(c.LogicalID, lost[0]):
+			found = append(found, storeSwitch{lost[0], store{physicalID: text}})
+		}
+	}
+	if len(found) > 0 {
+		return found
+	}
+	// The store may also have moved to another key, such as a renamed environment variable.
+	before := others(p.current.Resources[c.LogicalID].Properties)
+	after := others(p.wanted[c.LogicalID])
+	return ofSameType(except(before, after), except(after, before))
+}
+
+// displaced returns the part of an old value in whose place the new value names a store. now has all forms of the new value.
+func (f switchFinder) displaced(pc diff.PropertyChange, now []any, gained []store) (string, bool) {
+	old, _ := pc.Old.(string)
+	kept := map[string]bool{}
+	for _, text := range jsonvalue.Texts(now) {
+		maps.Copy(kept, collections.Set(tokens(placeholder().ReplaceAllString(text, " "))))
+	}
+	lost := slices.DeleteFunc(tokens(old), func(token string) bool { return kept[token] })
+	named := func(s store) bool { return slices.Contains(tokens(old), s.name) } // The new store takes over a custom name.
+	if len(lost) == 0 || slices.ContainsFunc(gained, named) {
+		return "", false
+	}
+	if isWord(old) {
+		return old, f.isOutsideStore(old)
+	}
+	// In a longer text, such as a script or a document, the stores must be all that is new.
+	before := collections.Set(tokens(old))
+	for token := range kept {
+		if _, isStore := f.lookUp(token); !before[token] && !isStore {
+			return "", false
+		}
+	}
+	return lost[len(lost)-1], !slices.ContainsFunc(lost, f.isOther)
+}
+
+// isOutsideStore reports whether a value may name a store that none of the visible stacks has.
+func (f switchFinder) isOutsideStore(value any) bool {
+	text, _ := value.(string)
+	_, known := f.lookUp(lastToken(text))
+	return isWord(value) && !strings.Contains(text, "*") && !known && !f.isOther(lastToken(text))
+}
+
+// isWord reports whether a value is a single name, ARN, URL or dynamic reference.
+func isWord(value any) bool {
+	text, _ := value.(string)
+	return lastToken(text) != "" && !strings.ContainsAny(text, " \t\n\"',")
+}
+
+func isIndex(segment string) bool {
+	_, err := strconv.Atoi(segment)
+	return err == nil
+}
+
+// writesLiterally reports whether the template has a text as it is. Such a text may equal the name of a store by chance.
+func (p *Stack) writesLiterally(id, property string, value any) bool {
+	text, known := value.(string)
+	return known && p.declared[id] != nil && slices.Contains(jsonvalue.Texts(p.declared[id].Properties[property]), text)
+}
+
+// refersTo reports whether a deployed resource may have got the name of a store from a reference.
+func (p *Stack) refersTo(id string, s store) bool {
+	return s.stack != p.ref() || slices.Contains(p.current.Resources[id].Dependencies, s.logicalID)
+}
+
+// except returns the stores of a list that others lacks.
+func except(list, others []store) []store {
+	names := collections.Set(collections.Map(others, func(s store) string { return s.name }))
+	return slices.DeleteFunc(slices.Clone(list), func(s store) bool { return names[s.name] })
+}
+
+// ofSameType pairs each lost store with a gained store of its type, if there is one.
+func ofSameType(lost, gained []store) (found []storeSwitch) {
+	for _, from := range lost {
+		if to := slices.IndexFunc(gained, func(s store) bool { return sameType(s, from) }); to >= 0 {
+			found = append(found, storeSwitch{from, gained[to]})
+		}
+	}
+	return found
+}
+
+func sameType(a, b store) bool {
+	return resourcetype.Canonical(a.typeName) == resourcetype.Canonical(b.typeName)
+}
