@@ -3,6 +3,7 @@ package views
 import (
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"time"
 
@@ -19,6 +20,9 @@ const (
 
 // heartbeatNames is the maximum number of operations listed in a heartbeat line.
 const heartbeatNames = 3
+
+// heartbeatWaits is the maximum number of operations for which a heartbeat repeats what they wait for. The oldest come first.
+const heartbeatWaits = 10
 
 // Plain is a progress view for logs. It prints one line per change, and uses no escape sequences or redrawing.
 type Plain struct {
@@ -106,4 +110,8 @@ func (v *Plain) heartbeat(now time.Time) {
 		text += "; " + strings.Join(names, ", ")
 	}
 	_, _ = fmt.Fprintln(v.to, text)
+	waiting := slices.DeleteFunc(flights, func(f *activeOp) bool { return f.waiting == "" })
+	for _, f := range waiting[:min(len(waiting), heartbeatWaits)] {
+		_, _ = fmt.Fprintf(v.to, "%*s  %s: %s\n", len(time.TimeOnly), "", f.name, f.waiting)
+	}
 }

@@ -49,9 +49,28 @@ type activeOp struct {
 	verb    string
 	message string
 	since   time.Time
+	// waiting is what the heartbeat repeats: what the operation waits for, or the error of its last attempt. shown has the messages of
+	// the RESOURCE_PROGRESS events that have had their line.
+	waiting string
+	shown   map[string]bool
 	// transfer describes the progress of an asset's upload, and is "" until that has begun.
 	transfer string
 	meter    meter
+}
+
+// retrying is the message of an operation after a failed attempt.
+const retrying = "retrying"
+
+// waitsFor records what the operation waits for, and reports whether that deserves a line. Each sentence gets only one.
+func (f *activeOp) waitsFor(sentence string) (isNew bool) {
+	f.message = sentence
+	f.waiting = sentence
+	isNew = sentence != "" && !f.shown[sentence]
+	if f.shown == nil {
+		f.shown = map[string]bool{}
+	}
+	f.shown[sentence] = true
+	return isNew
 }
 
 // Expectation maps each stack to its number of planned operations. To compute a stack's key, build an addrs.Set of all stacks in the plan,
@@ -109,16 +128,19 @@ func (p *progress) take(e runlog.Event) (l line, ok bool) {
 		return line{at: e.Time, tone: toneQuiet, verb: "planned", name: "stack " + p.stackName(e), detail: plural(e.Total, "operation") + ", run " + Clean(e.RunID)}, p.verbose && !r.deployment
 	case runlog.OpStarted, runlog.AssetStarted:
 		p.start(e)
+		if f := p.inFlight[keyOf(e)]; f != nil && f.message == retrying {
+			f.waiting = ""
+		}
 		return p.opLine(e, toneQuiet, present(e.Action)), p.verbose
 	case runlog.OpProgress:
 		p.start(e)
-		if f := p.inFlight[keyOf(e)]; f != nil {
-			f.message = Clean(e.Message)
-		}
+		f := p.inFlight[keyOf(e)]
+		return p.opLine(e, toneWarn, "waiting"), f != nil && f.waitsFor(Clean(e.Message))
 	case runlog.OpRetry:
 		p.start(e)
 		if f := p.inFlight[keyOf(e)]; f != nil {
-			f.message = "retrying"
+			f.message = retrying
+			f.waiting = p.opLine(e, toneWarn, "").detail
 		}
 		return p.opLine(e, toneWarn, "retrying "+e.Action), true
 	case runlog.OpDone, runlog.AssetPublished:

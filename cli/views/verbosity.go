@@ -62,7 +62,7 @@ func (m *verbosity) shows(e runlog.Event) bool {
 	switch e.Type {
 	case runlog.Warned:
 		return !m.watch.repeats(e.Stack + " " + e.Message)
-	case runlog.WaitingForLock, runlog.WaitingForIAM, runlog.ApprovalRequested, runlog.Queued, runlog.RollbackStarted:
+	case runlog.OpProgress, runlog.WaitingForLock, runlog.WaitingForIAM, runlog.ApprovalRequested, runlog.Queued, runlog.RollbackStarted:
 		return true
 	case runlog.OpDone, runlog.OpRetain, runlog.OpRetry, runlog.RunningMacros:
 		return !m.quiet

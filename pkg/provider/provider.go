@@ -190,6 +190,11 @@ type Progress struct {
 	OwnStack *OwnStack
 	// Handle is set when Done is false. The caller passes it to Poll to continue the operation.
 	Handle *Handle
+	// Waiting is a sentence that says what the unfinished operation waits for, or "". Each new sentence is an event, so it must not have a
+	// clock in it. Apart from names, it must not quote the properties, because the callers of a control plane see it.
+	Waiting string
+	// Retrying is the error of the request that the next Poll repeats, or nil.
+	Retrying *Error
 	// Throttled is true if the operation has to wait because AWS has throttled a request.
 	Throttled bool
 	// RetryAfter is how long the caller should wait, at least, before the next Poll.

@@ -22,7 +22,7 @@ const (
 	Planned        EventType = "PLANNED"
 	WaveStarted    EventType = "WAVE_STARTED"
 	OpStarted      EventType = "RESOURCE_STARTED"
-	OpProgress     EventType = "RESOURCE_PROGRESS" // still in progress; Message has the details
+	OpProgress     EventType = "RESOURCE_PROGRESS" // Message says what the operation waits for; "" withdraws the last one
 	OpDone         EventType = "RESOURCE_SUCCEEDED"
 	OpFail         EventType = "RESOURCE_FAILED"
 	OpSkip         EventType = "RESOURCE_SKIPPED"

@@ -59,6 +59,15 @@ const (
 	ResultPartial   Result = "PARTIAL"
 )
 
+// Rollback is how the automatic rollback of a deploy has ended.
+type Rollback string
+
+// A rollback is complete if it has reverted every change of the stack and of its nested stacks.
+const (
+	RollbackComplete   Rollback = "complete"
+	RollbackIncomplete Rollback = "incomplete"
+)
+
 // Command is what a run was asked to do.
 type Command string
 
@@ -171,6 +180,9 @@ type Header struct {
 	SidecarETag string `json:"sidecarEtag,omitempty"`
 	// Phase is the engine's current phase: forward, cleanup or rollback.
 	Phase string `json:"phase,omitempty"`
+	// Rollback says how the automatic rollback of a deploy has ended. It is empty if there was none, and in the headers of release 0.5.0
+	// and earlier.
+	Rollback Rollback `json:"rollback,omitempty"`
 
 	CreatedAt  time.Time `json:"createdAt"`
 	StartedAt  time.Time `json:"startedAt,omitzero"`
@@ -260,6 +272,9 @@ type Op struct {
 	// resource. Stage is "" until the first call has ended.
 	Stage  string           `json:"stage,omitempty"`
 	Handle *provider.Handle `json:"handle,omitempty"`
+	// Waiting is the message of the attempt's last RESOURCE_PROGRESS event, and Reports counts those events.
+	Waiting string `json:"waiting,omitempty"`
+	Reports int    `json:"reports,omitempty"`
 	// NotBefore is the earliest time at which it is worth polling or retrying the operation.
 	NotBefore time.Time `json:"notBefore,omitzero"`
 	Error     *OpError  `json:"error,omitempty"`

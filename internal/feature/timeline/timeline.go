@@ -181,8 +181,10 @@ func (op *Op) apply(e runlog.Event, status Status) {
 	op.Child = cmp.Or(e.ChildRun, op.Child)
 	op.Name = op.name()
 	op.Status = status
+	if e.Type != runlog.OpStarted || e.Attempt > op.Attempt { // The start of an attempt sorts after its progress.
+		op.Message = e.Message
+	}
 	op.Attempt = max(op.Attempt, e.Attempt)
-	op.Message = e.Message
 	op.Code = e.Code
 	if status != Running { // A retry has the status Running, and must not clear the error of the previous attempt.
 		op.Error = e.Error

@@ -94,3 +94,22 @@ func TestAPollCostsNoMoreForALongRun(t *testing.T) {
 		t.Errorf("%d events were read to find %d", l.read, len(c.Events))
 	}
 }
+
+func TestAnOperationHasTheMessageOfItsLastProgress(t *testing.T) {
+	progress := func(n, message string) runlog.Event {
+		e := event(1, "A", runlog.OpProgress, 1)
+		e.ID += n
+		e.Message = message
+		return e
+	}
+	l := &log{status: runlog.StatusOpen}
+	c := New("r")
+	l.emit(t, c, progress("-1", "no task runs"), progress("-2", "one task runs"), event(1, "A", runlog.OpStarted, 1))
+	if op := c.Runs[0].Op("A"); op.Status != Running || op.Message != "one task runs" {
+		t.Errorf("the operation is %s with %q", op.Status, op.Message)
+	}
+	l.emit(t, c, event(2, "A", runlog.OpStarted, 2))
+	if op := c.Runs[0].Op("A"); op.Message != "" {
+		t.Errorf("the next attempt has the message %q", op.Message)
+	}
+}

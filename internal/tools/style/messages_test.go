@@ -33,7 +33,7 @@ var readNames = []string{
 	// a rollout's reason, which is a code
 	"durable.afterFailure", "views.flowDiagnostic",
 	// the same message
-	"durable.reportWarnings",
+	"durable.reportWarnings", "executor.reportWait",
 }
 
 // readStarlark lists the functions that keep a mistake in a flow from being shown twice. They recognize it by the words of the Starlark

@@ -123,6 +123,7 @@ func (r calls) level(ctx context.Context, c *mapped.Call) (direct.Level, error) 
 		return direct.NotYet, direct.Broken("the certificate is "+status, new(mapped.Text(d, "FailureReason")))
 	}
 	if err := validate(ctx, c, d); err != nil || status != "ISSUED" {
+		c.Waiting(pending(c, d))
 		return direct.Usable, err
 	}
 	return direct.Settled, nil
@@ -143,6 +144,7 @@ func (r calls) remove(ctx context.Context, c *mapped.Call) error {
 	if slices.ContainsFunc(direct.Texts(d["InUseBy"]), func(user string) bool { return strings.Contains(user, ":"+c.Account+":") }) {
 		return deleteErr
 	}
+	c.Waiting("an endpoint that AWS manages still uses the certificate")
 	return cmp.Or(err, direct.ErrWait)
 }
 

@@ -60,6 +60,8 @@ func roll(ctx context.Context, c *call) error {
 	if c.Noted(noteOld) == "" {
 		return r.begin(c)
 	}
+	old, _ := r.oldAndNew(c)
+	c.Waiting(fmt.Sprintf("the rolling update has %d of %d instances left to replace", len(old), len(strings.Fields(c.Noted(noteOld)))))
 	err = r.advance(ctx, c)
 	passes := func(k provider.Kind) bool { return errorKinds.IsKind(err, k) }
 	if errors.Is(err, direct.ErrWait) || passes(provider.KindThrottled) || passes(provider.KindUnavailable) || passes(provider.KindConflict) {

@@ -94,7 +94,7 @@ func (m *machine[C]) peek(ctx context.Context, req provider.Request, pos positio
 		return provider.Progress{}, nil
 	}
 	h, err := pos.handle()
-	return provider.Progress{PhysicalID: pos.ID, Handle: h, RetryAfter: wait}, err
+	return provider.Progress{PhysicalID: pos.ID, Handle: h, RetryAfter: wait, Waiting: pos.waiting}, err
 }
 
 // Read implements provider.Provider.
@@ -141,17 +141,17 @@ func (m *machine[C]) run(ctx context.Context, req provider.Request, pos position
 		if phase != phaseRead {
 			pos.described = nil
 		}
+		pos.waiting = ""
 		live, wait, err := m.step(ctx, c, &pos)
 		if errors.Is(err, ErrWait) {
 			wait = pause(pos.Tries)
 			err = nil
 		}
-		throttled := false
+		var failure *provider.Error
 		if err == nil {
 			pos.Stumbles = 0
 		} else {
-			failure := m.errors.wrap(err)
-			throttled = failure.Kind == provider.KindThrottled
+			failure = m.errors.wrap(err)
 			if wait, err = m.afterFailure(ctx, c, &pos, failure); err != nil {
 				return provider.Progress{}, m.withPhysicalID(pos, withoutEffect(c, err))
 			}
@@ -176,7 +176,8 @@ func (m *machine[C]) run(ctx context.Context, req provider.Request, pos position
 		if err != nil {
 			return provider.Progress{}, fmt.Errorf("encoding the position of %s: %w", req.LogicalID, err)
 		}
-		return provider.Progress{PhysicalID: pos.ID, Handle: h, RetryAfter: wait, Throttled: throttled}, nil
+		throttled := failure != nil && failure.Kind == provider.KindThrottled
+		return provider.Progress{PhysicalID: pos.ID, Handle: h, RetryAfter: wait, Waiting: pos.waiting, Retrying: failure, Throttled: throttled}, nil
 	}
 }
 

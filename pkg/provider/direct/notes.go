@@ -66,3 +66,6 @@ const warningNote = "warning"
 
 // Warn sets the warning that a create or update ends with. It must not be secret.
 func (c *Call[C]) Warn(text string) { c.Note(warningNote, text) }
+
+// Waiting says what the operation waits for if the current step ends in a wait. See provider.Progress.Waiting.
+func (c *Call[C]) Waiting(sentence string) { c.pos.waiting = sentence }

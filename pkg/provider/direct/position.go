@@ -70,6 +70,8 @@ type position struct {
 	// described caches the last response to the resource's Describe request, so that the stability check and the final read can share one
 	// request. It is kept only in memory.
 	described any
+	// waiting is the sentence of Call.Waiting. It is kept only in memory, because it may have a secret until the engine has redacted it.
+	waiting string
 }
 
 // created records the ID of the new resource and advances to phaseStable.

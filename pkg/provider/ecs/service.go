@@ -166,5 +166,6 @@ func (r serviceCalls) level(ctx context.Context, c *mapped.Call) (direct.Level, 
 			return direct.Settled, nil
 		}
 	}
+	c.Waiting(tasksOf(own))
 	return direct.Ready, nil
 }

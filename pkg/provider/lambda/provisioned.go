@@ -41,6 +41,7 @@ func provisionedLevel(ctx context.Context, c *call, function, qualifier string) 
 	case config.Status == types.ProvisionedConcurrencyStatusEnumFailed:
 		return direct.NotYet, failed("ProvisionedConcurrencyFailed", config.StatusReason, "the provisioned concurrency could not be allocated")
 	case config.Status == types.ProvisionedConcurrencyStatusEnumInProgress:
+		c.Waiting("Lambda is allocating the provisioned concurrency")
 		return direct.Usable, nil
 	}
 	return direct.Settled, nil

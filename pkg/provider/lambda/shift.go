@@ -46,6 +46,7 @@ func shiftTraffic(ctx context.Context, c *call) error {
 		reason := direct.Text(jsonapi.At(out, "deploymentInfo/errorInformation/message"))
 		return direct.Broken("CodeDeploy's deployment "+c.Noted("deployment")+" has "+strings.ToLower(status), &reason)
 	}
+	c.Waiting("CodeDeploy's deployment " + c.Noted("deployment") + " is shifting the traffic")
 	c.Prolong() // Restart Slipway's timeout for the operation. CodeDeploy has a timeout of its own.
 	return direct.ErrWait
 }
@@ -71,6 +72,7 @@ func findShift(ctx context.Context, c *call, group jsonapi.Doc) (string, error) 
 			return id, err
 		}
 		if slices.Contains(inProgressStatuses, direct.Text(info["status"])) {
+			c.Waiting("CodeDeploy's earlier deployment " + id + " has not ended")
 			busy = direct.ErrWait
 		}
 	}

@@ -188,7 +188,7 @@ func (p *paced) Delete(ctx context.Context, req provider.Request) (provider.Prog
 func (p *paced) Poll(ctx context.Context, req provider.Request, h provider.Handle) (provider.Progress, error) {
 	if held := p.buckets.wait(ctx, bucketKeyOf(req, true)); held != nil {
 		if e, ok := held.(*provider.Error); ok { //nolint:errorlint // Buckets.wait returns this error unwrapped
-			return provider.Progress{Handle: &h, RetryAfter: e.RetryAfter}, nil
+			return provider.Progress{Handle: &h, RetryAfter: e.RetryAfter, Throttled: true}, nil
 		}
 		return provider.Progress{}, held
 	}

@@ -147,6 +147,7 @@ func (e Executor) pollUntilDone(ctx context.Context, o Invocation, c *providerCa
 		}
 		responded := e.Clock.Now()
 		op.NotBefore = responded.Add(clock.Wall(e.Clock)(progress.RetryAfter))
+		op = e.reportWait(ctx, o, c, op, progress)
 		if op.NotBefore.After(c.until) {
 			return op, nil
 		}
@@ -192,7 +193,8 @@ func (e Executor) handleCallError(ctx context.Context, o Invocation, c *provider
 	creates := c.input.Creates() && !c.deleting
 	unknown := provider.IsUndecided(err) || creates && o.mayYetSucceed(op, err)
 	if unknown && op.Doubts < retry.MaxUnknownOutcomes {
-		return retry.UnknownOutcome(op, err, e.Clock.Now(), clock.Wall(e.Clock)), nil
+		op = retry.UnknownOutcome(op, err, e.Clock.Now(), clock.Wall(e.Clock))
+		return e.reportUnknownOutcome(ctx, o, c, op, err), nil
 	}
 	return e.fail(ctx, c.provider, c.req, failedCall{
 		op: op, route: c.route, before: c.before, creates: creates,

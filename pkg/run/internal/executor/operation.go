@@ -145,6 +145,7 @@ func (e Executor) execute(ctx context.Context, o Invocation, input runstore.Oper
 	}
 	if op.Status.Ended() {
 		op.FinishedAt = e.Clock.Now()
+		op.Waiting = ""
 	}
 	recorded, err := e.record(ctx, o, input, op, resultEvent(op))
 	if err != nil {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
+	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
@@ -13,13 +14,15 @@ import (
 )
 
 // Poll polls an operation that AWS has accepted, outside of a wave. It first only peeks, which changes nothing and so needs no lease. If
-// the operation is where it was, Poll writes nothing, and returns it with the time of its next poll. Otherwise it calls Execute.
+// the operation is where it was, and waits for the same thing, Poll writes nothing, and returns it with the time of its next poll.
+// Otherwise it calls Execute.
 func (e Executor) Poll(ctx context.Context, o Invocation, input runstore.OperationInput, op runlog.Op) (runlog.Op, error) {
 	input.Attempt = op.Attempt
 	if op.Handle.Passive && op.Doubts == 0 {
 		// Execute reports an error that persists.
 		progress, err := e.peek(input.Acting(ctx, o.RunID), o, input, op)
-		if err == nil && !progress.Done && progress.Handle != nil && bytes.Equal(progress.Handle.Data, op.Handle.Data) {
+		unmoved := err == nil && !progress.Done && progress.Handle != nil && bytes.Equal(progress.Handle.Data, op.Handle.Data)
+		if unmoved && (progress.Throttled || texts.Clip(progress.Waiting, maxWaiting) == op.Waiting) {
 			op.NotBefore = e.Clock.Now().Add(progress.RetryAfter)
 			return op, nil
 		}

@@ -3,6 +3,7 @@ package runstore
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"log/slog"
 
 	"github.com/slipway-cdk/slipway/internal/model/stackstate"
@@ -42,6 +43,19 @@ func (w EventWriter) Write(ctx context.Context, events ...runlog.Event) {
 
 // Operation writes the event of one operation.
 func (w EventWriter) Operation(ctx context.Context, runID string, in OperationInput, op runlog.Op, t runlog.EventType) {
+	w.Write(ctx, operationEvent(runID, in, op, t))
+}
+
+// Progress writes the event that says what an operation waits for. An attempt can have many, so the ID also has their number. It has a
+// digest of the message too, because a process that resumes the attempt may use a number again.
+func (w EventWriter) Progress(ctx context.Context, runID string, in OperationInput, op runlog.Op) {
+	ev := operationEvent(runID, in, op, runlog.OpProgress)
+	ev.ID += fmt.Sprintf("-%05d-%s", op.Reports, Digest(op.Waiting)[:8])
+	ev.Message = op.Waiting
+	w.Write(ctx, ev)
+}
+
+func operationEvent(runID string, in OperationInput, op runlog.Op, t runlog.EventType) runlog.Event {
 	ev := runlog.Event{
 		ID:        runlog.EventID(op.Wave, op.OpID, t, op.Attempt),
 		Type:      t,
@@ -61,7 +75,7 @@ func (w EventWriter) Operation(ctx context.Context, runID string, in OperationIn
 			ev.SettlingMs = op.FinishedAt.Sub(op.AcceptedAt).Milliseconds()
 		}
 	}
-	w.Write(ctx, ev)
+	return ev
 }
 
 // RunEvent returns an event about a whole run, for the caller to complete.

@@ -24,20 +24,27 @@ func earlierSecrets(input runstore.OperationInput) map[string]any {
 	return before.Properties
 }
 
+// withheld replaces a message that can't be redacted.
+const withheld = "the service's message is withheld, because it may quote a secret that this run does not have"
+
 // changeFailure is failure for a call on an existing resource. A resource can have secrets that the run does not have, and the service may
 // quote those too. So changeFailure reads them from the resource, and withholds the message if that fails.
 func (m redactingProvider) changeFailure(ctx context.Context, req provider.Request, cause error) error {
 	err := m.failure(cause)
 	perr, failed := errors.AsType[*provider.Error](err)
-	if !failed || perr.Undecided || m.before == nil {
+	if !failed || m.before == nil {
 		return err
+	}
+	if perr.Undecided {
+		perr.Message = withheld // The service is unlikely to respond to a read either.
+		return perr
 	}
 	live, err := m.Provider.Read(ctx, req)
 	switch {
 	case err == nil:
 		perr.Message = secret.NewRedactor(keptSecrets(m.before, live.Properties), nil).Text(perr.Message)
 	case !provider.IsNotFound(err) && !provider.IsUnsupported(err):
-		perr.Message = "the service's message is withheld, because it may quote a secret that this run does not have"
+		perr.Message = withheld
 	}
 	return perr
 }

@@ -60,6 +60,13 @@ func (m redactingProvider) progress(p provider.Progress) provider.Progress {
 	p.Effective = m.object(p.Effective)
 	p.Observed = m.read(p.Observed)
 	p.Skipped = m.redactor.Text(p.Skipped)
+	p.Waiting = m.redactor.Text(p.Waiting)
+	if p.Retrying != nil {
+		p.Retrying, _ = errors.AsType[*provider.Error](m.failure(p.Retrying))
+		if m.before != nil {
+			p.Retrying.Message = withheld
+		}
+	}
 	return p
 }
 

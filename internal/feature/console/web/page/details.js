@@ -1,4 +1,4 @@
-// The detail panels: the failures of a run, and the selected operation.
+// The detail panels: the failures of a run, what it waits for, and the selected operation.
 /** @import { Cause, OpError, Report, Task } from "../types.ts" */
 import { badge, facts, html, joined, mark, span } from "./parts.js";
 import { adjust, href, place } from "./place.js";
@@ -6,6 +6,7 @@ import { keyOf, timesOf } from "./schedule.js";
 import { actionOf } from "./timeline.js";
 
 const mostLinks = 12;
+const mostWaits = 5;
 
 /** @param {string} [text] */
 const code = (text) => text && html`<code>${text}</code>`;
@@ -37,6 +38,19 @@ export function Failures({ report }) {
   return html`<section class="notice failures ${root.retrying ? "warn" : "bad"}" aria-label="Failures" tabindex="0">
     ${cause(root)}${facts({ Outcome: report?.aftermath?.join(" ") })}
     ${others.length > 0 && html`<details><summary>Other failures</summary>${others.map(cause)}</details>`}
+  </section>`;
+}
+
+/**
+ * Lists what the running operations wait for.
+ * @param {{ all: Map<string, Task> }} props
+ */
+export function Waits({ all }) {
+  const waiting = [...all.values()].filter(({ op }) => op.status === "running" && op.message);
+  if (waiting.length === 0) return null;
+  return html`<section class="notice warn" aria-label="Waits">
+    ${waiting.slice(0, mostWaits).map(({ key, op }) => html`<div>${link(key, op.name)}: ${op.message}</div>`)}
+    ${waiting.length > mostWaits && `and ${waiting.length - mostWaits} more`}
   </section>`;
 }
 

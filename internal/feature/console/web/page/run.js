@@ -3,7 +3,7 @@
 import { useMemo } from "preact/hooks";
 import { ask, useWatch } from "./api.js";
 import { callerOf, commit, outside, purposeLabel, runTitle, stackHref, stackTitle } from "./cells.js";
-import { Details, Failures } from "./details.js";
+import { Details, Failures, Waits } from "./details.js";
 import { Graph } from "./graph.js";
 import { Action, badge, freshness, html, joined, mark, moment, Search, span, Title, tone, useAccounts } from "./parts.js";
 import { adjust, href, place, searched } from "./place.js";
@@ -55,7 +55,7 @@ function Loaded({ run }) {
   const task = all.get(selected ?? "");
   const top = run.runs[0];
   useAccounts(run.runs.flatMap((r) => [r.stack.account, ...(r.accounts ?? [])]));
-  const summary = html`<${Summary} run=${run} all=${all} /><${Failures} report=${run.report} />`;
+  const summary = html`<${Summary} run=${run} all=${all} /><${Failures} report=${run.report} /><${Waits} all=${all} />`;
   // These runs have a plan, and no operations.
   if (top.standing === "NEEDS APPROVAL") return html`${summary}<${RunApproval} run=${top} />`;
   if (top.command === "plan" && top.standing === "SUCCEEDED") return html`${summary}<${PlanOfRun} run=${top} />`;

@@ -45,6 +45,21 @@ for (const size of [10, 500, 5000]) {
   });
 }
 
+test("the page says what an operation waits for, until that wait is over", async () => {
+  const run = longRun("waits", 10);
+  const record = "create this DNS record: _name.shop.example. CNAME _value.acm-validations.aws.";
+  run.order.events.push(...run.progress(9, 1, record).events);
+  await watch(run, async (page) => {
+    const waits = page.getByLabel("Waits");
+    await waits.getByText(record).waitFor();
+    await accessible(page);
+    await waits.getByRole("link", { name: "Part9" }).click();
+    await selected(page, "Part9");
+    await plane.tell(run.progress(9, 2, ""));
+    await waits.waitFor({ state: "detached" });
+  });
+});
+
 test("4,000 nodes do not hang the page (argo-workflows#13843)", () => {
   const run = longRun("many", 4000);
   return watch(run, async (page) => {

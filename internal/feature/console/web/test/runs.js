@@ -68,5 +68,10 @@ export function longRun(runId, size, name = "Part") {
   ];
   /** @param {number} i @param {string} message */
   const failure = (i, message = "it is refused") => ({ events: [event(i, "FAILED", { error: { kind: "Invalid", message } })] });
-  return { order: { header, events }, failure };
+  /** @param {number} i @param {number} n the number of the report @param {string} message */
+  function progress(i, n, message) {
+    const e = event(i, "PROGRESS", { message, durationMs: 0 });
+    return { events: [{ ...e, id: `${e.id}-${n}` }] };
+  }
+  return { order: { header, events }, failure, progress };
 }
