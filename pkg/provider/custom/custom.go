@@ -81,6 +81,8 @@ const (
 	defaultTimeout = time.Hour
 	// readyTimeout is how long the function may take to become ready.
 	readyTimeout = 10 * time.Minute
+	// slowResponse is how long a handler may take before the user is told that the deploy waits for it.
+	slowResponse = time.Minute
 	// defaultInvokeWait is how long the provider waits for a handler's Lambda invocation to return, unless Provider.Attend is set. Most
 	// handlers finish within this time. The wait does not slow the deploy down, because the deploy engine always allows at least this long
 	// for a batch of operations that start together.
@@ -109,6 +111,9 @@ type handle struct {
 	Polls int       `json:"polls,omitempty"`
 	// Until is when the response URL expires, or zero if that is unknown.
 	Until time.Time `json:"until,omitzero"`
+	// Crashes counts the invocations that have failed without a response. First is when the first of them began.
+	Crashes int       `json:"crashes,omitempty"`
+	First   time.Time `json:"first,omitzero"`
 }
 
 // endsEarly reports whether the response URL expires before the handler's timeout. It ignores differences of under a minute. The URL
@@ -223,16 +228,19 @@ func (p *Provider) advance(ctx context.Context, req provider.Request, at handle)
 	if err != nil {
 		return provider.Progress{}, err
 	}
-	if at.Phase == phaseReady {
-		if to.Service == "sns" {
-			return p.publish(ctx, req, at, to)
+	// A function may have started a job before it crashed, and the job may have responded.
+	if at.Phase != phaseReady || at.Crashes > 0 {
+		if done, found, err := p.fetchResponse(ctx, req, at.Request); found || err != nil {
+			return done, err
 		}
-		return p.invoke(ctx, req, at, to)
 	}
-	if done, found, err := p.fetchResponse(ctx, req, at.Request); found || err != nil {
-		return done, err
+	switch {
+	case at.Phase != phaseReady:
+		return p.wait(req, at)
+	case to.Service == "sns":
+		return p.publish(ctx, req, at, to)
 	}
-	return p.wait(req, at)
+	return p.invoke(ctx, req, at, to)
 }
 
 // wait returns the progress that tells the caller to poll again for the handler's response. It returns an error if the time for a response
@@ -259,7 +267,11 @@ func (p *Provider) wait(req provider.Request, at handle) (provider.Progress, err
 	if !req.Peek {
 		at.Polls++
 	}
-	return unfinished(at, provider.AskAgain(at.Polls-1))
+	progress, err := unfinished(at, provider.AskAgain(at.Polls-1))
+	if now.Sub(at.Since) >= slowResponse {
+		progress.Waiting = fmt.Sprintf("the handler has not responded to the %s request, which times out after %s", at.Request, limit)
+	}
+	return progress, err
 }
 
 func unfinished(at handle, retry time.Duration) (provider.Progress, error) {

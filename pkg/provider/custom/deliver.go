@@ -1,6 +1,7 @@
 package custom
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -67,7 +68,7 @@ func (p *Provider) invoke(ctx context.Context, req provider.Request, at handle, 
 	out, err := functions.Invoke(cancelOnRelease(attended, cancel, req.Release), &lambda.InvokeInput{
 		FunctionName: aws.String(to.String()), InvocationType: types.InvocationTypeRequestResponse, Payload: message,
 	}, func(o *lambda.Options) { o.Retryer = aws.NopRetryer{} })
-	delivered := handle{Request: at.Request, Phase: phaseResponse, Since: since, Until: until}
+	delivered := handle{Request: at.Request, Phase: phaseResponse, Since: cmp.Or(at.First, since), Until: until}
 	if err != nil {
 		if ctx.Err() == nil && attended.Err() != nil {
 			return p.wait(req, delivered)
@@ -78,7 +79,8 @@ func (p *Provider) invoke(ctx context.Context, req provider.Request, at handle, 
 		return done, err
 	}
 	if out.FunctionError != nil {
-		return provider.Progress{}, functionFailed(out.Payload)
+		at.First = delivered.Since
+		return p.afterCrash(req, at, functionFailed(out.Payload))
 	}
 	if r, ok := returnedResponse(out.Payload, req, at.Request); ok {
 		if err := r.complete(at.Request); err != nil {
@@ -155,7 +157,7 @@ func functionReady(ctx context.Context, functions Functions, to arn.ARN) (bool, 
 }
 
 // functionFailed returns the error for a function that failed without uploading a response.
-func functionFailed(payload []byte) error {
+func functionFailed(payload []byte) *provider.Error {
 	var reported struct {
 		ErrorType    string `json:"errorType"`
 		ErrorMessage string `json:"errorMessage"`
@@ -173,6 +175,9 @@ func functionFailed(payload []byte) error {
 // returnedResponse parses a response from the function's return value. Many small handlers return their response instead of uploading it.
 // The payload must have a Status, a PhysicalResourceId or Data, and a missing Status means success. If the payload has no physical ID, an
 // existing resource keeps its ID, and a new resource uses its logical ID.
+//
+// A handler that starts a job often returns its event, which CloudFormation ignores. The event of an Update or a Delete has a
+// PhysicalResourceId, but without a Status it is not a response.
 func returnedResponse(payload []byte, req provider.Request, requestType string) (response, bool) {
 	var fields map[string]json.RawMessage
 	if json.Unmarshal(payload, &fields) != nil {
@@ -186,6 +191,10 @@ func returnedResponse(payload []byte, req provider.Request, requestType string) 
 		return response{}, false
 	}
 	if !hasStatus {
+		echoes := fields["ResponseURL"] != nil || (fields["RequestType"] != nil && fields["RequestId"] != nil)
+		if echoes {
+			return response{}, false
+		}
 		r.Status = statusSuccess
 	}
 	if r.Status != statusSuccess && r.Status != statusFailed {
