@@ -15,6 +15,7 @@ import (
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/feature/resume"
 	"github.com/slipway-cdk/slipway/internal/model/addrs/planaddrs"
+	"github.com/slipway-cdk/slipway/internal/model/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/objectstore/ahead"
@@ -92,7 +93,10 @@ func (c *change) awaitEnd(ctx context.Context, command *resume.Command, runID st
 	var unstored error
 	if plane.Capabilities().Remembers {
 		// The result that was just shown came from this process's memory, and may not have been stored yet. Wait until it has been stored.
-		_, unstored = plane.Wait(ctx, runID)
+		var stored runlog.Header
+		if stored, unstored = plane.Wait(ctx, runID); unstored == nil {
+			root = stored // It also has the errors that followed the result.
+		}
 	}
 	outcomes, err := completeOutcomes(ctx, plane, stacks, root, follower.Runs(), early.result())
 	if err != nil {
@@ -141,6 +145,12 @@ func (pr *progress) report(ctx context.Context, root runlog.Header, outcomes []v
 	unreported := unreportedFailures(root, outcomes, reported)
 	pr.streams.Diagnostics(slices.DeleteFunc(unreported, func(d diag.Diagnostic) bool { return root.Cancelled() && d.Summary == root.Failure.Summary }))
 	pr.streams.Diagnostics(pr.warned.others(root, outcomes))
+	unreleased := stackstate.UnreleasedLocks(root.Diagnostics)
+	for _, o := range outcomes {
+		if o.Header.RunID != root.RunID {
+			unreleased = append(unreleased, stackstate.UnreleasedLocks(o.Header.Diagnostics)...)
+		}
+	}
 
 	if json {
 		doc := views.ResultDocument{
@@ -148,6 +158,7 @@ func (pr *progress) report(ctx context.Context, root runlog.Header, outcomes []v
 			Simulated: pr.streams.Simulated,
 		}
 		doc.SynthesisMs = watch.synthesis().Milliseconds()
+		doc.Diagnostics = unreleased
 		explained := false
 		for _, o := range outcomes {
 			d := views.NewRunDocument(o)
@@ -166,7 +177,15 @@ func (pr *progress) report(ctx context.Context, root runlog.Header, outcomes []v
 		showSynthesis(pr.streams, watch.synthesis(), waited, root.Command)
 	}
 	pr.advise(root, outcomes)
-	return exitOf(root.Result)
+	return exitAfter(root.Result, unreleased)
+}
+
+// exitAfter is exitOf for a run with these diagnostics. A lock that is left behind gives a successful run the exit code of a partial one.
+func exitAfter(result runlog.Result, list diag.Diagnostics) error {
+	if result == runlog.ResultSucceeded && len(stackstate.UnreleasedLocks(list)) > 0 {
+		return exitError{exitPartial}
+	}
+	return exitOf(result)
 }
 
 // unreportedFailures returns the errors that the user has not yet seen as a failed resource operation. Examples are a rejected plan and a

@@ -143,7 +143,7 @@ func (o taskOutcome[R]) end(streams *views.Streams, asJSON bool) error {
 	if o.interrupted {
 		return exitError{exitInterrupted}
 	}
-	return exitOf(o.Header.Result)
+	return exitAfter(o.Header.Result, o.Header.Diagnostics)
 }
 
 // changeState runs a command that edits a stack's state. It first shows a dry run and asks for confirmation, and then applies the edit to

@@ -37,6 +37,8 @@ type RunDocument struct {
 	Counts     runlog.Counts  `json:"counts"`
 	Outputs    map[string]any `json:"outputs"`
 	Error      *ErrorDocument `json:"error,omitempty"`
+	// Rollback is "complete" or "incomplete" if the deploy has failed and was rolled back.
+	Rollback runlog.Rollback `json:"rollback,omitempty"`
 	// Cancelled is true if the result is FAILED because the run was cancelled.
 	Cancelled bool `json:"cancelled,omitempty"`
 }
@@ -57,6 +59,7 @@ type ResultDocument struct {
 	// Plan is set for a dry run, and when the command stopped because it needed approval.
 	Plan []plan.StackView `json:"plan,omitempty"`
 	// Error and Diagnostics are set if the deployment as a whole failed, and not the deploy of one particular stack.
+	// Diagnostics also names the stacks that are still locked.
 	Error       *ErrorDocument   `json:"error,omitempty"`
 	Diagnostics diag.Diagnostics `json:"diagnostics,omitempty"`
 	// ExecutionRole has the results of checking the execution role's IAM policies. Only the bootstrap command sets it, and only together
@@ -109,6 +112,7 @@ func NewRunDocument(o Outcome) RunDocument {
 		RunID: h.RunID, Stack: h.Stack.Name, Account: h.Stack.Account, Region: h.Stack.Region, Command: h.Command, Result: h.Result,
 		Waves: h.Waves, DurationMs: Duration(h).Milliseconds(), Counts: h.Counts, Outputs: o.Outputs, Cancelled: h.Cancelled(),
 	}
+	d.Rollback = h.Rollback
 	if d.Outputs == nil {
 		d.Outputs = map[string]any{}
 	}
@@ -244,12 +248,17 @@ func OutcomeLine(h runlog.Header) string {
 	if !rolledBack(h) {
 		return CountsLine(h.Counts)
 	}
-	// The rollback may be incomplete if the run was cancelled, or if it has a diagnostic about a resource. The run emits a warning for each
-	// resource that its rollback could not revert.
-	if h.Cancelled() || slices.ContainsFunc(h.Diagnostics, func(d diag.Diagnostic) bool { return d.LogicalID != "" }) {
+	if h.Rollback == runlog.RollbackIncomplete || (h.Rollback == "" && mayHaveLeftChanges(h)) {
 		return "rollback attempted after " + CountsLine(h.Counts)
 	}
 	return "rolled back after " + CountsLine(h.Counts)
+}
+
+// mayHaveLeftChanges judges the rollback of release 0.5.0 or earlier, which stored no outcome. Such a run has a warning for each resource
+// that it could not revert, but no code that tells it from other warnings.
+func mayHaveLeftChanges(h runlog.Header) bool {
+	stopped := h.Cancelled() || h.Epoch > 1 // Only a recovery raises the epoch.
+	return stopped || slices.ContainsFunc(h.Diagnostics, func(d diag.Diagnostic) bool { return d.LogicalID != "" })
 }
 
 func rolledBackStacks(list []Outcome) string {

@@ -1,6 +1,7 @@
 package run
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -11,6 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/aws/awscall"
 	"github.com/slipway-cdk/slipway/internal/core/audit"
 	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/planner"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/run/step"
@@ -127,6 +129,9 @@ func (e *Engine) setResult(ctx context.Context, h runlog.Header, result runlog.R
 	h.FinishedAt = e.Clock.Now().UTC()
 	if h.StartedAt.IsZero() {
 		h.StartedAt = h.FinishedAt
+	}
+	if h.Command == runlog.CommandDeploy && plan.Phase(h.Phase) == plan.PhaseRollback {
+		h.Rollback = cmp.Or(h.Rollback, runlog.RollbackIncomplete) // It was cancelled or interrupted, or has not reverted everything.
 	}
 	if h.Failure == nil && result == runlog.ResultFailed {
 		h.Failure = firstFailure(h.Diagnostics)

@@ -148,6 +148,11 @@ func (e stackRun) unlock(ctx context.Context, h runlog.Header) error {
 		return nil
 	}
 	defer e.notifier().Notify(ctx, h)
+	return e.reportUnreleased(ctx, h, e.releaseAll(ctx, h))
+}
+
+// releaseAll releases the locks of a stack's run, and its place in the queue for them.
+func (e stackRun) releaseAll(ctx context.Context, h runlog.Header) error {
 	if err := e.locker().Leave(ctx, lock.RunOf(h)); err != nil {
 		return err
 	}

@@ -58,5 +58,5 @@ func (e taskRun) abandon(ctx context.Context, h runlog.Header) error {
 }
 
 func (e taskRun) unlock(ctx context.Context, h runlog.Header) error {
-	return e.taskRunner().Unlock(ctx, h)
+	return e.reportUnreleased(ctx, h, e.taskRunner().Unlock(ctx, h))
 }

@@ -75,5 +75,8 @@ const (
 // CloudFormationWouldReplace means that a change set was not executed, because it would remove or replace resources.
 const CloudFormationWouldReplace = "cloudformation_would_replace"
 
+// LockNotReleased means that a run has its result, and that a stack is still locked.
+const LockNotReleased = "lock_not_released"
+
 // DiagnosticsOmitted is the code of the diagnostic that counts those for which a run's header has no room.
 const DiagnosticsOmitted = "diagnostics_omitted"

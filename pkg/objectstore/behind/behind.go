@@ -125,6 +125,8 @@ type writer struct {
 	failed error
 	// failures has the error of each run's first failed write.
 	failures map[string]error
+	// unreleased has the failed deletes of locks, by key, until this process takes the lock again.
+	unreleased map[string]failedRelease
 	// lastCreateSeq is the sequence number of the latest write that created a run's root object (kind Head) or an object of kind Own. Both
 	// are objects that this process will write again.
 	lastCreateSeq int
@@ -169,6 +171,7 @@ func New(store objectstore.Store, clk clock.Clock, kind func(key string) (k Kind
 		runCreatedAt: map[string]time.Time{}, takenOver: map[string]bool{}, independent: map[string]bool{}, private: map[string]bool{},
 		held: map[string]*hold{}, guards: map[string]*guard{}, signalReadAt: map[string]time.Time{}, unlockedReads: map[string]cachedObject{},
 		changedAt: map[string]time.Time{}, failures: map[string]error{}, snapshot: map[string]cachedObject{},
+		unreleased: map[string]failedRelease{},
 	}}
 }
 

@@ -165,6 +165,25 @@ func (s *writer) unguard(group, key string) {
 	delete(s.owned, key)
 }
 
+// failedRelease is a delete of a lock file that has failed in the background.
+type failedRelease struct {
+	at  time.Time
+	err error
+}
+
+// Unreleased returns the errors of the lock files that could not be deleted since the given time, by key. Call Flush first.
+func (s *writer) Unreleased(since time.Time) map[string]error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	errs := map[string]error{}
+	for key, failed := range s.unreleased {
+		if !failed.at.Before(since) {
+			errs[key] = failed.err
+		}
+	}
+	return errs
+}
+
 func later(a, b time.Time) time.Time {
 	if b.After(a) {
 		return b
@@ -206,6 +225,7 @@ func (s *Store) putGuarded(ctx context.Context, kind Kind, of, key string, body 
 		clear(s.unlockedReads) // Files that were read before the lock was taken may be stale.
 		s.guards[of] = &guard{since: s.wall(), seen: asked, lock: written, files: map[string]cachedObject{}}
 		s.owned[key] = lock
+		delete(s.unreleased, key)
 		return lock.tag, nil
 	// This attempt to take the lock failed. Keep the lock's entry in s.guards, because another run in this process may hold the lock.
 	case kind == Lock:

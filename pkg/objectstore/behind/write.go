@@ -296,8 +296,10 @@ func (s *writer) recordResult(w *write, etag string, err error) {
 	w.err = err
 	first := false
 	switch {
+	case w.removes && w.kind == Lock && err != nil && !errors.Is(err, errTakenOver):
+		s.unreleased[w.key] = failedRelease{at: s.wall(), err: err}
 	case w.removes:
-		// A failed delete needs no handling, because the next process that finds the object deletes it.
+		// Another failed delete needs no handling, because the next process that finds the object deletes it.
 	case err == nil && w.of != nil:
 		w.of.etag = etag
 		if g := s.guards[w.run]; g != nil && s.owned[w.key] == w.of {

@@ -11,6 +11,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net/http"
 	"strings"
 	"time"
 	"unicode/utf8"
@@ -18,6 +19,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	sdk "github.com/aws/aws-sdk-go-v2/service/s3"
 
+	"github.com/slipway-cdk/slipway/internal/aws/awscall"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 )
@@ -155,10 +157,25 @@ func (s *Store) Delete(ctx context.Context, key string, cond objectstore.Conditi
 	if err == nil {
 		return nil
 	}
+	if cond.IfMatch != "" && awscall.Status(err) == http.StatusNotImplemented {
+		return s.compareAndDelete(ctx, key, cond.IfMatch)
+	}
 	if err = translate(err); cond.IfMatch == "" && errors.Is(err, objectstore.ErrNotFound) {
 		return nil
 	}
 	return fmt.Errorf("deleting object %q: %w", key, s.conditionError(ctx, key, cond, err))
+}
+
+// compareAndDelete is a conditional delete for servers that don't implement one, such as LocalStack. Unlike that of S3, it is not atomic.
+func (s *Store) compareAndDelete(ctx context.Context, key, etag string) error {
+	info, err := s.Head(ctx, key)
+	if err == nil && info.ETag != etag {
+		err = objectstore.ErrPrecondition
+	}
+	if err != nil {
+		return fmt.Errorf("deleting object %q: %w", key, err)
+	}
+	return s.Delete(ctx, key, objectstore.Condition{})
 }
 
 // conditionError determines whether IfMatch failed because the ETag differs or because the object is missing. S3 also returns 412 if the latest

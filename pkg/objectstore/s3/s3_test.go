@@ -324,3 +324,23 @@ func TestTheRegionOfABucketIsReadFromAnyRegion(t *testing.T) {
 		}
 	}
 }
+
+func TestADeleteComparesTheETagItselfIfTheServerCannot(t *testing.T) {
+	unimplemented := errorResponse(http.StatusNotImplemented, "NotImplemented")
+	has := func(etag string) response {
+		return response{status: http.StatusOK, header: http.Header{"Etag": {etag}}}
+	}
+	for _, c := range []struct {
+		responses []response
+		want      error
+	}{
+		{[]response{unimplemented, has(`"ours"`), {status: http.StatusNoContent}}, nil},
+		{[]response{unimplemented, has(`"theirs"`)}, objectstore.ErrPrecondition},
+		{[]response{unimplemented, {status: http.StatusNotFound}, {status: http.StatusOK}}, objectstore.ErrNotFound},
+	} {
+		s, _, _ := newScriptedStore(t, c.responses...)
+		if err := s.Delete(t.Context(), "lock.json", objectstore.Condition{IfMatch: `"ours"`}); !errors.Is(err, c.want) {
+			t.Errorf("got %v, want %v", err, c.want)
+		}
+	}
+}

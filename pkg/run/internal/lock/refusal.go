@@ -7,18 +7,23 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/model/codes"
+	"github.com/slipway-cdk/slipway/internal/model/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
 // Diagnostic explains why a run can't have the lock. It names the holder, and says how many runs are ahead.
 func (l Locker) Diagnostic(ctx context.Context, stack string, result Result) *diag.Diagnostic {
-	holder := l.holdingRun(ctx, result.Held)
+	holder, unreleased := l.holdingRun(ctx, result.Held)
 	d := &diag.Diagnostic{
 		Severity: diag.Error, Code: codes.StackLocked, Stack: stack, Summary: "stack " + stack + " is locked",
 		Next: "Run the command again when the other run is done, or let it wait with --wait-for-lock 10m.",
 	}
 	switch {
+	case len(unreleased) > 0:
+		d.Detail = "run " + holder + " has ended, but its lock can't be released: " + unreleased[0].Detail
+		d.Next = unreleased[0].Next
+		return d
 	case holder != "":
 		d.Detail = result.Held.Summary()
 	case result.Held != nil:
@@ -41,20 +46,21 @@ func (l Locker) Diagnostic(ctx context.Context, stack string, result Result) *di
 }
 
 // holdingRun returns the run that holds a lock, or its deployment if it has one. The result is "" unless this engine knows that run. The
-// engine recovers a run that it knows if the run dies, so its lock never has to be removed by hand.
-func (l Locker) holdingRun(ctx context.Context, held *state.LockedError) string {
+// engine recovers a run that it knows if the run dies, so its lock never has to be removed by hand. The exception is a run that has failed
+// to release it, whose warnings are the second result.
+func (l Locker) holdingRun(ctx context.Context, held *state.LockedError) (runID string, unreleased diag.Diagnostics) {
 	if held == nil {
-		return ""
+		return "", nil
 	}
 	runID, ours := state.RunOfOwner(held.Holder.Owner)
 	if !ours {
-		return ""
+		return "", nil
 	}
 	h, err := l.Header(ctx, runID)
 	if err != nil {
-		return "" // the lock's own message is true of any holder
+		return "", nil // the lock's own message is true of any holder
 	}
-	return cmp.Or(h.Root, runID)
+	return cmp.Or(h.Root, runID), stackstate.UnreleasedLocks(h.Diagnostics)
 }
 
 func others(n int) string {

@@ -1,6 +1,7 @@
 package scheduler
 
 import (
+	"cmp"
 	"context"
 
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -24,6 +25,7 @@ func (c Closer) finishFailure(ctx context.Context, h *runlog.Header, file planne
 		var reverted []string
 		if len(unfinishedStacks(ops)) == 0 { // Otherwise a nested stack may still have an imported value.
 			reverted = []string{h.RunID}
+			h.Rollback = cmp.Or(h.Rollback, runlog.RollbackComplete) // addNested has set it if a nested stack's rollback is incomplete.
 		}
 		if err := c.completeRollback(ctx, h, file, file.Orphans, ws, reverted...); err != nil {
 			return err

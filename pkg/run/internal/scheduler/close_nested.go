@@ -8,6 +8,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
+	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/nested"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/planner"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
@@ -37,6 +38,9 @@ func (c Closer) addNested(ctx context.Context, h *runlog.Header, ops map[string]
 			return err
 		}
 		h.Nested = add(add(h.Nested, child.Counts), child.Nested)
+		if child.Rollback == runlog.RollbackIncomplete && plan.Phase(h.Phase) == plan.PhaseRollback {
+			h.Rollback = runlog.RollbackIncomplete
+		}
 		if child.Failure.HasCode(codes.OutsideValueChanged) && h.Failure != nil && h.Failure.LogicalID == ops[id].LogicalID {
 			failure := *h.Failure
 			failure.Code = codes.OutsideValueChanged

@@ -4,8 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/aws/awscall"
 	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/internal/model/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/clock"
@@ -257,13 +259,17 @@ func (s *Session) end(ctx context.Context) error {
 	if err := s.deliver(ctx); err != nil && s.header.Status != runlog.StatusSettling {
 		return err
 	}
-	if err := s.runner.release(ctx, s.header, s.file.Locks); err != nil {
-		return err
+	unreleased := s.runner.release(ctx, s.header, s.file.Locks)
+	if unreleased != nil && !awscall.Rejected(unreleased) {
+		return unreleased
 	}
 	if err := s.closeStackRuns(ctx); err != nil {
 		return err
 	}
 	s.header.Diagnostics = s.file.Diagnostics
+	if unreleased != nil {
+		s.header.Diagnostics = append(slices.Clip(s.header.Diagnostics), stackstate.LockNotReleased("", unreleased))
+	}
 	_, err := s.runner.Close(ctx, s.header, s.file.Result)
 	return err
 }

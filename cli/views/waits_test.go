@@ -1,0 +1,63 @@
+package views
+
+import (
+	"bytes"
+	"strings"
+	"testing"
+
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+)
+
+func TestAWaitGetsOneLineAndTheHeartbeatRepeatsIt(t *testing.T) {
+	var out bytes.Buffer
+	v := NewPlain(&out, "Deploying shop", nil)
+	second := 0.0
+	// step applies an event, lets a heartbeat become due, and returns the output.
+	step := func(kind runlog.EventType, message string) string {
+		e := resource(kind, second, "Cert", "AWS::CertificateManager::Certificate", "create")
+		e.Message = message
+		out.Reset()
+		v.Events([]runlog.Event{e})
+		v.Tick(at(second))
+		second += maxHeartbeat.Seconds()
+		v.Tick(at(second))
+		return out.String()
+	}
+	const line, repeated = "waiting shop/Cert (AWS::CertificateManager::Certificate): a DNS record\n", "\n          shop/Cert: a DNS record\n"
+	if got := step(runlog.OpProgress, "a DNS record"); !strings.Contains(got, line) || !strings.HasSuffix(got, repeated) {
+		t.Errorf("a new wait prints %q", got)
+	}
+	if got := step(runlog.OpProgress, ""); strings.Contains(got, "waiting") || strings.Contains(got, "Cert:") {
+		t.Errorf("a withdrawn wait prints %q", got)
+	}
+	if got := step(runlog.OpProgress, "a DNS record"); strings.Contains(got, line) || !strings.HasSuffix(got, repeated) {
+		t.Errorf("the same wait again prints %q", got)
+	}
+	if got := step(runlog.OpRetry, "it is in use"); !strings.HasSuffix(got, "shop/Cert: it is in use\n") {
+		t.Errorf("a failed attempt prints %q", got)
+	}
+	if got := step(runlog.OpStarted, ""); strings.Contains(got, "in use") {
+		t.Errorf("the next attempt prints %q", got)
+	}
+}
+
+func TestTheResultSaysWhetherTheRollbackWasComplete(t *testing.T) {
+	warning := diag.Diagnostics{{Severity: diag.Warning, LogicalID: "Queue"}}
+	for name, c := range map[string]struct {
+		header runlog.Header
+		want   string
+	}{
+		"complete, with a warning of the plan": {runlog.Header{Rollback: runlog.RollbackComplete, Diagnostics: warning}, "rolled back after"},
+		"incomplete":                           {runlog.Header{Rollback: runlog.RollbackIncomplete}, "rollback attempted after"},
+		"an earlier release":                   {runlog.Header{Epoch: 1}, "rolled back after"},
+		"an earlier release, with a warning":   {runlog.Header{Epoch: 1, Diagnostics: warning}, "rollback attempted after"},
+		"an earlier release, interrupted":      {runlog.Header{Epoch: 2}, "rollback attempted after"},
+	} {
+		c.header.Command = runlog.CommandDeploy
+		c.header.Phase = "rollback"
+		if got := OutcomeLine(c.header); !strings.HasPrefix(got, c.want) {
+			t.Errorf("%s: got %q, want %q", name, got, c.want)
+		}
+	}
+}

@@ -1,0 +1,28 @@
+package stackstate
+
+import (
+	"slices"
+
+	"github.com/slipway-cdk/slipway/internal/model/codes"
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// LockNotReleased returns the warning of a run that has its result, and could not release its locks. stack is "" if the run has locked
+// several stacks, and only the cause says which one is left.
+func LockNotReleased(stack string, cause error) diag.Diagnostic {
+	d := diag.Diagnostic{
+		Severity: diag.Warning, Code: codes.LockNotReleased, Stack: stack, Summary: "the run has ended, but its lock could not be released", Detail: cause.Error(),
+	}
+	name := "STACK"
+	if stack != "" {
+		name = state.Printable(stack)
+	}
+	d.Next = "Correct the cause, which blocks the next command too. That command then releases the lock, and so does `slipway force-unlock " + name + "`."
+	return d
+}
+
+// UnreleasedLocks returns the results of LockNotReleased among a run's diagnostics.
+func UnreleasedLocks(list diag.Diagnostics) diag.Diagnostics {
+	return slices.DeleteFunc(slices.Clone(list), func(d diag.Diagnostic) bool { return d.Code != codes.LockNotReleased })
+}
