@@ -259,8 +259,8 @@ func used(t *testing.T, one iampolicy.Statement, principal string, made []calls.
 // value such as "xray:" stands for the actions of that service. infra/README.md has the same list.
 var everything = map[string][]string{
 	"https://docs.aws.amazon.com/service-authorization/latest/reference/": {
-		"xray:", "states:SendTaskSuccess", "ecr:GetAuthorizationToken", "ec2:DescribeAvailabilityZones", "cloudformation:CreateResource", "cloudformation:UpdateResource",
-		"cloudformation:DeleteResource", "cloudformation:GetResource", "cloudformation:GetResourceRequestStatus",
+		"xray:", "states:SendTaskSuccess", "ecr:GetAuthorizationToken", "ec2:DescribeAvailabilityZones", "ec2:DescribeSubnets",
+		"cloudformation:CreateResource", "cloudformation:UpdateResource", "cloudformation:DeleteResource", "cloudformation:GetResource", "cloudformation:GetResourceRequestStatus",
 	},
 	"https://docs.aws.amazon.com/AmazonCloudWatch/latest/APIReference/API_DescribeAlarms.html": {"cloudwatch:DescribeAlarms", "cloudwatch:DescribeAlarmHistory"},
 	"https://docs.aws.amazon.com/step-functions/latest/dg/cw-logs.html":                        {"logs:"},

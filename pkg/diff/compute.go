@@ -104,6 +104,7 @@ func newDiffer(in Input) *differ {
 func Readable(r *state.Resource) intrinsic.Resource {
 	return intrinsic.Resource{
 		Type: r.ResourceType, PhysicalID: r.PhysicalID, Properties: r.Properties, Attributes: r.Attributes, Observed: r.ObservedProperties,
+		RecordedRef: r.RecordedRef(),
 	}
 }
 

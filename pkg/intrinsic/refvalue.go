@@ -27,6 +27,9 @@ func refValue(scope *Scope, r Resource) (v any, problem string) {
 	if r.PhysicalID == "" {
 		return nil, "no physical ID is recorded"
 	}
+	if r.RecordedRef != "" {
+		return r.RecordedRef, ""
+	}
 	facts := resourcetype.Of(r.Type)
 	if facts.Ref != nil {
 		if ref, ok := facts.Ref(r.deployed(scope.Pseudo)); ok {

@@ -42,6 +42,8 @@ type Resource struct {
 	Pending bool
 	// KnownRef is the Ref of a pending resource, if the template determines it.
 	KnownRef string
+	// RecordedRef is the Ref of an existing resource, if the state has one that does not follow from PhysicalID.
+	RecordedRef string `json:",omitempty"`
 }
 
 // Pseudo holds the pseudo parameters of one stack.

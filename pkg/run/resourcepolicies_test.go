@@ -60,6 +60,20 @@ func scalingGroup(launches string, policy object, more ...string) object {
 
 func rollingBy(members object) object { return object{resourcepolicy.RollingUpdate: members} }
 
+func refreshBy(members object) object { return object{resourcepolicy.InstanceRefresh: members} }
+
+func TestAnInstanceRefreshReachesTheUpdateAndItsRollback(t *testing.T) {
+	w := newWorld(t)
+	own, _ := layered(w)
+	policy := refreshBy(object{"Strategy": "Rolling"})
+	w.succeeded(w.deploy(resources(object{"G": scalingGroup("one", policy)})))
+	w.failed(w.deploy(resources(object{"G": scalingGroup("two", policy), "Bad": topic(object{"DisplayName": ref("G")})})), silent("not followed"))
+	if len(own.asked) != 3 || !own.asked[2].Undoing {
+		t.Fatalf("the requests are %v, want a create, an update and its rollback", own.asked)
+	}
+	same(w, "the policies", []object{policy, policy}, []object{own.asked[1].UpdatePolicy, own.asked[2].UpdatePolicy})
+}
+
 func TestARollingUpdateReachesAGroupThatCloudControlHasMadeAndItsRollback(t *testing.T) {
 	w := newWorld(t)
 	own, control := layered(w)
@@ -99,7 +113,11 @@ func TestThePlanExplainsTheEffectOfAnUpdatePolicy(t *testing.T) {
 		{scalingGroup("two", rollingBy(object{"MaxBatch": 1})), "has no MaxBatch", false},
 		{scalingGroup("two", rollingBy(object{"MinInstancesInService": 2})), "less than the group's MaxSize", false},
 		{scalingGroup("two", rollingBy(object{}), "Context"), "the UpdatePolicy is not followed", true},
-		{scalingGroup("two", object{"AutoScalingInstanceRefresh": object{}}), "AutoScalingInstanceRefresh of the UpdatePolicy is not followed", true},
+		{scalingGroup("two", object{"UseOnlineResharding": true}), "UseOnlineResharding of the UpdatePolicy is not followed", true},
+		{scalingGroup("two", refreshBy(object{})), "needs the Strategy Rolling or ReplaceRootVolume", false},
+		{scalingGroup("two", refreshBy(object{"Strategy": "Rolling", "Preferences": object{"Warmup": 1}})), "Preferences has no Warmup", false},
+		{scalingGroup("two", refreshBy(object{"Strategy": "Rolling", "Preferences": object{"MinHealthyPercentage": 50, "MaxHealthyPercentage": 200}})), "differ by at most 100", false},
+		{scalingGroup("two", object{resourcepolicy.InstanceRefresh: object{}, resourcepolicy.RollingUpdate: object{}}), "exclude each other", false},
 	} {
 		w := newWorld(t, c.says)
 		layered(w)

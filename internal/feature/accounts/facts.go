@@ -43,6 +43,23 @@ func (f facts) Zones(ctx context.Context, account, region string) ([]string, err
 	return zones, nil
 }
 
+// DefaultZones returns the zones of a region that have a default subnet. A zone has at most one, so the response has one page.
+func (f facts) DefaultZones(ctx context.Context, account, region string) ([]string, error) {
+	out, err := f.aws.ec2(account, region).DescribeSubnets(ctx, &ec2.DescribeSubnetsInput{
+		Filters: []ec2types.Filter{{Name: aws.String("default-for-az"), Values: []string{"true"}}},
+	})
+	if err != nil {
+		return nil, fmt.Errorf("listing the default subnets of %s: %w", region, err)
+	}
+	var zones []string
+	for _, subnet := range out.Subnets {
+		if aws.ToBool(subnet.DefaultForAz) { // Some emulators ignore the filter.
+			zones = append(zones, aws.ToString(subnet.AvailabilityZone))
+		}
+	}
+	return zones, nil
+}
+
 // SSMParameter implements run.Facts. It rejects a SecureString, because the value would appear in the plan. CloudFormation also rejects
 // it for a template parameter
 // (https://docs.aws.amazon.com/AWSCloudFormation/latest/UserGuide/cloudformation-supplied-parameter-types.html).
@@ -84,5 +101,5 @@ func (a *Accounts) Connect(e *run.Engine, templates macro.Templates, clk clock.C
 	f := facts{aws: a}
 	m := macros{aws: a, templates: templates, clock: clk, denied: denied}
 	e.Facts, e.Roles, e.Secrets, e.Templates, e.Macros, e.CloudFormation = f, a, a.Secrets(), a.Templates(), m, m
-	e.Lookups = run.Lookups{Attributes: f, TypeSchemas: f, Inventory: f, ExternalStacks: f, Roles: f, Permissions: f}
+	e.Lookups = run.Lookups{Attributes: f, TypeSchemas: f, Inventory: f, ExternalStacks: f, Roles: f, Permissions: f, DefaultSubnets: f}
 }

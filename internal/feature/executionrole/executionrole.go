@@ -88,7 +88,7 @@ func BasePolicy(partition, account string) iampolicy.Document {
 		}, "*"),
 		iampolicy.Allow("OwnStacks", ownstack.Actions(), "arn:"+partition+":cloudformation:*:"+account+":stack/"+ownstack.Prefix+"*"),
 		iampolicy.Allow("FindStacks", []string{"cloudformation:DescribeStacks"}, "arn:"+partition+":cloudformation:*:"+account+":stack/*"),
-		iampolicy.Allow("Zones", []string{"ec2:DescribeAvailabilityZones"}, "*"),
+		iampolicy.Allow("Zones", []string{"ec2:DescribeAvailabilityZones", "ec2:DescribeSubnets"}, "*"),
 		iampolicy.Allow("FindAssetBuckets", []string{"s3:ListBucket", "s3:GetEncryptionConfiguration"}, buckets...).If("StringEquals", "aws:ResourceAccount", account),
 		iampolicy.Allow("PublishAssets", []string{"s3:GetObject", "s3:PutObject", "s3:AbortMultipartUpload"}, objects...).If("StringEquals", "aws:ResourceAccount", account),
 		iampolicy.Allow("LogInToRegistries", []string{"ecr:GetAuthorizationToken"}, "*"),

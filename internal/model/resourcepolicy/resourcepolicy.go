@@ -21,10 +21,11 @@ import (
 
 // These are the policy fields that providers support.
 const (
-	RollingUpdate  = "AutoScalingRollingUpdate"
-	AliasUpdate    = "CodeDeployLambdaAliasUpdate"
-	ResourceSignal = "ResourceSignal"
-	groupCreation  = "AutoScalingCreationPolicy"
+	RollingUpdate   = "AutoScalingRollingUpdate"
+	InstanceRefresh = "AutoScalingInstanceRefresh"
+	AliasUpdate     = "CodeDeployLambdaAliasUpdate"
+	ResourceSignal  = "ResourceSignal"
+	groupCreation   = "AutoScalingCreationPolicy"
 )
 
 // Launching lists the Auto Scaling group properties that trigger the group's UpdatePolicy when they change.
@@ -36,7 +37,7 @@ func Launching() []string {
 func applies(typeName, field string) bool {
 	policies := resourcetype.Of(typeName).Policies
 	switch field {
-	case RollingUpdate, groupCreation:
+	case RollingUpdate, InstanceRefresh, groupCreation:
 		return policies.LaunchesInstances
 	case ResourceSignal:
 		return policies.ReceivesSignals

@@ -47,6 +47,8 @@ type Facts struct {
 	// Ref computes the value that the intrinsic function Ref returns. It is for types whose physical ID differs from the schema's
 	// identifier. If the function is nil or returns false, the schema determines the value.
 	Ref func(Deployed) (string, bool)
+	// RefIsNameWithout is a property without which Ref returns the resource's name instead of its ID. physical.RecordRef applies it.
+	RefIsNameWithout string
 	// Attribute computes an attribute for Fn::GetAtt. It is for attributes that the fields IDAttributes, ARN and IAMResource can't
 	// describe, and returns nil for all others. The function may be nil.
 	Attribute func(r Deployed, name string) any

@@ -98,9 +98,12 @@ var ec2Types = []Facts{
 			Property: "GroupName", MaxLen: 255, Reserved: []string{"^sg-"},
 		},
 		// https://docs.aws.amazon.com/AWSEC2/latest/APIReference/API_CreateSecurityGroup.html
-		UniqueBy:     []string{"GroupName", "VpcId"},
-		IDAttributes: []string{"GroupId", "Id"},
-		NotReadBack:  []Unverified{{"FromPort ToPort", ignored}},
+		UniqueBy: []string{"GroupName", "VpcId"},
+		// https://docs.aws.amazon.com/AWSCloudFormation/latest/TemplateReference/aws-resource-ec2-securitygroup.html#aws-resource-ec2-securitygroup-return-values
+		RefIsNameWithout: "VpcId",
+		Identity:         Identity{HasAliases: true},
+		IDAttributes:     []string{"GroupId", "Id"},
+		NotReadBack:      []Unverified{{"FromPort ToPort", ignored}},
 		ComparedWith: []Source{
 			recorded("4df2823b", "ec2__lambda/xsvc_ec2_3_lambda_vpc_eni_dependency_violation_rejected").about(inUseError),
 		},

@@ -113,7 +113,12 @@ func (w *world) addServices() {
 		fakeaws.ServeJSON(out, r, func(string, struct{}) (any, *fakeaws.Error) { return struct{}{}, nil })
 	}))
 	w.cloud.Handle("ec2", http.HandlerFunc(func(out http.ResponseWriter, r *http.Request) {
-		if action := r.FormValue("Action"); action != "DescribeAvailabilityZones" {
+		action := r.FormValue("Action")
+		if action == "DescribeSubnets" {
+			fmt.Fprint(out, "<DescribeSubnetsResponse><subnetSet/></DescribeSubnetsResponse>")
+			return
+		}
+		if action != "DescribeAvailabilityZones" {
 			http.Error(out, action+" is not implemented", http.StatusBadRequest)
 			return
 		}

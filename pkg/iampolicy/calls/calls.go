@@ -180,8 +180,8 @@ func (q request) form(service string) ([]iampolicy.Call, error) {
 		return call(service+":"+action, q.arn(service, "stack/"+form.Get("StackName")+"/*")), nil
 	case "sns:Publish":
 		return call("sns:Publish", form.Get("TopicArn")), nil
-	case "ec2:DescribeAvailabilityZones":
-		return call("ec2:DescribeAvailabilityZones", "*"), nil
+	case "ec2:DescribeAvailabilityZones", "ec2:DescribeSubnets":
+		return call(service+":"+action, "*"), nil
 	default:
 		return nil, fmt.Errorf("the request %s to %s is not known", action, service)
 	}

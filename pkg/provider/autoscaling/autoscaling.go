@@ -1,5 +1,5 @@
-// Package autoscaling provisions Auto Scaling groups through their service's own API, and follows their CreationPolicy and their rolling
-// UpdatePolicy.
+// Package autoscaling provisions Auto Scaling groups through their service's own API, and follows their CreationPolicy, and the rolling
+// update or the instance refresh of their UpdatePolicy.
 package autoscaling
 
 import (

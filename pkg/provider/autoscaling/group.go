@@ -61,6 +61,7 @@ func group() direct.Kind[*client] {
 			{Properties: []string{"NotificationConfigurations"}, Put: putNotifications},
 			{Properties: settings, Created: true, Defaults: defaults, Put: withGroup(putSettings)},
 			{Properties: resourcepolicy.Launching(), Created: true, Put: roll},
+			{Properties: resourcepolicy.Launching(), Created: true, Put: refresh},
 		},
 		Read: readGroup, Delete: withGroup(deleteGroup), Gone: direct.UntilNotFound(getGroup),
 	}

@@ -1,8 +1,10 @@
 package ec2
 
 import (
+	"cmp"
 	"context"
 	"slices"
+	"strings"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/ec2"
@@ -185,7 +187,12 @@ func isStale(err error) bool {
 // recognizes by the tag that Slipway puts on them. It also omits the default egress rule if the group has no other egress rules. If the
 // group has a standalone egress rule, a remaining default rule is reported as drift.
 func readSecurityGroup(ctx context.Context, c *call) (direct.Live, error) {
-	out, err := c.Client.DescribeSecurityGroups(ctx, &ec2.DescribeSecurityGroupsInput{GroupIds: []string{c.PhysicalID}})
+	in := ec2.DescribeSecurityGroupsInput{GroupIds: []string{c.PhysicalID}}
+	if !strings.HasPrefix(c.PhysicalID, "sg-") && c.Known("VpcId") == nil {
+		// CloudFormation's physical ID of such a group is its name, which EC2 looks up in the default VPC.
+		in = ec2.DescribeSecurityGroupsInput{GroupNames: []string{c.PhysicalID}}
+	}
+	out, err := c.Client.DescribeSecurityGroups(ctx, &in)
 	if err != nil {
 		return direct.Live{}, err
 	}
@@ -193,7 +200,8 @@ func readSecurityGroup(ctx context.Context, c *call) (direct.Live, error) {
 		return direct.Live{}, direct.NotFound("security group", c.PhysicalID)
 	}
 	g := out.SecurityGroups[0]
-	ingress, egress, err := liveRules(ctx, c, c.PhysicalID)
+	id := cmp.Or(aws.ToString(g.GroupId), c.PhysicalID)
+	ingress, egress, err := liveRules(ctx, c, id)
 	if err != nil {
 		return direct.Live{}, err
 	}
@@ -227,6 +235,6 @@ func readSecurityGroup(ctx context.Context, c *call) (direct.Live, error) {
 	}
 	return direct.Live{
 		Properties: properties,
-		Attributes: map[string]any{"GroupId": c.PhysicalID, "Id": c.PhysicalID, "VpcId": aws.ToString(g.VpcId)},
+		Attributes: map[string]any{"GroupId": id, "Id": id, "VpcId": aws.ToString(g.VpcId)},
 	}, nil
 }

@@ -1,6 +1,7 @@
 package lambda
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"slices"
@@ -9,6 +10,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/lambda"
 	"github.com/aws/aws-sdk-go-v2/service/lambda/types"
 
+	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
@@ -50,10 +52,7 @@ func alias() direct.Kind[*client] {
 			},
 			{
 				Properties: []string{"ProvisionedConcurrencyConfig"},
-				Put: func(ctx context.Context, c *call) error {
-					function, name := versionOf(c)
-					return putProvisioned(ctx, c, function, name)
-				},
+				Put:        putAliasConcurrency,
 			},
 		},
 		Read: readAlias,
@@ -63,6 +62,52 @@ func alias() direct.Kind[*client] {
 			return err
 		},
 	}
+}
+
+// putAliasConcurrency sets the provisioned concurrency of an alias. After such an alias gets a new version, Lambda keeps a weight on the
+// old one until it has allocated the new one, and rejects another concurrency meanwhile
+// (https://github.com/hashicorp/terraform-provider-aws/pull/48116).
+func putAliasConcurrency(ctx context.Context, c *call) error {
+	const property = "ProvisionedConcurrencyConfig"
+	if c.Previous[property] != nil && c.Has(property) && c.Changed("FunctionVersion") {
+		if err := awaitAllocation(ctx, c); err != nil {
+			return err
+		}
+	}
+	function, name := versionOf(c)
+	err := putProvisioned(ctx, c, function, name)
+	if direct.Says(err, "Alias with weights") { // An earlier deploy may have changed the version without waiting.
+		return cmp.Or(awaitAllocation(ctx, c), err)
+	}
+	return err
+}
+
+// awaitAllocation returns direct.ErrWait while Lambda keeps a weight that the template does not have. That weight stays if the allocation
+// fails, which ends the wait with an error. A rollback goes on instead, because the failure may be that of the update which it reverts.
+func awaitAllocation(ctx context.Context, c *call) error {
+	function, name := versionOf(c)
+	live, err := c.Client.GetAlias(ctx, &lambda.GetAliasInput{FunctionName: &function, Name: &name})
+	if err != nil || live.RoutingConfig == nil {
+		return err
+	}
+	kept := live.RoutingConfig.AdditionalVersionWeights
+	if declared := routing(c); declared != nil {
+		maps.DeleteFunc(kept, func(version string, _ float64) bool {
+			_, ours := declared.AdditionalVersionWeights[version]
+			return ours
+		})
+	}
+	if len(kept) == 0 {
+		return nil
+	}
+	if _, err := provisionedLevel(ctx, c, function, name); err != nil {
+		if c.Undoing && errorKinds.IsKind(err, provider.KindFailed) {
+			return nil
+		}
+		return err
+	}
+	c.Waiting("Lambda keeps a weight on the alias's earlier version until it has allocated the provisioned concurrency of the new one")
+	return direct.ErrWait
 }
 
 // routing converts RoutingConfig for the API. If the property is absent, it returns nil for a create and an empty configuration for an

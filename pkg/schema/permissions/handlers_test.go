@@ -171,7 +171,6 @@ var explanations = []explanation{
 	{"AutoScaling::AutoScalingGroup", "delete", "autoscaling:UpdateAutoScalingGroup", sameCall},
 	{"AutoScaling::AutoScalingGroup", "", `autoscaling:\w+(TrafficSources|LifecycleHook)|vpc-lattice:\w+Targets`, unhandled},
 	{"AutoScaling::AutoScalingGroup", "", `cloudwatch:PutMetricAlarm|managed-fleets:\w+`, noProperty},
-	{"AutoScaling::AutoScalingGroup", "update", `autoscaling:\w+InstanceRefresh`, "the SDK provider starts no instance refresh; it makes rolling and replacing updates"},
 	{"CertificateManager::Certificate", "create", "acm-pca:IssueCertificate", checked},
 	{"CloudFront::Distribution", "", "cloudfront:(CreateConnectionGroup|CreateDistributionWithTags)", checked},
 	{"CloudFront::Distribution", "update", "cloudfront:UpdateDistributionWithStagingConfig", "the SDK provider updates a distribution itself, and never promotes a staging distribution"},

@@ -65,6 +65,8 @@ const driftOnly = "+drift"
 const (
 	// Shifted means that CodeDeploy shifts the traffic of a Lambda alias to a new version.
 	Shifted = "+shifted"
+	// Refreshed means that the UpdatePolicy of an Auto Scaling group starts an instance refresh.
+	Refreshed = "+refreshed"
 	// Interfaces means that a Lambda function may leave network interfaces behind in a subnet or security group. The interfaces must be
 	// deleted first.
 	Interfaces = "+interfaces"

@@ -195,7 +195,7 @@ func TestDeclaredPermissionsMatchTheCallsOfSDKProviders(t *testing.T) {
 			continue
 		}
 		for property := range by {
-			if !slices.Contains([]string{"", rarelyKey, driftOnly, Shifted, Interfaces}, property) && known.At(strings.Split(property, "/")) == nil {
+			if !slices.Contains([]string{"", rarelyKey, driftOnly, Shifted, Refreshed, Interfaces}, property) && known.At(strings.Split(property, "/")) == nil {
 				t.Errorf("%s has no property %s", name, property)
 			}
 		}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
 	"github.com/slipway-cdk/slipway/internal/model/customresource"
+	"github.com/slipway-cdk/slipway/internal/model/physical"
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/internal/model/restore"
 	"github.com/slipway-cdk/slipway/pkg/format"
@@ -100,6 +101,9 @@ func (e Executor) succeeded(ctx context.Context, op runlog.Op, input runstore.Op
 	}
 	if p.Mark != "" && input.Creates() {
 		stackgroup.SetMark(after, p.Mark)
+	}
+	if input.Creates() && !input.KeepsIDAsRef && !physical.KeepsIDAsRef(before) {
+		physical.RecordRef(after, p.Observed)
 	}
 	if input.Moved {
 		customresource.MarkMoved(after) // It has the handler of its former stack again.

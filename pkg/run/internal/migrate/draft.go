@@ -94,6 +94,7 @@ func (d *stackDraft) Apply(exports bool) {
 		l.Record.OutputReads = d.Facts.OutputsFrom
 		d.Generation = l.Protect(d.Generation, d.Requested.TerminationProtection)
 	}
+	d.Generation = d.Facts.WithZones(d.Generation)
 	d.Generation.Parameters = collections.Merge(d.Facts.Given, d.Generation.Parameters)
 	d.Generation.NoEcho = collections.Merge(d.Facts.NoEcho.Recorded, d.Generation.NoEcho)
 	for _, read := range d.Facts.ImportedFrom {

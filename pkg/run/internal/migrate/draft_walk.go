@@ -29,6 +29,8 @@ import (
 // export. It is not safe for concurrent use.
 type drafter struct {
 	Session *statecmd.Session
+	// Sources are the stacks from which a refactor may move resources.
+	Sources []*statecmd.Stack
 	// Claim returns the entry for a resource that the stack's state lacks, or nil. The drafter collects the diagnostics that it returns,
 	// and continues. If Claim is nil, no resources are claimed.
 	Claim func(context.Context, *stackDraft, *wantedResource) (*state.Resource, error)
@@ -137,7 +139,13 @@ func (w *drafter) gather(ctx context.Context, d *stackDraft) error {
 	}
 	var problems diag.Diagnostics
 	identity.BalancedNames = l.BalancedNames()
-	d.Facts, d.Template, problems, err = s.Planner.Facts.Gather(ctx, s.Request, d.Requested, d.Template, l, identity.Pseudo(resolver.PseudoOf(d.Requested, l.Persisted)), w.earlier)
+	gatherer := s.Planner.Facts
+	for _, source := range w.Sources {
+		if source.Account == d.Account {
+			gatherer.Sources = append(gatherer.Sources, source.Working)
+		}
+	}
+	d.Facts, d.Template, problems, err = gatherer.Gather(ctx, s.Request, d.Requested, d.Template, l, identity.Pseudo(resolver.PseudoOf(d.Requested, l.Persisted)), w.earlier)
 	if d.Undecided = d.Facts.Undecided; err != nil || d.Undecided != "" {
 		d.Template = nil
 		s.Planner.Facts.MarkPending(ctx, d.Requested, w.earlier)

@@ -48,6 +48,7 @@ func (q *search) entry(f *found) (*state.Resource, error) {
 		r.Properties[name] = f.Properties[name]
 	}
 	r.ObservedProperties, r.Attributes = q.masked(&r, f)
+	physical.RecordRef(&r, r.ObservedProperties)
 	return &r, nil
 }
 

@@ -88,7 +88,7 @@ func Refactor(ctx context.Context, s *statecmd.Session) (err error) {
 func (r *refactoring) draft(ctx context.Context, claim func(context.Context, *stackDraft, *wantedResource) (*state.Resource, error)) error {
 	r.stacks = nil
 	r.drafts = map[*statecmd.Stack]*stackDraft{}
-	walk := drafter{Session: r.session, Claim: claim}
+	walk := drafter{Session: r.session, Sources: r.roots, Claim: claim}
 	for _, st := range r.roots {
 		if st.TemplateKey != "" { // Otherwise the stack has left the app, or is empty.
 			root, err := walk.Stack(ctx, st)

@@ -113,7 +113,7 @@ func (f File) Interim(ws *workingstate.State) state.Generation {
 		gen.TerminationProtection = was.TerminationProtection
 		gen.Extra = was.Extra
 	}
-	return gen
+	return f.Facts.WithZones(gen)
 }
 
 // Undone returns the entry of the rollback journal that an operation reverts.

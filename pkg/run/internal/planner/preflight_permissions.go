@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/model/resourcepolicy"
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/internal/model/restore"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
@@ -79,7 +80,8 @@ func (planner Planner) resourcesOf(o request.Options, p *Stack) []needs.Resource
 			route, _ := planner.route(o, p.current, id, declared.Type, properties)
 			all = append(all, needs.Resource{
 				LogicalID: id, Type: declared.Type, Route: route, Properties: properties, Dependencies: p.file.Dependencies[id], Action: actions[id],
-				Shifted: declared.UpdatePolicy != nil, PendingSecrets: pendingSecrets(declared, properties),
+				Shifted: declared.UpdatePolicy != nil, Refreshed: resourcepolicy.MayRefresh(declared.UpdatePolicy),
+				PendingSecrets: pendingSecrets(declared, properties),
 			})
 		}
 		if r := workingstate.Entry(p.current, id); r != nil {

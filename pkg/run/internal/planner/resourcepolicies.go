@@ -125,10 +125,11 @@ func (c *comparison) resourcePolicy(resolver *intrinsic.Resolver, res *template.
 	}
 	signals, signalsErr := resourcepolicy.SignalsOf(follow)
 	rolling, rollingErr := resourcepolicy.RollingOf(follow)
+	_, refreshErr := resourcepolicy.RefreshOf(follow)
 	_, shiftErr := resourcepolicy.ShiftOf(follow)
 	use := c.plan.file.Signals[res.LogicalID]
 	maxSize, _ := strconv.Atoi(fmt.Sprint(desired["MaxSize"]))
-	switch err := cmp.Or(signalsErr, rollingErr, shiftErr, rolling.Fits(maxSize)); {
+	switch err := cmp.Or(signalsErr, rollingErr, refreshErr, shiftErr, rolling.Fits(maxSize)); {
 	case err != nil:
 		report(diag.Error, "the "+name+" can't be followed", err.Error(), "Correct it in the app.")
 	case rolling.WaitOnResourceSignals:

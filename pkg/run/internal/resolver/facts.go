@@ -37,6 +37,8 @@ type Gatherer struct {
 	Account Account
 	Lookups Lookups
 	Sealing secrets.Vault
+	// Sources are the stacks from which a refactor may move resources into the stack. It takes over their zones.
+	Sources []*workingstate.State
 }
 
 // Lookups are the optional requests that a plan makes to an account. Each field may be empty.
@@ -55,6 +57,8 @@ type Lookups struct {
 	Permissions Permissions
 	// Responses knows where the handlers of custom resources respond. The sandbox has no network, and leaves it nil.
 	Responses Responses
+	// DefaultSubnets narrows the zones of Fn::GetAZs. Without it, the function returns all zones.
+	DefaultSubnets DefaultSubnets
 	// Simulated is true if the account is the sandbox. Functions and checks then don't fail on the values that it has made up.
 	Simulated bool
 	// MakeUpMissing supplies made-up values for the SSM parameters, exports and outputs that the sandbox lacks. It needs Simulated.
@@ -110,6 +114,8 @@ type FactSet struct {
 	StackOutputs map[string]any      `json:"stackOutputs,omitempty"`
 	OutputsFrom  []state.OutputRead  `json:"outputsFrom,omitempty"`
 	Zones        map[string][]string `json:"zones,omitempty"`
+	// OmittedZones has the available zones that Zones lacks, by region.
+	OmittedZones map[string][]string `json:"omittedZones,omitempty"`
 	// Outside has the known values that were read from outside the stack.
 	Outside restore.Outside `json:"outside,omitempty"`
 	// Types are the resource types that only the registry of the account describes.
@@ -236,7 +242,7 @@ func (f FactSet) Generation(given map[string]string) state.Generation {
 	if len(f.Outside) > 0 {
 		store(restore.OutsideKey, f.Outside)
 	}
-	return gen
+	return f.WithZones(gen)
 }
 
 // Gather fetches the facts of one stack, whose current state is ws. It also returns the template with its loops and computed names
@@ -272,19 +278,12 @@ func (g Gatherer) Gather(ctx context.Context, req request.Request, s request.Sta
 	if diags = append(diags, more...); diags.HasErrors() {
 		return f, nil, diags, nil
 	}
-	f.Zones = map[string][]string{}
-	for _, region := range needs.Zones {
-		zones, err := g.Account.Zones(ctx, s.Account, region)
-		if err != nil {
-			return f, nil, append(diags, diag.Diagnostic{
-				Severity: diag.Error, Code: "lookup_failed", Stack: s.Name,
-				Summary: "the availability zones of " + region + " can't be read", Detail: err.Error(),
-			}), nil
-		}
-		f.Zones[region] = zones
-	}
 	if more, err = g.fetchReferences(ctx, req, s, needs, earlier, deployed{ws, t}, &f); err != nil {
 		return f, nil, nil, err
+	}
+	diags = append(diags, more...)
+	if more, err = g.fetchZones(ctx, req, s, ws, needs.Zones, &f); err != nil || more.HasErrors() {
+		return f, nil, append(diags, more...), err
 	}
 	diags = append(diags, more...)
 	if more, err = g.fetchSecrets(ctx, req.VaultRun(), s.StackRef, earlier, &f); err != nil {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/model/customresource"
 	"github.com/slipway-cdk/slipway/internal/model/ownstack"
+	"github.com/slipway-cdk/slipway/internal/model/physical"
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/internal/model/restore"
 	"github.com/slipway-cdk/slipway/pkg/construct"
@@ -123,6 +124,8 @@ type OperationInput struct {
 
 	// Wait sets how long creates and updates wait for their resources to stabilize.
 	Wait provider.WaitMode `json:"wait,omitempty"`
+	// KeepsIDAsRef is physical.KeepsIDAsRef of the resource that a rollback restores.
+	KeepsIDAsRef bool `json:"keepsIdAsRef,omitempty"`
 	// UpdatePolicy and CreationPolicy are passed on in provider.Request.
 	UpdatePolicy   map[string]any `json:"updatePolicy,omitempty"`
 	CreationPolicy map[string]any `json:"creationPolicy,omitempty"`
@@ -200,6 +203,7 @@ func (in *OperationInput) Restore(was *state.Resource) {
 	in.Pinned = restore.Pins(was.Resolved())
 	in.Revision = new(restore.Revision(was))
 	in.Moved = customresource.HasMoved(was)
+	in.KeepsIDAsRef = physical.KeepsIDAsRef(was)
 	in.Dependencies = was.Dependencies
 	in.DeletionPolicy = was.DeletionPolicy
 	in.UpdateReplacePolicy = was.UpdateReplacePolicy

@@ -49,8 +49,8 @@ type Resource struct {
 	PendingSecrets []any
 	// Action is what the plan does with it. It is empty if the plan makes no call.
 	Action diff.Action
-	// Shifted is true if it has an UpdatePolicy.
-	Shifted bool
+	// Shifted is true if it has an UpdatePolicy, and Refreshed if that may start an instance refresh.
+	Shifted, Refreshed bool
 }
 
 // Storage is a bucket or a repository for assets.
@@ -162,6 +162,9 @@ func (c *collector) sdkActions(r Resource) []string {
 	listed, _ := permissions.Direct(r.Type, r.Properties)
 	if r.Shifted && (c.wholeLife || r.Action == diff.ActionUpdate) {
 		listed = append(listed, permissions.On(permissions.Shifted, r.Type)...)
+	}
+	if r.Refreshed && (c.wholeLife || r.Action == diff.ActionUpdate) {
+		listed = append(listed, permissions.On(permissions.Refreshed, r.Type)...)
 	}
 	if c.wholeLife {
 		listed = slices.Concat(listed, permissions.Occasional(r.Type), permissions.On(permissions.Interfaces, r.Type))

@@ -1,10 +1,12 @@
 package needs
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
 
+	"github.com/slipway-cdk/slipway/internal/model/resourcepolicy"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
@@ -49,6 +51,18 @@ func TestActionsAreNarrowedToTheResourcesThatTheyApplyTo(t *testing.T) {
 		}
 		if got := strings.ReplaceAll(strings.Join(collections.SortUnique(on), " "), "arn:aws-cn:", ""); got != test.want {
 			t.Errorf("%s is needed on %q, want %q", test.action, got, test.want)
+		}
+	}
+}
+
+func TestOnlyAGroupThatRefreshesItsInstancesNeedsTheActionsForThat(t *testing.T) {
+	for policy, want := range map[string]bool{resourcepolicy.InstanceRefresh: true, resourcepolicy.RollingUpdate: false} {
+		declared := map[string]any{"Fn::If": []any{"Always", map[string]any{policy: map[string]any{}}, nil}}
+		s := Stack{Name: "web", Account: "1", Region: "eu-west-1", Resources: []Resource{{
+			LogicalID: "Group", Type: "AWS::AutoScaling::AutoScalingGroup", Route: provider.RouteSDK, Shifted: true, Refreshed: resourcepolicy.MayRefresh(declared),
+		}}}
+		if got := strings.Contains(fmt.Sprint(WholeLife(s)), "autoscaling:StartInstanceRefresh"); got != want {
+			t.Errorf("with %s, the policy has the action: %t", policy, got)
 		}
 	}
 }
