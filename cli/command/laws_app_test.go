@@ -17,6 +17,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/internal/model/stackstate"
 	"github.com/slipway-cdk/slipway/internal/testsupport/outsidedata"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/local"
@@ -159,10 +160,15 @@ func (l trial) failAtTheEnd() {
 type inventory struct {
 	entries map[string]*state.Resource
 	live    map[string]bool
+	// stale has those of the live resources whose policy names a deleted principal.
+	stale map[string]bool
 }
 
+// uniqueID matches what a policy shows in place of a deleted role or user.
+var uniqueID = regexp.MustCompile(`\bA(ROA|IDA)[0-9A-Z]{17}`)
+
 func (l trial) inventory() inventory {
-	all := inventory{entries: map[string]*state.Resource{}, live: map[string]bool{}}
+	all := inventory{entries: map[string]*state.Resource{}, live: map[string]bool{}, stale: map[string]bool{}}
 	l.eachStack(func(plane *local.Plane, files stackstate.Files) error {
 		rec, _, err := files.Load(l.Context())
 		if err != nil {
@@ -174,6 +180,7 @@ func (l trial) inventory() inventory {
 		live, err := plane.Sandbox().List(l.Context(), sandbox.Filter{})
 		for _, r := range live {
 			all.live[r.Type+" "+r.Identifier] = true
+			all.stale[r.Type+" "+r.Identifier] = uniqueID.MatchString(fmt.Sprint(collections.Omit(r.Properties, "RoleId")))
 		}
 		return err
 	})
@@ -191,6 +198,9 @@ func (l trial) wantSound(before inventory) {
 		if r == nil || (before.has(was) && !now.has(r)) {
 			l.Errorf("%s (%s) is gone", at, was.ResourceType)
 			continue
+		}
+		if now.stale[r.ResourceType+" "+r.PhysicalID] && !before.stale[was.ResourceType+" "+was.PhysicalID] {
+			l.Errorf("%s (%s) names a deleted principal", at, r.ResourceType)
 		}
 		for _, id := range r.Dependencies {
 			used := before.entries[at[:strings.LastIndex(at, ".")+1]+id]

@@ -102,6 +102,16 @@ func (d *deletion) cascade() error {
 	rel := d.o.s.relations
 	for i := 0; i < len(d.order); i++ {
 		row := d.deleting[d.order[i]]
+		attached, err := d.attached(row)
+		if err != nil {
+			return err
+		}
+		for _, child := range attached {
+			if _, deleting := d.deleting[child.id]; !deleting {
+				d.deleting[child.id] = child
+				d.order = append(d.order, child.id)
+			}
+		}
 		t, _ := d.o.s.types(row.typeName)
 		found, err := row.dependents(d.o.tx, t)
 		if err != nil {

@@ -161,6 +161,9 @@ func (r *resourceRow) index(tx *tx, t *schema.Type, rel relations) error {
 
 // drop deletes a resource. Its generated IDs and ARNs are kept and marked as deleted, so that later references to the resource fail.
 func drop(tx *tx, id int64) error {
+	if err := forgetPrincipal(tx, id); err != nil {
+		return err
+	}
 	for _, q := range []string{
 		`DELETE FROM resources WHERE id = ?`,
 		`DELETE FROM claims WHERE resource = ?`,
