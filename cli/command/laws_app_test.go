@@ -74,6 +74,8 @@ func inSandbox(typeName string) bool {
 type trial struct {
 	project
 	specimen
+	// said is the standard error of the last command. Only a trial from newTrial keeps it.
+	said *string
 }
 
 func newTrial(t *testing.T, s specimen, from, to string) trial {
@@ -84,7 +86,7 @@ func newTrial(t *testing.T, s specimen, from, to string) trial {
 	if err := os.Chmod(filepath.Join(p.dir, ".slipway", "vault.key"), 0o600); err != nil && !errors.Is(err, os.ErrNotExist) {
 		t.Fatal(err)
 	}
-	return trial{p, s}
+	return trial{p, s, new(string)}
 }
 
 // try runs a command. problem is empty if it has succeeded, and refused is true if it has stopped before any operation.
@@ -95,6 +97,9 @@ func (l trial) try(args ...string) (problem string, refused bool) {
 	x := l.begin(append(args, "--yes")...)
 	<-x.done
 	said := x.stderr.String()
+	if l.said != nil {
+		*l.said = said
+	}
 	if x.cmd.ProcessState.ExitCode() == exitDone {
 		return "", false
 	}
@@ -204,9 +209,20 @@ func (l trial) wantSound(before inventory) {
 		}
 		for _, id := range r.Dependencies {
 			used := before.entries[at[:strings.LastIndex(at, ".")+1]+id]
-			if used != nil && before.has(used) && !now.has(used) && strings.Contains(fmt.Sprint(r.Properties), used.PhysicalID) {
+			if used != nil && before.has(used) && !now.has(used) && strings.Contains(fmt.Sprint(r.Properties), used.PhysicalID) && !l.mustReplace(at) {
 				l.Errorf("%s (%s) refers to the deleted %s", at, r.ResourceType, used.PhysicalID)
 			}
 		}
 	}
+}
+
+// mustReplace reports whether the last command has said that only a replacement can make a resource refer to a recreated one.
+func (l trial) mustReplace(at string) bool {
+	r := l.inventory().entries[at]
+	for _, m := range regexp.MustCompile(`Warning: (.*) refers to a recreated resource.*\n.*has to be replaced`).FindAllStringSubmatch(*l.said, -1) {
+		if strings.HasSuffix(at, "."+m[1]) || strings.HasSuffix(strings.TrimSuffix(r.ConstructPath(), "/Resource"), "/"+m[1]) {
+			return true
+		}
+	}
+	return false
 }

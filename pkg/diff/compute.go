@@ -71,8 +71,10 @@ type differ struct {
 	secrets  map[string][]secretPlace // the property paths that derive from secrets, by logical ID
 	// readersOf maps each resource to the resources that refer to it. It is built on first use.
 	readersOf map[string][]string
-	result    Result
-	diags     diag.Diagnostics
+	// recreations has the visited resources that may be created under the names of earlier ones.
+	recreations map[string]recreation
+	result      Result
+	diags       diag.Diagnostics
 }
 
 func newDiffer(in Input) *differ {
@@ -93,7 +95,7 @@ func newDiffer(in Input) *differ {
 	return &differ{
 		in: in, scope: &scope, resolver: intrinsic.NewResolver(&scope),
 		changeKinds: make(map[string]changeKind, len(live)), changedAttributeRefs: map[string]bool{}, expected: map[string]bool{},
-		changes: map[string]Change{}, secrets: map[string][]secretPlace{},
+		changes: map[string]Change{}, secrets: map[string][]secretPlace{}, recreations: map[string]recreation{},
 		result: Result{
 			Desired: make(map[string]map[string]any, len(live)), Secrets: map[string][]intrinsic.Mark{}, Dependencies: make(map[string][]string, len(live)), Scope: &scope,
 		},
@@ -155,6 +157,7 @@ func (d *differ) visit(r *template.Resource) {
 			change.Speculative = false
 		}
 		d.recreate(&change, was)
+		d.followRecreated(&change, was)
 		d.conditional(&change, was, desired)
 		d.propagate(&change, r)
 	}
@@ -163,6 +166,7 @@ func (d *differ) visit(r *template.Resource) {
 		d.replacement(&change, was)
 	}
 	d.predictRef(change, desired)
+	d.noteRecreation(&change, was)
 	if change.Action == ActionUpdate {
 		d.tableUpdate(&change, was.Properties, desired)
 		d.diags = append(d.diags, updateWarnings(change, provider.Route(was.ProvisionedBy), was.Properties, desired)...)

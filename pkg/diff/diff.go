@@ -67,6 +67,8 @@ type Change struct {
 	DeleteFirst bool `json:"deleteFirst,omitempty"`
 	// DeletedBefore lists the resources whose change has to wait for the delete of this one, for example because this one is a part of them.
 	DeletedBefore []string `json:"deletedBefore,omitempty"`
+	// Resend is set if the resource refers to one that is recreated.
+	Resend *Resend `json:"resend,omitempty"`
 	// TakesOver applies to a resource that is really a setting of another resource, such as a queue's policy. It names the resource that
 	// managed the setting until now, such as the same policy under its old logical ID. If it is set, nothing is created.
 	TakesOver string `json:"takesOver,omitempty"`

@@ -59,6 +59,12 @@ type Input struct {
 	NestedOutputs func(logicalID string, soFar Result) map[string]any
 	// Again is the set of resources that must be updated even if their properties are unchanged.
 	Again map[string]bool
+	// Recreated has, by logical ID, the IDs, names and ARNs of resources that an earlier run or the parent stack has recreated since that
+	// resource was written.
+	Recreated map[string][]string
+	// RecreatedIn, if set, returns those of the recreated resources that the outputs of a nested stack refer to. It is called after
+	// NestedOutputs.
+	RecreatedIn func(logicalID string) []string
 	// Unvalidated leaves the validation of property values to AWS. A value that the schemas forbid is only a warning.
 	Unvalidated bool
 	// Closed is true if the deploy goes to an environment that enforces the schemas strictly, as the simulated AWS of --local does. Real

@@ -91,5 +91,7 @@ func resent(c Change, desired map[string]any) (names []string) {
 			names = append(names, strings.Fields(r.Sends)...)
 		}
 	}
-	return slices.DeleteFunc(names, func(name string) bool { return changed[name] || desired[name] == nil })
+	return slices.DeleteFunc(names, func(name string) bool {
+		return changed[name] || desired[name] == nil || resourcetype.GrowsByItself(c.Type, name, desired)
+	})
 }

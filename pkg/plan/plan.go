@@ -102,6 +102,9 @@ type Operation struct {
 	PhysicalID string `json:"physicalId,omitempty"`
 	// Undoes is the id of the operation that this one reverts.
 	Undoes string `json:"undoes,omitempty"`
+	// Readers has the existing resources that are stale if this operation recreates its resource, each with the properties that have to
+	// name that resource. If a reader has no properties here, it is known to name it.
+	Readers map[string][]string `json:"readers,omitempty"`
 	// ChildRun is set only if the operation deploys, destroys or rolls back a whole stack. Such an operation starts a separate run for the
 	// stack, and ChildRun is that run's ID.
 	ChildRun string `json:"childRun,omitempty"`

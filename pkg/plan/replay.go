@@ -305,7 +305,7 @@ func (r *replay) update(segment int, op state.CompletedOperation, current *state
 		undone.Action = ActionReplace
 		if op.DeletedFirst || !r.in.Lives(was) {
 			old = oldGone
-			if !diff.CoexistAmong(r.in.Types, current, was) {
+			if op.DeletedFirst || !diff.CoexistAmong(r.in.Types, current, was) {
 				old = oldConflicts
 			}
 			undone.Type = was.ResourceType

@@ -186,6 +186,8 @@ type Progress struct {
 	Mark string
 	// PolicyWritten is when a nested stack last wrote an IAM policy.
 	PolicyWritten time.Time
+	// Recreated has the IDs, names and ARNs of the resources that a nested stack has recreated, and that its outputs refer to.
+	Recreated []string
 	// OwnStack identifies the CloudFormation stack that now contains the resource. It is set if Request.OwnStack was set.
 	OwnStack *OwnStack
 	// Handle is set when Done is false. The caller passes it to Poll to continue the operation.

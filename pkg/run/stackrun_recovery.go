@@ -127,6 +127,9 @@ func (e stackRun) mergeDead(ctx context.Context, h runlog.Header, file planner.F
 			h.Diagnostics = append(h.Diagnostics, unknownOutcome(h, op.LogicalID, op.Reason, ""))
 		}
 	}
+	if err := scheduler.ReportStale(&h, file, ops, l, nil); err != nil {
+		return Settled{}, err
+	}
 	e.closer().Verdict(&h, file, ops)
 	return e.closeInterrupted(ctx, h)
 }

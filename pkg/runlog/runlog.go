@@ -171,6 +171,8 @@ type Header struct {
 	LockLost bool `json:"lockLost,omitempty"`
 	// PolicyWritten is when the stacks that this one relies on last wrote an IAM policy. In a closed run, its own writes count too.
 	PolicyWritten time.Time `json:"policyWritten,omitzero"`
+	// Recreated has the IDs, names and ARNs of the resources that the run of a nested stack has recreated, and that its outputs refer to.
+	Recreated []string `json:"recreated,omitempty"`
 	// Waiting says what the run waits for. It is nil while the run works or waits for AWS.
 	Waiting *Waiting `json:"waiting,omitempty"`
 	// StateETag is the ETag of the stack's state file, as this run last saved it. In a closed run, it is empty if the run has left no state.
@@ -268,6 +270,10 @@ type Op struct {
 	FullMessage string `json:"fullMessage,omitempty"`
 	// PolicyWritten is that of the header of ChildRun.
 	PolicyWritten time.Time `json:"policyWritten,omitzero"`
+	// Recreated is that of the header of ChildRun.
+	Recreated []string `json:"recreated,omitempty"`
+	// Unsent is set if the resource refers to a recreated one, and the operation could not write all those references again.
+	Unsent *Unsent `json:"unsent,omitempty"`
 	// Stage records how far an operation that takes several calls has got. For example, a replacement may already have deleted the old
 	// resource. Stage is "" until the first call has ended.
 	Stage  string           `json:"stage,omitempty"`
@@ -298,6 +304,14 @@ type Op struct {
 	AcceptedAt time.Time `json:"acceptedAt,omitzero"`
 
 	Version int64 `json:"-"`
+}
+
+// Unsent says why a resource that refers to a recreated one was not written again.
+type Unsent struct {
+	Reason string `json:"reason"`
+	// Retry is true if the next deploy tries again. Gone is true if the resource no longer exists.
+	Retry bool `json:"retry,omitempty"`
+	Gone  bool `json:"gone,omitempty"`
 }
 
 // Filter narrows ListRuns. Fields with the zero value match everything.

@@ -292,7 +292,9 @@ func (d describer) notes(c diff.Change) (notes []string) {
 	if c.Action == diff.ActionReplace && c.OldType == "" && !namesReplacement(c) {
 		add("it can't be updated in place")
 	}
-	if c.Speculative {
+	if c.Resend != nil {
+		notes = append(notes, d.resendNotes(*c.Resend)...)
+	} else if c.Speculative {
 		add(speculative)
 	}
 	if kept := d.retention(c); kept != "" {

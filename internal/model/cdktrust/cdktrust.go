@@ -21,6 +21,21 @@ const Property = "AssumeRolePolicyDocument"
 // roleARN matches the ARN of the CDK's execution role, with any bootstrap qualifier.
 var roleARN = lazy.Regexp(`^(arn:[a-z-]+:iam::(\d{12}):)role/cdk-[\w-]{1,10}-cfn-exec-role-(\d{12})-([a-z0-9-]+)$`)
 
+var roleInText = lazy.Regexp(`role/(cdk-[\w-]{1,10}-cfn-exec-role-\d{12}-[a-z0-9-]+)`)
+
+// RoleIn returns the name of an execution role of the CDK whose ARN is within a JSON value, or "".
+func RoleIn(value any) (name string) {
+	jsonvalue.Any(value, func(leaf any) bool {
+		if text, _ := leaf.(string); strings.Contains(text, "-cfn-exec-role-") {
+			if m := roleInText().FindStringSubmatch(text); m != nil {
+				name = m[1]
+			}
+		}
+		return name != ""
+	})
+	return name
+}
+
 // executionRole describes the CDK's execution role of one account and region. root is the ARN of the account.
 type executionRole struct{ root, account, region string }
 

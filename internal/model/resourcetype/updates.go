@@ -88,3 +88,8 @@ var Resends = []Resend{
 	{"StepFunctions::StateMachine", "EncryptionConfiguration LoggingConfiguration TracingConfiguration", "RoleArn", "An update requires the definition or the role."},
 	{"StepFunctions::StateMachine", "EncryptionConfiguration", "Definition DefinitionS3Location DefinitionString", "A new key requires the definition."},
 }
+
+// GrowsByItself reports whether auto scaling raises a property of a resource. An SDK provider then sends the live value if that is larger.
+func GrowsByItself(typeName, property string, properties map[string]any) bool {
+	return typeName == "AWS::RDS::DBInstance" && property == "AllocatedStorage" && properties["MaxAllocatedStorage"] != nil
+}

@@ -256,10 +256,20 @@ type Passed struct {
 	Deployments []string `json:"-"`
 	// Hold postpones the deletes of an update until the parent has finished its other operations.
 	Hold bool `json:"hold,omitempty"`
+	// Recreated has the IDs, names and ARNs of the resources that were recreated outside the nested stack, and that its parameters refer to.
+	Recreated []string `json:"recreated,omitempty"`
 	// Unknown lists, during planning, the parameters whose values are secrets of the parent or are not known until it is deployed.
 	Unknown []string `json:"-"`
 	// Same lists those of the Unknown parameters that the parent passes unchanged.
 	Same []string `json:"-"`
+}
+
+// RecreatedByParent returns Passed.Recreated, or nil for a stack that is not nested.
+func (s Stack) RecreatedByParent() []string {
+	if s.Passed == nil {
+		return nil
+	}
+	return s.Passed.Recreated
 }
 
 // Upload is the admitted archive that contains the sources of a request's assets.

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/model/customresource"
+	"github.com/slipway-cdk/slipway/internal/model/resend"
 	"github.com/slipway-cdk/slipway/internal/model/restore"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/format"
@@ -66,6 +67,10 @@ func (e Executor) callProvider(ctx context.Context, o Invocation, input runstore
 			op.Drifted, op.Former = readBeforeUpdate(ctx, c.provider, c.req, c.before, input.Recordable())
 		}
 		progress, err = start(ctx, c.provider, input.Operation.Action, c.req)
+		if declined(err) && len(input.Resend.Properties) > 0 {
+			input, op = withoutResend(input, op)
+			return e.callProvider(ctx, o, input, op, until)
+		}
 		if declined(err) && input.UpdatePolicy == nil && !c.byCloudControl && c.req.OwnStack == nil {
 			input.Route = provider.RouteHandOver
 			return e.callProvider(ctx, o, input, op, until)
@@ -118,6 +123,9 @@ func (e Executor) prepareCall(ctx context.Context, o Invocation, input runstore.
 	}
 	if req, err = readUnsettled(ctx, p, req, input.Operation.Action, before); err != nil {
 		return nil, op, err
+	}
+	if len(input.Resend.Properties) > 0 {
+		req.Previous = resend.Previous(req.Previous, req.Properties, input.Resend.Properties, input.Resend.Names)
 	}
 	req.Release = e.released(o)
 	return &providerCall{

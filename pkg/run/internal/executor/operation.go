@@ -131,6 +131,12 @@ func (e Executor) execute(ctx context.Context, o Invocation, input runstore.Oper
 	if err != nil {
 		return runlog.Op{}, err
 	}
+	if op, err = tolerateFailedResend(op, input); err != nil {
+		return runlog.Op{}, err
+	}
+	if op, err = e.withRecreated(ctx, op); err != nil {
+		return runlog.Op{}, err
+	}
 	if runstore.NestedUnfinished(op) {
 		if op, err = unfinished(op, input); err != nil {
 			return runlog.Op{}, err
@@ -213,6 +219,10 @@ func intent(runID string, input runstore.OperationInput, last runlog.Op, now tim
 	}
 	if input.Nested() {
 		op.ChildRun = nested.RunOf(runID, input.Salt, op.Token)
+	}
+	op.Unsent = input.Resend.Unsent
+	if input.Resend.Gone {
+		op.Stage = retry.StageDeleted
 	}
 	if last.Stage == retry.StageDeleted {
 		op.Stage = last.Stage

@@ -8,6 +8,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
 	"github.com/slipway-cdk/slipway/internal/model/customresource"
+	"github.com/slipway-cdk/slipway/internal/model/ownstack"
 	"github.com/slipway-cdk/slipway/internal/model/physical"
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/internal/model/restore"
@@ -66,6 +67,7 @@ func (e Executor) succeeded(ctx context.Context, op runlog.Op, input runstore.Op
 	op.Status = runlog.OpSucceeded
 	op.Reason = p.Warning
 	op.PolicyWritten = p.PolicyWritten
+	op.Recreated = p.Recreated
 	if input.Operation.Action == plan.ActionDelete {
 		op.After = nil
 		return op, nil
@@ -90,6 +92,10 @@ func (e Executor) succeeded(ctx context.Context, op runlog.Op, input runstore.Op
 			after.Attributes = before.Attributes
 		}
 		after.PhysicalID = cmp.Or(after.PhysicalID, before.PhysicalID)
+		if onlyResends(input) && ownstack.Of(before) != nil { // Its stack is unchanged, and so are the outputs of that stack.
+			after.PhysicalID = before.PhysicalID
+			after.Attributes = before.Attributes
+		}
 		if input.Operation.MayReplace && after.PhysicalID != before.PhysicalID && !customresource.HandlerChanges(before, op.Type, after.Properties) {
 			// The cleanup, the rollback and the counts all go by the recorded action.
 			op.Action = string(plan.ActionReplace)

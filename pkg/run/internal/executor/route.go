@@ -31,7 +31,8 @@ func (e Executor) providerOf(input runstore.OperationInput, op runlog.Op, before
 	given := provider.Given(op.Type, input.Properties)
 	p, route, err := e.Providers.For(op.Type, routeOf(input, op, before), given)
 	own := e.ownStackOf(input, op.Type, before, err == nil)
-	if own == nil {
+	// CloudFormation sends nothing for an unchanged template. The values stay those of the template, so the stack does not drift.
+	if own == nil || (onlyResends(input) && err == nil) {
 		return choice{provider: p, route: route}, err
 	}
 	p, _, err = e.Providers.For(op.Type, provider.RouteCloudFormation, given)

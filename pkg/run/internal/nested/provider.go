@@ -145,6 +145,7 @@ func (p Provider) result(ctx context.Context, req provider.Request, h runlog.Hea
 	}
 	done.Attributes = Attributes(rec)
 	done.PolicyWritten = h.PolicyWritten
+	done.Recreated = h.Recreated
 	return done, nil
 }
 

@@ -44,9 +44,14 @@ func (p Provider) childRequest(ctx context.Context, parentReq request.Request, i
 		Passed: &request.Passed{Parent: a.Stack.Name, LogicalID: step.LogicalID}, Constructs: parent.Constructs.In(step.LogicalID),
 	}
 	s.Approval = parent.Approval
+	s.Passed.Recreated = in.Resend.Names
 	s.Restore = parent.Restore.Below(s.Name)
 	var err error
 	switch {
+	case in.Operation.Phase == plan.PhaseRollback && in.Operation.Action == plan.ActionUpdate && in.Operation.Undoes == "":
+		// A follow-up reverts nothing, so it selects a run that has no changes in the journal.
+		req.Command = runlog.CommandRollback
+		s.Passed.Deployment = req.RunID
 	case plan.RoleOf(in.Operation.ID) == (plan.Role{Undo: true}):
 		err = p.setRollback(ctx, a.RunID, parent, in.Operation, &req.Command, s.Passed)
 	case RunsHeldCleanup(in.Operation):

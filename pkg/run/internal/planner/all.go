@@ -91,6 +91,7 @@ func (d *deployment) acrossStacks(ctx context.Context) (err error) {
 	for _, p := range all {
 		if expected, found := pr.changes[runstore.StackID(p.ref())]; found {
 			p.hideUnchanged(expected)
+			p.showPredictedResends(expected)
 		}
 	}
 	if err := planner.markSwitches(ctx, plans); err != nil {

@@ -64,7 +64,7 @@ func (c *comparison) run(ctx context.Context) error {
 		{judge(ofPreview)},
 		{c.judgeEachChange, judge(ofChanges), c.findNeeds, judge(ofNeeds)},
 		{c.buildOperations, judgeRemovals},
-		{c.orderContested, judge(ofImports), c.readOutside},
+		{c.orderContested, c.noteReaders, judge(ofImports), c.readOutside},
 		{c.planOutputs, judge(ofOutputs)},
 		{c.findAbsentLogGroups, judge(ofHandlers)},
 	} {
@@ -175,7 +175,7 @@ func (c *comparison) compare(ctx context.Context) error {
 		c.in = diff.Input{
 			Record: c.places.WithOpened(ws.Persisted), Template: t, Conditions: c.facts.Conditions, Dependencies: c.deps, Scope: c.places.Scope(), Kept: kept,
 			StackTags: c.stack.Tags, DeleteFirst: o.Replace, Unvalidated: o.DisableValidation, Closed: c.Closed,
-			Schema: c.facts.Types.Lookup, Again: c.withMissingOutputs(c.mustRun()),
+			Schema: c.facts.Types.Lookup, Again: c.withMissingOutputs(c.mustRun()), Recreated: ws.StaleNames(c.stack.RecreatedByParent()),
 			ServiceDecides: c.serviceDecides, ReplaceStateful: o.ForceStatefulRecreation,
 			Outside: func(id, _ string) schema.Replacement {
 				return c.req.Forecast.Replacements[crossstack.Path(c.stack.Name, id)]

@@ -81,5 +81,7 @@ func (p *Stack) hasWork() bool {
 	foreign := func(pc diff.PropertyChange) bool { return slices.ContainsFunc(pc.NewRefs, intrinsic.Foreign) }
 	return p.leftovers || p.dropsImports ||
 		slices.ContainsFunc(p.Outputs.Changes, func(c diff.OutputChange) bool { return !c.Unknown }) ||
-		slices.ContainsFunc(p.View.Changes, func(c diff.Change) bool { return !c.Speculative || slices.ContainsFunc(c.Changes, foreign) })
+		slices.ContainsFunc(p.View.Changes, func(c diff.Change) bool {
+			return !c.Speculative || c.Resend != nil || slices.ContainsFunc(c.Changes, foreign)
+		})
 }

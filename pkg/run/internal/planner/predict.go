@@ -40,6 +40,8 @@ type prediction struct {
 	exports map[string]map[string]schema.Replacement
 	// changes has the changes of the stacks that could be compared, by their ID.
 	changes map[string]predictedChanges
+	// recreated has the names of the recreated resources that a stack's outputs refer to.
+	recreated map[*Stack][]string
 }
 
 // replacements has the effect on each resource that is or may be replaced, by the ID of the outermost stack and the resource's path.
@@ -63,21 +65,22 @@ type predicted struct {
 func predict(plans []*Stack) *prediction {
 	pr := &prediction{
 		published: map[string]predicted{}, replacements: replacements{}, all: replacements{}, exports: map[string]map[string]schema.Replacement{},
-		changes: map[string]predictedChanges{},
+		changes: map[string]predictedChanges{}, recreated: map[*Stack][]string{},
 	}
 	for _, p := range plans {
 		protects := len(p.exported) > 0 || len(p.deletionPaths()) > 0 || p.dropsImports
 		alone := len(plans) == 1 && len(p.Children) == 0 && (!protects || len(p.Outputs.Changes)+len(p.Outputs.Failed) == 0)
 		idle := len(p.Children)+len(p.Reads)+len(p.View.Changes)+len(p.Outputs.Changes) == 0 && !p.isUndecided()
 		if !alone && !idle {
-			pr.compare(p, nil)
+			pr.compare(p, nil, nil)
 		}
 	}
 	return pr
 }
 
 // compare predicts a stack and its nested stacks. It returns the outputs that are not secret, or nil if the stack can't be compared.
-func (pr *prediction) compare(p *Stack, parameters map[string]predicted) map[string]predicted {
+// recreated has the names of the recreated resources that its parameters refer to.
+func (pr *prediction) compare(p *Stack, parameters map[string]predicted, recreated []string) map[string]predicted {
 	exports := map[string]schema.Replacement{}
 	pr.exports[runstore.StackID(p.ref())] = exports
 	for name := range p.exported {
@@ -98,11 +101,14 @@ func (pr *prediction) compare(p *Stack, parameters map[string]predicted) map[str
 	in.Scope, effects = pr.scope(p, parameters)
 	in.Outside = func(_, ref string) schema.Replacement { return effects[ref] }
 	in.NestedOutputs = func(id string, soFar diff.Result) map[string]any { return pr.compareNested(p, id, soFar, effects) }
+	in.Recreated = inherited(in, recreated)
+	in.RecreatedIn = func(id string) []string { return pr.recreated[p.child(id)] }
 	result, _ := diff.Compute(in) // The plan reports the problems.
 	if len(result.Desired) < len(p.desired) {
 		return nil
 	}
 	pr.noteReplacements(p, result)
+	pr.recreated[p] = recreatedInOutputs(in, result, recreated)
 
 	in.Scope = result.Scope
 	set := diff.EvaluateOutputs(in)
@@ -211,7 +217,7 @@ func (pr *prediction) compareNested(parent *Stack, id string, soFar diff.Result,
 			parameters[name] = predicted{}
 		}
 	}
-	outputs := pr.compare(child, parameters)
+	outputs := pr.compare(child, parameters, soFar.Recreated(id))
 	if outputs == nil {
 		for _, attribute := range parent.file.Attributes[id] {
 			effects[id+"."+attribute] = schema.ReplaceMaybe

@@ -42,7 +42,7 @@ func (p *Stack) hideUnchanged(expected predictedChanges) {
 		predicted := expected.resources[c.LogicalID]
 		c.Changes = withoutUnchanged(c.Changes, predicted.Changes)
 		switch {
-		case !c.Speculative || len(c.Changes) > 0:
+		case !c.Speculative || len(c.Changes) > 0 || c.Resend != nil || predicted.Resend != nil:
 			shown = append(shown, c)
 		case predicted.RecordOnly:
 			hidden[c.LogicalID] = true

@@ -60,6 +60,7 @@ var (
 	}
 	ofChanges = phase[*comparison]{
 		{code: codeResourcePolicy, in: deploy, judge: pure((*comparison).resourcePolicies)},
+		{code: "execution_role_unused", in: deploy, judge: pure((*comparison).warnOfExecutionRole)},
 		{code: "secret_in_state", in: deploy, judge: pure((*comparison).warnOfClearText)},
 		{code: "secret_read_back", in: deploy, judge: pure((*comparison).checkSSMValueReads)},
 	}

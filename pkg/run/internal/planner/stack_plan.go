@@ -207,11 +207,16 @@ func (c *planning) planRollback(ctx context.Context, from *origins) error {
 	if err := c.setRestoredValues(ctx, &p.file, c.stack, replay, passed.Of); err != nil {
 		return err
 	}
+	resends, err := c.addFollowUps(ctx, &replay)
+	if err != nil {
+		return err
+	}
 	p.Binding.Journal = etag
 	p.file.Initial = false
 	p.file.Plan = replay.Plan
 	p.file.Replay = &replay
 	p.View.Changes = workingstate.ReplayChanges(types, replay, ws.Persisted)
+	p.withResends(resends, func(id string) string { return ws.Record.Resources[id].ResourceType })
 	p.View.Replay = replay.Entries
 	p.showEmptying(workingstate.StartingEntries(replay, ws))
 	p.View.Broadened, p.View.Access = workingstate.ReplayAccess(types, replay, ws.Persisted, from.label)

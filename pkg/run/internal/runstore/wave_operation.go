@@ -76,6 +76,8 @@ type OperationInput struct {
 	Before json.RawMessage `json:"before,omitempty"`
 	// Attempted are the properties that a failed update may have applied to the resource, in part or in full.
 	Attempted map[string]any `json:"attempted,omitempty"`
+	// Resend is set if the resource refers to one that was recreated.
+	Resend Resend `json:"resend,omitzero"`
 	// Former is the runlog.Op.Former of the update that this operation rolls back.
 	Former json.RawMessage `json:"former,omitempty"`
 	// Secrets says which of the properties are secret.
@@ -136,6 +138,19 @@ type OperationInput struct {
 	Repeats bool `json:"-"`
 	// Sources are the hidden attributes that secret properties are built from. A service may quote one of them on its own.
 	Sources []any `json:"-"`
+}
+
+// Resend says what an operation does about a resource that refers to a recreated one.
+type Resend struct {
+	// Names are the physical.Names of the recreated resources, and Properties are those that the update sends again.
+	Names      []string `json:"names,omitempty"`
+	Properties []string `json:"properties,omitempty"`
+	// Only is true if the resource has no other change.
+	Only bool `json:"only,omitempty"`
+	// Gone is true if AWS has deleted the resource, so that its replacement deletes nothing.
+	Gone bool `json:"gone,omitempty"`
+	// Unsent becomes runlog.Op.Unsent.
+	Unsent *runlog.Unsent `json:"unsent,omitempty"`
 }
 
 // Nested reports whether the operation is a nested stack that Slipway deploys itself. Its properties are passed on with their references

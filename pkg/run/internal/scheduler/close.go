@@ -115,6 +115,7 @@ func (c Closer) Stack(ctx context.Context, h *runlog.Header) (runlog.Result, err
 		c.reportFailure(ctx, h, req)
 	}
 	warnOfOperations(h, ops)
+	err = cmp.Or(err, ReportStale(h, file, ops, ws, req.Stacks[0].RecreatedByParent()))
 	nameRetained(h, file, ops, ws)
 	if len(file.Held) == 0 && !(req.DeferCleanup && result == runlog.ResultSucceeded) {
 		warnLeftovers(h, ws, file, ops)

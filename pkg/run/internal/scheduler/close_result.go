@@ -30,7 +30,7 @@ func (c Closer) Verdict(h *runlog.Header, file planner.File, ops map[string]runl
 	}
 	for _, planned := range file.Plan.Operations {
 		op, ok := ops[planned.ID]
-		if partOfUnfinishedReplacement(planned, replacements, ops) {
+		if partOfUnfinishedReplacement(planned, replacements, ops) || (workingstate.IsFollowUp(planned.ID) && runstore.Unchanged(op)) {
 			continue
 		}
 		if !ok || later[planned.ID] && h.Command == runlog.CommandDeploy {

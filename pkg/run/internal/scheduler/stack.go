@@ -64,6 +64,7 @@ func (s *StackTurn) Decide(ctx context.Context) (step.Step, error) {
 	if s.Number == 1 {
 		planner.ApplySlotEdits(s.working, s.File.Slots)
 		workingstate.ApplyOrphanDecisions(s.working, s.File.Orphans)
+		s.working.InheritStale(s.Request.Stacks[0].RecreatedByParent())
 		recordCrossStack(s.working, s.Request, s.File)
 		if err := recordGroup(s.working, s.Request, s.File); err != nil {
 			return step.Step{}, err

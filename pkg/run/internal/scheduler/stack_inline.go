@@ -41,6 +41,9 @@ func (s *StackTurn) endInline(ctx context.Context, planned plan.Operation) (bool
 	if planned.Action == plan.ActionForget {
 		return true, s.end(ctx, planned, "", current, nil)
 	}
+	if current == nil && workingstate.IsFollowUp(planned.ID) {
+		return true, s.end(ctx, planned, codes.Unchanged, nil, nil)
+	}
 	in, err := s.input(ctx, planned)
 	if err != nil {
 		return true, s.failUnresolvable(ctx, planned, err)
@@ -55,7 +58,7 @@ func (s *StackTurn) endInline(ctx context.Context, planned plan.Operation) (bool
 		return s.joinSlot(ctx, planned, in)
 	}
 	switch {
-	case planned.Action == plan.ActionUpdate && in.Operation.Action == plan.ActionReplace:
+	case planned.Action == plan.ActionUpdate && in.Operation.Action == plan.ActionReplace && !in.Operation.DeleteFirst:
 		return true, s.failUnresolvable(ctx, planned, diag.Diagnostics{{
 			Severity: diag.Error, Code: "unforeseen_replacement", LogicalID: planned.LogicalID,
 			Summary: "what it refers to has changed in a way that needs a replacement, which the plan did not foresee",
@@ -78,6 +81,7 @@ func (s *StackTurn) endInline(ctx context.Context, planned plan.Operation) (bool
 // end records the success of an operation that needed no provider. code is codes.Unchanged, or empty.
 func (s *StackTurn) end(ctx context.Context, planned plan.Operation, code string, before, after *state.Resource) error {
 	op := s.Ended(planned, runlog.OpSucceeded, "")
+	op.Unsent = s.inputs[planned.ID].Resend.Unsent
 	if code == codes.Unchanged {
 		op.Code = code
 		op.Reason = workingstate.ReasonUnchanged

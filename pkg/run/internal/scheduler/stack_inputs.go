@@ -56,7 +56,11 @@ func (s *StackTurn) before(planned plan.Operation) *state.Resource {
 func (s *StackTurn) pollInput(ctx context.Context, planned plan.Operation) (runstore.OperationInput, error) {
 	op := s.Ops[planned.ID]
 	if retry.Due(op) {
-		return s.input(ctx, planned)
+		in, err := s.input(ctx, planned)
+		if in.Resend.Only && in.Operation.Action == plan.ActionRecord { // Nothing is left to send, but only a provisioner ends a retry.
+			in.Operation.Action = plan.ActionUpdate
+		}
+		return in, err
 	}
 	if in, ok := s.inputs[planned.ID]; ok {
 		return in, nil
@@ -132,11 +136,16 @@ func (s *StackTurn) resolve(ctx context.Context, planned plan.Operation, link bo
 			in.FinalSnapshot = s.finalSnapshot(planned, before, before.UpdateReplacePolicy)
 		}
 		in.Wait, in.Signals = s.waitInRollback(planned), s.signalsAfterUndo(planned, before)
-		err := s.undoInput(ctx, planned, &in)
-		if err == nil {
-			err = errors.Join(s.followRecreated(&in), s.setRollbackPolicy(ctx, &in))
+		if err := s.undoInput(ctx, planned, &in); err != nil {
+			return in, err
 		}
-		return in, err
+		if err := errors.Join(s.followRecreated(&in), s.followGone(&in)); err != nil {
+			return in, err
+		}
+		if err := s.resendInRollback(ctx, planned, &in, before); err != nil {
+			return in, err
+		}
+		return in, s.setRollbackPolicy(ctx, &in)
 	}
 	res := s.tmpl.Resources[planned.LogicalID]
 	if res == nil {
@@ -190,7 +199,13 @@ func (s *StackTurn) resolve(ctx context.Context, planned plan.Operation, link bo
 	if in.Operation.Action == plan.ActionRecord && ownstack.LacksAttributes(t, before, in.WantAttributes) {
 		in.Operation.Action = plan.ActionUpdate
 	}
-	in.Replaceable = planned.Action == plan.ActionReplace && in.Operation.Action == plan.ActionUpdate
+	if err := s.resendStale(ctx, planned, &in, before); err != nil {
+		return in, err
+	}
+	if in.Resend.Only && s.places.MissingAtStart(in.Operation, marks, before, compared).HasErrors() {
+		postponeResend(&in, planned, reasonSecret)
+	}
+	in.Replaceable = !in.Resend.Only && planned.Action == plan.ActionReplace && in.Operation.Action == plan.ActionUpdate
 	if err := setResourcePolicy(resolver, res, &in); err != nil {
 		return in, err
 	}
@@ -201,7 +216,11 @@ func (s *StackTurn) resolve(ctx context.Context, planned plan.Operation, link bo
 		return in, err
 	}
 	if in.Operation.Action == plan.ActionCreate {
-		nameFor(s.working, &in, planned, nil, s.freshSuffix(planned))
+		var gone *state.Resource
+		if in.Resend.Gone {
+			gone = before
+		}
+		nameFor(s.working, &in, planned, gone, s.freshSuffix(planned))
 	}
 	if in.Operation.Action == plan.ActionReplace {
 		in.FinalSnapshot = s.finalSnapshot(in.Operation, before, in.UpdateReplacePolicy)

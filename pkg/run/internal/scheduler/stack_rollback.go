@@ -25,7 +25,10 @@ func (s *StackTurn) beginRollback(ctx context.Context) error {
 		}
 		done[id] = outcome
 	}
-	undo := plan.BuildRollback(workingstate.AsExecuted(s.File.Plan, s.Ops), done)
+	undo, err := s.withFollowUps(plan.BuildRollback(workingstate.AsExecuted(s.File.Plan, s.Ops), done))
+	if err != nil {
+		return err
+	}
 	if err := runstore.PutOnce(ctx, s.Objects, runstore.RollbackKey(s.Header.RunID), &undo); err != nil {
 		return err
 	}
@@ -63,6 +66,12 @@ func (s *StackTurn) reportIrreversible(ctx context.Context, list []plan.Irrevers
 func (s *StackTurn) undoInput(ctx context.Context, planned plan.Operation, in *runstore.OperationInput) error {
 	if planned.Action == plan.ActionCreate {
 		nameFor(s.working, in, planned, nil, s.freshSuffix(planned))
+	}
+	if workingstate.IsFollowUp(planned.ID) {
+		if current := s.before(planned); current != nil {
+			in.Restore(current)
+		}
+		return nil
 	}
 	if entry, ok := s.File.Undone(planned); ok {
 		if s.File.Of != "" {

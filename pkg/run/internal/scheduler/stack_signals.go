@@ -40,6 +40,8 @@ func (s *StackTurn) signalsAfterUndo(planned plan.Operation, before *state.Resou
 	var restored *state.Resource
 	if entry, ok := s.File.Undone(planned); ok {
 		restored = entry.Before
+	} else if workingstate.IsFollowUp(planned.ID) {
+		restored = before
 	} else if role.Undo {
 		restored, _ = workingstate.DecodeResource(s.Ops[planned.Undoes].Before)
 	}

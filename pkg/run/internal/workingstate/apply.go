@@ -122,6 +122,8 @@ func (ws *State) applyWrite(op runlog.Op, planned plan.Operation, before, after 
 	case after == nil || equalResources(current, after):
 		return
 	case !again && equalResources(current, before):
+	case !again && before == nil && op.Stage == retry.StageDeleted && op.Action == string(plan.ActionCreate):
+		// AWS had deleted the entry's resource together with another one.
 	case !again && current == nil && op.Stage == retry.StageDeleted:
 		// An earlier attempt deleted the old resource, and that result has been applied.
 	default:

@@ -48,6 +48,9 @@ func ReplayAccess(
 func eachChange(types schema.Registered, r plan.Replay, rec *state.Record, visit func(c diff.Change, from, to *state.Resource)) {
 	reverted, _ := statesOf(r)
 	for _, op := range r.Plan.Operations {
+		if IsFollowUp(op.ID) {
+			continue
+		}
 		if plan.RoleOf(op.ID) == (plan.Role{Old: true, Undo: true}) && op.Undoes == "" && slices.ContainsFunc(r.Plan.Operations, func(first plan.Operation) bool {
 			return first.ID+plan.OldSuffix == op.ID
 		}) {

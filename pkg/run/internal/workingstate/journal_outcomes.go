@@ -38,7 +38,7 @@ func AsExecuted(p plan.Plan, ops map[string]runlog.Op) plan.Plan {
 	for i, planned := range p.Operations {
 		if op, ok := ops[planned.ID]; ok && planned.Kind == plan.KindResource && op.Action != "" {
 			p.Operations[i].Action = plan.Action(op.Action)
-			p.Operations[i].DeleteFirst = planned.DeleteFirst && op.Action == string(plan.ActionReplace)
+			p.Operations[i].DeleteFirst = (planned.DeleteFirst || op.Stage == retry.StageDeleted) && op.Action == string(plan.ActionReplace)
 		}
 	}
 	return p

@@ -50,6 +50,8 @@ type State struct {
 	JournalETag string
 	// Cleanup lists the resources that await deletion: the old resources of replacements, and remnants.
 	Cleanup []state.OldHalf
+	// Stale has the resources that refer to a recreated one and have not been written since, by logical ID. It is saved like Cleanup.
+	Stale map[string]Stale
 	// Generation is what the sidecar has about the persisted state, or nil if it has nothing. Masked has the digests of the values that
 	// Record has as "***", and changes together with Record.
 	Generation *state.Generation
@@ -122,7 +124,7 @@ func Load(ctx context.Context, files stackstate.Files) (*State, error) {
 	ws.Cleanup = ws.Sidecar.Pending(ws.Persisted)
 	ws.adoptSuperseded()
 	ws.Record = CopyRecord(ws.Persisted, files.StackRef)
-	return ws, nil
+	return ws, ws.loadStale()
 }
 
 // persistedDigest returns the digest of Persisted.
@@ -193,6 +195,9 @@ func (ws *State) Save(ctx context.Context, files stackstate.Writer, now time.Tim
 		ws.keepGenerations()
 	}
 	if err := ws.storeGroup(); err != nil {
+		return done, err
+	}
+	if err := ws.storeStale(runID); err != nil {
 		return done, err
 	}
 	ws.beginFirstSeries(runID)
@@ -337,9 +342,13 @@ func (ws *State) applyAll(w Work, foreign bool) ([]string, error) {
 		if err := ws.applyResult(op, w.ByID[op.OpID], w.Ops, again, foreign); err != nil {
 			return nil, err
 		}
-		if !again {
-			applied = append(applied, AttemptKey(op))
+		if again {
+			continue
 		}
+		if err := ws.noteStale(op, w.ByID); err != nil {
+			return nil, err
+		}
+		applied = append(applied, AttemptKey(op))
 	}
 	return applied, nil
 }

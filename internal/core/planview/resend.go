@@ -1,0 +1,25 @@
+package planview
+
+import (
+	"cmp"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/internal/util/collections"
+	"github.com/slipway-cdk/slipway/pkg/diff"
+)
+
+// resendNotes says what happens to a resource because one that it refers to is recreated.
+func (d describer) resendNotes(r diff.Resend) []string {
+	cause := cmp.Or(strings.Join(collections.Map(r.Causes, d.name), ", "), "a recreated resource")
+	if len(r.Sent)+len(r.Unsent) == 0 {
+		return []string{"written again if " + cause + " is recreated"}
+	}
+	var notes []string
+	if len(r.Sent) > 0 {
+		notes = append(notes, "sends "+strings.Join(r.Sent, ", ")+" again, for "+cause)
+	}
+	if len(r.Unsent) > 0 {
+		notes = append(notes, "created again if AWS has deleted it with "+cause)
+	}
+	return notes
+}
