@@ -154,3 +154,24 @@ func TestAGrantToTheExecutionRoleOfTheCDKGetsAWarning(t *testing.T) {
 	p.declare(grantTo(role), `"Lake": {"Type": "AWS::LakeFormation::DataLakeSettings", "Properties": {"Admins": [{"DataLakePrincipalIdentifier": `+role+`}]}}`)
 	p.does("deploy --dry-run", 0, "Lake names the CDK's execution role", "Grant names the CDK's execution role")
 }
+
+func TestAnotherStackThatRefersToARecreatedResourceIsNamed(t *testing.T) {
+	t.Parallel()
+	for name, read := range map[string]string{
+		"an export": `{"Fn::ImportValue": "worker-arn"}`,
+		"an output": `{"Fn::GetStackOutput": {"StackName": "line", "OutputName": "Arn"}}`,
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			const stack = `{"type": "aws:cloudformation:stack", "environment": "aws://unknown-account/unknown-region", "properties": {"templateFile": `
+			const warning = "stack far refers to Role, and is not written again"
+			p := newProject(t)
+			p.write("manifest.json", `{"version": "36.0.0", "artifacts": {"line": `+stack+`"line.template.json"}}, "far": `+stack+`"far.json"}}}}`)
+			p.write("line.template.json", `{"Resources": {`+recreatedRole+`}, "Outputs": {"Arn": {"Value": `+roleARN+`, "Export": {"Name": "worker-arn"}}}}`)
+			p.write("far.json", `{"Resources": {`+grantTo(read)+`}}`)
+			p.does("deploy line", 0)
+			p.does("deploy far", 0)
+			p.does("deploy --all --recreate Role --replace", 0, warning)
+		})
+	}
+}

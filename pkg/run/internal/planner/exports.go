@@ -30,6 +30,8 @@ type stackExports struct {
 	// outputs are the stack's outputs before the run, and otherAccounts is the crossstack.Forecast.Readers of its last deploy.
 	outputs       map[string]any
 	otherAccounts []runlog.StackRef
+	// recreated has the physical.Names that may outlast each resource that the run creates, by logical ID.
+	recreated map[string][]string
 	// dropsImports is true if the template may no longer use an imported value that the sidecar knows.
 	dropsImports bool
 	// exportChanges has the exports that the prediction expects to change. guarded are those that the stack's own plan has checked.

@@ -19,8 +19,9 @@ import (
 
 // This file plans what follows from the recreation of a resource. Package resend has the rule.
 
-// noteReaders sets the Readers of each operation that may create a resource.
+// noteReaders sets the Readers of each operation that may create a resource, and notes the recreations for the readers in other stacks.
 func (c *comparison) noteReaders(context.Context) error {
+	c.plan.recreated = recreatedByDeploy(c.result)
 	readers := map[string]map[string][]string{}
 	for id, refs := range c.deps {
 		if workingstate.Entry(c.working.Persisted, id) == nil {

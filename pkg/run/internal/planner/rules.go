@@ -117,6 +117,7 @@ var (
 		{code: "prune_refused", in: deploy | inDeployment | outermost, lenient: true, judge: (*deployment).checkPruned},
 	}
 	ofPlans = phase[*deployment]{
+		{code: "reader_not_written_again", in: deploy | rollback | inDeployment | outermost, judge: (*deployment).warnOfStaleReaders},
 		{code: "probable_move", in: inDeployment | outermost, judge: pure((*deployment).suggestMoves)},
 	}
 	ofDestinations = phase[*deployment]{

@@ -217,6 +217,7 @@ func (c *planning) planRollback(ctx context.Context, from *origins) error {
 	p.file.Replay = &replay
 	p.View.Changes = workingstate.ReplayChanges(types, replay, ws.Persisted)
 	p.withResends(resends, func(id string) string { return ws.Record.Resources[id].ResourceType })
+	p.recreated = recreatedByReplay(replay)
 	p.View.Replay = replay.Entries
 	p.showEmptying(workingstate.StartingEntries(replay, ws))
 	p.View.Broadened, p.View.Access = workingstate.ReplayAccess(types, replay, ws.Persisted, from.label)
