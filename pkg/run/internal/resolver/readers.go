@@ -156,13 +156,3 @@ func (g ExportGuard) Users(ctx context.Context, req request.Request, s request.S
 	}
 	return users, nil
 }
-
-// ReadersOf returns the stacks outside a family that read a value which comes from one of the given resources, through an export or an
-// output. req is the request of a stack's own deploy, nested or not, and the logical IDs are in that stack. It reads nothing if no such
-// value is published, and otherwise every state of the account.
-func (g ExportGuard) ReadersOf(ctx context.Context, req request.Request, logicalIDs ...string) ([]ExportUser, error) {
-	s := req.Stacks[0]
-	return g.Users(ctx, req, s, slices.DeleteFunc(slices.Clone(req.Forecast.Exports), func(e crossstack.Export) bool {
-		return e.NoReaders || !slices.ContainsFunc(logicalIDs, func(id string) bool { return crossstack.ComesFrom(e, crossstack.Path(s.Name, id)) })
-	}))
-}
