@@ -127,8 +127,8 @@ func (n Named) Poll(ctx context.Context, req Request, h Handle) (Progress, error
 }
 
 func withName(req Request) Request {
-	rule, ok := NameRuleOf(req.Type)
-	if !ok {
+	rule := resourcetype.NameRuleIn(req.Type, req.Region)
+	if rule.Property == "" {
 		return req
 	}
 	if req.Properties[rule.Property] != nil || rule.Unless != "" && req.Properties[rule.Unless] != nil {

@@ -260,8 +260,14 @@ func (m *generator) arn(name string, mark bool) string {
 		if !own {
 			resource += "/" + strings.ToLower(strings.TrimSuffix(strings.TrimSuffix(name, "Arn"), "ARN"))
 		}
-		if mark {
-			resource += "-" + madeup.From(m.t.Name, name) // not random, so that equal names give equal ARNs
+		parents := m.parents()
+		if mark || len(parents) > 0 {
+			basis := append([]any{m.t.Name, name}, parents...)
+			digest := madeup.From(basis...) // not random, so that equal names give equal ARNs
+			if !mark {
+				digest = strings.TrimPrefix(digest, madeup.Word)
+			}
+			resource += "-" + digest
 		}
 		region := "{region}"
 		if isGlobal(m.t.Name) {
@@ -310,8 +316,46 @@ func (m *generator) variable(name string) (value string, guessed bool) {
 			}
 		}
 	}
+	if parent := m.parent(name); parent != "" {
+		return afterLast(parent, "/:"), false
+	}
 	value = m.distinct()
 	return value, !strings.HasSuffix(name, "Name") && value != identifierOf(m.t, m.model)
+}
+
+// identifying matches the end of a property or variable that identifies a resource.
+var identifying = regexp.MustCompile(`(Id|ID|Identifier|Arn|ARN|Name)$`)
+
+// parentProperties returns the sorted names of the properties that say which resources this one belongs to. They are required and
+// create-only, and they are not the resource's own name.
+func (m *generator) parentProperties() (names []string) {
+	for _, name := range slices.Sorted(slices.Values(m.t.Required)) {
+		own := strings.HasSuffix(word(m.t.Name), identifying.ReplaceAllString(name, ""))
+		if !own && identifying.MatchString(name) && slices.Contains(m.t.CreateOnly, name) && getString(m.model, name) != "" {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+// parents returns the identifiers of the resources that this one belongs to. Its name is unique only among their children.
+func (m *generator) parents() (ids []any) {
+	for _, name := range m.parentProperties() {
+		ids = append(ids, getString(m.model, name))
+	}
+	return ids
+}
+
+// parent returns the identifier of the parent that a variable of an ARN template stands for, or "". For example, ${InstanceId} is in the
+// property InstanceArn.
+func (m *generator) parent(variable string) string {
+	noun := strings.ToLower(identifying.ReplaceAllString(variable, ""))
+	for _, name := range m.parentProperties() {
+		if noun != "" && strings.HasSuffix(strings.ToLower(identifying.ReplaceAllString(name, "")), noun) {
+			return getString(m.model, name)
+		}
+	}
+	return ""
 }
 
 // distinct returns a string that distinguishes the resource from others of its type: a part of its identifier that is not an ARN, or

@@ -32,10 +32,17 @@ type Facts struct {
 	HashedLogicalID bool
 	// SameAs is another type that describes the same resources.
 	SameAs string
-	// ParentByID and ParentByName are two properties that name the same parent. The physical ID contains the value of the first.
+	// ParentByID and ParentByName are two properties that name the same parent. The physical ID may contain the value of the first.
 	ParentByID, ParentByName string
 	// Contested is a property whose value one resource can take over from another that gives it up in the same deploy.
 	Contested string
+	// Exclusive lists what only one resource of the type can hold at a time, although it is not the resource's name. Each item has
+	// properties that are separated by spaces. For example, a volume is attached to one instance, and an instance has one volume for each device.
+	Exclusive []string
+	// FreesName is true for a custom resource whose Create deletes whatever has the name of the resource that depends on it.
+	FreesName bool
+	// MaxARNLen is the length of the longest ARN that other services accept, if that is less than the rule Name allows.
+	MaxARNLen int
 	// PublishedBy is the type whose create takes a snapshot of this resource. Until then, deleting this one has no effect on users.
 	PublishedBy string
 

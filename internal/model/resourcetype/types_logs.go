@@ -6,6 +6,7 @@ var logsTypes = []Facts{
 		Type:       "AWS::Logs::LogGroup",
 		Name:       NameRule{Property: "LogGroupName", MaxLen: 512, Prefix: "/cdkd/"},
 		ARN:        ARN{"Arn", "logs", "log-group:{id}:*"},
+		MaxARNLen:  256, // https://docs.aws.amazon.com/step-functions/latest/apireference/API_CloudWatchLogsLogGroup.html
 		Safeguards: []Safeguard{retention("RetentionInDays", Unlimited), protection("DeletionProtectionEnabled", "false", "true")},
 		Removals: []Removal{
 			{Source: schemaDefault, Resets: values{"BearerTokenAuthenticationEnabled": false, "DeletionProtectionEnabled": false}},

@@ -41,8 +41,8 @@ func mayHaveOthersData(req provider.Request, id string, failure *provider.Error)
 
 // hasGeneratedName reports whether the name in a request is the one that provider.Named generates for a resource without a custom name.
 func hasGeneratedName(req provider.Request) bool {
-	rule, ok := provider.NameRuleOf(req.Type)
-	if !ok {
+	rule := resourcetype.NameRuleIn(req.Type, req.Region)
+	if rule.Property == "" {
 		return false
 	}
 	name := physical.Text(req.Properties[rule.Property])
