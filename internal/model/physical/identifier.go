@@ -74,6 +74,15 @@ func CloudControlID(req provider.Request) string {
 // these strings in common, they are the same resource. The result is nil for a custom resource, because its handler may return the same ID
 // for all resources. It is also nil for a region-wide setting, because several stacks may declare the same setting.
 func Keys(region string, r *state.Resource) []string {
+	keys := keysAsWritten(region, r)
+	for i, key := range keys {
+		keys[i] = resourcetype.CanonicalKey(r.ResourceType, key)
+	}
+	return keys
+}
+
+// keysAsWritten returns the keys of a resource in the spelling of its entry.
+func keysAsWritten(region string, r *state.Resource) []string {
 	if provider.IsCustom(r.ResourceType) {
 		return nil
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
+	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/schema"
@@ -164,7 +165,16 @@ func (d Described) CanonicalID(id string, attributes map[string]any) string {
 	if d.knownByARN() && !isARN(id) && d.ownID(id)+d.Derived() == "" || d.identity().HasAliases {
 		return cmp.Or(Text(attributes[key[0]]), id)
 	}
+	if arn := Text(attributes["Arn"]); isARN(arn) && d.knownByName() && !isARN(id) && qualifies(id, Last(arn)) {
+		return Last(arn)
+	}
 	return id
+}
+
+// qualifies reports whether an ID is a name with an account before it, as in Lambda's partial ARN 123456789012:function:name.
+func qualifies(id, name string) bool {
+	account, _, _ := strings.Cut(id, ":")
+	return texts.IsDigits(account) && strings.HasSuffix(id, ":"+name)
 }
 
 func (d Described) knownByName() bool {

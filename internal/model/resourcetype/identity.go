@@ -75,3 +75,17 @@ func nameWithBus(r Declared, name string) string {
 func nameWithPath(r Declared, name string) string {
 	return strings.TrimPrefix(r.Property("Path"), "/") + name
 }
+
+// CanonicalKey returns one spelling for all the ways in which a text can have the name or ID of one resource. IAM and DNS ignore case, and
+// so do the services that store a name in lower case. A DNS name may end with a dot, and a hosted zone's ID may have a prefix.
+func CanonicalKey(typeName, key string) string {
+	switch service := serviceOf(typeName); {
+	case Of(typeName).Slots != nil:
+		return key // Package slot has normalized it.
+	case service == "Route53":
+		return strings.NewReplacer(".|", "|", "/hostedzone/", "").Replace(strings.ToLower(key))
+	case service == "IAM" || Of(typeName).Name.Lower:
+		return strings.ToLower(key)
+	}
+	return key
+}

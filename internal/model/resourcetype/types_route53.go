@@ -1,5 +1,7 @@
 package resourcetype
 
+import "github.com/slipway-cdk/slipway/internal/util/jsonvalue"
+
 var route53Types = []Facts{
 	{Type: "AWS::Route53::DNSSEC", Slots: []Slot{{On: "HostedZoneId", Global: true}}},
 	{
@@ -26,4 +28,19 @@ var route53Types = []Facts{
 		Ref:      recordSetRef,
 		Identity: Identity{Discriminator: "SetIdentifier"},
 	},
+	{Type: recordSetGroup, ParentByID: "HostedZoneId", ParentByName: "HostedZoneName"},
+}
+
+const recordSetGroup = "AWS::Route53::RecordSetGroup"
+
+// ParentProbe returns a resource whose read reports the ID of the parent that it names (see Facts.ParentByName). That is the given
+// resource itself, or the first record of a group of records. The properties of the result are nil if there is none.
+func ParentProbe(typeName string, properties map[string]any) (probeType string, probe map[string]any) {
+	if typeName != recordSetGroup {
+		return typeName, properties
+	}
+	if records := jsonvalue.Objects(properties["RecordSets"]); len(records) > 0 {
+		probe = records[0]
+	}
+	return "AWS::Route53::RecordSet", probe
 }

@@ -292,7 +292,7 @@ func readKey(ctx context.Context, c *call) (direct.Live, error) {
 			properties["RotationPeriodInDays"] = int(*out.RotationPeriodInDays)
 		}
 	}
-	return direct.Live{Properties: properties, Attributes: map[string]any{"Arn": aws.ToString(k.Arn), "KeyId": c.PhysicalID}}, nil
+	return direct.Live{Properties: properties, Attributes: map[string]any{"Arn": aws.ToString(k.Arn), "KeyId": aws.ToString(k.KeyId)}}, nil
 }
 
 // deleteKey schedules the key's deletion. The key counts as deleted at once, although it can be restored during the waiting period.

@@ -146,6 +146,11 @@ func (c *comparison) compareWithSlots(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
+		renamed, err := c.renameParents(ctx)
+		if err != nil {
+			return err
+		}
+		outcome.Edits = append(outcome.Edits, renamed...)
 		if len(outcome.Edits) == 0 || round == slotRounds {
 			c.plan.file.Slots = edits
 			showSlotEdits(&c.result, c.working.Persisted, edits, outcome.HeldBy)

@@ -1,0 +1,65 @@
+package planner
+
+import (
+	"context"
+	"path"
+
+	"github.com/slipway-cdk/slipway/internal/model/physical"
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
+	"github.com/slipway-cdk/slipway/pkg/diff"
+	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// renameParents returns an edit for each resource whose template now names the same parent in another way, such as a DNS record whose
+// HostedZoneId has become a HostedZoneName. The entry gets the new property, because the resource would otherwise be replaced with itself.
+func (c *comparison) renameParents(ctx context.Context) (edits []SlotEdit, _ error) {
+	for _, change := range c.result.Changes {
+		facts := resourcetype.Of(change.Type)
+		if facts.ParentByID == "" || change.Action != diff.ActionReplace || change.OldType != "" {
+			continue
+		}
+		was := c.working.Persisted.Resources[change.LogicalID]
+		from, to := facts.ParentByID, facts.ParentByName
+		if was.Properties[from] == nil {
+			from, to = to, from
+		}
+		desired := c.result.Desired[change.LogicalID]
+		if was.Properties[from] == nil || desired[from] != nil || physical.Text(desired[to]) == "" {
+			continue
+		}
+		renamed := collections.Merge(collections.Omit(was.Properties, from), map[string]any{to: desired[to]})
+		byID, byName := was.Properties, renamed
+		if to == facts.ParentByID {
+			byID, byName = renamed, was.Properties
+		}
+		parent, err := c.parentNamed(ctx, was, byName[facts.ParentByName])
+		if err != nil {
+			return nil, err
+		}
+		if parent == path.Base(physical.Text(byID[facts.ParentByID])) {
+			edits = append(edits, SlotEdit{LogicalID: change.LogicalID, Properties: renamed})
+		}
+	}
+	return edits, nil
+}
+
+// parentNamed looks for a resource below the parent of the given name, and returns that parent's ID. It returns "" if the resource is not
+// found there, or can't be read.
+func (c *comparison) parentNamed(ctx context.Context, r *state.Resource, name any) (string, error) {
+	facts := resourcetype.Of(r.ResourceType)
+	typeName, properties := resourcetype.ParentProbe(r.ResourceType, r.Properties)
+	if properties == nil {
+		return "", nil
+	}
+	probe := &state.Resource{
+		ResourceType: typeName, PhysicalID: physical.Text(properties["Name"]), ProvisionedBy: string(provider.RouteSDK),
+		Properties: collections.Merge(collections.Omit(properties, facts.ParentByID), map[string]any{facts.ParentByName: name}),
+	}
+	live, err := c.Live.Read(ctx, c.stack.StackRef, probe, provider.Request{})
+	if provider.IsThrottled(err) || provider.IsUnavailable(err) {
+		return "", err
+	}
+	return physical.Text(live.Properties[facts.ParentByID]), nil
+}
