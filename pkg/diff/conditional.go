@@ -66,7 +66,7 @@ func (d *differ) conditional(change *Change, was *state.Resource, desired map[st
 	default:
 		change.MayReplace = true
 		change.Stateful = stateful(t, change.Type)
-		change.DeleteFirst = t.DeleteBeforeCreate || name != ""
+		change.DeleteFirst = t.DeleteBeforeCreate || name != "" || (!retained && excludes(change.Type, was.Properties, desired))
 		return
 	}
 	d.diags = append(d.diags, warning)

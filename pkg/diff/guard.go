@@ -56,6 +56,7 @@ func (d *differ) replacement(c *Change, was *state.Resource) {
 	name := collision(oldType, was.Properties, d.result.Desired[c.LogicalID])
 	switch {
 	case name == "":
+		c.DeleteFirst = !c.Retain && excludes(c.Type, was.Properties, d.result.Desired[c.LogicalID])
 	case d.in.DeleteFirst && !c.Retain:
 		c.DeleteFirst = true
 	default:
@@ -148,7 +149,7 @@ func CoexistAmong(types schema.Registered, a, b *state.Resource) bool {
 		return true
 	}
 	t, _ := types.Lookup(a.ResourceType)
-	return t == nil || !t.DeleteBeforeCreate && collision(t, a.Properties, b.Properties) == ""
+	return t == nil || !t.DeleteBeforeCreate && collision(t, a.Properties, b.Properties) == "" && !excludes(t.Name, a.Properties, b.Properties)
 }
 
 // nameTaken says why a resource can't be created. property is the one that has the custom name.

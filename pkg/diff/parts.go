@@ -73,6 +73,7 @@ func (d *differ) orderRemovals() {
 			waiting := d.deletedWholes(was)
 			if !c.Retain {
 				waiting = append(waiting, d.publishers(c.LogicalID, added)...)
+				waiting = append(waiting, d.successors(c.LogicalID, added)...)
 			}
 			if len(waiting) > len(c.DeletedBefore) {
 				c.DeletedBefore = waiting

@@ -3,6 +3,7 @@ package resourcetype
 var customTypes = []Facts{
 	{Type: "Custom::AWSCDK-EKS-Cluster", ManagesStore: true},
 	{Type: "Custom::CDKBucketDeployment", EmptiesIf: [2]string{"RetainOnDelete", "false"}, ContentOnly: true},
+	{Type: "Custom::DeleteExistingRecordSet", FreesName: true},
 	{Type: "Custom::DynamoDBReplica", ManagesStore: true},
 	{Type: "Custom::ECRAutoDeleteImages", EmptiesIfTagged: "aws-cdk:auto-delete-images", ContentOnly: true},
 	{

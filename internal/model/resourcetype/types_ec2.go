@@ -167,6 +167,7 @@ var ec2Types = []Facts{
 	{Type: "AWS::EC2::SubnetNetworkAclAssociation", Slots: []Slot{{On: "SubnetId"}}},
 	{Type: "AWS::EC2::SubnetRouteTableAssociation", Slots: []Slot{{On: "SubnetId"}}, Network: Network{Routes: true}},
 	{Type: "AWS::EC2::TransitGateway", Quota: 5},
+	{Type: "AWS::EC2::TransitGatewayPolicyTableAssociation", Exclusive: []string{"TransitGatewayAttachmentId"}},
 	{Type: "AWS::EC2::TransitGatewayRouteTableAssociation", Slots: []Slot{{On: "TransitGatewayAttachmentId"}}},
 	{
 		Type:         "AWS::EC2::Volume",
@@ -180,7 +181,11 @@ var ec2Types = []Facts{
 		},
 		UnusableEarly: true,
 	},
-	{Type: "AWS::EC2::VolumeAttachment", Sets: Setter{"InstanceId", []string{"BlockDeviceMappings", "Volumes"}}},
+	{
+		Type:      "AWS::EC2::VolumeAttachment",
+		Exclusive: []string{"VolumeId", "InstanceId Device"},
+		Sets:      Setter{"InstanceId", []string{"BlockDeviceMappings", "Volumes"}},
+	},
 	{
 		Type:                "AWS::EC2::VPC",
 		IDAttributes:        []string{"VpcId"},

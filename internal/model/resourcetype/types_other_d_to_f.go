@@ -85,7 +85,8 @@ var otherTypesDToF = []Facts{
 		AllSettersListed: true,
 	},
 	{
-		Type: "AWS::EFS::MountTarget",
+		Type:      "AWS::EFS::MountTarget",
+		Exclusive: []string{"FileSystemId SubnetId"},
 		ComparedWith: []Source{
 			recorded("4df2823b", "efs/delete_file_system_in_use_rejected").about(notFoundError),
 		},

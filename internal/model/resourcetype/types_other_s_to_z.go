@@ -92,6 +92,7 @@ var otherTypesSToZ = []Facts{
 	{Type: "AWS::Transfer::Server", UpdatedInPlace: []string{"IdentityProviderType"}},
 	{Type: "AWS::VpcLattice::AuthPolicy", Slots: []Slot{{On: "ResourceIdentifier"}}},
 	{Type: "AWS::VpcLattice::ResourcePolicy", Slots: []Slot{{On: "ResourceArn"}}},
+	{Type: "AWS::VpcLattice::ServiceNetworkVpcAssociation", Exclusive: []string{"VpcIdentifier"}},
 	{Type: "AWS::WAFv2::LoggingConfiguration", Slots: []Slot{{On: "ResourceArn"}}},
 	{
 		Type:   "AWS::WAFv2::WebACL",
@@ -110,5 +111,6 @@ var otherTypesSToZ = []Facts{
 		Slots: []Slot{{On: "ResourceArn"}},
 	},
 	{Type: "AWS::WellArchitected::AgentProfilePolicy", Slots: []Slot{{On: "ProfileArn"}}},
+	{Type: "AWS::WorkspacesInstances::VolumeAssociation", Exclusive: []string{"VolumeId", "WorkspaceInstanceId Device"}},
 	{Type: "AWS::XRay::ResourcePolicy", Slots: []Slot{{On: "PolicyName"}}},
 }

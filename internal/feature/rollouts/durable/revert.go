@@ -255,6 +255,14 @@ func (t *turn) approvalReasons(ctx context.Context, r spec.Return, made stepPlan
 	if names := planrisk.DataLoss(shown.Stacks); len(names) > 0 {
 		loss = []string{"In " + r.Environment + " it may lose data of " + strings.Join(names, ", ")}
 	}
+	if t.order.Revert != nil {
+		loss = append(loss, restoration.Switches...)
+	} else {
+		// The replacement has only served the stage that has just failed, and the environment must not stay broken for it.
+		for _, switched := range restoration.Switches {
+			t.warnOnce("in %s, %s", r.Environment, switched)
+		}
+	}
 	return slices.Concat(loss, r.Cautions, restoration.Obstacles, spec.Differences(shown), lostSecrets), err
 }
 

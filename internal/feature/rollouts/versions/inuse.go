@@ -5,7 +5,9 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/internal/model/restore"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/diff"
@@ -33,11 +35,12 @@ func (v Version) resources() map[string]bool {
 	return ids
 }
 
-// abandoned describes the resources with data that a revert takes out of use, although the reverted rollout has not brought them.
-// wanted has the resources of the earlier version by address, and had counts them.
-func (s Current) abandoned(wanted map[Address]string, had map[resourceKey]int) (reasons []string) {
+// abandoned describes the resources with data that a revert takes out of use. earlier are those that were in use before the reverted
+// rollout. replacements are those that the rollout has brought in the place of another one, which the revert uses again.
+// wanted has the resources of the earlier version by address, had counts them, and absent has those that no stack uses now, by type.
+func (s Current) abandoned(wanted map[Address]string, had map[resourceKey]int, absent map[string][]string) (earlier, replacements []string) {
 	if len(s.Record.Versions) == 0 || len(wanted) == 0 {
-		return nil
+		return nil, nil
 	}
 	latest := s.Record.Versions[0]
 	own := latest.resources()
@@ -51,11 +54,19 @@ func (s Current) abandoned(wanted map[Address]string, had map[resourceKey]int) (
 			id := restore.ID(r)
 			brought := !older[id] && (own[id] || len(own) == 0)
 			at := s.address(name, logicalID)
-			if withData[id] && had[s.keyOf(id)] == 0 && !brought {
-				reasons = append(reasons, fmt.Sprintf("%s leaves %s, which is in use, for %s", at, id, cmp.Or(wanted[at], "nothing")))
+			if !withData[id] || had[s.keyOf(id)] > 0 {
+				continue
+			}
+			successor := cmp.Or(wanted[at], strings.Join(absent[resourcetype.Canonical(r.ResourceType)], " or "))
+			reason := fmt.Sprintf("%s leaves %s, which is in use, for %s", at, id, cmp.Or(successor, "nothing"))
+			if !brought {
+				earlier = append(earlier, reason)
+			} else if successor != "" {
+				replacements = append(replacements, reason)
 			}
 		}
 	}
-	slices.Sort(reasons)
-	return reasons
+	slices.Sort(earlier)
+	slices.Sort(replacements)
+	return earlier, replacements
 }

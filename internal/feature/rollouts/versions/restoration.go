@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
@@ -48,6 +49,8 @@ type Restoration struct {
 	Givers []spec.Target
 	// Obstacles describes the resources that can't be moved back, and the data that the revert leaves.
 	Obstacles []string
+	// Switches describes the stateful resources that the reverted rollout has replaced, and to which the revert switches back.
+	Switches []string
 }
 
 // resourceKey identifies a resource by its account, region and restore.ID.
@@ -93,9 +96,15 @@ func Restoring(id string, returning, others []Current) Restoration {
 			}
 		}
 	}
+	absent := map[string][]string{}
 	for _, to := range addresses {
 		key := resourceKey{to.Account, to.Region, wanted[to]}
 		found := now[key]
+		if len(found) == 0 {
+			typeName, _, _ := strings.Cut(wanted[to], " ")
+			family := resourcetype.Canonical(typeName)
+			absent[family] = append(absent[family], wanted[to])
+		}
 		switch {
 		case len(found) == 0 && retained[key].Resource != nil:
 			out.Specs[to.Outermost()].Retain(to.Name, to.LogicalID, retained[key].Resource)
@@ -116,7 +125,9 @@ func Restoring(id string, returning, others []Current) Restoration {
 		}
 	}
 	for _, s := range returning {
-		out.Obstacles = append(out.Obstacles, s.abandoned(wanted, had)...)
+		earlier, replacements := s.abandoned(wanted, had, absent)
+		out.Obstacles = append(out.Obstacles, earlier...)
+		out.Switches = append(out.Switches, replacements...)
 	}
 	return out
 }

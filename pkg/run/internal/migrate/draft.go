@@ -44,6 +44,8 @@ type stackDraft struct {
 	Input diff.Input
 	// incomplete is true if the next deploy has work to do in this stack.
 	incomplete bool
+	// movedAttributes has the digests of the secret attributes of the resources that a refactor moves into the stack, by their new keys.
+	movedAttributes map[string]string
 }
 
 // wantedResource is a resource as its template declares it.

@@ -157,7 +157,8 @@ func (r *refactoring) claim(ctx context.Context, d *stackDraft, want *wantedReso
 			customresource.MarkMoved(&moved)
 		}
 	}
-	before, err := d.Places.ForStack(ctx, from.stack.StackRef, from.stack.Working.Masked)
+	carryAttributes(d, want, from)
+	before, err := d.Places.ForStack(ctx, from.stack.StackRef, collections.Merge(from.stack.Working.Masked, d.movedAttributes))
 	if err != nil {
 		return nil, err
 	}
@@ -171,6 +172,16 @@ func (r *refactoring) claim(ctx context.Context, d *stackDraft, want *wantedReso
 		}
 	}
 	return &moved, nil
+}
+
+// carryAttributes moves the digests of a resource's secret attributes with it. The resources that read such an attribute are drafted
+// later, and then keep the value that they have.
+func carryAttributes(d *stackDraft, want *wantedResource, from location) {
+	digests := from.stack.Working.AttributeDigests(from.id)
+	maps.Copy(want.Digests, digests)
+	d.movedAttributes = secrets.WithAttributes(d.movedAttributes, want.LogicalID, digests)
+	d.Places.Masked = secrets.WithAttributes(d.Places.Masked, want.LogicalID, digests)
+	d.Input.Scope.Secret = d.Places.Scope().Secret
 }
 
 func (r *refactoring) apply(ctx context.Context, report tasks.EditReport) error {

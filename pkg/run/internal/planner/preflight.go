@@ -139,6 +139,12 @@ func (s *preflight) checkNames(p *Stack) diag.Diagnostics {
 			}
 		case !n.exists() || s.unsure || s.freed[n.name] || s.freed[name{n.kind, id}]:
 			continue
+		case n.freedBy != "":
+			d.Severity = diag.Warning
+			d.Code = "name_freed"
+			d.Summary = "the deploy deletes the existing " + n.typeName + " " + n.text
+			d.Detail = "the handler of " + n.freedBy + " does that to free the name, and a rollback does not bring it back"
+			d.Next = "To keep it, give the new resource another name."
 		}
 		diags = append(diags, d)
 	}

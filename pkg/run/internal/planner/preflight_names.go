@@ -51,6 +51,8 @@ type newName struct {
 	name
 	change         diff.Change
 	property, text string
+	// freedBy is the new custom resource that deletes the existing resource with this name first, or "".
+	freedBy string
 	// lookup waits for the physical ID of the existing resource with this name, which is "" if there is none.
 	lookup func() (string, error)
 }
@@ -92,6 +94,12 @@ func (c *comparison) lookUpNames(ctx context.Context, s *nameSearch, wanted map[
 	var names []newName
 	reading := c.req.Options
 	reading.CloudFormation = nil // CloudFormation can't look a name up.
+	var freeing []string
+	for _, change := range c.result.Changes {
+		if change.Action == diff.ActionCreate && resourcetype.Of(change.Type).FreesName {
+			freeing = append(freeing, change.LogicalID)
+		}
+	}
 	for _, change := range c.result.Changes {
 		t, known := c.facts.Types.Lookup(change.Type)
 		if !known || !chosen(change) {
@@ -103,6 +111,9 @@ func (c *comparison) lookUpNames(ctx context.Context, s *nameSearch, wanted map[
 			continue
 		}
 		n := newName{name: name{kindOf(c.plan.View, change.Type), fixed}, change: change, property: property, text: physical.Text(properties[property])}
+		if i := slices.IndexFunc(freeing, func(id string) bool { return slices.Contains(c.result.Dependencies[change.LogicalID], id) }); i >= 0 {
+			n.freedBy = freeing[i]
+		}
 		route, err := c.route(reading, nil, change.LogicalID, change.Type, properties)
 		if err != nil {
 			continue // checkRoute reports it

@@ -3,6 +3,7 @@ package secrets
 import (
 	"context"
 	"slices"
+	"strings"
 
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
@@ -52,13 +53,27 @@ func (pl *Places) Digest(ctx context.Context, id string, m intrinsic.Mark) (stri
 	if len(m.Waits) > 0 {
 		return "", nil
 	}
-	values := make([]string, len(m.Secrets))
-	for i, name := range m.Secrets {
-		if values[i] = pl.digestOf(name); values[i] == "" {
+	type input struct{ name, digest string }
+	var inputs []input
+	formerly := map[string]string{}
+	for _, name := range m.Secrets {
+		digest, former := pl.digestOf(name)
+		if digest == "" {
 			return "", nil
 		}
+		if former != name {
+			formerly[name] = former
+		}
+		inputs = append(inputs, input{former, digest})
 	}
-	return pl.Vault.Digest(ctx, pl.Stack.StackRef, PlaceKey(id, m.Path), []any{m.Origin, m.Secrets, values})
+	slices.SortStableFunc(inputs, func(a, b input) int { return strings.Compare(a.name, b.name) })
+	names := slices.Clone(m.Secrets)
+	values := make([]string, len(inputs))
+	for i, in := range inputs {
+		names[i] = in.name
+		values[i] = in.digest
+	}
+	return pl.Vault.Digest(ctx, pl.Stack.StackRef, PlaceKey(id, m.Path), []any{withFormerNames(m.Origin, formerly), names, values})
 }
 
 // Unchanged reports whether a place has the value that it was last deployed with. It also returns what the state has there.

@@ -14,6 +14,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/secret"
 )
@@ -119,13 +120,15 @@ func (pl *Places) hasSecretAttributes() bool {
 // isSecret reports whether a parameter or an attribute is secret. The name has the form that secret.NameOf returns.
 func (pl *Places) isSecret(name string) bool { return pl.isNoEcho(name) || pl.isAttribute(name) }
 
-// digestOf returns the digest of a secret's value.
-func (pl *Places) digestOf(name string) string {
-	if pl.isAttribute(name) {
-		id, attribute, _ := strings.Cut(pl.secretAttribute(name), ".")
-		return pl.Masked[AttributeKey(id, attribute)]
+// digestOf returns the digest of a secret's value, and the name that the secret had when it got that value. The name differs for an
+// attribute whose resource has been renamed since.
+func (pl *Places) digestOf(name string) (digest, former string) {
+	if !pl.isAttribute(name) {
+		return pl.NoEcho.Digests[name], name
 	}
-	return pl.NoEcho.Digests[name]
+	id, attribute, _ := strings.Cut(pl.secretAttribute(name), ".")
+	digest, of := workingstate.DigestOf(id, pl.Masked[AttributeKey(id, attribute)])
+	return digest, of + strings.TrimPrefix(name, id)
 }
 
 // secretPrefix marks an attribute that the state has as "***". It precedes the attribute's name in the Refs of an intrinsic.Unknown.

@@ -62,14 +62,25 @@ func (ws *State) remove(id string, instead ...string) {
 // digestIDSeparator separates the digest of a renamed resource's property from the logical ID that the digest was computed with.
 const digestIDSeparator = " for "
 
-// renamed returns what the sidecar stores for a digest after its resource was renamed. A property's digest includes the logical ID and
-// can't be recomputed without the template, so the old ID is appended. An attribute's digest is only an input to other digests, and stays
-// as it is.
+// renamed returns what the sidecar stores for a digest after its resource was renamed. The digests of its properties, and those of the
+// properties that read its attributes, include the logical ID. They can't be recomputed without the template, so the old ID is appended.
+// The path "@" has encrypted attributes and no digest.
 func renamed(path, digest, from string) string {
-	if digest == "" || strings.HasPrefix(path, "@") || strings.Contains(digest, digestIDSeparator) {
+	if digest == "" || path == "@" || strings.Contains(digest, digestIDSeparator) {
 		return digest
 	}
 	return digest + digestIDSeparator + from
+}
+
+// AttributeDigests returns the digests of a resource's secret attributes by path, as they are stored once it has another address.
+func (ws *State) AttributeDigests(id string) map[string]string {
+	digests := map[string]string{}
+	for key, digest := range ws.Masked {
+		if path, of := strings.CutPrefix(key, id+"."); of && strings.HasPrefix(path, "@") && path != "@" {
+			digests[path] = renamed(path, digest, id)
+		}
+	}
+	return digests
 }
 
 // DigestOf splits a value of State.Masked into the digest and the logical ID that it was computed with. That is id, unless the resource was
