@@ -76,12 +76,7 @@ func runRehearse(ctx context.Context, inv *invocation, f *rehearseFlags, args []
 		return err
 	}
 	if f.PrintPolicy {
-		policy, problems := rehearsal.Policy(p.views)
-		if problems.HasErrors() {
-			return problems
-		}
-		inv.streams.Diagnostics(problems)
-		return views.WriteJSON(inv.streams.Out, policy)
+		return printPolicy(ctx, b, p.views)
 	}
 	failing, err := resolveFailAt(p.views, c.desired, f.FailAt)
 	if err != nil {
@@ -104,6 +99,22 @@ func runRehearse(ctx context.Context, inv *invocation, f *rehearseFlags, args []
 		return exitError{exitFailed}
 	}
 	return err
+}
+
+// printPolicy prints the IAM policy of the role that deploys the planned stacks.
+func printPolicy(ctx context.Context, b *backend, plans []plan.StackView) (err error) {
+	var ofKey []plan.Need
+	if keyNeeds := b.plane.Capabilities().KeyNeeds; keyNeeds != nil {
+		if ofKey, err = keyNeeds(ctx); err != nil {
+			return err
+		}
+	}
+	policy, problems := rehearsal.Policy(plans, ofKey...)
+	if problems.HasErrors() {
+		return problems
+	}
+	b.streams.Diagnostics(problems)
+	return views.WriteJSON(b.streams.Out, policy)
 }
 
 // resolveFailAt looks up the resource that --fail-at names, for example by its construct path. It returns the resource's name in the form

@@ -253,6 +253,7 @@ func (p *Plane) Capabilities() plane.Capabilities {
 	c.Published = p.configuredAssetStorage
 	c.StateBuckets = p.stateBuckets
 	c.WarmUp = p.warmUp
+	c.KeyNeeds = p.keyNeeds
 	c.FunctionLogs = p.functionLogs
 	c.Successor = p.successor
 	c.Explain = p.heartbeat.explain

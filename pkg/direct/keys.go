@@ -12,8 +12,10 @@ import (
 	"github.com/slipway-cdk/slipway/internal/aws/awscall"
 	"github.com/slipway-cdk/slipway/internal/aws/descriptor"
 	"github.com/slipway-cdk/slipway/internal/model/layout"
+	"github.com/slipway-cdk/slipway/internal/model/partition"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
+	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/secret"
 )
 
@@ -46,6 +48,22 @@ func (p *Plane) sealer(ctx context.Context) (secret.Sealer, error) {
 	cfg := p.cfg.Copy()
 	cfg.Region = found.Region
 	return &secret.SSMKeys{Client: ssm.NewFromConfig(cfg), Name: KeysParameter(found.Name)}, nil
+}
+
+// keyNeeds returns the permissions for the calls of sealer. The caller's own credentials make them, so a role that only deploys the stacks
+// needs none.
+func (p *Plane) keyNeeds(ctx context.Context) ([]plan.Need, error) {
+	found, err := p.bucket.Found(ctx)
+	if err != nil || p.opts.Role != "" || p.opts.Roles[found.Owner] != "" {
+		return nil, err
+	}
+	parameter := func(region, name string) []string {
+		return []string{"arn:" + partition.Of(region).Name + ":ssm:" + region + ":" + found.Owner + ":parameter" + name}
+	}
+	return []plan.Need{
+		{Actions: []string{"ssm:GetParameter"}, Resources: parameter(p.planeRegion, descriptor.Parameter(cmp.Or(p.plane, descriptor.DefaultName)))},
+		{Actions: []string{"ssm:GetParameter", "ssm:PutParameter"}, Resources: parameter(found.Region, KeysParameter(found.Name))},
+	}, nil
 }
 
 // requireNoControlPlaneKey returns an error if a control plane has stored a key in the state bucket. It replaces the search for a control

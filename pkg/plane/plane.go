@@ -94,6 +94,8 @@ type Capabilities struct {
 	RolloutPaused func(ctx context.Context, id string) (bool, error)
 	// Ready waits for the background lookups that began when this Plane was opened, and returns their diagnostics.
 	Ready func(ctx context.Context) (diag.Diagnostics, error)
+	// KeyNeeds returns the permissions for the key that protects secrets, in a mode where the role that deploys uses that key itself.
+	KeyNeeds func(ctx context.Context) ([]plan.Need, error)
 	// WarmUp does the preparations for a deploy that can overlap with the app's synthesis. It stops when ctx ends. It returns an error only
 	// if no deploy can succeed.
 	WarmUp func(ctx context.Context) error

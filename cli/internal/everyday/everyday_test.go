@@ -24,6 +24,7 @@ import (
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/testsupport/golden"
 	"github.com/slipway-cdk/slipway/internal/testsupport/sample"
+	"github.com/slipway-cdk/slipway/pkg/direct"
 )
 
 const (
@@ -253,7 +254,9 @@ func (l *lifecycleTest) destroy() error {
 }
 
 func (l *lifecycleTest) nothingLeft() error {
-	if left := l.census.added(l.account); len(left) > 0 {
+	// The first deploy with a secret creates the key of --direct, which belongs to the state bucket and not to the app.
+	isKey := func(item string) bool { return item == "ssm Name "+direct.KeysParameter("cdkd-state-"+l.id) }
+	if left := slices.DeleteFunc(l.census.added(l.account), isKey); len(left) > 0 {
 		return fmt.Errorf("these resources are left: %s", strings.Join(left, ", "))
 	}
 	if now := l.foreign(); !slices.Equal(now, l.invariants.foreignFacts) {

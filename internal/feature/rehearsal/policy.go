@@ -23,8 +23,8 @@ import (
 const inlineLimit = 10_240
 
 // Policy returns the IAM policy that a role needs to create, update and delete the stacks in plans. It also returns warnings if the policy
-// may lack permissions or may be too large.
-func Policy(plans []plan.StackView) (iampolicy.Document, diag.Diagnostics) {
+// may lack permissions or may be too large. ofMode is what the role needs for Slipway itself.
+func Policy(plans []plan.StackView, ofMode ...plan.Need) (iampolicy.Document, diag.Diagnostics) {
 	var warnings diag.Diagnostics
 	for _, v := range plans {
 		if v.Outline == nil || len(v.Outline.Needs) == 0 {
@@ -40,11 +40,11 @@ func Policy(plans []plan.StackView) (iampolicy.Document, diag.Diagnostics) {
 			})
 		}
 	}
-	policy := merge(plans, func(_, resource string) string { return resource })
+	policy := merge(plans, ofMode, func(_, resource string) string { return resource })
 	if size(policy) <= inlineLimit {
 		return policy, warnings
 	}
-	policy = merge(plans, widened)
+	policy = merge(plans, ofMode, widened)
 	d := diag.Diagnostic{
 		Severity: diag.Warning, Code: "policy_broad", Summary: "the policy allows all names that begin with a stack's name",
 		Detail: fmt.Sprintf("a policy that names each resource would exceed IAM's limit of %d characters", inlineLimit),
@@ -75,10 +75,10 @@ func widened(stack, resource string) string {
 }
 
 // merge builds one policy from the permissions that the plans need. Actions that apply to exactly the same resources share a statement.
-func merge(plans []plan.StackView, pattern func(stack, resource string) string) iampolicy.Document {
+func merge(plans []plan.StackView, ofMode []plan.Need, pattern func(stack, resource string) string) iampolicy.Document {
 	resources := map[string][]string{}
 	for _, v := range plans {
-		for _, n := range slices.Concat(storageProbe(v), registration(v), v.Outline.Needs) {
+		for _, n := range slices.Concat(storageProbe(v), registration(v), ofMode, v.Outline.Needs) {
 			patterns := collections.Map(n.Resources, func(resource string) string { return pattern(v.Stack, resource) })
 			for _, action := range n.Actions {
 				resources[action] = append(resources[action], patterns...)

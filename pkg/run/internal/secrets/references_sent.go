@@ -3,6 +3,7 @@ package secrets
 import (
 	"context"
 	"encoding/json"
+	"fmt"
 	"maps"
 	"slices"
 
@@ -37,9 +38,10 @@ func (vault Vault) secretDigests(ctx context.Context, in runstore.OperationInput
 	})
 	digests := map[string]string{}
 	for path, value := range values {
-		digest, err := vault.Digest(ctx, runlog.StackRef{Account: in.Account, Region: in.Region}, physicalID+path, value)
+		// The digest does not include the stack's name, so that it stays valid when the resource moves.
+		digest, err := vault.digest(ctx, runlog.StackRef{Account: in.Account, Region: in.Region}, physicalID+path, value)
 		if err != nil {
-			return nil, err
+			return nil, fmt.Errorf("digesting the secrets of %s in stack %s: %w", in.Operation.LogicalID, in.Stack, err)
 		}
 		digests[path] = digest
 	}

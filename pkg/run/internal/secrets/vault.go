@@ -33,15 +33,19 @@ var ErrNoVault = diag.Diagnostics{{
 // Digest returns a keyed digest of a value. It includes the stack and the label what, so equal values in different places have different
 // digests.
 func (vault Vault) Digest(ctx context.Context, s runlog.StackRef, what string, v any) (string, error) {
-	body, err := format.Marshal(v)
-	if err != nil {
-		return "", fmt.Errorf("digesting %s of stack %s: %w", what, s.Name, err)
-	}
-	digest, err := vault.Vault.Sealer.Digest(ctx, strings.Join([]string{s.Account, s.Region, s.Name, what}, "/"), body)
+	digest, err := vault.digest(ctx, s, what, v)
 	if err != nil {
 		return "", fmt.Errorf("digesting %s of stack %s: %w", what, s.Name, err)
 	}
 	return digest, nil
+}
+
+func (vault Vault) digest(ctx context.Context, s runlog.StackRef, what string, v any) (string, error) {
+	body, err := format.Marshal(v)
+	if err != nil {
+		return "", err
+	}
+	return vault.Vault.Sealer.Digest(ctx, strings.Join([]string{s.Account, s.Region, s.Name, what}, "/"), body)
 }
 
 // sealed is the vault entry of one operation.
