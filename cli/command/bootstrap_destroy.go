@@ -68,10 +68,11 @@ func previewsWarning(ctx context.Context, index stackgroup.Index, machine string
 	if err != nil {
 		return notListed("previews", "s3:GetObject", err)
 	}
-	var names []string
+	var names, data []string
 	for _, g := range groups.Sorted() {
 		if g.Preview && g.Plane == machine {
 			names = append(names, g.Name)
+			data = append(data, stackgroup.ReadGroupData(ctx, index.States, g).SentenceOn("Preview "+g.Name))
 		}
 	}
 	if len(names) == 0 {
@@ -80,7 +81,7 @@ func previewsWarning(ctx context.Context, index stackgroup.Index, machine string
 	return diag.Diagnostics{{
 		Severity: diag.Warning, Code: "previews_left", Summary: "previews would no longer be destroyed when they expire", Detail: strings.Join(names, ", "),
 		Next: "Destroy them first with `slipway destroy --preview NAME`, or later with `slipway gc --previews --delete --direct`. " +
-			"That deletes all their data, which `slipway destroy --preview NAME --dry-run` lists.",
+			"That deletes all their data. " + strings.Join(data, " "),
 	}}
 }
 

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/cli/internal/locate"
+	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
 	"github.com/slipway-cdk/slipway/internal/model/addrs"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -108,7 +109,7 @@ func deployedStack(ctx context.Context, b *backend, address string, fromState bo
 		}
 		return s, nil
 	}
-	d := notDeployed(diag.Error, ref, deployed)
+	d := notDeployed(ctx, b, diag.Error, ref, deployed)
 	switch {
 	case len(deployed) > 0:
 	case unmatched != nil:
@@ -122,14 +123,15 @@ func deployedStack(ctx context.Context, b *backend, address string, fromState bo
 
 // notDeployed returns a diagnostic saying that there is no stack to destroy at ref. The namesakes argument lists the stacks with the same
 // name that are deployed elsewhere.
-func notDeployed(severity diag.Severity, ref runlog.StackRef, namesakes []runlog.StackRef) diag.Diagnostic {
+func notDeployed(ctx context.Context, b *backend, severity diag.Severity, ref runlog.StackRef, namesakes []runlog.StackRef) diag.Diagnostic {
 	d := diag.Diagnostic{
 		Severity: severity, Code: "stack_not_deployed", Summary: fmt.Sprintf("stack %q is not deployed in %s", ref.Name, locate.DescribePlace(ref)),
 		Next: "`slipway state list` shows the stacks that have been deployed.",
 	}
 	if len(namesakes) > 0 {
 		d.Detail = "a stack with that name is deployed in " + locate.DescribePlace(namesakes[0])
-		d.Next = "To see what a destroy of that one would delete, add --account " + namesakes[0].Account + " --region " + namesakes[0].Region + " --dry-run."
+		d.Next = stackgroup.ReadData(ctx, locate.StatesOf(b.plane), namesakes[0]).Sentence() +
+			" To see what a destroy of that one would delete, add --account " + namesakes[0].Account + " --region " + namesakes[0].Region + " --dry-run."
 	}
 	return d
 }
@@ -152,7 +154,7 @@ func warnDeployedElsewhere(ctx context.Context, b *backend, stacks []*assembly.S
 		ref := locate.TargetOf(s, b.selector.Home)
 		namesakes := slices.DeleteFunc(slices.Clone(deployed), func(at runlog.StackRef) bool { return at.Name != s.Name })
 		if len(namesakes) > 0 && !locate.IsAmong(namesakes, ref) {
-			b.streams.Diagnostics(diag.Diagnostics{notDeployed(diag.Warning, ref, namesakes)})
+			b.streams.Diagnostics(diag.Diagnostics{notDeployed(ctx, b, diag.Warning, ref, namesakes)})
 		}
 	}
 }

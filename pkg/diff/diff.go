@@ -63,6 +63,9 @@ type Change struct {
 	// RebuiltIndexes lists the global secondary indexes that are deleted and recreated when a DynamoDB table is updated. The planner requires
 	// the user's consent to rebuild them.
 	RebuiltIndexes []string `json:"rebuiltIndexes,omitempty"`
+	// DeletesOutside says what a resource of a preview deletes outside that preview, such as "deletes objects in shared-site". The planner
+	// sets it.
+	DeletesOutside []string `json:"deletesOutside,omitempty"`
 	// DeleteFirst is true if the old resource and its replacement can't coexist, so the old one is deleted first.
 	DeleteFirst bool `json:"deleteFirst,omitempty"`
 	// DeletedBefore lists the resources whose change has to wait for the delete of this one, for example because this one is a part of them.

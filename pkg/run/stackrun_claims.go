@@ -90,7 +90,7 @@ func refuseConflict(c claims.Conflict) diag.Diagnostics {
 	}
 	if c.Lock == nil {
 		d.Detail = "its run " + c.Claimant.RunID + " has failed, and can still be rolled back"
-		d.Next = "Deploy, roll back or destroy that stack first, or deploy both stacks together."
+		d.Next = "Deploy or roll back that stack first, or deploy both stacks together."
 	}
 	return diag.Diagnostics{d}
 }

@@ -79,6 +79,7 @@ func TestWithTheCDK(t *testing.T) {
 			t.Errorf("got this output, want %q once:\n%s", warning, said)
 		}
 	})
+	t.Run("a preview names what it shares", func(t *testing.T) { checkSharing(t, term) })
 	t.Run("the template of a product is an asset", func(t *testing.T) {
 		assets := must(assembly.Read(filepath.Join(term.account.dir, "product"))).Stacks[0].Assets
 		if len(assets) != 1 {

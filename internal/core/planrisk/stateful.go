@@ -50,6 +50,7 @@ func DataRisks(v plan.StackView) (risks []DataRisk) {
 		if len(c.Switches) > 0 {
 			risk = withSwitches(risk, c)
 		}
+		risk = withOutside(risk, c)
 		if risk.Reason != "" {
 			risk.StackChange = StackChange{v.Stack, c}
 			risks = append(risks, risk)

@@ -80,6 +80,21 @@ func ReadData(ctx context.Context, states stackstate.Bucket, ref runlog.StackRef
 	return dataAmong(list)
 }
 
+// ReadGroupData reads the stateful resources of a group's stacks, and names each with its stack. After an error they are not known.
+func ReadGroupData(ctx context.Context, states stackstate.Bucket, g Group) Data {
+	all := Data{known: true}
+	for _, e := range g.Stacks {
+		d := ReadData(ctx, states, e.StackRef)
+		if !d.known {
+			return d
+		}
+		for _, name := range d.names {
+			all.names = append(all.names, e.Name+"/"+name)
+		}
+	}
+	return all
+}
+
 // DataOf returns the stateful resources in a state, which may be nil. A nested stack counts as one, because its state is not read.
 func DataOf(rec *state.Record) Data {
 	var list []Resource
@@ -107,11 +122,19 @@ func (d Data) Possible() bool { return !d.known || len(d.names) > 0 }
 
 // Sentence says which data the stack has.
 func (d Data) Sentence() string {
+	if !d.known {
+		return "Its state can't be read, so it may have data."
+	}
+	return d.SentenceOn("It")
+}
+
+// SentenceOn is like Sentence, but begins with the given subject, such as "Stack Web".
+func (d Data) SentenceOn(subject string) string {
 	switch {
 	case !d.known:
-		return "Its state can't be read, so it may have data."
+		return subject + " may have data, because its state can't be read."
 	case len(d.names) == 0:
-		return "It has no stateful resource."
+		return subject + " has no stateful resource."
 	}
-	return "It has data in " + texts.FirstFew(d.names, maxNamed) + "."
+	return subject + " has data in " + texts.FirstFew(d.names, maxNamed) + "."
 }

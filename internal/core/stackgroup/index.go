@@ -100,7 +100,7 @@ func (all Groups) Admits(spec Spec, limit *Limit) diag.Diagnostics {
 	return diag.Diagnostics{{
 		Severity: diag.Error, Code: codes.NotAdmitted, Summary: "the admission rule allows no further preview",
 		Detail: fmt.Sprintf("its limit is %d, and it has %d", limit.Max, count),
-		Next:   "Destroy one with `slipway destroy --group NAME`, or wait until one expires. `slipway gc --previews` lists them.",
+		Next:   "Wait until a preview expires or its owner removes it. `slipway gc --previews` lists them.",
 	}}
 }
 

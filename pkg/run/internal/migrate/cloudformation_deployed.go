@@ -11,6 +11,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/slipway-cdk/slipway/internal/aws/cfn"
+	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
 	"github.com/slipway-cdk/slipway/internal/model/customresource"
 	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -186,7 +187,7 @@ func checkSteady(d *stackDraft, old *cfn.Stack) error {
 	switch {
 	case d.Working.Persisted != nil:
 		return d.Refusal("stack_exists", "", "stack "+d.Name+" already has state, in addition to the stack in CloudFormation",
-			"Destroy it, or remove its state with `slipway state rm`.")
+			stackgroup.DataOf(d.Working.Persisted).Sentence()+" Destroy it, or remove its state with `slipway state rm`.")
 	case old == nil:
 		return d.Refusal("stack_not_found", "", "CloudFormation has lost the nested stack "+d.Name, "Deploy the app with cdk once more.")
 	case !old.Steady():

@@ -21,6 +21,7 @@ type deployment struct {
 	plans        []*Stack
 	earlier      *resolver.EarlierStacks
 	destinations *destinationCheck
+	outsideUses  []outsideUse
 	diags        diag.Diagnostics
 }
 

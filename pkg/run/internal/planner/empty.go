@@ -22,7 +22,7 @@ func EmptyStacks(req request.Request) (diags diag.Diagnostics) {
 }
 
 // checkEmptiedMember refuses to destroy an empty stack through a deploy that could not update it, because it belongs to another group.
-func checkEmptiedMember(s request.Stack, was stackgroup.Membership, spec stackgroup.Spec) diag.Diagnostics {
+func checkEmptiedMember(s request.Stack, was stackgroup.Membership, spec stackgroup.Spec, data stackgroup.Data) diag.Diagnostics {
 	otherGroup := was.Name != "" && spec.Name != "" && !spec.Change
 	if !was.Preview && !spec.Preview && !otherGroup {
 		return nil
@@ -33,6 +33,6 @@ func checkEmptiedMember(s request.Stack, was stackgroup.Membership, spec stackgr
 	}
 	return diag.Diagnostics{{
 		Severity: diag.Error, Summary: "stack " + s.Name + " has no resources any more, but this deploy can't destroy it", Detail: detail,
-		Next: "Leave the stack out, or run `slipway destroy " + s.Name + "`.",
+		Next: data.Sentence() + " Leave the stack out, or run `slipway destroy " + s.Name + "`.",
 	}}
 }

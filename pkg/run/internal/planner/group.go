@@ -67,7 +67,7 @@ func (c *planning) checkMemberToRemove() diag.Diagnostics {
 	was, exists, other := c.membership()
 	switch {
 	case s.Part.Emptied && other:
-		return checkEmptiedMember(s, was, spec)
+		return checkEmptiedMember(s, was, spec, stackgroup.DataOf(c.working.Persisted))
 	case s.Part.Emptied:
 	case spec.Name != "" && other:
 		return c.refuseMember("does not belong to "+stackgroup.Title(spec.Name, spec.Preview), "", "Run the command again.")
@@ -80,25 +80,35 @@ func (c *planning) checkMemberToRemove() diag.Diagnostics {
 }
 
 // checkMemberToDeploy refuses to deploy a stack that can't be in the group of the request.
-func (c *planning) checkMemberToDeploy() diag.Diagnostics {
+func (c *planning) checkMemberToDeploy(ctx context.Context) (diag.Diagnostics, error) {
 	spec := c.req.Options.Group
 	was, _, other := c.membership()
 	switch {
 	case c.req.Options.Task != nil:
 	case spec.Preview && c.req.Options.ImportExisting:
-		return c.refuseMember("can't import resources", "nothing can be imported into a preview", "Leave out --import-existing-resources.")
+		return c.refuseMember("can't import resources", "nothing can be imported into a preview", "Leave out --import-existing-resources."), nil
 	case other && was.Preview:
 		return c.refuseMember("belongs to preview "+was.Name, "it is destroyed with all its data when that preview expires",
-			"Pass --preview "+was.Name+", or first run `slipway destroy --group "+was.Name+"`.").WithCode(codes.StackInPreview)
+			"Pass --preview "+was.Name+", or first run `slipway destroy --group "+was.Name+"`. "+c.dataOfGroup(ctx, was.Name).SentenceOn("The preview")).WithCode(codes.StackInPreview), nil
 	case other && spec.Preview:
 		return c.refuseMember("exists outside preview "+spec.Name, "an existing stack can't become part of a preview",
-			"Put the context value "+stackgroup.ContextKey+" into the stack's name, or leave the stack out with --exclusively.")
+			"Put the context value "+stackgroup.ContextKey+" into the stack's name, or leave the stack out with --exclusively."), nil
 	case spec.Preview && c.plan.file.Identity.Instance == "":
-		return c.refuseMember("can't be part of a preview", "its state format has no instance ID", "Unset "+state.FormatVariable+".")
+		return c.refuseMember("can't be part of a preview", "its state format has no instance ID", "Unset "+state.FormatVariable+"."), nil
 	case !c.at.nested && other && was.Name != "" && spec.Name != "" && !spec.Change:
-		return c.refuseMember("belongs to group "+was.Name, "", "Pass --group "+was.Name+", or add --change-group to move it to group "+spec.Name+".")
+		return c.refuseMember("belongs to group "+was.Name, "", "Pass --group "+was.Name+", or add --change-group to move it to group "+spec.Name+"."), nil
 	}
-	return nil
+	return nil, nil
+}
+
+// dataOfGroup returns the stateful resources of a group. They are not known if the index can't be read or lacks the group.
+func (planner Planner) dataOfGroup(ctx context.Context, name string) stackgroup.Data {
+	all, err := planner.groups().Read(ctx)
+	g, listed := all[name]
+	if err != nil || !listed {
+		return stackgroup.Data{}
+	}
+	return stackgroup.ReadGroupData(ctx, planner.States, g)
 }
 
 func (c *planning) refuseMember(summary, detail, next string) diag.Diagnostics {

@@ -187,7 +187,8 @@ func (planner Planner) blamePreviews(ctx context.Context, req request.Request, d
 		for i, d := range diags {
 			if g.Preview && g.Name != req.Options.Group.Name && d.Severity == diag.Error && d.Code != codes.StackInPreview &&
 				slices.ContainsFunc(g.Stacks, func(e stackgroup.Entry) bool { return e.Name != d.Stack && planner.causes(ctx, e.StackRef, d) }) {
-				diags[i].Next = texts.JoinNonEmpty(" ", "Preview "+g.Name+" is in the way, and `slipway destroy --group "+g.Name+"` removes it.", d.Next)
+				data := stackgroup.ReadGroupData(ctx, planner.States, g).Sentence()
+				diags[i].Next = texts.JoinNonEmpty(" ", "Preview "+g.Name+" is in the way, and `slipway destroy --group "+g.Name+"` removes it.", data, d.Next)
 			}
 		}
 	}

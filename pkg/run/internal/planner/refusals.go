@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
 	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
@@ -100,7 +101,7 @@ func (c *planning) checkOwnership(ctx context.Context) (diag.Diagnostics, error)
 	return diag.Diagnostics{{
 		Severity: diag.Error, Code: "stack_under_other_prefix", Summary: fmt.Sprintf("stack %s is deployed under the prefix %s of this bucket", s.Name, prefix),
 		Detail: "the stack would have two states, each with some of its resources",
-		Next:   "Destroy it there, give this stack another name, or use the other prefix.",
+		Next:   "Use the other prefix, or give this stack another name.",
 	}}, nil
 }
 
@@ -117,7 +118,8 @@ func (c *planning) checkProtectionOfEmptied() diag.Diagnostics {
 	if !c.stack.Part.Emptied {
 		return nil
 	}
-	return c.refuseProtected("Keep a resource in the stack, or run `slipway destroy " + c.stack.Name + " --remove-protection`.")
+	data := stackgroup.DataOf(c.working.Persisted).Sentence()
+	return c.refuseProtected(data + " Keep a resource in the stack, or run `slipway destroy " + c.stack.Name + " --remove-protection`.")
 }
 
 func (c *planning) refuseProtected(next string) diag.Diagnostics {

@@ -14,6 +14,7 @@ import (
 
 // review judges the plans of a deployment in which every stack could be planned.
 func (d *deployment) review(ctx context.Context) (err error) {
+	d.findOutsideUses(ctx)
 	if err := d.judge(ctx, ofPlans, ofDestinations); err != nil {
 		return err
 	}

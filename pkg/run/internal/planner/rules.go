@@ -25,7 +25,7 @@ var (
 	// A nested stack is destroyed and rolled back with its parent, and its name is derived.
 	ofIdentity = phase[*planning]{
 		{code: "wrong_group", in: destroy | rollback | outermost, judge: pure((*planning).checkMemberToRemove)},
-		{code: "wrong_group", in: deploy, judge: pure((*planning).checkMemberToDeploy)},
+		{code: "wrong_group", in: deploy, judge: (*planning).checkMemberToDeploy},
 		{code: "invalid_stack_name", in: deploy | outermost, ifValid: true, judge: pure((*planning).checkStackName)},
 		{code: "journal_unreadable", in: deploy, ifValid: true, judge: (*planning).checkJournal},
 	}
@@ -119,6 +119,7 @@ var (
 	ofPlans = phase[*deployment]{
 		{code: "reader_not_written_again", in: deploy | rollback | inDeployment | outermost, judge: (*deployment).warnOfStaleReaders},
 		{code: "probable_move", in: inDeployment | outermost, judge: pure((*deployment).suggestMoves)},
+		{code: "preview_uses_outside", in: deploy | inDeployment | outermost, judge: pure((*deployment).warnOfOutsideUses)},
 	}
 	ofDestinations = phase[*deployment]{
 		{code: "asset_destination", in: deploy | inDeployment | outermost, lenient: true, judge: pure((*deployment).checkDestinations)},

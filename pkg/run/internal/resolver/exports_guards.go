@@ -7,9 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
 	"github.com/slipway-cdk/slipway/internal/model/stackstate"
-	"github.com/slipway-cdk/slipway/pkg/template"
-
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
@@ -18,6 +17,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
+	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
 // ExportGuard protects the exports and outputs that other stacks read, and keeps export names unique. It finds readers and owners in the
@@ -69,7 +69,7 @@ func (g ExportGuard) Guard(ctx context.Context, req request.Request, s request.S
 		if s.Restore.Reverts() {
 			d.Severity = diag.Warning
 			d.Summary = "the export " + name + " is imported, so the resources behind its present value are not deleted yet"
-			d.Next = "Destroy those stacks, or deploy them together with this one."
+			d.Next = "Deploy those stacks together with this one, or without the import."
 		}
 		diags = append(diags, d)
 	}
@@ -241,7 +241,7 @@ func (g ExportGuard) GuardRemoval(ctx context.Context, removed, deployment []req
 				diags = append(diags, diag.Diagnostic{
 					Severity: diag.Error, Code: "export_in_use", Stack: s.Name,
 					Summary: fmt.Sprintf("stack %s (%s) still imports %s from %s", r.Stack.Name, r.Stack.Region, r.Name, s.Name),
-					Next:    "Destroy that stack first, or take the import out of it and deploy it.",
+					Next:    g.dataOf(ctx, r.Stack) + " Destroy that stack first, or take the import out of it and deploy it.",
 				})
 			}
 		}
@@ -268,4 +268,10 @@ func warnUnread(s request.Stack, unread []state.Unread) diag.Diagnostics {
 		})
 	}
 	return diags
+}
+
+// dataOf says which data an importing stack has.
+func (g ExportGuard) dataOf(ctx context.Context, stack runlog.StackRef) string {
+	stack.Name = state.OutermostStack(stack.Name)
+	return stackgroup.ReadData(ctx, g.States, stack).SentenceOn("Stack " + stack.Name)
 }
