@@ -50,7 +50,7 @@ func TestAFailedRevertSwitchesBackToThePresentTable(t *testing.T) {
 	w := newReplacedTable(t)
 	other := w.otherStack(revertResource{shape: 1})
 	w.succeed("deploy", "--yes", "--app", other)
-	if code, _, _ := w.run("rollout", "revert", "prod", "--until-approval"); code != exitFailed {
+	if code, _, _ := w.run("rollout", "watch", w.approveRevert()); code != exitFailed {
 		w.broken("the revert has not failed, although the name of its topic is taken")
 	}
 	w.wantTable(w.second)
@@ -58,8 +58,19 @@ func TestAFailedRevertSwitchesBackToThePresentTable(t *testing.T) {
 		w.broken("the list does not show that the revert has failed")
 	}
 	w.succeed("destroy", "--yes", "--app", other)
-	w.rollout("revert", "prod", "--until-approval")
+	w.rollout("watch", w.approveRevert())
 	w.wantTable(w.first)
+}
+
+// approveRevert starts a revert, which must ask before it switches back to the first table. It approves the revert and returns its ID.
+func (w replacedTable) approveRevert() string {
+	w.Helper()
+	r := w.rollout("revert", "prod", "--until-approval")
+	if r.Status != eventlog.Waiting || !strings.Contains(r.Approval.Reason, w.first) || !strings.Contains(r.Approval.Reason, w.second) {
+		w.broken("the revert is %s with the request %+v, want one that names both tables", r.Status, r.Approval)
+	}
+	w.must(w.plane.Capabilities().Rollouts.Decide(w.Context(), r.ID, spec.Decision{Reply: r.Approval.Reply, Result: spec.Approve}))
+	return r.ID
 }
 
 func TestARevertIsStaleIfItsRetainedTableIsTakenAfterThePlan(t *testing.T) {

@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"reflect"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -240,6 +241,9 @@ func (w *revertWalk) remembered() []string {
 	return ids
 }
 
+// leavesTable matches the request to switch back to an earlier table, which excuses no difference from the version.
+var leavesTable = regexp.MustCompile(`\S+ leaves \S+ \S+, which is in use`)
+
 func (w *revertWalk) revert() {
 	ids := w.remembered()
 	id := ids[w.rng.IntN(len(ids))]
@@ -248,6 +252,7 @@ func (w *revertWalk) revert() {
 	if r.Status == eventlog.Waiting {
 		asked = r.Approval.Reason
 		w.log = append(w.log, "it asks: "+asked)
+		asked = leavesTable.ReplaceAllString(asked, "")
 		w.must(w.plane.Capabilities().Rollouts.Decide(w.Context(), r.ID, spec.Decision{Reply: r.Approval.Reply, Result: spec.Approve}))
 		w.rollout("watch", r.ID)
 	}

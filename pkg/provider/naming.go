@@ -7,6 +7,7 @@ import (
 	"maps"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/model/partition"
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/internal/util/lazy"
 )
@@ -127,7 +128,7 @@ func (n Named) Poll(ctx context.Context, req Request, h Handle) (Progress, error
 }
 
 func withName(req Request) Request {
-	rule := resourcetype.NameRuleIn(req.Type, req.Region)
+	rule := resourcetype.NameRuleIn(req.Type, partition.Of(req.Region).Name, req.Region)
 	if rule.Property == "" {
 		return req
 	}

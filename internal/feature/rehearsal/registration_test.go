@@ -13,7 +13,7 @@ func TestARoleThatPushesImagesToSlipwaysStorageMayRegisterItsStateBucket(t *test
 		repository := "arn:aws:ecr:eu-west-1:111122223333:repository/" + prefix + "-container-assets-111122223333-eu-west-1"
 		v := plan.StackView{Account: "111122223333", Region: "eu-west-1"}
 		v.Outline = &plan.Outline{Needs: []plan.Need{{Actions: []string{"ecr:PutImage"}, Resources: []string{repository}}}}
-		policy := merge([]plan.StackView{v}, func(_, resource string) string { return resource })
+		policy := merge([]plan.StackView{v}, nil, func(_, resource string) string { return resource })
 		if decision, err := iampolicy.Evaluate(call, policy); err != nil || decision.Allowed != want {
 			t.Errorf("the policy for %s allows the registration: %t, want %t: %v", repository, decision.Allowed, want, err)
 		}

@@ -4,8 +4,6 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"strings"
-
-	"github.com/slipway-cdk/slipway/internal/model/partition"
 )
 
 const (
@@ -36,12 +34,12 @@ func StackInName(rule NameRule, stack, logicalID, end string) string {
 }
 
 // NameRuleIn returns the rule for a type's generated names in a region. It keeps the ARN short enough for the services that use the resource.
-func NameRuleIn(typeName, region string) NameRule {
+func NameRuleIn(typeName, partition, region string) NameRule {
 	facts := Of(typeName)
 	rule := facts.Name
 	if facts.MaxARNLen > 0 {
 		const account = "123456789012"
-		around := strings.Join([]string{"arn", partition.Of(region).Name, facts.ARN.Service, region, account, facts.ARN.Resource}, ":")
+		around := strings.Join([]string{"arn", partition, facts.ARN.Service, region, account, facts.ARN.Resource}, ":")
 		rule.MaxLen = min(rule.MaxLen, facts.MaxARNLen-len(around)+len("{id}"))
 	}
 	return rule

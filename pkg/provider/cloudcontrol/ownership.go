@@ -41,7 +41,7 @@ func mayHaveOthersData(req provider.Request, id string, failure *provider.Error)
 
 // hasGeneratedName reports whether the name in a request is the one that provider.Named generates for a resource without a custom name.
 func hasGeneratedName(req provider.Request) bool {
-	rule := resourcetype.NameRuleIn(req.Type, req.Region)
+	rule := resourcetype.NameRuleIn(req.Type, partition.Of(req.Region).Name, req.Region)
 	if rule.Property == "" {
 		return false
 	}

@@ -21,7 +21,8 @@ func (c *comparison) renameParents(ctx context.Context) (edits []SlotEdit, _ err
 			continue
 		}
 		was := c.working.Persisted.Resources[change.LogicalID]
-		from, to := facts.ParentByID, facts.ParentByName
+		from := facts.ParentByID
+		to := facts.ParentByName
 		if was.Properties[from] == nil {
 			from, to = to, from
 		}
@@ -30,15 +31,12 @@ func (c *comparison) renameParents(ctx context.Context) (edits []SlotEdit, _ err
 			continue
 		}
 		renamed := collections.Merge(collections.Omit(was.Properties, from), map[string]any{to: desired[to]})
-		byID, byName := was.Properties, renamed
-		if to == facts.ParentByID {
-			byID, byName = renamed, was.Properties
-		}
-		parent, err := c.parentNamed(ctx, was, byName[facts.ParentByName])
+		both := collections.Merge(was.Properties, renamed)
+		parent, err := c.parentNamed(ctx, was, both[facts.ParentByName])
 		if err != nil {
 			return nil, err
 		}
-		if parent == path.Base(physical.Text(byID[facts.ParentByID])) {
+		if parent == path.Base(physical.Text(both[facts.ParentByID])) {
 			edits = append(edits, SlotEdit{LogicalID: change.LogicalID, Properties: renamed})
 		}
 	}

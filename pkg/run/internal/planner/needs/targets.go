@@ -51,7 +51,7 @@ func (c *collector) own(r Resource) []target {
 			r = c.byID[r.LogicalID][i] // It keeps its name.
 		}
 	}
-	rule := resourcetype.NameRuleIn(r.Type, c.Region)
+	rule := resourcetype.NameRuleIn(r.Type, intrinsic.PartitionOf(c.Region), c.Region)
 	custom := r.Properties[cmp.Or(rule.Property, resourcetype.PolicyScopeOf(r.Type).Name)]
 	name := literal(physical.Text(custom))
 	switch {
