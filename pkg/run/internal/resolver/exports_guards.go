@@ -231,12 +231,14 @@ func (g ExportGuard) GuardRemoval(ctx context.Context, removed, deployment []req
 		}
 		diags = append(diags, warnUnread(s, unread)...)
 		outputs := map[string][]string{}
+		stacks := map[string]runlog.StackRef{}
 		for _, r := range readers {
 			output, weak := crossstack.ParseOutput(r.Name)
 			switch {
 			case r.idAmong(deployment) != "":
 			case weak:
 				outputs[r.Label(s.StackRef)] = append(outputs[r.Label(s.StackRef)], output.Name)
+				stacks[r.Label(s.StackRef)] = r.Stack
 			default:
 				diags = append(diags, diag.Diagnostic{
 					Severity: diag.Error, Code: "export_in_use", Stack: s.Name,
@@ -249,7 +251,7 @@ func (g ExportGuard) GuardRemoval(ctx context.Context, removed, deployment []req
 			diags = append(diags, diag.Diagnostic{
 				Severity: diag.Warning, Code: "output_in_use", Stack: s.Name, Summary: "stack " + reader + " still uses " + s.Name + ", which is being destroyed",
 				Detail: "it reads " + strings.Join(outputs[reader], ", ") + " with Fn::GetStackOutput, which does not prevent a destroy",
-				Next:   "Destroy that stack too, or deploy it without the reference.",
+				Next:   g.dataOf(ctx, stacks[reader]) + " Destroy that stack too, or deploy it without the reference.",
 			})
 		}
 	}
@@ -270,7 +272,7 @@ func warnUnread(s request.Stack, unread []state.Unread) diag.Diagnostics {
 	return diags
 }
 
-// dataOf says which data an importing stack has.
+// dataOf says which data a reader has, for a message that advises destroying it.
 func (g ExportGuard) dataOf(ctx context.Context, stack runlog.StackRef) string {
 	stack.Name = state.OutermostStack(stack.Name)
 	return stackgroup.ReadData(ctx, g.States, stack).SentenceOn("Stack " + stack.Name)
