@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/internal/core/plancheck"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 )
 
@@ -110,12 +111,13 @@ func runDiff(ctx context.Context, inv *invocation, f *diffFlags, args []string) 
 		return err
 	}
 	defer b.reportExpiry(ctx, f.given.Group)
-	risks := views.RisksOf(p.views)
-	reached := slices.DeleteFunc(levels, func(level string) bool { return !reachesLevel(level, p.views) })
+	differences := plancheck.Differences(p.views)
+	risks := views.RisksOf(differences)
+	reached := slices.DeleteFunc(levels, func(level string) bool { return !reachesLevel(level, differences) })
 	if f.JSON {
 		doc := views.DiffDocument{
 			Simulated:   inv.streams.Simulated,
-			Differences: views.CountPlan(p.views).Any(), PermissionsBroadened: risks.MayBroaden(), Destructive: risks.MayDestroy(),
+			Differences: views.CountPlan(differences).Any(), PermissionsBroadened: risks.MayBroaden(), Destructive: risks.MayDestroy(),
 			Stateful: risks.MayLoseData(), Stacks: p.views, Diagnostics: p.warnings,
 		}
 		if err := views.WriteJSON(inv.streams.Out, doc); err != nil {

@@ -275,6 +275,11 @@ func completeOutcomes(ctx context.Context, plane Plane, stacks []*assembly.Stack
 		}
 		list = append(list, more...)
 	}
+	for i, o := range list {
+		if o.Header.Parent != root.RunID && o.Header.RunID != root.RunID {
+			list[i].Header.Unstable = nil // The run of the outermost stack has them, unless it has rolled them back.
+		}
+	}
 	slices.SortStableFunc(list, func(a, b views.Outcome) int {
 		return position(stacks, a.Header.Stack) - position(stacks, b.Header.Stack)
 	})

@@ -41,6 +41,8 @@ type RunDocument struct {
 	Rollback runlog.Rollback `json:"rollback,omitempty"`
 	// Cancelled is true if the result is FAILED because the run was cancelled.
 	Cancelled bool `json:"cancelled,omitempty"`
+	// Unstable lists the resources of the stack and its nested stacks that AWS was still deploying. --full-wait waits for them.
+	Unstable []runlog.Unstable `json:"unstable,omitempty"`
 }
 
 // ResultDocument is what deploy and destroy print with --json.
@@ -111,6 +113,7 @@ func NewRunDocument(o Outcome) RunDocument {
 	d := RunDocument{
 		RunID: h.RunID, Stack: h.Stack.Name, Account: h.Stack.Account, Region: h.Stack.Region, Command: h.Command, Result: h.Result,
 		Waves: h.Waves, DurationMs: Duration(h).Milliseconds(), Counts: h.Counts, Outputs: o.Outputs, Cancelled: h.Cancelled(),
+		Unstable: h.Unstable,
 	}
 	d.Rollback = h.Rollback
 	if d.Outputs == nil {
@@ -233,6 +236,7 @@ func (s *Streams) ResultAfter(waited time.Duration, root runlog.Header, list []O
 	if len(list) > 1 && (shown != 1 || root.Result != runlog.ResultSucceeded) {
 		s.Out.printWrapped(fmt.Sprintf("%s  %s in %s: %s", p.bold(plural(len(listed), "stack")), endingWord(p, root), Elapsed(cmp.Or(waited, Duration(root))), CountsLine(total)+rolledBackStacks(list)), tailIndent)
 	}
+	s.unstable(root, list)
 	s.SaySimulated()
 	s.saidSimulated = true
 }

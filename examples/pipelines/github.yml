@@ -46,7 +46,7 @@ jobs:
           role-to-assume: ${{ vars.DEPLOY_ROLE }}
           aws-region: ${{ vars.AWS_REGION }}
       # With exec, and without npx, the signal of a cancelled job reaches Slipway, which cancels the run.
-      - run: exec node_modules/.bin/slipway deploy --all --require-approval "$LEVEL" --wait-for-lock 30m --junit reports/junit.xml --trace reports/trace.json
+      - run: exec node_modules/.bin/slipway deploy --all --require-approval "$LEVEL" --full-wait --wait-for-lock 30m --junit reports/junit.xml --trace reports/trace.json
         env:
           LEVEL: ${{ inputs.approve && 'never' || 'stateful' }}
       - uses: actions/upload-artifact@v5

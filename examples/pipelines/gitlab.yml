@@ -40,7 +40,7 @@ deploy:
   resource_group: production
   variables: {AWS_ROLE_ARN: $DEPLOY_ROLE}
   script:
-    - node_modules/.bin/slipway deploy --all --require-approval "$APPROVAL_LEVEL" --wait-for-lock 30m --junit reports/junit.xml
+    - node_modules/.bin/slipway deploy --all --require-approval "$APPROVAL_LEVEL" --full-wait --wait-for-lock 30m --junit reports/junit.xml
   artifacts:
     when: always
     reports: {junit: reports/junit.xml}

@@ -47,6 +47,9 @@ type Change struct {
 	//
 	// The plan may have a second Change with the same logical ID, for the resource that the stack does use.
 	Leftover string `json:"leftover,omitempty"`
+	// Postponed is true for a delete that an earlier deploy has left for later, because a service or a distribution still used the resource.
+	// The planner sets it.
+	Postponed bool `json:"postponed,omitempty"`
 	// MayReplace is true for an update that may turn into a replacement, in which case the old resource is deleted. This can happen in three
 	// ways: a custom resource's handler returns a new resource, the service can't update a conditionally create-only property in place, or a
 	// referenced resource is replaced.

@@ -175,6 +175,8 @@ type Progress struct {
 	// NoEcho is true if the attributes are secret. The state then stores "***". Other resources in the same run read the real values from the
 	// vault, which is the run's store for secrets.
 	NoEcho bool
+	// Unstable is true if the operation is done as far as Request.Wait demands, but the resource is not known to be stable yet.
+	Unstable bool
 	// Skipped is the reason why a delete left the resource in place, for example because a custom resource has no handler. The resource then
 	// stays in the state, and the run ends as PARTIAL.
 	Skipped string

@@ -13,7 +13,6 @@ import (
 	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan"
-	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/lock"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/planner"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/resolver"
@@ -113,10 +112,6 @@ func (e deploymentRun) makePlan(ctx context.Context, h runlog.Header, req reques
 	}
 	order.Stacks = scheduler.ShareKeys(order.Stacks, h.Command, planner.Occupants(plans[:min(len(plans), len(order.Stacks))]))
 	children := map[string]string{}
-	readers := map[string]bool{}
-	for _, id := range slices.Concat(slices.Collect(maps.Values(cleanups))...) {
-		readers[id] = true
-	}
 	for _, s := range order.Stacks {
 		children[runstore.StackID(s.StackRef)] = runstore.ChildRunID(req.SaltedRoot(), s.Name, s.StackRef)
 	}
@@ -145,11 +140,8 @@ func (e deploymentRun) makePlan(ctx context.Context, h runlog.Header, req reques
 		own.After = ""
 		own.Audit = nil
 		own.Forecast = plans[i].Forecast
-		own = partOf(own, plans[i], order.Stacks[len(order.Stacks)-1].Part.Pruned)
+		own = partOf(own, plans[i])
 		_, own.DeferCleanup = cleanups[s.ID()]
-		if readers[s.ID()] && own.Options.Wait == provider.WaitDefault {
-			own.Options.Wait = provider.WaitFull // its services may use something that a deferred cleanup deletes
-		}
 		preparing.Go(func() error {
 			return e.prepare(ctx, own.Versioned(), plans[i], inline, scheduler.Displacer(order.Stacks, s) != "")
 		})

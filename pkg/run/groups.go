@@ -6,7 +6,6 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
 	"github.com/slipway-cdk/slipway/pkg/diag"
-	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/planner"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
@@ -53,9 +52,8 @@ func checkExpired(g stackgroup.Group, name string, now time.Time) error {
 	}}
 }
 
-// partOf completes the request of a stack's own run with the stack's part in its app and group. prunes is true if the deployment
-// prunes a stack.
-func partOf(own request.Request, planned *planner.Stack, prunes bool) request.Request {
+// partOf completes the request of a stack's own run with the stack's part in its app and group.
+func partOf(own request.Request, planned *planner.Stack) request.Request {
 	s := &own.Stacks[0]
 	own.App = nil
 	s.Part.App = planned.App
@@ -64,9 +62,6 @@ func partOf(own request.Request, planned *planner.Stack, prunes bool) request.Re
 	}
 	if s.Part.Pruned {
 		own.Command = runlog.CommandDestroy
-	}
-	if prunes && own.Options.Wait == provider.WaitDefault {
-		own.Options.Wait = provider.WaitFull // Its services may still use a pruned stack.
 	}
 	return own
 }

@@ -21,6 +21,7 @@ import (
 	"errors"
 	"time"
 
+	"github.com/slipway-cdk/slipway/pkg/construct"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 )
@@ -190,12 +191,23 @@ type Header struct {
 	StartedAt  time.Time `json:"startedAt,omitzero"`
 	FinishedAt time.Time `json:"finishedAt,omitzero"`
 	Counts     Counts    `json:"counts"`
+	// Unstable lists the resources of the stack and its nested stacks that the run has not waited for.
+	Unstable []Unstable `json:"unstable,omitempty"`
 	// Nested has the resource counts of this stack's nested stacks.
 	Nested      Counts           `json:"nested,omitzero"`
 	Failure     *Failure         `json:"failure,omitempty"`
 	Diagnostics diag.Diagnostics `json:"diagnostics,omitempty"`
 
 	Version int64 `json:"-"`
+}
+
+// Unstable is a resource that AWS was still deploying when its operation ended.
+type Unstable struct {
+	// Stack is the name of the resource's stack, which may be a nested one.
+	Stack     string `json:"stack"`
+	LogicalID string `json:"logicalId"`
+	Type      string `json:"type"`
+	construct.Origin
 }
 
 // OpStatus is the stage of an operation's lifecycle.
@@ -286,6 +298,8 @@ type Op struct {
 	Error     *OpError  `json:"error,omitempty"`
 	// NoEffect is true if the operation has failed and is known to have changed nothing (provider.Error.NoEffect).
 	NoEffect bool `json:"noEffect,omitempty"`
+	// Unstable is true if the operation has succeeded before its resource was stable.
+	Unstable bool `json:"unstable,omitempty"`
 	// Young is true if the failure may be due to eventual consistency, because a resource that the operation refers to was written just
 	// before.
 	Young bool `json:"young,omitempty"`

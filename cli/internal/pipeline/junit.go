@@ -111,6 +111,14 @@ func (r run) suite(checkout fs.FS) testSuite {
 		}
 		suite.add(c)
 	}
+	for _, u := range r.Unstable {
+		c := testCase{
+			Name:    views.Clean("stabilize " + u.Label(u.LogicalID)),
+			Skipped: newVerdict(texts.JoinNonEmpty(" ", "It is not stable yet.", r.waitAdvice())),
+		}
+		c.File, _ = sourceIn(u.Origin, checkout)
+		suite.add(c)
+	}
 	whole := testCase{Name: r.name()}
 	switch {
 	case r.Failure.NotBegun():

@@ -190,6 +190,14 @@ func (r run) resultText() string {
 	return views.Clean(texts.JoinNonEmpty(": ", runlog.Ending(r.Result, f), f.Summary, f.Detail))
 }
 
+// waitAdvice says how to wait for the run's unstable resources. It is empty for a rollback, which has no such flag.
+func (r run) waitAdvice() string {
+	if r.Command != runlog.CommandDeploy {
+		return ""
+	}
+	return "To wait for it, pass --full-wait."
+}
+
 // findings returns all problems: failed operations in chronological order, then other errors, then warnings.
 func (r *Report) findings() (list diag.Diagnostics) {
 	failed := slices.DeleteFunc(slices.Clone(r.steps), func(s *step) bool { return !s.failed() })
@@ -205,6 +213,14 @@ func (r *Report) findings() (list diag.Diagnostics) {
 		list = append(list, diag.Diagnostic{Severity: diag.Warning, Code: codes.Cancelled, Summary: r.Run.Failure.Summary, Detail: r.Run.Failure.Detail})
 	}
 	list = append(list, r.Problems...)
+	for _, run := range r.runs() {
+		for _, u := range run.Unstable {
+			list = append(list, diag.Diagnostic{
+				Severity: diag.Warning, Code: "not_stable", Summary: u.Label(u.LogicalID) + " is not stable yet", Next: run.waitAdvice(),
+				Stack: u.Stack, Account: stacks.Account(run.Stack), LogicalID: u.LogicalID, Origin: u.Origin,
+			})
+		}
+	}
 	slices.SortStableFunc(list, func(a, b diag.Diagnostic) int { return cmp.Compare(a.Severity, b.Severity) })
 	return list
 }

@@ -38,7 +38,7 @@ jobs:
           role-to-assume: ${{ vars.PREVIEW_ROLE }}
           aws-region: ${{ vars.AWS_REGION }}
       - if: github.event.action != 'closed'
-        run: exec node_modules/.bin/slipway deploy --all --prune --preview "$PREVIEW" --expires 3d --yes --wait-for-lock 30m --markdown comment.md
+        run: exec node_modules/.bin/slipway deploy --all --prune --preview "$PREVIEW" --expires 3d --yes --full-wait --wait-for-lock 30m --markdown comment.md
       - if: github.event.action == 'closed'
         run: exec node_modules/.bin/slipway destroy --preview "$PREVIEW" --yes --wait-for-lock 30m --markdown comment.md
       - name: Update the comment

@@ -24,7 +24,7 @@ deploy:
     - export AWS_ROLE_SESSION_NAME=gitlab AWS_WEB_IDENTITY_TOKEN_FILE="$(mktemp)"
     - printf %s "$ID_TOKEN" > "$AWS_WEB_IDENTITY_TOKEN_FILE"
   script:
-    - node_modules/.bin/slipway deploy --all --require-approval "$APPROVAL_LEVEL" --wait-for-lock 30m --junit reports/junit.xml
+    - node_modules/.bin/slipway deploy --all --require-approval "$APPROVAL_LEVEL" --full-wait --wait-for-lock 30m --junit reports/junit.xml
   artifacts:
     when: always
     reports: {junit: reports/junit.xml}

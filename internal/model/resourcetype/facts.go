@@ -195,6 +195,11 @@ type Facts struct {
 	// UnusableEarly is true if the resource can't be used until it has stabilized: its dependents can't be created before then, or its
 	// attributes are not known. If anything depends on such a resource, a deploy waits for it even with --no-wait.
 	UnusableEarly bool
+	// StabilizesLate reports whether the SDK provider may finish a create or update before the resource is stable, unless it is asked for a
+	// full wait. StabilizesLate may be nil.
+	StabilizesLate func(Write) bool
+	// Invalidates is the type whose cache this custom resource only invalidates. That works while a change is still being deployed.
+	Invalidates string
 	// ServesOldConfiguration is true if a resource goes on serving its old configuration for minutes after AWS has accepted an update.
 	ServesOldConfiguration bool
 	// GrantsFirst is true if a new policy that refers to this resource must be created before this resource is updated. For example, a

@@ -32,6 +32,8 @@ type Write struct {
 	Properties        map[string]any
 }
 
+func everyWrite(Write) bool { return true }
+
 // Safeguard is a setting whose change can lose data or turn off a protection. There are five kinds:
 //   - If On is set, the setting enables a protection.
 //   - If Part is set, the setting lists parts of the resource that store data.

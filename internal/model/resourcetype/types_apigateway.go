@@ -69,7 +69,8 @@ var apigatewayTypes = []Facts{
 			{Source: unknown, Kept: "CacheClusterSize TracingEnabled " + under("CanarySetting", "PercentTraffic UseStageCache") + " " +
 				under("MethodSettings.*", "CacheDataEncrypted CacheTtlInSeconds DataTraceEnabled LoggingLevel MetricsEnabled ThrottlingBurstLimit ThrottlingRateLimit")},
 		},
-		NotReadBack: []Unverified{{"CacheClusterSize", ignored}},
+		NotReadBack:    []Unverified{{"CacheClusterSize", ignored}},
+		StabilizesLate: func(w Write) bool { return isOn(w.Properties["CacheClusterEnabled"]) },
 		ComparedWith: []Source{
 			recorded("4df2823b", "apigateway/update_stage_patch_variables").about("the patch that sets a variable"),
 		},

@@ -23,6 +23,7 @@ var cloudfrontTypes = []Facts{
 			recorded("4df2823b", "cloudformation__cloudfront/deploy_cloudfront_distribution_and_monitoring_subscription_round_trip_and_delete").
 				about(notFoundError),
 		},
+		StabilizesLate:         everyWrite,
 		ServesOldConfiguration: true,
 		GrantsFirst:            true,
 		InitiallyUnset:         []string{"Tags"},

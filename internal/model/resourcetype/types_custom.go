@@ -2,7 +2,7 @@ package resourcetype
 
 var customTypes = []Facts{
 	{Type: "Custom::AWSCDK-EKS-Cluster", ManagesStore: true},
-	{Type: "Custom::CDKBucketDeployment", EmptiesIf: [2]string{"RetainOnDelete", "false"}, ContentOnly: true},
+	{Type: "Custom::CDKBucketDeployment", EmptiesIf: [2]string{"RetainOnDelete", "false"}, ContentOnly: true, Invalidates: "AWS::CloudFront::Distribution"},
 	{Type: "Custom::DeleteExistingRecordSet", FreesName: true},
 	{Type: "Custom::DynamoDBReplica", ManagesStore: true},
 	{Type: "Custom::ECRAutoDeleteImages", EmptiesIfTagged: "aws-cdk:auto-delete-images", ContentOnly: true},

@@ -45,6 +45,7 @@ var ecsTypes = []Facts{
 			recorded("4df2823b", "cloudformation__ecs/cfn_ecs_fargate_service_in_place_update_retained_replacement_then_inactive").
 				about("the error for a deleted cluster"),
 		},
+		StabilizesLate:         everyWrite,
 		ServesOldConfiguration: true,
 		RunsTasks:              true,
 		FailsLate:              serviceFailsLate,
@@ -75,5 +76,8 @@ func serviceFailsLate(w Write) bool {
 // enabled reports whether a setting is true. A value that is not known yet counts as true.
 func enabled(setting any) bool {
 	fields, _ := setting.(map[string]any)
-	return fields["Enable"] != nil && !strings.EqualFold(fmt.Sprint(fields["Enable"]), "false")
+	return isOn(fields["Enable"])
 }
+
+// isOn reports whether a value is true, or is not known yet.
+func isOn(value any) bool { return value != nil && !strings.EqualFold(fmt.Sprint(value), "false") }

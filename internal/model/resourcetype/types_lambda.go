@@ -22,9 +22,10 @@ var lambdaTypes = []Facts{
 		},
 	},
 	{
-		Type:         "AWS::Lambda::EventSourceMapping",
-		UniqueBy:     []string{"EventSourceArn", "FunctionName", "Topics", "Queues", "AmazonManagedKafkaEventSourceConfig", "DocumentDBEventSourceConfig"},
-		IDAttributes: []string{"Id"},
+		Type:           "AWS::Lambda::EventSourceMapping",
+		UniqueBy:       []string{"EventSourceArn", "FunctionName", "Topics", "Queues", "AmazonManagedKafkaEventSourceConfig", "DocumentDBEventSourceConfig"},
+		IDAttributes:   []string{"Id"},
+		StabilizesLate: everyWrite,
 		ReplacedOnChange: []string{
 			"AmazonManagedKafkaEventSourceConfig/ConsumerGroupId", "SelfManagedKafkaEventSourceConfig/ConsumerGroupId",
 		},
@@ -49,6 +50,7 @@ var lambdaTypes = []Facts{
 			{Source: removal, Resets: values{"LoggingConfig": Described("text in the default log group"), "RecursiveLoop": "Terminate"}},
 			{Source: unknown, Kept: "RuntimeManagementConfig"},
 		},
+		StabilizesLate:     func(w Write) bool { return w.Creates || w.Replaces },
 		FailsLate:          functionFailsLate,
 		AllSettersListed:   true,
 		Console:            ConsolePage{Path: "lambda/home?region={region}#/functions/{id}"},

@@ -22,10 +22,11 @@ var otherTypesAToC = []Facts{
 	{Type: "AWS::ARCZonalShift::ZonalAutoshiftConfiguration", Slots: []Slot{{On: "ResourceIdentifier"}}},
 	{Type: "AWS::Athena::WorkGroup", DeletedAfter: []string{"AWS::Athena::NamedQuery"}},
 	{
-		Type:       "AWS::AutoScaling::AutoScalingGroup",
-		Name:       NameRule{Property: "AutoScalingGroupName", MaxLen: 255},
-		SharesID:   true,
-		Safeguards: []Safeguard{protection("DeletionProtection", "none", "prevent-force-deletion", "prevent-all-deletion")},
+		Type:           "AWS::AutoScaling::AutoScalingGroup",
+		Name:           NameRule{Property: "AutoScalingGroupName", MaxLen: 255},
+		SharesID:       true,
+		StabilizesLate: everyWrite,
+		Safeguards:     []Safeguard{protection("DeletionProtection", "none", "prevent-force-deletion", "prevent-all-deletion")},
 		Removals: []Removal{
 			{Source: documentedDefault("autoscaling-autoscalinggroup"), Resets: values{
 				"Cooldown": 300, "DesiredCapacityType": "units", "HealthCheckGracePeriod": 0, "HealthCheckType": "EC2", "MaxInstanceLifetime": 0,

@@ -36,7 +36,7 @@ func stage() mapped.Kind {
 		patched(r, "UpdateStage", "CacheClusterEnabled CacheClusterSize CanarySetting DeploymentId Description DocumentationVersion TracingEnabled Variables", stageFields),
 		logging,
 	)
-	// Only --full-wait waits for the stage's cache. Building the cache takes minutes, the service never reports it as failed, and the stage
+	// Only a full wait waits for the stage's cache. Building the cache takes minutes, the service never reports it as failed, and the stage
 	// serves requests in the meantime.
 	k.Stable = func(ctx context.Context, c *call) (direct.Level, error) {
 		if !mapped.True(c.Properties, "CacheClusterEnabled") {

@@ -16,7 +16,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
-// distribution returns the provider for distributions. It waits for the deployment to the edge locations only with --full-wait. That
+// distribution returns the provider for distributions. It waits for the deployment to the edge locations only in a full wait. That
 // deployment takes minutes and can't fail, and the ID and domain name are known immediately.
 func distribution() kind {
 	return kind{

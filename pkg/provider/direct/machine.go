@@ -187,7 +187,7 @@ func (m *machine[C]) done(req provider.Request, pos position, live Live) provide
 		return provider.Progress{Done: true, PhysicalID: req.PhysicalID}
 	}
 	return provider.Progress{Done: true, PhysicalID: pos.ID, Attributes: live.Attributes, Observed: live.Properties, Unread: live.unread, Mark: live.mark,
-		Warning: pos.Notes[warningNote]}
+		Unstable: pos.Unstable, Warning: pos.Notes[warningNote]}
 }
 
 // step makes the API calls of the operation's current phase, and moves pos to the next phase when this one is finished. If wait is
@@ -215,6 +215,7 @@ func (m *machine[C]) step(ctx context.Context, c *Call[C], pos *position) (live 
 		pos.Phase = phaseFacets
 		if level >= needed(c.Wait) && !m.pending(c, *pos) {
 			// The resource has stabilized as far as required, and no properties are left to apply.
+			pos.Unstable = level < Settled && !m.onlyTags(c, *pos)
 			pos.Phase = phaseRead
 		}
 	case phaseFacets:
@@ -230,6 +231,7 @@ func (m *machine[C]) step(ctx context.Context, c *Call[C], pos *position) (live 
 			delete(pos.Notes, staleNote)
 			return live, pause(pos.Tries), nil
 		}
+		pos.Unstable = level < Settled && !m.onlyTags(c, *pos)
 		pos.Phase = phaseRead
 	case phaseRead:
 		if live, err = m.read(ctx, c); err != nil {
@@ -306,6 +308,14 @@ func (m *machine[C]) facets(ctx context.Context, c *Call[C], pos *position) erro
 // pending reports whether any group of properties (a Facet) still has to be applied.
 func (m *machine[C]) pending(c *Call[C], pos position) bool {
 	return slices.ContainsFunc(m.kind.Facets[min(pos.Facet, len(m.kind.Facets)):], func(f Facet[C]) bool { return f.due(c, pos.Operation) })
+}
+
+// onlyTags reports whether an operation is an update of nothing but tags, which AWS does not have to roll out.
+func (m *machine[C]) onlyTags(c *Call[C], pos position) bool {
+	tags := tagProperty(c.Type)
+	return pos.Operation == opUpdate && !slices.ContainsFunc(m.kind.Facets, func(f Facet[C]) bool {
+		return !slices.Contains(f.Properties, tags) && f.due(c, opUpdate)
+	})
 }
 
 // due reports whether a create or an update has to apply this group of properties, by calling f.Put.

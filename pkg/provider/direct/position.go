@@ -59,6 +59,8 @@ type position struct {
 	// Unchecked is true if the provider was not allowed to check whether the name was in use. A resource with that name may then have existed
 	// before the create.
 	Unchecked bool `json:"unchecked,omitempty"`
+	// Unstable is true if the last check has found the resource below the level Settled.
+	Unstable bool `json:"unstable,omitempty"`
 	// Taken is true if the service has reported that the name is taken.
 	Taken bool `json:"taken,omitempty"`
 	// Unmarked is true if the create is sent without the tag that identifies the operation, because the role may not set tags. It is set only

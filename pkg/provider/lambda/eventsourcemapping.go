@@ -122,9 +122,8 @@ func otherMapping(ctx context.Context, c *call) (direct.Found, error) {
 	return direct.Found{ID: aws.ToString(all[0].UUID)}, nil
 }
 
-// mappingLevel reports how far an event source mapping has stabilized. By default the deploy continues immediately (direct.Ready), because
-// nothing in a deploy depends on a mapping and Lambda validates it synchronously. With --full-wait, the deploy waits until the mapping
-// polls its source (direct.Settled), as CloudFormation does.
+// mappingLevel reports how far an event source mapping has stabilized. Lambda validates it synchronously, so it is direct.Ready at once. It
+// is direct.Settled when it polls its source, which CloudFormation waits for.
 func mappingLevel(ctx context.Context, c *call) (direct.Level, error) {
 	out, err := c.Client.GetEventSourceMapping(ctx, &lambda.GetEventSourceMappingInput{UUID: &c.PhysicalID})
 	if err != nil {

@@ -9,6 +9,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/lambda"
 	"github.com/aws/aws-sdk-go-v2/service/lambda/types"
 
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
@@ -135,15 +136,16 @@ func findFunction(ctx context.Context, c *call) (direct.Found, error) {
 }
 
 // functionLevel checks whether a Lambda function is ready for the deploy to continue. Other resources can refer to a function that is still
-// pending. A create therefore waits only with --full-wait, in a replacement, or if further settings need an active function. An update
-// always waits, because Lambda rejects other changes while an update is in progress.
+// pending. A create therefore waits only in a full wait, or if further settings need an active function. An update always waits, because
+// Lambda rejects other changes while an update is in progress.
 // https://docs.aws.amazon.com/lambda/latest/dg/functions-states.html
 func functionLevel(ctx context.Context, c *call) (direct.Level, error) {
 	created := c.Previous == nil
-	replaces := c.NameSuffix != "" && c.Wait != provider.WaitNone // A replacement must be active before it gets the old function's traffic.
-	active := c.Wait == provider.WaitFull || replaces || slices.ContainsFunc(postCreateProperties, c.Has)
-	if created && !active {
-		return direct.Ready, nil
+	if created && c.Wait != provider.WaitFull && !slices.ContainsFunc(postCreateProperties, c.Has) {
+		if resourcetype.Of(c.Type).FailsLate(resourcetype.Write{Creates: true, Properties: c.Properties}) {
+			return direct.Ready, nil
+		}
+		return direct.Settled, nil // Without a VPC or an image, it is active within seconds, so the result need not name it.
 	}
 	described, err := getFunction(ctx, c)
 	if err != nil {

@@ -77,7 +77,7 @@ func TestAFunctionThatFailsToStartFailsItsCreate(t *testing.T) {
 	const broken = `{"State": "Failed", "StateReasonCode": "SubnetOutOfIPAddresses", "StateReason": "no free address"}`
 	create := exchange{"POST", "", `{"FunctionName": "f", "State": "Pending"}`}
 	runScript(t, req, "no free address", create, exchange{"GET", "", `{"Configuration": ` + broken + `}`})
-	// The create of a replacement waits until the function is active.
-	req.NameSuffix = "new"
+	// A full wait, which a replacement gets, lasts until the function is active.
+	req.Wait = provider.WaitFull
 	runScript(t, req, "no free address", create, exchange{"GET", "", `{"Configuration": {"State": "Pending"}}`}, exchange{"GET", "", `{"Configuration": ` + broken + `}`})
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 	"github.com/slipway-cdk/slipway/pkg/provider/direct/directtest"
@@ -78,7 +79,7 @@ func TestEachModeWaitsForItsLevelAndReportsFailuresUntilThen(t *testing.T) {
 		for _, mode := range []provider.WaitMode{provider.WaitNone, provider.WaitDefault, provider.WaitFull} {
 			for bad, end := range states[1:] {
 				calls := 0
-				_, err := directtest.Operation{
+				done, err := directtest.Operation{
 					Types: setOf(typeName), Request: provider.Request{Type: typeName, Properties: directtest.Object(c.properties), Wait: mode},
 					Answer: func(call, _ string) (int, string) {
 						calls++
@@ -99,7 +100,34 @@ func TestEachModeWaitsForItsLevelAndReportsFailuresUntilThen(t *testing.T) {
 				if waits != (calls > takes) || failed != (waits && bad == 1) || failed && failure.PhysicalID == "" || calls > 50 {
 					t.Errorf("%s, mode %q, ending %s: %d calls, %v", c.typeName, mode, end, calls, err)
 				}
+				if err == nil && done.Unstable == waits {
+					t.Errorf("%s, mode %q, ending %s: Unstable is %t, want %t", c.typeName, mode, end, done.Unstable, !waits)
+				}
+				if mode == provider.WaitDefault && !waits && resourcetype.Of(typeName).StabilizesLate == nil {
+					t.Errorf("%s is not awaited by default, want the fact StabilizesLate", c.typeName)
+				}
 			}
+		}
+	}
+}
+
+func TestAServiceIsUnstableAfterAnUpdateUnlessOnlyItsTagsHaveChanged(t *testing.T) {
+	for properties, want := range map[string]bool{
+		`{"TaskDefinition": "t:2"}`: true,
+		`{"TaskDefinition": "t:1", "Tags": [{"Key": "commit", "Value": "2"}]}`: false,
+	} {
+		done, err := directtest.Operation{
+			Types: setOf("AWS::ECS::Service"),
+			Request: provider.Request{
+				Type: "AWS::ECS::Service", PhysicalID: "a/c/s", Wait: provider.WaitNone,
+				Previous: directtest.Object(`{"TaskDefinition": "t:1"}`), Properties: directtest.Object(properties),
+			},
+			Answer: func(call, _ string) (int, string) {
+				return reply(call, `{"services": [{"serviceArn": "a/c/s", "status": "ACTIVE"}]}`)
+			},
+		}.Follow(t)
+		if err != nil || done.Unstable != want {
+			t.Errorf("%s: Unstable is %t with the error %v, want %t", properties, done.Unstable, err, want)
 		}
 	}
 }

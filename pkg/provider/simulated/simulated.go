@@ -11,6 +11,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/provider/cloudcontrol"
@@ -125,7 +126,8 @@ func (d *Direct) progress(ctx context.Context, req provider.Request, ev sandbox.
 			}
 			return provider.Progress{}, fmt.Errorf("reading %s back: %w", req.LogicalID, err)
 		}
-		return provider.Progress{Done: true, PhysicalID: ev.Identifier, Attributes: snap.Attributes, Observed: snap.Properties}, nil
+		unstable := req.Wait != provider.WaitFull && resourcetype.UsualDuration(req.Type, "SETTLE") > 0
+		return provider.Progress{Done: true, PhysicalID: ev.Identifier, Attributes: snap.Attributes, Observed: snap.Properties, Unstable: unstable}, nil
 	case "FAILED", "CANCEL_COMPLETE":
 		failure := &provider.Error{
 			Kind: cloudcontrol.HandlerKind(ev.Operation, ev.ErrorCode), Code: ev.ErrorCode,

@@ -40,6 +40,22 @@ type Forecast struct {
 	Written []string `json:"written,omitempty"`
 	// Approved is true if the values from outside have to be those of the plan that was shown.
 	Approved bool `json:"approved,omitempty"`
+	// Awaited are the sorted paths of the resources that have to be stable before the deployment goes on.
+	Awaited []string `json:"awaited,omitempty"`
+}
+
+// Awaits reports whether Awaited has a resource, or a stack that contains it.
+func (f Forecast) Awaits(path string) bool {
+	for {
+		if _, found := slices.BinarySearch(f.Awaited, path); found {
+			return true
+		}
+		end := strings.LastIndexByte(path, '~')
+		if end < 0 {
+			return false
+		}
+		path = path[:end]
+	}
 }
 
 // Export describes one export or output in a Forecast.

@@ -36,8 +36,8 @@ func (p Provider) childRequest(ctx context.Context, parentReq request.Request, i
 	// they name resources of the outermost stacks
 	req.Options.RecreateVia = nil
 	req.Options.Orphans = nil
-	if in.Operation.Await {
-		req.Options.Wait = provider.WaitFull // its services may use something that the parent deletes
+	if in.Wait == provider.WaitFull {
+		req.Options.Wait = provider.WaitFull // The parent has to await a nested stack whose operations it does not know.
 	}
 	s := request.Stack{
 		StackRef: RefOf(a.Stack, step.LogicalID), AccountPrefix: parent.AccountPrefix, DisplayName: parent.DisplayName + "/" + step.LogicalID, Role: parent.Role,

@@ -50,6 +50,7 @@ func (planner Planner) predicting(ctx context.Context, req request.Request) (_ [
 	}
 	d.diags = append(EmptyStacks(req), d.diags...)
 	if err == nil && !d.diags.HasErrors() {
+		d.awaitAcrossStacks()
 		err = d.review(ctx)
 	}
 	if err != nil {

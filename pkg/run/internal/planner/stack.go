@@ -20,6 +20,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run/internal/resolver"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/secrets"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/stability"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -128,6 +129,8 @@ type Stack struct {
 	input    diff.Input
 	slots    slotPlan
 	desired  map[string]map[string]any
+	// stability describes a compared stack for the decision about the waits of the whole deployment. It lacks the operations.
+	stability stability.Stack
 	// parent is the plan of a nested stack's parent. mustRun is true if the nested stack has to run even if its resource is unchanged.
 	parent  *Stack
 	mustRun bool

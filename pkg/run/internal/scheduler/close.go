@@ -88,7 +88,8 @@ func (c Closer) Stack(ctx context.Context, h *runlog.Header) (runlog.Result, err
 		h.Failure = cut.Failure()
 	}
 	result := c.Verdict(h, file, ops)
-	if err := c.addNested(ctx, h, ops); err != nil {
+	unstable, err := c.addNested(ctx, h, ops)
+	if err != nil {
 		return "", err
 	}
 	if cut != nil {
@@ -117,6 +118,7 @@ func (c Closer) Stack(ctx context.Context, h *runlog.Header) (runlog.Result, err
 	warnOfOperations(h, ops)
 	err = cmp.Or(err, ReportStale(h, file, ops, ws, req.Stacks[0].RecreatedByParent()))
 	nameRetained(h, file, ops, ws)
+	nameUnstable(h, file, ops, ws.Record, unstable)
 	if len(file.Held) == 0 && !(req.DeferCleanup && result == runlog.ResultSucceeded) {
 		warnLeftovers(h, ws, file, ops)
 	}

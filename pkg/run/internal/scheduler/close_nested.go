@@ -23,9 +23,10 @@ func (c Closer) pending() planner.NestedJournals {
 }
 
 // addNested adds up the counts of the runs of nested stacks. If the run has failed because a nested stack's approved plan is stale, its
-// failure gets that code too.
-func (c Closer) addNested(ctx context.Context, h *runlog.Header, ops map[string]runlog.Op) error {
+// failure gets that code too. It returns the unstable resources of those runs, by run ID.
+func (c Closer) addNested(ctx context.Context, h *runlog.Header, ops map[string]runlog.Op) (map[string][]runlog.Unstable, error) {
 	h.Nested = runlog.Counts{}
+	unstable := map[string][]runlog.Unstable{}
 	for _, id := range slices.Sorted(maps.Keys(ops)) {
 		if ops[id].ChildRun == "" {
 			continue
@@ -35,8 +36,9 @@ func (c Closer) addNested(ctx context.Context, h *runlog.Header, ops map[string]
 			continue
 		}
 		if err != nil {
-			return err
+			return nil, err
 		}
+		unstable[child.RunID] = child.Unstable
 		h.Nested = add(add(h.Nested, child.Counts), child.Nested)
 		if child.Rollback == runlog.RollbackIncomplete && plan.Phase(h.Phase) == plan.PhaseRollback {
 			h.Rollback = runlog.RollbackIncomplete
@@ -47,7 +49,7 @@ func (c Closer) addNested(ctx context.Context, h *runlog.Header, ops map[string]
 			h.Failure = &failure
 		}
 	}
-	return nil
+	return unstable, nil
 }
 
 // dropNested deletes the rollback journals of a stack's nested stacks, at every depth. Nested stacks have journals only if their parent has

@@ -23,7 +23,7 @@ func TestAParentFailsAsStaleOnlyIfItsNestedStackIsStale(t *testing.T) {
 		ops := map[string]runlog.Op{"Nested": {LogicalID: "Nested", ChildRun: "child"}}
 		var closer Closer
 		closer.Runs = runstore.Runs{Store: log}
-		if err := closer.addNested(t.Context(), &h, ops); err != nil {
+		if _, err := closer.addNested(t.Context(), &h, ops); err != nil {
 			t.Fatal(err)
 		}
 		if h.Failure.Code != c.want {

@@ -11,6 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run/internal/planner"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/secrets"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/stability"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/run/step"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -40,8 +41,8 @@ type StackTurn struct {
 	foreign bool
 	// resolves is the resolver for the current state. It is created on first use, and reset when the state changes.
 	resolves *intrinsic.Resolver
-	// dependedOn has the resources that others depend on. It is computed on first use.
-	dependedOn map[string]bool
+	// rollbackWaits has the verdicts on the operations of a rollback. It is computed on first use.
+	rollbackWaits map[stability.Node]stability.Verdict
 	// unfinished has the result of unfinishedStacks during a rollback. It is computed on first use.
 	unfinished []string
 	// places handles the values that the resolver marks as secret.

@@ -7,8 +7,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
@@ -26,10 +27,10 @@ func (c *comparison) servicesInUse(ctx context.Context) map[string][]plan.Operat
 	}
 	file := &c.plan.file
 	grantFirst(&file.Plan)
-	ops := file.Plan.Operations
-	cleanup := slices.DeleteFunc(slices.Clone(ops), func(op plan.Operation) bool { return !isCleanup(op) || op.Action != plan.ActionDelete })
+	cleanup := slices.DeleteFunc(slices.Clone(file.Plan.Operations), func(op plan.Operation) bool { return !isCleanup(op) || op.Action != plan.ActionDelete })
 	earlier := c.postponedEarlier(cleanup)
-	held := c.awaitUsers(ops, cleanup, earlier)
+	c.markPostponed()
+	held := collections.Merge(c.awaitInStack(earlier))
 	for _, user := range slices.Sorted(maps.Keys(earlier)) {
 		if why := c.stillUses(ctx, user, earlier[user]); why != "" {
 			held[user] = append(held[user], earlier[user]...)
@@ -39,38 +40,18 @@ func (c *comparison) servicesInUse(ctx context.Context) map[string][]plan.Operat
 	return held
 }
 
-// awaitUsers marks the operations that need a full wait, and removes the resources that they update from earlier. It returns the deletes
-// that the other operations block, by the logical ID of the user.
-func (c *comparison) awaitUsers(ops, cleanup []plan.Operation, earlier map[string][]plan.Operation) map[string][]plan.Operation {
-	held := map[string][]plan.Operation{}
-	for i, op := range ops {
-		if op.Phase != plan.PhaseForward || op.Action == plan.ActionRecord || op.Action == plan.ActionDelete {
-			continue
-		}
-		deletes := c.deletesUsedBy(op, cleanup, earlier[op.LogicalID])
-		// A postponed delete keeps the old imports, and so would hold up other stacks.
-		wanted := WorthWaiting(deletes) || len(deletes) > 0 && c.plan.dropsImports || mayFailLate(op, c.result.Desired[op.LogicalID])
-		ops[i].Await = wanted && c.req.Options.Wait == provider.WaitDefault
-		switch {
-		case !resourcetype.Of(op.Type).ServesOldConfiguration:
-		case ops[i].Await || c.req.Options.Wait == provider.WaitFull || c.handlerWaits(op):
-			if !op.Speculative {
-				delete(earlier, op.LogicalID)
-			}
-		case len(deletes) > 0:
-			held[op.LogicalID] = deletes
-			if WorthWaiting(deletes) {
-				c.warnPostponed(op.LogicalID, deletes, "--no-wait does not wait for the update of "+op.LogicalID)
-			}
-		}
+// markPostponed marks the deletes in the view that an earlier deploy has postponed.
+func (c *comparison) markPostponed() {
+	changes := c.plan.View.Changes
+	hasOld := map[string]bool{}
+	for _, change := range changes {
+		hasOld[change.LogicalID] = hasOld[change.LogicalID] || change.Leftover != ""
 	}
-	return held
-}
-
-// handlerWaits reports whether an operation goes through CloudFormation, or through Cloud Control, whose handlers wait as long.
-func (c *comparison) handlerWaits(op plan.Operation) bool {
-	route, _ := c.route(c.req.Options, c.working.Persisted, op.LogicalID, op.Type, c.result.Desired[op.LogicalID])
-	return route == provider.RouteCloudControl || route == provider.RouteCloudFormation
+	for i, change := range changes {
+		// The sidecar names only the logical ID. If that has an old resource, the current one was not postponed.
+		meant := change.Leftover != "" || !hasOld[change.LogicalID]
+		changes[i].Postponed = change.Action == diff.ActionDelete && meant && c.working.Sidecar.InUse[change.LogicalID] != nil
+	}
 }
 
 // postponedEarlier returns the deletes that an earlier deploy has postponed, by user. It omits users that leave the stack.
@@ -87,23 +68,6 @@ func (c *comparison) postponedEarlier(cleanup []plan.Operation) map[string][]pla
 		}
 	}
 	return byUser
-}
-
-// deletesUsedBy returns the deletes that must not come before an operation has taken full effect, except those of earlier deploys.
-func (c *comparison) deletesUsedBy(op plan.Operation, cleanup, earlier []plan.Operation) []plan.Operation {
-	switch {
-	case c.working.Persisted == nil, !resourcetype.Of(op.Type).ServesOldConfiguration && !resourcetype.IsStack(op.Type):
-		return nil
-	case op.Action == plan.ActionCreate && resourcetype.IsStack(op.Type):
-		return nil
-	case op.Action == plan.ActionCreate:
-		// It may be the same service under a new logical ID.
-		return slices.DeleteFunc(slices.Clone(cleanup), func(d plan.Operation) bool { return d.Type != op.Type })
-	}
-	// Record is what is deployed. The state that was compared differs from it: there, reused resources have replaced the current ones.
-	return slices.DeleteFunc(DeletesInUse(c.working.Record, op.LogicalID, cleanup), func(d plan.Operation) bool {
-		return slices.ContainsFunc(earlier, func(e plan.Operation) bool { return e.ID == d.ID })
-	})
 }
 
 // stillUses reads a service or a distribution, and says why it may still need some resources. It returns "" if it does not.

@@ -1,0 +1,45 @@
+package scheduler
+
+import (
+	"slices"
+
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
+	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/stability"
+)
+
+// waitFor returns the wait mode of an operation that the planner has judged.
+func (s *StackTurn) waitFor(planned plan.Operation) provider.WaitMode {
+	return stability.ModeOf(s.Request.Options.Wait, planned, func() bool {
+		for _, on := range s.File.Dependencies {
+			if slices.Contains(on, planned.LogicalID) {
+				return true
+			}
+		}
+		return len(s.File.Attributes[planned.LogicalID]) > 0
+	})
+}
+
+// waitInRollback returns the wait mode of a rollback operation. A rollback ignores --no-wait, because it can't postpone a delete.
+func (s *StackTurn) waitInRollback(planned plan.Operation) provider.WaitMode {
+	if s.rollbackWaits == nil {
+		s.rollbackWaits = s.judgeRollback()
+	}
+	if s.Request.Options.Wait == provider.WaitFull || s.rollbackWaits[stability.Node{Name: planned.ID}].Await {
+		return provider.WaitFull
+	}
+	return provider.WaitDefault
+}
+
+func (s *StackTurn) judgeRollback() map[stability.Node]stability.Verdict {
+	stack := &stability.Stack{Operations: s.Current().Operations, Deployed: s.working.Record, Opaque: map[string]bool{}}
+	for _, op := range stack.Operations {
+		stack.Opaque[op.LogicalID] = resourcetype.IsStack(op.Type) // A nested stack plans its own rollback when its turn has come.
+	}
+	recorded := map[string][]string{}
+	for id, r := range s.working.Record.Resources {
+		recorded[id] = r.Dependencies
+	}
+	return stability.Alone(provider.WaitDefault, stack, recorded, s.File.Dependencies).Decide()
+}

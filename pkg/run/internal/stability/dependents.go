@@ -1,0 +1,62 @@
+package stability
+
+import (
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
+	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/template"
+)
+
+// isObserved reports whether an operation that can tell depends on the resource of op, directly or through other nodes.
+func (j judge) isObserved(s *Stack, op plan.Operation) bool {
+	if j.observed[op.Type] == nil {
+		j.observed[op.Type] = j.observedAs(op.Type)
+	}
+	return j.observed[op.Type][Node{s.ID, op.LogicalID}]
+}
+
+// observedAs returns the nodes that would have to be stable if they had the given type.
+func (j judge) observedAs(typeName string) map[Node]bool {
+	var queue []Node
+	for _, s := range j.Stacks {
+		for _, op := range s.Operations {
+			switch r := s.deployed(op.LogicalID); {
+			case !s.canTell(op, typeName):
+			case writes(op):
+				queue = append(queue, j.Needs[Node{s.ID, op.LogicalID}]...)
+			case r != nil:
+				for _, id := range r.Dependencies {
+					queue = append(queue, Node{s.ID, id})
+				}
+			}
+		}
+	}
+	observed := map[Node]bool{}
+	for ; len(queue) > 0; queue = queue[1:] {
+		if n := queue[0]; !observed[n] {
+			observed[n] = true
+			queue = append(queue, j.Needs[n]...)
+		}
+	}
+	return observed
+}
+
+// canTell reports whether it matters to an operation that a dependency of the given type is stable. It does not matter to a new resource,
+// which has no users yet, unless that runs code.
+func (s *Stack) canTell(op plan.Operation, dependency string) bool {
+	facts := resourcetype.Of(op.Type)
+	switch {
+	case facts.EmptiesIfTagged != "":
+		return false // It acts only when its store is deleted.
+	case facts.Invalidates != "" && facts.Invalidates == dependency:
+		return false
+	case resourcetype.IsAttachedGrant(op.Type) && resourcetype.Of(dependency).GrantsFirst:
+		return false // The dependency needs the grant while it is still deploying.
+	case !writes(op):
+		return deletesLater(op) && !op.Speculative && !facts.FreeToKeep
+	case s.Opaque[op.LogicalID]:
+		return true
+	case resourcetype.IsStack(op.Type):
+		return false // The operations of the nested stack count instead.
+	}
+	return op.Action != plan.ActionCreate || facts.RunsTasks || template.IsCustomResource(op.Type)
+}
