@@ -3,13 +3,15 @@ import {
   Duration,
   aws_ecs as ecs,
   aws_logs as logs,
+  NestedStack,
   aws_ecs_patterns as patterns,
   aws_applicationautoscaling as scaling,
   aws_sqs as sqs,
   aws_ssm as ssm,
+  triggers,
 } from "aws-cdk-lib";
 import type { Construct } from "constructs";
-import { type Apps, network, publicNetwork } from "./parts";
+import { type Apps, handler, network, publicNetwork } from "./parts";
 
 const image = (tag: string) => ecs.ContainerImage.fromRegistry(`registry.example/shop:${tag}`);
 
@@ -61,6 +63,23 @@ export const containers: Apps = {
       secrets: { DATABASE: ecs.Secret.fromSsmParameter(setting) },
     };
     service(stack, container, { circuitBreaker: { rollback: true } });
+  },
+
+  // The check must meet the new tasks.
+  "fargate-smoke-test"(stack, { changed }) {
+    const release = changed ? "2" : "1";
+    const web = service(stack, { image: image(release) });
+    new triggers.Trigger(stack, "Smoke", { handler: handler(stack, "Check", { environment: { release } }), executeAfter: [web] });
+  },
+
+  // The old service must run until the one in the nested stack does.
+  "fargate-moved-service"(stack, { changed }) {
+    const vpc = network(stack);
+    const scope = changed ? new NestedStack(stack, "Backend") : stack;
+    const cluster = new ecs.Cluster(scope, "Cluster", { vpc });
+    const taskDefinition = new ecs.FargateTaskDefinition(scope, "Task");
+    taskDefinition.addContainer("Shop", { image: image("1") });
+    new ecs.FargateService(scope, "Service", { cluster, taskDefinition, minHealthyPercent: 100 });
   },
 
   "fargate-scheduled-task"(stack, { changed }) {

@@ -102,6 +102,12 @@ export const serverless: Apps = {
     });
   },
 
+  // A mapping that starts at LATEST never gets the records from before it polls.
+  "stream-new-reader"(stack, { changed }) {
+    const source = new sources.KinesisEventSource(new kinesis.Stream(stack, "Clicks"), { startingPosition: lambda.StartingPosition.LATEST });
+    handler(stack, changed ? "Aggregate" : "Count", { events: [source] });
+  },
+
   "event-bus"(stack, { changed }) {
     const eventBus = new events.EventBus(stack, "Shop");
     const rule = new events.Rule(stack, "Paid", { eventBus, eventPattern: { source: changed ? ["shop", "till"] : ["shop"] } });

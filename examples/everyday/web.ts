@@ -13,6 +13,7 @@ import {
   RemovalPolicy,
   aws_route53 as route53,
   aws_s3 as s3,
+  aws_route53_targets as targets,
 } from "aws-cdk-lib";
 import { type Apps, handler, zone } from "./parts";
 
@@ -76,6 +77,16 @@ export const web: Apps = {
     new cloudfront.Distribution(stack, "Cdn", {
       defaultBehavior: { origin: origins.S3BucketOrigin.withOriginAccessControl(bucket) },
     });
+  },
+
+  // The name must point at the server until the distribution has reached the edge locations.
+  "dns-to-distribution"(stack, { changed }) {
+    let target = route53.RecordTarget.fromIpAddresses("192.0.2.10");
+    if (changed) {
+      const front = new cloudfront.Distribution(stack, "Cdn", { defaultBehavior: { origin: new origins.HttpOrigin("origin.shop.example") } });
+      target = route53.RecordTarget.fromAlias(new targets.CloudFrontTarget(front));
+    }
+    new route53.ARecord(stack, "Www", { zone: zone(stack), recordName: "www", target });
   },
 
   "dns-records"(stack, { changed }) {

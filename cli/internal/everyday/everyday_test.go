@@ -157,6 +157,7 @@ func (l *lifecycleTest) runSteps() (fails []string) {
 // run runs a command on a version of the app, and expects an exit code.
 func (l *lifecycleTest) run(command, version string, code int) (outcome, error) {
 	l.writes = nil
+	l.invariants.early.needs = typesNeeded(filepath.Join(l.assemblies, version))
 	o := l.underPolicy(command, version)
 	if o.code != code {
 		return o, fmt.Errorf("%s of the %s version ends with exit code %d, want %d:\n%s", strings.Fields(command)[0], version, o.code, code, o.summary())
@@ -210,11 +211,14 @@ func (l *lifecycleTest) checkNoChangesOrDrift(version string) error {
 	return nil
 }
 
-// countOpenEgressGroups counts the template's security groups that allow all outbound traffic. It recognizes them by the description that the CDK
+// countOpenEgressGroups counts the app's security groups that allow all outbound traffic. It recognizes them by the description that the CDK
 // gives to that egress rule.
 func (l *lifecycleTest) countOpenEgressGroups(version string) int {
-	template := must(os.ReadFile(filepath.Join(l.assemblies, version, l.name+".template.json")))
-	return bytes.Count(template, []byte("Allow all outbound traffic by default"))
+	n := 0
+	for _, file := range must(filepath.Glob(filepath.Join(l.assemblies, version, "*.template.json"))) {
+		n += bytes.Count(must(os.ReadFile(file)), []byte("Allow all outbound traffic by default"))
+	}
+	return n
 }
 
 // fail deploys the app version named "failing", and checks that the update fails for the intended reason. The test's next step checks the

@@ -40,6 +40,7 @@ type invariants struct {
 	grants map[string][]string
 	// revoked maps each removed grant to the call that first removed it.
 	revoked map[string]string
+	early   earlyJudge
 	// destroying is set when the whole app is deleted.
 	destroying bool
 	// violations lists the invariants that were violated since the last call to report.
@@ -47,7 +48,9 @@ type invariants struct {
 }
 
 func newInvariants(a *account) invariants {
-	return invariants{account: a, foreignFacts: a.foreign(), grants: map[string][]string{}, revoked: map[string]string{}}
+	return invariants{
+		account: a, foreignFacts: a.foreign(), grants: map[string][]string{}, revoked: map[string]string{}, early: earlyJudge{written: map[string]bool{}},
+	}
 }
 
 func (l *invariants) addViolation(law, format string, values ...any) {
@@ -78,6 +81,9 @@ func (l *invariants) check(c slow.Call, r *http.Request, succeeded bool) {
 				l.addViolation(invariantInUse, "%s deletes %s, which %s uses", c, name, revision.Of)
 			}
 		}
+	}
+	for law, deploying := range l.early.judge(c, l.slow.Deploying()) {
+		l.addViolation(law, "%s is sent while the %s %s is deploying", c, deploying.Type, deploying.ID)
 	}
 	if method, function, part := c.Function(); method == "PUT" && part == "code" && l.slow.AwaitsPolicy(function) {
 		l.addViolation(invariantPolicy, "%s", c)

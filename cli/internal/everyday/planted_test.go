@@ -5,6 +5,7 @@ package everyday
 import (
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/aws/aws-sdk-go-v2/service/cloudfront"
 	"github.com/aws/aws-sdk-go-v2/service/cloudfront/types"
@@ -15,6 +16,8 @@ import (
 	lambdatypes "github.com/aws/aws-sdk-go-v2/service/lambda/types"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/aws/aws-sdk-go-v2/service/ssm"
+
+	"github.com/slipway-cdk/slipway/cli/internal/everyday/slow"
 )
 
 // Each case makes the calls of a faulty deploy directly, and expects one invariant to be violated.
@@ -23,17 +26,20 @@ func TestEachInvariantCatchesItsInjectedFault(t *testing.T) {
 	putPolicy := func(a *account, name string) {
 		must(iam.NewFromConfig(a.client()).PutRolePolicy(t.Context(), &iam.PutRolePolicyInput{RoleName: new(foreignRole), PolicyName: &name, PolicyDocument: new(readLogs)}))
 	}
+	createDistribution := func(a *account, reference string) *types.Distribution {
+		return must(cloudfront.NewFromConfig(a.client()).CreateDistribution(t.Context(), &cloudfront.CreateDistributionInput{DistributionConfig: &types.DistributionConfig{
+			CallerReference: &reference, Comment: new(""), Enabled: new(true),
+			Origins:              &types.Origins{Quantity: new(int32(1)), Items: []types.Origin{{Id: new("one"), DomainName: new("origin.s3.amazonaws.com")}}},
+			DefaultCacheBehavior: &types.DefaultCacheBehavior{TargetOriginId: new("one"), ViewerProtocolPolicy: types.ViewerProtocolPolicyAllowAll},
+		}})).Distribution
+	}
 	for _, test := range []struct {
 		name, law string
 		plant     func(*account)
 	}{
 		{"an origin is deleted", invariantInUse, func(a *account) {
 			must(a.s3().CreateBucket(t.Context(), &s3.CreateBucketInput{Bucket: new("origin")}))
-			must(cloudfront.NewFromConfig(a.client()).CreateDistribution(t.Context(), &cloudfront.CreateDistributionInput{DistributionConfig: &types.DistributionConfig{
-				CallerReference: new("planted"), Comment: new(""), Enabled: new(true),
-				Origins:              &types.Origins{Quantity: new(int32(1)), Items: []types.Origin{{Id: new("one"), DomainName: new("origin.s3.amazonaws.com")}}},
-				DefaultCacheBehavior: &types.DefaultCacheBehavior{TargetOriginId: new("one"), ViewerProtocolPolicy: types.ViewerProtocolPolicyAllowAll},
-			}}))
+			createDistribution(a, "planted")
 			must(s3.NewFromConfig(a.client(), func(o *s3.Options) { o.UsePathStyle = true }).DeleteBucket(t.Context(), &s3.DeleteBucketInput{Bucket: new("origin")}))
 		}},
 		{"a policy is deleted before its successor is put", invariantAccess, func(a *account) {
@@ -59,6 +65,26 @@ func TestEachInvariantCatchesItsInjectedFault(t *testing.T) {
 			}))
 			putPolicy(a, "new")
 			must(client.UpdateFunctionCode(t.Context(), &lambda.UpdateFunctionCodeInput{FunctionName: new("worker"), ZipFile: emptyZip}))
+		}},
+		{"a check runs against a distribution that is not deployed", invariantInvoked, func(a *account) {
+			createDistribution(a, "planted")
+			a.invariants.early.needs = map[string][]string{"Check": {slow.Distribution}}
+			event := `{"LogicalResourceId": "Check", "ResourceType": "Custom::Check", "ResponseURL": "https://s3/cdkd-state-` + a.id + `/response"}`
+			must(lambda.NewFromConfig(a.client()).Invoke(t.Context(), &lambda.InvokeInput{FunctionName: new("check"), Payload: []byte(event)}))
+		}},
+		{"a parameter moves to a distribution that is not deployed", invariantChanged, func(a *account) {
+			for _, host := range []*string{new("balancer.example"), createDistribution(a, "planted").DomainName} {
+				must(ssm.NewFromConfig(a.client()).PutParameter(t.Context(), &ssm.PutParameterInput{Name: new("host"), Value: host, Type: "String", Overwrite: new(true)}))
+			}
+		}},
+		{"a distribution is disabled before its successor is deployed", invariantReplaced, func(a *account) {
+			old := createDistribution(a, "old")
+			a.clock.Advance(time.Hour)
+			createDistribution(a, "new")
+			client := cloudfront.NewFromConfig(a.client())
+			live := must(client.GetDistributionConfig(t.Context(), &cloudfront.GetDistributionConfigInput{Id: old.Id}))
+			live.DistributionConfig.Enabled = new(false)
+			must(client.UpdateDistribution(t.Context(), &cloudfront.UpdateDistributionInput{Id: old.Id, IfMatch: live.ETag, DistributionConfig: live.DistributionConfig}))
 		}},
 		{"a parameter is overwritten", invariantForeign, func(a *account) {
 			must(ssm.NewFromConfig(a.client()).PutParameter(t.Context(), &ssm.PutParameterInput{Name: new(foreignParameter), Value: new("ours"), Type: "String", Overwrite: new(true)}))

@@ -15,8 +15,8 @@ const propagationTime = 4 * time.Minute
 type distributions map[string][]configuration
 
 type configuration struct {
-	text     string
-	deployed time.Time
+	text, domain string
+	deployed     time.Time
 }
 
 // enabled reports whether the distribution is enabled. It skips the Enabled flags of nested elements, such as Logging.
@@ -63,7 +63,7 @@ func (d distributions) follow(c Call, r *response, now time.Time) {
 		id = element(r.body, "Id")
 		fallthrough
 	case method == "PUT" && len(d[id]) > 0:
-		d[id] = append(d[id], configuration{string(c.Body), now.Add(propagationTime)})
+		d[id] = append(d[id], configuration{string(c.Body), element(r.body, "DomainName"), now.Add(propagationTime)})
 	case method == "DELETE":
 		delete(d, id)
 	}

@@ -34,6 +34,7 @@ type Account struct {
 	containers    containers
 	distributions distributions
 	functions     functions
+	mappings      mappings
 	identities    identities
 	rules         []rule
 }
@@ -57,10 +58,10 @@ func New(proxy *faultproxy.Proxy, clk clock.Clock) *Account {
 	a := &Account{
 		next: proxy, clock: clk,
 		containers:    containers{definitions: map[string]string{}, services: map[string]*service{}},
-		distributions: distributions{}, functions: functions{},
+		distributions: distributions{}, functions: functions{}, mappings: mappings{},
 		identities: identities{attached: map[attachment]bool{}, granted: map[string]time.Time{}},
 	}
-	a.rules = []rule{&a.containers, a.distributions, a.functions, &a.identities, &pending{}, &interfaces{users: map[string]user{}}}
+	a.rules = []rule{&a.containers, a.distributions, a.functions, a.mappings, &a.identities, &pending{}, &interfaces{users: map[string]user{}}}
 	return a
 }
 

@@ -87,6 +87,11 @@ func TestWhatTakesTime(t *testing.T) {
 			{0, fmt.Sprintf(inVPC, FailsLate), `{"State":"Active"}`, "Pending", 0},
 			{provisioningTime, "lambda GET:/2015-03-31/functions/f/configuration ", `{"State":"Active"}`, `"State":"Failed"`, 0},
 		},
+		"a mapping polls some time after its create": {
+			{0, "lambda POST:/2015-03-31/event-source-mappings {}", `{"UUID":"m","State":"Enabled"}`, creating, 0},
+			{pollingTime - time.Second, "lambda GET:/2015-03-31/event-source-mappings/m ", `{"UUID":"m","State":"Enabled"}`, creating, 0},
+			{time.Second, "lambda GET:/2015-03-31/event-source-mappings/m ", `{"UUID":"m","State":"Enabled"}`, "Enabled", 0},
+		},
 		"a table can't be changed while it is created": {
 			{0, `dynamodb CreateTable {"TableName":"orders"}`, `{"TableStatus": "ACTIVE"}`, "CREATING", 0},
 			{0, `dynamodb UpdateTable {"TableName":"orders"}`, `{}`, "ResourceInUseException", 0},
