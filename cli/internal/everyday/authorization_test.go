@@ -112,6 +112,7 @@ var renamedActions = [][2]string{
 	{`s3:DeleteObjects`, "s3:DeleteObject"}, {`s3:Delete(Bucket(Cors|Encryption|Lifecycle|Replication|Tagging|Ownership))`, "s3:Put$1"},
 	{`s3:(Get|Put)Bucket(Accelerate|Encryption|Inventory|Lifecycle|Replication)\w*`, "s3:$1${2}Configuration"},
 	{`s3:ListBucketInventory\w+`, "s3:GetInventoryConfiguration"}, {`s3:(Get|Put)(PublicAccessBlock|ObjectLock)`, "s3:${1}Bucket$2"},
+	{`s3:((Create|Complete)MultipartUpload|UploadPart)`, "s3:PutObject"},
 }
 
 var renamedPatterns = sync.OnceValue(func() []*regexp.Regexp {
