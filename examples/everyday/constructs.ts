@@ -54,7 +54,9 @@ const apps: Record<string, (app: cdk.App) => void> = {
       queue: new cdk.aws_sqs.Queue(stack, "Jobs"),
       topic: new cdk.aws_sns.Topic(stack, "News"),
       stream: new cdk.aws_kinesis.Stream(stack, "Clicks"),
-      table: new cdk.aws_dynamodb.Table(stack, "Orders", { partitionKey: { name: "id", type: cdk.aws_dynamodb.AttributeType.STRING } }),
+      table: new cdk.aws_dynamodb.Table(stack, "Orders", {
+        partitionKey: { name: "id", type: cdk.aws_dynamodb.AttributeType.STRING },
+      }),
       zone: new cdk.aws_route53.HostedZone(stack, "Zone", { zoneName: "example.com" }),
     });
     const shared = stores(new cdk.Stack(app, "Shared"));
@@ -63,7 +65,15 @@ const apps: Record<string, (app: cdk.App) => void> = {
     use(guest, shared, cdk.aws_s3.Bucket.fromBucketName(guest, "Site", bucketName));
     const own = stores(new cdk.Stack(app, "Data-pr-1"));
     const nested = new cdk.NestedStack(new cdk.Stack(app, "Own-pr-1"), "Inner");
-    use(nested, own, new cdk.aws_s3.Bucket(nested, "Site", { bucketName: "site-pr-1", autoDeleteObjects: true, removalPolicy: cdk.RemovalPolicy.DESTROY }));
+    use(
+      nested,
+      own,
+      new cdk.aws_s3.Bucket(nested, "Site", {
+        bucketName: "site-pr-1",
+        autoDeleteObjects: true,
+        removalPolicy: cdk.RemovalPolicy.DESTROY,
+      }),
+    );
   },
   product(app) {
     const stack = new cdk.Stack(app, "Catalog");

@@ -104,7 +104,9 @@ export const serverless: Apps = {
 
   // A mapping that starts at LATEST never gets the records from before it polls.
   "stream-new-reader"(stack, { changed }) {
-    const source = new sources.KinesisEventSource(new kinesis.Stream(stack, "Clicks"), { startingPosition: lambda.StartingPosition.LATEST });
+    const source = new sources.KinesisEventSource(new kinesis.Stream(stack, "Clicks"), {
+      startingPosition: lambda.StartingPosition.LATEST,
+    });
     handler(stack, changed ? "Aggregate" : "Count", { events: [source] });
   },
 

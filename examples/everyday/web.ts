@@ -83,7 +83,9 @@ export const web: Apps = {
   "dns-to-distribution"(stack, { changed }) {
     let target = route53.RecordTarget.fromIpAddresses("192.0.2.10");
     if (changed) {
-      const front = new cloudfront.Distribution(stack, "Cdn", { defaultBehavior: { origin: new origins.HttpOrigin("origin.shop.example") } });
+      const front = new cloudfront.Distribution(stack, "Cdn", {
+        defaultBehavior: { origin: new origins.HttpOrigin("origin.shop.example") },
+      });
       target = route53.RecordTarget.fromAlias(new targets.CloudFrontTarget(front));
     }
     new route53.ARecord(stack, "Www", { zone: zone(stack), recordName: "www", target });
