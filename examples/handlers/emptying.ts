@@ -2,7 +2,7 @@
 //
 //   cd examples/orders && NODE_PATH=node_modules node --import tsx ../handlers/emptying.ts OUT ACCOUNT
 import { join } from "node:path";
-import { App, CfnResource, RemovalPolicy, Stack, aws_s3 as s3, aws_ssm as ssm } from "aws-cdk-lib";
+import { App, type CfnResource, RemovalPolicy, Stack, aws_s3 as s3, aws_ssm as ssm } from "aws-cdk-lib";
 
 interface Version {
   construct: string;
