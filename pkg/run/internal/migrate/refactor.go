@@ -192,6 +192,7 @@ func (r *refactoring) apply(ctx context.Context, report tasks.EditReport) error 
 		if m.from.stack == m.to.stack {
 			m.from.stack.Working.Rename(m.from.id, m.to.id)
 		} else {
+			m.to.stack.Working.CarryStale(m.from.stack.Working, m.from.id, m.to.id)
 			m.from.stack.Working.Forget(m.from.id)
 			emitEdit(m.to.stack, e)
 		}

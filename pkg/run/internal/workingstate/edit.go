@@ -34,6 +34,7 @@ func (ws *State) Rename(from, to string) {
 	}
 	ws.Record.Resources[to] = ws.Record.Resources[from]
 	ws.SetDigests(to, digests)
+	ws.CarryStale(ws, from, to)
 	ws.remove(from, to)
 }
 

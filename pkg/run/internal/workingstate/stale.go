@@ -85,6 +85,11 @@ func (ws *State) InheritStale(passed []string) {
 	}
 }
 
+// CarryStale marks the resource to if it has moved here from a stale resource of source, which may be the same state.
+func (ws *State) CarryStale(source *State, from, to string) {
+	ws.markStale(to, source.Stale[from].Names)
+}
+
 func (ws *State) markStale(id string, names []string) {
 	was := ws.Stale[id].Names
 	if all := collections.SortUnique(slices.Concat(was, names)); len(all) > len(was) {
