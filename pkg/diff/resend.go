@@ -19,6 +19,8 @@ type Resend struct {
 	// Sent are the top-level properties that an update sends again, and Unsent are those that it can't send.
 	Sent   []string `json:"sent,omitempty"`
 	Unsent []string `json:"unsent,omitempty"`
+	// Attributes is set only in a rollback. It has the attributes that the resource reads and that a revert may change, as "Table.StreamArn".
+	Attributes []string `json:"attributes,omitempty"`
 }
 
 // recreation has the physical.Names that may outlast a resource. certain is false if it is only recreated should it be gone.

@@ -69,7 +69,6 @@ type Request struct {
 	// update:
 	//   - The key is the property's name, or the dotted path of a nested setting.
 	//   - The value is nil if the property was not set. There is no entry if its value was not read.
-	//   - If the rollback must also restore an attribute (see RestoredAttribute), the attribute's old value is stored under its name.
 	Former map[string]any
 	// Revision numbers the updates of a resource whose value has versions in AWS. Next is the number of this one. Restored is the number
 	// that a rollback or a revert returns to, and nil in any other update.

@@ -82,7 +82,7 @@ type Facts struct {
 	// SecretOnlyAtCreate is true if only the response to the create contains SecretAttribute.
 	SecretOnlyAtCreate bool
 	// RestoredAttribute is the attribute that gets its previous value back when an update is rolled back, such as the LatestVersionNumber
-	// of a launch template.
+	// of a launch template. The earlier value must still work, and mean what the reverted resource has.
 	RestoredAttribute string
 	// GeneratedBy is the property whose change overwrites the resource's value with a random one. AWS keeps the earlier versions.
 	GeneratedBy string

@@ -49,10 +49,7 @@ func launchTemplate() direct.Kind[*ec2.Client] {
 					return err
 				}
 				// Save the number that the read will report as LatestVersionNumber, because EC2 may not show the new version yet.
-				//
-				// A rollback also creates a version, which has the same data as the version from before the failed update. The rollback therefore
-				// reports that earlier number. Its new version matters only to resources that use $Latest.
-				c.Note("version", cmp.Or(direct.Text(c.Former["LatestVersionNumber"]), fmt.Sprint(aws.ToInt64(out.LaunchTemplateVersion.VersionNumber))))
+				c.Note("version", fmt.Sprint(aws.ToInt64(out.LaunchTemplateVersion.VersionNumber)))
 				return nil
 			}},
 			{Properties: []string{"TagSpecifications"}, Created: true, Put: func(ctx context.Context, c *call) error { return tags().Put(ctx, specified(c)) }},

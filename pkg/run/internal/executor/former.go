@@ -40,9 +40,6 @@ func formerValues(req provider.Request, live provider.Snapshot) json.RawMessage 
 			keep(setting.Path, value, true)
 		}
 	}
-	if name := provider.RestoredAttribute(req.Type); req.Attributes[name] != nil {
-		keep(name, req.Attributes[name], true)
-	}
 	encoded, err := format.Marshal(former)
 	if err != nil || len(former) == 0 {
 		return nil

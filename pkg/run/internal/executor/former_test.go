@@ -28,7 +28,7 @@ func TestTheFormerValuesOfAddedPropertiesAreRecorded(t *testing.T) {
 	}
 }
 
-func TestTheFormerValuesIncludeNestedSettingsAndTheRestoredAttribute(t *testing.T) {
+func TestTheFormerValuesIncludeNestedSettings(t *testing.T) {
 	options := func(values map[string]any) map[string]any { return map[string]any{"MetadataOptions": values} }
 	req := provider.Request{
 		Type: "AWS::EC2::Instance", Previous: options(map[string]any{"HttpEndpoint": "enabled"}),
@@ -37,9 +37,5 @@ func TestTheFormerValuesIncludeNestedSettingsAndTheRestoredAttribute(t *testing.
 	live := provider.Snapshot{Properties: options(map[string]any{"HttpEndpoint": "enabled", "HttpTokens": "optional"})}
 	if got := string(formerValues(req, live)); got != `{"MetadataOptions.HttpTokens":"optional"}` {
 		t.Errorf("the former values of an instance are %s", got)
-	}
-	req = provider.Request{Type: "AWS::EC2::LaunchTemplate", Attributes: map[string]any{"LatestVersionNumber": "4", "DefaultVersionNumber": "1"}}
-	if got := string(formerValues(req, provider.Snapshot{})); got != `{"LatestVersionNumber":"4"}` {
-		t.Errorf("the former values of a launch template are %s", got)
 	}
 }

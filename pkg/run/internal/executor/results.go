@@ -12,6 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/model/physical"
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/internal/model/restore"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/provider"
@@ -91,6 +92,9 @@ func (e Executor) succeeded(ctx context.Context, op runlog.Op, input runstore.Op
 		restore.CountUpdate(after)
 		if after.Attributes == nil {
 			after.Attributes = before.Attributes
+		}
+		if input.Restored != nil {
+			after.Attributes = collections.Merge(after.Attributes, input.Restored)
 		}
 		after.PhysicalID = cmp.Or(after.PhysicalID, before.PhysicalID)
 		if onlyResends(input) && ownstack.Of(before) != nil { // Its stack is unchanged, and so are the outputs of that stack.

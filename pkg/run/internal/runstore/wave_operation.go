@@ -110,6 +110,8 @@ type OperationInput struct {
 	FinalSnapshot string `json:"finalSnapshot,omitempty"`
 	// Dispose is true if the operation deletes a resource that its preview has created, whatever protects it.
 	Dispose bool `json:"dispose,omitempty"`
+	// Restored has the attributes that the reverted resource reports with their earlier values. See provider.RestoredAttribute.
+	Restored map[string]any `json:"restored,omitempty"`
 	// SparesStore is true if the operation must send no Delete, because the handler would empty a store that stays.
 	SparesStore bool `json:"sparesStore,omitempty"`
 	// NewAccess is true if a role, policy or key that the resource relies on was created or changed a moment ago.

@@ -119,6 +119,7 @@ func (c Closer) Stack(ctx context.Context, h *runlog.Header) (runlog.Result, err
 	err = cmp.Or(err, ReportStale(h, file, ops, ws, req.Stacks[0].RecreatedByParent()))
 	nameRetained(h, file, ops, ws)
 	nameUnstable(h, file, ops, ws.Record, unstable)
+	err = cmp.Or(err, warnOfOutdated(h, file, ops, ws.Record))
 	if len(file.Held) == 0 && !(req.DeferCleanup && result == runlog.ResultSucceeded) {
 		warnLeftovers(h, ws, file, ops)
 	}

@@ -19,6 +19,7 @@
 //     and stack_nested.go follows nested stacks. stack_queue.go, stack_pacing.go and stack_width.go limit
 //     a wave, stack_consistency.go tracks recent writes for eventual consistency, and stack_stability.go sets the wait modes.
 //   - stack_identity.go and stack_emptying.go: the deletes that are not sent. stack_conflicts.go: the last attempt of a revert.
+//   - stack_follow.go: the IDs and attributes that a rollback has changed, and their readers.
 //   - deployment.go: the turn of a deployment. deployment_plan.go builds its plan, deployment_identify.go locates its stacks, and
 //     deployment_start_errors.go explains why an execution did not start.
 //   - waits.go, polling.go and notifier.go: how long waits and slices last, and how a waiting run is woken.

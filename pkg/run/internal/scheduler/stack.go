@@ -45,6 +45,8 @@ type StackTurn struct {
 	rollbackWaits map[stability.Node]stability.Verdict
 	// unfinished has the result of unfinishedStacks during a rollback. It is computed on first use.
 	unfinished []string
+	// undos has the results of rollbackOf. It is computed on first use.
+	undos map[string][]string
 	// places handles the values that the resolver marks as secret.
 	places *secrets.Places
 	inputs map[string]runstore.OperationInput

@@ -139,7 +139,7 @@ func (s *StackTurn) resolve(ctx context.Context, planned plan.Operation, link bo
 		if err := s.undoInput(ctx, planned, &in); err != nil {
 			return in, err
 		}
-		if err := errors.Join(s.followRecreated(&in), s.followGone(&in)); err != nil {
+		if err := s.follow(planned, &in, before); err != nil {
 			return in, err
 		}
 		if err := s.resendInRollback(ctx, planned, &in, before); err != nil {

@@ -197,24 +197,3 @@ func (s *StackTurn) withFollowUps(undo plan.Plan) (plan.Plan, error) {
 	undo, _ = workingstate.FollowUps{Record: s.working.Record, Reverted: reverted, Stale: s.working.StaleNames(nil), Types: s.File.Facts.Types}.Add(undo)
 	return undo, nil
 }
-
-// followGone makes the properties of a rollback operation refer to the dependencies that the rollback has found gone and has created.
-func (s *StackTurn) followGone(in *runstore.OperationInput) error {
-	for _, id := range in.Dependencies {
-		for _, undo := range []string{id + plan.UndoSuffix, workingstate.FollowUpID(id)} {
-			op := s.Ops[undo]
-			now := s.working.Record.Resources[id]
-			if !changed(op) || now == nil || !foundGone(s.byID[undo], op) {
-				continue
-			}
-			was, err := workingstate.DecodeResource(op.Before)
-			if err != nil {
-				return err
-			}
-			if was != nil {
-				in.Properties = withSuccessor(in.Properties, was, now)
-			}
-		}
-	}
-	return nil
-}

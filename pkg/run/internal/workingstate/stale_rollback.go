@@ -17,7 +17,7 @@ import (
 )
 
 // A follow-up is an operation of a rollback that reverts nothing. It writes a resource again, with the properties in its entry, after the
-// rollback has recreated something that it refers to. It makes no request if the resource turns out not to be stale.
+// rollback has recreated something that it refers to, or has changed an attribute that it reads. It makes no request if neither has happened.
 
 // FollowUpID returns the ID of a resource's follow-up.
 func FollowUpID(logicalID string) string { return logicalID + followUpSuffix }
@@ -104,14 +104,16 @@ func (f *FollowUps) visit(id string) {
 			f.ops[i].Readers[id] = nil
 		}
 	}
-	if recreated || len(found.Causes)+len(names) == 0 || provider.IsCustom(entry.ResourceType) || slices.Contains(f.Left, id) {
+	t, _ := f.Types.Lookup(entry.ResourceType)
+	found.Attributes = f.changingAttributes(id, entry, t)
+	if recreated || len(found.Causes)+len(names)+len(found.Attributes) == 0 || provider.IsCustom(entry.ResourceType) || slices.Contains(f.Left, id) {
 		return
 	}
-	t, _ := f.Types.Lookup(entry.ResourceType)
 	found.Sent, found.Unsent = resend.Split(t, entry, entry.Properties, names, nil)
 	f.resends[id] = &found
 	f.addFollowUp(id, entry)
 	switch {
+	case len(found.Causes)+len(names) == 0:
 	case resourcetype.IsStack(entry.ResourceType):
 		f.names[id] = slices.Concat(f.names[id], names)
 		f.certain[id] = true
