@@ -113,3 +113,19 @@ func TestABucketDeploymentDeletesItsFilesOnlyIfThePlanShowsIt(t *testing.T) {
 	p.does("rollback line", 0, "empties its bucket")
 	p.wantObjects(0)
 }
+
+func TestAnEmptierWaitsForTheReaderOfItsBucket(t *testing.T) {
+	data := `{"Resources": {` + emptyingHandler + "," + taggedBucket + "," + autoDelete + `}, "Outputs": {"Name": {"Value": {"Ref": "Files"}}}}`
+	topic := func(name string) string {
+		return `{"Resources": {"User": {"Type": "AWS::SNS::Topic", "Properties": {"DisplayName": ` + name + `}}}}`
+	}
+	reader := topic(`{"Fn::GetStackOutput": {"StackName": "Data", "OutputName": "Name"}}`)
+	w := newGroupWorld(t)
+	w.synth("Data", data, "Reader", reader)
+	w.expect(0, "deploy Data --yes")
+	w.expect(0, "deploy Reader --yes")
+	w.synth("Data", topic(`"a"`), "Reader", topic(`"b"`))
+	w.expect(0, "deploy Data --yes", "AutoEmptier and the resources that it depends on are not deleted yet")
+	w.expect(0, "deploy Reader --yes")
+	w.expect(0, "deploy Data --yes", "5 deleted")
+}

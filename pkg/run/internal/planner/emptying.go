@@ -6,6 +6,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/model/physical"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
+	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
@@ -104,4 +105,33 @@ func (c *comparison) waitingWith(deletes []plan.Operation) map[string]bool {
 			return waiting
 		}
 	}
+}
+
+// leaveEmptiers takes the deletes of the emptiers whose stores are postponed out of the plan that is shown, and warns of each.
+func (p *Stack) leaveEmptiers(postponed []diff.Change) (warnings diag.Diagnostics) {
+	entryOf := func(c diff.Change) *state.Resource {
+		op := plan.Operation{ID: c.LogicalID, LogicalID: c.LogicalID, PhysicalID: c.Leftover}
+		if c.Leftover != "" {
+			op.ID += plan.OldSuffix
+		}
+		return entriesIn(p.current, p.unused)(op)
+	}
+	p.View.Changes = slices.DeleteFunc(p.View.Changes, func(c diff.Change) bool {
+		if c.Action != diff.ActionDelete || c.Retain || c.DeleteFirst || !physical.MayEmpty(c.Type) {
+			return false
+		}
+		emptier := entryOf(c)
+		if !physical.Empties(emptier) || !slices.ContainsFunc(postponed, func(store diff.Change) bool { return physical.IsPart(emptier, entryOf(store)) }) {
+			return false
+		}
+		_, store := physical.StoreOf(emptier)
+		warnings = append(warnings, diag.Diagnostic{
+			Severity: diag.Warning, Code: "delete_postponed", Stack: p.View.Stack, LogicalID: c.LogicalID, Origin: c.Origin,
+			Summary: c.Label(c.LogicalID) + " and the resources that it depends on are not deleted yet",
+			Detail:  "it would empty " + store + ", whose delete is postponed",
+			Next:    "The deploy that deletes " + store + " deletes them too.",
+		})
+		return true
+	})
+	return warnings
 }

@@ -74,6 +74,7 @@ func warnOfUndecided(producer runlog.StackRef, r resolver.Reader) diag.Diagnosti
 
 // leaveToReaders takes the deletions that wait for readers out of the plan that is shown, and warns of each.
 func (p *Stack) leaveToReaders(users []resolver.ExportUser) (warnings diag.Diagnostics) {
+	var postponed []diff.Change
 	p.View.Changes = slices.DeleteFunc(p.View.Changes, func(c diff.Change) bool {
 		var stacks []string
 		how := "reads an output of"
@@ -94,9 +95,10 @@ func (p *Stack) leaveToReaders(users []resolver.ExportUser) (warnings diag.Diagn
 			Detail: "stack " + strings.Join(collections.SortUnique(stacks), " or ") + " " + how + " this stack and may still use it",
 			Next:   "Deploy that stack together with this one.",
 		})
+		postponed = append(postponed, c)
 		return c.Action == diff.ActionDelete
 	})
-	return warnings
+	return append(warnings, p.leaveEmptiers(postponed)...)
 }
 
 // warnOfEarlyDeletes names the weak readers of the resources whose deletion can't wait for them.
