@@ -15,6 +15,9 @@ const (
 	logGroupType   = "AWS::Logs::LogGroup"
 )
 
+// notEmptyCodes has the services' error codes for the delete of a store that has contents.
+var notEmptyCodes = map[string]string{bucketType: "BucketNotEmpty", repositoryType: "RepositoryNotEmptyException"}
+
 // PutContents adds keys to the contents of a resource of any type, as an application would write data. They stay until the resource is
 // deleted, or a custom resource handler of the CDK removes them. If the resource does not exist, the error is a *Refusal with the code
 // ResourceNotFoundException.

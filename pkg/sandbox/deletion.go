@@ -24,7 +24,7 @@ func (o *operation) delete() error {
 	if blocked, err := o.blockedByContents(row); err != nil {
 		return err
 	} else if blocked {
-		return o.recordFailure(o.identifier, fail(failureInvalidRequest, "the %s is not empty", o.typeName))
+		return o.recordFailure(o.identifier, fail(notEmptyCodes[o.typeName], "the %s is not empty", o.typeName))
 	}
 	d := &deletion{o: o, deleting: map[int64]resourceRow{row.id: row}, order: []int64{row.id}}
 	if err := d.cascade(); err != nil {
