@@ -105,6 +105,7 @@ func TestWhichValuesSwitchAStore(t *testing.T) {
 		"a new queue":              {valueUser(refTo("Queue")), valueUser(refTo("C")) + "," + more, "the new, empty resource App/C"},
 		"from a table outside":     {valueUser(`"legacy"`), valueUser(refTo("A")), "from legacy to App/A"},
 		"to a table outside":       {valueUser(refTo("A")), valueUser(`"legacy"`), "to legacy"},
+		"to a new custom name":     {valueUser(`"legacy"`), valueUser(refTo("N")) + `, "N": {"Type": "AWS::S3::Bucket", "Properties": {"BucketName": "files"}}`, "resource App/N"},
 		"within a text":            {valueUser(`"use legacy now"`), valueUser(`{"Fn::Sub": "use ${C} now"}`) + "," + more, "from legacy"},
 		"two variables swapped":    {function(`"X": {"Ref": "A"}, "Y": {"Ref": "B"}`), function(`"X": {"Ref": "B"}, "Y": {"Ref": "A"}`), "Fn switches"},
 		"under another variable":   {function(`"X": {"Ref": "A"}`), function(`"Y": {"Ref": "B"}`), "Fn switches from App/A"},

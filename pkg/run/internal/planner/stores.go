@@ -111,6 +111,20 @@ func (s *stackStores) add(one store, attributes map[string]any) {
 	})
 }
 
+// addCustomNames adds the stores that a plan creates with a custom name. The values that name them are known before the deploy.
+func (s *stackStores) addCustomNames(p *Stack) {
+	for _, c := range p.View.Changes {
+		creates := c.Action == diff.ActionCreate || c.Action == diff.ActionReplace
+		if !creates || !isStore(c.Type) || len(givenNames(p.file.Facts.Types, c.Type, p.wanted[c.LogicalID])) == 0 {
+			continue
+		}
+		created := p.plannedStore(c.LogicalID, c.Type)
+		if _, exists := s.byToken[created.name]; !exists {
+			s.byToken[created.name] = created
+		}
+	}
+}
+
 func (s *stackStores) addSources(reader runlog.StackRef, reads crossstack.Reads) {
 	add := func(account, region, name string) {
 		s.sources = append(s.sources, runlog.StackRef{Account: account, Region: region, Name: state.OutermostStack(name)})
@@ -164,6 +178,7 @@ func (s *storeSearch) of(ctx context.Context, stack runlog.StackRef) (*stackStor
 	var found *stackStores
 	if p := s.plans[stack]; p != nil && (p.current != nil || p.isNew) {
 		found = storesOf(stack, p.current)
+		found.addCustomNames(p)
 		reads := p.file.Facts.Named()
 		reads.Values = slices.Concat(p.imported, p.file.Facts.FromStacks().Values)
 		found.addSources(stack, reads)
