@@ -2,6 +2,7 @@ package command
 
 import (
 	"fmt"
+	"path/filepath"
 	"strings"
 	"testing"
 )
@@ -135,4 +136,19 @@ func TestWhichValuesSwitchAStore(t *testing.T) {
 			}
 		})
 	}
+}
+
+// A revert destroys no stack, so it does not change the stack that has the table in use.
+func TestARevertAsksBeforeAReaderLeavesTheTableOfANewerStack(t *testing.T) {
+	eachReferenceKind(t, func(w groupWorld, k referenceKind) {
+		w.write("flow.yaml", "{environments: {prod: null}, steps: [{type: deploy, environment: prod}]}")
+		for _, home := range []string{"Data", "Storage"} {
+			w.synthShop(k, home, "id", false)
+			w.expect(0, "rollout run "+filepath.Join(w.app, "flow.yaml"))
+		}
+		out, _ := w.execute("rollout", "revert", "prod", "--until-approval")
+		if said := strings.Join(strings.Fields(out), " "); !strings.Contains(said, "Api/User switches from Storage-Orders-") || strings.Contains(said, "prod is back") {
+			w.Errorf("the revert does not ask:\n%s", out)
+		}
+	})
 }

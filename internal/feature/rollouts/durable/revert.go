@@ -16,6 +16,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/internal/util/texts"
+	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/rollout"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -255,15 +256,29 @@ func (t *turn) approvalReasons(ctx context.Context, r spec.Return, made stepPlan
 	if names := planrisk.DataLoss(shown.Stacks); len(names) > 0 {
 		loss = []string{"In " + r.Environment + " it may lose data of " + strings.Join(names, ", ")}
 	}
+	switches := slices.Concat(restoration.Switches, readerSwitches(shown.Stacks, slices.Concat(restoration.Switches, restoration.Obstacles)))
 	if t.order.Revert != nil {
-		loss = append(loss, restoration.Switches...)
+		loss = append(loss, switches...)
 	} else {
 		// The replacement has only served the stage that has just failed, and the environment must not stay broken for it.
-		for _, switched := range restoration.Switches {
+		for _, switched := range switches {
 			t.warnOnce("in %s, %s", r.Environment, switched)
 		}
 	}
 	return slices.Concat(loss, r.Cautions, restoration.Obstacles, spec.Differences(shown), lostSecrets), err
+}
+
+// readerSwitches describes the resources that switch to another stateful resource. The one that they leave may be in a stack that the
+// revert does not change, or in none. A switch is left out if one of the other reasons names that resource.
+func readerSwitches(plans []plan.StackView, reasons []string) (found []string) {
+	for _, risk := range planrisk.Of(plans).Stateful {
+		for _, s := range risk.Switches {
+			if !slices.ContainsFunc(reasons, func(reason string) bool { return strings.Contains(reason, " "+s.FromID+",") }) {
+				found = append(found, fmt.Sprintf("%s/%s switches from %s to %s", risk.Stack, risk.Label(risk.LogicalID), s.FromID, cmp.Or(s.ToID, s.To)))
+			}
+		}
+	}
+	return found
 }
 
 // lostSecrets describes the NoEcho parameters that a revert can't restore. That happens if the earlier version did not supply a value but
