@@ -65,6 +65,12 @@ func TestABucketThatStaysIsNotEmptied(t *testing.T) {
 			p.does("deploy --no-rollback", 1, "Boom")
 			p.does("rollback line", 0, spared)
 		},
+		"its custom resource has the bucket's name as its ID, and is renamed with the policy": func(p project) {
+			p.declare(emptyingHandler, taggedBucket, strings.Replace(autoDelete, `"BucketName"`, `"More": 1, "BucketName"`, 1))
+			p.does("deploy", 0)
+			p.declare(emptyingHandler, taggedBucket, renamed)
+			p.does("deploy", 0, "takes over from AutoPolicy")
+		},
 		"its custom resource is recreated": func(p project) {
 			p.does("deploy --recreate AutoEmptier --force-stateful-recreation", 0, spared)
 			p.does("diff --fail", 0)

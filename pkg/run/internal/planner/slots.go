@@ -12,6 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
+	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
 // wantedSlot is a resource of the template, with the data that decisions about slots need.
@@ -83,8 +84,8 @@ func newStackSlots(ref runlog.StackRef, record *state.Record, wanted map[string]
 
 // addNames adds the names by which a slot can refer to a resource.
 func addNames(to map[string]bool, r *state.Resource) {
-	if slot.Occupies(r.ResourceType) {
-		return // a bucket policy has the physical ID of its bucket
+	if slot.Occupies(r.ResourceType) || template.IsCustomResource(r.ResourceType) {
+		return // A bucket's policy has the physical ID of the bucket, and so may the custom resource that empties it.
 	}
 	to[r.PhysicalID] = true
 	own := []string{"Arn", r.ResourceType[strings.LastIndexByte(r.ResourceType, ':')+1:] + "Arn"}
