@@ -214,3 +214,23 @@ func TestTheReadersOfAResourceFollowItsRefactor(t *testing.T) {
 		w.wantTopics("new")
 	})
 }
+
+func TestARenamedResourceOutlivesTheReadersOfItsFormerOutput(t *testing.T) {
+	w := newGroupWorld(t)
+	k := referenceKind{weak: true}
+	synth := func(id, topic string) {
+		w.synth("Events", k.publishing("Events", id, topicCalled(id, topic)), "Api<Events", templateWith(valueUser(k.read("Events", id))))
+	}
+	synth("Topic", "old")
+	w.expect(0, deployAll)
+	synth("Renamed", "old")
+	w.expect(0, "refactor --yes", "to Events.Renamed")
+	for range 2 {
+		w.expect(0, deployEvents)
+	}
+	synth("Renamed", "new")
+	w.expect(0, deployEvents, "is not deleted yet", "stack Api")
+	w.wantTopics("new", "old")
+	w.expect(0, deployAll)
+	w.wantTopics("new")
+}

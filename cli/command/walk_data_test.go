@@ -14,17 +14,18 @@ import (
 // regressionDataWalks lists the seeds with which TestRandomWalksLoseNoData has found a bug. A seed takes other steps once the generator
 // changes, so each bug also needs a test of its own.
 var regressionDataWalks = []uint64{
-	22, // A renamed stack gave the app empty stores, and the level "stateful" did not stop.
-	59, // A rollback emptied a bucket for which the deploy had turned on autoDeleteObjects.
-	76, // A deploy of one stack deleted a queue that another stack used through a weak reference.
-	80, // A bucket was emptied when it kept its logical ID, and its custom resource did not.
+	22,   // A renamed stack gave the app empty stores, and the level "stateful" did not stop.
+	59,   // A rollback emptied a bucket for which the deploy had turned on autoDeleteObjects.
+	76,   // A deploy of one stack deleted a queue that another stack used through a weak reference.
+	80,   // A bucket was emptied when it kept its logical ID, and its custom resource did not.
+	1107, // After a refactor and a deploy of its stack alone, a bucket was deleted although another stack still used it.
 }
 
 // dataWalkSeeds returns the seeds that the flags choose, or else a sample.
 func dataWalkSeeds(t *testing.T) (seeds []uint64) {
 	count := *walkCount
 	if count == 0 {
-		count = sample.Count(t, 6)
+		count = sample.Count(t, 5)
 		seeds = sample.Of(t, regressionDataWalks)
 	}
 	for i := range uint64(count) {

@@ -211,8 +211,11 @@ func exportsOf(family []*Stack) []crossstack.Export {
 		sources, stays := planned[name]
 		earlier, known := stored[name]
 		e := crossstack.Export{Name: name, Changing: changing[name], Dropped: dropped[name] && !stays}
-		if e.Changing && len(deletions) > 0 && (!known || slices.ContainsFunc(earlier, gone)) {
-			// Another tool has deployed the old value, or its resource was renamed. It may come from anything.
+		// Another tool has deployed the old value, or its resource was renamed. It may come from anything.
+		untraced := e.Changing && (!known || slices.ContainsFunc(earlier, gone))
+		// An output can be dropped while it has readers, so that has to be remembered for the deletions of later deploys.
+		outlived := crossstack.IsWeak(name) && !stays && (untraced || slices.Contains(earlier, everything))
+		if outlived || (untraced && len(deletions) > 0) {
 			sources = append(sources, everything)
 		}
 		e.Sources = collections.SortUnique(slices.Concat(sources, slices.DeleteFunc(slices.Clone(earlier), gone)))

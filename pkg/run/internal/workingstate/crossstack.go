@@ -126,7 +126,8 @@ func (ws *State) SetExportSources(forecast crossstack.Forecast) {
 	ws.CrossStack.Readers = forecast.Readers
 	ws.CrossStack.Sources = map[string][]string{}
 	for _, e := range forecast.Exports {
-		ws.CrossStack.Sources[e.Name] = e.Sources
+		// The path of the whole stack stands for an earlier value of unknown origin. Without readers, nothing has that value.
+		ws.CrossStack.Sources[e.Name] = slices.DeleteFunc(slices.Clone(e.Sources), func(path string) bool { return e.NoReaders && path == ws.Record.StackName })
 	}
 }
 
