@@ -288,6 +288,8 @@ func TestUnsafeMovesBetweenAParentAndItsNestedStackAreRefused(t *testing.T) {
 		{"something with data", table, false, "without the data"},
 		{"something with data, and it is meant", table, true, ""},
 		{"something without either", topicNamed("x"), false, ""},
+		{"something whose parent has a name", resource("AWS::ECS::Service", object{"Cluster": "main", "TaskDefinition": "web:1"}), false, ""},
+		{"something with a name within its parent", resource("AWS::Logs::LogStream", object{"LogGroupName": "app", "LogStreamName": "web"}), true, "both have the same name"},
 	} {
 		for _, up := range []bool{false, true} {
 			t.Run(fmt.Sprintf("%s, up %t", c.name, up), func(t *testing.T) {

@@ -3,9 +3,11 @@ package planner
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/internal/model/slot"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/provider"
@@ -48,18 +50,20 @@ func moveCandidates(types schema.Registered, stack string, changes []diff.Change
 	return added, removed
 }
 
-// givenNames returns the values of the properties that name a resource.
+// givenNames returns the names that the properties give a resource: its custom name, and its primary identifier if they have all of it.
+// A part of an identifier is not a name, because it may be a parent that many resources share, such as the cluster of a service.
 func givenNames(types schema.Registered, typeName string, properties map[string]any) []string {
-	var keys, names []string
-	if rule, ok := provider.NameRuleOf(typeName); ok {
-		keys = append(keys, rule.Property)
+	var names []string
+	given := func(key string) string {
+		name, _ := properties[key].(string)
+		return name
+	}
+	if rule, ok := provider.NameRuleOf(typeName); ok && given(rule.Property) != "" {
+		names = append(names, given(rule.Property))
 	}
 	if t, ok := types.Lookup(typeName); ok {
-		keys = append(keys, t.PrimaryIdentifier...)
-	}
-	for _, key := range keys {
-		if name, ok := properties[key].(string); ok && name != "" {
-			names = append(names, name)
+		if parts := collections.Map(t.PrimaryIdentifier, given); len(parts) > 0 && !slices.Contains(parts, "") {
+			names = append(names, strings.Join(parts, "|"))
 		}
 	}
 	return names
