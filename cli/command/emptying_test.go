@@ -59,6 +59,13 @@ func TestABucketThatStaysIsNotEmptied(t *testing.T) {
 			p.does("deploy --require-approval stateful", 0, spared+" files")
 			p.does("diff --fail", 0)
 		},
+		"its custom resource is removed with the handler": func(p project) {
+			p.declare(plainBucket)
+			p.does("deploy", 0, spared+" files")
+			if left := p.live("Custom::S3AutoDeleteObjects"); len(left) > 0 {
+				p.Errorf("the sandbox still has %q", left)
+			}
+		},
 		"its custom resource is renamed, and that is rolled back": func(p project) {
 			p.declare(emptyingHandler, taggedBucket, renamed, failureAfter("NewEmptier"))
 			p.does("deploy", 1, "Boom")

@@ -123,7 +123,7 @@ func (d *deletion) cascade() error {
 			}
 			kind := referenceKind{row.typeName, dep.typeName, dep.path}
 			switch {
-			case rel.owns[kind]:
+			case rel.owns[kind] || endsWithHandler(dep.typeName):
 				child, err := byID(d.o.tx, dep.id)
 				if err != nil {
 					return err
@@ -136,7 +136,7 @@ func (d *deletion) cascade() error {
 					d.deleting[child.id] = child
 					d.order = append(d.order, child.id)
 				}
-			case rel.outlives[kind] || rel.outlives[referenceKind{d.o.typeName, dep.typeName, dep.path}]:
+			case rel.outlives[kind] || rel.outlives[referenceKind{d.o.typeName, dep.typeName, dep.path}] || outlivesHandler(dep.typeName):
 			case rel.blocksDeletion(kind, dep.required):
 				user, err := byID(d.o.tx, dep.id)
 				if err != nil {

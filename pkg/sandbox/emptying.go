@@ -21,6 +21,19 @@ const (
 	deploymentOwnerTag   = "aws-cdk:cr-owned"
 )
 
+// The sandbox refuses to delete the handler of a custom resource, to show a wrong order of deletes. Lambda does not, and the custom
+// resources that remove contents get no Delete while their store stays. So these do not keep their handler from being deleted.
+
+// endsWithHandler reports whether a custom resource has nothing that exists without its handler.
+func endsWithHandler(typeName string) bool {
+	return typeName == autoDeleteObjectsType || typeName == autoDeleteImagesType
+}
+
+// outlivesHandler reports whether a custom resource stays when its handler is deleted.
+func outlivesHandler(typeName string) bool {
+	return typeName == bucketDeploymentType || typeName == logRetentionType
+}
+
 // autoDeletedStore returns the name of the bucket or repository of an auto-delete custom resource, and "" for any other type.
 func (c *customCall) autoDeletedStore() string {
 	switch c.event.ResourceType {
