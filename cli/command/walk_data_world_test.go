@@ -119,6 +119,9 @@ func (s *dataSession) Read(into []byte) (int, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.shown.stopped = true
+	if s.shown.text == "" { // A command that edits the state submits a run for its preview too.
+		s.shown.text = s.printed.String()
+	}
 	s.printed.WriteString(s.answer + "\n")
 	return copy(into, s.answer+"\n"), io.EOF
 }
