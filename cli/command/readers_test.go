@@ -215,6 +215,26 @@ func TestTheReadersOfAResourceFollowItsRefactor(t *testing.T) {
 	})
 }
 
+func TestAResourceThatIsRenamedAfterItsOutputWasDroppedOutlivesItsReaders(t *testing.T) {
+	w := newGroupWorld(t)
+	k := referenceKind{weak: true}
+	reader := templateWith(valueUser(k.read("Events", "Topic")))
+	w.synth("Events", k.publishing("Events", "Topic", topicCalled("Topic", "old")), "Api<Events", reader)
+	w.expect(0, deployAll)
+	synth := func(id, topic string) {
+		w.synth("Events", templateWith(topicCalled(id, topic)), "Api", templateWith(spareTopic))
+	}
+	synth("Topic", "old")
+	w.expect(0, deployEvents)
+	synth("Renamed", "old")
+	w.expect(0, "refactor --yes", "to Events.Renamed")
+	synth("Renamed", "new")
+	w.expect(0, deployEvents, "is not deleted yet", "stack Api")
+	w.wantTopics("new", "old")
+	w.expect(0, deployAll)
+	w.wantTopics("new")
+}
+
 func TestARenamedResourceOutlivesTheReadersOfItsFormerOutput(t *testing.T) {
 	w := newGroupWorld(t)
 	k := referenceKind{weak: true}

@@ -212,9 +212,10 @@ func exportsOf(family []*Stack) []crossstack.Export {
 		earlier, known := stored[name]
 		e := crossstack.Export{Name: name, Changing: changing[name], Dropped: dropped[name] && !stays}
 		// Another tool has deployed the old value, or its resource was renamed. It may come from anything.
-		untraced := e.Changing && (!known || slices.ContainsFunc(earlier, gone))
+		renamed := slices.ContainsFunc(earlier, gone)
+		untraced := e.Changing && (!known || renamed)
 		// An output can be dropped while it has readers, so that has to be remembered for the deletions of later deploys.
-		outlived := crossstack.IsWeak(name) && !stays && (untraced || slices.Contains(earlier, everything))
+		outlived := crossstack.IsWeak(name) && !stays && (untraced || renamed || slices.Contains(earlier, everything))
 		if outlived || (untraced && len(deletions) > 0) {
 			sources = append(sources, everything)
 		}
