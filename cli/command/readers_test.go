@@ -215,6 +215,22 @@ func TestTheReadersOfAResourceFollowItsRefactor(t *testing.T) {
 	})
 }
 
+func TestAPlanNamesAStackThatUsesAnImportedStore(t *testing.T) {
+	const jobs = `"Jobs": {"Type": "AWS::SQS::Queue", "Properties": {"QueueName": "jobs"}}`
+	const named = "stack Api may still use"
+	w := newGroupWorld(t)
+	k := referenceKind{weak: true}
+	word := templateWith(valueUser(`"jobs"`))
+	w.synth("Core", templateWith(spareTopic), "Events", k.publishing("Events", "Jobs", jobs), "Api<Events", templateWith(valueUser(k.read("Events", "Jobs"))), "Word", word)
+	w.expect(0, deployAll)
+	w.expect(0, "state rm Events Jobs --yes")
+	w.synth("Core", k.publishing("Core", "Jobs", spareTopic, jobs))
+	w.expect(0, "import Core --resource Jobs=jobs --yes")
+	w.expect(0, "destroy Core --dry-run", named)
+	w.synth("Core", templateWith(spareTopic))
+	w.expect(0, "deploy Core --dry-run", named)
+}
+
 func TestAResourceThatIsRenamedAfterItsOutputWasDroppedOutlivesItsReaders(t *testing.T) {
 	w := newGroupWorld(t)
 	k := referenceKind{weak: true}
