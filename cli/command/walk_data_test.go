@@ -19,6 +19,8 @@ var regressionDataWalks = []uint64{
 	76,   // A deploy of one stack deleted a queue that another stack used through a weak reference.
 	80,   // A bucket was emptied when it kept its logical ID, and its custom resource did not.
 	1107, // After a refactor and a deploy of its stack alone, a bucket was deleted although another stack still used it.
+	5068, // A database was renamed after its output was dropped, and was then deleted although another stack still used it.
+	6177, // A queue was imported into another stack, whose plan did not name the queue's readers.
 }
 
 // dataWalkSeeds returns the seeds that the flags choose, or else a sample.

@@ -21,13 +21,13 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// This file names the stacks that use a store without being readers of its stack. They have its name as a literal or from a parameter, or
-// from the stack that had it before an import. A name in a state is only a guess at a use, so it postpones nothing.
+// This file names the stacks that use a published store without being readers of its stack. After an import, they still have its name
+// from the stack that had it before. A name in a state is only a guess at a use, so it postpones nothing.
 
 // concurrentUserReads is how many states the search for users reads at a time.
 const concurrentUserReads = 16
 
-// doomedStore is a store that a plan deletes.
+// doomedStore is a store that an output names, and that a plan deletes.
 type doomedStore struct {
 	plan   *Stack
 	change diff.Change
@@ -36,7 +36,7 @@ type doomedStore struct {
 }
 
 // warnOfOtherUsers names the stacks outside the deployment that use a store which it deletes. It reads the states of the store's region
-// once, and nothing if no store is deleted.
+// once, and nothing if no published store is deleted.
 func (d *deployment) warnOfOtherUsers(ctx context.Context) (diags diag.Diagnostics, _ error) {
 	selected := map[runlog.StackRef]bool{}
 	byPlace := map[runlog.StackRef][]doomedStore{}
@@ -89,7 +89,9 @@ func (p *Stack) doomedStores() (stores []doomedStore) {
 		if entry == nil || len(givenNames(p.file.Facts.Types, c.Type, entry.Properties)) > 0 {
 			names = slices.DeleteFunc(names, func(name string) bool { return !strings.Contains(name, ":") })
 		}
-		stores = append(stores, doomedStore{p, c, names})
+		if p.current != nil && resend.Mentions(p.current.Outputs, names) {
+			stores = append(stores, doomedStore{p, c, names})
+		}
 	}
 	return stores
 }
