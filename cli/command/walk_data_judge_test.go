@@ -258,7 +258,7 @@ func (s shownPlan) changesOf(store *dataStore) (changes []diff.Change) {
 	return changes
 }
 
-// names reports whether a text has the store's physical name, or a logical ID or construct path of it.
+// names reports whether a text has the store's physical name or host name, or a logical ID or construct path of it.
 func (s shownPlan) names(text string, store *dataStore) bool {
 	names := append([]string{store.name()}, store.paths...)
 	for _, at := range store.addresses {
@@ -268,7 +268,7 @@ func (s shownPlan) names(text string, store *dataStore) bool {
 		names = append(names, c.LogicalID, c.Label(c.LogicalID))
 	}
 	return slices.ContainsFunc(wordsOf(text), func(word string) bool {
-		return slices.ContainsFunc(names, func(name string) bool {
+		return strings.HasPrefix(word, store.name()+".") || slices.ContainsFunc(names, func(name string) bool {
 			prefix, ok := strings.CutSuffix(word, name)
 			return ok && name != "" && (prefix == "" || isAddressSeparator(rune(prefix[len(prefix)-1])))
 		})
