@@ -16,7 +16,7 @@ const PolicyDelay = 10 * time.Second
 // RunsCode reports whether the operation invokes a custom resource's handler, or switches a running workload to new code.
 func (op Operation) RunsCode() bool {
 	switch {
-	case op.Phase != PhaseForward, op.Action != ActionCreate && op.Action != ActionUpdate && op.Action != ActionReplace:
+	case op.Phase == PhaseCleanup, op.Action != ActionCreate && op.Action != ActionUpdate && op.Action != ActionReplace:
 		return false
 	case template.IsCustomResource(op.Type):
 		return true

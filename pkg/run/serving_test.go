@@ -209,6 +209,13 @@ func TestAChangedPolicyGetsTimeBeforeCodeRunsUnderIt(t *testing.T) {
 	same(w, "the events that explain the delay", 1, len(w.events(h.RunID, runlog.WaitingForIAM)))
 	same(w, "the delay of new code under a new policy", 10*time.Second, after(w.succeeded(w.deploy(app("b", "2", ""))), "Fn"))
 	same(w, "the delay of new code under the same policy", 0, after(w.succeeded(w.deploy(app("b", "3", "other"))), "Fn"))
+
+	failing := app("c", "4", "other")
+	failing["Resources"].(object)["Bad"] = topic(object{"DisplayName": ref("Fn")})
+	failing["Resources"].(object)["Bad"].(object)["DependsOn"] = "Fn"
+	w.cloud.script("create Bad", script{fails: fails(provider.KindInvalid)})
+	h = w.failed(w.deploy(failing))
+	same(w, "the delay of the old code under the reverted policy", 10*time.Second, w.op(h.RunID, "Fn.undo").StartedAt.Sub(w.op(h.RunID, "Role.undo").FinishedAt))
 }
 
 func TestASlowResourceDoesNotHoldBackADelayedOne(t *testing.T) {
