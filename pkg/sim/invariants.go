@@ -7,8 +7,10 @@ import (
 	"maps"
 	"path"
 	"slices"
+	"strconv"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/runlog/objects"
@@ -256,6 +258,7 @@ func (w *world) checkStack(s *stack, when string, named map[string]string) {
 		owner := s.id() + "/" + id
 		switch {
 		case w.touched[owner] || w.undetectablyDeleted(s, id, r.ResourceType):
+		case t == nil && w.deleteOutlivedItsLock(r.PhysicalID):
 		case t == nil && kindOf(r.ResourceType).custom:
 			w.violate(handlersKeepResources, "%s: the state has %s as %s, which its handler has deleted", when, owner, key)
 		case t == nil:
@@ -268,6 +271,24 @@ func (w *world) checkStack(s *stack, when string, named map[string]string) {
 // it, or a concurrent run after a forced unlock. The engine can't read a custom resource, so it can't notice the deletion.
 func (w *world) undetectablyDeleted(s *stack, id, typ string) bool {
 	return kindOf(typ).custom && (w.forced[s.id()] || w.touched[s.id()+"/"+id])
+}
+
+// deleteOutlivedItsLock reports whether a run has sent the delete of a resource, and has lost its lock by force before it learned the
+// outcome. Such a request can reach AWS after any later deploy, so the run can only report that the outcome is unknown. It counts only
+// after the last late call, so that a resource which recovery has missed is still a violation.
+func (w *world) deleteOutlivedItsLock(physicalID string) bool {
+	if w.s.phase < phaseRedeployed {
+		return false
+	}
+	for runID := range w.unlocked {
+		ops, _ := w.log.Ops(context.Background(), runID) // The in-memory store never fails.
+		for _, op := range ops {
+			if op.Code == codes.NotRepeated && op.Action == "delete" && bytes.Contains(op.Before, []byte(strconv.Quote(physicalID))) {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // leftByDeadProcess reports whether a lock's holder died after finishing its run but before releasing the lock. With --local and --direct,
@@ -302,7 +323,7 @@ func (w *world) checkConverged(runID string) {
 				continue
 			}
 			t := w.clouds[s.env].live[is.ResourceType+" "+is.PhysicalID]
-			if t == nil && w.undetectablyDeleted(s, r.id, is.ResourceType) {
+			if t == nil && (w.undetectablyDeleted(s, r.id, is.ResourceType) || w.deleteOutlivedItsLock(is.PhysicalID)) {
 				continue
 			}
 			if t == nil {
