@@ -32,7 +32,28 @@ type specimen struct {
 }
 
 // specimens returns a resource of each type, from the smallest app that has one.
-func specimens(t *testing.T) map[string]specimen {
+func specimens(t *testing.T) map[string]specimen { return smallestOfEachKind(t, resourceTypes) }
+
+// resourceTypes returns the first unconditional resource of each type in a template.
+func resourceTypes(template []byte) (map[string]string, error) {
+	var parsed struct {
+		Resources map[string]struct{ Type, Condition string }
+	}
+	if err := json.Unmarshal(template, &parsed); err != nil {
+		return nil, err
+	}
+	first := map[string]string{}
+	for _, id := range slices.Sorted(maps.Keys(parsed.Resources)) {
+		if r := parsed.Resources[id]; inSandbox(r.Type) && r.Condition == "" && first[r.Type] == "" {
+			first[r.Type] = id
+		}
+	}
+	return first, nil
+}
+
+// smallestOfEachKind returns a resource of each kind, from the smallest app that has one. kindsOf returns a logical ID for each kind in a
+// template.
+func smallestOfEachKind(t *testing.T, kindsOf func(template []byte) (map[string]string, error)) map[string]specimen {
 	apps, err := filepath.Glob(filepath.Join(outsidedata.Corpus(t), "cdk-tests", "apps", "*"))
 	if err != nil || len(apps) == 0 {
 		t.Fatalf("%d apps, %v", len(apps), err)
@@ -48,17 +69,14 @@ func specimens(t *testing.T) map[string]specimen {
 			size += len(s.Template)
 		}
 		for _, s := range asm.Stacks {
-			var parsed struct {
-				Resources map[string]struct{ Type, Condition string }
-			}
 			file, err := asm.Rel(s.TemplatePath)
-			if errors.Join(err, json.Unmarshal(s.Template, &parsed)) != nil {
+			kinds, unreadable := kindsOf(s.Template)
+			if errors.Join(err, unreadable) != nil {
 				continue
 			}
-			for _, id := range slices.Sorted(maps.Keys(parsed.Resources)) {
-				r := parsed.Resources[id]
-				if best := smallest[r.Type]; inSandbox(r.Type) && r.Condition == "" && (best.size == 0 || size < best.size) {
-					smallest[r.Type] = specimen{app: app, stack: s.Name, template: file, id: id, size: size}
+			for kind, id := range kinds {
+				if best := smallest[kind]; best.size == 0 || size < best.size {
+					smallest[kind] = specimen{app: app, stack: s.Name, template: file, id: id, size: size}
 				}
 			}
 		}

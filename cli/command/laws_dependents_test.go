@@ -4,17 +4,13 @@ package command
 
 import (
 	"encoding/json"
-	"errors"
 	"maps"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
-	"github.com/slipway-cdk/slipway/internal/testsupport/outsidedata"
-	"github.com/slipway-cdk/slipway/pkg/assembly"
 )
 
 // forgottenWith matches the kinds of reference that AWS is known to lose with a resource. Every sample has them.
@@ -65,36 +61,7 @@ var (
 
 // referredTo returns a resource for each kind of reference to a type that can have a custom name, from the smallest app that has one. A
 // kind consists of the two types and the referring property.
-func referredTo(t *testing.T) map[string]specimen {
-	apps, err := filepath.Glob(filepath.Join(outsidedata.Corpus(t), "cdk-tests", "apps", "*"))
-	if err != nil || len(apps) == 0 {
-		t.Fatalf("%d apps, %v", len(apps), err)
-	}
-	smallest := map[string]specimen{}
-	for _, app := range apps {
-		asm, err := assembly.Read(app)
-		if err != nil {
-			continue
-		}
-		size := 0
-		for _, s := range asm.Stacks {
-			size += len(s.Template)
-		}
-		for _, s := range asm.Stacks {
-			file, err := asm.Rel(s.TemplatePath)
-			kinds, unreadable := referenceKinds(s.Template)
-			if errors.Join(err, unreadable) != nil {
-				continue
-			}
-			for kind, id := range kinds {
-				if best := smallest[kind]; best.size == 0 || size < best.size {
-					smallest[kind] = specimen{app: app, stack: s.Name, template: file, id: id, size: size}
-				}
-			}
-		}
-	}
-	return smallest
-}
+func referredTo(t *testing.T) map[string]specimen { return smallestOfEachKind(t, referenceKinds) }
 
 // referenceKinds returns a target of each kind of reference in a template.
 func referenceKinds(template []byte) (map[string]string, error) {

@@ -65,7 +65,8 @@ func TestEachChangeOfWhatAnOperationWaitsForIsOneEvent(t *testing.T) {
 func TestAPollThatWasHeldBackDoesNotWithdrawTheSentence(t *testing.T) {
 	w := newWorld(t)
 	w.reports(func(p *provider.Progress, _ provider.Request, elapsed time.Duration) {
-		if p.Throttled = elapsed/time.Minute%2 == 1; !p.Throttled {
+		p.Throttled = elapsed/time.Minute%2 == 1
+		if !p.Throttled {
 			p.Waiting = "a DNS record"
 		}
 	})

@@ -24,9 +24,6 @@ import (
 // This file names the stacks that use a published store without being readers of its stack. After an import, they still have its name
 // from the stack that had it before. A name in a state is only a guess at a use, so it postpones nothing.
 
-// concurrentUserReads is how many states the search for users reads at a time.
-const concurrentUserReads = 16
-
 // doomedStore is a store that an output names, and that a plan deletes.
 type doomedStore struct {
 	plan   *Stack
@@ -107,7 +104,7 @@ func (d *deployment) findUsers(ctx context.Context, place runlog.StackRef, selec
 	})
 	used := make([][]bool, len(stacks))
 	var reads errgroup.Group
-	reads.SetLimit(concurrentUserReads)
+	reads.SetLimit(concurrentReads)
 	for i, at := range stacks {
 		reads.Go(func() error {
 			rec, err := d.States.Of(at).Look(ctx)
@@ -138,11 +135,7 @@ func (d *deployment) findUsers(ctx context.Context, place runlog.StackRef, selec
 
 // isUsedIn reports whether a stack has the store's name, and is not among the readers that protect it.
 func (s doomedStore) isUsedIn(rec *state.Record) bool {
-	root := s.plan
-	for root.parent != nil {
-		root = root.parent
-	}
-	for _, p := range withNested([]*Stack{root}) {
+	for _, p := range withNested([]*Stack{s.plan.outermost()}) {
 		publishes := func(stack, name string) bool {
 			return stack == p.View.Stack && p.current != nil && resend.Mentions(p.current.Outputs[name], s.names)
 		}
