@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"time"
 
 	"github.com/slipway-cdk/slipway/internal/model/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/clock"
@@ -70,12 +71,22 @@ func operationEvent(runID string, in OperationInput, op runlog.Op, t runlog.Even
 		PhysicalID: op.PhysicalID, Error: op.Error, Code: op.Code, Message: op.Reason, ChildRun: op.ChildRun,
 	}
 	if op.Status.Ended() {
-		ev.DurationMs = op.FinishedAt.Sub(op.StartedAt).Milliseconds()
+		ev.DurationMs = DurationMs(op.StartedAt, op.FinishedAt)
 		if !op.AcceptedAt.IsZero() {
 			ev.SettlingMs = op.FinishedAt.Sub(op.AcceptedAt).Milliseconds()
 		}
 	}
 	return ev
+}
+
+// DurationMs returns the time from start to end for an event. Zero means that an event has no duration, so a time of less than a
+// millisecond counts as one.
+func DurationMs(start, end time.Time) int64 {
+	d := end.Sub(start)
+	if d > 0 {
+		d = max(d, time.Millisecond)
+	}
+	return d.Milliseconds()
 }
 
 // RunEvent returns an event about a whole run, for the caller to complete.
@@ -98,7 +109,7 @@ func TerminalEvent(h runlog.Header) runlog.Event {
 	ev.Result = h.Result
 	ev.Counts = &h.Counts
 	ev.Failure = h.Failure
-	ev.DurationMs = h.FinishedAt.Sub(h.StartedAt).Milliseconds()
+	ev.DurationMs = DurationMs(h.StartedAt, h.FinishedAt)
 	return ev
 }
 

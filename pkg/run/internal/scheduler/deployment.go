@@ -300,7 +300,7 @@ func (t *DeploymentTurn) endStack(ctx context.Context, op runlog.Op, child runlo
 		Stack: child.Stack.Name, Account: child.Stack.Account, Region: child.Stack.Region, LogicalID: op.LogicalID,
 		ResourceType: "stack", Action: op.Action, ChildRun: child.RunID,
 		Result: child.Result, Counts: &child.Counts, Failure: child.Failure,
-		DurationMs: op.FinishedAt.Sub(op.StartedAt).Milliseconds(),
+		DurationMs: runstore.DurationMs(op.StartedAt, op.FinishedAt),
 	}
 	t.Events.Write(ctx, ev)
 	return nil
