@@ -7,6 +7,8 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
+
+	"github.com/slipway-cdk/slipway/internal/aws/s3client"
 )
 
 // urlValidity is how long a template's presigned URL is valid. CloudFormation reads the template when the change set is created.
@@ -28,11 +30,9 @@ var _ Templates = Bucket{}
 
 // URL implements Templates. With a session token, the URL has about 1,500 characters. CloudFormation allows 5,120.
 func (b Bucket) URL(ctx context.Context, key string) (string, error) {
-	presign := s3.NewPresignClient(b.Client, s3.WithPresignExpires(urlValidity), func(o *s3.PresignOptions) {
-		o.ClientOptions = append(o.ClientOptions, func(o *s3.Options) {
-			// With the default checksum setting, the presigned URL would require a header that CloudFormation does not send.
-			o.ResponseChecksumValidation = aws.ResponseChecksumValidationWhenRequired
-		})
+	presign := s3client.Presigner(b.Client, urlValidity, func(o *s3.Options) {
+		// With the default checksum setting, the presigned URL would require a header that CloudFormation does not send.
+		o.ResponseChecksumValidation = aws.ResponseChecksumValidationWhenRequired
 	})
 	out, err := presign.PresignGetObject(ctx, &s3.GetObjectInput{Bucket: aws.String(b.Name), Key: aws.String(key)})
 	if err != nil {

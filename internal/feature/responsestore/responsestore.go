@@ -18,6 +18,7 @@ import (
 	sdk "github.com/aws/aws-sdk-go-v2/service/s3"
 
 	"github.com/slipway-cdk/slipway/internal/aws/awscall"
+	"github.com/slipway-cdk/slipway/internal/aws/s3client"
 	"github.com/slipway-cdk/slipway/internal/feature/storage"
 	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -82,9 +83,8 @@ func (s Store) checkAccess(ctx context.Context, b *custom.Bucket) error {
 		return err
 	}
 	// Like a handler, this client does not add the encryption header when a policy demands it.
-	client := sdk.NewFromConfig(s.Config, func(o *sdk.Options) {
+	client := s3client.New(s.Config, func(o *sdk.Options) {
 		o.Region = b.Client.Options().Region
-		o.UsePathStyle = b.Client.Options().UsePathStyle
 		if b.Signer != nil {
 			o.Credentials = b.Signer
 		}

@@ -49,12 +49,14 @@ var publicImports = map[string]string{
 	"pkg/template":  templateImports,
 }
 
-// engineClients lists the only two packages that the deploy engine may depend on although they import AWS SDK clients. It maps each to the
-// clients that it may import. Each of the two has types that the engine needs, and its public API keeps those types in the same package as
-// the clients.
+// engineClients lists the only packages that the deploy engine may depend on although they import AWS SDK clients. It maps each to the
+// clients that it may import. The two in pkg have types that the engine needs, and their public API keeps those types in the same package
+// as the clients.
 var engineClients = map[string]string{
-	"pkg/macro":  service + "cloudformation/... " + service + "s3",
+	"pkg/macro":  service + "cloudformation/... " + service + "s3 internal/aws/s3client",
 	"pkg/secret": service + "kms/... " + service + "secretsmanager " + service + "ssm/...",
+
+	"internal/aws/s3client": service + "s3 internal/aws/connections",
 }
 
 const service = "github.com/aws/aws-sdk-go-v2/service/"

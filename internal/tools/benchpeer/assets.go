@@ -16,6 +16,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/credentials"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 
+	"github.com/slipway-cdk/slipway/internal/aws/s3client"
 	"github.com/slipway-cdk/slipway/internal/tools/benchrun"
 	"github.com/slipway-cdk/slipway/internal/tools/figures"
 	"github.com/slipway-cdk/slipway/pkg/asset"
@@ -126,8 +127,8 @@ func (f folder) size() (total int64, err error) {
 // key for its asset, so that no tool finds an earlier archive.
 func (b bench) measureAssets(ctx context.Context, s site, tools []tool, folders []folder) (map[string][]assetCost, error) {
 	_, endpoint, _ := strings.Cut(s.proxy.endpoints[0], "=")
-	storage := s3.New(s3.Options{
-		BaseEndpoint: &endpoint, UsePathStyle: true, Region: "us-east-1", Credentials: credentials.NewStaticCredentialsProvider("AKIAEXAMPLE", "test", ""),
+	storage := s3client.New(aws.Config{
+		BaseEndpoint: &endpoint, Region: "us-east-1", Credentials: credentials.NewStaticCredentialsProvider("AKIAEXAMPLE", "test", ""),
 	})
 	if _, err := storage.CreateBucket(ctx, &s3.CreateBucketInput{Bucket: aws.String(assetBucket)}); err != nil {
 		return nil, err

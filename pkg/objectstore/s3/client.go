@@ -11,6 +11,8 @@ import (
 	awshttp "github.com/aws/aws-sdk-go-v2/aws/transport/http"
 	sdk "github.com/aws/aws-sdk-go-v2/service/s3"
 	smithyhttp "github.com/aws/smithy-go/transport/http"
+
+	"github.com/slipway-cdk/slipway/internal/aws/s3client"
 )
 
 // NewClient returns a client for buckets in the given region, or in the region of cfg if region is "". The client's uploads satisfy
@@ -20,19 +22,16 @@ import (
 // the client uses path-style addressing, because the host has no bucket subdomains.
 func NewClient(cfg aws.Config, region string) *sdk.Client {
 	e := &encryption{}
-	e.client = sdk.NewFromConfig(cfg, func(o *sdk.Options) {
+	e.client = s3client.New(cfg, func(o *sdk.Options) {
 		o.APIOptions = append(slices.Clip(o.APIOptions), e.register)
 		if region != "" {
 			o.Region = region
 		}
-		o.UsePathStyle = o.BaseEndpoint != nil || cfg.BaseEndpoint != nil
 		if c, ok := o.HTTPClient.(*awshttp.BuildableClient); ok {
 			// By default the SDK keeps only ten idle connections. A deploy's concurrent operations use more, and each new connection costs
 			// round trips.
 			o.HTTPClient = c.WithTransportOptions(func(t *http.Transport) { t.MaxIdleConnsPerHost = t.MaxIdleConns })
 		}
-		// Don't log a missing checksum, because objects that other tools wrote may not have one.
-		o.DisableLogOutputChecksumValidationSkipped = true
 	})
 	return e.client
 }

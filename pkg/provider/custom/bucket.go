@@ -13,6 +13,7 @@ import (
 	"github.com/aws/smithy-go"
 
 	"github.com/slipway-cdk/slipway/internal/aws/awscall"
+	"github.com/slipway-cdk/slipway/internal/aws/s3client"
 	"github.com/slipway-cdk/slipway/internal/util/storecall"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
@@ -58,12 +59,10 @@ func (b *Bucket) ExpiringURL(ctx context.Context, key string) (url string, until
 	if err != nil {
 		return "", time.Time{}, fmt.Errorf("getting the credentials that sign a response's URL: %w", err)
 	}
-	presign := s3.NewPresignClient(b.Client, s3.WithPresignExpires(urlValidity), func(o *s3.PresignOptions) {
-		o.ClientOptions = append(o.ClientOptions, func(o *s3.Options) {
-			// By default, the URL would require a checksum of the payload. The payload is not known here, because the handler writes it.
-			o.RequestChecksumCalculation = aws.RequestChecksumCalculationWhenRequired
-			o.Credentials = aws.CredentialsProviderFunc(func(context.Context) (aws.Credentials, error) { return signing, nil })
-		})
+	presign := s3client.Presigner(b.Client, urlValidity, func(o *s3.Options) {
+		// By default, the URL would require a checksum of the payload. The payload is not known here, because the handler writes it.
+		o.RequestChecksumCalculation = aws.RequestChecksumCalculationWhenRequired
+		o.Credentials = aws.CredentialsProviderFunc(func(context.Context) (aws.Credentials, error) { return signing, nil })
 	})
 	// Content-Type is not signed, because handlers omit it or send an empty one.
 	out, err := presign.PresignPutObject(ctx, &s3.PutObjectInput{Bucket: aws.String(b.Name), Key: aws.String(key)})

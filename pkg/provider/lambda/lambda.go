@@ -10,6 +10,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 
 	"github.com/slipway-cdk/slipway/internal/aws/jsonapi"
+	"github.com/slipway-cdk/slipway/internal/aws/s3client"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
@@ -31,7 +32,7 @@ func Service() direct.Set {
 		New: func(cfg aws.Config) *client {
 			return &client{
 				deployments: func() *jsonapi.Client { return jsonapi.New(cfg, "codedeploy") },
-				Client:      lambda.NewFromConfig(cfg), s3: s3.NewFromConfig(cfg, func(o *s3.Options) { o.UsePathStyle = cfg.BaseEndpoint != nil }),
+				Client:      lambda.NewFromConfig(cfg), s3: s3client.New(cfg),
 			}
 		},
 		Errors: errorKinds,

@@ -10,6 +10,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/aws/awscall"
 	"github.com/slipway-cdk/slipway/internal/aws/bucketcall"
+	"github.com/slipway-cdk/slipway/internal/aws/s3client"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
@@ -19,11 +20,8 @@ type call = direct.Call[*s3.Client]
 // Service returns the service's resource types.
 func Service() direct.Set {
 	return direct.Service[*s3.Client]{
-		Name: "s3",
-		New: func(cfg aws.Config) *s3.Client {
-			// Virtual-hosted bucket addresses exist only on AWS, not on a custom endpoint.
-			return s3.NewFromConfig(cfg, func(o *s3.Options) { o.UsePathStyle = o.BaseEndpoint != nil || cfg.BaseEndpoint != nil })
-		},
+		Name:   "s3",
+		New:    func(cfg aws.Config) *s3.Client { return s3client.New(cfg) },
 		Errors: errorKinds,
 		Kinds:  []direct.Kind[*s3.Client]{bucket(), bucketPolicy()},
 	}

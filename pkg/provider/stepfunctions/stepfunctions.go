@@ -6,6 +6,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/aws/aws-sdk-go-v2/service/sfn"
 
+	"github.com/slipway-cdk/slipway/internal/aws/s3client"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
@@ -22,7 +23,7 @@ type call = direct.Call[clients]
 func Service() direct.Set {
 	return direct.Service[clients]{
 		Name:   "states",
-		New:    func(cfg aws.Config) clients { return clients{sfn.NewFromConfig(cfg), s3.NewFromConfig(cfg)} },
+		New:    func(cfg aws.Config) clients { return clients{sfn.NewFromConfig(cfg), s3client.New(cfg)} },
 		Errors: errorKinds,
 		Kinds:  []direct.Kind[clients]{stateMachine()},
 	}

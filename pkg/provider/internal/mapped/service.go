@@ -19,6 +19,7 @@ import (
 	"github.com/aws/smithy-go"
 
 	"github.com/slipway-cdk/slipway/internal/aws/jsonapi"
+	"github.com/slipway-cdk/slipway/internal/aws/s3client"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
@@ -55,7 +56,7 @@ type Client struct {
 // of errorRules that matches it.
 func Service(name string, errorRules []Refusal, kinds ...Kind) direct.Set {
 	return direct.Service[*Client]{Name: name, Kinds: kinds, New: func(cfg aws.Config) *Client {
-		return &Client{Config: cfg, api: jsonapi.New(cfg, name), errorRules: errorRules, objects: sync.OnceValue(func() *s3.Client { return s3.NewFromConfig(cfg) })}
+		return &Client{Config: cfg, api: jsonapi.New(cfg, name), errorRules: errorRules, objects: sync.OnceValue(func() *s3.Client { return s3client.New(cfg) })}
 	}}
 }
 
