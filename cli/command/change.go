@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"os/user"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -90,6 +91,8 @@ type change struct {
 	// ignoresDeleteRetained is true if the user has passed --delete-retained against real AWS. The flag has no effect there, except in a
 	// preview (a group of temporary stacks), so the command may print a warning.
 	ignoresDeleteRetained bool
+	// planWarnings are the warnings that were shown with the plan.
+	planWarnings diag.Diagnostics
 	// checkSavedPlan, if set, checks the new plan against a saved plan that was already reviewed. It returns an error if the two plans differ.
 	checkSavedPlan func([]plan.StackView) error
 }
@@ -313,8 +316,7 @@ func (c *change) planOnce(ctx context.Context) (planned, error) {
 		c.requests.Save(runID)
 		return planned{runID: runID}, planFailureReason(header, c.stacks, c.parameters)
 	}
-	found := withValues(planDiagnostics(header), c.stacks, c.parameters)
-	c.streams.Diagnostics(found)
+	found := c.showPlanWarnings(header)
 	list, err := c.plane.PlanViews(ctx, runID)
 	if err != nil {
 		return planned{}, fmt.Errorf("reading the plan of run %s: %w", runID, err)
@@ -326,6 +328,14 @@ func (c *change) planOnce(ctx context.Context) (planned, error) {
 		c.reports.Plans = list
 	}
 	return planned{runID: runID, views: list, warnings: found}, nil
+}
+
+// showPlanWarnings prints and returns the warnings of a run that has computed its plan.
+func (c *change) showPlanWarnings(h runlog.Header) diag.Diagnostics {
+	c.planWarnings = onlyWarnings(planDiagnostics(runlog.Header{Diagnostics: h.Diagnostics}))
+	found := withValues(slices.Clone(c.planWarnings), c.stacks, c.parameters)
+	c.streams.Diagnostics(found)
+	return found
 }
 
 // planFailureReason returns the reason why a run failed to produce a plan.

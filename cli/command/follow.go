@@ -68,6 +68,7 @@ func (c *change) awaitEnd(ctx context.Context, command *resume.Command, runID st
 	stacks := command.Stacks
 	going, _, _ := c.words()
 	pr := newProgress(c.backend, going+" "+subject(stacks), expectation(plans), plans...)
+	pr.warned.addPlanned(c.planWarnings)
 	follower := pr.follower
 	if plane.Capabilities().Remembers {
 		follower.Every = 0
@@ -119,12 +120,13 @@ func newProgress(b *backend, title string, expect views.Expectation, plans ...pl
 	forecast := timeleft.New(b.plane.Log(), plans)
 	pr := &progress{backend: b, view: b.streams.Progress(title, expect, forecast.Estimate), warned: shownWarnings{}}
 	views.SetStacks(pr.view, planaddrs.Set(plans))
-	renderers := []views.Renderer{forecast, pr.view, pr.warned}
+	renderers := []views.Renderer{forecast, pr.view}
 	if b.reports.wanted {
 		renderers = append(renderers, &b.reports)
 	}
 	can := b.plane.Capabilities()
 	pr.follower = &views.Follower{Log: b.plane.Log(), Clock: cmp.Or(can.Clock, b.clock), Every: can.FollowEvery, Renderers: renderers, Activity: can.Activity}
+	pr.follower.Repeats = pr.warned.repeatedEvent
 	return pr
 }
 
@@ -142,7 +144,7 @@ func (pr *progress) report(ctx context.Context, root runlog.Header, outcomes []v
 	for _, e := range pr.view.Failures() {
 		reported[e.RunID+" "+e.LogicalID] = true
 	}
-	unreported := unreportedFailures(root, outcomes, reported)
+	unreported := pr.warned.unseen(root, unreportedFailures(root, outcomes, reported))
 	pr.streams.Diagnostics(slices.DeleteFunc(unreported, func(d diag.Diagnostic) bool { return root.Cancelled() && d.Summary == root.Failure.Summary }))
 	pr.streams.Diagnostics(pr.warned.others(root, outcomes))
 	unreleased := stackstate.UnreleasedLocks(root.Diagnostics)

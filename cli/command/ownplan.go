@@ -38,8 +38,11 @@ func (c *change) submitAndPlan(ctx context.Context, sub run.Submission) (planned
 		c.streams.Notice("The plan of run %s can't be shown: %v", runID, err)
 	case list == nil:
 		return planned{}, planFailureReason(header, c.stacks, sub.Parameters)
-	case c.reports.wanted:
-		c.reports.Plans = list
+	default:
+		c.showPlanWarnings(header)
+		if c.reports.wanted {
+			c.reports.Plans = list
+		}
 	}
 	return planned{runID: runID, views: list}, nil
 }

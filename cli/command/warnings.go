@@ -1,47 +1,69 @@
 package command
 
 import (
-	"time"
+	"slices"
+	"strings"
 
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// shownWarnings records the warnings that were shown while a run was in progress, so that they are not printed again at the end. It
-// implements views.Renderer in order to see the run's events. Only warnings from planning appear as events. Later ones, such as a failure
-// to delete an old resource, appear only in the run's header (its status record).
-type shownWarnings map[[2]string]bool
+// shownWarnings records the warnings that a command has shown, so that it shows each one once. A warning of the planning comes with the
+// plan, again as an event of the deployment and of the stack's run, and in their headers. A later one, such as a failure to delete an old
+// resource, is only in the header of its run.
+//
+// The key is a message. The value has the IDs of the runs for which it was shown, and "" if it was shown for the whole deployment.
+type shownWarnings map[string][]string
 
-// Events implements views.Renderer.
-func (s shownWarnings) Events(list []runlog.Event) {
-	for _, e := range list {
-		if e.Type == runlog.Warned {
-			s[[2]string{e.RunID, e.Message}] = true
-		}
+// addPlanned records warnings that were shown with the plan.
+func (s shownWarnings) addPlanned(list diag.Diagnostics) {
+	for _, d := range list {
+		s[d.Error()] = []string{""}
 	}
 }
 
-// Tick implements views.Renderer.
-func (shownWarnings) Tick(time.Time) {}
+// repeats records a warning, and reports whether it has been shown. account is that of the run's stack.
+func (s shownWarnings) repeats(runID, root, account, message string) bool {
+	earlier := s[message]
+	if runID == root {
+		s[message] = []string{""}
+		return len(earlier) > 0
+	}
+	// A deployment adds the account to the location if several of its stacks have the same name.
+	withAccount := strings.Replace(message, ": ", " "+diag.Diagnostic{Account: account}.Where()+": ", 1)
+	if slices.Contains(earlier, runID) || slices.Contains(earlier, "") || slices.Contains(s[withAccount], "") {
+		return true
+	}
+	s[message] = append(earlier, runID)
+	return false
+}
 
-// Finish implements views.Renderer.
-func (shownWarnings) Finish() {}
+// repeatedEvent is repeats for an event. It is false for the warning of an operation, because several may have the same one.
+func (s shownWarnings) repeatedEvent(e runlog.Event) bool {
+	return e.Type == runlog.Warned && s.repeats(e.RunID, e.Root, e.Account, e.Message) && e.Action == ""
+}
+
+// unseen returns the errors of a run, and those of its warnings that have not been shown yet.
+func (s shownWarnings) unseen(h runlog.Header, list diag.Diagnostics) diag.Diagnostics {
+	return slices.DeleteFunc(slices.Clone(list), func(d diag.Diagnostic) bool {
+		return d.Severity == diag.Warning && s.repeats(h.RunID, h.Root, h.Stack.Account, d.Error())
+	})
+}
 
 // others returns the warnings of a deploy and its stacks that have not been shown yet.
 func (s shownWarnings) others(root runlog.Header, outcomes []views.Outcome) (list diag.Diagnostics) {
 	names := views.StacksOf(outcomes)
 	add := func(h runlog.Header) {
-		for _, d := range h.Diagnostics {
-			if d.Severity == diag.Warning && !s[[2]string{h.RunID, d.Error()}] {
-				s[[2]string{h.RunID, d.Error()}] = true
-				list = append(list, inAccount(diag.Diagnostics{d}, names.Account(h.Stack))...)
-			}
-		}
+		list = append(list, inAccount(s.unseen(h, onlyWarnings(h.Diagnostics)), names.Account(h.Stack))...)
 	}
 	for _, o := range outcomes {
 		add(o.Header)
 	}
 	add(root)
 	return list
+}
+
+func onlyWarnings(list diag.Diagnostics) diag.Diagnostics {
+	return slices.DeleteFunc(slices.Clone(list), func(d diag.Diagnostic) bool { return d.Severity != diag.Warning })
 }

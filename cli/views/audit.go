@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
@@ -46,7 +47,11 @@ func printAudit(w io.Writer, a *runlog.Audit) {
 		if r.Approved {
 			label = "approved by"
 		}
-		fact(label, strings.TrimSuffix(fmt.Sprintf("%s at %s for %s: %s", principalAndName(r.Principal, r.Name), formatTime(r.At), stackNames(r.Stacks), r.Comment), ": "))
+		scope := " for " + stackNames(r.Stacks)
+		if len(r.Stacks) == 0 {
+			scope = ", as one of several approvers"
+		}
+		fact(label, texts.JoinNonEmpty(": ", principalAndName(r.Principal, r.Name)+" at "+formatTime(r.At)+scope, r.Comment))
 	}
 	var accounts, roles []string
 	for _, s := range a.Stacks {

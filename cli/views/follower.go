@@ -55,6 +55,8 @@ type Follower struct {
 	Log       RunSource
 	Clock     clock.Clock
 	Renderers []Renderer
+	// Repeats optionally reports whether an event only repeats what has been shown. Only an NDJSON renderer gets such an event.
+	Repeats func(runlog.Event) bool
 	// Notices optionally delivers extra lines to show between the events.
 	Notices <-chan string
 	// Activity optionally has the progress of the builds and uploads on this machine.
@@ -301,8 +303,16 @@ func (f *Follower) show(batch []runlog.Event) {
 		return
 	}
 	SortEvents(batch)
+	news := batch
+	if f.Repeats != nil {
+		news = slices.DeleteFunc(slices.Clone(batch), f.Repeats)
+	}
 	for _, r := range f.Renderers {
-		r.Events(batch)
+		if _, complete := r.(*NDJSON); complete {
+			r.Events(batch)
+		} else {
+			r.Events(news)
+		}
 	}
 }
 

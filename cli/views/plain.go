@@ -77,7 +77,7 @@ func (v *Plain) Failures() []runlog.Event { return v.p.failures }
 
 func (v *Plain) print(ln line) {
 	var b strings.Builder
-	fmt.Fprintf(&b, "%s  %s %s", ln.at.UTC().Format(time.TimeOnly), ln.verb, ln.name)
+	fmt.Fprintf(&b, "%s  %s", ln.at.UTC().Format(time.TimeOnly), texts.JoinNonEmpty(" ", ln.verb, ln.name))
 	if ln.kind != "" {
 		b.WriteString(" (" + ln.kind + ")")
 	}

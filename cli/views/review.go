@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -11,6 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
 	"github.com/slipway-cdk/slipway/internal/model/addrs"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
+	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -28,17 +30,17 @@ type ReviewDocument struct {
 	Unreviewed []runlog.StackRef `json:"unreviewed,omitempty"`
 	// Plan has the changes to approve, if the command is deploy, destroy or rollback.
 	Plan []plan.StackView `json:"plan,omitempty"`
+	// Warnings are those that the requester got with the plan.
+	Warnings diag.Diagnostics `json:"warnings,omitempty"`
 	// Report has the changes to approve for any other command. It is the result of a dry run, in that command's --json format.
 	Report json.RawMessage `json:"report,omitempty"`
 }
 
 // NewReviewDocument describes a run's request for approval.
 func NewReviewDocument(h runlog.Header, asked approval.Request) ReviewDocument {
-	audit := *cmp.Or(h.Audit, &runlog.Audit{})
-	audit.Reviews = asked.Reviews
 	d := ReviewDocument{
-		RunID: h.RunID, Command: h.Command, Status: "WAITING", Expires: asked.Expires, Audit: &audit,
-		Unreviewed: asked.Unreviewed(), Plan: asked.Plans, Report: asked.Task.Body,
+		RunID: h.RunID, Command: h.Command, Status: "WAITING", Expires: asked.Expires, Audit: withReviews(h.Audit, asked.Reviews),
+		Unreviewed: asked.Unreviewed(), Plan: asked.Plans, Warnings: asked.Warnings, Report: asked.Task.Body,
 	}
 	if asked.Rejection() != nil {
 		d.Status = "REJECTED"
@@ -48,11 +50,22 @@ func NewReviewDocument(h runlog.Header, asked approval.Request) ReviewDocument {
 	return d
 }
 
-// Review prints who requested a run, and the plan that is to be approved.
+// withReviews returns an audit record with the reviews that it lacks. A run copies them into its record only when it is woken.
+func withReviews(a *runlog.Audit, reviews []runlog.Review) *runlog.Audit {
+	audit := *cmp.Or(a, &runlog.Audit{})
+	earlier := slices.DeleteFunc(slices.Clone(audit.Reviews), func(r runlog.Review) bool {
+		return slices.ContainsFunc(reviews, func(other runlog.Review) bool { return other.Principal == r.Principal && other.At.Equal(r.At) })
+	})
+	audit.Reviews = slices.Concat(earlier, reviews)
+	return &audit
+}
+
+// Review prints who requested a run, its reviews so far, and the plan that is to be approved with its warnings.
 func (s *Streams) Review(w Stream, h runlog.Header, asked approval.Request) error {
 	w.printWrapped(fmt.Sprintf("%s  %s, requested %s", w.palette().bold("Run "+Clean(h.RunID)), Clean(string(h.Command)), formatTime(h.CreatedAt)), 2)
-	printAudit(w, h.Audit)
+	printAudit(w, withReviews(h.Audit, asked.Reviews))
 	_, _ = fmt.Fprintln(w)
+	s.Diagnostics(asked.Warnings)
 	switch {
 	case len(asked.Task.Body) == 0:
 		s.Plan(w, asked.Plans, Detail)
@@ -81,6 +94,9 @@ func (s *Streams) ReviewOutcome(d ReviewDocument) {
 	if d.Status != "WAITING" {
 		s.Notice("Run %s is %s. `slipway runs watch %s` shows its result.", d.RunID, strings.ToLower(d.Status), d.RunID)
 		return
+	}
+	if d.Audit != nil && slices.ContainsFunc(d.Audit.Reviews, func(r runlog.Review) bool { return len(r.Stacks) == 0 }) {
+		s.Notice("Run %s has an approval, but the admission policy demands one from another group of approvers too.", d.RunID)
 	}
 	s.Notice("Run %s waits for the approval of %s until %s.", d.RunID, stackNames(d.Unreviewed), formatTime(d.Expires))
 }

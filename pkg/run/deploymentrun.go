@@ -69,7 +69,6 @@ func (e deploymentRun) makePlan(ctx context.Context, h runlog.Header, req reques
 	}
 	order := req
 	order.Stacks = planned.Stacks
-	warnings := diags
 	req.Slots = planner.SlotOwners(plans)
 	others := planner.OtherAccounts(req, plans)
 	var cleanups map[string][]string
@@ -105,7 +104,9 @@ func (e deploymentRun) makePlan(ctx context.Context, h runlog.Header, req reques
 		}
 	}
 	shown := req.PlanRun != ""
-	showing := e.showOwnPlans(ctx, &req, plans)
+	warnings := slices.Concat(diags, ofReaders)
+	h.Diagnostics = warnings // If the run has to wait, its requester finds them in the header.
+	showing := e.showOwnPlans(ctx, &req, plans, warnings)
 	held, capacity, err := e.passGate(ctx, &h, &req, plans)
 	if held != nil || err != nil {
 		return *cmp.Or(held, &step.Step{}), errors.Join(err, showing())
@@ -149,12 +150,8 @@ func (e deploymentRun) makePlan(ctx context.Context, h runlog.Header, req reques
 	if err := errors.Join(preparing.Wait(), showing()); err != nil {
 		return step.Step{}, err
 	}
-	switch {
-	case shown:
-	case req.ShowPlan || req.Audit != nil && req.Audit.Rollout != "":
-		file.Warnings = slices.Concat(warnings, ofReaders) // no plan run has reported them
-	default:
-		file.Warnings = slices.Concat(planner.EmptyStacks(req), planner.InCloudFormation(plans), planner.UncheckedNames(plans))
+	if !shown { // otherwise the plan run has reported them
+		file.Warnings = warnings
 	}
 	e.readsOfNext(h, 1).startEarly(ctx)
 	if err := runstore.PutOnce(ctx, e.Objects, runstore.PlanKey(h.RunID), &file); err != nil {
@@ -222,7 +219,9 @@ func (e deploymentRun) openPlan(ctx context.Context, h runlog.Header, req reques
 	}
 	diags = append(diags, more...)
 	if !diags.HasErrors() {
-		err = e.showPlans(ctx, req, planner.ViewsToStore(req, plans))
+		views := planner.ViewsToStore(req, plans)
+		views.Warnings = diags
+		err = e.showPlans(ctx, req, views)
 	} else if req.Options.Lenient && len(plans) > 0 { // A diff shows the stacks that could be compared.
 		err = e.showPlans(ctx, req, runstore.PlanViews{Views: planner.ViewsToStore(req, plans).Views})
 	}

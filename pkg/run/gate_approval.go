@@ -39,6 +39,10 @@ func (e *Engine) approvePlans(ctx context.Context, h *runlog.Header, req request
 		return e.refuseAtGate(ctx, *h, changed)
 	}
 	first := now
+	var err error
+	if first.Warnings, err = e.withShownWarnings(ctx, req, h.Diagnostics); err != nil {
+		return nil, err
+	}
 	if err := runstore.PutOnce(ctx, e.Objects, runstore.ViewsKey(h.RunID), &first); err != nil {
 		return nil, err
 	}
@@ -46,6 +50,7 @@ func (e *Engine) approvePlans(ctx context.Context, h *runlog.Header, req request
 		return approval.IsDue(*s.Approval, planrisk.Family(first.Views, s.StackRef))
 	})
 	asked.Plans = first.Views
+	asked.Warnings = first.Warnings
 	if why := (planfile.File{Plan: first.Views}).CheckFresh(now.Views); why != nil {
 		return e.refuseAtGate(ctx, *h, stale(diag.From(why)))
 	}
@@ -53,11 +58,27 @@ func (e *Engine) approvePlans(ctx context.Context, h *runlog.Header, req request
 		return e.refuseAtGate(ctx, *h, stale(diag.Errorf("the plan is stale",
 			"the rollback journal or the result of a macro has changed").WithCode(codes.StalePlan)))
 	}
-	asked, err := approval.Create(ctx, e.Objects, h.RunID, asked)
+	asked, err = approval.Create(ctx, e.Objects, h.RunID, asked)
 	if err != nil {
 		return nil, err
 	}
 	return e.awaitApproval(ctx, h, req, asked)
+}
+
+// withShownWarnings adds the warnings of a deployment to those of its plan run, because the deployment does not repeat all checks.
+func (e *Engine) withShownWarnings(ctx context.Context, req request.Request, own diag.Diagnostics) (diag.Diagnostics, error) {
+	var shown runstore.PlanViews
+	if req.PlanRun != "" {
+		if err := runstore.Get(ctx, e.Objects, runstore.ViewsKey(req.PlanRun), &shown); err != nil && !runstore.IsAbsent(err) {
+			return nil, err
+		}
+	}
+	seen := map[diag.Diagnostic]bool{}
+	return slices.DeleteFunc(slices.Concat(shown.Warnings, own), func(d diag.Diagnostic) bool {
+		repeated := seen[d]
+		seen[d] = true
+		return repeated
+	}), nil
 }
 
 // approveTask is approvePlans for a task, whose plan is the report of a dry run. The engine can't tell whether that is destructive, so

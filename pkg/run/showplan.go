@@ -6,6 +6,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/planner"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
@@ -31,13 +32,14 @@ func (e *Engine) showPlans(ctx context.Context, req request.Request, views runst
 
 // showOwnPlans begins to show the plans of a deployment that had no plan run, and binds the request to them as a plan run would. A
 // deployment that may wait for a lock is not bound, because the run that it waits for changes the state. wait returns when they are shown.
-func (e *Engine) showOwnPlans(ctx context.Context, req *request.Request, plans []*planner.Stack) (wait func() error) {
+func (e *Engine) showOwnPlans(ctx context.Context, req *request.Request, plans []*planner.Stack, warnings diag.Diagnostics) (wait func() error) {
 	var showing errgroup.Group
 	if !req.ShowPlan {
 		return showing.Wait
 	}
 	own := *req
 	views := planner.ViewsToStore(*req, plans)
+	views.Warnings = warnings
 	showing.Go(func() error { return e.showPlans(ctx, own, views) })
 	if demandsApproval(own) {
 		_ = showing.Wait() // the approval stores the same plans, and binds the request itself; wait returns the error again

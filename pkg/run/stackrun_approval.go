@@ -27,6 +27,7 @@ func (e stackRun) requestOwnApproval(ctx context.Context, h runlog.Header, req r
 	}
 	asked := e.newApproval(req, func(request.Stack) bool { return true })
 	asked.Plans = views.Views
+	asked.Warnings = views.Warnings
 	asked.Stacks[0].Name = state.OutermostStack(h.Stack.Name) // the admission policy names no nested stacks
 	if _, err := approval.Create(ctx, e.Objects, h.RunID, asked); err != nil {
 		return step.Step{}, err

@@ -12,6 +12,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/core/planrisk"
 	"github.com/slipway-cdk/slipway/internal/model/layout"
+	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
@@ -29,6 +30,8 @@ type Request struct {
 	Expires time.Time         `json:"expires"`
 	// Plans holds the plans of a deploy, destroy or rollback, with secrets redacted.
 	Plans []plan.StackView `json:"plans,omitempty"`
+	// Warnings are those that the requester got with the plans.
+	Warnings diag.Diagnostics `json:"warnings,omitempty"`
 	// Task holds the result of a dry run, for the reviewer to see. It is set instead of Plans if the command is not a deploy, destroy or
 	// rollback.
 	Task    request.TaskReport `json:"task,omitzero"`

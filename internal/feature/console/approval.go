@@ -13,6 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/internal/model/addrs"
 	"github.com/slipway-cdk/slipway/internal/util/texts"
+	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -61,7 +62,7 @@ func (s *Server) review(ctx context.Context, id string, d approval.Decision) (an
 	if err != nil {
 		return nil, err
 	}
-	out := runApproval{Digest: asked.Digest, Plan: planOf(asked.Plans)}
+	out := runApproval{Digest: asked.Digest, Plan: planOf(asked.Plans, asked.Warnings...)}
 	among := addrs.Of(asked.Stacks...)
 	for _, stack := range asked.Unreviewed() {
 		out.Unreviewed = append(out.Unreviewed, among.Label(stack))
@@ -78,11 +79,15 @@ func (s *Server) review(ctx context.Context, id string, d approval.Decision) (an
 // command.
 func (s *Server) plan(ctx context.Context, r *http.Request) (any, error) {
 	views, err := s.plane.PlanViews(ctx, r.PathValue("id"))
-	return planOf(views), err
+	if err != nil {
+		return nil, err
+	}
+	h, err := s.plane.Log().Header(ctx, r.PathValue("id"))
+	return planOf(views, h.Diagnostics...), err
 }
 
-func planOf(views []plan.StackView) stepPlan {
-	return byRisk(spec.Plan{Stacks: views, Summary: plancheck.Summary(views)})
+func planOf(views []plan.StackView, warnings ...diag.Diagnostic) stepPlan {
+	return byRisk(spec.Plan{Stacks: views, Warnings: warnings, Summary: plancheck.Summary(views)})
 }
 
 // dryRunOf converts the result of a dry run to a list of changes that the page can display. The command is one that works on a stack's

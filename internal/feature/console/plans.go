@@ -89,10 +89,14 @@ func byRisk(p spec.Plan) stepPlan {
 		Step: p.Step, Version: p.Version, Commit: p.Commit, Subject: p.Subject, Locations: p.Locations, Summary: p.Summary, Withheld: p.Withheld,
 		Error: p.Error, Stale: p.Stale,
 	}
-	for _, n := range planrisk.Of(p.Stacks).NotCompared {
+	notCompared := planrisk.Of(p.Stacks).NotCompared
+	for _, n := range notCompared {
 		out.Warnings = append(out.Warnings, "The changes of "+addrs.Title(n.Stack)+" are not known before the deploy: "+n.Why)
 	}
 	for _, w := range p.Warnings {
+		if w.Code == "not_compared" && len(notCompared) > 0 {
+			continue
+		}
 		out.Warnings = append(out.Warnings, texts.JoinNonEmpty(". ", strings.TrimSuffix(w.Error(), "."), w.Next))
 	}
 	var stateful, stateless []change

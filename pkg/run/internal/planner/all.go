@@ -48,7 +48,7 @@ func (planner Planner) predicting(ctx context.Context, req request.Request) (_ [
 	if err == nil && d.at.command == runlog.CommandDeploy && !d.diags.HasErrors() {
 		err = d.acrossStacks(ctx)
 	}
-	d.diags = append(EmptyStacks(req), d.diags...)
+	d.diags = append(emptyStacks(req), d.diags...)
 	if err == nil && !d.diags.HasErrors() {
 		d.awaitAcrossStacks()
 		err = d.review(ctx)

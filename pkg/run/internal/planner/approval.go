@@ -54,6 +54,7 @@ func (c *planning) checkApproved(ctx context.Context) (diag.Diagnostics, error) 
 	if changed, err := c.CheckBases(ctx, req, views); err != nil || changed != nil {
 		return changed, err
 	}
+	views.Warnings = p.diags
 	return nil, &Unapproved{Views: views}
 }
 

@@ -54,16 +54,10 @@ func (d *deployment) judgeNewStacks(ctx context.Context) error {
 		})
 	}
 	err := group.Wait()
-	d.diags = append(d.diags, InCloudFormation(d.plans)...)
-	return err
-}
-
-// InCloudFormation returns what the check in CloudFormation has found. The runs of the stacks don't repeat that check.
-func InCloudFormation(plans []*Stack) (diags diag.Diagnostics) {
-	for _, p := range plans {
-		diags = append(diags, p.inCloudFormation...)
+	for _, p := range d.plans {
+		d.diags = append(d.diags, p.inCloudFormation...)
 	}
-	return diags
+	return err
 }
 
 // findTwin looks for the stack to which s was exported. If byName is true, it also looks for a stack with the name of s.

@@ -6,8 +6,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run/request"
 )
 
-// EmptyStacks returns a warning for each stack of a deploy whose template has no resources.
-func EmptyStacks(req request.Request) (diags diag.Diagnostics) {
+// emptyStacks returns a warning for each stack of a deploy whose template has no resources.
+func emptyStacks(req request.Request) (diags diag.Diagnostics) {
 	for _, s := range req.Skipped {
 		diags = append(diags, diag.Diagnostic{Severity: diag.Warning, Code: "empty_stack", Summary: "stack " + s.Name + " has no resources, so it is skipped"})
 	}

@@ -66,7 +66,6 @@ func (planner Planner) withoutStaying(ctx context.Context, req *request.Request)
 	*req = rest
 	if plans, diags, err = planner.All(ctx, rest); len(plans) > 0 {
 		plans[0].leftOut = staying
-		plans[0].inCloudFormation = append(plans[0].inCloudFormation, d)
 	}
 	return plans, append(diags, d), err
 }

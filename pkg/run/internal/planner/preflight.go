@@ -151,14 +151,6 @@ func (s *preflight) checkNames(p *Stack) diag.Diagnostics {
 	return diags.InStack(p.View.Stack)
 }
 
-// UncheckedNames returns the warnings of the name checks. The runs of the stacks don't repeat those checks.
-func UncheckedNames(plans []*Stack) (diags diag.Diagnostics) {
-	for _, p := range plans {
-		diags = append(diags, p.nameProblems...)
-	}
-	return diags
-}
-
 // adds reports whether a change creates a resource while all existing ones are still there.
 func adds(c diff.Change) bool {
 	return c.Action == diff.ActionCreate && !c.Adopted || c.Action == diff.ActionReplace && !c.DeleteFirst && !c.Speculative

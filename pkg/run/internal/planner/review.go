@@ -54,7 +54,6 @@ func (d *deployment) reviewFamily(ctx context.Context, s request.Stack, root *St
 		}
 		if !req.Options.Rehearse {
 			diags = append(diags, taken...)
-			root.nameProblems = append(root.nameProblems, taken...)
 		}
 		if !req.Options.Outline && !req.Options.Rehearse {
 			continue

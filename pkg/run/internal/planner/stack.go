@@ -111,8 +111,6 @@ type Stack struct {
 	// newNames are the custom names that the plan needs. notImported says why an existing resource is not imported, by logical ID.
 	newNames    []newName
 	notImported map[string]string
-	// nameProblems are the results of the name checks of an outermost stack and its nested stacks.
-	nameProblems diag.Diagnostics
 	// unused are the resources that await deletion.
 	unused []state.OldHalf
 	// added and removed are the resources that the stack gains and loses.

@@ -5,6 +5,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/core/plancheck"
 	"github.com/slipway-cdk/slipway/internal/model/addrs/planaddrs"
+	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
@@ -13,6 +14,8 @@ import (
 type PlanViews struct {
 	Views    []plan.StackView             `json:"views"`
 	Bindings map[string]plancheck.Binding `json:"bindings"` // by StackID
+	// Warnings are those of the planning. Release 0.5.0 did not store them.
+	Warnings diag.Diagnostics `json:"warnings,omitempty"`
 	// Deletions lists everything that each stack may delete, including nested stacks, by StackID. Release 0.2.0 did not store it.
 	Deletions map[string][]plancheck.Deletion `json:"deletions,omitempty"`
 	// Outside has the digests of the values that each stack has read from outside, by StackID. Only a plan for an approval has them.
