@@ -119,6 +119,7 @@ type uploadAdmission struct {
 // to have. It is not verified.
 func (a *uploadAdmission) startAudit(name string, sub run.Submission) {
 	a.audit = &runlog.Audit{Principal: a.uploadKey.who.String(), Name: clip(name), Commit: audit.Commit(sub.Commit), Options: audit.OptionNames(sub.Options)}
+	a.audit.PrincipalARN = a.policy.arnOf(a.uploadKey.who.Principal)
 }
 
 // caller returns the text that names the caller in locks and logs, in the form "NAME as ID". NAME is the name that the caller claims to

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io/fs"
+	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/core/audit"
 	"github.com/slipway-cdk/slipway/internal/util/userfile"
@@ -35,6 +36,9 @@ func (a *uploadAdmission) inbox(ctx context.Context) (run.Request, error) {
 		if err := a.admitter.storeIndex(ctx, a.runID, arch); err != nil {
 			return run.Request{}, err
 		}
+	}
+	if err := arch.checkRoot(); err != nil {
+		return run.Request{}, err
 	}
 	asm, err := arch.assembly()
 	if err != nil {
@@ -82,6 +86,24 @@ func (a *uploadAdmission) inbox(ctx context.Context) (run.Request, error) {
 		}
 	}
 	return req, nil
+}
+
+// checkRoot rejects an archive that does not have the cloud assembly at its root.
+func (a *archive) checkRoot() error {
+	if len(a.reader.Files(assembly.ManifestFile)) > 0 {
+		return nil
+	}
+	detail := "it has no " + assembly.ManifestFile + " at its root"
+	folder := "cdk.out"
+	for _, entry := range a.reader.Files(".") {
+		if dir, name, _ := strings.Cut(entry.Path, "/"); name == assembly.ManifestFile {
+			folder = clip(dir)
+			detail += ", but in the folder " + folder
+			break
+		}
+	}
+	return rejection("assembly_not_found", "the archive has no cloud assembly", detail,
+		"Zip the contents of "+folder+", and not the folder itself: run `zip -r ../app.zip .` in it.")
 }
 
 // setsWaitForLock reports whether slipway.json sets waitForLock. If it doesn't, a deploy started by an upload waits for the stack's lock as

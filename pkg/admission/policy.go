@@ -57,6 +57,8 @@ type Policy struct {
 	// CloudFormation selects the resource types that every run deploys through CloudFormation. Each such resource gets its own CloudFormation
 	// stack.
 	CloudFormation provider.TypePatterns `json:"cloudFormation,omitempty"`
+
+	named []namedPrincipal
 }
 
 // Rule allows some callers to run some commands on some stacks. In its lists, "*" matches any characters and "?" matches one.
@@ -192,6 +194,7 @@ func ParsePolicy(b []byte) (Policy, error) {
 			return Policy{}, fmt.Errorf("rule %d: %w", i+1, err)
 		}
 	}
+	p.named = namedPrincipals(b)
 	return p, nil
 }
 

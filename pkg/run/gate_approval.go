@@ -13,6 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/core/planfile"
 	"github.com/slipway-cdk/slipway/internal/core/planrisk"
 	"github.com/slipway-cdk/slipway/internal/model/codes"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/planner"
@@ -46,8 +47,9 @@ func (e *Engine) approvePlans(ctx context.Context, h *runlog.Header, req request
 	if err := runstore.PutOnce(ctx, e.Objects, runstore.ViewsKey(h.RunID), &first); err != nil {
 		return nil, err
 	}
+	idle := planner.IdleStacks(req, plans)
 	asked := e.newApproval(req, func(s request.Stack) bool {
-		return approval.IsDue(*s.Approval, planrisk.Family(first.Views, s.StackRef))
+		return !idle[s.ID()] && approval.IsDue(*s.Approval, planrisk.Family(first.Views, s.StackRef))
 	})
 	asked.Plans = first.Views
 	asked.Warnings = first.Warnings
@@ -58,11 +60,15 @@ func (e *Engine) approvePlans(ctx context.Context, h *runlog.Header, req request
 		return e.refuseAtGate(ctx, *h, stale(diag.Errorf("the plan is stale",
 			"the rollback journal or the result of a macro has changed").WithCode(codes.StalePlan)))
 	}
-	asked, err = approval.Create(ctx, e.Objects, h.RunID, asked)
+	stored, err := approval.Create(ctx, e.Objects, h.RunID, asked)
 	if err != nil {
 		return nil, err
 	}
-	return e.awaitApproval(ctx, h, req, asked)
+	requested := collections.Set(stored.Stacks)
+	if i := slices.IndexFunc(asked.Stacks, func(s runlog.StackRef) bool { return !requested[s] }); i >= 0 {
+		return e.refuseAtGate(ctx, *h, stale(diag.Errorf("the plan is stale", "stack "+asked.Stacks[i].Name+" had nothing to do, and now needs an approval")))
+	}
+	return e.awaitApproval(ctx, h, req, stored)
 }
 
 // withShownWarnings adds the warnings of a deployment to those of its plan run, because the deployment does not repeat all checks.
@@ -167,6 +173,10 @@ func (e *Engine) awaitApproval(ctx context.Context, h *runlog.Header, req reques
 	why := runlog.Waiting{For: runlog.ForApproval, ApprovalUntil: asked.Expires}
 	why.Reason = fmt.Sprintf("the admission policy demands an approval for %s; an approver can run `slipway runs approve %s` until %s",
 		texts.FirstFew(names, maxNamedStacks), h.RunID, expires)
+	if len(asked.Reviews) > 0 { // Another reason is reported again, which notifies the remaining approvers.
+		approvers := collections.Map(asked.Reviews, func(r runlog.Review) string { return r.Principal })
+		why.Reason += "; so far it is approved by " + texts.FirstFew(approvers, maxNamedStacks)
+	}
 	return e.waitAtGate(ctx, *h, req, why, asked.Expires.Sub(now))
 }
 

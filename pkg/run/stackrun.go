@@ -73,6 +73,9 @@ func (e stackRun) makePlan(ctx context.Context, h runlog.Header, req request.Req
 	setHead.Go(func() error { return e.Log.SetHead(ctx, h.Stack, h.RunID) })
 	file, diags, wait, err := e.planAndImport(ctx, h, req)
 	if err == nil && !diags.HasErrors() {
+		err = e.checkWritesNothing(ctx, h, req, file)
+	}
+	if err == nil && !diags.HasErrors() {
 		var refused diag.Diagnostics
 		refused, err = e.enterGroup(ctx, req)
 		diags = append(diags, refused...)

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/slipway-cdk/slipway/internal/core/approval"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/planner"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/run/step"
@@ -16,6 +17,19 @@ import (
 
 // A stack's own run plans again. If that plan needs an approval which the deployment did not need for the stack, the stack's run requests
 // one under its own ID. It waits without its lock, and is then held to the approved plan as a deployment is.
+
+// checkWritesNothing closes a run in a dry run, if it goes without an approval only because it changes nothing. The error is
+// *planner.Unapproved unless that succeeds without a write.
+func (e stackRun) checkWritesNothing(ctx context.Context, h runlog.Header, req request.Request, file planner.File) error {
+	if file.IfItWrites == nil {
+		return nil
+	}
+	planned := file.IfItWrites.Views.Stack(h.Stack).Binding
+	if _, idle := e.closer().Idle(ctx, h, req, file, planned.StateETag); !idle {
+		return file.IfItWrites
+	}
+	return nil
+}
 
 // requestOwnApproval stores the plan to approve, releases the stack's lock and begins to wait.
 func (e stackRun) requestOwnApproval(ctx context.Context, h runlog.Header, req request.Request, views runstore.PlanViews) (step.Step, error) {

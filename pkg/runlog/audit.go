@@ -7,6 +7,8 @@ import "time"
 type Audit struct {
 	// Principal is the verified identity of the requester: an aws:userid, "inbox/NAME" or "schedule". It is empty with --direct and --local.
 	Principal string `json:"principal,omitempty"`
+	// PrincipalARN is the ARN of the requester's IAM role or user. It is set if the admission policy names the requester by that ARN.
+	PrincipalARN string `json:"principalArn,omitempty"`
 	// Name is the requester's self-reported name, such as user@host. It is not verified.
 	Name string `json:"name,omitempty"`
 	// Uploader is set if the run was started by an upload to an inbox.

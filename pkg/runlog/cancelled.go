@@ -28,11 +28,13 @@ func (f *Failure) NotBegun() bool { return f.HasCode(codes.NotBegun) }
 // Cancelled reports whether the run has ended because somebody has cancelled it.
 func (h Header) Cancelled() bool { return h.Failure.Cancelled() }
 
-// Ending returns the outcome to display: CANCELLED, NOT BEGUN, or the run's result.
+// Ending returns the outcome to display: CANCELLED, REJECTED, NOT BEGUN, or the run's result.
 func Ending(r Result, f *Failure) string {
 	switch {
 	case f.Cancelled():
 		return "CANCELLED"
+	case f.HasCode(codes.Rejected):
+		return "REJECTED"
 	case f.NotBegun():
 		return "NOT BEGUN"
 	}

@@ -112,6 +112,8 @@ type Counts struct {
 	Skipped   int `json:"skipped"`
 	// Retained counts the resources that have left the stack and stay in AWS. It is omitted if there are none.
 	Retained int `json:"retained,omitempty"`
+	// Drifted counts the resources that a drift check has found to be modified or deleted. It is omitted if there are none.
+	Drifted int `json:"drifted,omitempty"`
 }
 
 // Failure describes the first error that made a run end as FAILED or PARTIAL.

@@ -142,6 +142,7 @@ func write(ctx context.Context, objects objectstore.Store, runID string, r Reque
 }
 
 // IsDue reports whether an admission rule demands an approval for the plans of a stack and its nested stacks. An import always needs one.
+// The planner exempts a deploy that changes nothing, which these plans alone don't show.
 func IsDue(rule request.Approval, views []plan.StackView) bool {
 	risks := planrisk.Of(views)
 	imports := slices.ContainsFunc(views, func(v plan.StackView) bool {

@@ -3,9 +3,11 @@ package audit
 import (
 	"encoding/json"
 	"maps"
+	"path"
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/core/tasks"
 	"github.com/slipway-cdk/slipway/internal/util/lazy"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
@@ -64,4 +66,37 @@ const shortHash = 7
 func ShortCommit(commit string) string {
 	hash, _, _ := strings.Cut(commit, "-")
 	return hash[:min(len(hash), shortHash)] + commit[len(hash):]
+}
+
+// assetsOnlyOption is among the options of a deploy that only publishes assets.
+const assetsOnlyOption = "assetsOnly"
+
+// PublishesOnly reports whether a record, which may be nil, is of `slipway publish-assets`.
+func PublishesOnly(a *runlog.Audit) bool {
+	return a != nil && slices.Contains(a.Options, assetsOnlyOption)
+}
+
+// CommandName returns what people call a run. The record may be nil.
+func CommandName(command runlog.Command, a *runlog.Audit) string {
+	switch {
+	case command == runlog.CommandDeploy && PublishesOnly(a):
+		return "publish-assets"
+	case command == tasks.Approve: // It shows, approves or rejects another run.
+		return "review"
+	}
+	return string(command)
+}
+
+// Requester returns a record's principal, followed by the name of its role or user if that is known.
+func Requester(a *runlog.Audit) string {
+	_, resource, _ := strings.Cut(a.PrincipalARN[strings.LastIndexByte(a.PrincipalARN, ':')+1:], "/")
+	switch {
+	case resource == "":
+		return a.Principal
+	case strings.Contains(a.PrincipalARN, ":user/"):
+		return a.Principal + ", user " + path.Base(resource)
+	case strings.Contains(a.PrincipalARN, ":assumed-role/"):
+		return a.Principal + ", role " + path.Dir(resource)
+	}
+	return a.Principal + ", role " + path.Base(resource)
 }

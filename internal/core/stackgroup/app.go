@@ -68,6 +68,16 @@ func (a *App) TakenFrom(names map[string]bool) bool {
 	return a.Unrelated(names) && slices.ContainsFunc(a.Left, func(s runlog.StackRef) bool { return names[s.Name] })
 }
 
+// Supersedes reports whether a differs enough from the stored app to be worth a write of its own. Only other stacks under the same context
+// count, because the context may differ in every deploy. Both may be nil.
+func (a *App) Supersedes(stored *App) bool {
+	if a == nil {
+		return false
+	}
+	was := cmp.Or(stored, &App{Context: a.Context})
+	return was.Context == a.Context && !(slices.Equal(was.Siblings, a.Siblings) && slices.Equal(was.Left, a.Left))
+}
+
 // AppOf returns the description of the CDK app that is stored in a stack's metadata file, or nil if there is none.
 func AppOf(sidecar *state.Sidecar) *App { return read[App](sidecar, appKey) }
 

@@ -1,6 +1,7 @@
 package planner
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -24,7 +25,8 @@ type Unapproved struct {
 func (*Unapproved) Error() string { return "the plan needs an approval" }
 
 // checkApproved is checkShown under an admission rule's approval. A stack that an approver has seen is held to the plan that was
-// approved. Any other stack is judged by the rule again, and the error is *Unapproved if it needs an approval now.
+// approved. Any other stack is judged by the rule again, and the error is *Unapproved if it needs an approval now. A deploy that changes
+// nothing needs none.
 func (c *planning) checkApproved(ctx context.Context) (diag.Diagnostics, error) {
 	req := c.req
 	p := c.plan
@@ -47,15 +49,23 @@ func (c *planning) checkApproved(ctx context.Context) (diag.Diagnostics, error) 
 	if err != nil || approvedIn != "" || !approval.IsDue(*s.Approval, []plan.StackView{view}) {
 		return refused, err
 	}
-	if refused != nil && s.ExpectedState != nil { // a rollout's own approvers have seen another plan
+	why := p.pendingWork(s)
+	if refused != nil && (why == "" || s.ExpectedState != nil) { // a rollout's own approvers have seen another plan
 		return refused, nil
 	}
-	views := ViewsToStore(req, []*Stack{p})
-	if changed, err := c.CheckBases(ctx, req, views); err != nil || changed != nil {
+	unapproved := &Unapproved{Views: ViewsToStore(req, []*Stack{p})}
+	unapproved.Views.Warnings = p.diags
+	if !p.showsChanges() {
+		unapproved.Views.Warnings = append(slices.Clone(p.diags), hiddenChange(s, cmp.Or(why, "the deploy would write its state")))
+	}
+	if why == "" {
+		p.file.IfItWrites = unapproved
+		return nil, nil
+	}
+	if changed, err := c.CheckBases(ctx, req, unapproved.Views); err != nil || changed != nil {
 		return changed, err
 	}
-	views.Warnings = p.diags
-	return nil, &Unapproved{Views: views}
+	return nil, unapproved
 }
 
 // approvalOf returns the run whose approval covers a stack's run, or "". That is its deployment, the run itself, or for a deferred

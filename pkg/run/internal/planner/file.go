@@ -55,6 +55,9 @@ type File struct {
 	Signals map[string]signals.Use `json:"signals,omitempty"`
 	// Claims are what the run has to claim before it stores this plan.
 	Claims []claims.Claim `json:"-"`
+	// IfItWrites is set if the run goes without an approval only because it changes nothing. It has the plan to approve if closing the run
+	// would write one of the stack's files.
+	IfItWrites *Unapproved `json:"-"`
 	// Retained are the logical IDs of which a resource may leave the state and stay in AWS.
 	Retained []string `json:"retained,omitempty"`
 	// ReleasesImports is true if the stack has imported values that its template no longer uses. KeepsImports is true if a pending

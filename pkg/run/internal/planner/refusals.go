@@ -132,7 +132,8 @@ func (c *planning) refuseProtected(next string) diag.Diagnostics {
 // checkJournal refuses a deploy whose changes could not be appended to the rollback journal if it failed. A diff appends nothing.
 func (c *planning) checkJournal(ctx context.Context) (diag.Diagnostics, error) {
 	_, _, err := c.States.Of(c.stack.State()).LoadJournal(ctx)
-	if state.IsNotFound(err) || c.at.displayed {
+	c.lacksJournal = state.IsNotFound(err)
+	if c.lacksJournal || c.at.displayed {
 		return nil, nil
 	}
 	return nil, err

@@ -120,6 +120,7 @@ var (
 		{code: "reader_not_written_again", in: deploy | rollback | inDeployment | outermost, judge: (*deployment).warnOfStaleReaders},
 		{code: "resource_in_use", in: inDeployment | outermost, judge: (*deployment).warnOfOtherUsers},
 		{code: "probable_move", in: inDeployment | outermost, judge: pure((*deployment).suggestMoves)},
+		{code: codeHiddenChange, in: deploy | inDeployment | outermost | carriedOut, judge: (*deployment).warnOfHiddenChanges},
 		{code: "preview_uses_outside", in: deploy | inDeployment | outermost, judge: pure((*deployment).warnOfOutsideUses)},
 	}
 	ofDestinations = phase[*deployment]{

@@ -146,6 +146,8 @@ type Stack struct {
 	ownLeftovers []string
 	// lateErrors are reported when all stacks of the deployment are planned.
 	lateErrors diag.Diagnostics
+	// stored is what the deploy leaves as it is stored.
+	stored asStored
 	// compared is true if the template was compared with the state. diags are the plan's diagnostics, and sidecarETag is the version of the
 	// sidecar that it used.
 	compared    bool

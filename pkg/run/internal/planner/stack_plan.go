@@ -30,6 +30,8 @@ type planning struct {
 	plan    *Stack
 	// pending are the resources that await deletion.
 	pending []state.OldHalf
+	// lacksJournal is true once a deploy has found that the stack has no rollback journal.
+	lacksJournal bool
 	// notes are about the stack as a whole, and come first. diags are the problems of its changes.
 	notes, diags diag.Diagnostics
 }
@@ -144,7 +146,7 @@ func (c *planning) planDeploy(ctx context.Context, from *origins) error {
 	}
 	p.compared = true
 	from.template = compared.template
-	return errors.Join(c.judge(ctx, ofDeletes), ofParameters.judge(ctx, c.at, compared, &c.notes))
+	return errors.Join(c.judge(ctx, ofDeletes), ofParameters.judge(ctx, c.at, compared, &c.notes), c.compareWithStored(ctx))
 }
 
 // planDestroy plans the deletion of the stack's resources.

@@ -85,7 +85,10 @@ func (c Closer) finishDeploy(ctx context.Context, h *runlog.Header, req request.
 		ws.Sidecar.InUse = file.InUse
 		ws.CleanupChanged = true
 	}
-	if err := c.Save(ctx, ws, *h, ws.Protect(file.Generation(), req.Stacks[0].TerminationProtection)); err != nil {
+	gen := file.Generation()
+	// Under an approval, a deploy counts as a change until its role and its template are stored.
+	ws.RecordOrigin(req.Stacks[0].Role, gen, req.Stacks[0].Approval != nil)
+	if err := c.Save(ctx, ws, *h, ws.Protect(gen, req.Stacks[0].TerminationProtection)); err != nil {
 		return err
 	}
 	h.StateETag = ws.StateETag

@@ -8,6 +8,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/slipway-cdk/slipway/internal/core/tasks"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -74,6 +75,10 @@ func count(c *runlog.Counts, ev runlog.Event) {
 		c.Failed++
 	case runlog.OpSkip:
 		c.Skipped++
+	case runlog.Drifted:
+		if ev.Command == tasks.Drift { // An accept or a revert counts what it has done about it.
+			c.Drifted++
+		}
 	}
 }
 
@@ -119,6 +124,7 @@ func (s *Session) closeStackRuns(ctx context.Context) error {
 		}
 		sum := &s.header.Counts
 		sum.Updated, sum.Failed, sum.Skipped = sum.Updated+child.Counts.Updated, sum.Failed+child.Counts.Failed, sum.Skipped+child.Counts.Skipped
+		sum.Drifted += child.Counts.Drifted
 		if h.Status == runlog.StatusClosed {
 			continue
 		}

@@ -1,7 +1,6 @@
 package workingstate
 
 import (
-	"cmp"
 	"maps"
 	"slices"
 
@@ -23,11 +22,9 @@ func (ws *State) SetMembership(m stackgroup.Membership, absentLogGroups []string
 	}
 }
 
-// SetApp records the stack's app. Only other siblings under the same context are worth a write of their own, because the context may
-// differ in every deploy.
+// SetApp records the stack's app.
 func (ws *State) SetApp(app *stackgroup.App) error {
-	was := cmp.Or(stackgroup.AppOf(ws.Sidecar), &stackgroup.App{Context: app.Context})
-	if ws.Persisted != nil && was.Context == app.Context && !(slices.Equal(was.Siblings, app.Siblings) && slices.Equal(was.Left, app.Left)) {
+	if ws.Persisted != nil && app.Supersedes(stackgroup.AppOf(ws.Sidecar)) {
 		ws.CleanupChanged = true
 	}
 	return app.Store(ws.Sidecar)

@@ -1,0 +1,6 @@
+package tasks
+
+import "github.com/slipway-cdk/slipway/pkg/runlog"
+
+// ReadingCommands lists the commands that don't change a stack directly. They only plan, read, or act on another run.
+var ReadingCommands = []runlog.Command{runlog.CommandPlan, runlog.CommandCancel, Drift, StatePull, StateVersions, Approve, StateList, StackView, Audit}
