@@ -11,13 +11,14 @@ import (
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/feature/diagnosis"
 	"github.com/slipway-cdk/slipway/internal/model/addrs"
+	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
 // advise prints the next steps after a failed or cancelled run.
 func (pr *progress) advise(root runlog.Header, outcomes []views.Outcome) {
 	if !root.Cancelled() {
-		if root.Result != runlog.ResultSucceeded {
+		if root.Result != runlog.ResultSucceeded && !root.Failure.HasCode(codes.Rejected) {
 			pr.streams.Notice("To see the cause and what to do, run `slipway diagnose %s`", root.RunID)
 		}
 		return

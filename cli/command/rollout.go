@@ -122,6 +122,12 @@ func notePaused(ctx context.Context, p Plane, r *views.RolloutDocument) (err err
 	return err
 }
 
+// noteRunWait sets r.RunWait.
+func noteRunWait(ctx context.Context, p Plane, r *views.RolloutDocument) (err error) {
+	r.RunWait, err = eventlog.Log{Store: p.Log()}.RunWait(ctx, r.Events)
+	return err
+}
+
 // readPlans adds to r the plans that are awaiting approval.
 func readPlans(ctx context.Context, p Plane, r *views.RolloutDocument) error {
 	queries := p.Capabilities().RolloutQueries

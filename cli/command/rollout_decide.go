@@ -11,6 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/eventlog"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
 // decideFlags are the flags of `slipway rollout approve` and `slipway rollout reject`.
@@ -68,6 +69,10 @@ func runRolloutDecide(ctx context.Context, inv *invocation, f *decideFlags, args
 	switch {
 	case d.Reply != "":
 	case r.Approval == nil:
+		if noteRunWait(ctx, b.plane, r) == nil && r.RunWait != nil && r.RunWait.For == runlog.ForApproval {
+			return refusal("not_awaiting_approval", "rollout "+r.ID+" is not at an approval step, but its run "+r.RunWait.RunID+" waits for approval",
+				"Run `slipway runs "+result+" "+r.RunWait.RunID+"`.")
+		}
 		return refusal("not_awaiting_approval", "rollout "+r.ID+" is not waiting for approval: it is "+r.Status,
 			"`slipway runs watch "+r.ID+" --until-approval` returns when it does.")
 	default:

@@ -2,6 +2,7 @@ package command
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
 	"github.com/spf13/cobra"
@@ -98,7 +99,7 @@ func (rc rolloutClient) newestRollouts(ctx context.Context, limit int) ([]eventl
 			r := views.NewRolloutDocument(ids[i])
 			err := rc.readNewRolloutEvents(ctx, r)
 			if err == nil {
-				err = notePaused(ctx, rc.plane, r)
+				err = errors.Join(notePaused(ctx, rc.plane, r), noteRunWait(ctx, rc.plane, r))
 			}
 			list[i] = r.Summary
 			return err
@@ -129,7 +130,7 @@ func runRolloutShow(ctx context.Context, inv *invocation, args []string) (err er
 	if err != nil {
 		return err
 	}
-	if err := notePaused(ctx, b.plane, r); err != nil {
+	if err := errors.Join(notePaused(ctx, b.plane, r), noteRunWait(ctx, b.plane, r)); err != nil {
 		return err
 	}
 	b.rollouts().offerPlans(ctx, r)

@@ -58,6 +58,7 @@ func pollInterval(p Plane) time.Duration {
 
 // followRollout shows a rollout's progress until it ends, and returns an exitError if it failed.
 func (rc rolloutClient) followRollout(ctx context.Context, r *views.RolloutDocument, untilApproval bool) error {
+	var checked time.Time
 	for shown := 0; ; shown = len(r.Events) {
 		busy, err := rc.plane.Capabilities().Rollouts.Attend(ctx, r.ID)
 		if err == nil {
@@ -67,6 +68,10 @@ func (rc rolloutClient) followRollout(ctx context.Context, r *views.RolloutDocum
 		if err == nil && !busy && (r.Over() || untilApproval && r.Approval != nil) {
 			break
 		}
+		if now := rc.clock.Now(); err == nil && now.Sub(checked) >= runWaitInterval {
+			checked = now
+			err = rc.showNewRunWait(ctx, r)
+		}
 		if err == nil {
 			err = rc.clock.Sleep(ctx, pollInterval(rc.plane))
 		}
@@ -75,6 +80,7 @@ func (rc rolloutClient) followRollout(ctx context.Context, r *views.RolloutDocum
 			return err
 		}
 	}
+	r.RunWait = nil
 	rc.offerPlans(ctx, r)
 	switch err := rc.streams.RolloutResult(r, rc.json); {
 	case err != nil || !r.Over() && r.Failure == nil:
@@ -83,6 +89,19 @@ func (rc rolloutClient) followRollout(ctx context.Context, r *views.RolloutDocum
 		return exitError{exitFailed}
 	}
 	return exitOf(runlog.Result(r.Status))
+}
+
+// runWaitInterval is the interval at which the runs of a followed rollout are checked for waits.
+const runWaitInterval = 3 * time.Second
+
+// showNewRunWait prints what a rollout's current run waits for, unless it has printed that before.
+func (rc rolloutClient) showNewRunWait(ctx context.Context, r *views.RolloutDocument) error {
+	before := r.RunWait
+	err := noteRunWait(ctx, rc.plane, r)
+	if r.RunWait != nil && (before == nil || *before != *r.RunWait) {
+		rc.streams.Notice("%s", r.RunWait.Sentence())
+	}
+	return err
 }
 
 // offerPlans adds to r the plans that are awaiting approval. If they can't be read, it only prints a warning, because the command can

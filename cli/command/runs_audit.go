@@ -15,6 +15,7 @@ import (
 	"github.com/slipway-cdk/slipway/cli/internal/locate"
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/core/audit"
+	"github.com/slipway-cdk/slipway/internal/core/tasks"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -62,7 +63,7 @@ func auditedRuns(ctx context.Context, b *backend, f *runsListFlags, stack runlog
 	filter.Limit = f.Limit
 	filter.Stack.Account = b.selector.Scope.Account
 	if !f.All {
-		filter.Except = locate.ReadingCommands
+		filter.Except = tasks.ReadingCommands
 	}
 	// Read the open runs before the audit trail, so that a run that ends between the two reads is not missed.
 	open, err := b.plane.Log().ListRuns(ctx, runlog.Filter{Open: true})

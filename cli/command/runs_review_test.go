@@ -68,6 +68,7 @@ func TestRunsAreApprovedAndRejectedThroughAControlPlane(t *testing.T) {
 		if code, stderr := end(); code != exitFailed || !strings.Contains(stderr, "slipway runs approve "+id) || !strings.Contains(stderr, "not-today") {
 			t.Errorf("the rejected deploy exited with %d:\n%s", code, stderr)
 		}
+		u.run("runs list --limit 1", "REJECTED")
 
 		end = u.inBackground("AROADEV:ann", deploy)
 		id = u.waitingRun()
@@ -99,6 +100,38 @@ func TestRunsAreApprovedAndRejectedThroughAControlPlane(t *testing.T) {
 		u.run("runs approve "+id+" --yes", "Tracker")
 		if code, stderr := end(); code != exitDone || !strings.Contains(stderr, "needs an approval") {
 			t.Errorf("the approved state rm exited with %d:\n%s", code, stderr)
+		}
+	})
+}
+
+func TestTheRequesterAndTheApproverSeeAWarningOnce(t *testing.T) {
+	afterUpgrade(t, releases.ControlPlane, func(u *upgrade) {
+		_, err := u.plane.Engine.Objects.Put(u.Context(), admission.PolicyKey, []byte(`{"version": 1, "rules": [
+			{"principals": ["AROADEV:*"], "stacks": ["*"], "approval": {"by": ["AIDAOPS"]}}]}`), objectstore.Condition{})
+		u.check(err)
+		app := u.TempDir()
+		u.check(os.WriteFile(filepath.Join(app, "t.json"), []byte(`{"Resources": {"Tracker": {"Type": "AWS::Location::Tracker", "Properties": {"TrackerName": "guarded"}}}}`), 0o600))
+		u.check(os.WriteFile(filepath.Join(app, "empty.json"), []byte(`{}`), 0o600))
+		u.check(os.WriteFile(filepath.Join(app, "manifest.json"), []byte(`{"version": "48.0.0", "artifacts": {
+			"guarded": {"type": "aws:cloudformation:stack", "properties": {"templateFile": "t.json"}},
+			"hollow": {"type": "aws:cloudformation:stack", "properties": {"templateFile": "empty.json"}}}}`), 0o600))
+		const warning = "stack hollow has no resources"
+		comment := filepath.Join(u.TempDir(), "comment.md")
+
+		u.who = "AIDAOPS"
+		end := u.inBackground("AROADEV:ann", "deploy --all --yes --app "+app+" --markdown "+comment)
+		id := u.waitingRun()
+		_, _, approver := u.try("runs approve " + id + " --yes")
+		code, requester := end()
+		written, err := os.ReadFile(comment)
+		u.check(err)
+		for _, text := range []string{approver, requester, string(written)} {
+			if code != exitDone || strings.Count(text, warning) != 1 {
+				t.Errorf("the deploy exited with %d, and this should have the warning once:\n%s", code, text)
+			}
+		}
+		if strings.Index(requester, warning) > strings.Index(requester, "slipway runs approve") {
+			t.Errorf("the warning comes after the request for approval:\n%s", requester)
 		}
 	})
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/core/audit"
 	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
@@ -37,7 +38,7 @@ func printAudit(w io.Writer, a *runlog.Audit) {
 			_, _ = fmt.Fprintf(w, "  %-13s %s\n", label, Clean(value))
 		}
 	}
-	fact("requested by", principalAndName(a.Principal, a.Name))
+	fact("requested by", principalAndName(audit.Requester(a), a.Name))
 	if u := a.Uploader; u != nil && *u != (runlog.Uploader{}) {
 		fact("uploaded by", fmt.Sprintf("%s from %s, S3 request %s", u.Requester, u.SourceIP, u.RequestID))
 	}

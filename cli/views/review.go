@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/core/approval"
+	"github.com/slipway-cdk/slipway/internal/core/audit"
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
 	"github.com/slipway-cdk/slipway/internal/model/addrs"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
@@ -52,17 +53,17 @@ func NewReviewDocument(h runlog.Header, asked approval.Request) ReviewDocument {
 
 // withReviews returns an audit record with the reviews that it lacks. A run copies them into its record only when it is woken.
 func withReviews(a *runlog.Audit, reviews []runlog.Review) *runlog.Audit {
-	audit := *cmp.Or(a, &runlog.Audit{})
-	earlier := slices.DeleteFunc(slices.Clone(audit.Reviews), func(r runlog.Review) bool {
+	record := *cmp.Or(a, &runlog.Audit{})
+	earlier := slices.DeleteFunc(slices.Clone(record.Reviews), func(r runlog.Review) bool {
 		return slices.ContainsFunc(reviews, func(other runlog.Review) bool { return other.Principal == r.Principal && other.At.Equal(r.At) })
 	})
-	audit.Reviews = slices.Concat(earlier, reviews)
-	return &audit
+	record.Reviews = slices.Concat(earlier, reviews)
+	return &record
 }
 
 // Review prints who requested a run, its reviews so far, and the plan that is to be approved with its warnings.
 func (s *Streams) Review(w Stream, h runlog.Header, asked approval.Request) error {
-	w.printWrapped(fmt.Sprintf("%s  %s, requested %s", w.palette().bold("Run "+Clean(h.RunID)), Clean(string(h.Command)), formatTime(h.CreatedAt)), 2)
+	w.printWrapped(fmt.Sprintf("%s  %s, requested %s", w.palette().bold("Run "+Clean(h.RunID)), Clean(audit.CommandName(h.Command, h.Audit)), formatTime(h.CreatedAt)), 2)
 	printAudit(w, withReviews(h.Audit, asked.Reviews))
 	_, _ = fmt.Fprintln(w)
 	s.Diagnostics(asked.Warnings)

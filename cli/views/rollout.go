@@ -13,6 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/rollout"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
 // RolloutDocument is a rollout with its events.
@@ -58,6 +59,11 @@ func (s *Streams) Rollouts(list []eventlog.Summary, asJSON bool) error {
 		rows = append(rows, []string{r.ID, r.Flow, r.Caller, formatTime(r.StartedAt), statusOf(r), stepDisplayName(*at)})
 	}
 	s.table([]string{"rollout", "flow", "by", "started", "status", "at"}, rows)
+	for _, r := range list {
+		if r.RunWait != nil {
+			s.Notice("Rollout %s: %s", r.ID, r.RunWait.Sentence())
+		}
+	}
 	return nil
 }
 
@@ -67,6 +73,9 @@ func statusOf(r eventlog.Summary) string {
 	}
 	if wasCancelled(r) {
 		return "CANCELLED"
+	}
+	if r.RunWait != nil && r.RunWait.For == runlog.ForApproval {
+		return "NEEDS APPROVAL"
 	}
 	return r.Status
 }
@@ -277,6 +286,8 @@ func (s *Streams) RolloutResult(r *RolloutDocument, asJSON bool) error {
 		s.Text("Rollout %s: WAITING for the approval of its revert.", r.ID)
 	case r.Paused:
 		s.Text("Rollout %s: PAUSED, because its process has ended. `slipway runs watch %s` resumes it.", r.ID, r.ID)
+	case r.RunWait != nil:
+		s.Text("Rollout %s: %s. %s", r.ID, statusOf(r.Summary), r.RunWait.Sentence())
 	default:
 		s.Text("Rollout %s: %s.", r.ID, r.Status)
 	}

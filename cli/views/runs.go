@@ -175,7 +175,7 @@ func AddCounts(a, b runlog.Counts) runlog.Counts { return addCounts(a, b) }
 
 // RunSummary describes a run briefly, such as "deploy of Shop, running".
 func RunSummary(h runlog.Header) string {
-	text := string(h.Command)
+	text := audit.CommandName(h.Command, h.Audit)
 	if h.Stack.Name != "" {
 		text += " of " + Clean(h.Stack.Name)
 	}
@@ -221,7 +221,7 @@ func waitingState(w *runlog.Waiting) string {
 // unless Verbose is set.
 func (s *Streams) RunDetail(d RunDetailDocument) {
 	p := s.Out.palette()
-	s.Out.printWrapped(fmt.Sprintf("%s  %s, requested %s: %s", p.bold("Run "+Clean(d.RunID)), d.Command, formatTime(d.CreatedAt), s.state(d.RunEntry)), 2)
+	s.Out.printWrapped(fmt.Sprintf("%s  %s, requested %s: %s", p.bold("Run "+Clean(d.RunID)), audit.CommandName(d.Command, d.Audit), formatTime(d.CreatedAt), s.state(d.RunEntry)), 2)
 	printAudit(s.Out, d.Audit)
 	s.cause(d.RunEntry, "")
 	among := addrs.Of(d.stacks...)

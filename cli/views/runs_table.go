@@ -9,6 +9,7 @@ import (
 	"github.com/charmbracelet/x/ansi"
 
 	"github.com/slipway-cdk/slipway/internal/core/audit"
+	"github.com/slipway-cdk/slipway/internal/core/tasks"
 	"github.com/slipway-cdk/slipway/internal/model/addrs"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/internal/util/texts"
@@ -44,7 +45,7 @@ func runRows(list []RunEntry) (rows []runRow) {
 	severalRegions := len(regionsOf(stacks)) > 1
 	for _, e := range list {
 		row := runRow{
-			run: Clean(e.RunID), command: Clean(string(e.Command)), stacks: Clean(e.labels(among)), requested: formatTime(e.CreatedAt),
+			run: Clean(e.RunID), command: Clean(audit.CommandName(e.Command, e.Audit)), stacks: Clean(e.labels(among)), requested: formatTime(e.CreatedAt),
 			by: Clean(requester(e.Audit)), state: stateOf(e), changes: Clean(changesOf(e)),
 		}
 		if severalRegions {
@@ -72,8 +73,9 @@ func changesOf(e RunEntry) string {
 		name := construct.Origin{ConstructPath: r.ConstructPath}.Label(r.LogicalID)
 		parts = append(parts, texts.JoinNonEmpty(": ", r.Action+" "+name, strings.Join(r.Properties, ", ")))
 	}
-	notCounted := e.Counts == (runlog.Counts{}) && (e.Status != runlog.StatusClosed || e.Command == runlog.CommandPlan)
-	if len(parts) > 0 || notCounted || audit.IsDryRun(e.Audit) {
+	countsResources := !slices.Contains(tasks.ReadingCommands, e.Command) && !audit.PublishesOnly(e.Audit)
+	notCounted := e.Counts == (runlog.Counts{}) && (e.Status != runlog.StatusClosed || !countsResources)
+	if len(parts) > 0 || notCounted || (audit.IsDryRun(e.Audit) && e.Counts.Drifted == 0) {
 		return strings.Join(parts, "; ")
 	}
 	return CountsLine(e.Counts)

@@ -132,6 +132,7 @@ func CountsLine(c runlog.Counts) string {
 	add(c.Retained, "left in AWS")
 	add(c.Failed, "failed")
 	add(c.Skipped, "skipped")
+	add(c.Drifted, "drifted")
 	if len(parts) == 0 {
 		parts = append(parts, "no changes")
 	}
@@ -149,5 +150,6 @@ func addCounts(a, b runlog.Counts) runlog.Counts {
 	a.Failed += b.Failed
 	a.Skipped += b.Skipped
 	a.Retained += b.Retained
+	a.Drifted += b.Drifted
 	return a
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/sns"
 
 	"github.com/slipway-cdk/slipway/internal/feature/notify"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/runlog/dynamo"
 )
@@ -118,5 +119,12 @@ func (p *Plane) newNotifier(cfg aws.Config) *notify.Notifier {
 func (p *Plane) AnnounceApproval(ctx context.Context, cfg aws.Config, detail any) {
 	if n := p.newNotifier(cfg); n != nil {
 		n.RolloutApproval(ctx, detail)
+	}
+}
+
+// AnnounceOutcome is like AnnounceApproval, for the end of a rollout or a revert.
+func (p *Plane) AnnounceOutcome(ctx context.Context, cfg aws.Config, outcome spec.Outcome) {
+	if n := p.newNotifier(cfg); n != nil {
+		n.RolloutOutcome(ctx, outcome)
 	}
 }

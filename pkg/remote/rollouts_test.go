@@ -293,6 +293,17 @@ func TestARolloutsDeployWaitsForTheApprovalThatARuleDemands(t *testing.T) {
 	if step.Kind != run.StepWait {
 		t.Fatalf("the run goes on with %s", step.Kind)
 	}
+	waitOfRollout := func() *eventlog.RunWait {
+		log := eventlog.Log{Store: s.as(ann).Log()}
+		events, err := log.Events(s.ctx, s.order.ID, 0)
+		s.must(err)
+		wait, err := log.RunWait(s.ctx, events)
+		s.must(err)
+		return wait
+	}
+	if wait := waitOfRollout(); wait == nil || wait.For != runlog.ForApproval || !strings.Contains(wait.Sentence(), "slipway runs approve "+next.RunID) {
+		t.Errorf("the rollout shows the wait %+v", wait)
+	}
 	review := func(who string) error {
 		p := s.as(who)
 		p.Protocol = descriptor.Protocol
@@ -304,6 +315,9 @@ func TestARolloutsDeployWaitsForTheApprovalThatARuleDemands(t *testing.T) {
 	s.must(s.world.StartExecution(s.ctx, next.Execution, []byte(`{"runId":"`+next.RunID+`"}`)))
 	if h := s.header(next.RunID); h.Result != runlog.ResultSucceeded || h.Audit.Rollout != s.order.ID || h.Audit.Principal != ann {
 		t.Errorf("the run has ended as %s, with the audit record %+v", h.Result, h.Audit)
+	}
+	if wait := waitOfRollout(); wait != nil {
+		t.Errorf("the rollout still shows the wait %+v", wait)
 	}
 }
 

@@ -37,7 +37,8 @@ func (s *Server) readRollout(ctx context.Context, id string) (watchedRollout, er
 	w.Reverts = append(w.Reverts, eventlog.Reverts(events)...)
 	current := *w
 	current.Expire(s.time())
-	return current, nil
+	current.RunWait, err = eventlog.Log{Store: s.plane.Log()}.RunWait(ctx, w.Events)
+	return current, err
 }
 
 func (s *Server) listRollouts(ctx context.Context, _ *http.Request) (any, error) {

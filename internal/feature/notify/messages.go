@@ -1,23 +1,29 @@
 package notify
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/core/approval"
 	"github.com/slipway-cdk/slipway/internal/core/audit"
+	"github.com/slipway-cdk/slipway/internal/core/plancheck"
+	"github.com/slipway-cdk/slipway/internal/core/planrisk"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/internal/feature/schedule"
+	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/internal/util/texts"
+	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// Anybody can be subscribed to the topic, so a message has only names. It leaves out errors too, because AWS's errors can quote values.
+// Anybody can be subscribed to the topic, so a message has only names and counts. It leaves out errors too, because AWS's errors can quote values.
 
 const (
 	// maxSubject is SNS's limit for a subject, which must also be one line (https://docs.aws.amazon.com/sns/latest/api/API_Publish.html).
@@ -43,15 +49,108 @@ func failedUnfollowed(e runlog.Event) bool {
 	return a.Principal == run.Schedule || strings.HasPrefix(a.Principal, layout.InboxPrefix) || a.Rollout != "" || slices.Contains(a.Options, audit.Detach)
 }
 
-func (n *Notifier) approvalMessage(e runlog.Event) message {
-	return n.compose(titleOf(e)+" needs approval",
-		slices.Concat([]string{"Run " + e.RunID + " waits for approval.", ""}, describe(e), []string{"Reason: " + e.Message}),
+// foundDrift reports whether an event is the end of a scheduled drift check that has found drift.
+func foundDrift(e runlog.Event) bool {
+	return e.Type == runlog.RunFinished && e.Audit != nil && e.Audit.Principal == run.Schedule && e.Counts != nil && e.Counts.Drifted > 0
+}
+
+// approvalMessage names the stacks that still need an approval. asked is zero if the request could not be read.
+func (n *Notifier) approvalMessage(e runlog.Event, asked approval.Request) message {
+	stacks := asked.Unreviewed()
+	if len(stacks) == 0 {
+		stacks = stacksOf(e)
+	}
+	lines := slices.Concat([]string{"Run " + e.RunID + " waits for approval.", ""}, describe(e, stacks), planLines(asked, stacks), reviewLines(asked.Reviews))
+	return n.compose(titleOf(e, stacks)+" needs approval", append(lines, "Reason: "+e.Message),
 		"To read the plan and decide, run:", "slipway runs approve "+e.RunID)
 }
 
+// planLines returns the counts and the risks of the plans of some stacks.
+func planLines(asked approval.Request, stacks []runlog.StackRef) []string {
+	among := collections.Set(stacks)
+	plans := slices.DeleteFunc(slices.Clone(asked.Plans), func(v plan.StackView) bool {
+		return !among[runlog.StackRef{Account: v.Account, Region: v.Region, Name: state.OutermostStack(v.Stack)}]
+	})
+	if len(plans) == 0 {
+		return nil
+	}
+	risks := planrisk.Of(plans)
+	var found []string
+	add := func(what string, count int) {
+		if count > 0 {
+			found = append(found, fmt.Sprintf("%s (%d)", what, count))
+		}
+	}
+	add("data at risk", len(risks.Stateful))
+	add("destructive changes", len(risks.Destructive))
+	add("IAM and security group changes", risks.Broadened)
+	add("copies of CloudFormation stacks", len(risks.Duplicates))
+	add("stacks not compared", len(risks.NotCompared))
+	add("warnings", len(asked.Warnings))
+	return []string{"Changes: " + plancheck.Summary(plans), "Risks: " + cmp.Or(strings.Join(found, ", "), "none found")}
+}
+
+// reviewLines leaves out the comments, which may have any text.
+func reviewLines(reviews []runlog.Review) []string {
+	return shorten(collections.Map(reviews, func(r runlog.Review) string {
+		if r.Approved {
+			return "Approved by: " + withName(r.Principal, r.Name)
+		}
+		return "Rejected by: " + withName(r.Principal, r.Name)
+	}))
+}
+
 func (n *Notifier) failureMessage(e runlog.Event) message {
-	return n.compose(titleOf(e)+" has failed", append([]string{"Run " + e.RunID + " has failed.", ""}, describe(e)...),
-		"To see why, run:", "slipway runs show "+e.RunID)
+	ending := "has failed"
+	switch {
+	case e.Failure.HasCode(codes.Rejected):
+		ending = "was rejected"
+	case e.Failure.HasCode(codes.ApprovalExpired):
+		ending = "was not approved in time"
+	}
+	stacks := stacksOf(e)
+	lines := slices.Concat([]string{"Run " + e.RunID + " " + ending + ".", ""}, describe(e, stacks), reviewLines(e.Audit.Reviews))
+	return n.compose(titleOf(e, stacks)+" "+ending, lines, "To see why, run:", "slipway runs show "+e.RunID)
+}
+
+// driftMessage is for a scheduled check, which has one stack.
+func (n *Notifier) driftMessage(e runlog.Event) message {
+	stacks := stacksOf(e)
+	lines := slices.Concat([]string{"The scheduled check " + e.RunID + " has found drift.", ""}, stackLines(stacks))
+	lines = append(lines, fmt.Sprintf("Drifted resources: %d", e.Counts.Drifted))
+	s := cmp.Or(stacks...)
+	return n.compose("stack "+s.Name+" has drifted", lines, "To see the differences, run:",
+		fmt.Sprintf("slipway drift %s --account %s --region %s", s.Name, s.Account, s.Region))
+}
+
+// outcomeMessage is for the end of a rollout, or of the revert of one environment.
+func (n *Notifier) outcomeMessage(o spec.Outcome) message {
+	ending := "has failed"
+	switch {
+	case o.Result == string(runlog.ResultSucceeded):
+		ending = "has succeeded"
+	case o.Result == string(runlog.ResultPartial):
+		ending = "has succeeded in part"
+	case o.Reason == spec.ReasonCancelled:
+		ending = "was cancelled"
+	case o.Reason == spec.ReasonRejected:
+		ending = "was rejected"
+	}
+	subject := "rollout " + o.Rollout + " " + ending
+	lines := []string{"Rollout " + o.Rollout + " " + ending + ".", ""}
+	if o.RevertedTo != "" {
+		subject = "revert of " + o.Environment + " " + ending
+		lines[0] = "The revert of " + o.Environment + " to version " + o.RevertedTo + " " + ending + "."
+		lines = append(lines, "Rollout: "+o.Rollout)
+	}
+	for _, fact := range [][2]string{
+		{"Requested by", o.Caller}, {"Commit", o.Commit}, {"Stage", o.Stage}, {"Environment", o.Environment}, {"Reason", o.Reason},
+	} {
+		if fact[1] != "" {
+			lines = append(lines, fact[0]+": "+fact[1])
+		}
+	}
+	return n.compose(subject, lines, "To see its events, run:", "slipway runs show "+o.Rollout)
 }
 
 func (n *Notifier) rolloutMessage(notice spec.Notice) message {
@@ -92,14 +191,15 @@ func (n *Notifier) compose(subject string, lines []string, purpose, command stri
 }
 
 // titleOf returns a phrase such as "deploy of web and 2 more".
-func titleOf(e runlog.Event) string {
-	switch stacks := stacksOf(e); len(stacks) {
+func titleOf(e runlog.Event, stacks []runlog.StackRef) string {
+	command := audit.CommandName(e.Command, e.Audit)
+	switch len(stacks) {
 	case 0:
-		return string(e.Command)
+		return command
 	case 1:
-		return fmt.Sprintf("%s of %s", e.Command, stacks[0].Name)
+		return fmt.Sprintf("%s of %s", command, stacks[0].Name)
 	default:
-		return fmt.Sprintf("%s of %s and %d more", e.Command, stacks[0].Name, len(stacks)-1)
+		return fmt.Sprintf("%s of %s and %d more", command, stacks[0].Name, len(stacks)-1)
 	}
 }
 
@@ -114,17 +214,13 @@ func stacksOf(e runlog.Event) []runlog.StackRef {
 }
 
 // describe returns the lines that say who has requested what.
-func describe(e runlog.Event) []string {
-	lines := append([]string{"Command: " + string(e.Command)}, stackLines(stacksOf(e))...)
+func describe(e runlog.Event, stacks []runlog.StackRef) []string {
+	lines := append([]string{"Command: " + audit.CommandName(e.Command, e.Audit)}, stackLines(stacks)...)
 	a := e.Audit
 	if a == nil {
 		return lines
 	}
-	requester := "Requested by: " + a.Principal
-	if a.Name != "" {
-		requester += fmt.Sprintf(" (%q)", a.Name)
-	}
-	lines = append(lines, requester)
+	lines = append(lines, "Requested by: "+withName(audit.Requester(a), a.Name))
 	if a.Rollout != "" {
 		lines = append(lines, "Rollout: "+a.Rollout)
 	}
@@ -132,6 +228,14 @@ func describe(e runlog.Event) []string {
 		lines = append(lines, "Commit: "+a.Commit)
 	}
 	return lines
+}
+
+// withName adds the name that a principal has given itself.
+func withName(principal, name string) string {
+	if name == "" {
+		return principal
+	}
+	return fmt.Sprintf("%s (%q)", principal, name)
 }
 
 func stackLines(stacks []runlog.StackRef) []string {

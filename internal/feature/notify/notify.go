@@ -24,6 +24,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/eventbridge/types"
 	"github.com/aws/aws-sdk-go-v2/service/sns"
 
+	"github.com/slipway-cdk/slipway/internal/core/approval"
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/internal/feature/schedule"
@@ -77,7 +78,8 @@ type notification struct {
 	Waiting string `json:"waiting,omitempty"`
 }
 
-// RunEvents sends the notifications for a run's start, its approval requests and its end, and ignores the other events.
+// RunEvents sends the notifications for a run's start, its approval requests, its end and the drift that a schedule has found. It
+// ignores the other events.
 func (n *Notifier) RunEvents(ctx context.Context, events []runlog.Event) {
 	for _, e := range events {
 		if detailTypes[e.Type] == "" || slices.Contains(quietCommands, e.Command) {
@@ -86,12 +88,19 @@ func (n *Notifier) RunEvents(ctx context.Context, events []runlog.Event) {
 		both := notification{Time: e.Time, DetailType: detailTypes[e.Type]}
 		switch {
 		case e.Type == runlog.ApprovalRequested:
-			both.message = n.approvalMessage(e)
+			asked, err := approval.Read(ctx, n.Objects, e.RunID)
+			if err != nil {
+				n.warn(ctx, "the message for an approval lacks the counts of its plan", err)
+			}
+			both.message = n.approvalMessage(e, asked)
 			both.Waiting = e.RunID
 		case failedUnfollowed(e):
 			both.message = n.failureMessage(e)
 		}
 		n.announce(ctx, both, e, e.Time.Add(maxAge))
+		if foundDrift(e) {
+			n.announce(ctx, notification{Time: e.Time, DetailType: "Drift Detected", message: n.driftMessage(e)}, e, e.Time.Add(maxAge))
+		}
 	}
 }
 
@@ -106,6 +115,15 @@ func (n *Notifier) RolloutApproval(ctx context.Context, detail any) {
 		}
 	}
 	n.announce(ctx, both, detail, until)
+}
+
+// RolloutOutcome sends the notifications for the end of a rollout or a revert.
+func (n *Notifier) RolloutOutcome(ctx context.Context, o spec.Outcome) {
+	both := notification{Time: n.Clock.Now(), DetailType: "Rollout Finished", message: n.outcomeMessage(o)}
+	if o.RevertedTo != "" {
+		both.DetailType = "Revert Finished"
+	}
+	n.announce(ctx, both, o, both.Time.Add(maxAge))
 }
 
 // PreviewExpiring sends the notifications for a preview that expires soon. It returns an error if the bus has not accepted the event, so

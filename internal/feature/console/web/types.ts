@@ -200,6 +200,7 @@ export interface Rollout {
   approval?: StepData;
   failure?: StepData;
   approvalUntil?: string;
+  runWait?: { runId: string; environment?: string; for: string; reason: string };
   version?: string;
   reverts?: { environment: string; version: string; error?: string; note?: string }[];
   events: StoryEvent[];

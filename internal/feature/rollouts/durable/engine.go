@@ -59,6 +59,8 @@ type Engine struct {
 	Simulated bool
 	// Notify announces an approval request. It may be called twice for the same request. It may be nil.
 	Notify func(context.Context, spec.Notice)
+	// Finished announces the end of a rollout or a revert. It may be called twice for the same one. It may be nil.
+	Finished func(context.Context, spec.Outcome)
 	// Random is the source of generated names and IDs. If it is nil, the global source is used.
 	Random rand.Source
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
+	"github.com/slipway-cdk/slipway/pkg/rollout"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
@@ -146,4 +147,33 @@ func TestTheMessageToApproversAgreesWithThePlan(t *testing.T) {
 			t.Errorf("the notice has the plans %+v, want the summary %q", notice.Plans, want)
 		}
 	})
+}
+
+func TestTheEndOfARolloutIsAnnouncedOnce(t *testing.T) {
+	runInVirtualTime(t, func(w *world) {
+		var outcomes []spec.Outcome
+		w.engine.Finished = func(_ context.Context, o spec.Outcome) { outcomes = append(outcomes, o) }
+		w.begin(`{"type":"com.gitlab.cd.steps.approval","reason":"Go on?"}`)
+		synctest.Wait()
+		w.must(w.decide("reply-1", spec.Reject))
+		w.ends(spec.ReasonRejected, "has rejected it")
+		if len(outcomes) != 1 || outcomes[0].Rollout != id || outcomes[0].Result != "FAILED" || outcomes[0].Reason != spec.ReasonRejected {
+			t.Errorf("the outcomes are %+v", outcomes)
+		}
+	})
+}
+
+func TestTheEndOfARevertIsAnnounced(t *testing.T) {
+	var outcomes []spec.Outcome
+	announcing := &turn{order: &spec.Order{ID: id}, Engine: &Engine{Finished: func(_ context.Context, o spec.Outcome) { outcomes = append(outcomes, o) }}}
+	for _, kind := range []string{eventlog.RevertStarted, eventlog.RevertSucceeded, eventlog.RevertFailed} {
+		announcing.announceOutcome(t.Context(), eventlog.Event{Type: kind, Version: "v1", Data: rollout.Data{Environment: "production", Error: "a value"}})
+	}
+	want := []spec.Outcome{
+		{Rollout: id, Result: "SUCCEEDED", RevertedTo: "v1", Environment: "production"},
+		{Rollout: id, Result: "FAILED", RevertedTo: "v1", Environment: "production"},
+	}
+	if !slices.Equal(outcomes, want) {
+		t.Errorf("the outcomes are %+v, want %+v", outcomes, want)
+	}
 }

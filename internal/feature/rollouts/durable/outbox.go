@@ -1,15 +1,19 @@
 package durable
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/eventlog"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/rollout"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
 const (
@@ -35,11 +39,37 @@ func (t *turn) flush(ctx context.Context) error {
 					return err
 				}
 			}
+			t.announceOutcome(ctx, e)
 		}
 		t.j.Logged = len(t.j.Events)
 		if err := t.deliver(ctx); err != nil || t.j.Logged == len(t.j.Events) {
 			return err
 		}
+	}
+}
+
+// announceOutcome passes an event to Finished if it ends the rollout or a revert.
+func (t *turn) announceOutcome(ctx context.Context, e eventlog.Event) {
+	o := spec.Outcome{Rollout: t.order.ID, Caller: t.order.Caller, Result: e.Result}
+	where := e.Data
+	switch e.Type {
+	case eventlog.Ended:
+		o.Commit = t.summary.Commit
+		where = *cmp.Or(t.summary.Failure, &rollout.Data{})
+	case eventlog.RevertSucceeded:
+		o.Result = string(runlog.ResultSucceeded)
+		o.RevertedTo = e.Version
+	case eventlog.RevertFailed:
+		o.Result = string(runlog.ResultFailed)
+		o.RevertedTo = e.Version
+	default:
+		return
+	}
+	o.Stage = where.Stage
+	o.Environment = where.Environment
+	o.Reason = where.Reason[strings.LastIndexByte(where.Reason, '.')+1:]
+	if t.Finished != nil {
+		t.Finished(ctx, o)
 	}
 }
 

@@ -115,6 +115,8 @@ type Summary struct {
 	Subject string `json:"subject,omitempty"`
 	// Paused is true if the status is RUNNING and the process that ran the rollout has ended. Only --local and --direct set it.
 	Paused bool `json:"paused,omitempty"`
+	// RunWait is set if the status is RUNNING and one of the rollout's runs waits, for example for the approval of an admission rule.
+	RunWait *RunWait `json:"runWait,omitempty"`
 	// services lists the stacks that the rollout is currently working on. It is a pointer so that Summary values remain comparable with ==,
 	// as they were in release 0.2.0.
 	services *[]rollout.Data

@@ -51,6 +51,7 @@ func New(p *controlplane.Plane, cfg aws.Config, env controlplane.Environment) Ad
 	return Admitter{Admission: uploads, Engine: &durable.Engine{
 		Runs: p.Engine, Site: Site{Admission: uploads, Accounts: clients.Config}, Program: isolated.Run,
 		Notify:     func(ctx context.Context, notice spec.Notice) { p.AnnounceApproval(ctx, cfg, notice) },
+		Finished:   func(ctx context.Context, outcome spec.Outcome) { p.AnnounceOutcome(ctx, cfg, outcome) },
 		Executions: executions{client: sfn.NewFromConfig(cfg), machine: env.RolloutStateMachine, wake: p.Engine.Wake},
 	}}
 }

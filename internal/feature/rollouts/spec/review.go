@@ -73,6 +73,28 @@ type NoticePlan struct {
 	Summary     string         `json:"summary"`
 }
 
+// Outcome announces the end of a rollout, or of the revert of one environment. It has no values and no error texts.
+type Outcome struct {
+	Rollout string `json:"rolloutId"`
+	Caller  string `json:"caller"`
+	// Result is SUCCEEDED, PARTIAL or FAILED.
+	Result string `json:"result"`
+	Commit string `json:"commit,omitempty"`
+	// RevertedTo is the version that a revert returns to. It is empty for the end of a rollout.
+	RevertedTo string `json:"revertedTo,omitempty"`
+	// Stage and Environment say where a rollout has failed, or which environment is reverted.
+	Stage       string `json:"stage,omitempty"`
+	Environment string `json:"environment,omitempty"`
+	// Reason is the code of the failure, such as "alarm_fired".
+	Reason string `json:"reason,omitempty"`
+}
+
+// These values of Outcome.Reason mean that a person has stopped the rollout.
+const (
+	ReasonCancelled = "cancelled"
+	ReasonRejected  = "approval_denied"
+)
+
 // Differences returns a sentence for each way in which the result of a revert will differ from the version being restored.
 func Differences(p Plan) (sentences []string) {
 	for _, d := range p.Warnings {

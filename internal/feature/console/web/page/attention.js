@@ -21,6 +21,7 @@ const order = [
   "failed",
   "partial",
   "cancelled",
+  "rejected",
   "locked",
   "queued",
   "drifted",

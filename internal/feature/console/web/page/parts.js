@@ -21,6 +21,7 @@ const tones = {
   partial: "warn",
   unfinished: "warn",
   cancelled: "warn",
+  rejected: "warn",
   expired: "bad",
   deployed: "good",
   incomplete: "warn",

@@ -34,8 +34,8 @@ export function RolloutPage({ id }) {
   async function look(last) {
     /** @type {Rollout} */
     const news = await ask(`rollouts/${encodeURIComponent(id)}?events=${last?.events.length ?? 0}`);
-    // An approval request expires without an event.
-    const same = last && !news.events.length && news.status === last.status;
+    // An approval request expires without an event, and a run begins to wait without one.
+    const same = last && !news.events.length && news.status === last.status && news.runWait?.reason === last.runWait?.reason;
     return { value: same ? last : { ...news, events: [...(last?.events ?? []), ...news.events] }, over: Boolean(news.finishedAt) };
   }
   const known = useWatch(look, 2, []);
@@ -48,6 +48,7 @@ export function RolloutPage({ id }) {
     </div>
     ${r.version && r.version !== r.id && html`<p>This is a retry. It deploys version ${versionLink(r.version)} from the stage that failed.</p>`}
     ${r.failure && html`<section class="notice bad" aria-label="Failures"><h2>${r.failure.error}</h2><code>${r.failure.reason}</code></section>`}
+    ${r.runWait && html`<p class="notice warn" role="status">Run <a href=${href({ run: r.runWait.runId })}>${r.runWait.runId}</a> waits: ${r.runWait.reason}.</p>`}
     ${r.reverts && revertResults(r.reverts)}
     <${Stages} rollout=${r} />
     ${r.approval && html`<${Approval} key=${r.approval.reply} rollout=${r} />`}

@@ -1,0 +1,95 @@
+package notify
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/slipway-cdk/slipway/internal/core/approval"
+	"github.com/slipway-cdk/slipway/internal/core/tasks"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
+	"github.com/slipway-cdk/slipway/internal/model/codes"
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/diff"
+	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/run"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+)
+
+// wantMessage checks the only message, and that the last event has the given type.
+func (w *world) wantMessage(t *testing.T, detailType, subject string, lines ...string) {
+	t.Helper()
+	if len(w.messages) != 1 || w.messages[0].Subject != "Slipway: "+subject {
+		t.Fatalf("the messages are %q, want the subject %q", w.messages, subject)
+	}
+	for _, line := range lines {
+		if !strings.Contains(w.messages[0].Text, line) {
+			t.Errorf("the message lacks %q:\n%s", line, w.messages[0].Text)
+		}
+	}
+	if strings.Contains(w.messages[0].Text, "private") {
+		t.Errorf("the message has a free text:\n%s", w.messages[0].Text)
+	}
+	if last := w.events[len(w.events)-1]; !strings.HasPrefix(last, "team slipway "+detailType+" {") {
+		t.Errorf("the last event is %s, want %s", last, detailType)
+	}
+}
+
+func TestAnApproverGetsTheCountsTheRisksAndTheEarlierApprovals(t *testing.T) {
+	w := newWorld()
+	idle := runlog.StackRef{Account: web.Account, Region: web.Region, Name: "idle"}
+	_, err := approval.Create(t.Context(), w.objects, "r1", approval.Request{
+		Stacks: []runlog.StackRef{web},
+		Plans: []plan.StackView{
+			{Stack: idle.Name, Account: web.Account, Region: web.Region, Changes: []diff.Change{{LogicalID: "Topic", Action: diff.ActionUpdate}}},
+			{Stack: web.Name, Account: web.Account, Region: web.Region, Broadened: make([]diff.Broadening, 2), Changes: []diff.Change{
+				{LogicalID: "Role", Action: diff.ActionCreate}, {LogicalID: "Table", Type: "AWS::DynamoDB::Table", Action: diff.ActionDelete, Stateful: true},
+			}},
+		},
+		Warnings: diag.Diagnostics{{Severity: diag.Warning, Summary: "private"}},
+		Reviews:  []runlog.Review{{Approved: true, Principal: "AROAOPS:olivia", Comment: "private"}},
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	by := runlog.Audit{Principal: "AROAWEB:ann", PrincipalARN: "arn:aws:iam::111122223333:role/web-team", Stacks: []runlog.AuditedStack{{StackRef: idle}}}
+	w.RunEvents(t.Context(), []runlog.Event{w.event(runlog.ApprovalRequested, "", by)})
+	w.wantMessage(t, "Approval Requested", "deploy of web needs approval", "Requested by: AROAWEB:ann, role web-team\n", "Changes: 1 to create, 1 to delete\n",
+		"Risks: data at risk (1), destructive changes (1), IAM and security group changes (2), warnings (1)\n", "Approved by: AROAOPS:olivia\n")
+}
+
+func TestARejectionIsCalledARejection(t *testing.T) {
+	w := newWorld()
+	e := w.event(runlog.RunFinished, runlog.ResultFailed, runlog.Audit{Principal: "inbox/ci", Reviews: []runlog.Review{{Principal: "AROAOPS:olivia"}}})
+	e.Failure = &runlog.Failure{Code: codes.Rejected, Detail: "private"}
+	w.RunEvents(t.Context(), []runlog.Event{e})
+	w.wantMessage(t, "Run Finished", "deploy of web was rejected", "Rejected by: AROAOPS:olivia\n")
+}
+
+func TestOnlyDriftThatAScheduleHasFoundIsAnnounced(t *testing.T) {
+	w := newWorld()
+	check := func(by string, drifted int) runlog.Event {
+		e := w.event(runlog.RunFinished, runlog.ResultSucceeded, runlog.Audit{Principal: by})
+		e.Command = tasks.Drift
+		e.Counts = &runlog.Counts{Drifted: drifted}
+		return e
+	}
+	w.RunEvents(t.Context(), []runlog.Event{check("AROAWEB:ann", 1), check(run.Schedule, 0), check(run.Schedule, 2)})
+	w.wantMessage(t, "Drift Detected", "stack web has drifted", "Drifted resources: 2\n", "slipway drift web --account 444455556666 --region eu-west-1 --plane prod")
+}
+
+func TestTheEndOfARolloutOrARevertIsAnnounced(t *testing.T) {
+	for _, test := range []struct {
+		outcome             spec.Outcome
+		detailType, subject string
+	}{
+		{spec.Outcome{Result: "SUCCEEDED"}, "Rollout Finished", "rollout r9 has succeeded"},
+		{spec.Outcome{Result: "FAILED", Reason: "alarm_fired"}, "Rollout Finished", "rollout r9 has failed"},
+		{spec.Outcome{Result: "FAILED", Reason: spec.ReasonRejected}, "Rollout Finished", "rollout r9 was rejected"},
+		{spec.Outcome{Result: "FAILED", RevertedTo: "r8", Environment: "production"}, "Revert Finished", "revert of production has failed"},
+	} {
+		w := newWorld()
+		test.outcome.Rollout = "r9"
+		w.RolloutOutcome(t.Context(), test.outcome)
+		w.wantMessage(t, test.detailType, test.subject, "slipway runs show r9", test.outcome.Reason)
+	}
+}
