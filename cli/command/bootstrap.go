@@ -320,6 +320,9 @@ func bootstrapAWS(ctx context.Context, inv *invocation, f *bootstrapFlags) (err 
 		}
 	}
 	if f.Destroy {
+		if err := in.checkRemovable(ctx, cfg, b.plane.States()); err != nil {
+			return err
+		}
 		in.warnOfUnfinishedWork(ctx, cfg, b.plane, in.name)
 	}
 	bootstrap.Redirect(in.asm.Stacks[0], assets.Name)

@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
@@ -14,13 +15,14 @@ import (
 	"github.com/slipway-cdk/slipway/cli/internal/locate"
 	"github.com/slipway-cdk/slipway/internal/aws/descriptor"
 	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/eventlog"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/remote"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// warnOfUnfinishedWork names the open runs and the previews of the control plane that is about to be removed. An error is only a warning,
-// because a broken control plane must be removable too.
+// warnOfUnfinishedWork names the open runs and rollouts and the previews of the control plane that is about to be removed. An error is
+// only a warning, because a broken control plane must be removable too.
 func (in *installation) warnOfUnfinishedWork(ctx context.Context, cfg aws.Config, plane Plane, name string) {
 	d, err := descriptor.Read(ctx, ssm.NewFromConfig(cfg), name)
 	if errors.Is(err, descriptor.ErrNoPlane) {
@@ -30,7 +32,9 @@ func (in *installation) warnOfUnfinishedWork(ctx context.Context, cfg aws.Config
 		in.streams.Diagnostics(notListed("open runs and previews", "ssm:GetParameter", err))
 		return
 	}
-	in.streams.Diagnostics(openRunsWarning(ctx, remote.Connect(cfg, d, "").Log()))
+	log := remote.Connect(cfg, d, "").Log()
+	in.streams.Diagnostics(openRunsWarning(ctx, log))
+	in.streams.Diagnostics(openRolloutsWarning(ctx, eventlog.Log{Store: log}))
 	in.streams.Diagnostics(previewsWarning(ctx, stackgroup.Index{Objects: plane.States().Objects, States: locate.StatesOf(plane)}, d.StateMachine))
 }
 
@@ -59,6 +63,31 @@ func openRunsWarning(ctx context.Context, log runlog.Store) diag.Diagnostics {
 	return diag.Diagnostics{{
 		Severity: diag.Warning, Code: "runs_open", Summary: "open runs would stop without a rollback, and keep their locks", Detail: strings.Join(names, ", "),
 		Next: "Wait for them first, or end them with `slipway cancel RUN`.",
+	}}
+}
+
+// openRolloutsWarning names those of the newest rollouts that have not ended.
+func openRolloutsWarning(ctx context.Context, log eventlog.Log) diag.Diagnostics {
+	ids, err := log.IDs(ctx)
+	if err != nil {
+		return notListed("rollouts", "dynamodb:Query", err)
+	}
+	var open []string
+	for _, id := range ids[:min(len(ids), maxRolloutsSearched)] {
+		events, err := log.Events(ctx, id, 0)
+		if err != nil {
+			return notListed("rollouts", "dynamodb:Query", err)
+		}
+		if len(events) > 0 && !slices.ContainsFunc(events, func(e eventlog.Event) bool { return e.Type == eventlog.Ended }) {
+			open = append(open, id)
+		}
+	}
+	if len(open) == 0 {
+		return nil
+	}
+	return diag.Diagnostics{{
+		Severity: diag.Warning, Code: "rollouts_open", Summary: "open rollouts would stop without a revert", Detail: strings.Join(open, ", "),
+		Next: "Wait for them first, or end them with `slipway cancel ROLLOUT`.",
 	}}
 }
 

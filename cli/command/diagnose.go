@@ -28,7 +28,7 @@ With your own credentials, it also fetches the log of a failed handler, the reas
 the decoded message of an EC2 authorization failure. Diagnose changes nothing, and exits with 0 whatever it finds.
 
 RUN is a run ID, a prefix or suffix of one, a stack, or the name or ARN of a Step Functions execution. The default is
-the latest deploy, destroy, rollback or failed run.
+your latest deploy, destroy, rollback or failed run, or somebody else's if you have none.
 
 Source lines come from the CDK. It records them for TypeScript and JavaScript (older versions need CDK_DEBUG=true),
 and for Python with JSII_HOST_STACK_TRACES=1. It records none for Go.`,
@@ -101,10 +101,10 @@ func (b *backend) diagnosisReader() diagnosis.Reader {
 // runToDiagnose resolves the optional argument of the diagnose or console command to a run ID.
 func runToDiagnose(ctx context.Context, b *backend, args []string) (string, error) {
 	if len(args) == 0 {
-		return b.selector.Scope.RunToDiagnose(ctx, b.plane.Log(), nil)
+		return b.selector.Scope.LatestToDiagnose(ctx, b.plane.Log(), b.plane.Capabilities().Principal, caller(b.getenv))
 	}
 	return byRunOrStack(ctx, b, args[0], func(s locate.Scope, word string) (string, error) {
-		return s.RunToDiagnose(ctx, b.plane.Log(), []string{word})
+		return s.RunToDiagnose(ctx, b.plane.Log(), word)
 	})
 }
 

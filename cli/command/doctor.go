@@ -32,7 +32,7 @@ func newDoctor(inv *invocation) *cobra.Command {
 the state bucket, the asset storage, the control plane's release, resources and concurrency limit, the admission
 policy, and the permissions of the execution roles. It also checks each other account in which the admission policy
 names a role, and lists what your credentials could not check. To find out why one run failed, use
-"slipway diagnose".
+"slipway diagnose". For a caller of a control plane, it skips the checks that only an administrator can make.
 
 It also checks that the control plane's sweep runs, and lists the events that could not be delivered.
 --retry-undelivered delivers them again.

@@ -86,7 +86,7 @@ func runPolicyCheck(ctx context.Context, inv *invocation, args []string) (err er
 		if err != nil {
 			return err
 		}
-		return reportPolicy(inv, args[0], body, policyfile.Target{}, nil)
+		return reportPolicy(inv, args[0], body, policyfile.Target{Unstored: true}, nil)
 	}
 	stored, err := openPolicy(ctx, inv)
 	if err != nil {

@@ -24,7 +24,9 @@ func TestThePolicyIsShownCheckedReplacedAndExplained(t *testing.T) {
 		{"name": "prod", "principals": ["`+arn+`"], "stacks": ["*-prod"], "roles": ["`+arn+`"], "approval": {"by": ["AIDALEAD"], "when": ["destructive"]}},
 		{"inboxes": ["web"], "stacks": ["web-*"], "options": ["noRollback"]}
 	]}`)
-	o.run(exitDone, "policy check "+file, "by its ARN", "has no errors")
+	if printed := o.run(exitDone, "policy check "+file, "has no errors"); strings.Contains(printed, "ARN") {
+		t.Errorf("the check warns of an ARN that `policy put` accepts:\n%s", printed)
+	}
 	o.run(exitDone, "policy explain "+arn+" deploy web-prod --file "+file, "allowed by rule 1")
 	o.run(exitDone, "policy put --dry-run "+file, `+ // Production needs`)
 	o.run(exitFailed, "policy put "+file, "--yes")

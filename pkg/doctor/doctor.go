@@ -81,8 +81,16 @@ func Examine(ctx context.Context, p Patient) []Check {
 	if !x.credentials(ctx) {
 		return x.checks
 	}
+	plane, planeErr := descriptor.Read(ctx, ssm.NewFromConfig(x.Config), x.Plane)
+	if planeErr == nil && x.isCaller(ctx, plane) {
+		x.examineAsCaller(ctx, plane)
+		return x.checks
+	}
 	bucket, found := x.stateBucket(ctx)
-	plane, has := x.controlPlane(ctx)
+	has := x.controlPlane(plane, planeErr)
+	if has {
+		x.concurrency(ctx, plane)
+	}
 	x.permissions(ctx, bucket, found, plane, has)
 	var objects objectstore.Store
 	if found {
@@ -175,24 +183,23 @@ func (x *checkRun) setting(name string, err error, ok bool, good, bad string) {
 	}
 }
 
-func (x *checkRun) controlPlane(ctx context.Context) (descriptor.Descriptor, bool) {
+// controlPlane reports the result of reading the control plane's descriptor, and returns whether there is one.
+func (x *checkRun) controlPlane(d descriptor.Descriptor, err error) bool {
 	const name = "control plane"
-	d, err := descriptor.Read(ctx, ssm.NewFromConfig(x.Config), x.Plane)
 	switch {
 	case errors.Is(err, descriptor.ErrNoPlane):
 		x.addCheck(name, Warning, "there is none named "+x.Plane+" in this account and region", "Install it with `slipway bootstrap`, or deploy with --direct.")
-		return d, false
+		return false
 	case err != nil:
 		x.addCheck(name, Failed, err.Error(), "")
-		return d, false
+		return false
 	}
 	x.addCheck(name, OK, d.StateMachine, "")
 	if d.Account != x.account {
 		x.addCheck(name, Failed, "it belongs to account "+d.Account, "Use credentials of that account.")
 	}
 	x.release(d)
-	x.concurrency(ctx, d)
-	return d, true
+	return true
 }
 
 // drift reads every resource of the control plane's own stack, and compares each resource with its entry in the stack's state.

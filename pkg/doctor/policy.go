@@ -27,7 +27,7 @@ func (x *checkRun) policy(ctx context.Context, objects objectstore.Store, d desc
 	case errors.Is(err, objectstore.ErrNotFound):
 		found = diag.Diagnostics{policyfile.Missing()}
 	case err != nil:
-		x.addCheck(admissionPolicy, Unknown, admission.PolicyKey+" can't be read: "+err.Error(), "Ask for s3:GetObject and s3:ListBucket on bucket "+d.StateBucket+".")
+		x.addCheck(admissionPolicy, Unknown, admission.PolicyKey+" can't be read: "+err.Error(), askAdministrator)
 		return
 	default:
 		_, found = policyfile.Check(stored.Body, policyfile.Target{Account: d.Account, Release: d.Release})

@@ -57,6 +57,8 @@ type Capabilities struct {
 	Reports Reports
 	// Queries serves requests that don't start a run, such as listing stacks. It is set for a control plane that is newer than release 0.2.0.
 	Queries Queries
+	// Principal is the aws:userid by which a control plane knows the caller.
+	Principal string
 	// RunLinks returns the AWS console URLs of a run. It is set in a mode that executes runs in AWS.
 	RunLinks func(runlog.Header) RunLinks
 	// OwnPlan waits for the list of changes that a deploy computes before it starts to apply them. The deploy must have been submitted with

@@ -110,6 +110,7 @@ func (p *Plane) States() *state.Store { return &state.Store{Objects: unreachable
 // Capabilities implements plane.Plane.
 func (p *Plane) Capabilities() plane.Capabilities {
 	c := plane.Capabilities{Reports: p, WatchUploads: p.WatchUploads, FollowEvery: p.FollowEvery(), TaskReport: p.taskReport, RunLinks: p.runLinks}
+	c.Principal = p.Who
 	c.WatchDelays = func(notice func(string)) { p.notice = notice }
 	if p.Protocol > 0 {
 		c.Queries = queries{p}

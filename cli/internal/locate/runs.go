@@ -89,13 +89,8 @@ func Changes(list []runlog.Header) []runlog.Header {
 	return slices.DeleteFunc(slices.Clone(list), ChangesNothing)
 }
 
-// ReadingCommands lists the commands that don't change a stack directly. They only plan, read, or act on another run.
-var ReadingCommands = []runlog.Command{
-	runlog.CommandPlan, runlog.CommandCancel, tasks.Drift, tasks.StatePull, tasks.StateVersions, tasks.Approve, tasks.StateList, tasks.StackView, tasks.Audit,
-}
-
 // ChangesNothing reports whether a run only plans, reads, or acts on another run.
-func ChangesNothing(h runlog.Header) bool { return slices.Contains(ReadingCommands, h.Command) }
+func ChangesNothing(h runlog.Header) bool { return slices.Contains(tasks.ReadingCommands, h.Command) }
 
 // NewestFirst sorts runs by their creation time.
 func NewestFirst(list []runlog.Header) {
@@ -147,26 +142,73 @@ var executionOfRun = regexp.MustCompile(`-(\d{8}T\d{9}Z-[0-9a-f]+)$`)
 // failure.
 var deploying = []runlog.Command{runlog.CommandDeploy, runlog.CommandDestroy, runlog.CommandRollback}
 
-// RunToDiagnose returns the ID of the run to diagnose. A deploy has one parent run and a child run for each stack. Unlike ResolveRun, this
-// method also finds a parent run that was rejected before any child run started.
-func (s Scope) RunToDiagnose(ctx context.Context, log runlog.Store, args []string) (string, error) {
-	latest, err := log.ListRuns(ctx, runlog.Filter{Limit: 100})
+// LatestToDiagnose returns the ID of the deployment that a command without a run's ID is about. It prefers the user's own runs, and
+// then those of the user's role. Among these it prefers one that has begun. principal is the user's aws:userid, or "" without a control
+// plane. name is user@host.
+func (s Scope) LatestToDiagnose(ctx context.Context, log runlog.Store, principal, name string) (string, error) {
+	latest, err := log.ListRuns(ctx, runlog.Filter{Limit: recentRuns})
+	own := func(h runlog.Header) bool {
+		return slices.Contains(deploying, h.Command) && requestedBy(h.Audit, principal, name) == 0
+	}
+	if err == nil && principal != "" && len(latest) == recentRuns && !slices.ContainsFunc(latest, own) {
+		latest, err = log.ListRuns(ctx, runlog.Filter{Limit: ListedRuns})
+	}
 	if err != nil {
 		return "", fmt.Errorf("listing the runs: %w", err)
 	}
 	NewestFirst(latest)
-	if len(args) == 0 {
-		for _, h := range latest {
-			if s.Account != "" && h.Stack.Account != s.Account && !s.wasRejectedIn(h) {
-				continue
-			}
-			if slices.Contains(deploying, h.Command) || h.Command != runlog.CommandCancel && h.Result == runlog.ResultFailed {
-				return h.Root, nil
-			}
-		}
+	roots := map[string]runlog.Header{}
+	for _, h := range latest {
+		roots[h.RunID] = h
+	}
+	latest = slices.DeleteFunc(latest, func(h runlog.Header) bool {
+		elsewhere := s.Account != "" && h.Stack.Account != s.Account && !s.wasRejectedIn(h)
+		failed := h.Command != runlog.CommandCancel && h.Result == runlog.ResultFailed
+		return elsewhere || (!slices.Contains(deploying, h.Command) && !failed)
+	})
+	if len(latest) == 0 {
 		return "", refusal("run_not_found", "there is no recent run", "`slipway runs list` shows the runs.")
 	}
-	word := args[0]
+	rank := func(h runlog.Header) int {
+		root := roots[h.Root]
+		distance := 2 * requestedBy(root.Audit, principal, name)
+		if root.Status == runlog.StatusNew {
+			distance++
+		}
+		return distance
+	}
+	return slices.MinFunc(latest, func(a, b runlog.Header) int { return rank(a) - rank(b) }).Root, nil
+}
+
+// requestedBy returns 0 if a run is the user's own, 1 if it is from another session of the user's role, and otherwise 2.
+func requestedBy(a *runlog.Audit, principal, name string) int {
+	if a == nil {
+		return 2
+	}
+	role, _, _ := strings.Cut(principal, ":")
+	theirs, _, _ := strings.Cut(a.Principal, ":")
+	switch {
+	case role != theirs:
+		return 2
+	case a.Name == name || (principal != "" && a.Principal == principal):
+		return 0
+	case principal != "":
+		return 1
+	}
+	return 2
+}
+
+// recentRuns is how many of the newest runs are searched for the one to diagnose.
+const recentRuns = 100
+
+// RunToDiagnose returns the ID of the run that a word names. A deploy has one parent run and a child run for each stack. Unlike ResolveRun, this
+// method also finds a parent run that was rejected before any child run started.
+func (s Scope) RunToDiagnose(ctx context.Context, log runlog.Store, word string) (string, error) {
+	latest, err := log.ListRuns(ctx, runlog.Filter{Limit: recentRuns})
+	if err != nil {
+		return "", fmt.Errorf("listing the runs: %w", err)
+	}
+	NewestFirst(latest)
 	if m := executionOfRun.FindStringSubmatch(word); m != nil {
 		word = m[1]
 	}

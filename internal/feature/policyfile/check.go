@@ -20,6 +20,8 @@ type Target struct {
 	// Strict makes Check report a duplicate JSON key in the policy file as an error. This is optional because a control plane still accepts
 	// duplicate keys in a policy that it has already stored.
 	Strict bool
+	// Unstored is true for a file that `slipway policy put` has not stored yet. It may have ARNs, which that command replaces with IDs.
+	Unstored bool
 }
 
 // Check parses a policy. It returns an error for each problem that would make the control plane refuse every deploy, and a warning for
@@ -42,7 +44,7 @@ func Check(body []byte, t Target) (admission.Policy, diag.Diagnostics) {
 		found = append(found, diag.From(planpolicy.Check(plan))...)
 	}
 	for i := range p.Rules {
-		found = slices.Concat(found, principalWarnings(p, i), bypassWarnings(p, i, t.Account))
+		found = slices.Concat(found, principalWarnings(p, i, t.Unstored), bypassWarnings(p, i, t.Account))
 	}
 	return p, found
 }
@@ -67,7 +69,7 @@ func warning(code, summary, detail, next string) diag.Diagnostic {
 }
 
 // principalWarnings warns about principals and approvers in a rule that are written in a form that won't match the intended caller.
-func principalWarnings(p admission.Policy, i int) (found diag.Diagnostics) {
+func principalWarnings(p admission.Policy, i int, unstored bool) (found diag.Diagnostics) {
 	rule := p.Rules[i]
 	name := RuleName(p, i)
 	var approvers []string
@@ -76,6 +78,7 @@ func principalWarnings(p admission.Policy, i int) (found diag.Diagnostics) {
 	}
 	for _, principal := range slices.Concat(rule.Principals, approvers) {
 		switch {
+		case isARN(principal) && unstored:
 		case isARN(principal):
 			found = append(found, warning("principal_never_matches", name+" names "+principal+" by its ARN",
 				"the control plane knows principals only by their IDs, so an ARN matches no caller",

@@ -12,6 +12,7 @@ const (
 	ECRRepository       = "AWS::ECR::Repository"
 	EventsRule          = "AWS::Events::Rule"
 	WaitConditionHandle = "AWS::CloudFormation::WaitConditionHandle"
+	IAMManagedPolicy    = "AWS::IAM::ManagedPolicy"
 	IAMRole             = "AWS::IAM::Role"
 	LambdaFunction      = "AWS::Lambda::Function"
 	LogGroup            = "AWS::Logs::LogGroup"
