@@ -221,7 +221,8 @@ func waitingState(w *runlog.Waiting) string {
 // unless Verbose is set.
 func (s *Streams) RunDetail(d RunDetailDocument) {
 	p := s.Out.palette()
-	s.Out.printWrapped(fmt.Sprintf("%s  %s, requested %s: %s", p.bold("Run "+Clean(d.RunID)), audit.CommandName(d.Command, d.Audit), formatTime(d.CreatedAt), s.state(d.RunEntry)), 2)
+	s.Out.printWrapped(fmt.Sprintf("%s  %s, requested %s: %s", p.bold("Run "+Clean(d.RunID)), audit.CommandName(d.Command, d.Audit),
+		formatTime(d.CreatedAt), s.state(d.RunEntry)), 2)
 	printAudit(s.Out, d.Audit)
 	s.cause(d.RunEntry, "")
 	among := addrs.Of(d.stacks...)

@@ -1,9 +1,11 @@
 package views
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/eventlog"
 	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
@@ -25,6 +27,21 @@ func TestAListCallsEachRunWhatItIs(t *testing.T) {
 		row := runRows([]RunEntry{NewRunEntry(h)})[0]
 		if got := [3]string{row.command, row.state, row.changes}; got != want {
 			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
+func TestARolloutShowsThatItsRunNeedsAnApproval(t *testing.T) {
+	r := NewRolloutDocument("r9")
+	r.RunWait = &eventlog.RunWait{RunID: "r1", Environment: "production", For: runlog.ForApproval, Reason: "an approver can run `slipway runs approve r1`"}
+	for name, show := range map[string]func(*Streams) error{
+		"show": func(s *Streams) error { return s.Rollout(r, false) },
+		"list": func(s *Streams) error { return s.Rollouts([]eventlog.Summary{r.Summary}, false) },
+	} {
+		var out strings.Builder
+		err := show(&Streams{Out: Stream{Writer: &out}, Err: Stream{Writer: &out}})
+		if err != nil || !strings.Contains(out.String(), "NEEDS APPROVAL") || !strings.Contains(out.String(), "Run r1 in production waits: "+r.RunWait.Reason) {
+			t.Errorf("%s returns %v, and prints:\n%s", name, err, &out)
 		}
 	}
 }

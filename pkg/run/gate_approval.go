@@ -66,7 +66,8 @@ func (e *Engine) approvePlans(ctx context.Context, h *runlog.Header, req request
 	}
 	requested := collections.Set(stored.Stacks)
 	if i := slices.IndexFunc(asked.Stacks, func(s runlog.StackRef) bool { return !requested[s] }); i >= 0 {
-		return e.refuseAtGate(ctx, *h, stale(diag.Errorf("the plan is stale", "stack "+asked.Stacks[i].Name+" had nothing to do, and now needs an approval")))
+		return e.refuseAtGate(ctx, *h, stale(diag.Errorf("the plan is stale",
+			"stack "+asked.Stacks[i].Name+" had nothing to do, and now needs an approval").WithCode(codes.StalePlan)))
 	}
 	return e.awaitApproval(ctx, h, req, stored)
 }
@@ -100,7 +101,7 @@ func (e *Engine) approveTask(ctx context.Context, h *runlog.Header, req request.
 	asked, err := approval.Read(ctx, e.Objects, h.RunID)
 	if errors.Is(err, approval.ErrAbsent) {
 		asked = e.newApproval(req, func(request.Stack) bool { return true })
-		if asked.Task, held, err = e.previewTask(ctx, *h, "requested"); held != nil || err != nil {
+		if asked.Task, asked.Warnings, held, err = e.previewTask(ctx, *h, "requested"); held != nil || err != nil {
 			return held, nil, err
 		}
 		asked, err = approval.Create(ctx, e.Objects, h.RunID, asked)
@@ -111,7 +112,7 @@ func (e *Engine) approveTask(ctx context.Context, h *runlog.Header, req request.
 	if held, err = e.awaitApproval(ctx, h, req, asked); held != nil || err != nil {
 		return held, nil, err
 	}
-	now, held, err := e.previewTask(ctx, *h, "approved")
+	now, _, held, err := e.previewTask(ctx, *h, "approved")
 	if held == nil && err == nil && (!bytes.Equal(now.Body, asked.Task.Body) || !maps.Equal(now.Seen, asked.Task.Seen)) {
 		held, err = e.refuseAtGate(ctx, *h, stale(diag.Errorf("the plan is stale",
 			"the state or a resource has changed since the approval was requested").WithCode(codes.StalePlan)))
@@ -120,12 +121,12 @@ func (e *Engine) approveTask(ctx context.Context, h *runlog.Header, req request.
 }
 
 // previewTask takes a turn of a task's dry run. It returns a step if that needs another turn or has failed.
-func (e *Engine) previewTask(ctx context.Context, h runlog.Header, name string) (request.TaskReport, *step.Step, error) {
+func (e *Engine) previewTask(ctx context.Context, h runlog.Header, name string) (_ request.TaskReport, warnings diag.Diagnostics, _ *step.Step, _ error) {
 	p, err := e.taskRunner().Preview(ctx, h, taskKinds[h.Command], name)
 	if err == nil && p.Problems.HasErrors() {
 		p.Again, err = e.refuseAtGate(ctx, h, p.Problems)
 	}
-	return p.Report, p.Again, err
+	return p.Report, p.Problems, p.Again, err
 }
 
 // newApproval returns a request for those stacks whose rule demands an approval and that need it.

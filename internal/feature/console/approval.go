@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/core/approval"
+	"github.com/slipway-cdk/slipway/internal/core/audit"
 	"github.com/slipway-cdk/slipway/internal/core/plancheck"
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
@@ -71,6 +72,10 @@ func (s *Server) review(ctx context.Context, id string, d approval.Decision) (an
 		if out.Plan, err = dryRunOf(h.Command, asked.Task.Body); err != nil {
 			return nil, fmt.Errorf("reading the dry run that is to be approved: %w", err)
 		}
+		out.Plan.Warnings = append(out.Plan.Warnings, planOf(nil, asked.Warnings...).Warnings...)
+	}
+	if audit.PublishesOnly(h.Audit) {
+		out.Plan.Summary = "publishes the assets of these stacks, and deploys nothing"
 	}
 	return out, nil
 }

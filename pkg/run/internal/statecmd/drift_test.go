@@ -53,6 +53,9 @@ func TestADeniedReadLeavesOnlyThatPropertyUncompared(t *testing.T) {
 	if result := w.header(id).Result; result != runlog.ResultSucceeded || stack.Count(tasks.Modified) != 1 || len(stack.NotCompared) != 1 {
 		t.Fatalf("the run is %s, and its report is %s", result, stored.Body)
 	}
+	if counts := w.header(id).Counts; counts != (runlog.Counts{Drifted: 1}) {
+		t.Errorf("the run counts %+v, want one drifted resource", counts)
+	}
 	if gaps := stack.NotCompared[0].Properties; len(gaps) != 1 || gaps[0].Property != "Policies" || !strings.Contains(gaps[0].Reason, "iam:ListUserPolicies") {
 		t.Errorf("not compared: %+v", gaps)
 	}
