@@ -34,6 +34,7 @@ func clientOf(base aws.HTTPClient) *client {
 		return &client{next: base.WithTransportOptions(func(t *http.Transport) {
 			t.MaxIdleConnsPerHost = idlePerHost
 			t.MaxIdleConns = 4 * idlePerHost
+			t.HTTP2 = &http.HTTP2Config{SendPingTimeout: pingAfter, PingTimeout: pingTimeout}
 		}).Freeze()}
 	}
 	return &client{next: base}

@@ -19,6 +19,11 @@ const (
 	// includes the time that these bytes take at slowestLine bytes a second.
 	maxBuffered = 8 << 20
 	slowestLine = 16 << 10
+	// Giving up a request does not close its HTTP/2 connection, which all requests to that host share. The transport therefore pings a
+	// connection on which nothing has arrived for pingAfter, and closes it if there is no response within pingTimeout. The sum is less than
+	// Inactivity, so that a repeated request gets a new connection.
+	pingAfter   = 30 * time.Second
+	pingTimeout = 20 * time.Second
 )
 
 // stalledError is a timeout in the sense of net.Error, so the SDK repeats the request. It is not an error of a context, which callers
