@@ -20,7 +20,7 @@ var _ smithy.APIError = (*Error)(nil)
 func (e *Error) LoginProblem() diag.Diagnostic {
 	d := diag.Diagnostic{
 		Severity: diag.Error, Code: "credentials_unavailable", Summary: "your AWS credentials could not be loaded", Detail: e.cause,
-		Next: "Log in again, for example with `aws sso login`. `aws sts get-caller-identity` checks the same credentials.",
+		Next: "Log in again, for example with `aws login` or `aws sso login`. `aws sts get-caller-identity` checks the same credentials.",
 	}
 	if e.expired {
 		d.Code = "credentials_expired"

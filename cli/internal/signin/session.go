@@ -14,6 +14,7 @@ import (
 	"golang.org/x/sync/singleflight"
 
 	"github.com/slipway-cdk/slipway/internal/aws/awscall"
+	"github.com/slipway-cdk/slipway/internal/aws/connections"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 )
 
@@ -32,7 +33,9 @@ var errNotRenewed = errors.New("the credentials have expired, and their source h
 // session caches and renews the credentials of a profile. It replaces the SDK's cache, which hides a failed renewal by continuing to use
 // the expired credentials. A session is safe for concurrent use.
 type session struct {
-	source  aws.CredentialsProvider
+	source aws.CredentialsProvider
+	// client knows how wrong this machine's clock is.
+	client  aws.HTTPClient
 	clock   clock.Clock
 	profile string
 	ended   func(error)
@@ -88,7 +91,7 @@ func (s *session) cached(forURL bool) (aws.Credentials, bool) {
 
 // validFor reports whether the current credentials are valid for longer than d. The caller must hold s.mu.
 func (s *session) validFor(d time.Duration) bool {
-	return s.current.HasKeys() && !s.rejected && (!s.current.CanExpire || s.current.Expires.Sub(s.clock.Now()) > d)
+	return s.current.HasKeys() && !s.rejected && (!s.current.CanExpire || connections.Expiry(s.client, s.current).Sub(s.clock.Now()) > d)
 }
 
 // reject marks the given credentials as expired, if they are still the session's current credentials.

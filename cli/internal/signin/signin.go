@@ -56,18 +56,11 @@ func Load(ctx context.Context, o Options) (cfg aws.Config, needsCode bool, err e
 	// An EC2 instance role has no login that could expire. The SDK keeps using the role's credentials during an outage of the metadata
 	// service, as AWS intends.
 	if cache, ok := cfg.Credentials.(*aws.CredentialsCache); ok && !cache.IsCredentialsProvider((*ec2rolecreds.Provider)(nil)) {
-		cfg.Credentials = &session{source: uncached(cache), clock: clock.Real{}, profile: o.Profile, ended: o.Ended}
+		cfg.Credentials = &session{source: l.source(cache), client: settings.HTTPClient, clock: clock.Real{}, profile: o.Profile, ended: o.Ended}
 	}
 	cfg.HTTPClient = settings.HTTPClient
 	cfg.APIOptions = append(cfg.APIOptions, resendIfExpired)
 	return cfg, l.needsCode, nil
-}
-
-func uncached(cache *aws.CredentialsCache) aws.CredentialsProviderFunc {
-	return func(ctx context.Context) (aws.Credentials, error) {
-		cache.Invalidate()
-		return cache.Retrieve(ctx)
-	}
 }
 
 // loader adjusts the options of the SDK's credential providers.
@@ -75,6 +68,17 @@ type loader struct {
 	settings  aws.Config
 	askCode   func(string) (string, error)
 	needsCode bool
+}
+
+// source returns a provider that gets new credentials whenever it is called.
+func (l *loader) source(cache *aws.CredentialsCache) aws.CredentialsProvider {
+	if login := l.loginProvider(cache); login != nil {
+		return &loginSource{provider: login}
+	}
+	return aws.CredentialsProviderFunc(func(ctx context.Context) (aws.Credentials, error) {
+		cache.Invalidate()
+		return cache.Retrieve(ctx)
+	})
 }
 
 func (l *loader) role(o *stscreds.AssumeRoleOptions) {
@@ -117,6 +121,9 @@ func (l *loader) withEndpoint(client *sts.Client) *sts.Client {
 		o.BaseEndpoint = cmp.Or(o.BaseEndpoint, l.settings.BaseEndpoint)
 		o.HTTPClient = l.settings.HTTPClient
 		o.Region = cmp.Or(o.Region, "aws-global")
+		if login := l.loginProvider(o.Credentials); login != nil {
+			o.Credentials = aws.NewCredentialsCache(login) // This cache refreshes a login early enough for calls to STS.
+		}
 	})
 }
 

@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/aws/retry"
 	"github.com/aws/smithy-go/middleware"
 	smithyhttp "github.com/aws/smithy-go/transport/http"
@@ -38,6 +39,25 @@ type offsetKey struct{}
 func SigningTime(ctx context.Context) time.Time {
 	offset, _ := middleware.GetStackValue(ctx, offsetKey{}).(time.Duration)
 	return time.Now().Add(offset)
+}
+
+// Expiry returns the time on this machine's clock at which credentials expire. httpClient is that of a configuration from Configure.
+//
+// Most sources pass on the time that AWS has named. `aws login` adds a duration to this machine's time. A credential_process may do either,
+// so the later time counts.
+func Expiry(httpClient aws.HTTPClient, credentials aws.Credentials) time.Time {
+	c, measured := httpClient.(*client)
+	if !measured {
+		return credentials.Expires
+	}
+	offset := time.Duration(c.offset.Load())
+	switch credentials.Source { // The names are spelled out, so that the engine does not link the SDK's providers.
+	case "LoginProvider":
+		offset = 0
+	case "ProcessProvider":
+		offset = min(offset, 0)
+	}
+	return credentials.Expires.Add(-offset)
 }
 
 // correctClock adds the middleware that signs by AWS's time, unless the stack has it.

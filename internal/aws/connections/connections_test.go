@@ -14,6 +14,9 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/credentials"
+	"github.com/aws/aws-sdk-go-v2/credentials/logincreds"
+	"github.com/aws/aws-sdk-go-v2/credentials/processcreds"
+	"github.com/aws/aws-sdk-go-v2/credentials/stscreds"
 	"github.com/aws/aws-sdk-go-v2/service/sqs"
 	smithyhttp "github.com/aws/smithy-go/transport/http"
 
@@ -124,6 +127,30 @@ func TestOneResponseCorrectsTheClockOfEveryClient(t *testing.T) {
 			_, third := jsonapi.New(cfg, "ecs").Call(t.Context(), "DescribeClusters", jsonapi.Doc{})
 			if err := errors.Join(first, second, third); err != nil || rejected != 1 {
 				t.Errorf("with an offset of %s, %d requests were rejected, want 1: %v", offset, rejected, err)
+			}
+		})
+	}
+}
+
+func TestTheExpiryOfCredentialsIsGivenByThisMachinesClock(t *testing.T) {
+	for _, c := range []struct {
+		source       string
+		offset, want time.Duration
+	}{
+		{stscreds.ProviderName, 3 * time.Hour, -3 * time.Hour},
+		{stscreds.ProviderName, -3 * time.Hour, 3 * time.Hour},
+		{logincreds.ProviderName, 3 * time.Hour, 0},
+		{logincreds.ProviderName, -3 * time.Hour, 0},
+		{processcreds.ProviderName, 3 * time.Hour, 0},
+		{processcreds.ProviderName, -3 * time.Hour, 3 * time.Hour},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			cfg := serving(func(w http.ResponseWriter, _ *http.Request) {
+				w.Header().Set("Date", time.Now().Add(c.offset).UTC().Format(http.TimeFormat))
+			})
+			_, err := sqs.NewFromConfig(cfg).ListQueues(t.Context(), &sqs.ListQueuesInput{})
+			if got := time.Until(connections.Expiry(cfg.HTTPClient, aws.Credentials{Source: c.source, Expires: time.Now()})); err != nil || got != c.want {
+				t.Errorf("with an offset of %s, the expiry from %s has moved by %s, %v; want %s", c.offset, c.source, got, err, c.want)
 			}
 		})
 	}

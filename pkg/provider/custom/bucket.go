@@ -13,6 +13,7 @@ import (
 	"github.com/aws/smithy-go"
 
 	"github.com/slipway-cdk/slipway/internal/aws/awscall"
+	"github.com/slipway-cdk/slipway/internal/aws/connections"
 	"github.com/slipway-cdk/slipway/internal/aws/s3client"
 	"github.com/slipway-cdk/slipway/internal/util/storecall"
 	"github.com/slipway-cdk/slipway/pkg/clock"
@@ -74,8 +75,8 @@ func (b *Bucket) ExpiringURL(ctx context.Context, key string) (url string, until
 		clk = clock.Real{}
 	}
 	until = clk.Now().Add(urlValidity)
-	if signing.CanExpire && signing.Expires.Before(until) {
-		until = signing.Expires
+	if expiry := connections.Expiry(b.Client.Options().HTTPClient, signing); signing.CanExpire && expiry.Before(until) {
+		until = expiry
 	}
 	return out.URL, until, nil
 }
