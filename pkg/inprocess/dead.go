@@ -242,9 +242,14 @@ func (p *Plane) checkCredentials(ctx context.Context, runID string) error {
 // lastSearchTime returns when this process last searched for runs whose process had died.
 func (p *Plane) lastSearchTime() time.Time { return time.Unix(0, p.lastSearch.Load()) }
 
-// recoverRun recovers a run whose process has died. It starts the recovery state machine for the run, and waits until that has finished.
+// recoverRun recovers a run whose process has died.
 func (p *Plane) recoverRun(ctx context.Context, runID string) error {
 	p.notify("Recovering run " + runID + ", whose process has ended. This waits for the operations that it has started.")
+	return p.executeRecovery(ctx, runID)
+}
+
+// executeRecovery starts the recovery state machine for a run, and waits until that has finished.
+func (p *Plane) executeRecovery(ctx context.Context, runID string) error {
 	x, err := p.executor.Start(ctx, recoveryMachine, "", []byte(`{"runId":"`+runID+`"}`))
 	if err != nil {
 		return fmt.Errorf("recovering run %s: %w", runID, p.abandonCause(err))

@@ -248,25 +248,7 @@ func (p *Plane) Wait(ctx context.Context, runID string) (runlog.Header, error) {
 			return h, fmt.Errorf("waiting for run %s: %w", runID, p.abandonCause(err))
 		}
 	}
-	for {
-		if h, err = p.Engine.Log.Header(ctx, runID); err != nil || h.Status == runlog.StatusClosed {
-			return h, err
-		}
-		// The state machine execution has ended, but the run is still open. Keep polling until the recovery state machine closes the run. If
-		// this process has abandoned its runs, that won't happen, so return the reason instead.
-		if p.Fresh != nil && !p.Fresh() {
-			p.abandonRuns(suspension(janitorFunction))
-		}
-		if err := p.abandonCause(nil); err != nil {
-			return h, fmt.Errorf("waiting for run %s: %w", runID, err)
-		}
-		if err := p.checkLocks(ctx, runID); err != nil {
-			return h, err
-		}
-		if err := (clock.Real{}).Sleep(ctx, p.poll()); err != nil {
-			return h, err
-		}
-	}
+	return p.awaitClose(ctx, runID)
 }
 
 // abandonRuns makes this process stop executing all its runs, as if it had exited. err is the reason.

@@ -278,6 +278,12 @@ func (s *writer) try(ctx context.Context, w *write) (etag string, err error) {
 	switch {
 	case err == nil && bytes.Equal(stored.Body, w.body):
 		return stored.ETag, nil
+	case err == nil && cond.IfMatch != "" && stored.ETag == cond.IfMatch:
+		// Nobody else has written the object, so the write is repeated.
+		return "", fmt.Errorf("writing %s: the store has rejected a condition that holds", w.key)
+	case w.kind == Head && errors.Is(err, objectstore.ErrNotFound):
+		// A process that takes a run over does not delete its head. The store may be wrong, so the write is repeated.
+		return "", fmt.Errorf("writing %s: the store does not find it", w.key)
 	case err == nil || errors.Is(err, objectstore.ErrNotFound):
 		return "", fmt.Errorf("writing %s: %w: %w", w.key, errTakenOver, objectstore.ErrPrecondition)
 	}

@@ -8,6 +8,7 @@ import (
 	"net/url"
 	"time"
 
+	sdk "github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
 
 	"github.com/slipway-cdk/slipway/internal/aws/awscall"
@@ -28,7 +29,27 @@ func (s *Store) retry(ctx context.Context, again func(error) bool, f func() erro
 	return retries.Retry(ctx, clk, again, f)
 }
 
-// inFlight reports whether S3 rejected a conditional request because of a concurrent one. The request had no effect and can be retried.
+// hadNoEffect reports whether a write has failed for a reason that passes, and can be retried.
+func hadNoEffect(err error) bool { return inFlight(err) || errors.Is(err, errSpurious) }
+
+// errSpurious replaces a NoSuchKey that can't be true. S3 may return such errors for 15 minutes after versioning was first enabled
+// (https://docs.aws.amazon.com/AmazonS3/latest/API/API_PutBucketVersioning.html).
+var errSpurious = errors.New("S3 has wrongly reported NoSuchKey, as it may for 15 minutes after versioning was enabled")
+
+// checkMissing returns the error of a write, or errSpurious if that is NoSuchKey and the write needs no object or the object exists.
+func (s *Store) checkMissing(ctx context.Context, key string, cond objectstore.Condition, err error) error {
+	if awscall.Code(err) != "NoSuchKey" {
+		return err
+	}
+	if cond.IfMatch != "" {
+		if _, headErr := s.Client.HeadObject(ctx, &sdk.HeadObjectInput{Bucket: &s.Bucket, Key: &key, ExpectedBucketOwner: s.owner()}); headErr != nil {
+			return err
+		}
+	}
+	return errSpurious
+}
+
+// inFlight reports whether S3 rejected a conditional request because of a concurrent one.
 func inFlight(err error) bool {
 	return awscall.Status(err) == http.StatusConflict &&
 		(awscall.Code(err) == "ConditionalRequestConflict" || awscall.Code(err) == "OperationAborted")

@@ -1,6 +1,7 @@
 package s3
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -43,12 +44,11 @@ func BucketRegion(ctx context.Context, client API, bucket, owner string) (string
 	if owner != "" {
 		in.ExpectedBucketOwner = &owner
 	}
-	out, err := client.HeadBucket(ctx, in)
+	var requested string
+	out, err := client.HeadBucket(ctx, in, func(o *sdk.Options) { requested = o.Region })
 	if err == nil {
-		if region := aws.ToString(out.BucketRegion); region != "" {
-			return region, nil
-		}
-		return "", fmt.Errorf("finding the region of bucket %s: the response does not name it", bucket)
+		// Some other implementations of S3 don't name the region. Success shows that the client's region works.
+		return cmp.Or(aws.ToString(out.BucketRegion), requested), nil
 	}
 	// Where an opt-in region is involved, S3 reports the wrong region with 400 (aws/aws-cli#9113).
 	if response, ok := errors.AsType[*smithyhttp.ResponseError](err); ok && slices.Contains([]int{http.StatusMovedPermanently, http.StatusBadRequest}, response.HTTPStatusCode()) {

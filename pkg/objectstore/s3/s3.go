@@ -2,7 +2,7 @@
 // (https://docs.aws.amazon.com/AmazonS3/latest/userguide/conditional-writes.html and conditional-deletes.html).
 //
 // Status 412 becomes ErrPrecondition. Status 404 becomes ErrNotFound for a missing key, and a failure for a missing bucket. Status 409,
-// which S3 returns for concurrent conditional requests, is retried.
+// which S3 returns for concurrent conditional requests, is retried. So is a write that gets a 404 although its object exists.
 package s3
 
 import (
@@ -124,13 +124,13 @@ func (s *Store) Put(ctx context.Context, key string, body []byte, cond objectsto
 		in.IfMatch = aws.String(cond.IfMatch)
 	}
 	var etag string
-	err := s.retry(ctx, inFlight, func() error {
+	err := s.retry(ctx, hadNoEffect, func() error {
 		in.Body = bytes.NewReader(body)
 		out, err := s.Client.PutObject(ctx, in)
 		if err == nil {
 			etag = aws.ToString(out.ETag)
 		}
-		return err
+		return s.checkMissing(ctx, key, cond, err)
 	})
 	if err != nil {
 		return "", fmt.Errorf("putting object %q: %w", key, s.conditionError(ctx, key, cond, translate(err)))
@@ -150,9 +150,12 @@ func (s *Store) Delete(ctx context.Context, key string, cond objectstore.Conditi
 	if cond.IfMatch != "" {
 		in.IfMatch = aws.String(cond.IfMatch)
 	}
-	err := s.retry(ctx, inFlight, func() error {
+	err := s.retry(ctx, hadNoEffect, func() error {
 		_, err := s.Client.DeleteObject(ctx, in)
-		return err
+		if cond.IfMatch == "" {
+			return err
+		}
+		return s.checkMissing(ctx, key, cond, err)
 	})
 	if err == nil {
 		return nil

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -179,10 +180,10 @@ func TestResponsesBecomeTheErrorsOfTheContract(t *testing.T) {
 		{"a first write where something stands", put(none), []response{errorResponse(412, "PreconditionFailed")}, failed},
 		{"a write over another version", put(match), []response{errorResponse(412, "PreconditionFailed"), {status: 200}}, failed},
 		{"a write over a delete marker", put(match), []response{errorResponse(412, "PreconditionFailed"), {status: 404}, {status: 200}}, missing},
-		{"a write over nothing", put(match), []response{errorResponse(404, "NoSuchKey")}, missing},
+		{"a write over nothing", put(match), []response{errorResponse(404, "NoSuchKey"), {status: 404}}, missing},
 		{"a write into a bucket that is not there", put(match), []response{errorResponse(404, "NoSuchBucket")}, nil},
 		{"a delete of another version", del(match), []response{errorResponse(412, "PreconditionFailed"), {status: 200}}, failed},
-		{"a delete of nothing under a condition", del(match), []response{errorResponse(404, "NoSuchKey")}, missing},
+		{"a delete of nothing under a condition", del(match), []response{errorResponse(404, "NoSuchKey"), {status: 404}}, missing},
 		{"a delete of a delete marker under a condition", del(match), []response{errorResponse(412, "PreconditionFailed"), {status: 404}, {status: 200}}, missing},
 		{"another conflict", put(none), []response{errorResponse(409, "InvalidBucketState")}, nil},
 	} {
@@ -317,7 +318,11 @@ func TestTheRegionOfABucketIsReadFromAnyRegion(t *testing.T) {
 			t.Errorf("after %d: %q, %v", a.status, region, err)
 		}
 	}
-	for _, a := range []response{{status: 404}, {status: 400}, {status: 403, header: named}, {status: 200}} {
+	unnamed, _, _ := newScriptedStore(t, response{status: 200})
+	if region, err := s3.BucketRegion(t.Context(), unnamed.Client, "b", owner); err != nil || region != "eu-west-1" {
+		t.Errorf("after 200 without a region: %q, %v; want the region of the client", region, err)
+	}
+	for _, a := range []response{{status: 404}, {status: 400}, {status: 403, header: named}} {
 		s, _, _ := newScriptedStore(t, a)
 		if region, err := s3.BucketRegion(t.Context(), s.Client, "b", owner); err == nil {
 			t.Errorf("after %d: %q", a.status, region)
@@ -342,5 +347,31 @@ func TestADeleteComparesTheETagItselfIfTheServerCannot(t *testing.T) {
 		if err := s.Delete(t.Context(), "lock.json", objectstore.Condition{IfMatch: `"ours"`}); !errors.Is(err, c.want) {
 			t.Errorf("got %v, want %v", err, c.want)
 		}
+	}
+}
+
+func TestAWriteIsRepeatedAfterASpurious404(t *testing.T) {
+	spurious, exists := errorResponse(http.StatusNotFound, "NoSuchKey"), response{status: http.StatusOK}
+	match := objectstore.Condition{IfMatch: `"e"`}
+	for name, c := range map[string]struct {
+		cond      objectstore.Condition
+		responses []response
+	}{
+		"an overwrite":      {match, []response{spurious, exists, {status: http.StatusOK}}},
+		"a first write":     {objectstore.Condition{IfNoneMatch: true}, []response{spurious, {status: http.StatusOK}}},
+		"without condition": {objectstore.Condition{}, []response{spurious, {status: http.StatusOK}}},
+	} {
+		s, w, _ := newScriptedStore(t, c.responses...)
+		if _, err := s.Put(t.Context(), "k", []byte("body"), c.cond); err != nil || !strings.Contains(w.bodies[len(w.bodies)-1], "body") {
+			t.Errorf("%s: got %v after sending %q", name, err, w.bodies)
+		}
+	}
+	s, _, _ := newScriptedStore(t, spurious, exists, response{status: http.StatusNoContent})
+	if err := s.Delete(t.Context(), "k", match); err != nil {
+		t.Errorf("a delete: %v", err)
+	}
+	s, _, _ = newScriptedStore(t, slices.Repeat([]response{spurious, exists}, 7)...)
+	if err := s.Delete(t.Context(), "k", match); err == nil || errors.Is(err, objectstore.ErrNotFound) {
+		t.Errorf("after the last attempt, got %v, want an error that does not say that the object is gone", err)
 	}
 }
