@@ -33,7 +33,7 @@ func (a Assets) Prepare(ctx context.Context, cfg aws.Config, apply func(*Plan) e
 	}
 	bucket := Bucket{Name: names.Bucket, Region: a.Region, Account: a.Account, Tags: a.Tags}
 	repository := Repository{Name: names.Repository, Region: a.Region, Account: a.Account, Tags: a.Tags}
-	for _, read := range []func(context.Context, aws.Config) (*Plan, error){bucket.Plan, repository.Plan} {
+	for _, read := range []func(context.Context, aws.Config) (*Plan, error){bucket.Plan, repository.optionalPlan} {
 		p, err := read(ctx, cfg)
 		if marked && (awscall.Status(err) == http.StatusForbidden || err == nil && p.Unknown) {
 			// Access was denied. That is harmless, because a marker file in the state bucket records that the storage is already set up.

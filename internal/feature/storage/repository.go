@@ -3,6 +3,7 @@ package storage
 import (
 	"context"
 	"fmt"
+	"net/http"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/ecr"
@@ -47,6 +48,16 @@ func (r Repository) Plan(ctx context.Context, cfg aws.Config) (*Plan, error) {
 		return nil
 	}
 	return p, p.read(ctx)
+}
+
+// optionalPlan is like Plan, but only warns if the endpoint does not implement ECR, as some emulators don't. File assets need no repository.
+func (r Repository) optionalPlan(ctx context.Context, cfg aws.Config) (*Plan, error) {
+	p, err := r.Plan(ctx, cfg)
+	if awscall.Status(err) != http.StatusNotImplemented {
+		return p, err
+	}
+	missing := Change{Problem: "the endpoint does not implement ECR, so container images can't be published", Action: "provide ECR if your stacks have images"}
+	return &Plan{Resource: "repository " + r.Name, Manual: []Change{missing}}, nil
 }
 
 func (c repositoryClient) create(ctx context.Context) error {

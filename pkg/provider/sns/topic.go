@@ -92,6 +92,10 @@ func classifyConflict(err error, what string) error {
 func findTopic(ctx context.Context, c *call) (direct.Found, error) {
 	arn := fmt.Sprintf("arn:%s:sns:%s:%s:%s", direct.Partition(c.Region), c.Region, c.Account, c.Text("TopicName"))
 	out, err := c.Client.ListTagsForResource(ctx, &sns.ListTagsForResourceInput{ResourceArn: &arn})
+	if err == nil && len(out.Tags) == 0 {
+		// Unlike AWS, LocalStack also returns an empty list for a topic that does not exist.
+		_, err = c.Client.GetTopicAttributes(ctx, &sns.GetTopicAttributesInput{TopicArn: &arn})
+	}
 	if err != nil {
 		return direct.Found{}, err
 	}
