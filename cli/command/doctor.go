@@ -39,9 +39,14 @@ It also checks that the control plane's sweep runs, and lists the events that co
 
 --self-test proves an installation. It asks, and then deploys, changes, rolls back and destroys a few empty SQS queues,
 both as the command line does and through an inbox. It prints the overhead of each run, or the admission rule that it needs.
+With --direct, it needs only the state bucket. It deploys one stack from this machine, and adds an empty bucket, a role, a
+function and a custom resource to the queues. It destroys its stacks also after a failure or one Ctrl-C.
 
 It exits with 1 if a check fails. Warnings alone are not a failure.`,
 		Example: `  slipway doctor
+
+  # Try your account with a small deploy that cleans up after itself
+  slipway doctor --self-test --direct
 
   # Try a new control plane with real deploys
   slipway doctor --self-test
@@ -55,7 +60,7 @@ It exits with 1 if a check fails. Warnings alone are not a failure.`,
 		fs.BoolVar(&f.PrintPolicy, "print-caller-policy", false, "print the IAM policy that callers of the control plane need")
 	})
 	grouped(cmd.Flags(), groupRun, func(fs *pflag.FlagSet) {
-		fs.BoolVar(&f.actions.SelfTest, "self-test", false, "deploy and destroy test stacks through the control plane")
+		fs.BoolVar(&f.actions.SelfTest, "self-test", false, "deploy and destroy small test stacks, through the control plane or with --direct")
 		fs.BoolVar(&f.actions.Retry, "retry-undelivered", false, "deliver the events in the control plane's dead-letter queue again")
 		fs.BoolVarP(&f.actions.Yes, "yes", "y", false, "don't ask")
 	})
@@ -70,11 +75,7 @@ func runDoctor(ctx context.Context, inv *invocation, f *doctorFlags) error {
 		return err
 	}
 	if f.actions.SelfTest || f.actions.Retry {
-		checks, err := doctorAction(ctx, inv, cfg, f.actions)
-		if err != nil {
-			return err
-		}
-		return printChecks(inv.streams, checks, inv.json)
+		return runDoctorAction(ctx, inv, cfg, f.actions)
 	}
 	if f.PrintPolicy {
 		d, err := descriptor.Read(ctx, ssm.NewFromConfig(cfg), inv.global.Plane)

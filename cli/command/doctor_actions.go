@@ -13,6 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/aws/descriptor"
 	"github.com/slipway-cdk/slipway/internal/feature/delivery"
 	"github.com/slipway-cdk/slipway/pkg/bootstrap"
+	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/doctor"
 	"github.com/slipway-cdk/slipway/pkg/objectstore/s3"
 	"github.com/slipway-cdk/slipway/pkg/remote"
@@ -22,7 +23,27 @@ import (
 // doctorActions are the flags that make the doctor command change something instead of running its usual checks.
 type doctorActions struct{ SelfTest, Retry, Yes bool }
 
+// runDoctorAction prints the results even if the action ends with an error, because they say what it has changed or left.
+func runDoctorAction(ctx context.Context, inv *invocation, cfg aws.Config, f doctorActions) error {
+	checks, err := doctorAction(ctx, inv, cfg, f)
+	if len(checks) == 0 && err != nil {
+		return err
+	}
+	verdict := printChecks(inv.streams, checks, inv.json)
+	if err != nil {
+		inv.streams.Diagnostics(diag.From(err))
+		verdict = exitError{exitFailed}
+	}
+	if errors.Is(context.Cause(ctx), errInterrupted) {
+		return exitError{exitInterrupted}
+	}
+	return verdict
+}
+
 func doctorAction(ctx context.Context, inv *invocation, cfg aws.Config, f doctorActions) ([]doctor.Check, error) {
+	if f.SelfTest && inv.global.Direct {
+		return directSelfTest(ctx, inv, f)
+	}
 	if err := reachable(ctx, cfg); err != nil {
 		return nil, err
 	}
@@ -34,35 +55,61 @@ func doctorAction(ctx context.Context, inv *invocation, cfg aws.Config, f doctor
 	if err != nil {
 		return nil, err
 	}
-	confirm := func(heading string) func([]string) error {
-		return func(items []string) error {
-			inv.streams.Notice("%s", heading)
-			for _, item := range items {
-				inv.streams.Notice("  %s", item)
-			}
-			if f.Yes {
-				return nil
-			}
-			return confirm(ctx, inv.streams, "Continue?")
-		}
-	}
 	events := delivery.Plane{Config: cfg, Descriptor: d}
 	if f.Retry {
-		return events.Retry(ctx, confirm("These events are delivered again. An upload among them starts a deploy."))
+		return events.Retry(ctx, f.confirm(ctx, inv, "These events are delivered again. An upload among them starts a deploy."))
 	}
 	plane, err := remote.Open(ctx, cfg, inv.global.Plane)
 	if err != nil {
 		return nil, err
 	}
-	test := &selftest.Test{
-		Plane: plane, Descriptor: d, Delivery: events, Principal: plane.Who, Caller: caller(inv.getenv), Clock: inv.clock,
-		State:    &s3.Store{Client: s3.NewClient(cfg, d.StateBucketRegion), Bucket: d.StateBucket, Owner: d.Account},
-		Uploads:  &s3.Store{Client: s3.NewClient(cfg, d.Region), Bucket: d.UploadsBucket, Owner: d.Account},
-		Progress: func(step string) { inv.streams.Notice("Self-test: %s", step) },
+	test := &selftest.ControlPlane{
+		Test: newSelfTest(inv, plane, d.Account, d.Region), Delivery: events, Principal: plane.Who,
+		State:   &s3.Store{Client: s3.NewClient(cfg, d.StateBucketRegion), Bucket: d.StateBucket, Owner: d.Account},
+		Uploads: &s3.Store{Client: s3.NewClient(cfg, d.Region), Bucket: d.UploadsBucket, Owner: d.Account},
 	}
 	// Ignore the error, because the self-test's first check reports an unreadable state bucket.
 	own, _ := descriptor.ReadInstalled(ctx, &state.Store{Objects: test.State, Prefix: inv.global.StatePrefix}, bootstrap.StackName(inv.global.Plane), d.Region)
 	test.Tags = own.Tags()
-	checks, err := test.Run(ctx, confirm("The self-test deploys, changes, rolls back and destroys these stacks of empty SQS queues in account "+d.Account+":"))
+	checks, err := test.Run(ctx, f.confirm(ctx, inv, "The self-test deploys, changes, rolls back and destroys these stacks of empty SQS queues in account "+d.Account+":"))
 	return checks, errors.Join(err, plane.Close())
+}
+
+func directSelfTest(ctx context.Context, inv *invocation, f doctorActions) (_ []doctor.Check, err error) {
+	b, err := inv.connect(ctx)
+	if err != nil {
+		return nil, err
+	}
+	defer b.close(&err)
+	if err := b.awaitSetupChecks(ctx); err != nil {
+		return nil, err
+	}
+	account, region, err := b.plane.Identity(ctx)
+	if err != nil {
+		return nil, err
+	}
+	test := &selftest.Direct{Test: newSelfTest(inv, b.plane, account, region)}
+	return test.Run(ctx, f.confirm(ctx, inv, "The self-test deploys, changes, rolls back and destroys this stack in account "+account+" in "+region+
+		". It has SQS queues, an empty bucket, a role without permissions, a function and a custom resource:"))
+}
+
+func newSelfTest(inv *invocation, plane Plane, account, region string) selftest.Test {
+	return selftest.Test{
+		Plane: plane, Account: account, Region: region, Caller: caller(inv.getenv), Clock: inv.clock,
+		Progress: func(step string) { inv.streams.Notice("Self-test: %s", step) },
+	}
+}
+
+// confirm returns a function that lists what an action affects below a heading, and asks for consent.
+func (f doctorActions) confirm(ctx context.Context, inv *invocation, heading string) func([]string) error {
+	return func(items []string) error {
+		inv.streams.Notice("%s", heading)
+		for _, item := range items {
+			inv.streams.Notice("  %s", item)
+		}
+		if f.Yes {
+			return nil
+		}
+		return confirm(ctx, inv.streams, "Continue?")
+	}
 }

@@ -14,7 +14,7 @@ import (
 
 // admitted checks that the admission policy (the rules for who may deploy which stacks) allows every deploy and destroy of the self-test
 // without an approval. If it does not, the result shows the rule to add.
-func (t *Test) admitted(ctx context.Context, submitted, uploaded string) finding.Check {
+func (t *ControlPlane) admitted(ctx context.Context, submitted, uploaded string) finding.Check {
 	c := finding.Check{Name: checkName + ": admission", Verdict: finding.Failed}
 	policy, err := admission.ReadPolicy(ctx, t.State)
 	if err != nil {
@@ -29,7 +29,7 @@ func (t *Test) admitted(ctx context.Context, submitted, uploaded string) finding
 		{Who: admission.Who{Inbox: Inbox}, Command: runlog.CommandDeploy, Stack: t.ref(uploaded)},
 		{Who: me, Command: runlog.CommandDestroy, Stack: t.ref(uploaded)},
 	} {
-		ask.Own = t.Descriptor.Account
+		ask.Own = t.Account
 		if i := slices.Index(policy.Explain(ask), ""); i < 0 || policy.Rules[i].Approval != nil {
 			c.Detail = fmt.Sprintf("no rule lets %s %s %s* without an approval", ask.Who, ask.Command, StackPrefix)
 			c.Next = "Make this the first rule of the admission policy, with `slipway policy put FILE`: " + t.rule(policy)
@@ -39,21 +39,21 @@ func (t *Test) admitted(ctx context.Context, submitted, uploaded string) finding
 	return finding.Check{Name: c.Name, Verdict: finding.OK, Detail: "the policy admits the test"}
 }
 
-func (t *Test) ref(stack string) runlog.StackRef {
-	return runlog.StackRef{Account: t.Descriptor.Account, Region: t.Descriptor.Region, Name: stack}
+func (t *ControlPlane) ref(stack string) runlog.StackRef {
+	return runlog.StackRef{Account: t.Account, Region: t.Region, Name: stack}
 }
 
 // rule returns, as JSON, the rule that the user must add to the admission policy to allow the self-test. The new rule needs an IAM role to
 // deploy with, so it copies the first role in the policy that belongs to the control plane's account. A placeholder replaces that role's
 // external ID.
-func (t *Test) rule(policy admission.Policy) string {
+func (t *ControlPlane) rule(policy admission.Policy) string {
 	rule := admission.Rule{
 		Name: checkName, Principals: []string{t.Principal}, Inboxes: []string{Inbox}, Stacks: []string{StackPrefix + "*"},
 		Commands: []string{string(runlog.CommandDeploy), string(runlog.CommandDestroy)},
 	}
 	for _, r := range policy.Rules {
 		for _, role := range r.Roles {
-			if rule.Roles == nil && strings.Contains(role.ARN, "::"+t.Descriptor.Account+":") {
+			if rule.Roles == nil && strings.Contains(role.ARN, "::"+t.Account+":") {
 				rule.Roles = []admission.Role{{ARN: role.ARN, SourceIdentity: role.SourceIdentity}}
 				if role.ExternalID != "" {
 					rule.Roles[0].ExternalID = "EXTERNAL_ID"

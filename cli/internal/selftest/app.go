@@ -23,6 +23,23 @@ const (
 	failing = `{"First": {"Type": "AWS::SQS::Queue", "Properties": {"DelaySeconds": 3}}, "Second": {"Type": "AWS::SQS::Queue"},
 		"Third": {"Type": "AWS::SQS::Queue", "DependsOn": "First"},
 		"Clash": {"Type": "AWS::SQS::Queue", "Properties": {"DelaySeconds": 4, "QueueName": {"Fn::GetAtt": ["Third", "QueueName"]}}}}`
+	// withHandler adds an empty bucket, and a custom resource with its function and a role without permissions. The function can't write
+	// logs, so it leaves no log group. The custom resource creates nothing and is retained, so that the cleanup does not depend on a handler
+	// that may be unable to respond.
+	withHandler = `{"First": {"Type": "AWS::SQS::Queue", "Properties": {"DelaySeconds": 2}}, "Second": {"Type": "AWS::SQS::Queue"},
+		"Bucket": {"Type": "AWS::S3::Bucket"},
+		"Role": {"Type": "AWS::IAM::Role", "Properties": {"AssumeRolePolicyDocument": {"Version": "2012-10-17",
+			"Statement": [{"Effect": "Allow", "Principal": {"Service": "lambda.amazonaws.com"}, "Action": "sts:AssumeRole"}]}}},
+		"Handler": {"Type": "AWS::Lambda::Function", "Properties": {"Runtime": "python3.13", "Handler": "index.handler", "Timeout": 30,
+			"Role": {"Fn::GetAtt": ["Role", "Arn"]}, "Code": {"ZipFile": {"Fn::Join": ["\n", [
+				"import json, urllib.request",
+				"def handler(event, context):",
+				"    body = {key: event[key] for key in ('StackId', 'RequestId', 'LogicalResourceId')}",
+				"    body.update(Status='SUCCESS', PhysicalResourceId='self-test')",
+				"    request = urllib.request.Request(event['ResponseURL'], json.dumps(body).encode(), {'Content-Type': ''}, method='PUT')",
+				"    urllib.request.urlopen(request, timeout=20).close()"]]}}}},
+		"Custom": {"Type": "Custom::SelfTest", "DeletionPolicy": "Retain",
+			"Properties": {"ServiceToken": {"Fn::GetAtt": ["Handler", "Arn"]}, "ServiceTimeout": 45}}}`
 )
 
 // writeApp writes a cloud assembly with one stack into a new directory. It stores the commit argument in the assembly's options file. When
@@ -35,7 +52,7 @@ func (t *Test) writeApp(stack, resources, commit string) (*assembly.Assembly, er
 	type object = map[string]any
 	for name, document := range map[string]any{
 		"manifest.json": object{"version": "36.0.0", "artifacts": object{stack: object{
-			"type": "aws:cloudformation:stack", "environment": "aws://" + t.Descriptor.Account + "/" + t.Descriptor.Region,
+			"type": "aws:cloudformation:stack", "environment": "aws://" + t.Account + "/" + t.Region,
 			"properties": object{"templateFile": "stack.template.json", "tags": collections.Merge(t.Tags)},
 		}}},
 		"stack.template.json": object{"Resources": json.RawMessage(resources)},

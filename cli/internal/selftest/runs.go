@@ -1,33 +1,25 @@
 package selftest
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"slices"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/feature/resume"
 	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
-	"github.com/slipway-cdk/slipway/pkg/objectstore/s3"
 	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
-
-// deliveryTimeout is how long to wait for an upload to start a run. A new bucket can take several minutes to start sending notifications.
-const deliveryTimeout = 5 * time.Minute
-
-// uploadKey returns the S3 key to which the self-test uploads its app. The key is always the same, because the control plane keeps a file
-// for every key that has triggered a deploy, and such files would accumulate.
-func uploadKey() string { return layout.InboxUpload.Key(Inbox, "app.zip") }
 
 func (t *Test) deploy(ctx context.Context, stack, resources string) (string, error) {
 	return t.submit(ctx, runlog.CommandDeploy, stack, resources)
 }
 
-// submit asks the control plane to deploy or destroy a stack, and returns the run's ID. It ignores the cancellation of ctx, so that the
+// submit starts to deploy or destroy a stack, and returns the run's ID. It ignores the cancellation of ctx, so that the
 // caller always learns the ID of a run that was started.
 func (t *Test) submit(ctx context.Context, command runlog.Command, stack, resources string) (string, error) {
 	asm, err := t.writeApp(stack, resources, "")
@@ -39,37 +31,6 @@ func (t *Test) submit(ctx context.Context, command runlog.Command, stack, resour
 	return t.Plane.Submit(ctx, asm, asm.Stacks, run.Submission{Command: command, Caller: t.Caller, Options: run.Options{WaitForLock: int(runTimeout.Seconds())}})
 }
 
-// upload puts a zipped cloud assembly into the inbox (an S3 prefix where each upload starts a deploy). It waits until the deploy has
-// started, and returns its run ID. It ignores the cancellation of ctx, so that the caller always learns that ID.
-func (t *Test) upload(ctx context.Context, stack, resources string) (string, error) {
-	ctx = context.WithoutCancel(ctx)
-	commit := randomHex()
-	asm, err := t.writeApp(stack, resources, commit)
-	if err != nil {
-		return "", err
-	}
-	archive, err := zipped(asm.Dir)
-	if err == nil {
-		_, err = t.Uploads.Put(ctx, uploadKey(), archive, objectstore.Condition{})
-	}
-	if err != nil {
-		return "", err
-	}
-	for deadline := t.Clock.Now().Add(deliveryTimeout); t.Clock.Now().Before(deadline); {
-		recent, err := t.Plane.Log().ListRuns(ctx, runlog.Filter{Limit: 100})
-		if err != nil {
-			return "", err
-		}
-		if i := slices.IndexFunc(recent, func(h runlog.Header) bool { return h.Audit != nil && h.Audit.Commit == commit }); i >= 0 {
-			return cmp.Or(recent[i].Root, recent[i].RunID), nil
-		}
-		if err := t.Clock.Sleep(ctx, 500*time.Millisecond); err != nil {
-			return "", err
-		}
-	}
-	return "", fmt.Errorf("the upload to %s was not admitted as a run within %.0f minutes", uploadKey(), deliveryTimeout.Minutes())
-}
-
 // await waits for a run to end and returns its summary. After a timeout or Ctrl-C, await cancels the run, because a run that kept going
 // could recreate the stack after the self-test has destroyed it.
 func (t *Test) await(ctx context.Context, runID string) (runlog.Header, error) {
@@ -78,6 +39,9 @@ func (t *Test) await(ctx context.Context, runID string) (runlog.Header, error) {
 	h, err := t.Plane.Wait(waiting, runID)
 	if err == nil {
 		return h, nil
+	}
+	if ctx.Err() != nil {
+		t.Progress("interrupted, and cleaning up; another Ctrl-C leaves the stack in your account")
 	}
 	cancelling, done := context.WithTimeout(context.WithoutCancel(ctx), time.Minute)
 	defer done()
@@ -89,7 +53,7 @@ func (t *Test) await(ctx context.Context, runID string) (runlog.Header, error) {
 
 // verify waits for the run that a self-test step has started, and checks that it had the expected result. It returns a text that says how
 // long the run took.
-func (t *Test) verify(ctx context.Context, runID string, s step, began time.Time) (string, error) {
+func (t *Test) verify(ctx context.Context, runID string, r route, s step, began time.Time) (string, error) {
 	h, err := t.await(ctx, runID)
 	if err != nil {
 		return "", err
@@ -103,6 +67,9 @@ func (t *Test) verify(ctx context.Context, runID string, s step, began time.Time
 	fails := s.want.Failed > 0
 	if h.Counts != s.want || rolledBack != fails || (h.Result == runlog.ResultSucceeded) == fails {
 		return "", fmt.Errorf("%w; it counts %+v, and should count %+v", unexpected(h), h.Counts, s.want)
+	}
+	if !r.modelled {
+		return fmt.Sprintf("%.1f s", took.Seconds()), nil
 	}
 	detail := fmt.Sprintf("%.1f s, with an overhead of %.1f s", took.Seconds(), max(took-busy(events), 0).Seconds())
 	if s.model > 0 {
@@ -142,38 +109,29 @@ func busy(events []runlog.Event) (total time.Duration) {
 	return total
 }
 
-// remove deletes the uploaded archives, so that a delayed S3 event can't start another deploy. It then destroys the stack, and deletes the
-// stack's history.
-func (t *Test) remove(ctx context.Context, stack string) error {
-	return errors.Join(erase(ctx, t.Uploads, uploadKey()), t.destroy(ctx, stack))
-}
-
-func (t *Test) destroy(ctx context.Context, stack string) error {
-	id, err := t.submit(ctx, runlog.CommandDestroy, stack, changed)
-	if err != nil {
+// destroy destroys a route's stack, and deletes the stack's history. With --direct, it starts over if the machine was offline or asleep.
+func (t *Test) destroy(ctx context.Context, r route) error {
+	var h runlog.Header
+	err := resume.Repeat(ctx, t.Plane, func() error {
+		id, err := t.submit(ctx, runlog.CommandDestroy, r.stack, changed)
+		if err == nil {
+			h, err = t.await(ctx, id)
+		}
 		return err
-	}
-	h, err := t.await(ctx, id)
+	})
 	if err != nil {
 		return err
 	}
 	if h.Result != runlog.ResultSucceeded {
 		return unexpected(h)
 	}
-	left, err := t.State.List(ctx, layout.State.Prefix(layout.DefaultPrefix, stack))
+	state := r.state()
+	left, err := state.List(ctx, layout.State.Prefix(r.statePrefix, r.stack))
 	if slices.ContainsFunc(left, func(info objectstore.Info) bool { return layout.State.Matches(info.Key) }) {
 		return errors.New("the destroy has left the stack's state")
 	}
 	for _, info := range left {
-		err = errors.Join(err, t.State.Delete(ctx, info.Key, objectstore.Condition{}))
-	}
-	return err
-}
-
-func erase(ctx context.Context, bucket *s3.Store, key string) error {
-	versions, err := bucket.Versions(ctx, key)
-	for _, v := range versions {
-		err = errors.Join(err, bucket.DeleteVersion(ctx, key, v.ID))
+		err = errors.Join(err, state.Delete(ctx, info.Key, objectstore.Condition{}))
 	}
 	return err
 }

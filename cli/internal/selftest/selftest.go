@@ -1,20 +1,19 @@
-// Package selftest verifies that a control plane works in its account. It deploys, updates, rolls back and destroys two small stacks. One
-// stack is submitted in the same way as by the CLI, and the other is uploaded to an inbox.
+// Package selftest verifies that Slipway works in an account, through a control plane or with --direct. It deploys, updates, rolls back and
+// destroys small stacks.
 package selftest
 
 import (
 	"context"
 	"crypto/rand"
+	"errors"
 	"fmt"
 	"os"
 	"slices"
 	"time"
 
-	"github.com/slipway-cdk/slipway/internal/aws/descriptor"
-	"github.com/slipway-cdk/slipway/internal/feature/delivery"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/doctor/finding"
-	"github.com/slipway-cdk/slipway/pkg/objectstore/s3"
+	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/plane"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
@@ -22,27 +21,20 @@ import (
 const (
 	// StackPrefix is the name prefix of the self-test's stacks.
 	StackPrefix = "SlipwaySelfTest-"
-	// Inbox is the name of the self-test's inbox (an S3 prefix where each uploaded assembly starts a deploy).
-	Inbox = "self-test"
 
 	checkName = "self-test"
 	// runTimeout is how long one run may take.
 	runTimeout = 10 * time.Minute
-	// sweepTimeout is slightly longer than the time between two invocations of the janitor, a scheduled Lambda function that recovers
-	// interrupted runs.
-	sweepTimeout = 6 * time.Minute
 )
 
-// Test is one self-test. It needs an administrator's credentials.
+// Test is the part of a self-test that is the same in every mode. ControlPlane and Direct embed it.
 type Test struct {
-	Plane      plane.Plane
-	Descriptor descriptor.Descriptor
-	Delivery   delivery.Plane
-	// State is the control plane's S3 bucket for the state of stacks, and Uploads is its bucket for uploaded cloud assemblies.
-	State, Uploads *s3.Store
-	// Principal and Caller both identify the person who runs the self-test. Principal is the aws:userid, and Caller has the form user@host.
-	Principal, Caller string
-	// Tags are applied to the SQS queues that the self-test creates.
+	Plane plane.Plane
+	// Account and Region are where the stacks go.
+	Account, Region string
+	// Caller identifies the person who runs the self-test, in the form user@host.
+	Caller string
+	// Tags are applied to the resources that the self-test creates.
 	Tags     map[string]string
 	Clock    clock.Clock
 	Progress func(string)
@@ -56,58 +48,41 @@ type step struct {
 	name      string
 	resources string
 	want      runlog.Counts
+	// manages names the kinds of resources for which the step needs permissions.
+	manages string
 	// model is the expected overhead of the control plane for this step, in seconds, assuming warm Lambda functions. The number comes from
 	// the most similar scenario in docs/maintainers/performance.md. It is 0 if no scenario there is similar.
 	model int
 }
 
-func steps() []step {
+func queueSteps() []step {
+	const queues = "SQS queues"
 	return []step{
-		{"deploy", created, runlog.Counts{Created: 2}, 4},
-		{"change", changed, runlog.Counts{Updated: 1, Unchanged: 1}, 4},
-		{"rollback", failing, runlog.Counts{Created: 1, Updated: 1, Unchanged: 1, Failed: 1}, 0},
+		{"deploy", created, runlog.Counts{Created: 2}, queues, 4},
+		{"change", changed, runlog.Counts{Updated: 1, Unchanged: 1}, queues, 4},
+		{"rollback", failing, runlog.Counts{Created: 1, Updated: 1, Unchanged: 1, Failed: 1}, queues, 0},
 		// This step deploys the version from before the failed step again. If nothing changes, the rollback has restored the stack.
-		{"no change", changed, runlog.Counts{Unchanged: 2}, 2},
+		{"no change", changed, runlog.Counts{Unchanged: 2}, queues, 2},
 	}
 }
 
-// route is one of two ways to start a deploy: submitting it as the CLI does, or uploading the cloud assembly to a watched S3 prefix.
+// starter starts a deploy of a stack.
+type starter func(ctx context.Context, stack, resources string) (runID string, err error)
+
+// route is one way to start deploys, with the stack and the steps that test it.
 type route struct {
 	name, stack string
-	start       func(ctx context.Context, stack, resources string) (runID string, err error)
-}
-
-// Run performs the self-test. Before changing anything, it calls the confirm callback, and stops if that returns an error. It cleans up
-// even if ctx is cancelled.
-func (t *Test) Run(ctx context.Context, confirm func(stacks []string) error) (_ []finding.Check, err error) {
-	routes := []route{{"command line", StackPrefix + randomHex(), t.deploy}, {"inbox", StackPrefix + randomHex(), t.upload}}
-	stacks := []string{routes[0].stack, routes[1].stack}
-	t.checks = []finding.Check{t.admitted(ctx, stacks[0], stacks[1])}
-	for _, rule := range t.Delivery.CheckRules(ctx) {
-		if rule.Verdict == finding.Warning {
-			t.require(rule)
-		}
-	}
-	if t.failed() {
-		return t.checks, nil
-	}
-	if err := confirm(stacks); err != nil {
-		return nil, err
-	}
-	if t.dir, err = os.MkdirTemp("", "slipway-self-test-"); err != nil {
-		return nil, err
-	}
-	defer os.RemoveAll(t.dir)
-	deadline := t.Clock.Now().Add(sweepTimeout)
-	for _, r := range routes {
-		if !t.failed() {
-			t.runLifecycle(ctx, r)
-		}
-	}
-	if !t.failed() {
-		t.require(t.awaitSweep(ctx, deadline))
-	}
-	return t.checks, nil
+	steps       []step
+	start       starter
+	// stop, if set, makes sure that no further deploy starts.
+	stop func(context.Context) error
+	// state returns the state bucket, in which the stack's keys begin with statePrefix.
+	state       func() objectstore.Store
+	statePrefix string
+	// deployer names the identity that creates the resources, as the subject of a sentence.
+	deployer string
+	// modelled is true if the overhead of the route's runs can be compared with step.model.
+	modelled bool
 }
 
 func randomHex() string {
@@ -129,44 +104,63 @@ func (t *Test) require(c finding.Check) {
 	t.checks = append(t.checks, c)
 }
 
-// runLifecycle runs the steps on a stack until one fails, and then destroys the stack.
+// runRoutes tests one route after another, until one fails.
+func (t *Test) runRoutes(ctx context.Context, routes ...route) (err error) {
+	if t.dir, err = os.MkdirTemp("", "slipway-self-test-"); err != nil {
+		return err
+	}
+	defer os.RemoveAll(t.dir)
+	for _, r := range routes {
+		if !t.failed() {
+			t.runLifecycle(ctx, r)
+		}
+	}
+	return nil
+}
+
+// runLifecycle runs the steps on a stack until one fails or ctx ends, and then destroys the stack.
 func (t *Test) runLifecycle(ctx context.Context, r route) {
-	for _, s := range steps() {
-		name := r.name + ", " + s.name
-		t.Progress(name)
-		began := t.Clock.Now()
-		id, err := r.start(ctx, r.stack, s.resources)
-		var detail string
-		if err == nil {
-			detail, err = t.verify(ctx, id, s, began)
+	for _, s := range r.steps {
+		if !t.failed() {
+			t.require(t.runStep(ctx, r, s))
 		}
-		if err != nil {
-			t.require(finding.Check{Name: name, Detail: err.Error(), Next: diagnose(id)})
-			break
-		}
-		t.require(finding.Check{Name: name, Verdict: finding.OK, Detail: detail})
 	}
 	c := finding.Check{Name: r.name + ", destroy", Verdict: finding.OK, Detail: "stack " + r.stack + " and its state are deleted"}
 	t.Progress(c.Name)
-	if err := t.remove(context.WithoutCancel(ctx), r.stack); err != nil {
-		c = finding.Check{Name: c.Name, Detail: err.Error(), Next: "If the stack remains, run `slipway destroy " + r.stack + " --from-state`."}
+	ctx = context.WithoutCancel(ctx)
+	var stopping error
+	if r.stop != nil {
+		stopping = r.stop(ctx)
+	}
+	if err := errors.Join(stopping, t.destroy(ctx, r)); err != nil {
+		c = finding.Check{Name: c.Name, Detail: err.Error(), Next: "If the stack remains, run " + destroyCommand(r.stack, t.Region) + "."}
 	}
 	t.require(c)
 }
 
-func diagnose(runID string) string {
-	if runID == "" {
-		return "`slipway doctor` checks your permissions, and lists undelivered events."
+func (t *Test) runStep(ctx context.Context, r route, s step) finding.Check {
+	c := finding.Check{Name: r.name + ", " + s.name, Verdict: finding.OK}
+	interrupted := finding.Check{Name: c.Name, Detail: "the test was interrupted"}
+	if ctx.Err() != nil {
+		return interrupted
 	}
-	return "Run `slipway diagnose " + runID + "`. The execution role must be allowed to manage SQS queues."
+	t.Progress(c.Name)
+	began := t.Clock.Now()
+	id, err := r.start(ctx, r.stack, s.resources)
+	if err == nil {
+		c.Detail, err = t.verify(ctx, id, r, s, began)
+	}
+	switch {
+	case err == nil:
+		return c
+	case ctx.Err() != nil:
+		return interrupted
+	case id == "":
+		return finding.Check{Name: c.Name, Detail: err.Error(), Next: "Run `slipway doctor`, which checks your setup and your permissions."}
+	}
+	return finding.Check{Name: c.Name, Detail: err.Error(), Next: "Run `slipway diagnose " + id + "`. " + r.deployer + " must be allowed to manage " + s.manages + "."}
 }
 
-func (t *Test) awaitSweep(ctx context.Context, deadline time.Time) finding.Check {
-	t.Progress("looking for a sweep, which runs every five minutes")
-	for {
-		c := t.Delivery.CheckSweep(ctx, t.Clock.Now())
-		if c.Verdict != finding.Warning || t.Clock.Now().After(deadline) || t.Clock.Sleep(ctx, 5*time.Second) != nil {
-			return c
-		}
-	}
+func destroyCommand(stack, region string) string {
+	return "`slipway destroy " + stack + " --from-state --region " + region + "`"
 }

@@ -1,0 +1,127 @@
+package selftest
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/slipway-cdk/slipway/internal/feature/delivery"
+	"github.com/slipway-cdk/slipway/internal/model/layout"
+	"github.com/slipway-cdk/slipway/pkg/doctor/finding"
+	"github.com/slipway-cdk/slipway/pkg/objectstore"
+	"github.com/slipway-cdk/slipway/pkg/objectstore/s3"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+)
+
+const (
+	// Inbox is the name of the self-test's inbox (an S3 prefix where each uploaded assembly starts a deploy).
+	Inbox = "self-test"
+
+	// deliveryTimeout is how long to wait for an upload to start a run. A new bucket can take several minutes to start sending notifications.
+	deliveryTimeout = 5 * time.Minute
+	// sweepTimeout is slightly longer than the time between two invocations of the janitor, a scheduled Lambda function that recovers
+	// interrupted runs.
+	sweepTimeout = 6 * time.Minute
+)
+
+// ControlPlane is the self-test of a control plane. One of its stacks is submitted in the same way as by the CLI, and the other is uploaded
+// to an inbox. It needs an administrator's credentials.
+type ControlPlane struct {
+	Test
+	Delivery delivery.Plane
+	// State is the control plane's S3 bucket for the state of stacks, and Uploads is its bucket for uploaded cloud assemblies.
+	State, Uploads *s3.Store
+	// Principal is the aws:userid of the person who runs the self-test.
+	Principal string
+}
+
+// Run performs the self-test. Before changing anything, it calls the confirm callback, and stops if that returns an error. It cleans up
+// even if ctx is cancelled.
+func (t *ControlPlane) Run(ctx context.Context, confirm func(stacks []string) error) ([]finding.Check, error) {
+	submitted, uploaded := t.route("command line", t.deploy), t.route("inbox", t.upload)
+	// The uploaded archives are deleted first, so that a delayed S3 event can't start another deploy.
+	uploaded.stop = func(ctx context.Context) error { return erase(ctx, t.Uploads, uploadKey()) }
+	t.checks = []finding.Check{t.admitted(ctx, submitted.stack, uploaded.stack)}
+	for _, rule := range t.Delivery.CheckRules(ctx) {
+		if rule.Verdict == finding.Warning {
+			t.require(rule)
+		}
+	}
+	if t.failed() {
+		return t.checks, nil
+	}
+	if err := confirm([]string{submitted.stack, uploaded.stack}); err != nil {
+		return nil, err
+	}
+	deadline := t.Clock.Now().Add(sweepTimeout)
+	if err := t.runRoutes(ctx, submitted, uploaded); err != nil {
+		return nil, err
+	}
+	if !t.failed() {
+		t.require(t.awaitSweep(ctx, deadline))
+	}
+	return t.checks, nil
+}
+
+func (t *ControlPlane) route(name string, start starter) route {
+	return route{
+		name: name, stack: StackPrefix + randomHex(), steps: queueSteps(), start: start,
+		state: func() objectstore.Store { return t.State }, statePrefix: layout.DefaultPrefix, deployer: "The execution role", modelled: true,
+	}
+}
+
+// uploadKey returns the S3 key to which the self-test uploads its app. The key is always the same, because the control plane keeps a file
+// for every key that has triggered a deploy, and such files would accumulate.
+func uploadKey() string { return layout.InboxUpload.Key(Inbox, "app.zip") }
+
+// upload puts a zipped cloud assembly into the inbox (an S3 prefix where each upload starts a deploy). It waits until the deploy has
+// started, and returns its run ID. It ignores the cancellation of ctx, so that the caller always learns that ID.
+func (t *ControlPlane) upload(ctx context.Context, stack, resources string) (string, error) {
+	ctx = context.WithoutCancel(ctx)
+	commit := randomHex()
+	asm, err := t.writeApp(stack, resources, commit)
+	if err != nil {
+		return "", err
+	}
+	archive, err := zipped(asm.Dir)
+	if err == nil {
+		_, err = t.Uploads.Put(ctx, uploadKey(), archive, objectstore.Condition{})
+	}
+	if err != nil {
+		return "", err
+	}
+	for deadline := t.Clock.Now().Add(deliveryTimeout); t.Clock.Now().Before(deadline); {
+		recent, err := t.Plane.Log().ListRuns(ctx, runlog.Filter{Limit: 100})
+		if err != nil {
+			return "", err
+		}
+		if i := slices.IndexFunc(recent, func(h runlog.Header) bool { return h.Audit != nil && h.Audit.Commit == commit }); i >= 0 {
+			return cmp.Or(recent[i].Root, recent[i].RunID), nil
+		}
+		if err := t.Clock.Sleep(ctx, 500*time.Millisecond); err != nil {
+			return "", err
+		}
+	}
+	return "", fmt.Errorf("the upload to %s was not admitted as a run within %.0f minutes", uploadKey(), deliveryTimeout.Minutes())
+}
+
+func (t *ControlPlane) awaitSweep(ctx context.Context, deadline time.Time) finding.Check {
+	t.Progress("looking for a sweep, which runs every five minutes")
+	for {
+		c := t.Delivery.CheckSweep(ctx, t.Clock.Now())
+		if c.Verdict != finding.Warning || t.Clock.Now().After(deadline) || t.Clock.Sleep(ctx, 5*time.Second) != nil {
+			return c
+		}
+	}
+}
+
+func erase(ctx context.Context, bucket *s3.Store, key string) error {
+	versions, err := bucket.Versions(ctx, key)
+	for _, v := range versions {
+		err = errors.Join(err, bucket.DeleteVersion(ctx, key, v.ID))
+	}
+	return err
+}
