@@ -135,6 +135,13 @@ func (g *guard) authorize(r *http.Request, body []byte, function string, c *Call
 			return func(int) *denial { return no }
 		}
 	}
+	if s, _ := calls.SignatureOf(r); err == nil && !signed && presigned(r) && accountID.MatchString(s.AccessKey) {
+		// An account's administrator has the account ID as access key. No policy limits its URLs, but they expire.
+		by = caller{account: s.AccessKey}
+		late := g.checkExpiry(r, by)
+		moveSignatureToHeader(r, by)
+		return func(int) *denial { return late }
+	}
 	if !signed {
 		return pass
 	}
