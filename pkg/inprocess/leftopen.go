@@ -3,6 +3,7 @@ package inprocess
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/slipway-cdk/slipway/pkg/asl"
 	"github.com/slipway-cdk/slipway/pkg/clock"
@@ -16,7 +17,7 @@ import (
 // succeeds starts none, even if the write that closes its run was lost. If this process is not recovering anything, nobody would close
 // the run, so awaitClose recovers it or returns an error.
 func (p *Plane) awaitClose(ctx context.Context, runID string) (runlog.Header, error) {
-	idle, recovered := false, false
+	var idle, recovered bool
 	for n := 1; ; n++ {
 		h, err := p.Engine.Log.Header(ctx, runID)
 		if err != nil || h.Status == runlog.StatusClosed {
@@ -44,7 +45,7 @@ func (p *Plane) awaitClose(ctx context.Context, runID string) (runlog.Header, er
 			recovered = true
 		case n%10 == 0:
 			// The header is read again after this check, because a recovery may have closed the run in between.
-			idle = !p.isRecovering(ctx)
+			idle, err = p.recoversNothing(ctx)
 		default:
 			err = clock.Real{}.Sleep(ctx, p.poll())
 		}
@@ -54,16 +55,12 @@ func (p *Plane) awaitClose(ctx context.Context, runID string) (runlog.Header, er
 	}
 }
 
-// isRecovering reports whether this process may be executing the recovery state machine.
-func (p *Plane) isRecovering(ctx context.Context) bool {
+// recoversNothing reports whether this process is not executing the recovery state machine.
+func (p *Plane) recoversNothing(ctx context.Context) (bool, error) {
 	running, err := p.executor.Store.List(ctx, asl.Query{Machine: recoveryMachine, Status: asl.StatusRunning, Holder: p.Holder.Name()})
 	if err != nil {
-		return true
+		return false, fmt.Errorf("looking for a recovery: %w", p.abandonCause(err))
 	}
-	for _, x := range running {
-		if p.executor.Carries(x.ARN) { // The store still shows an execution as running if its end could not be written.
-			return true
-		}
-	}
-	return false
+	// The store still shows an execution as running if its end could not be written.
+	return !slices.ContainsFunc(running, func(x asl.Execution) bool { return p.executor.Carries(x.ARN) }), nil
 }

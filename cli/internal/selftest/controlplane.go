@@ -41,7 +41,8 @@ type ControlPlane struct {
 // Run performs the self-test. Before changing anything, it calls the confirm callback, and stops if that returns an error. It cleans up
 // even if ctx is cancelled.
 func (t *ControlPlane) Run(ctx context.Context, confirm func(stacks []string) error) ([]finding.Check, error) {
-	submitted, uploaded := t.route("command line", t.deploy), t.route("inbox", t.upload)
+	submitted := t.route("command line", t.deploy)
+	uploaded := t.route("inbox", t.upload)
 	// The uploaded archives are deleted first, so that a delayed S3 event can't start another deploy.
 	uploaded.stop = func(ctx context.Context) error { return erase(ctx, t.Uploads, uploadKey()) }
 	t.checks = []finding.Check{t.admitted(ctx, submitted.stack, uploaded.stack)}

@@ -49,7 +49,8 @@ func (d *Direct) reportLeftovers(ctx context.Context, r route) error {
 	}
 	for _, file := range files {
 		for _, entry := range []*layout.Entry{layout.State, layout.StackLock} {
-			stack, region := entry.Value(file.Key, "stack"), entry.Value(file.Key, "region")
+			stack := entry.Value(file.Key, "stack")
+			region := entry.Value(file.Key, "region")
 			c := finding.Check{
 				Name: checkName + ": earlier test", Verdict: finding.Warning, Detail: "stack " + stack + " in " + region + " has not been destroyed",
 				Next: "Unless that test is still running, run " + destroyCommand(stack, region) + ".",

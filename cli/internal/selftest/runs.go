@@ -65,6 +65,9 @@ func (t *Test) verify(ctx context.Context, runID string, r route, s step, began 
 	}
 	rolledBack := slices.ContainsFunc(events, func(e runlog.Event) bool { return e.Type == runlog.RollbackStarted })
 	fails := s.want.Failed > 0
+	if !fails && h.Result != runlog.ResultSucceeded {
+		return "", unexpected(h)
+	}
 	if h.Counts != s.want || rolledBack != fails || (h.Result == runlog.ResultSucceeded) == fails {
 		return "", fmt.Errorf("%w; it counts %+v, and should count %+v", unexpected(h), h.Counts, s.want)
 	}
