@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
+	"github.com/slipway-cdk/slipway/internal/feature/timeline"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -15,6 +16,13 @@ func TestAnApprovalOfARunMustNameItsPlan(t *testing.T) {
 	w := newWorld(t, true)
 	for _, body := range []string{"", `{"verdict":"approve"}`, `{"digest":"d"}`, `{"verdict":"maybe","digest":"d"}`} {
 		w.expect(http.StatusBadRequest, "POST /api/runs/r/decision "+body, "")
+	}
+}
+
+func TestARunThatOnlyPublishesAssetsIsNotCalledADeploy(t *testing.T) {
+	h := runlog.Header{Command: runlog.CommandDeploy, Audit: &runlog.Audit{Options: []string{"assetsOnly"}}}
+	if got := headingOf(&timeline.Run{Header: h}, h).Command; got != "publish-assets" {
+		t.Errorf("the run is called %s, want publish-assets", got)
 	}
 }
 

@@ -100,7 +100,8 @@ func purposeOf(h runlog.Header) purpose {
 // headingOf returns the summary of the run h for the web page. root describes the deployment that h belongs to.
 func headingOf(h *timeline.Run, root runlog.Header) heading {
 	out := heading{
-		ID: h.RunID, Parent: h.Parent, Command: h.Command, Standing: h.DisplayStatus(), Stack: h.Stack, Owner: h.Owner, Purpose: purposeOf(root),
+		ID: h.RunID, Parent: h.Parent, Command: runlog.Command(audit.CommandName(h.Command, root.Audit)),
+		Standing: h.DisplayStatus(), Stack: h.Stack, Owner: h.Owner, Purpose: purposeOf(root),
 		Start: millis(h.CreatedAt), Opened: millis(h.StartedAt), End: millis(h.FinishedAt), Counts: h.Counts, Failure: h.Failure,
 	}
 	if a := root.Audit; a != nil {
