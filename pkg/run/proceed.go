@@ -2,6 +2,7 @@ package run
 
 import (
 	"context"
+	"fmt"
 	"sync"
 	"time"
 
@@ -13,6 +14,10 @@ import (
 // proceedFor is how long an invocation of the planner keeps beginning further steps. A step that begins later gets an invocation of its
 // own, so that it has all of the function's time.
 const proceedFor = 20 * time.Second
+
+// maxEnds limits how often one invocation passes through the end of an inline run. The last steps of a deployment have no time limit, so a
+// deployment whose header can no longer be written, as after a takeover, would otherwise repeat its last decision forever.
+const maxEnds = 5
 
 // proceeded is the planner's response to a payload with PlannerInput.Proceed.
 type proceeded struct {
@@ -86,6 +91,7 @@ func (e *Engine) proceed(ctx context.Context, in PlannerInput) (proceeded, error
 	inv.base = ctx
 	began := e.Clock.Now()
 	var closed []Ended
+	ends := map[string]int{}
 	// The state machine must not get a step of the deployment after its inline run, because the execution may be that run's successor.
 	finishing := false
 	for {
@@ -110,6 +116,9 @@ func (e *Engine) proceed(ctx context.Context, in PlannerInput) (proceeded, error
 		case s.Kind == step.Ended && in.Action == ActionAdmit: // a query
 			return proceeded{Step: s}, nil
 		case s.Kind == step.Ended || s.Kind == step.Refused:
+			if ends[s.RunID]++; ends[s.RunID] > maxEnds {
+				return proceeded{}, fmt.Errorf("run %s has ended, but its deployment can't record that", s.RunID)
+			}
 			closed = append(closed, Ended{RunID: s.RunID, Result: string(resultOf(h, s))})
 			if !h.Inline {
 				return proceeded{Step: s, Stack: h.Stack.Name, Result: string(resultOf(h, s)), Closed: closed}, nil

@@ -1,6 +1,7 @@
 package run_test
 
 import (
+	"context"
 	"slices"
 	"strings"
 	"testing"
@@ -168,4 +169,34 @@ func TestAnInlineRunIsAliveAsLongAsItsDeploymentsExecution(t *testing.T) {
 		t.Errorf("a second deploy has failed with %+v", h.Failure)
 	}
 	w.succeeded(w.finish(m))
+}
+
+// takenOver is a run log in which a deployment's header can't record a decision.
+type takenOver struct{ runlog.Store }
+
+func (s takenOver) UpdateHeader(ctx context.Context, h runlog.Header) (runlog.Header, error) {
+	if h.Kind == runlog.KindDeployment && h.Decision > 0 {
+		return runlog.Header{}, runlog.ErrConflict
+	}
+	return s.Store.UpdateHeader(ctx, h)
+}
+
+func TestADeploymentThatCannotRecordItsDecisionDoesNotRepeatItForever(t *testing.T) {
+	w := newWorld(t)
+	m := w.proceeding(only(one("A", showing("x"))))
+	w.engine.Log = takenOver{w.engine.Log}
+	for range 5 {
+		s, err := m.plan()
+		if err != nil {
+			if !strings.Contains(err.Error(), "its deployment can't record that") {
+				t.Errorf("the planner has failed for another reason: %v", err)
+			}
+			return
+		}
+		m.follow(s)
+		for len(m.items) > 0 {
+			m.step()
+		}
+	}
+	t.Error("the planner has not failed")
 }
