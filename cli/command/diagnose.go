@@ -14,16 +14,18 @@ import (
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/feature/diagnosis"
 	"github.com/slipway-cdk/slipway/internal/feature/timeline"
+	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
 func newDiagnose(inv *invocation) *cobra.Command {
+	var share string
 	cmd := &cobra.Command{
 		Use:   "diagnose [RUN]",
 		Short: "Explain why a run failed, and what to do",
 		Long: `Diagnose shows the root cause of a failed run: the construct, the line of the app that creates it, the error from AWS,
-and the next command to run. For every operation of the run, use "slipway runs show" or "slipway events".
+the last requests, and the next command to run. For every operation of the run, use "slipway runs show" or "slipway events".
 With your own credentials, it also fetches the log of a failed handler, the reason and log of a stopped ECS task, and
 the decoded message of an EC2 authorization failure. Diagnose changes nothing, and exits with 0 whatever it finds.
 
@@ -33,16 +35,20 @@ your latest deploy, destroy, rollback or failed run, or somebody else's if you h
 Source lines come from the CDK. It records them for TypeScript and JavaScript (older versions need CDK_DEBUG=true),
 and for Python with JSII_HOST_STACK_TRACES=1. It records none for Go.`,
 		Example: `  slipway diagnose --local
-  slipway diagnose guestbook-web --json --local`,
+  slipway diagnose guestbook-web --json --local
+  slipway diagnose --share report.json --direct`,
 		Args:              optionalRun,
 		ValidArgsFunction: completeRuns(inv),
-		RunE:              func(cmd *cobra.Command, args []string) error { return runDiagnose(cmd.Context(), inv, args) },
+		RunE:              func(cmd *cobra.Command, args []string) error { return runDiagnose(cmd.Context(), inv, args, share) },
 	}
+	grouped(cmd.Flags(), groupOutput, func(fs *pflag.FlagSet) {
+		fs.StringVar(&share, "share", "", "save a bug report in `FILE`, without account IDs, names or values")
+	})
 	jsonFlag(cmd, new(bool), "print one JSON document")
 	return cmd
 }
 
-func runDiagnose(ctx context.Context, inv *invocation, args []string) (err error) {
+func runDiagnose(ctx context.Context, inv *invocation, args []string, share string) (err error) {
 	b, err := inv.connect(ctx)
 	if err != nil {
 		return err
@@ -62,11 +68,28 @@ func runDiagnose(ctx context.Context, inv *invocation, args []string) (err error
 	reader := b.diagnosisReader()
 	report := reader.Diagnose(c)
 	reader.AddEvidence(ctx, report.Causes)
+	if share != "" {
+		if err := saveJSON(share, diagnosis.NewBugReport(releaseName(), modeName(b.global), c, report)); err != nil {
+			return diag.Errorf("the report can't be saved", err.Error()).WithCode("file_not_written")
+		}
+		defer inv.streams.Notice("Saved %s, which has no account IDs, names or values.", share)
+	}
 	if inv.json {
 		return views.WriteJSON(inv.streams.Out, report)
 	}
 	inv.streams.Diagnosis(report)
 	return nil
+}
+
+// modeName returns the mode as a bug report names it.
+func modeName(g *globalFlags) string {
+	switch {
+	case g.Local:
+		return "local"
+	case g.Direct:
+		return "direct"
+	}
+	return "control-plane"
 }
 
 func optionalRun(cmd *cobra.Command, args []string) error {

@@ -54,10 +54,16 @@ func (s *Streams) diagnosedCause(head string, c diagnosis.Cause) {
 	part("account", c.Account)
 	if c.ServiceError != nil {
 		part("error", texts.JoinNonEmpty(": ", c.ServiceError.Code, c.ServiceError.Message))
+		part("call", c.ServiceError.Call)
 		part("request", c.ServiceError.RequestID)
 	}
 	if c.Attempts > 1 {
 		part("attempts", fmt.Sprint(c.Attempts))
+	}
+	label := "requests:"
+	for _, r := range c.Requests { // A request is not wrapped, so that it has the form of the request log.
+		fmt.Fprintln(s.Out, "  "+p.dim(pad(label, labels))+Clean(r.String()))
+		label = ""
 	}
 	part("why", s.hint(c.Detail))
 	for _, e := range c.Evidence {

@@ -186,8 +186,12 @@ func errorLines(err *runlog.OpError) string {
 	if code := cmp.Or(err.Code, string(err.Kind)); code != "" {
 		text = code + ": " + text
 	}
+	source := err.Call
 	if err.RequestID != "" {
-		text += " (request " + err.RequestID + ")"
+		source = texts.JoinNonEmpty(", ", source, "request "+err.RequestID)
+	}
+	if source != "" {
+		text += " (" + source + ")"
 	}
 	return text
 }

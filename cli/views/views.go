@@ -12,6 +12,7 @@ import (
 
 	"golang.org/x/term"
 
+	"github.com/slipway-cdk/slipway/internal/aws/requestlog"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
@@ -114,7 +115,8 @@ func NewStreams(in, out, errs *os.File, getenv func(string) string) *Streams {
 		}
 	}
 	s := &Streams{Out: stream(out), Err: stream(errs), In: in, InTerminal: term.IsTerminal(int(in.Fd()))}
-	s.Live = s.Err.Terminal && !dumb && !ci && enableEscapes(errs)
+	logged := requestlog.Enabled(getenv) // The live display would overwrite the logged requests.
+	s.Live = s.Err.Terminal && !dumb && !ci && !logged && enableEscapes(errs)
 	if !s.Out.Terminal {
 		s.Out.Writer = &pipeWriter{to: out}
 	}

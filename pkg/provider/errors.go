@@ -50,6 +50,8 @@ type Error struct {
 	Code      string
 	Message   string
 	RequestID string
+	// Call names the API call that has failed, such as "Lambda CreateFunction". It is empty if that is not known.
+	Call string
 	// PhysicalID identifies the resource that the failed step left behind, if any.
 	PhysicalID string
 	// RetryAfter is the retry delay that the service suggested, or zero if it suggested none.
@@ -61,7 +63,9 @@ type Error struct {
 	// NoEffect is true if it is known that no attempt of the operation has changed anything. The next attempt then starts afresh, and a
 	// rollback has nothing to revert. False means that the operation may have had an effect.
 	NoEffect bool
-	Err      error
+	// DeniedInLog is true if the handler of a custom resource has failed, and the log of that invocation shows an access denial.
+	DeniedInLog bool
+	Err         error
 }
 
 // Error implements error: "code: message".

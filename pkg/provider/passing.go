@@ -3,6 +3,7 @@ package provider
 import (
 	"slices"
 	"strings"
+	"time"
 )
 
 // MayPass reports whether an error can be caused by eventual consistency: a role, policy, key, network or secret that the call refers to has
@@ -21,7 +22,9 @@ func MayPass(e *Error) bool {
 	case e.Code == CodeHandlerFailed:
 		// A custom resource's handler has failed. Only an access denial may go away by itself, because the handler's role may not have
 		// propagated yet.
-		return containsAny(message, denials)
+		return e.DeniedInLog || containsAny(message, denials)
+	case OverQuota(e):
+		return false
 	case e.Kind == KindAccessDenied && strings.Contains(message, "because no identity-based policy allows"):
 		return false // The caller lacks the permission. With another kind, the service quotes the denial of a role that it was given.
 	}
@@ -38,6 +41,11 @@ func Replicated(typeName string, e *Error) bool {
 // CodeHandlerFailed is the code of a failure that a custom resource's handler reported. The message comes from the handler.
 const CodeHandlerFailed = "HandlerFailed"
 
+// CodeHandlerCrashed is the code of a handler's function that has failed without a response.
+const CodeHandlerCrashed = "HandlerCrashed"
+
+func fromHandler(e *Error) bool { return e.Code == CodeHandlerFailed || e.Code == CodeHandlerCrashed }
+
 func containsAny(text string, parts []string) bool {
 	return slices.ContainsFunc(parts, func(p string) bool { return strings.Contains(text, p) })
 }
@@ -46,27 +54,27 @@ func containsAny(text string, parts []string) bool {
 var propagationKinds = []Kind{KindAccessDenied, KindNotFound, KindInvalid, KindFailed}
 
 // denials are the phrases that identify an access denial in the message of a custom resource's handler.
-var denials = []string{"is not authorized to perform", "accessdenied", "access denied"}
+var denials = []string{"is not authorized to perform", "accessdenied", "access denied", "an error occurred (403)"}
 
 // permanentCodes are the codes of errors that waiting does not fix.
 var permanentCodes = []string{
 	// Problems with the caller's own credentials.
 	"ExpiredToken", "ExpiredTokenException", "InvalidClientTokenId", "UnrecognizedClientException", "IncompleteSignature",
-	"SignatureDoesNotMatch", "OptInRequired", "Blocked",
+	"SignatureDoesNotMatch", "InvalidSignatureException", "MissingAuthenticationToken", "OptInRequired", "Blocked",
 	// Invalid requests.
 	"InvalidParams", "InvalidProperties", "InvalidParameterCombination", "MissingParameter", "MissingParameterValue",
 	"SerializationException", "MalformedQueryString", "MalformedXML", "MalformedInput", "UnreadableModel",
 	"InvalidBucketName", "InvalidTag", "InvalidEventPatternException", "InvalidDefinition", "InvalidVpc.Range", "InvalidSubnet.Range",
-	"InvalidServiceToken", "InvalidServiceTimeout",
+	"InvalidServiceToken", "InvalidServiceTimeout", "InvalidAction", "UnknownOperationException",
 	// Errors that Slipway itself raises.
-	"SameResource", "UnknownHandle", "HandlerNotReady", "HandlerCrashed", "InvalidResponse", "FinalSnapshot", "StackFailed", "StackUnfinished",
+	"SameResource", "UnknownHandle", "HandlerNotReady", CodeHandlerCrashed, "InvalidResponse", "FinalSnapshot", "StackFailed", "StackUnfinished",
 	"NotDeleted",
 	// A store that has content.
 	"RepositoryNotEmptyException", "BucketNotEmpty",
 }
 
-// permanentWords are substrings of the many error codes for quotas and unsupported features.
-var permanentWords = []string{"Exceeded", "TooMany", "Unsupported", "NotSupported", "NotUpdatable"}
+// permanentWords are substrings of the many error codes for unsupported features.
+var permanentWords = []string{"Unsupported", "NotSupported", "NotUpdatable"}
 
 // permanentPhrases are lowercase substrings of the messages of permanent errors.
 var permanentPhrases = []string{
@@ -88,8 +96,14 @@ var permanentPhrases = []string{
 	"already exists", "already in use", "already taken", "already scheduled for deletion",
 	// A protection against deletes.
 	"deletion protection", "deletionprotection", "termination protection", "protected", "disableapitermination",
-	// Quotas.
-	"limit exceeded", "quota", "has been reached", "maximum number of",
 	// Unsupported features.
 	"not supported", "no longer supported", "does not support", "doesn't support", "unsupported property",
+}
+
+// Writes has the times of the latest writes that may not have propagated yet. A time is zero if there was no such write.
+type Writes struct {
+	// Resource is when any resource was created, changed or deleted.
+	Resource time.Time `json:"resource,omitzero"`
+	// Access is when a role, a key, an identity policy or a resource policy was.
+	Access time.Time `json:"access,omitzero"`
 }

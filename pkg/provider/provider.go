@@ -187,6 +187,8 @@ type Progress struct {
 	Mark string
 	// PolicyWritten is when a nested stack last wrote an IAM policy.
 	PolicyWritten time.Time
+	// Writes are those of a nested stack.
+	Writes Writes
 	// Recreated has the IDs, names and ARNs of the resources that a nested stack has recreated, and that its outputs refer to.
 	Recreated []string
 	// OwnStack identifies the CloudFormation stack that now contains the resource. It is set if Request.OwnStack was set.

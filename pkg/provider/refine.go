@@ -18,7 +18,8 @@ func Refine(kind Kind, code, message string) Kind {
 
 // Refined gives an error a more precise Kind when the service has no specific error code for the cause. It modifies e in place. For
 // example, if a role can't be assumed yet, one Cloud Control handler reports InvalidRequest and another reports GeneralServiceException.
-// Refined gives both KindPropagation. It also adds the service's documented retry delay, or advice on what the user must do first.
+// Refined gives both KindPropagation. It also adds the service's documented retry delay, or advice on what the user must do first. A quota
+// gets a kind that is not retried, and a limit on concurrent operations gets KindThrottled.
 //
 // Causes are recognized by phrases in the error message. A phrase matches only if the error's current Kind is one that services use for
 // that cause. Each phrase is taken from a service's own message, and is longer than any resource name that the message may quote.
@@ -29,6 +30,7 @@ func Refined(e *Error) *Error {
 			e.Message = strings.TrimRight(e.Message, ". ") + ": " + r.advice
 		}
 	}
+	e.Kind = kindOfLimit(e)
 	if e.Kind == KindRecentlyDeleted && e.RetryAfter == 0 && strings.Contains(e.Message, "60 seconds") {
 		e.RetryAfter = queueCoolDown
 	}

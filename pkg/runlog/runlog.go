@@ -174,6 +174,8 @@ type Header struct {
 	LockLost bool `json:"lockLost,omitempty"`
 	// PolicyWritten is when the stacks that this one relies on last wrote an IAM policy. In a closed run, its own writes count too.
 	PolicyWritten time.Time `json:"policyWritten,omitzero"`
+	// Writes are the latest writes of the stacks that this one relies on. In a closed run, its own writes count too.
+	Writes provider.Writes `json:"writes,omitzero"`
 	// Recreated has the IDs, names and ARNs of the resources that the run of a nested stack has recreated, and that its outputs refer to.
 	Recreated []string `json:"recreated,omitempty"`
 	// Waiting says what the run waits for. It is nil while the run works or waits for AWS.
@@ -241,6 +243,8 @@ type OpError struct {
 	Code      string        `json:"code,omitempty"`
 	Message   string        `json:"message"`
 	RequestID string        `json:"requestId,omitempty"`
+	// Call names the API call that has failed, such as "Lambda CreateFunction". It is empty if the error did not come from one.
+	Call string `json:"call,omitempty"`
 	// Source is the ARN of the Lambda function or the service whose logs may show why the operation failed.
 	Source string `json:"source,omitempty"`
 }
@@ -284,6 +288,8 @@ type Op struct {
 	FullMessage string `json:"fullMessage,omitempty"`
 	// PolicyWritten is that of the header of ChildRun.
 	PolicyWritten time.Time `json:"policyWritten,omitzero"`
+	// Writes is that of the header of ChildRun.
+	Writes provider.Writes `json:"writes,omitzero"`
 	// Recreated is that of the header of ChildRun.
 	Recreated []string `json:"recreated,omitempty"`
 	// Unsent is set if the resource refers to a recreated one, and the operation could not write all those references again.
@@ -298,6 +304,8 @@ type Op struct {
 	// NotBefore is the earliest time at which it is worth polling or retrying the operation.
 	NotBefore time.Time `json:"notBefore,omitzero"`
 	Error     *OpError  `json:"error,omitempty"`
+	// Requests are the attempt's last requests to AWS, the oldest first. An operation that has succeeded or was skipped has none.
+	Requests []Request `json:"requests,omitempty"`
 	// NoEffect is true if the operation has failed and is known to have changed nothing (provider.Error.NoEffect).
 	NoEffect bool `json:"noEffect,omitempty"`
 	// Unstable is true if the operation has succeeded before its resource was stable.

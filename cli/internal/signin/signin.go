@@ -17,8 +17,10 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/ssooidc"
 	"github.com/aws/aws-sdk-go-v2/service/sts"
 	"github.com/aws/smithy-go/logging"
+	"github.com/aws/smithy-go/middleware"
 
 	"github.com/slipway-cdk/slipway/internal/aws/connections"
+	"github.com/slipway-cdk/slipway/internal/aws/requestlog"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 )
 
@@ -37,6 +39,7 @@ func Load(ctx context.Context, o Options) (cfg aws.Config, needsCode bool, err e
 		// Silence the SDK's logger. Its warnings, for example about a response body that it could not drain, would appear between the progress
 		// lines.
 		config.WithLogger(logging.Nop{}), config.WithRegion(o.Region), config.WithSharedConfigProfile(o.Profile),
+		config.WithAPIOptions([]func(*middleware.Stack) error{requestlog.FromEnvironment().Middleware}),
 	}
 	// Load the configuration twice. This first pass finds settings such as a custom endpoint. The second pass needs them in advance,
 	// because the SDK creates its credential clients before it reads the configured endpoint.

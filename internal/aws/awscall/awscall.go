@@ -17,6 +17,26 @@ func Code(err error) string {
 	return ""
 }
 
+// NoResponse takes the place of the error code of a request that got no response. Its value is stored, and so stays as it was released.
+const NoResponse = "NoAnswer"
+
+// Name returns the service and the operation of a failed call, such as "Lambda CreateFunction", or "" if err did not come from a call.
+func Name(err error) string {
+	if call, ok := errors.AsType[*smithy.OperationError](err); ok && call.OperationName != "" {
+		return call.ServiceID + " " + call.OperationName
+	}
+	return ""
+}
+
+// RequestID returns the ID that AWS has given a failed call, or "" if there was no response.
+func RequestID(err error) string {
+	var response interface{ ServiceRequestID() string }
+	if errors.As(err, &response) {
+		return response.ServiceRequestID()
+	}
+	return ""
+}
+
 // Denied reports whether a policy has denied a call.
 func Denied(err error) bool {
 	code := Code(err)

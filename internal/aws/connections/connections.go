@@ -9,6 +9,8 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	awshttp "github.com/aws/aws-sdk-go-v2/aws/transport/http"
+
+	"github.com/slipway-cdk/slipway/internal/aws/requestlog"
 )
 
 // idlePerHost is the number of idle connections to keep for each host. It is enough for the concurrent writes of one wave. The SDK would
@@ -40,10 +42,11 @@ func clientOf(base aws.HTTPClient) *client {
 	return &client{next: base}
 }
 
-// Configure returns cfg with the shared client, and with signatures by AWS's clock. It is idempotent.
+// Configure returns cfg with the shared client, the request log, and signatures by AWS's clock. It is idempotent.
 func Configure(cfg aws.Config) aws.Config {
 	c := clientOf(cfg.HTTPClient)
 	cfg.HTTPClient = c
+	cfg.APIOptions = append(slices.Clip(cfg.APIOptions), requestlog.FromEnvironment().Middleware)
 	if !cfg.DisableClockSkewCorrection {
 		cfg.APIOptions = append(slices.Clip(cfg.APIOptions), c.correctClock)
 	}

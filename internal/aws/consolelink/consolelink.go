@@ -46,6 +46,15 @@ func Resource(region, resourceType, physicalID, resourceARN string) string {
 	return ""
 }
 
+// Quotas returns the link to the quotas of a type's service in Service Quotas, or to the list of services if its page is not known.
+func Quotas(region, resourceType string) string {
+	service := resourcetype.QuotaService(resourceType)
+	if service == "" {
+		return page(region, "servicequotas/home/services")
+	}
+	return page(region, "servicequotas/home/services/"+service+"/quotas")
+}
+
 // Logs returns a console link that opens a CloudWatch Logs Insights query for the given log groups and time range.
 func Logs(region string, groups []string, query string, from, to time.Time) string {
 	// The console expects JSURL (https://github.com/Sage/jsurl), which escapes most characters in a string as "*" followed by two hex digits.

@@ -52,6 +52,8 @@ type Cause struct {
 	// ServiceError is the error that AWS or a custom resource's handler returned on the last attempt.
 	ServiceError *runlog.OpError `json:"said,omitempty"`
 	Attempts     int             `json:"attempts,omitempty"`
+	// Requests are the last requests to AWS of that attempt, the oldest first.
+	Requests []runlog.Request `json:"requests,omitempty"`
 	// Detail is Slipway's own explanation of the failure.
 	Detail string `json:"detail,omitempty"`
 	// Retrying is true if the run is still retrying the operation.
@@ -64,6 +66,8 @@ type Cause struct {
 	Evidence []Evidence `json:"evidence,omitempty"`
 
 	lead *Lead
+	// code is that of the diagnostic or the failure that the cause comes from.
+	code string
 }
 
 // rank returns a sort key that puts operations that are still being retried after operations that have failed.
@@ -173,6 +177,7 @@ func (rd Reader) failure(top, r *timeline.Run, op *timeline.Op) Cause {
 		Kind: f.kind, Summary: fmt.Sprintf("%s %s %s: %s", verb, op.Action, op.Name, f.why), Time: time.UnixMilli(cmp.Or(op.End, op.Start)).UTC(),
 		RunID: r.RunID, Operation: op.ID, Stack: r.Stack.Name, LogicalID: op.LogicalID, Type: op.Type, Origin: op.Origin,
 		ServiceError: op.Error, Attempts: op.Attempt, Retrying: op.End == 0, Advice: f.advice, Commands: append(f.commands, next), lead: lead,
+		Requests: op.Requests, code: op.Code,
 	}
 }
 
@@ -188,6 +193,7 @@ func (rd Reader) diagnosed(r *timeline.Run) (found []Cause) {
 		c := Cause{
 			Kind: "refused", Summary: d.Summary, Time: r.FinishedAt, RunID: r.RunID, Stack: h.Stack.Name, Account: d.Account, LogicalID: d.LogicalID,
 			Origin: d.Origin, Property: d.Path, Detail: d.Detail, Advice: cmp.Or(d.Next, "Correct this."), Commands: []string{rd.retryCommand(h)},
+			code: codes.Of(d),
 		}
 		switch code := codes.Of(d); {
 		case code == codes.StackLocked && d.LogicalID == "":
@@ -209,6 +215,7 @@ func (rd Reader) unexplainedFailure(r *timeline.Run) []Cause {
 		c.Summary = r.Failure.Summary
 		c.Detail = r.Failure.Detail
 		c.LogicalID = r.Failure.LogicalID
+		c.code = r.Failure.Code
 	case r.Abandoned && r.Result == "":
 		c.Summary = "the run was interrupted"
 		c.Detail = "its process has ended"

@@ -38,7 +38,6 @@ var byKind = map[provider.Kind]struct{ kind, why, advice string }{
 
 var (
 	expired      = regexp.MustCompile(`^(ExpiredToken|InvalidClientTokenId|UnrecognizedClient|InvalidCredentials|SignatureDoesNotMatch)`)
-	quota        = regexp.MustCompile(`(?i)(limit|quota) ?(exceeded|reached)|^TooMany|exceed(s|ed)? (the |your )?quota|maximum number of .* reached`)
 	deniedAction = regexp.MustCompile(`not authorized to perform:? ([\w-]+:\w+)`)
 	deniedRole   = regexp.MustCompile(`:assumed-role/([\w+=,.@-]+)/`)
 	deniedBy     = regexp.MustCompile(`service control policy|resource control policy|permissions boundary|session policy|resource-based policy|VPC endpoint policy`)
@@ -67,7 +66,7 @@ func (rd Reader) explain(r *timeline.Run, op *timeline.Op) finding {
 		return finding{"handler", "its handler has failed", "Read the handler's log; --no-rollback keeps a log group that is new.", rd.handlerLog(r, op)}
 	case e.Kind == provider.KindAccessDenied, !known && deniedAction.MatchString(e.Message):
 		return permission(e.Message)
-	case e.Kind != provider.KindThrottled && (quota.MatchString(e.Code) || quota.MatchString(e.Message)), quotaOfThrottled(e.Message):
+	case provider.OverQuota(&provider.Error{Kind: e.Kind, Code: e.Code, Message: e.Message}):
 		return finding{"quota", "a quota of the account is used up", "Delete unused resources, or request an increase in Service Quotas.", rd.quotas(region, op.Type)}
 	case e.Kind == provider.KindNotFound && op.Action == string(plan.ActionUpdate):
 		f.commands = []string{rd.onState("drift", r.Stack)}
@@ -75,13 +74,6 @@ func (rd Reader) explain(r *timeline.Run, op *timeline.Op) finding {
 		return finding{kind: "failed", why: "the call has failed", advice: "Read the error message. AWS Support can look up the request ID."}
 	}
 	return f
-}
-
-// quotaOfThrottled reports whether the message of a throttling error is really about a resource quota and not a request rate. Some services
-// use one error code for both.
-func quotaOfThrottled(message string) bool {
-	lower := strings.ToLower(message)
-	return quota.MatchString(message) && !strings.Contains(lower, "request") && !strings.Contains(lower, "rate")
 }
 
 const kindPermission = "permission"

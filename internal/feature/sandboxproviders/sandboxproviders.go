@@ -8,7 +8,9 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/credentials"
 	"github.com/aws/aws-sdk-go-v2/service/cloudcontrol"
+	"github.com/aws/smithy-go/middleware"
 
+	"github.com/slipway-cdk/slipway/internal/aws/requestlog"
 	"github.com/slipway-cdk/slipway/internal/model/physical"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/provider"
@@ -32,8 +34,9 @@ func Registry(endpoint string, shared *http.Client, clk clock.Clock, wrap func(p
 		wrap = func(p provider.Provider) provider.Provider { return p }
 	}
 	buckets := &pace.Buckets{Clock: clk}
+	directAPI := recorded(shared, requestlog.FromEnvironment())
 	client := func(account, region string) *sandbox.Client {
-		return &sandbox.Client{Endpoint: endpoint, Account: account, Region: region, HTTP: shared}
+		return &sandbox.Client{Endpoint: endpoint, Account: account, Region: region, HTTP: directAPI}
 	}
 	snapshots := func(p provider.Provider) provider.Provider { return &simulated.Snapshots{Provider: p, Client: client} }
 	services := wrap(buckets.Wrap(provider.Named{Provider: snapshots(&simulated.Direct{Client: client, Clock: clk})}))
@@ -61,6 +64,7 @@ func cloudControl(endpoint string, shared *http.Client) func(account, region str
 	return func(account, region string) cc.API {
 		return cloudcontrol.New(cloudcontrol.Options{
 			Region: region, BaseEndpoint: aws.String(endpoint), HTTPClient: shared,
+			APIOptions: []func(*middleware.Stack) error{requestlog.FromEnvironment().Middleware},
 			// If the access key ID is an account ID, the sandbox runs the request in that account.
 			Credentials: credentials.NewStaticCredentialsProvider(account, "sandbox", ""),
 		})

@@ -46,6 +46,8 @@ type Op struct {
 
 	// Code identifies Message or Error, as runlog.Op.Code does.
 	Code string `json:"-"`
+	// Requests are the last requests to AWS of the attempt that ended with Error.
+	Requests []runlog.Request `json:"-"`
 	// Revision is the value that Timeline.Revision had when the operation last changed.
 	Revision int `json:"-"`
 }
@@ -188,6 +190,7 @@ func (op *Op) apply(e runlog.Event, status Status) {
 	op.Code = e.Code
 	if status != Running { // A retry has the status Running, and must not clear the error of the previous attempt.
 		op.Error = e.Error
+		op.Requests = *cmp.Or(e.Requests, new([]runlog.Request))
 	}
 	if ends {
 		op.End = e.Time.UnixMilli()

@@ -289,4 +289,6 @@ type Facts struct {
 	EmptiesIf [2]string
 	// ManagesStore is true for the CDK's custom resources whose Delete deletes a stateful resource, such as the replica of a table.
 	ManagesStore bool
+	// IdempotentHandler is true for the CDK's custom resources whose handler only brings a resource to a given state, and so can run twice.
+	IdempotentHandler bool
 }

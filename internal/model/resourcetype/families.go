@@ -23,6 +23,16 @@ func IsGlobalService(service string) bool {
 // IsAccessService reports whether the resources of a service, such as "IAM", decide what a role or another service may do.
 func IsAccessService(service string) bool { return service == "IAM" || service == "KMS" }
 
+// IsResourcePolicy reports whether the resources of a type are the resource policy of another resource, or a statement of it.
+func IsResourcePolicy(typeName string) bool {
+	if strings.HasSuffix(typeName, "Policy") {
+		return resourcePolicy().MatchString(typeName)
+	}
+	return Of(typeName).Access.Form == FunctionPermission
+}
+
+var resourcePolicy = lazy.Regexp(`^AWS::\w+::\w*(Resource|Bucket|AccessPoint|Queue|Topic|Inline|EventBus|Registry)Policy$`)
+
 // HasGlobalID reports whether a physical ID means the same resource in every region.
 func HasGlobalID(typeName string) bool {
 	service := serviceOf(typeName)

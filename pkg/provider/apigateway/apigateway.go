@@ -35,8 +35,6 @@ var errorRules = []mapped.Refusal{
 	{Code: "BadRequestException", Of: "Delete", Saying: "remove all base path mappings", Is: provider.KindDependencyViolation},
 	{Code: "BadRequestException", Saying: "role ARN does not have required permissions", Is: provider.KindPropagation},
 	{Code: "BadRequestException", Of: "GetRequestValidator", Saying: "Invalid Request Validator", Is: provider.KindNotFound},
-	// This error means that a quota is exceeded. It is not throttling, although it has the same HTTP status.
-	{Code: "LimitExceededException", Is: provider.KindFailed},
 	{Code: "UnauthorizedException", Is: provider.KindAccessDenied},
 }
 

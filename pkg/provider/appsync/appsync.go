@@ -25,8 +25,6 @@ func Service() direct.Set {
 		{Code: "BadRequestException", Of: "Delete", Saying: "in use", Is: provider.KindDependencyViolation},
 		{Code: "BadRequestException", Of: "Delete", Saying: "used by", Is: provider.KindDependencyViolation},
 		{Code: "BadRequestException", Of: "Delete", Saying: "associated with data source", Is: provider.KindDependencyViolation},
-		// This error means that a quota is exceeded. It is not throttling, although it has the same HTTP status.
-		{Code: "LimitExceededException", Is: provider.KindFailed},
 		{Code: "UnauthorizedException", Is: provider.KindAccessDenied},
 	}, api(), apiSchema(), apiKey(), dataSource(), resolver(), function())
 }

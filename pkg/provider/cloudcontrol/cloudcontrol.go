@@ -211,6 +211,7 @@ func (p *Provider) failed(ctx context.Context, req provider.Request, ev *types.P
 		Kind:      HandlerKind(string(ev.Operation), string(ev.ErrorCode)),
 		Code:      string(ev.ErrorCode),
 		Message:   aws.ToString(ev.StatusMessage),
+		Call:      calls[ev.Operation],
 		RequestID: aws.ToString(ev.RequestToken),
 	}
 	if ev.OperationStatus == types.OperationStatusCancelComplete {

@@ -8,6 +8,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/cloudcontrol"
 	"github.com/aws/aws-sdk-go-v2/service/cloudcontrol/types"
 
+	"github.com/slipway-cdk/slipway/internal/aws/awscall"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 )
 
@@ -50,7 +51,7 @@ func (p *Provider) create(ctx context.Context, req provider.Request, h handle) (
 			// crash, it could find the resource that this operation created, and mistake it for somebody else's.
 			h.Name = nameFree
 			return unfinished(req, h, 0)
-		case provider.IsThrottled(err), provider.IsUndecided(err) && codeOf(err) == "":
+		case provider.IsThrottled(err), provider.IsUndecided(err) && codeOf(err) == awscall.NoResponse:
 			return provider.Progress{}, err
 		case transient(err) && h.Reads < maxChecks:
 			h.Reads++

@@ -1,13 +1,12 @@
 package cloudcontrol
 
 import (
-	"errors"
-	"net/http"
+	"cmp"
 
 	"github.com/aws/aws-sdk-go-v2/service/cloudcontrol/types"
-	"github.com/aws/smithy-go"
 
 	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/provider/internal/apierror"
 )
 
 // HandlerKind classifies the handler error code of a failed operation ("CREATE", "UPDATE" or "DELETE"). It returns KindFailed for an
@@ -27,10 +26,7 @@ func HandlerKind(operation, code string) provider.Kind {
 
 // APIKind classifies an exception of the Cloud Control API itself. It returns KindFailed for an unknown code.
 func APIKind(code string) provider.Kind {
-	if k, ok := apiKinds[code]; ok {
-		return k
-	}
-	return provider.KindFailed
+	return cmp.Or(apierror.KindOf(code, apiKinds), provider.KindFailed)
 }
 
 // handlerKinds gives the error kind for each error code that a resource type's handler can report for a failed request.
@@ -54,9 +50,8 @@ var handlerKinds = map[types.HandlerErrorCode]provider.Kind{
 	types.HandlerErrorCodeInternalFailure:              provider.KindUnavailable,
 }
 
-// apiKinds gives the error kind for each exception of the Cloud Control API, and for the exceptions that all AWS services share.
+// apiKinds gives the error kind for each exception of the Cloud Control API.
 // https://docs.aws.amazon.com/cloudcontrolapi/latest/APIReference/API_CreateResource.html#API_CreateResource_Errors
-// https://docs.aws.amazon.com/cloudcontrolapi/latest/APIReference/CommonErrors.html
 //
 // An unknown request token is not KindNotFound, because it does not mean that the resource is missing.
 var apiKinds = map[string]provider.Kind{
@@ -82,71 +77,16 @@ var apiKinds = map[string]provider.Kind{
 	"TypeNotFoundException":           provider.KindUnsupported,
 	"UnsupportedActionException":      provider.KindUnsupported,
 	"ValidationException":             provider.KindInvalid,
-
-	"AccessDenied":                provider.KindAccessDenied,
-	"AccessDeniedException":       provider.KindAccessDenied,
-	"ExpiredToken":                provider.KindAccessDenied,
-	"ExpiredTokenException":       provider.KindAccessDenied,
-	"IncompleteSignature":         provider.KindAccessDenied,
-	"InvalidClientTokenId":        provider.KindAccessDenied,
-	"InvalidSignatureException":   provider.KindAccessDenied,
-	"MissingAuthenticationToken":  provider.KindAccessDenied,
-	"NotAuthorized":               provider.KindAccessDenied,
-	"OptInRequired":               provider.KindAccessDenied,
-	"SignatureDoesNotMatch":       provider.KindAccessDenied,
-	"UnrecognizedClientException": provider.KindAccessDenied,
-	"RequestLimitExceeded":        provider.KindThrottled,
-	"Throttling":                  provider.KindThrottled,
-	"TooManyRequestsException":    provider.KindThrottled,
-	"InternalFailure":             provider.KindUnavailable,
-	"InternalServerError":         provider.KindUnavailable,
-	"RequestExpired":              provider.KindUnavailable,
-	"RequestTimeout":              provider.KindUnavailable,
-	"ServiceUnavailable":          provider.KindUnavailable,
-	"ServiceUnavailableException": provider.KindUnavailable,
-	"SerializationException":      provider.KindInvalid,
-	"ValidationError":             provider.KindInvalid,
-	"InvalidAction":               provider.KindUnsupported,
-	"UnknownOperationException":   provider.KindUnsupported,
+	"InvalidAction":                   provider.KindUnsupported,
+	"UnknownOperationException":       provider.KindUnsupported,
 }
 
-// wrap classifies an error of the API call itself, as opposed to an error of the resource's handler. It sets Undecided (the outcome is
-// unknown) if the call was throttled, the service was unavailable or the response was lost. In those cases, Cloud Control has recorded no
-// failure for the client token, and a request with that token may be in progress.
-func wrap(err error) error {
-	e := classified(err)
-	e.Undecided = e.Kind == provider.KindUnavailable || e.Kind == provider.KindThrottled
-	return e
-}
+// wrap classifies an error of the API call itself, as opposed to an error of the resource's handler.
+func wrap(err error) error { return apierror.OfIdempotent(err, apiKinds) }
 
-// classified converts an error from Cloud Control to a provider.Error. The error code determines its kind, or else the HTTP status does. If
-// the error has neither, the connection failed or timed out, and the kind is KindUnavailable.
-func classified(err error) *provider.Error {
-	e := &provider.Error{Kind: provider.KindUnavailable, Err: err}
-	if api, ok := errors.AsType[smithy.APIError](err); ok {
-		e.Code = api.ErrorCode()
-		e.Message = api.ErrorMessage()
-		e.Kind = APIKind(e.Code)
-	}
-	var rid interface{ ServiceRequestID() string }
-	if errors.As(err, &rid) {
-		e.RequestID = rid.ServiceRequestID()
-	}
-	if _, known := apiKinds[e.Code]; known {
-		return provider.Refined(e)
-	}
-	var response interface{ HTTPStatusCode() int }
-	if errors.As(err, &response) {
-		switch status := response.HTTPStatusCode(); {
-		case status == http.StatusTooManyRequests:
-			e.Kind = provider.KindThrottled
-		case status >= http.StatusInternalServerError:
-			e.Kind = provider.KindUnavailable
-		}
-	}
-	if _, ok := errors.AsType[smithy.InvalidParamsError](err); ok {
-		e.Kind = provider.KindInvalid
-		e.Code = "InvalidParams"
-	}
-	return provider.Refined(e)
+// calls has the API call that begins each operation of a handler.
+var calls = map[types.Operation]string{
+	types.OperationCreate: "CloudControl CreateResource",
+	types.OperationUpdate: "CloudControl UpdateResource",
+	types.OperationDelete: "CloudControl DeleteResource",
 }

@@ -87,11 +87,11 @@ func TestErrorsWithoutAnExceptionOfTheAPI(t *testing.T) {
 		{"too many calls", response(400, "", generic("TooManyRequestsException")), provider.KindThrottled, "TooManyRequestsException"},
 		{"throttled without a known code", response(429, "", generic("Whatever")), provider.KindThrottled, "Whatever"},
 		{"a fault without a known code", response(503, "", generic("UnknownError")), provider.KindUnavailable, "UnknownError"},
-		{"a fault of a load balancer", response(502, "", errors.New("no JSON")), provider.KindUnavailable, ""},
+		{"a fault of a load balancer", response(502, "", errors.New("no JSON")), provider.KindUnavailable, "NoAnswer"},
 		{"an exception that is not known", response(400, "", generic("SomethingNewException")), provider.KindFailed, "SomethingNewException"},
 		{"a known exception keeps its kind whatever the status", response(500, "", generic("ResourceNotFoundException")), provider.KindNotFound, "ResourceNotFoundException"},
-		{"no connection", &smithy.OperationError{Err: errors.New("connection refused")}, provider.KindUnavailable, ""},
-		{"a deadline", fmt.Errorf("calling: %w", context.DeadlineExceeded), provider.KindUnavailable, ""},
+		{"no connection", &smithy.OperationError{Err: errors.New("connection refused")}, provider.KindUnavailable, "NoAnswer"},
+		{"a deadline", fmt.Errorf("calling: %w", context.DeadlineExceeded), provider.KindUnavailable, "NoAnswer"},
 		{"a request that the client does not send", &smithy.OperationError{Err: smithy.InvalidParamsError{Context: "GetResourceInput"}}, provider.KindInvalid, "InvalidParams"},
 	}
 	for _, c := range cases {
@@ -141,7 +141,7 @@ func TestTheTextIsCodeAndMessage(t *testing.T) {
 	if got := err.Error(); got != "InvalidRequestException: bad size" {
 		t.Errorf("got %q, want only the code and the message", got)
 	}
-	if got := wrap(errors.New("connection refused")).Error(); !strings.Contains(got, "connection refused") || !strings.HasPrefix(got, "Unavailable") {
-		t.Errorf("got %q, want Unavailable and the cause", got)
+	if got := wrap(errors.New("connection refused")).Error(); !strings.Contains(got, "connection refused") || !strings.HasPrefix(got, "NoAnswer") {
+		t.Errorf("got %q, want NoAnswer and the cause", got)
 	}
 }

@@ -44,7 +44,7 @@ func transient(err error) bool {
 	return provider.IsUndecided(err) && codeOf(err) != "HandlerInternalFailureException"
 }
 
-// codeOf returns AWS's error code, or "" if AWS has not responded.
+// codeOf returns AWS's error code, or awscall.NoResponse if AWS has not responded.
 func codeOf(err error) string {
 	if failure, ok := errors.AsType[*provider.Error](err); ok {
 		return failure.Code

@@ -19,7 +19,7 @@ var (
 // afterCrash returns the progress that invokes the function again with the same request, or else the crash as the operation's error.
 func (p *Provider) afterCrash(req provider.Request, at handle, crash *provider.Error) (provider.Progress, error) {
 	pauses := pausesAfterCrash
-	if provider.MayPass(&provider.Error{Kind: crash.Kind, Code: provider.CodeHandlerFailed, Message: crash.Message}) {
+	if provider.MayPass(&provider.Error{Kind: crash.Kind, Code: provider.CodeHandlerFailed, Message: crash.Message, DeniedInLog: crash.DeniedInLog}) {
 		pauses = pausesAfterDenial
 	}
 	limit, err := timeoutOf(properties(req, at.Request))

@@ -184,10 +184,11 @@ func (p *Provider) Clean(ctx context.Context, req provider.Request) error {
 }
 
 // unlessDeleted adjusts the result of a delete. If the delete has failed permanently, it is reported as skipped, so that the resource stays
-// in the state. NotFound counts as a success, and retryable errors are returned unchanged.
+// in the state. NotFound counts as a success, and temporary errors are returned unchanged. A role that Lambda can't assume is not
+// temporary here, because the handler has run under it before.
 func unlessDeleted(req provider.Request, progress provider.Progress, err error) (provider.Progress, error) {
 	switch kind := provider.KindOf(err); {
-	case err == nil || provider.IsUndecided(err) || provider.RetryableKind(kind):
+	case err == nil, provider.IsUndecided(err), provider.RetryableKind(kind) && kind != provider.KindPropagation:
 		return progress, err
 	case kind == provider.KindNotFound:
 		return provider.Progress{Done: true, PhysicalID: req.PhysicalID}, nil

@@ -41,7 +41,7 @@ func (p *Provider) publish(ctx context.Context, req provider.Request, at handle,
 // therefore reported immediately. A slower function keeps running in the background.
 func (p *Provider) invoke(ctx context.Context, req provider.Request, at handle, to arn.ARN) (provider.Progress, error) {
 	functions := p.Functions(req.Account, req.Region)
-	ready, err := functionReady(ctx, functions, to)
+	ready, logType, err := functionReady(ctx, functions, to)
 	switch {
 	case err != nil:
 		return provider.Progress{}, err
@@ -66,7 +66,7 @@ func (p *Provider) invoke(ctx context.Context, req provider.Request, at handle, 
 	attended, cancel := context.WithTimeout(ctx, attend)
 	defer cancel()
 	out, err := functions.Invoke(cancelOnRelease(attended, cancel, req.Release), &lambda.InvokeInput{
-		FunctionName: aws.String(to.String()), InvocationType: types.InvocationTypeRequestResponse, Payload: message,
+		FunctionName: aws.String(to.String()), InvocationType: types.InvocationTypeRequestResponse, Payload: message, LogType: logType,
 	}, func(o *lambda.Options) { o.Retryer = aws.NopRetryer{} })
 	delivered := handle{Request: at.Request, Phase: phaseResponse, Since: cmp.Or(at.First, since), Until: until}
 	if err != nil {
@@ -76,17 +76,20 @@ func (p *Provider) invoke(ctx context.Context, req provider.Request, at handle, 
 		return provider.Progress{}, p.undelivered(err)
 	}
 	if done, found, err := p.fetchResponse(ctx, req, at.Request); found || err != nil {
-		return done, err
+		return done, withLog(err, out.LogResult)
 	}
 	if out.FunctionError != nil {
 		at.First = delivered.Since
-		return p.afterCrash(req, at, functionFailed(out.Payload))
+		crash := functionFailed(out.Payload)
+		crash.DeniedInLog = deniedIn(out.LogResult)
+		return p.afterCrash(req, at, crash)
 	}
 	if r, ok := returnedResponse(out.Payload, req, at.Request); ok {
 		if err := r.complete(at.Request); err != nil {
 			return provider.Progress{}, err
 		}
-		return r.progress(req, at.Request)
+		done, err := r.progress(req, at.Request)
+		return done, withLog(err, out.LogResult)
 	}
 	return p.wait(req, delivered)
 }
@@ -141,19 +144,22 @@ func (p *Provider) request(ctx context.Context, req provider.Request, requestTyp
 	return message, until, err
 }
 
-// functionReady reports whether a function can be invoked: it is active and no update of it is under way.
-func functionReady(ctx context.Context, functions Functions, to arn.ARN) (bool, error) {
+// functionReady reports whether a function can be invoked: it is active and no update of it is under way. It also returns how much of the
+// log an invocation may ask for.
+func functionReady(ctx context.Context, functions Functions, to arn.ARN) (bool, types.LogType, error) {
 	out, err := functions.GetFunctionConfiguration(ctx, &lambda.GetFunctionConfigurationInput{FunctionName: aws.String(to.String())})
 	if err != nil {
-		return false, wrap(err)
+		return false, "", wrap(err)
 	}
 	switch {
 	case out.State == types.StateFailed:
-		return false, &provider.Error{Kind: provider.KindFailed, Code: "HandlerNotReady", Message: "the handler's function could not be created: " + string(out.StateReasonCode)}
+		return false, "", &provider.Error{Kind: provider.KindFailed, Code: "HandlerNotReady", Message: "the handler's function could not be created: " + string(out.StateReasonCode)}
 	case out.State == types.StatePending || out.LastUpdateStatus == types.LastUpdateStatusInProgress:
-		return false, nil
+		return false, "", nil
+	case out.CapacityProviderConfig != nil || out.DurableConfig != nil:
+		return true, "", nil // These functions run in another way, and a request for the log must not fail the invocation.
 	}
-	return true, nil
+	return true, types.LogTypeTail, nil
 }
 
 // functionFailed returns the error for a function that failed without uploading a response.
@@ -162,7 +168,7 @@ func functionFailed(payload []byte) *provider.Error {
 		ErrorType    string `json:"errorType"`
 		ErrorMessage string `json:"errorMessage"`
 	}
-	failure := &provider.Error{Kind: provider.KindFailed, Code: "HandlerCrashed", Message: "the handler's function failed without a response; see its log"}
+	failure := &provider.Error{Kind: provider.KindFailed, Code: provider.CodeHandlerCrashed, Message: "the handler's function failed without a response; see its log"}
 	if json.Unmarshal(payload, &reported) == nil && reported.ErrorMessage != "" {
 		failure.Message = "the handler's function failed: " + reported.ErrorMessage
 		if reported.ErrorType != "" {

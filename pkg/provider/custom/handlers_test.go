@@ -2,6 +2,7 @@ package custom
 
 import (
 	"context"
+	"encoding/base64"
 	"encoding/json"
 	"errors"
 	"maps"
@@ -41,6 +42,7 @@ type handlers struct {
 	callErr   error // the error that calls to the service return
 	due       time.Time
 	then      func()
+	log       string // what each invocation logs
 
 	// result returns the function's result. It can call h.respond to upload a response.
 	result func(h *handlers, e event) (payload string, functionError bool)
@@ -74,6 +76,9 @@ func (h *handlers) GetFunctionConfiguration(context.Context, *lambda.GetFunction
 func (h *handlers) Invoke(_ context.Context, in *lambda.InvokeInput, _ ...func(*lambda.Options)) (*lambda.InvokeOutput, error) {
 	payload, failed := h.receive(in.Payload)
 	out := &lambda.InvokeOutput{StatusCode: 200, Payload: []byte(payload)}
+	if in.LogType == lambdatypes.LogTypeTail {
+		out.LogResult = aws.String(base64.StdEncoding.EncodeToString([]byte(h.log)))
+	}
 	if failed {
 		out.FunctionError = aws.String("Unhandled")
 	}

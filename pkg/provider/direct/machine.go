@@ -409,7 +409,7 @@ func (m *machine[C]) afterFailure(ctx context.Context, c *Call[C], pos *position
 	case phaseDelete:
 		// The calls that have prepared the delete may not be visible yet.
 		unexplained := failure.Kind == provider.KindInvalid || failure.Kind == provider.KindFailed
-		if unexplained && provider.MayPass(failure) && pos.Stumbles < maxTries {
+		if unexplained && m.kind.Prepare != nil && provider.MayPass(failure) && pos.Stumbles < maxTries {
 			return wait, nil
 		}
 	case phaseUnknownOutcome, phaseUnmark:

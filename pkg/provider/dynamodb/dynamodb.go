@@ -2,12 +2,8 @@
 package dynamodb
 
 import (
-	"errors"
-	"slices"
-
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
-	"github.com/aws/smithy-go"
 
 	"github.com/slipway-cdk/slipway/internal/aws/awscall"
 	"github.com/slipway-cdk/slipway/pkg/provider"
@@ -36,19 +32,7 @@ func taken(err error) error {
 	if awscall.Code(err) == "ResourceInUseException" {
 		return &provider.Error{Kind: provider.KindAlreadyExists, Code: "ResourceInUseException", Message: "there is a table with this name", Err: err}
 	}
-	return overQuota(err)
-}
-
-// overQuota marks a LimitExceededException as not retryable if a few minutes of waiting would not help. Only the message distinguishes an
-// exceeded quota from too many concurrent operations. https://github.com/aws-controllers-k8s/dynamodb-controller, docs/api-quirks,
-// DDB-TABLE-171
-func overQuota(err error) error {
-	permanent := []string{"exceeds per-table limit", "is above the per ", "exceeds TableMax", "limit to be exceeded", "decreases are limited"}
-	failure, ok := errors.AsType[smithy.APIError](err)
-	if !ok || failure.ErrorCode() != "LimitExceededException" || !slices.ContainsFunc(permanent, func(words string) bool { return direct.Says(err, words) }) {
-		return err
-	}
-	return &provider.Error{Kind: provider.KindFailed, Code: failure.ErrorCode(), Message: failure.ErrorMessage(), Err: err}
+	return err
 }
 
 func tag(k, v *string) types.Tag      { return types.Tag{Key: k, Value: v} }

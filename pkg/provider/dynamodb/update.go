@@ -50,7 +50,7 @@ func putTable(ctx context.Context, c *call) error {
 	if err == nil && len(pending) > 1 {
 		return direct.ErrAgain
 	}
-	return overQuota(err)
+	return err
 }
 
 // index is a global secondary index as declared in the template.

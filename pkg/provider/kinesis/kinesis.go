@@ -20,9 +20,6 @@ func Service() direct.Set {
 	return mapped.Service("kinesis", []mapped.Refusal{
 		{Code: "ResourceInUseException", Of: "Create", Is: provider.KindAlreadyExists},
 		{Code: "ResourceInUseException", Is: provider.KindConflict},
-		{Code: "LimitExceededException", Saying: "Rate exceeded", Is: provider.KindThrottled},
-		{Code: "LimitExceededException", Saying: "simultaneously", Is: provider.KindThrottled},
-		{Code: "LimitExceededException", Saying: "concurrent", Is: provider.KindThrottled},
 		{Code: "KMSThrottlingException", Is: provider.KindThrottled},
 		{Code: "InvalidArgumentException", Is: provider.KindInvalid},
 	}, stream())

@@ -45,7 +45,6 @@ func Service() direct.Set {
 // https://docs.aws.amazon.com/lambda/latest/api/API_CreateFunction.html#API_CreateFunction_Errors
 var errorKinds = direct.Codes(map[provider.Kind]string{
 	provider.KindConflict: "ResourceConflictException ResourceInUseException ResourceNotReadyException PreconditionFailedException",
-	provider.KindFailed:   "CodeStorageExceededException",
 	provider.KindInvalid: "CodeVerificationFailedException InvalidCodeSignatureException CodeSigningConfigNotFoundException " +
 		"PolicyLengthExceededException RequestTooLargeException InvalidRequestContentException InvalidRuntimeException " +
 		"UnsupportedMediaTypeException",

@@ -14,6 +14,7 @@ export interface OpError {
   code?: string;
   message: string;
   requestId?: string;
+  call?: string;
 }
 
 export interface Heading {

@@ -14,7 +14,6 @@ import (
 	"sync"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
-	awshttp "github.com/aws/aws-sdk-go-v2/aws/transport/http"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/aws/smithy-go"
 
@@ -22,6 +21,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/aws/s3client"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
+	"github.com/slipway-cdk/slipway/pkg/provider/internal/apierror"
 )
 
 // Aliases of the types in package direct, for this package's Client.
@@ -62,13 +62,12 @@ func Service(name string, errorRules []Refusal, kinds ...Kind) direct.Set {
 
 func (c *Client) classify(operation string, err error) error {
 	var api smithy.APIError
-	var response *awshttp.ResponseError
-	if !errors.As(err, &api) || !errors.As(err, &response) {
+	if !errors.As(err, &api) {
 		return err
 	}
 	for _, r := range c.errorRules {
 		if r.Code == api.ErrorCode() && strings.HasPrefix(operation, r.Of) && strings.Contains(strings.ToLower(api.ErrorMessage()), strings.ToLower(r.Saying)) {
-			return provider.Refined(&provider.Error{Kind: r.Is, Code: r.Code, Message: api.ErrorMessage(), RequestID: response.RequestID, Err: err})
+			return apierror.Classify(err, map[string]provider.Kind{r.Code: r.Is})
 		}
 	}
 	return err

@@ -101,7 +101,10 @@ func (e Executor) prepareCall(ctx context.Context, o Invocation, input runstore.
 		return nil, failed(op, perr), nil
 	}
 	req.Operation = runstore.IdempotencyToken(o.RunID, op.OpID, op.Action, 0)
-	p, req, err := e.Sealing.Reveal(ctx, chosen.provider, input, req)
+	if !input.Nested() { // The requests of a nested stack go to Slipway's own stores. Its run has those that matter.
+		chosen.provider = traced{chosen.provider, o.trail}
+	}
+	p, req, err := e.Sealing.Reveal(o.trail.In(ctx), chosen.provider, input, req)
 	if err != nil {
 		op, err = e.withoutSecrets(ctx, o, op, err)
 		return nil, op, err
@@ -160,6 +163,7 @@ func (e Executor) pollUntilDone(ctx context.Context, o Invocation, c *providerCa
 			return op, nil
 		}
 		// Record the handle before waiting, so that another process can resume polling if this one dies.
+		op.Requests = o.trail.Requests()
 		if op, err = e.Log.PutOp(ctx, o.RunID, o.RunStatus, op); err != nil {
 			return op, fmt.Errorf("recording the progress of %s: %w", op.OpID, err)
 		}
@@ -204,9 +208,10 @@ func (e Executor) handleCallError(ctx context.Context, o Invocation, c *provider
 		op = retry.UnknownOutcome(op, err, e.Clock.Now(), clock.Wall(e.Clock))
 		return e.reportUnknownOutcome(ctx, o, c, op, err), nil
 	}
+	o.trail.End() // The requests of the cleanup would displace the one that has failed.
 	return e.fail(ctx, c.provider, c.req, failedCall{
 		op: op, route: c.route, before: c.before, creates: creates,
-		recorded: c.input.Recordable(), until: c.until, newAccess: c.input.NewAccess, written: c.input.Written,
+		recorded: c.input.Recordable(), until: c.until, newAccess: c.input.NewAccess, writes: c.input.Writes(),
 		byCloudControl: c.byCloudControl, replaceable: c.input.Replaceable, lockLost: o.lockLost,
 	}, err)
 }

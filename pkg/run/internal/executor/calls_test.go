@@ -6,6 +6,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/aws/requestlog"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -48,7 +49,7 @@ func TestRecordingTheProgressCountsTowardTheWaitForAPoll(t *testing.T) {
 				began := time.Now()
 				call := &providerCall{provider: p, until: began.Add(time.Minute)}
 				accepted := provider.Progress{Handle: &provider.Handle{}, RetryAfter: time.Second}
-				if _, err := e.pollUntilDone(t.Context(), Invocation{}, call, runlog.Op{}, accepted); err != nil {
+				if _, err := e.pollUntilDone(t.Context(), Invocation{trail: requestlog.Continue(nil)}, call, runlog.Op{}, accepted); err != nil {
 					t.Fatal(err)
 				}
 				if got := p.polled.Sub(began); got != c.want {

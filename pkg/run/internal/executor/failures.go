@@ -1,14 +1,18 @@
 package executor
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/aws/awscall"
+	"github.com/slipway-cdk/slipway/internal/aws/consolelink"
 	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/internal/model/customresource"
+	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/plan"
@@ -33,9 +37,9 @@ type failedCall struct {
 	// recorded has the properties in the form that may be saved in the state.
 	recorded map[string]any
 	until    time.Time
-	// newAccess and written are NewAccess and Written of runstore.OperationInput.
+	// newAccess and writes are NewAccess and Writes of runstore.OperationInput.
 	newAccess bool
-	written   time.Time
+	writes    provider.Writes
 	// byCloudControl is true if Cloud Control has received the call.
 	byCloudControl bool
 	// replaceable is Replaceable of runstore.OperationInput.
@@ -61,7 +65,7 @@ func (e Executor) fail(ctx context.Context, p provider.Provider, req provider.Re
 		return op, nil
 	}
 	perr = secrets.RedactPasswords(perr, req.Schema(), req.Properties, req.Previous)
-	op.Young = retry.RecentlyWritten(call.written, op.StartedAt) && provider.MayPass(perr)
+	op.Young = retry.MayBeTooEarly(perr, op.Type, call.writes, op.StartedAt)
 	if perr.Kind == provider.KindPropagation && !call.newAccess && !op.Young {
 		// Nothing that the operation relies on is new, so eventual consistency is not the cause and a retry would not help.
 		perr.Kind = provider.KindAccessDenied
@@ -71,6 +75,8 @@ func (e Executor) fail(ctx context.Context, p provider.Provider, req provider.Re
 		perr = retry.Unresolved(perr, op.Doubts)
 	case perr.Kind == provider.KindImmutable && call.replaceable:
 		op.Stage = retry.StageNotUpdatable
+	case (perr.Kind == provider.KindFailed || perr.Kind == provider.KindInvalid) && provider.OverQuota(perr):
+		perr = withQuotaAdvice(perr, op.Type, req.Region)
 	case call.byCloudControl:
 		perr = withWayOut(perr, op.Type)
 	}
@@ -111,6 +117,14 @@ func (e Executor) fail(ctx context.Context, p provider.Provider, req provider.Re
 	return ended(op), nil
 }
 
+// withQuotaAdvice adds to an error where the quota that it names can be raised.
+func withQuotaAdvice(perr *provider.Error, typeName, region string) *provider.Error {
+	advice := texts.JoinNonEmpty(": ", "Use less of this quota, or request an increase in Service Quotas", consolelink.Quotas(region, typeName))
+	advised := *perr
+	advised.Message = texts.JoinNonEmpty(". ", strings.TrimRight(perr.Message, ". "), advice)
+	return &advised
+}
+
 // withoutSecrets returns an operation whose secrets could not be read. That says nothing about a request that the attempt may already have
 // sent. Such an attempt stays open, because a new one would have another idempotency token and could create the resource twice.
 func (e Executor) withoutSecrets(ctx context.Context, o Invocation, op runlog.Op, cause error) (runlog.Op, error) {
@@ -145,7 +159,7 @@ func failed(op runlog.Op, perr *provider.Error) runlog.Op {
 	if message == "" && perr.Err != nil {
 		message = perr.Err.Error()
 	}
-	op.Error = &runlog.OpError{Kind: perr.Kind, Code: perr.Code, Message: message, RequestID: perr.RequestID}
+	op.Error = &runlog.OpError{Kind: perr.Kind, Code: perr.Code, Message: message, RequestID: perr.RequestID, Call: cmp.Or(perr.Call, awscall.Name(perr.Err))}
 	return op
 }
 

@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/aws/requestlog"
 	"github.com/slipway-cdk/slipway/internal/model/stackstate"
 	"github.com/slipway-cdk/slipway/internal/util/storecall"
 	"github.com/slipway-cdk/slipway/pkg/asset"
@@ -77,6 +78,8 @@ type Invocation struct {
 	resumed bool
 	// overtaken is the lease of such an invocation if it may still be about to send its request, and otherwise zero.
 	overtaken runlog.Lease
+	// trail has the attempt's last requests to AWS.
+	trail *requestlog.Trail
 }
 
 // Execute advances one operation: it records the intent, calls the provider, and records the result. If the slice ends first, it returns an
@@ -127,6 +130,7 @@ func (e Executor) execute(ctx context.Context, o Invocation, input runstore.Oper
 		return runlog.Op{}, err
 	}
 
+	o.trail = requestlog.Continue(op.Requests)
 	op, err = e.callProvider(leased, o, input, op, now.Add(clock.Span(e.Clock)(o.Slice)))
 	if err != nil {
 		return runlog.Op{}, err
@@ -145,6 +149,7 @@ func (e Executor) execute(ctx context.Context, o Invocation, input runstore.Oper
 	if runstore.MayHaveUpdated(op) && !input.Nested() {
 		op.Masked = input.Secrets.Changed()
 	}
+	op = withRequests(op, o.trail)
 	op.Lease = runlog.Lease{}
 	if op.Status == runlog.OpIntent {
 		op.Lease = o.overtaken

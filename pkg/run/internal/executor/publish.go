@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/aws/requestlog"
 	"github.com/slipway-cdk/slipway/internal/model/assetname"
 	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/internal/util/activity"
@@ -68,10 +69,11 @@ func (e Executor) publish(ctx context.Context, o Invocation, input runstore.Oper
 	var outcome asset.Outcome
 	var failure, stopped error
 	task := activity.Task{Run: o.RunID, Name: op.LogicalID}
+	trail := requestlog.Continue(nil)
 	work := func(ctx context.Context) {
 		ctx, end := activity.Begin(ctx, task)
 		defer end()
-		outcome, failure = e.publishAsset(ctx, req, input)
+		outcome, failure = e.publishAsset(trail.In(ctx), req, input)
 		// An interrupted attempt may have uploaded the asset that this one has found.
 		if failure == nil && (outcome.Status == asset.Published || repeated) {
 			e.registerBucket(ctx, o, req, input)
@@ -95,6 +97,7 @@ func (e Executor) publish(ctx context.Context, o Invocation, input runstore.Oper
 	default:
 		op = failed(op, &provider.Error{Kind: provider.KindOf(failure), Err: failure})
 		op.Code = codeOfFailure(failure)
+		op = withRequests(op, trail)
 	}
 	op.Lease, op.FinishedAt = runlog.Lease{}, e.Clock.Now()
 	if op, err = e.record(ctx, o, input, op, assetEvent(op)); err != nil {

@@ -68,6 +68,7 @@ func (e Executor) succeeded(ctx context.Context, op runlog.Op, input runstore.Op
 	op.Status = runlog.OpSucceeded
 	op.Reason = p.Warning
 	op.PolicyWritten = p.PolicyWritten
+	op.Writes = p.Writes
 	op.Recreated = p.Recreated
 	op.Unstable = p.Unstable
 	if input.Operation.Action == plan.ActionDelete {

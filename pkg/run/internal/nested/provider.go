@@ -74,7 +74,7 @@ func (p Provider) begin(ctx context.Context, req provider.Request) (provider.Pro
 	h := runlog.Header{
 		RunID: child.RunID, Kind: runlog.KindStack, Command: child.Command, Stack: child.Stacks[0].StackRef, AccountPrefix: child.Stacks[0].AccountPrefix,
 		Root: child.Root, Parent: a.RunID, Owner: state.Owner(child.Caller, child.RunID),
-		Status: runlog.StatusNew, CreatedAt: p.Clock.Now().UTC(), PolicyWritten: in.PolicyWritten,
+		Status: runlog.StatusNew, CreatedAt: p.Clock.Now().UTC(), PolicyWritten: in.PolicyWritten, Writes: in.Writes(),
 	}
 	h = p.Runs.WithExecutionName(h)
 	if _, err := p.Runs.CreateRun(ctx, h); err != nil && !errors.Is(err, runlog.ErrExists) {
@@ -118,7 +118,7 @@ func (p Provider) Poll(ctx context.Context, req provider.Request, childHandle pr
 // result converts the result of a closed child run into the result of the step.
 func (p Provider) result(ctx context.Context, req provider.Request, h runlog.Header) (provider.Progress, error) {
 	in := runstore.InputOf(ctx)
-	done := provider.Progress{Done: true, PhysicalID: PhysicalID(acting.Of(ctx).Stack, req.LogicalID)}
+	done := provider.Progress{Done: true, PhysicalID: PhysicalID(acting.Of(ctx).Stack, req.LogicalID), Writes: h.Writes}
 	if in.Operation.Action == plan.ActionDelete && h.Result == runlog.ResultFailed {
 		// The run may have been interrupted after it had deleted the state. The nested stack is gone then.
 		left, err := p.unfinished(ctx, in, h.State())

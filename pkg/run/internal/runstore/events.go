@@ -70,6 +70,9 @@ func operationEvent(runID string, in OperationInput, op runlog.Op, t runlog.Even
 		Wave: op.Wave, Attempt: op.Attempt, Origin: in.Origin,
 		PhysicalID: op.PhysicalID, Error: op.Error, Code: op.Code, Message: op.Reason, ChildRun: op.ChildRun,
 	}
+	if op.Status == runlog.OpFailed && len(op.Requests) > 0 {
+		ev.Requests = new(op.Requests)
+	}
 	if op.Status.Ended() {
 		ev.DurationMs = DurationMs(op.StartedAt, op.FinishedAt)
 		if !op.AcceptedAt.IsZero() {

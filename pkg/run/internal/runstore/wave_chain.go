@@ -11,6 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/provider/pace"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/schema"
@@ -83,11 +84,11 @@ func (w Wave) LinkInput(done []runlog.Op) (in OperationInput, err error) {
 		}
 		scope.Resources[op.LogicalID] = diff.Readable(&r)
 	}
-	if in.Operation.Action == plan.ActionDelete {
-		return in, nil
-	}
 	if at := done[len(done)-1].FinishedAt; at.After(in.Written) {
 		in.Written = at
+	}
+	if in.Operation.Action == plan.ActionDelete {
+		return in, nil
 	}
 	if in.Properties, err = intrinsic.NewResolver(scope).ResolveProperties(link.Properties, "Properties"); err != nil {
 		return in, fmt.Errorf("%s: %w", link.Op, ErrBrokenChain) // the planner reports the problem
@@ -103,5 +104,10 @@ func (w Wave) LinkInput(done []runlog.Op) (in OperationInput, err error) {
 
 // GrantsAccess reports whether resources of a type decide what a role or a service may do.
 func GrantsAccess(typeName string) bool {
-	return resourcetype.IsAccessService(pace.Service(typeName))
+	return resourcetype.IsAccessService(pace.Service(typeName)) || resourcetype.IsResourcePolicy(typeName)
+}
+
+// Writes returns the latest writes that the operation relies on.
+func (in OperationInput) Writes() provider.Writes {
+	return provider.Writes{Resource: in.Written, Access: in.AccessWritten}
 }

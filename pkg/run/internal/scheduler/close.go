@@ -112,6 +112,9 @@ func (c Closer) Stack(ctx context.Context, h *runlog.Header) (runlog.Result, err
 	for _, planned := range file.Plan.Operations {
 		h.PolicyWritten = later(h.PolicyWritten, policyWritten(planned, ops[planned.ID]))
 	}
+	for _, op := range ops {
+		h.Writes = laterWrites(h.Writes, writesOf(op))
+	}
 	if result == runlog.ResultFailed || h.Command != runlog.CommandDeploy { // Otherwise the report has the outputs.
 		c.reportFailure(ctx, h, req)
 	}

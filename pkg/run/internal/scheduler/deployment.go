@@ -142,7 +142,7 @@ func (t *DeploymentTurn) startStack(ctx context.Context, planned plan.Operation,
 	if _, known := t.Ops[planned.ID]; known {
 		return nil
 	}
-	if err := t.passPolicyTime(ctx, planned, child); err != nil {
+	if err := t.passWrites(ctx, planned, child); err != nil {
 		return err
 	}
 	if err := t.Put(ctx, t.running(planned, child)); err != nil {
@@ -281,6 +281,7 @@ func (t *DeploymentTurn) CheckChild(ctx context.Context, opID string, child runl
 func (t *DeploymentTurn) endStack(ctx context.Context, op runlog.Op, child runlog.Header) error {
 	op.FinishedAt = t.Clock.Now()
 	op.PolicyWritten = child.PolicyWritten
+	op.Writes = child.Writes
 	// clear the error of an earlier attempt to start it
 	op.Status = runlog.OpSucceeded
 	op.Error = nil

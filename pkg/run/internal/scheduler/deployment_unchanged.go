@@ -80,9 +80,7 @@ func (t *DeploymentTurn) endIfUnchanged(ctx context.Context, ready []plan.Operat
 		if child.Status != runlog.StatusClosed {
 			continue
 		}
-		for _, id := range planned.DependsOn {
-			child.PolicyWritten = later(child.PolicyWritten, t.Ops[id].PolicyWritten)
-		}
+		child = t.inheritWrites(planned, child)
 		op := t.running(planned, child)
 		op.StartedAt = child.StartedAt
 		op.Wave = t.Number

@@ -4,6 +4,7 @@ import (
 	"context"
 	"maps"
 	"slices"
+	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
@@ -27,6 +28,8 @@ type stackCache struct {
 	readable map[string]intrinsic.Resource
 	// withSecrets has the operations whose responses had secret attributes.
 	withSecrets map[string]bool
+	// otherDeploy is when another deployment last wrote a resource in the account. It is nil until followsAnotherDeploy needs it.
+	otherDeploy *time.Time
 	// access caches the results of accessWrites, and attached is the result of attachedTo.
 	access   map[string]recentWrites
 	attached map[string][]string

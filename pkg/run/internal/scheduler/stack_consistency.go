@@ -11,6 +11,8 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/retry"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -19,18 +21,18 @@ import (
 // recentWrites describes what this deployment has written among the resources that an operation relies on. AWS is eventually consistent, so
 // these writes determine which errors are retried and how long an operation that runs code is delayed.
 type recentWrites struct {
-	// access is true if the writes include an IAM or KMS resource.
-	access bool
-	// at is the time of the latest write, or zero if there is none.
-	at time.Time
+	provider.Writes
 	// policy is the time of the latest write of an IAM policy.
 	policy time.Time
 }
 
 func (w *recentWrites) add(more recentWrites) {
-	w.access = w.access || more.access
-	w.at = later(w.at, more.at)
+	w.Writes = laterWrites(w.Writes, more.Writes)
 	w.policy = later(w.policy, more.policy)
+}
+
+func laterWrites(a, b provider.Writes) provider.Writes {
+	return provider.Writes{Resource: later(a.Resource, b.Resource), Access: later(a.Access, b.Access)}
 }
 
 func later(a, b time.Time) time.Time {
@@ -62,13 +64,20 @@ func (s *StackTurn) policyBefore(planned plan.Operation) time.Time {
 	return later(s.Header.PolicyWritten, s.accessWrites(planned.ID).policy)
 }
 
-// passPolicyTime tells a stack's run that has not begun when the stacks that it depends on last wrote a policy, if that still matters.
-func (t *DeploymentTurn) passPolicyTime(ctx context.Context, planned plan.Operation, child runlog.Header) error {
-	known := child.PolicyWritten
+// inheritWrites returns the header of a stack's run with the writes of the stacks that it depends on.
+func (t *DeploymentTurn) inheritWrites(planned plan.Operation, child runlog.Header) runlog.Header {
 	for _, d := range planned.DependsOn {
 		child.PolicyWritten = later(child.PolicyWritten, t.Ops[d].PolicyWritten)
+		child.Writes = laterWrites(child.Writes, t.Ops[d].Writes)
 	}
-	if child.Status != runlog.StatusNew || child.PolicyWritten.Equal(known) || t.Clock.Now().Sub(child.PolicyWritten) > plan.PolicyDelay {
+	return child
+}
+
+// passWrites tells a stack's run that has not begun what the stacks that it depends on have written, if that still matters.
+func (t *DeploymentTurn) passWrites(ctx context.Context, planned plan.Operation, child runlog.Header) error {
+	known := child.Writes.Resource
+	child = t.inheritWrites(planned, child)
+	if child.Status != runlog.StatusNew || child.Writes.Resource.Equal(known) || !retry.RecentlyWritten(child.Writes.Resource, t.Clock.Now()) {
 		return nil
 	}
 	if _, err := t.Runs.UpdateHeader(ctx, child); !errors.Is(err, runlog.ErrConflict) {
@@ -96,23 +105,30 @@ func policyWritten(planned plan.Operation, op runlog.Op) time.Time {
 	return op.FinishedAt
 }
 
-// writesBefore returns the writes to an operation's direct dependencies, together with those that accessWrites finds. The writes of a stack
-// that this one depends on or is nested in are unknown here. They are assumed to include IAM, and to date from the start of this run.
-func (s *StackTurn) writesBefore(planned plan.Operation) recentWrites {
-	var w recentWrites
-	if s.Header.Root != s.Header.RunID && len(s.Request.Stacks) > 0 && (len(s.Request.Stacks[0].DependsOn) > 0 || s.Request.Stacks[0].Passed != nil) {
-		w = recentWrites{access: true, at: s.Header.StartedAt}
+// writesOf returns what an operation has written. For a nested stack, those are the writes of its run.
+func writesOf(op runlog.Op) provider.Writes {
+	switch {
+	case op.Kind != string(plan.KindResource) || !changed(op):
+		return provider.Writes{}
+	case op.ChildRun != "":
+		return op.Writes
+	case runstore.GrantsAccess(op.Type):
+		return provider.Writes{Resource: op.FinishedAt, Access: op.FinishedAt}
 	}
-	w.add(s.accessWrites(planned.ID))
+	return provider.Writes{Resource: op.FinishedAt}
+}
+
+// writesBefore returns the writes to an operation's direct dependencies, those that accessWrites finds, and those of the stacks that this
+// one depends on or is nested in.
+func (s *StackTurn) writesBefore(planned plan.Operation) provider.Writes {
+	w := laterWrites(s.Header.Writes, s.accessWrites(planned.ID).Writes)
 	for _, d := range predecessors(s.byID[planned.ID]) {
-		if op := s.Ops[d]; op.Kind == string(plan.KindResource) && changed(op) {
-			w.add(recentWrites{at: op.FinishedAt})
-		}
+		w = laterWrites(w, writesOf(s.Ops[d]))
 	}
 	return w
 }
 
-// accessWrites returns this run's writes to the IAM and KMS resources that an operation depends on, directly or indirectly, and to those
+// accessWrites returns this run's writes to the roles, keys and policies that an operation depends on, directly or indirectly, and to those
 // attached to them, such as a role's policy. The result is cached for each operation.
 func (s *StackTurn) accessWrites(id string) recentWrites {
 	if w, known := s.access[id]; known {
@@ -125,9 +141,9 @@ func (s *StackTurn) accessWrites(id string) recentWrites {
 	var w recentWrites
 	for _, d := range predecessors(s.byID[id]) {
 		for _, writer := range append([]string{d}, s.attached[d]...) {
-			if op := s.Ops[writer]; (runstore.GrantsAccess(op.Type) || !op.PolicyWritten.IsZero()) && changed(op) {
-				w.add(recentWrites{access: true, at: op.FinishedAt, policy: policyWritten(s.byID[writer], op)})
-			}
+			op := s.Ops[writer]
+			at := writesOf(op).Access
+			w.add(recentWrites{Writes: provider.Writes{Resource: at, Access: at}, policy: policyWritten(s.byID[writer], op)})
 		}
 		w.add(s.accessWrites(d))
 	}
@@ -135,7 +151,7 @@ func (s *StackTurn) accessWrites(id string) recentWrites {
 	return w
 }
 
-// attachedTo maps each operation on an IAM or KMS resource to the operations on such resources that depend on it.
+// attachedTo maps each operation on a role, a key or a policy to the operations on such resources that depend on it.
 func attachedTo(byID map[string]plan.Operation) map[string][]string {
 	attached := map[string][]string{}
 	for id, op := range byID {

@@ -4,29 +4,24 @@ import (
 	"testing"
 
 	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-func TestAStackThatDependsOnAnotherReliesOnWhatThatMayHaveMade(t *testing.T) {
-	stack := func(dependsOn ...string) []request.Stack { return []request.Stack{{DependsOn: dependsOn}} }
-	for _, c := range []struct {
-		name   string
-		header runlog.Header
-		stacks []request.Stack
-		want   bool
-	}{
-		{"it depends on another stack of its deployment", runlog.Header{RunID: "r", Root: "d"}, stack("Other"), true},
-		{"it depends on none", runlog.Header{RunID: "r", Root: "d"}, stack(), false},
-		{"it is deployed alone", runlog.Header{RunID: "r", Root: "r"}, stack("Other"), false},
+func TestAStackReliesOnlyOnTheWritesThatWerePassedToIt(t *testing.T) {
+	for name, passed := range map[string]provider.Writes{
+		"nothing was written": {},
+		"a queue was written": {Resource: throttledAt},
+		"a role was written":  {Resource: throttledAt, Access: throttledAt},
 	} {
 		s := turnAt(1, nil)
-		s.Header, s.Request.Stacks = c.header, c.stacks
-		s.Header.StartedAt = throttledAt
-		if got := s.writesBefore(s.byID["A"]); got.access != c.want || got.at.Equal(throttledAt) != c.want {
-			t.Errorf("%s: writesBefore = %+v, want a recent change of access = %t", c.name, got, c.want)
+		s.Header = runlog.Header{RunID: "r", Root: "d", StartedAt: throttledAt, Writes: passed}
+		s.Request.Stacks = []request.Stack{{DependsOn: []string{"Other"}}}
+		if got := s.writesBefore(s.byID["A"]); got != passed {
+			t.Errorf("%s: writesBefore = %+v, want %+v", name, got, passed)
 		}
 	}
 }
@@ -38,9 +33,9 @@ func TestAPolicyThatIsAttachedLateIsNewToWhatFollows(t *testing.T) {
 	s := turnAt(5, map[string]runlog.Op{})
 	s.stackCache = &stackCache{byID: byID, attached: attachedTo(byID), working: &workingstate.State{Record: &state.Record{}}}
 	before := s.accessWrites("F")
-	s.Ops["Policy"] = runlog.Op{OpID: "Policy", Type: "AWS::IAM::Policy", Status: runlog.OpSucceeded}
+	s.Ops["Policy"] = runlog.Op{OpID: "Policy", Kind: string(plan.KindResource), Type: "AWS::IAM::Policy", Status: runlog.OpSucceeded, FinishedAt: throttledAt}
 	s.update([]runlog.Op{s.Ops["Policy"]})
-	if before.access || !s.accessWrites("F").access {
+	if !before.Access.IsZero() || s.accessWrites("F").Access.IsZero() {
 		t.Errorf("%+v, then %+v", before, s.accessWrites("F"))
 	}
 }

@@ -106,7 +106,10 @@ func (s *StackTurn) resolve(ctx context.Context, planned plan.Operation, link bo
 	if in.Nested() {
 		in.PolicyWritten = s.policyBefore(planned)
 	}
-	in.NewAccess, in.Written, in.Uncounted = written.access, written.at, retry.Freed(s.Ops[planned.ID], s.Ops)
+	in.Written = written.Resource
+	in.AccessWritten = written.Access
+	in.NewAccess = !written.Access.IsZero() || s.followsAnotherDeploy(ctx, planned)
+	in.Uncounted = retry.Freed(s.Ops[planned.ID], s.Ops)
 	before := s.before(planned)
 	if before != nil {
 		raw, err := format.Marshal(before)

@@ -12,7 +12,11 @@ const mostWaits = 5;
 const code = (text) => text && html`<code>${text}</code>`;
 
 /** @param {OpError} [e] */
-const errorText = (e) => e && html`${joined(": ", e.code, e.message)} ${e.requestId && html`<small>request ${e.requestId}</small>`}`;
+function errorText(e) {
+  if (!e) return undefined;
+  const source = joined(", ", e.call, e.requestId && `request ${e.requestId}`);
+  return html`${joined(": ", e.code, e.message)} ${source && html`<small>${source}</small>`}`;
+}
 
 /** @param {string} selected @param {unknown} text */
 const link = (selected, text) => html`<a href=${href({ ...place.value, selected })}>${text}</a>`;
