@@ -1,6 +1,9 @@
 package direct
 
-import "testing"
+import (
+	"context"
+	"testing"
+)
 
 func TestANotFoundInADeleteIsConfirmedByARead(t *testing.T) {
 	notFound := coded("InvalidNetworkInterfaceID.NotFound")
@@ -27,6 +30,21 @@ func TestANotFoundInADeleteIsConfirmedByARead(t *testing.T) {
 		_, err := b.runStep(b.p.Delete, update(nil, nil))
 		if (err != nil || c.code != "") && !hasCode(err, c.code) || (b.store.things["q"] != nil) != c.stillExisting {
 			t.Errorf("%s: it ends with %v after %v", c.name, err, b.store.calls)
+		}
+	}
+}
+
+func TestAnUnknownErrorOfADeleteIsRetriedOnlyAfterAPreparation(t *testing.T) {
+	for _, prepares := range []bool{false, true} {
+		k := kind(ByName)
+		if prepares {
+			k.Prepare = func(context.Context, *Call[*store]) error { return nil }
+		}
+		b := newBench(t, k)
+		b.store.things["q"] = &thing{properties: map[string]any{}}
+		b.store.fail = once("Delete", false, coded("NeverSeen"))
+		if _, err := b.runStep(b.p.Delete, update(nil, nil)); (err == nil) != prepares {
+			t.Errorf("with a preparation: %t; it ends with %v after %v", prepares, err, b.store.calls)
 		}
 	}
 }
