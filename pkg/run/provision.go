@@ -14,7 +14,7 @@ import (
 
 // Provision starts or continues one operation of a wave, for at most the wave's time slice. A repeated call returns the recorded result,
 // or recovers the unfinished request with the same idempotency token. If the operation is the head of a chain, Provision continues with
-// its links, and reports on the last one that it has begun.
+// its links, and reports on the last one that it has begun. If it has siblings, Provision executes those too, and reports on the last to return.
 func (e *Engine) Provision(ctx context.Context, in ProvisionInput) (OperationStatus, error) {
 	p, err := e.provision(ctx, in)
 	return p.OperationStatus, err
@@ -23,7 +23,7 @@ func (e *Engine) Provision(ctx context.Context, in ProvisionInput) (OperationSta
 // provisioned is the provisioner's response.
 type provisioned struct {
 	OperationStatus
-	// Resources is for people who look at the execution. It has the item's operation and the links of its chain, which have no items.
+	// Resources is for people who look at the execution. It has the item's operation and its links or siblings, which have no items.
 	Resources []provisionedResource `json:"resources,omitempty"`
 }
 

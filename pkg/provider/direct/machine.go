@@ -134,8 +134,11 @@ func (m *machine[C]) run(ctx context.Context, req provider.Request, pos position
 	if pos.Begun.IsZero() {
 		pos.Begun = m.clock.Now()
 	}
+	var held turn
+	defer held.end()
 	for {
 		c := m.call(req, &pos)
+		m.takeTurn(ctx, &held, c, pos)
 		phase := pos.Phase
 		facet := pos.Facet
 		if phase != phaseRead {
@@ -372,6 +375,9 @@ func (m *machine[C]) afterFailure(ctx context.Context, c *Call[C], pos *position
 		return 0, &provider.Error{Kind: provider.KindUnavailable, Code: "Interrupted", Message: "the call was cut off", Err: errors.Join(ctx.Err(), failure)}
 	}
 	wait := max(pause(pos.Stumbles), failure.RetryAfter)
+	if failure.Kind == provider.KindConflict {
+		wait = scattered(wait, c.Token, pos.Stumbles)
+	}
 	switch pos.Phase {
 	case phaseCreate:
 		switch {

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
+	"github.com/slipway-cdk/slipway/internal/util/parentlock"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/provider/cloudcontrol"
@@ -46,8 +47,16 @@ const maxReads = 12
 
 // Create implements provider.Provider.
 func (d *Direct) Create(ctx context.Context, req provider.Request) (provider.Progress, error) {
-	ev, err := d.clientFor(req).Create(ctx, req.Type, req.Stack+"-"+req.LogicalID, cloudcontrol.Coerce(req.Type, req.Properties), req.Token)
+	ev, err := inTurn(ctx, func() (sandbox.ProgressEvent, error) {
+		return d.clientFor(req).Create(ctx, req.Type, req.Stack+"-"+req.LogicalID, cloudcontrol.Coerce(req.Type, req.Properties), req.Token)
+	})
 	return d.progress(ctx, req, ev, 0, err)
+}
+
+// inTurn sends a write while it holds the lock of the resource's parent, as an SDK provider does.
+func inTurn(ctx context.Context, write func() (sandbox.ProgressEvent, error)) (sandbox.ProgressEvent, error) {
+	defer parentlock.Take(ctx)()
+	return write()
 }
 
 // clientFor returns a copy of the sandbox's client, with the options of the request.
@@ -60,7 +69,9 @@ func (d *Direct) clientFor(req provider.Request) *sandbox.Client {
 
 // Update implements provider.Provider.
 func (d *Direct) Update(ctx context.Context, req provider.Request) (provider.Progress, error) {
-	ev, err := d.clientFor(req).Update(ctx, req.Type, req.PhysicalID, cloudcontrol.Coerce(req.Type, req.Previous), cloudcontrol.Coerce(req.Type, req.Properties), req.Token)
+	ev, err := inTurn(ctx, func() (sandbox.ProgressEvent, error) {
+		return d.clientFor(req).Update(ctx, req.Type, req.PhysicalID, cloudcontrol.Coerce(req.Type, req.Previous), cloudcontrol.Coerce(req.Type, req.Properties), req.Token)
+	})
 	return d.progress(ctx, req, ev, 0, err)
 }
 
@@ -70,7 +81,9 @@ func (d *Direct) Delete(ctx context.Context, req provider.Request) (provider.Pro
 		// This provider can't take a final snapshot. Wrap it in Snapshots for that.
 		return provider.Progress{}, provider.NoFinalSnapshot(req, "the direct API")
 	}
-	ev, err := d.clientFor(req).Delete(ctx, req.Type, req.PhysicalID, cloudcontrol.Coerce(req.Type, req.Previous), req.Token)
+	ev, err := inTurn(ctx, func() (sandbox.ProgressEvent, error) {
+		return d.clientFor(req).Delete(ctx, req.Type, req.PhysicalID, cloudcontrol.Coerce(req.Type, req.Previous), req.Token)
+	})
 	if provider.IsNotFound(wrap(err)) {
 		return provider.Progress{Done: true, PhysicalID: req.PhysicalID}, nil
 	}

@@ -1,6 +1,10 @@
 package executor
 
-import "sync"
+import (
+	"sync"
+
+	"github.com/slipway-cdk/slipway/internal/util/parentlock"
+)
 
 // AtWork tracks the operations that this process is executing. Recovery uses it to find out whether a lease of this process is still in
 // use, because an invocation keeps running after its execution was stopped. The zero value is ready to use, and AtWork is safe for
@@ -12,6 +16,8 @@ type AtWork struct {
 	awaited map[string]*awaited
 	// watches has the runs whose assets are being published without a time limit.
 	watches map[string]*cancellationWatch
+	// parents has the locks with which the siblings of a run take turns.
+	parents parentlock.Set
 }
 
 // begin marks an operation as being executed until end is called.

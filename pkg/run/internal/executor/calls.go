@@ -66,7 +66,7 @@ func (e Executor) callProvider(ctx context.Context, o Invocation, input runstore
 		if op.Drifted == nil && input.Operation.Action == plan.ActionUpdate {
 			op.Drifted, op.Former = readBeforeUpdate(ctx, c.provider, c.req, c.before, input.Recordable())
 		}
-		progress, err = start(ctx, c.provider, input.Operation.Action, c.req)
+		progress, err = startInTurn(ctx, c)
 		if declined(err) && len(input.Resend.Properties) > 0 {
 			input, op = withoutResend(input, op)
 			return e.callProvider(ctx, o, input, op, until)
@@ -139,6 +139,7 @@ func (e Executor) prepareCall(ctx context.Context, o Invocation, input runstore.
 
 // pollUntilDone continues from a provider's response, and polls until the operation ends or the slice is over.
 func (e Executor) pollUntilDone(ctx context.Context, o Invocation, c *providerCall, op runlog.Op, progress provider.Progress) (_ runlog.Op, err error) {
+	o.hasWritten()
 	for {
 		op.Doubts = 0
 		op.Doubt = ""

@@ -16,10 +16,10 @@ import (
 const chainFor = 5 * time.Second
 
 // ExecuteInWave is Execute for one of the concurrent operations of a wave. When the operation has succeeded, it continues with the links of
-// its chain, if it has one. It returns the entries of the operations that it has executed, in order.
+// its chain, if it has one. It also executes the operation's siblings. It returns the entries of the operations that it has executed, in order.
 //
 // It returns early if another operation ends the wave. It ends the wave if it unblocks an operation that it does not begin itself. In a
-// wave with chains it also does so after a failure, because no new operation may begin then.
+// wave with chains or siblings it also does so after a failure, because no new operation may begin then.
 func (e Executor) ExecuteInWave(ctx context.Context, o Invocation, input runstore.OperationInput) (done []runlog.Op, err error) {
 	all, err := e.Waves.Inputs(ctx, o.RunID, o.Wave)
 	if err != nil {
@@ -28,6 +28,9 @@ func (e Executor) ExecuteInWave(ctx context.Context, o Invocation, input runstor
 	watching, stop := context.WithCancel(ctx)
 	defer stop()
 	end := e.watchWave(watching, &o, all, input.Operation.ID)
+	if group, ok := all.Siblings[input.Operation.ID]; ok {
+		return e.executeSiblings(ctx, o, end, group)
+	}
 	began := e.Clock.Now()
 	slice := o.Slice
 	chain := all.Chains[input.Operation.ID]
@@ -40,7 +43,7 @@ func (e Executor) ExecuteInWave(ctx context.Context, o Invocation, input runstor
 		switch {
 		case !isFinal(op):
 			return done, nil
-		case op.Status != runlog.OpSucceeded && len(all.Chains) > 0, end.unblockedBy(ctx, op.OpID):
+		case op.Status != runlog.OpSucceeded && len(all.Chains)+len(all.Siblings) > 0, end.unblockedBy(ctx, op.OpID):
 			end.announce(ctx)
 			return done, nil
 		case len(done) > len(chain) || op.Wave != o.Wave: // or a later wave has taken over

@@ -74,6 +74,8 @@ type Invocation struct {
 	lockLost bool
 	// link is true if the operation follows another one in the same invocation.
 	link bool
+	// written is called when the operation has made its first writes. It is idempotent, and may be nil.
+	written func()
 	// resumed is true if an earlier invocation has begun the attempt, and so may have sent its request.
 	resumed bool
 	// overtaken is the lease of such an invocation if it may still be about to send its request, and otherwise zero.
@@ -87,7 +89,7 @@ type Invocation struct {
 //
 // A provider's failure is reported in the returned operation. An error means that no result was recorded.
 func (e Executor) Execute(ctx context.Context, o Invocation, input runstore.OperationInput) (runlog.Op, error) {
-	ctx = input.Acting(ctx, o.RunID)
+	ctx = e.withParentLock(input.Acting(ctx, o.RunID), o, input)
 	defer e.AtWork.begin(o.RunID, input.Operation.ID)()
 	return e.resume(ctx, o, input, func(last runlog.Op) (runlog.Op, error) { return e.execute(ctx, o, input, last) })
 }

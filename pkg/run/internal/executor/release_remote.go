@@ -41,9 +41,10 @@ type waveEnding struct {
 
 // watchWave returns the waveEnding for the provisioner of an operation. If another process can end the wave, it sets o.released.
 func (e Executor) watchWave(ctx context.Context, o *Invocation, w runstore.Wave, opID string) *waveEnding {
+	items := len(w.Operations) - len(w.Itemless())
 	end := &waveEnding{
 		Executor: e, runID: o.RunID, stored: len(w.Operations) > 1 && e.AtWork.released(o.RunID) == nil,
-		key: runstore.WaveEndKey(o.RunID, o.Wave), grace: gracePerOperation * time.Duration(len(w.Operations)-1),
+		key: runstore.WaveEndKey(o.RunID, o.Wave), grace: gracePerOperation * time.Duration(items-1),
 	}
 	var others bool
 	if end.own, others = earlyGroups(w, opID); others && end.stored {
@@ -73,7 +74,7 @@ func (w *waveEnding) announce(ctx context.Context) {
 }
 
 // earlyGroups returns the awaited groups with which the provisioner of an operation can end its wave early. Those are the groups that
-// contain the operation or one of its links, except a group whose end is the end of the wave anyway. others is true if another provisioner
+// contain the operation or one of its links or siblings, except a group whose end is the end of the wave anyway. others is true if another provisioner
 // can end the wave while this one is at work.
 func earlyGroups(w runstore.Wave, opID string) (own [][]string, others bool) {
 	mine := []string{opID}
@@ -81,6 +82,9 @@ func earlyGroups(w runstore.Wave, opID string) (own [][]string, others bool) {
 		mine = append(mine, link.Op)
 	}
 	others = len(w.Chains) > min(len(mine)-1, 1) // another chain may break
+	// Siblings may stop at any time, and those among them that wait for AWS have to return then too.
+	others = others || len(w.Siblings) > 0 && w.Awaited != nil
+	mine = append(mine, w.Siblings[opID].All()...)
 	for _, g := range w.Awaited {
 		inWave := 0
 		for _, id := range g {
@@ -91,7 +95,7 @@ func earlyGroups(w runstore.Wave, opID string) (own [][]string, others bool) {
 		switch {
 		case !slices.ContainsFunc(g, func(id string) bool { return slices.Contains(mine, id) }):
 			others = others || inWave > 0
-		case len(w.Chains) > 0:
+		case len(w.Chains)+len(w.Siblings) > 0:
 			own = append(own, g)
 			others = others || len(mine) > 1 && len(g) > 1
 		case inWave < len(w.Operations):

@@ -53,7 +53,7 @@ var policies = map[provider.Kind]policy{
 	provider.KindThrottled: {tries: 12, pause: jittered(time.Second, 30*time.Second)},
 	// The same call may succeed soon: retry after 1, 2, 4 and 8 seconds.
 	provider.KindUnavailable: {tries: 5, pause: doubling(time.Second, 8*time.Second)},
-	provider.KindConflict:    {tries: 5, pause: doubling(time.Second, 8*time.Second)},
+	provider.KindConflict:    {tries: 5, pause: scattered(doubling(time.Second, 8*time.Second))},
 	// A change in IAM usually reaches every service within seconds, but sometimes takes a minute or two. Retry every two seconds for the
 	// first 30 seconds and then every three, for about three minutes in total
 	// (https://docs.aws.amazon.com/IAM/latest/UserGuide/troubleshoot.html#troubleshoot_general_eventual-consistency).
@@ -211,6 +211,13 @@ func jittered(base, limit time.Duration) func(runlog.Op, int) time.Duration {
 			pause = min(base+time.Duration(chance(op.Token, i)*float64(min(3*pause, limit)-base)), limit)
 		}
 		return pause
+	}
+}
+
+// scattered lengthens each delay of a backoff by up to its own length, so that the losers of a conflict don't collide again.
+func scattered(pause func(runlog.Op, int) time.Duration) func(runlog.Op, int) time.Duration {
+	return func(op runlog.Op, n int) time.Duration {
+		return time.Duration(float64(pause(op, n)) * (1 + chance(op.Token, 0)))
 	}
 }
 

@@ -62,8 +62,8 @@ func TestPausesBetweenAttempts(t *testing.T) {
 		{failedOp(plan.ActionCreate, provider.KindUnavailable, 1), true, time.Second},
 		{failedOp(plan.ActionCreate, provider.KindUnavailable, 4), true, 8 * time.Second},
 		{failedOp(plan.ActionCreate, provider.KindUnavailable, 5), false, 8 * time.Second},
-		{failedOp(plan.ActionUpdate, provider.KindConflict, 2), true, 2 * time.Second},
-		{failedOp(plan.ActionUpdate, provider.KindConflict, 5), false, 8 * time.Second},
+		{failedOp(plan.ActionUpdate, provider.KindConflict, 2), true, -1},
+		{failedOp(plan.ActionUpdate, provider.KindConflict, 5), false, -1},
 		{failedOp(plan.ActionCreate, provider.KindPropagation, 1), true, 2 * time.Second},
 		{failedOp(plan.ActionCreate, provider.KindPropagation, 15), true, 2 * time.Second},
 		{failedOp(plan.ActionCreate, provider.KindPropagation, 16), true, 3 * time.Second},
@@ -129,6 +129,21 @@ func TestTheDelayThatAServiceRequestsIsUsedUpToALimit(t *testing.T) {
 		op.NotBefore = failedAt.Add(asked)
 		if got := At(op, real).Sub(failedAt); got != want {
 			t.Errorf("the service asks for %s and gets %s", asked, got)
+		}
+	}
+}
+
+func TestTheLosersOfAConflictDoNotRetryTogether(t *testing.T) {
+	for n, least := range map[int]time.Duration{2: 2 * time.Second, 5: 8 * time.Second} {
+		pauses := map[time.Duration]bool{}
+		for _, token := range []string{"a", "b", "c", "d"} {
+			op := failedOp(plan.ActionUpdate, provider.KindConflict, n)
+			op.Token = token
+			pause := At(op, real).Sub(failedAt)
+			if pause < least || pause >= 2*least || pauses[pause] {
+				t.Errorf("failure %d of %s: a pause of %s, after %v", n, token, pause, pauses)
+			}
+			pauses[pause] = true
 		}
 	}
 }

@@ -28,11 +28,14 @@ import (
 type Wave struct {
 	Wave       int                        `json:"wave"`
 	Operations map[string]json.RawMessage `json:"operations"` // OperationInput by operation ID
-	// Awaited lists groups of operations. When all operations of one group have ended, another operation can start.
-	Awaited [][]string `json:"awaited,omitempty"`
+	// Awaited lists groups of operations. When all operations of one group have ended, another operation can start. It is
+	// nil if the provisioners are in one process, or can't end the wave early.
+	Awaited [][]string `json:"awaited,omitzero"`
 	// Chains has the links that may follow an operation, by its ID, and Scope has what their properties refer to.
 	Chains map[string][]Link `json:"chains,omitempty"`
 	Scope  LinkScope         `json:"scope,omitzero"`
+	// Siblings has the operations that share a provisioner, by the ID of the one that has the item.
+	Siblings map[string]Siblings `json:"siblings,omitempty"`
 }
 
 // Missing implements the interface complete.

@@ -50,6 +50,8 @@ type StackTurn struct {
 	// places handles the values that the resolver marks as secret.
 	places *secrets.Places
 	inputs map[string]runstore.OperationInput
+	// writers maps each parent that the wave changes to the operation whose provisioner does so.
+	writers map[string]string
 }
 
 // Decide confirms the lock, folds results, saves the state, and chooses the next wave.
@@ -205,13 +207,14 @@ func (s *StackTurn) dispatch(ctx context.Context, next plan.Wave, again []step.I
 			return step.Step{}, err
 		}
 	}
+	single := s.groupSiblings(next)
 	if s.Await != nil {
 		var may [][]string
-		if !cut && len(items)+len(again) <= plan.MapWidth { // otherwise part of this wave has to wait for its own start
+		if !cut && len(single)+len(s.siblings)+len(again) <= plan.MapWidth { // otherwise part of this wave has to wait for its own start
 			linked := next
-			linked.Start = slices.Concat(next.Start, s.chain(ctx, slices.Concat(next.Start, next.Poll), next.Failed))
-			if may = plan.Awaited(s.Current(), s.OpStates(), linked); may == nil && len(s.chains) > 0 {
-				may = [][]string{} // a chain that breaks ends the wave too
+			linked.Start = slices.Concat(next.Start, s.chain(ctx, single, next.Failed))
+			if may = plan.Awaited(s.batched(), s.OpStates(), linked); may == nil && len(s.chains)+len(s.siblings) > 0 {
+				may = [][]string{} // a chain that breaks ends the wave too, and so do siblings that stop
 			}
 		}
 		s.Await(may)
@@ -230,6 +233,7 @@ func (s *StackTurn) dispatch(ctx context.Context, next plan.Wave, again []step.I
 	ev.Wave = s.Number
 	ev.Total = len(items)
 	s.Events.Write(ctx, ev)
+	next.Waiting += s.queued()
 	slice := s.SliceOf(next, len(items), cut)
 	return step.Step{Kind: step.Wave, Wave: s.Number, Slice: int(slice.Seconds()), Items: items}, nil
 }

@@ -37,7 +37,7 @@ func (s *StackTurn) chain(ctx context.Context, heads []string, failed bool) (lin
 	states := s.OpStates()
 	for _, head := range heads {
 		links = append(links, s.order.Chain(head, states, min(maxChain, maxLinks-len(links)), func(before, planned plan.Operation) bool {
-			link, ok := s.link(ctx, before, planned)
+			link, ok := s.link(ctx, head, before, planned)
 			if ok {
 				s.chains[head] = append(s.chains[head], link)
 			}
@@ -51,9 +51,9 @@ func (s *StackTurn) chain(ctx context.Context, heads []string, failed bool) (lin
 	return links
 }
 
-// link prepares an operation that follows another one in a chain. It returns false if the operation needs a turn of its own. That is also
+// link prepares an operation that follows another one in the chain of head. It returns false if the operation needs a turn of its own. That is also
 // the answer to any error, which that turn then reports.
-func (s *StackTurn) link(ctx context.Context, before, planned plan.Operation) (link runstore.Link, ok bool) {
+func (s *StackTurn) link(ctx context.Context, head string, before, planned plan.Operation) (link runstore.Link, ok bool) {
 	if resourcetype.IsStack(before.Type) || resourcetype.IsStack(planned.Type) || plan.RoleOf(before.ID).Old || plan.RoleOf(planned.ID).Old {
 		return link, false
 	}
@@ -67,7 +67,7 @@ func (s *StackTurn) link(ctx context.Context, before, planned plan.Operation) (l
 		return link, false
 	}
 	in, err := s.resolve(ctx, planned, true)
-	if err != nil || in.Signals != nil {
+	if err != nil || in.Signals != nil || !s.claimParent(head, in.Parent()) {
 		return link, false
 	}
 	in.Properties = nil

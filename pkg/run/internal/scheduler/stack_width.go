@@ -9,19 +9,22 @@ import (
 )
 
 // narrow limits a wave to the run's capacity, and returns the operations that it has left out. Starts come first, and then the
-// operations that were polled least recently. A nested stack needs no provisioner, so it is never left out.
+// operations that were polled least recently. A nested stack needs no provisioner, so it is never left out. Siblings need one together.
 func (s *StackTurn) narrow(next plan.Wave) (_ plan.Wave, left []string) {
 	room := s.width
 	if room <= 0 || room >= plan.MapWidth || len(next.Start)+len(next.Poll) <= room { // the Map state never runs more than its width
 		return next, nil
 	}
+	admitted := map[string]bool{}
 	noRoom := func(id string) bool {
-		if resourcetype.IsStack(s.byID[id].Type) {
+		parent := s.parentOf(id)
+		if resourcetype.IsStack(s.byID[id].Type) || admitted[parent] {
 			return false
 		}
 		if room--; room < 0 {
 			left = append(left, id)
 		}
+		admitted[parent] = parent != "" && room >= 0
 		return room < 0
 	}
 	next.Start = slices.DeleteFunc(slices.Clone(next.Start), noRoom)

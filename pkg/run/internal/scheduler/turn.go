@@ -60,6 +60,8 @@ type Turn struct {
 	Chaining bool
 	chains   map[string][]runstore.Link
 	scope    runstore.LinkScope
+	// siblings has the operations of this turn's wave that share a provisioner.
+	siblings map[string]runstore.Siblings
 	// Mode is where the engine runs.
 	Mode Mode
 	// Throttled has the operations of the last wave that the state machine gave up on because of throttling.
@@ -317,12 +319,13 @@ func waveItem(op plan.Operation) step.Item {
 }
 
 // WriteWave stores the inputs of a wave, and returns the items that can run. If a duplicate invocation has stored the wave first, its
-// inputs are kept, and an item that has no input among them waits for the next wave.
+// inputs are kept, and an item that has no input among them waits for the next wave. Of each group of siblings, only the first
+// keeps its item.
 func (t *Turn) WriteWave(ctx context.Context, inputs map[string]runstore.OperationInput, items []step.Item) ([]step.Item, error) {
 	if len(inputs) == 0 {
 		return items, nil // the items are stacks, whose runs have their own requests
 	}
-	w := runstore.Wave{Wave: t.Number, Awaited: t.Awaited, Operations: make(map[string]json.RawMessage, len(inputs))}
+	w := runstore.Wave{Wave: t.Number, Awaited: t.Awaited, Siblings: t.siblings, Operations: make(map[string]json.RawMessage, len(inputs))}
 	if len(t.chains) > 0 {
 		w.Chains = t.chains
 		w.Scope = t.scope
@@ -341,7 +344,8 @@ func (t *Turn) WriteWave(ctx context.Context, inputs map[string]runstore.Operati
 	if err := t.Waves.Store(ctx, t.Header.RunID, t.Number, &w); err != nil {
 		return nil, err
 	}
-	t.Decision.Links = nil
+	itemless := w.Itemless()
+	t.Decision.Links = slices.Clone(itemless)
 	for _, head := range slices.Sorted(maps.Keys(w.Chains)) {
 		for _, link := range w.Chains[head] {
 			t.Decision.Links = append(t.Decision.Links, link.Op)
@@ -349,6 +353,7 @@ func (t *Turn) WriteWave(ctx context.Context, inputs map[string]runstore.Operati
 	}
 	return slices.DeleteFunc(items, func(it step.Item) bool {
 		_, ok := w.Operations[it.Op]
-		return !ok && it.Kind != string(plan.KindStack)
+		_, sibling := slices.BinarySearch(itemless, it.Op)
+		return sibling || (!ok && it.Kind != string(plan.KindStack))
 	}), nil
 }
