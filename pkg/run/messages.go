@@ -119,7 +119,7 @@ type OperationStatus struct {
 	Status string `json:"status"`
 	// APIThrottled is true if the API of the stack's account has throttled the operation's last request.
 	APIThrottled bool `json:"apiThrottled,omitempty"`
-	// Before counts the operations of its chain that have succeeded before Op in the same invocation.
+	// Before counts the operations of its chain, or its siblings, that have succeeded before Op in the same invocation.
 	Before int `json:"before,omitempty"`
 }
 

@@ -14,7 +14,8 @@ import (
 
 // Provision starts or continues one operation of a wave, for at most the wave's time slice. A repeated call returns the recorded result,
 // or recovers the unfinished request with the same idempotency token. If the operation is the head of a chain, Provision continues with
-// its links, and reports on the last one that it has begun. If it has siblings, Provision executes those too, and reports on the last to return.
+// its links, and reports on the last one that it has begun. If it has siblings, Provision executes those too, and reports on a
+// failed one if there is any.
 func (e *Engine) Provision(ctx context.Context, in ProvisionInput) (OperationStatus, error) {
 	p, err := e.provision(ctx, in)
 	return p.OperationStatus, err
@@ -52,9 +53,14 @@ func (e *Engine) provision(ctx context.Context, in ProvisionInput) (provisioned,
 		return provisioned{}, err
 	}
 	op := done[len(done)-1]
-	throttled := op.Doubts > 0 && op.Doubt == provider.KindThrottled || op.Error != nil && op.Error.Kind == provider.KindThrottled
-	p := provisioned{OperationStatus: OperationStatus{Op: op.OpID, Status: string(op.Status), APIThrottled: throttled, Before: len(done) - 1}}
-	for _, op := range done {
+	p := provisioned{OperationStatus: OperationStatus{Op: op.OpID, Status: string(op.Status)}}
+	for i, op := range done {
+		if (op.Doubts > 0 && op.Doubt == provider.KindThrottled) || (op.Error != nil && op.Error.Kind == provider.KindThrottled) {
+			p.APIThrottled = true
+		}
+		if i < len(done)-1 && op.Status == runlog.OpSucceeded {
+			p.Before++
+		}
 		r := provisionedResource{LogicalID: op.LogicalID, Type: op.Type, Action: op.Action, Status: op.Status}
 		if op.Error != nil {
 			r.ErrorCode = texts.Clip(op.Error.Code, maxCauseName)

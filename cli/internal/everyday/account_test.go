@@ -22,7 +22,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/aws/aws-sdk-go-v2/service/ssm"
 
-	"github.com/slipway-cdk/slipway/cli/internal/everyday/slow"
+	"github.com/slipway-cdk/slipway/internal/testsupport/slow"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/emulators/faultproxy"
 	"github.com/slipway-cdk/slipway/pkg/iampolicy"
@@ -38,6 +38,8 @@ type account struct {
 	emulator     string
 	clock        *clock.Fake
 	slow         *slow.Account
+	// parents is in front of the other layers, where calls still overlap.
+	parents *slow.Parents
 	// plain is a configuration whose clients call the emulator directly.
 	plain aws.Config
 	log   *os.File
@@ -74,7 +76,9 @@ func newAccount(t *testing.T, emulator string) *account {
 	a.createForeign()
 	a.invariants = newInvariants(a)
 
-	server := httptest.NewUnstartedServer(a)
+	// The program's virtual time stands still during a call, so a write takes real time. That is long enough for concurrent writes to meet.
+	a.parents = &slow.Parents{WriteTime: 20 * time.Millisecond}
+	server := httptest.NewUnstartedServer(a.parents.Before(a))
 	// Disable keep-alives, because the program's virtual time can't advance while a goroutine is waiting on an open connection.
 	server.Config.SetKeepAlivesEnabled(false)
 	server.Config.ReadHeaderTimeout = 20 * time.Second
@@ -90,6 +94,9 @@ func newAccount(t *testing.T, emulator string) *account {
 
 // motoAccount is the HTTP header that selects the account in moto. MiniStack uses the access key as the account instead.
 const motoAccount = "X-Moto-Account-Id"
+
+// exactTime is the HTTP header with which a client gives its virtual time more exactly than its signature does.
+const exactTime = "X-Test-Time"
 
 // Do implements aws.HTTPClient.
 func (a *account) Do(r *http.Request) (*http.Response, error) {
@@ -116,8 +123,10 @@ func (a *account) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	r.Header.Set(motoAccount, a.id)
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if signed, err := time.Parse("20060102T150405Z", r.Header.Get("X-Amz-Date")); err == nil {
-		a.clock.Advance(max(signed.Sub(a.clock.Now()), 0))
+	for header, layout := range map[string]string{"X-Amz-Date": "20060102T150405Z", exactTime: time.RFC3339Nano} {
+		if sent, err := time.Parse(layout, r.Header.Get(header)); err == nil {
+			a.clock.Advance(max(sent.Sub(a.clock.Now()), 0))
+		}
 	}
 	answer := httptest.NewRecorder()
 	switch {
@@ -147,7 +156,7 @@ func (a *account) serve(answer *httptest.ResponseRecorder, r *http.Request, c sl
 	if c.String() == "elasticloadbalancing DescribeListeners" {
 		answer.Body = bytes.NewBuffer(moreCertificates.ReplaceAll(answer.Body.Bytes(), []byte("$1$2")))
 	}
-	a.logf("%s %s?%s %d\n\t%.1500q\n\t%.1500q", a.clock.Now().Format(time.TimeOnly), c, r.URL.RawQuery, answer.Code, c.Body, answer.Body)
+	a.logf("%s %s?%s %d\n\t%.1500q\n\t%.1500q", a.clock.Now().Format("15:04:05.00"), c, r.URL.RawQuery, answer.Code, c.Body, answer.Body)
 	if c.Writes() {
 		a.writes = append(a.writes, c.String())
 		a.invariants.check(c, r, answer.Code/100 == 2)

@@ -138,6 +138,9 @@ func (l *lifecycleTest) runSteps() (fails []string) {
 		l.logf("== %s", step.name)
 		err := step.run()
 		l.invariants.checkForeign(step.name)
+		if conflicts := l.parents.Conflicts(); len(conflicts) > 0 {
+			l.t.Errorf("%s: writes have collided on %v", step.name, conflicts)
+		}
 		ends := err != nil && !strings.HasPrefix(step.name, "no change")
 		if broken := l.invariants.report(); len(broken) > 0 {
 			l.explain(step.name, errors.New("Slipway "+strings.Join(broken, ", and ")))

@@ -17,7 +17,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/aws/aws-sdk-go-v2/service/ssm"
 
-	"github.com/slipway-cdk/slipway/cli/internal/everyday/slow"
+	"github.com/slipway-cdk/slipway/internal/testsupport/slow"
 )
 
 // Each case makes the calls of a faulty deploy directly, and expects one invariant to be violated.

@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/slipway-cdk/slipway/cli/internal/everyday/slow"
+	"github.com/slipway-cdk/slipway/internal/testsupport/slow"
 )
 
 // These constants describe the violations of the law that nothing goes on while it can tell that a resource is still deploying.

@@ -18,6 +18,8 @@
 // The "assets" benchmark measures what a large directory asset adds to a deploy, beside CDK and BEFORE. The "stacks" benchmark deploys
 // apps of 20 and 200 stacks, of which none or one has changed, beside BEFORE and CDKD.
 //
+// The "apis" benchmark deploys a REST API and an HTTP API through the slow account, which pushes back as AWS does, beside BEFORE and CDKD.
+//
 // The command exits with 1 if the number of calls or a ratio of times has regressed. Ratios are checked only against a tool that was
 // measured in the same run.
 package main
@@ -87,7 +89,7 @@ func main() {
 	flag.StringVar(&b.cdk, "cdk", "", "the CDK CLI's program, a `file` for Node.js")
 	flag.StringVar(&b.before, "before", "", "a second Slipway `program` to compare with")
 	flag.StringVar(&b.calls, "calls", "", "write the requests of the case edit or trips to `file`")
-	only := flag.String("case", "", "measure only this case: stack, edit, source, init, trips, assets or stacks")
+	only := flag.String("case", "", "measure only this case: stack, edit, source, init, trips, assets, stacks or apis")
 	flag.BoolVar(&b.farOnly, "far", false, "in the case stack, skip the rounds without added latency")
 	write := flag.String("write", "", "write what cdkd took to `file`, as the new baseline")
 	flag.Parse()
@@ -127,6 +129,7 @@ func (b bench) run(ctx context.Context, dir, only, write string) error {
 		"trips":  b.countTrips,
 		"assets": b.compareAssets,
 		"stacks": b.compareStacks,
+		"apis":   b.compareAPIs,
 	}
 	names := slices.Sorted(maps.Keys(cases))
 	if only != "" && cases[only] == nil {

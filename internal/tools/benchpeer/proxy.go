@@ -46,6 +46,8 @@ type latencyProxy struct {
 	mu      sync.Mutex
 	latency time.Duration
 	calls   []*call
+	// account serves the delayed requests. It is next, or a handler in front of that.
+	account http.Handler
 }
 
 // openedKey is the context key of the time at which a request's connection was accepted.
@@ -57,7 +59,7 @@ func startLatencyProxy(emulator string) (*latencyProxy, error) {
 	if err != nil {
 		return nil, err
 	}
-	p := &latencyProxy{next: next}
+	p := &latencyProxy{next: next, account: next}
 	p.server = &http.Server{Handler: p, ConnContext: func(ctx context.Context, _ net.Conn) context.Context {
 		return context.WithValue(ctx, openedKey{}, time.Now())
 	}}
@@ -77,6 +79,13 @@ func (p *latencyProxy) setLatency(away time.Duration) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.latency = away
+}
+
+// setAccount puts a handler in front of the emulator.
+func (p *latencyProxy) setAccount(account http.Handler) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.account = account
 }
 
 func (p *latencyProxy) stop() error { return errors.Join(p.server.Close(), p.next.Close()) }
@@ -99,6 +108,7 @@ func (p *latencyProxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	delay := p.latency + max(0, handshakes*p.latency-c.began.Sub(opened))
 	c.ended = c.began.Add(delay)
 	p.calls = append(p.calls, c)
+	account := p.account
 	p.mu.Unlock()
 	if steps := p.steps.Load(); steps != nil {
 		response := httptest.NewRecorder()
@@ -112,7 +122,7 @@ func (p *latencyProxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	time.Sleep(delay)
-	p.next.ServeHTTP(w, r)
+	account.ServeHTTP(w, r)
 	p.mu.Lock()
 	c.ended = time.Now()
 	p.mu.Unlock()

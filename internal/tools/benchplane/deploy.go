@@ -38,7 +38,7 @@ type deployed struct {
 	schedule     schedule.Comparison
 }
 
-// deploy runs `slipway deploy --yes` for a scenario.
+// deploy runs `slipway deploy --yes` or `slipway destroy --yes` for a scenario.
 func (w *world) deploy(s scenario) (deployed, error) {
 	ctx := context.Background()
 	if w.mode == cold {
@@ -50,6 +50,9 @@ func (w *world) deploy(s scenario) (deployed, error) {
 	}
 	defer output.Close()
 	args := append([]string{"deploy", "--yes", "--app", s.dir}, s.flags...)
+	if s.destroys {
+		args[0] = "destroy"
+	}
 	if w.mode == direct {
 		args = append(args, "--direct")
 	}
@@ -69,6 +72,9 @@ func (w *world) deploy(s scenario) (deployed, error) {
 	if code != 0 {
 		printed, err := os.ReadFile(output.Name())
 		return d, errors.Join(fmt.Errorf("the command exited with %d:\n%s", code, printed), err)
+	}
+	if conflicts := w.parents.Conflicts(); len(conflicts) > 0 {
+		return d, fmt.Errorf("%d writes have collided, the first on %s", len(conflicts), conflicts[0])
 	}
 	if d.schedule, err = w.compare(ctx, s, d.began); err == nil && d.schedule.Operations != s.operations {
 		err = fmt.Errorf("the deploy changed %d resources instead of %d", d.schedule.Operations, s.operations)

@@ -42,6 +42,10 @@ type scenario struct {
 	write func() error
 	// only, if set, is the one mode in which the scenario's session is deployed.
 	only mode
+	// pushesBack is true if the account accepts one write at a time for each parent. A conflict then fails the benchmark.
+	pushesBack bool
+	// destroys is true if the command is a destroy.
+	destroys bool
 }
 
 // sessions writes the assemblies under dir, and returns the scenarios grouped into sessions. A session is a list of scenarios that are
@@ -63,11 +67,12 @@ func sessions(dir string) ([][]scenario, error) {
 	}
 	first, firstErr := gen.Edited(filepath.Join(dir, "first"), "Edited", 1)
 	edited, editedErr := gen.Edited(filepath.Join(dir, "edited"), "Edited", 2)
+	api, apiErr := apiSession(dir)
 	return append(all, []scenario{
 		{name: "first deploy", dir: first.Dir, operations: first.Live},
 		{name: "no change", dir: first.Dir, goal: func(time.Duration) time.Duration { return maxUnchanged }},
 		{name: "one function", dir: edited.Dir, operations: 1},
-	}, assetSession(filepath.Join(dir, "large"))), errors.Join(firstErr, editedErr)
+	}, api, assetSession(filepath.Join(dir, "large"))), errors.Join(firstErr, editedErr, apiErr)
 }
 
 // measure deploys the chosen scenarios in each mode, and returns the median round of each.
@@ -125,6 +130,9 @@ func runSession(dir string, session []scenario, m mode, round int, o options) (r
 	w, err := newWorld(dir, m, uint64(round+1), o.distance)
 	if err != nil {
 		return nil, err
+	}
+	if session[0].pushesBack {
+		w.cloud.Handle("sandbox", oneWriteAtATime(&w.parents, w.sandbox))
 	}
 	if o.conflicts {
 		w.conflicts = &conflicts{until: map[string]time.Time{}}

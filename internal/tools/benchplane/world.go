@@ -14,6 +14,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/feature/sandboxproviders"
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeaws"
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeplane"
+	"github.com/slipway-cdk/slipway/internal/testsupport/slow"
 	"github.com/slipway-cdk/slipway/pkg/asl"
 	"github.com/slipway-cdk/slipway/pkg/asl/shipped"
 	"github.com/slipway-cdk/slipway/pkg/bootstrap"
@@ -43,6 +44,7 @@ type world struct {
 	functions *functions
 	trace     *trace
 	conflicts *conflicts
+	parents   slow.Parents
 	// entered has the names of the executions that have entered their first state.
 	entered sync.Map
 }
@@ -57,6 +59,7 @@ func newWorld(parent string, m mode, seed uint64, distance time.Duration) (*worl
 		return nil, err
 	}
 	w := &world{mode: m, distance: distance, trace: &trace{}, cloud: fakeaws.New(fakeplane.StateBucket, fakeplane.UploadsBucket, assetBucket)}
+	w.parents.WriteTime = slow.WriteTime
 	if err := w.install(); err != nil {
 		return nil, err
 	}

@@ -68,7 +68,7 @@ type siblingRun struct {
 }
 
 // executeSiblings continues the open siblings, and begins the queued ones in order. As in a chain, none begins after chainFor, a failure,
-// a cancellation or the end of the wave, except the first. It returns the entries of those that it has executed.
+// a cancellation or the end of the wave, except the first. It returns the entries of those that it has executed, a failed one last.
 func (e Executor) executeSiblings(ctx context.Context, o Invocation, end *waveEnding, group runstore.Siblings) ([]runlog.Op, error) {
 	r := &siblingRun{Executor: e, end: end, ahead: make(chan struct{}, lookahead), inFlight: make(chan struct{}, plan.MapWidth), final: map[string]bool{}}
 	for _, id := range group.All() {
@@ -106,6 +106,10 @@ func (e Executor) executeSiblings(ctx context.Context, o Invocation, end *waveEn
 	r.all.Wait()
 	if r.exit != nil {
 		r.exit()
+	}
+	if i := slices.IndexFunc(r.done, func(op runlog.Op) bool { return op.Status == runlog.OpFailed }); i >= 0 {
+		last := len(r.done) - 1
+		r.done[i], r.done[last] = r.done[last], r.done[i]
 	}
 	return r.done, r.err
 }

@@ -50,7 +50,7 @@ type Decision struct {
 	Folded []string `json:"folded"`
 	// Pending lists the operations whose results were applied but not saved yet. A turn that reloads the state must apply them again.
 	Pending []string `json:"pending,omitempty"`
-	// Links lists the operations with which the provisioners of the step's wave may continue.
+	// Links lists the operations with which the provisioners of the step's wave may continue: links and siblings.
 	Links []string `json:"links,omitempty"`
 	// History estimates the number of events in the history of the current Step Functions execution.
 	History int        `json:"history"`

@@ -1,6 +1,7 @@
 // Package slow extends the fault proxy with AWS's asynchronous behaviour, which the emulators skip: pending states, deployments that take
-// minutes or fail, cool-downs, and IAM's propagation delay and delete conflicts. Each rule names its source. The durations are within the
-// ranges that the sources report, and are fixed so that tests are repeatable.
+// minutes or fail, cool-downs, and IAM's propagation delay and delete conflicts. It also pushes back as AWS does, with rate limits, quotas
+// and one write at a time for each parent. Each rule names its source. The durations are within the ranges that the sources report, and are
+// fixed so that tests are repeatable.
 package slow
 
 import (
@@ -36,6 +37,8 @@ type Account struct {
 	functions     functions
 	mappings      mappings
 	identities    identities
+	rates         rates
+	usage         usage
 	rules         []rule
 }
 
@@ -54,14 +57,15 @@ type apiError struct {
 
 // New makes the account behind a proxy slow and eventually consistent.
 func New(proxy *faultproxy.Proxy, clk clock.Clock) *Account {
-	proxy.Steadily(iamDelay, clk)
+	proxy.Steadily(IAMDelay, clk)
 	a := &Account{
 		next: proxy, clock: clk,
 		containers:    containers{definitions: map[string]string{}, services: map[string]*service{}},
 		distributions: distributions{}, functions: functions{}, mappings: mappings{},
 		identities: identities{attached: map[attachment]bool{}, granted: map[string]time.Time{}},
+		rates:      newRates(), usage: usage{reserved: map[string]int{}},
 	}
-	a.rules = []rule{&a.containers, a.distributions, a.functions, a.mappings, &a.identities, &pending{}, &interfaces{users: map[string]user{}}}
+	a.rules = []rule{&a.rates, &a.usage, &a.containers, a.distributions, a.functions, a.mappings, &a.identities, &pending{}, &interfaces{users: map[string]user{}}}
 	return a
 }
 
@@ -115,7 +119,7 @@ func (a *Account) Serving() []Revision {
 func (a *Account) AwaitsPolicy(function string) bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	return a.clock.Now().Before(a.identities.granted[a.functions[function].role].Add(iamDelay))
+	return a.clock.Now().Before(a.identities.granted[a.functions[function].role].Add(IAMDelay))
 }
 
 // Call is a request to AWS.

@@ -6,10 +6,10 @@ import (
 	"time"
 )
 
-// iamDelay is how long an IAM change takes to propagate to other services. Package eventual defines which calls fail until then, and cites
+// IAMDelay is how long an IAM change takes to propagate to other services. Package eventual defines which calls fail until then, and cites
 // its sources. Calls made by a Lambda function's code are also denied. cdkd observed this on AWS with custom resource handlers
 // (github.com/go-to-k/cdkd, commits 9bf64d50 and 3dc205f5).
-const iamDelay = 8 * time.Second
+const IAMDelay = 8 * time.Second
 
 // identities tracks the policies of roles, users and groups. IAM refuses to delete an attached policy, or an identity that has an attached
 // or inline policy (the API reference of DeleteRole and DeletePolicy).

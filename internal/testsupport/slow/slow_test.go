@@ -5,6 +5,7 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -99,7 +100,7 @@ func TestWhatTakesTime(t *testing.T) {
 		},
 		"a new role can't be assumed at once": {
 			{0, "iam CreateRole RoleName=r", "", "", 0},
-			{iamDelay - time.Second, `lambda POST:/2015-03-31/functions {"Role":"arn:aws:iam::1:role/r"}`, `{}`, "cannot be assumed", 0},
+			{IAMDelay - time.Second, `lambda POST:/2015-03-31/functions {"Role":"arn:aws:iam::1:role/r"}`, `{}`, "cannot be assumed", 0},
 			{time.Second, `lambda POST:/2015-03-31/functions {"Role":"arn:aws:iam::1:role/r"}`, "created", "created", 0},
 		},
 		"neither side of an attachment can be deleted": {
@@ -109,6 +110,21 @@ func TestWhatTakesTime(t *testing.T) {
 			{0, "iam DetachRolePolicy RoleName=r&PolicyArn=p", "", "", 0},
 			{0, "iam DeletePolicy PolicyArn=p", "deleted", "deleted", 0},
 		},
+		"a call beyond a rate limit is throttled": {
+			{0, "apigateway POST:/restapis/a/deployments {}", "created", "created", 0},
+			{4 * time.Second, "apigateway POST:/restapis/b/deployments {}", "created", "Too Many Requests", 0},
+			{0, "apigateway GET:/restapis/a/deployments ", "listed", "listed", 0},
+			{time.Second, "apigateway POST:/restapis/b/deployments {}", "created", "created", 0},
+		},
+		"a new account can reserve no concurrency": {
+			{0, `lambda PUT:/2017-10-31/functions/f/concurrency {"ReservedConcurrentExecutions":1}`, "{}", "minimum value of [10]", 0},
+			{0, `lambda PUT:/2017-10-31/functions/f/concurrency {"ReservedConcurrentExecutions":0}`, "set", "set", 0},
+		},
+		"a new account has five addresses": append(slices.Repeat([]step{{0, "ec2 AllocateAddress ", "allocated", "allocated", 0}}, 5),
+			step{0, "ec2 AllocateAddress ", "allocated", "AddressLimitExceeded", 0},
+			step{0, "ec2 ReleaseAddress ", "", "", 0},
+			step{0, "ec2 AllocateAddress ", "allocated", "allocated", 0},
+		),
 		"the name of a deleted queue cools down": {
 			{0, `sqs DeleteQueue {"QueueUrl":"https://sqs/1/jobs"}`, `{}`, "", 0},
 			{59 * time.Second, `sqs CreateQueue {"QueueName":"jobs"}`, "created", "QueueDeletedRecently", 0},
@@ -127,6 +143,7 @@ func TestWhatTakesTime(t *testing.T) {
 			t.Cleanup(func() { _ = proxy.Close() })
 			clk := clock.NewFake(time.Unix(1e9, 0))
 			account := New(proxy, clk)
+			account.SetQuotas(NewAccount())
 			for i, s := range steps {
 				clk.Advance(s.after)
 				got := httptest.NewRecorder()
