@@ -80,41 +80,48 @@ func (s *StackTurn) queued() (n int) {
 	return n
 }
 
-// batched returns the current plan, changed so that the dependents of siblings end the wave less often. An operation that waits for a
-// sibling also waits for the rest of its batch. If it has the same kind of parent, it waits for all siblings, because it would most likely
-// only join their queue.
+// batched returns the plan from which the awaited groups of a wave are computed. It is the current plan, changed so that the dependents of
+// siblings neither end the wave for each of them, nor wait for a long queue that they don't need.
+//
+// An operation that waits for a few siblings also waits for the rest of their batch. If it has the same kind of parent, it waits for the
+// whole queue, because it would most likely only join it.
 func (s *StackTurn) batched() plan.Plan {
 	p := s.Current()
 	if len(s.siblings) == 0 {
 		return p
 	}
 	type place struct {
-		queue []string
+		head  string
 		index int
 	}
 	places := map[string]place{}
-	for _, group := range s.siblings {
+	cleaning := false
+	for head, group := range s.siblings {
+		cleaning = s.byID[head].Phase == plan.PhaseCleanup
 		for i, id := range group.Queued {
-			places[id] = place{group.Queued, i}
+			places[id] = place{head, i}
 		}
 	}
 	p.Operations = slices.Clone(p.Operations)
-	for i, op := range p.Operations {
-		// until has, by the first operation of a queue, the part of it that op waits for.
-		until := map[string][]string{}
-		for _, id := range predecessors(op) {
-			at, queued := places[id]
-			if !queued {
-				continue
-			}
-			end := min((at.index/siblingBatch+1)*siblingBatch, len(at.queue))
-			if resourcetype.ParentOf(op.Type) == resourcetype.ParentOf(s.byID[id].Type) {
-				end = len(at.queue)
-			}
-			until[at.queue[0]] = at.queue[:max(end, len(until[at.queue[0]]))]
+	for i := range p.Operations {
+		op := &p.Operations[i]
+		if cleaning {
+			op.Phase = plan.PhaseForward // plan.Awaited leaves out the cleanup phase
 		}
-		for _, ids := range until {
-			p.Operations[i].After = slices.Concat(p.Operations[i].After, ids)
+		needed := map[string][]int{}
+		for _, id := range predecessors(*op) {
+			if at, queued := places[id]; queued {
+				needed[at.head] = append(needed[at.head], at.index)
+			}
+		}
+		for head, indexes := range needed {
+			queue := s.siblings[head].Queued
+			switch {
+			case resourcetype.ParentOf(op.Type) == resourcetype.ParentOf(s.byID[head].Type):
+				op.After = slices.Concat(op.After, queue)
+			case len(indexes) < siblingBatch:
+				op.After = slices.Concat(op.After, queue[:min((slices.Max(indexes)/siblingBatch+1)*siblingBatch, len(queue))])
+			}
 		}
 	}
 	return p
