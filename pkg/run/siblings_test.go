@@ -71,7 +71,7 @@ func TestSiblingsTakeTurnsInOneProvisioner(t *testing.T) {
 			{app{command: runlog.CommandDestroy, stacks: []appStack{{name: "App"}}}, counts{Deleted: 40}},
 		} {
 			h.succeeded(h.execute(h.submitApp(c.app)), did(c.want))
-			equal(h, 2, provisioners.Swap(0), "the writes of two parents took %d provisioners")
+			equal(h, 2, int(provisioners.Swap(0)), "the writes of two parents took %d provisioners")
 		}
 	})
 }
