@@ -8,11 +8,14 @@ const (
 	APIRoutes  = 30
 )
 
+// RestAPI has the IDs of a REST API and of its root resource.
+type RestAPI struct{ ID, RootResourceID string }
+
 // APIs writes a REST API and an HTTP API to dir/NAME, each in front of one function. They have the resources and dependencies that the
-// CDK's constructs produce. The names of their stacks end with suffix.
-func APIs(dir, suffix string) ([]Spec, error) {
+// CDK's constructs produce. The names of their stacks end with suffix. If existing is not nil, the first stack adds its methods to that API.
+func APIs(dir, suffix string, existing *RestAPI) ([]Spec, error) {
 	return writeAll(dir, []entry{
-		{"rest-api", "a REST API with 20 methods", 1, func(a *app) { largeRestAPI(a.stack("Rest" + suffix)) }},
+		{"rest-api", "a REST API with 20 methods", 1, func(a *app) { largeRestAPI(a.stack("Rest"+suffix), existing) }},
 		{"http-api", "an HTTP API with 30 routes", 1, func(a *app) { largeHTTPAPI(a.stack("Http" + suffix)) }},
 	})
 }
@@ -28,14 +31,20 @@ func (s *stack) apiPermission(id string, stage any, path string) {
 		join("", "arn:", ref("AWS::Partition"), ":execute-api:", ref("AWS::Region"), ":", ref("AWS::AccountId"), ":", ref("Api"), "/", stage, path))
 }
 
-func largeRestAPI(s *stack) {
+func largeRestAPI(s *stack, existing *RestAPI) {
 	s.apiHandler()
-	s.add("Api", "AWS::ApiGateway::RestApi", object{"Name": s.name})
+	var root any = att("Api", "RootResourceId")
+	if existing == nil {
+		s.add("Api", "AWS::ApiGateway::RestApi", object{"Name": s.name})
+	} else {
+		s.section("Parameters")["Api"] = object{"Type": "String", "Default": existing.ID}
+		root = existing.RootResourceID
+	}
 	uri := join("", "arn:", ref("AWS::Partition"), ":apigateway:", ref("AWS::Region"), ":lambda:path/2015-03-31/functions/", att("Handler", "Arn"), "/invocations")
 	var deployed []string
 	for i := range APIMethods {
 		path := fmt.Sprint("r", i)
-		resource := s.add(fmt.Sprint("Path", i), "AWS::ApiGateway::Resource", object{"RestApiId": ref("Api"), "ParentId": att("Api", "RootResourceId"), "PathPart": path})
+		resource := s.add(fmt.Sprint("Path", i), "AWS::ApiGateway::Resource", object{"RestApiId": ref("Api"), "ParentId": root, "PathPart": path})
 		method := s.add(resource+"Get", "AWS::ApiGateway::Method", object{
 			"RestApiId": ref("Api"), "ResourceId": ref(resource), "HttpMethod": "GET", "AuthorizationType": "NONE",
 			"Integration": object{"Type": "AWS_PROXY", "IntegrationHttpMethod": "POST", "Uri": uri},

@@ -45,7 +45,7 @@ func TestLargeAPIs(t *testing.T) {
 		"http-api": {2 * gen.APIRoutes, 2*gen.APIRoutes + 2},
 	}
 	emulator := newEmulators(t).url(t, "ministack")
-	for _, api := range must(gen.APIs(t.TempDir(), "")) {
+	for _, api := range must(gen.APIs(t.TempDir(), "", nil)) {
 		t.Run(api.Name, func(t *testing.T) {
 			a := newAccount(t, emulator)
 			for i, verb := range []string{"deploy", "destroy"} {

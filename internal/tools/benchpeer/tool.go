@@ -96,6 +96,9 @@ func (t tool) run(ctx context.Context, at *latencyProxy, home string, args []str
 	began := time.Now()
 	err := cmd.Run()
 	c := cost{WallS: seconds(time.Since(began))}
+	if c.calls = at.take(); len(c.calls) > 0 {
+		c.StartS = seconds(c.calls[0].began.Sub(began))
+	}
 	if err != nil {
 		return c, fmt.Errorf("%s %s: %w\n%s", t.name, args[0], err, output.String())
 	}
@@ -103,15 +106,15 @@ func (t tool) run(ctx context.Context, at *latencyProxy, home string, args []str
 	if used, ok := cmd.ProcessState.SysUsage().(*syscall.Rusage); ok {
 		c.MemoryMB = int(used.Maxrss >> 10) // Linux reports Maxrss in kilobytes
 	}
-	if c.calls = at.take(); len(c.calls) > 0 {
-		c.StartS = seconds(c.calls[0].began.Sub(began))
-	}
 	c.S3 = byService(c.calls)["s3"]
 	c.Others = len(c.calls) - c.S3
 	return c, nil
 }
 
 func seconds(d time.Duration) float64 { return float64(d.Milliseconds()) / 1000 }
+
+// accessKey is the dummy access key of every request to the emulator.
+const accessKey = "AKIAEXAMPLE"
 
 // environment returns this process's environment, with the endpoints set to the emulator. It removes the variables that could give access
 // to a real account. It also disables the requests that the CDK CLI and npm send to other hosts.
@@ -123,6 +126,6 @@ func environment(endpoints []string, home string) []string {
 			env = append(env, v)
 		}
 	}
-	return append(env, "HOME="+home, "npm_config_update_notifier=false", "npm_config_offline=true", "AWS_ACCESS_KEY_ID=AKIAEXAMPLE", "AWS_SECRET_ACCESS_KEY=test",
+	return append(env, "HOME="+home, "npm_config_update_notifier=false", "npm_config_offline=true", "AWS_ACCESS_KEY_ID="+accessKey, "AWS_SECRET_ACCESS_KEY=test",
 		"AWS_REGION=us-east-1", "AWS_EC2_METADATA_DISABLED=true", "NO_COLOR=1", "CDK_DISABLE_CLI_TELEMETRY=true", "CDK_DISABLE_VERSION_CHECK=true")
 }

@@ -14,7 +14,7 @@ import (
 
 // apiSession returns the deploy and the destroy of a REST API, in an account that accepts one write at a time for each parent.
 func apiSession(dir string) ([]scenario, error) {
-	apis, err := gen.APIs(dir, "")
+	apis, err := gen.APIs(dir, "", nil)
 	if err != nil {
 		return nil, err
 	}
