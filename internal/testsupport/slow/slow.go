@@ -65,7 +65,9 @@ func New(proxy *faultproxy.Proxy, clk clock.Clock) *Account {
 		identities: identities{attached: map[attachment]bool{}, granted: map[string]time.Time{}},
 		rates:      newRates(), usage: usage{reserved: map[string]int{}},
 	}
-	a.rules = []rule{&a.rates, &a.usage, &a.containers, a.distributions, a.functions, a.mappings, &a.identities, &pending{}, &interfaces{users: map[string]user{}}}
+	a.rules = []rule{
+		&a.rates, &a.usage, &a.containers, a.distributions, a.functions, a.mappings, &a.identities, &pending{}, &interfaces{users: map[string]user{}},
+	}
 	return a
 }
 

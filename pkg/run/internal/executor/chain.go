@@ -16,7 +16,8 @@ import (
 const chainFor = 5 * time.Second
 
 // ExecuteInWave is Execute for one of the concurrent operations of a wave. When the operation has succeeded, it continues with the links of
-// its chain, if it has one. It also executes the operation's siblings. It returns the entries of the operations that it has executed, in order.
+// its chain, if it has one. It also executes the operation's siblings. It returns the entries of the operations that it has
+// executed.
 //
 // It returns early if another operation ends the wave. It ends the wave if it unblocks an operation that it does not begin itself. In a
 // wave with chains or siblings it also does so after a failure, because no new operation may begin then.

@@ -74,8 +74,8 @@ func (w *waveEnding) announce(ctx context.Context) {
 }
 
 // earlyGroups returns the awaited groups with which the provisioner of an operation can end its wave early. Those are the groups that
-// contain the operation or one of its links or siblings, except a group whose end is the end of the wave anyway. others is true if another provisioner
-// can end the wave while this one is at work.
+// contain the operation or one of its links or siblings, except a group whose end is the end of the wave anyway. others is true if
+// another provisioner can end the wave while this one is at work.
 func earlyGroups(w runstore.Wave, opID string) (own [][]string, others bool) {
 	mine := []string{opID}
 	for _, link := range w.Chains[opID] {

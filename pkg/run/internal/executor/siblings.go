@@ -70,7 +70,9 @@ type siblingRun struct {
 // executeSiblings continues the open siblings, and begins the queued ones in order. As in a chain, none begins after chainFor, a failure,
 // a cancellation or the end of the wave, except the first. It returns the entries of those that it has executed, a failed one last.
 func (e Executor) executeSiblings(ctx context.Context, o Invocation, end *waveEnding, group runstore.Siblings) ([]runlog.Op, error) {
-	r := &siblingRun{Executor: e, end: end, ahead: make(chan struct{}, lookahead), inFlight: make(chan struct{}, plan.MapWidth), final: map[string]bool{}}
+	r := &siblingRun{
+		Executor: e, end: end, ahead: make(chan struct{}, lookahead), inFlight: make(chan struct{}, plan.MapWidth), final: map[string]bool{},
+	}
 	for _, id := range group.All() {
 		r.final[id] = false
 	}
@@ -84,7 +86,8 @@ func (e Executor) executeSiblings(ctx context.Context, o Invocation, end *waveEn
 			return nil, err
 		}
 		r.inFlight <- struct{}{}
-		if o.link = i >= len(group.Open); o.link {
+		o.link = i >= len(group.Open)
+		if o.link {
 			r.ahead <- struct{}{}
 			o.written = sync.OnceFunc(func() { <-r.ahead })
 		}
@@ -126,8 +129,10 @@ func (r *siblingRun) launch(ctx context.Context, o Invocation, input runstore.Op
 			<-r.inFlight
 		}()
 		op, err := r.Execute(ctx, o, input)
+		groups := r.record(op, err)
 		failed := isFinal(op) && op.Status != runlog.OpSucceeded
-		if groups := r.record(op, err); failed || len(groups) > 0 && r.unblocks(ctx, o.RunID, op.OpID, groups) {
+		takenOver := op.Wave > o.Wave
+		if failed || takenOver || r.unblocks(ctx, o.RunID, op.OpID, groups) {
 			r.endWave(ctx)
 		}
 		returned = true

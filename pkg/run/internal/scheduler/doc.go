@@ -17,8 +17,8 @@
 //   - stack.go: the turn of a stack. stack_inputs.go resolves properties and names, stack_inline.go ends the operations that need no
 //     provider, stack_chains.go prepares the operations that follow within a wave, stack_rollback.go starts a rollback,
 //     stack_siblings.go groups the operations that change one parent, and stack_nested.go follows nested stacks.
-//     stack_queue.go, stack_pacing.go and stack_width.go limit
-//     a wave, stack_consistency.go tracks recent writes for eventual consistency, and stack_stability.go sets the wait modes.
+//     stack_queue.go, stack_pacing.go and stack_width.go limit a wave, stack_consistency.go tracks recent writes for eventual
+//     consistency, and stack_stability.go sets the wait modes.
 //   - stack_identity.go and stack_emptying.go: the deletes that are not sent. stack_conflicts.go: the last attempt of a revert.
 //   - stack_follow.go: the IDs and attributes that a rollback has changed, and their readers.
 //   - deployment.go: the turn of a deployment. deployment_plan.go builds its plan, deployment_identify.go locates its stacks, and
