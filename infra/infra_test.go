@@ -237,11 +237,12 @@ func TestEachRoleReachesItsOwnResources(t *testing.T) {
 	}{
 		{"PlannerRole", "s3", with(with(all, read), map[string]string{uploads + "/uploads/*/reports/*": " PutObject", uploads + "/uploads/*": " GetObjectVersion GetObject",
 			bucket: " ListBucket ListBucketVersions" + encryption, uploads: " ListBucket" + encryption, bucket + "/cdkd/*": all[bucket+"/cdkd/*"] + " GetObjectVersion", bucket + "/slipway/*": all[bucket+"/slipway/*"] + " GetObjectVersion",
-			cdkBucket: " ListBucket", ownBucket: " ListBucket", bucket + "/cdkd-bootstrap/*.json": " GetObject"})},
+			cdkBucket: " ListBucket", ownBucket: " ListBucket", cdkBucket + "/*": " GetObject", ownBucket + "/*": " GetObject", bucket + "/cdkd-bootstrap/*.json": " GetObject"})},
 		{"PlannerRole", "ecr", with(map[string]string{"*": " GetAuthorizationToken"}, repositories(" DescribeRepositories BatchGetImage"))},
 		{"PublisherRole", "s3", with(with(map[string]string{bucket + "/slipway/runs/*": " GetObject"}, read), map[string]string{
 			uploads + "/uploads/*": " GetObjectVersion GetObject",
-			cdkBucket:              " ListBucket" + encryption, cdkBucket + "/*": " GetObject PutObject AbortMultipartUpload", ownBucket: " ListBucket" + encryption, ownBucket + "/*": " GetObject PutObject AbortMultipartUpload",
+			bucket:                 " ListBucket" + encryption, bucket + "/slipway/asset-records/*/record.json": " GetObject PutObject",
+			cdkBucket: " ListBucket" + encryption, cdkBucket + "/*": " GetObject PutObject AbortMultipartUpload", ownBucket: " ListBucket" + encryption, ownBucket + "/*": " GetObject PutObject AbortMultipartUpload",
 		})},
 		{"PublisherRole", "ecr", with(map[string]string{"*": " GetAuthorizationToken"},
 			repositories(" BatchGetImage GetDownloadUrlForLayer BatchCheckLayerAvailability InitiateLayerUpload UploadLayerPart CompleteLayerUpload PutImage"))},

@@ -238,10 +238,14 @@ func planFacts() []statement {
 }
 
 // findAssetStorage lets the planner function check that this account's S3 buckets and ECR repositories for assets exist, and which assets
-// they have. The planner needs this permission only for stacks that have no execution role for it to assume.
+// they have. It needs s3:GetObject to read an asset's digest with HeadObject. It uses these permissions only for stacks that have no
+// execution role for it to assume.
 func findAssetStorage() []statement {
+	digests := assetBuckets()[1]
+	digests.Sid = "ReadAssetDigests"
+	digests.Action = []string{"s3:GetObject"}
 	return []statement{
-		assetBuckets()[0], imageRepositories()[0],
+		assetBuckets()[0], digests, imageRepositories()[0],
 		{Sid: "FindImageRepositories", Action: []string{"ecr:DescribeRepositories", "ecr:BatchGetImage"}, Resource: imageRepositoryARNs()},
 	}
 }

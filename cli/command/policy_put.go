@@ -29,7 +29,7 @@ func newPolicyPut(inv *invocation) *cobra.Command {
 the policy or one of its plan policies has an error, or if somebody else changes the policy meanwhile. The audit
 trail records each change.
 
-In "principals" and in "by" of an approval, the file may have the ARNs of IAM roles, users and role sessions. Put
+In "principals", "acceptAssetsFrom" and "by", the file may have the ARNs of IAM roles, users and role sessions. Put
 stores their IDs, and keeps each ARN as a comment. A role that is deleted and recreated has a new ID.`,
 		Example: `  slipway policy put policy.json --dry-run
   slipway policy put policy.json --yes`,

@@ -94,6 +94,9 @@ type Rule struct {
 	Approval *Approval `json:"approval,omitempty"`
 	// Previews restricts the rule to previews, which are temporary deployments that expire. It also limits their lifetime and their number.
 	Previews *Previews `json:"previews,omitempty"`
+	// AcceptAssetsFrom lists callers whose published assets a deploy under this rule may use, although they may not deploy the stack. A
+	// principal is written as in Principals, and an inbox as "inbox/NAME".
+	AcceptAssetsFrom []string `json:"acceptAssetsFrom,omitempty"`
 }
 
 // Role is an execution role. In JSON it is an object, or a string with the role's ARN.
@@ -199,7 +202,7 @@ func ParsePolicy(b []byte) (Policy, error) {
 }
 
 func (r Rule) check() error {
-	for _, list := range [][]string{r.Principals, r.Inboxes, r.Stacks, r.Accounts, r.Regions, r.Functions, r.Origins} {
+	for _, list := range [][]string{r.Principals, r.Inboxes, r.Stacks, r.Accounts, r.Regions, r.Functions, r.Origins, r.AcceptAssetsFrom} {
 		if err := checkPatterns(list); err != nil {
 			return err
 		}

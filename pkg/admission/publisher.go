@@ -5,7 +5,9 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"sync"
 
+	"github.com/slipway-cdk/slipway/internal/core/assettrust"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/asset"
 	"github.com/slipway-cdk/slipway/pkg/image"
@@ -14,7 +16,7 @@ import (
 )
 
 // Publisher publishes the assets in an uploaded cloud assembly, after the admission policy has accepted the upload. It does not read the
-// assets that are already published.
+// assets that are already published. It records who has sent each asset, and judges whose assets a stack may use.
 type Publisher struct {
 	Desk   *Desk
 	Bucket asset.Bucket
@@ -37,7 +39,26 @@ func (p *Publisher) PublishUpload(ctx context.Context, req run.Request, a assemb
 		from.from = *admitted.Source
 		from.separate = true
 	}
-	to := p.from(from, images{source: from, tempDir: p.TempDir})
+	sent := images{source: from, tempDir: p.TempDir}
+	recording := recorder{publisher: p, caller: uploaderOf(req), seen: map[assettrust.Place]assettrust.Stored{}}
+	recording.source = sync.OnceValues(func() (string, error) {
+		admitted.Asset = a
+		digest, err := (&sourceDigests{admitter: p.Desk, req: req}).of(ctx, admitted)
+		if !errors.Is(err, errPacked) {
+			return digest, err
+		}
+		i, err := sent.Image(ctx, a)
+		if err != nil {
+			return "", err
+		}
+		defer i.Close()
+		return image.Digest(i.Manifest), nil
+	})
+	recorded := &Publisher{Bucket: recording, TempDir: p.TempDir}
+	if p.Registry != nil {
+		recorded.Registry = recording
+	}
+	to := recorded.from(from, sent)
 	if admitted.Omitted {
 		to = p.from(noSource{}, noSource{})
 	}

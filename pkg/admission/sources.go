@@ -86,7 +86,7 @@ func (a *uploadAdmission) mayFindAssets(req run.Request) bool {
 func presentAssets(req run.Request) []string {
 	needed := map[string]bool{}
 	for _, a := range req.Assets {
-		needed[a.Asset.ID] = needed[a.Asset.ID] || !a.Present
+		needed[a.Asset.ID] = needed[a.Asset.ID] || !a.Present || a.Disputed
 	}
 	var ids []string
 	for id, isNeeded := range needed {

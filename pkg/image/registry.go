@@ -76,15 +76,24 @@ func (r Remote) logIn(ctx context.Context, at Place, b *Builder) {
 
 // Has implements Registry.
 func (r Remote) Has(ctx context.Context, at Place) (bool, error) {
+	digest, err := r.Digest(ctx, at)
+	return digest != "", err
+}
+
+// Digest returns the digest of the manifest that has the destination's tag, or "" if none has it.
+func (r Remote) Digest(ctx context.Context, at Place) (string, error) {
 	tag, options, err := r.open(ctx, at)
 	if err != nil {
-		return false, err
+		return "", err
 	}
-	_, err = remote.Head(tag, options...)
+	found, err := remote.Head(tag, options...)
 	if httpErr, ok := errors.AsType[*transport.Error](err); ok && httpErr.StatusCode == http.StatusNotFound {
-		return false, nil
+		return "", nil
 	}
-	return err == nil, registryError(ctx, at, err)
+	if err != nil {
+		return "", registryError(ctx, at, err)
+	}
+	return found.Digest.String(), nil
 }
 
 // Push implements Registry.

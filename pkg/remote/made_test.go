@@ -27,7 +27,7 @@ func TestOnlyTheCallerRunsTheCommandOfAnAsset(t *testing.T) {
 		t.Fatalf("got %s, want SUCCEEDED: %+v %v", h.Result, h.Failure, h.Diagnostics)
 	}
 
-	w.policy(`{"version": 1, "rules": [{"inboxes": ["web"], "stacks": ["*"]}]}`)
+	w.policy(`{"version": 1, "rules": [{"principals": ["` + ann + `"], "inboxes": ["web"], "stacks": ["*"]}]}`)
 	dropped := func(name string) runlog.Header {
 		x := inboxExecution(w, "web", name, zipped(t, app))
 		w.startUpload(x)

@@ -68,7 +68,7 @@ func (e *Engine) providers() Providers {
 
 // fetcher reads the templates of nested stacks from S3.
 func (e *Engine) fetcher() nested.Fetcher {
-	return nested.Fetcher{Objects: e.Objects, Vault: e.Vault, Source: e.Templates}
+	return nested.Fetcher{Objects: e.Objects, Vault: e.Vault, Source: e.Templates, Publishers: e.publishers()}
 }
 
 // liveReader reads resources from AWS.
@@ -99,7 +99,7 @@ func (e *Engine) planner() planner.Planner {
 		Identities: workingstate.IdentityFinder{States: e.states(), StateFormat: e.StateFormat, NewInstance: e.NewInstance},
 		Live:       e.liveReader(), Journal: e.journal(), Macros: e.macros(), Exports: e.exports(),
 		Sealing: e.secrets(), RecoverFirst: e.recoverBeforeRollback, Closed: e.Closed, Judge: e.Judge, Targets: e.AssetTargets,
-		CloudFormation: orReleased(e.CloudFormation, e.Macros), Fetcher: e.fetcher(), ImportEntry: migrate.EntryForDeploy,
+		CloudFormation: orReleased(e.CloudFormation, e.Macros), Fetcher: e.fetcher(), ImportEntry: migrate.EntryForDeploy, Publishers: e.publishers(),
 	}
 }
 

@@ -57,6 +57,9 @@ func (e deploymentRun) makePlan(ctx context.Context, h runlog.Header, req reques
 		inv.reads = planning.Reads
 	}
 	plans, diags, err := planning.Deployable(ctx, &planned)
+	if req.Options.AssetsOnly {
+		diags, err = e.judgeAssetsOnly(ctx, &req, diags, err)
+	}
 	if err != nil {
 		return step.Step{}, err
 	}
@@ -207,6 +210,7 @@ func (e deploymentRun) openPlan(ctx context.Context, h runlog.Header, req reques
 	var err error
 	if req.Options.AssetsOnly {
 		plans, diags, err = e.planner().Readiness(ctx, req)
+		diags, err = e.judgeAssetsOnly(ctx, &req, diags, err)
 	} else {
 		plans, diags, err = e.planner().Deployable(ctx, &req)
 	}

@@ -106,6 +106,7 @@ func (t *transfer) resumeOrCreate(ctx context.Context) (*note, error) {
 	err := t.repeat(ctx, func(retries func(*sdk.Options)) error {
 		out, err := t.API.CreateMultipartUpload(ctx, &sdk.CreateMultipartUploadInput{
 			Bucket: &t.Bucket, Key: &t.Key, ExpectedBucketOwner: &t.Owner, ContentType: t.contentType(), ChecksumAlgorithm: types.ChecksumAlgorithmCrc32,
+			Metadata: t.Metadata,
 		}, retries)
 		if err == nil {
 			n.UploadID = aws.ToString(out.UploadId)
@@ -197,7 +198,7 @@ func (t *transfer) sendPart(ctx context.Context, n *note, p part) (etag string, 
 func (t *transfer) complete(ctx context.Context, n *note, parts []types.CompletedPart) error {
 	return t.repeat(ctx, func(retries func(*sdk.Options)) error {
 		_, err := t.API.CompleteMultipartUpload(ctx, &sdk.CompleteMultipartUploadInput{
-			Bucket: &t.Bucket, Key: &t.Key, UploadId: &n.UploadID, ExpectedBucketOwner: &t.Owner, IfNoneMatch: t.ifNoneMatch(),
+			Bucket: &t.Bucket, Key: &t.Key, UploadId: &n.UploadID, ExpectedBucketOwner: &t.Owner, IfNoneMatch: t.ifNoneMatch(), IfMatch: t.ifMatch(),
 			MultipartUpload: &types.CompletedMultipartUpload{Parts: parts},
 		}, retries)
 		return err

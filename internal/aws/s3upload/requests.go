@@ -2,6 +2,7 @@ package s3upload
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net/http"
 	"time"
@@ -9,6 +10,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/aws/retry"
 	sdk "github.com/aws/aws-sdk-go-v2/service/s3"
+	"github.com/aws/smithy-go"
 
 	"github.com/slipway-cdk/slipway/internal/aws/awscall"
 	"github.com/slipway-cdk/slipway/internal/util/activity"
@@ -45,7 +47,14 @@ func (t *transfer) repeat(ctx context.Context, request func(retries func(*sdk.Op
 // offline sees S3.
 func temporary(err error) bool {
 	retryable := retry.IsErrorRetryables(retry.DefaultRetryables).IsErrorRetryable(err) == aws.TrueTernary
-	return !awscall.Final(err) && (retryable || awscall.Unanswered(err) || awscall.Temporary(err))
+	// S3 asks for a retry if two conditional writes of one key overlap (https://docs.aws.amazon.com/AmazonS3/latest/API/API_PutObject.html).
+	overlapped := awscall.Code(err) == "ConditionalRequestConflict" && isPutObject(err)
+	return !awscall.Final(err) && (retryable || overlapped || awscall.Unanswered(err) || awscall.Temporary(err))
+}
+
+func isPutObject(err error) bool {
+	failed, ok := errors.AsType[*smithy.OperationError](err)
+	return ok && failed.Operation() == "PutObject"
 }
 
 // failingFor records a failure, and returns the time since the first failure after the last progress.

@@ -79,6 +79,10 @@ type Object struct {
 	Size        int64
 	// IfAbsent makes S3 keep an existing object.
 	IfAbsent bool
+	// IfMatch, if set, makes S3 keep an existing object that has another ETag.
+	IfMatch string
+	// Metadata is the object's user-defined metadata. It may be nil.
+	Metadata map[string]string
 	// Exists optionally reports whether the bucket has an object that makes this upload needless. It is called if S3 no longer knows a
 	// multipart upload, which another process or a request without a response may have completed.
 	Exists func(context.Context) (bool, error)
@@ -89,7 +93,7 @@ type Object struct {
 
 // Result is the result of an upload.
 type Result struct {
-	// Existed is true if S3 has kept an existing object because of IfAbsent. An earlier attempt whose response was lost may have written it.
+	// Existed is true if S3 has kept an existing object because of a condition. An earlier attempt whose response was lost may have written it.
 	Existed bool
 	// Sent is the size of the object without the parts that an earlier process has uploaded.
 	Sent int64
@@ -145,7 +149,7 @@ func (t *transfer) whole(ctx context.Context) (Result, error) {
 	err := t.repeat(ctx, func(retries func(*sdk.Options)) error {
 		_, err := t.API.PutObject(ctx, &sdk.PutObjectInput{
 			Bucket: &t.Bucket, Key: &t.Key, ExpectedBucketOwner: &t.Owner, ContentType: t.contentType(), IfNoneMatch: t.ifNoneMatch(),
-			Body: io.NewSectionReader(t.Body, 0, t.Size), ContentLength: &t.Size,
+			Body: io.NewSectionReader(t.Body, 0, t.Size), ContentLength: &t.Size, IfMatch: t.ifMatch(), Metadata: t.Metadata,
 		}, retries, t.counting(1, t.Size))
 		return err
 	})
@@ -168,6 +172,13 @@ func (t *transfer) ifNoneMatch() *string {
 		return nil
 	}
 	return aws.String("*")
+}
+
+func (t *transfer) ifMatch() *string {
+	if t.IfMatch == "" {
+		return nil
+	}
+	return &t.IfMatch
 }
 
 func alreadyExists(err error) bool { return awscall.Status(err) == http.StatusPreconditionFailed }

@@ -121,17 +121,9 @@ func (b *AssetStorage) missing(ctx context.Context, t asset.Target) error {
 
 // Exists implements asset.Bucket.
 func (b *AssetStorage) Exists(ctx context.Context, bucket, key string) (bool, error) {
-	owner := b.owner(ctx)
-	client, err := b.client(ctx, ownedBucket{bucket, owner})
-	if err != nil {
+	object, err := b.head(ctx, bucket, key)
+	if object == nil {
 		return false, err
-	}
-	object, err := client.HeadObject(ctx, &sdk.HeadObjectInput{Bucket: &bucket, Key: &key, ExpectedBucketOwner: &owner})
-	if awscall.Status(err) == http.StatusNotFound {
-		return false, nil // The object is missing, not the bucket: b.client has already verified that the bucket exists.
-	}
-	if err != nil {
-		return false, fmt.Errorf("looking for an object in bucket %s: %w", bucket, err)
 	}
 	return !contenttype.IsEmptyZip(contenttype.From(ctx), aws.ToInt64(object.ContentLength)), nil
 }

@@ -8,7 +8,6 @@ import (
 	"io"
 	"net/http"
 	"net/url"
-	"strings"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	awshttp "github.com/aws/aws-sdk-go-v2/aws/transport/http"
@@ -16,7 +15,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/aws/awscall"
 	"github.com/slipway-cdk/slipway/internal/aws/connections"
-	"github.com/slipway-cdk/slipway/internal/util/lazy"
+	"github.com/slipway-cdk/slipway/internal/model/s3url"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/limits"
 	"github.com/slipway-cdk/slipway/pkg/objectstore/s3"
@@ -28,29 +27,17 @@ func (a *Accounts) Templates() run.TemplateSource { return templates{aws: a} }
 
 type templates struct{ aws *Accounts }
 
-// s3Host matches the host names of S3 endpoints. It captures the bucket and the region if the host name contains them.
-// https://docs.aws.amazon.com/AmazonS3/latest/userguide/VirtualHosting.html
-var s3Host = lazy.Regexp(`^(?:([a-z0-9.-]+)\.)?s3(?:\.dualstack)?(?:[.-]([a-z]{2,4}(?:-[a-z]+)+-\d+))?\.amazonaws\.com(?:\.cn)?$`)
-
 // Template implements run.TemplateSource. Errors never include the URL's query string, which may contain a signature.
 func (t templates) Template(ctx context.Context, address string) ([]byte, error) {
-	u, err := url.Parse(address)
-	var host []string
-	if err == nil && u.Scheme == "https" && u.User == nil {
-		host = s3Host().FindStringSubmatch(strings.ToLower(u.Host))
-	}
-	if host == nil {
+	object, ok := s3url.Parse(address)
+	if !ok {
 		return nil, unreadable("it is not the https URL of an object in S3", "Use a URL such as https://BUCKET.s3.REGION.amazonaws.com/KEY.")
 	}
-	bucket := host[1]
-	region := host[2]
-	key := strings.TrimPrefix(u.Path, "/")
-	if bucket == "" {
-		bucket, key, _ = strings.Cut(key, "/")
-	}
+	u, bucket, key, region := object.URL, object.Bucket, object.Key, object.Region
 	acting := run.ActingOf(ctx)
 	cfg := t.aws.Config(acting.Stack.Account, acting.Stack.Region)
 	var body io.ReadCloser
+	var err error
 	switch query := u.Query(); {
 	case bucket == "" || key == "":
 		return nil, unreadable("it names no bucket or no key", "Correct the URL.")

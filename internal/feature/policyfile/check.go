@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/feature/planpolicy"
+	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/internal/util/userfile"
 	"github.com/slipway-cdk/slipway/pkg/admission"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -76,7 +77,8 @@ func principalWarnings(p admission.Policy, i int, unstored bool) (found diag.Dia
 	if rule.Approval != nil {
 		approvers = rule.Approval.By
 	}
-	for _, principal := range slices.Concat(rule.Principals, approvers) {
+	publishers := slices.DeleteFunc(slices.Clone(rule.AcceptAssetsFrom), func(who string) bool { return strings.HasPrefix(who, layout.InboxPrefix) })
+	for _, principal := range slices.Concat(rule.Principals, approvers, publishers) {
 		switch {
 		case isARN(principal) && unstored:
 		case isARN(principal):

@@ -47,6 +47,12 @@ func TestCheckFindsErrorsAndLikelyMistakes(t *testing.T) {
 		{name: "a new field for an old release", rules: prod, target: Target{Release: "v0.2.0"}, says: `does not know "approval"`, fails: true},
 		{name: "a new level for an old release", rules: stateful, target: Target{Release: "0.4.0-dev+9c4ed2a"}, says: `does not know "stateful"`, fails: true},
 		{name: "a new level for its release", rules: stateful, target: Target{Release: "0.5.0-dev+4053c8e"}},
+		{
+			name: "accepted publishers for an old release", rules: with(prod, `"acceptAssetsFrom": ["inbox/web"]`), target: Target{Release: "0.5.0-dev+4053c8e"},
+			says: `does not know "acceptAssetsFrom"`, fails: true,
+		},
+		{name: "an inbox as an accepted publisher", rules: with(prod, `"acceptAssetsFrom": ["inbox/web"]`)},
+		{name: "a role without a session as an accepted publisher", rules: with(prod, `"acceptAssetsFrom": ["AROAPAY"]`), says: "without a session"},
 		{name: "old fields for an old release", rules: first, target: Target{Release: "v0.2.0"}},
 	} {
 		_, found := Check([]byte(`{"version": 1, "rules": [`+c.rules+`]}`), c.target)

@@ -41,6 +41,9 @@ func unknownTo(release string, p admission.Policy) diag.Diagnostics {
 	if slices.ContainsFunc(p.Rules, ifStateful) && version.Older(release, "0.5.0-dev") {
 		unknown = append(unknown, `"stateful" in "when"`)
 	}
+	if slices.ContainsFunc(p.Rules, func(r admission.Rule) bool { return len(r.AcceptAssetsFrom) > 0 }) && version.Older(release, "0.6.0-dev") {
+		unknown = append(unknown, `"acceptAssetsFrom"`)
+	}
 	// note records that the policy uses a key or value that was added in release 0.3.0.
 	note := func(used bool, name string) {
 		if used && version.Older(release, "0.3.0-dev") && !slices.Contains(unknown, `"`+name+`"`) {

@@ -33,7 +33,7 @@ var (
 	// (https://docs.aws.amazon.com/AmazonS3/latest/API/API_GetObject.html).
 	stateRoot = add(Entry{
 		Pattern: "",
-		Access:  Access{Planner: List | ListVersions, Provisioner: List | ListVersions, Janitor: List | ListVersions, Rollout: List},
+		Access:  Access{Planner: List | ListVersions, Provisioner: List | ListVersions, Publisher: List, Janitor: List | ListVersions, Rollout: List},
 	})
 	_ = add(Entry{
 		Pattern: DefaultPrefix + "/",
@@ -402,6 +402,15 @@ var (
 		Pattern:  "slipway/keys/digest{suffix}",
 		Access:   Access{Provisioner: Read | Write, Rollout: Read | Write},
 		Contents: "the encrypted key for digests; each further control plane of the bucket has a suffix",
+	})
+	AssetRecord = add(Entry{
+		Pattern: "slipway/asset-records/{asset}/record.json", Retention: WhileNeeded,
+		Access:   Access{Publisher: Read | Write},
+		Contents: "the callers who have [published an asset](../control-plane/security.md#whose-code-a-stack-runs), and the digests of what they sent",
+	})
+	AssetAcceptance = add(Entry{
+		Pattern: "slipway/asset-records/{asset}/accepted/{hash}", Retention: WhileNeeded,
+		Contents: "nothing; the key says that a stack has accepted one content of that asset",
 	})
 	NewestUpload = add(Entry{
 		Pattern:  "slipway/inbox/{hash}.json",

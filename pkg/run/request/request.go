@@ -154,6 +154,8 @@ type Stack struct {
 	// AssetNames are the object keys and image tags that the stack's template may refer to, whether or not the run publishes them.
 	// It is nil in the request of an earlier release, and empty for a stack without assets.
 	AssetNames []string `json:"assetNames,omitzero"`
+	// AssetUses are the destinations whose publishers a control plane judges. Other modes and earlier releases list none.
+	AssetUses []AssetUse `json:"assetUses,omitempty"`
 	// NoEcho has the vault entry IDs of the values of NoEcho parameters.
 	NoEcho map[string]string `json:"noEcho,omitempty"`
 	// Defaults has the vault entry IDs of their default values, which are removed from the stored template.
@@ -221,6 +223,8 @@ type Asset struct {
 	// Present is true once a run has found that it does not need the omitted source. Unchecked is why it could not find that out.
 	Present   bool   `json:"-"`
 	Unchecked string `json:"-"`
+	// Disputed is true once a run has found that a stack accepts the published content only if the caller has the same.
+	Disputed bool `json:"-"`
 }
 
 const (

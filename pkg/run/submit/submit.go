@@ -37,6 +37,8 @@ type Desk struct {
 	Accounts *Accounts
 	// OwnStorage publishes assets to Slipway's own storage, in the accounts and regions that have it.
 	OwnStorage bool
+	// ListAssetUses makes the request list the destinations of each stack's assets, so that a control plane can judge their publishers.
+	ListAssetUses bool
 	// RunID is the ID of the run. If it is empty, a new one is generated.
 	RunID string
 	// CreatedAt is when the run was requested. The zero value means now.
@@ -96,6 +98,9 @@ func (d Desk) Prepare(ctx context.Context, asm *assembly.Assembly, stacks []*ass
 			return req, err
 		}
 		templates = append(templates, req.Stacks[i].TemplateKey) // the key has the digest of the template without its secrets
+	}
+	if d.ListAssetUses && command == runlog.CommandDeploy {
+		d.listAssetUses(&req, asm, stacks, redirects)
 	}
 	req.Audit.Assembly = runstore.Digest(templates...)
 	if asm != nil {
@@ -161,11 +166,7 @@ func (d Desk) request(ctx context.Context, stacks []*assembly.Stack, sub run.Sub
 			if sub.Options.SkipAssets {
 				break
 			}
-			// An asset is published once to each environment whose stacks need it.
-			id := a.ID
-			if r.Account != d.Account || r.Region != d.Region {
-				id += "." + r.Account + "." + r.Region
-			}
+			id := d.assetID(a, r.StackRef)
 			r.Assets = append(r.Assets, id)
 			if !seen[id] {
 				seen[id] = true

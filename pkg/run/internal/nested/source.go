@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/core/assettrust"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/input"
 	"github.com/slipway-cdk/slipway/pkg/limits"
@@ -35,6 +36,8 @@ type Fetcher struct {
 	Vault   *secret.Vault
 	// Source is nil in the simulated AWS.
 	Source Source
+	// Publishers is nil outside a control plane.
+	Publishers assettrust.Judge
 }
 
 // pinnedTemplate is the document that pins the template of a URL for a deployment.
@@ -58,7 +61,7 @@ func (f Fetcher) Fetch(ctx context.Context, req request.Request, stack, url stri
 		return pin.Template, err
 	}
 	pin.Version = runstore.Version
-	if pin.Template, err = f.read(ctx, req.VaultRun(), stack, url); err != nil {
+	if pin.Template, err = f.read(ctx, req, stack, url); err != nil {
 		return request.Nested{}, err
 	}
 	if planRun := cmp.Or(req.PlanRun, req.ShownIn); planRun != "" {
@@ -76,12 +79,15 @@ func (f Fetcher) Fetch(ctx context.Context, req request.Request, stack, url stri
 }
 
 // read reads a template, and stores it as JSON without the defaults of its NoEcho parameters.
-func (f Fetcher) read(ctx context.Context, root, stack, url string) (n request.Nested, err error) {
+func (f Fetcher) read(ctx context.Context, req request.Request, stack, url string) (n request.Nested, err error) {
 	if f.Source == nil {
 		return n, templateURLError("the template of the nested stack is not in the cloud assembly", "the simulated AWS can't read its TemplateURL",
 			"Add the template to the app as a file asset, or deploy to AWS.")
 	}
 	body, err := f.Source.Template(ctx, url)
+	if err == nil {
+		err = f.checkPublishers(ctx, req, stack, url, body)
+	}
 	if err != nil {
 		return n, err
 	}
@@ -95,7 +101,7 @@ func (f Fetcher) read(ctx context.Context, root, stack, url string) (n request.N
 		// The reason is left out: it may quote an object that the caller is not allowed to read.
 		return n, templateURLError("the object at the TemplateURL is not a template in JSON or YAML", "", "Correct the URL or the template.")
 	}
-	if body, n.Defaults, err = secrets.SealDefaults(ctx, f.Vault, root, body); err == nil {
+	if body, n.Defaults, err = secrets.SealDefaults(ctx, f.Vault, req.VaultRun(), body); err == nil {
 		n.TemplateKey, err = runstore.KeepTemplate(ctx, f.Objects, body, "template of nested stack "+stack)
 	}
 	return n, err

@@ -15,7 +15,7 @@ import (
 // AssetsToPublish returns the assets of a deployment without those that it need not even look for. plans has the plan of each of the
 // request's stacks, in the same order.
 //
-// An asset is left out only if both of these are known:
+// An asset is left out only if it is not disputed, and both of these are known:
 //
 //   - It has been published. For each of its destinations, the state has a resource whose properties name that destination, and the
 //     sidecar lists the asset for that resource. `slipway gc` keeps such an asset.
@@ -47,7 +47,7 @@ func AssetsToPublish(ctx context.Context, req request.Request, plans []*Stack) [
 			}
 		}
 	}
-	return slices.DeleteFunc(slices.Clone(req.Assets), func(a request.Asset) bool { return unchanged[a.ID] })
+	return slices.DeleteFunc(slices.Clone(req.Assets), func(a request.Asset) bool { return unchanged[a.ID] && !a.Disputed })
 }
 
 // markUnchanged sets Present for the omitted assets that AssetsToPublish leaves out.

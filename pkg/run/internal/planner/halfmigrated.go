@@ -17,9 +17,14 @@ import (
 // A migrated reader would switch to the duplicate's empty resources, and a duplicate reader would work on the original's data.
 
 // Deployable is All for a deploy or its plan. It leaves out the stacks that have to stay with CloudFormation, and removes them from req.
-// In a plan run it also marks the omitted assets that the deploy won't look for.
+// It also judges who has published the assets. In a plan run it marks the omitted assets that the deploy won't look for.
 func (planner Planner) Deployable(ctx context.Context, req *request.Request) ([]*Stack, diag.Diagnostics, error) {
 	plans, diags, err := planner.withoutStaying(ctx, req)
+	if err == nil && !diags.HasErrors() {
+		var more diag.Diagnostics
+		more, err = planner.JudgeAssets(ctx, req, plans)
+		diags = append(diags, more...)
+	}
 	if err == nil && !diags.HasErrors() && req.Command == runlog.CommandPlan {
 		markUnchanged(ctx, req, plans)
 	}

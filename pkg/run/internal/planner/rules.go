@@ -126,6 +126,10 @@ var (
 	ofDestinations = phase[*deployment]{
 		{code: "asset_destination", in: deploy | inDeployment | outermost, lenient: true, judge: pure((*deployment).checkDestinations)},
 	}
+	// This phase is judged once, also for a deployment that only publishes.
+	ofAssets = phase[*deployment]{
+		{code: "asset_untrusted", in: deploy | inDeployment | outermost | carriedOut, judge: (*deployment).checkPublishers},
+	}
 	// This phase is judged for each stack that has no state yet.
 	ofNewStack = phase[*planning]{
 		{code: "name_in_cloudformation", in: deploy | inDeployment | outermost, judge: pure((*planning).checkDuplicate)},
@@ -149,6 +153,7 @@ var (
 	// The deployment checked this before any lock was taken. It may have relied on an importing stack being destroyed first.
 	underLock = phase[*planning]{
 		{code: "export_in_use", in: destroy | ownRun, judge: (*planning).checkImporters},
+		{code: "asset_untrusted", in: deploy | ownRun | outermost, judge: (*planning).checkPublishersAgain},
 	}
 	// The run that destroys or rolls back a nested stack is either part of an automatic rollback, or it is determined by the state and the
 	// rollback journal that its parent's plan is bound to.

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/slipway-cdk/slipway/internal/aws/cfn"
+	"github.com/slipway-cdk/slipway/internal/core/assettrust"
 	"github.com/slipway-cdk/slipway/internal/core/plancheck"
 	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
 	"github.com/slipway-cdk/slipway/internal/model/stackstate"
@@ -54,6 +55,8 @@ type Planner struct {
 	Sealing    secrets.Vault
 	Judge      plan.Judge
 	Targets    asset.TargetChecker
+	// Publishers is nil outside a control plane.
+	Publishers assettrust.Judge
 	// CloudFormation is nil in the simulated AWS, which has none.
 	CloudFormation cfn.Connector
 	// ImportEntry returns the state entry for an existing resource that a deploy imports. Diagnostics say why it can't be imported.
