@@ -10,7 +10,9 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/internal/core/assettrust"
 	"github.com/slipway-cdk/slipway/internal/model/codes"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/unused"
 )
@@ -92,7 +94,7 @@ func collect(ctx context.Context, b *backend, f gcFlags) error {
 	if f.Previews {
 		return collectPreviews(ctx, b, f)
 	}
-	own, _, err := b.plane.Identity(ctx)
+	own, region, err := b.plane.Identity(ctx)
 	if err := cmp.Or(err, onlyOwnAccount("gc", b.selector.Scope.Account, own)); err != nil {
 		return err
 	}
@@ -115,7 +117,8 @@ func collect(ctx context.Context, b *backend, f gcFlags) error {
 	}
 	objects := b.plane.States().Objects
 	now := b.clock.Now()
-	found, err := unused.FindShared(ctx, objects, b.plane.Capabilities().StateBuckets, storage, now.Add(-f.OlderThan), now)
+	remover := &recordRemover{records: assettrust.Records{Objects: objects, Clock: b.clock}, account: own, region: region}
+	found, err := unused.FindShared(ctx, objects, b.plane.Capabilities().StateBuckets, collections.Map(storage, remover.wrap), now.Add(-f.OlderThan), now)
 	if err != nil {
 		return err
 	}
@@ -146,6 +149,7 @@ func collect(ctx context.Context, b *backend, f gcFlags) error {
 		}
 	}
 	doc.Deleted = f.Delete
+	b.streams.Diagnostics(remover.warnings())
 	b.streams.Diagnostics(unreadableBuckets(found, diag.Warning))
 	if len(storage) > 0 {
 		b.streams.Diagnostics(unregisteredBucket(found))
