@@ -75,7 +75,7 @@ The control plane deploys stacks under an execution role with the IAM policies t
 Bootstrap warns of missing permissions before it creates anything.
 
 --destroy removes the control plane, after it has named the open runs and the previews. It keeps the state bucket, the
-run log, the uploads, the key for secrets, the asset storage and the response buckets. A bucket that has only the
+run log, the uploads, the key for secrets, the asset storage and the response buckets. The bucket with the
 functions of control planes is deleted with the last of them. Detach the caller policy from its users, groups and
 roles first.`,
 		Example: `  # Install or upgrade
@@ -306,40 +306,27 @@ func bootstrapAWS(ctx context.Context, inv *invocation, f *bootstrapFlags) (err 
 		return err
 	}
 	defer b.close(&err)
-	assets := bootstrap.AssetBucket(account, in.region)
-	marked, err := bootstrap.MarkedBucket(ctx, b.plane.States().Objects, in.region)
-	if err != nil {
-		return err
-	}
-	if marked != "" {
-		assets.Name = marked
-	} else if !f.Destroy {
-		bucket := storage.Bucket{Name: assets.Name, Region: in.region, Account: account}
-		if err := in.prepareBucket(ctx, cfg, bucket); err != nil {
-			return err
-		}
-	}
+	states := b.plane.States()
 	if f.Destroy {
 		if err := in.checkRemovable(ctx, cfg, b.plane.States()); err != nil {
 			return err
 		}
 		in.warnOfUnfinishedWork(ctx, cfg, b.plane, in.name)
+	} else if err := in.uploadCode(ctx, cfg, states); err != nil {
+		return err
 	}
-	bootstrap.Redirect(in.asm.Stacks[0], assets.Name)
 	if err := in.install(ctx, b); err != nil || f.change.DryRun {
 		return err
 	}
-	switch {
-	case f.Destroy && marked == "":
-		others, err := bootstrap.RemoveAssets(ctx, cfg, b.plane.States(), assets, in.name)
-		if len(others) > 0 {
-			inv.streams.Notice("Bucket %s is kept, because it has the functions of other control planes in %s: %s.", assets.Name, in.region, strings.Join(others, ", "))
-		}
-		return err
-	case f.Destroy || f.NoRole:
-		return nil
+	if f.Destroy {
+		return in.removeCode(ctx, cfg, states)
 	}
-	return in.writeAdmissionPolicy(ctx, b.plane)
+	if !f.NoRole { // This comes first, because a control plane without a policy admits every caller.
+		if err := in.writeAdmissionPolicy(ctx, b.plane); err != nil {
+			return err
+		}
+	}
+	return in.verifyCode(ctx, cfg, states)
 }
 
 // prepareBuckets shows the resources that the bootstrap will create, and prepares the buckets. It asks before it creates the state bucket.
@@ -433,9 +420,6 @@ func (in *installation) install(ctx context.Context, b *backend) (err error) {
 	if err := bootstrap.Recall(ctx, plane.States(), own.Name, in.region); err != nil {
 		return err
 	}
-	// Skip the assets in a dry run. A dry run does not create the bucket for the Lambda functions' code, so the plan must not look for that
-	// bucket.
-	c.options.SkipAssets = in.f.change.DryRun
 	c.options.Tags = in.tags()
 	c.command = runlog.CommandDeploy
 	c.parameters = values

@@ -7,9 +7,14 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 
+	"github.com/slipway-cdk/slipway/internal/aws/awscall"
 	"github.com/slipway-cdk/slipway/internal/aws/descriptor"
+	"github.com/slipway-cdk/slipway/internal/feature/planecode"
 	"github.com/slipway-cdk/slipway/internal/model/stackstate"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/objectstore"
+	store "github.com/slipway-cdk/slipway/pkg/objectstore/s3"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
@@ -53,14 +58,32 @@ func Others(ctx context.Context, states *state.Store, plane, region string) ([]s
 }
 
 // RemoveAssets deletes the bucket that holds the Lambda code of a region's control planes. Call it after removing a control plane. If other
-// control planes in the region still use the bucket, RemoveAssets keeps it and returns their names. It is idempotent.
+// control planes in the region still use the bucket, RemoveAssets deletes only this one's code, and returns their names. It is idempotent.
 //
-// RemoveAssets can't detect a control plane that keeps its state in a different state bucket, so it may delete that control plane's code.
-// The next `slipway bootstrap` of that control plane recreates the code bucket.
+// RemoveAssets can't detect a control plane of release 0.5.0 or earlier that keeps its state in a different state bucket, so it may delete
+// that control plane's code. The next `slipway bootstrap` of that control plane recreates the code bucket.
 func RemoveAssets(ctx context.Context, cfg aws.Config, states *state.Store, assets Bucket, plane string) (others []string, err error) {
-	others, err = Others(ctx, states, plane, assets.Region)
-	if err != nil || len(others) > 0 {
-		return others, err
+	if others, err = Others(ctx, states, plane, assets.Region); err != nil {
+		return nil, err
+	}
+	objects := &store.Store{Client: store.NewClient(cfg, assets.Region), Bucket: assets.Name, Owner: assets.Account}
+	infos, err := objects.List(ctx, "")
+	if awscall.Code(err) == "NoSuchBucket" {
+		return nil, nil
+	}
+	for _, info := range infos {
+		switch owner := planecode.PlaneOf(info.Key); {
+		case owner == plane && err == nil:
+			err = objects.Delete(ctx, info.Key, objectstore.Condition{})
+		case owner != plane && owner != "":
+			others = append(others, owner)
+		}
+	}
+	if err != nil {
+		return nil, fmt.Errorf("deleting the code of control plane %s from bucket %s: %w", plane, assets.Name, err)
+	}
+	if len(others) > 0 {
+		return collections.SortUnique(others), nil
 	}
 	return nil, assets.Remove(ctx, cfg)
 }

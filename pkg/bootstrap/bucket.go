@@ -8,6 +8,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 
 	"github.com/slipway-cdk/slipway/internal/aws/awscall"
+	"github.com/slipway-cdk/slipway/internal/aws/descriptor"
 	"github.com/slipway-cdk/slipway/internal/feature/storage"
 	store "github.com/slipway-cdk/slipway/pkg/objectstore/s3"
 )
@@ -31,7 +32,7 @@ func StateBucket(name, region, account string) Bucket {
 
 // AssetBucket returns the configuration of the bucket that holds the Lambda function code for all control planes in a region.
 func AssetBucket(account, region string) Bucket {
-	return Bucket{Name: "slipway-assets-" + account + "-" + region, Region: region, Account: account}
+	return Bucket{Name: descriptor.CodeBucket(account, region), Region: region, Account: account}
 }
 
 // Make creates the bucket, or adds missing settings to an existing bucket. It does not prompt for confirmation. It preserves existing

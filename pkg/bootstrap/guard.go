@@ -31,6 +31,8 @@ func (in Installation) Guard() iampolicy.Statement {
 		in.regional("dynamodb", "table/"+GeneratedPrefix(resourcetype.DynamoDBTable, in.Plane, "RunLog")+"*"),
 		in.regional("ssm", "parameter"+descriptor.Parameter(in.Plane)),
 	}
+	// The pattern covers the objects too, and the code of the control planes in other regions.
+	resources = append(resources, "arn:"+partition+":s3:::"+descriptor.CodeBucket(in.Account, "*"))
 	for _, name := range []string{in.StateBucket, in.Plane + "-" + in.Account + "-" + in.Region} {
 		bucket := "arn:" + partition + ":s3:::" + name
 		resources = append(resources, bucket, bucket+"/*")

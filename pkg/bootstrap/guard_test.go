@@ -27,7 +27,9 @@ func TestTheGuardDeniesChangesToTheControlPlaneOnly(t *testing.T) {
 		"s3:PutObject slipway-responses-111122223333-us-west-2/custom-resource-responses/a.json": false,
 		"s3:PutBucketPolicy slipway-responses-111122223333-us-west-2":                            false,
 		"kms:ScheduleKeyDeletion key/slipway-vault":                                              false, "kms:Decrypt key/slipway-vault": false,
+		"s3:PutObject slipway-assets-111122223333-eu-west-1/a.zip": false, "s3:PutBucketPolicy slipway-assets-111122223333-us-west-2": false,
 
+		"s3:PutObject cdk-slipway-assets-111122223333-eu-west-1/a.zip": true,
 		"kms:Decrypt key/mine": true, "events:DisableRule rule/Sweep": true, "s3:GetObject state/slipway/templates/a.json": true,
 		"s3:GetObject state/cdkd/a": true, "s3:PutObject state-of-mine/a": true, "s3:PutObject slipway-111122223333-logs/a": true,
 		"lambda:UpdateFunctionCode function:slipway-planner-of-mine": true, "states:StartExecution stateMachine:slipway-runner": true,

@@ -14,6 +14,7 @@ import (
 	"strings"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/lambda"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/aws/aws-sdk-go-v2/service/ssm"
 	"github.com/aws/aws-sdk-go-v2/service/sts"
@@ -210,11 +211,15 @@ func (x *checkRun) drift(ctx context.Context, objects objectstore.Store, d descr
 	switch {
 	case state.IsNotFound(err):
 		x.addCheck(name, Unknown, "its stack was not deployed with Slipway, or the state bucket is another one", "")
+		x.addCheck(codeCheck, Warning, "no digests are recorded in this state bucket, so the code can't be compared",
+			"If you have installed with SAM or the CDK CLI, keep the code in a bucket that no execution role can write.")
 		return
 	case err != nil:
 		x.addCheck(name, Unknown, "its state can't be read: "+err.Error(), "")
+		x.addCheck(codeCheck, Warning, "the recorded digests can't be read, so the code can't be compared", "Run doctor as an administrator of the control plane.")
 		return
 	}
+	x.code(ctx, lambda.NewFromConfig(x.Config), rec.Resources)
 	providers := x.Providers(x.account)
 	drifted := 0
 	var unread, unsure []string
