@@ -11,6 +11,8 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/service/ssm"
 
+	"github.com/slipway-cdk/slipway/pkg/assembly"
+	"github.com/slipway-cdk/slipway/pkg/assetstore"
 	"github.com/slipway-cdk/slipway/pkg/controlplane"
 	"github.com/slipway-cdk/slipway/pkg/emulators"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -61,6 +63,9 @@ func TestAnUpgradeFinishesTheRunsThatTheReleaseHasOpen(t *testing.T) {
 		}
 	}
 	wantExecution(start(userOf(t, plane), "Early", 1), "deployment")
+	withAssets := teamApp{stack: "Assets", content: "code", bucket: assetstore.CDKNames("", account, region).Bucket, keys: []string{"file-" + plane}}
+	app := withAssets.write(t)
+	old.must(t, "deploy", "--all", "--yes", "--app", app)
 	open := []string{start(old, "Locked", 2), start(old, "Busy", 40)}
 	userOf(t, plane).must(t, arguments...)
 	if h, err := w.plane.Engine.Log.Header(t.Context(), open[0]); err != nil || h.Status != runlog.StatusOpen {
@@ -79,6 +84,14 @@ func TestAnUpgradeFinishesTheRunsThatTheReleaseHasOpen(t *testing.T) {
 		}
 		wantExecution(open[i], "deployment")
 	}
+	if first, err := changes(t, plane, runlog.ResultSucceeded, "deploy", "--all", "--app", app); err != nil || !noChanges(first.counts()) {
+		t.Errorf("the first deploy after the upgrade has %+v, want no changes: %v", first.counts(), err)
+	}
+	current, err := assembly.Read(requireEnv(t, planeVariable))
+	if err != nil {
+		t.Fatal(err)
+	}
+	w.wantOwnCode(current)
 	wantExecution(start(userOf(t, plane), "Late", 1), "Late")
 
 	// The old release's CLI still works under the policy that the old release wrote.

@@ -166,6 +166,7 @@ func TestEveryCallOfWholeRunsIsRecorded(t *testing.T) {
 		w.want(w.byCaller(runlog.CommandDestroy, "", second, nil), runlog.ResultSucceeded, "the destroy")
 		w.inbox(i)
 	}
+	w.foreignAsset()
 	w.runMaintenance()
 	w.rollout()
 	w.compare()
@@ -184,6 +185,25 @@ func (w *world) secretAttribute() {
 	})
 	w.want(w.byCaller(runlog.CommandDeploy, "", asm, nil), runlog.ResultSucceeded, "the deploy of a secret attribute")
 	w.want(w.byCaller(runlog.CommandDestroy, "", asm, nil), runlog.ResultSucceeded, "the destroy of a secret attribute")
+}
+
+// foreignAsset deploys a stack without an execution role, whose asset has been published by a caller who may no longer deploy it. The
+// planner then reads the asset's digest with its own permissions.
+func (w *world) foreignAsset() {
+	w.Helper()
+	w.put(stateBucket, admission.PolicyKey, []byte(`{"version":1,"rules":[{"inboxes":["ci"],"stacks":["*"]}]}`))
+	defer w.rules("")
+	const key = "inbox/ci/foreign.zip"
+	files := app(w.T, "31")
+	files["asset.code/a.js"] = "b"
+	files["slipway.json"] = `{"version":1,"stacks":["web"]}`
+	started, err := w.trigger.Handle(w.Context(), objectCreatedEvent(key, w.put(uploads, key, zipped(w.T, files))))
+	w.must(err)
+	h, err := w.planes["planner"].Engine.Log.Header(w.Context(), started.RunID)
+	w.must(err)
+	if h.Failure == nil || h.Failure.Code != "asset_untrusted" {
+		w.Errorf("the deploy with the asset of another caller ended as %s: %+v", h.Result, h.Failure)
+	}
 }
 
 // inbox uploads an app's archive under "inbox/", the S3 prefix where an upload starts a deploy. It then delivers the S3 event twice.
