@@ -161,8 +161,8 @@ const (
 	foreign standing = iota
 	// trusted content is from a caller whose assets the policy lets the deploy use.
 	trusted
-	// own content is from the caller, or the stack uses it already.
-	own
+	// familiar content is from the caller, or the stack uses it already.
+	familiar
 )
 
 func (d destination) judge(ctx context.Context) (finding, error) {
@@ -187,7 +187,7 @@ func (d destination) judge(ctx context.Context) (finding, error) {
 	digests = mayBeStored(d.record, stored)
 	var all finding
 	for _, digest := range digests {
-		if standings[digest] == own || (standings[digest] == trusted && !d.hasApprover()) {
+		if standings[digest] == familiar || (standings[digest] == trusted && !d.hasApprover()) {
 			continue
 		}
 		f, err := d.compare(digest, standings[digest], stored)
@@ -203,7 +203,7 @@ func (d destination) judge(ctx context.Context) (finding, error) {
 func (d destination) standingOf(ctx context.Context, digest string) (standing, error) {
 	publishers := d.record.Publishers(digest)
 	if slices.ContainsFunc(publishers, func(who string) bool { return slices.Contains(d.senders, who) }) {
-		return own, nil
+		return familiar, nil
 	}
 	policy, err := d.policy()
 	if err != nil {
@@ -213,7 +213,7 @@ func (d destination) standingOf(ctx context.Context, digest string) (standing, e
 		Who: d.caller, Command: runlog.CommandDeploy, Stack: d.Stack.StackRef, Options: d.req.Options, Role: d.req.RoleAsked, Own: d.publisher.Desk.Account,
 	}
 	if _, no := policy.Decide(deploy); no != nil && d.req.Command == runlog.CommandPlan {
-		return own, nil // No deploy follows this plan, and its caller may not learn what is published.
+		return familiar, nil // No deploy follows this plan, and its caller may not learn what is published.
 	}
 	found := foreign
 	if slices.ContainsFunc(publishers, func(who string) bool { return policy.acceptsAssetsOf(parseWho(who), deploy, d.Case) }) {
@@ -227,7 +227,7 @@ func (d destination) standingOf(ctx context.Context, digest string) (standing, e
 		inUse, err = d.records.Accepted(ctx, d.place, d.user(), digest)
 	}
 	if inUse {
-		found = own
+		found = familiar
 	}
 	return found, err
 }
@@ -269,7 +269,8 @@ func (d destination) stored() (assettrust.Stored, error) {
 
 // compare judges content of another caller that may be stored, by the source that this caller has sent.
 func (d destination) compare(digest string, s standing, stored assettrust.Stored) (finding, error) {
-	source, err := "", errNoSource
+	var source string
+	err := errNoSource
 	sent := d.sources[d.use.ID]
 	if sent != nil {
 		source, err = sent()

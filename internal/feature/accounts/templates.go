@@ -33,7 +33,9 @@ func (t templates) Template(ctx context.Context, address string) ([]byte, error)
 	if !ok {
 		return nil, unreadable("it is not the https URL of an object in S3", "Use a URL such as https://BUCKET.s3.REGION.amazonaws.com/KEY.")
 	}
-	u, bucket, key, region := object.URL, object.Bucket, object.Key, object.Region
+	u := object.URL
+	bucket := object.Bucket
+	key := object.Key
 	acting := run.ActingOf(ctx)
 	cfg := t.aws.Config(acting.Stack.Account, acting.Stack.Region)
 	var body io.ReadCloser
@@ -50,7 +52,7 @@ func (t templates) Template(ctx context.Context, address string) ([]byte, error)
 		return nil, unreadable("the stack has no execution role, and a control plane does not read objects for callers with its own",
 			"Name an execution role for the stack in the admission policy, and allow it s3:GetObject on the template.")
 	default:
-		body, err = getObject(ctx, cfg, region, &sdk.GetObjectInput{Bucket: &bucket, Key: &key, VersionId: optional(query.Get("versionId"))})
+		body, err = getObject(ctx, cfg, object.Region, &sdk.GetObjectInput{Bucket: &bucket, Key: &key, VersionId: optional(query.Get("versionId"))})
 	}
 	if response, ok := errors.AsType[interface {
 		error

@@ -21,7 +21,6 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/slipway-cdk/slipway/internal/core/assettrust"
-	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/internal/util/lazy"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/asset"
@@ -126,11 +125,11 @@ func (f Function) Repair() string {
 func Compare(ctx context.Context, client Lambda, resources map[string]*state.Resource) (functions []Function) {
 	for _, id := range slices.Sorted(maps.Keys(resources)) {
 		r := resources[id]
-		if r.ResourceType != resourcetype.LambdaFunction {
+		code, isFunction := r.Properties["Code"].(map[string]any) // no other resource of that stack has this property
+		if !isFunction {
 			continue
 		}
 		f := Function{Name: r.PhysicalID}
-		code, _ := r.Properties["Code"].(map[string]any)
 		f.Bucket, _ = code["S3Bucket"].(string)
 		f.Key, _ = code["S3Key"].(string)
 		if m := keyPattern().FindStringSubmatch(f.Key); m != nil {
