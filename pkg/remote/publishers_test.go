@@ -10,7 +10,9 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
+	decision "github.com/slipway-cdk/slipway/internal/core/approval"
 	"github.com/slipway-cdk/slipway/internal/core/assettrust"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/pkg/admission"
@@ -252,6 +254,22 @@ func TestAPlanWarnsItsApproverOfAnAssetThatWasNotCompared(t *testing.T) {
 	w.policy(policyOf(bobForWeb, `{"principals": ["AROAWEB:*"], "stacks": ["web-*"], "approval": {"by": ["`+boss+`"]}}`))
 	if h := w.attempt(ann, planOfDeploy, app(), ""); !hasCode(h.Diagnostics, notice) || !strings.Contains(h.Diagnostics[0].Detail, bob) {
 		t.Errorf("the plan has %v", h.Diagnostics)
+	}
+
+	caller := w.current(ann)
+	caller.Start = w.plane // It does not wait for the end of the execution.
+	asm := w.synthesized(app())
+	id, err := caller.Submit(w.ctx, asm, asm.Stacks, deployYes)
+	for h := (runlog.Header{}); err == nil && h.Waiting == nil && h.Status != runlog.StatusClosed; {
+		time.Sleep(5 * time.Millisecond)
+		h, err = w.plane.Log().Header(w.ctx, id)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	asked, err := w.current(boss).Capabilities().Queries.Review(w.ctx, id, "", decision.Decision{})
+	if err != nil || !hasCode(asked.Warnings, notice) {
+		t.Errorf("the approver gets the warnings %v: %v", asked.Warnings, err)
 	}
 }
 
