@@ -39,15 +39,22 @@ func installArgs(t *testing.T, plane string) []string {
 // bootstrap bucket, for the assets of the stacks that the tests deploy.
 func bootstrap(t *testing.T, cfg aws.Config, plane string, flags ...string) (controlplane.Descriptor, error) {
 	t.Helper()
-	assets := "cdk-hnb659fds-assets-" + account + "-" + region
-	var owned *s3types.BucketAlreadyOwnedByYou
-	if _, err := s3.NewClient(cfg, "").CreateBucket(t.Context(), &sdk.CreateBucketInput{Bucket: &assets}); err != nil && !errors.As(err, &owned) {
+	if err := createCDKBucket(t, cfg); err != nil {
 		return controlplane.Descriptor{}, err
 	}
 	if _, err := changes(t, plane, runlog.ResultSucceeded, append(installArgs(t, plane), flags...)...); err != nil {
 		return controlplane.Descriptor{}, err
 	}
 	return controlplane.ReadDescriptor(t.Context(), ssm.NewFromConfig(cfg), plane)
+}
+
+// createCDKBucket creates the asset bucket of cdk bootstrap, unless it exists.
+func createCDKBucket(t *testing.T, cfg aws.Config) error {
+	_, err := s3.NewClient(cfg, "").CreateBucket(t.Context(), &sdk.CreateBucketInput{Bucket: new("cdk-hnb659fds-assets-" + account + "-" + region)})
+	if _, owned := errors.AsType[*s3types.BucketAlreadyOwnedByYou](err); owned {
+		return nil
+	}
+	return err
 }
 
 func TestAControlPlaneIsInstalledCheckedAndRemoved(t *testing.T) {

@@ -63,6 +63,9 @@ func TestAnUpgradeFinishesTheRunsThatTheReleaseHasOpen(t *testing.T) {
 		}
 	}
 	wantExecution(start(userOf(t, plane), "Early", 1), "deployment")
+	if err := createCDKBucket(t, cfg); err != nil { // The first releases install no storage of their own.
+		t.Fatal(err)
+	}
 	withAssets := teamApp{stack: "Assets", content: "code", bucket: assetstore.CDKNames("", account, region).Bucket, keys: []string{"file-" + plane}}
 	app := withAssets.write(t)
 	old.must(t, "deploy", "--all", "--yes", "--app", app)
