@@ -141,6 +141,9 @@ func addApp(ctx context.Context, b *backend, f *flowFlags, o *spec.Order) (asm *
 	}
 	assignAccount(o, b.global.Account)
 	stacks := spec.Among(asm, o.Targets()...)
+	if err := assembly.Supported(stacks); err != nil { // Otherwise the rollout would stop at a later stage.
+		return nil, s, err
+	}
 	if f.VersionSet == "" {
 		o.VersionSet = versionsOf(stacks)
 	}

@@ -2,6 +2,7 @@ package admission
 
 import (
 	"github.com/slipway-cdk/slipway/internal/model/findings"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -15,6 +16,14 @@ const (
 	maxFindings      = 20
 	maxFindingLength = 500
 )
+
+// clipped limits the details of an uploaded assembly's own warnings, which quote its manifest.
+func clipped(warnings diag.Diagnostics) diag.Diagnostics {
+	return collections.Map(warnings, func(d diag.Diagnostic) diag.Diagnostic {
+		d.Detail = texts.Clip(state.Printable(d.Detail), maxFindingLength)
+		return d
+	})
+}
 
 // checkFindings checks the CDK annotations and validation findings of a cloud assembly that was uploaded directly to S3, as the CLI does
 // before its own uploads. It returns an error if any of them blocks a deploy. Otherwise it returns each stack's warnings, in the same order

@@ -77,6 +77,9 @@ func (a *uploadAdmission) inbox(ctx context.Context) (run.Request, error) {
 	for i, s := range req.Stacks {
 		req.Stacks[i].Warnings = byStack[s.StackRef]
 	}
+	if len(req.Stacks) > 0 {
+		req.Stacks[0].Warnings = append(req.Stacks[0].Warnings, clipped(asm.Warnings)...)
+	}
 	if body, err := fs.ReadFile(arch.reader.FS(), upload.OptionsFile); err == nil && len(req.Stacks) > 0 {
 		if twice := userfile.DuplicateKey(body); twice != nil {
 			req.Stacks[0].Warnings = append(req.Stacks[0].Warnings, diag.Diagnostic{

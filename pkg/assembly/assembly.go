@@ -7,6 +7,7 @@ import (
 	"sync"
 
 	"github.com/slipway-cdk/slipway/pkg/construct"
+	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
 // MissingContext is a context value that the app requested, and that the manifest lists as missing.
@@ -23,6 +24,8 @@ type Assembly struct {
 	Version string
 	Stacks  []*Stack // Each stack comes after the stacks that it depends on. Independent stacks keep their order from the manifest.
 	Missing []MissingContext
+	// Warnings concern the assembly as a whole, such as a manifest that is newer than SchemaVersion.
+	Warnings diag.Diagnostics `json:",omitempty"`
 
 	files     files
 	documents []string
@@ -73,6 +76,8 @@ type Stack struct {
 	// unbundled holds the IDs of the stack's assets for which the CDK app skipped bundling. ReadPartial leaves them out of the stack's
 	// assets.
 	unbundled []string
+	// unsupported has an error for each thing in a newer manifest that a deploy of the stack needs, and that this package does not know.
+	unsupported diag.Diagnostics
 }
 
 // Dependencies returns the stacks that s depends on directly, according to the manifest.

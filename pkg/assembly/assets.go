@@ -10,12 +10,14 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/model/partition"
+	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
 // assetManifest is the content of {stack}.assets.json. It has the same schema version as manifest.json.
 type assetManifest struct {
-	Version      string              `json:"version"`
+	revision
 	Files        ordered[fileAsset]  `json:"files"`
 	DockerImages ordered[imageAsset] `json:"dockerImages"`
 }
@@ -53,7 +55,7 @@ func (r *reader) assets(dir, file string, s *Stack) ([]Asset, error) {
 		return nil, err
 	}
 	var m assetManifest
-	if err := r.readJSON(path, &m); err != nil {
+	if err := r.readVersioned(path, &m, &m.revision); err != nil {
 		if errors.Is(err, fs.ErrNotExist) {
 			return nil, diag.Diagnostics{{
 				Severity: diag.Error,
@@ -65,10 +67,22 @@ func (r *reader) assets(dir, file string, s *Stack) ([]Asset, error) {
 		}
 		return nil, err
 	}
-	if err := checkVersion(path, m.Version, ""); err != nil {
+	if err := r.noteUnknownAssets(path, s); err != nil {
 		return nil, err
 	}
 	var out []Asset
+	// In a newer manifest, an asset that can't be read may be of a new kind. That concerns only the deploys of its stack.
+	add := func(a Asset, err error) error {
+		switch {
+		case err == nil:
+			out = append(out, a)
+		case r.newer == nil:
+			return err
+		default:
+			r.refuse(s, "the asset "+label(a)+" is of a kind that this Slipway can't publish", texts.JoinNonEmpty(": ", diag.From(err)[0].Summary, diag.From(err)[0].Detail))
+		}
+		return nil
+	}
 	for _, f := range m.Files {
 		if source := f.Value.Source; source.Packaging != "zip" && len(source.Executable) == 0 {
 			for _, d := range f.Value.Destinations {
@@ -85,18 +99,14 @@ func (r *reader) assets(dir, file string, s *Stack) ([]Asset, error) {
 			s.unbundled = append(s.unbundled, f.Key)
 			continue
 		}
-		a, err := r.fileAsset(path, f.Key, f.Value)
-		if err != nil {
+		if err := add(r.fileAsset(path, f.Key, f.Value)); err != nil {
 			return nil, err
 		}
-		out = append(out, a)
 	}
 	for _, i := range m.DockerImages {
-		a, err := r.imageAsset(path, i.Key, i.Value)
-		if err != nil {
+		if err := add(r.imageAsset(path, i.Key, i.Value)); err != nil {
 			return nil, err
 		}
-		out = append(out, a)
 	}
 	return out, nil
 }
@@ -192,11 +202,19 @@ func destinations(in ordered[destination]) []Destination {
 			Key:           d.Value.ObjectKey,
 			Repository:    d.Value.RepositoryName,
 			Tag:           d.Value.ImageTag,
-			Region:        d.Value.Region,
+			Region:        destinationRegion(d.Value.Region),
 			AssumeRoleARN: d.Value.AssumeRoleARN,
 		})
 	}
 	return out
+}
+
+// destinationRegion normalizes the region of a destination, unless it has a placeholder such as ${AWS::Region}.
+func destinationRegion(region string) string {
+	if strings.Contains(region, "${") {
+		return region
+	}
+	return partition.Region(region)
 }
 
 func badAsset(id, why string) error {

@@ -8,7 +8,6 @@ import (
 	"io/fs"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -18,7 +17,8 @@ import (
 
 // SchemaVersion is the newest major version of the cloud assembly schema that this package understands. This version is written by
 // aws-cdk-lib 2.277, which uses @aws-cdk/cloud-assembly-schema 55. Each revision of the schema has a new major version, and all older
-// revisions can be read (https://github.com/aws/aws-cdk-cli/tree/main/packages/%40aws-cdk/cloud-assembly-schema).
+// revisions can be read (https://github.com/aws/aws-cdk-cli/tree/main/packages/%40aws-cdk/cloud-assembly-schema). A newer revision is read
+// too, with a warning in Assembly.Warnings.
 const SchemaVersion = 55
 
 // ManifestFile is the name of the manifest inside a cloud assembly.
@@ -34,10 +34,9 @@ const (
 
 // manifest is the content of a cloud assembly's manifest.json. Its artifacts stay in the order in which the CDK app defined them.
 type manifest struct {
-	Version           string             `json:"version"`
-	MinimumCLIVersion string             `json:"minimumCliVersion"`
-	Artifacts         ordered[*artifact] `json:"artifacts"`
-	Missing           []MissingContext   `json:"missing"`
+	revision
+	Artifacts ordered[*artifact] `json:"artifacts"`
+	Missing   []MissingContext   `json:"missing"`
 }
 
 type artifact struct {
@@ -48,6 +47,25 @@ type artifact struct {
 	Properties         artifactProperties       `json:"properties"`
 	Metadata           ordered[[]metadataEntry] `json:"metadata"`
 	AdditionalMetadata string                   `json:"additionalMetadataFile"`
+}
+
+// UnmarshalJSON implements json.Unmarshaler. An artifact of an unknown type may use the names of our fields for values of another form,
+// so only its type and its dependencies have to be readable.
+func (a *artifact) UnmarshalJSON(b []byte) error {
+	type fields artifact
+	err := json.Unmarshal(b, (*fields)(a))
+	if err == nil {
+		return nil
+	}
+	var common struct {
+		Type         string
+		Dependencies []string
+	}
+	if json.Unmarshal(b, &common) != nil || isKnownArtifact(common.Type) {
+		return err
+	}
+	*a = artifact{Type: common.Type, Dependencies: common.Dependencies}
+	return nil
 }
 
 // artifactProperties is the "properties" object of an artifact in manifest.json. One struct serves for stacks, asset manifests and nested
@@ -116,13 +134,10 @@ func (o *ordered[T]) UnmarshalJSON(b []byte) error {
 func (r *reader) readManifest(dir string) (*manifest, error) {
 	path := filepath.Join(dir, ManifestFile)
 	var m manifest
-	if err := r.readJSON(path, &m); err != nil {
+	if err := r.readVersioned(path, &m, &m.revision); err != nil {
 		if errors.Is(err, fs.ErrNotExist) {
 			return nil, r.notAnAssembly(dir)
 		}
-		return nil, err
-	}
-	if err := checkVersion(path, m.Version, m.MinimumCLIVersion); err != nil {
 		return nil, err
 	}
 	return &m, nil
@@ -140,29 +155,6 @@ func (r *reader) notAnAssembly(dir string) error {
 		d.Detail = "the directory does not exist"
 	}
 	return diag.Diagnostics{d}
-}
-
-// checkVersion rejects a manifest with a newer schema version, which this release may misinterpret.
-func checkVersion(path, version, minimumCLI string) error {
-	major, _, _ := strings.Cut(version, ".")
-	n, err := strconv.Atoi(major)
-	if err != nil || n < 0 {
-		return unreadable(path, fmt.Sprintf("its version %q is not a version number", version))
-	}
-	if n <= SchemaVersion {
-		return nil
-	}
-	detail := fmt.Sprintf("it has schema version %s, and this Slipway reads versions up to %d", version, SchemaVersion)
-	if minimumCLI != "" {
-		detail += fmt.Sprintf(" (the CDK CLI needs %s for it)", minimumCLI)
-	}
-	return diag.Diagnostics{{
-		Severity: diag.Error,
-		Code:     "newer_format",
-		Summary:  "the cloud assembly is newer than this Slipway: " + path,
-		Detail:   detail,
-		Next:     "Upgrade slipway, or pin the app to an older aws-cdk-lib.",
-	}}
 }
 
 // readJSON decodes a JSON file. It returns fs.ErrNotExist if the file is missing. It returns all other errors as diagnostics that include

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/slipway-cdk/slipway/internal/model/partition"
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
@@ -15,9 +16,10 @@ import (
 // Read reads the cloud assembly in dir, including the nested assemblies of CDK stages. It does not execute anything in the assembly. JSON
 // templates are kept unchanged, apart from their character encoding. YAML templates are converted to JSON.
 //
-// Errors are diag.Diagnostics: a directory that is not an assembly, a manifest that is unreadable or newer than SchemaVersion, a
-// template or manifest that is missing, a path that leads out of dir, a circular dependency between stacks, or two stacks with one name
-// in one environment.
+// Errors are diag.Diagnostics: a directory that is not an assembly, a manifest that is unreadable, a template or manifest that is missing,
+// a path that leads out of dir, a circular dependency between stacks, or two stacks with one name in one environment.
+//
+// A manifest that is newer than SchemaVersion causes a warning. Check its stacks with [Supported] before you deploy them.
 func Read(dir string) (*Assembly, error) {
 	root, err := filepath.Abs(dir)
 	if err != nil {
@@ -29,8 +31,9 @@ func Read(dir string) (*Assembly, error) {
 func read(root string, from files, partial bool) (*Assembly, error) {
 	r := reader{root: root, files: from, partial: partial, asm: &Assembly{Dir: root, files: from, templates: &sync.Map{}}, visited: map[string]bool{}}
 	if _, err := r.directory(root, ""); err != nil {
-		return nil, err
+		return nil, r.blameVersion(err)
 	}
+	r.warnOfVersion()
 	r.report.addTo(r.asm.Stacks)
 	r.link()
 	if err := r.unique(); err != nil {
@@ -55,6 +58,10 @@ type reader struct {
 	visited map[string]bool
 	// edges are the dependencies between stacks. The link method later stores them in Stack.deps.
 	edges []edge
+	// newer is the revision of the first manifest that is newer than SchemaVersion, or nil.
+	newer *revision
+	// ignored has the unknown types of a newer manifest's artifacts.
+	ignored []string
 }
 
 type edge struct {
@@ -130,6 +137,7 @@ func (r *reader) directory(dir, idPrefix string) ([]*Stack, error) {
 			}
 		}
 	}
+	r.noteUnknownArtifacts(m, byID, stacks)
 	return all, nil
 }
 
@@ -200,7 +208,7 @@ func parseEnvironment(env string) (account, region string, err error) {
 	if region == "unknown-region" {
 		region = ""
 	}
-	return account, strings.ToLower(region), nil
+	return account, partition.Region(region), nil
 }
 
 // nestedTemplates finds the templates of nested stacks. The CDK records each template's path, relative to the assembly, in the metadata of

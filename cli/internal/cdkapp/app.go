@@ -50,6 +50,18 @@ type App struct {
 // Synthesize runs the CDK app, or reads the cloud assembly given by --app. The plane argument (the backend that executes the command)
 // supplies the app's default account and region. It may be nil.
 func (app *App) Synthesize(ctx context.Context, plane Plane, a Flags) (*assembly.Assembly, error) {
+	return app.warn(app.synthesize(ctx, plane, a))
+}
+
+// warn prints the warnings of an assembly that has been read.
+func (app *App) warn(asm *assembly.Assembly, err error) (*assembly.Assembly, error) {
+	if err == nil && len(asm.Warnings) > 0 {
+		app.Streams.Diagnostics(asm.Warnings)
+	}
+	return asm, err
+}
+
+func (app *App) synthesize(ctx context.Context, plane Plane, a Flags) (*assembly.Assembly, error) {
 	opts, err := app.synthOptions(ctx, plane, a)
 	if err != nil {
 		return nil, err
@@ -131,7 +143,7 @@ func (app *App) ReadAssembly(ctx context.Context, dir string) (*assembly.Assembl
 	if err != nil {
 		return nil, err
 	}
-	return assembly.Read(dir)
+	return app.warn(assembly.Read(dir))
 }
 
 // Inspect runs the app without showing its output, and passes its assembly to look. It does nothing if there is no app. It uses a temporary

@@ -1,4 +1,4 @@
-// Package partition maps an AWS region to its partition.
+// Package partition normalizes the name of an AWS region, and maps it to its partition.
 //
 // The sources are https://docs.aws.amazon.com/whitepapers/latest/aws-fault-isolation-boundaries/partitions.html and the SDK's
 // https://github.com/aws/aws-sdk-go-v2/blob/main/internal/endpoints/awsrulesfn/partitions.json.
@@ -30,6 +30,9 @@ var partitions = [...]Partition{
 	{"aws-eusc", "amazonaws.eu", "", "eusc-"},
 	{"aws", "amazonaws.com", "console.aws.amazon.com", ""},
 }
+
+// Region returns a region as AWS spells it, in lower case. Every region that a user has typed goes through it where it is read.
+func Region(typed string) string { return strings.ToLower(strings.TrimSpace(typed)) }
 
 // Of returns the partition of a region. It does not validate the region: any name without a known prefix is in "aws".
 func Of(region string) Partition {

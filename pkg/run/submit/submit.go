@@ -64,6 +64,9 @@ func (d Desk) Prepare(ctx context.Context, asm *assembly.Assembly, stacks []*ass
 	if err := sub.Options.Group.Check(command); err != nil {
 		return run.Request{}, err
 	}
+	if err := assembly.Supported(stacks); err != nil && sub.Deploys() {
+		return run.Request{}, err
+	}
 	stacks, empty := splitEmpty(stacks, sub)
 	stacks, redirects, err := d.redirected(ctx, stacks, sub)
 	if err != nil {
