@@ -19,18 +19,18 @@ import (
 
 var allApps = flag.Bool("all-apps", false, "deploy every app of the CDK's integration tests, and not only a sample")
 
-// undeployableApps need a macro or are invalid. message is a part of the error.
+// undeployableApps are invalid. message is a part of the error.
 var undeployableApps = map[string]struct{ reason, message string }{
 	"aws-ec2-alpha--route-v2":                 {"it is invalid: one route table has two routes to 0.0.0.0/0", "|0.0.0.0/0' already exists"},
 	"aws-redshift-alpha--cluster-reboot":      {"it is invalid as one app: two stacks are versions of the same stack", "two stacks have one name"},
-	"aws-secretsmanager--hosted-rotation":     {"it needs a macro", "needs the macro AWS::SecretsManager"},
 	"aws-signer--aws-signer--signing-profile": {"it is invalid: a profile's name has hyphens", "ProfileName: must match"},
 	"pipelines--pipeline-with-assets":         {"it is invalid: a resource has a placeholder type", "unknown resource type AWS::Test::SomeResource"},
 }
 
-// appsWithMadeUpValues are in every sample. They split or index a made-up value, or have references between regions.
+// appsWithMadeUpValues are in every sample. They split or index a made-up value, have references between regions, or have a transform.
 var appsWithMadeUpValues = []string{
 	"aws-cloudfront--cloudfront-cross-region-cert", "aws-codepipeline-actions--pipeline-commands", "aws-eks-v2-alpha--eks-cluster",
+	"aws-secretsmanager--hosted-rotation",
 }
 
 func TestEveryValidAppOfTheCDKDeploys(t *testing.T) {

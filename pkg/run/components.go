@@ -83,7 +83,7 @@ func (e *Engine) journal() workingstate.Journal {
 
 // macros runs the macros of templates.
 func (e *Engine) macros() resolver.MacroRunner {
-	return resolver.MacroRunner{Objects: e.Objects, Runs: e.runs(), Clock: e.Clock, Macros: e.Macros, Logger: e.logger()}
+	return resolver.MacroRunner{Objects: e.Objects, Runs: e.runs(), Clock: e.Clock, Macros: e.Macros, Simulated: e.Lookups.Simulated, Logger: e.logger()}
 }
 
 // exports checks which stacks import which exports.

@@ -19,7 +19,7 @@ var mayNameTypes = map[string][]string{
 		"cli/internal/selftest/app.go", "examples/", "internal/feature/onboarding/template.go", "pkg/bootstrap/role.go", "pkg/macro/placeholder.go",
 	},
 	"it checks the control plane's own resources":                              {"cli/command/bootstrap_blockers.go"},
-	"it simulates AWS, and can test the table only if it is independent of it": {"pkg/eventual/rules.go", "pkg/sandbox/"},
+	"it simulates AWS, and can test the table only if it is independent of it": {"pkg/eventual/rules.go", "pkg/run/internal/transforms/", "pkg/sandbox/"},
 	"it is test support or a tool":                                             {"internal/testsupport/", "internal/tools/", "pkg/runlog/runlogtest/", "pkg/sim/"},
 }
 

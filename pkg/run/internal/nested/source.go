@@ -15,6 +15,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run/acting"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/secrets"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/transforms"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/secret"
 	"github.com/slipway-cdk/slipway/pkg/template"
@@ -80,11 +81,7 @@ func (f Fetcher) Fetch(ctx context.Context, req request.Request, stack, url stri
 
 // read reads a template, and stores it as JSON without the defaults of its NoEcho parameters.
 func (f Fetcher) read(ctx context.Context, req request.Request, stack, url string) (n request.Nested, err error) {
-	if f.Source == nil {
-		return n, templateURLError("the template of the nested stack is not in the cloud assembly", "the simulated AWS can't read its TemplateURL",
-			"Add the template to the app as a file asset, or deploy to AWS.")
-	}
-	body, err := f.Source.Template(ctx, url)
+	body, err := f.download(ctx, url)
 	if err == nil {
 		err = f.checkPublishers(ctx, req, stack, url, body)
 	}
@@ -105,6 +102,18 @@ func (f Fetcher) read(ctx context.Context, req request.Request, stack, url strin
 		n.TemplateKey, err = runstore.KeepTemplate(ctx, f.Objects, body, "template of nested stack "+stack)
 	}
 	return n, err
+}
+
+// download returns the object at a URL. The simulated AWS has only the placeholders of package transforms.
+func (f Fetcher) download(ctx context.Context, url string) ([]byte, error) {
+	if f.Source != nil {
+		return f.Source.Template(ctx, url)
+	}
+	if body, err := transforms.Placeholder(url); body != nil || err != nil {
+		return body, err
+	}
+	return nil, templateURLError("the template of the nested stack is not in the cloud assembly", "the simulated AWS can't read its TemplateURL",
+		"Add the template to the app as a file asset, or deploy to AWS.")
 }
 
 func templateURLError(summary, detail, next string) error {

@@ -35,7 +35,9 @@ type MacroRunner struct {
 	Clock   clock.Clock
 	// Macros runs the macros in AWS. It is nil if there is no AWS endpoint that can run them.
 	Macros MacroService
-	Logger *slog.Logger
+	// Simulated is true in the sandbox, which simulates the transforms that the CDK writes.
+	Simulated bool
+	Logger    *slog.Logger
 }
 
 // MacroService runs the macros of a template in AWS, for the stack in the context. *macro.Expander implements it for one account and

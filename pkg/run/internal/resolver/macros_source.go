@@ -4,9 +4,11 @@ import (
 	"context"
 	"fmt"
 
+	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/macro"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/transforms"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/template"
@@ -16,7 +18,7 @@ import (
 type source struct {
 	T *template.Template
 	// Macros is a digest of the inputs of the template's macros, and Expanded is the object key of their result. Both are "" if the
-	// template has no macros.
+	// template has no macros. The sandbox stores no result, because it always gets the same.
 	Macros, Expanded string
 	Warnings         diag.Diagnostics
 }
@@ -40,6 +42,9 @@ func (r MacroRunner) Source(ctx context.Context, req request.Request, s request.
 	if len(uses) == 0 {
 		return source{}, malformed
 	}
+	if r.Macros == nil && r.Simulated {
+		return simulated(s, t, uses)
+	}
 	if r.Macros == nil {
 		return source{}, macro.Refuse(s.Name, uses)
 	}
@@ -62,5 +67,22 @@ func (r MacroRunner) Source(ctx context.Context, req request.Request, s request.
 		return source{}, err
 	}
 	src.T, err = runstore.Template(ctx, r.Objects, src.Expanded)
+	return src, err
+}
+
+// simulated returns the template that the sandbox deploys in place of one with macros. t is nil if the template can't be parsed.
+func simulated(s request.Stack, t *template.Template, uses []template.MacroUse) (source, error) {
+	if unavailable := transforms.Unavailable(t, uses); len(unavailable) > 0 {
+		return source{}, macro.Refuse(s.Name, unavailable)
+	}
+	plain, affected, err := transforms.Simulate(t)
+	src := source{T: plain, Macros: runstore.Digest(s.TemplateKey)}
+	if len(affected) > 0 {
+		src.Warnings = diag.Diagnostics{{
+			Severity: diag.Warning, Code: "value_made_up", Stack: s.Name, Summary: "the sandbox makes up the results of transforms",
+			Detail: "on AWS, a transform creates further resources, such as a rotation function and its role, for " + texts.FirstFew(affected, 5) +
+				"; they are missing from this plan and from a printed policy",
+		}}
+	}
 	return src, err
 }
