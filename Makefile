@@ -185,6 +185,14 @@ test-everyday: $(DEMO_APP)/node_modules ## deploy, fail, update and destroy CDK 
 	pkg/emulators/python.sh
 	$(SAMPLED) SLIPWAY_TEST_ONLY='$(APP)' $(GO) test -tags emulators,lambda.norpc -vet=off -count=1 -timeout 60m -v ./cli/internal/everyday
 
+NEWEST_CDK := $(CURDIR)/.cache/newest-cdk
+.PHONY: test-newest-cdk
+test-newest-cdk: ## install the newest CDK library and CLI, deploy the everyday apps with --local, and list what is new; SAMPLE=1 runs all, APP=NAME one
+	rm -rf '$(NEWEST_CDK)' && mkdir -p '$(NEWEST_CDK)' && echo '{"private": true}' >'$(NEWEST_CDK)/package.json'
+	cd '$(NEWEST_CDK)' && npm install --no-audit --no-fund --ignore-scripts aws-cdk-lib@latest aws-cdk@latest constructs@latest tsx@latest && npm ls
+	$(SAMPLED) SLIPWAY_TEST_ONLY='$(APP)' SLIPWAY_TEST_CDK='$(NEWEST_CDK)' $(GO) test -tags emulators,lambda.norpc -vet=off -count=1 -timeout 60m -v \
+		-run 'InstalledCDK|AssemblySchema' ./cli/internal/everyday
+
 test-emulators: $(CONSOLE)/node_modules $(DEMO_APP)/node_modules
 test-console-plane: $(CONSOLE)/node_modules ## drive the console in Chromium as a caller of a control plane on an emulator
 	PACKAGES=./pkg/emulators/endtoend GO_TEST_ARGS='-v -run ^Test(TheConsoleOfACaller|AFailureIsDiagnosed)' pkg/emulators/run.sh ministack

@@ -74,6 +74,7 @@ jobs:
           - test-emulators
           - test-race SAMPLE=1
           - test-everyday SAMPLE=1
+          - test-newest-cdk SAMPLE=1
           - test-apps
           - test-install
           - test-upgrade

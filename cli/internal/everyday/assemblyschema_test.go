@@ -16,10 +16,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 )
 
-const (
-	assemblySchema = nodeProject + "/node_modules/@aws-cdk/cloud-assembly-schema"
-	assemblyFields = "../../../pkg/assembly/testdata/fields.txt"
-)
+const assemblyFields = "../../../pkg/assembly/testdata/fields.txt"
+
+var assemblySchema = nodeProject + "/node_modules/@aws-cdk/cloud-assembly-schema"
 
 // schemaFields returns the properties and enumerated values of the installed cloud assembly schema, as "Definition.name".
 func schemaFields(t *testing.T) []string {

@@ -4,6 +4,7 @@ package everyday
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"os"
 	"os/exec"
@@ -15,8 +16,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 )
 
-// nodeProject is the Node.js project in which the CDK is installed.
-const nodeProject = "../../../examples/orders"
+// nodeProject is the Node.js project in which the CDK is installed. `make test-newest-cdk` names one with the newest CDK.
+var nodeProject = cmp.Or(os.Getenv("SLIPWAY_TEST_CDK"), "../../../examples/orders")
 
 // terminal runs programs with the real clock in a test account's directory. The programs can reach only that account's emulator.
 type terminal struct{ account *account }

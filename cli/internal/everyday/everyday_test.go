@@ -58,10 +58,7 @@ func readResults(t *testing.T) (results map[string]result) {
 func TestApps(t *testing.T) {
 	results := readResults(t)
 	all := slices.Sorted(maps.Keys(results))
-	chosen := strings.Fields(os.Getenv("SLIPWAY_TEST_ONLY"))
-	if len(chosen) == 0 {
-		chosen = sample.Of(t, all)
-	}
+	chosen := chooseApps(t, all)
 	assemblies, written := synthesize(t, chosen)
 	if !slices.Equal(written, all) {
 		t.Fatalf("%s has the apps %v, and examples/everyday has %v", resultsFile, all, written)
@@ -92,12 +89,22 @@ func TestApps(t *testing.T) {
 	}
 }
 
+// chooseApps returns the apps that APP names, or else a sample.
+func chooseApps(t *testing.T, all []string) []string {
+	t.Helper()
+	if named := strings.Fields(os.Getenv("SLIPWAY_TEST_ONLY")); len(named) > 0 {
+		return named
+	}
+	return sample.Of(t, all)
+}
+
 // synthesize builds the chosen apps in one process. It returns their directory, and the names of all apps.
 func synthesize(t *testing.T, chosen []string) (dir string, all []string) {
 	t.Helper()
 	dir = t.TempDir()
-	node := exec.CommandContext(t.Context(), "node", append([]string{"--import", "tsx", "../everyday/synth.ts", dir}, chosen...)...)
-	node.Dir = "../../../examples/orders"
+	script := must(filepath.Abs("../../../examples/everyday/synth.ts"))
+	node := exec.CommandContext(t.Context(), "node", append([]string{"--import", "tsx", script, dir}, chosen...)...)
+	node.Dir = nodeProject
 	// The CDK's own validation of the templates would take ten times as long as the synthesis.
 	node.Env = append(os.Environ(), "NODE_PATH=node_modules", "CDK_VALIDATION=false")
 	var stderr bytes.Buffer

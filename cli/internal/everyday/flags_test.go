@@ -20,7 +20,7 @@ import (
 )
 
 // cdkRegistry is the file from which the CDK CLI generates its parser.
-const cdkRegistry = nodeProject + "/node_modules/aws-cdk/lib/cli/cli-type-registry.json"
+var cdkRegistry = nodeProject + "/node_modules/aws-cdk/lib/cli/cli-type-registry.json"
 
 // The ways in which Slipway treats a flag of the CDK CLI.
 const (
