@@ -11,6 +11,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/cli/internal/locate"
 	"github.com/slipway-cdk/slipway/cli/internal/outdir"
+	"github.com/slipway-cdk/slipway/internal/model/partition"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
@@ -150,11 +151,11 @@ func (g *globalFlags) check(getenv func(string) string) error {
 	if err := cmp.Or(g.checkRoles(), g.checkAccounts(getenv)); err != nil {
 		return err
 	}
-	g.PlaneRegion = cmp.Or(g.PlaneRegion, getenv(planeRegionVariable))
+	g.PlaneRegion = partition.Region(cmp.Or(g.PlaneRegion, getenv(planeRegionVariable)))
 	if g.PlaneRegion != "" && !regionName.MatchString(g.PlaneRegion) {
 		return usage(fmt.Sprintf("%q is not a valid region for the control plane", g.PlaneRegion), "Set --plane-region or "+planeRegionVariable+" to a region such as eu-west-1.")
 	}
-	g.Region = cmp.Or(g.Region, getenv("AWS_REGION"), getenv("AWS_DEFAULT_REGION"))
+	g.Region = partition.Region(cmp.Or(g.Region, getenv("AWS_REGION"), getenv("AWS_DEFAULT_REGION")))
 	if g.Region == "" && g.Local {
 		g.Region = localRegion
 	}

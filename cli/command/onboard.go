@@ -17,6 +17,7 @@ import (
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/aws/descriptor"
 	"github.com/slipway-cdk/slipway/internal/feature/onboarding"
+	"github.com/slipway-cdk/slipway/internal/model/partition"
 	"github.com/slipway-cdk/slipway/pkg/admission"
 	"github.com/slipway-cdk/slipway/pkg/bootstrap"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -131,6 +132,9 @@ func runOnboard(ctx context.Context, inv *invocation, f *onboardFlags) error {
 
 // complete fills in the defaults, and refuses flags that are invalid or contradict each other.
 func (f *onboardFlags) complete(g globalFlags) error {
+	for i, region := range f.Regions {
+		f.Regions[i] = partition.Region(region)
+	}
 	forRole := slices.Concat([]string{f.PlaneAccount, f.Boundary, f.RoleName, f.RolePath, f.ExternalID}, f.Standbys, f.Principals, f.Policies, f.PlaneRoles)
 	switch {
 	case g.Local:

@@ -14,6 +14,7 @@ import (
 	"github.com/slipway-cdk/slipway/cli/internal/locate"
 	"github.com/slipway-cdk/slipway/cli/internal/suggest"
 	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/internal/model/partition"
 	"github.com/slipway-cdk/slipway/internal/util/userfile"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -133,12 +134,13 @@ func applyProfileAndRegion(inv *invocation, cmd *cobra.Command, settings synth.S
 		}
 	}
 	if s, ok := settings.Flags["region"]; ok && !cmd.Flags().Changed("region") {
-		switch other := cmp.Or(inv.getenv("AWS_REGION"), inv.getenv("AWS_DEFAULT_REGION")); {
-		case other == "" && !regionName.MatchString(s.Values[0]):
+		region := partition.Region(s.Values[0])
+		switch other := partition.Region(cmp.Or(inv.getenv("AWS_REGION"), inv.getenv("AWS_DEFAULT_REGION"))); {
+		case other == "" && !regionName.MatchString(region):
 			return refusal("invalid_setting", describeSetting("region", s)+" is not a valid region", "Set it to a region such as eu-west-1.")
 		case other == "":
-			inv.global.Region, inv.settings.region = s.Values[0], describeSetting("region", s)
-		case other != s.Values[0]:
+			inv.global.Region, inv.settings.region = region, describeSetting("region", s)
+		case other != region:
 			inv.streams.Notice("Using the region %s of the environment instead of %s.", other, describeSetting("region", s))
 		}
 	}

@@ -18,6 +18,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/core/audit"
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
 	"github.com/slipway-cdk/slipway/internal/model/codes"
+	"github.com/slipway-cdk/slipway/internal/model/partition"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -251,7 +252,7 @@ func (s Submission) describedStacks() []*assembly.Stack {
 	var out []*assembly.Stack
 	for _, d := range s.Stacks {
 		out = append(out, &assembly.Stack{
-			ID: d.ID, Name: d.Name, DisplayName: d.DisplayName, Account: d.Account, Region: d.Region, DependsOn: d.DependsOn,
+			ID: d.ID, Name: d.Name, DisplayName: d.DisplayName, Account: d.Account, Region: partition.Region(d.Region), DependsOn: d.DependsOn,
 			TerminationProtection: d.TerminationProtection,
 		})
 	}
@@ -357,7 +358,7 @@ func (a *uploadAdmission) deploy(ctx context.Context, arch *archive, asm *assemb
 // engine.
 func (a *uploadAdmission) request(ctx context.Context, asm *assembly.Assembly, stacks []*assembly.Stack, sub run.Submission, region, role string) (run.Request, error) {
 	d := a.admitter
-	region = cmp.Or(region, d.Region)
+	region = cmp.Or(partition.Region(region), d.Region)
 	if len(stacks) == 0 {
 		return run.Request{}, rejection("invalid_submission", "the submission names no stack", "", "")
 	}

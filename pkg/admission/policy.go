@@ -30,6 +30,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/core/option"
 	"github.com/slipway-cdk/slipway/internal/model/layout"
+	"github.com/slipway-cdk/slipway/internal/model/partition"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/plan"
@@ -189,6 +190,9 @@ func ParsePolicy(b []byte) (Policy, error) {
 		return Policy{}, fmt.Errorf("cloudFormation: %w", err)
 	}
 	for i := range p.Rules {
+		for n, region := range p.Rules[i].Regions {
+			p.Rules[i].Regions[n] = partition.Region(region)
+		}
 		err := p.Rules[i].expandRoles()
 		if err == nil {
 			err = p.Rules[i].check()

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/model/partition"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/template"
@@ -83,7 +84,7 @@ func (e *evaluation) getAZs(arg any, path string) any {
 	if !ok {
 		return e.fail(path, "Fn::GetAZs takes the name of a region", "found "+kindOf(v))
 	}
-	region = cmp.Or(region, e.scope.Pseudo.Region)
+	region = cmp.Or(partition.Region(region), e.scope.Pseudo.Region)
 	zones := e.scope.Zones[region]
 	if len(zones) == 0 {
 		if e.needs != nil {
@@ -187,6 +188,9 @@ func (e *evaluation) getStackOutput(arg any, path string) any {
 	if b, stop := blocked(operands...); stop {
 		e.needs.unresolvable(b, path)
 		return b
+	}
+	if region := partition.Region(o.Region); PartitionOf(region) != "" {
+		o.Region = region
 	}
 	switch {
 	case o.Stack == "" || o.Output == "":

@@ -13,6 +13,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/internal/feature/sandboxproviders"
+	"github.com/slipway-cdk/slipway/internal/model/partition"
 	"github.com/slipway-cdk/slipway/internal/util/activity"
 	"github.com/slipway-cdk/slipway/pkg/asset"
 	"github.com/slipway-cdk/slipway/pkg/clock"
@@ -85,7 +86,7 @@ var _ plane.Plane = (*Plane)(nil)
 
 // Open opens the --local directory opts.Dir, and creates it if necessary.
 func Open(ctx context.Context, opts Options) (*Plane, error) {
-	p := &Plane{account: cmp.Or(opts.Account, sandbox.DefaultAccount), region: cmp.Or(opts.Region, sandbox.DefaultRegion), dir: opts.Dir}
+	p := &Plane{account: cmp.Or(opts.Account, sandbox.DefaultAccount), region: cmp.Or(partition.Region(opts.Region), sandbox.DefaultRegion), dir: opts.Dir}
 	// Check both databases first, so that neither is modified unless both are usable.
 	if err := errors.Join(localdb.Check(ctx, filepath.Join(opts.Dir, localdir.Database)), sandbox.CheckDatabase(ctx, opts.Dir)); err != nil {
 		return nil, p.Explain(err)

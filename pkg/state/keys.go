@@ -6,12 +6,13 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/model/layout"
+	"github.com/slipway-cdk/slipway/internal/model/partition"
 	"github.com/slipway-cdk/slipway/internal/util/lazy"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 )
 
 // Region normalizes a region name to lowercase for use in keys (docs/maintainers/state-format.md#keys).
-func Region(region string) string { return strings.ToLower(strings.TrimSpace(region)) }
+func Region(region string) string { return partition.Region(region) }
 
 // ValidStackName reports whether CloudFormation accepts a stack name
 // (https://docs.aws.amazon.com/AWSCloudFormation/latest/APIReference/API_CreateStack.html).

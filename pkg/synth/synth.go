@@ -19,6 +19,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/slipway-cdk/slipway/internal/model/partition"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/input"
@@ -169,7 +170,7 @@ func newSession(opts Options) (*session, error) {
 		opts.Env = os.Environ()
 	}
 	s.env = environ(opts.Env)
-	s.region = cmp.Or(opts.Region, s.env.get("AWS_REGION"), s.env.get("AWS_DEFAULT_REGION"))
+	s.region = partition.Region(cmp.Or(opts.Region, s.env.get("AWS_REGION"), s.env.get("AWS_DEFAULT_REGION")))
 	if s.context, err = readContext(s.workDir, opts.HomeDir, opts.Context); err != nil {
 		return nil, err
 	}
@@ -348,7 +349,7 @@ func (s *session) lookup(ctx context.Context, m assembly.MissingContext) (any, e
 		q.Account = v
 	}
 	if v, ok := m.Props["region"].(string); ok && v != "" {
-		q.Region = v
+		q.Region = partition.Region(v)
 	}
 	return s.opts.Lookup.Lookup(ctx, q)
 }

@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
+	"github.com/slipway-cdk/slipway/internal/model/partition"
 	"github.com/slipway-cdk/slipway/pkg/input"
 )
 
@@ -131,7 +132,7 @@ func Moves(body []byte) (moves []tasks.Move, err error) {
 			if json.Unmarshal(value, &to) != nil {
 				return fmt.Errorf("%s must be a string", from)
 			}
-			m := tasks.Move{From: strings.TrimSpace(from), To: strings.TrimSpace(to), Account: e.Account, Region: e.Region}
+			m := tasks.Move{From: strings.TrimSpace(from), To: strings.TrimSpace(to), Account: e.Account, Region: partition.Region(e.Region)}
 			if !isAddress(m.From) || !isAddress(m.To) {
 				return fmt.Errorf("%q is not STACK.ID=STACK.ID, or a pair of construct paths", from+"="+to)
 			}

@@ -21,6 +21,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/aws/connections"
 	"github.com/slipway-cdk/slipway/internal/aws/requestlog"
+	"github.com/slipway-cdk/slipway/internal/model/partition"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 )
 
@@ -47,6 +48,8 @@ func Load(ctx context.Context, o Options) (cfg aws.Config, needsCode bool, err e
 	if err != nil {
 		return cfg, false, err
 	}
+	settings.Region = partition.Region(settings.Region)
+	common = append(common, config.WithRegion(settings.Region))
 	settings.HTTPClient = connections.Shared(settings.HTTPClient)
 	l := &loader{settings: settings, askCode: o.AskCode}
 	cfg, err = config.LoadDefaultConfig(ctx, append(common,

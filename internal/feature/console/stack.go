@@ -14,6 +14,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/aws/consolelink"
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
 	"github.com/slipway-cdk/slipway/internal/feature/stackview"
+	"github.com/slipway-cdk/slipway/internal/model/partition"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -70,7 +71,7 @@ type driftedResource struct {
 
 func stackOf(r *http.Request) runlog.StackRef {
 	q := r.URL.Query()
-	return runlog.StackRef{Account: q.Get("account"), Region: q.Get("region"), Name: q.Get("name")}
+	return runlog.StackRef{Account: q.Get("account"), Region: partition.Region(q.Get("region")), Name: q.Get("name")}
 }
 
 func (s *Server) stack(ctx context.Context, r *http.Request) (any, error) {

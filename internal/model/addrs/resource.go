@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/model/partition"
 	"github.com/slipway-cdk/slipway/pkg/construct"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -92,7 +93,10 @@ func matching(list []Resource, address string, fits func(r Resource, text string
 	for _, r := range list {
 		text := address
 		if rest, ok := strings.CutPrefix(address, r.Stack.Account+"/"); ok && r.Stack.Account != "" {
-			text = strings.TrimPrefix(rest, r.Stack.Region+"/")
+			text = rest
+			if region, inRegion, ok := strings.Cut(rest, "/"); ok && partition.Region(region) == r.Stack.Region {
+				text = inRegion
+			}
 		}
 		if fits(r, text) || text != address && fits(r, address) {
 			found = append(found, r)

@@ -8,6 +8,7 @@ package addrs
 import (
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/model/partition"
 	"github.com/slipway-cdk/slipway/internal/util/lazy"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
@@ -25,7 +26,8 @@ type Stack struct {
 const nestedTitle = " / nested "
 
 var (
-	environment = lazy.Regexp(`^([0-9]{12})/(?:([a-z]+(?:-[a-z]+)+-[0-9]+)/)?(.+)$`)
+	// A region with capital letters must begin as real ones do, because a stage such as Prod-East-1 has the same form.
+	environment = lazy.Regexp(`^([0-9]{12})/(?:([a-z]+(?:-[a-z]+)+-[0-9]+|(?i:(?:[a-z]{2}|eusc)(?:-[a-z]+)+-[0-9]+))/)?(.+)$`)
 	stackName   = lazy.Regexp(`^[A-Za-z][A-Za-z0-9-]*$`)
 )
 
@@ -37,7 +39,7 @@ func ParseStack(text string) Stack {
 	a := Stack{Name: strings.ReplaceAll(text, nestedTitle, "~")}
 	if m := environment().FindStringSubmatch(a.Name); m != nil {
 		a.Account = m[1]
-		a.Region = m[2]
+		a.Region = partition.Region(m[2])
 		a.Name = m[3]
 	}
 	if i := strings.IndexByte(a.Name, '~'); i > 0 {

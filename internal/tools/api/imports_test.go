@@ -25,7 +25,7 @@ const (
 	templateImports = basics + ` internal/model/budget internal/model/resourcetype
 		github.com/agext/levenshtein github.com/dlclark/regexp2 go.yaml.in/yaml/v4 `
 
-	stateImports = basics + ` internal/model/layout pkg/clock pkg/objectstore pkg/objectstore/ahead
+	stateImports = basics + ` internal/model/layout internal/model/partition pkg/clock pkg/objectstore pkg/objectstore/ahead
 		github.com/google/uuid github.com/tidwall/gjson golang.org/x/sync/errgroup `
 
 	diffImports = schemaImports + templateImports + stateImports + ` internal/model/...

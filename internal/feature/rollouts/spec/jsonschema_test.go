@@ -25,6 +25,7 @@ func TestJSONSchemas(t *testing.T) {
 	}
 	shapes.Agree(t, "environments-file", read, map[string]bool{
 		`{"prod": {"account": 111122223333, "region": "eu-west-1", "cluster": "a", "parameters": {"Size": 3}}}`: true,
-		`{"prod": {"account": "11"}}`: false, `{"prod": {"role": "admin"}}`: false, `{"prod": "eu-west-1"}`: false,
+		`{"prod": {"region": "EU-West-1"}}`: true,
+		`{"prod": {"account": "11"}}`:       false, `{"prod": {"role": "admin"}}`: false, `{"prod": "eu-west-1"}`: false,
 	})
 }

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/model/partition"
 	"github.com/slipway-cdk/slipway/internal/util/lazy"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -60,7 +61,7 @@ func Members(v any, path ...string) map[string]any {
 // forms maps the name of an environment setting, such as "account", to the pattern that its value must match.
 var forms = map[string]func() *regexp.Regexp{
 	"account": lazy.Regexp(`^[0-9]{12}$`),
-	"region":  lazy.Regexp(`^[a-z]{2,8}(-[a-z]+)+-[0-9]{1,2}$`),
+	"region":  lazy.Regexp(`^[A-Za-z]{2,8}(-[A-Za-z]+)+-[0-9]{1,2}$`),
 	"role":    lazy.Regexp(`^arn:[a-z-]+:iam::[0-9]{12}:role/.+$`),
 }
 
@@ -108,6 +109,7 @@ func (o *Order) targetSettings(environment string) (map[string]string, error) {
 			return nil, Failf("environment_invalid", "the environment %s has %s and no %s: did you mean that?", environment, meant, name)
 		}
 	}
+	where["region"] = partition.Region(where["region"])
 	where["account"] = cmp.Or(where["account"], accountOf(where["role"]))
 	return where, nil
 }

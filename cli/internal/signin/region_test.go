@@ -1,0 +1,20 @@
+package signin
+
+import (
+	"path/filepath"
+	"testing"
+
+	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
+)
+
+func TestTheRegionOfAProfileIsReadInAnyLetterCase(t *testing.T) {
+	dir := testfiles.Dir(t, map[string]string{"config": "[profile loud]\nregion = EU-WEST-1\naws_access_key_id = a\naws_secret_access_key = b\n"})
+	t.Setenv("AWS_CONFIG_FILE", filepath.Join(dir, "config"))
+	t.Setenv("AWS_SHARED_CREDENTIALS_FILE", filepath.Join(dir, "credentials"))
+	t.Setenv("AWS_REGION", "")
+	t.Setenv("AWS_DEFAULT_REGION", "")
+	cfg, _, err := Load(t.Context(), Options{Profile: "loud"})
+	if err != nil || cfg.Region != "eu-west-1" {
+		t.Errorf("the region is %q (%v), want eu-west-1", cfg.Region, err)
+	}
+}
