@@ -17,8 +17,6 @@ import (
 // Each revision of the cloud assembly schema has a new major version, even if it only adds an optional field. A manifest that is newer
 // than SchemaVersion is therefore read, with a warning. Only what may be a new step of a deploy is refused, and only for its stack.
 
-const upgradeAdvice = "Upgrade slipway, or pin the app to an older aws-cdk-lib."
-
 // revision has the fields with which a manifest names its schema.
 type revision struct {
 	Version           string `json:"version"`
@@ -68,10 +66,12 @@ func (r *reader) blameVersion(err error) error {
 	if r.newer == nil {
 		return err
 	}
-	return append(diag.From(err), diag.Diagnostic{
-		Severity: diag.Error, Code: "newer_format", Summary: "the cloud assembly is newer than this Slipway, which may be the cause",
-		Detail: r.newer.describe(), Next: upgradeAdvice,
-	})
+	all := diag.From(err)
+	for i, d := range all {
+		all[i].Detail = texts.JoinNonEmpty("; ", d.Detail, "the cause may be that the cloud assembly is newer than this Slipway: "+r.newer.describe())
+		all[i].Next = texts.JoinNonEmpty(" ", d.Next, "If that does not help, upgrade slipway, or pin the app to an older aws-cdk-lib.")
+	}
+	return all
 }
 
 func (r *reader) warnOfVersion() {
@@ -92,7 +92,7 @@ func (r *reader) warnOfVersion() {
 func (r *reader) refuse(s *Stack, summary, cause string) {
 	s.unsupported = append(s.unsupported, diag.Diagnostic{
 		Severity: diag.Error, Code: "newer_format", Stack: s.Name, Summary: summary,
-		Detail: texts.JoinNonEmpty("; ", cause, r.newer.describe()), Next: upgradeAdvice,
+		Detail: texts.JoinNonEmpty("; ", cause, r.newer.describe()), Next: "Upgrade slipway, or pin the app to an older aws-cdk-lib.",
 	})
 }
 

@@ -241,7 +241,7 @@ func TestABadAssemblyIsRefusedWhenItIsRead(t *testing.T) {
 		"no manifest":             {"", "{}", []string{"manifest.json"}},
 		"a manifest cut short":    {`{"version":"48.0.0","artifacts":{`, "{}", []string{"manifest.json"}},
 		"a manifest of a list":    {`[]`, "{}", []string{"manifest.json"}},
-		"a newer manifest":        {manifest("999.0.0", stack), "{}", []string{"999", "pgrade"}},
+		"a newer, unreadable one": {`{"version":"999.0.0","artifacts":[]}`, "{}", []string{"999", "pgrade"}},
 		"a template that is gone": {manifest("48.0.0", stack), "", []string{"Bad.template.json"}},
 		"a path that leads out": {
 			manifest("48.0.0", object{"type": "aws:cloudformation:stack", "environment": "aws://unknown-account/unknown-region", "properties": object{"templateFile": "../../etc/passwd"}}),
