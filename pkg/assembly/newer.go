@@ -84,7 +84,7 @@ func (r *reader) warnOfVersion() {
 	}
 	r.asm.Warnings = diag.Diagnostics{{
 		Severity: diag.Warning, Code: "newer_manifest", Summary: "the cloud assembly is newer than this Slipway", Detail: detail,
-		Next: "Upgrade slipway if the app uses a new feature of the CDK's deployment.",
+		Next: "Upgrade Slipway if the app uses a new feature of the CDK's deployment.",
 	}}
 }
 
