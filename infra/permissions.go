@@ -227,12 +227,13 @@ func (s settings) uploadsKeyUse(actions ...string) condition {
 
 // planFacts lets the planner function read values that templates refer to: Availability Zones, AWS's public SSM parameters, and the SSM
 // parameters of the CDK's bootstrap stack. Listing the zones and their default subnets needs Resource "*". If a template refers to any
-// other SSM parameter, the role that deploys the stack must be able to read it.
+// other SSM parameter, the role that deploys the stack must be able to read it. The planner also reads the schemas of resource types.
 func planFacts() []statement {
 	public := "arn:" + *awscdk.Aws_PARTITION() + ":ssm:*::parameter/aws/service/*"
 	bootstrap := "arn:" + *awscdk.Aws_PARTITION() + ":ssm:*:" + *awscdk.Aws_ACCOUNT_ID() + ":parameter/cdk-bootstrap/*"
 	return []statement{
 		{Sid: "Zones", Action: []string{"ec2:DescribeAvailabilityZones", "ec2:DescribeSubnets"}, Resource: []any{"*"}},
+		{Sid: "Schemas", Action: []string{"cloudformation:DescribeType"}, Resource: []any{"*"}},
 		{Sid: "PublicParameters", Action: []string{"ssm:GetParameter"}, Resource: []any{public, bootstrap}},
 	}
 }

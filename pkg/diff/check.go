@@ -9,6 +9,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/model/budget"
 	"github.com/slipway-cdk/slipway/internal/model/madeup"
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
+	"github.com/slipway-cdk/slipway/internal/model/schemacache"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/graph"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
@@ -46,12 +47,17 @@ func Check(in Input) diag.Diagnostics {
 		blocks.add(r, properties)
 		options := schema.Options{Lenient: true, Opaque: in.unchecked}
 		for _, p := range schema.Validate(t, properties, options) {
+			var found diag.Diagnostics
 			switch p.Kind {
 			case schema.ProblemEnum, schema.ProblemPattern, schema.ProblemRange:
-				diags = append(diags, outOfBounds(&in, r, t, properties, p)...)
+				found = outOfBounds(&in, r, t, properties, p)
 			default:
-				diags = append(diags, problem(r, t, p))
+				found = diag.Diagnostics{problem(r, t, p)}
 			}
+			if miss, ok := schemacache.MissOf(r.Type, p); ok && found.HasErrors() {
+				found[0] = in.missed(miss, found[0])
+			}
+			diags = append(diags, found...)
 		}
 		diags = append(diags, overridden(r, t, properties)...)
 		diags = append(diags, needsStack(&in, r, properties, scope.Pseudo.StackName)...)
@@ -133,6 +139,13 @@ func (in *Input) unchecked(v any) bool {
 	return intrinsic.IsIntrinsic(v)
 }
 
+func (in *Input) missed(m schemacache.Miss, d diag.Diagnostic) diag.Diagnostic {
+	if in.Missed == nil {
+		return d
+	}
+	return in.Missed(m, d)
+}
+
 func unknownType(r *template.Resource) diag.Diagnostic {
 	d := diag.Diagnostic{
 		Severity: diag.Error, Code: "unknown_resource_type", LogicalID: r.LogicalID, Path: "Type", Summary: "unknown resource type " + r.Type,
@@ -194,7 +207,7 @@ func attribute(in Input, ref template.Reference, reader string) diag.Diagnostics
 	if near := t.SuggestAttribute(ref.Attribute); near != "" {
 		d.Detail = "did you mean " + near + "?"
 	}
-	return diag.Diagnostics{d}
+	return diag.Diagnostics{in.missed(schemacache.Miss{Type: target.Type, Kind: schemacache.Attribute, Path: []string{ref.Attribute}}, d)}
 }
 
 // cycles reports the shortest cycles and the references that cause them. "A.Properties.X → B" means that property X of A refers to B.

@@ -5,7 +5,9 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
+	"github.com/slipway-cdk/slipway/internal/model/schemacache"
 	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
+	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/graph"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/schema"
@@ -70,6 +72,8 @@ type Input struct {
 	// Closed is true if the deploy goes to an environment that enforces the schemas strictly, as the simulated AWS of --local does. Real
 	// AWS accepts some values that its schemas forbid (schema.Problem.Doubtful). Such a value is certain to fail only if Closed is true.
 	Closed bool
+	// Missed, if set, is called with each error of Check that a newer schema might not cause. It returns the diagnostic to report.
+	Missed func(schemacache.Miss, diag.Diagnostic) diag.Diagnostic
 }
 
 // Result is the result of Compute.

@@ -33,7 +33,7 @@ type ReplayInput struct {
 	// Orphans lists the resources that the rollback must leave unchanged in AWS. If the failed deploy created such a resource, the rollback
 	// only removes the resource from the state.
 	Orphans []string
-	// Types has the schemas of the resource types that are in the account's CloudFormation registry but are not built into Slipway.
+	// Types has the schemas of the resource types that were read from the account's CloudFormation registry.
 	Types schema.Registered
 }
 

@@ -40,7 +40,7 @@ type Request struct {
 
 	// StackID is the StackId for the handler of a custom resource. If it is empty, an ID is derived from Stack, Region and Account.
 	StackID string
-	// Registered is the schema of a type that exists only in the account's CloudFormation registry. It is nil for all other types.
+	// Registered is the type's schema if the plan has read it from the account's CloudFormation registry. It is nil for all other types.
 	Registered *schema.Type
 	// PhysicalID is empty for a create.
 	PhysicalID string

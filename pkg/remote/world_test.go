@@ -51,7 +51,13 @@ type world struct {
 
 func newWorld(t *testing.T) *world {
 	t.Helper()
-	w := &world{T: t, ctx: context.Background(), dir: t.TempDir(), bucket: &uploadtest.Bucket{Owner: sandbox.DefaultAccount}, inputs: map[string]string{}}
+	return worldIn(t, t.TempDir())
+}
+
+// worldIn returns a world that keeps its files in dir.
+func worldIn(t *testing.T, dir string) *world {
+	t.Helper()
+	w := &world{T: t, ctx: context.Background(), dir: dir, bucket: &uploadtest.Bucket{Owner: sandbox.DefaultAccount}, inputs: map[string]string{}}
 	var err error
 	if w.plane, err = local.Open(w.ctx, local.Options{Dir: w.dir}); err != nil {
 		t.Fatal(err)

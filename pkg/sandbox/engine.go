@@ -162,9 +162,10 @@ func (s *Sandbox) submit(ctx context.Context, m mutation) (ProgressEvent, error)
 	if m.clientToken != "" && !tokenPattern().MatchString(m.clientToken) {
 		return ProgressEvent{}, apiError(codeValidation, "the client token does not match %s", tokenPattern())
 	}
+	enforced := s.enforced(ctx, t)
 	if m.op == opCreate {
 		m.desired = withoutNulls(m.desired).(map[string]any)
-		if err := checkModel(t, m.desired, nil); err != nil {
+		if err := checkModel(enforced, m.desired, nil); err != nil {
 			return ProgressEvent{}, err
 		}
 	}
@@ -183,7 +184,7 @@ func (s *Sandbox) submit(ctx context.Context, m mutation) (ProgressEvent, error)
 			event = earlier.event(now, false, s.speed)
 			return nil
 		}
-		o := &operation{s: s, tx: tx, t: t, mutation: m, digest: digest, now: now}
+		o := &operation{s: s, tx: tx, t: t, enforced: enforced, mutation: m, digest: digest, now: now}
 		switch m.op {
 		case opCreate:
 			err = o.create()
@@ -255,6 +256,8 @@ type operation struct {
 	digest  string
 	now     time.Time
 	request requestRow
+	// enforced is the schema that an update must satisfy. If it is nil, that is t.
+	enforced *schema.Type
 }
 
 // due returns the time at which the operation ends. `part` is the fraction of the simulated latency to apply: 1 is the whole latency.

@@ -1,12 +1,14 @@
 package sandbox
 
 import (
+	"context"
 	"errors"
 	"io"
 	"net/http"
 	"regexp"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/model/schemacache"
 	"github.com/slipway-cdk/slipway/pkg/format"
 )
 
@@ -59,6 +61,9 @@ func (s *Sandbox) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if err != nil {
 		writeError(w, apiError(codeValidation, "the request body can't be read"))
 		return
+	}
+	if r.Header.Get(schemacache.AssumedHeader) != "" {
+		r = r.WithContext(context.WithValue(r.Context(), assumedKey{}, true))
 	}
 	caller := callerOf(r)
 	if target := r.Header.Get(directHeader); target != "" {

@@ -1,6 +1,7 @@
 package sandbox
 
 import (
+	"cmp"
 	"context"
 	"database/sql"
 	"errors"
@@ -215,7 +216,7 @@ func (o *operation) update() error {
 	if changed := changedPaths(o.createOnly(), before, desired); len(changed) > 0 {
 		return apiError(codeNotUpdatable, "Invalid patch update: createOnlyProperties [%s] cannot be updated", pointers(changed))
 	}
-	if err := checkModel(o.t, o.callerProperties(desired, row.filled), unsent); err != nil {
+	if err := checkModel(cmp.Or(o.enforced, o.t), o.callerProperties(desired, row.filled), unsent); err != nil {
 		return err
 	}
 	if o.route == routeCloudControl {

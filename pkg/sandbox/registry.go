@@ -1,12 +1,14 @@
 package sandbox
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
 
+	"github.com/slipway-cdk/slipway/internal/model/schemacache"
 	"github.com/slipway-cdk/slipway/internal/model/typesource"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/input"
@@ -20,7 +22,8 @@ const (
 	maxSchema = 16 << 20
 )
 
-// register loads the resource type schemas in dir, in addition to those that are embedded in Slipway. The directory need not exist.
+// register loads the resource type schemas in dir, in addition to those that are embedded in Slipway. A file for an embedded type
+// extends that schema. The directory need not exist.
 func (s *Sandbox) register(dir string) error {
 	files, err := os.ReadDir(dir)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -61,12 +64,30 @@ func (s *Sandbox) registerFile(path string, into schema.Registered) error {
 	if !typePattern().MatchString(head.Name) {
 		return errors.New("it has no typeName like Company::Service::Thing")
 	}
-	if _, taken := into.Lookup(head.Name); taken {
+	if into[head.Name] != nil {
 		return errors.New(head.Name + " is known already")
 	}
+	t, err := typesource.Parse(head.Name, document)
+	if err != nil {
+		return err
+	}
+	if embedded, known := schema.Lookup(head.Name); known {
+		t = schemacache.Extend(embedded, t)
+	}
 	s.schemas[head.Name] = document
-	into[head.Name], err = typesource.Parse(head.Name, document)
-	return err
+	into[head.Name] = t
+	return nil
+}
+
+// assumedKey marks the context of a request that has schemacache.AssumedHeader.
+type assumedKey struct{}
+
+// enforced returns the schema that the model of a request must satisfy.
+func (s *Sandbox) enforced(ctx context.Context, t *schema.Type) *schema.Type {
+	if ctx.Value(assumedKey{}) != nil && s.schemas[t.Name] == nil {
+		return schemacache.Loosened(t)
+	}
+	return t
 }
 
 // TypeSchema returns a registered type's schema as DescribeType would, or nil for any other type.

@@ -1,7 +1,7 @@
 package schema
 
-// Registered holds the resource types that are in an account's regional registry but not in the embedded index, keyed by name. These are
-// private types, third-party types and new AWS types.
+// Registered holds the schemas that were read from an account's regional registry, keyed by name. These are private types, third-party
+// types, new AWS types, and embedded types with what the registry has added to them.
 type Registered map[string]*Type
 
 // Lookup looks for a type in r, and then in the embedded index.

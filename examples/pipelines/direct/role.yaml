@@ -78,7 +78,7 @@ Resources:
                 Resource: !Sub arn:${AWS::Partition}:ecr:*:${AWS::AccountId}:repository/cdkd-container-assets-${AWS::AccountId}-*
               - Sid: LogInAndFindCloudFormationStacks
                 Effect: Allow
-                Action: [ecr:GetAuthorizationToken, cloudformation:DescribeStacks]
+                Action: [ecr:GetAuthorizationToken, cloudformation:DescribeStacks, cloudformation:DescribeType]
                 Resource: "*"
 
 Outputs:

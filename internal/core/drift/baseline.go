@@ -7,6 +7,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
+	"github.com/slipway-cdk/slipway/pkg/schema"
 	"github.com/slipway-cdk/slipway/pkg/secret"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
@@ -54,8 +55,9 @@ func MayHaveSideEffects(before *state.Resource, desired map[string]any) bool {
 }
 
 // Changed lists the properties whose live values differ from the values that drift detection expects. The result is never nil.
-func Changed(r *state.Resource, live map[string]any) []string {
-	t := Subject{Resource: r}.shape()
+// extended is as in Subject.Extended.
+func Changed(extended *schema.Type, r *state.Resource, live map[string]any) []string {
+	t := Subject{Resource: r}.Extended(extended).shape()
 	changed := []string{}
 	for _, name := range collections.UnionKeys(r.ObservedProperties, live) {
 		if !t.same(name, r.ObservedProperties[name], live[name]) {
@@ -70,13 +72,16 @@ func Changed(r *state.Resource, live map[string]any) []string {
 //
 // The caller must set after.ObservedProperties to the properties that were read after the update. unread lists the properties that the
 // provider did not read. drifted is the result of calling Changed before the update, or nil if the resource was not read then.
-func AfterUpdate(before, after *state.Resource, drifted, unread []string) {
+// extended is as in Subject.Extended.
+func AfterUpdate(extended *schema.Type, before, after *state.Resource, drifted, unread []string) {
 	live := after.ObservedProperties
 	if live == nil {
 		after.SetBaseline(nil, false, nil)
 		return
 	}
-	u := update{Subject: Subject{Resource: before}, sentBefore: before.ResolvedProperties(), sent: after.ResolvedProperties(), readBefore: drifted != nil}
+	u := update{
+		Subject: Subject{Resource: before}.Extended(extended), sentBefore: before.ResolvedProperties(), sent: after.ResolvedProperties(), readBefore: drifted != nil,
+	}
 	// An update can switch a resource from Cloud Control to a provider that calls the service's own API, or back. Cloud Control reads more
 	// properties than such a provider. After a switch, a property that is missing from the previously recorded values may therefore have
 	// been unread rather than unset.

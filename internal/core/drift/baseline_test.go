@@ -147,9 +147,9 @@ func TestAnUpdateMovesTheBaselineOnlyForWhatItChanges(t *testing.T) {
 		after := &state.Resource{ResourceType: before.ResourceType, Properties: parsed(t, c.sent), ObservedProperties: live}
 		var drifted []string
 		if c.ahead != "-" {
-			drifted = Changed(before.Resource, parsed(t, c.ahead))
+			drifted = Changed(nil, before.Resource, parsed(t, c.ahead))
 		}
-		AfterUpdate(before.Resource, after, drifted, nil)
+		AfterUpdate(nil, before.Resource, after, drifted, nil)
 		if got := outcome(Subject{Resource: after}, live); got != c.want {
 			t.Errorf("%s: got %q, want %q; the baseline is %v", name, got, c.want, after.ObservedProperties)
 		}
@@ -159,7 +159,7 @@ func TestAnUpdateMovesTheBaselineOnlyForWhatItChanges(t *testing.T) {
 func TestAnUpdateRecordsWhatItReadsAndKeepsWhatItSkips(t *testing.T) {
 	before := subject(t, "S3::Bucket", ``, `"BucketName":"b","CorsConfiguration":{"CorsRules":[{"Id":"accepted"}]}`).Resource
 	after := &state.Resource{ResourceType: before.ResourceType, ObservedProperties: parsed(t, `"BucketName":"b","ObjectLockEnabled":true`)}
-	AfterUpdate(before, after, nil, []string{"CorsConfiguration", "LifecycleConfiguration"})
+	AfterUpdate(nil, before, after, nil, []string{"CorsConfiguration", "LifecycleConfiguration"})
 	live := parsed(t, `"BucketName":"b","ObjectLockEnabled":true,"CorsConfiguration":{"CorsRules":[{"Id":"accepted"}]},"LifecycleConfiguration":{"Rules":[{"Id":"r"}]}`)
 	if got, want := outcome(Subject{Resource: after}, live), "LifecycleConfiguration: not in the baseline"; got != want {
 		t.Errorf("got %q, want %q", got, want)
@@ -169,7 +169,7 @@ func TestAnUpdateRecordsWhatItReadsAndKeepsWhatItSkips(t *testing.T) {
 func TestAnUpdateKeepsNoValueThatHasBecomeSecret(t *testing.T) {
 	before := created(t, "SNS::Topic", ``, `"DisplayName":"hunter2"`).Resource
 	after := &state.Resource{ResourceType: before.ResourceType, ObservedProperties: parsed(t, `"DisplayName":"***"`)}
-	AfterUpdate(before, after, nil, nil)
+	AfterUpdate(nil, before, after, nil, nil)
 	if after.ObservedProperties["DisplayName"] != "***" {
 		t.Errorf("the baseline is %v", after.ObservedProperties)
 	}

@@ -17,6 +17,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
+	"github.com/slipway-cdk/slipway/internal/model/schemacache"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/schema"
 	"github.com/slipway-cdk/slipway/pkg/secret"
@@ -51,6 +52,19 @@ type Subject struct {
 	Dependents []*state.Resource
 	// Unread lists the properties that were not fully read from AWS. It maps each property's name to the reason.
 	Unread map[string]string
+
+	// extended is the schema of a resource that has additions. additions has their paths.
+	extended  *schema.Type
+	additions [][]string
+}
+
+// Extended returns a subject that also compares those of its properties that only an extended schema has (see package schemacache). Other
+// additions stay ignored, because a baseline may be older than they are. t may be nil.
+func (s Subject) Extended(t *schema.Type) Subject {
+	if s.additions = schemacache.Properties(t, s.Properties); len(s.additions) > 0 {
+		s.extended = t
+	}
+	return s
 }
 
 // Gap describes a property that drift detection could not compare.
@@ -75,7 +89,10 @@ const NotReturned = "not returned by AWS"
 
 func (s Subject) shape() shape {
 	t, _ := schema.Lookup(s.ResourceType)
-	return shape{cmp.Or(t, &schema.Type{})}
+	if s.extended != nil {
+		return shape{Type: s.extended, embedded: t, additions: s.additions}
+	}
+	return shape{Type: cmp.Or(t, &schema.Type{})}
 }
 
 // Compare compares the resource's live properties with their expected values. It returns the differences, sorted by path, and the

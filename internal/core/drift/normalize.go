@@ -26,7 +26,12 @@ var identifier = lazy.Regexp(`^(arn:|[a-z]+-[0-9a-f]{8,17}$)`)
 var foreignTag = lazy.Regexp(`^((aws|slipway|cdkd):|AmazonECSManaged$)`)
 
 // shape wraps the schema of a resource type, with methods that normalize and compare property values.
-type shape struct{ *schema.Type }
+type shape struct {
+	*schema.Type
+	// embedded is set if Type extends it. additions has the paths of those that the resource uses.
+	embedded  *schema.Type
+	additions [][]string
+}
 
 func below(path []string, name string) []string { return append(slices.Clip(path), name) }
 
@@ -41,6 +46,12 @@ func (s shape) isReplica(path []string) bool {
 
 // ignored reports whether a field is not part of the resource's configuration, or can't be read.
 func (s shape) ignored(path []string) bool {
+	isPath := func(added []string) bool {
+		return slices.EqualFunc(added, path, func(a, b string) bool { return a == b || a == "*" })
+	}
+	if s.embedded != nil && (shape{Type: s.embedded}).ignored(path) && !slices.ContainsFunc(s.additions, isPath) {
+		return true
+	}
 	if len(path) == 1 && s.Properties[path[0]] == nil {
 		return len(s.Properties) > 0 || managed().MatchString(path[0])
 	}

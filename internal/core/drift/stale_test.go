@@ -26,7 +26,7 @@ func TestAnUpdateTakesNeitherAStaleReadNorDriftIntoTheBaseline(t *testing.T) {
 	} {
 		before := &state.Resource{ResourceType: "AWS::Lambda::Function", Properties: first, ObservedProperties: first}
 		after := &state.Resource{ResourceType: before.ResourceType, Properties: c.sent, ObservedProperties: c.read}
-		AfterUpdate(before, after, c.drifted, nil)
+		AfterUpdate(nil, before, after, c.drifted, nil)
 		if got := (Subject{Resource: after}).Revert(variables("A", "edited"), []string{"Environment"}).Desired; text(got) != text(c.sent) {
 			t.Errorf("%s: a revert sends %v, want %v", name, got, c.sent)
 		}

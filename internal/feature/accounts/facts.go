@@ -1,10 +1,12 @@
 package accounts
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/cloudformation"
@@ -14,6 +16,7 @@ import (
 	ssmtypes "github.com/aws/aws-sdk-go-v2/service/ssm/types"
 
 	"github.com/slipway-cdk/slipway/internal/aws/awscall"
+	"github.com/slipway-cdk/slipway/internal/util/backoff"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/macro"
 	"github.com/slipway-cdk/slipway/pkg/run"
@@ -78,10 +81,15 @@ func (f facts) SSMParameter(ctx context.Context, account, region, name string) (
 }
 
 // TypeSchema returns the schema of a resource type that is registered or activated in the account's CloudFormation registry, or nil if
-// there is none. The CloudFormation client is created on demand, because few stacks use such a resource type.
+// there is none. The CloudFormation client is created on demand, because few stacks need the registry.
 func (f facts) TypeSchema(ctx context.Context, account, region, typeName string) ([]byte, error) {
-	out, err := cloudformation.NewFromConfig(f.aws.Config(account, region)).DescribeType(ctx, &cloudformation.DescribeTypeInput{
-		Type: "RESOURCE", TypeName: &typeName,
+	client := cloudformation.NewFromConfig(f.aws.Config(account, region))
+	// The stacks of a deployment are planned at once, and may all ask for the same type. That can outlast the SDK's own retries.
+	retries := backoff.Policy{First: time.Second, Max: 16 * time.Second, Attempts: 7, Jitter: backoff.EqualJitter, Interrupted: backoff.LastError}
+	var out *cloudformation.DescribeTypeOutput
+	err := retries.Retry(ctx, cmp.Or[clock.Clock](f.aws.Clock, clock.Real{}), awscall.Throttled, func() (err error) {
+		out, err = client.DescribeType(ctx, &cloudformation.DescribeTypeInput{Type: "RESOURCE", TypeName: &typeName})
+		return err
 	})
 	switch {
 	case awscall.Code(err) == "TypeNotFoundException":

@@ -71,8 +71,8 @@ func (d Definition) Properties() map[string]any {
 const InlinePolicyName = "slipway"
 
 // BasePolicy returns the permissions that Slipway itself needs in the execution role. They let Slipway call Cloud Control and
-// CloudFormation, check whether CloudFormation already has a stack, and publish assets to this account's storage in any region. The
-// permissions to change the resources themselves must come from the role's other policies.
+// CloudFormation, read schemas, check whether CloudFormation already has a stack, and publish assets to this account's storage in any
+// region. The permissions to change the resources themselves must come from the role's other policies.
 func BasePolicy(partition, account string) iampolicy.Document {
 	var buckets, objects, repositories []string
 	for _, s := range []assetstore.Storage{assetstore.CDKNames("*", account, "*"), assetstore.OwnNames(account, "*")} {
@@ -84,7 +84,7 @@ func BasePolicy(partition, account string) iampolicy.Document {
 	return iampolicy.New(
 		iampolicy.Allow("CloudControl", []string{
 			"cloudformation:CreateResource", "cloudformation:UpdateResource", "cloudformation:DeleteResource",
-			"cloudformation:GetResource", "cloudformation:GetResourceRequestStatus",
+			"cloudformation:GetResource", "cloudformation:GetResourceRequestStatus", "cloudformation:DescribeType",
 		}, "*"),
 		iampolicy.Allow("OwnStacks", ownstack.Actions(), "arn:"+partition+":cloudformation:*:"+account+":stack/"+ownstack.Prefix+"*"),
 		iampolicy.Allow("FindStacks", []string{"cloudformation:DescribeStacks"}, "arn:"+partition+":cloudformation:*:"+account+":stack/*"),

@@ -33,12 +33,15 @@ func Registry(endpoint string, shared *http.Client, clk clock.Clock, wrap func(p
 	if wrap == nil {
 		wrap = func(p provider.Provider) provider.Provider { return p }
 	}
+	shared = markingClient(shared)
 	buckets := &pace.Buckets{Clock: clk}
 	directAPI := recorded(shared, requestlog.FromEnvironment())
 	client := func(account, region string) *sandbox.Client {
 		return &sandbox.Client{Endpoint: endpoint, Account: account, Region: region, HTTP: directAPI}
 	}
-	snapshots := func(p provider.Provider) provider.Provider { return &simulated.Snapshots{Provider: p, Client: client} }
+	snapshots := func(p provider.Provider) provider.Provider {
+		return &simulated.Snapshots{Provider: assuming{p}, Client: client}
+	}
 	services := wrap(buckets.Wrap(provider.Named{Provider: snapshots(&simulated.Direct{Client: client, Clock: clk})}))
 	covered := coverage.Load()
 	direct := map[string]provider.Provider{}

@@ -180,7 +180,7 @@ func (q request) form(service string) ([]iampolicy.Call, error) {
 		return call(service+":"+action, q.arn(service, "stack/"+form.Get("StackName")+"/*")), nil
 	case "sns:Publish":
 		return call("sns:Publish", form.Get("TopicArn")), nil
-	case "ec2:DescribeAvailabilityZones", "ec2:DescribeSubnets":
+	case "cloudformation:DescribeType", "ec2:DescribeAvailabilityZones", "ec2:DescribeSubnets":
 		return call(service+":"+action, "*"), nil
 	default:
 		return nil, fmt.Errorf("the request %s to %s is not known", action, service)

@@ -137,7 +137,7 @@ func (a *audit) updateState(p provider.Progress, to map[string]any) {
 		// A real deploy would check for drift before an update that may have side effects. An empty list means that it found no drift.
 		drifted = []string{}
 	}
-	drift.AfterUpdate(before, a.entry, drifted, p.Unread)
+	drift.AfterUpdate(nil, before, a.entry, drifted, p.Unread)
 }
 
 func (a *audit) entryOf(p provider.Progress, properties map[string]any) *state.Resource {

@@ -19,7 +19,7 @@ import (
 func (a *audit) checkStaleRead(name string, before *state.Resource) {
 	stale := *a.entry
 	stale.ObservedProperties = before.ObservedProperties
-	drift.AfterUpdate(before, &stale, []string{}, nil)
+	drift.AfterUpdate(nil, before, &stale, []string{}, nil)
 	subject := drift.Subject{Resource: &stale}
 	found, _ := subject.Compare(a.entry.ObservedProperties)
 	kept := stale.Properties[name] == nil && resourcetype.Of(a.c.Type).Kept(name) // A deploy does not reset it.

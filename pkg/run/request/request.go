@@ -48,6 +48,8 @@ type Request struct {
 	App []runlog.StackRef `json:"app,omitempty"`
 	// Links are those between all stacks of the cloud assembly. The runs of single stacks have none.
 	Links []stacklinks.Link `json:"links,omitempty"`
+	// NewerCDK is the version of the app's aws-cdk-lib, if that is newer than the embedded schemas. It is set only for the sandbox.
+	NewerCDK string `json:"newerCdk,omitempty"`
 	// Assets are the assets to publish for the stacks.
 	Assets    []Asset   `json:"assets,omitempty"`
 	Options   Options   `json:"options"`

@@ -109,6 +109,9 @@ func (d Desk) Prepare(ctx context.Context, asm *assembly.Assembly, stacks []*ass
 	if asm != nil {
 		req.Links = stacklinks.Of(asm.Stacks, d.Place)
 	}
+	if asm != nil && d.Engine.Lookups.Simulated {
+		req.NewerCDK = newerCDK(asm)
+	}
 	err = d.describeApp(ctx, &req, asm, stacks)
 	return req, err
 }

@@ -25,13 +25,13 @@ func readBeforeUpdate(ctx context.Context, p provider.Provider, req provider.Req
 	if err != nil {
 		return nil, nil
 	}
-	return drift.Changed(before, live.Properties), formerValues(req, live)
+	return drift.Changed(req.Registered, before, live.Properties), formerValues(req, live)
 }
 
 // recordBaseline sets the drift baseline of a resource that was just created or updated.
 func recordBaseline(after, before *state.Resource, input runstore.OperationInput, op runlog.Op, p provider.Progress) {
 	if before != nil && input.Operation.Action == plan.ActionUpdate {
-		drift.AfterUpdate(before, after, op.Drifted, p.Unread)
+		drift.AfterUpdate(input.Schema, before, after, op.Drifted, p.Unread)
 	} else {
 		drift.AfterCreate(after, p.Unread)
 	}

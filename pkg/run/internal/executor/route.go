@@ -6,9 +6,11 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/model/ownstack"
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
+	"github.com/slipway-cdk/slipway/internal/model/schemacache"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
@@ -28,12 +30,12 @@ func (e Executor) providerOf(input runstore.OperationInput, op runlog.Op, before
 	if input.Operation.DeleteFirst && op.Stage == "" && before != nil {
 		input.Operation.Action, input.Route, input.Properties = plan.ActionDelete, provider.Route(before.ProvisionedBy), nil
 	}
-	given := provider.Given(op.Type, input.Properties)
+	given := append(provider.Given(op.Type, input.Properties), unhandledAdditions(input, before)...)
 	p, route, err := e.Providers.For(op.Type, routeOf(input, op, before), given)
 	own := e.ownStackOf(input, op.Type, before, err == nil)
 	// CloudFormation sends nothing for an unchanged template. The values stay those of the template, so the stack does not drift.
 	if own == nil || (onlyResends(input) && err == nil) {
-		return choice{provider: p, route: route}, err
+		return choice{provider: workingstate.ReadingAdditions(e.Providers, input.Schema, p, route), route: route}, err
 	}
 	p, _, err = e.Providers.For(op.Type, provider.RouteCloudFormation, given)
 	return choice{provider: p, route: own.Route, ownStack: own}, err
@@ -43,6 +45,7 @@ func (e Executor) providerOf(input runstore.OperationInput, op runlog.Op, before
 //
 //   - Cloud Control finishes a request that it has begun.
 //   - Only an SDK provider can pass options to a delete, or follow a CreationPolicy or UpdatePolicy.
+//   - Only Cloud Control can send or remove what is newer than the embedded schemas.
 //   - The user may prefer Cloud Control.
 //   - Some types leave Cloud Control, because it can't update or delete them.
 func routeOf(input runstore.OperationInput, op runlog.Op, before *state.Resource) provider.Route {
@@ -53,7 +56,7 @@ func routeOf(input runstore.OperationInput, op runlog.Op, before *state.Resource
 	switch preferred := input.CloudControl && !needsSDK; {
 	case input.Dispose && resourcetype.EmptiedBySDK(op.Type):
 		return provider.RouteSDK
-	case (begun || preferred) && input.Route == provider.RouteSDK && !input.Creates():
+	case (begun || preferred || len(unhandledAdditions(input, before)) > 0) && input.Route == provider.RouteSDK && !input.Creates():
 		return provider.RouteHandOver
 	case begun, preferred && input.Creates():
 		return provider.RouteCloudControl
@@ -65,6 +68,17 @@ func routeOf(input runstore.OperationInput, op runlog.Op, before *state.Resource
 		return "" // a new resource goes to Cloud Control if its SDK provider lacks one of its properties
 	}
 	return input.Route
+}
+
+// unhandledAdditions names what a create or an update sends or removes, and only an extended schema has.
+func unhandledAdditions(input runstore.OperationInput, before *state.Resource) []string {
+	switch {
+	case input.Creates():
+		return schemacache.Unhandled(input.Schema, input.Properties)
+	case input.Operation.Action == plan.ActionUpdate && before != nil:
+		return schemacache.Unhandled(input.Schema, input.Properties, input.Attempted, before.Properties)
+	}
+	return nil
 }
 
 // declined reports whether an SDK provider can't make an update and has changed nothing, so that Cloud Control may try.

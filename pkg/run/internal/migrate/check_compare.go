@@ -123,7 +123,7 @@ func (c *checker) compareProperties(d *stackDraft, want *wantedResource, depende
 	live := declared.ObservedProperties
 	declared.ObservedProperties = nil
 	declared.Properties = declared.ResolvedProperties()
-	subject := drift.Subject{Resource: &declared, Dependents: dependents, Unread: map[string]string{}}
+	subject := drift.Subject{Resource: &declared, Dependents: dependents, Unread: map[string]string{}}.Extended(d.Schemas[want.Type])
 	for _, name := range want.Located.live.Unread {
 		subject.Unread[name] = drift.NotRead
 	}

@@ -71,6 +71,10 @@ func (w *drafter) draft(ctx context.Context, d *stackDraft) error {
 		Template: t, Conditions: d.Facts.Conditions, Dependencies: template.Dependencies(t, d.Facts.Conditions), Scope: scope,
 		StackTags: d.Requested.Tags, Schema: d.Facts.Types.Lookup,
 	}
+	schemas := w.Session.Planner.Facts.Schemas(w.Session.Request, d.StackRef, d.Facts.Types)
+	_ = schemas.Check(d.Context(ctx), d.Input) // It extends the schemas. What exists can be imported although the template has errors.
+	d.Input.Missed = schemas.Explain
+	d.Schemas = d.Facts.Types
 	// The plan of a first deploy provides the deletion policies and the dependencies, and finds the errors in the template.
 	first, problems := diff.Compute(d.Input)
 	order, err := diff.Graph(d.Input).TopologicalOrder()

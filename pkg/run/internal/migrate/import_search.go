@@ -12,6 +12,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
 	"github.com/slipway-cdk/slipway/internal/model/physical"
+	"github.com/slipway-cdk/slipway/internal/model/schemacache"
 	"github.com/slipway-cdk/slipway/internal/util/lazy"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
@@ -50,7 +51,8 @@ type found = provider.Snapshot
 func (a *adopter) search(ctx context.Context, d *stackDraft, want *wantedResource) (*search, error) {
 	q := &search{adopter: a, draft: d, want: want}
 	var err error
-	if _, q.route, err = a.session.Planner.Providers.For(want.Type, "", provider.Given(want.Type, want.Plaintext)); err != nil {
+	given := append(provider.Given(want.Type, want.Plaintext), schemacache.Unhandled(d.Schemas[want.Type], want.Plaintext)...)
+	if _, q.route, err = a.session.Planner.Providers.For(want.Type, "", given); err != nil {
 		return nil, err
 	}
 	known := maps.Clone(want.Plaintext)
@@ -164,7 +166,6 @@ func (q *search) read(ctx context.Context, id string) (*found, error) {
 		req.Properties[rule.Property] = q.Properties[rule.Property]
 	}
 	var live provider.Snapshot
-	req.Registered = q.draft.Facts.Types[q.Type.Name]
 	req.WantAttributes = q.want.Read
 	if err == nil {
 		live, err = p.Read(ctx, req)

@@ -53,7 +53,7 @@ func (c *comparison) awaitInStack(earlier map[string][]plan.Operation) map[strin
 
 // handlerWaits reports whether an operation goes through CloudFormation, or through Cloud Control, whose handlers wait as long.
 func (c *comparison) handlerWaits(op plan.Operation) bool {
-	route, _ := c.route(c.req.Options, c.working.Persisted, op.LogicalID, op.Type, c.result.Desired[op.LogicalID])
+	route, _ := c.route(c.req.Options, c.facts.Types, c.working.Persisted, op.LogicalID, op.Type, c.result.Desired[op.LogicalID])
 	return route == provider.RouteCloudControl || route == provider.RouteCloudFormation
 }
 

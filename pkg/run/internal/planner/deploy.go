@@ -32,6 +32,7 @@ type comparison struct {
 	// macrosRan is true if the template is the output of macros.
 	macrosRan bool
 	facts     resolver.FactSet
+	schemas   *resolver.Schemas
 	deps      map[string][]template.Reference
 	places    *secrets.Places
 	in        diff.Input
@@ -127,6 +128,7 @@ func (c *comparison) gather(ctx context.Context) error {
 		return err
 	}
 	c.facts = f
+	c.schemas = c.Facts.Schemas(c.req, c.stack.StackRef, f.Types)
 	p.undecided = f.Undecided
 	p.Reads = f.Reads
 	if p.Binding.Parameters, err = f.ParameterDigest(t); err != nil || c.add(more) {
@@ -175,7 +177,7 @@ func (c *comparison) compare(ctx context.Context) error {
 		c.in = diff.Input{
 			Record: c.places.WithOpened(ws.Persisted), Template: t, Conditions: c.facts.Conditions, Dependencies: c.deps, Scope: c.places.Scope(), Kept: kept,
 			StackTags: c.stack.Tags, DeleteFirst: o.Replace, Unvalidated: o.DisableValidation, Closed: c.Closed,
-			Schema: c.facts.Types.Lookup, Again: c.withMissingOutputs(c.mustRun()), Recreated: ws.StaleNames(c.stack.RecreatedByParent()),
+			Schema: c.facts.Types.Lookup, Recreated: ws.StaleNames(c.stack.RecreatedByParent()),
 			ServiceDecides: c.serviceDecides, ReplaceStateful: o.ForceStatefulRecreation,
 			Outside: func(id, _ string) schema.Replacement {
 				return c.req.Forecast.Replacements[crossstack.Path(c.stack.Name, id)]
@@ -186,7 +188,8 @@ func (c *comparison) compare(ctx context.Context) error {
 			c.add(found)
 			return nil
 		}
-		found = diff.Check(c.in)
+		found = c.schemas.Check(ctx, c.in)
+		c.in.Again = c.withNewAttributes(c.withMissingOutputs(c.mustRun()))
 		showsChangesAnyway := c.at.displayed && budget.Exceeded(found) == nil
 		if found.HasErrors() && !showsChangesAnyway {
 			c.add(found)

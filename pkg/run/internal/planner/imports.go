@@ -88,7 +88,7 @@ func (im *importer) adopt(ctx context.Context, change diff.Change, physicalID st
 	if why, tried := im.plan.notImported[id]; tried && why == "" || why == wouldReplace {
 		return wouldReplace, nil // OrphanAdoption.Release has cancelled the import.
 	}
-	route, err := im.route(im.req.Options, nil, id, change.Type, im.result.Desired[id])
+	route, err := im.route(im.req.Options, im.facts.Types, nil, id, change.Type, im.result.Desired[id])
 	if err != nil {
 		return "", err
 	}

@@ -114,7 +114,7 @@ func (c *comparison) lookUpNames(ctx context.Context, s *nameSearch, wanted map[
 		if i := slices.IndexFunc(freeing, func(id string) bool { return slices.Contains(c.result.Dependencies[change.LogicalID], id) }); i >= 0 {
 			n.freedBy = freeing[i]
 		}
-		route, err := c.route(reading, nil, change.LogicalID, change.Type, properties)
+		route, err := c.route(reading, c.facts.Types, nil, change.LogicalID, change.Type, properties)
 		if err != nil {
 			continue // checkRoute reports it
 		}

@@ -69,7 +69,7 @@ func (planner Planner) resourcesOf(o request.Options, p *Stack) []needs.Resource
 		}
 	}
 	existing := func(id string, r *state.Resource, action diff.Action) {
-		route, _ := planner.route(o, &state.Record{Resources: map[string]*state.Resource{id: r}}, id, r.ResourceType, nil) // Without one, the handlers' actions count.
+		route, _ := planner.route(o, nil, &state.Record{Resources: map[string]*state.Resource{id: r}}, id, r.ResourceType, nil) // Without one, the handlers' actions count.
 		all = append(all, needs.Resource{
 			LogicalID: id, Type: r.ResourceType, Route: route, PhysicalID: r.PhysicalID, Properties: r.Properties, Dependencies: r.Dependencies, Action: action,
 		})
@@ -77,7 +77,7 @@ func (planner Planner) resourcesOf(o request.Options, p *Stack) []needs.Resource
 	for _, id := range collections.UnionKeys(p.wanted, cmp.Or(p.current, &state.Record{}).Resources) {
 		if properties, wanted := p.wanted[id]; wanted {
 			declared := p.input.Template.Resources[id]
-			route, _ := planner.route(o, p.current, id, declared.Type, properties)
+			route, _ := planner.route(o, p.file.Facts.Types, p.current, id, declared.Type, properties)
 			all = append(all, needs.Resource{
 				LogicalID: id, Type: declared.Type, Route: route, Properties: properties, Dependencies: p.file.Dependencies[id], Action: actions[id],
 				Shifted: declared.UpdatePolicy != nil, Refreshed: resourcepolicy.MayRefresh(declared.UpdatePolicy),

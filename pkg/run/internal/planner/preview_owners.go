@@ -68,7 +68,7 @@ func (c *comparison) refuseOverwrite(ctx context.Context, change diff.Change, w 
 			continue
 		}
 		properties, _ := slot.Without(w.Properties, slices.DeleteFunc(slices.Clone(all), func(other slot.Slot) bool { return other.Same(s) || len(other.Parts) == 0 }))
-		route, err := c.route(c.req.Options, nil, change.LogicalID, w.Type, properties)
+		route, err := c.route(c.req.Options, c.facts.Types, nil, change.LogicalID, w.Type, properties)
 		if err != nil {
 			continue // checkRoute reports it
 		}

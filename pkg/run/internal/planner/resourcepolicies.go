@@ -144,7 +144,8 @@ func (c *comparison) resourcePolicy(resolver *intrinsic.Resolver, res *template.
 // throughCloudControl returns why a resource goes through Cloud Control and not the SDK provider that implements its policy, or "".
 func (c *comparison) throughCloudControl(res *template.Resource, policy string, desired map[string]any) string {
 	if c.Providers != nil {
-		if _, route, _ := c.Providers.For(res.Type, "", provider.Given(res.Type, desired)); route == provider.RouteCloudControl {
+		additions := unhandledAdditions(c.facts.Types, res.Type, workingstate.Entry(c.working.Persisted, res.LogicalID), desired)
+		if _, route, _ := c.Providers.For(res.Type, "", append(provider.Given(res.Type, desired), additions...)); route == provider.RouteCloudControl {
 			return "as it has a property that its SDK provider can't set"
 		}
 	}

@@ -105,7 +105,7 @@ func (p *Stack) basis(s request.Stack) plan.Basis {
 func (planner Planner) routesOf(p *Stack, o request.Options) map[string]string {
 	routes := map[string]string{}
 	for _, op := range p.file.Plan.Operations {
-		if route, err := planner.route(o, p.current, op.LogicalID, op.Type, p.wanted[op.ID]); err == nil {
+		if route, err := planner.route(o, p.file.Facts.Types, p.current, op.LogicalID, op.Type, p.wanted[op.ID]); err == nil {
 			if route == provider.RouteCloudFormation {
 				route = provider.RouteCloudControl // A rehearsal has no other figures for CloudFormation's handlers.
 			}

@@ -86,7 +86,9 @@ func PrefersCloudControl(o request.Options, logicalID, typeName string) bool {
 }
 
 // route returns the route through which a resource with the given properties is created or updated.
-func (planner Planner) route(o request.Options, rec *state.Record, id, typeName string, properties map[string]any) (provider.Route, error) {
+func (planner Planner) route(
+	o request.Options, types schema.Registered, rec *state.Record, id, typeName string, properties map[string]any,
+) (provider.Route, error) {
 	var recorded provider.Route
 	before := workingstate.Entry(rec, id)
 	if before != nil && before.ResourceType == typeName {
@@ -95,7 +97,7 @@ func (planner Planner) route(o request.Options, rec *state.Record, id, typeName 
 	if recorded == provider.RouteCloudControl && resourcetype.LeavesCloudControl(typeName) {
 		recorded = provider.RouteSDK
 	}
-	given := provider.Given(typeName, properties)
+	given := append(provider.Given(typeName, properties), unhandledAdditions(types, typeName, before, properties)...)
 	_, route, err := planner.Providers.For(typeName, recorded, given)
 	unrouted := err != nil || planner.onlySimulated(typeName)
 	if unrouted && ownstack.Eligible(typeName) || PrefersOwnStack(o, id, typeName, before) {
@@ -132,7 +134,7 @@ func (c *comparison) judgeEachChange(ctx context.Context) error {
 			continue
 		}
 		routed := routedChange{comparison: c, change: change}
-		routed.via, routed.unrouted = c.route(c.req.Options, c.working.Persisted, change.LogicalID, change.Type, c.result.Desired[change.LogicalID])
+		routed.via, routed.unrouted = c.route(c.req.Options, c.facts.Types, c.working.Persisted, change.LogicalID, change.Type, c.result.Desired[change.LogicalID])
 		var found diag.Diagnostics
 		if err := ofEachChange.judge(ctx, c.at, routed, &found); err != nil {
 			return err

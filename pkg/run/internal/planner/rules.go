@@ -54,6 +54,7 @@ var (
 	// This phase is judged for each create, update and replacement.
 	ofEachChange = phase[routedChange]{
 		{code: "no_provider", in: deploy, judge: pure(routedChange.checkRoute)},
+		{code: "attribute_unreadable", in: deploy, judge: pure(routedChange.checkNewAttributes)},
 		{code: "own_stack", in: deploy, lenient: true, judge: pure(routedChange.checkOwnStack)},
 		{code: "immutable_property", in: deploy, lenient: true, judge: pure(routedChange.checkImmutableProperties)},
 		{code: "cloud_control_limit", in: deploy, judge: pure(routedChange.checkCloudControl)},

@@ -206,6 +206,7 @@ func (c *planning) planRollback(ctx context.Context, from *origins) error {
 	if passed.Of == "" { // otherwise the secrets of the run are still known
 		c.diags = problems
 	}
+	c.diags = append(c.diags, c.coverReplay(ctx, types, replay)...)
 	if err := c.setRestoredValues(ctx, &p.file, c.stack, replay, passed.Of); err != nil {
 		return err
 	}

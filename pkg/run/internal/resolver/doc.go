@@ -21,6 +21,7 @@
 //   - facts.go: FactSet, Gather and the interfaces to the account.
 //   - parameters.go, conditions.go: which value each parameter gets, and conditions that depend on secret or unknown parameters.
 //   - lookups.go, types.go: SSM parameters, the attributes for Rules, and registered resource types.
+//   - schemas.go: extending the embedded schemas from the registry, and the errors without it.
 //   - references.go: which exports and outputs a stack can see. references_external.go reads external stacks, and references_secret.go
 //     reads secret outputs.
 //   - references_stored.go, placeholder.go: recovering the deployed value of a reference that is out of scope.

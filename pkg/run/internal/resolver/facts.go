@@ -118,7 +118,7 @@ type FactSet struct {
 	OmittedZones map[string][]string `json:"omittedZones,omitempty"`
 	// Outside has the known values that were read from outside the stack.
 	Outside restore.Outside `json:"outside,omitempty"`
-	// Types are the resource types that only the registry of the account describes.
+	// Types has the schemas that were read from the account's registry. Schemas adds to it while the stack is planned.
 	Types schema.Registered `json:"types,omitempty"`
 
 	// clear has the values of the NoEcho parameters and of the secrets from other stacks. Given has the other parameters, as the strings

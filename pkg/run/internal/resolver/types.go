@@ -57,7 +57,7 @@ func describe(ctx context.Context, source Registry, in runlog.StackRef, name str
 		d := &diag.Diagnostic{
 			Code:    "unknown_resource_type",
 			Summary: "unknown resource type " + name + ", and it can't be looked up in the account's registry", Detail: err.Error(),
-			Next: "Correct the type, or allow cloudformation:DescribeType for the role that deploys the stack.",
+			Next: "Correct the type, or allow " + describeType + ".",
 		}
 		if near := schema.Suggest(name); len(near) > 0 {
 			d.Detail += "; did you mean " + strings.Join(near, " or ") + "?"

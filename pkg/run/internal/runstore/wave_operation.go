@@ -73,7 +73,7 @@ type OperationInput struct {
 	Preview bool `json:"preview,omitempty"`
 	// PolicyWritten is set for a nested stack, whose run inherits it.
 	PolicyWritten time.Time `json:"policyWritten,omitzero"`
-	// Schema describes a type that only the account knows.
+	// Schema is set if the plan has read the type from the account's registry.
 	Schema *schema.Type `json:"schema,omitempty"`
 	// Before is the resource's current entry in the state. It is absent for a create.
 	Before json.RawMessage `json:"before,omitempty"`

@@ -11,6 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
 	"github.com/slipway-cdk/slipway/internal/model/ownstack"
 	"github.com/slipway-cdk/slipway/internal/model/physical"
+	"github.com/slipway-cdk/slipway/internal/model/schemacache"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/format"
@@ -199,7 +200,8 @@ func (s *StackTurn) resolve(ctx context.Context, planned plan.Operation, link bo
 	if !mustRun && !mustReplace(s.Ops[planned.ID]) {
 		in.Operation = reassessed(diff.UnderUpdatePolicy(t, res, resolver), planned, before, compared)
 	}
-	if in.Operation.Action == plan.ActionRecord && ownstack.LacksAttributes(t, before, in.WantAttributes) {
+	lacksAttributes := ownstack.LacksAttributes(t, before, in.WantAttributes) || schemacache.LacksAttributes(in.Schema, before, in.WantAttributes)
+	if in.Operation.Action == plan.ActionRecord && lacksAttributes {
 		in.Operation.Action = plan.ActionUpdate
 	}
 	if err := s.resendStale(ctx, planned, &in, before); err != nil {

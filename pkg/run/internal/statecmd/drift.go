@@ -144,7 +144,7 @@ func (c *driftCheck) checkStack(ctx context.Context, st *Stack) (done bool, err 
 	if at.Done {
 		return true, nil
 	}
-	all := subjects(st.Working.Record)
+	all := c.subjectsOf(ctx, st)
 	for ids := range slices.Chunk(slices.DeleteFunc(slices.Sorted(maps.Keys(all)), func(id string) bool { return id <= at.After }), driftBatchSize) {
 		if c.outOfTime() {
 			return false, nil

@@ -2,12 +2,14 @@ package statecmd
 
 import (
 	"context"
+	"maps"
 	"slices"
 	"sync"
 
 	"github.com/slipway-cdk/slipway/internal/core/drift"
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
 	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/schema"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
@@ -33,6 +35,20 @@ func (l observation) unchecked(why string) observation {
 func (l observation) mayBeAttached() bool {
 	return slices.ContainsFunc(drift.Properties(l.Differences), drift.MayBeAttached) ||
 		slices.ContainsFunc(l.gaps, func(g drift.Gap) bool { return g.Recordable && drift.MayBeAttached(g.Property) })
+}
+
+// subjectsOf returns the subjects of a stack, with the schemas that their properties need.
+func (c *driftCheck) subjectsOf(ctx context.Context, st *Stack) map[string]drift.Subject {
+	if st.Schemas == nil {
+		st.Schemas = schema.Registered{}
+		deployed := slices.Collect(maps.Values(st.Working.Record.Resources))
+		c.Note(c.Planner.Facts.Schemas(c.Request, st.StackRef, st.Schemas).Cover(st.Context(ctx), deployed).InStack(st.Name)...)
+	}
+	all := subjects(st.Working.Record)
+	for id, subject := range all {
+		all[id] = subject.Extended(st.Schemas[subject.ResourceType])
+	}
+	return all
 }
 
 // subjects returns the resources of a state by logical ID. It leaves out nested stacks, which are checked separately.

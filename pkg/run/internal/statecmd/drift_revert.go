@@ -13,6 +13,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/core/drift"
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
+	"github.com/slipway-cdk/slipway/internal/model/schemacache"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -55,7 +56,7 @@ func (c *driftCheck) revertAll(ctx context.Context) error {
 			return err
 		}
 		if all[st] == nil {
-			all[st] = subjects(st.Working.Record)
+			all[st] = c.subjectsOf(ctx, st)
 		}
 		f := &of.Resources[r.Finding]
 		if wait := c.step(ctx, st, r, f, all[st][f.LogicalID]); wait > 0 {
@@ -115,7 +116,7 @@ func (c *driftCheck) step(ctx context.Context, st *Stack, r *revert, f *tasks.Fi
 
 // send starts the update or polls it. The update's secrets are in plaintext only inside this function.
 func (c *driftCheck) send(ctx context.Context, st *Stack, r *revert, id string, recorded *state.Resource) (provider.Progress, error) {
-	p, req, err := st.Call(id, recorded)
+	p, req, err := st.callFor(id, recorded, schemacache.Unhandled(st.Schemas[recorded.ResourceType], recorded.Properties))
 	if err != nil {
 		return provider.Progress{}, err
 	}

@@ -19,6 +19,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/schema"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
@@ -33,6 +34,8 @@ type Stack struct {
 	Remove bool
 	// Damage is the reason why the state can't be read. If it is set, Working is empty.
 	Damage error
+	// Schemas has the schemas that the task has read from the registry of the stack's account.
+	Schemas schema.Registered
 
 	session *Session
 	events  []runlog.Event
@@ -185,13 +188,19 @@ func (st *Stack) RequireIdle(ctx context.Context) error {
 
 // Call returns the provider of a resource in the state, and a request for that resource. The provider's responses are not redacted.
 func (st *Stack) Call(id string, r *state.Resource) (provider.Provider, provider.Request, error) {
-	p, _, err := st.session.Planner.Providers.For(r.ResourceType, provider.Route(r.ProvisionedBy), nil)
+	return st.callFor(id, r, nil)
+}
+
+// callFor is like Call, for a provider that can send the given properties.
+func (st *Stack) callFor(id string, r *state.Resource, given []string) (provider.Provider, provider.Request, error) {
+	all, t := st.session.Planner.Providers, st.Schemas[r.ResourceType]
+	p, route, err := all.For(r.ResourceType, provider.Route(r.ProvisionedBy), given)
 	if err != nil {
 		err = &provider.Error{Kind: provider.KindUnsupported, Message: err.Error()}
 	}
-	return p, provider.Request{
+	return workingstate.ReadingAdditions(all, t, p, route), provider.Request{
 		Stack: st.Name, Region: st.Region, Account: st.Account, LogicalID: id, Type: r.ResourceType,
-		PhysicalID: r.PhysicalID, Previous: r.Properties, Attributes: r.Attributes,
+		PhysicalID: r.PhysicalID, Previous: r.Properties, Attributes: r.Attributes, Registered: t,
 	}, err
 }
 

@@ -47,7 +47,7 @@ func (c *collector) stack() {
 		need(anywhere(), "cloudformation:ListExports")
 	}
 	if c.PrivateTypes {
-		need(anywhere(), "cloudformation:DescribeType")
+		need(anywhere(), "cloudformation:DescribeType", "cloudformation:GetResource") // The latter reads a new attribute.
 	}
 	if c.Macros {
 		need(c.stacks("cdkd-macro-expand-*"), "cloudformation:CreateChangeSet", "cloudformation:DeleteStack", "cloudformation:DescribeChangeSet", "cloudformation:GetTemplate")
