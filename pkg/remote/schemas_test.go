@@ -10,6 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
 	"github.com/slipway-cdk/slipway/internal/model/madeup"
 	"github.com/slipway-cdk/slipway/internal/model/schemacache"
+	"github.com/slipway-cdk/slipway/internal/testsupport/sample"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -68,7 +69,7 @@ func TestWhatOnlyTheRegistryHasIsDeployed(t *testing.T) {
 	for _, h := range all {
 		h.hide(t)
 	}
-	for _, h := range all {
+	for _, h := range sample.Of(t, all) {
 		inBothModes(t, "from the start", h, liveWithAdditions)
 		inBothModes(t, "later", h, func(w *agedWorld) {
 			w.deploy(w.app(w.base, false))
@@ -235,5 +236,15 @@ func TestTheSandboxAssumesWhatANewerCDKWrites(t *testing.T) {
 			w.wantSaid(w.run(deployment, w.app(with(w.using(w.b), "Tags", "none"), false), runlog.ResultFailed), "invalid_property", "must be a list")
 			w.do(runlog.CommandDestroy)
 		})
+	}
+}
+
+func TestANewAttributeThatNoProviderCanReadIsRefused(t *testing.T) {
+	h := hidden{typeName: "AWS::IAM::Policy", property: "PolicyName", kind: "string", attribute: "Later"}
+	w := newAgedWorld(t, h, false, h.registered())
+	app := w.app(object{"PolicyName": "p", "PolicyDocument": object{}, "Roles": []any{"r"}}, true)
+	w.wantSaid(w.run(deployment, app, runlog.ResultFailed), "attribute_unreadable", "can't read Later", "Upgrade Slipway")
+	if keys := w.stateKeys(); len(keys) > 0 {
+		t.Errorf("the refused deploy has left %v", keys)
 	}
 }

@@ -4,10 +4,13 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httptest"
+	"sync/atomic"
 	"testing"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/credentials"
+
+	"github.com/slipway-cdk/slipway/pkg/clock"
 )
 
 func TestATypeIsLookedUpInTheAccountsRegistry(t *testing.T) {
@@ -30,5 +33,23 @@ func TestATypeIsLookedUpInTheAccountsRegistry(t *testing.T) {
 		if string(got) != want || (err != nil) != (response == "AccessDenied") {
 			t.Errorf("%s: got %q, %v; want %q, and an error only for AccessDenied", response, got, err, want)
 		}
+	}
+}
+
+func TestAThrottledRegistryIsAskedAgain(t *testing.T) {
+	var requests atomic.Int32
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		if requests.Add(1) < 5 {
+			http.Error(w, "<ErrorResponse><Error><Code>Throttling</Code></Error></ErrorResponse>", http.StatusBadRequest)
+			return
+		}
+		fmt.Fprint(w, "<R><DescribeTypeResult><Schema>{}</Schema></DescribeTypeResult></R>")
+	}))
+	defer server.Close()
+	f := facts{&Accounts{Own: "111122223333", Clock: clock.Scaled{}, Base: aws.Config{
+		BaseEndpoint: &server.URL, Credentials: credentials.NewStaticCredentialsProvider("id", "secret", ""), RetryMaxAttempts: 1,
+	}}}
+	if got, err := f.TypeSchema(t.Context(), "111122223333", "eu-west-1", "AWS::SQS::Queue"); string(got) != "{}" || err != nil {
+		t.Errorf("got %q, %v", got, err)
 	}
 }

@@ -117,10 +117,12 @@ func (x extension) property(ours, theirs *schema.Property) *schema.Property {
 func (x extension) union(ours, theirs *schema.Property) *schema.Property {
 	p := *ours
 	p.Alternatives = slices.Clone(ours.Alternatives)
-	best, most := -1, 0
+	best := -1
+	most := 0
 	for i, alternative := range p.Alternatives {
 		if n := x.likeness(alternative, theirs); n > most {
-			best, most = i, n
+			best = i
+			most = n
 		}
 	}
 	switch {
@@ -137,7 +139,8 @@ func (x extension) likeness(ours, theirs *schema.Property) (n int) {
 	if !sameKind(ours, theirs) {
 		return 0
 	}
-	a, b := x.t.Definitions[ours.Ref], x.registry.Definitions[theirs.Ref]
+	a := x.t.Definitions[ours.Ref]
+	b := x.registry.Definitions[theirs.Ref]
 	if a == nil || b == nil {
 		return 1
 	}

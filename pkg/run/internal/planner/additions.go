@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/model/ownstack"
 	"github.com/slipway-cdk/slipway/internal/model/schemacache"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan"
@@ -48,10 +49,14 @@ func (c routedChange) checkNewAttributes() diag.Diagnostics {
 	if len(names) == 0 {
 		return nil
 	}
+	next := "Upgrade Slipway."
+	if ownstack.Eligible(t.Name) {
+		next = "Upgrade Slipway, or pass --cloudformation " + t.Name + " for a resource that does not exist yet."
+	}
 	return diag.Diagnostics{{
 		Severity: diag.Error, Summary: "Slipway can't read " + strings.Join(names, ", ") + " of " + t.Name,
 		Detail: "the attribute is newer than Slipway's schemas of " + schemacache.Date() + ", and Cloud Control does not support the type",
-		Next:   "Upgrade Slipway, or pass --cloudformation " + t.Name + ".",
+		Next:   next,
 	}}
 }
 

@@ -173,7 +173,8 @@ func (s *Schemas) Explain(m schemacache.Miss, d diag.Diagnostic) diag.Diagnostic
 	}
 	read := s.reads[m.Type]
 	isName := m.Kind == schemacache.Property || m.Kind == schemacache.Attribute
-	why, remedy := mayBeNewer(m), "upgrade Slipway"
+	why := mayBeNewer(m)
+	remedy := "upgrade Slipway"
 	switch {
 	case read.found && isName && !s.lookups.Simulated:
 		d.Detail = strings.TrimSuffix("the registry of "+s.stack.Region+" does not have it either; "+d.Detail, "; ")

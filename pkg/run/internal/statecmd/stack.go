@@ -193,7 +193,8 @@ func (st *Stack) Call(id string, r *state.Resource) (provider.Provider, provider
 
 // callFor is like Call, for a provider that can send the given properties.
 func (st *Stack) callFor(id string, r *state.Resource, given []string) (provider.Provider, provider.Request, error) {
-	all, t := st.session.Planner.Providers, st.Schemas[r.ResourceType]
+	all := st.session.Planner.Providers
+	t := st.Schemas[r.ResourceType]
 	p, route, err := all.For(r.ResourceType, provider.Route(r.ProvisionedBy), given)
 	if err != nil {
 		err = &provider.Error{Kind: provider.KindUnsupported, Message: err.Error()}

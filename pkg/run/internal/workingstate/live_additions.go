@@ -84,7 +84,8 @@ func (a additionsReader) result(ctx context.Context, req provider.Request, progr
 	again := provider.Retryable(err) || provider.IsNotFound(err)
 	switch {
 	case err == nil:
-		progress.Observed, progress.Attributes = found.Properties, found.Attributes
+		progress.Observed = found.Properties
+		progress.Attributes = found.Attributes
 		return progress, nil
 	case req.Undoing && !again: // The resource is restored, and the next deploy reads the attributes.
 		return progress, nil
@@ -108,7 +109,8 @@ func (a additionsReader) complete(ctx context.Context, req provider.Request, fou
 	}
 	if !provider.SharesID(req.Type) {
 		known := req
-		known.Previous, known.Attributes = collections.Merge(found.Properties, req.Previous, req.Properties), found.Attributes
+		known.Previous = collections.Merge(found.Properties, req.Previous, req.Properties)
+		known.Attributes = found.Attributes
 		if req.PhysicalID = physical.CloudControlID(known); req.PhysicalID == "" {
 			return errors.New("the state does not have the identifier that Cloud Control needs for " + req.Type)
 		}
