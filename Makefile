@@ -162,6 +162,10 @@ test-console: build .cache/standin $(CONSOLE)/node_modules ## drive the console 
 test-images: ## build images with podman, publish them and their archives to a registry, and pull them; needs podman, docker-registry, bzip2, xz and zstd
 	SLIPWAY_TEST_PODMAN=1 $(GO_TEST) -count=1 -v -run '^TestPodman' ./pkg/image
 
+.PHONY: test-synthesis
+test-synthesis: ## compare what deploy and watch synthesize with cdk synth: with tsx, ts-node and JavaScript, with and without esbuild's install script
+	SLIPWAY_TEST_NPM=1 $(GO_TEST) -count=1 -v -run '^TestTheShortcutsChangeNoTemplateOrAsset$$' ./pkg/synth
+
 .PHONY: test-launcher
 test-launcher: ## install the npm packages with a script as their program, and check the launcher's arguments, signals and exit codes
 	node --test cli/packaging/npm/packages.test.mjs
@@ -284,7 +288,8 @@ bench-init: ## measure how long the functions take to start, beside one that doe
 
 bench-peer: build $(DEMO_APP)/node_modules ## measure deploys and edits on an emulator, beside CDKD=FILE (cdkd), CDK=FILE (the CDK CLI) and BEFORE=FILE (another slipway); CASE=stack, edit, source, init, trips, assets, stacks or apis
 	pkg/emulators/python.sh
-	$(GO) run ./internal/tools/benchpeer -slipway $(BIN) -cdkd '$(CDKD)' -cdk '$(CDK)' -before '$(BEFORE)' -case '$(CASE)' -rounds $(ROUNDS)
+	$(GO) run ./internal/tools/benchpeer -slipway $(BIN) -cdkd '$(CDKD)' -cdk '$(CDK)' -before '$(BEFORE)' -case '$(CASE)' -rounds $(ROUNDS) \
+		-modules '$(MODULES)' $(if $(filter watch,$(ONLY)),-watch)
 
 bench-plane: ## measure deploys through a model of the control plane, in virtual time; ROUNDS=N; ONLY=REGEXP; docs/maintainers/performance.md
 	$(GO) run -tags lambda.norpc ./internal/tools/benchplane -rounds $(ROUNDS) -only '$(ONLY)'

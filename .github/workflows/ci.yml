@@ -76,6 +76,7 @@ jobs:
           - test-everyday SAMPLE=1
           - test-newest-cdk SAMPLE=1
           - test-apps
+          - test-synthesis
           - test-install
           - test-upgrade
           - test-kill

@@ -60,8 +60,11 @@ func redeploy(ctx context.Context, inv *invocation, f *deployFlags, args []strin
 		}}
 	}
 	defer changes.Close() //nolint:errcheck // a failure to close the file watcher loses no data
+	var standby synth.Standby
+	defer standby.Close()
 	if !ready {
 		inv.app.IgnoreOwnOutput(changes.Pending)
+		inv.app.UseStandby(&standby)
 	}
 	var logs *watchedLogs
 	if f.Logs && !f.NoLogs && !f.change.DryRun {
@@ -81,6 +84,7 @@ func redeploy(ctx context.Context, inv *invocation, f *deployFlags, args []strin
 			}
 		}
 		inv.global.assembly.Release()
+		standby.Prepare()
 		inv.streams.Notice("%s", waiting)
 		waiting = "Waiting for a change."
 		stop := logs.show(ctx)

@@ -36,8 +36,8 @@ type section struct {
 	CloudFormation []string `json:"cloudFormation,omitempty"`
 	// StackNameTag is the key of a tag that every resource gets, with the name of its stack as the value.
 	StackNameTag string `json:"stackNameTag,omitempty"`
-	// AlwaysUseNpx turns off a speed-up. Normally, if the app calls npx for a locally installed program, the program is started directly.
-	// With AlwaysUseNpx, every such call goes through the real npx.
+	// AlwaysUseNpx turns off the shortcuts that start the app and its programs sooner. Every call of npx then goes through the real npx,
+	// esbuild starts through its launcher, and `slipway watch` starts no process before a file is saved.
 	AlwaysUseNpx bool `json:"alwaysUseNpx,omitempty"`
 	// Group is the default value of the --group flag, for `slipway deploy` and `slipway diff`.
 	Group string `json:"group,omitempty"`

@@ -74,6 +74,8 @@ type Options struct {
 	// Needed selects the stacks whose assets the caller needs. The CDK app may then skip bundling for the other stacks. That leaves an
 	// incomplete cloud assembly on disk, which a later call of assembly.Read would reject. If Needed is nil, all assets are bundled.
 	Needed func(*assembly.Assembly) ([]*assembly.Stack, error)
+	// Standby keeps the app's next process ready between calls of Run. It may be nil.
+	Standby *Standby
 }
 
 // Lookup performs context lookups. *lookup.Registry implements it.
@@ -107,9 +109,10 @@ func Run(ctx context.Context, opts Options) (*assembly.Assembly, error) {
 	if opts.Identify != nil && (opts.Account == "" || s.region == "") {
 		account, region := opts.Identify(ctx)
 		s.opts.Account, s.region = cmp.Or(opts.Account, account), cmp.Or(s.region, region)
+		s.opts.Region = s.region
 	}
 	if build := cmp.Or(opts.Build, string(s.context.command.Build)); strings.TrimSpace(build) != "" {
-		if err := s.exec(ctx, "build", build); err != nil {
+		if err := s.exec(ctx, "build", build, nil); err != nil {
 			return nil, err
 		}
 	}
@@ -226,7 +229,7 @@ func (s *session) runOnce(ctx context.Context) (*assembly.Assembly, error) {
 	report := filepath.Join(s.outDir, validationReport)
 	oldManifest := fingerprint(manifest)
 	oldReport := fingerprint(report)
-	if err := s.exec(ctx, "app", s.app); err != nil {
+	if err := s.exec(ctx, "app", s.app, s.opts.Standby); err != nil {
 		return nil, err
 	}
 	// Don't mistake the manifest of an earlier synthesis for a new one.

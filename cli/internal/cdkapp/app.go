@@ -43,6 +43,8 @@ type App struct {
 	// ownOutput detects files that the CDK app itself writes, so that they don't trigger another deploy. It is set only while the watch
 	// command runs an app.
 	ownOutput *ownOutput
+	// standby keeps the app's next process ready. It is set only while the watch command runs an app.
+	standby *synth.Standby
 	// advised is true once the user was told how to speed up the app.
 	advised bool
 }
@@ -83,6 +85,7 @@ func (app *App) synthesize(ctx context.Context, plane Plane, a Flags) (*assembly
 		return synth.Run(ctx, opts)
 	}
 	opts.Output = app.Lease.Dir
+	opts.Standby = app.standby
 	run := func() (*assembly.Assembly, error) { return app.runApp(ctx, command, opts, a.Meanwhile) }
 	var asm *assembly.Assembly
 	if app.ownOutput != nil {
@@ -95,6 +98,9 @@ func (app *App) synthesize(ctx context.Context, plane Plane, a Flags) (*assembly
 	}
 	return asm, app.Lease.Written()
 }
+
+// UseStandby makes each synthesis use the process that the caller has prepared, for the watch command.
+func (app *App) UseStandby(standby *synth.Standby) { app.standby = standby }
 
 // lockAssembly locks the directory of the app's assembly until the command ends. ready is true if the assembly is only read.
 // leaves is Flags.LeavesAssembly.

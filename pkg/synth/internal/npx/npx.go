@@ -5,7 +5,8 @@
 // name the program without a path or version. And it must be made in the app's directory, or in an npm package that contains the app. The
 // script forwards all other calls to the real npx.
 //
-// The script sets PATH and the npm_package_* variables as npm does, because apps put those values into templates.
+// The script sets PATH and the npm_package_* variables as npm does, because apps put those values into templates. If the local esbuild is
+// only a launcher, the script starts esbuild's native program, which saves a start of Node.js for each function.
 package npx
 
 import (
@@ -30,9 +31,9 @@ import (
 var script []byte
 
 // Forward returns the environment variables for a CDK app in workDir. It writes a faster stand-in for npx, a shell script, and puts it
-// first on PATH. Call the returned cleanup function after the app has exited. If the script would not help or can't be written, the
-// environment is unchanged.
-func Forward(workDir string, env []string) (_ []string, remove func()) {
+// first on PATH. The script is below tempDir, or in the system's temporary directory if that is empty. Call the returned cleanup function
+// after the app has exited. If the script would not help or can't be written, the environment is unchanged.
+func Forward(workDir, tempDir string, env []string) (_ []string, remove func()) {
 	vars := map[string]string{}
 	for _, entry := range env {
 		name, value, _ := strings.Cut(entry, "=")
@@ -46,12 +47,13 @@ func Forward(workDir string, env []string) (_ []string, remove func()) {
 	if cases == "" {
 		return env, func() {}
 	}
-	dir, err := os.MkdirTemp("", "slipway-npx-")
+	dir, err := os.MkdirTemp(tempDir, "slipway-npx-")
 	if err != nil {
 		return env, func() {}
 	}
 	remove = func() { os.RemoveAll(dir) }
-	packages := "enter_package() {\ncase $1 in\n" + cases + "*) return 1 ;;\nesac\n}\n"
+	packages := "enter_package() {\ncase $1 in\n" + cases + "*) return 1 ;;\nesac\n}\n" +
+		"find_esbuild() {\ncase $1 in\n" + esbuildCases(workDir) + "*) return 1 ;;\nesac\n}\n"
 	err = errors.Join(os.WriteFile(filepath.Join(dir, "packages"), []byte(packages), 0o600), os.WriteFile(filepath.Join(dir, "npx"), script, 0o700))
 	if err != nil || !filepath.IsAbs(dir) || strings.Contains(dir, ":") {
 		return env, remove

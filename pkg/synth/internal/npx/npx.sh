@@ -2,6 +2,12 @@
 # Slipway puts this npx first in the PATH of a CDK app. It starts a locally installed program without starting npm.
 own=${0%/*}
 
+# esbuild_is_unchanged fails if esbuild was installed again after Slipway compared the versions of its launcher and its native program.
+# shellcheck disable=SC2154,SC3013 # find_esbuild sets the variables. Every sh has -ef and -nt, and POSIX has had them since 2024.
+esbuild_is_unchanged() {
+	[ -x "$native" ] && [ "$found/esbuild" -ef "$launcher" ] && ! [ "$launcher" -nt "$0" ] && ! [ "$native" -nt "$0" ]
+}
+
 # forward replaces this process with the program, or returns if the real npx has to decide.
 forward() {
 	if [ "$1" = --no-install ]; then shift; fi
@@ -25,6 +31,10 @@ forward() {
 	. "$own/packages"
 	enter_package "$here" "$1" || return
 	export PATH="$found:$bins$PATH" INIT_CWD="$here" npm_command=exec npm_lifecycle_event=npx
+	if [ -z "$ESBUILD_BINARY_PATH" ] && find_esbuild "$found/$1" && esbuild_is_unchanged; then
+		shift
+		exec "$native" "$@"
+	fi
 	exec "$@"
 }
 forward "$@"

@@ -1,0 +1,121 @@
+//go:build unix
+
+package synth
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
+)
+
+// probe is a module that says whether its process had loaded the library before the app.
+const probe = `
+const script = Object.values(require.cache).find((module) => module.filename.endsWith("/standby.cjs"));
+if (script?.children.length > 0) console.log("the library was loaded early");
+`
+
+// TestTheShortcutsChangeNoTemplateOrAsset installs the CDK from the npm registry. `make test-synthesis` runs it.
+func TestTheShortcutsChangeNoTemplateOrAsset(t *testing.T) {
+	if os.Getenv("SLIPWAY_TEST_NPM") == "" {
+		t.Skip("make test-synthesis runs this test")
+	}
+	examples := filepath.Join(testfiles.Root(t), "examples")
+	dir := t.TempDir()
+	for _, file := range []string{"package.json", "package-lock.json", "tsconfig.json", "cdk.json"} {
+		put(t, dir, file, read(t, examples, "orders", file))
+	}
+	put(t, dir, "probe.cjs", probe)
+	put(t, dir, contextFile, `{"stack": "Functions"}`)
+	// ts-node needs the JavaScript API of TypeScript 5.
+	runIn(t, dir, os.Environ(), "npm install --ignore-scripts --no-audit --no-fund --save-dev ts-node@10.9.2 typescript@5.9.3")
+	env := []string{
+		"PATH=" + os.Getenv("PATH"), "HOME=" + t.TempDir(), "AWS_REGION=eu-west-1", "AWS_EC2_METADATA_DISABLED=true", "CDK_VALIDATION=false",
+		"CDK_DISABLE_CLI_TELEMETRY=true", "CDK_DISABLE_VERSION_CHECK=true", "npm_config_offline=true", "npm_config_update_notifier=false",
+	}
+	for _, c := range []struct {
+		app           string
+		installScript bool
+	}{{"orders", false}, {"functions", false}, {"functions", true}} {
+		if c.installScript {
+			runIn(t, dir, env, "npm rebuild esbuild --ignore-scripts=false")
+		}
+		if isScript := strings.HasPrefix(read(t, dir, "node_modules/.bin/esbuild"), "#!"); isScript == c.installScript {
+			t.Fatalf("esbuild is a script: %v, want %v", isScript, !c.installScript)
+		}
+		put(t, dir, "app.ts", `import "./probe.cjs";`+"\n"+read(t, examples, c.app, "app.ts"))
+		runIn(t, dir, env, "npx esbuild app.ts --format=cjs --outfile=plain.js && npx esbuild app.ts --format=esm --outfile=plain.mjs")
+		commands := []string{"npx tsx app.ts", "npx ts-node --prefer-ts-exts app.ts", "node plain.js"}
+		if c.app == "orders" {
+			commands = append(commands, "node --import tsx app.ts")
+		} else if !c.installScript {
+			commands = append(commands, "node plain.mjs")
+		}
+		for _, command := range commands {
+			t.Run(fmt.Sprintf("%s with %s, install script %v", c.app, command, c.installScript), func(t *testing.T) {
+				compareWithCDK(t, Options{App: command, WorkDir: dir, Env: env})
+			})
+		}
+	}
+}
+
+// compareWithCDK synthesizes an app with the CDK CLI, in a new process, and in a process that has started early.
+func compareWithCDK(t *testing.T, opts Options) {
+	var output strings.Builder
+	opts.Stderr = &output
+	opts.Standby = &Standby{}
+	defer opts.Standby.Close()
+	for i := range 8 {
+		put(t, opts.WorkDir, fmt.Sprintf("handlers/%d.ts", i), fmt.Sprintf("export const handler = async (): Promise<number> => %d;", i))
+	}
+	out := filepath.Join(opts.WorkDir, DefaultOutput)
+	runIn(t, opts.WorkDir, opts.Env, "node_modules/.bin/cdk synth --quiet --no-notices --app '"+opts.App+"'")
+	want := takeAssembly(t, out)
+	for _, early := range []bool{false, true} {
+		opts.Standby.Prepare()
+		if _, err := Run(t.Context(), opts); err != nil {
+			t.Fatal(err)
+		}
+		if got := strings.Contains(output.String(), "loaded early"); got != early {
+			t.Errorf("the library was loaded early: %v, want %v\n%s", got, early, output.String())
+		}
+		if diff := cmp.Diff(want, takeAssembly(t, out)); diff != "" {
+			t.Errorf("with an early start %v, the assembly differs from that of cdk synth (-cdk +slipway):\n%s", early, diff)
+		}
+	}
+}
+
+// takeAssembly returns the templates, asset manifests and bundles of an assembly by their paths, and removes the assembly.
+func takeAssembly(t *testing.T, dir string) map[string]string {
+	t.Helper()
+	files := map[string]string{}
+	for _, pattern := range []string{"*.template.json", "*.assets.json", "asset.*/*"} {
+		matches, err := filepath.Glob(filepath.Join(dir, pattern))
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, file := range matches {
+			files[file] = read(t, file)
+		}
+	}
+	if err := os.RemoveAll(dir); err != nil || len(files) == 0 {
+		t.Fatalf("the assembly has %d files, and removing it returned %v", len(files), err)
+	}
+	return files
+}
+
+func runIn(t *testing.T, dir string, env []string, command string) {
+	t.Helper()
+	cmd := exec.CommandContext(t.Context(), "sh", "-c", command)
+	cmd.Dir = dir
+	cmd.Env = env
+	if out, err := cmd.CombinedOutput(); err != nil {
+		t.Fatalf("%s: %v\n%s", command, err, out)
+	}
+}

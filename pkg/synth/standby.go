@@ -1,0 +1,147 @@
+package synth
+
+import (
+	"context"
+	"io"
+	"reflect"
+	"slices"
+
+	"github.com/slipway-cdk/slipway/pkg/synth/internal/standby"
+)
+
+// Standby shortens the repeated synthesis of a Node.js app. Pass the same Standby to each call of Run, and call Prepare between the calls.
+// Prepare starts the app's next process, which loads the CDK's library and stops before any code of the app. Run uses that process only if
+// a new one would start in the same way and read the same files. No result is reused.
+//
+// The zero value is ready for use. It is not safe for concurrent use, and it must be closed.
+type Standby struct {
+	// last describes the last run of the app. It is nil if no process may be started early.
+	last *lastRun
+	// next is the process that waits, or nil.
+	next *standby.Process
+	// nextStart is how that process was started.
+	nextStart start
+	// unsuitable is true once the app has changed something that the library reads while it loads.
+	unsuitable bool
+}
+
+// lastRun is a run of the app whose process has reported what it loaded.
+type lastRun struct {
+	opts   Options
+	start  start
+	report standby.Report
+}
+
+// start has everything that decides how the app's process starts. Two processes are interchangeable if their starts are equal.
+type start struct {
+	launch  launch
+	command standby.Command
+	// settings has the state of the files that the shell, npm and Node.js read before the process can watch over what it reads.
+	settings map[string]string
+}
+
+// newStart returns how the app's command would start now. It returns false if the command must run as it is.
+func newStart(l launch, line string) (start, bool) {
+	if !l.shortcuts {
+		return start{}, false
+	}
+	command, ok := standby.Parse(line, l.dir, environ(l.env).get)
+	if !ok {
+		return start{}, false
+	}
+	return start{launch: l, command: command, settings: command.Settings()}, true
+}
+
+// sameProgram reports whether two starts differ at most in the app's context, which does not affect how Node.js starts.
+func (s start) sameProgram(other start) bool {
+	other.launch.context = s.launch.context
+	return reflect.DeepEqual(s, other)
+}
+
+// runner returns the function with which package standby starts the app's process.
+func (s start) runner() standby.Runner {
+	return func(ctx context.Context, line, tempDir string, env []string, out io.Writer) error {
+		l := s.launch
+		l.tempDir = tempDir
+		l.env = slices.Concat(l.env, env)
+		return l.run(ctx, line, out)
+	}
+}
+
+// Prepare starts the process for the next synthesis in the background, if the app's command allows that. It reports no errors, because the
+// next synthesis then starts a process of its own.
+func (b *Standby) Prepare() {
+	b.Close()
+	if b.last == nil {
+		return
+	}
+	s, err := newSession(b.last.opts)
+	if err != nil {
+		return
+	}
+	s.limitBundling()
+	l, err := s.launch()
+	if err != nil {
+		return
+	}
+	line, err := withNode(s.app)
+	if err != nil {
+		return
+	}
+	// The last run has shown that this command loads the script that stops the process. With other settings, the app might run at once.
+	if next, ok := newStart(l, line); ok && next.sameProgram(b.last.start) {
+		b.next = standby.Start(next.command, b.last.report, next.runner())
+		b.nextStart = next
+	}
+}
+
+// Close ends the process that waits, if there is one.
+func (b *Standby) Close() {
+	if b.next != nil {
+		b.next.Close()
+		b.next = nil
+	}
+}
+
+// run runs the app's command, and uses the process that waits if it can.
+func (b *Standby) run(ctx context.Context, opts Options, l launch, line string, out io.Writer) error {
+	defer b.Close()
+	now, ok := newStart(l, line)
+	if !ok || b.unsuitable {
+		b.last = nil
+		return l.run(ctx, line, out)
+	}
+	if now.command.Build != "" {
+		if err := l.run(ctx, now.command.Build, out); err != nil {
+			return err
+		}
+		// The build steps may have written the app's entry point or its settings.
+		rest := now.command.App
+		if now, ok = newStart(l, line); !ok {
+			b.last = nil
+			return l.run(ctx, rest, out)
+		}
+	}
+	report, err := b.runProcess(ctx, now, out)
+	switch {
+	case len(report.Library) > 0 && !b.unsuitable:
+		b.last = &lastRun{opts: opts, start: now, report: report}
+	case err == nil || b.unsuitable:
+		b.last = nil
+	}
+	// Otherwise the app has failed before it loaded the library, so the earlier run remains the best guess.
+	return err
+}
+
+// runProcess runs the last step of the app's command.
+func (b *Standby) runProcess(ctx context.Context, now start, out io.Writer) (standby.Report, error) {
+	if b.next != nil && reflect.DeepEqual(now, b.nextStart) {
+		report, resumed, err := b.next.Resume(ctx, out)
+		if ctx.Err() != nil || (resumed && !report.LoadedTooEarly) {
+			return report, err
+		}
+		b.unsuitable = report.LoadedTooEarly
+	}
+	b.Close()
+	return standby.Run(ctx, now.command, now.runner(), out)
+}
