@@ -12,7 +12,8 @@
 // BEFORE are optional.
 //
 // The "source" and "init" benchmarks measure the time from saving a file in examples/functions until Lambda has accepted the function's
-// code. They use different commands to run the app. The "trips" benchmark counts the sequential round trips that Slipway needs for the same
+// code. They use different commands to run the app. ONLY=watch leaves out their deploy commands. MODULES names other npm packages for the
+// app, such as ones whose install scripts have run. The "trips" benchmark counts the sequential round trips that Slipway needs for the same
 // app.
 //
 // The "assets" benchmark measures what a large directory asset adds to a deploy, beside CDK and BEFORE. The "stacks" benchmark deploys
@@ -89,6 +90,8 @@ func main() {
 	flag.StringVar(&b.cdk, "cdk", "", "the CDK CLI's program, a `file` for Node.js")
 	flag.StringVar(&b.before, "before", "", "a second Slipway `program` to compare with")
 	flag.StringVar(&b.calls, "calls", "", "write the requests of the case edit or trips to `file`")
+	flag.StringVar(&b.modules, "modules", "", "a node_modules `directory` for the app, instead of that of examples/orders")
+	flag.BoolVar(&b.watchOnly, "watch", false, "in the cases source and init, measure only the watch commands")
 	only := flag.String("case", "", "measure only this case: stack, edit, source, init, trips, assets, stacks or apis")
 	flag.BoolVar(&b.farOnly, "far", false, "in the case stack, skip the rounds without added latency")
 	write := flag.String("write", "", "write what cdkd took to `file`, as the new baseline")
@@ -103,8 +106,9 @@ func main() {
 type bench struct {
 	slipway, before, cdkd, cdk string
 	emulators, calls           string
+	modules                    string
 	rounds                     int
-	farOnly                    bool
+	farOnly, watchOnly         bool
 }
 
 // run measures the case with the given name, or all cases if the name is empty.

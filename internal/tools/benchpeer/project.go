@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -12,16 +13,19 @@ import (
 // functions is the number of Lambda handlers that the app in examples/functions needs.
 const functions = 8
 
-// project is a copy of examples/functions that uses the npm packages of examples/orders.
+// defaultModules has the npm packages of the projects. They are installed without their install scripts.
+const defaultModules = "examples/orders/node_modules"
+
+// project is a copy of examples/functions with a link to installed npm packages.
 type project struct {
 	dir, stack string
 	edits      int
 }
 
 // newProject creates a project with a stack of the given name. It has no cdk.json yet.
-func newProject(work, stack string) (*project, error) {
+func newProject(work, stack, modules string) (*project, error) {
 	p := &project{dir: filepath.Join(work, stack), stack: stack}
-	modules, err := filepath.Abs("examples/orders/node_modules")
+	modules, err := filepath.Abs(cmp.Or(modules, defaultModules))
 	if err != nil {
 		return nil, err
 	}

@@ -22,8 +22,14 @@ const (
 )
 
 // sourceGoals holds Slipway's target times from saving a source file until its code is deployed, as fractions of the CDK CLI's time. It is
-// keyed by command. The targets apply if the CDK app is run with tsx.
-var sourceGoals = map[string]float64{"watch": 0.25, "deploy": 0.5}
+// keyed by the app's command, and then by Slipway's. The targets apply to the default npm packages.
+var sourceGoals = map[string]map[string]float64{tsxCommand: {"watch": 0.13, "deploy": 0.35}, initCommand: {"watch": 0.17}}
+
+// sourceCases has the name of the benchmark for each command of the app.
+var sourceCases = map[string]string{tsxCommand: "source", initCommand: "init"}
+
+// typingTime is the pause before each edit under a watch command. What one tool does after its deploy then does not slow down the next.
+const typingTime = 2 * time.Second
 
 // contender is a tool being measured, with its own copy of the example project.
 type contender struct {
@@ -42,7 +48,7 @@ func (b bench) compareFromSource(ctx context.Context, s site, command string) er
 	}
 	var all []contender
 	for _, t := range tools {
-		p, err := newProject(s.work, "Source-"+t.name)
+		p, err := newProject(s.work, "Source-"+t.name, b.modules)
 		if err != nil {
 			return err
 		}
@@ -61,6 +67,9 @@ func (b bench) compareFromSource(ctx context.Context, s site, command string) er
 	s.proxy.setLatency(editLatency)
 	if err := b.measureWatches(ctx, s.proxy, all); err != nil {
 		return err
+	}
+	if b.watchOnly {
+		return b.showFromSource(all, command)
 	}
 	for range b.rounds {
 		for _, c := range all {
@@ -135,6 +144,7 @@ func (b bench) measureWatches(ctx context.Context, at *latencyProxy, all []conte
 	}
 	for range b.rounds {
 		for i, c := range all {
+			time.Sleep(typingTime)
 			at.take()
 			err := c.measure("watch", func() ([]call, error) {
 				err := c.awaitDeploy(outputs[i])
@@ -167,6 +177,9 @@ func (b bench) showFromSource(all []contender, command string) error {
 	var results []figures.Figure
 	itself := func(s float64) float64 { return s }
 	for _, how := range []string{"watch", "deploy"} {
+		if len(all[0].live[how]) == 0 {
+			continue
+		}
 		ours := middle(all[0].live[how], itself)
 		for _, c := range all {
 			if len(c.live[how]) == 0 {
@@ -174,8 +187,9 @@ func (b bench) showFromSource(all []contender, command string) error {
 			}
 			theirs := middle(c.live[how], itself)
 			fmt.Fprintf(w, "%s %s\t%.2f s\t× %.2f\n", c.name, how, theirs, ours/theirs)
-			if c.name == "cdk" && command == tsxCommand {
-				results = append(results, figures.Figure{Name: "source: times cdk " + how, Value: ours / theirs, Goal: sourceGoals[how], Tolerance: tolerance})
+			if goal := sourceGoals[command][how]; goal > 0 && c.name == "cdk" && b.modules == "" {
+				name := sourceCases[command] + ": times cdk " + how
+				results = append(results, figures.Figure{Name: name, Value: ours / theirs, Goal: goal, Tolerance: tolerance})
 			}
 		}
 	}

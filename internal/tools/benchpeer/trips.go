@@ -31,7 +31,7 @@ func (b bench) countTrips(ctx context.Context, s site) error {
 	var results []figures.Figure
 	var log bytes.Buffer
 	for _, t := range b.slipways("cdk.out") {
-		p, err := newProject(s.work, "Trips-"+t.name)
+		p, err := newProject(s.work, "Trips-"+t.name, b.modules)
 		if err != nil {
 			return err
 		}
