@@ -279,8 +279,9 @@ mutants: ## plant a fixed sample of faults in pkg/state and pkg/run, and count t
 bench: build ## measure: start-up, a 200-resource deploy, diff, stores, schema
 	$(GO) run ./internal/tools/benchlocal -slipway $(BIN) ./pkg/schema/... ./pkg/diff/... ./pkg/graph/... ./pkg/plan/... ./pkg/runlog/... ./pkg/sandbox/...
 
-bench-growth: build ## measure how processor time and memory grow with a stack, up to 10,000 resources
+bench-growth: build ## measure how processor time and memory grow with a stack, up to 10,000 resources, and with an app, up to 400 stacks
 	$(GO) run ./internal/tools/benchlocal -slipway $(BIN) -growth
+	$(GO) run ./internal/tools/benchlocal -slipway $(BIN) -stacks -rounds 3
 
 bench-init: ## measure how long the functions take to start, beside one that does nothing
 	$(GO) run ./functions/pack -arch $$($(GO) env GOARCH) -out .cache/bench-init

@@ -103,3 +103,31 @@ func Wide(dir string, n int) (Spec, error) {
 	}
 	return e.write(dir, 1)
 }
+
+// Importers writes n stacks of five resources, which all import a value from the first. Each version changes one resource of every stack.
+func Importers(dir string, n, version int) (Spec, error) {
+	if n < 1 {
+		return Spec{}, fmt.Errorf("an app of %d stacks is not possible", n)
+	}
+	e := entry{
+		name: fmt.Sprintf("importers-%d", n), about: fmt.Sprintf("%d stacks that import from the first", n), versions: version,
+		build: func(a *app) {
+			var shared func(by *stack) object
+			for i := range n {
+				s := a.stack(fmt.Sprintf("Stack%04d", i))
+				s.topic("News", nil)
+				s.queue("Jobs", object{"VisibilityTimeout": 30 + a.version})
+				s.logGroup("Logs", 7)
+				s.parameterOf("Address", ref("Jobs"))
+				if i == 0 {
+					shared = s.export("News", ref("News"))
+					s.parameterOf("Source", ref("News"))
+				} else {
+					s.parameterOf("Source", shared(s))
+				}
+				s.output("Queue", ref("Jobs"))
+			}
+		},
+	}
+	return e.write(dir, version)
+}

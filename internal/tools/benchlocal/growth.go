@@ -15,6 +15,17 @@ import (
 // used is the cost of a deploy: processor time in seconds, and peak memory in megabytes. The memory is 0 if the system does not report it.
 type used struct{ seconds, megabytes float64 }
 
+// deployAll deploys an app to a simulated AWS without latency, whose files are in localDir.
+func deployAll(bin, localDir string, app gen.Spec) (used, error) {
+	cmd := exec.Command(bin, "deploy", "--all", "--yes", "--local", "--local-dir", localDir, "--app", app.Dir, "--json")
+	var stderr bytes.Buffer
+	cmd.Stderr = &stderr
+	if err := cmd.Run(); err != nil {
+		return used{}, fmt.Errorf("deploying %s: %w\n%s", app.About, err, stderr.String())
+	}
+	return used{processorSeconds(cmd), peak(cmd.ProcessState)}, nil
+}
+
 // grow deploys stacks of growing size to a simulated AWS without latency. It compares their processor time and memory, as medians of
 // several rounds.
 func grow(bin, work string, rounds int) error {
@@ -27,13 +38,7 @@ func grow(bin, work string, rounds int) error {
 		if err != nil {
 			return used{}, err
 		}
-		cmd := exec.Command(bin, "deploy", "--all", "--yes", "--local", "--local-dir", filepath.Join(dir, "state"), "--app", spec.Dir, "--json")
-		var stderr bytes.Buffer
-		cmd.Stderr = &stderr
-		if err := cmd.Run(); err != nil {
-			return used{}, fmt.Errorf("deploying %d resources: %w\n%s", n, err, stderr.String())
-		}
-		return used{processorSeconds(cmd), peak(cmd.ProcessState)}, nil
+		return deployAll(bin, filepath.Join(dir, "state"), spec)
 	}
 	stacks := []struct {
 		write func(string, int) (gen.Spec, error)

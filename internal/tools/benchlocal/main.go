@@ -1,7 +1,7 @@
 // Command benchlocal measures how long the CLI takes to start, and to deploy, redeploy and destroy a stack of 200 resources in a sandbox
 // without latency. Each measurement runs the CLI as a separate process. The command prints the median and the slowest round, and the
 // project's goal if there is one. It then runs the Go benchmarks of the packages given as arguments. With -growth, it instead measures how
-// the cost of a deploy grows with the size of the stack.
+// the cost of a deploy grows with the size of the stack, and with -stacks how it grows with the number of stacks.
 //
 // The command exits with status 1 if memory use, allocations or a ratio of processor times has regressed. Such a ratio is reliable even on
 // a busy machine. `make bench` and `make bench-growth` run this command.
@@ -26,6 +26,7 @@ func main() {
 	slipway := flag.String("slipway", "bin/slipway", "the command to measure")
 	rounds := flag.Int("rounds", 5, "rounds of the deploy; the start is measured four times as often")
 	growth := flag.Bool("growth", false, "measure how the cost of a deploy grows with its stack")
+	stacks := flag.Bool("stacks", false, "measure how the cost of a deploy grows with the number of its stacks")
 	reference := flag.Bool("reference", false, "only do the fixed work that processor times are compared with")
 	flag.Parse()
 	if *reference {
@@ -39,6 +40,9 @@ func main() {
 		}
 		if *growth {
 			return grow(bin, work, *rounds)
+		}
+		if *stacks {
+			return growStacks(bin, work, *rounds)
 		}
 		return run(bin, work, *rounds, flag.Args())
 	})
