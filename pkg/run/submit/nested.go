@@ -19,14 +19,13 @@ import (
 const maxNested = 2500
 
 // nestedTemplates stores the templates of the stacks nested in s, at all depths.
-func (d Desk) nestedTemplates(ctx context.Context, root string, asm *assembly.Assembly, s *assembly.Stack, to assetstore.Redirect, assets assetname.Set) (map[string]run.NestedTemplate, error) {
-	w := nestedWalk{desk: d, root: root, asm: asm, stack: s, to: to, assets: assets}
+func nestedTemplates(ctx context.Context, writer *templateWriter, asm *assembly.Assembly, s *assembly.Stack, to assetstore.Redirect, assets assetname.Set) (map[string]run.NestedTemplate, error) {
+	w := nestedWalk{writer: writer, asm: asm, stack: s, to: to, assets: assets}
 	return w.store(ctx, s.Name, s.NestedTemplates, nil)
 }
 
 type nestedWalk struct {
-	desk   Desk
-	root   string
+	writer *templateWriter
 	asm    *assembly.Assembly
 	stack  *assembly.Stack
 	to     assetstore.Redirect
@@ -67,7 +66,7 @@ func (w *nestedWalk) store(ctx context.Context, parent string, paths map[string]
 			return nil, diag.From(err).InStack(parent + "/" + id)
 		}
 		var n run.NestedTemplate
-		if n.TemplateKey, n.Defaults, err = w.desk.Engine.KeepSealed(ctx, w.root, body, "template of "+what); err != nil {
+		if n.TemplateKey, n.Defaults, err = w.writer.keep(ctx, body, "template of "+what); err != nil {
 			return nil, err
 		}
 		if n.Nested, err = w.store(ctx, parent+"/"+id, inner, append(slices.Clone(outer), path)); err != nil {

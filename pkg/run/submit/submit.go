@@ -86,6 +86,8 @@ func (d Desk) Prepare(ctx context.Context, asm *assembly.Assembly, stacks []*ass
 		return req, nil
 	}
 	defer d.prefetchDestinations(ctx, req)()
+	writer := newTemplateWriter(d.Engine, req.RunID)
+	defer writer.wait() //nolint:errcheck // only a return with another error leaves writes to wait for
 	app := d.appAssets(asm, stacks)
 	var templates []string
 	for i, s := range stacks {
@@ -94,10 +96,10 @@ func (d Desk) Prepare(ctx context.Context, asm *assembly.Assembly, stacks []*ass
 			continue // The stack has left the app, or all its resources have.
 		}
 		req.Stacks[i].AssetNames = d.usableAssets(s, req.Stacks[i].Parameters, app)
-		if req.Stacks[i].TemplateKey, req.Stacks[i].Defaults, err = d.Engine.KeepSealed(ctx, req.RunID, s.Template, "template of stack "+s.Name); err != nil {
+		if req.Stacks[i].TemplateKey, req.Stacks[i].Defaults, err = writer.keep(ctx, s.Template, "template of stack "+s.Name); err != nil {
 			return req, err
 		}
-		if req.Stacks[i].Nested, err = d.nestedTemplates(ctx, req.RunID, asm, s, redirects[i].Redirect, app); err != nil {
+		if req.Stacks[i].Nested, err = nestedTemplates(ctx, writer, asm, s, redirects[i].Redirect, app); err != nil {
 			return req, err
 		}
 		templates = append(templates, req.Stacks[i].TemplateKey) // the key has the digest of the template without its secrets
@@ -106,6 +108,9 @@ func (d Desk) Prepare(ctx context.Context, asm *assembly.Assembly, stacks []*ass
 		d.listAssetUses(&req, asm, stacks, redirects)
 	}
 	req.Audit.Assembly = runstore.Digest(templates...)
+	if err := writer.wait(); err != nil {
+		return req, err
+	}
 	if asm != nil {
 		req.Links = stacklinks.Of(asm.Stacks, d.Place)
 	}

@@ -35,7 +35,7 @@ func TemplateObject(ctx context.Context, s objectstore.Store, key string) (objec
 // KeepTemplate stores a template under its digest, unless it exists, and returns its key. what describes the template in an error, for
 // example "template of stack Web".
 func KeepTemplate(ctx context.Context, s objectstore.Store, body []byte, what string) (string, error) {
-	key := keyOf(body)
+	key := KeyOfTemplate(body)
 	_, err := s.Put(ctx, key, body, objectstore.Condition{IfNoneMatch: true})
 	if err != nil && !errors.Is(err, objectstore.ErrPrecondition) {
 		return "", fmt.Errorf("storing the %s: %w", what, err)
@@ -48,10 +48,11 @@ func EncodeTemplate(t *template.Template) (body []byte, key string, err error) {
 	if body, err = t.Encode(); err != nil {
 		return nil, "", fmt.Errorf("writing out the expanded template: %w", err)
 	}
-	return body, keyOf(body), nil
+	return body, KeyOfTemplate(body), nil
 }
 
-func keyOf(body []byte) string {
+// KeyOfTemplate returns the key under which a template is stored.
+func KeyOfTemplate(body []byte) string {
 	sum := sha256.Sum256(body)
 	return TemplateKey(hex.EncodeToString(sum[:]))
 }

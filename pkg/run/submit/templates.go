@@ -1,0 +1,64 @@
+package submit
+
+import (
+	"context"
+	"fmt"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/slipway-cdk/slipway/pkg/run"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/secrets"
+)
+
+// concurrentTemplates is how many templates are looked for and stored at once.
+const concurrentTemplates = 128
+
+// templateWriter stores the templates of one request in the background, except those that the bucket already has. It is not safe for
+// concurrent use.
+type templateWriter struct {
+	engine *run.Engine
+	// root is the run whose vault gets the secrets of the templates.
+	root    string
+	started map[string]bool
+	storing errgroup.Group
+}
+
+func newTemplateWriter(engine *run.Engine, root string) *templateWriter {
+	w := &templateWriter{engine: engine, root: root, started: map[string]bool{}}
+	w.storing.SetLimit(concurrentTemplates)
+	return w
+}
+
+// keep is run.Engine.KeepSealed, except that the template is stored only when wait has returned nil.
+func (w *templateWriter) keep(ctx context.Context, source []byte, what string) (key string, defaults map[string]string, err error) {
+	body, defaults, err := secrets.SealDefaults(ctx, w.engine.Vault, w.root, source)
+	if err != nil {
+		return "", nil, fmt.Errorf("the %s: %w", what, err)
+	}
+	key = runstore.KeyOfTemplate(body)
+	if !w.started[key] {
+		w.started[key] = true
+		w.storing.Go(func() error {
+			if w.isStored(ctx, key) {
+				return nil
+			}
+			_, err := w.engine.KeepTemplate(ctx, body, what)
+			return err
+		})
+	}
+	return key, defaults, nil
+}
+
+// isStored reports whether the bucket is known to have a template. A process that executes the whole run reads the template, because its
+// cache then has it for the plan. In a control plane the cache proves nothing: another function may have deleted the template since.
+func (w *templateWriter) isStored(ctx context.Context, key string) bool {
+	if w.engine.Together {
+		_, err := w.engine.Objects.Get(ctx, key)
+		return err == nil
+	}
+	_, err := w.engine.Objects.Head(ctx, key)
+	return err == nil
+}
+
+func (w *templateWriter) wait() error { return w.storing.Wait() }
