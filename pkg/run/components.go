@@ -83,12 +83,15 @@ func (e *Engine) journal() workingstate.Journal {
 
 // macros runs the macros of templates.
 func (e *Engine) macros() resolver.MacroRunner {
-	return resolver.MacroRunner{Objects: e.Objects, Runs: e.runs(), Clock: e.Clock, Macros: e.Macros, Simulated: e.Lookups.Simulated, Logger: e.logger()}
+	return resolver.MacroRunner{
+		Objects: e.Objects, Runs: e.runs(), Clock: e.Clock, Macros: e.Macros, Simulated: e.Lookups.Simulated, Logger: e.logger(),
+		Documents: e.documents(),
+	}
 }
 
 // exports checks which stacks import which exports.
 func (e *Engine) exports() resolver.ExportGuard {
-	return resolver.ExportGuard{Objects: e.Objects, States: e.states()}
+	return resolver.ExportGuard{Objects: e.Objects, States: e.states(), Documents: e.documents()}
 }
 
 // planner plans stacks.
@@ -100,6 +103,7 @@ func (e *Engine) planner() planner.Planner {
 		Live:       e.liveReader(), Journal: e.journal(), Macros: e.macros(), Exports: e.exports(),
 		Sealing: e.secrets(), RecoverFirst: e.recoverBeforeRollback, Closed: e.Closed, Judge: e.Judge, Targets: e.AssetTargets,
 		CloudFormation: orReleased(e.CloudFormation, e.Macros), Fetcher: e.fetcher(), ImportEntry: migrate.EntryForDeploy, Publishers: e.publishers(),
+		Cache: scheduler.PlannerCache(e.memory()),
 	}
 }
 
@@ -129,11 +133,16 @@ func (e *Engine) executor() executor.Executor {
 // memory returns this process's cache of its latest decisions.
 func (e *Engine) memory() *Memory { return cmp.Or(e.Memory, &e.ownMemory) }
 
+// documents returns this process's cache of the documents that describe all stacks of a deployment.
+func (e *Engine) documents() *runstore.DocumentCache {
+	return &scheduler.PlannerCache(e.memory()).Documents
+}
+
 // turn returns the scheduler's context for one decision of a run.
 func (e *Engine) turn(h runlog.Header, decision int) *scheduler.Turn {
 	t := &scheduler.Turn{
 		Objects: e.Objects, States: e.states(), Clock: e.Clock, Runs: e.runs(), Events: e.events(), Waves: e.waves(), Sealing: e.secrets(),
-		Mode: e.mode(), Header: h, Number: decision,
+		Mode: e.mode(), Header: h, Number: decision, Memory: e.memory(),
 	}
 	if t.Mode.Distributed {
 		t.Await = func(groups [][]string) { t.Awaited = groups }
@@ -143,8 +152,8 @@ func (e *Engine) turn(h runlog.Header, decision int) *scheduler.Turn {
 			cmp.Or(e.Work, &e.ownWork).Await(h.RunID, groups, clock.Played(e.Clock, e.Clock.Now().Sub(began)))
 		}
 	}
-	if h.Kind == runlog.KindStack {
-		t.Memory = e.memory() // a deployment's operations have other writers, so they can't be cached
+	if h.Kind == runlog.KindDeployment {
+		t.Documents = e.documents()
 	}
 	return t
 }

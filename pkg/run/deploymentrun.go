@@ -77,7 +77,6 @@ func (e deploymentRun) makePlan(ctx context.Context, h runlog.Header, req reques
 	var cleanups map[string][]string
 	var ofReaders diag.Diagnostics
 	if h.Command == runlog.CommandDeploy {
-		req.Again = planner.NestedStacksToRun(plans)
 		order.Assets = planner.AssetsToPublish(ctx, planned, plans)
 		req.Assets = order.Assets // the others need no place in the queue
 		if order.Stacks, err = e.planner().OrderPruned(ctx, order.Stacks, others); err != nil {
@@ -126,6 +125,7 @@ func (e deploymentRun) makePlan(ctx context.Context, h runlog.Header, req reques
 		inline = h.Execution
 		inv.planned = plans[0]
 	}
+	unchanged := map[string]*planner.Stack{}
 	var preparing errgroup.Group
 	preparing.SetLimit(prepareConcurrency)
 	for i, s := range order.Stacks {
@@ -134,6 +134,9 @@ func (e deploymentRun) makePlan(ctx context.Context, h runlog.Header, req reques
 		id := children[runstore.StackID(s.StackRef)]
 		if s.Unchanged && inline == "" {
 			file.Unchanged = append(file.Unchanged, id)
+			if plans[i].StaysValid(s) {
+				unchanged[id] = plans[i]
+			}
 		}
 		own.RunID = id
 		own.Root = h.Root
@@ -144,6 +147,9 @@ func (e deploymentRun) makePlan(ctx context.Context, h runlog.Header, req reques
 		own.After = ""
 		own.Audit = nil
 		own.Forecast = plans[i].Forecast
+		if h.Command == runlog.CommandDeploy {
+			own.Again = planner.NestedStacksToRun(plans[i : i+1])
+		}
 		own = partOf(own, plans[i])
 		_, own.DeferCleanup = cleanups[s.ID()]
 		preparing.Go(func() error {
@@ -152,6 +158,9 @@ func (e deploymentRun) makePlan(ctx context.Context, h runlog.Header, req reques
 	}
 	if err := errors.Join(preparing.Wait(), showing()); err != nil {
 		return step.Step{}, err
+	}
+	if inv := invocationOf(ctx); inv != nil {
+		inv.unchanged = unchanged
 	}
 	if !shown { // otherwise the plan run has reported them
 		file.Warnings = warnings

@@ -1,6 +1,7 @@
 package run
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"sync"
@@ -38,6 +39,8 @@ type invocation struct {
 	planned *planner.Stack
 	// reads has the objects that the deployment's plan has read.
 	reads *planner.Reads
+	// unchanged has the deployment's plans of the stacks that have nothing to do and need no second plan, by the ID of their runs.
+	unchanged map[string]*planner.Stack
 	// base is the context with which each step begins. prefetched has those of the steps whose reads have started early.
 	base       context.Context
 	prefetched map[stepID]context.Context
@@ -60,6 +63,14 @@ func (inv *invocation) readsOfPlan() *planner.Reads {
 		return new(planner.Reads)
 	}
 	return inv.reads
+}
+
+// planOfUnchanged returns the plan that this invocation has made for the stack of a run, or nil if the stack has to be planned again.
+func (inv *invocation) planOfUnchanged(runID string) *planner.Stack {
+	if inv == nil {
+		return nil
+	}
+	return cmp.Or(inv.unchanged[runID], inv.planned)
 }
 
 // handOn gives a header that was just written to the next step.

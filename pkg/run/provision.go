@@ -80,7 +80,7 @@ func (e *Engine) publish(ctx context.Context, in PublishInput, untimed bool) (Op
 	if err != nil {
 		return OperationStatus{}, err
 	}
-	req, err := e.Request(ctx, in.RunID)
+	req, err := e.documents().Request(ctx, e.Objects, in.RunID)
 	if err != nil {
 		return OperationStatus{}, err
 	}

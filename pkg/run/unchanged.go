@@ -13,7 +13,8 @@ import (
 
 // endUnchanged ends a deploy that has nothing to do and nothing to write, without taking the lock. It does so only if no other run holds
 // the lock or waits for it. It ignores problems, because the normal path finds and reports them under the lock, and then returns h as it
-// is. reads may have the stack's files from the deployment's plan. They count only if the state is still the same.
+// is. reads may have the stack's files from the deployment's plan. They count only if the state is still the same, and so does
+// that plan itself.
 func (e stackRun) endUnchanged(ctx context.Context, h runlog.Header, req request.Request, reads *planner.Reads) (runlog.Header, error) {
 	if !req.Stacks[0].Unchanged || h.Waiting.Kind() == runlog.ForApproval {
 		return h, nil
@@ -29,8 +30,7 @@ func (e stackRun) endUnchanged(ctx context.Context, h runlog.Header, req request
 		return h, nil
 	}
 	etag, readErr := files.ETag(checking)
-	planning := e.plannerOf(ctx)
-	planning.Reads = reads
+	planning := e.planner().Reusing(invocationOf(ctx).planOfUnchanged(h.RunID))
 	file, diags, planErr := planning.Run(checking, ended, req)
 	if errors.Join(readErr, planErr) != nil || diags.HasErrors() || !file.Idle() {
 		return h, nil

@@ -63,8 +63,10 @@ func (pl *executionHost) shareMemory(e *run.Engine, p *process) {
 	if pl.local {
 		e.Work = &pl.work
 		e.Memory = &pl.schedulerCaches[0]
+		e.States.Searches = &pl.searchCaches[0]
 	} else if warm := hashed(pl.w.seed, p.name, "warm") % 3; warm < 2 {
 		e.Memory = &pl.schedulerCaches[warm]
+		e.States.Searches = &pl.searchCaches[warm]
 	}
 }
 

@@ -20,6 +20,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/runlog/carried"
 	"github.com/slipway-cdk/slipway/pkg/runlog/objects"
+	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
 // The names of the Lambda functions and state machines. The ARNs are fake, and only need to be well-formed.
@@ -65,6 +66,7 @@ type executionHost struct {
 	// schedulerCaches holds the data that the deploy engine keeps in memory between invocations. There is one cache for each of the two
 	// simulated warm Lambda execution environments.
 	schedulerCaches [2]run.Memory
+	searchCaches    [2]state.SearchCache
 }
 
 // newExecutionHost starts a simulated Step Functions service or, if local is true, a simulated CLI process.

@@ -5,14 +5,9 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"slices"
 	"sort"
-	"strings"
-
-	"golang.org/x/sync/errgroup"
 
 	"github.com/slipway-cdk/slipway/internal/util/storecall"
-	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 )
@@ -270,67 +265,4 @@ func (s *Store) storedExports(ctx context.Context, region string) (*ExportsIndex
 		return nil, fmt.Errorf("reading the exports index of %s: %w", Region(region), err)
 	}
 	return x, nil
-}
-
-// scanned is the result of reading one stack's state file during a search of all stacks. rec has what could be read of the file, but
-// without the stack's resources. err is set if the file could not be read completely.
-type scanned struct {
-	ref           Ref
-	rec           *Record
-	err           error
-	importsUnread bool
-}
-
-// scan reads the state of every stack in the scope, in the same order as List. The last argument is a stack to leave out. State that is
-// deleted during the scan is ignored.
-func (s *Store) scan(ctx context.Context, scope Scope, skip Ref) ([]scanned, error) {
-	refs, err := s.List(ctx)
-	if err != nil {
-		return nil, err
-	}
-	refs = slices.DeleteFunc(refs, func(ref Ref) bool { return ref == skip })
-	all := make([]*scanned, len(refs))
-	g, ctx := errgroup.WithContext(ctx)
-	g.SetLimit(maxConcurrentReads)
-	for i, ref := range refs {
-		g.Go(func() error {
-			if ok, err := scope.reads(ctx, ref); !ok || err != nil {
-				return err
-			}
-			rec, _, found, err := s.LoadLenient(ctx, ref.Stack, ref.Region)
-			var damaged *DamagedError
-			var version *VersionError
-			switch {
-			case errors.Is(err, ErrNotFound):
-				return nil
-			case err == nil, errors.As(err, &damaged), errors.As(err, &version):
-			default:
-				return err
-			}
-			if rec != nil {
-				rec.Resources = nil // drop the resources, because those of all stacks together may not fit in memory
-			}
-			all[i] = &scanned{ref: ref, rec: rec, err: err}
-			for k := range found {
-				found[k].Severity = diag.Error
-				if d := found[k]; d.Path == "imports" || strings.HasPrefix(d.Path, "imports.") {
-					all[i].importsUnread = true
-				}
-			}
-			if len(found) > 0 {
-				all[i].err = &DamagedError{Diagnostics: found}
-			}
-			return nil
-		})
-	}
-	if err := g.Wait(); err != nil {
-		return nil, err
-	}
-	var kept []scanned
-	for _, r := range all {
-		if r != nil {
-			kept = append(kept, *r)
-		}
-	}
-	return kept, nil
 }

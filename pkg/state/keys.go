@@ -38,7 +38,7 @@ const AccountsFolder = layout.AccountsFolder
 
 // OfAccount returns the store for the stacks of an account other than the bucket's own.
 func (s *Store) OfAccount(account string) *Store {
-	return &Store{Objects: s.Objects, Clock: s.Clock, Account: account, Prefix: s.prefix() + "/" + AccountsFolder + "/" + account}
+	return &Store{Objects: s.Objects, Clock: s.Clock, Searches: s.Searches, Account: account, Prefix: s.prefix() + "/" + AccountsFolder + "/" + account}
 }
 
 func (s *Store) prefix() string {

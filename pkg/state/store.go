@@ -30,6 +30,8 @@ type Store struct {
 	// ID. If Account is empty, no such prefixes are used, so stacks of the same name in two accounts would share a key. A deploy then
 	// rejects the second stack.
 	Account string
+	// Searches, if set, lets a search of all stacks skip the state files that have not changed since an earlier search.
+	Searches *SearchCache
 }
 
 // Ref identifies a stack's state within a store.
@@ -284,22 +286,29 @@ func (s *Store) remove(ctx context.Context, key, etag string) error {
 // List returns every stack that has state, ordered by name and then region. The key of state in format version 1 has no region. The region
 // then comes from the file's content, and may be empty.
 func (s *Store) List(ctx context.Context) ([]Ref, error) {
+	refs, _, err := s.ListWithETags(ctx)
+	return refs, err
+}
+
+// ListWithETags is like List, and also returns the ETag that each state had in the listing. State in format version 1 has none.
+func (s *Store) ListWithETags(ctx context.Context) ([]Ref, map[Ref]string, error) {
 	infos, err := s.listFiles(ctx)
 	if err != nil {
-		return nil, fmt.Errorf("listing the state files: %w", err)
+		return nil, nil, fmt.Errorf("listing the state files: %w", err)
 	}
 	var refs []Ref
-	known := map[Ref]bool{}
+	etags := map[Ref]string{}
+	base, name := s.prefix()+"/", "/"+layout.State.Name()
 	var legacy []string
 	for _, info := range infos {
-		rest, ok := strings.CutSuffix(strings.TrimPrefix(info.Key, s.prefix()+"/"), "/"+layout.State.Name())
+		rest, ok := strings.CutSuffix(strings.TrimPrefix(info.Key, base), name)
 		if !ok {
 			continue
 		}
 		switch parts := strings.Split(rest, "/"); {
 		case len(parts) == 2 && parts[0] != "" && parts[1] != "":
 			ref := Ref{Stack: parts[0], Region: parts[1]}
-			known[ref] = true
+			etags[ref] = info.ETag
 			refs = append(refs, ref)
 		case len(parts) == 1 && parts[0] != "":
 			legacy = append(legacy, parts[0])
@@ -311,9 +320,10 @@ func (s *Store) List(ctx context.Context) ([]Ref, error) {
 			continue
 		}
 		if err != nil {
-			return nil, fmt.Errorf("listing the state files: reading the version 1 state of stack %s: %w", stack, err)
+			return nil, nil, fmt.Errorf("listing the state files: reading the version 1 state of stack %s: %w", stack, err)
 		}
-		if ref := (Ref{Stack: stack, Region: legacyRegion(obj.Body)}); !known[ref] {
+		ref := Ref{Stack: stack, Region: legacyRegion(obj.Body)}
+		if _, known := etags[ref]; !known {
 			refs = append(refs, ref)
 		}
 	}
@@ -323,7 +333,7 @@ func (s *Store) List(ctx context.Context) ([]Ref, error) {
 		}
 		return refs[i].Region < refs[j].Region
 	})
-	return refs, nil
+	return refs, etags, nil
 }
 
 // listFiles lists the S3 objects of this store's stacks. It leaves out the event files of past deploys, and the stacks of other accounts.

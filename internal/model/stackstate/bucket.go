@@ -56,9 +56,11 @@ func (b Bucket) Prefix() string { return b.shared.OwnPrefix() }
 func (b Bucket) Clock() clock.Clock { return b.shared.Clock }
 
 // Through returns a copy of the bucket that sends its requests through wrap(store), where store is the bucket's current object store.
+// The copy caches no searches, because the wrapper may show states that are not stored.
 func (b Bucket) Through(wrap func(objectstore.Store) objectstore.Store) Bucket {
 	store := *b.shared
 	store.Objects = wrap(store.Objects)
+	store.Searches = nil
 	return New(&store, b.runs)
 }
 
@@ -122,7 +124,7 @@ func (b Bucket) list(ctx context.Context, account, name, file string, listShared
 	group, ctx := errgroup.WithContext(ctx)
 	group.SetLimit(concurrentReads)
 	group.Go(func() (err error) {
-		prefixed, err = b.listPrefixed(ctx, account, name, file)
+		prefixed, _, err = b.listPrefixed(ctx, account, name, file)
 		return err
 	})
 	for i, ref := range refs {
@@ -143,7 +145,8 @@ func (b Bucket) list(ctx context.Context, account, name, file string, listShared
 	return slices.CompactFunc(all, func(x, y runlog.StateAddress) bool { return x.StackRef == y.StackRef }), nil
 }
 
-func (b Bucket) listPrefixed(ctx context.Context, account, name, file string) ([]runlog.StateAddress, error) {
+// listPrefixed returns the stacks that have the given file under an account's prefix, and the ETag of each file.
+func (b Bucket) listPrefixed(ctx context.Context, account, name, file string) (all []runlog.StateAddress, etags []string, _ error) {
 	base := b.Prefix() + "/" + state.AccountsFolder + "/"
 	prefix := base
 	if account != "" {
@@ -151,15 +154,15 @@ func (b Bucket) listPrefixed(ctx context.Context, account, name, file string) ([
 	}
 	infos, err := storecall.List(ctx, b.shared.Objects, prefix, storecall.Bounds{Delimiter: layout.HistoryDelimiter})
 	if err != nil {
-		return nil, fmt.Errorf("listing the stacks of other accounts: %w", err)
+		return nil, nil, fmt.Errorf("listing the stacks of other accounts: %w", err)
 	}
-	var all []runlog.StateAddress
 	for _, info := range infos {
 		if parts := strings.Split(strings.TrimPrefix(info.Key, base), "/"); len(parts) == 4 && parts[3] == file && (name == "" || parts[1] == name) {
 			all = append(all, runlog.StateAddress{StackRef: runlog.StackRef{Account: parts[0], Name: parts[1], Region: parts[2]}, AccountPrefix: true})
+			etags = append(etags, info.ETag)
 		}
 	}
-	return all, nil
+	return all, etags, nil
 }
 
 // ListAccount is like List, but returns only the stacks of one account.

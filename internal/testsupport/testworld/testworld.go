@@ -50,7 +50,7 @@ func (w *World) Connect(e *run.Engine) *run.Engine {
 	e.Log = intercept.RunLog(func(c intercept.Call, do func(runlog.Store) error) error {
 		return w.Intercept(c, func() error { return do(w.Log) })
 	})
-	e.States = &state.Store{Objects: e.Objects, Clock: e.Clock}
+	e.States = &state.Store{Objects: e.Objects, Clock: e.Clock, Searches: new(state.SearchCache)}
 	return w.Guard.Engine(e)
 }
 

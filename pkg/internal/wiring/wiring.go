@@ -54,6 +54,6 @@ func New(c Config) *run.Engine {
 		e.Vault = &secret.Vault{Objects: c.Objects, Sealer: c.Sealer}
 	}
 	c.Mode.configure(e)
-	e.States = &state.Store{Objects: e.Objects, Clock: c.Clock, Account: c.Account, Prefix: c.Prefix}
+	e.States = &state.Store{Objects: e.Objects, Clock: c.Clock, Account: c.Account, Prefix: c.Prefix, Searches: new(state.SearchCache)}
 	return e
 }

@@ -74,7 +74,7 @@ func (planner Planner) checkShown(ctx context.Context, req request.Request, p *S
 	if planRun == "" {
 		return nil, nil
 	}
-	views, err := planner.shownIn(ctx, planRun)
+	views, err := planner.Cache.Documents.Views(ctx, planner.Objects, planRun)
 	if runstore.IsAbsent(err) {
 		return notShown(req, s, "", "run "+planRun+" has no plan", "it ended without a plan, or it is not a plan run"), nil
 	}
@@ -133,8 +133,8 @@ func (planner Planner) CheckBases(ctx context.Context, req request.Request, now 
 	if req.PlanRun == "" {
 		return nil, nil
 	}
-	var views runstore.PlanViews
-	if err := runstore.Get(ctx, planner.Objects, runstore.ViewsKey(req.PlanRun), &views); err != nil && !runstore.IsAbsent(err) {
+	views, err := planner.Cache.Documents.Views(ctx, planner.Objects, req.PlanRun)
+	if err != nil && !runstore.IsAbsent(err) {
 		return nil, err
 	}
 	for _, s := range req.Stacks {

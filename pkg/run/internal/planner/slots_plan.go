@@ -36,7 +36,7 @@ func (planner Planner) All(ctx context.Context, req request.Request) ([]*Stack, 
 	if situationOf(req).command != runlog.CommandRollback { // A rollback first recovers the stack's last run.
 		ctx = planner.Reads.In(ctx)
 	}
-	planner.owners = newSlotSearch(planner.States)
+	planner.owners = planner.newSlotSearch()
 	req.Slots = nil
 	planner.names = planner.newNameSearch()
 	defer planner.names.running.Wait()
@@ -122,7 +122,7 @@ func (planner Planner) slotSearch() *slotSearch {
 	if planner.owners != nil {
 		return planner.owners
 	}
-	return newSlotSearch(planner.States)
+	return planner.newSlotSearch()
 }
 
 // slotRounds bounds the comparisons of one stack: as it is, after takeovers, and after slots were left to other owners.

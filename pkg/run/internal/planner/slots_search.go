@@ -6,8 +6,6 @@ import (
 	"maps"
 	"slices"
 
-	"golang.org/x/sync/errgroup"
-
 	"github.com/slipway-cdk/slipway/internal/model/slot"
 	"github.com/slipway-cdk/slipway/internal/model/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -20,10 +18,11 @@ import (
 // concurrentReads is how many stacks a search reads at once.
 const concurrentReads = 16
 
-// slotSearch finds the owners of slots in the state of an account's stacks. The first search in an account lists its stacks and reads the
-// state of each from S3. Later searches use the cached result. Owners may be called concurrently.
+// slotSearch finds the owners of slots in the state of an account's stacks. The first search in an account lists its stacks and reads each
+// state that the process does not know. Later searches use the same result. Owners may be called concurrently.
 type slotSearch struct {
 	States stackstate.Bucket
+	cache  *stackstate.Summaries[[]request.SlotHolder]
 
 	// searching has a token during a search.
 	searching chan struct{}
@@ -31,9 +30,10 @@ type slotSearch struct {
 	warnings  map[string]diag.Diagnostics
 }
 
-func newSlotSearch(states stackstate.Bucket) *slotSearch {
+func (planner Planner) newSlotSearch() *slotSearch {
 	return &slotSearch{
-		States: states, searching: make(chan struct{}, 1), found: map[string][]request.SlotHolder{}, warnings: map[string]diag.Diagnostics{},
+		States: planner.States, cache: &planner.Cache.slots,
+		searching: make(chan struct{}, 1), found: map[string][]request.SlotHolder{}, warnings: map[string]diag.Diagnostics{},
 	}
 }
 
@@ -44,36 +44,25 @@ func (s *slotSearch) Owners(ctx context.Context, account string) ([]request.Slot
 	if owners, done := s.found[account]; done {
 		return owners, s.warnings[account], nil
 	}
-	stacks, err := s.States.ListAccount(ctx, account)
+	stacks, err := s.cache.Of(ctx, s.States, account, ownersIn)
 	if err != nil {
-		return nil, nil, fmt.Errorf("listing the stacks of account %s: %w", account, err)
+		return nil, nil, fmt.Errorf("searching the stacks of account %s: %w", account, err)
 	}
-	found := make([][]request.SlotHolder, len(stacks))
-	warnings := make([]diag.Diagnostics, len(stacks))
-	group, ctx := errgroup.WithContext(ctx)
-	group.SetLimit(concurrentReads)
-	for i, at := range stacks {
-		group.Go(func() error {
-			record, err := s.States.Of(at).Look(ctx)
-			switch _, failed := runstore.AsDiagnostics(err); {
-			case state.IsNotFound(err):
-			case failed != nil:
-				return failed
-			case err != nil:
-				warnings[i] = diag.Diagnostics{{
-					Severity: diag.Warning, Code: "stack_not_searched", Summary: "stack " + at.Name + " was not searched for policies and rules that this stack has too",
-					Detail: "its state can't be read", Next: "Run `slipway state show " + at.Name + "` to see why.",
-				}}
-			default:
-				found[i] = ownersIn(runlog.StackRef{Account: account, Region: at.Region, Name: at.Name}, record)
-			}
-			return nil
-		})
+	var found []request.SlotHolder
+	var warnings diag.Diagnostics
+	for _, at := range stacks {
+		if _, failed := runstore.AsDiagnostics(at.Err); failed != nil {
+			return nil, nil, failed
+		}
+		if at.Err != nil {
+			warnings = append(warnings, diag.Diagnostic{
+				Severity: diag.Warning, Code: "stack_not_searched", Summary: "stack " + at.Name + " was not searched for policies and rules that this stack has too",
+				Detail: "its state can't be read", Next: "Run `slipway state show " + at.Name + "` to see why.",
+			})
+		}
+		found = append(found, at.Value...)
 	}
-	if err := group.Wait(); err != nil {
-		return nil, nil, err
-	}
-	s.found[account], s.warnings[account] = slices.Concat(found...), slices.Concat(warnings...)
+	s.found[account], s.warnings[account] = found, warnings
 	return s.found[account], s.warnings[account], nil
 }
 

@@ -37,7 +37,7 @@ import (
 // rollback it recovers an interrupted run and writes the journals of nested stacks.
 //
 // The methods return problems with a stack as diagnostics. A returned error is transient, such as the failure of a store, and the call can
-// be retried. A Planner only holds its dependencies, and keeps nothing but Reads between calls.
+// be retried. A Planner only holds its dependencies, and keeps nothing but Reads and Cache between calls.
 type Planner struct {
 	Clock      clock.Clock
 	Objects    objectstore.Store
@@ -65,6 +65,8 @@ type Planner struct {
 	RecoverFirst func(ctx context.Context, req request.Request, s request.Stack) (diag.Diagnostics, error)
 	// Reads, if set, keeps what the planner has read for its next call.
 	Reads *Reads
+	// Cache belongs to the process. It is required.
+	Cache *Cache
 	// Closed is true in the simulated AWS, which rejects everything that the schemas forbid. See diff.Input.Closed.
 	Closed bool
 

@@ -25,6 +25,8 @@ import (
 type ExportGuard struct {
 	Objects objectstore.Store
 	States  stackstate.Bucket
+	// Documents may be nil.
+	Documents *runstore.DocumentCache
 }
 
 // Guard rejects a plan that removes or changes an export which another stack imported in its last deploy, because the importer would be
@@ -134,14 +136,17 @@ func MovedOutputs(t *template.Template, changes []diff.Change) map[string]bool {
 	return moved
 }
 
-// DeployedTogether returns the stacks of the whole deployment that a run belongs to.
+// DeployedTogether returns the stacks of the whole deployment that a run belongs to. The caller must not change them.
 func (g ExportGuard) DeployedTogether(ctx context.Context, req request.Request) ([]request.Stack, error) {
 	if req.Root == "" || req.Root == req.RunID {
 		return req.Stacks, nil
 	}
-	var root request.Request
-	if err := runstore.Get(ctx, g.Objects, runstore.RequestKey(req.Root), &root); err != nil && !runstore.IsAbsent(err) {
+	root, err := g.Documents.Request(ctx, g.Objects, req.Root)
+	if err != nil && !runstore.IsAbsent(err) {
 		return nil, err
+	}
+	if len(req.Stacks) == 1 && slices.ContainsFunc(root.Stacks, func(s request.Stack) bool { return s.StackRef == req.Stacks[0].StackRef }) {
+		return root.Stacks, nil
 	}
 	return slices.Concat(root.Stacks, req.Stacks), nil
 }
@@ -223,6 +228,7 @@ func (g ExportGuard) GuardDestroy(ctx context.Context, req request.Request, othe
 // GuardRemoval reports the readers of removed stacks that are not among the stacks of the deployment. An importer is an error. A weak
 // reader is a warning, because CloudFormation does not protect it either.
 func (g ExportGuard) GuardRemoval(ctx context.Context, removed, deployment []request.Stack, others OtherAccounts) (diag.Diagnostics, error) {
+	g.States = g.States.ListingOnce()
 	var diags diag.Diagnostics
 	for _, s := range removed {
 		readers, unread, err := g.readers(ctx, s.State(), others[s.StackRef])

@@ -64,6 +64,7 @@ func OrderByExports(stacks []request.Stack, plans []ExportExchange) (ordered []r
 // declared dependencies win, and then the imports.
 func (g ExportGuard) ReadersFirst(ctx context.Context, stacks []request.Stack, others OtherAccounts) ([]request.Stack, error) {
 	stacks = slices.Clone(stacks)
+	g.States = g.States.ListingOnce()
 	readers := make([][]Reader, len(stacks))
 	for i, producer := range stacks {
 		var err error
@@ -86,8 +87,11 @@ func (g ExportGuard) ReadersFirst(ctx context.Context, stacks []request.Stack, o
 
 // addDependency makes stacks[k] depend on the stack with an ID. It returns false if that would close a cycle.
 func addDependency(stacks []request.Stack, k int, id string) bool {
+	if slices.Contains(stacks[k].DependsOn, id) {
+		return true
+	}
 	possible := !DependsOn(stacks, id, stacks[k].ID())
-	if possible && !slices.Contains(stacks[k].DependsOn, id) {
+	if possible {
 		stacks[k].DependsOn = append(slices.Clone(stacks[k].DependsOn), id)
 	}
 	return possible

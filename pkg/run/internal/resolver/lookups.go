@@ -29,7 +29,10 @@ func (g Gatherer) ssmParameters(ctx context.Context, req request.Request, s requ
 			text = w.Text
 		case !pinned:
 			text, err = g.Account.SSMParameter(ctx, s.Account, s.Region, name)
-			if by := earlier.mayWrite(req, s); err != nil && by != "" {
+			if err == nil {
+				break
+			}
+			if by := earlier.mayWrite(req, s); by != "" {
 				w = Written{By: by}
 				planned = true
 				err = nil

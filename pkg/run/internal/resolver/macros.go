@@ -38,6 +38,8 @@ type MacroRunner struct {
 	// Simulated is true in the sandbox, which simulates the transforms that the CDK writes.
 	Simulated bool
 	Logger    *slog.Logger
+	// Documents may be nil.
+	Documents *runstore.DocumentCache
 }
 
 // MacroService runs the macros of a template in AWS, for the stack in the context. *macro.Expander implements it for one account and

@@ -207,8 +207,7 @@ func (x expansion) bound(ctx context.Context, req request.Request, s request.Sta
 	if req.PlanRun == "" {
 		return "", nil
 	}
-	var views runstore.PlanViews
-	err := runstore.Get(ctx, x.runner.Objects, runstore.ViewsKey(req.PlanRun), &views)
+	views, err := x.runner.Documents.Views(ctx, x.runner.Objects, req.PlanRun)
 	if err != nil {
 		if runstore.IsAbsent(err) {
 			return "", nil

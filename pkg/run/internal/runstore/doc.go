@@ -9,6 +9,7 @@
 // # Files
 //
 //   - documents.go reads and writes documents, keys.go has their keys, and diagnostics.go separates permanent errors from transient ones.
+//   - documents_cache.go caches the documents of a deployment that the runs of all its stacks read.
 //   - names.go derives IDs, names and tokens.
 //   - runs.go reads headers and operations, and runs_executions.go decides which executions belong to a run.
 //   - wave_operation.go has the input of an operation, wave_reader.go caches the inputs of a wave, and wave_codes.go classifies failures.

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/model/assetname"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/provider"
@@ -34,9 +35,27 @@ type DeploymentTurn struct {
 	followed int
 }
 
+// deploymentCache is the Turn.Work of a deployment. It has what follows from the request and the plan.
+type deploymentCache struct {
+	byID  map[string]plan.Operation
+	order *plan.Order
+	// users has the first stack that uses each asset.
+	users map[string]request.Stack
+}
+
+func (t *DeploymentTurn) cache() *deploymentCache {
+	cached, ok := t.Work.(*deploymentCache)
+	if !ok {
+		cached = &deploymentCache{byID: operationsByID(t.Current()), order: plan.NewOrder(t.Current()), users: runstore.FirstUsers(t.Request.Stacks)}
+		t.Work = cached
+	}
+	return cached
+}
+
 // Decide chooses the next wave of a deployment's assets and stacks. It polls the run of a stack by reading the run's header.
 func (t *DeploymentTurn) Decide(ctx context.Context) (step.Step, error) {
-	byID := operationsByID(t.Current())
+	cached := t.cache()
+	byID := cached.byID
 	if err := t.Strike(ctx, byID); err != nil {
 		return step.Step{}, err
 	}
@@ -49,7 +68,7 @@ func (t *DeploymentTurn) Decide(ctx context.Context) (step.Step, error) {
 	}
 	var next plan.Wave
 	for {
-		next = plan.Next(t.Current(), t.OpStates(), plan.Options{Concurrency: t.Request.Options.Concurrency, Now: t.Now(), Stop: t.Stop != nil})
+		next = cached.order.Next(t.OpStates(), plan.Options{Concurrency: t.Request.Options.Concurrency, Now: t.Now(), Stop: t.Stop != nil})
 		if len(next.Skip) == 0 {
 			break
 		}
@@ -65,7 +84,6 @@ func (t *DeploymentTurn) Decide(ctx context.Context) (step.Step, error) {
 	}
 	var items []step.Item
 	inputs := map[string]runstore.OperationInput{}
-	users := runstore.FirstUsers(t.Request.Stacks)
 	for _, id := range slices.Concat(t.limitStacks(next.Start, byID), next.Poll) {
 		planned := byID[id]
 		it := waveItem(planned)
@@ -73,7 +91,7 @@ func (t *DeploymentTurn) Decide(ctx context.Context) (step.Step, error) {
 		case planned.Kind != plan.KindStack && t.File.Limit > 0 && len(inputs) >= max(t.File.Limit-t.followed, 1):
 			continue // a later wave publishes it
 		case planned.Kind != plan.KindStack:
-			env := users[assetname.OfOperation(planned.ID)]
+			env := cached.users[assetname.OfOperation(planned.ID)]
 			in := t.About()
 			in.Role = env.Role
 			in.Operation, in.Attempt = planned, t.Attempt(id)
@@ -117,10 +135,11 @@ func (t *DeploymentTurn) limitStacks(start []string, byID map[string]plan.Operat
 		most = min(most, t.File.Limit)
 	}
 	return slices.DeleteFunc(slices.Clone(start), func(id string) bool {
-		if byID[id].Kind == plan.KindStack {
-			now++
+		if byID[id].Kind != plan.KindStack {
+			return false
 		}
-		return byID[id].Kind == plan.KindStack && now > most
+		now++
+		return now > most
 	})
 }
 
@@ -199,11 +218,14 @@ func CreateRun(ctx context.Context, log runstore.Runs, req request.Request, inli
 // execution has not started and must be started again.
 func (t *DeploymentTurn) followStacks(ctx context.Context) (again map[string]bool, err error) {
 	again = map[string]bool{}
-	for _, planned := range t.Current().Operations {
-		op, ok := t.Ops[planned.ID]
-		if !ok || planned.Kind != plan.KindStack || op.Status.Ended() {
+	open := collections.Set(t.Unended())
+	operations := t.Current().Operations
+	for i := range operations {
+		planned := &operations[i]
+		if planned.Kind != plan.KindStack || !open[planned.ID] || t.Ops[planned.ID].Status.Ended() {
 			continue
 		}
+		op := t.Ops[planned.ID]
 		child, err := t.Runs.Header(ctx, planned.ChildRun)
 		if err != nil {
 			return nil, err

@@ -28,7 +28,12 @@ const maxCachedOps = 20000
 type Memory struct {
 	mu   sync.Mutex
 	runs []*cachedTurn // the most recent one is last
+	// planning is kept here because all engines of a process share their Memory.
+	planning planner.Cache
 }
+
+// PlannerCache returns the planner's cache in the process that has this Memory.
+func PlannerCache(m *Memory) *planner.Cache { return &m.planning }
 
 // cachedTurn is what one turn passes to the next.
 type cachedTurn struct {

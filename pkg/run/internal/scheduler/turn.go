@@ -73,7 +73,9 @@ type Turn struct {
 
 	// Memory is the cache that may have the previous turn. It may be nil.
 	Memory *Memory
-	// Work is data that a StackTurn caches for the next turn. It is nil unless this process ran the previous turn.
+	// Documents is set only for a deployment, whose request is as large as its app.
+	Documents *runstore.DocumentCache
+	// Work is data that a StackTurn or a DeploymentTurn caches for the next turn. It is nil unless this process ran the previous turn.
 	Work any
 	// Recent has the operations that may have changed since the previous decision.
 	Recent []runlog.Op
@@ -111,9 +113,9 @@ func (t *Turn) Load(ctx context.Context) error {
 	return nil
 }
 
-// read loads the turn from the stores, without the cache.
-func (t *Turn) read(ctx context.Context) error {
-	if err := runstore.Get(ctx, t.Objects, runstore.RequestKey(t.Header.RunID), &t.Request); err != nil {
+// read loads the turn from the stores, without the previous turn.
+func (t *Turn) read(ctx context.Context) (err error) {
+	if t.Request, err = t.Documents.Request(ctx, t.Objects, t.Header.RunID); err != nil {
 		return err
 	}
 	if err := runstore.Get(ctx, t.Objects, runstore.PlanKey(t.Header.RunID), &t.File); err != nil {
@@ -125,7 +127,6 @@ func (t *Turn) read(ctx context.Context) error {
 			return err
 		}
 	}
-	var err error
 	if t.Ops, err = t.Runs.Operations(ctx, t.Header.RunID); err != nil {
 		return err
 	}
