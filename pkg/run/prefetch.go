@@ -84,14 +84,27 @@ func (e *Engine) prefetchInline(ctx context.Context, h runlog.Header, next step.
 
 // prefetchPlan starts the reads with which a stack is planned under its lock. A first deploy also needs a listing. If the deployment's
 // plan is not at hand, only --direct requests that just in case, because its bucket is far away.
-func (e *Engine) prefetchPlan(ctx context.Context, h runlog.Header) context.Context {
+func (e *Engine) prefetchPlan(ctx context.Context, h runlog.Header, req request.Request) context.Context {
 	files := e.states().Of(h.State())
+	if h.Command == runlog.CommandDeploy && e.wasShownWithState(ctx, req) {
+		return files.AheadOfRedeploy(ctx)
+	}
 	ctx = files.AheadOfPlan(ctx)
 	inv := invocationOf(ctx)
 	if inv != nil && (inv.planned.IsNew() || inv.planned == nil && h.Command == runlog.CommandDeploy && e.mode().Together) {
 		return files.AheadOfFirstDeploy(ctx)
 	}
 	return ctx
+}
+
+// wasShownWithState reports whether a run is bound to a plan that started from its stack's state. It looks only where one process executes
+// the whole deployment, and so has that plan in memory.
+func (e *Engine) wasShownWithState(ctx context.Context, req request.Request) bool {
+	if req.PlanRun == "" || !e.mode().Together {
+		return false
+	}
+	views, err := e.documents().Views(ctx, e.Objects, req.PlanRun)
+	return err == nil && views.Bindings[runstore.StackID(req.Stacks[0].StackRef)].StateETag != ""
 }
 
 // prefetchRole assumes a stack's role in the background. It ignores errors, because the planner checks the role again and reports them.

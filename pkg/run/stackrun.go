@@ -61,7 +61,7 @@ func (e stackRun) makePlan(ctx context.Context, h runlog.Header, req request.Req
 			return step.Step{}, err
 		}
 	}
-	ctx = e.prefetchPlan(ctx, h)
+	ctx = e.prefetchPlan(ctx, h, req)
 	// A late invocation may have taken the lock for a run that has ended. The process that ended the run did not see that lock.
 	switch now, err := e.runs().CheckFence(ctx, h); {
 	case now.Result != "":

@@ -16,6 +16,11 @@ func (s *Store) AheadOfPlan(ctx context.Context, stack, region string) context.C
 	return ahead.Read(ctx, s.Objects, keys...)
 }
 
+// AheadOfRedeploy is AheadOfPlan without the files that only the first deploy of a stack reads.
+func (s *Store) AheadOfRedeploy(ctx context.Context, stack, region string) context.Context {
+	return ahead.Read(ctx, s.Objects, append(s.stateKeys(stack, region), s.JournalKey(stack, region), s.pendingMovesKey())...)
+}
+
 // AheadOfWork prefetches a stack's lock file, and the state files that each step of a deploy reads while it holds the lock.
 func (s *Store) AheadOfWork(ctx context.Context, stack, region string) context.Context {
 	return ahead.Read(ctx, s.Objects, append(s.stateKeys(stack, region), s.LockKey(stack, region))...)
