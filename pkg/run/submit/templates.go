@@ -53,11 +53,15 @@ func (w *templateWriter) keep(ctx context.Context, source []byte, what string) (
 // isStored reports whether the bucket is known to have a template. A process that executes the whole run reads the template, because its
 // cache then has it for the plan. In a control plane the cache proves nothing: another function may have deleted the template since.
 func (w *templateWriter) isStored(ctx context.Context, key string) bool {
-	if w.engine.Together {
-		_, err := w.engine.Objects.Get(ctx, key)
-		return err == nil
+	var err error
+	switch e := w.engine; {
+	case e.Together:
+		_, err = e.Objects.Get(ctx, key)
+	case e.Plane != "" && e.Reports == nil:
+		return false // This is the rollout function, whose role may write templates but not read them.
+	default:
+		_, err = e.Objects.Head(ctx, key)
 	}
-	_, err := w.engine.Objects.Head(ctx, key)
 	return err == nil
 }
 

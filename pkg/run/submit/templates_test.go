@@ -55,3 +55,18 @@ func TestATemplateIsSentOnlyIfTheBucketIsNotKnownToHaveIt(t *testing.T) {
 		}
 	}
 }
+
+func TestTheRolloutFunctionReadsNoTemplate(t *testing.T) {
+	d := desk()
+	d.Engine.Plane = "arn:aws:states:eu-west-1:111111111111:stateMachine:slipway-run"
+	objects := d.Engine.Objects
+	d.Engine.Objects = intercept.Objects(func(c intercept.Call, do func(objectstore.Store) error) error {
+		if c.Name != "put" {
+			t.Errorf("its role does not allow %s %s", c.Name, c.Of)
+		}
+		return do(objects)
+	})
+	if _, err := d.Prepare(t.Context(), nil, twoStacks(), run.Submission{Command: runlog.CommandDeploy}); err != nil {
+		t.Fatal(err)
+	}
+}
