@@ -298,7 +298,8 @@ func (s *Store) ListWithETags(ctx context.Context) ([]Ref, map[Ref]string, error
 	}
 	var refs []Ref
 	etags := map[Ref]string{}
-	base, name := s.prefix()+"/", "/"+layout.State.Name()
+	base := s.prefix() + "/"
+	name := "/" + layout.State.Name()
 	var legacy []string
 	for _, info := range infos {
 		rest, ok := strings.CutSuffix(strings.TrimPrefix(info.Key, base), name)

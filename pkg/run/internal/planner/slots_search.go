@@ -62,7 +62,8 @@ func (s *slotSearch) Owners(ctx context.Context, account string) ([]request.Slot
 		}
 		found = append(found, at.Value...)
 	}
-	s.found[account], s.warnings[account] = found, warnings
+	s.found[account] = found
+	s.warnings[account] = warnings
 	return s.found[account], s.warnings[account], nil
 }
 
