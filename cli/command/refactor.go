@@ -29,6 +29,7 @@ type refactorFlags struct {
 	File               string
 	Moves              []string
 	OnlyMapped, Revert bool
+	Write              bool
 	// Additional names stacks outside the app from which a refactor may take resources, and Ignored those in which it looks for none.
 	Additional, Ignored []string
 }
@@ -38,9 +39,10 @@ func newRefactor(inv *invocation) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "refactor [STACK…]",
 		Short: "Rename or move resources without replacing them",
-		Long: `Refactor updates the state after you have renamed or moved constructs, so that the next deploy keeps their resources.
-It changes either all stacks or none, and nothing in AWS. Without a STACK it checks all stacks. To rename one logical
-ID without the app, use "slipway state mv".
+		Long: `Refactor keeps the resources of constructs that you have renamed or moved. With --write it adds the moves to
+slipway.moves.json beside cdk.json, and the next deploy in each environment applies them. Otherwise it updates the
+state now, of either all stacks or none. It changes nothing in AWS. Without a STACK it checks all stacks. To rename
+one logical ID without the app, use "slipway state mv".
 
 It pairs a removed resource with a new one if only these two have the same custom name or the same properties.
 Name other pairs with --move, or in a file: {"STACK.ID": "STACK.ID"}, or the override file of cdk refactor.
@@ -48,12 +50,14 @@ Both also take construct paths. A nested stack is named PARENT~LOGICALID.
 
 It takes resources from a stack that is not in the app only if you name that stack, or if it is in the app's group.
 It ends with the stateful resources that a deploy would still drop or create.`,
-		Example: `  slipway refactor --dry-run --local
+		Example: `  slipway refactor --write
+  slipway refactor --dry-run --local
   slipway refactor --move Web.TableCD117FA1=Data.Entries3E0F8A2B --yes
   slipway refactor --additional-stack-name OldName`,
 		RunE: func(cmd *cobra.Command, args []string) error { return runRefactor(cmd.Context(), inv, f, args) },
 	}
 	grouped(cmd.Flags(), groupSelection, func(fs *pflag.FlagSet) {
+		fs.BoolVar(&f.Write, "write", false, "add the moves to slipway.moves.json, and change no state")
 		fs.StringArrayVar(&f.Moves, "move", nil, "move a resource, as `STACK.ID=STACK.ID` or with construct paths; may be repeated")
 		fs.StringVar(&f.File, "override-file", "", "JSON `FILE` with resources to move")
 		fs.BoolVar(&f.OnlyMapped, "only-mapped", false, "move only the resources that you name")
@@ -96,7 +100,16 @@ func runRefactor(ctx context.Context, inv *invocation, f *refactorFlags, args []
 		const command = "`slipway refactor"
 		return complete(strings.ReplaceAll(message, command, command+f.repeated(args, moved)))
 	}
+	w := b.streams.Out
+	if f.task.JSON {
+		w = b.streams.Err
+	}
 	var report tasks.EditReport
+	if f.Write {
+		report, err = writeMoves(ctx, b, d, in, f.task, w)
+		printRemaining(w, report, b.streams.CompleteCommands)
+		return err
+	}
 	err = changeState(ctx, b, taskCall{command: tasks.Refactor, input: in}.on(d), f.task, "Move these?", func(w io.Writer, r tasks.EditReport) bool {
 		report = r
 		if len(r.Edits) == 0 && len(r.Remaining) > 0 {
@@ -106,10 +119,6 @@ func runRefactor(ctx context.Context, inv *invocation, f *refactorFlags, args []
 		return views.Edits(w, r)
 	})
 	moved = err == nil && !f.task.DryRun
-	w := b.streams.Out
-	if f.task.JSON {
-		w = b.streams.Err
-	}
 	printRemaining(w, report, b.streams.CompleteCommands)
 	return err
 }
@@ -125,6 +134,9 @@ func (f *refactorFlags) repeated(stacks []string, moved bool) string {
 	}
 	add("--additional-stack-name", f.Additional...)
 	add("--ignore-stack", f.Ignored...)
+	if f.Write {
+		words = append(words, "--write")
+	}
 	if f.OnlyMapped {
 		words = append(words, "--only-mapped")
 	}

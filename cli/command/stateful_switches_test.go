@@ -32,7 +32,8 @@ func TestTheLevelStatefulStopsWhenAReaderSwitchesToAnotherStore(t *testing.T) {
 			w.expect(0, "refactor --yes")
 			w.expect(0, "diff --all --fail-on stateful")
 			w.synthShop(k, "Data", "id", false)
-			w.expect(1, guardedDeploy, stopped, "Api/User switches from", "Data-Orders-", "to the new, empty resource Data/Orders")
+			w.expect(1, "diff --all --fail-on stateful", "Api/User switches from", "Data-Orders-", "to the new, empty resource Data/Orders")
+			w.expect(1, guardedDeploy, "older than a move")
 		},
 		"a renamed stack": func(w groupWorld, k referenceKind) {
 			w.synthShop(k, "Storage", "id", false)

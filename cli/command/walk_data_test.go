@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"math/rand/v2"
@@ -23,14 +24,12 @@ var regressionDataWalks = []uint64{
 	6177, // A queue was imported into another stack, whose plan did not name the queue's readers.
 }
 
-// dataWalkSeeds returns the seeds that the flags choose, or else a sample.
-func dataWalkSeeds(t *testing.T) (seeds []uint64) {
-	count := *walkCount
-	if count == 0 {
-		count = sample.Count(t, 5)
-		seeds = sample.Of(t, regressionDataWalks)
+// dataWalkSeeds returns the seeds that the flags choose, or else count new ones after those that have found bugs.
+func dataWalkSeeds(count int, regressions []uint64) (seeds []uint64) {
+	if *walkCount == 0 {
+		seeds = slices.Clone(regressions)
 	}
-	for i := range uint64(count) {
+	for i := range uint64(cmp.Or(*walkCount, count)) {
 		seeds = append(seeds, *walkSeed+i)
 	}
 	return seeds
@@ -45,6 +44,18 @@ func dataWalkSeeds(t *testing.T) (seeds []uint64) {
 // Stores that a failed deploy has created are exempt. And no stack is left using a deleted resource, unless the plan has named that stack.
 func TestRandomWalksLoseNoData(t *testing.T) {
 	const stories = 5
+	count := sample.Count(t, 5) - 1 // The other one is a walk with moves.
+	takeDataWalks(t, dataWalkSeeds(count, sample.Of(t, regressionDataWalks)), func(w *dataWalk, recording *shopRecording) {
+		w.begin(recording)
+		for range stories {
+			w.story()
+		}
+	})
+}
+
+// takeDataWalks takes a walk for each seed, and reports its violations.
+func takeDataWalks(t *testing.T, seeds []uint64, walk func(*dataWalk, *shopRecording)) {
+	only := strings.TrimPrefix(t.Name(), "TestRandomWalks") + "$$"
 	recording, err := recordedShop()
 	if err != nil {
 		t.Fatal(err)
@@ -55,20 +66,17 @@ func TestRandomWalksLoseNoData(t *testing.T) {
 			t.Logf("%5d  %s", tally.counts[what], what)
 		}
 	})
-	for _, seed := range dataWalkSeeds(t) {
+	for _, seed := range seeds {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			t.Parallel()
 			log := &dataLog{T: t, dir: t.TempDir(), tally: tally}
 			defer func() {
 				if t.Failed() || *walkCount == 1 {
-					t.Logf("%s\n\nTo repeat this walk: make walks WALKS=1 SEED=%d ONLY=LoseNoData", strings.Join(log.lines, "\n"), seed)
+					t.Logf("%s\n\nTo repeat this walk: make walks WALKS=1 SEED=%d ONLY='%s'", strings.Join(log.lines, "\n"), seed, only)
 				}
 			}()
 			w := &dataWalk{dataWorld: newDataWorld(log, "local", seed+1), rng: rand.New(rand.NewPCG(seed, 3))}
-			w.begin(recording)
-			for range stories {
-				w.story()
-			}
+			walk(w, recording)
 			for _, kind := range log.violations {
 				t.Error(kind)
 			}

@@ -8,8 +8,11 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
+
+	"github.com/slipway-cdk/slipway/internal/model/moves"
 )
 
 // This file reads the variants of examples/shop that `make record-shop` has recorded.
@@ -24,6 +27,9 @@ type shopVariant struct {
 	Files map[string]int
 
 	recording *shopRecording
+	// moves is the file of moves, if the variant is a commit that has one. commit then is its number.
+	moves  []byte
+	commit int
 }
 
 type shopRecording struct {
@@ -131,6 +137,9 @@ func (v *shopVariant) resources() (all []shopResource, err error) {
 // resource walkFailing, which depends on all its others.
 func (v *shopVariant) write(dir, failing string) (string, error) {
 	dir = filepath.Join(dir, v.String())
+	if v.moves != nil {
+		dir += "+commit" + strconv.Itoa(v.commit)
+	}
 	if failing != "" {
 		dir += "+" + failing + ".failing"
 	}
@@ -149,7 +158,10 @@ func (v *shopVariant) write(dir, failing string) (string, error) {
 			return "", err
 		}
 	}
-	return dir, nil
+	if v.moves == nil {
+		return dir, nil
+	}
+	return dir, os.WriteFile(filepath.Join(dir, moves.FileName), v.moves, 0o600)
 }
 
 func withFailingResource(body []byte) ([]byte, error) {

@@ -144,8 +144,8 @@ func (p planPrinter) symbol(action string) (mark, word string) {
 		return p.cyan("± "), p.cyan("replace")
 	case "delete", "remove":
 		return p.red("− "), p.red("delete")
-	case "import":
-		return p.dim("· "), p.cyan("import")
+	case "import", "move":
+		return p.dim("· "), p.cyan(action)
 	default:
 		return p.dim("· "), p.dim("record")
 	}

@@ -406,6 +406,7 @@ func (a *uploadAdmission) request(ctx context.Context, asm *assembly.Assembly, s
 	for i, s := range req.Stacks {
 		req.Stacks[i].Approval = approvals[s.StackRef]
 	}
+	a.admitMoves(&req)
 	err = a.admitGroup(ctx, &req)
 	return req, err
 }

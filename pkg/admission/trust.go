@@ -224,7 +224,10 @@ func (d destination) standingOf(ctx context.Context, digest string) (standing, e
 	}
 	inUse, err := d.InUse(d.place.Name)
 	if inUse && err == nil {
-		inUse, err = d.records.Accepted(ctx, d.place, d.user(), digest)
+		inUse, err = d.records.Accepted(ctx, d.place, d.user(d.Stack.StackRef), digest)
+	}
+	if !inUse && err == nil {
+		inUse, err = d.hasMovedIn(ctx, digest)
 	}
 	if inUse {
 		found = familiar
@@ -232,12 +235,24 @@ func (d destination) standingOf(ctx context.Context, digest string) (standing, e
 	return found, err
 }
 
-// user identifies the stack in the notes of what it has accepted. What a preview has accepted does not count for a later stack of its name.
-func (d destination) user() string {
-	if d.req.Options.Group.Preview {
-		return d.Stack.StackRef.String() + " in a preview"
+// hasMovedIn reports whether a resource has brought a content along from a stack that has accepted it.
+func (d destination) hasMovedIn(ctx context.Context, digest string) (bool, error) {
+	if d.MovedFrom == nil {
+		return false, nil
 	}
-	return d.Stack.StackRef.String()
+	source, err := d.MovedFrom(d.place.Name)
+	if source == nil || err != nil {
+		return false, err
+	}
+	return d.records.Accepted(ctx, d.place, d.user(*source), digest)
+}
+
+// user identifies a stack in the notes of what it has accepted. What a preview has accepted does not count for a later stack of its name.
+func (d destination) user(stack runlog.StackRef) string {
+	if d.req.Options.Group.Preview {
+		return stack.String() + " in a preview"
+	}
+	return stack.String()
 }
 
 // hasApprover reports whether somebody may have to approve the plan that is being made. An approver sees the changes of a nested
@@ -304,7 +319,7 @@ func (d destination) noteAcceptance(ctx context.Context, digests []string) error
 		}
 	}
 	for _, digest := range digests {
-		if err := d.records.Accept(ctx, d.place, d.user(), digest); err != nil {
+		if err := d.records.Accept(ctx, d.place, d.user(d.Stack.StackRef), digest); err != nil {
 			return err
 		}
 	}

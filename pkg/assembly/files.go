@@ -74,6 +74,6 @@ func (f files) name(path string) (string, error) {
 	return filepath.ToSlash(rel), nil
 }
 
-// Documents returns the absolute paths of the assembly's manifests, templates and metadata files, in the order in which they were read. It
-// excludes the templates of nested stacks and the sources of assets.
+// Documents returns the absolute paths of the assembly's manifests, templates, metadata files and file of moves, in the order in which they
+// were read. It excludes the templates of nested stacks and the sources of assets.
 func (a *Assembly) Documents() []string { return append([]string(nil), a.documents...) }

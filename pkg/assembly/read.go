@@ -34,6 +34,7 @@ func read(root string, from files, partial bool) (*Assembly, error) {
 		return nil, r.blameVersion(err)
 	}
 	r.warnOfVersion()
+	r.findMoves()
 	r.report.addTo(r.asm.Stacks)
 	r.link()
 	if err := r.unique(); err != nil {

@@ -75,6 +75,10 @@ type Change struct {
 	DeletedBefore []string `json:"deletedBefore,omitempty"`
 	// Resend is set if the resource refers to one that is recreated.
 	Resend *Resend `json:"resend,omitempty"`
+	// MovedFrom is the address, as "Stack.LogicalID", from which the deploy moves the resource in the state before it changes anything.
+	// MovedTo is set in the plan of the stack that the resource leaves. The planner sets both.
+	MovedFrom string `json:"movedFrom,omitempty"`
+	MovedTo   string `json:"movedTo,omitempty"`
 	// TakesOver applies to a resource that is really a setting of another resource, such as a queue's policy. It names the resource that
 	// managed the setting until now, such as the same policy under its old logical ID. If it is set, nothing is created.
 	TakesOver string `json:"takesOver,omitempty"`

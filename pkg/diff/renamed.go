@@ -49,14 +49,14 @@ func (d *differ) renamed(refused diag.Diagnostics) diag.Diagnostics {
 			Severity: diag.Warning, Code: "probable_rename", LogicalID: c.LogicalID,
 			Summary: fmt.Sprintf("%s looks like %s under another logical ID", c.LogicalID, old),
 			Detail:  fmt.Sprintf("both are %s with the same properties; %s is created and %s %s", c.Type, c.LogicalID, old, d.removal(old)),
-			Next:    fmt.Sprintf("If it is meant to be the same resource, run `slipway refactor` first, or keep the logical ID %s.", old),
+			Next:    fmt.Sprintf("If it is meant to be the same resource, run `slipway refactor --write` first, or keep the logical ID %s.", old),
 		}
 		diags = append(diags, warning)
 	}
 	if more > 0 {
 		diags = append(diags, diag.Diagnostic{
 			Severity: diag.Warning, Code: "probable_rename", Summary: fmt.Sprintf("%d more resources look like others under another logical ID", more),
-			Next: "If they are meant to be the same resources, run `slipway refactor` first, or keep their logical IDs.",
+			Next: "If they are meant to be the same resources, run `slipway refactor --write` first, or keep their logical IDs.",
 		})
 	}
 	return diags

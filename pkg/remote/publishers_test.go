@@ -319,6 +319,17 @@ func TestAStackKeepsItsContentWhenThePublisherLosesItsRule(t *testing.T) {
 	w.attempt(ann, plainDeploy, changed("two"), untrusted)
 }
 
+func TestAResourceKeepsItsContentWhenItMovesToAnotherStack(t *testing.T) {
+	w := newTeams(t, bobForWeb)
+	w.attempt(bob, plainDeploy, scriptApp("web-shop", "bob"), "")
+	w.policy(policyOf(`{"principals": ["`+ann+`"], "stacks": ["web-*"], "commands": ["refactor"]}`, payTeam, webTeam))
+	moved := scriptApp("web-store", "ann")
+	w.attempt(ann, plainDeploy, moved, untrusted)
+	moved["slipway.moves.json"] = `{"moves": [{"from": "web-shop.Script", "to": "web-store.Script"}]}`
+	w.attempt(ann, plainDeploy, moved, "")
+	w.attempt(ann, plainDeploy, replaced(moved, `"Type": "String"`, `"Description": "changed", "Type": "String"`), "")
+}
+
 func TestARevertReturnsToTheAssetsOfAFormerCaller(t *testing.T) {
 	s := newStaging(t, toProduction)
 	s.keepDigests()

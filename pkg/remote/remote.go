@@ -142,6 +142,9 @@ func (p *Plane) WatchUploads(watch func() (sent func(done, total int64), end fun
 // ended: if the control plane rejects the request, it closes the run as failed and records the reason.
 func (p *Plane) Submit(ctx context.Context, asm *assembly.Assembly, stacks []*assembly.Stack, sub run.Submission) (string, error) {
 	d, err := p.draft(stacks, sub)
+	if err == nil && sub.Deploys() && sub.Options.Task == nil && !sub.Options.AssetsOnly {
+		err = p.refuseDueMoves(ctx, asm, stacks, runlog.StackRef{Account: cmp.Or(d.Account, p.Account), Region: p.Region})
+	}
 	switch {
 	case err != nil:
 		return "", err

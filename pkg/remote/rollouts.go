@@ -56,6 +56,11 @@ func (r rollouts) Begin(ctx context.Context, o *spec.Order, secrets spec.Secrets
 		if err := p.parameters(&draft{}, stacks, run.Submission{}); err != nil {
 			return err
 		}
+		for _, t := range o.Targets() {
+			if err := p.refuseDueMoves(ctx, asm, spec.Among(asm, t), t.Place); err != nil {
+				return err
+			}
+		}
 		var archive *upload.Package
 		if archive, o.Origin.Images, err = r.uploadAssets(ctx, o, asm, stacks); err != nil {
 			return err

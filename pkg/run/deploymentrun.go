@@ -36,6 +36,11 @@ func (e deploymentRun) next(ctx context.Context, h runlog.Header, in PlannerInpu
 
 // makePlan plans a deployment. It checks every stack before anything is changed, and writes the request and header of each stack's run.
 func (e deploymentRun) makePlan(ctx context.Context, h runlog.Header, req request.Request) (step.Step, error) {
+	stored := req
+	moved, held, err := e.applyMoves(ctx, &h, &req)
+	if held != nil || err != nil {
+		return *cmp.Or(held, &step.Step{}), err
+	}
 	if held, err := e.awaitEarlier(ctx, h, req, false); held != nil || err != nil {
 		return *cmp.Or(held, &step.Step{}), err
 	}
@@ -45,17 +50,23 @@ func (e deploymentRun) makePlan(ctx context.Context, h runlog.Header, req reques
 	if held, err := e.resumeAtGate(ctx, &h, req); held != nil || err != nil {
 		return *cmp.Or(held, &step.Step{}), err
 	}
+	planning := e.planner()
+	planning.Reads = new(planner.Reads)
+	if inv := invocationOf(ctx); inv != nil {
+		inv.reads = planning.Reads
+	}
+	var due dueMoves
+	if moved == nil {
+		if due, err = e.draftMoves(ctx, h, &req, &planning); err != nil {
+			return step.Step{}, err
+		}
+	}
 	planned := req
 	if req.Options.AssetsOnly {
 		planned.Stacks = nil
 	}
 	planned.Options.Outline = req.Options.Outline || demandsApproval(req) // the outline shows whether an approved plan is stale
 	// Plan every stack before any of them is changed. That way a destroy also finds damaged state first.
-	planning := e.planner()
-	planning.Reads = new(planner.Reads)
-	if inv := invocationOf(ctx); inv != nil {
-		inv.reads = planning.Reads
-	}
 	plans, diags, err := planning.Deployable(ctx, &planned)
 	if req.Options.AssetsOnly {
 		diags, err = e.judgeAssetsOnly(ctx, &req, diags, err)
@@ -64,7 +75,7 @@ func (e deploymentRun) makePlan(ctx context.Context, h runlog.Header, req reques
 		return step.Step{}, err
 	}
 	if diags.HasErrors() {
-		return e.refuse(ctx, h, diags)
+		return e.refuse(ctx, h, append(diags, moved.warnings()...))
 	}
 	if !req.Options.AssetsOnly {
 		req.Stacks = planned.Stacks
@@ -109,9 +120,18 @@ func (e deploymentRun) makePlan(ctx context.Context, h runlog.Header, req reques
 	warnings := slices.Concat(diags, ofReaders)
 	h.Diagnostics = warnings // If the run has to wait, its requester finds them in the header.
 	showing := e.showOwnPlans(ctx, &req, plans, warnings)
-	held, capacity, err := e.passGate(ctx, &h, &req, plans)
+	held, capacity, err := e.passGate(ctx, &h, &req, plans, moved)
+	if held == nil && err == nil {
+		err = e.recordReuses(ctx, due.reuses)
+	}
 	if held != nil || err != nil {
 		return *cmp.Or(held, &step.Step{}), errors.Join(err, showing())
+	}
+	if len(due.Moves) > 0 {
+		if err := showing(); err != nil {
+			return step.Step{}, err
+		}
+		return e.beginMoves(ctx, h, stored, req, plans, due)
 	}
 	order.Stacks = scheduler.ShareKeys(order.Stacks, h.Command, planner.Occupants(plans[:min(len(plans), len(order.Stacks))]))
 	children := map[string]string{}
@@ -143,6 +163,7 @@ func (e deploymentRun) makePlan(ctx context.Context, h runlog.Header, req reques
 		own.Stacks = []request.Stack{s}
 		own.Assets = nil
 		own.Links = nil
+		own.Moves = request.Moves{}
 		own.Skipped = nil
 		own.After = ""
 		own.Audit = nil
@@ -165,6 +186,7 @@ func (e deploymentRun) makePlan(ctx context.Context, h runlog.Header, req reques
 	if !shown { // otherwise the plan run has reported them
 		file.Warnings = warnings
 	}
+	file.Warnings = append(file.Warnings, moved.warnings()...)
 	e.readsOfNext(h, 1).startEarly(ctx)
 	if err := runstore.PutOnce(ctx, e.Objects, runstore.PlanKey(h.RunID), &file); err != nil {
 		return step.Step{}, err
@@ -221,7 +243,11 @@ func (e deploymentRun) openPlan(ctx context.Context, h runlog.Header, req reques
 		plans, diags, err = e.planner().Readiness(ctx, req)
 		diags, err = e.judgeAssetsOnly(ctx, &req, diags, err)
 	} else {
-		plans, diags, err = e.planner().Deployable(ctx, &req)
+		planning := e.planner()
+		planning.Reads = new(planner.Reads)
+		if _, err = e.draftMoves(ctx, h, &req, &planning); err == nil {
+			plans, diags, err = planning.Deployable(ctx, &req)
+		}
 	}
 	if err != nil {
 		return step.Step{}, err
@@ -342,7 +368,7 @@ func (e deploymentRun) recoverInline(ctx context.Context, h runlog.Header, child
 	return e.closeRecovered(ctx, h, child.Result)
 }
 
-// abandon closes the stack runs that an ending deployment has not started.
+// abandon ends the moves of an ending deployment, and closes the stack runs that it has not started.
 func (e deploymentRun) abandon(ctx context.Context, h runlog.Header) error {
 	var req request.Request
 	err := runstore.Get(ctx, e.Objects, runstore.RequestKey(h.RunID), &req)
@@ -350,6 +376,9 @@ func (e deploymentRun) abandon(ctx context.Context, h runlog.Header) error {
 		return nil // the upload was not admitted
 	}
 	if err != nil {
+		return err
+	}
+	if err := e.endMoves(ctx, h, req); err != nil {
 		return err
 	}
 	var children []string
@@ -397,5 +426,5 @@ func (e deploymentRun) neverStarted(ctx context.Context, h runlog.Header, why *r
 	return err
 }
 
-// unlock has nothing to do, because only the runs of stacks hold locks.
+// unlock has nothing to do, because abandon releases the locks of a deployment's moves.
 func (e deploymentRun) unlock(context.Context, runlog.Header) error { return nil }

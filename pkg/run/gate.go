@@ -41,13 +41,17 @@ func (e *Engine) resumeAtGate(ctx context.Context, h *runlog.Header, req request
 }
 
 // passGate returns the step of a planned deployment that has to wait or that ends here. Otherwise it returns the run's capacity, which is 0
-// without a limit, and binds the request to the plan that was approved.
-func (e *Engine) passGate(ctx context.Context, h *runlog.Header, req *request.Request, plans []*planner.Stack) (held *step.Step, capacity int, err error) {
+// without a limit, and binds the request to the plan that was approved. moved is set if the run has passed before, and has applied its moves.
+func (e *Engine) passGate(
+	ctx context.Context, h *runlog.Header, req *request.Request, plans []*planner.Stack, moved *movesFile,
+) (held *step.Step, capacity int, err error) {
 	if missing := e.checkOmitted(ctx, *req); missing != nil {
 		held, err = e.refuseAtGate(ctx, *h, missing)
 		return held, 0, err
 	}
-	if demandsApproval(*req) {
+	if moved != nil {
+		req.PlanRun = moved.PlanRun
+	} else if demandsApproval(*req) {
 		if held, err = e.approvePlans(ctx, h, *req, plans); held != nil || err != nil {
 			return held, 0, err
 		}

@@ -27,7 +27,8 @@ import (
 const maxNamedStacks = 20
 
 func demandsApproval(req request.Request) bool {
-	return slices.ContainsFunc(req.Stacks, func(s request.Stack) bool { return s.Approval != nil })
+	demands := func(s request.Stack) bool { return s.Approval != nil }
+	return slices.ContainsFunc(req.Stacks, demands) || slices.ContainsFunc(req.Moves.Sources, demands)
 }
 
 // approvePlans requests the approval of a deployment's plans. Once they are approved, it checks that they are still the same. The runs of
@@ -51,7 +52,7 @@ func (e *Engine) approvePlans(ctx context.Context, h *runlog.Header, req request
 	asked := e.newApproval(req, func(s request.Stack) bool {
 		return !idle[s.ID()] && approval.IsDue(*s.Approval, planrisk.Family(first.Views, s.StackRef))
 	})
-	asked.Plans = first.Views
+	asked.Plans = slices.Concat(first.Views, planner.ViewsOfSources(req.Moves.Sources, first.Views))
 	asked.Warnings = first.Warnings
 	if why := (planfile.File{Plan: first.Views}).CheckFresh(now.Views); why != nil {
 		return e.refuseAtGate(ctx, *h, stale(diag.From(why)))
@@ -133,7 +134,7 @@ func (e *Engine) previewTask(ctx context.Context, h runlog.Header, name string) 
 func (e *Engine) newApproval(req request.Request, needs func(request.Stack) bool) approval.Request {
 	var asked approval.Request
 	now := e.Clock.Now().UTC().Truncate(time.Second)
-	for _, s := range req.Stacks {
+	for _, s := range slices.Concat(req.Stacks, req.Moves.Sources) {
 		if s.Approval == nil || !needs(s) {
 			continue
 		}

@@ -192,6 +192,9 @@ func (e *Engine) recoverLockHolder(ctx context.Context, held state.StandingLock)
 	if h.Status == runlog.StatusClosed && h.Kind == runlog.KindStack && held.Stack == statecmd.OwnersLock.Name {
 		return true, 0, stackRun{e}.release(ctx, statecmd.OwnersLock, h) // An invocation of the run has taken it and died.
 	}
+	if h.Status == runlog.StatusClosed && h.Kind == runlog.KindDeployment && h.Command == runlog.CommandDeploy {
+		return true, 0, e.taskRunner().Unlock(ctx, h) // A late invocation has taken it for the deployment's moves.
+	}
 	return e.recoverIfDead(ctx, h)
 }
 

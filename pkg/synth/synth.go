@@ -96,7 +96,11 @@ func Run(ctx context.Context, opts Options) (*assembly.Assembly, error) {
 		return nil, err
 	}
 	if dir, ok := s.existingAssembly(); ok {
+		s.noticeMissingMoves(dir)
 		return readExistingAssembly(ctx, dir)
+	}
+	if err := s.dropMoves(); err != nil {
+		return nil, err
 	}
 	if file, ok := s.templateFile(); ok {
 		return s.assemble(ctx, file)
@@ -248,6 +252,9 @@ func (s *session) runOnce(ctx context.Context) (*assembly.Assembly, error) {
 		if err := os.Remove(report); err != nil && !isMissing(err) {
 			return nil, fmt.Errorf("removing the validation report of an earlier synthesis: %w", err)
 		}
+	}
+	if err := s.copyMoves(); err != nil {
+		return nil, err
 	}
 	if s.context.bundled != nil {
 		return readAssembly(ctx, s.outDir, assembly.ReadPartial)

@@ -101,6 +101,9 @@ func (s *session) assemble(ctx context.Context, path string) (*assembly.Assembly
 	if err != nil {
 		return nil, fmt.Errorf("writing the cloud assembly of %s: %w", s.app, err)
 	}
+	if err := s.copyMoves(); err != nil {
+		return nil, err
+	}
 	return readAssembly(ctx, s.outDir, assembly.Read)
 }
 

@@ -73,7 +73,8 @@ type Descriptor struct {
 const Protocol = NamedExecutions
 
 // NamedExecutions is the first protocol version in which a caller may name an execution after one of the request's stacks. It also has
-// more options for the steps of a flow, which option.Table lists, and the named and ignored stacks of a refactor.
+// more options for the steps of a flow, which option.Table lists, and the named and ignored stacks of a refactor. Its deploys apply
+// the app's file of moves.
 const NamedExecutions = 6
 
 // OmittedAssets is the first protocol version in which a plan reports the assets that are published, a deploy may omit those, and a file

@@ -15,6 +15,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
 // Judge decides whether stacks may use what is at the destinations of their assets. Implementations must be safe for concurrent use.
@@ -40,6 +41,8 @@ type Case struct {
 	Plans []plan.StackView
 	// InUse reports whether the stack already uses an object key or image tag, or returns to a version that has used it.
 	InUse func(name string) (bool, error)
+	// MovedFrom returns the stack from which a resource with an object key or image tag has just moved in, or nil. It may be nil itself.
+	MovedFrom func(name string) (*runlog.StackRef, error)
 	// Digest is set if the content has already been read. It is then judged in place of what is stored now.
 	Digest string
 }

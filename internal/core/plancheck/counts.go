@@ -17,6 +17,8 @@ type Counts struct {
 	// the state and leave the resource in AWS unchanged.
 	Retain, Record     int
 	Unchanged, Outputs int
+	// Move is the number of resources that get a new address, with or without another change. MoveOut counts those that leave a stack.
+	Move, MoveOut int
 	// Undecided is the number of nested stacks whose changes can't be determined. Later is the number of stacks whose changes can be
 	// determined only after other stacks are deployed. Those stacks don't count as differences.
 	Undecided, Later int
@@ -34,6 +36,11 @@ func Count(list []plan.StackView) Counts {
 			c.Undecided++
 		}
 		for _, ch := range v.Changes {
+			if ch.MovedFrom != "" {
+				c.Move++
+			} else if ch.MovedTo != "" {
+				c.MoveOut++
+			}
 			switch ch.Action {
 			case diff.ActionCreate:
 				c.Create++
@@ -48,7 +55,7 @@ func Count(list []plan.StackView) Counts {
 					c.Delete++
 				}
 			case diff.ActionNone:
-				if ch.RecordOnly {
+				if ch.RecordOnly && !Moves(ch) {
 					c.Record++
 				}
 			}
@@ -62,7 +69,7 @@ func Count(list []plan.StackView) Counts {
 func (c Counts) Any() bool { return c.resources()+c.Outputs > 0 }
 
 func (c Counts) resources() int {
-	return c.Create + c.Update + c.Replace + c.Delete + c.Retain + c.Record
+	return c.Create + c.Update + c.Replace + c.Delete + c.Retain + c.Record + c.Move + c.MoveOut
 }
 
 // String formats the counts, such as "2 to create, 5 unchanged".
@@ -90,6 +97,7 @@ func (c Counts) changes() string {
 			parts = append(parts, fmt.Sprintf("%d %s", n, text))
 		}
 	}
+	add(max(c.Move, c.MoveOut), "to move")
 	add(c.Create, "to create")
 	add(c.Update, "to update")
 	add(c.Replace, "to replace")
@@ -116,7 +124,10 @@ func plural(n int, noun string) string {
 }
 
 // Changed reports whether a plan does anything to a resource, or to its entry in the state.
-func Changed(c diff.Change) bool { return c.Action != diff.ActionNone || c.RecordOnly }
+func Changed(c diff.Change) bool { return c.Action != diff.ActionNone || c.RecordOnly || Moves(c) }
+
+// Moves reports whether a plan gives a resource a new address.
+func Moves(c diff.Change) bool { return c.MovedFrom != "" || c.MovedTo != "" }
 
 // Outputs returns the outputs of a stack that change. An output whose new value is unknown keeps its value unless a resource changes.
 func Outputs(v plan.StackView) []diff.OutputChange {

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/core/plancheck"
 	"github.com/slipway-cdk/slipway/internal/core/planrisk"
 	"github.com/slipway-cdk/slipway/internal/core/valuediff"
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
@@ -15,13 +16,14 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
-// These are the words for what happens to a resource. Import and Record change only the state.
+// These are the words for what happens to a resource. Import, Move and Record change only the state.
 const (
 	Create  = "create"
 	Update  = "update"
 	Replace = "replace"
 	Delete  = "delete"
 	Import  = "import"
+	Move    = "move"
 	Record  = "record"
 )
 
@@ -156,6 +158,8 @@ func (d describer) resource(c diff.Change) Resource {
 		r.Action = Record
 		if c.Imported != "" {
 			r.Action = Import
+		} else if plancheck.Moves(c) {
+			r.Action = Move
 		}
 	}
 	if risk, ok := d.risks[[2]string{c.LogicalID, c.Leftover}]; ok {
@@ -170,7 +174,7 @@ func (d describer) resource(c diff.Change) Resource {
 	if c.Action != diff.ActionCreate || d.NewProperties {
 		r.Properties = d.properties(d.withRenewals(c))
 	}
-	ownChange := len(c.PolicyChanges) > 0 || slices.ContainsFunc(r.Properties, func(p Property) bool { return p.Because == "" })
+	ownChange := len(c.PolicyChanges) > 0 || plancheck.Moves(c) || slices.ContainsFunc(r.Properties, func(p Property) bool { return p.Because == "" })
 	if len(r.Properties) > 0 && !ownChange {
 		r.cause = r.Properties[0].Cause
 	}
@@ -265,6 +269,10 @@ func (d describer) notes(c diff.Change) (notes []string) {
 		return id
 	}
 	switch {
+	case c.MovedFrom != "":
+		add("moved from " + c.MovedFrom)
+	case c.MovedTo != "":
+		add("moved to " + c.MovedTo)
 	case c.Imported != "":
 		add("imports the existing " + physical(c.Imported))
 	case c.Adopted:

@@ -28,6 +28,10 @@ const (
 	IndexRebuilt = "index_rebuilt"
 	// NameTaken means that a resource with a new custom name already exists.
 	NameTaken = "name_taken"
+	// RollbackPending means that a deploy of a stack has failed, and has not been rolled back.
+	RollbackPending = "rollback_pending"
+	// MovesNotRecorded means that a command was denied the write that lets later plans recognize an older commit.
+	MovesNotRecorded = "moves_not_recorded"
 	// StackInPreview means that a stack belongs to another preview.
 	StackInPreview = "stack_in_preview"
 )

@@ -160,6 +160,10 @@ var (
 		Access:   Access{Rollout: Read},
 		Contents: "the stacks of each [group](../pipelines.md#remove-the-stacks-that-have-left-the-app), and the expiry of each preview",
 	})
+	MoveHistory = add(Entry{
+		Pattern:  "slipway/moves/{prefix...}/{account}/{region}/{stack}.json",
+		Contents: "where the stateful resources of a stack have [moved](#moves); it outlives the state",
+	})
 	RetainedAssets = add(Entry{
 		Pattern: RetainedAssetsPrefix + "{stack}.{region}.{hash}.json", Keeps: KeepsAssets,
 		Contents: "the assets of resources that outlived the state of their stack",
@@ -240,6 +244,10 @@ var (
 	Task = add(Entry{
 		Pattern: "slipway/runs/{run}/task.json", Order: Private, Retention: WithRun,
 		Contents: "the progress of a state command",
+	})
+	DueMoves = add(Entry{
+		Pattern: "slipway/runs/{run}/moves.json", Order: Private, Retention: WithRun,
+		Contents: "the [moves](#moves) that a deployment applies before it opens",
 	})
 	Preview = add(Entry{
 		Pattern: "slipway/runs/{run}/previews/{name...}.json", Order: Private, Retention: WithRun,

@@ -8,6 +8,8 @@ package restore
 import (
 	"encoding/json"
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
@@ -103,8 +105,12 @@ type Stack struct {
 	// revert reuses all of these resources. Any other deploy reuses one only where it would otherwise create or replace a resource.
 	Retained map[string]*state.Resource `json:"retained,omitempty"`
 	// Arrivals are the resources that a refactor will move into the stack before the deploy. The field is set only for a plan.
+	//
+	// Deprecated: Use Moves.Prepared of the request. Only the plans of release 0.5.0 and earlier have these.
 	Arrivals []Arrival `json:"arrivals,omitempty"`
 	// Departures are the logical IDs of the resources that a refactor will move out of the stack. The field is set only for a plan.
+	//
+	// Deprecated: They follow from the arrivals.
 	Departures []string `json:"departures,omitempty"`
 }
 
@@ -115,6 +121,18 @@ type Arrival struct {
 	FromStack string          `json:"fromStack"`
 	FromID    string          `json:"fromId"`
 	Resource  *state.Resource `json:"resource"`
+}
+
+// Arrived calls a function for each resource that the plan of an earlier release expects to move. s may be nil.
+func Arrived(s *Spec, visit func(stack string, a Arrival)) {
+	if s == nil {
+		return
+	}
+	for _, name := range slices.Sorted(maps.Keys(s.Stacks)) {
+		for _, a := range s.Stacks[name].Arrivals {
+			visit(name, a)
+		}
+	}
 }
 
 // Reverts reports whether the deploy is a revert. s may be nil.
@@ -139,6 +157,8 @@ func (s *Spec) Retain(stack, logicalID string, r *state.Resource) {
 }
 
 // Arrive records that a refactor will move a resource into the given stack.
+//
+// Deprecated: Use Moves.Prepared of the request.
 func (s *Spec) Arrive(stack string, a Arrival) {
 	part := s.Stacks[stack]
 	part.Arrivals = append(part.Arrivals, a)
@@ -146,6 +166,8 @@ func (s *Spec) Arrive(stack string, a Arrival) {
 }
 
 // Depart records that a refactor will move a resource out of the given stack.
+//
+// Deprecated: Use Moves.Prepared of the request.
 func (s *Spec) Depart(stack, logicalID string) {
 	part := s.Stacks[stack]
 	part.Departures = append(part.Departures, logicalID)

@@ -50,6 +50,8 @@ type Request struct {
 	Links []stacklinks.Link `json:"links,omitempty"`
 	// NewerCDK is the version of the app's aws-cdk-lib, if that is newer than the embedded schemas. It is set only for the sandbox.
 	NewerCDK string `json:"newerCdk,omitempty"`
+	// Moves is empty in the runs of single stacks.
+	Moves Moves `json:"moves,omitzero"`
 	// Assets are the assets to publish for the stacks.
 	Assets    []Asset   `json:"assets,omitempty"`
 	Options   Options   `json:"options"`
@@ -186,6 +188,8 @@ type Stack struct {
 	// ExpectedState is the ETag that the stack's state must have, or "" if the stack must not exist. The deployment checks it before it
 	// changes anything, and the stack's run checks it again under the lock. If it is nil, any state is accepted.
 	ExpectedState *string `json:"expectedState,omitempty"`
+	// Moved is set if the deployment has changed the stack's state by its moves.
+	Moved *Moved `json:"moved,omitempty"`
 	// Inherits replaces the last deploy as the source of the parameters that the request has no value for. A revert sets it.
 	Inherits *Inherited `json:"inherits,omitempty"`
 	// Restore has the resources and values of earlier versions. Only a rollout sets it.

@@ -117,7 +117,10 @@ func (d Desk) Prepare(ctx context.Context, asm *assembly.Assembly, stacks []*ass
 	if asm != nil && d.Engine.Lookups.Simulated {
 		req.NewerCDK = newerCDK(asm)
 	}
-	err = d.describeApp(ctx, &req, asm, stacks)
+	if err := d.describeApp(ctx, &req, asm, stacks); err != nil {
+		return req, err
+	}
+	err = d.describeMoves(ctx, &req, asm)
 	return req, err
 }
 

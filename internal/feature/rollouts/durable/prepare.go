@@ -79,10 +79,7 @@ func (t *turn) refactorJob(ctx context.Context, deploy job) (*job, error) {
 	if err != nil {
 		return nil, err
 	}
-	in := tasks.RefactorInput{Only: true}
-	for _, m := range r.Moves {
-		in.Moves = append(in.Moves, tasks.Move{From: m.From.String(), To: m.To.String(), Account: m.To.Account, Region: m.To.Region})
-	}
+	in := tasks.RefactorInput{Only: true, Moves: movesOf(r)}
 	deploy.work.Targets = slices.Concat(deploy.work.Targets, r.Givers)
 	task := taskJob(deploy, tasks.Refactor, in)
 	switch p := t.begun(task.key); {

@@ -145,37 +145,33 @@ func (t *turn) pendingMoves(ctx context.Context, w Work) ([]versions.Move, error
 			}
 		}
 		if entries[0] != nil && entries[1] == nil {
-			pending = append(pending, versions.Move{From: m.From, To: m.To, Resource: entries[0]})
+			pending = append(pending, m)
 		}
 	}
 	return pending, nil
 }
 
 // specsOf returns a restore.Spec for each stack in a job. A spec lists the resources of earlier versions that the deploy must bring back.
-// If the job is a plan for approvers, the specs also include the resource moves that are still to be done, so that the plan shows the
-// stacks as they will be after the moves.
-func (t *turn) specsOf(ctx context.Context, j job) (map[runlog.StackRef]*restore.Spec, error) {
+// If the job is a plan for approvers, it also returns the resource moves that are still to be done, so that the plan shows the stacks as
+// they will be after the moves.
+func (t *turn) specsOf(ctx context.Context, j job) (map[runlog.StackRef]*restore.Spec, []tasks.Move, error) {
 	if j.work.Command != runlog.CommandDeploy && (!j.preview || j.work.Of != runlog.CommandDeploy) {
-		return nil, nil
+		return nil, nil, nil
 	}
 	if j.prunes {
-		return t.pinnedSpecs(ctx, j.work)
+		specs, err := t.pinnedSpecs(ctx, j.work)
+		return specs, nil, err
 	}
 	r, err := t.restoration(ctx, j.work)
 	if err != nil || !j.preview {
-		return r.Specs, err
+		return r.Specs, nil, err
 	}
-	specOf := func(at versions.Address) *restore.Spec {
-		if r.Specs[at.Outermost()] == nil {
-			r.Specs[at.Outermost()] = &restore.Spec{Stacks: map[string]restore.Stack{}}
-		}
-		return r.Specs[at.Outermost()]
-	}
-	for _, m := range r.Moves {
-		specOf(m.To).Arrive(m.To.Name, restore.Arrival{LogicalID: m.To.LogicalID, FromStack: m.From.Name, FromID: m.From.LogicalID, Resource: m.Resource})
-		if m.From.Name != m.To.Name {
-			specOf(m.From).Depart(m.From.Name, m.From.LogicalID)
-		}
-	}
-	return r.Specs, nil
+	return r.Specs, movesOf(r), nil
+}
+
+// movesOf returns the moves of a restoration as a refactor takes them.
+func movesOf(r versions.Restoration) []tasks.Move {
+	return collections.Map(r.Moves, func(m versions.Move) tasks.Move {
+		return tasks.Move{From: m.From.String(), To: m.To.String(), Account: m.To.Account, Region: m.To.Region}
+	})
 }

@@ -107,10 +107,11 @@ func (t *turn) submit(ctx context.Context, j job, p *jobRecord, states []observe
 	if err != nil {
 		return runlog.Header{}, err
 	}
-	specs, err := t.specsOf(ctx, j)
+	specs, prepared, err := t.specsOf(ctx, j)
 	if err != nil {
 		return runlog.Header{}, err
 	}
+	req.Moves.Prepared = prepared
 	asPlanned := true
 	seen := map[string]string{}
 	for i := range req.Stacks {
@@ -424,6 +425,8 @@ func (t *turn) unchanged(ctx context.Context, runID string) error {
 		for _, c := range v.Changes {
 			if c.Action != diff.ActionNone {
 				differences = append(differences, string(c.Action)+" "+c.LogicalID)
+			} else if c.MovedFrom != "" {
+				differences = append(differences, "move "+c.LogicalID)
 			}
 		}
 		for _, o := range v.Outputs {

@@ -29,8 +29,7 @@ type Work struct {
 	Inherits map[string]*request.Inherited
 	// StepOptions holds the step's options, merged with the settings from cdk.json.
 	StepOptions map[string]any
-	// Moves is the step option that lists renamed or moved resources. A refactor command applies them before the deploy. The Resource field
-	// of each move is unset.
+	// Moves is the step option that lists renamed or moved resources. A refactor command applies them before the deploy.
 	Moves []versions.Move
 	// OnDrift is the step option that says what to do about drift. A separate command checks for drift before the deploy.
 	OnDrift string

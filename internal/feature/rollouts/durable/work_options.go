@@ -11,6 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/versions"
+	"github.com/slipway-cdk/slipway/internal/model/moves"
 	"github.com/slipway-cdk/slipway/internal/util/lazy"
 	"github.com/slipway-cdk/slipway/pkg/input"
 	"github.com/slipway-cdk/slipway/pkg/provider"
@@ -154,6 +155,9 @@ func stepAdvice(next string) (advice string, changesFlow bool) {
 		changesFlow = true
 		return map[string]string{"Pass ": "Set ", "pass ": "set "}[verb] + "the step's option " + options[i]
 	})
+	if strings.Contains(next, moves.FileName) { // The file is part of the commit, so it needs a new rollout.
+		return next, true
+	}
 	if strings.Contains(next, "slipway refactor") {
 		return "If the resource was renamed or moved, give the step the option moves.", true
 	}

@@ -35,7 +35,6 @@ func (a Address) Outermost() runlog.StackRef {
 // Move describes a resource that moves to another stack or logical ID.
 type Move struct {
 	From, To Address
-	Resource *state.Resource
 }
 
 // Restoration says how reverted stacks get back the resources that they had in the earlier version.
@@ -113,7 +112,7 @@ func Restoring(id string, returning, others []Current) Restoration {
 		case resources[to] != nil || wanted[found[0]] != "":
 			out.Obstacles = append(out.Obstacles, fmt.Sprintf("%s has moved to %s and can't move back, because another resource needs one of these logical IDs", to, found[0]))
 		default:
-			out.Moves = append(out.Moves, Move{From: found[0], To: to, Resource: resources[found[0]]})
+			out.Moves = append(out.Moves, Move{From: found[0], To: to})
 		}
 	}
 	for _, s := range others {

@@ -43,6 +43,7 @@
 //   - orphan.go is the orphan command.
 //   - refactor.go is the refactor command. refactor_mapping.go validates the user's moves, and refactor_match.go infers others.
 //     refactor_remaining.go finds what is left to a deploy, and refactor_outside.go deals with the stacks that are not in the app.
+//     refactor_due.go finds the due moves of the app's file, and refactor_deploy.go has what a deploy's refactor needs besides.
 //   - cloudformation.go has what both directions of a handover share. cloudformation_migrate.go and cloudformation_deployed.go migrate
 //     from CloudFormation. cloudformation_export.go, cloudformation_plan.go and cloudformation_templates.go export to it.
 package migrate

@@ -1,6 +1,7 @@
 package migrate
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"slices"
@@ -9,6 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
 	"github.com/slipway-cdk/slipway/internal/model/customresource"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
+	"github.com/slipway-cdk/slipway/pkg/construct"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/provider"
@@ -41,24 +43,36 @@ type refactoring struct {
 	// stacks lists the stacks that have state or a template. drafts has the drafts of those with a template.
 	stacks []*statecmd.Stack
 	drafts map[*statecmd.Stack]*stackDraft
+	// ofDeploy is true if a deploy applies the moves. fromFile has those that the app's file names.
+	ofDeploy bool
+	fromFile map[tasks.Move]bool
 	matcher
 }
 
 // Refactor moves resources in the state to another logical ID or stack, after their constructs have moved. It applies the moves of the
-// mapping, and those that it can infer with certainty. It changes only state, and changes all stacks atomically. Its report
-// also has the stateful resources that a deploy would still drop or create.
-func Refactor(ctx context.Context, s *statecmd.Session) (err error) {
+// mapping, the due ones of the app's file, and those that it can infer with certainty. It changes only state, and changes all stacks
+// atomically. Its report also has the stateful resources that a deploy would still drop or create.
+func Refactor(ctx context.Context, s *statecmd.Session) error {
 	var in tasks.RefactorInput
 	if err := s.Input(&in); err != nil {
 		return err
 	}
-	r := &refactoring{session: s}
+	return (&refactoring{session: s}).run(ctx, in)
+}
+
+func (r *refactoring) run(ctx context.Context, in tasks.RefactorInput) (err error) {
+	s := r.session
 	if r.roots, err = s.Stacks(ctx); err != nil {
 		return err
 	}
 	r.holdBack(in)
 	if err := r.draft(ctx, nil); err != nil {
 		return err
+	}
+	if !in.Only {
+		if in.Moves, err = r.addDue(ctx, in.Moves); err != nil {
+			return err
+		}
 	}
 	if r.mapped, err = r.mapping(in.Moves); err != nil {
 		return err
@@ -143,6 +157,7 @@ func (r *refactoring) claim(ctx context.Context, d *stackDraft, want *wantedReso
 	}
 	moved := *from.recorded()
 	moved.Dependencies = want.Record.Dependencies
+	moved.SetConstructPath(construct.NewOrigin(cmp.Or(d.Requested.Constructs.Of(want.LogicalID).ConstructPath, constructPath(want.Resource)), "").ConstructPath)
 	if customresource.StackID(&moved) == "" {
 		customresource.SetStackID(&moved, customresource.DerivedStackID(from.stack.Account, from.stack.Region, from.stack.Name))
 	}
@@ -206,19 +221,23 @@ func (r *refactoring) apply(ctx context.Context, report tasks.EditReport) error 
 			d.Apply(false) // Only a deploy changes which stack has an export.
 		}
 		st.LeaveParts(func(id string) bool { return !r.removedFromApp(location{st, id}) })
-		if st.Working.Changed {
-			if err := st.RequireIdle(ctx); err != nil {
-				return err
-			}
+		if err := r.requireIdle(ctx, st); err != nil {
+			return err
 		}
 	}
 	r.redirectReaders()
+	if err := r.carryAssets(); err != nil {
+		return err
+	}
+	if err := r.keepInPreview(); err != nil {
+		return err
+	}
 	for _, m := range r.uncertain {
 		r.warn("ambiguous_resource", m.to, "it is not certain which resource "+m.to.id+" was, so it is left out",
 			"If it was "+m.from.id+", pass --move "+r.address(m.from)+"="+r.address(m.to)+".")
 	}
 	r.session.Report = report
-	return nil
+	return r.record(ctx)
 }
 
 func (r *refactoring) warn(code string, p location, summary, next string) {

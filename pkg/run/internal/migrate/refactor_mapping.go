@@ -23,6 +23,9 @@ func (r *refactoring) mapping(moves []tasks.Move) (map[location]location, error)
 			refused = append(refused, problem...)
 			continue
 		}
+		if r.fromFile[m] && r.isUncreated(to) {
+			continue
+		}
 		if from.recorded() == nil && to.recorded() != nil {
 			r.warn("already_moved", from, "the state has no "+from.id+", and "+m.To+" is in the state, so it is assumed to have moved already", "")
 			continue

@@ -42,13 +42,21 @@ func (planner Planner) judgePlan(
 // the plans show, it plans a second time with that knowledge.
 func (planner Planner) predicting(ctx context.Context, req request.Request) (_ []*Stack, _ diag.Diagnostics, err error) {
 	d := &deployment{Planner: planner, at: situationOf(req), req: req}
+	var ofFile diag.Diagnostics
+	if err := ofMoves.judge(ctx, d.at, d, &ofFile); err != nil || ofFile.HasErrors() {
+		return nil, ofFile, err
+	}
 	d.destinations = planner.startDestinationCheck(ctx, req)
 	defer d.destinations.stop()
 	d.plans, d.diags, err = planner.inOrder(ctx, req)
 	if err == nil && d.at.command == runlog.CommandDeploy && !d.diags.HasErrors() {
 		err = d.acrossStacks(ctx)
 	}
-	d.diags = append(emptyStacks(req), d.diags...)
+	if err == nil {
+		d.showMoves()
+		err = ofHistory.judge(ctx, d.at, d, &ofFile)
+	}
+	d.diags = slices.Concat(ofFile, emptyStacks(req), d.diags)
 	if err == nil && !d.diags.HasErrors() {
 		d.awaitAcrossStacks()
 		err = d.review(ctx)

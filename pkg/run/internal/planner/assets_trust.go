@@ -10,7 +10,9 @@ import (
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
@@ -32,7 +34,7 @@ func (d *deployment) checkPublishers(ctx context.Context) (diags diag.Diagnostic
 	}
 	cases := make([]assettrust.Case, len(d.req.Stacks))
 	for i, s := range d.req.Stacks {
-		cases[i] = assettrust.Case{Stack: s, InUse: d.assetsInUse(ctx, s)}
+		cases[i] = assettrust.Case{Stack: s, InUse: d.assetsInUse(ctx, s), MovedFrom: d.assetsMovedIn(ctx, s)}
 		if i < len(d.plans) {
 			cases[i].Plans = collections.Map(withNested(d.plans[i:i+1]), func(p *Stack) plan.StackView { return p.View })
 		}
@@ -61,6 +63,7 @@ func (c *planning) checkPublishersAgain(ctx context.Context) (diag.Diagnostics, 
 		return nil, nil
 	}
 	own := assettrust.Case{Stack: c.stack, Plans: []plan.StackView{c.plan.View}, InUse: c.assetsInUse(ctx, c.stack)}
+	own.MovedFrom = c.assetsMovedIn(ctx, c.stack)
 	if c.plan.Idle() {
 		own.Stack.AssetUses = nil
 		for _, use := range c.stack.AssetUses {
@@ -101,5 +104,26 @@ func (planner Planner) assetsInUse(ctx context.Context, s request.Stack) func(na
 	return func(name string) (bool, error) {
 		names, err := listed()
 		return names[name] || s.Restore.Reverts(), err
+	}
+}
+
+// assetsMovedIn returns assettrust.Case.MovedFrom for a stack. It reads the sidecar on the first call.
+func (planner Planner) assetsMovedIn(ctx context.Context, s request.Stack) func(name string) (*runlog.StackRef, error) {
+	sidecarOnce := sync.OnceValues(func() (*state.Sidecar, error) {
+		sidecar, _, err := planner.States.Of(s.State()).LoadSidecar(ctx)
+		if state.IsNotFound(err) {
+			return &state.Sidecar{}, nil
+		}
+		return sidecar, err
+	})
+	return func(name string) (*runlog.StackRef, error) {
+		sidecar, err := sidecarOnce()
+		if err != nil {
+			return nil, err
+		}
+		if source, moved := workingstate.MovedAssets(sidecar.Next)[name]; moved {
+			return &source, nil
+		}
+		return nil, nil
 	}
 }

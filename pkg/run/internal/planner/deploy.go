@@ -59,7 +59,7 @@ func (c *comparison) run(ctx context.Context) error {
 		{judge(ofTemplate)},
 		{c.prepareRestore},
 		{c.compareWithSlots},
-		{c.showRestore, c.markCustomUpdates, judge(ofComparison)},
+		{c.keepRewrites, c.markCustomUpdates, judge(ofComparison)},
 		{c.orderRecreations, judge(ofRecreations)},
 		{c.deletePartsFirst, judge(ofParts)},
 		{judge(ofPreview)},

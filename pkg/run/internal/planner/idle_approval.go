@@ -76,6 +76,7 @@ func (p *Stack) pendingWork(s request.Stack) string {
 	}{
 		{p.compared && p.undecided == "", "it has not been compared with its state"},
 		{!p.isNew, "it is not deployed yet"},
+		{len(p.moved) == 0, "a move of one of its resources is due"},
 		{p.Idle() && !p.mustRun && !p.showsChanges(), "its resources or outputs may change when it runs"},
 		{p.Occupant == "" && s.Displaces == "" && len(f.Slots) == 0, "its state or one of its resources has to be moved"},
 		{p.stored.template, "its template is not the stored one"},

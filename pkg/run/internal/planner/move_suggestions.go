@@ -44,7 +44,7 @@ func suggestMoves(plans []*Stack) (diags diag.Diagnostics) {
 				}
 				diags = append(diags, diag.Diagnostic{
 					Severity: diag.Warning, Stack: r.stack, LogicalID: r.id, Summary: r.id + " looks like " + removed[t][0].id + " of stack " + removed[t][0].stack,
-					Detail: "a deploy creates the one and deletes the other", Next: "If it has moved, run `slipway refactor` first: that keeps the resource.",
+					Detail: "a deploy creates the one and deletes the other", Next: "If it has moved, run `slipway refactor --write` first: that keeps the resource.",
 				})
 				break
 			}

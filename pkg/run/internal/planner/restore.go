@@ -29,17 +29,9 @@ func (c *comparison) edit(change func(*workingstate.State)) {
 	ws.Persisted = ws.Record
 }
 
-// prepareRestore finds the retained resources that can be used again, and makes the state look as it will when the deploy begins.
+// prepareRestore finds the retained resources that can be used again, and pins the version's dynamic references.
 func (c *comparison) prepareRestore(ctx context.Context) error {
 	part := c.stack.Restore.Of(c.stack.Name)
-	if len(part.Arrivals)+len(part.Departures) > 0 {
-		c.edit(func(ws *workingstate.State) {
-			ApplySlotEdits(ws, c.arrivals())
-			for _, id := range part.Departures {
-				ws.Forget(id)
-			}
-		})
-	}
 	c.reusable = workingstate.Reusable{Entries: map[string]*state.Resource{}, Required: c.stack.Restore.Reverts()}
 	if err := c.findReusable(ctx, part); err != nil {
 		return err
@@ -48,19 +40,6 @@ func (c *comparison) prepareRestore(ctx context.Context) error {
 		c.pinReferences(part.Version.References)
 	}
 	return nil
-}
-
-// arrivals returns the edits that a refactor will make.
-func (c *comparison) arrivals() []SlotEdit {
-	var edits []SlotEdit
-	for _, a := range c.stack.Restore.Of(c.stack.Name).Arrivals {
-		edit := SlotEdit{LogicalID: a.LogicalID, From: a.FromID, Replaces: a.FromID}
-		if a.FromStack != c.stack.Name {
-			edit = SlotEdit{LogicalID: a.LogicalID, Resource: a.Resource, Replaces: a.FromStack + "." + a.FromID}
-		}
-		edits = append(edits, edit)
-	}
-	return edits
 }
 
 // findReusable fills c.reusable with the resources that still exist and have no other owner.
@@ -176,10 +155,9 @@ func (c *comparison) pinReferences(version map[string][]state.Resolved) {
 	}
 }
 
-// showRestore shows the planned moves.
-func (c *comparison) showRestore(context.Context) error {
+// keepRewrites adds the properties that are sent again to the edits of the plan.
+func (c *comparison) keepRewrites(context.Context) error {
 	c.plan.file.Slots = slices.Concat(c.rewrites, c.plan.file.Slots)
-	showSlotEdits(&c.result, c.working.Persisted, c.arrivals(), nil)
 	return nil
 }
 

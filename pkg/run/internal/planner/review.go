@@ -95,6 +95,9 @@ func (p *Stack) basis(s request.Stack) plan.Basis {
 		Record: p.Binding.StateETag, Outside: p.file.Facts.OutsideDigest(),
 		Template: runstore.Digest(fmt.Sprintf("%s %s %q %q %t", p.Binding.TemplateKey, p.Binding.Expanded, s.Tags, s.NotificationARNs, s.TerminationProtection)),
 	}
+	if len(p.moved) > 0 {
+		b.Template = runstore.Digest(b.Template, fmt.Sprint(p.moved))
+	}
 	if p.View.Nested == nil {
 		b.Parameters = p.Binding.Parameters
 	}

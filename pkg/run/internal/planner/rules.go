@@ -102,6 +102,14 @@ var (
 
 // These rules judge the plans of a deployment together. Their situation is that of the deployment, also for a stack that it prunes.
 var (
+	// This phase comes before any stack is planned.
+	ofMoves = phase[*deployment]{
+		{code: "move_refused", in: deploy | inDeployment | outermost, lenient: true, judge: pure((*deployment).checkDueMoves)},
+	}
+	// This phase is also judged after errors, because those of an older commit only follow from the move.
+	ofHistory = phase[*deployment]{
+		{code: "older_commit", in: deploy | inDeployment | outermost, lenient: true, judge: (*deployment).checkOlderCommit},
+	}
 	// This phase is judged for each nested stack that has been compared.
 	ofNested = phase[*planning]{
 		{code: "nested_output_unreadable", in: inDeployment | inNested, lenient: true, judge: pure((*planning).checkOutputReads)},

@@ -27,8 +27,8 @@ var rulesBySituation = map[string][][]string{
 	"beforeDestroy": cellsOf(beforeDestroy), "ofRemovals": cellsOf(ofRemovals), "ofDeletes": cellsOf(ofDeletes), "ofNested": cellsOf(ofNested),
 	"ofFamily": cellsOf(ofFamily), "ofOrder": cellsOf(ofOrder), "ofApp": cellsOf(ofApp), "ofPlans": cellsOf(ofPlans),
 	"ofDestinations": cellsOf(ofDestinations), "ofNewStack": cellsOf(ofNewStack), "ofTargets": cellsOf(ofTargets), "ofNames": cellsOf(ofNames),
-	"ofAssets": cellsOf(ofAssets),
-	"ofSlots":  cellsOf(ofSlots), "underLock": cellsOf(underLock), "ofApproval": cellsOf(ofApproval), "ofPolicies": cellsOf(ofPolicies),
+	"ofSlots": cellsOf(ofSlots), "underLock": cellsOf(underLock), "ofApproval": cellsOf(ofApproval), "ofPolicies": cellsOf(ofPolicies),
+	"ofAssets": cellsOf(ofAssets), "ofMoves": cellsOf(ofMoves), "ofHistory": cellsOf(ofHistory),
 }
 
 const legend = `Each command has four columns: the plan of the deployment for an outermost stack (D) and a nested one (d), and the own run of

@@ -117,7 +117,7 @@ func (c *planning) checkStateIsExpected(ctx context.Context) (diag.Diagnostics, 
 	req := c.req
 	s := c.stack
 	etag := c.working.StateETag
-	if s.ExpectedState == nil || *s.ExpectedState == etag {
+	if s.ExpectedState == nil || *s.ExpectedState == s.Unmoved(etag) {
 		return nil, nil
 	}
 	if req.Cleanup {

@@ -63,6 +63,8 @@ type Planner struct {
 	ImportEntry func(context.Context, Planner, Import) (*state.Resource, error)
 	// RecoverFirst recovers an interrupted run of a stack before the stack's rollback journal is replayed.
 	RecoverFirst func(ctx context.Context, req request.Request, s request.Stack) (diag.Diagnostics, error)
+	// Moves is set for the plan of a deployment whose States has its moves applied.
+	Moves MovePlan
 	// Reads, if set, keeps what the planner has read for its next call.
 	Reads *Reads
 	// Cache belongs to the process. It is required.
@@ -151,6 +153,8 @@ type Stack struct {
 	ownLeftovers []string
 	// lateErrors are reported when all stacks of the deployment are planned.
 	lateErrors diag.Diagnostics
+	// moved has the moves to and from the stack. It is set only in the plan of a deployment.
+	moved []Move
 	// stored is what the deploy leaves as it is stored.
 	stored asStored
 	// compared is true if the template was compared with the state. diags are the plan's diagnostics, and sidecarETag is the version of the

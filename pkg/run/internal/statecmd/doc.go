@@ -25,6 +25,7 @@
 //   - runner.go executes turns, previews and recovery. taskfile.go and save.go store their results.
 //   - session.go and stack.go are what a command works with.
 //   - locks.go locks stacks. owners.go has the lock for changes of ownership, and owned.go finds the stack that owns a resource.
+//   - deployment.go lets a deployment take a command's turns. moves.go records where resources have moved.
 //   - events.go writes the events and the child run of each stack.
 //   - state_*.go, drift*.go, history.go and events_prune.go implement the commands.
 package statecmd

@@ -38,7 +38,7 @@ func (s *Session) gatherEvents() {
 	f := s.file
 	for _, st := range s.opened {
 		changed := st.changed() && !s.DryRun
-		if len(st.events) == 0 && !changed {
+		if (len(st.events) == 0 && !changed) || s.inDeployment() {
 			continue
 		}
 		h := s.headerOf(st.State())

@@ -10,6 +10,7 @@ import (
 )
 
 // refusePreviews refuses a command that could bring a resource into the stack of a preview, where it would be deleted with the preview.
+// Only the deploy of a preview names a group, and it moves resources among its own stacks.
 func (s *Session) refusePreviews(ctx context.Context) error {
 	for _, stack := range s.Request.Stacks {
 		files := s.Planner.States.Of(stack.State())
@@ -24,7 +25,7 @@ func (s *Session) refusePreviews(ctx context.Context) error {
 			continue
 		}
 		rec, _ := files.Look(ctx) // Without a readable state, the sidecar decides.
-		if m := stackgroup.MemberOf(rec, sidecar); m.Preview {
+		if m := stackgroup.MemberOf(rec, sidecar); m.Preview && m.Name != s.Request.Options.Group.Name {
 			return diag.Diagnostics{{
 				Severity: diag.Error, Code: codes.StackInPreview, Stack: stack.Name, Summary: "stack " + stack.Name + " belongs to preview " + m.Name,
 				Detail: "nothing can be imported or moved into a preview, because it is destroyed when it expires", Next: "Use a permanent stack.",

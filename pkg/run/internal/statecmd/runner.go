@@ -166,7 +166,7 @@ func (r Runner) resume(ctx context.Context, h runlog.Header, key string) (*Sessi
 
 // work opens the run, checks for a cancellation, acquires the locks and calls the command.
 func (s *Session) work(ctx context.Context, kind Kind) error {
-	if h := s.header; h.Status == runlog.StatusNew {
+	if h := s.header; h.Status == runlog.StatusNew && !s.inDeployment() {
 		s.runner.Events.Write(ctx, runstore.RunEvent(h, 0, runlog.RunStarted))
 		h.Status, h.Epoch, h.StartedAt = runlog.StatusOpen, 1, s.Clock.Now().UTC()
 		h.Waiting = nil

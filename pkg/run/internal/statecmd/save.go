@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
 	"github.com/slipway-cdk/slipway/internal/model/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/format"
@@ -28,6 +29,8 @@ type change struct {
 	Cleanup    []state.OldHalf  `json:"cleanup,omitempty"`
 	Retained   []string         `json:"retained,omitempty"`
 	Claimed    bool             `json:"claimed,omitempty"`
+	// Preview is set if the deploy of a preview makes the change.
+	Preview *stackgroup.Member `json:"preview,omitempty"`
 }
 
 // Checkpoint atomically saves the changed stacks, the memo, the report and the events. It fails if another process has ended the run, or if
@@ -98,6 +101,9 @@ func (s *Session) changes() ([]change, error) {
 		}
 		c := change{Stack: st.State(), From: l.StateETag, Generation: st.Generation, Cleanup: l.Cleanup, Retained: l.Sidecar.Retained, Claimed: l.Claimed}
 		c.Generation.Masked = l.Masked
+		if s.Request.Options.Group.Preview {
+			c.Preview = &l.Group
+		}
 		body, err := l.Record.Encode()
 		if err == nil {
 			c.Record, err = state.Decode(body)
@@ -131,6 +137,9 @@ func (s *Session) apply(ctx context.Context) error {
 	for i, c := range f.Changes {
 		if err := s.write(ctx, c, states[i]); err != nil {
 			return err
+		}
+		if s.inDeployment() {
+			f.noteSaved(c, states[i].StateETag)
 		}
 	}
 	if err := s.writeEvents(ctx); err != nil {
@@ -166,7 +175,6 @@ func (s *Session) write(ctx context.Context, c change, l *workingstate.State) er
 		return err
 	}
 	name := c.Stack.Name
-	region := c.Stack.Region
 	var exports map[string]any
 	if c.Record != nil {
 		exports = c.Record.ResolvedExports()
@@ -174,15 +182,7 @@ func (s *Session) write(ctx context.Context, c change, l *workingstate.State) er
 	if c.Record == nil {
 		err = remove(ctx, s.Planner.Objects, files, l)
 	} else if l.StateETag == c.From {
-		c.Record.StackName = name
-		c.Record.Region = region
-		c.Record.LegacyETag = l.Record.LegacyETag
-		l.Record = c.Record
-		l.Masked = c.Generation.Masked
-		l.Cleanup = c.Cleanup
-		l.Sidecar.Retained = c.Retained
-		l.Changed = true
-		_, err = l.Save(ctx, files, s.Clock.Now(), s.header.RunID, c.Generation)
+		err = s.saveChange(ctx, c, l, files)
 	}
 	if err == nil && c.Claimed {
 		err = files.DeleteInstance(ctx)
@@ -196,6 +196,23 @@ func (s *Session) write(ctx context.Context, c change, l *workingstate.State) er
 		})
 	}
 	return nil
+}
+
+// saveChange saves the new state of a change over the one that it is based on.
+func (s *Session) saveChange(ctx context.Context, c change, l *workingstate.State, files stackstate.Writer) error {
+	c.Record.StackName = c.Stack.Name
+	c.Record.Region = c.Stack.Region
+	c.Record.LegacyETag = l.Record.LegacyETag
+	l.Record = c.Record
+	l.Masked = c.Generation.Masked
+	l.Cleanup = c.Cleanup
+	l.Sidecar.Retained = c.Retained
+	l.Changed = true
+	if c.Preview != nil {
+		l.SetMember(*c.Preview)
+	}
+	_, err := l.Save(ctx, files, s.Clock.Now(), s.header.RunID, c.Generation)
+	return err
 }
 
 // remove deletes the files of a stack, except for its history.

@@ -47,6 +47,8 @@ type Session struct {
 	creates bool
 	// waiting describes the lock that has ended this turn, if one has.
 	waiting *runlog.Waiting
+	// began is set if the task belongs to a deployment.
+	began time.Time
 }
 
 // maxDiagnostics limits the diagnostics that a run keeps, because they are stored in its header, whose size is limited. Errors are still
@@ -57,7 +59,7 @@ func (s *Session) taskOptions() request.Task { return *cmp.Or(s.Request.Options.
 
 // age is the time since the task began, which does not include a wait for approval.
 func (s *Session) age() time.Duration {
-	began := s.header.CreatedAt
+	began := cmp.Or(s.began, s.header.CreatedAt)
 	if s.runner.Approved != nil {
 		began = cmp.Or(s.header.StartedAt, s.Clock.Now())
 	}

@@ -182,7 +182,7 @@ func (st *Stack) RequireIdle(ctx context.Context) error {
 	if err != nil || !slices.ContainsFunc(j.Segments, unreverted) {
 		return err
 	}
-	return st.Refusal("rollback_pending", "", "a deploy of stack "+st.Name+" has failed and was not rolled back",
+	return st.Refusal(codes.RollbackPending, "", "a deploy of stack "+st.Name+" has failed and was not rolled back",
 		"Deploy it again, or run `slipway rollback "+state.OutermostStack(st.Name)+"`.")
 }
 

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
+	"github.com/slipway-cdk/slipway/internal/model/moves"
 	"github.com/slipway-cdk/slipway/internal/util/lazy"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -55,7 +56,13 @@ func Move(ctx context.Context, s *Session) error {
 		st.Working.Rename(in.From, in.To)
 	}
 	s.Report = tasks.EditReport{Edits: []tasks.Edit{recordEdit(st, in.From, r, tasks.Edit{Action: tasks.Moved, To: in.To})}}
-	return nil
+	if len(unused) == 1 {
+		return nil
+	}
+	return s.RecordMoves(ctx, []Moved{{
+		Place: st.StackRef, Entry: r, Earlier: []moves.Address{moves.Resource{Stack: st.Name, LogicalID: in.From}.Address()},
+		To: moves.Resource{Stack: st.Name, LogicalID: in.To, Type: r.ResourceType},
+	}})
 }
 
 // requireResources returns an error for each logical ID that the state does not have.

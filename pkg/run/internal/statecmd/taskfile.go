@@ -22,6 +22,8 @@ type taskFile struct {
 	Changes   []change       `json:"changes,omitempty"`
 	Events    []runlog.Event `json:"events,omitempty"`
 	StackRuns []stackRun     `json:"stories,omitempty"`
+	// Saved has the ETags of the states that a deployment's task has changed, by runstore.StackID.
+	Saved map[string]request.Moved `json:"saved,omitempty"`
 
 	Memo   json.RawMessage    `json:"memo,omitempty"`
 	Report request.TaskReport `json:"report,omitzero"`

@@ -22,6 +22,33 @@ func (ws *State) SetMembership(m stackgroup.Membership, absentLogGroups []string
 	}
 }
 
+// SetMember replaces all that the sidecar has about the stack's group.
+func (ws *State) SetMember(m stackgroup.Member) {
+	ws.Group = m
+	ws.groupChanged = true
+}
+
+// NoteCreated records that the stack's preview has created a resource.
+func (ws *State) NoteCreated(r *state.Resource) {
+	put(&ws.Group.Created, stackgroup.KeyOf(r), true)
+	ws.groupChanged = true
+}
+
+// CarryCreated takes over a resource that the preview has created in another stack or under another logical ID, with its log groups.
+func (ws *State) CarryCreated(from *State, r *state.Resource, logicalID string) {
+	key := stackgroup.KeyOf(r)
+	if !from.Group.Disposable(key) {
+		return
+	}
+	for name, source := range maps.Clone(from.Group.LogGroups) {
+		if source.Key == key {
+			delete(from.Group.LogGroups, name)
+			put(&ws.Group.LogGroups, name, stackgroup.LogSource{LogicalID: logicalID, Key: key})
+		}
+	}
+	ws.NoteCreated(r)
+}
+
 // SetApp records the stack's app.
 func (ws *State) SetApp(app *stackgroup.App) error {
 	if ws.Persisted != nil && app.Supersedes(stackgroup.AppOf(ws.Sidecar)) {

@@ -1,0 +1,109 @@
+package command
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"slices"
+
+	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/internal/core/appmoves"
+	"github.com/slipway-cdk/slipway/internal/core/tasks"
+	"github.com/slipway-cdk/slipway/internal/model/moves"
+	"github.com/slipway-cdk/slipway/pkg/assembly"
+	"github.com/slipway-cdk/slipway/pkg/input"
+	"github.com/slipway-cdk/slipway/pkg/limits"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+)
+
+// writeMoves adds the moves of a refactor's dry run to the app's file of moves. It returns the report of that run.
+func writeMoves(ctx context.Context, b *backend, d desired, in tasks.RefactorInput, f taskFlags, w io.Writer) (tasks.EditReport, error) {
+	call := taskCall{command: tasks.Refactor, input: in, dryRun: true}.on(d)
+	call.options.WaitForLock = int(f.given.LockTimeout.Seconds())
+	out, err := runTask[tasks.EditReport](ctx, b, call)
+	if err != nil {
+		return tasks.EditReport{}, err
+	}
+	if out.Report == nil || out.interrupted || out.Header.Result == runlog.ResultFailed {
+		return tasks.EditReport{}, out.end(b.streams, f.JSON)
+	}
+	account, region, err := b.plane.Identity(ctx)
+	if err != nil {
+		return *out.Report, err
+	}
+	app := appmoves.Stacks(d.asm, d.asm.Stacks, func(s *assembly.Stack) runlog.StackRef {
+		return runlog.StackRef{Account: cmp.Or(s.Account, account), Region: cmp.Or(s.Region, region), Name: s.Name}
+	})
+	entries, err := entriesFor(ctx, b, d, app, pairsOf(*out.Report, in.Moves))
+	if err != nil {
+		return *out.Report, err
+	}
+	body, err := input.File(moves.FileName, limits.Settings)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return *out.Report, moves.Unreadable(err)
+	}
+	body, added, err := moves.Add(body, entries, moves.InApp(app))
+	if err != nil {
+		return *out.Report, err
+	}
+	for _, e := range added {
+		_, _ = fmt.Fprintln(w, views.Clean("move    "+e.String()))
+	}
+	switch {
+	case len(added) == 0:
+		_, _ = fmt.Fprintln(w, "There is nothing to add to "+moves.FileName+".")
+	case f.DryRun:
+		b.streams.Notice("Nothing was changed.")
+	default:
+		if err := os.WriteFile(moves.FileName, body, 0o666); err != nil {
+			return *out.Report, fmt.Errorf("writing the moves: %w", err)
+		}
+		b.streams.Notice("Commit %s. The next deploy in each environment applies these moves.", moves.FileName)
+	}
+	return *out.Report, out.end(b.streams, f.JSON)
+}
+
+// pairsOf returns the moves of a report, and those of the named ones that this environment has already made.
+func pairsOf(report tasks.EditReport, named []tasks.Move) (pairs []tasks.Move) {
+	found := map[[2]string]bool{}
+	for _, e := range report.Edits {
+		m := tasks.Move{From: e.Stack + "." + e.LogicalID, To: e.To}
+		pairs = append(pairs, m)
+		found[[2]string{m.From, m.To}] = true
+	}
+	return append(pairs, slices.DeleteFunc(slices.Clone(named), func(m tasks.Move) bool { return found[[2]string{m.From, m.To}] })...)
+}
+
+// entriesFor returns the entries that describe moves in every environment.
+func entriesFor(ctx context.Context, b *backend, d desired, app []moves.Stack, pairs []tasks.Move) (entries []moves.Entry, _ error) {
+	if len(pairs) == 0 {
+		return nil, nil
+	}
+	paths := map[string]string{}
+	for _, r := range b.addresses.ReadResources(ctx, d.stacks, []string{pairs[0].From}).List {
+		paths[r.Stack.Name+"."+r.LogicalID] = r.Path
+	}
+	var own []runlog.StackRef
+	for _, s := range app {
+		own = append(own, s.StackRef)
+	}
+	members, err := groupMembers(ctx, b, own, func(ref runlog.StackRef) bool { return slices.Contains(own, ref) })
+	if err != nil {
+		return nil, err
+	}
+	writer := moves.NewWriter(app, members)
+	for _, m := range pairs {
+		from := moves.Named(m.From)
+		from.Path = paths[m.From]
+		more, err := writer.Entries(from, moves.Named(m.To))
+		if err != nil {
+			return nil, err
+		}
+		entries = append(entries, more...)
+	}
+	return entries, nil
+}

@@ -1,0 +1,177 @@
+package moves
+
+import (
+	"crypto/md5"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/internal/util/lazy"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// Resource is a resource of a template or of a state, in a known account and region.
+type Resource struct {
+	// Stack is PARENT~ID for a nested stack.
+	Stack     string `json:"stack"`
+	LogicalID string `json:"logicalId"`
+	Type      string `json:"type,omitempty"`
+	// Path is the whole construct path, if it is known.
+	Path string `json:"path,omitempty"`
+}
+
+// String returns the resource as `slipway refactor --move` takes it.
+func (r Resource) String() string { return r.Stack + "." + r.LogicalID }
+
+// Named is the inverse of Resource.String.
+func Named(text string) Resource {
+	stack, id, _ := strings.Cut(text, ".")
+	return Resource{Stack: stack, LogicalID: id}
+}
+
+// Address returns the address that names the resource by its logical ID.
+func (r Resource) Address() Address {
+	outermost := state.OutermostStack(r.Stack)
+	return Address{Stack: outermost, ID: r.String()[len(outermost):]}
+}
+
+// Address is a side of an entry, with the name of its outermost stack. It has either an ID or a Path.
+type Address struct {
+	Stack string `json:"stack"`
+	// ID is what follows the stack's name in STACK.ID or STACK~NESTED.ID.
+	ID string `json:"id,omitempty"`
+	// Path is the construct path below the stack.
+	Path string `json:"path,omitempty"`
+}
+
+func (a Address) String() string {
+	if a.Path != "" {
+		return a.Stack + "/" + a.Path
+	}
+	return a.Stack + a.ID
+}
+
+// short removes the names that the CDK gives to a construct's main resource from the end of a path.
+func short(path string) string {
+	for _, filler := range []string{"/Default", "/Resource", "/Default"} {
+		if rest, found := strings.CutSuffix(path, filler); found && strings.Contains(rest, "/") {
+			path = rest
+		}
+	}
+	return path
+}
+
+// Index finds the resources of one outermost stack and of its nested stacks by their addresses.
+type Index struct {
+	byID map[string]Resource
+	// byEnd has the resources by the ends of their logical IDs, and byPath by their construct paths below the stack.
+	byEnd  map[string][]Resource
+	byPath map[string]Resource
+}
+
+// NewIndex indexes resources. stackPath is the construct path of their outermost stack, if it is known.
+func NewIndex(list []Resource, stackPath string) Index {
+	x := Index{byID: map[string]Resource{}, byEnd: map[string][]Resource{}, byPath: map[string]Resource{}}
+	for _, r := range list {
+		x.byID[r.Address().ID] = r
+		x.byEnd[end(r.LogicalID)] = append(x.byEnd[end(r.LogicalID)], r)
+		if below, found := r.below(stackPath); found {
+			x.byPath[below] = r
+		}
+	}
+	return x
+}
+
+// below returns the resource's construct path without that of its stack, which is stackPath or the path that yields the stack's name.
+func (r Resource) below(stackPath string) (path string, found bool) {
+	outermost := state.OutermostStack(r.Stack)
+	n := len(outermost)
+	switch {
+	case stackPath != "" && strings.HasPrefix(r.Path, stackPath+"/"):
+		n = len(stackPath)
+	case len(r.Path) <= n || r.Path[n] != '/' || defaultName(r.Path[:n]) != outermost:
+		return "", false
+	}
+	return short("S" + r.Path[n:])[2:], true
+}
+
+// defaultName returns the name that the CDK gives to a stack in an app or a Stage.
+func defaultName(stackPath string) string { return strings.ReplaceAll(stackPath, "/", "-") }
+
+// Find returns the resource at an address. For a path, it prefers the logical ID that the CDK derives from it, because a state's paths
+// may be missing or out of date.
+func (x Index) Find(a Address) (Resource, bool) {
+	if a.Path == "" {
+		r, found := x.byID[a.ID]
+		return r, found
+	}
+	for _, path := range []string{a.Path, a.Path + "/Resource"} {
+		names := strings.Split(path, "/")
+		for i := range names { // A logical ID depends only on the names below the innermost nested stack.
+			for _, r := range x.byEnd[end(idEnd(names[i:]))] {
+				if r.derivesFrom(names) {
+					return r, true
+				}
+			}
+		}
+	}
+	r, found := x.byPath[a.Path]
+	return r, found
+}
+
+// SplitPath divides the resource's construct path into that of its outermost stack and the rest. found is false unless the CDK derives
+// the resource's logical ID from that path, which then names it in every environment.
+func (r Resource) SplitPath() (stackPath, below string, found bool) {
+	names := strings.Split(r.Path, "/")
+	for i := 1; i < len(names); i++ {
+		if r.derivesFrom(names[i:]) {
+			return strings.Join(names[:i], "/"), short("S/" + strings.Join(names[i:], "/"))[2:], true
+		}
+	}
+	return "", "", false
+}
+
+// derivesFrom reports whether the CDK gives the resource's logical ID, and those of its nested stacks, to a path below the outermost stack.
+func (r Resource) derivesFrom(names []string) bool {
+	return derives(append(strings.Split(r.Stack, "~")[1:], r.LogicalID), names)
+}
+
+func derives(ids, names []string) bool {
+	if len(ids) == 1 {
+		return hasID(ids[0], names)
+	}
+	for i, name := range names[:len(names)-1] {
+		nested := append(slices.Clone(names[:i]), name+".NestedStack", name+".NestedStackResource")
+		if hasID(ids[0], nested) && derives(ids[1:], names[i+1:]) {
+			return true
+		}
+	}
+	return false
+}
+
+func hasID(id string, names []string) bool {
+	if len(counted(names)) == 1 {
+		return id == idEnd(names)
+	}
+	return strings.HasSuffix(id, idEnd(names))
+}
+
+func counted(names []string) []string {
+	return slices.DeleteFunc(slices.Clone(names), func(name string) bool { return name == "Default" })
+}
+
+const hashLength = 8
+
+var notAlphanumeric = lazy.Regexp(`[^A-Za-z0-9]`)
+
+// idEnd returns the hash with which the logical ID of a path ends, or the whole ID if the path has only one name. The rule is that of
+// makeUniqueId in aws-cdk-lib/core/lib/private/uniqueid.ts.
+func idEnd(names []string) string {
+	names = counted(names)
+	if len(names) == 1 {
+		return notAlphanumeric().ReplaceAllString(names[0], "")
+	}
+	return fmt.Sprintf("%X", md5.Sum([]byte(strings.Join(names, "/"))))[:hashLength]
+}
+
+func end(id string) string { return id[max(len(id)-hashLength, 0):] }

@@ -1,0 +1,293 @@
+package migrate
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/internal/aws/awscall"
+	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
+	"github.com/slipway-cdk/slipway/internal/core/tasks"
+	"github.com/slipway-cdk/slipway/internal/model/moves"
+	"github.com/slipway-cdk/slipway/internal/model/stackstate"
+	"github.com/slipway-cdk/slipway/pkg/construct"
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/run/request"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+)
+
+// Due is what the app's file of moves means for the present state.
+//
+//	The state has               The app has       Then
+//	the source, with that type  only the target   the move is due
+//	the source and the target   only the target   refuse, unless a deployed app has had both
+//	only the source             both              refuse, unless a deployed app has had both
+//	anything else                                 nothing is due
+type Due struct {
+	Moves   []tasks.Move
+	Refused diag.Diagnostics
+	// Reuses are the links whose addresses the app both has, and that the state bucket does not know as such yet.
+	Reuses []moves.Link
+}
+
+// dueSearch reads the states that the links of a request name.
+type dueSearch struct {
+	states   stackstate.Bucket
+	req      request.Request
+	selected map[runlog.StackRef]bool
+	// These three cache what has been read.
+	indexes   map[indexKey]moves.Index
+	groups    map[runlog.StackRef]stackgroup.Membership
+	histories map[runlog.StackRef]moves.History
+	// taken has the sources of the moves that are due, and filled has their targets.
+	taken, filled map[placed]bool
+	due           Due
+}
+
+type indexKey struct {
+	stack     runlog.StackRef
+	stackPath string
+}
+
+// placed identifies a resource among all accounts and regions.
+type placed struct{ account, region, address string }
+
+func place(l moves.Link, r moves.Resource) placed { return placed{l.Account, l.Region, r.String()} }
+
+// candidate is a link whose source is in the state.
+type candidate struct {
+	moves.Link
+	source moves.Resource
+	// overtaken is true if the state also has a later address of the chain, from which the move starts instead.
+	overtaken bool
+}
+
+// FindDue compares the links of a request with the state. It takes no lock, and reads only the stacks that they name.
+func FindDue(ctx context.Context, states stackstate.Bucket, req request.Request) (Due, error) {
+	s := &dueSearch{
+		states: states, req: req, selected: map[runlog.StackRef]bool{}, taken: map[placed]bool{}, filled: map[placed]bool{},
+		indexes: map[indexKey]moves.Index{}, groups: map[runlog.StackRef]stackgroup.Membership{}, histories: map[runlog.StackRef]moves.History{},
+	}
+	for _, stack := range req.Stacks {
+		s.selected[stack.StackRef] = true
+	}
+	for _, m := range req.Moves.Prepared {
+		s.taken[placed{m.Account, m.Region, m.From}] = true
+		s.filled[placed{m.Account, m.Region, m.To}] = true
+	}
+	candidates, err := s.candidates(ctx)
+	if err != nil {
+		return Due{}, err
+	}
+	// Several entries may name one source. It is a problem only if none of them moves it.
+	problems := map[placed]diag.Diagnostics{}
+	for _, c := range candidates {
+		problem, err := s.consider(ctx, c)
+		if err != nil {
+			return Due{}, err
+		}
+		if at := place(c.Link, c.source); problems[at] == nil {
+			problems[at] = problem
+		}
+	}
+	for _, c := range candidates {
+		if at := place(c.Link, c.source); !s.taken[at] {
+			s.refuse(problems[at])
+		}
+	}
+	err = s.checkReused(ctx, candidates)
+	return s.due, err
+}
+
+func (s *dueSearch) refuse(problems diag.Diagnostics) {
+	for _, d := range problems {
+		if !slices.Contains(s.due.Refused, d) {
+			s.due.Refused = append(s.due.Refused, d)
+		}
+	}
+}
+
+func (s *dueSearch) candidates(ctx context.Context) (list []candidate, _ error) {
+	nearest := map[placed]int{}
+	for _, l := range s.req.Moves.Links {
+		stored, err := s.index(ctx, l.Source(), l.StackPath)
+		if err != nil {
+			return nil, err
+		}
+		source, found := stored.Find(l.From)
+		// Unless the entry determines the name of a stack that has left the app, the paths in its state must confirm it.
+		if !found || source.Type != l.To.Type || source.String() == l.To.String() ||
+			(l.Left == moves.ByPath && !strings.HasPrefix(source.Path, l.StackPath+"/")) {
+			continue
+		}
+		list = append(list, candidate{Link: l, source: source})
+		if l.Reused == "" {
+			nearest[place(l, l.To)] = min(l.Steps, cmp.Or(nearest[place(l, l.To)], l.Steps))
+		}
+	}
+	for i, c := range list {
+		list[i].overtaken = nearest[place(c.Link, c.To)] < c.Steps
+	}
+	return list, nil
+}
+
+// consider adds a candidate's move if it is due, or returns why it is refused.
+func (s *dueSearch) consider(ctx context.Context, c candidate) (diag.Diagnostics, error) {
+	from := place(c.Link, c.source)
+	hasSource := s.selected[c.Source()]
+	hasTarget := s.selected[c.Target()]
+	if c.Reused != "" || s.taken[from] || (!hasSource && !hasTarget) {
+		return nil, nil
+	}
+	ours, problem, err := s.checkGroups(ctx, c)
+	if err != nil || !ours {
+		return nil, err
+	}
+	arrived, err := s.arrived(ctx, c.Link)
+	if err != nil {
+		return nil, err
+	}
+	if arrived || c.overtaken {
+		if known, err := s.wasReused(ctx, c.Link); err != nil || known || problem != nil {
+			return nil, err
+		}
+		return refusal(c.Link, "move_conflict", c.source.String()+" can't move to "+c.To.String()+", because the state has both",
+			"a deploy without the entry may have created the new resource, or another entry leads to it",
+			"Release the one that you don't need with `slipway state rm`, which leaves it in AWS. Or remove the entry from "+moves.FileName+"."), nil
+	}
+	if problem != nil {
+		return problem, nil
+	}
+	if !hasTarget || (!hasSource && c.Left == "") {
+		return refusal(c.Link, "move_needs_stacks", c.source.String()+" has to move to "+c.To.String()+", which needs both stacks", "",
+			"Select the stacks "+c.Source().Name+" and "+c.Target().Name+" together."), nil
+	}
+	for _, stack := range []runlog.StackRef{c.Source(), c.Target()} {
+		if denied := s.req.Moves.RightsFor(stack).Denied; denied != nil {
+			return diag.Diagnostics{*denied}, nil
+		}
+	}
+	s.taken[from] = true
+	s.filled[place(c.Link, c.To)] = true
+	s.due.Moves = append(s.due.Moves, tasks.Move{From: c.source.String(), To: c.To.String(), Account: c.Account, Region: c.Region})
+	return nil, nil
+}
+
+// checkGroups reports whether a candidate's source belongs to this app, and why its resource may not move all the same.
+func (s *dueSearch) checkGroups(ctx context.Context, c candidate) (ours bool, problem diag.Diagnostics, err error) {
+	spec := s.req.Options.Group
+	if c.Source() == c.Target() {
+		return true, nil, nil
+	}
+	source, err := s.groupOf(ctx, c.Source())
+	if err != nil {
+		return false, nil, err
+	}
+	target, err := s.groupOf(ctx, c.Target())
+	if err != nil {
+		return false, nil, err
+	}
+	if spec.Preview || source.Preview {
+		return spec.Preview && source.PreviewName() == spec.Name && (target.Name == "" || target.PreviewName() == spec.Name), nil, nil
+	}
+	digest := s.req.Options.Context
+	inGroup := source.Name != "" && source.Name == s.req.Moves.Group && (digest == "" || source.Context == "" || source.Context == digest)
+	into := cmp.Or(spec.Name, target.Name)
+	moving := c.source.String() + " can't move to " + c.To.String()
+	switch {
+	case c.Left == moves.ByPath && !inGroup:
+		return false, nil, nil
+	case c.Left == moves.ByStage && !inGroup:
+		return true, refusal(c.Link, "move_outside_app", moving+", because stack "+c.From.Stack+" is neither in the app nor in its group",
+			"such a stack may belong to another variant of the app",
+			"If you have renamed it, run `slipway refactor --write --additional-stack-name "+c.From.Stack+"`, which adds entries with the names of both stacks."), nil
+	case source.Name != "" && into != "" && source.Name != into && (!s.selected[c.Source()] || !spec.Change):
+		return true, refusal(c.Link, "move_crosses_group", moving+", because their stacks are in the groups "+source.Name+" and "+into, "",
+			"Move it with `slipway refactor --move "+c.source.String()+"="+c.To.String()+"`."), nil
+	}
+	return true, nil, nil
+}
+
+// checkReused refuses an app that has a new resource at an old address, while the resource that should have left it has not.
+func (s *dueSearch) checkReused(ctx context.Context, candidates []candidate) error {
+	occupied := map[moves.Link]bool{}
+	for _, c := range candidates {
+		occupied[c.Link] = true
+	}
+	for _, l := range s.req.Moves.Links {
+		hasSource := s.selected[l.Source()]
+		hasTarget := s.selected[l.Target()]
+		if l.Reused == "" || (!hasSource && !hasTarget) {
+			continue
+		}
+		known, err := s.wasReused(ctx, l)
+		if err != nil {
+			return err
+		}
+		arrived, err := s.arrived(ctx, l)
+		if err != nil {
+			return err
+		}
+		switch {
+		case known:
+		case !arrived && (occupied[l] || s.filled[placed{l.Account, l.Region, l.Reused}]):
+			s.refuse(refusal(l, "move_skipped", l.Reused+" has not moved to "+l.To.String()+" yet, and the app has a new resource at its address",
+				"no commit with only the new address has been deployed here",
+				"Check out such a commit, and deploy it or run `slipway refactor` with it. If nothing has moved, remove the entry from "+moves.FileName+"."))
+		case hasSource:
+			s.due.Reuses = append(s.due.Reuses, l)
+		}
+	}
+	return nil
+}
+
+// arrived reports whether the state has a link's target, once the moves that have been found so far are applied.
+func (s *dueSearch) arrived(ctx context.Context, l moves.Link) (bool, error) {
+	x, err := s.index(ctx, l.Target(), "")
+	_, stored := x.Find(l.To.Address())
+	return stored || s.filled[place(l, l.To)], err
+}
+
+// index returns the resources in the state of an outermost stack and its nested stacks.
+func (s *dueSearch) index(ctx context.Context, stack runlog.StackRef, stackPath string) (moves.Index, error) {
+	key := indexKey{stack, stackPath}
+	if x, known := s.indexes[key]; known {
+		return x, nil
+	}
+	list, _, err := stackgroup.Addresses(ctx, s.states, stack)
+	s.indexes[key] = moves.NewIndex(list, stackPath)
+	return s.indexes[key], err
+}
+
+func (s *dueSearch) groupOf(ctx context.Context, stack runlog.StackRef) (stackgroup.Membership, error) {
+	if m, known := s.groups[stack]; known {
+		return m, nil
+	}
+	found, err := stackgroup.Inspect(ctx, s.states, []runlog.StackRef{stack})
+	if err != nil {
+		return stackgroup.Membership{}, err
+	}
+	s.groups[stack] = found[0].Member.Membership
+	return s.groups[stack], nil
+}
+
+// wasReused reports whether a deployed app is known to have had both addresses of a link's entry.
+func (s *dueSearch) wasReused(ctx context.Context, l moves.Link) (bool, error) {
+	h, known := s.histories[l.Source()]
+	if !known {
+		var err error
+		if h, err = s.states.Moves(ctx, l.Source()); err != nil && awscall.Code(err) != "AccessDenied" {
+			return false, err
+		}
+		s.histories[l.Source()] = h
+	}
+	return slices.Contains(h.Reuses, l.Reuse()), nil
+}
+
+func refusal(l moves.Link, code, summary, detail, next string) diag.Diagnostics {
+	return diag.Diagnostics{{
+		Severity: diag.Error, Code: code, Stack: l.To.Stack, LogicalID: l.To.LogicalID, Origin: construct.NewOrigin(l.To.Path, ""),
+		Summary: summary, Detail: detail, Next: next,
+	}}
+}

@@ -1,0 +1,138 @@
+package planner
+
+import (
+	"context"
+	"slices"
+
+	"github.com/slipway-cdk/slipway/internal/model/moves"
+	"github.com/slipway-cdk/slipway/pkg/construct"
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/diff"
+	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
+	"github.com/slipway-cdk/slipway/pkg/run/request"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+)
+
+// A deployment with due moves is planned from the state that a refactor would leave. The planner only shows the moves.
+
+// MovePlan has the moves of a deployment, or why they can't be made.
+type MovePlan struct {
+	Moves   []Move
+	Refused diag.Diagnostics
+}
+
+// Move is a resource that gets a new address before any stack is deployed.
+type Move struct {
+	Account, Region string
+	From, To        moves.Resource
+	PhysicalID      string
+}
+
+func (m Move) stack(r moves.Resource) runlog.StackRef {
+	return runlog.StackRef{Account: m.Account, Region: m.Region, Name: r.Stack}
+}
+
+// Source returns the stack that the resource leaves, which may be a nested one.
+func (m Move) Source() runlog.StackRef { return m.stack(m.From) }
+
+// Target returns the stack that gets the resource.
+func (m Move) Target() runlog.StackRef { return m.stack(m.To) }
+
+func unchanged(r moves.Resource) diff.Change {
+	return diff.Change{LogicalID: r.LogicalID, Type: r.Type, Action: diff.ActionNone, Origin: construct.NewOrigin(r.Path, "")}
+}
+
+func (m Move) departure() diff.Change {
+	c := unchanged(m.From)
+	c.MovedTo = m.To.String()
+	return c
+}
+
+func (d *deployment) checkDueMoves() diag.Diagnostics { return slices.Clone(d.Moves.Refused) }
+
+// showMoves adds the moves to the views of their stacks.
+func (d *deployment) showMoves() {
+	if len(d.Moves.Moves) == 0 {
+		return
+	}
+	type place struct {
+		stack runlog.StackRef
+		id    string
+	}
+	plans := map[runlog.StackRef]*Stack{}
+	changeAt := map[place]int{}
+	for _, p := range withNested(d.plans) {
+		plans[p.ref()] = p
+		for i, c := range p.View.Changes {
+			if c.Leftover == "" {
+				changeAt[place{p.ref(), c.LogicalID}] = i
+			}
+		}
+	}
+	for _, m := range d.Moves.Moves {
+		if p := plans[m.Target()]; p != nil {
+			at, changes := changeAt[place{m.Target(), m.To.LogicalID}]
+			if !changes {
+				at = len(p.View.Changes)
+				p.View.Changes = append(p.View.Changes, unchanged(m.To))
+				p.View.Unchanged = max(p.View.Unchanged-1, 0)
+			}
+			p.View.Changes[at].MovedFrom = m.From.String()
+			p.moved = append(p.moved, m)
+		}
+		if p := plans[m.Source()]; p != nil && m.Source() != m.Target() {
+			p.View.Changes = append(p.View.Changes, m.departure())
+			p.moved = append(p.moved, m)
+		}
+	}
+}
+
+// ViewsOfSources returns what a deployment does to the stacks that only give resources to it, for their approvers.
+func ViewsOfSources(sources []request.Stack, planned []plan.StackView) (views []plan.StackView) {
+	for _, s := range sources {
+		v := viewOf(s)
+		for _, target := range planned {
+			for _, c := range target.Changes {
+				from := moves.Named(c.MovedFrom)
+				if target.Account == s.Account && target.Region == s.Region && from.Address().Stack == s.Name {
+					from.Type = c.Type
+					v.Changes = append(v.Changes, Move{From: from, To: moves.Resource{Stack: target.Stack, LogicalID: c.LogicalID}}.departure())
+				}
+			}
+		}
+		views = append(views, v)
+	}
+	return views
+}
+
+// CheckMovesShown refuses a deployment whose moves would not start from the plan that was shown. The runs of its stacks check that too,
+// but only after the moves.
+func (planner Planner) CheckMovesShown(ctx context.Context, req request.Request, plans []*Stack) (diag.Diagnostics, error) {
+	if req.PlanRun == "" {
+		return nil, nil
+	}
+	now := ViewsToStore(req, plans)
+	if changed, err := planner.CheckBases(ctx, req, now); err != nil || changed != nil {
+		return changed, err
+	}
+	var shown runstore.PlanViews
+	if err := runstore.Get(ctx, planner.Objects, runstore.ViewsKey(req.PlanRun), &shown); err != nil && !runstore.IsAbsent(err) {
+		return nil, err
+	}
+	known := map[[5]string]bool{}
+	for _, v := range shown.Views {
+		for _, c := range v.Changes {
+			known[[5]string{v.Account, v.Region, v.Stack, c.LogicalID, c.MovedFrom}] = true
+		}
+	}
+	for _, v := range now.Views {
+		for _, c := range v.Changes {
+			if c.MovedFrom != "" && !known[[5]string{v.Account, v.Region, v.Stack, c.LogicalID, c.MovedFrom}] {
+				s := request.Stack{StackRef: runlog.StackRef{Name: v.Stack}}
+				return notShown(req, s, c.LogicalID, "the run would move "+c.MovedFrom+", and the plan that was shown does not", ""), nil
+			}
+		}
+	}
+	return nil, nil
+}

@@ -1,0 +1,65 @@
+package statecmd
+
+import (
+	"context"
+	"maps"
+	"slices"
+
+	"github.com/slipway-cdk/slipway/internal/aws/awscall"
+	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
+	"github.com/slipway-cdk/slipway/internal/model/codes"
+	"github.com/slipway-cdk/slipway/internal/model/moves"
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/diff"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// Moved is a resource that a command moves.
+type Moved struct {
+	// Place has the account and the region.
+	Place runlog.StackRef
+	// Earlier has the resource's address before the move, and any others that an older commit may give it.
+	Earlier []moves.Address
+	To      moves.Resource
+	Entry   *state.Resource
+}
+
+// RecordMoves remembers where stateful resources have moved, so that a plan can recognize an older commit. A command calls it last in its
+// turn. The save may still fail, but a record has no effect unless the state has the resource at its new address.
+func (s *Session) RecordMoves(ctx context.Context, list []Moved) error {
+	if s.DryRun {
+		return nil
+	}
+	edits := map[runlog.StackRef][]func(*moves.History){}
+	for _, m := range list {
+		edit := func(stack string, change func(*moves.History)) {
+			ref := runlog.StackRef{Account: m.Place.Account, Region: m.Place.Region, Name: state.OutermostStack(stack)}
+			edits[ref] = append(edits[ref], change)
+		}
+		edit(m.To.Stack, func(h *moves.History) { h.Return(m.To) })
+		if !diff.Stateful(m.Entry) {
+			continue
+		}
+		for _, from := range m.Earlier {
+			edit(from.Stack, func(h *moves.History) { h.Record(moves.Applied{From: from, To: m.To, PhysicalID: m.Entry.PhysicalID}) })
+		}
+	}
+	for _, stack := range slices.SortedFunc(maps.Keys(edits), stackgroup.Compare) {
+		err := s.Planner.States.UpdateMoves(ctx, stack, func(h *moves.History) {
+			for _, change := range edits[stack] {
+				change(h)
+			}
+		})
+		if awscall.Code(err) == "AccessDenied" {
+			s.Note(diag.Diagnostic{
+				Severity: diag.Warning, Code: codes.MovesNotRecorded, Stack: stack.Name, Detail: err.Error(),
+				Summary: "the moves are not recorded, so a deploy of an older commit won't be refused",
+				Next:    "Allow s3:GetObject and s3:PutObject for that object.",
+			})
+		} else if err != nil {
+			return err
+		}
+	}
+	return nil
+}
