@@ -39,7 +39,7 @@ func (c *change) submitAndPlan(ctx context.Context, sub run.Submission) (planned
 	case list == nil:
 		return planned{}, planFailureReason(header, c.stacks, sub.Parameters)
 	default:
-		c.showPlanWarnings(header)
+		_ = c.showPlanWarnings(header)
 		if c.reports.wanted {
 			c.reports.Plans = list
 		}

@@ -110,7 +110,9 @@ func (a *archive) filesDigest(of assembly.Asset) string {
 
 func (a *archive) imageDigest(of assembly.Asset) (string, error) {
 	i, err := image.FromLayout(a.reader.FS(), of.ID, nil)
-	defer i.Close()
+	if err == nil {
+		defer i.Close()
+	}
 	err = a.rootCause(err)
 	switch {
 	case err == nil:

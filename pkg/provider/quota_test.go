@@ -14,7 +14,7 @@ func TestAQuotaFailsAtOnce(t *testing.T) {
 		"IAM, policies":                 {Kind: KindFailed, Code: "GeneralServiceException", Message: "Cannot exceed quota for PoliciesPerRole: 10"},
 		"S3, buckets":                   {Kind: KindFailed, Code: "TooManyBuckets"},
 	} {
-		Refined(&e)
+		_ = Refined(&e)
 		if !OverQuota(&e) || Retryable(&e) || MayPass(&e) {
 			t.Errorf("%s: got %+v, want a quota that is not retried", name, e)
 		}
@@ -31,7 +31,7 @@ func TestALimitOnConcurrentOperationsIsThrottling(t *testing.T) {
 		"EC2, requests":                   {Kind: KindThrottled, Code: "RequestLimitExceeded", Message: "Request limit exceeded."},
 		"EC2, snapshots":                  {Kind: KindFailed, Code: "ConcurrentSnapshotLimitExceeded"},
 	} {
-		Refined(&e)
+		_ = Refined(&e)
 		if OverQuota(&e) || e.Kind != KindThrottled {
 			t.Errorf("%s: got %+v, want throttling", name, e)
 		}

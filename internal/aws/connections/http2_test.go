@@ -65,7 +65,7 @@ func TestOnlyASilentHTTP2ConnectionIsReplaced(t *testing.T) {
 			}
 		})}
 		go func() { _ = server.Serve(network) }()
-		defer server.Close()
+		defer func() { _ = server.Close() }()
 		client := connections.Shared(awshttp.NewBuildableClient().WithTransportOptions(func(t *http.Transport) {
 			t.Protocols = &onlyHTTP2
 			t.Proxy = nil
