@@ -145,7 +145,7 @@ func TestStatefulResourcesAreEncryptedAndRetained(t *testing.T) {
 
 // allResources matches the IAM actions that a role may be granted on Resource "*". These are the actions that have no resource type in
 // AWS's service authorization reference, the network interface actions (as Lambda requires), and the actions that read composite alarms.
-var allResources = regexp.MustCompile(`^(states:SendTaskSuccess$|cloudwatch:DescribeAlarm(s|History)$|ecr:GetAuthorizationToken$|xray:(Put|Get)|logs:(Create|Get|Update|Delete|List)LogDeliver|logs:PutResourcePolicy|logs:Describe|ec2:(DescribeAvailabilityZones$|DescribeNetworkInterfaces$|DescribeSubnets$|(Create|Delete)NetworkInterface$|(Una|A)ssignPrivateIpAddresses$)|cloudformation:(Create|Update|Delete|Get)Resource)`)
+var allResources = regexp.MustCompile(`^(states:SendTaskSuccess$|cloudwatch:DescribeAlarm(s|History)$|ecr:GetAuthorizationToken$|xray:(Put|Get)|logs:(Create|Get|Update|Delete|List)LogDeliver|logs:PutResourcePolicy|logs:Describe|ec2:(DescribeAvailabilityZones$|DescribeNetworkInterfaces$|DescribeSubnets$|(Create|Delete)NetworkInterface$|(Una|A)ssignPrivateIpAddresses$)|cloudformation:(Create|Update|Delete|Get)Resource|cloudformation:DescribeType$)`)
 
 func TestRolesAllowNoMoreThanTheyNeed(t *testing.T) {
 	f := readTemplate(t)
