@@ -221,7 +221,25 @@ func (e *Engine) Request(ctx context.Context, runID string) (request.Request, er
 // KeepTemplate stores a template under its digest, unless it exists, and returns its key. what describes the template in an error, for
 // example "template of stack Web".
 func (e *Engine) KeepTemplate(ctx context.Context, body []byte, what string) (string, error) {
+	if key := runstore.KeyOfTemplate(body); e.hasTemplate(ctx, key) {
+		return key, nil
+	}
 	return runstore.KeepTemplate(ctx, e.Objects, body, what)
+}
+
+// hasTemplate reports whether the bucket is known to have a template. A process that executes the whole run reads the template, because its
+// cache then has it for the plan. In a control plane the cache proves nothing: another function may have deleted the template since.
+func (e *Engine) hasTemplate(ctx context.Context, key string) bool {
+	var err error
+	switch {
+	case e.mode().Together:
+		_, err = e.Objects.Get(ctx, key)
+	case e.Plane != "" && e.Reports == nil:
+		return false // This is the rollout function, whose role may write templates but not read them.
+	default:
+		_, err = e.Objects.Head(ctx, key)
+	}
+	return err == nil
 }
 
 // KeepSealed is KeepTemplate for the template of a run. It moves the defaults of NoEcho parameters from the template into the vault of the
@@ -231,7 +249,7 @@ func (e *Engine) KeepSealed(ctx context.Context, root string, source []byte, wha
 	if err != nil {
 		return "", nil, fmt.Errorf("the %s: %w", what, err)
 	}
-	key, err = e.KeepTemplate(ctx, body, what)
+	key, err = runstore.KeepTemplate(ctx, e.Objects, body, what)
 	return key, defaults, err
 }
 

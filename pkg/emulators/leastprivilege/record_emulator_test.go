@@ -8,7 +8,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"os"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -294,6 +293,10 @@ var (
 	executionHash = regexp.MustCompile(`-[0-9a-f]{12}-([a-z]+-\{run\})`)
 )
 
+// dependsOnTiming matches the recorded calls that a provisioner makes only if an operation or a wave lasts long enough. They stay in the
+// recording when a run does not make them.
+var dependsOnTiming = regexp.MustCompile(`"provisioner".*("dynamodb:GetItem".*"run#|"s3:DeleteObject".*/log/op\.|/cancel\.json")`)
+
 // compare checks the recorded calls against the recording in the repository.
 func (w *world) compare() {
 	w.Helper()
@@ -313,13 +316,17 @@ func (w *world) compare() {
 	})
 	var made bytes.Buffer
 	w.must(calls.Write(&made, got))
+	known, err := os.ReadFile(recording)
+	w.must(err)
+	for line := range strings.Lines(string(known)) {
+		if dependsOnTiming.MatchString(line) && !strings.Contains(made.String(), line) {
+			made.WriteString(line)
+		}
+	}
 	if os.Getenv("SLIPWAY_RECORD_CALLS") != "" {
-		w.must(os.MkdirAll(filepath.Dir(recording), 0o755))
 		w.must(os.WriteFile(recording, made.Bytes(), 0o644))
 		return
 	}
-	known, err := os.ReadFile(recording)
-	w.must(err)
 	for line := range strings.Lines(made.String()) {
 		if !strings.Contains(string(known), line) {
 			w.Errorf("this call is not in the recording: %s", line)

@@ -40,29 +40,11 @@ func (w *templateWriter) keep(ctx context.Context, source []byte, what string) (
 	if !w.started[key] {
 		w.started[key] = true
 		w.storing.Go(func() error {
-			if w.isStored(ctx, key) {
-				return nil
-			}
 			_, err := w.engine.KeepTemplate(ctx, body, what)
 			return err
 		})
 	}
 	return key, defaults, nil
-}
-
-// isStored reports whether the bucket is known to have a template. A process that executes the whole run reads the template, because its
-// cache then has it for the plan. In a control plane the cache proves nothing: another function may have deleted the template since.
-func (w *templateWriter) isStored(ctx context.Context, key string) bool {
-	var err error
-	switch e := w.engine; {
-	case e.Together:
-		_, err = e.Objects.Get(ctx, key)
-	case e.Plane != "" && e.Reports == nil:
-		return false // This is the rollout function, whose role may write templates but not read them.
-	default:
-		_, err = e.Objects.Head(ctx, key)
-	}
-	return err == nil
 }
 
 func (w *templateWriter) wait() error { return w.storing.Wait() }
