@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/slipway-cdk/slipway/internal/core/inboxnotice"
 	"github.com/slipway-cdk/slipway/internal/model/codes"
@@ -68,6 +69,12 @@ func (e *Engine) Admit(ctx context.Context, in PlannerInput) (step.Step, error) 
 	if !named {
 		return refuse("run %s: the name of its execution does not match its upload", in.RunID)
 	}
+	switch outlived, err := e.outlivedExecution(ctx, in); {
+	case err != nil:
+		return step.Step{}, err
+	case outlived:
+		return refuse("run %s: its execution has ended", in.RunID)
+	}
 	upload, err := e.proveUpload(ctx, in)
 	if err != nil {
 		return step.Step{}, err
@@ -104,6 +111,19 @@ func (e *Engine) Admit(ctx context.Context, in PlannerInput) (step.Step, error) 
 		return e.answerQuery(ctx, stored, upload)
 	}
 	return e.admitRequest(ctx, stored, upload, repeated)
+}
+
+// lateAdmission is the age of a run's ID from which its admission checks that the execution has not failed.
+const lateAdmission = 10 * time.Minute
+
+// outlivedExecution reports whether an admission arrives after its execution has failed. The caller has then been told of that failure,
+// and no header exists that recovery could have fenced. The run would undo whatever was deployed since.
+func (e *Engine) outlivedExecution(ctx context.Context, in PlannerInput) (bool, error) {
+	if e.Ending == nil || in.RunID >= state.DeploymentRunID(e.Clock.Now().UTC().Add(-lateAdmission), 0) {
+		return false, nil
+	}
+	ending, err := e.Ending(ctx, in.Execution)
+	return ending != nil, err
 }
 
 // provenUpload is what is known of an upload without trusting the execution's input.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"testing"
+	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/run"
@@ -233,4 +234,18 @@ func TestAnUploadThatCannotCancelReportsWhy(t *testing.T) {
 	if h := w.header(in.RunID); h.Result != "" {
 		t.Errorf("it has ended as %s", h.Result)
 	}
+}
+
+func TestAnAdmissionThatOutlivesItsExecutionStartsNoRun(t *testing.T) {
+	w, _ := admitting(t)
+	in := uploaded(run.NewRunID(w.clk.Now()), runlog.CommandDeploy)
+	w.clk.Advance(2 * time.Hour)
+	ending := &run.Refusal{Error: "States.Timeout"}
+	w.engine.Ending = func(context.Context, string) (*run.Refusal, error) { return ending, nil }
+	notAdmitted(w, in)
+	if h, err := w.engine.Log.Header(w.Context(), in.RunID); !errors.Is(err, runlog.ErrNotFound) {
+		t.Errorf("the run exists: %+v, %v", h, err)
+	}
+	ending = nil
+	admitted(w, in, run.StepOpen)
 }
