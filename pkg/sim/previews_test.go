@@ -88,6 +88,7 @@ func (h *previewHistory) play() {
 		h.pause(previewTTL + time.Minute)
 		h.expire()
 		h.quiesce()
+		h.sweep() // The janitor's job does both. The sweep closes a destroy whose execution has died, so that the next one can begin.
 	}
 	h.checkNothingIsLeft()
 	h.submit(order{command: runlog.CommandDestroy, stacks: permanent})
