@@ -102,6 +102,16 @@ func (a *accessLog) noteLostLock(c intercept.Call) {
 	}
 }
 
+// noteSeenWithoutLock watches for a process that has read the header of a run that has lost its lock. It may then recover that run, whether
+// or not the run's execution has ended.
+func (a *accessLog) noteSeenWithoutLock(p *process, c intercept.Call) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if c.Name == "header" && slices.Contains(a.lostLock, c.Run) {
+		a.deadRuns[p] = append(a.deadRuns[p], c.Run)
+	}
+}
+
 // shareExecution reports whether two run IDs belong to the same Step Functions execution. They do if they are equal. They also do if one
 // run is a whole deploy command, and the other deploys one of its stacks without an execution of its own.
 func (a *accessLog) shareExecution(one, other string) bool {

@@ -75,6 +75,7 @@ func (w *world) logOf(p *process) runlog.Store {
 				w.checkForSecrets(c.Name+" "+c.Run+" "+c.Of, []byte(encodeJSON(c.Entry)))
 			}
 			err := do(w.log)
+			w.access.noteSeenWithoutLock(p, c)
 			if op, ok := c.Entry.(runlog.Op); ok && err == nil {
 				w.watchOp(c.Run, op)
 			}
