@@ -7,7 +7,10 @@ import (
 	"github.com/slipway-cdk/slipway/internal/aws/descriptor"
 	"github.com/slipway-cdk/slipway/internal/core/approval"
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
+	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/pkg/admission"
+	"github.com/slipway-cdk/slipway/pkg/run"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
 const approvedFirst = "no resource is changed before another principal has approved the run"
@@ -76,4 +79,19 @@ func (w *world) checkApproved(runID string) {
 	if !w.approvals.given[deploymentOf(runID)] {
 		w.violate(approvedFirst, "run %s changes a resource without an approval", runID)
 	}
+}
+
+// asksForApproval reports whether a stack's run has stored a plan that needs an approval of its own, and has not begun. It waits for that
+// approval without its lock.
+func (w *world) asksForApproval(h runlog.Header) bool {
+	if h.Status != runlog.StatusNew {
+		return false
+	}
+	ctx := context.Background()
+	req, err := (&run.Engine{Objects: w.objects}).Request(ctx, h.RunID)
+	if err != nil || req.Stacks[0].Approval == nil {
+		return false
+	}
+	_, err = w.objects.Get(ctx, layout.View.Key(h.RunID))
+	return err == nil
 }

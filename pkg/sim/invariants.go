@@ -113,7 +113,7 @@ func (w *world) watchLock(key string, was, body []byte) {
 		// release it before the run ends.
 		return
 	}
-	if err == nil && h.Status != runlog.StatusClosed {
+	if err == nil && h.Status != runlog.StatusClosed && !w.asksForApproval(h) {
 		w.violate("a lock is freed after the end of its run has been told", "run %s is %s and its lock goes", runID, h.Status)
 	}
 }
