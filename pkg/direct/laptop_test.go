@@ -276,7 +276,9 @@ func onLaptop(t *testing.T, streams []string, test func(*laptop)) {
 		l := &laptop{T: t, cloud: fakeaws.New(stateBucket), dir: t.TempDir()}
 		l.must(l.deploy("App", streams...))
 		time.Sleep(time.Minute)
+		l.mu.Lock() // The deploy's last writes ran in the background.
 		l.requests = 0
+		l.mu.Unlock()
 		test(l)
 	})
 }

@@ -24,6 +24,8 @@ func TestAFaultOfTheNetworkAtAnyRequestLosesNothing(t *testing.T) {
 	var requests int
 	onLaptop(t, before, func(l *laptop) {
 		l.must(l.deploy("App", change...))
+		l.mu.Lock()
+		defer l.mu.Unlock()
 		requests = l.requests
 	})
 	cases := 0

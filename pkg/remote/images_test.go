@@ -48,6 +48,13 @@ type fakeRegistry struct {
 	layersLeft int
 }
 
+// accept sets layersLeft. The handler of an interrupted push may still be running.
+func (r *fakeRegistry) accept(layers int) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.layersLeft = layers
+}
+
 func newRegistry(t *testing.T) *fakeRegistry {
 	t.Helper()
 	r := &fakeRegistry{layers: map[string]int{}, tags: map[string]int{}, layersLeft: -1}
@@ -189,7 +196,7 @@ func TestAnImageThatIsInterruptedAtEveryLayerArrivesOnce(t *testing.T) {
 	w.bucket.Fail = nil
 	// Interrupt the push to the registry.
 	for n := range 4 { // three layers, and the configuration
-		r.layersLeft = min(n, 1)
+		r.accept(min(n, 1))
 		id, err := deploy()
 		if err != nil {
 			t.Fatal(err)
@@ -201,7 +208,7 @@ func TestAnImageThatIsInterruptedAtEveryLayerArrivesOnce(t *testing.T) {
 			t.Fatalf("the image is tagged, or the stack begun, before all layers are there: %v", r.tags)
 		}
 	}
-	r.layersLeft = -1
+	r.accept(-1)
 	before := len(w.bucket.Calls())
 	id, err := deploy()
 	if err != nil {
