@@ -242,9 +242,12 @@ func (p *Plane) checkCredentials(ctx context.Context, runID string) error {
 // lastSearchTime returns when this process last searched for runs whose process had died.
 func (p *Plane) lastSearchTime() time.Time { return time.Unix(0, p.lastSearch.Load()) }
 
-// recoverRun recovers a run whose process has died.
+// recoverRun recovers a run whose process has died. It says nothing of a closed run, whose process may simply have exited before the end of
+// its execution was stored.
 func (p *Plane) recoverRun(ctx context.Context, runID string) error {
-	p.notify("Recovering run " + runID + ", whose process has ended. This waits for the operations that it has started.")
+	if h, err := p.Log().Header(ctx, runID); err != nil || h.Status != runlog.StatusClosed {
+		p.notify("Recovering run " + runID + ", whose process has ended. This waits for the operations that it has started.")
+	}
 	return p.executeRecovery(ctx, runID)
 }
 
