@@ -20,32 +20,15 @@ import (
 	"github.com/slipway-cdk/slipway/internal/testsupport/golden"
 )
 
-const (
-	manualPage  = "../../docs/reference/commands.md"
-	manualBegin = "<!-- written by SLIPWAY_TEST_UPDATE=1 go test ./cli/command -run TestTheManualListsCommandsAndFlags -->\n"
-	manualEnd   = "<!-- end -->\n"
-)
+const flagsPageHead = `<!-- written by SLIPWAY_TEST_UPDATE=1 go test ./cli/command -run TestTheManualListsCommandsAndFlags -->
+
+# Commands and flags
+
+This page is generated from the program's help. [Commands and settings](commands.md) has the rules that all commands share.
+` + "A flag with `…` can be repeated. `ls` is short for `list`. Every command that prints something takes `--json`.\n"
 
 func TestTheManualListsCommandsAndFlags(t *testing.T) {
-	page, err := os.ReadFile(manualPage)
-	if err != nil {
-		t.Fatal(err)
-	}
-	before, rest, begins := strings.Cut(string(page), manualBegin)
-	have, after, ends := strings.Cut(rest, manualEnd)
-	if !begins || !ends {
-		t.Fatalf("%s has no place for the tables", manualPage)
-	}
-	want := manualTables(newRoot(commandTree(func(string) string { return "" })))
-	switch {
-	case have == want:
-	case golden.Update():
-		if err := os.WriteFile(manualPage, []byte(before+manualBegin+want+manualEnd+after), 0o600); err != nil {
-			t.Fatal(err)
-		}
-	default:
-		t.Errorf("%s has not the commands and flags of today: `SLIPWAY_TEST_UPDATE=1 go test ./cli/command -run %s` writes them", manualPage, t.Name())
-	}
+	golden.Check(t, "../../docs/reference/flags.md", flagsPageHead+manualTables(Tree()))
 }
 
 // manualFlag is a command-line flag as the user manual lists it, with the commands in which the flag has the same meaning.
@@ -59,7 +42,7 @@ const flagTableHead = "\n|Flag|Description|\n|-|-|\n"
 // manualTables renders the manual's tables: the flags that commands share, each command with its own flags, and what the help leaves out.
 func manualTables(root *cobra.Command) string {
 	var b strings.Builder
-	b.WriteString("\n### Flags of every command\n" + flagTableHead)
+	b.WriteString("\n## Flags of every command\n" + flagTableHead)
 	root.PersistentFlags().VisitAll(func(f *pflag.Flag) {
 		if inHelp(root, f) {
 			b.WriteString(flagCells(f) + "\n")
@@ -67,10 +50,10 @@ func manualTables(root *cobra.Command) string {
 	})
 	deploy := commandAt(root, "deploy")
 	shared, appFlags := manualRows(deploy)
-	b.WriteString("\n### Flags of the app\n" + flagTableHead + strings.Join(appFlags, ""))
+	b.WriteString("\n## Flags of the app\n" + flagTableHead + strings.Join(appFlags, ""))
 	visitCommands(root, func(cmd *cobra.Command) {
 		name := commandName(cmd)
-		fmt.Fprintf(&b, "\n### slipway %s\n\n`%s`: %s.\n", name, strings.TrimSuffix(cmd.UseLine(), " [flags]"), cmd.Short)
+		fmt.Fprintf(&b, "\n## slipway %s\n\n`%s`: %s.\n", name, strings.TrimSuffix(cmd.UseLine(), " [flags]"), cmd.Short)
 		rows, ofApp := manualRows(cmd)
 		if suggest.TakesApp(cmd) {
 			b.WriteString("It takes the [flags of the app](#flags-of-the-app).\n")
@@ -84,7 +67,7 @@ func manualTables(root *cobra.Command) string {
 			b.WriteString(flagTableHead + strings.Join(rows, ""))
 		}
 	})
-	return b.String() + unlistedTables(root) + "\n"
+	return b.String() + unlistedTables(root)
 }
 
 const takesPlanFlags = "It also takes the flags of [`deploy`](#slipway-deploy) that determine what is deployed."
@@ -103,7 +86,7 @@ func without(rows, others []string) []string {
 func manualRows(cmd *cobra.Command) (own, ofApp []string) {
 	cmd.LocalNonPersistentFlags().VisitAll(func(f *pflag.Flag) {
 		switch {
-		case !inHelp(cmd, f) || f.Name == "help" || f.Name == "json": // The page describes --json for all commands.
+		case !inHelp(cmd, f) || f.Name == "help" || f.Name == "json": // The page mentions --json for all commands.
 		case slices.Contains(f.Annotations[flagGroup], groupApp):
 			ofApp = append(ofApp, flagCells(f)+"\n")
 		default:
@@ -131,7 +114,7 @@ func unlistedTables(root *cobra.Command) string {
 			return
 		}
 		cmd.LocalNonPersistentFlags().VisitAll(func(f *pflag.Flag) {
-			if !inHelp(cmd, f) && f.Name != "ci" { // Every command has --ci, and the page describes it once.
+			if !inHelp(cmd, f) && f.Name != "ci" { // Every command has --ci, and commands.md describes it once.
 				flags = addManualFlag(flags, f, commandName(cmd))
 			}
 		})
@@ -142,7 +125,7 @@ func unlistedTables(root *cobra.Command) string {
 	visit(root)
 	slices.SortStableFunc(flags, func(x, y *manualFlag) int { return strings.Compare(x.flag.Name, y.flag.Name) })
 	text := "\n## Unlisted commands and flags\n\nThe help leaves these flags out. They work, but something else has superseded them, or they exist for " +
-		"[scripts that were written for cdk](#scripts-for-cdk), for [cdkd](cdkd.md), or for the state of an earlier release.\n\n|Flag|Description|Commands|\n|-|-|-|\n"
+		"[scripts that were written for cdk](commands.md#scripts-for-cdk), for [cdkd](cdkd.md), or for the state of an earlier release.\n\n|Flag|Description|Commands|\n|-|-|-|\n"
 	for _, f := range flags {
 		text += flagCells(f.flag) + strings.Join(f.commands, ", ") + "|\n"
 	}
