@@ -17,9 +17,8 @@ type redactingProvider struct {
 	expressions map[string]any
 	named       map[string]string
 	// hide names the top-level properties and attributes that are redacted completely when they are read back.
-	hide map[string]bool
-	// before is the result of earlierSecrets.
-	before map[string]any
+	hide   map[string]bool
+	before earlier
 }
 
 // Create implements provider.Provider.
@@ -63,7 +62,7 @@ func (m redactingProvider) progress(p provider.Progress) provider.Progress {
 	p.Waiting = m.redactor.Text(p.Waiting)
 	if p.Retrying != nil {
 		p.Retrying, _ = errors.AsType[*provider.Error](m.failure(p.Retrying))
-		if m.before != nil {
+		if m.before.masked {
 			p.Retrying.Message = withheld
 		}
 	}

@@ -62,7 +62,7 @@ func (vault Vault) Reveal(ctx context.Context, p provider.Provider, input runsto
 	redactor := secret.NewRedactor(append(known, open.values()...), named)
 	hide := echoes(input, req.Properties)
 	before := earlierSecrets(input)
-	if redactor.Empty() && len(hide) == 0 && before == nil {
+	if redactor.Empty() && len(hide) == 0 && before.stored == nil {
 		return p, req, nil
 	}
 	return redactingProvider{Provider: p, redactor: redactor, expressions: expressions, named: named, hide: hide, before: before}, req, nil
