@@ -15,7 +15,7 @@ type OwnStack struct {
 	Identifier map[string]string
 	// Properties and Previous are Request.Properties and Request.Previous with their secrets redacted.
 	Properties, Previous map[string]any
-	// Reader is the provider that reads the resource, or nil if no provider can.
+	// Reader is the provider that reads the resource, or nil if no provider can. It also deletes a resource that must be emptied first.
 	Reader Provider
 	// Route says whether Reader is an SDK provider or Cloud Control.
 	Route Route

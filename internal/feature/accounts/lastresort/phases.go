@@ -8,6 +8,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/aws/cfn"
 	"github.com/slipway-cdk/slipway/internal/model/codes"
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 )
@@ -322,9 +323,28 @@ func (o *operation) delete(ctx context.Context) error {
 		return o.stuck()
 	}
 	if done {
+		done, err = o.deleteWithContents(ctx)
+	}
+	if done {
 		_, err = o.driver.Remove(ctx, o.Stack)
 	}
 	return err
+}
+
+// deleteWithContents has the SDK provider delete a preview's bucket or repository, because CloudFormation does not empty one. It reports
+// whether the stack can be deleted now. It must follow the last update of the stack, whose outputs read the resource.
+func (o *operation) deleteWithContents(ctx context.Context) (done bool, err error) {
+	sdk := o.req.OwnStack.Reader
+	requested := o.Begun[o.stack.ID] != ""
+	if !o.req.DeleteContents || !resourcetype.EmptiedBySDK(o.req.Type) || sdk == nil || requested {
+		return true, nil
+	}
+	progress, err := sdk.Delete(ctx, o.req)
+	// A role that may act only through CloudFormation can still delete an empty resource.
+	if provider.IsNotFound(err) || provider.IsAccessDenied(err) {
+		return true, nil
+	}
+	return err == nil && progress.Done, err
 }
 
 // deleted marks the delete as done.

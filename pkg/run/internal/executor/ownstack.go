@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/slipway-cdk/slipway/internal/model/ownstack"
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/provider"
@@ -32,6 +33,9 @@ func (e Executor) ownStackOf(input runstore.OperationInput, typeName string, bef
 			return nil
 		}
 		own.Route = cmp.Or(provider.Route(before.ProvisionedBy), provider.RouteSDK)
+		if input.Dispose && resourcetype.EmptiedBySDK(typeName) {
+			own.Route = provider.RouteSDK
+		}
 		own.Previous = before.Properties
 	}
 	if input.Attempted != nil {

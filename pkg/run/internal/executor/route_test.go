@@ -36,3 +36,17 @@ func TestWhichProviderAnOperationUses(t *testing.T) {
 		}
 	}
 }
+
+func TestAPreviewsBucketInAStackOfItsOwnIsEmptiedByTheSDKProvider(t *testing.T) {
+	const bucket = "AWS::S3::Bucket"
+	type stub struct{ provider.Provider }
+	sdk, cloudControl := &stub{}, &stub{}
+	e := Executor{Providers: &provider.Registry{Direct: map[string]provider.Provider{bucket: sdk}, CloudControl: cloudControl}}
+	before := &state.Resource{ResourceType: bucket, PhysicalID: "uploads", ProvisionedBy: string(provider.RouteCloudControl)}
+	for dispose, want := range map[bool]provider.Provider{true: sdk, false: cloudControl} {
+		input := runstore.OperationInput{Operation: plan.Operation{Action: plan.ActionDelete}, OwnStack: true, Dispose: dispose}
+		if own := e.ownStackOf(input, bucket, before, true); own == nil || own.Reader != want {
+			t.Errorf("with Dispose %t, got %+v, which has the wrong provider", dispose, own)
+		}
+	}
+}
