@@ -25,7 +25,7 @@ type boundsKey struct{}
 
 // List returns the objects below a prefix that are within the bounds, in the order of their keys.
 func List(ctx context.Context, store objectstore.Store, prefix string, b Bounds) ([]objectstore.Info, error) {
-	infos, err := store.List(context.WithValue(ctx, boundsKey{}, b), prefix)
+	infos, err := store.List(WithBounds(ctx, b), prefix)
 	if err != nil {
 		return nil, err
 	}
@@ -36,6 +36,11 @@ func List(ctx context.Context, store objectstore.Store, prefix string, b Bounds)
 		infos = infos[:b.Limit]
 	}
 	return infos, nil
+}
+
+// WithBounds stores the filters for an object listing in ctx. A store that wraps another one uses it to widen them.
+func WithBounds(ctx context.Context, b Bounds) context.Context {
+	return context.WithValue(ctx, boundsKey{}, b)
 }
 
 // BoundsOf returns the filters for an object listing that [List] has stored in ctx. An object store calls BoundsOf in its own List method,

@@ -548,7 +548,7 @@ func (s *Store) List(ctx context.Context, prefix string) ([]objectstore.Info, er
 	}
 	gone := map[string]bool{}
 	for _, w := range s.open {
-		if w.removes {
+		if w.removes && strings.HasPrefix(w.key, prefix) {
 			gone[w.key] = true
 		}
 	}
@@ -560,9 +560,13 @@ func (s *Store) List(ctx context.Context, prefix string) ([]objectstore.Info, er
 		return nil, err
 	}
 	asked := s.wall()
-	list, err := s.Store.List(ctx, prefix)
+	bounds := storecall.BoundsOf(ctx)
+	if bounds.Limit > 0 {
+		bounds.Limit += len(gone) // The caller takes a result below its limit for the end of the list.
+	}
+	list, err := s.Store.List(storecall.WithBounds(ctx, bounds), prefix)
 	if storecall.IsSnapshot(ctx) {
-		s.addListingToSnapshot(prefix, asked, err == nil && len(list) == 0)
+		s.addListingToSnapshot(prefix, asked, err == nil && len(list) == 0 && bounds.After == "")
 	}
 	return slices.DeleteFunc(list, func(i objectstore.Info) bool { return gone[i.Key] }), err
 }

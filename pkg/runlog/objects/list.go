@@ -12,6 +12,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/slipway-cdk/slipway/internal/util/storecall"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -106,8 +107,11 @@ func (s *Store) unlistOpen(ctx context.Context, h runlog.Header) {
 	_ = s.Objects.Delete(context.WithoutCancel(ctx), openPrefix+entryOf(h), objectstore.Condition{})
 }
 
-// ListRuns implements runlog.Store. It reads the whole list, at one request for a thousand entries, and then only the headers of the runs
-// that match the filter.
+// listPage is the number of keys that S3 returns for one request.
+const listPage = 1000
+
+// ListRuns implements runlog.Store. It reads the list from the newest run on, at one request for a thousand entries, until it has reached
+// the filter's limit. It reads only the headers of the runs that match the filter.
 func (s *Store) ListRuns(ctx context.Context, f runlog.Filter) ([]runlog.Header, error) {
 	out, err := s.listRuns(ctx, f)
 	if err != nil {
@@ -121,10 +125,34 @@ func (s *Store) listRuns(ctx context.Context, f runlog.Filter) ([]runlog.Header,
 	if f.Open {
 		prefix = openPrefix
 	}
-	infos, err := s.Objects.List(ctx, prefix)
-	if err != nil {
-		return nil, err
+	var bounds storecall.Bounds
+	if f.Limit > 0 {
+		bounds.Limit = listPage
 	}
+	var out []runlog.Header
+	for {
+		infos, err := storecall.List(ctx, s.Objects, prefix, bounds)
+		if err != nil {
+			return nil, err
+		}
+		if out, err = s.appendMatching(ctx, out, prefix, infos, f); err != nil {
+			return nil, err
+		}
+		if f.Limit <= 0 || len(out) >= f.Limit || len(infos) < listPage {
+			break
+		}
+		bounds.After = infos[len(infos)-1].Key
+	}
+	// Break ties in the creation time by run ID. Then remove duplicates, because a rejected CreateRun may have left a second list entry for a
+	// run.
+	slices.SortStableFunc(out, func(a, b runlog.Header) int {
+		return cmp.Or(b.CreatedAt.Compare(a.CreatedAt), strings.Compare(b.RunID, a.RunID))
+	})
+	return slices.CompactFunc(out, func(a, b runlog.Header) bool { return a.RunID == b.RunID }), nil
+}
+
+// appendMatching appends the headers of the listed runs that match the filter, until out has reached the filter's limit.
+func (s *Store) appendMatching(ctx context.Context, out []runlog.Header, prefix string, infos []objectstore.Info, f runlog.Filter) ([]runlog.Header, error) {
 	var entries []listed
 	for _, info := range infos {
 		l, err := readEntry(prefix, info.Key)
@@ -135,7 +163,6 @@ func (s *Store) listRuns(ctx context.Context, f runlog.Filter) ([]runlog.Header,
 			entries = append(entries, l)
 		}
 	}
-	var out []runlog.Header
 	for len(entries) > 0 && (f.Limit <= 0 || len(out) < f.Limit) {
 		n := len(entries)
 		if f.Limit > 0 {
@@ -148,12 +175,7 @@ func (s *Store) listRuns(ctx context.Context, f runlog.Filter) ([]runlog.Header,
 		out = append(out, found...)
 		entries = entries[n:]
 	}
-	// Break ties in the creation time by run ID. Then remove duplicates, because a rejected CreateRun may have left a second list entry for a
-	// run.
-	slices.SortStableFunc(out, func(a, b runlog.Header) int {
-		return cmp.Or(b.CreatedAt.Compare(a.CreatedAt), strings.Compare(b.RunID, a.RunID))
-	})
-	return slices.CompactFunc(out, func(a, b runlog.Header) bool { return a.RunID == b.RunID }), nil
+	return out, nil
 }
 
 // headers reads the headers of runs, and omits those that don't exist or don't match the filter.
