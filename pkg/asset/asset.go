@@ -169,7 +169,8 @@ func (p *Publisher) Publish(ctx context.Context, a assembly.Asset, env Env) (Out
 func published(a assembly.Asset, size int64, to []Location) Outcome {
 	out := Outcome{Status: Published, Bytes: size, Destinations: to}
 	if contenttype.IsEmptyZip(contentType(a), size) {
-		out.Reason = "the archive of " + label(a) + " is empty; if its bundling was interrupted, delete " + a.Path + " and deploy again"
+		out.Reason = "the archive of " + label(a) + " is empty; if its bundling was interrupted, delete " + a.Path +
+			", run `slipway publish-assets` and deploy again"
 	}
 	return out
 }

@@ -145,7 +145,8 @@ func TestAnEmptyArchiveNeverCountsAsPublished(t *testing.T) {
 	p := Publisher{Bucket: LocalBucket{Dir: t.TempDir()}}
 	publish := func(a assembly.Asset, want Status, warns bool) {
 		t.Helper()
-		if out, err := p.Publish(t.Context(), a, env); err != nil || out.Status != want || strings.Contains(out.Reason, "is empty") != warns {
+		if out, err := p.Publish(t.Context(), a, env); err != nil || out.Status != want || strings.Contains(out.Reason, "is empty") != warns ||
+			strings.Contains(out.Reason, "slipway publish-assets") != warns {
 			t.Errorf("got %+v, %v; want %s, and a warning: %t", out, err, want, warns)
 		}
 	}
