@@ -73,8 +73,9 @@ export function Home() {
   const regions = stacks.map((r) => r.region);
   const groupNames = stacks.flatMap((r) => r.group ?? []);
   const none = stacks.length ? "No stack matches." : "No stack is deployed yet: slipway deploy creates one.";
+  const longest = stacks.reduce((most, r) => Math.max(most, r.name.length), 0);
   const list = () =>
-    html`<table class="stacks" aria-label="Stacks" aria-busy=${partial}>${headRow(heads)}${groups(rows, all ? Infinity : shownAtFirst, partial)}</table>`;
+    html`<table class="stacks" style=${{ "--longest-name": `${longest}` }} aria-label="Stacks" aria-busy=${partial}>${headRow(heads)}${groups(rows, all ? Infinity : shownAtFirst, partial)}</table>`;
   return html`<div class="title"><${Title} text="Stacks" /><${RefreshButton} known=${known} /></div>
     ${freshness(known)}${problemList(known.value?.problems)}
     ${
