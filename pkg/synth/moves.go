@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 
 	"github.com/slipway-cdk/slipway/internal/model/moves"
+	"github.com/slipway-cdk/slipway/internal/util/atomicfile"
 	"github.com/slipway-cdk/slipway/pkg/input"
 	"github.com/slipway-cdk/slipway/pkg/limits"
 )
@@ -33,7 +34,7 @@ func (s *session) copyMoves() error {
 	if _, err := moves.Parse(body); err != nil {
 		return err
 	}
-	if err := replaceFile(filepath.Join(s.outDir, moves.FileName), body); err != nil {
+	if err := atomicfile.Replace(filepath.Join(s.outDir, moves.FileName), body); err != nil {
 		return fmt.Errorf("copying %s into the cloud assembly: %w", moves.FileName, err)
 	}
 	return nil

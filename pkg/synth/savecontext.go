@@ -3,16 +3,14 @@ package synth
 import (
 	"bytes"
 	"encoding/json"
-	"errors"
 	"fmt"
-	"io/fs"
 	"maps"
-	"os"
 	"path/filepath"
 	"slices"
 
 	"github.com/tailscale/hujson"
 
+	"github.com/slipway-cdk/slipway/internal/util/atomicfile"
 	"github.com/slipway-cdk/slipway/internal/util/dirlock"
 	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/internal/util/texts"
@@ -39,36 +37,12 @@ func saveContext(path string, found map[string]any) error {
 		text, err = writeInto(written, found)
 	}
 	if err == nil {
-		err = replaceFile(path, text)
+		err = atomicfile.Replace(path, text)
 	}
 	if err != nil {
 		return fmt.Errorf("saving %s: %w", contextFile, err)
 	}
 	return nil
-}
-
-// replaceFile replaces the content of a file. It follows symbolic links, and keeps the file's mode.
-func replaceFile(path string, text []byte) error {
-	mode := fs.FileMode(0o644)
-	if real, err := filepath.EvalSymlinks(path); err == nil {
-		path = real
-	}
-	if info, err := os.Stat(path); err == nil {
-		mode = info.Mode().Perm()
-	}
-	tmp, err := os.CreateTemp(filepath.Dir(path), "."+filepath.Base(path)+".*")
-	if err != nil {
-		return err
-	}
-	defer os.Remove(tmp.Name())
-	_, err = tmp.Write(text)
-	if err := errors.Join(err, tmp.Close()); err != nil {
-		return err
-	}
-	if err := os.Chmod(tmp.Name(), mode); err != nil {
-		return err
-	}
-	return os.Rename(tmp.Name(), path)
 }
 
 // writeInto sets keys in a JSON object without changing its comments or order, and returns the new text.
