@@ -5,6 +5,8 @@
 //     Every line that the block shows must be in the command's output, apart from times and generated IDs. "…" matches anything. A command
 //     must exit with 0, unless "echo $?" follows it and shows another code. A run or rollout ID that the page has shown is replaced by the
 //     real one in later commands.
+//   - A command whose output shows a question with its answer runs in a terminal, where the answer is typed. It runs against the sandbox
+//     if it chooses that mode.
 //   - An sh block is run on AWS as one script, which must succeed. A shell block is not run, because it installs something.
 //   - A diff block edits app.ts. If "slipway watch" follows it, the edit is made while the watch is running.
 //   - A block after a line that ends in "as `NAME`:" is saved under that name.
@@ -176,7 +178,7 @@ func (s step) commands() []string {
 // target returns where the commands of a console code block run: in the sandbox (the simulated AWS of --local) or against an AWS emulator.
 func (s step) target() Target {
 	first, _, _ := strings.Cut(s.commands()[0], "\n")
-	if strings.Contains(first, " --local") || strings.HasPrefix(first, "slipway sandbox") {
+	if strings.Contains(first, " --local") || strings.HasPrefix(first, "slipway sandbox") || strings.Contains(s.body, sandboxAnswer) {
 		return Sandbox
 	}
 	return AWS
@@ -255,6 +257,8 @@ func (r *Reader) console(commands []string) {
 		}
 		if strings.HasPrefix(command, "slipway watch ") {
 			r.watch(command)
+		} else if answers := answersIn(shown); len(answers) > 0 {
+			r.converse(command, answers, code)
 		} else {
 			r.expect(runID.ReplaceAllStringFunc(command, func(id string) string { return cmp.Or(r.runIDs[id], id) }), code)
 		}
