@@ -35,7 +35,7 @@ func (inv *invocation) connect(ctx context.Context) (*backend, error) {
 func (inv *invocation) connectWith(ctx context.Context, g globalFlags) (*backend, error) {
 	plane, err := inv.open(ctx, g)
 	if err != nil {
-		return nil, err
+		return nil, markIfModeNeeded(err)
 	}
 	b := newBackend(inv, resume.Wrap(plane, func(message string) { inv.streams.Notice("%s", message) }))
 	can := b.plane.Capabilities()

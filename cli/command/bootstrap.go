@@ -59,6 +59,8 @@ func newBootstrap(inv *invocation) *cobra.Command {
 and then deploys the control plane's own stack with --direct. It needs neither CloudFormation nor cdk bootstrap.
 Run it again to upgrade, or to complete an interrupted installation. It refuses to install an older release than
 the current one, unless you pass --allow-downgrade. For --direct you need only --bucket-only.
+At a terminal, a bootstrap without flags asks which of the two you want, unless there is a control plane to upgrade.
+It lists what it will create before it creates anything.
 In a region other than the state bucket's, bootstrap also creates a bucket for the responses of custom resources.
 To prepare another account for an existing control plane, use "slipway onboard".
 
@@ -146,7 +148,14 @@ func runBootstrap(ctx context.Context, inv *invocation, f *bootstrapFlags) error
 	if err := offerStorageOnly(ctx, inv.streams, *inv.global, f); err != nil {
 		return err
 	}
-	return bootstrapAWS(ctx, inv, f)
+	choseDirect, err := chooseWhatToBootstrap(ctx, inv, f)
+	if err != nil {
+		return err
+	}
+	if err := bootstrapAWS(ctx, inv, f); err != nil || !choseDirect || f.change.DryRun {
+		return err
+	}
+	return offerToSaveDirect(ctx, inv)
 }
 
 // installation holds the inputs of the bootstrap command, and the information that the command has read from the account.
@@ -276,7 +285,10 @@ func bootstrapAWS(ctx context.Context, inv *invocation, f *bootstrapFlags) (err 
 				return err
 			}
 		}
-		if err := in.prepareBuckets(ctx, cfg); err != nil {
+		if err := in.preview(ctx, cfg, objects); err != nil {
+			return err
+		}
+		if err := in.prepareStateBucket(ctx, cfg); err != nil {
 			return err
 		}
 		if err := in.prepareStorage(ctx, cfg, objects); err != nil {
@@ -329,35 +341,8 @@ func bootstrapAWS(ctx context.Context, inv *invocation, f *bootstrapFlags) (err 
 	return in.verifyCode(ctx, cfg, states)
 }
 
-// prepareBuckets shows the resources that the bootstrap will create, and prepares the buckets. It asks before it creates the state bucket.
-func (in *installation) prepareBuckets(ctx context.Context, cfg aws.Config) error {
-	intent := views.BootstrapIntent{Account: in.account, Region: in.region, StateBucket: in.bucket.Name, NewBucket: in.newBucket}
-	if !in.f.BucketOnly {
-		parts, err := bootstrap.Parts(in.asm.Stacks[0].Template)
-		if err != nil {
-			return err
-		}
-		for _, p := range parts {
-			intent.Parts = append(intent.Parts, views.BootstrapPart(p))
-		}
-		intent.Monthly = bootstrap.Monthly(parts) + bootstrap.MonthlySweeps()
-	}
-	in.streams.BootstrapIntent(intent)
-	if in.newBucket && !in.f.change.Yes && !in.f.change.DryRun {
-		if !in.streams.InTerminal {
-			return diag.Diagnostics{{
-				Severity: diag.Error, Code: "approval_needed", Summary: "approval is needed, but Slipway can't prompt for it", Detail: "standard input is not a terminal",
-				Next: "Review the changes above, then repeat the command with --yes.",
-			}}
-		}
-		yes, err := in.streams.Ask(ctx, "Create the state bucket?")
-		if err != nil {
-			return err
-		}
-		if !yes {
-			return diag.Errorf("nothing was created", "it was not approved").WithCode("not_approved")
-		}
-	}
+// prepareStateBucket creates the state bucket, or adds the settings that it lacks.
+func (in *installation) prepareStateBucket(ctx context.Context, cfg aws.Config) error {
 	bucket := storage.StateBucket(in.bucket.Name, in.bucket.Region, in.account, in.prefix)
 	if days, err := strconv.ParseInt(in.parameter("JournalDays"), 10, 32); err == nil && days >= 0 {
 		bucket.RunDays = cmp.Or(int32(days), storage.Forever)

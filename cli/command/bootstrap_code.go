@@ -21,10 +21,15 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
+// codeBucket returns the bucket for the code of the control plane's functions.
+func (in *installation) codeBucket() storage.Bucket {
+	return storage.Bucket{Name: descriptor.CodeBucket(in.account, in.region), Region: in.region, Account: in.account}
+}
+
 // uploadCode uploads the code of the functions, and makes the control plane's stack refer to it. A dry run uploads nothing.
 func (in *installation) uploadCode(ctx context.Context, cfg aws.Config, states *state.Store) error {
-	own := descriptor.CodeBucket(in.account, in.region)
-	err := in.prepareBucket(ctx, cfg, storage.Bucket{Name: own, Region: in.region, Account: in.account})
+	own := in.codeBucket().Name
+	err := in.prepareBucket(ctx, cfg, in.codeBucket())
 	if err == nil {
 		err = in.uploadCodeTo(ctx, cfg, own)
 	}

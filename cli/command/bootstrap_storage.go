@@ -27,11 +27,16 @@ import (
 // assetStorageParameter is the stack parameter that selects where the control plane publishes assets.
 const assetStorageParameter = "AssetStorage"
 
+// saysWhatToSetUp reports whether a flag shows that the user means either the storage alone or a control plane.
+func (f *bootstrapFlags) saysWhatToSetUp() bool {
+	meantPlane := f.Destroy || f.NoRole || f.AllowDowngrade || len(f.Policies)+len(f.Parameters) > 0 || f.Assembly+f.RolePath+f.Boundary+f.Standby != ""
+	return f.BucketOnly || meantPlane
+}
+
 // offerStorageOnly asks a user of --direct whether the storage is enough, and then sets --bucket-only and --assets. It does not ask if a
 // flag shows that a control plane is meant.
 func offerStorageOnly(ctx context.Context, streams *views.Streams, g globalFlags, f *bootstrapFlags) error {
-	meantPlane := f.Destroy || f.NoRole || f.AllowDowngrade || len(f.Policies)+len(f.Parameters) > 0 || f.Assembly+f.RolePath+f.Boundary+f.Standby != ""
-	if !g.Direct || f.BucketOnly || meantPlane {
+	if !g.Direct || f.saysWhatToSetUp() {
 		return nil
 	}
 	streams.Notice("--direct needs no control plane, only what `slipway bootstrap --bucket-only --assets` creates.")
@@ -63,8 +68,6 @@ func (in *installation) prepareResponseBucket(ctx context.Context, cfg aws.Confi
 		return nil
 	case err == nil && !in.f.change.DryRun:
 		in.streams.Notice("Custom resources in %s respond to bucket %s.", in.region, bucket.Name)
-	case err == nil:
-		in.streams.Notice("Custom resources in %s would respond to bucket %s.", in.region, bucket.Name)
 	}
 	return err
 }
@@ -72,7 +75,7 @@ func (in *installation) prepareResponseBucket(ctx context.Context, cfg aws.Confi
 // prepareStorage creates Slipway's own asset storage if the user requests it, or if the command installs a new control plane. An upgrade
 // keeps the control plane's current storage.
 func (in *installation) prepareStorage(ctx context.Context, cfg aws.Config, objects objectstore.Store) error {
-	asked := in.f.Assets || in.parameters[assetStorageParameter] == descriptor.OwnStorage
+	asked := in.asksForOwnStorage()
 	byDefault, err := in.getsOwnStorage()
 	if err != nil || !asked && !byDefault {
 		return err
@@ -80,10 +83,10 @@ func (in *installation) prepareStorage(ctx context.Context, cfg aws.Config, obje
 	if byDefault {
 		in.parameters[assetStorageParameter] = descriptor.OwnStorage
 	}
-	if in.f.change.DryRun && in.newBucket {
-		return nil
+	assets := storage.Assets{Account: in.account, Region: in.region, Tags: in.tags()}
+	if !in.newBucket || !in.f.change.DryRun {
+		assets.Objects = objects
 	}
-	assets := storage.Assets{Account: in.account, Region: in.region, Tags: in.tags(), Objects: objects}
 	own, marked, err := assets.Prepare(ctx, cfg, func(p *storage.Plan) error { return in.applyStorage(ctx, p, in.f.change) })
 	if err == nil && !marked && !in.f.change.DryRun {
 		own, err = assetstore.Write(ctx, objects, in.region, own, in.clock.Now())
@@ -141,6 +144,11 @@ func (in *installation) registerBucket(ctx context.Context, cfg aws.Config, obje
 			in.streams.Notice("The asset storage of %s is shared, so gc also reads these state buckets: %s.", region, strings.Join(others, ", "))
 		}
 	}
+}
+
+// asksForOwnStorage reports whether the command line asks for Slipway's own asset storage.
+func (in *installation) asksForOwnStorage() bool {
+	return in.f.Assets || in.parameters[assetStorageParameter] == descriptor.OwnStorage
 }
 
 // getsOwnStorage reports whether the control plane should publish assets to Slipway's own bucket and image repository by default. It should

@@ -15,9 +15,13 @@ func newCompletion(inv *invocation) *cobra.Command {
 	return &cobra.Command{
 		Use:   "completion SHELL",
 		Short: "Print a shell completion script",
-		Long:  "Completion prints a script for bash, fish, powershell or zsh that completes commands and flags.",
+		Long: "Completion prints a script for bash, fish, powershell or zsh that completes commands, flags, their values,\n" +
+			"stacks and runs. It finds stacks in an existing cdk.out and in the state, and never runs the app.",
 		Example: `  # bash, for this session
   source <(slipway completion bash)
+
+  # fish, permanently
+  slipway completion fish > ~/.config/fish/completions/slipway.fish
 
   # zsh, permanently
   slipway completion zsh > "${fpath[1]}/_slipway"`,

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/config"
 
 	"github.com/slipway-cdk/slipway/cli/internal/signin"
 	"github.com/slipway-cdk/slipway/internal/aws/connections"
@@ -54,17 +55,39 @@ func (l *login) askCode(device string) (string, error) {
 // reachable checks that a region and credentials are configured, which are needed to find a control plane.
 func reachable(ctx context.Context, cfg aws.Config) error {
 	if cfg.Region == "" {
-		return noControlPlane("no AWS region is configured")
+		return noControlPlane(errNoRegion, "no AWS region is configured")
 	}
+	return checkCredentials(ctx, cfg)
+}
+
+// checkCredentials returns an error that wraps errNoCredentials if the user has no credentials, and another if they can't be loaded.
+func checkCredentials(ctx context.Context, cfg aws.Config) error {
 	if cfg.Credentials == nil {
-		return noControlPlane("no AWS credentials are configured")
+		return noControlPlane(errNoCredentials, "no AWS credentials are configured")
 	}
 	switch _, err := cfg.Credentials.Retrieve(ctx); {
 	case err == nil || ctx.Err() != nil:
 		return ctx.Err()
 	case cloud.OfInstance(cfg.Credentials):
-		return noControlPlane("no AWS credentials could be loaded")
+		return noControlPlane(errNoCredentials, "no AWS credentials could be loaded")
 	default:
 		return fmt.Errorf("loading your AWS credentials: %w", err)
 	}
+}
+
+// credentialsMayPrompt reports whether the credentials come from a credential_process, which may prompt the user on its own.
+func credentialsMayPrompt(ctx context.Context, g globalFlags) bool {
+	cfg, err := awsConfig(ctx, g)
+	if err != nil {
+		return false
+	}
+	for _, source := range cfg.ConfigSources {
+		shared, _ := source.(config.SharedConfig)
+		for profile := &shared; profile != nil; profile = profile.Source {
+			if profile.CredentialProcess != "" {
+				return true
+			}
+		}
+	}
+	return false
 }

@@ -2,6 +2,7 @@ package command
 
 import (
 	"context"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -31,6 +32,12 @@ type invocation struct {
 	// requests stores the app flags of earlier runs, so that suggested commands can repeat those flags.
 	requests suggest.Saved
 	reports  reports
+	// modeUnset is true if no flag, variable or setting says where the command runs.
+	modeUnset bool
+	// mayAsk is true if the command runs at a terminal, without --yes and --json.
+	mayAsk bool
+	// untilInterrupted is true if Ctrl-C is the normal way to end the command, and therefore not an error to print.
+	untilInterrupted bool
 }
 
 func newInvocation(env *environment) *invocation {
@@ -49,8 +56,26 @@ func (inv *invocation) execute(ctx context.Context, args []string) int {
 	inv.global.cdk.line = cdkcli.Rewrite(root, args)
 	yieldToStack(root, inv.global.cdk.line.Args)
 	root.SetArgs(inv.global.cdk.line.Args)
+	if len(args) > 0 && strings.HasPrefix(args[0], cobra.ShellCompRequestCmd) {
+		addCompletions(root, inv)
+	}
 	cmd, err := root.ExecuteContextC(ctx)
+	if inv.mayAskForMode(err) && !namesPipe(args) {
+		var chosen string
+		if chosen, err = chooseMode(ctx, inv, err); err == nil {
+			// The mode decides which settings apply, so the command starts again. It has changed nothing without a connection.
+			inv.waited.restart()
+			return inv.executeAnother(ctx, append([]string{chosen}, args...))
+		}
+	}
 	return inv.reports.write(ctx, inv.streams, exitCode(ctx, inv, cmd, err))
+}
+
+// executeAnother runs another command line with the credentials of this one, so that the user signs in only once.
+func (inv *invocation) executeAnother(ctx context.Context, args []string) int {
+	other := newInvocation(inv.environment)
+	other.global.login = inv.global.login
+	return other.execute(ctx, args)
 }
 
 // prepare applies the variables and settings to the parsed flags of cmd, and validates the global flags.
@@ -59,6 +84,9 @@ func (inv *invocation) prepare(cmd *cobra.Command, args []string) error {
 	inv.cmd = cmd
 	inv.readOutputFlags()
 	inv.mode = suggest.ModeOf(cmd)
+	inv.modeUnset = !namesMode(cmd, inv.getenv)
+	yes, _ := cmd.Flags().GetBool("yes")
+	inv.mayAsk = inv.streams.InTerminal && inv.streams.Err.Terminal && !yes && !inv.json
 	if inv.streams.InTerminal {
 		global.login.ask = func(question string) (string, error) { return inv.streams.AskText(cmd.Context(), question) }
 	}

@@ -34,6 +34,12 @@ func checkStacks(context.Context, *views.Streams, globalFlags, []string) ([]task
 	return nil, localOnly()
 }
 
+func chooseMode(_ context.Context, _ *invocation, err error) (string, error) { return "", err }
+
+func adviseDirect(context.Context, *invocation) bool { return false }
+
+func credentialsMayPrompt(context.Context, globalFlags) bool { return false }
+
 func ownEvidence(globalFlags) diagnosis.Fetcher { return nil }
 
 func prepareInstallation(*cobra.Command, *globalFlags) error { return nil }

@@ -115,7 +115,9 @@ func exitCode(ctx context.Context, inv *invocation, cmd *cobra.Command, err erro
 		code = exitInterrupted
 		list = diag.Errorf("interrupted", "").WithCode("interrupted")
 	}
-	inv.streams.Diagnostics(list)
+	if code != exitInterrupted || !inv.untilInterrupted {
+		inv.streams.Diagnostics(list)
+	}
 	if wantsJSON(cmd) {
 		if err := views.WriteJSON(inv.streams.Out, failureDocument(inv.streams, cmd, list)); err != nil {
 			inv.streams.Diagnostics(diag.From(err))

@@ -89,7 +89,11 @@ func checkMigration(ctx context.Context, inv *invocation, patterns []string, sha
 	}
 	doc := views.MigrationCheckDocument{Release: build.Number, Stacks: checked}
 	if !inv.json {
+		direct := adviseDirect(ctx, inv)
 		inv.streams.MigrationCheck(checked)
+		if direct && slices.ContainsFunc(checked, func(s tasks.CheckedStack) bool { return s.Verdict == tasks.VerdictReady }) {
+			inv.streams.Notice("If you have not used Slipway in this account and region, first run `slipway bootstrap --bucket-only --assets`.")
+		}
 	} else if err := views.WriteJSON(inv.streams.Out, doc); err != nil {
 		return err
 	}

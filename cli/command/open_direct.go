@@ -25,8 +25,6 @@ func openDirect(ctx context.Context, g globalFlags) (*direct.Plane, error) {
 	if err != nil {
 		return nil, err
 	}
-	of, _ := appContext["cdkd"].(map[string]any)
-	stays, _ := of["useCdkBootstrapAssets"].(bool)
 	dir := processDir()
 	flags := []string{
 		"--direct", "--state-bucket=" + g.StateBucket, "--state-prefix=" + g.StatePrefix, "--profile=" + g.Profile,
@@ -36,7 +34,7 @@ func openDirect(ctx context.Context, g globalFlags) (*direct.Plane, error) {
 		flags = append(flags, "--role-arn="+role)
 	}
 	opts := direct.Options{
-		CDKStorage: g.CDKStorage || stays,
+		CDKStorage: usesCDKStorage(g, appContext),
 		Config:     cfg, Bucket: choice, Dir: dir, ControlPlane: g.Plane, ControlPlaneRegion: g.PlaneRegion, ImageBuilder: os.Getenv(imageBuilder),
 		Carrier: detachedRunner(g.assembly, dir, flags...), VerifyLater: g.deploys,
 	}
@@ -44,6 +42,13 @@ func openDirect(ctx context.Context, g globalFlags) (*direct.Plane, error) {
 		return nil, err
 	}
 	return direct.Open(ctx, opts)
+}
+
+// usesCDKStorage reports whether --direct publishes assets to the storage of cdk bootstrap, even where Slipway has its own.
+func usesCDKStorage(g globalFlags, appContext map[string]any) bool {
+	of, _ := appContext["cdkd"].(map[string]any)
+	stays, _ := of["useCdkBootstrapAssets"].(bool)
+	return g.CDKStorage || stays
 }
 
 // chooseCredentials sets the role or profile for each account. A role on the command line overrides the account's entry in cdk.json. If

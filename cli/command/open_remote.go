@@ -36,7 +36,7 @@ func openRemote(ctx context.Context, g globalFlags) (Plane, error) {
 	p, err := remote.Open(ctx, cfg, g.Plane)
 	switch {
 	case errors.Is(err, descriptor.ErrNoPlane):
-		return nil, noControlPlane("there is no control plane " + g.Plane + " in this account in " + cfg.Region + " (--plane-region names another region)")
+		return nil, noControlPlane(errPlaneAbsent, "there is no control plane "+g.Plane+" in this account in "+cfg.Region+" (--plane-region names another region)")
 	case err != nil:
 		return nil, fmt.Errorf("looking for the control plane %s: %w", g.Plane, err)
 	}
@@ -77,13 +77,13 @@ func prepareInstallation(cmd *cobra.Command, g *globalFlags) error {
 	return onlyOwnAccount(name, g.Account, own)
 }
 
-// noControlPlane returns the error for a command that was run without --local or --direct and found no control plane.
-func noControlPlane(why string) error {
-	return diag.Diagnostics{{
+// noControlPlane returns the error for a command that was run without --local or --direct and found no control plane. It wraps cause.
+func noControlPlane(cause error, why string) error {
+	return planeNotFound{cause, diag.Diagnostics{{
 		Severity: diag.Error,
 		Code:     "control_plane_not_found",
 		Summary:  "no control plane was found",
 		Detail:   why + "; without --direct or --local, commands run in a control plane in your AWS account",
 		Next:     "Add --direct to deploy to AWS with your own credentials, or --local (or set SLIPWAY_LOCAL=1) to use the simulated AWS, which needs no account. `slipway bootstrap` installs a control plane.",
-	}}
+	}}}
 }

@@ -66,7 +66,7 @@ put {"context": {"slipway": {"mode": "direct"}}} into cdk.json.`,
 		if args := cmd.Flags().Args(); cmd.HasSubCommands() && cmd.Use == cmd.Name() && len(args) > 0 {
 			return cmd.Args(cmd, args) // Report the unknown command instead of its unknown flags.
 		}
-		return usage(err.Error(), "`"+cmd.CommandPath()+" --help` lists the flags.")
+		return usage(err.Error(), flagAdvice(cmd, err))
 	})
 	return root
 }

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -82,35 +81,6 @@ func runEntry(h runlog.Header, children []runlog.Header) views.RunEntry {
 func exists(path string) bool {
 	_, err := os.Stat(path)
 	return err == nil
-}
-
-// completeRuns provides shell completion for the IDs and stack names of the newest runs.
-func completeRuns(inv *invocation) cobra.CompletionFunc {
-	return func(cmd *cobra.Command, args []string, word string) ([]cobra.Completion, cobra.ShellCompDirective) {
-		if g := inv.global; len(args) > 0 || g.check(inv.getenv) != nil || g.Local && !exists(g.LocalDir) {
-			return nil, cobra.ShellCompDirectiveNoFileComp
-		}
-		list, err := runsBeginningWith(cmd.Context(), inv, word)
-		if err != nil {
-			return nil, cobra.ShellCompDirectiveError
-		}
-		return list, cobra.ShellCompDirectiveNoFileComp | cobra.ShellCompDirectiveKeepOrder
-	}
-}
-
-func runsBeginningWith(ctx context.Context, inv *invocation, word string) (list []cobra.Completion, err error) {
-	b, err := inv.connect(ctx)
-	if err != nil {
-		return nil, err
-	}
-	defer b.close(&err)
-	runs, err := b.plane.Log().ListRuns(ctx, runlog.Filter{Limit: 50})
-	for _, h := range locate.Changes(runs) {
-		if strings.HasPrefix(h.RunID, word) {
-			list = append(list, cobra.CompletionWithDesc(h.RunID, views.RunSummary(h)))
-		}
-	}
-	return list, err
 }
 
 // byRunOrStack looks up a command-line argument with the find callback. The argument may be a run ID, part of a run ID, or a stack

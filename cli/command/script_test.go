@@ -48,7 +48,7 @@ func scriptCommand(args []string, in, out, errs *os.File) int {
 		clock:   clock.Real{},
 		open: func(_ context.Context, g globalFlags) (Plane, error) {
 			if !g.Local {
-				return nil, noControlPlane("there is none in this test")
+				return nil, noControlPlane(errNoCredentials, "there is none in this test")
 			}
 			if os.Getenv("SIMULATED") != "" {
 				return openPlane(context.Background(), g)

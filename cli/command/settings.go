@@ -93,6 +93,7 @@ func applyMode(inv *invocation, cmd *cobra.Command, settings synth.Settings) err
 	if !ok {
 		return nil
 	}
+	inv.modeUnset = false
 	mode := strings.ToLower(s.Values[0])
 	if !slices.Contains([]string{"local", "direct", "control-plane"}, mode) {
 		return refusal("invalid_setting", describeSetting("mode", s)+" is not a valid mode", `Set it to "local", "direct" or "control-plane".`)

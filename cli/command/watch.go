@@ -45,6 +45,10 @@ func redeploy(ctx context.Context, inv *invocation, f *deployFlags, args []strin
 	if err != nil {
 		return err
 	}
+	inv.untilInterrupted = true
+	if err := inv.needsMode(ctx); err != nil {
+		return err
+	}
 	files, err := synth.Sources(opts)
 	if err != nil {
 		return err

@@ -61,4 +61,7 @@ func TestEachEditReachesTheNextDeployOfAWatch(t *testing.T) {
 	}
 	watching.interrupt()
 	watching.end(exitInterrupted)
+	if output := watching.stderr.String(); strings.Contains(output, "Error") {
+		t.Errorf("Ctrl-C has ended the watch with an error:\n%s", output)
+	}
 }

@@ -7,10 +7,22 @@ type BootstrapIntent struct {
 	Account, Region, StateBucket string
 	// NewBucket is true if the state bucket does not exist yet.
 	NewBucket bool
+	// Storage has the other buckets and the repository that do not exist yet.
+	Storage []BootstrapStorage
+	// ExecutionRole is the name of a new control plane's execution role, if it gets one.
+	ExecutionRole string
 	// Parts lists the control plane's resources by resource type.
 	Parts []BootstrapPart
 	// Monthly is the cost of the idle control plane, in US dollars per month.
 	Monthly float64
+}
+
+// BootstrapStorage is a bucket or a repository that a bootstrap will create.
+type BootstrapStorage struct {
+	// Resource is the purpose, type and name, such as "asset bucket my-assets".
+	Resource string
+	// MayExist is true if the user may not check whether the resource exists.
+	MayExist bool
 }
 
 // BootstrapPart has the count and monthly cost of one resource type.
@@ -26,10 +38,23 @@ func (s *Streams) BootstrapIntent(in BootstrapIntent) {
 	say := s.Notice
 	bucket := "exists"
 	if in.NewBucket {
-		bucket = "is created: private, versioned, encrypted, TLS only, for this account only"
+		bucket = "will be created, with versioning"
 	}
 	say("Account %s, region %s", in.Account, in.Region)
 	say("  state bucket %s %s", in.StateBucket, bucket)
+	for _, other := range in.Storage {
+		if other.MayExist {
+			say("  %s will be created, unless it exists", other.Resource)
+		} else {
+			say("  %s will be created", other.Resource)
+		}
+	}
+	if in.NewBucket || len(in.Storage) > 0 {
+		say("  new buckets are private, encrypted, TLS only, and for this account only")
+	}
+	if in.ExecutionRole != "" {
+		say("  execution role %s will be created", in.ExecutionRole)
+	}
 	if len(in.Parts) == 0 {
 		return
 	}

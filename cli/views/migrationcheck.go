@@ -39,7 +39,7 @@ func (s *Streams) MigrationCheck(checked []tasks.CheckedStack) {
 		fmt.Fprintln(s.Out)
 	}
 	for _, stack := range checked {
-		s.Text("%s: %s. %s", stack.Stack, stack.Verdict, nextStep(stack))
+		s.Text("%s: %s. %s", stack.Stack, stack.Verdict, s.hint(nextStep(stack)))
 	}
 	s.Text("Nothing was changed. The check does not test creates, updates or deletes.")
 }
@@ -58,7 +58,7 @@ func (s *Streams) checkFinding(f tasks.CheckFinding) {
 		s.Text("  AWS:     %s", value(f.Actual))
 	}
 	if f.Next != "" {
-		s.Text("  next: %s", f.Next)
+		s.Text("  next: %s", s.hint(f.Next))
 	}
 }
 

@@ -16,6 +16,7 @@ type Assets struct {
 	Account, Region string
 	Tags            map[string]string
 	// Objects is the state bucket. A marker file in that bucket records the names of the asset bucket and the image repository.
+	// It is nil if the state bucket does not exist yet.
 	Objects objectstore.Store
 }
 
@@ -23,9 +24,10 @@ type Assets struct {
 // bucket and the repository. The result marked is true if the state bucket already has the marker file that records these names. Prepare
 // does not write that file.
 func (a Assets) Prepare(ctx context.Context, cfg aws.Config, apply func(*Plan) error) (names assetstore.Storage, marked bool, err error) {
-	names, err = assetstore.Read(ctx, a.Objects, a.Region)
-	if err != nil {
-		return names, false, err
+	if a.Objects != nil {
+		if names, err = assetstore.Read(ctx, a.Objects, a.Region); err != nil {
+			return names, false, err
+		}
 	}
 	marked = names != assetstore.Storage{}
 	if !marked {

@@ -26,6 +26,15 @@ var regions = sync.OnceValue(func() map[string]region {
 	return out
 })
 
+// RegionNames returns the name of each of AWS's regions by its code, such as "Europe (Ireland)" for eu-west-1.
+func RegionNames() map[string]string {
+	names := map[string]string{}
+	for code, r := range regions() {
+		names[code] = r.name
+	}
+	return names
+}
+
 // node matches the name of a service or of a zone.
 var node = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9.-]*$`)
 

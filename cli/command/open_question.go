@@ -1,0 +1,203 @@
+//go:build !localonly
+
+package command
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"net/http"
+	"slices"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/ssm"
+
+	"github.com/slipway-cdk/slipway/cli/internal/cdkjson"
+	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/internal/aws/awscall"
+	"github.com/slipway-cdk/slipway/internal/aws/descriptor"
+	"github.com/slipway-cdk/slipway/pkg/assetstore"
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/direct"
+	"github.com/slipway-cdk/slipway/pkg/objectstore/s3"
+	"github.com/slipway-cdk/slipway/pkg/statebucket"
+	"github.com/slipway-cdk/slipway/pkg/synth"
+)
+
+// These are the answers to the question for a mode. Their names are the values of "mode" in cdk.json.
+var (
+	localChoice  = views.Answer{Name: "local", Text: "the sandbox, a simulated AWS on this machine"}
+	directChoice = views.Answer{Name: "direct", Text: "your AWS account, with your own credentials"}
+	planeChoice  = views.Answer{Name: "control-plane", Text: "a new control plane in your AWS account, for a team"}
+)
+
+// chooseMode asks where a command runs, and offers the set-up that the answer needs. It returns the flag that selects the mode. notFound is
+// the command's error, which chooseMode returns if it does not ask, or if the user gives no answer.
+func chooseMode(ctx context.Context, inv *invocation, notFound error) (flag string, err error) {
+	cfg, err := awsConfig(ctx, *inv.global)
+	if err != nil {
+		return "", err
+	}
+	var account string
+	switch {
+	case errors.Is(notFound, errPlaneAbsent):
+		if account, err = direct.Account(ctx, cfg); err != nil {
+			return "", err
+		}
+		inv.streams.Notice("No mode is set, and account %s has no control plane in %s.", account, cfg.Region)
+	case errors.Is(notFound, errNoCredentials), errors.Is(checkCredentials(ctx, cfg), errNoCredentials):
+		inv.streams.Notice("No mode is set, and no AWS credentials were found.")
+	default:
+		return "", notFound // Only the region is missing, so the account may have a control plane.
+	}
+	choice, err := inv.streams.Choose(ctx, "Where should this command run?", []views.Answer{localChoice, directChoice, planeChoice})
+	switch {
+	case err != nil:
+		return "", err
+	case choice == views.Answer{}:
+		return "", notFound
+	case choice == localChoice:
+		// The sandbox is never saved in cdk.json, because a pipeline would then succeed without deploying anything.
+		inv.streams.Notice("Using the sandbox for this command. Pass --local to skip the question.")
+		return "--local=true", nil
+	case account == "":
+		return "", refusal("credentials_unavailable", "this mode needs AWS credentials",
+			"Sign in with `aws login` or `aws configure`, or name a profile with --profile. Then repeat the command.")
+	case choice == planeChoice:
+		return "--plane=" + inv.global.Plane, runSetUp(ctx, inv, account, "--plane="+inv.global.Plane)
+	}
+	missing, err := missingSetUp(ctx, inv, cfg, account)
+	if err == nil && len(missing) > 0 {
+		err = runSetUp(ctx, inv, account, missing...)
+	}
+	if err != nil {
+		return "", err
+	}
+	return "--direct=true", offerToSaveDirect(ctx, inv)
+}
+
+// missingSetUp returns the flags with which bootstrap creates what --direct lacks in an account, or nil if nothing is known to be missing.
+// The storage of cdk bootstrap is enough for assets.
+func missingSetUp(ctx context.Context, inv *invocation, cfg aws.Config, account string) ([]string, error) {
+	choice, err := stateBucketChoice(*inv.global)
+	if err != nil {
+		return nil, err
+	}
+	appContext, err := projectContext()
+	if err != nil {
+		return nil, err
+	}
+	ownStorage := !usesCDKStorage(*inv.global, appContext)
+	bucket, err := statebucket.Resolve(ctx, cfg, account, cfg.Region, choice)
+	absent := errors.Is(err, statebucket.ErrNone)
+	switch {
+	case err != nil && !absent:
+		return nil, err
+	case ownStorage && (absent || lacksAssetStorage(ctx, inv, cfg, bucket)):
+		return []string{"--bucket-only", "--assets"}, nil
+	case absent:
+		return []string{"--bucket-only"}, nil
+	}
+	return nil, nil
+}
+
+// lacksAssetStorage reports whether AWS confirms that the region has neither Slipway's asset storage nor that of cdk bootstrap.
+func lacksAssetStorage(ctx context.Context, inv *invocation, cfg aws.Config, bucket statebucket.Found) bool {
+	objects := &s3.Store{Client: s3.NewClient(cfg, bucket.Region), Bucket: bucket.Name, Owner: bucket.Owner, Clock: inv.clock}
+	if own, err := assetstore.Read(ctx, objects, cfg.Region); err != nil || own.Bucket != "" {
+		return false
+	}
+	ofCDK := assetstore.CDKNames(assetstore.DefaultQualifier, bucket.Owner, cfg.Region)
+	_, err := s3.BucketRegion(ctx, s3.NewClient(cfg, ""), ofCDK.Bucket, bucket.Owner)
+	return awscall.Status(err) == http.StatusNotFound
+}
+
+// runSetUp runs bootstrap in the command's region, and in the account of its credentials. Bootstrap asks before it creates anything.
+func runSetUp(ctx context.Context, inv *invocation, account string, flags ...string) error {
+	g := inv.global
+	args := slices.Concat([]string{"bootstrap", "--account=" + account}, flags)
+	for _, f := range [][2]string{{"profile", g.Profile}, {"region", g.Region}, {"state-bucket", g.StateBucket}, {"state-prefix", g.StatePrefix}} {
+		if f[1] != "" {
+			args = append(args, "--"+f[0]+"="+f[1])
+		}
+	}
+	inv.streams.Notice("This mode needs a set-up first.")
+	if code := inv.executeAnother(ctx, args); code != exitDone {
+		return exitError{code}
+	}
+	return nil
+}
+
+// offerToSaveDirect asks whether "direct" should be the project's mode. A file that can't be changed causes only a warning.
+func offerToSaveDirect(ctx context.Context, inv *invocation) error {
+	const skip = "Pass --direct to select this mode without a question."
+	if !exists(cdkjson.Name) || wouldHideUserSettings() {
+		inv.streams.Notice(skip)
+		return nil
+	}
+	yes, err := inv.streams.Ask(ctx, "Save direct as this app's mode in cdk.json?")
+	if err != nil {
+		return err
+	}
+	if !yes {
+		inv.streams.Notice(skip)
+		return nil
+	}
+	if err := cdkjson.SaveMode(cdkjson.Name, directChoice.Name); err != nil {
+		inv.streams.Diagnostics(diag.Diagnostics{{
+			Severity: diag.Warning, Code: "file_not_written", Summary: "the mode could not be saved in cdk.json", Detail: err.Error(),
+			Next: `Add "slipway": {"mode": "direct"} to its "context", or pass --direct.`,
+		}})
+	}
+	return nil
+}
+
+// wouldHideUserSettings reports whether the context key "slipway" comes from ~/.cdk.json. The same key in cdk.json would replace it as a
+// whole, and with it settings such as the state bucket.
+func wouldHideUserSettings() bool {
+	all, _ := projectContext() // A command with invalid settings has ended before it asks.
+	own, _ := synth.ProjectContext("", "")
+	return all["slipway"] != nil && own["slipway"] == nil
+}
+
+// chooseWhatToBootstrap asks a bootstrap without a mode whether it is for --direct or for a control plane. If it is for --direct, it sets
+// --bucket-only and --assets, and returns true.
+func chooseWhatToBootstrap(ctx context.Context, inv *invocation, f *bootstrapFlags) (bool, error) {
+	if !inv.modeUnset || !inv.mayAsk || f.saysWhatToSetUp() || !hasNoControlPlane(ctx, *inv.global) {
+		return false, nil
+	}
+	choice, err := inv.streams.Choose(ctx, "Where should your deploys run?", []views.Answer{directChoice, planeChoice})
+	switch {
+	case err != nil:
+		return false, err
+	case choice == views.Answer{}:
+		return false, refusal("not_approved", "nothing was created, because no mode was chosen",
+			"Repeat the command and choose one. `slipway bootstrap --bucket-only --assets` sets up --direct.")
+	case choice == planeChoice:
+		return false, nil
+	}
+	f.BucketOnly = true
+	f.Assets = true
+	return true, nil
+}
+
+// hasNoControlPlane reports whether AWS confirms that the control plane does not exist.
+func hasNoControlPlane(ctx context.Context, g globalFlags) bool {
+	cfg, err := awsConfig(ctx, g)
+	if err != nil {
+		return false
+	}
+	cfg.Region = cmp.Or(g.PlaneRegion, cfg.Region)
+	_, err = descriptor.Read(ctx, ssm.NewFromConfig(cfg), g.Plane)
+	return errors.Is(err, descriptor.ErrNoPlane)
+}
+
+// adviseDirect is for a command that needs no mode, but suggests commands that do. If those would find no control plane, it adds --direct
+// to them. It reports whether they will run with --direct.
+func adviseDirect(ctx context.Context, inv *invocation) bool {
+	if inv.modeUnset && hasNoControlPlane(ctx, *inv.global) {
+		inv.mode = inv.mode.With("direct", " --direct")
+		return true
+	}
+	return inv.global.Direct
+}
