@@ -71,7 +71,7 @@ func addCDKGlobalFlags(root *cobra.Command, inv *invocation) {
 		switch {
 		case suggest.TakesApp(cmd):
 			grouped(cmd.Flags(), groupApp, noLookups)
-		case cmd.Name() == "rollback" || cmd.Name() == "diagnose":
+		case slices.Contains([]string{"rollback", "diagnose", "logs", "outputs"}, cmd.Name()):
 			hidden(cmd.Flags(), func(fs *pflag.FlagSet) { addAppFlags(fs, &inv.addressFlags) }) // These run the app only to find a stack.
 		}
 	}

@@ -70,7 +70,7 @@ func (f *deployFlags) register(cmd *cobra.Command) {
 		fs.StringVar(&f.Plan, "plan", "", "deploy the plan that slipway plan saved in `FILE`; fails if the plan is stale")
 	})
 	grouped(cmd.Flags(), groupOutput, func(fs *pflag.FlagSet) {
-		fs.BoolVar(&f.NoLogs, "no-logs", false, "don't show the logs of the deployed functions while watching with --direct")
+		fs.BoolVar(&f.NoLogs, "no-logs", false, "don't show the logs of the deployed stacks while watching with --direct")
 	})
 	hidden(cmd.Flags(), func(fs *pflag.FlagSet) {
 		fs.BoolVar(&f.Logs, "logs", true, "the opposite of --no-logs")
@@ -95,7 +95,7 @@ func runDeploy(ctx context.Context, inv *invocation, f *deployFlags, args []stri
 	}
 	watching := f.Watch || inv.cmd.CalledAs() == "watch"
 	if flags.Changed("logs") && f.Logs && !(watching && inv.global.Direct) {
-		inv.streams.Notice("Only `slipway watch --direct` shows logs. Follow them with `aws logs tail --follow`.")
+		inv.streams.Notice("Only `slipway watch --direct` shows logs. Follow them with `slipway logs --follow`.")
 	}
 	if !watching {
 		return deployOnce(ctx, inv, f, args, nil)
@@ -108,7 +108,7 @@ func runDeploy(ctx context.Context, inv *invocation, f *deployFlags, args []stri
 	return redeploy(ctx, inv, f, args)
 }
 
-// deployOnce synthesizes the app and deploys it. logs is nil unless the watch command shows the logs of functions.
+// deployOnce synthesizes the app and deploys it. logs is nil unless the watch command shows logs.
 func deployOnce(ctx context.Context, inv *invocation, f *deployFlags, args []string, logs *watchedLogs) (err error) {
 	began := inv.clock.Now()
 	b, err := inv.connect(ctx)

@@ -2,6 +2,7 @@ package command
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"maps"
 	"regexp"
@@ -9,41 +10,74 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
+	"github.com/slipway-cdk/slipway/cli/internal/locate"
 	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/internal/model/addrs"
+	"github.com/slipway-cdk/slipway/internal/model/outputrefs"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
+	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
 func newOutputs(inv *invocation) *cobra.Command {
 	cmd := &cobra.Command{
-		Use:   "outputs STACK [NAME]",
-		Short: "Print the outputs of a deployed stack",
-		Long: `Outputs prints the outputs in a stack's state. With a NAME it prints only that value, for use in scripts. To write the
-outputs during a deploy, use "slipway deploy --outputs-file". To see the resources too, use "slipway state show".
+		Use:   "outputs [STACK] [NAME]",
+		Short: "Print the outputs of deployed stacks",
+		Long: `Outputs prints the outputs in a stack's state. With a NAME it prints only that value, for use in scripts. In an app's
+directory you can leave out the STACK, and it uses the app's stacks. To write the outputs during a deploy, use
+"slipway deploy --outputs-file". To see the resources too, use "slipway state show".
+
+--env prints a .env file. If several stacks have an output of the same name, its keys begin with their stacks.
 
 The outputs that the CDK generates for references between stacks are listed only with --verbose or --json.
 The admission policy of a control plane must allow the command "state-pull".`,
-		Example: `  slipway outputs guestbook-web --local
+		Example: `  slipway outputs --local
+  slipway outputs --env > .env
 
   # Use one value in a script
   curl "$(slipway outputs Prod/Web ApiUrl)"`,
-		Args:              argumentsBetween(1, 2),
+		Args:              argumentsBetween(0, 2),
 		ValidArgsFunction: cobra.NoFileCompletions,
 		RunE:              func(cmd *cobra.Command, args []string) error { return runOutputs(cmd.Context(), inv, args) },
 	}
+	grouped(cmd.Flags(), groupOutput, func(fs *pflag.FlagSet) {
+		fs.Bool("env", false, "print the outputs as a .env file, without secrets")
+	})
 	jsonFlag(cmd, new(bool), "print the outputs as one JSON document, in the format of --outputs-file")
 	return cmd
 }
 
+// printsEnvFile reports whether a command is `outputs --env`.
+func printsEnvFile(cmd *cobra.Command) bool {
+	env, _ := cmd.Flags().GetBool("env")
+	return env
+}
+
 func runOutputs(ctx context.Context, inv *invocation, args []string) (err error) {
-	b, stack, err := inv.connectToStack(ctx, args[0])
+	if inv.json && printsEnvFile(inv.cmd) {
+		return usage("--env and --json can't be combined", "Leave out one of them.")
+	}
+	b, err := inv.connect(ctx)
 	if err != nil {
 		return err
 	}
 	defer b.close(&err)
-	body, err := b.pull(ctx, b.selector.Scope, stack)
+	if len(args) == 0 {
+		return b.printAppOutputs(ctx)
+	}
+	if args, err = b.withStackOfOutput(ctx, args); err != nil {
+		return err
+	}
+	within, stack, err := b.addresses.LookUpStack(ctx, args[0])
+	if err != nil {
+		return err
+	}
+	body, err := b.pull(ctx, within, stack)
 	if err != nil {
 		return err
 	}
@@ -52,6 +86,78 @@ func runOutputs(ctx context.Context, inv *invocation, args []string) (err error)
 		return diag.From(err).InStack(stack)
 	}
 	return printOutputs(inv, stack, storedOutputs(rec), args[1:])
+}
+
+// withStackOfOutput puts the stack in front of a single argument that names an output of the app. A stack of that name wins.
+func (b *backend) withStackOfOutput(ctx context.Context, args []string) ([]string, error) {
+	name := args[0]
+	if len(args) > 1 || !outputName.MatchString(name) || locate.IsKnownStack(ctx, b.plane, name) {
+		return args, nil
+	}
+	stacks, _ := b.addresses.AppStacks(ctx) // Without an app, the argument can only be a stack.
+	var found, paths []string
+	for _, s := range stacks {
+		if addrs.ParseStack(name).Matches(locate.RefOf(s), s.DisplayName, s.ID) {
+			return args, nil
+		}
+		var t struct{ Outputs map[string]json.RawMessage }
+		if json.Unmarshal(s.Template, &t) == nil && t.Outputs[name] != nil {
+			found = append(found, locate.TargetOf(s, b.selector.Home).String())
+			paths = append(paths, s.DisplayName)
+		}
+	}
+	if len(found) > 1 {
+		return nil, refusal("ambiguous_stack", fmt.Sprintf("several stacks have an output %q", name), "Name one of them first: "+locate.Abridged(paths)+".")
+	}
+	return append(found, name), nil
+}
+
+// printAppOutputs prints the outputs of the app's deployed stacks.
+func (b *backend) printAppOutputs(ctx context.Context) error {
+	stacks, err := b.addresses.AppStacks(ctx)
+	if err != nil {
+		return err
+	}
+	refs := collections.Map(stacks, func(s *assembly.Stack) runlog.StackRef { return locate.TargetOf(s, b.selector.Home) })
+	names := addrs.Of(refs...)
+	byStack := map[string]map[string]any{}
+	var undeployed []string
+	for _, ref := range refs {
+		switch rec, err := b.stateIfDeployed(ctx, ref); {
+		case err != nil:
+			return err
+		case rec == nil:
+			undeployed = append(undeployed, names.Key(ref))
+		default:
+			byStack[names.Key(ref)] = storedOutputs(rec)
+		}
+	}
+	if err := b.reportUndeployed(undeployed, len(refs)); err != nil {
+		return err
+	}
+	switch {
+	case b.json:
+		return views.WriteJSON(b.streams.Out, byStack)
+	case printsEnvFile(b.cmd):
+		return printEnv(b.streams, withoutGenerated(b.streams, byStack))
+	}
+	maps.DeleteFunc(byStack, func(_ string, outputs map[string]any) bool { return len(outputs) == 0 })
+	if len(byStack) == 0 {
+		b.streams.Notice("The app's stacks have no outputs.")
+	}
+	for _, stack := range slices.Sorted(maps.Keys(byStack)) {
+		b.streams.Text("%s", stack)
+		b.streams.Outputs(byStack[stack], "  ")
+	}
+	return nil
+}
+
+// withoutGenerated removes the outputs that the CDK generates for references between stacks, unless --verbose is given.
+func withoutGenerated(streams *views.Streams, byStack map[string]map[string]any) map[string]map[string]any {
+	for _, outputs := range byStack {
+		maps.DeleteFunc(outputs, func(name string, _ any) bool { return !streams.Verbose && outputrefs.IsGenerated(name) })
+	}
+	return byStack
 }
 
 var outputName = regexp.MustCompile(`^[A-Za-z0-9]+$`)
@@ -77,6 +183,9 @@ func printOutputs(inv *invocation, stack string, outputs map[string]any, names [
 			return refusal("output_not_found", fmt.Sprintf("stack %s has no output %q", stack, name), "Its outputs are: "+orNone(slices.Sorted(maps.Keys(outputs)))+".")
 		}
 		outputs = map[string]any{name: v}
+		if printsEnvFile(inv.cmd) {
+			return printEnv(inv.streams, map[string]map[string]any{stack: outputs})
+		}
 		if !inv.json {
 			return inv.streams.OutputValue(v)
 		}
@@ -86,6 +195,9 @@ func printOutputs(inv *invocation, stack string, outputs map[string]any, names [
 	}
 	if len(outputs) == 0 {
 		inv.streams.Notice("Stack %s has no outputs.", stack)
+	}
+	if printsEnvFile(inv.cmd) {
+		return printEnv(inv.streams, withoutGenerated(inv.streams, map[string]map[string]any{stack: outputs}))
 	}
 	inv.streams.Outputs(outputs, "")
 	return nil

@@ -14,6 +14,9 @@ import (
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
 	"github.com/slipway-cdk/slipway/internal/feature/accounts"
 	"github.com/slipway-cdk/slipway/internal/feature/diagnosis"
+	"github.com/slipway-cdk/slipway/internal/feature/functionlogs"
+	"github.com/slipway-cdk/slipway/internal/feature/functionlogs/cloudwatch"
+	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/direct"
 	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
@@ -77,4 +80,19 @@ func ownEvidence(g globalFlags) diagnosis.Fetcher {
 		ctx = request.Stack{StackRef: lead.Stack}.Acting(ctx, lead.RunID)
 		return evidence.Fetch(ctx, clients.Config(lead.Stack.Account, lead.Stack.Region), lead)
 	}
+}
+
+// ownLogs returns the readers of log groups for a caller of a control plane. They use the user's own credentials, because logs can contain
+// secrets and never pass through the control plane. region is used if the flags name none.
+func ownLogs(ctx context.Context, g globalFlags, region string, clk clock.Clock) (func(runlog.StackRef) functionlogs.Reader, error) {
+	g.Region = cmp.Or(g.Region, region)
+	clients, err := ownClients(ctx, g, func(cfg aws.Config) aws.Config { return cfg })
+	if err != nil {
+		return nil, err
+	}
+	session := run.NewRunID(clk.Now()) // It only names the sessions of assumed roles.
+	return func(stack runlog.StackRef) functionlogs.Reader {
+		as := run.Acting{Stack: stack, RunID: session, Role: run.Role{ARN: clients.Roles[stack.Account]}}
+		return cloudwatch.Reader(clients.Config(stack.Account, stack.Region), as, clk)
+	}, nil
 }

@@ -222,6 +222,7 @@ var documents = map[string]struct {
 	"deployed": {[]versions.Deployed{}, []string{"rollout list"}}, // `rollout list --versions` prints this document
 	"alarm":    {views.AlarmDocument{}, []string{"sandbox set-alarm"}},
 	"schemas":  {[]views.SchemaEntry{}, []string{"schema"}},
+	"log":      {views.LogEntry{}, []string{"logs"}},
 	"outputs":  {map[string]map[string]any{}, []string{"outputs"}}, // also the format of --outputs-file
 	"version":  {version{}, []string{"version"}},
 }

@@ -45,7 +45,7 @@ put {"context": {"slipway": {"mode": "direct"}}} into cdk.json.`,
 	group("Preview (changes nothing)", newSynth(inv), newList(inv), newDiff(inv), newPlan(inv), newShow(inv), newRehearse(inv))
 	group("Deploy and delete", newDeploy(inv), newWatch(inv), newRollout(inv), newPublishAssets(inv), newRollback(inv), newDestroy(inv))
 	group("Manage runs and rollouts", newRuns(inv), newEvents(inv), newDiagnose(inv), newConsole(inv), newCancel(inv, "cancel"))
-	group("Manage deployed stacks", newOutputs(inv), newDrift(inv), newState(inv),
+	group("Manage deployed stacks", newOutputs(inv), newLogs(inv), newDrift(inv), newState(inv),
 		newImport(inv), newOrphan(inv), newRefactor(inv), newMigrate(inv), newExport(inv))
 	group("Clean up and repair", newGC(inv), newScrub(inv), newForceUnlock(inv))
 	group("Set up", newBootstrap(inv), newOnboard(inv), newPolicy(inv), newDoctor(inv), newSandbox(inv))

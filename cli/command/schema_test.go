@@ -28,7 +28,7 @@ import (
 var schemaTitles = map[string]string{
 	"check": "migrate --check; the file of --share",
 	"plan":  "plan, show; the file of deploy --plan", "deployed": "rollout list --versions",
-	"started": "deploy, destroy, rollback with --detach", "failure": "A command that has failed", "event": "A line of --json-into", "outputs": "outputs; the file of --outputs-file",
+	"started": "deploy, destroy, rollback with --detach", "failure": "A command that has failed", "event": "A line of --json-into", "log": "A line of logs", "outputs": "outputs; the file of --outputs-file",
 }
 
 func TestJSONSchemas(t *testing.T) {
@@ -206,6 +206,7 @@ func TestEveryDocumentThatIsPrintedFitsItsSchema(t *testing.T) {
 		}
 	}
 	delete(unseen, "check")     // this document needs CloudFormation, so package everyday checks it
+	delete(unseen, "log")       // the sandbox has no logs, so the tests of the command check this document
 	delete(unseen, "reviewed")  // this document needs a control plane, so the approval test checks it
 	delete(unseen, "onboarded") // this document needs AWS, so the onboard tests check it
 	for name, list := range map[string][]string{

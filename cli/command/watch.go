@@ -25,7 +25,7 @@ stateful resource, and it does so even with --yes.
 
 After the first deploy it prints only what has changed. --verbose prints every plan and result in full.
 
-With --direct it shows the logs of the deployed Lambda functions between deploys, unless you pass --no-logs.
+With --direct it shows the stacks' logs between deploys, as "slipway logs" does, unless you pass --no-logs.
 
 "watch" in cdk.json says which files count ("include") and which don't ("exclude").`,
 		Example:           `  slipway watch Dev/Web --direct`,

@@ -83,6 +83,8 @@ type Streams struct {
 
 	// log is Err's underlying writer if Err is a log, such as a pipe or a file. It is nil if Live is true.
 	log *pipeWriter
+	// outPipe is Out's underlying writer, unless Out is a terminal.
+	outPipe *pipeWriter
 	// unfiltered is the writer that Err had before Filter was called.
 	unfiltered io.Writer
 	// watch is nil unless the command is a watch.
@@ -118,7 +120,8 @@ func NewStreams(in, out, errs *os.File, getenv func(string) string) *Streams {
 	logged := requestlog.Enabled(getenv) // The live display would overwrite the logged requests.
 	s.Live = s.Err.Terminal && !dumb && !ci && !logged && enableEscapes(errs)
 	if !s.Out.Terminal {
-		s.Out.Writer = &pipeWriter{to: out}
+		s.outPipe = &pipeWriter{to: out}
+		s.Out.Writer = s.outPipe
 	}
 	if !s.Live {
 		s.log = &pipeWriter{to: errs}

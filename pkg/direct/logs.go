@@ -8,7 +8,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// functionLogs returns a reader for the logs of a stack's Lambda functions, with the credentials that deploy the stack. It creates its own
+// functionLogs returns a reader for a stack's log groups, with the credentials that deploy the stack. It creates its own
 // AWS clients, because the ones used for deploys refuse to send requests once this process's heartbeat has stopped.
 func (p *Plane) functionLogs(stack runlog.StackRef) functionlogs.Reader {
 	clients := &accounts.Accounts{Base: p.cfg, Own: p.Account, Direct: true, Roles: p.accounts.Roles, Profiles: p.accounts.Profiles}
@@ -19,5 +19,5 @@ func (p *Plane) functionLogs(stack runlog.StackRef) functionlogs.Reader {
 	} else if p.Role != nil {
 		as.Role = *p.Role
 	}
-	return cloudwatch.Reader(clients.Config(stack.Account, stack.Region), as)
+	return cloudwatch.Reader(clients.Config(stack.Account, stack.Region), as, p.Clock)
 }

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/model/addrs"
+	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/internal/model/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -125,7 +126,7 @@ func (s Scope) Find(ctx context.Context, states stackstate.Bucket, name string) 
 // that name.
 func (s Scope) noState(ctx context.Context, states stackstate.Bucket, name string) error {
 	d := diag.Diagnostic{
-		Severity: diag.Error, Code: "stack_not_deployed", Summary: fmt.Sprintf("stack %q has no state", name), Detail: "it has not been deployed here" + s.String(),
+		Severity: diag.Error, Code: codes.StackNotDeployed, Summary: fmt.Sprintf("stack %q has no state", name), Detail: "it has not been deployed here" + s.String(),
 		Next: "`slipway state list` shows the stacks that have been deployed.",
 	}
 	if s.Account != "" && name != "" {

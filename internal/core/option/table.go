@@ -144,7 +144,7 @@ var Table = []Option{
 		Flags: []Flag{{
 			Name: "state-account", Selects: true, Global: true, Usage: "`ID` of the account that owns state which does not name its account",
 			Commands: slices.Concat(planning, editing, []string{
-				"destroy", "force-unlock", "outputs", "rollback", "state browse", "state list", "state pull", "state show", "state versions",
+				"destroy", "force-unlock", "logs", "outputs", "rollback", "state browse", "state list", "state pull", "state show", "state versions",
 			}),
 		}},
 	},

@@ -4,55 +4,60 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
+	"math/rand/v2"
 	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
 
-	"github.com/slipway-cdk/slipway/internal/model/stackstate"
-	"github.com/slipway-cdk/slipway/internal/testsupport/memory"
 	"github.com/slipway-cdk/slipway/pkg/clock"
-	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
-	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
 var app = runlog.StackRef{Account: "111111111111", Region: "eu-west-1", Name: "App"}
 
-// watcher is a Tail that follows in-memory log groups. Each read returns at most three events.
+// watcher is a Tail that follows in-memory log groups. A read returns three events, or as many as it takes to make progress.
 type watcher struct {
 	Tail
 	events   map[string][]Event
 	fails    map[string]error
 	reads    map[string]int
 	shown    []string
-	warnings diag.Diagnostics
+	warnings []Problem
 }
 
 func newWatcher(groups ...string) *watcher {
 	w := &watcher{events: map[string][]Event{}, fails: map[string]error{}, reads: map[string]int{}}
 	w.Tail = Tail{
 		Clock: clock.Real{},
-		Show:  func(label string, e Event) { w.shown = append(w.shown, label+" "+e.Message) },
-		Warn:  func(d diag.Diagnostic) { w.warnings = append(w.warnings, d) },
+		Show: func(l Line) error {
+			w.shown = append(w.shown, l.Label+" "+l.Message)
+			return nil
+		},
+		Warn: func(p Problem) { w.warnings = append(w.warnings, p) },
 	}
 	w.deployed(groups...)
 	return w
 }
 
-func (w *watcher) deployed(groups ...string) {
-	labels := map[string]string{}
-	for _, name := range groups {
-		labels[name] = strings.ToUpper(name)
+func (w *watcher) deployed(names ...string) {
+	var groups []Group
+	for _, name := range names {
+		groups = append(groups, Group{Stack: app, Name: name, Label: strings.ToUpper(name)})
 	}
-	w.Set(app, labels, func(_ context.Context, group string, since time.Time) ([]Event, bool, error) {
-		w.reads[group]++
-		list := slices.DeleteFunc(slices.Clone(w.events[group]), func(e Event) bool { return e.Time.Before(since) })
-		slices.SortStableFunc(list, func(a, b Event) int { return a.Time.Compare(b.Time) })
-		return list[:min(len(list), 3)], len(list) > 3, w.fails[group]
-	}, time.Now())
+	w.Set(groups, func(runlog.StackRef) Reader { return w.read }, time.Now())
+}
+
+func (w *watcher) read(_ context.Context, group string, since time.Time) ([]Event, bool, error) {
+	w.reads[group]++
+	list := slices.DeleteFunc(slices.Clone(w.events[group]), func(e Event) bool { return e.Time.Before(since) })
+	slices.SortStableFunc(list, func(a, b Event) int { return a.Time.Compare(b.Time) })
+	n := min(len(list), 3)
+	for n < len(list) && !list[n-1].Time.After(since) {
+		n++
+	}
+	return list[:n], n < len(list), w.fails[group]
 }
 
 func (w *watcher) log(group, message string, age time.Duration) {
@@ -65,7 +70,9 @@ func (w *watcher) expect(t *testing.T, seconds time.Duration, want ...string) {
 	ctx, cancel := context.WithTimeout(t.Context(), seconds*time.Second)
 	defer cancel()
 	w.shown = nil
-	w.Follow(ctx)
+	if err := w.Follow(ctx); !errors.Is(err, context.DeadlineExceeded) {
+		t.Errorf("Follow returned %v", err)
+	}
 	if !slices.Equal(w.shown, want) {
 		t.Errorf("shown %q, want %q", w.shown, want)
 	}
@@ -80,7 +87,9 @@ func TestEachEventIsShownOnce(t *testing.T) {
 		w.log("a", "two", 0)
 		w.expect(t, 4, "A two")
 		w.log("a", "late", 8*time.Second)
-		w.expect(t, 60, "A late")
+		w.expect(t, 600, "A late")
+		w.log("a", "very late", 4*time.Minute)
+		w.expect(t, 600, "A very late")
 
 		w.log("a", "during a long deploy", 0)
 		w.log("b", "of a deleted function", 0)
@@ -107,7 +116,7 @@ func TestAProblemIsReportedOnceAndStopsNoOtherGroup(t *testing.T) {
 			w.log(group, "hello", 0)
 		}
 		w.expect(t, 120, "C hello")
-		if len(w.warnings) != 2 || !strings.Contains(w.warnings[0].Next, "Allow logs:FilterLogEvents") || w.warnings[1].Detail != "timeout" || w.reads["a"] != 1 {
+		if len(w.warnings) != 2 || !errors.Is(w.warnings[0].Err, ErrDenied) || w.warnings[1].Err.Error() != "timeout" || w.reads["a"] != 1 {
 			t.Errorf("%d denied reads, warnings %+v", w.reads["a"], w.warnings)
 		}
 		clear(w.fails)
@@ -131,31 +140,82 @@ func TestRequestsStayWithinTheQuota(t *testing.T) {
 	})
 }
 
-func TestTheGroupsOfAStack(t *testing.T) {
-	store := &state.Store{Objects: &memory.Objects{}, Clock: clock.Real{}}
-	function := func(name, group string) *state.Resource {
-		r := &state.Resource{ResourceType: "AWS::Lambda::Function", PhysicalID: name, Properties: map[string]any{}}
-		if group != "" {
-			r.Properties["LoggingConfig"] = map[string]any{"LogGroup": group}
+func TestAFollowEndsWhenEveryGroupIsDenied(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWatcher("a", "b")
+		w.fails["a"] = ErrDenied
+		w.fails["b"] = ErrDenied
+		if err := w.Follow(t.Context()); err != nil || w.Unread() != 2 || len(w.warnings) != 1 || !slices.Equal(w.warnings[0].Labels, []string{"A", "B"}) {
+			t.Errorf("Follow returned %v, with %d unread groups and the warnings %+v", err, w.Unread(), w.warnings)
 		}
-		return r
-	}
-	for name, resources := range map[string]map[string]*state.Resource{
-		"App": {
-			"Plain": function("plain", ""), "Own": function("own", "custom"), "First": function("first", "shared"),
-			"Queue": {ResourceType: "AWS::SQS::Queue", PhysicalID: "queue"},
-			"Kid":   {ResourceType: "AWS::CloudFormation::Stack", PhysicalID: "kid"}, "Gone": {ResourceType: "AWS::CloudFormation::Stack", PhysicalID: "gone"},
-		},
-		"App~Kid": {"Inner": function("inner", ""), "Second": function("second", "shared")},
-	} {
-		if _, err := store.Save(t.Context(), &state.Record{Version: 8, StackName: name, Region: app.Region, Resources: resources}, ""); err != nil {
-			t.Fatal(err)
+	})
+}
+
+func TestALongHistoryIsMergedInOrderAndNotKeptInMemory(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWatcher("a", "b")
+		var want []string
+		for minute := range 40 {
+			group := []string{"a", "b", "b"}[minute%3]
+			for i := range 1 + minute%7 { // Several events have the same time, and more than one read returns.
+				w.log(group, fmt.Sprint(minute, ".", i), 0)
+				want = append(want, fmt.Sprint(strings.ToUpper(group), " ", minute, ".", i))
+			}
+			time.Sleep(time.Minute)
 		}
-	}
-	got, err := Groups(t.Context(), stackstate.New(store, nil), runlog.StateAddress{StackRef: app})
-	want := map[string]string{"/aws/lambda/plain": "App/Plain", "custom": "App/Own", "shared": "shared", "/aws/lambda/inner": "App/Kid/Inner"}
-	if err != nil || !maps.Equal(got, want) {
-		t.Errorf("Groups = %v, %v; want %v", got, err, want)
+		time.Sleep(time.Hour)
+		if err := w.Print(t.Context()); err != nil || !slices.Equal(w.shown, want) {
+			t.Errorf("Print returned %v and showed %q, want %q", err, w.shown, want)
+		}
+		if kept := len(w.groups[0].seen) + len(w.groups[1].seen); kept > 0 {
+			t.Errorf("%d old events are remembered", kept)
+		}
+	})
+}
+
+func TestAGroupThatIsReadLaterDoesNotOvertake(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWatcher("a", "b")
+		w.groups[1].read = func(ctx context.Context, group string, since time.Time) ([]Event, bool, error) {
+			if w.reads[group] == 0 {
+				w.log("a", "first", time.Millisecond)
+				w.log("b", "second", 0)
+			}
+			return w.read(ctx, group, since)
+		}
+		w.expect(t, 10, "A first", "B second")
+	})
+}
+
+// Whatever the delays, errors and interruptions, each event is shown exactly once.
+func TestNoEventIsLostOrRepeated(t *testing.T) {
+	for seed := range uint64(20) {
+		synctest.Test(t, func(t *testing.T) {
+			random := rand.New(rand.NewPCG(seed, 0))
+			w := newWatcher("a", "b")
+			time.Sleep(maxDelay)
+			follow := func(d time.Duration) {
+				ctx, cancel := context.WithTimeout(t.Context(), d)
+				defer cancel()
+				_ = w.Follow(ctx)
+			}
+			var want []string
+			for i := range 100 {
+				group := []string{"a", "b"}[random.IntN(2)]
+				w.log(group, fmt.Sprint(i), time.Duration(random.IntN(10))*maxDelay/10)
+				want = append(want, fmt.Sprint(strings.ToUpper(group), " ", i))
+				w.fails[group] = []error{nil, nil, nil, errors.New("timeout")}[random.IntN(4)]
+				follow(time.Duration(random.IntN(20000)) * time.Millisecond)
+				time.Sleep([]time.Duration{0, 0, 0, 7 * time.Minute}[random.IntN(4)])
+			}
+			clear(w.fails)
+			follow(3 * time.Minute)
+			slices.Sort(want)
+			slices.Sort(w.shown)
+			if !slices.Equal(w.shown, want) {
+				t.Errorf("seed %d: shown %q, want %q", seed, w.shown, want)
+			}
+		})
 	}
 }
 

@@ -36,6 +36,13 @@ const (
 	StackInPreview = "stack_in_preview"
 )
 
+// The codes of a stack that has no state.
+const (
+	// StackNotDeployed is reported by the command line, and StackNotFound by a run.
+	StackNotDeployed = "stack_not_deployed"
+	StackNotFound    = "stack_not_found"
+)
+
 // The codes of a run that was stopped.
 const (
 	// Cancelled is also the code of an operation that was skipped only because of the cancellation.

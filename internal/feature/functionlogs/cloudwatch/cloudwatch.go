@@ -4,47 +4,78 @@ package cloudwatch
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/cloudwatchlogs"
 
 	"github.com/slipway-cdk/slipway/internal/aws/awscall"
+	"github.com/slipway-cdk/slipway/internal/feature/accounts"
 	"github.com/slipway-cdk/slipway/internal/feature/functionlogs"
+	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/run/acting"
 )
 
-// One call of the log reader returns after maxEvents events or maxPages pages. Pages are limited too, because a page can be empty although
-// more events follow (https://docs.aws.amazon.com/AmazonCloudWatchLogs/latest/APIReference/API_FilterLogEvents.html).
 const (
-	maxEvents = 1000
-	maxPages  = 20
+	// enoughEvents is the number of events after which a read requests no further page.
+	enoughEvents = 1000
+	// A throttled request is repeated after throttlePause, at most maxThrottles times. Everybody in the account shares the quota.
+	throttlePause = 2 * time.Second
+	maxThrottles  = 15
 )
 
 // Reader returns a function that reads events from CloudWatch Logs. Its requests are made with the IAM role that the parameter "as"
 // specifies.
-func Reader(cfg aws.Config, as acting.Acting) functionlogs.Reader {
+func Reader(cfg aws.Config, as acting.Acting, clk clock.Clock) functionlogs.Reader {
 	client := cloudwatchlogs.NewFromConfig(cfg)
 	return func(ctx context.Context, group string, since time.Time) (events []functionlogs.Event, more bool, err error) {
-		in := &cloudwatchlogs.FilterLogEventsInput{LogGroupName: &group, StartTime: aws.Int64(since.UnixMilli()), Limit: aws.Int32(maxEvents)}
-		for range maxPages {
-			page, err := client.FilterLogEvents(acting.With(ctx, as), in)
-			switch code := awscall.Code(err); {
-			case code == "ResourceNotFoundException": // Lambda creates the log group only when the function first runs.
+		in := &cloudwatchlogs.FilterLogEventsInput{LogGroupName: &group, StartTime: aws.Int64(since.UnixMilli())}
+		// A page can be empty although more events follow, and many pages can have events of the same millisecond
+		// (https://docs.aws.amazon.com/AmazonCloudWatchLogs/latest/APIReference/API_FilterLogEvents.html).
+		for more = true; more && (len(events) < enoughEvents || !events[len(events)-1].Time.After(since)); {
+			page, err := readPage(acting.With(ctx, as), client, clk, in)
+			if awscall.Code(err) == "ResourceNotFoundException" { // Lambda creates the log group only when the function first runs.
 				return nil, false, nil
-			case code == "AccessDeniedException":
-				return nil, false, fmt.Errorf("%w for log group %s: %w", functionlogs.ErrDenied, group, err)
-			case err != nil:
-				return nil, false, fmt.Errorf("reading log group %s: %w", group, err)
+			}
+			if err != nil {
+				return nil, false, explain(group, err)
 			}
 			for _, e := range page.Events {
-				events = append(events, functionlogs.Event{ID: aws.ToString(e.EventId), Time: time.UnixMilli(aws.ToInt64(e.Timestamp)), Message: aws.ToString(e.Message)})
+				events = append(events, functionlogs.Event{
+					ID: aws.ToString(e.EventId), Time: time.UnixMilli(aws.ToInt64(e.Timestamp)), Message: aws.ToString(e.Message), Stream: aws.ToString(e.LogStreamName),
+				})
 			}
-			if in.NextToken = page.NextToken; in.NextToken == nil || len(events) >= maxEvents {
-				break
-			}
+			more = aws.ToString(page.NextToken) != "" && aws.ToString(page.NextToken) != aws.ToString(in.NextToken)
+			in.NextToken = page.NextToken
 		}
-		return events, in.NextToken != nil, nil
+		// AWS sorts the events, but an emulator may return them stream by stream.
+		slices.SortStableFunc(events, func(a, b functionlogs.Event) int { return a.Time.Compare(b.Time) })
+		return events, more, nil
 	}
+}
+
+func readPage(ctx context.Context, client *cloudwatchlogs.Client, clk clock.Clock, in *cloudwatchlogs.FilterLogEventsInput) (*cloudwatchlogs.FilterLogEventsOutput, error) {
+	for throttles := 0; ; throttles++ {
+		page, err := client.FilterLogEvents(ctx, in)
+		if awscall.Code(err) != "ThrottlingException" || throttles == maxThrottles {
+			return page, err
+		}
+		if err := clk.Sleep(ctx, throttlePause); err != nil {
+			return nil, err
+		}
+	}
+}
+
+// explain returns the error for a log group that can't be read.
+func explain(group string, err error) error {
+	if role, ok := errors.AsType[*accounts.RoleError](err); ok {
+		return fmt.Errorf("%w: %w", functionlogs.ErrNoCredentials, role)
+	}
+	if awscall.Code(err) == "AccessDeniedException" {
+		return fmt.Errorf("%w for log group %s: %w", functionlogs.ErrDenied, group, err)
+	}
+	return fmt.Errorf("reading log group %s: %w", group, err)
 }

@@ -156,7 +156,7 @@ func (st *Stack) RequireDeployed() error {
 	if st.Working.Persisted != nil || st.Damage != nil {
 		return nil
 	}
-	return st.Refusal("stack_not_found", "", fmt.Sprintf("no state of stack %q in %s of account %s", st.Name, st.Region, st.Account),
+	return st.Refusal(codes.StackNotFound, "", fmt.Sprintf("no state of stack %q in %s of account %s", st.Name, st.Region, st.Account),
 		"`slipway state list` shows the stacks that have been deployed.")
 }
 

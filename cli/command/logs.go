@@ -1,0 +1,199 @@
+package command
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/internal/feature/functionlogs"
+	"github.com/slipway-cdk/slipway/internal/util/texts"
+	"github.com/slipway-cdk/slipway/internal/util/userfile"
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+)
+
+type logsFlags struct {
+	Since  string
+	Follow bool
+}
+
+func newLogs(inv *invocation) *cobra.Command {
+	f := &logsFlags{}
+	cmd := &cobra.Command{
+		Use:   "logs [STACK|CONSTRUCT…]",
+		Short: "Print or follow the logs of deployed stacks",
+		Long: `Logs prints what the Lambda functions, ECS containers and state machines of a stack have written to CloudWatch Logs,
+and the events of the stack's other log groups. Nested stacks are included. Name a construct to see only its logs.
+Without an argument, it prints the logs of all stacks of the app.
+
+Each line has the time in UTC, the construct path and the message.
+
+Your own credentials need logs:FilterLogEvents, also with a control plane, whose admission policy must allow the
+command "state-pull". The sandbox of --local runs no code, so it has no logs.`,
+		Example: `  slipway logs --follow --direct
+  slipway logs OrdersService/Worker --since 2h
+  slipway logs Prod/Web --since 2026-03-01T09:30:00Z --json`,
+		ValidArgsFunction: cobra.NoFileCompletions,
+		RunE:              func(cmd *cobra.Command, args []string) error { return runLogs(cmd.Context(), inv, f, args) },
+	}
+	cmd.Flags().StringVar(&f.Since, "since", "10m", "begin at `TIME`: a duration ago, or a time such as 2026-03-01T09:30:00Z")
+	cmd.Flags().BoolVarP(&f.Follow, "follow", "f", false, "keep printing new events until Ctrl-C")
+	jsonFlag(cmd, new(bool), "print each event as one line of JSON")
+	return cmd
+}
+
+func runLogs(ctx context.Context, inv *invocation, f *logsFlags, args []string) error {
+	since, err := parseSince(f.Since, inv.clock.Now())
+	if err != nil {
+		return err
+	}
+	groups, reader, err := findLogs(ctx, inv, args)
+	switch {
+	case err != nil:
+		return err
+	case reader == nil:
+		describeSandboxLogs(inv.streams, groups)
+		return nil
+	case len(groups) == 0:
+		inv.streams.Notice("There are no logs: the selected resources have no log group.")
+		return nil
+	}
+	shown := false
+	var failures diag.Diagnostics
+	tail := functionlogs.Tail{
+		Clock: inv.clock,
+		Show: func(l functionlogs.Line) error {
+			shown = true
+			return inv.streams.Log(views.LogEntry{
+				Time: l.Time.UTC(), Source: l.Label, Account: l.Group.Stack.Account, Region: l.Group.Stack.Region,
+				LogGroup: l.Group.Name, LogStream: l.Stream, Message: l.Message,
+			}, inv.json)
+		},
+		Warn: func(p functionlogs.Problem) { failures = append(failures, unreadableLogs(p)) },
+	}
+	tail.Set(groups, reader, since)
+	if f.Follow {
+		tail.Warn = func(p functionlogs.Problem) { inv.streams.Diagnostics(diag.Diagnostics{unreadableLogs(p)}) }
+		if !inv.streams.Quiet {
+			inv.streams.Notice("Following %s. Ctrl-C ends it.", logGroups(len(groups)))
+		}
+		err = tail.Follow(ctx)
+	} else {
+		err = tail.Print(ctx)
+	}
+	switch {
+	case errors.Is(context.Cause(ctx), errInterrupted):
+		return exitError{exitInterrupted}
+	case errors.Is(err, views.ErrPipeClosed):
+		return nil
+	case err != nil:
+		return err
+	case tail.Unread() == len(groups):
+		for i := range failures {
+			failures[i].Severity = diag.Error
+		}
+		if len(failures) == 0 {
+			return refusal("logs_unreadable", "no log group can be read", "The warnings above say what is missing.")
+		}
+		return failures
+	case len(failures) > 0:
+		inv.streams.Diagnostics(failures)
+		return exitError{exitPartial}
+	case !shown && !inv.streams.Quiet:
+		inv.streams.Notice("Nothing was logged to %s since %s. --since goes further back.", logGroups(len(groups)), since.UTC().Format(time.RFC3339))
+	}
+	return nil
+}
+
+// findLogs returns the log groups of the addresses, and the means to read them. reader is nil in the sandbox. The Plane is closed
+// afterwards, because a follow can last for days.
+func findLogs(ctx context.Context, inv *invocation, addresses []string) (groups []functionlogs.Group, reader func(runlog.StackRef) functionlogs.Reader, err error) {
+	b, err := inv.connect(ctx)
+	if err != nil {
+		return nil, nil, err
+	}
+	defer b.close(&err)
+	sources, err := b.logSources(ctx, addresses)
+	if err != nil {
+		return nil, nil, err
+	}
+	groups, hidden := functionlogs.Groups(sources)
+	if len(hidden) > 0 {
+		inv.streams.Diagnostics(diag.Diagnostics{{
+			Severity: diag.Warning, Code: "log_group_unknown", Summary: "the logs of " + texts.FirstFew(hidden, namedLogs) + " are left out",
+			Detail: "the state does not have the name of the log group, for example because it derives from a secret", Next: "Read them with `aws logs tail`.",
+		}})
+	}
+	can := b.plane.Capabilities()
+	if can.FunctionLogs != nil || can.Simulation != nil {
+		return groups, can.FunctionLogs, nil
+	}
+	reader, err = ownLogs(ctx, *inv.global, b.selector.Home.Region, inv.clock)
+	return groups, reader, err
+}
+
+// describeSandboxLogs says why the sandbox has no logs, and which log groups would be read in AWS.
+func describeSandboxLogs(streams *views.Streams, groups []functionlogs.Group) {
+	streams.Notice("The sandbox runs no code, so it has no logs. Use --direct or a control plane instead of --local.")
+	if len(groups) > 0 {
+		streams.Notice("In AWS, this command would read %s:", logGroups(len(groups)))
+	}
+	for _, g := range groups {
+		streams.Notice("[%s] %s", g.Label, g.Name)
+	}
+}
+
+// namedLogs is the number of resources that a message about logs names.
+const namedLogs = 3
+
+func logGroups(n int) string {
+	if n == 1 {
+		return "1 log group"
+	}
+	return fmt.Sprintf("%d log groups", n)
+}
+
+// unreadableLogs returns the warning for log groups that can't be read.
+func unreadableLogs(p functionlogs.Problem) diag.Diagnostic {
+	d := diag.Diagnostic{
+		Severity: diag.Warning, Code: "logs_unreadable", Stack: p.Stack.Name,
+		Summary: "the logs of " + texts.FirstFew(p.Labels, namedLogs) + " can't be read", Detail: p.Err.Error(),
+		Next: "If the error is temporary, repeat the command. `--follow` and `watch` try again by themselves.",
+	}
+	switch {
+	case errors.Is(p.Err, functionlogs.ErrDenied):
+		d.Next = "Allow logs:FilterLogEvents on these log groups for your own credentials, or for the role that you use in account " + p.Stack.Account + "."
+	case errors.Is(p.Err, functionlogs.ErrNoCredentials):
+		d.Next = "In cdk.json, give account " + p.Stack.Account + " a profile or a role under context.slipway.accounts. " +
+			"A role must allow you sts:AssumeRole and sts:TagSession."
+	}
+	return d
+}
+
+// sinceLayouts are the forms of a time for --since, after a space between the date and the time has been replaced by a T.
+var sinceLayouts = []string{time.RFC3339, "2006-01-02T15:04Z07:00", "2006-01-02T15:04:05", "2006-01-02T15:04", time.DateOnly}
+
+// parseSince converts a duration before now, or a time, to a time. A time without a zone is in UTC, like those that Slipway prints.
+func parseSince(text string, now time.Time) (time.Time, error) {
+	ago, err := userfile.ParseDuration(text)
+	since := now.Add(-ago)
+	for _, layout := range sinceLayouts {
+		if err != nil {
+			since, err = time.Parse(layout, strings.Replace(text, " ", "T", 1))
+		}
+	}
+	switch {
+	case err != nil:
+		return since, usage(fmt.Sprintf("--since can't be %q", text), "Give a duration such as 30m or 2d, or a time such as 2026-03-01T09:30:00Z.")
+	case since.After(now):
+		return since, usage("--since "+text+" is in the future", "It is now "+now.UTC().Format(time.RFC3339)+". A time without a zone is in UTC.")
+	case since.Unix() < 0:
+		return time.Unix(0, 0), nil // CloudWatch Logs rejects earlier times.
+	}
+	return since, nil
+}

@@ -1,0 +1,153 @@
+//go:build !localonly
+
+package command
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/internal/testsupport/shapes"
+	"github.com/slipway-cdk/slipway/pkg/clock"
+	"github.com/slipway-cdk/slipway/pkg/plane"
+)
+
+// withoutSandbox is a control plane whose callers read logs from AWS.
+type withoutSandbox struct{ asControlPlane }
+
+func (p withoutSandbox) Capabilities() plane.Capabilities {
+	can := p.asControlPlane.Capabilities()
+	can.Simulation = nil
+	return can
+}
+
+// newLoggingProject deploys the stacks App and App/Prod/Web, and adds a stack that is not deployed.
+func newLoggingProject(t *testing.T) deployedProject {
+	group := func(name, path string) string {
+		return fmt.Sprintf(`%q: {"Type": "AWS::Logs::LogGroup", "Properties": {"LogGroupName": %[1]q}, "Metadata": {"aws:cdk:path": "%s/Resource"}}`, name, path)
+	}
+	k := deployedProject{newInProcess(t, `{"Resources": {`+group("early", "App/Early")+`, `+group("late", "App/Late")+`, "Jobs": {"Type": "AWS::SQS::Queue"}}}`)}
+	k.write("web.json", `{"Resources": {`+group("denied", "App/Prod/Web/Access")+`}}`)
+	k.write("manifest.json", `{"version": "48.0.0", "artifacts": {
+		"App": {"type": "aws:cloudformation:stack", "properties": {"templateFile": "App.json"}},
+		"Web": {"type": "aws:cloudformation:stack", "displayName": "App/Prod/Web", "environment": "aws://unknown-account/eu-west-1",
+			"properties": {"templateFile": "web.json", "stackName": "Prod-Web"}},
+		"Later": {"type": "aws:cloudformation:stack", "properties": {"templateFile": "web.json"}}}}`)
+	k.expectRun("deploy App App/Prod/Web --yes --app @", exitDone)
+	return k
+}
+
+func TestLogsFindsStacksAndConstructs(t *testing.T) {
+	k := newLoggingProject(t)
+	k.expectRun("logs --app @ --follow", exitDone, "The sandbox runs no code", "3 log groups", "not deployed: Later", "[App/Early] early")
+	for address, want := range map[string]string{
+		"App": "2 log groups", "App App/Early": "2 log groups", "App/Early": "1 log group", "App.early": "1 log group", "Early --app @": "1 log group",
+		"Prod-Web": "denied", "123456789012/eu-west-1/Prod-Web": "denied", "App/Prod/Web --app @": "denied", "App/Prod --app @": "denied",
+		"App/Prod/* --app @": "denied", "App/Prod/Web/Access --app @": "denied", "Prod/Web": "denied",
+	} {
+		k.expectRun("logs "+address, exitDone, want)
+	}
+	k.expectRun("logs", exitFailed, "there is no app")
+	k.expectRun("logs Nowhere", exitFailed, "has no state")
+	k.expectRun("logs Later --app @", exitFailed, "none of the selected stacks is deployed")
+	k.expectRun("logs App/Nothing", exitFailed, "is not a deployed stack, construct or resource")
+	k.expectRun("logs App --since yesterday", exitFailed, `--since can't be "yesterday"`)
+}
+
+func TestACallerOfAControlPlaneReadsLogsWithItsOwnCredentials(t *testing.T) {
+	k := newLoggingProject(t)
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		var in struct{ LogGroupName string }
+		_ = json.NewDecoder(r.Body).Decode(&in) // The request to STS is not JSON.
+		switch in.LogGroupName {
+		case "":
+			fmt.Fprint(w, `<GetCallerIdentityResponse><GetCallerIdentityResult><Account>123456789012</Account></GetCallerIdentityResult></GetCallerIdentityResponse>`)
+		case "early":
+			fmt.Fprint(w, `{"events": [{"eventId": "1", "timestamp": 1000, "message": "one\u001b[2J\n"}, {"eventId": "3", "timestamp": 3000, "message": "three"}]}`)
+		case "late":
+			fmt.Fprint(w, `{"events": [{"eventId": "2", "timestamp": 2000, "message": "two\nlines"}]}`)
+		default:
+			if !strings.Contains(r.Header.Get("Authorization"), "/eu-west-1/logs/") {
+				t.Error("the request does not go to the stack's region")
+			}
+			w.WriteHeader(http.StatusBadRequest)
+			fmt.Fprint(w, `{"__type": "AccessDeniedException"}`)
+		}
+	}))
+	defer server.Close()
+	for name, value := range map[string]string{
+		"AWS_ENDPOINT_URL": server.URL, "AWS_ACCESS_KEY_ID": "a", "AWS_SECRET_ACCESS_KEY": "b", "AWS_PROFILE": "", "AWS_EC2_METADATA_DISABLED": "true",
+	} {
+		t.Setenv(name, value)
+	}
+	logs := func(line string) (out, errs string, code int) {
+		ctx, interrupt := context.WithCancelCause(t.Context())
+		defer interrupt(nil)
+		stdout := &stopAt{want: "three", stop: func() {}}
+		if strings.Contains(line, "--follow") {
+			stdout.stop = func() { interrupt(errInterrupted) }
+		}
+		var stderr bytes.Buffer
+		code = execute(ctx, &environment{
+			streams: &views.Streams{Out: views.Stream{Writer: stdout}, Err: views.Stream{Writer: &stderr}},
+			getenv:  func(string) string { return "" }, clock: clock.Real{},
+			open: func(ctx context.Context, g globalFlags) (Plane, error) {
+				g.Local = true
+				g.LocalDir = filepath.Join(k.dir, "local")
+				p, err := openPlane(ctx, g)
+				return withoutSandbox{asControlPlane{p}}, err
+			},
+		}, append(strings.Fields("logs --since 1970-01-01 "+line), "--app", k.app))
+		return stdout.text.String(), stderr.String(), code
+	}
+
+	const all = "1970-01-01 00:00:01Z  [App/Early] one\n1970-01-01 00:00:02Z  [App/Late] two\n1970-01-01 00:00:02Z  [App/Late] lines\n" +
+		"1970-01-01 00:00:03Z  [App/Early] three\n"
+	for _, c := range []struct {
+		line, out, errs string
+		code            int
+	}{
+		{"App", all, "", exitDone},
+		{"", all, "Allow logs:FilterLogEvents", exitPartial},
+		{"App --follow", all, "Following 2 log groups", exitInterrupted},
+		{"App/Prod/Web", "", "Allow logs:FilterLogEvents", exitFailed},
+		{"App/Prod/Web --follow", "", "Allow logs:FilterLogEvents", exitFailed},
+		{"App/Jobs", "", "have no log group", exitDone},
+	} {
+		out, errs, code := logs(c.line)
+		if out != c.out || !strings.Contains(errs, c.errs) || code != c.code || strings.Contains(errs, "Error:") != (code == exitFailed) {
+			t.Errorf("logs %s: exit code %d, want %+v:\n%s%s", c.line, code, c, out, errs)
+		}
+	}
+	out, _, _ := logs("App --json")
+	if strings.Count(out, "\n") != 3 || !strings.Contains(out, `"one\u001b[2J\n"`) {
+		t.Errorf("--json has printed:\n%s", out)
+	}
+	for line := range strings.Lines(out) {
+		if err := shapes.CheckPrinted("log", []byte(line)); err != nil {
+			t.Error(err)
+		}
+	}
+}
+
+func TestSinceIsADurationOrATime(t *testing.T) {
+	now := time.Date(2026, 3, 2, 12, 0, 0, 0, time.UTC)
+	for text, want := range map[string]string{
+		"1d2h": "2026-03-01 10:00:00", "0s": "2026-03-02 12:00:00", "2026-03-01": "2026-03-01 00:00:00", "2026-03-01 09:30:05Z": "2026-03-01 09:30:05",
+		"2026-03-01T09:30": "2026-03-01 09:30:00", "2026-03-01T09:30:00.5+02:00": "2026-03-01 07:30:00", "1900-01-01": "1970-01-01 00:00:00",
+		"-5m": "", "2026-03-03": "", "5": "", "": "",
+	} {
+		since, err := parseSince(text, now)
+		if got := since.UTC().Format(time.DateTime); (err != nil) != (want == "") || (err == nil && got != want) {
+			t.Errorf("%q: got %s and %v, want %q", text, got, err, want)
+		}
+	}
+}
