@@ -114,6 +114,8 @@ type handle struct {
 	// Crashes counts the invocations that have failed without a response. First is when the first of them began.
 	Crashes int       `json:"crashes,omitempty"`
 	First   time.Time `json:"first,omitzero"`
+	// Distant is the region of the response URL, if the function may be unable to reach it.
+	Distant string `json:"distant,omitempty"`
 }
 
 // endsEarly reports whether the response URL expires before the handler's timeout. It ignores differences of under a minute. The URL
@@ -262,7 +264,7 @@ func (p *Provider) wait(req provider.Request, at handle) (provider.Progress, err
 	if now.Sub(at.Since) >= limit {
 		return provider.Progress{}, &provider.Error{
 			Kind: provider.KindTimeout, Code: "NoResponse",
-			Message: fmt.Sprintf("the handler has not responded to the %s request in %s; see its log", at.Request, limit),
+			Message: fmt.Sprintf("the handler has not responded to the %s request in %s; see its log", at.Request, limit) + at.likelyCause(req.Region),
 		}
 	}
 	if !req.Peek {
@@ -270,7 +272,7 @@ func (p *Provider) wait(req provider.Request, at handle) (provider.Progress, err
 	}
 	progress, err := unfinished(at, provider.AskAgain(at.Polls-1))
 	if now.Sub(at.Since) >= slowResponse {
-		progress.Waiting = fmt.Sprintf("the handler has not responded to the %s request, which times out after %s", at.Request, limit)
+		progress.Waiting = fmt.Sprintf("the handler has not responded to the %s request, which times out after %s", at.Request, limit) + at.likelyCause(req.Region)
 	}
 	return progress, err
 }

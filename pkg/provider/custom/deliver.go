@@ -23,7 +23,7 @@ import (
 // publish delivers a request to the subscribers of a topic.
 func (p *Provider) publish(ctx context.Context, req provider.Request, at handle, to arn.ARN) (provider.Progress, error) {
 	since := p.Clock.Now()
-	message, until, err := p.request(ctx, req, at.Request)
+	message, _, until, err := p.request(ctx, req, at.Request)
 	if err != nil {
 		return provider.Progress{}, err
 	}
@@ -41,7 +41,11 @@ func (p *Provider) publish(ctx context.Context, req provider.Request, at handle,
 // therefore reported immediately. A slower function keeps running in the background.
 func (p *Provider) invoke(ctx context.Context, req provider.Request, at handle, to arn.ARN) (provider.Progress, error) {
 	functions := p.Functions(req.Account, req.Region)
-	ready, logType, err := functionReady(ctx, functions, to)
+	function, err := functions.GetFunctionConfiguration(ctx, &lambda.GetFunctionConfigurationInput{FunctionName: aws.String(to.String())})
+	if err != nil {
+		return provider.Progress{}, wrap(err)
+	}
+	ready, logType, err := functionReady(function)
 	switch {
 	case err != nil:
 		return provider.Progress{}, err
@@ -55,7 +59,7 @@ func (p *Provider) invoke(ctx context.Context, req provider.Request, at handle, 
 		return unfinished(at, 2*time.Second)
 	}
 	since := p.Clock.Now()
-	message, until, err := p.request(ctx, req, at.Request)
+	message, url, until, err := p.request(ctx, req, at.Request)
 	if err != nil {
 		return provider.Progress{}, err
 	}
@@ -68,7 +72,7 @@ func (p *Provider) invoke(ctx context.Context, req provider.Request, at handle, 
 	out, err := functions.Invoke(cancelOnRelease(attended, cancel, req.Release), &lambda.InvokeInput{
 		FunctionName: aws.String(to.String()), InvocationType: types.InvocationTypeRequestResponse, Payload: message, LogType: logType,
 	}, func(o *lambda.Options) { o.Retryer = aws.NopRetryer{} })
-	delivered := handle{Request: at.Request, Phase: phaseResponse, Since: cmp.Or(at.First, since), Until: until}
+	delivered := handle{Request: at.Request, Phase: phaseResponse, Since: cmp.Or(at.First, since), Until: until, Distant: distantRegion(function, req.Region, url)}
 	if err != nil {
 		if ctx.Err() == nil && attended.Err() != nil {
 			return p.wait(req, delivered)
@@ -126,31 +130,26 @@ func (p *Provider) undelivered(cause error) error {
 	return err
 }
 
-// request builds the message for the handler. It also returns the expiry time of the response URL, or zero if that is unknown.
-func (p *Provider) request(ctx context.Context, req provider.Request, requestType string) (message []byte, until time.Time, err error) {
+// request builds the message for the handler. It also returns the response URL and its expiry time, which is zero if it is unknown.
+func (p *Provider) request(ctx context.Context, req provider.Request, requestType string) (message []byte, url string, until time.Time, err error) {
 	if _, err := timeoutOf(properties(req, requestType)); err != nil {
-		return nil, until, err
+		return nil, "", until, err
 	}
-	var url string
 	if responses, ok := p.Responses.(ExpiringResponses); ok {
 		url, until, err = responses.ExpiringURL(ctx, responseKey(req))
 	} else {
 		url, err = p.Responses.URL(ctx, responseKey(req))
 	}
 	if err != nil {
-		return nil, until, &provider.Error{Kind: provider.KindUnavailable, Undecided: true, Code: "NoResponseURL", Message: "the URL for the handler's response could not be created", Err: err}
+		return nil, "", until, &provider.Error{Kind: provider.KindUnavailable, Undecided: true, Code: "NoResponseURL", Message: "the URL for the handler's response could not be created", Err: err}
 	}
 	message, err = payload(req, requestType, url)
-	return message, until, err
+	return message, url, until, err
 }
 
 // functionReady reports whether a function can be invoked: it is active and no update of it is under way. It also returns how much of the
 // log an invocation may ask for.
-func functionReady(ctx context.Context, functions Functions, to arn.ARN) (bool, types.LogType, error) {
-	out, err := functions.GetFunctionConfiguration(ctx, &lambda.GetFunctionConfigurationInput{FunctionName: aws.String(to.String())})
-	if err != nil {
-		return false, "", wrap(err)
-	}
+func functionReady(out *lambda.GetFunctionConfigurationOutput) (bool, types.LogType, error) {
 	switch {
 	case out.State == types.StateFailed:
 		return false, "", &provider.Error{Kind: provider.KindFailed, Code: "HandlerNotReady", Message: "the handler's function could not be created: " + string(out.StateReasonCode)}
