@@ -15,6 +15,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/model/partition"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
+	"github.com/slipway-cdk/slipway/pkg/objectstore/s3"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/secret"
 )
@@ -47,7 +48,8 @@ func (p *Plane) sealer(ctx context.Context) (secret.Sealer, error) {
 	}
 	cfg := p.cfg.Copy()
 	cfg.Region = found.Region
-	return &secret.SSMKeys{Client: ssm.NewFromConfig(cfg), Name: KeysParameter(found.Name)}, nil
+	client := keysClient{SSMKeysAPI: ssm.NewFromConfig(cfg), s3: s3.NewClient(cfg, found.Region), bucket: found.Name, owner: found.Owner}
+	return &secret.SSMKeys{Client: client, Name: KeysParameter(found.Name)}, nil
 }
 
 // keyNeeds returns the permissions for the calls of sealer. The caller's own credentials make them, so a role that only deploys the stacks
