@@ -136,7 +136,7 @@ func (b bucket) read(ctx context.Context) (found, error) {
 }
 
 func (b bucket) create(ctx context.Context) (diag.Diagnostics, error) {
-	p, err := storage.Bucket{Name: b.Name, Region: b.Region, Account: b.Account, Tags: b.tags, FinalTags: ownTags(b.tags)}.Plan(ctx, b.cfg)
+	p, err := storage.Bucket{Name: b.Name, Region: b.Region, Account: b.Account, Tags: b.tags, FinalTags: ownTags(b.tags), AbortsUploads: true}.Plan(ctx, b.cfg)
 	if err != nil {
 		return nil, err
 	}

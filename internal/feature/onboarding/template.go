@@ -36,7 +36,12 @@ func Template(r Request) (any, error) {
 	resources := object{
 		// S3 makes a new bucket private and encrypted by default. The template does not repeat those settings, because organizations often deny
 		// the requests that set them.
-		"Bucket": retained(r.resource("AWS::S3::Bucket", object{"BucketName": names.Bucket})),
+		"Bucket": retained(r.resource("AWS::S3::Bucket", object{
+			"BucketName": names.Bucket,
+			"LifecycleConfiguration": object{"Rules": []object{{
+				"Status": "Enabled", "AbortIncompleteMultipartUpload": object{"DaysAfterInitiation": storage.AbortDays},
+			}}},
+		})),
 		"BucketPolicy": retained(object{"Type": "AWS::S3::BucketPolicy", "Properties": object{
 			"Bucket":         object{"Ref": "Bucket"},
 			"PolicyDocument": storage.BucketPolicy("arn:"+anyPartition+":s3:::"+names.Bucket, anyAccount),

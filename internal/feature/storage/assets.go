@@ -33,7 +33,7 @@ func (a Assets) Prepare(ctx context.Context, cfg aws.Config, apply func(*Plan) e
 	if !marked {
 		names = assetstore.OwnNames(a.Account, a.Region)
 	}
-	bucket := Bucket{Name: names.Bucket, Region: a.Region, Account: a.Account, Tags: a.Tags}
+	bucket := Bucket{Name: names.Bucket, Region: a.Region, Account: a.Account, Tags: a.Tags, AbortsUploads: true}
 	repository := Repository{Name: names.Repository, Region: a.Region, Account: a.Account, Tags: a.Tags}
 	for _, read := range []func(context.Context, aws.Config) (*Plan, error){bucket.Plan, repository.optionalPlan} {
 		p, err := read(ctx, cfg)

@@ -39,6 +39,8 @@ type Bucket struct {
 	// RunDays is how many days the files that record Slipway's runs are kept. It takes effect only if it is greater than Days, or is
 	// Forever.
 	RunDays int32
+	// AbortsUploads gives a new bucket a lifecycle rule for incomplete multipart uploads. It excludes Expires.
+	AbortsUploads bool
 	// Clock times the retries. Nil means the real clock.
 	Clock clock.Clock
 }
@@ -77,7 +79,7 @@ func (b Bucket) Plan(ctx context.Context, cfg aws.Config) (*Plan, error) {
 	}
 	p := &Plan{
 		Resource: "bucket " + b.Name, New: c.isNew, create: c.create,
-		settings:  []setting{c.publicAccess, c.policy, c.encryption, c.versioning, c.lifecycle},
+		settings:  []setting{c.publicAccess, c.policy, c.encryption, c.versioning, c.lifecycle, c.incompleteUploads},
 		transient: c.transient, clock: cmp.Or[clock.Clock](b.Clock, clock.Real{}),
 	}
 	if len(b.FinalTags) > 0 {

@@ -10,6 +10,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
 
+	"github.com/slipway-cdk/slipway/internal/aws/awscall"
 	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 )
@@ -19,7 +20,9 @@ const (
 	// bucket, including those of other tools.
 	overwrittenRule = "slipway-overwritten"
 	runsRule        = "slipway-runs"
-	abortDays       = 7
+	uploadsRule     = "slipway-incomplete-uploads"
+	// AbortDays is the number of days after which S3 removes the parts of an incomplete upload.
+	AbortDays = 7
 )
 
 // lifecycle returns the change that the bucket's lifecycle configuration needs.
@@ -75,6 +78,34 @@ func (c bucketClient) lifecycle(ctx context.Context) (*Change, error) {
 		return err
 	}
 	return &Change{Problem: strings.Join(problems, "; "), Action: strings.Join(actions, "; "), write: write}, nil
+}
+
+// incompleteUploads returns the change that makes S3 remove the parts of interrupted uploads from a new bucket. An existing bucket gets
+// no such rule, because it would cover the uploads of other tools.
+func (c bucketClient) incompleteUploads(ctx context.Context) (*Change, error) {
+	if !c.AbortsUploads || !c.isNew {
+		return nil, nil
+	}
+	rule := prefixRule(uploadsRule, "")
+	rule.AbortIncompleteMultipartUpload = &types.AbortIncompleteMultipartUpload{DaysAfterInitiation: aws.Int32(AbortDays)}
+	change := &Change{
+		Problem: "no lifecycle rule removes the parts of interrupted uploads",
+		Action:  fmt.Sprintf("add a lifecycle rule that aborts incomplete multipart uploads after %d days", AbortDays),
+	}
+	switch _, err := c.GetBucketLifecycleConfiguration(ctx, &s3.GetBucketLifecycleConfigurationInput{Bucket: &c.Name, ExpectedBucketOwner: &c.Account}); {
+	case awscall.Denied(err):
+		change.Problem += ", because s3:GetLifecycleConfiguration is denied"
+		return change, nil
+	case !unset(err):
+		return nil, err // Without an error, an earlier attempt or somebody else has written the rules.
+	}
+	change.write = func(ctx context.Context) error {
+		_, err := c.PutBucketLifecycleConfiguration(ctx, &s3.PutBucketLifecycleConfigurationInput{
+			Bucket: &c.Name, ExpectedBucketOwner: &c.Account, LifecycleConfiguration: &types.BucketLifecycleConfiguration{Rules: []types.LifecycleRule{rule}},
+		})
+		return err
+	}
+	return change, nil
 }
 
 // withFilter converts a rule to the current syntax, because S3 rejects a configuration that mixes the legacy and the current syntax.
@@ -142,7 +173,7 @@ func (b Bucket) versionRules(ofState bool) (rules []types.LifecycleRule) {
 	for i, prefix := range prefixes {
 		rule := prefixRule(fmt.Sprintf("%s-%d", overwrittenRule, i+1), prefix)
 		rule.NoncurrentVersionExpiration = &types.NoncurrentVersionExpiration{NoncurrentDays: &b.Days}
-		rule.AbortIncompleteMultipartUpload = &types.AbortIncompleteMultipartUpload{DaysAfterInitiation: aws.Int32(abortDays)}
+		rule.AbortIncompleteMultipartUpload = &types.AbortIncompleteMultipartUpload{DaysAfterInitiation: aws.Int32(AbortDays)}
 		rules = append(rules, rule)
 	}
 	return rules
@@ -168,6 +199,6 @@ func (b Bucket) isUneditedOverwrittenRule(r types.LifecycleRule) bool {
 	return aws.ToString(r.ID) == overwrittenRule && r.Status == types.ExpirationStatusEnabled &&
 		f != nil && aws.ToString(f.Prefix) == "" && f.And == nil && f.Tag == nil && f.ObjectSizeGreaterThan == nil && f.ObjectSizeLessThan == nil &&
 		versions != nil && aws.ToInt32(versions.NoncurrentDays) == b.Days && versions.NewerNoncurrentVersions == nil &&
-		uploads != nil && aws.ToInt32(uploads.DaysAfterInitiation) == abortDays &&
+		uploads != nil && aws.ToInt32(uploads.DaysAfterInitiation) == AbortDays &&
 		r.Expiration == nil && len(r.Transitions)+len(r.NoncurrentVersionTransitions) == 0
 }
