@@ -5,7 +5,9 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/core/drift"
 	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/internal/model/physical"
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
@@ -14,6 +16,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/secrets"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/secret"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -78,11 +81,26 @@ func (c *comparison) findReusable(ctx context.Context, part restore.Stack) error
 				c.differs(id, "%s is not used again, because %s", r.PhysicalID, obstacle)
 				continue
 			}
+			c.checkUndeclared(id, r, live.Properties)
 			r = workingstate.Refreshed(r, live.Properties)
 		}
 		c.reusable.Entries[id] = r
 	}
 	return nil
+}
+
+// checkUndeclared warns of the properties of a retained resource that have changed since its entry was saved, and that neither that entry
+// nor the template declares. The deploy leaves them, because nothing shows that a template has set them.
+func (c *comparison) checkUndeclared(id string, r *state.Resource, live map[string]any) {
+	found, _ := drift.Subject{Resource: r}.Compare(live)
+	names := slices.DeleteFunc(drift.Properties(found), func(name string) bool {
+		declared := r.Properties[name] != nil || c.template.Resources[id].Properties[name] != nil
+		// Unlike a drift check, the probe reads no optional properties, and its secrets are not redacted.
+		return declared || live[name] == nil || secrets.HasMask(r.ObservedProperties[name])
+	})
+	if len(names) > 0 {
+		c.differs(id, "%s keeps its changed %s, which the version does not declare; `slipway drift` shows the change afterwards", r.PhysicalID, strings.Join(names, ", "))
+	}
 }
 
 // ownerSearch finds out whether somebody has taken over a retained resource. It reads the states of the account once.
