@@ -36,7 +36,8 @@ Several state buckets can share that storage. Gc reads each one that a bootstrap
 and names them. It ignores a bucket that no longer exists, and deletes no asset if it can't read one.
 
 With --runs it checks finished runs and their uploaded templates instead. It keeps the last run that changed each
-stack, and the runs that a lock, a rollback journal or a rollout refers to. A control plane does this every day.
+stack, and the runs that a lock, a rollback journal or a rollout refers to. It also finds the responses of custom
+resources that arrived too late. A control plane does this every day.
 To delete only the events of one stack, use "slipway events prune".
 
 With --previews it lists the previews instead, and --delete destroys those that have expired. A control plane does
@@ -150,6 +151,7 @@ func collect(ctx context.Context, b *backend, f gcFlags) error {
 	}
 	doc.Deleted = f.Delete
 	b.streams.Diagnostics(remover.warnings())
+	b.streams.Diagnostics(storageWarnings(storage))
 	b.streams.Diagnostics(unreadableBuckets(found, diag.Warning))
 	if len(storage) > 0 {
 		b.streams.Diagnostics(unregisteredBucket(found))
@@ -160,6 +162,16 @@ func collect(ctx context.Context, b *backend, f gcFlags) error {
 	}
 	b.streams.Unused(doc, f.OlderThan)
 	return nil
+}
+
+// storageWarnings returns the warnings about what the deletes have left behind. Only an image repository has any.
+func storageWarnings(storage []unused.Storage) (warnings diag.Diagnostics) {
+	for _, s := range storage {
+		if warns, ok := s.(interface{ Warnings() diag.Diagnostics }); ok {
+			warnings = append(warnings, warns.Warnings()...)
+		}
+	}
+	return warnings
 }
 
 // unreadableBuckets returns a diagnostic for each state bucket that could not be read.
