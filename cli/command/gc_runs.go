@@ -23,7 +23,7 @@ func collectRuns(ctx context.Context, b *backend, f gcFlags) error {
 	if err != nil {
 		return err
 	}
-	if f.Delete && !f.Yes && len(old.Runs)+len(old.Templates) > 0 {
+	if f.Delete && !f.Yes && len(old.Runs)+len(old.Templates)+len(old.Responses) > 0 {
 		if err := confirm(ctx, b.streams, "Delete "+views.OldRuns(old.Found)+" permanently?"); err != nil {
 			return err
 		}
@@ -33,12 +33,13 @@ func collectRuns(ctx context.Context, b *backend, f gcFlags) error {
 		if err := old.Delete(ctx); err != nil {
 			return fmt.Errorf("not everything was deleted; gc may be run again: %w", err)
 		}
+		b.streams.Diagnostics(old.Warnings)
 		done = "Deleted"
 	}
 	if f.JSON {
 		return views.WriteJSON(b.streams.Out, views.UnusedDocument{Deleted: f.Delete, Unused: []unused.Asset{}, Old: &old.Found})
 	}
-	for _, name := range slices.Concat(old.Runs, old.Templates) {
+	for _, name := range slices.Concat(old.Runs, old.Templates, old.Responses) {
 		b.streams.Text("%s", name)
 	}
 	b.streams.Text("%s: %s.", done, views.OldRuns(old.Found))

@@ -29,7 +29,8 @@ func newScrub(inv *invocation) *cobra.Command {
 		Short: "Remove plaintext secrets from old state",
 		Long: `Scrub removes the secrets that older releases of cdkd stored in plaintext. It replaces them with their dynamic
 references, and NoEcho values with ***. It covers state, outputs, the exports index and rollback journals. It also
-removes the old versions of deleted custom resource responses and encrypted run secrets from the whole state bucket.
+removes the old versions of deleted custom resource responses and encrypted run secrets from the whole state bucket,
+and the responses that arrived too late for their run.
 
 Scrub finds the secrets through the app, so use the deployed version with the same parameters. A versioned bucket keeps
 the earlier versions of the files, so rotate every secret that scrub finds.`,

@@ -63,7 +63,11 @@ func Pruned(w io.Writer, r tasks.PruneReport) bool {
 	return len(r.Pruned) > 0
 }
 
-// OldRuns returns the number and total size of the old runs and uploaded templates that `slipway gc` can delete.
+// OldRuns returns the number and total size of the old runs, uploaded templates and late responses that `slipway gc` can delete.
 func OldRuns(f retention.Found) string {
+	if len(f.Responses) > 0 {
+		return fmt.Sprintf("%s, %s and %s, %s", plural(len(f.Runs), "run"), plural(len(f.Templates), "uploaded template"),
+			plural(len(f.Responses), "custom resource response"), size(f.Bytes))
+	}
 	return fmt.Sprintf("%s and %s, %s", plural(len(f.Runs), "run"), plural(len(f.Templates), "uploaded template"), size(f.Bytes))
 }

@@ -7,7 +7,9 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/slipway-cdk/slipway/internal/core/lateresponses"
 	"github.com/slipway-cdk/slipway/internal/model/layout"
+	"github.com/slipway-cdk/slipway/internal/util/storecall"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
@@ -15,8 +17,15 @@ import (
 // maxTemplatesInMemory is how many templates are kept in memory while they are deleted.
 const maxTemplatesInMemory = 4 * concurrency
 
-// Delete deletes the runs and templates that Find selected.
+// Delete deletes the responses, runs and templates that Find selected.
 func (c *Collection) Delete(ctx context.Context) error {
+	erasing := &storecall.ErasingStore{Store: c.objects}
+	if err := lateresponses.Erase(ctx, erasing, c.Responses...); err != nil {
+		return err
+	}
+	if erasing.Failure != nil {
+		c.Warnings = append(c.Warnings, storecall.EraseWarning(lateresponses.What, erasing.Failure))
+	}
 	for _, id := range c.Runs {
 		if err := c.deleteRun(ctx, c.expired[id], c.keys[id]); err != nil {
 			return err

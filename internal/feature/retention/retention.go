@@ -19,8 +19,10 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/slipway-cdk/slipway/internal/core/lateresponses"
 	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/internal/util/lazy"
+	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
@@ -47,6 +49,8 @@ type Found struct {
 	Runs []string `json:"runs"`
 	// Templates has the S3 keys of the uploaded CloudFormation templates that can be deleted.
 	Templates []string `json:"templates"`
+	// Responses has the S3 keys of the responses of custom resources that no run will read.
+	Responses []string `json:"responses,omitempty"`
 	// Bytes is the total size of the objects that would be deleted.
 	Bytes int64 `json:"bytes"`
 }
@@ -55,6 +59,9 @@ type Found struct {
 // it.
 type Collection struct {
 	Found
+	// Warnings says what Delete has left behind.
+	Warnings diag.Diagnostics
+
 	objects objectstore.Store
 	log     runlog.Store
 	// expired maps the ID of each run to be deleted to the run's summary in the run log.
@@ -81,7 +88,7 @@ func newCollection(objects objectstore.Store, log runlog.Store) *Collection {
 }
 
 // Find finds the runs and templates that are older than age and can be deleted. An age below MinAge is raised to MinAge. Find lists the
-// whole bucket.
+// whole bucket. It also finds the late responses of custom resources, whatever age is, because they may contain secrets.
 func Find(ctx context.Context, objects objectstore.Store, log runlog.Store, now time.Time, age time.Duration) (*Collection, error) {
 	c := newCollection(objects, log)
 	before := now.Add(-max(age, MinAge))
@@ -97,6 +104,14 @@ func Find(ctx context.Context, objects objectstore.Store, log runlog.Store, now 
 		return nil, err
 	}
 	c.chooseRuns(headers, before)
+	responses, err := lateresponses.Find(ctx, objects, log, now)
+	if err != nil {
+		return nil, err
+	}
+	for _, info := range responses {
+		c.Responses = append(c.Responses, info.Key)
+		c.Bytes += info.Size
+	}
 	var old []objectstore.Info
 	for _, info := range infos {
 		if id := runOf(info.Key); c.expired[id].RunID != "" {

@@ -2,16 +2,35 @@ package schedule
 
 import (
 	"context"
+	"errors"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/core/lateresponses"
 	"github.com/slipway-cdk/slipway/internal/feature/retention"
+	"github.com/slipway-cdk/slipway/internal/util/storecall"
+	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/run"
 )
 
 // Collect starts deleting the runs that are older than age. It stops after a few minutes, and returns the number of runs deleted so far.
-// If age is 0, all runs are kept.
+// If age is 0, all runs are kept. It always deletes the responses of custom resources that no run will read.
 func Collect(ctx context.Context, e *run.Engine, age time.Duration) (deleted int, err error) {
-	return collect(ctx, e, age, true)
+	failed := eraseLateResponses(ctx, e)
+	deleted, err = collect(ctx, e, age, true)
+	return deleted, errors.Join(failed, err)
+}
+
+func eraseLateResponses(ctx context.Context, e *run.Engine) error {
+	responses, err := lateresponses.Find(ctx, e.Objects, e.Log, e.Clock.Now())
+	if _, denied := errors.AsType[*objectstore.DeniedError](err); denied {
+		return nil // The janitor can't read a lock under another state prefix, so the responses stay while there is one.
+	}
+	if err != nil {
+		return err
+	}
+	erasing := &storecall.ErasingStore{Store: e.Objects}
+	err = lateresponses.Erase(ctx, erasing, lateresponses.Keys(responses)...)
+	return errors.Join(err, erasing.Failure)
 }
 
 func collect(ctx context.Context, e *run.Engine, age time.Duration, begin bool) (deleted int, err error) {

@@ -75,11 +75,15 @@ func Scrub(ctx context.Context, s *Session) error {
 			Next:    "Change the secrets. `slipway gc --runs` deletes old runs.",
 		})
 	}
+	late, err := scrubLateResponses(ctx, s)
+	if err != nil {
+		return err
+	}
 	erased, err := scrubVersions(ctx, s)
 	if err != nil {
 		return err
 	}
-	report.Edits = append(report.Edits, erased...)
+	report.Edits = append(report.Edits, slices.Concat(late, erased)...)
 	s.Report = report
 	return nil
 }

@@ -7,14 +7,36 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/slipway-cdk/slipway/internal/core/lateresponses"
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
 	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/internal/util/storecall"
+	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 )
 
 // erasedAtOnce limits the keys whose versions are deleted concurrently.
 const erasedAtOnce = 16
+
+// scrubLateResponses deletes the responses of custom resources that no run will read, in the whole bucket. If their versions can't be
+// deleted, scrubVersions fails in the same way afterwards, and reports that.
+func scrubLateResponses(ctx context.Context, s *Session) ([]tasks.Edit, error) {
+	responses, err := lateresponses.Find(ctx, s.Planner.Objects, s.Planner.Runs.Store, s.Clock.Now())
+	if err == nil && !s.DryRun {
+		err = lateresponses.Erase(ctx, &storecall.ErasingStore{Store: s.Planner.Objects}, lateresponses.Keys(responses)...)
+	}
+	if _, denied := errors.AsType[*objectstore.DeniedError](err); denied {
+		s.Note(diag.Diagnostic{
+			Severity: diag.Warning, Code: "secret_not_erased", Summary: "the state bucket may keep late responses of custom resources", Detail: err.Error(),
+			Next: "Run `slipway scrub --direct` with s3:ListBucket, s3:GetObject and s3:DeleteObject on the whole state bucket.",
+		})
+		return nil, nil
+	}
+	if err != nil || len(responses) == 0 {
+		return nil, err
+	}
+	return []tasks.Edit{{Action: tasks.Scrubbed, Fields: []string{"late responses of custom resources"}}}, nil
+}
 
 // scrubVersions removes the versions that a bucket has kept of deleted responses and vault entries. Their keys name no stack, so it covers
 // the whole bucket. It leaves current objects alone, because a run may need them.
@@ -27,7 +49,7 @@ func scrubVersions(ctx context.Context, s *Session) (edits []tasks.Edit, err err
 		file *layout.Entry
 		name string
 	}{
-		{layout.Response, "the responses of custom resources"},
+		{layout.Response, lateresponses.What},
 		{layout.Secret, "the encrypted secrets of runs"},
 	} {
 		found, err := eraseDeleted(ctx, bucket, kind.file, s.DryRun)
