@@ -316,8 +316,9 @@ func (c *change) planOnce(ctx context.Context) (planned, error) {
 		c.requests.Save(runID)
 		return planned{runID: runID}, planFailureReason(header, c.stacks, c.parameters)
 	}
-	found := c.showPlanWarnings(header)
 	list, err := c.plane.PlanViews(ctx, runID)
+	c.streams.Names.AddPlans(list) // A warning may name a resource that has left the app.
+	found := c.showPlanWarnings(header)
 	if err != nil {
 		return planned{}, fmt.Errorf("reading the plan of run %s: %w", runID, err)
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/cli/internal/pipeline"
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/core/planrisk"
+	"github.com/slipway-cdk/slipway/internal/model/constructnames"
 	"github.com/slipway-cdk/slipway/internal/testsupport/outsidedata"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/format"
@@ -60,7 +61,7 @@ func renderings(v plan.StackView) map[string]string {
 		s := &views.Streams{Out: views.Stream{Writer: &out}}
 		s.Plan(s.Out, list, style)
 		// A wrapped line goes on with the indentation of the properties, so those join their resource's line too.
-		all[name] = regexp.MustCompile(`\n {7}([^ ↳])`).ReplaceAllString(out.String(), " $1")
+		all[name] = regexp.MustCompile(`\n {7}([^ └])`).ReplaceAllString(out.String(), " $1")
 	}
 	report := pipeline.Report{Plans: list}
 	// Without the stack's cell, the row of a resource begins with its action and its name, as in the terminal.
@@ -86,8 +87,8 @@ func missingFrom(text string, v plan.StackView) (missing [][]string) {
 		}
 		return i
 	}
-	for _, a := range planrisk.Access(v) {
-		lineWith(slices.Concat(a.Who, a.Actions, a.On, []string{a.If, map[bool]string{true: " gains ", false: " loses "}[a.Gains]}))
+	for _, a := range planrisk.Access(v, constructnames.OfPlans(v)) {
+		lineWith(slices.Concat(a.Who, a.Actions, a.On, []string{a.If, map[bool]string{true: " gain", false: " lose"}[a.Gains]}))
 	}
 	for _, c := range v.Changes {
 		if c.Action != diff.ActionDelete && c.Action != diff.ActionReplace && !c.Destructive() {

@@ -160,6 +160,7 @@ func (r *reports) prepare(cmd *cobra.Command, streams *views.Streams) (err error
 		}
 	}
 	r.Command, r.tracing.Version, streams.Told = cmd.CommandPath(), releaseName(), r.Problem
+	r.Names = &streams.Names
 	r.wanted = len(r.files) > 0 || r.collector != nil || r.runner != nil
 	return nil
 }

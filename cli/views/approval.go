@@ -11,6 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/core/planrisk"
 	"github.com/slipway-cdk/slipway/internal/core/planview"
 	"github.com/slipway-cdk/slipway/internal/model/addrs/planaddrs"
+	"github.com/slipway-cdk/slipway/internal/model/constructnames"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 )
@@ -24,7 +25,7 @@ func RisksOf(list []plan.StackView) Risks { return Risks{planrisk.Of(list)} }
 // dataAtRisk returns the names of the stateful resources that will be deleted, and those of the other resources whose data is at risk.
 func (r Risks) dataAtRisk() (deleted, others []string) {
 	for _, risk := range r.Stateful {
-		name := stackTitle(risk.Stack) + "/" + Clean(risk.Label(risk.LogicalID))
+		name := Clean(constructnames.Resource(risk.Stack, risk.LogicalID, risk.Origin))
 		if risk.Deletes && risk.Action != diff.ActionUpdate {
 			deleted = append(deleted, name)
 		} else {
@@ -70,13 +71,14 @@ func Broadened(list []plan.StackView) int { return RisksOf(list).Broadened }
 // Security prints only the IAM and security group changes of plans. It also lists the stacks that could not be compared.
 func (s *Streams) Security(to Stream, list []plan.StackView) {
 	p := s.planPrinter(to, Detail)
+	p.names.AddPlans(list)
 	among := planaddrs.Set(list)
 	var all []planview.Access
 	for _, v := range list {
-		access := planview.OfStack(v, planview.Options{}).Access
+		access := planview.OfStack(v, planview.Options{Unfolded: p.verbose, Names: p.names}).Access
 		all = append(all, access...)
 		if len(access) > 0 {
-			heading := p.bold("Stack " + title(v))
+			heading := p.bold("Stack " + p.title(v))
 			if among.SeveralAccounts() {
 				heading += p.dim(" (" + Clean(among.Environment(planaddrs.Stack(v))) + ")")
 			}
@@ -88,7 +90,7 @@ func (s *Streams) Security(to Stream, list []plan.StackView) {
 	r := RisksOf(list)
 	total := accessCounts(all)
 	for _, n := range r.NotCompared {
-		p.line(p.bold("Stack " + stackTitle(n.Stack)))
+		p.line(p.bold("Stack " + p.stackTitle(n.Stack)))
 		p.line("  not compared: " + Clean(n.Why))
 		p.line("")
 	}
@@ -120,11 +122,11 @@ func (s *Streams) Destructive(to Stream, r Risks) {
 		case c.Speculative:
 			impact = "may be deleted"
 		}
-		p.line("  " + stackTitle(c.Stack) + "/" + p.bold(Clean(c.Label(c.LogicalID))) + "  " + p.dim(Clean(cmp.Or(c.OldType, c.Type))) + "  " + impact)
+		p.line("  " + p.bold(Clean(constructnames.Resource(c.Stack, c.LogicalID, c.Origin))) + "  " + p.dim(Clean(cmp.Or(c.OldType, c.Type))) + "  " + impact)
 	}
 	for _, n := range r.NotCompared {
 		if !n.New {
-			p.line("  " + stackTitle(n.Stack) + "  not compared: " + Clean(n.Why))
+			p.line("  " + p.stackTitle(n.Stack) + "  not compared: " + Clean(n.Why))
 		}
 	}
 }
@@ -139,16 +141,18 @@ func (p planPrinter) risk(text string, deletes bool) string {
 
 // accessCounts returns a text such as "2 new permissions, 1 removed".
 func accessCounts(list []planview.Access) string {
-	gains := 0
+	gains, losses := 0, 0
 	for _, a := range list {
 		if a.Gains {
-			gains++
+			gains += len(a.Resources)
+		} else {
+			losses += len(a.Resources)
 		}
 	}
-	if gains == len(list) {
+	if losses == 0 {
 		return plural(gains, "new permission")
 	}
-	return fmt.Sprintf("%s, %d removed", plural(gains, "new permission"), len(list)-gains)
+	return fmt.Sprintf("%s, %d removed", plural(gains, "new permission"), losses)
 }
 
 // access prints a stack's IAM and security group changes, as one sentence each.
@@ -159,7 +163,7 @@ func (p planPrinter) access(list []planview.Access) {
 	for _, a := range list {
 		mark := p.dim("− ")
 		if a.Gains {
-			mark = p.yellow("＋")
+			mark = p.yellow("+ ")
 		}
 		text := a.Sentence()
 		if p.verbose {

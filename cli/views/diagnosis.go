@@ -7,7 +7,9 @@ import (
 	"github.com/charmbracelet/x/ansi"
 
 	"github.com/slipway-cdk/slipway/internal/feature/diagnosis"
+	"github.com/slipway-cdk/slipway/internal/model/constructnames"
 	"github.com/slipway-cdk/slipway/internal/util/texts"
+	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
 // causesShown limits the causes shown without --verbose, so that the root cause does not scroll off the screen.
@@ -37,8 +39,12 @@ func (s *Streams) Diagnosis(r diagnosis.Report) {
 func (s *Streams) diagnosedCause(head string, c diagnosis.Cause) {
 	const labels = 11
 	p := s.Out.palette()
+	named := diag.Diagnostic{Stack: c.Stack, Account: c.Account, LogicalID: c.LogicalID, Origin: c.Origin, Summary: c.Summary, Detail: c.Detail}
+	if !s.Verbose {
+		named = s.Names.Diagnostic(named)
+	}
 	margin := strings.Repeat(" ", labels+2)
-	fmt.Fprintln(s.Out, p.red(head)+p.bold(Clean(c.Summary)))
+	fmt.Fprintln(s.Out, p.red(head)+p.bold(Clean(named.Summary)))
 	part := func(label, text string) {
 		text = strings.TrimSpace(CleanLines(text))
 		if room := s.Out.Width() - len(margin); room > labels {
@@ -65,7 +71,7 @@ func (s *Streams) diagnosedCause(head string, c diagnosis.Cause) {
 		fmt.Fprintln(s.Out, "  "+p.dim(pad(label, labels))+Clean(r.String()))
 		label = ""
 	}
-	part("why", s.hint(c.Detail))
+	part("why", s.hint(named.Detail))
 	for _, e := range c.Evidence {
 		part("from AWS", evidenceText(e))
 	}
@@ -87,8 +93,12 @@ func evidenceText(e diagnosis.Evidence) string {
 // log.
 func (s *Streams) Evidence(causes []diagnosis.Cause) {
 	for _, c := range causes {
+		name := texts.JoinNonEmpty("/", c.Stack, c.LogicalID)
+		if c.ConstructPath != "" {
+			name = constructnames.Resource(c.Stack, c.LogicalID, c.Origin)
+		}
 		for _, e := range c.Evidence {
-			fmt.Fprintln(s.Err, CleanLines(texts.JoinNonEmpty("/", c.Stack, c.LogicalID)+": "+evidenceText(e)))
+			fmt.Fprintln(s.Err, CleanLines(name+": "+evidenceText(e)))
 		}
 		if len(c.Evidence) > 0 && c.Evidence[0].Problem != "" {
 			fmt.Fprintln(s.Err, "  "+Clean(c.Commands[0]))

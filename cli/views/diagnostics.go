@@ -14,7 +14,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
-// Diagnostics prints errors and warnings on Err, each with its summary, cause, location and next step.
+// Diagnostics prints errors and warnings on Err, each with its summary, cause, location and next step. The summary and the cause name
+// constructs, unless Verbose asks for the logical IDs.
 func (s *Streams) Diagnostics(list diag.Diagnostics) {
 	for _, d := range list {
 		if d.Severity != diag.Warning || !s.watch.repeats(d.Error()) {
@@ -27,6 +28,9 @@ func (s *Streams) Diagnostics(list diag.Diagnostics) {
 }
 
 func (s *Streams) diagnostic(d diag.Diagnostic) {
+	if !s.Verbose {
+		d = s.Names.Diagnostic(d)
+	}
 	p := s.Err.palette()
 	head := p.red("Error: ")
 	if d.Severity == diag.Warning {

@@ -47,18 +47,24 @@ func (s *Streams) drift(w io.Writer, r tasks.DriftReport, asked []runlog.StackRe
 	}
 	among := addrs.Of(slices.Concat(refs, asked)...)
 	for i, stack := range r.Stacks {
-		fmt.Fprintln(w, Clean(fmt.Sprintf("%s (%s): %s", stack.Stack, among.Environment(refs[i]), stack.Summary())))
+		fmt.Fprintln(w, Clean(fmt.Sprintf("%s (%s): %s", s.Names.Stack(stack.Stack), among.Environment(refs[i]), stack.Summary())))
+		name := func(logicalID string) string {
+			if label := stack.Label(logicalID); s.Verbose && label != logicalID {
+				return label + " [" + logicalID + "]"
+			}
+			return stack.Label(logicalID)
+		}
 		for _, f := range stack.Resources {
-			fmt.Fprintln(w, Clean(fmt.Sprintf("  %-9s  %s  %s  %s", f.Status, f.LogicalID, f.Type, cmp.Or(f.Reason, f.PhysicalID))))
+			fmt.Fprintln(w, Clean(fmt.Sprintf("  %-9s  %s  %s  %s", f.Status, name(f.LogicalID), f.Type, cmp.Or(f.Reason, f.PhysicalID))))
 			for _, d := range f.Differences {
 				printDifference(w, d, limit)
 			}
 		}
 		rest := stack.NotCompared
 		if recordable {
-			rest = printRecordable(w, rest, limit)
+			rest = printRecordable(w, rest, name, limit)
 		}
-		s.printNotCompared(w, rest)
+		s.printNotCompared(w, rest, name)
 	}
 }
 
@@ -74,14 +80,14 @@ func printDifference(w io.Writer, d drift.Difference, limit int) {
 
 // printRecordable prints the live values of properties that could not be compared because no expected value is stored for them. It returns
 // the entries without those properties.
-func printRecordable(w io.Writer, entries []tasks.NotCompared, limit int) (rest []tasks.NotCompared) {
+func printRecordable(w io.Writer, entries []tasks.NotCompared, name func(logicalID string) string, limit int) (rest []tasks.NotCompared) {
 	for _, n := range entries {
 		if n.Recordable() {
 			label := "not in the baseline"
 			if n.Recorded {
 				label = "recorded"
 			}
-			fmt.Fprintln(w, Clean(fmt.Sprintf("  %-9s  %s  %s", label, n.LogicalID, n.Type)))
+			fmt.Fprintln(w, Clean(fmt.Sprintf("  %-9s  %s  %s", label, name(n.LogicalID), n.Type)))
 		}
 		var others []drift.Gap
 		for _, g := range n.Properties {
@@ -100,7 +106,7 @@ func printRecordable(w io.Writer, entries []tasks.NotCompared, limit int) (rest 
 }
 
 // printNotCompared prints one line for each resource type and reason. Resources share a line if the same properties were skipped for them.
-func (s *Streams) printNotCompared(w io.Writer, entries []tasks.NotCompared) {
+func (s *Streams) printNotCompared(w io.Writer, entries []tasks.NotCompared, name func(logicalID string) string) {
 	type group struct{ typeName, properties, reason string }
 	var groups []group
 	ids := map[group][]string{}
@@ -114,7 +120,7 @@ func (s *Streams) printNotCompared(w io.Writer, entries []tasks.NotCompared) {
 			if ids[g] == nil {
 				groups = append(groups, g)
 			}
-			ids[g] = append(ids[g], n.LogicalID)
+			ids[g] = append(ids[g], name(n.LogicalID))
 		}
 	}
 	if len(groups) > 0 {

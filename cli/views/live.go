@@ -106,13 +106,13 @@ func (l *Live) finished(ln line) string {
 func (l *Live) style(t tone) (mark string, paint func(string) string) {
 	switch t {
 	case toneBad:
-		return "✗", l.palette.red
+		return "×", l.palette.red
 	case toneWarn:
 		return "!", l.palette.yellow
 	case toneQuiet:
 		return "-", l.palette.dim
 	default:
-		return "✓", l.palette.green
+		return "√", l.palette.green
 	}
 }
 

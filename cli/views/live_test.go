@@ -175,7 +175,7 @@ func TestResizingWith200InFlightLeavesTheScrollbackWhole(t *testing.T) {
 			size := sizes[i%len(sizes)]
 			v.resize(size[0], size[1], reflow)
 			l.Events([]runlog.Event{resource(runlog.OpDone, float64(i), name(i), "", "create")})
-			want += "✓ created shop/" + name(i)
+			want += "√ created shop/" + name(i)
 		}
 		l.Finish()
 		if withoutWhitespace(v.text()) != withoutWhitespace(want) || v.wrapped > 0 {

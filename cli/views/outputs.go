@@ -3,23 +3,22 @@ package views
 import (
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 )
 
-// generatedOutput matches the outputs that the CDK adds for references between stacks.
-var generatedOutput = regexp.MustCompile(`^(Exports|Publish)Output(Ref|Fn)\w*[0-9A-F]{8}$`)
-
 // Outputs prints a stack's outputs, one per line. Unless Verbose is set, outputs that the CDK generated are counted instead of listed.
-func (s *Streams) Outputs(outputs map[string]any, indent string) {
+func (s *Streams) Outputs(outputs map[string]any, indent string) { s.outputsOf("", outputs, indent) }
+
+// outputsOf is like Outputs. The stack's name lets it also recognize the generated outputs of a nested stack.
+func (s *Streams) outputsOf(stack string, outputs map[string]any, indent string) {
 	hidden := 0
 	for _, name := range slices.Sorted(maps.Keys(outputs)) {
-		if !s.Verbose && generatedOutput.MatchString(name) {
+		if !s.Verbose && s.Names.GeneratedOutput(stack, name) {
 			hidden++
 			continue
 		}
-		if _, output, _ := strings.Cut(name, ":"); !s.Verbose && generatedOutput.MatchString(output) && outputs[output] != nil {
+		if _, output, _ := strings.Cut(name, ":"); !s.Verbose && s.Names.GeneratedOutput(stack, output) && outputs[output] != nil {
 			// Skip the entry named "Stack:Output". It is a second copy of a CDK-generated output, which the state also stores under its
 			// export name.
 			continue

@@ -4,11 +4,11 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/core/planrisk"
 	"github.com/slipway-cdk/slipway/internal/core/planview"
-	"github.com/slipway-cdk/slipway/internal/model/addrs"
+	"github.com/slipway-cdk/slipway/internal/model/addrs/planaddrs"
+	"github.com/slipway-cdk/slipway/internal/model/constructnames"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 )
@@ -40,18 +40,20 @@ type planPrinter struct {
 	width   int
 	style   PlanStyle
 	verbose bool
+	names   *constructnames.Index
 }
 
 func (s *Streams) planPrinter(to Stream, style PlanStyle) planPrinter {
-	return planPrinter{to: to, palette: to.palette(), width: to.Width(), style: style, verbose: s.Verbose}
+	return planPrinter{to: to, palette: to.palette(), width: to.Width(), style: style, verbose: s.Verbose, names: &s.Names}
 }
 
 func (p planPrinter) plan(list []plan.StackView) PlanCounts {
+	p.names.AddPlans(list)
 	shown := slices.DeleteFunc(slices.Clone(list), Unchanged)
 	if p.verbose || len(list)-len(shown) <= namedUnchanged {
 		shown = list
 	}
-	for _, s := range planview.Of(shown, planview.Options{Unfolded: p.verbose, FullValues: p.verbose, NewProperties: p.verbose}) {
+	for _, s := range planview.Of(shown, planview.Options{Unfolded: p.verbose, FullValues: p.verbose, NewProperties: p.verbose, Names: p.names}) {
 		p.stack(s)
 	}
 	if n := len(list) - len(shown); n > 0 {
@@ -75,7 +77,7 @@ func (p planPrinter) stack(s planview.Stack) {
 	if v.Account != "" {
 		where = Clean(v.Account) + ", " + where
 	}
-	p.line(p.bold("Stack "+title(v)) + p.dim(" ("+where+")"))
+	p.line(p.bold("Stack "+p.title(v)) + p.dim(" ("+where+")"))
 	if why := planrisk.Undecided(v); why != "" {
 		p.line("  not compared: " + Clean(why))
 		p.line("")
@@ -87,9 +89,9 @@ func (p planPrinter) stack(s planview.Stack) {
 	p.resources(s.Destructive)
 	p.access(s.Access)
 	p.resources(s.Others)
-	p.outputs(s.Outputs)
+	p.outputs(s)
 	p.replay(v)
-	if len(s.Destructive)+len(s.Access)+len(s.Others)+len(s.Outputs)+len(v.Replay) == 0 {
+	if len(s.Destructive)+len(s.Access)+len(s.Others)+len(s.Outputs)+len(s.Generated)+len(v.Replay) == 0 {
 		p.line("  no changes (" + plural(v.Unchanged, "resource") + " unchanged)")
 	}
 	p.line("")
@@ -98,35 +100,33 @@ func (p planPrinter) stack(s planview.Stack) {
 // replay prints the changes of failed deploys that a rollback will not revert, each with its reason.
 func (p planPrinter) replay(v plan.StackView) {
 	words := map[plan.Fate]string{plan.EntryReverted: "skipped", plan.EntryLeft: "not reverted", plan.EntryLost: "can't be reverted"}
-	names := map[string]string{}
-	for _, c := range v.Changes {
-		names[c.LogicalID] = c.Label(c.LogicalID)
-	}
 	// A rollback's plan has a separate entry for every failed deploy that changed the resource.
 	printed := map[[2]string]bool{}
 	for _, e := range v.Replay {
 		key := [2]string{e.LogicalID, e.Reason}
 		if !printed[key] && words[e.Fate] != "" {
-			name := p.bold(Clean(cmp.Or(names[e.LogicalID], e.LogicalID)))
+			name := p.bold(Clean(p.names.Label(planaddrs.Stack(v), e.LogicalID)))
 			p.line(fmt.Sprintf("  %s %s  %s  %s: %s", p.dim("·"), name, p.dim(Clean(e.Type)), words[e.Fate], Clean(e.Reason)))
 		}
 		printed[key] = true
 	}
 }
 
-// stackTitle returns a stack's display name. A nested stack is stored under a name such as "Parent~Child", which is shown as a path. That
-// is unambiguous, because the name of a top-level stack can't contain "~".
-func stackTitle(name string) string { return addrs.Title(Clean(name)) }
+// stackTitle returns a stack's name for a heading, such as "Web / nested Auth".
+func (p planPrinter) stackTitle(name string) string { return Clean(p.names.Title(name)) }
 
 // title returns the display name of a plan's stack.
-func title(v plan.StackView) string {
+func (p planPrinter) title(v plan.StackView) string {
 	if v.Pruned {
 		return Clean(v.Stack) + ", not in the app any more"
 	}
 	if v.Nested == nil {
 		return Clean(v.Stack)
 	}
-	t := stackTitle(v.Stack)
+	t := p.stackTitle(v.Stack)
+	if p.verbose && p.names.Stack(v.Stack) != v.Stack {
+		t += " [" + Clean(v.Nested.LogicalID) + "]"
+	}
 	if v.Nested.Gone {
 		t += ", not in the template any more"
 	}
@@ -137,7 +137,7 @@ func title(v plan.StackView) string {
 func (p planPrinter) symbol(action string) (mark, word string) {
 	switch action {
 	case "create", "add":
-		return p.green("＋"), p.green("create")
+		return p.green("+ "), p.green("create")
 	case "update", "modify":
 		return p.yellow("~ "), p.yellow("update")
 	case "replace":
@@ -151,33 +151,17 @@ func (p planPrinter) symbol(action string) (mark, word string) {
 	}
 }
 
-// outputs prints the changes to a stack's outputs. New CDK-generated outputs are counted instead of
-// listed. Updated or removed CDK-generated outputs affect other stacks, so they are listed after the app's own outputs.
-func (p planPrinter) outputs(list []diff.OutputChange) {
-	if len(list) == 0 {
-		return
+// outputs prints the changes to a stack's outputs.
+func (p planPrinter) outputs(s planview.Stack) {
+	if len(s.Outputs)+len(s.Generated) > 0 {
+		p.line("  Outputs")
 	}
-	p.line("  Outputs")
-	var generated []diff.OutputChange
-	added := map[string]bool{}
-	for _, o := range list {
-		// The CDK names its generated exports "Stack:Output", so keep only the part after the colon.
-		name := o.Name[strings.LastIndexByte(o.Name, ':')+1:]
-		switch {
-		case !generatedOutput.MatchString(name):
-			p.output(o)
-		case o.Kind == "add" && !p.verbose:
-			added[name] = true
-		default:
-			generated = append(generated, o)
-		}
-	}
-	for _, o := range generated {
+	for _, o := range s.Outputs {
 		p.output(o)
 	}
-	if len(added) > 0 {
-		mark, word := p.symbol("add")
-		p.line(fmt.Sprintf("  %s %s  %s", mark, pad(word, 7), p.dim(generatedOutputs(len(added)))))
+	for _, g := range s.Generated {
+		mark, word := p.symbol(g.Kind)
+		p.line(fmt.Sprintf("  %s %s  %s", mark, pad(word, 7), p.dim(generatedOutputs(g.Count))))
 	}
 }
 

@@ -40,7 +40,7 @@ func (p planPrinter) resources(list []planview.Resource) {
 
 func (p planPrinter) follower(action string) string {
 	_, word := p.symbol(action)
-	return below + p.dim("↳ ") + word + "  "
+	return below + p.dim("└ ") + word + "  "
 }
 
 // headings returns the first line of each change, with the names and the types in columns.
@@ -96,7 +96,7 @@ func (p planPrinter) property(c planview.Property) {
 		text := Clean(line.Text)
 		switch line.Op {
 		case valuediff.Added:
-			text = p.green("＋ " + text)
+			text = p.green("+  " + text)
 		case valuediff.Removed:
 			text = p.red("−  " + text)
 		case valuediff.Gap:

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/model/addrs"
+	"github.com/slipway-cdk/slipway/internal/model/constructnames"
 	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -30,6 +31,8 @@ type progress struct {
 	// stacks maps each stack that has not started yet to its number of operations, according to the plan that the user was shown.
 	stacks map[string]int
 	names  *addrs.Set
+	// constructs names nested stacks, and the resources in warnings.
+	constructs *constructnames.Index
 }
 
 type runProgress struct {
@@ -79,12 +82,13 @@ type Expectation map[string]int
 
 func newProgress(expect Expectation) *progress {
 	p := &progress{
-		expected: expect,
-		names:    &addrs.Set{},
-		runs:     map[string]*runProgress{},
-		inFlight: map[opKey]*activeOp{},
-		done:     map[opKey]int{},
-		stacks:   map[string]int{},
+		expected:   expect,
+		names:      &addrs.Set{},
+		constructs: &constructnames.Index{},
+		runs:       map[string]*runProgress{},
+		inFlight:   map[opKey]*activeOp{},
+		done:       map[opKey]int{},
+		stacks:     map[string]int{},
 	}
 	maps.Copy(p.stacks, expect)
 	return p
@@ -176,7 +180,7 @@ func (p *progress) take(e runlog.Event) (l line, ok bool) {
 	case runlog.ApprovalRequested, runlog.Queued:
 		return line{at: e.Time, tone: toneWarn, verb: "waiting", name: string(e.Command), detail: Clean(e.Message)}, true
 	case runlog.Warned:
-		return line{at: e.Time, tone: toneWarn, verb: "warning", name: p.name(e), detail: Clean(warningText(e))}, true
+		return line{at: e.Time, tone: toneWarn, verb: "warning", name: p.name(e), detail: Clean(p.constructs.Message(addrs.OfEvent(e), e.LogicalID, e.Origin, warningText(e)))}, true
 	case runlog.StackFinished:
 		if p.runs[e.ChildRun] != nil {
 			// Print nothing here. The stack's own child run emits a RUN_FINISHED event, and the stack's result is printed for that event.
@@ -270,7 +274,7 @@ func (p *progress) name(e runlog.Event) string {
 	_, planned := p.expected[p.plannedAs(stack)]
 	switch {
 	case e.LogicalID == "":
-		return Clean(p.names.Label(stack))
+		return Clean(p.constructs.Stack(p.names.Label(stack)))
 	case p.oneStack && planned:
 		return Clean(e.Label(e.LogicalID))
 	case e.ConstructPath == "" && (stack.Name == "" || p.run(e).deployment):
@@ -342,7 +346,7 @@ func (p *progress) finished(e runlog.Event) line {
 const neverStartedMillis = math.MaxInt64 / int64(time.Millisecond)
 
 func (p *progress) stackName(e runlog.Event) string {
-	return Clean(cmp.Or(p.names.Label(addrs.OfEvent(e)), e.LogicalID))
+	return Clean(cmp.Or(p.constructs.Stack(p.names.Label(addrs.OfEvent(e))), e.LogicalID))
 }
 
 // plannedAs returns the key under which p.expected lists a stack. Events from a control plane of release 0.2.0 have no account. They are

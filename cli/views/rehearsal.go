@@ -7,6 +7,8 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/feature/rehearsal"
 	"github.com/slipway-cdk/slipway/internal/model/addrs"
+	"github.com/slipway-cdk/slipway/internal/model/constructnames"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -46,8 +48,9 @@ var rehearsedOutcomes = map[string]string{
 }
 
 func (s *Streams) rehearsedStack(stack rehearsal.Stack, among *addrs.Set) {
-	where := among.Environment(runlog.StackRef{Account: stack.Account, Region: stack.Region})
-	s.Text("%s (%s) %s", stack.Stack, where, rehearsedOutcomes[stack.Outcome])
+	ref := runlog.StackRef{Account: stack.Account, Region: stack.Region, Name: stack.Stack}
+	label := func(logicalID string) string { return s.Names.Label(ref, logicalID) }
+	s.Text("%s (%s) %s", s.Names.Stack(stack.Stack), among.Environment(ref), rehearsedOutcomes[stack.Outcome])
 	var rows [][]string
 	for rest := stack.Steps; len(rest) > 0; {
 		first := rest[0]
@@ -55,7 +58,7 @@ func (s *Streams) rehearsedStack(stack rehearsal.Stack, among *addrs.Set) {
 		ids := []string{}
 		for ; len(rest) > 0 && rest[0].Wave == first.Wave; rest = rest[1:] {
 			end = max(end, rest[0].Start+rest[0].Seconds)
-			ids = append(ids, rest[0].LogicalID)
+			ids = append(ids, label(rest[0].LogicalID))
 		}
 		rows = append(rows, []string{strconv.Itoa(first.Wave), predicted(first.Start), predicted(end), abbreviatedList(ids)})
 	}
@@ -64,18 +67,18 @@ func (s *Streams) rehearsedStack(stack rehearsal.Stack, among *addrs.Set) {
 	}
 	for _, step := range stack.Steps {
 		if step.Fails {
-			s.Text("%s fails at %s.", step.LogicalID, predicted(step.Start+step.Seconds))
+			s.Text("%s fails at %s.", label(step.LogicalID), predicted(step.Start+step.Seconds))
 		}
 	}
 	if len(stack.NotBegun) > 0 {
-		s.Text("Skipped: %s", abbreviatedList(stack.NotBegun))
+		s.Text("Skipped: %s", abbreviatedList(collections.Map(stack.NotBegun, label)))
 	}
 	if len(stack.Rollback) > 0 {
 		s.Text("The rollback:")
 		s.steps(stack.Rollback, false, among)
 	}
 	for _, lost := range stack.Irreversible {
-		s.Text("%s can't be restored: %s.", lost.LogicalID, lost.Reason)
+		s.Text("%s can't be restored: %s.", label(lost.LogicalID), lost.Reason)
 	}
 	s.Text("")
 }
@@ -83,10 +86,12 @@ func (s *Streams) rehearsedStack(stack rehearsal.Stack, among *addrs.Set) {
 func (s *Streams) steps(list []rehearsal.Step, withStack bool, among *addrs.Set) {
 	var rows [][]string
 	for _, step := range list {
-		name := step.LogicalID
+		stack := runlog.StackRef{Account: step.Account, Name: step.Stack}
+		origin := s.Names.Origin(stack, step.LogicalID)
+		name := origin.Label(step.LogicalID)
 		action := string(step.Action)
 		if withStack {
-			name = among.Label(runlog.StackRef{Account: step.Account, Name: step.Stack}) + "/" + name
+			name = constructnames.Resource(among.Label(stack), step.LogicalID, origin)
 		}
 		if step.Action == plan.ActionForget {
 			action = "retain"
@@ -98,8 +103,9 @@ func (s *Streams) steps(list []rehearsal.Step, withStack bool, among *addrs.Set)
 
 // Rehearsed compares a deploy's actual duration with the rehearsal's estimate.
 func (s *Streams) Rehearsed(c rehearsal.Comparison) {
+	furthest := s.Names.Label(runlog.StackRef{Account: c.Furthest.Account, Name: c.Furthest.Stack}, c.Furthest.LogicalID)
 	s.Notice("The rehearsal estimated %s, and the deploy took %s (%+.0f %%). Largest error: %s, with %s instead of %s.",
-		predicted(c.Predicted), predicted(c.Took), 100*(c.Took/c.Predicted-1), c.Furthest.LogicalID, predicted(c.FurthestTook), predicted(c.Furthest.Seconds))
+		predicted(c.Predicted), predicted(c.Took), 100*(c.Took/c.Predicted-1), furthest, predicted(c.FurthestTook), predicted(c.Furthest.Seconds))
 }
 
 func predicted(seconds float64) string {

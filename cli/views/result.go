@@ -224,7 +224,7 @@ func (s *Streams) ResultAfter(waited time.Duration, root runlog.Header, list []O
 			continue
 		}
 		shown++
-		line := p.bold(title+stackTitle(h.Stack.Name)) + " " + p.dim("("+Clean(stacks.Environment(h.Stack))+")") + "  " + endingWord(p, h)
+		line := p.bold(title+Clean(s.Names.Title(h.Stack.Name))) + " " + p.dim("("+Clean(stacks.Environment(h.Stack))+")") + "  " + endingWord(p, h)
 		if !h.Failure.NotBegun() {
 			took := Duration(h)
 			if len(list) == 1 || s.watch.isBrief() {
@@ -234,7 +234,7 @@ func (s *Streams) ResultAfter(waited time.Duration, root runlog.Header, list []O
 		}
 		s.Out.printWrapped(line, tailIndent)
 		if h.Command == runlog.CommandDeploy && !cleanup {
-			s.Outputs(outputs, "  ")
+			s.outputsOf(h.Stack.Name, outputs, "  ")
 		}
 	}
 	if len(list) > 1 && (shown != 1 || root.Result != runlog.ResultSucceeded) {

@@ -66,6 +66,7 @@ func (s *Streams) Review(w Stream, h runlog.Header, asked approval.Request) erro
 	w.printWrapped(fmt.Sprintf("%s  %s, requested %s", w.palette().bold("Run "+Clean(h.RunID)), Clean(audit.CommandName(h.Command, h.Audit)), formatTime(h.CreatedAt)), 2)
 	printAudit(w, withReviews(h.Audit, asked.Reviews))
 	_, _ = fmt.Fprintln(w)
+	s.Names.AddPlans(asked.Plans)
 	s.Diagnostics(asked.Warnings)
 	switch {
 	case len(asked.Task.Body) == 0:

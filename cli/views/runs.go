@@ -11,6 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/feature/runchanges"
 	"github.com/slipway-cdk/slipway/internal/model/addrs"
 	"github.com/slipway-cdk/slipway/internal/model/addrs/planaddrs"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/construct"
 	"github.com/slipway-cdk/slipway/pkg/plan"
@@ -224,12 +225,13 @@ func (s *Streams) RunDetail(d RunDetailDocument) {
 	s.Out.printWrapped(fmt.Sprintf("%s  %s, requested %s: %s", p.bold("Run "+Clean(d.RunID)), audit.CommandName(d.Command, d.Audit),
 		formatTime(d.CreatedAt), s.state(d.RunEntry)), 2)
 	printAudit(s.Out, d.Audit)
+	s.Names.AddPlans(d.Plan)
 	s.cause(d.RunEntry, "")
 	among := addrs.Of(d.stacks...)
 	for _, r := range d.Runs {
 		if r.RunID != d.RunID {
 			where := among.Environment(runlog.StackRef{Account: r.Account, Region: r.Region})
-			title := p.bold("Stack " + stackTitle(strings.Join(r.Stacks, ", ")))
+			title := p.bold("Stack " + Clean(strings.Join(collections.Map(r.Stacks, s.Names.Title), ", ")))
 			s.Out.printWrapped(fmt.Sprintf("\n%s (%s)  %s: %s", title, Clean(where), s.state(r.RunEntry), CountsLine(r.Counts)), tailIndent)
 			_, _ = fmt.Fprintf(s.Out, "  %s\n", p.dim("run "+Clean(r.RunID)))
 			s.cause(r.RunEntry, "  ")

@@ -33,11 +33,13 @@ func (s *Streams) Progress(title string, expect Expectation, left func(time.Time
 	if s.Live {
 		v := NewLive(s.Err, title, expect)
 		v.p.verbosity = m
+		v.p.constructs = &s.Names
 		v.p.oneStack = len(expect) == 1
 		return v
 	}
 	v := NewPlain(s.Err, title, expect)
 	v.p.verbosity = m
+	v.p.constructs = &s.Names
 	return v
 }
 

@@ -13,6 +13,7 @@ import (
 	"golang.org/x/term"
 
 	"github.com/slipway-cdk/slipway/internal/aws/requestlog"
+	"github.com/slipway-cdk/slipway/internal/model/constructnames"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
@@ -69,6 +70,8 @@ type Streams struct {
 	Verbose bool
 	// Quiet hides progress, but not warnings, failures or results.
 	Quiet bool
+	// Names has the constructs of the app and of the plans that the command has read. The views name resources after them.
+	Names constructnames.Index
 	// Told is an optional callback that receives every diagnostic that is printed.
 	Told func(diag.Diagnostic)
 	// Asking is an optional callback that is called before each prompt. The function that it returns is called once the user has answered.

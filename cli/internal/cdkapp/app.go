@@ -15,6 +15,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/plane"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/synth"
 )
 
@@ -55,12 +56,16 @@ func (app *App) Synthesize(ctx context.Context, plane Plane, a Flags) (*assembly
 	return app.warn(app.synthesize(ctx, plane, a))
 }
 
-// warn prints the warnings of an assembly that has been read.
+// warn prints the warnings of an assembly that has been read, and lets later messages name its constructs.
 func (app *App) warn(asm *assembly.Assembly, err error) (*assembly.Assembly, error) {
-	if err == nil && len(asm.Warnings) > 0 {
-		app.Streams.Diagnostics(asm.Warnings)
+	if err != nil {
+		return asm, err
 	}
-	return asm, err
+	for _, s := range asm.Stacks {
+		app.Streams.Names.AddTree(runlog.StackRef{Account: s.Account, Region: s.Region, Name: s.Name}, s.Constructs)
+	}
+	app.Streams.Diagnostics(asm.Warnings)
+	return asm, nil
 }
 
 func (app *App) synthesize(ctx context.Context, plane Plane, a Flags) (*assembly.Assembly, error) {

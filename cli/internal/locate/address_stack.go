@@ -4,12 +4,16 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"strings"
 
 	"github.com/slipway-cdk/slipway/cli/internal/cdkapp"
 	"github.com/slipway-cdk/slipway/internal/model/addrs"
+	"github.com/slipway-cdk/slipway/internal/model/constructnames"
+	"github.com/slipway-cdk/slipway/internal/model/uniqueid"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
 // This file resolves stack addresses for the commands that work on deployed stacks and otherwise need no app.
@@ -58,7 +62,22 @@ func (book *Addresses) LookUpStack(ctx context.Context, address string) (Scope, 
 		}
 	}
 	within, err := book.Scope.Narrowed(address, ref)
-	return within, ref.Name + a.Nested, err
+	return within, book.nestedName(ctx, ref.Name, a.Nested), err
+}
+
+// nestedName appends the rest of an address, such as "~Auth", to a stack's name. It replaces the construct path of a nested stack with the
+// logical ID, unless a stack is known under the name as it is.
+func (book *Addresses) nestedName(ctx context.Context, name, nested string) string {
+	for _, part := range strings.Split(nested, "~")[1:] {
+		literal := state.NestedStackName(name, part)
+		derived := state.NestedStackName(name, constructnames.NestedID(part))
+		name = literal
+		isID := part == uniqueid.Alphanumeric(part) && IsKnownStack(ctx, book.Plane, literal)
+		if !isID && IsKnownStack(ctx, book.Plane, derived) {
+			name = derived
+		}
+	}
+	return name
 }
 
 // IsKnownStack reports whether a stack with the given name has runs, state or a lock. It also returns true if a read fails, so that the

@@ -16,6 +16,8 @@ import (
 	"github.com/slipway-cdk/slipway/internal/model/addrs"
 	"github.com/slipway-cdk/slipway/internal/model/addrs/planaddrs"
 	"github.com/slipway-cdk/slipway/internal/model/codes"
+	"github.com/slipway-cdk/slipway/internal/model/constructnames"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/construct"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -44,6 +46,8 @@ type Report struct {
 	Preview string
 	// Expires is the time at which the preview expires. It is zero if the preview is not deployed.
 	Expires time.Time
+	// Names has the constructs of the app. It may be nil.
+	Names *constructnames.Index
 
 	steps []*step
 	byID  map[[2]string]*step
@@ -222,7 +226,14 @@ func (r *Report) findings() (list diag.Diagnostics) {
 		}
 	}
 	slices.SortStableFunc(list, func(a, b diag.Diagnostic) int { return cmp.Compare(a.Severity, b.Severity) })
-	return list
+	return collections.Map(list, r.constructs().Diagnostic)
+}
+
+// constructs returns the constructs of the app and of the plans.
+func (r *Report) constructs() *constructnames.Index {
+	names := cmp.Or(r.Names, &constructnames.Index{})
+	names.AddPlans(r.Plans)
+	return names
 }
 
 // sourceIn returns the file and line in the checkout that define a resource, or empty strings if they are unknown.

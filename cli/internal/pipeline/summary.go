@@ -55,6 +55,8 @@ func (r *Report) markdown(room int, as style) string {
 	s.WriteString(r.previewLine())
 	var problems, stacks, outputs, allowed []string
 	names := r.stacks()
+	constructs := r.constructs()
+	stackCell := func(ref runlog.StackRef) string { return code(constructs.Stack(names.Label(ref))) }
 	for _, d := range r.findings() {
 		if as.hidesValues() {
 			d.Detail = ""
@@ -63,18 +65,26 @@ func (r *Report) markdown(room int, as style) string {
 	}
 	for _, o := range r.Stacks {
 		h := o.Header
-		stacks = append(stacks, row(code(names.Label(h.Stack)), code(h.Stack.Region), runlog.Ending(h.Result, h.Failure), views.OutcomeLine(h)))
+		stacks = append(stacks, row(stackCell(h.Stack), code(h.Stack.Region), runlog.Ending(h.Result, h.Failure), views.OutcomeLine(h)))
 		if as.hidesValues() && r.Preview == "" {
 			continue
 		}
+		generated := 0
 		for _, name := range slices.Sorted(maps.Keys(o.Outputs)) {
-			outputs = append(outputs, row(code(names.Label(h.Stack)), code(name), code(fmt.Sprint(o.Outputs[name]))))
+			if constructs.GeneratedOutput(h.Stack.Name, name) {
+				generated++
+				continue
+			}
+			outputs = append(outputs, row(stackCell(h.Stack), code(name), code(fmt.Sprint(o.Outputs[name]))))
+		}
+		if generated > 0 {
+			outputs = append(outputs, row(stackCell(h.Stack), fmt.Sprint(generated, " generated for other stacks"), ""))
 		}
 	}
 	var destructive, others []string
-	options := planview.Options{NewProperties: as.values, NoValues: as.hidesValues(), Hide: looksSecret}
+	options := planview.Options{NewProperties: as.values, NoValues: as.hidesValues(), Hide: looksSecret, Names: constructs}
 	for _, view := range planview.Of(r.Plans, options) {
-		stack := code(names.Label(planaddrs.Stack(view.Plan)))
+		stack := stackCell(planaddrs.Stack(view.Plan))
 		if view.Plan.Pruned {
 			stack += " (pruned)"
 		}
@@ -85,7 +95,7 @@ func (r *Report) markdown(room int, as style) string {
 		}
 	}
 	for _, n := range views.RisksOf(r.Plans).NotCompared {
-		allowed = append(allowed, row(code(n.Stack), "", "", code("not compared: "+n.Why), "", ""))
+		allowed = append(allowed, row(code(constructs.Stack(n.Stack)), "", "", code("not compared: "+n.Why), "", ""))
 	}
 	s.table("Problems", problems, "", "where", "what")
 	s.table("Stacks", stacks, "stack", "region", "result", "resources")
@@ -110,10 +120,10 @@ func changeRows(stack string, list []planview.Resource, as style) (rows []string
 		rows = append(rows, row(action, stack, code(r.Name, r.Risk, notes(r)), code(r.Type), cell(r.Properties)))
 		listed, counted := r.Listed()
 		for _, f := range listed {
-			rows = append(rows, row("↳ "+f.Action, stack, code(f.Name, notes(f)), code(f.Type), cell(f.Properties)))
+			rows = append(rows, row("└ "+f.Action, stack, code(f.Name, notes(f)), code(f.Type), cell(f.Properties)))
 		}
 		for _, c := range counted {
-			rows = append(rows, row("↳ "+c.Action, stack, code(c.Text), "", ""))
+			rows = append(rows, row("└ "+c.Action, stack, code(c.Text), "", ""))
 		}
 	}
 	return rows

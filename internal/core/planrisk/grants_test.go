@@ -6,6 +6,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
 
+	"github.com/slipway-cdk/slipway/internal/model/constructnames"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 )
@@ -19,7 +20,7 @@ func TestEveryBroadeningResourceHasAGain(t *testing.T) {
 			{LogicalID: "Exact", Allows: "s3:GetObject, s3:PutObject"},
 			{LogicalID: "Whole", Allows: "sqs:*", On: "(known after deploy: export:Queue)"},
 		},
-	})
+	}, constructnames.OfPlans())
 	whole := diff.AccessChange{LogicalID: "Whole", Gains: true, Who: []string{"${Whole}"}, Actions: []string{"sqs:*"}, On: []string{"${export Queue}"}}
 	if d := cmp.Diff([]diff.AccessChange{gained, whole, lost}, got, cmpopts.EquateEmpty()); d != "" {
 		t.Errorf("(-want +got):\n%s", d)

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/slipway-cdk/slipway/internal/model/addrs/planaddrs"
+	"github.com/slipway-cdk/slipway/internal/model/constructnames"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -106,7 +107,7 @@ func (r Risks) hidesDeployedStack() bool {
 func (r Risks) AtRisk(matches func(diff.Change) bool) (names []string) {
 	for _, d := range r.Destructive {
 		if matches(d.Change) {
-			names = append(names, d.Stack+"/"+d.Label(d.LogicalID))
+			names = append(names, constructnames.Resource(d.Stack, d.LogicalID, d.Origin))
 		}
 	}
 	for _, n := range r.NotCompared {

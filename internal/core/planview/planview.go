@@ -10,12 +10,10 @@ package planview
 import (
 	"cmp"
 	"slices"
-	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/core/plancheck"
 	"github.com/slipway-cdk/slipway/internal/core/planrisk"
-	"github.com/slipway-cdk/slipway/internal/core/valuediff"
-	"github.com/slipway-cdk/slipway/internal/util/texts"
+	"github.com/slipway-cdk/slipway/internal/model/constructnames"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 )
@@ -32,6 +30,15 @@ type Options struct {
 	NoValues bool
 	// Hide is passed on as [valuediff.Options.Hide].
 	Hide func(path, text string) bool
+	// Names has the constructs of the app, if the caller knows more of them than the plans change. The plans are added to it.
+	Names *constructnames.Index
+}
+
+// withPlans returns options whose Names have some plans.
+func (o Options) withPlans(list ...plan.StackView) Options {
+	o.Names = cmp.Or(o.Names, &constructnames.Index{})
+	o.Names.AddPlans(list)
+	return o
 }
 
 // Stack is the view of one stack. Its fields are in the order in which they are shown.
@@ -43,20 +50,16 @@ type Stack struct {
 	Access      []Access
 	Others      []Resource
 	Outputs     []diff.OutputChange
-}
-
-// Access says who gains or loses which actions on what.
-type Access struct {
-	diff.AccessChange
-	// Resource is the name of the resource that has the policy or rule.
-	Resource string
+	// Generated counts the changed outputs that Outputs leaves out.
+	Generated []OutputCount
 }
 
 // Of returns the views of the stacks. The stacks that put data at risk come first, and the order is otherwise kept.
 func Of(list []plan.StackView, o Options) []Stack {
+	o = o.withPlans(list...)
 	var atRisk, rest []Stack
 	for _, v := range list {
-		if s := OfStack(v, o); len(s.Destructive) > 0 && s.Destructive[0].Risk != "" {
+		if s := ofStack(v, o); len(s.Destructive) > 0 && s.Destructive[0].Risk != "" {
 			atRisk = append(atRisk, s)
 		} else {
 			rest = append(rest, s)
@@ -66,12 +69,15 @@ func Of(list []plan.StackView, o Options) []Stack {
 }
 
 // OfStack returns the view of one stack.
-func OfStack(v plan.StackView, o Options) Stack {
-	s := Stack{Plan: v, Outputs: plancheck.Outputs(v)}
+func OfStack(v plan.StackView, o Options) Stack { return ofStack(v, o.withPlans(v)) }
+
+func ofStack(v plan.StackView, o Options) Stack {
+	s := Stack{Plan: v}
 	d := newDescriber(v, o)
-	for _, change := range planrisk.Access(v) {
+	s.Outputs, s.Generated = d.outputs(plancheck.Outputs(v))
+	for _, change := range planrisk.Access(v, o.Names) {
 		d.changesAccess[change.LogicalID] = true
-		s.Access = append(s.Access, Access{change, d.name(change.LogicalID)})
+		s.Access = append(s.Access, Access{change, []string{d.name(change.LogicalID)}})
 	}
 	var resources []Resource
 	for _, c := range v.Changes {
@@ -81,6 +87,7 @@ func OfStack(v plan.StackView, o Options) Stack {
 	}
 	sortByRisk(resources)
 	if !o.Unfolded {
+		s.Access = foldAccess(s.Access)
 		resources = fold(resources)
 		sortByRisk(resources)
 	}
@@ -92,39 +99,6 @@ func OfStack(v plan.StackView, o Options) Stack {
 		}
 	}
 	return s
-}
-
-// OutputValues returns the old and the new value of an output, each on one line. A value that does not exist is empty. The width is that
-// of [valuediff.Pair].
-func OutputValues(o diff.OutputChange, width int) (before, after string) {
-	before, after = valuediff.Pair(o.Old, o.New, width)
-	if o.Withheld {
-		before = "(withheld: it may be a secret)"
-	}
-	if o.Unknown {
-		after = "(known after deploy)"
-	}
-	return before, after
-}
-
-// Verb returns "gains" or "loses".
-func (a Access) Verb() string {
-	if a.Gains {
-		return "gains"
-	}
-	return "loses"
-}
-
-// Sentence returns a text such as "${Worker/Role} gains sqs:SendMessage on ${Jobs.Arn}".
-func (a Access) Sentence() string {
-	part := func(before, text, after string) string {
-		if text == "" {
-			return ""
-		}
-		return before + text + after
-	}
-	return texts.JoinNonEmpty(" ", strings.Join(a.Who, ", "), a.Verb(), strings.Join(a.Actions, ", "),
-		part("on ", strings.Join(a.On, ", "), ""), part("if ", a.If, ""), part("(", a.Note, ")"))
 }
 
 // These are the ranks of changes, from the riskiest to the most harmless.

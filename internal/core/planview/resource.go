@@ -8,10 +8,12 @@ import (
 	"github.com/slipway-cdk/slipway/internal/core/plancheck"
 	"github.com/slipway-cdk/slipway/internal/core/planrisk"
 	"github.com/slipway-cdk/slipway/internal/core/valuediff"
+	"github.com/slipway-cdk/slipway/internal/model/addrs/planaddrs"
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/schema"
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
@@ -83,7 +85,8 @@ func (p Property) Brief() string {
 // describer words the changes of one stack.
 type describer struct {
 	Options
-	preview bool
+	stack           runlog.StackRef
+	nested, preview bool
 	// byID has the changes by logical ID. The change of a leftover is there only if its logical ID has no other.
 	byID          map[string]diff.Change
 	risks         map[[2]string]planrisk.DataRisk
@@ -94,7 +97,7 @@ type describer struct {
 
 func newDescriber(v plan.StackView, o Options) describer {
 	d := describer{
-		Options: o, preview: v.Preview != "",
+		Options: o, stack: planaddrs.Stack(v), nested: v.Nested != nil, preview: v.Preview != "",
 		byID: make(map[string]diff.Change, len(v.Changes)), risks: map[[2]string]planrisk.DataRisk{}, changesAccess: map[string]bool{},
 		renewed: map[string]bool{},
 	}
@@ -119,13 +122,7 @@ func newDescriber(v plan.StackView, o Options) describer {
 }
 
 // name names a logical ID, a reference such as "Role.Arn", or a value of another stack.
-func (d describer) name(ref string) string {
-	id, _, _ := strings.Cut(ref, ".")
-	if c, ok := d.byID[id]; ok {
-		return c.Label(id) + ref[len(id):]
-	}
-	return planrisk.ValueSource(ref)
-}
+func (d describer) name(ref string) string { return d.Names.Reference(d.stack, ref) }
 
 // withRenewals gives a cause to each property that moves on to a new version or deployment. The CDK renews those by itself, so the
 // author has not changed the reference.
@@ -184,7 +181,8 @@ func (d describer) resource(c diff.Change) Resource {
 
 // Properties returns the changed properties of each change of a stack, by logical ID.
 func Properties(changes []diff.Change, o Options) map[string][]Property {
-	d := newDescriber(plan.StackView{Changes: changes}, o)
+	v := plan.StackView{Changes: changes}
+	d := newDescriber(v, o.withPlans(v))
 	all := map[string][]Property{}
 	for _, c := range changes {
 		all[c.LogicalID] = append(all[c.LogicalID], d.properties(c)...)
@@ -200,6 +198,9 @@ func (d describer) properties(c diff.Change) []Property {
 	var list []Property
 	for _, e := range d.entries(changes) {
 		p := Property{Entry: e, InAccess: d.changesAccess[c.LogicalID] && inPolicy(e)}
+		if parameter, ok := strings.CutPrefix(e.Path, "Parameters."); ok && !d.Unfolded && d.Names.Passed(parameter) != "" {
+			p.Path = "Parameters.${" + d.Names.Passed(parameter) + "}"
+		}
 		if c.Action == diff.ActionCreate && e.New != "" {
 			p.Summary = e.New
 		}

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/core/drift"
+	"github.com/slipway-cdk/slipway/pkg/construct"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
@@ -44,6 +45,13 @@ type DriftStack struct {
 	Resources []Finding `json:"resources"`
 	// NotCompared lists the resources that were read but have properties that were not compared.
 	NotCompared []NotCompared `json:"notCompared,omitempty"`
+	// ConstructPaths has the construct paths of the resources in both lists, by logical ID, as far as the state has them.
+	ConstructPaths map[string]string `json:"constructPaths,omitempty"`
+}
+
+// Label returns a resource's name within the stack, as a plan shows it.
+func (s DriftStack) Label(logicalID string) string {
+	return construct.NewOrigin(s.ConstructPaths[logicalID], "").Label(logicalID)
 }
 
 // NotCompared lists the properties of one resource that a drift check could not compare with their expected values.

@@ -13,6 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/internal/model/addrs"
+	"github.com/slipway-cdk/slipway/internal/model/constructnames"
 	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/format"
@@ -133,10 +134,10 @@ func (p *stepPlan) addDrift(command runlog.Command, stack tasks.DriftStack) {
 	action := strings.TrimPrefix(string(command), "drift-")
 	for _, f := range stack.Resources {
 		if f.Status != tasks.Modified {
-			p.Warnings = append(p.Warnings, texts.JoinNonEmpty(": ", f.LogicalID+" in "+title+" is "+f.Status+", and stays as it is", f.Reason))
+			p.Warnings = append(p.Warnings, texts.JoinNonEmpty(": ", stack.Label(f.LogicalID)+" in "+title+" is "+f.Status+", and stays as it is", f.Reason))
 			continue
 		}
-		c := change{Stack: title, Name: f.LogicalID, Type: f.Type, Action: action, Properties: driftDifferences(f)}
+		c := change{Stack: title, Name: stack.Label(f.LogicalID), Type: f.Type, Action: action, Properties: driftDifferences(f)}
 		if command == tasks.DriftRevert {
 			for i, d := range c.Properties {
 				c.Properties[i].Old, c.Properties[i].New = d.New, d.Old
@@ -148,7 +149,7 @@ func (p *stepPlan) addDrift(command runlog.Command, stack tasks.DriftStack) {
 		if command != tasks.DriftAccept || !n.Recordable() {
 			continue
 		}
-		c := change{Stack: title, Name: n.LogicalID, Type: n.Type, Action: action, Notes: []string{"adds properties to the baseline"}}
+		c := change{Stack: title, Name: stack.Label(n.LogicalID), Type: n.Type, Action: action, Notes: []string{"adds properties to the baseline"}}
 		for _, gap := range n.Properties {
 			if gap.Recordable {
 				c.Properties = append(c.Properties, difference{Path: gap.Property, New: valueText(gap.Actual)})
@@ -159,5 +160,5 @@ func (p *stepPlan) addDrift(command runlog.Command, stack tasks.DriftStack) {
 }
 
 func stackTitle(account, name string) string {
-	return texts.JoinNonEmpty("/", account, addrs.Title(name))
+	return texts.JoinNonEmpty("/", account, constructnames.OfPlans().Title(name))
 }

@@ -10,8 +10,8 @@ import (
 	"github.com/slipway-cdk/slipway/internal/core/planrisk"
 	"github.com/slipway-cdk/slipway/internal/core/planview"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
-	"github.com/slipway-cdk/slipway/internal/model/addrs"
 	"github.com/slipway-cdk/slipway/internal/model/addrs/planaddrs"
+	"github.com/slipway-cdk/slipway/internal/model/constructnames"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/diff"
@@ -63,10 +63,13 @@ type change struct {
 	Followers []change `json:"followers,omitempty"`
 }
 
+// namedPolicies is the number of resources that a permission names before it counts the rest.
+const namedPolicies = 3
+
 // permission says who gains or loses access.
 type permission struct {
 	Stack string `json:"stack"`
-	// Name is the resource that has the policy or rule.
+	// Name lists the resources that have the policy or rule.
 	Name string `json:"name"`
 	diff.AccessChange
 }
@@ -89,20 +92,21 @@ func byRisk(p spec.Plan) stepPlan {
 		Step: p.Step, Version: p.Version, Commit: p.Commit, Subject: p.Subject, Locations: p.Locations, Summary: p.Summary, Withheld: p.Withheld,
 		Error: p.Error, Stale: p.Stale,
 	}
+	names := constructnames.OfPlans(p.Stacks...)
 	notCompared := planrisk.Of(p.Stacks).NotCompared
 	for _, n := range notCompared {
-		out.Warnings = append(out.Warnings, "The changes of "+addrs.Title(n.Stack)+" are not known before the deploy: "+n.Why)
+		out.Warnings = append(out.Warnings, "The changes of "+names.Title(n.Stack)+" are not known before the deploy: "+n.Why)
 	}
 	for _, w := range p.Warnings {
 		if w.Code == "not_compared" && len(notCompared) > 0 {
 			continue
 		}
-		out.Warnings = append(out.Warnings, texts.JoinNonEmpty(". ", strings.TrimSuffix(w.Error(), "."), w.Next))
+		out.Warnings = append(out.Warnings, texts.JoinNonEmpty(". ", strings.TrimSuffix(names.Diagnostic(w).Error(), "."), w.Next))
 	}
 	var stateful, stateless []change
 	among := planaddrs.Set(p.Stacks)
 	for _, view := range planview.Of(p.Stacks, fullValues) {
-		stack := addrs.Title(among.Label(planaddrs.Stack(view.Plan)))
+		stack := names.Title(among.Label(planaddrs.Stack(view.Plan)))
 		for _, r := range view.Destructive {
 			if r.Risk != "" {
 				stateful = append(stateful, resourceChange(stack, r))
@@ -111,13 +115,16 @@ func byRisk(p spec.Plan) stepPlan {
 			}
 		}
 		for _, a := range view.Access {
-			out.Permissions = append(out.Permissions, permission{stack, a.Resource, a.AccessChange})
+			out.Permissions = append(out.Permissions, permission{stack, texts.FirstFew(collections.SortUnique(a.Resources), namedPolicies), a.AccessChange})
 		}
 		for _, r := range view.Others {
 			out.Others = append(out.Others, resourceChange(stack, r))
 		}
 		for _, o := range view.Outputs {
 			out.Others = append(out.Others, outputChange(stack, o))
+		}
+		for _, g := range view.Generated {
+			out.Others = append(out.Others, change{Stack: stack, Name: fmt.Sprint(g.Count, " generated for other stacks"), Type: "output", Action: outputActions[g.Kind]})
 		}
 	}
 	out.Destructive = slices.Concat(stateful, stateless)
@@ -139,11 +146,12 @@ func differenceOf(p planview.Property) difference {
 	return difference{Path: p.Path, Old: p.Old, New: p.New, Lines: p.Lines, Note: p.Note, Effect: p.Effect, Because: p.Because}
 }
 
+var outputActions = map[string]string{"add": "create", "modify": "update", "remove": "delete"}
+
 func outputChange(stack string, o diff.OutputChange) change {
 	value := difference{Path: "Value"}
 	value.Old, value.New = planview.OutputValues(o, 0)
-	action := map[string]string{"add": "create", "modify": "update", "remove": "delete"}[o.Kind]
-	out := change{Stack: stack, Name: o.Name, Type: "output", Action: action, Properties: []difference{value}}
+	out := change{Stack: stack, Name: o.Name, Type: "output", Action: outputActions[o.Kind], Properties: []difference{value}}
 	if o.Export {
 		out.Type = "export"
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/feature/runchanges"
 	"github.com/slipway-cdk/slipway/internal/feature/timeline"
 	"github.com/slipway-cdk/slipway/internal/model/addrs"
+	"github.com/slipway-cdk/slipway/internal/model/constructnames"
 	"github.com/slipway-cdk/slipway/internal/model/stackstate"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/construct"
@@ -63,9 +64,16 @@ func (s *Server) diff(ctx context.Context, r *http.Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
+	options := fullValues
+	options.Names = &constructnames.Index{}
+	for _, run := range w.Runs { // A value may come from another stack of the deployment.
+		for _, op := range run.Ops {
+			options.Names.Add(run.Stack, op.LogicalID, op.Origin)
+		}
+	}
 	out := map[string][]difference{}
 	for runID, changes := range byRun {
-		for id, properties := range planview.Properties(changes, fullValues) {
+		for id, properties := range planview.Properties(changes, options) {
 			if len(properties) > 0 {
 				out[runID+"/"+id] = collections.Map(properties, differenceOf)
 			}

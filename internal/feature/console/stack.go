@@ -16,6 +16,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/feature/stackview"
 	"github.com/slipway-cdk/slipway/internal/model/partition"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
+	"github.com/slipway-cdk/slipway/pkg/construct"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
@@ -63,8 +64,10 @@ type stackPage struct {
 type driftedResource struct {
 	Stack     string `json:"stack"`
 	LogicalID string `json:"logicalId"`
-	Type      string `json:"type"`
-	Status    string `json:"status"`
+	// Name is the construct path within the stack. It is set if the drift check's report has one.
+	Name   string `json:"name,omitempty"`
+	Type   string `json:"type"`
+	Status string `json:"status"`
 	// Properties lists the drifted properties. Their values are included only if the caller can read the drift check's report.
 	Properties []difference `json:"properties,omitempty"`
 }
@@ -183,8 +186,10 @@ func (s *Server) driftedResources(ctx context.Context, a *activity, checks []run
 	}
 	for _, h := range checks {
 		reported := map[string]tasks.Finding{}
+		var paths map[string]string
 		for _, stack := range report.Stacks {
 			if h.Stack == (runlog.StackRef{Account: cmp.Or(stack.Account, h.Stack.Account), Region: stack.Region, Name: stack.Stack}) {
+				paths = stack.ConstructPaths
 				for _, f := range stack.Resources {
 					reported[f.LogicalID] = f
 				}
@@ -192,6 +197,7 @@ func (s *Server) driftedResources(ctx context.Context, a *activity, checks []run
 		}
 		for _, e := range a.findings[h.RunID].drifted {
 			res := driftedResource{Stack: h.Stack.Name, LogicalID: e.LogicalID, Type: e.ResourceType, Status: e.Action, Properties: driftDifferences(reported[e.LogicalID])}
+			res.Name = construct.NewOrigin(paths[e.LogicalID], "").Label("")
 			if len(res.Properties) == 0 && e.Message != "" {
 				res.Properties = collections.Map(strings.Split(e.Message, ", "), func(name string) difference { return difference{Path: name} })
 			}

@@ -1,12 +1,9 @@
 package moves
 
 import (
-	"crypto/md5"
-	"fmt"
-	"slices"
 	"strings"
 
-	"github.com/slipway-cdk/slipway/internal/util/lazy"
+	"github.com/slipway-cdk/slipway/internal/model/uniqueid"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
@@ -108,7 +105,7 @@ func (x Index) Find(a Address) (Resource, bool) {
 	for _, path := range []string{a.Path, a.Path + "/Resource"} {
 		names := strings.Split(path, "/")
 		for i := range names { // A logical ID depends only on the names below the innermost nested stack.
-			for _, r := range x.byEnd[end(idEnd(names[i:]))] {
+			for _, r := range x.byEnd[end(uniqueid.End(names[i:]))] {
 				if r.derivesFrom(names) {
 					return r, true
 				}
@@ -140,9 +137,8 @@ func derives(ids, names []string) bool {
 	if len(ids) == 1 {
 		return hasID(ids[0], names)
 	}
-	for i, name := range names[:len(names)-1] {
-		nested := append(slices.Clone(names[:i]), name+".NestedStack", name+".NestedStackResource")
-		if hasID(ids[0], nested) && derives(ids[1:], names[i+1:]) {
+	for i := range names[:len(names)-1] {
+		if hasID(ids[0], uniqueid.NestedStack(names[:i+1])) && derives(ids[1:], names[i+1:]) {
 			return true
 		}
 	}
@@ -150,28 +146,10 @@ func derives(ids, names []string) bool {
 }
 
 func hasID(id string, names []string) bool {
-	if len(counted(names)) == 1 {
-		return id == idEnd(names)
+	if len(uniqueid.Counted(names)) == 1 {
+		return id == uniqueid.End(names)
 	}
-	return strings.HasSuffix(id, idEnd(names))
+	return strings.HasSuffix(id, uniqueid.End(names))
 }
 
-func counted(names []string) []string {
-	return slices.DeleteFunc(slices.Clone(names), func(name string) bool { return name == "Default" })
-}
-
-const hashLength = 8
-
-var notAlphanumeric = lazy.Regexp(`[^A-Za-z0-9]`)
-
-// idEnd returns the hash with which the logical ID of a path ends, or the whole ID if the path has only one name. The rule is that of
-// makeUniqueId in aws-cdk-lib/core/lib/private/uniqueid.ts.
-func idEnd(names []string) string {
-	names = counted(names)
-	if len(names) == 1 {
-		return notAlphanumeric().ReplaceAllString(names[0], "")
-	}
-	return fmt.Sprintf("%X", md5.Sum([]byte(strings.Join(names, "/"))))[:hashLength]
-}
-
-func end(id string) string { return id[max(len(id)-hashLength, 0):] }
+func end(id string) string { return id[max(len(id)-uniqueid.HashLength, 0):] }

@@ -352,7 +352,7 @@ export interface StackPage extends Digested {
   row: Row;
   details?: StackDetails;
   links?: Record<string, string>;
-  drifted?: { stack: string; logicalId: string; type: string; status: string; properties?: Difference[] }[];
+  drifted?: { stack: string; logicalId: string; name?: string; type: string; status: string; properties?: Difference[] }[];
   history?: Heading[];
   older?: boolean;
 }

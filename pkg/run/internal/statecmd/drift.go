@@ -188,6 +188,13 @@ func (c *driftCheck) busy(ctx context.Context, st *Stack, etag string) (bool, er
 // addResult adds the result for one resource to the report and the events.
 func (c *driftCheck) addResult(st *Stack, index int, seen observation) {
 	into := &c.driftProgress.Report.Stacks[index]
+	listed := len(seen.gaps) > 0 || seen.Status != ""
+	if path := st.Working.Record.Resources[seen.LogicalID].ConstructPath(); listed && path != "" {
+		if into.ConstructPaths == nil {
+			into.ConstructPaths = map[string]string{}
+		}
+		into.ConstructPaths[seen.LogicalID] = path
+	}
 	if len(seen.gaps) > 0 {
 		into.NotCompared = append(into.NotCompared, c.notCompared(st, &seen))
 	}

@@ -42,8 +42,11 @@ export function commit(run) {
   return hash && html`<span class="name" title=${joined(" ", run?.commit, run?.subject)}><code>${hash}</code> ${run?.subject}</span>`;
 }
 
+/** The logical ID of a NestedStack has the construct's name twice. */
+const nestedId = /(\w+)NestedStack\1NestedStackResource[0-9A-F]{8}/g;
+
 /** A nested stack is stored as "Parent~Child". @param {string} stack */
-export const stackTitle = (stack) => stack.replaceAll("~", " › ");
+export const stackTitle = (stack) => stack.replace(nestedId, "$1").replaceAll("~", " › ");
 
 /** @param {StackRef} stack @param {string} [tab] */
 export const stackHref = ({ account, region, name }, tab) => href({ stack: name, account, region, tab });

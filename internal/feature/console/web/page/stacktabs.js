@@ -101,8 +101,8 @@ export function Drift({ page: { row, drifted = [] }, stack }) {
   if (!drift) return html`<p class="empty">No recent run has checked this stack for drift. To check it, run ${command}</p>`;
   const matches = searched();
   const list = drifted
-    .filter((d) => matches(d.logicalId, d.type, d.status, ...(d.properties ?? []).map((p) => p.path)))
-    .map((d) => change({ ...d, name: d.logicalId, action: d.status, stack: d.stack === stack.name ? "" : stackTitle(d.stack) }));
+    .filter((d) => matches(d.name ?? "", d.logicalId, d.type, d.status, ...(d.properties ?? []).map((p) => p.path)))
+    .map((d) => change({ ...d, name: d.name ?? d.logicalId, action: d.status, stack: d.stack === stack.name ? "" : stackTitle(d.stack) }));
   const hasValues = drifted.some((d) => d.properties?.some((p) => p.old || p.new));
   return html`<div class="plan">
     <p>${driftBadge(drift)} <a href=${href({ run: drift.run })}>Checked ${when(drift.at)}</a>${(last?.end ?? 0) > drift.at && ", before the last deploy"}. ${drift.problem}</p>

@@ -1,0 +1,58 @@
+package planview
+
+import (
+	"strings"
+
+	"github.com/slipway-cdk/slipway/internal/core/valuediff"
+	"github.com/slipway-cdk/slipway/pkg/diff"
+)
+
+// OutputCount stands for the outputs that the CDK has generated, and that have the same kind of change.
+type OutputCount struct {
+	// Kind is that of [diff.OutputChange].
+	Kind  string
+	Count int
+}
+
+// outputs returns the changes of outputs to list, and counts the others. A generated output is only counted if it is new, or if it
+// connects a nested stack to its parent. Any other change of one affects other stacks, so it is listed after the app's own outputs.
+func (d describer) outputs(changes []diff.OutputChange) (listed []diff.OutputChange, counted []OutputCount) {
+	var generated []diff.OutputChange
+	hidden := map[string]map[string]bool{"add": {}, "modify": {}, "remove": {}}
+	for _, o := range changes {
+		// The CDK names its generated exports "Stack:Output", so keep only the part after the colon.
+		name := o.Name[strings.LastIndexByte(o.Name, ':')+1:]
+		switch {
+		case !d.Names.GeneratedOutput(d.stack.Name, name):
+			listed = append(listed, o)
+		case d.Unfolded:
+			generated = append(generated, o)
+		case o.Kind == "add" || d.nested && hidden[o.Kind] != nil:
+			hidden[o.Kind][name] = true
+		default:
+			if value := d.Names.Output(d.stack, name); value != "" {
+				o.Name = "${" + value + "}"
+			}
+			generated = append(generated, o)
+		}
+	}
+	for _, kind := range []string{"remove", "modify", "add"} {
+		if n := len(hidden[kind]); n > 0 {
+			counted = append(counted, OutputCount{kind, n})
+		}
+	}
+	return append(listed, generated...), counted
+}
+
+// OutputValues returns the old and the new value of an output, each on one line. A value that does not exist is empty. The width is that
+// of [valuediff.Pair].
+func OutputValues(o diff.OutputChange, width int) (before, after string) {
+	before, after = valuediff.Pair(o.Old, o.New, width)
+	if o.Withheld {
+		before = "(withheld: it may be a secret)"
+	}
+	if o.Unknown {
+		after = "(known after deploy)"
+	}
+	return before, after
+}

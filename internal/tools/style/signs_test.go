@@ -1,0 +1,44 @@
+package style
+
+import (
+	"go/ast"
+	"go/parser"
+	"go/token"
+	"strconv"
+	"strings"
+	"testing"
+	"unicode"
+)
+
+// terminalSigns are the characters beyond ASCII that the command line may print. Each is in Windows Glyph List 4, which Consolas covers,
+// and in DejaVu Sans Mono, from which Menlo derives. Each is one column wide. Consolas lacks the check marks and most arrows.
+const terminalSigns = "·±×–…→−√└"
+
+func TestTheCommandLinePrintsOnlySignsThatTerminalFontsHave(t *testing.T) {
+	printed := func(path string) bool {
+		for _, folder := range []string{"cli/", "internal/core/", "internal/feature/", "internal/model/", "pkg/diff/", "pkg/run/"} {
+			if strings.HasPrefix(path, folder) {
+				return !strings.HasSuffix(path, "_test.go")
+			}
+		}
+		return false
+	}
+	eachFile(t, parser.SkipObjectResolution, func(path string, positions *token.FileSet, file *ast.File) {
+		if !printed(path) {
+			return
+		}
+		ast.Inspect(file, func(n ast.Node) bool {
+			literal, ok := n.(*ast.BasicLit)
+			if !ok || literal.Kind != token.STRING {
+				return true
+			}
+			text, _ := strconv.Unquote(literal.Value)
+			for _, r := range text {
+				if r > unicode.MaxASCII && r != unicode.ReplacementChar && unicode.IsGraphic(r) && !strings.ContainsRune(terminalSigns, r) {
+					t.Errorf("%s: %q (%U) is not among the signs %s", positions.Position(literal.Pos()), r, r, terminalSigns)
+				}
+			}
+			return true
+		})
+	})
+}
