@@ -180,7 +180,11 @@ func (p *progress) take(e runlog.Event) (l line, ok bool) {
 	case runlog.ApprovalRequested, runlog.Queued:
 		return line{at: e.Time, tone: toneWarn, verb: "waiting", name: string(e.Command), detail: Clean(e.Message)}, true
 	case runlog.Warned:
-		return line{at: e.Time, tone: toneWarn, verb: "warning", name: p.name(e), detail: Clean(p.constructs.Message(addrs.OfEvent(e), e.LogicalID, e.Origin, warningText(e)))}, true
+		text := warningText(e)
+		if !p.verbose {
+			text = p.constructs.Message(addrs.OfEvent(e), e.LogicalID, e.Origin, text)
+		}
+		return line{at: e.Time, tone: toneWarn, verb: "warning", name: p.name(e), detail: Clean(text)}, true
 	case runlog.StackFinished:
 		if p.runs[e.ChildRun] != nil {
 			// Print nothing here. The stack's own child run emits a RUN_FINISHED event, and the stack's result is printed for that event.

@@ -31,7 +31,11 @@ var (
 	braced       = lazy.Regexp(`\$\{([^{}]*)\}`)
 )
 
-const parameterPrefix = "referenceto"
+const (
+	parameterPrefix = "referenceto"
+	// unknownParameter begins the reference to a parameter whose value the parent does not know yet.
+	unknownParameter = "parameter:"
+)
 
 // GeneratedOutput reports whether the CDK has added an output to a stack, to pass a value to another stack.
 func (x *Index) GeneratedOutput(stack, name string) bool {
@@ -108,7 +112,7 @@ func (x *Index) export(reader runlog.StackRef, name string) string {
 // Passed names the value of a generated parameter of a nested stack, or of a reference such as "Nested.Outputs.Name" to a generated
 // output. It returns "" for anything else.
 func (x *Index) Passed(ref string) string {
-	name, found := strings.CutPrefix(ref, parameterPrefix)
+	name, found := strings.CutPrefix(strings.TrimPrefix(ref, unknownParameter), parameterPrefix)
 	if !found {
 		_, name, _ = strings.Cut(ref, ".Outputs.")
 	}
