@@ -141,7 +141,7 @@ func (p planPrinter) risk(text string, deletes bool) string {
 
 // accessCounts returns a text such as "2 new permissions, 1 removed".
 func accessCounts(list []planview.Access) string {
-	gains, losses := 0, 0
+	var gains, losses int
 	for _, a := range list {
 		if a.Gains {
 			gains += len(a.Resources)

@@ -9,7 +9,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/feature/diagnosis"
 	"github.com/slipway-cdk/slipway/internal/model/constructnames"
 	"github.com/slipway-cdk/slipway/internal/util/texts"
-	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
 // causesShown limits the causes shown without --verbose, so that the root cause does not scroll off the screen.
@@ -39,12 +39,13 @@ func (s *Streams) Diagnosis(r diagnosis.Report) {
 func (s *Streams) diagnosedCause(head string, c diagnosis.Cause) {
 	const labels = 11
 	p := s.Out.palette()
-	named := diag.Diagnostic{Stack: c.Stack, Account: c.Account, LogicalID: c.LogicalID, Origin: c.Origin, Summary: c.Summary, Detail: c.Detail}
 	if !s.Verbose {
-		named = s.Names.Diagnostic(named)
+		stack := runlog.StackRef{Account: c.Account, Name: c.Stack}
+		c.Summary = s.Names.Message(stack, c.LogicalID, c.Origin, c.Summary)
+		c.Detail = s.Names.Message(stack, c.LogicalID, c.Origin, c.Detail)
 	}
 	margin := strings.Repeat(" ", labels+2)
-	fmt.Fprintln(s.Out, p.red(head)+p.bold(Clean(named.Summary)))
+	fmt.Fprintln(s.Out, p.red(head)+p.bold(Clean(c.Summary)))
 	part := func(label, text string) {
 		text = strings.TrimSpace(CleanLines(text))
 		if room := s.Out.Width() - len(margin); room > labels {
@@ -71,7 +72,7 @@ func (s *Streams) diagnosedCause(head string, c diagnosis.Cause) {
 		fmt.Fprintln(s.Out, "  "+p.dim(pad(label, labels))+Clean(r.String()))
 		label = ""
 	}
-	part("why", s.hint(named.Detail))
+	part("why", s.hint(c.Detail))
 	for _, e := range c.Evidence {
 		part("from AWS", evidenceText(e))
 	}

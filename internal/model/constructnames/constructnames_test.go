@@ -133,7 +133,8 @@ func TestADiagnosticKeepsItsLocationAndItsAdvice(t *testing.T) {
 		Next: "Deploy with --recreate JobsDF1CC2D4.",
 	}
 	want := d
-	want.Summary, want.Detail = "Jobs is replaced", "Auth/Topic changes"
+	want.Summary = "Jobs is replaced"
+	want.Detail = "Auth/Topic changes"
 	want.Origin = at("Web/Jobs/Resource")
 	if difference := cmp.Diff(want, app().Diagnostic(d)); difference != "" {
 		t.Errorf("(-want +got):\n%s", difference)

@@ -84,7 +84,8 @@ func (x *Index) Add(stack runlog.StackRef, logicalID string, origin construct.Or
 	defer x.mu.Unlock()
 	if x.stacks == nil {
 		x.stacks = map[string]map[runlog.StackRef]map[string]construct.Origin{}
-		x.byID, x.byHash = unambiguous{}, unambiguous{}
+		x.byID = unambiguous{}
+		x.byHash = unambiguous{}
 		x.roots = map[string]string{}
 	}
 	if x.stacks[stack.Name] == nil {

@@ -21,16 +21,28 @@ func (x *Index) Diagnostic(d diag.Diagnostic) diag.Diagnostic {
 	if d.ConstructPath == "" {
 		d.Origin = cmp.Or(x.Origin(stack, d.LogicalID), d.Origin)
 	}
+	d.Summary, d.Detail = x.reword(stack, d.LogicalID, d.Origin, d.Summary, d.Detail)
+	return d
+}
+
+// Message is like Diagnostic for one text about a resource.
+func (x *Index) Message(stack runlog.StackRef, logicalID string, origin construct.Origin, text string) string {
+	text, _ = x.reword(stack, logicalID, origin, text, "")
+	return text
+}
+
+// reword names the constructs in the two parts of a message about a resource.
+func (x *Index) reword(stack runlog.StackRef, logicalID string, origin construct.Origin, summary, detail string) (string, string) {
 	originOf := func(id string) construct.Origin {
-		if id == d.LogicalID && d.ConstructPath != "" {
-			return d.Origin
+		if id == logicalID && origin.ConstructPath != "" {
+			return origin
 		}
 		return x.anywhere(stack, id)
 	}
 	// Words that would read alike stay as they are, such as the old and the new logical ID of one construct.
 	names := map[string]string{}
 	uses := map[string]int{}
-	for _, w := range word().FindAllString(d.Summary+"\n"+d.Detail, -1) {
+	for _, w := range word().FindAllString(summary+"\n"+detail, -1) {
 		if _, seen := names[w]; !seen {
 			names[w] = cmp.Or(x.inMessage(stack, w, originOf), w)
 			uses[names[w]]++
@@ -42,14 +54,7 @@ func (x *Index) Diagnostic(d diag.Diagnostic) diag.Diagnostic {
 		}
 		return names[w]
 	}
-	d.Summary = word().ReplaceAllStringFunc(d.Summary, rename)
-	d.Detail = word().ReplaceAllStringFunc(d.Detail, rename)
-	return d
-}
-
-// Message is like Diagnostic for one text about a resource.
-func (x *Index) Message(stack runlog.StackRef, logicalID string, origin construct.Origin, text string) string {
-	return x.Diagnostic(diag.Diagnostic{Stack: stack.Name, Account: stack.Account, LogicalID: logicalID, Origin: origin, Summary: text}).Summary
+	return word().ReplaceAllStringFunc(summary, rename), word().ReplaceAllStringFunc(detail, rename)
 }
 
 // inMessage returns the name for a word that the CDK has generated, or "". A logical ID without a hash is the author's choice, and may

@@ -91,7 +91,8 @@ func (x *Index) output(name string, originOf func(logicalID string) construct.Or
 	if m == nil || m[1] == "Fn" { // The value is that of another function, such as Fn::Join.
 		return ""
 	}
-	function, subject := m[1], m[2]
+	function := m[1]
+	subject := m[2]
 	if origin, attribute := x.inUniqueID(subject); strings.Contains(subject, "Outputs") && fullPath(origin) != "" {
 		return withAttribute(fullPath(origin), attribute) // The stack passes on an output of its nested stack.
 	}

@@ -29,7 +29,7 @@ var readNames = []string{
 	// a command or a flag
 	"diagnosis.commandsIn", "durable.stepAdvice", "suggest.Complete",
 	// a name, an ARN or a value
-	"diagnosis.leadOf", "durable.cause", "planner.causes", "planrisk.named", "secrets.maskWord", "views.warningText",
+	"constructnames.References", "constructnames.reword", "diagnosis.leadOf", "durable.cause", "planner.causes", "secrets.maskWord", "views.warningText",
 	// a rollout's reason, which is a code
 	"durable.afterFailure", "views.flowDiagnostic",
 	// the same message
