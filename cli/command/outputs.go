@@ -15,7 +15,6 @@ import (
 	"github.com/slipway-cdk/slipway/cli/internal/locate"
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/model/addrs"
-	"github.com/slipway-cdk/slipway/internal/model/outputrefs"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -155,7 +154,7 @@ func (b *backend) printAppOutputs(ctx context.Context) error {
 // withoutGenerated removes the outputs that the CDK generates for references between stacks, unless --verbose is given.
 func withoutGenerated(streams *views.Streams, byStack map[string]map[string]any) map[string]map[string]any {
 	for _, outputs := range byStack {
-		maps.DeleteFunc(outputs, func(name string, _ any) bool { return !streams.Verbose && outputrefs.IsGenerated(name) })
+		maps.DeleteFunc(outputs, func(name string, _ any) bool { return !streams.Verbose && streams.Names.GeneratedOutput("", name) })
 	}
 	return byStack
 }
