@@ -55,6 +55,9 @@ func newDiff(inv *invocation) *cobra.Command {
 nothing. Without a STACK it compares all stacks. If a stack's state is damaged, diff warns and deploy refuses.
 It takes every flag of deploy that changes the plan, such as --recreate or --tags, and shows what that deploy would do.
 
+With --direct, it writes nothing to the state bucket, and works with a role that can only read. It warns of what that
+role can't check, and counts it as a possible change.
+
 Use diff for a quick look or as a check in CI. Use "slipway plan" to save the changes for a later deploy,
 "slipway rehearse" to estimate the duration and find name conflicts, and "slipway drift" to compare with AWS itself.`,
 		Example: `  # What would a deploy of everything change?
@@ -91,6 +94,7 @@ func runDiff(ctx context.Context, inv *invocation, f *diffFlags, args []string) 
 	if err := f.prepare(inv.cmd.Flags(), args); err != nil {
 		return err
 	}
+	inv.global.readOnly = true
 	b, err := inv.connect(ctx)
 	if err != nil {
 		return err
@@ -111,13 +115,18 @@ func runDiff(ctx context.Context, inv *invocation, f *diffFlags, args []string) 
 		return err
 	}
 	defer b.reportExpiry(ctx, f.given.Group)
+	if inv.global.Direct {
+		open := unreadableRuns(ctx, b.plane.Log(), p.views)
+		inv.streams.Diagnostics(open)
+		p.warnings = append(p.warnings, open...)
+	}
 	differences := plancheck.Differences(p.views)
 	risks := views.RisksOf(differences)
 	reached := slices.DeleteFunc(levels, func(level string) bool { return !reachesLevel(level, differences) })
 	if f.JSON {
 		doc := views.DiffDocument{
-			Simulated:   inv.streams.Simulated,
-			Differences: views.CountPlan(differences).Any(), PermissionsBroadened: risks.MayBroaden(), Destructive: risks.MayDestroy(),
+			Simulated: inv.streams.Simulated, Incomplete: isIncomplete(p.warnings),
+			Differences: reachesLevel(approveAnyChange, differences), PermissionsBroadened: risks.MayBroaden(), Destructive: risks.MayDestroy(),
 			Stateful: risks.MayLoseData(), Stacks: p.views, Diagnostics: p.warnings,
 		}
 		if err := views.WriteJSON(inv.streams.Out, doc); err != nil {

@@ -49,6 +49,8 @@ type globalFlags struct {
 	// deploys is true for a command that begins by running the CDK app. The checks that are made on connecting to AWS or to a control plane
 	// can then run in the background while the app synthesizes.
 	deploys bool
+	// readOnly is true for a command that must write nothing to the state bucket of --direct.
+	readOnly bool
 	// login caches the command's credentials. It may be nil.
 	login *login
 	// assembly is the command's lock on its cloud assembly, which a detached run inherits. It may be nil.

@@ -36,7 +36,7 @@ func openDirect(ctx context.Context, g globalFlags) (*direct.Plane, error) {
 	opts := direct.Options{
 		CDKStorage: usesCDKStorage(g, appContext),
 		Config:     cfg, Bucket: choice, Dir: dir, ControlPlane: g.Plane, ControlPlaneRegion: g.PlaneRegion, ImageBuilder: os.Getenv(imageBuilder),
-		Carrier: detachedRunner(g.assembly, dir, flags...), VerifyLater: g.deploys,
+		Carrier: detachedRunner(g.assembly, dir, flags...), VerifyLater: g.deploys, ReadOnly: g.readOnly,
 	}
 	if err := chooseCredentials(&opts, g, appContext); err != nil {
 		return nil, err

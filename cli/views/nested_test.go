@@ -42,7 +42,7 @@ func TestNestedStacksCount(t *testing.T) {
 	}
 	// A nested stack whose changes can't be determined is reported in the plan, but does not count as a difference.
 	c := CountPlan(list[3:4])
-	if got := c.String(); c.Any() || got != "no changes, 1 nested stack not compared, 0 unchanged" {
+	if got := c.String(); c.Any() || got != "1 nested stack not compared, 0 unchanged" {
 		t.Errorf("got %+v (%q), want no changes and 1 nested stack not compared", c, got)
 	}
 }
@@ -53,7 +53,7 @@ func TestAStackThatIsComparedLaterSaysWhy(t *testing.T) {
 	if want := (PlanCounts{Later: 1}); c != want {
 		t.Errorf("counted %+v", c)
 	}
-	for _, part := range []string{"not compared: the condition C needs the parameter Z", "no changes, 1 stack not compared"} {
+	for _, part := range []string{"not compared: the condition C needs the parameter Z", "1 stack not compared"} {
 		if !strings.Contains(out.String(), part) {
 			t.Errorf("%q lacks %q", out.String(), part)
 		}

@@ -79,7 +79,10 @@ type FailureDocument struct {
 
 // DiffDocument is what diff prints with --json.
 type DiffDocument struct {
+	// Differences is true if a deploy may change something, also in a stack that could not be compared.
 	Differences bool `json:"differences"`
+	// Incomplete is true if something could not be checked. The diagnostics with the codes not_checked and not_compared say what.
+	Incomplete bool `json:"incomplete,omitempty"`
 	// PermissionsBroadened is true if a change may grant additional permissions, or if a stack could not be compared.
 	PermissionsBroadened bool `json:"permissionsBroadened"`
 	// Destructive is true if a resource may be deleted, replaced or orphaned.

@@ -30,6 +30,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/inprocess"
 	"github.com/slipway-cdk/slipway/pkg/internal/wiring"
 	"github.com/slipway-cdk/slipway/pkg/macro"
+	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/objectstore/behind"
 	"github.com/slipway-cdk/slipway/pkg/objectstore/s3"
 	"github.com/slipway-cdk/slipway/pkg/plane"
@@ -80,6 +81,8 @@ type Options struct {
 	// VerifyLater lets Open return before STS has confirmed the account, if the account ID is known from the credentials or a cache. The
 	// Ready method and every access to the state bucket then wait for the STS call, and return an error if that call fails.
 	VerifyLater bool
+	// ReadOnly keeps every write to the state bucket in memory, and creates no key. The Plane then only computes transient plans.
+	ReadOnly bool
 	// WrapProvider, when set, decorates every provider. Tests inject faults with it.
 	WrapProvider func(provider.Provider) provider.Provider
 }
@@ -145,8 +148,14 @@ func open(ctx context.Context, opts Options, network *network) (*Plane, error) {
 		return nil, err
 	}
 	heartbeat.process = process
-	heartbeat.objects = bucket
+	process.KeepsFiles = opts.ReadOnly // The next process that can write needs them to delete the heartbeats.
 	p := &Plane{cfg: cfg, plane: opts.ControlPlane, planeRegion: cmp.Or(opts.ControlPlaneRegion, cfg.Region), bucket: bucket, heartbeat: heartbeat}
+	var urls macro.Templates = templates{plane: p}
+	if opts.ReadOnly {
+		p.bucket = p.withWritesInMemory(ctx, bucket)
+		urls = storedTemplates{templates: templates{plane: p}, bucket: bucket}
+	}
+	heartbeat.objects = p.bucket
 	clients := &accounts.Accounts{Base: p.heartbeat.guard(cfg), Own: account, Clock: clk, Direct: true}
 	p.opts = opts
 	p.accounts = clients
@@ -170,7 +179,10 @@ func open(ctx context.Context, opts Options, network *network) (*Plane, error) {
 		}),
 		Bucket: asset.AtMost(asset.Uploads, storage), Images: &image.Publisher{Registry: clients.Registry(), Source: &image.Builder{Command: opts.ImageBuilder}},
 	}
-	clients.Connect(engine, templates{plane: p}, clk, "")
+	clients.Connect(engine, urls, clk, "")
+	if opts.ReadOnly {
+		engine.Macros = &readOnlyMacros{Macros: engine.Macros}
+	}
 	engine.Lookups.Responses = responses
 	p.Plane = p.inProcess(engine)
 	p.Account, p.Region, p.Carrier, p.OwnStorage = account, cfg.Region, p.withFlushBeforeDetach(opts.Carrier), !opts.CDKStorage
@@ -187,7 +199,13 @@ func open(ctx context.Context, opts Options, network *network) (*Plane, error) {
 // engine creates an engine that stores its data in the state bucket. The caller adds the providers and the other AWS clients.
 func (p *Plane) engine(account, prefix string, clk clock.Clock, logger *slog.Logger) *run.Engine {
 	memory := &carried.Memory{}
-	p.writeBehind = behind.New(&versionedBucket{Store: p.bucket, cfg: p.heartbeat.guardWrites(p.cfg)}, clk, Kind)
+	var bucket objectstore.Store = &versionedBucket{Store: p.bucket, cfg: p.heartbeat.guardWrites(p.cfg)}
+	var sealer secret.Sealer = &secret.Chosen{Choose: p.sealer}
+	if p.opts.ReadOnly {
+		bucket = p.bucket // Old versions are deleted with a client of their own.
+		sealer = newReadOnlySealer(sealer)
+	}
+	p.writeBehind = behind.New(bucket, clk, Kind)
 	p.writeBehind.Lost = func(run string) {
 		if stopped := p.writeBehind.Failure(""); stopped != nil {
 			p.heartbeat.giveUp(stopped)
@@ -198,7 +216,7 @@ func (p *Plane) engine(account, prefix string, clk clock.Clock, logger *slog.Log
 		Mode:    wiring.Direct{Runs: memory, Background: p.writeBehind.Do},
 		Objects: p.writeBehind,
 		Log:     &objects.Store{Objects: p.writeBehind, Clock: clk},
-		Sealer:  &secret.Chosen{Choose: p.sealer},
+		Sealer:  sealer,
 		Clock:   clk,
 		Logger:  logger,
 		Account: account,
@@ -257,6 +275,10 @@ func (p *Plane) Capabilities() plane.Capabilities {
 	c.FunctionLogs = p.functionLogs
 	c.Successor = p.successor
 	c.Explain = p.heartbeat.explain
+	if p.opts.ReadOnly { // A recovery would change resources, and its results would be lost.
+		c.Recover = nil
+		c.SettleDead = nil
+	}
 	watchRecoveries := c.WatchDelays
 	c.WatchDelays = func(notice func(string)) {
 		watchRecoveries(notice)

@@ -11,4 +11,5 @@
 //   - Write-behind (kinds.go): the process continues while its run log is being written to the bucket.
 //   - Encryption (keys.go): a run's secrets are encrypted with the control plane's KMS key if there is one, and otherwise with keys from
 //     an SSM SecureString.
+//   - Reading only (readonly.go): a diff keeps its writes in memory, so that its role needs no permission to write.
 package direct

@@ -48,7 +48,10 @@ func (p *Plane) sealer(ctx context.Context) (secret.Sealer, error) {
 	}
 	cfg := p.cfg.Copy()
 	cfg.Region = found.Region
-	client := keysClient{SSMKeysAPI: ssm.NewFromConfig(cfg), s3: s3.NewClient(cfg, found.Region), bucket: found.Name, owner: found.Owner}
+	var client secret.SSMKeysAPI = keysClient{SSMKeysAPI: ssm.NewFromConfig(cfg), s3: s3.NewClient(cfg, found.Region), bucket: found.Name, owner: found.Owner}
+	if p.opts.ReadOnly {
+		client = &unsavedParameter{saved: client}
+	}
 	return &secret.SSMKeys{Client: client, Name: KeysParameter(found.Name)}, nil
 }
 

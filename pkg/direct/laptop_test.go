@@ -34,6 +34,9 @@ type laptop struct {
 	cloud   *fakeaws.Cloud
 	dir     string
 	options run.Options
+	// parameters are the values of template parameters, and readOnly is Options.ReadOnly.
+	parameters map[string]map[string]string
+	readOnly   bool
 
 	mu       sync.Mutex
 	requests int
@@ -127,13 +130,17 @@ func (l *laptop) offlineBefore(operation string, d time.Duration) {
 	}
 }
 
+func (l *laptop) directOptions() Options {
+	return Options{Dir: l.dir, Bucket: statebucket.Choice{Bucket: stateBucket}, ReadOnly: l.readOnly, Config: aws.Config{
+		Region: fakeaws.Region, Credentials: credentials.NewStaticCredentialsProvider(fakeaws.Account, "test", ""),
+		BaseEndpoint: aws.String("http://aws.invalid"), HTTPClient: l,
+	}}
+}
+
 // command runs f in a new process.
 func (l *laptop) command(f func(plane.Plane) error) error {
 	time.Sleep(time.Second) // Deployments are told apart by their timestamps.
-	first, err := Open(l.Context(), Options{Dir: l.dir, Bucket: statebucket.Choice{Bucket: stateBucket}, Config: aws.Config{
-		Region: fakeaws.Region, Credentials: credentials.NewStaticCredentialsProvider(fakeaws.Account, "test", ""),
-		BaseEndpoint: aws.String("http://aws.invalid"), HTTPClient: l,
-	}})
+	first, err := Open(l.Context(), l.directOptions())
 	if err != nil {
 		return err
 	}
@@ -166,13 +173,13 @@ func failureOf(h runlog.Header) error {
 
 // plan returns a deploy that is bound to its plan.
 func (l *laptop) plan(p plane.Plane, stacks []*assembly.Stack, readOnly bool) (*resume.Command, error) {
-	sub := run.Submission{Command: runlog.CommandDeploy, Caller: "me", Options: l.options}
+	sub := run.Submission{Command: runlog.CommandDeploy, Caller: "me", Options: l.options, Parameters: l.parameters}
 	sub.Options.ForceStatefulRecreation = true
 	sub.Options.Lenient = readOnly
 	c := &resume.Command{Plane: p, Assembly: &assembly.Assembly{}, Stacks: stacks, Submission: sub}
 	return c, resume.Repeat(l.Context(), p, func() error {
 		runID, err := p.Submit(l.Context(), c.Assembly, stacks, run.Submission{
-			Command: runlog.CommandPlan, Of: sub.Command, Options: sub.Options, Caller: "me", Transient: true, ReadOnly: readOnly,
+			Command: runlog.CommandPlan, Of: sub.Command, Options: sub.Options, Parameters: l.parameters, Caller: "me", Transient: true, ReadOnly: readOnly,
 		})
 		if err != nil {
 			return err
@@ -196,8 +203,12 @@ func (l *laptop) diff(stack string, streams ...string) error {
 
 // deploy takes the steps of `slipway deploy`.
 func (l *laptop) deploy(stack string, streams ...string) error {
+	return l.deployStacks(streamStack(stack, streams...))
+}
+
+func (l *laptop) deployStacks(stacks []*assembly.Stack) error {
 	return l.command(func(p plane.Plane) error {
-		c, err := l.plan(p, streamStack(stack, streams...), false)
+		c, err := l.plan(p, stacks, false)
 		if err != nil {
 			return err
 		}

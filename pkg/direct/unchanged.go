@@ -13,6 +13,9 @@ import (
 // Submit implements plane.Plane. If a deploy's plan has no changes, the deploy's writes are buffered and stored in one batch after the
 // deploy ends.
 func (p *Plane) Submit(ctx context.Context, asm *assembly.Assembly, stacks []*assembly.Stack, sub run.Submission) (string, error) {
+	if p.opts.ReadOnly && !onlyPlans(sub) {
+		return "", errReadOnly
+	}
 	if !p.expectsNoChanges(ctx, sub) {
 		return p.Plane.Submit(ctx, asm, stacks, sub)
 	}

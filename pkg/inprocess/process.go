@@ -16,6 +16,9 @@ import (
 // holds an exclusive lock on its own file. The operating system releases the lock when the process ends for any reason. A process is
 // therefore dead if another process can acquire its lock.
 type Process struct {
+	// KeepsFiles makes Look leave the file of a dead process, so that other processes also find it dead.
+	KeepsFiles bool
+
 	name string
 	dir  string
 	lock *flock.Flock
@@ -81,6 +84,10 @@ func (p *Process) Look(name string) Liveness {
 	ok, err := l.TryLock()
 	if err != nil || !ok {
 		return Alive
+	}
+	if p.KeepsFiles {
+		_ = l.Unlock() // The lock ends with this process at the latest.
+		return Dead
 	}
 	// The process is dead, so its file is no longer needed.
 	_ = removeAndUnlock(l, os.Remove)

@@ -11,6 +11,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/cloudformation"
 	"github.com/aws/aws-sdk-go-v2/service/cloudformation/types"
+	"github.com/aws/smithy-go"
 
 	"github.com/slipway-cdk/slipway/internal/aws/awscall"
 	"github.com/slipway-cdk/slipway/pkg/clock"
@@ -154,7 +155,7 @@ func (e *Expander) Start(ctx context.Context, req Request, h Handle) (Progress, 
 	if url := aws.ToString(in.TemplateURL); url != "" {
 		detail = strings.ReplaceAll(detail, url, req.Key)
 	}
-	return Progress{}, problem(req, "CloudFormation does not run the macros", detail, e.nextFor(err))
+	return Progress{}, e.failed(req, "CloudFormation does not run the macros", detail, err)
 }
 
 // Discard deletes the temporary stack that was created to run a template's macros, even if ctx is cancelled. It succeeds if the stack does
@@ -177,6 +178,22 @@ func Left(stack string, h Handle, err error) diag.Diagnostic {
 }
 
 func (e *Expander) waited(h Handle) time.Duration { return e.Clock.Now().Sub(h.Started) }
+
+// failed returns the error for a request that has failed with err.
+func (e *Expander) failed(req Request, summary, detail string, err error) error {
+	diags := problem(req, summary, detail, e.nextFor(err))
+	if awscall.Denied(err) {
+		return denial{diags}
+	}
+	return diags
+}
+
+// denial has the diagnostics of a denied request, and satisfies awscall.Denied. It lacks AWS's own error, which may quote a presigned URL.
+type denial struct{ diag.Diagnostics }
+
+func (d denial) Unwrap() []error {
+	return []error{d.Diagnostics, &smithy.GenericAPIError{Code: "AccessDenied"}}
+}
 
 func problem(req Request, summary, detail, next string) diag.Diagnostics {
 	return diag.Diagnostics{{Severity: diag.Error, Code: "macro_failed", Stack: req.Stack, Path: "Transform", Summary: summary, Detail: detail, Next: next}}

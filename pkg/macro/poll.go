@@ -37,7 +37,7 @@ func (e *Expander) Poll(ctx context.Context, req Request, h Handle) (Progress, e
 	case absent(err) && waited < Timeout:
 		return Progress{Status: Absent}, nil
 	case err != nil && !(transient(err) && waited < Timeout):
-		return Progress{}, problem(req, "the macros can't be waited for", printable(err.Error()), e.nextFor(err))
+		return Progress{}, e.failed(req, "the macros can't be waited for", printable(err.Error()), err)
 	case err == nil && out.Status == types.ChangeSetStatusCreateComplete:
 		return e.read(ctx, req, h)
 	case err == nil && out.Status == types.ChangeSetStatusFailed:
@@ -73,7 +73,7 @@ func (e *Expander) read(ctx context.Context, req Request, h Handle) (Progress, e
 	case transient(err) && e.waited(h) < Timeout:
 		return Progress{Wait: pause(e.waited(h))}, nil
 	case err != nil:
-		return Progress{}, problem(req, "the expanded template can't be read", printable(err.Error()), e.nextFor(err))
+		return Progress{}, e.failed(req, "the expanded template can't be read", printable(err.Error()), err)
 	}
 	body := []byte(aws.ToString(out.TemplateBody))
 	if !json.Valid(body) {

@@ -147,7 +147,8 @@ type StackView struct {
 	Access []diff.AccessChange `json:"access,omitempty"`
 	// Unchanged counts the resources that stay as they are.
 	Unchanged int `json:"unchanged"`
-	// Undecided says why the stack's changes can't be computed until another stack is deployed. If it is set, no changes are listed.
+	// Undecided says why the stack's changes can't be computed until another stack is deployed, or with the role of a diff. If it is set, no
+	// changes are listed.
 	Undecided string `json:"undecided,omitempty"`
 	// Replay is set for a rollback. It says whether and how each change in the stack's rollback journal is reverted.
 	Replay []Entry `json:"replay,omitempty"`

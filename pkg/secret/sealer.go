@@ -25,6 +25,10 @@ type Sealer interface {
 // ErrSealed means that a sealed value can't be decrypted.
 var ErrSealed = errors.New("the sealed value can't be opened")
 
+// ErrKeyDenied means that a diff may not use the key, so its secrets can't be compared. An engine that stores its results must never get
+// this error from its Sealer.
+var ErrKeyDenied = errors.New("the key for secrets may not be used")
+
 // keySize is the size of the AES-256 and of the HMAC key, in bytes.
 const keySize = 32
 

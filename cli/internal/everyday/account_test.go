@@ -50,6 +50,8 @@ type account struct {
 	standIns   standIns
 	census     initialInventory
 	enforcer   enforcer
+	// reader is set while a command runs as a role that may not write.
+	reader *reader
 	// writes are the calls that may have changed a resource.
 	writes []string
 }
@@ -130,7 +132,7 @@ func (a *account) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	answer := httptest.NewRecorder()
 	switch {
-	case a.denies(answer, r, c):
+	case a.deniesToReader(answer, r, c), a.denies(answer, r, c):
 	case strings.HasPrefix(r.URL.Path, "/cdkd-state-") || strings.HasPrefix(r.URL.Path, "/cdk-hnb659fds-"):
 		a.slow.ServeHTTP(answer, r)
 	default:

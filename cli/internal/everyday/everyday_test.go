@@ -177,7 +177,7 @@ func (l *lifecycleTest) run(command, version string, code int) (outcome, error) 
 
 // deploy deploys a version of the app. It returns the number of resources that were created, updated, replaced or deleted.
 func (l *lifecycleTest) deploy(version string) (changes int, err error) {
-	o, err := l.run(deploy, version, 0)
+	o, err := l.run(deploy+" --markdown "+deployComment, version, 0)
 	if err != nil {
 		return 0, err
 	}
@@ -192,7 +192,7 @@ func (l *lifecycleTest) deploy(version string) (changes int, err error) {
 }
 
 func (l *lifecycleTest) create() (err error) {
-	if l.resources, err = l.deploy("first"); err != nil {
+	if l.resources, err = l.diffAndDeploy("first"); err != nil {
 		return err
 	}
 	if len(l.census.added(l.account)) == 0 {
@@ -254,7 +254,7 @@ func (l *lifecycleTest) fail() error {
 var intended = regexp.MustCompile(`^Taken\w+ AlreadyExists|tasks failed to start|All IP addresses in the subnet are in use`)
 
 func (l *lifecycleTest) update() error {
-	changes, err := l.deploy("changed")
+	changes, err := l.diffAndDeploy("changed")
 	if err == nil && (changes == 0 || len(l.writes) == 0) {
 		return fmt.Errorf("the update has changed %d resources with the calls %v", changes, l.writes)
 	}

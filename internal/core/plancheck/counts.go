@@ -89,7 +89,7 @@ func Summary(list []plan.StackView) string {
 
 func (c Counts) changes() string {
 	var parts []string
-	if !c.Any() {
+	if !c.Any() && c.Later+c.Undecided == 0 {
 		parts = append(parts, "no changes")
 	}
 	add := func(n int, text string) {

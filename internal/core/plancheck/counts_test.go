@@ -30,7 +30,7 @@ func TestTheSummaryAgreesWithThePlan(t *testing.T) {
 			plan.StackView{Outputs: []diff.OutputChange{{Kind: "modify", Unknown: true}}}, "no changes", "no changes, 0 unchanged",
 		},
 		"a stack can't be compared": {
-			plan.StackView{Undecided: "why"}, "no changes, 1 stack not compared", "no changes, 1 stack not compared, 0 unchanged",
+			plan.StackView{Undecided: "why"}, "1 stack not compared", "1 stack not compared, 0 unchanged",
 		},
 	} {
 		list := []plan.StackView{c.view}

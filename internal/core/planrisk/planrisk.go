@@ -59,7 +59,7 @@ func Of(list []plan.StackView) Risks {
 			r.Duplicates = append(r.Duplicates, stack)
 		}
 		if why := Undecided(v); why != "" {
-			if action := actionInParent(v, list); action != diff.ActionNone {
+			if action := actionInParent(v, list); action != diff.ActionNone || v.Undecided != "" {
 				r.NotCompared = append(r.NotCompared, NotCompared{Stack: stack, Why: why, New: action == diff.ActionCreate})
 			}
 		}

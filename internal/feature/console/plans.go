@@ -11,6 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/core/planview"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/internal/model/addrs/planaddrs"
+	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/internal/model/constructnames"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/internal/util/texts"
@@ -98,7 +99,7 @@ func byRisk(p spec.Plan) stepPlan {
 		out.Warnings = append(out.Warnings, "The changes of "+names.Title(n.Stack)+" are not known before the deploy: "+n.Why)
 	}
 	for _, w := range p.Warnings {
-		if w.Code == "not_compared" && len(notCompared) > 0 {
+		if w.Code == codes.NotCompared && len(notCompared) > 0 {
 			continue
 		}
 		out.Warnings = append(out.Warnings, texts.JoinNonEmpty(". ", strings.TrimSuffix(names.Diagnostic(w).Error(), "."), w.Next))

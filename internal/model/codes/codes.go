@@ -59,6 +59,16 @@ const (
 	NestedStacksTooLarge = "nested_stacks_too_large"
 )
 
+// The codes of a plan that may lack changes.
+const (
+	// NotCompared means that a stack's changes can't be computed before the deploy.
+	NotCompared = "not_compared"
+	// NotChecked means that the role of a diff may not read something that the plan depends on.
+	NotChecked = "not_checked"
+	// AccessDenied means that a policy has denied a request.
+	AccessDenied = "access_denied"
+)
+
 // The codes of the reasons with which an operation ends.
 const (
 	// Unchanged means that the operation turned out to have nothing to do.

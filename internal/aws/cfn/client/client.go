@@ -15,6 +15,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/aws/awscall"
 	"github.com/slipway-cdk/slipway/internal/aws/cfn"
+	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/template"
@@ -48,7 +49,7 @@ func WrapError(action string, err error) error {
 		d.Detail = code + ": " + message
 	}
 	if strings.HasPrefix(code, "AccessDenied") {
-		d.Code = "access_denied"
+		d.Code = codes.AccessDenied
 		d.Next = "Allow it to the stack's execution role, or with --direct to yourself."
 	}
 	return diag.Diagnostics{d}

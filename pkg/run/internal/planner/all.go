@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/resolver"
@@ -193,12 +194,16 @@ func (c *planning) checkRole(ctx context.Context) (diag.Diagnostics, error) {
 	return diag.Diagnostics{*problem}.InStack(c.stack.Name), nil
 }
 
-// notCompared returns a placeholder plan for a stack whose template can't be evaluated until another stack is deployed.
+// notCompared returns a placeholder plan for a stack whose template can't be evaluated until another stack is deployed, or with this role.
 func notCompared(s request.Stack, p *Stack) (*Stack, diag.Diagnostics) {
-	return &Stack{
-			View:    plan.StackView{Stack: s.Name, Region: s.Region, Account: s.Account, Command: p.View.Command, Undecided: p.undecided},
-			Binding: p.Binding, Occupant: p.Occupant, app: p.app, isNew: p.isNew, undecided: p.undecided, Reads: p.Reads, stackExports: p.stackExports,
-		}, diag.Diagnostics{{
-			Severity: diag.Warning, Code: "not_compared", Stack: s.Name, Summary: "the stack can't be compared before the deploy", Detail: p.undecided,
-		}}
+	placeholder := &Stack{
+		View:    plan.StackView{Stack: s.Name, Region: s.Region, Account: s.Account, Command: p.View.Command, Undecided: p.undecided},
+		Binding: p.Binding, Occupant: p.Occupant, app: p.app, isNew: p.isNew, undecided: p.undecided, Reads: p.Reads, stackExports: p.stackExports,
+	}
+	if p.denied != nil {
+		return placeholder, p.denied
+	}
+	return placeholder, diag.Diagnostics{{
+		Severity: diag.Warning, Code: codes.NotCompared, Stack: s.Name, Summary: "the stack can't be compared before the deploy", Detail: p.undecided,
+	}}
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/aws/cfn"
 	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
+	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
@@ -100,6 +101,11 @@ func (c *planning) checkDuplicate() diag.Diagnostics {
 			Severity: diag.Warning, Code: "cloudformation_unchecked", Summary: "it could not be checked whether CloudFormation already has this stack",
 			Detail: cmp.Or(diag.From(t.nameErr)[0].Detail, t.nameErr.Error()),
 			Next:   "Allow cloudformation:DescribeStacks for the role that deploys the stack. The deploy goes on without this check.",
+		}}
+	case t.nameErr != nil && c.hasReadOnlyRole() && diag.From(t.nameErr)[0].Code == codes.AccessDenied:
+		return diag.Diagnostics{{
+			Severity: diag.Warning, Code: codes.NotChecked, Summary: "it is not known whether CloudFormation already has this stack",
+			Detail: diag.From(t.nameErr)[0].Detail, Next: "Allow cloudformation:DescribeStacks to the role that runs the diff.",
 		}}
 	case t.sameName && o.Group.Preview:
 		return diag.Diagnostics{{

@@ -169,6 +169,9 @@ func (c *comparison) compare(ctx context.Context) error {
 	kept := func(id string, m intrinsic.Mark) (any, bool) {
 		value, same, err := c.places.Unchanged(ctx, id, m, ws.Persisted.Resources[id])
 		failure = errors.Join(failure, err)
+		if unknown, ok := c.uncompared(id, m); ok {
+			return unknown, true
+		}
 		return value, same
 	}
 	imports := newImporter(c, &orphans)

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/model/budget"
+	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
@@ -320,11 +321,13 @@ func (planner Planner) planOneNested(ctx context.Context, req request.Request, c
 		}
 	}
 	var exports stackExports
+	var denied diag.Diagnostics
 	if why == "" {
 		cp, diags, err := planner.planStack(ctx, at, req, child, earlier)
 		if cp != nil {
 			why = cp.undecided
 			exports = cp.stackExports
+			denied = cp.denied
 		}
 		if why == "" || err != nil {
 			for i := range diags {
@@ -337,11 +340,15 @@ func (planner Planner) planOneNested(ctx context.Context, req request.Request, c
 	}
 	cp := &Stack{View: viewOf(child), stackExports: exports}
 	cp.View.Nested = &plan.NestedView{Undecided: why}
+	if denied != nil {
+		cp.View.Undecided = why // It may have changes of its own, even if its parent passes the same values.
+		return cp, denied, nil
+	}
 	if !at.displayed {
 		return cp, nil, nil // its own run will compare it
 	}
 	return cp, diag.Diagnostics{{
-		Severity: diag.Warning, Code: "not_compared", Stack: child.Name, Summary: "the nested stack can't be compared", Detail: why,
+		Severity: diag.Warning, Code: codes.NotCompared, Stack: child.Name, Summary: "the nested stack can't be compared", Detail: why,
 	}}, nil
 }
 

@@ -72,7 +72,7 @@ func (c *comparison) postponedEarlier(cleanup []plan.Operation) map[string][]pla
 
 // stillUses reads a service or a distribution, and says why it may still need some resources. It returns "" if it does not.
 func (c *comparison) stillUses(ctx context.Context, user string, deletes []plan.Operation) string {
-	found, err := workingstate.LiveReader{Providers: c.Providers}.Read(ctx, c.stack.StackRef, c.working.Persisted.Resources[user], provider.Request{Wait: provider.WaitFull})
+	found, err := workingstate.LiveReader{Providers: c.Providers, Denied: c.Live.Denied}.Read(ctx, c.stack.StackRef, c.working.Persisted.Resources[user], provider.Request{Wait: provider.WaitFull})
 	switch {
 	case provider.IsNotFound(err):
 		return ""

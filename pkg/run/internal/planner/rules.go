@@ -100,6 +100,11 @@ var (
 	}
 )
 
+// This rule comes after all reads of a stack's plan.
+var ofDenials = phase[*planning]{
+	{code: codes.NotChecked, in: inDeployment | displayed, judge: pure((*planning).warnOfUnchecked)},
+}
+
 // These rules judge the plans of a deployment together. Their situation is that of the deployment, also for a stack that it prunes.
 var (
 	// This phase comes before any stack is planned.

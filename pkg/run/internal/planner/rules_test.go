@@ -28,7 +28,7 @@ var rulesBySituation = map[string][][]string{
 	"ofFamily": cellsOf(ofFamily), "ofOrder": cellsOf(ofOrder), "ofApp": cellsOf(ofApp), "ofPlans": cellsOf(ofPlans),
 	"ofDestinations": cellsOf(ofDestinations), "ofNewStack": cellsOf(ofNewStack), "ofTargets": cellsOf(ofTargets), "ofNames": cellsOf(ofNames),
 	"ofSlots": cellsOf(ofSlots), "underLock": cellsOf(underLock), "ofApproval": cellsOf(ofApproval), "ofPolicies": cellsOf(ofPolicies),
-	"ofAssets": cellsOf(ofAssets), "ofMoves": cellsOf(ofMoves), "ofHistory": cellsOf(ofHistory),
+	"ofAssets": cellsOf(ofAssets), "ofMoves": cellsOf(ofMoves), "ofHistory": cellsOf(ofHistory), "ofDenials": cellsOf(ofDenials),
 }
 
 const legend = `Each command has four columns: the plan of the deployment for an outermost stack (D) and a nested one (d), and the own run of

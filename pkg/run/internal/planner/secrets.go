@@ -74,6 +74,9 @@ func (c *comparison) secretOutputs(ctx context.Context) (err error) {
 		was := secrets.OutputDigest(c.working.Masked, name)
 		i, listed := slices.BinarySearchFunc(p.Outputs.Changes, name, func(c diff.OutputChange, name string) int { return strings.Compare(c.Name, name) })
 		if !listed && was != "" && o.Digest != "" && o.Digest != was {
+			if o.Digest == secrets.NoDigest {
+				c.unchecked.addSecret("Outputs", name)
+			}
 			change := diff.OutputChange{Name: name, Export: p.Outputs.Exports[name], Kind: "modify", Old: diff.Mask, New: diff.Mask}
 			p.Outputs.Changes = slices.Insert(p.Outputs.Changes, i, change)
 		}

@@ -127,6 +127,8 @@ type Stack struct {
 	undecided string
 	Reads     []string
 	writes    map[string]resolver.Written
+	// denied has the warnings of a stack that is undecided because reads were denied.
+	denied diag.Diagnostics
 	stackSecrets
 	stackExports
 	// Forecast is for the runs of this stack and its nested stacks. input is what was compared. Both are set only in the plan of a deployment.

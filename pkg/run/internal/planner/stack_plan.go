@@ -34,6 +34,7 @@ type planning struct {
 	lacksJournal bool
 	// notes are about the stack as a whole, and come first. diags are the problems of its changes.
 	notes, diags diag.Diagnostics
+	unchecked    unchecked
 }
 
 // planStack plans one stack. Problems with the stack are returned as diagnostics. An error is the failure of a store, and the call can be
@@ -42,6 +43,7 @@ func (planner Planner) planStack(
 	ctx context.Context, at situation, req request.Request, s request.Stack, earlier *resolver.EarlierStacks,
 ) (*Stack, diag.Diagnostics, error) {
 	c := &planning{Planner: planner, at: at, req: req, stack: s, earlier: earlier}
+	c.tolerateDenials()
 	err := c.load(ctx)
 	if err != nil || c.notes.HasErrors() {
 		return c.refuse(err)
@@ -56,7 +58,7 @@ func (planner Planner) planStack(
 		if known := c.reused(); known != nil {
 			return known, slices.Clone(known.diags), nil
 		}
-		err = c.planDeploy(ctx, from)
+		err = c.giveUpIfUnchecked(c.planDeploy(ctx, from))
 	}
 	if err != nil {
 		return c.refuse(err)
@@ -64,6 +66,9 @@ func (planner Planner) planStack(
 	c.diags = from.locate(c.diags)
 	c.plan.display(from, req.PlanRun)
 	c.exemptRemovals(ctx)
+	if err := c.judge(ctx, ofDenials); err != nil {
+		return c.refuse(err)
+	}
 	c.plan.diags = slices.Concat(c.notes, c.diags).InStack(s.Name)
 	return c.plan, slices.Clone(c.plan.diags), nil
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
@@ -41,6 +42,14 @@ func (p *parameters) conditions(ctx context.Context, f *FactSet) (map[string]boo
 			continue
 		}
 		was, ok := recorded[name]
+		if ok && basis == secrets.NoDigest {
+			diags = append(diags, diag.Diagnostic{
+				Severity: diag.Error, Code: codes.NotChecked, Path: "Conditions." + name,
+				Summary: "the condition " + name + " needs the parameter " + used[i] + " or the key for secrets",
+				Detail:  "the role may not use the key", Next: secrets.AdviceWithoutKey,
+			})
+			continue
+		}
 		if !ok || was.Basis != basis {
 			diags = append(diags, diag.Diagnostic{
 				Severity: diag.Error, Code: "secret_missing", Path: "Conditions." + name,

@@ -39,6 +39,8 @@ type Gatherer struct {
 	Sealing secrets.Vault
 	// Sources are the stacks from which a refactor may move resources into the stack. It takes over their zones.
 	Sources []*workingstate.State
+	// ReadOnlyRole is true in a diff whose role may lack permissions that the deploy has. A denied lookup then has the code codes.NotChecked.
+	ReadOnlyRole bool
 }
 
 // Lookups are the optional requests that a plan makes to an account. Each field may be empty.

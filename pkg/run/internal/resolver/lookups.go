@@ -29,7 +29,7 @@ func (g Gatherer) ssmParameters(ctx context.Context, req request.Request, s requ
 			text = w.Text
 		case !pinned:
 			text, err = g.Account.SSMParameter(ctx, s.Account, s.Region, name)
-			if err == nil {
+			if err == nil || (g.ReadOnlyRole && isDenied(err)) {
 				break
 			}
 			if by := earlier.mayWrite(req, s); by != "" {
@@ -47,11 +47,11 @@ func (g Gatherer) ssmParameters(ctx context.Context, req request.Request, s requ
 			}
 		}
 		if err != nil {
-			return nil, diag.Diagnostics{{
+			return nil, diag.Diagnostics{g.unread(diag.Diagnostic{
 				Severity: diag.Error, Code: "lookup_failed", Stack: s.Name, Path: "Parameters",
 				Summary: fmt.Sprintf("SSM parameter %s can't be read", name), Detail: err.Error(),
 				Next: next,
-			}}
+			}, err)}
 		}
 		if planned {
 			f.Reads = append(f.Reads, w.By)
@@ -83,11 +83,11 @@ func (g Gatherer) ruleAttributes(ctx context.Context, s request.Stack, t *templa
 		for i, id := range a.IDs {
 			text, known, err := source.Attribute(ctx, s.Account, s.Region, a.Type, id, a.Name)
 			if err != nil {
-				return nil, diag.Diagnostics{{
+				return nil, diag.Diagnostics{g.unread(diag.Diagnostic{
 					Severity: diag.Error, Code: "lookup_failed", Stack: s.Name, Path: "Parameters." + a.Parameter,
 					Summary: fmt.Sprintf("%s of what the parameter %s names can't be read", a.Name, a.Parameter), Detail: err.Error(),
 					Next: "A rule of the template needs it. Pass the ID of a resource that exists and that the role may read.",
-				}}
+				}, err)}
 			}
 			values[i] = text
 			if !known {

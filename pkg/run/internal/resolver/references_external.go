@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/model/cdktrust"
+	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/internal/model/physical"
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/internal/util/lazy"
@@ -70,7 +71,10 @@ func (r references) external(ctx context.Context, o intrinsic.StackOutput, missi
 		missing.Summary = "the output " + name + " of stack " + o.Stack + " in " + o.Region + " can't be read"
 		missing.Next = "Check that the stack exists, that its RoleArn trusts the role that deploys this one, and that it may read the state bucket or describe stacks."
 	}
-	return nil, diag.Diagnostics{missing}
+	if r.ReadOnlyRole && isDenied(a.err) {
+		missing.Summary = "the value of " + name + " can't be read from another stack"
+	}
+	return nil, diag.Diagnostics{r.unread(missing, a.err)}
 }
 
 // fetchExternal returns all outputs of a stack, or all exports of a region. It tries the state bucket of the role's account, and then
@@ -140,8 +144,12 @@ func (r references) assume(ctx context.Context, o intrinsic.StackOutput) error {
 	if err != nil || denied == "" {
 		return err
 	}
+	code := "output_unreadable"
+	if r.ReadOnlyRole {
+		code = codes.NotChecked
+	}
 	return diag.Diagnostics{{
-		Severity: diag.Error, Code: "output_unreadable",
+		Severity: diag.Error, Code: code,
 		Summary: "the output " + o.Output + " of stack " + o.Stack + " in " + o.Region + " can't be read", Detail: denied,
 		Next: "Deploy stack " + o.Stack + " first, with the same state bucket. Its role must trust the CDK's execution role of account " +
 			r.stack.Account + " in " + r.stack.Region + ", or allow sts:AssumeRole to the role or user that deploys this stack.",

@@ -30,7 +30,7 @@ type deployed struct {
 func (r references) keepImport(ctx context.Context, name string, rejection error) error {
 	imports := r.deployed.state.Record.Imports
 	at := slices.IndexFunc(imports, func(i state.Import) bool { return i.ExportName == name })
-	if at < 0 {
+	if at < 0 || isUnchecked(rejection) {
 		return rejection
 	}
 	value, found, err := r.storedValue(ctx, true, func(s *intrinsic.Scope, v any) { s.Imports[name] = v })
@@ -51,7 +51,7 @@ func (r references) keepImport(ctx context.Context, name string, rejection error
 // reference is new.
 func (r references) keepOutput(ctx context.Context, o intrinsic.StackOutput, rejection error) (any, error) {
 	why, rejected := errors.AsType[diag.Diagnostics](rejection)
-	if !rejected {
+	if !rejected || isUnchecked(rejection) {
 		return nil, rejection
 	}
 	read := state.OutputRead{SourceStack: o.Stack, SourceRegion: o.Region, OutputName: o.Output}

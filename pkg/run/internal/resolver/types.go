@@ -24,8 +24,7 @@ type Registry interface {
 // Types fetches the schemas that are not embedded in Slipway from the account's registry, with one request for each type. typeOf maps
 // logical IDs to types. A type that the account does not have either is left out, and the template's validation rejects it.
 func (g Gatherer) Types(ctx context.Context, in runlog.StackRef, typeOf map[string]string) (schema.Registered, diag.Diagnostics) {
-	source := g.Lookups.TypeSchemas
-	if source == nil {
+	if g.Lookups.TypeSchemas == nil {
 		return nil, nil
 	}
 	var diags diag.Diagnostics
@@ -37,7 +36,7 @@ func (g Gatherer) Types(ctx context.Context, in runlog.StackRef, typeOf map[stri
 			continue
 		}
 		requested[name] = true
-		t, problem := describe(ctx, source, in, name)
+		t, problem := g.describe(ctx, in, name)
 		if problem != nil {
 			problem.Severity = diag.Error
 			problem.LogicalID = id
@@ -51,8 +50,8 @@ func (g Gatherer) Types(ctx context.Context, in runlog.StackRef, typeOf map[stri
 	return found, diags
 }
 
-func describe(ctx context.Context, source Registry, in runlog.StackRef, name string) (*schema.Type, *diag.Diagnostic) {
-	document, err := source.TypeSchema(ctx, in.Account, in.Region, name)
+func (g Gatherer) describe(ctx context.Context, in runlog.StackRef, name string) (*schema.Type, *diag.Diagnostic) {
+	document, err := g.Lookups.TypeSchemas.TypeSchema(ctx, in.Account, in.Region, name)
 	if err != nil {
 		d := &diag.Diagnostic{
 			Code:    "unknown_resource_type",
@@ -62,7 +61,7 @@ func describe(ctx context.Context, source Registry, in runlog.StackRef, name str
 		if near := schema.Suggest(name); len(near) > 0 {
 			d.Detail += "; did you mean " + strings.Join(near, " or ") + "?"
 		}
-		return nil, d
+		return nil, new(g.unread(*d, err))
 	}
 	if document == nil {
 		return nil, nil

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/slipway-cdk/slipway/internal/aws/awscall"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -49,16 +48,16 @@ func (g Gatherer) fetchZones(ctx context.Context, req request.Request, s request
 	for _, region := range regions {
 		available, err := g.Account.Zones(ctx, s.Account, region)
 		if err != nil {
-			return append(diags, zonesUnread(s, region, err)), nil
+			return append(diags, g.unread(zonesUnread(s, region, err), err)), nil
 		}
 		omitted, chosen := omittedBy(ws, region, available)
 		if !chosen {
 			omitted, err = g.withoutDefaultSubnet(ctx, s.Account, region, available)
 			switch {
-			case slices.Contains([]string{"UnauthorizedOperation", "AccessDenied", "AccessDeniedException"}, awscall.Code(err)):
+			case isDenied(err):
 				diags = append(diags, subnetsDenied(s, region))
 			case err != nil:
-				return append(diags, zonesUnread(s, region, err)), nil
+				return append(diags, g.unread(zonesUnread(s, region, err), err)), nil
 			case len(omitted) > 0:
 				if omitted, err = g.likeRelatives(ctx, req, s, f, region, available, omitted); err != nil {
 					return nil, err

@@ -45,7 +45,7 @@
 //   - vault.go: digests, and sealing an operation's input and attributes.
 //   - reveal.go, redact_provider.go, redact_quotes.go: the provider's request in clear text, and the redaction of what it returns.
 //   - places.go: whether a place has changed. The places_*.go files cover attributes, outputs, missing secrets, rollbacks, moved
-//     resources and two checks of a plan.
+//     resources, two checks of a plan, and a diff without the key.
 //   - sealed.go: the encrypted attributes in the sidecar.
 //   - relay.go: secret outputs between stacks.
 //   - references.go, references_plain.go, references_sent.go, resolvers.go: dynamic references and their cache.

@@ -37,6 +37,10 @@ type Places struct {
 	Available map[string]bool
 	// opened has the attributes that OpenSealed has decrypted, by logical ID.
 	opened map[string]map[string]any
+	// unopened lists the resources whose attributes OpenSealed could not decrypt for lack of the key.
+	unopened []string
+	// uncompared has the places that Unchanged could not compare for lack of the key, by PlaceKey.
+	uncompared map[string]bool
 }
 
 // Scope returns the scope in which the template's values are resolved. It marks secrets, and has no resources yet.
@@ -86,8 +90,15 @@ func (pl *Places) Unchanged(ctx context.Context, id string, m intrinsic.Mark, be
 	if !ok {
 		return nil, false, nil
 	}
-	was, id = workingstate.DigestOf(id, was)
-	digest, err := pl.Digest(ctx, id, m)
+	was, of := workingstate.DigestOf(id, was)
+	digest, err := pl.Digest(ctx, of, m)
+	if digest == NoDigest {
+		if pl.uncompared == nil {
+			pl.uncompared = map[string]bool{}
+		}
+		pl.uncompared[PlaceKey(id, m.Path)] = true
+		return recorded, false, nil
+	}
 	return recorded, err == nil && digest != "" && digest == was, err
 }
 

@@ -44,7 +44,8 @@ func (pl *Places) Outdated(ctx context.Context, id string, marks []intrinsic.Mar
 		if err != nil {
 			return nil, err
 		}
-		if digest != "" && digest != was || !recorded && pl.fromStacks(m) {
+		changed := digest != "" && digest != NoDigest && digest != was
+		if changed || !recorded && pl.fromStacks(m) {
 			needs = append(needs, outdated(id, m)...)
 		}
 	}
@@ -73,6 +74,9 @@ func (pl *Places) Missing(needs ...Need) diag.Diagnostics {
 			d := pl.needed(n.Secret, n.Why)
 			d.LogicalID = n.LogicalID
 			d.Path = n.Path
+			if len(pl.uncompared) > 0 {
+				d.Severity = diag.Warning // The need may only follow from a place that does not really change.
+			}
 			diags = append(diags, d)
 		}
 	}

@@ -72,6 +72,11 @@ func (pl *Places) OpenSealed(ctx context.Context) error {
 			continue
 		}
 		attributes, err := pl.Vault.openAttributes(ctx, pl.Stack.StackRef, pl.Masked[key])
+		if errors.Is(err, secret.ErrKeyDenied) {
+			pl.setAvailable(id) // The role that deploys can decrypt them.
+			pl.unopened = append(pl.unopened, id)
+			continue
+		}
 		if err != nil && !errors.Is(err, secret.ErrSealed) {
 			return fmt.Errorf("decrypting the attributes of %s: %w", id, err)
 		}
@@ -87,7 +92,7 @@ func (pl *Places) OpenSealed(ctx context.Context) error {
 // WithOpened returns a state with the attributes that OpenSealed has decrypted, so that a function such as Fn::Split gets their real values.
 // The result must not be stored, and must only be resolved in the scope from Scope, which marks what derives from them. rec may be nil.
 func (pl *Places) WithOpened(rec *state.Record) *state.Record {
-	if rec == nil || len(pl.opened) == 0 {
+	if rec == nil || len(pl.opened)+len(pl.unopened) == 0 {
 		return rec
 	}
 	opened := workingstate.CopyRecord(rec, pl.Stack.StackRef)
@@ -95,6 +100,13 @@ func (pl *Places) WithOpened(rec *state.Record) *state.Record {
 		if r := rec.Resources[id]; r != nil {
 			entry := *r
 			entry.Attributes = pl.revealed(id, diff.Readable(r), attributes).Attributes
+			opened.Resources[id] = &entry
+		}
+	}
+	for _, id := range pl.unopened {
+		if r := rec.Resources[id]; r != nil {
+			entry := *r
+			entry.Attributes = hidden(id, r.Attributes) // A function would fail on "***".
 			opened.Resources[id] = &entry
 		}
 	}
@@ -148,6 +160,9 @@ func (pl *Places) Resealed(ctx context.Context, from runlog.StackRef, masked map
 		return nil, nil
 	}
 	attributes, err := pl.Vault.openAttributes(ctx, from, stored)
+	if errors.Is(err, secret.ErrKeyDenied) {
+		return map[string]string{sealedPath: stored}, nil
+	}
 	if errors.Is(err, secret.ErrSealed) {
 		return nil, nil
 	}

@@ -2,6 +2,7 @@ package secrets
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -34,6 +35,9 @@ var ErrNoVault = diag.Diagnostics{{
 // digests.
 func (vault Vault) Digest(ctx context.Context, s runlog.StackRef, what string, v any) (string, error) {
 	digest, err := vault.digest(ctx, s, what, v)
+	if errors.Is(err, secret.ErrKeyDenied) {
+		return NoDigest, nil
+	}
 	if err != nil {
 		return "", fmt.Errorf("digesting %s of stack %s: %w", what, s.Name, err)
 	}

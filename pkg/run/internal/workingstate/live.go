@@ -14,7 +14,11 @@ import (
 )
 
 // LiveReader reads the resources of a state from AWS. It does not redact what it reads.
-type LiveReader struct{ Providers Providers }
+type LiveReader struct {
+	Providers Providers
+	// Denied, if set, is called for each denied read, possibly concurrently. Probe then assumes that the resource exists.
+	Denied func(r *state.Resource, err error)
+}
 
 // Providers chooses the provider of a resource type. *provider.Registry implements it.
 type Providers interface {
@@ -34,7 +38,11 @@ func (reader LiveReader) Read(ctx context.Context, ref runlog.StackRef, r *state
 	req.PhysicalID = r.PhysicalID
 	req.Previous = r.Properties
 	req.Attributes = r.Attributes
-	return p.Read(ctx, req)
+	found, err := p.Read(ctx, req)
+	if reader.Denied != nil && provider.IsAccessDenied(err) {
+		reader.Denied(r, err)
+	}
+	return found, err
 }
 
 // Probe finds out whether a resource of the state exists. A resource that no provider can read is assumed to exist, so that it stays
@@ -46,7 +54,7 @@ func (reader LiveReader) Probe(ctx context.Context, ref runlog.StackRef, r *stat
 		return Live{Exists: true, Properties: found.Properties}, nil
 	case provider.IsNotFound(err):
 		return Live{}, nil
-	case provider.IsUnsupported(err):
+	case provider.IsUnsupported(err), reader.Denied != nil && provider.IsAccessDenied(err):
 		return Live{Exists: true, Unreadable: true}, nil
 	}
 	return Live{}, fmt.Errorf("looking at %s %s: %w", r.ResourceType, r.PhysicalID, err)

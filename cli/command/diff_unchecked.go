@@ -1,0 +1,41 @@
+package command
+
+import (
+	"context"
+	"slices"
+
+	"github.com/slipway-cdk/slipway/internal/aws/awscall"
+	"github.com/slipway-cdk/slipway/internal/model/addrs/planaddrs"
+	"github.com/slipway-cdk/slipway/internal/model/codes"
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+)
+
+// isIncomplete reports whether the warnings of a diff name something that it could not check.
+func isIncomplete(warnings diag.Diagnostics) bool {
+	return slices.ContainsFunc(warnings, func(d diag.Diagnostic) bool { return d.Code == codes.NotChecked || d.Code == codes.NotCompared })
+}
+
+// unreadableRuns warns of the stacks with an open run that the role may not read. Otherwise, the plan has named the interrupted runs.
+// A listing reads only the runs that match its filter, so it is denied only if there is one.
+func unreadableRuns(ctx context.Context, log runlog.Store, plans []plan.StackView) (warnings diag.Diagnostics) {
+	isDenied := func(stack runlog.StackRef) bool {
+		_, err := log.ListRuns(ctx, runlog.Filter{Open: true, Stack: stack})
+		return awscall.Denied(err)
+	}
+	if !isDenied(runlog.StackRef{}) {
+		return nil
+	}
+	among := planaddrs.Set(plans)
+	for _, v := range plans {
+		if v.Nested == nil && isDenied(runlog.StackRef{Account: v.Account, Region: v.Region, Name: v.Stack}) {
+			warnings = append(warnings, diag.Diagnostic{
+				Severity: diag.Warning, Code: codes.NotChecked, Stack: v.Stack, Account: among.Account(planaddrs.Stack(v)),
+				Summary: "a run of the stack is in progress or was interrupted, so the state may lack its changes",
+				Detail:  "the role may not read that run", Next: "Run the diff again after the next deploy of the stack has ended.",
+			})
+		}
+	}
+	return warnings
+}
