@@ -33,7 +33,7 @@ func newCompletion(inv *invocation) *cobra.Command {
 
 func runCompletion(inv *invocation, shells, args []string) error {
 	root := inv.cmd.Root()
-	out := inv.streams.Out
+	out := inv.streams.Out.Writer
 	switch args[0] {
 	case "bash":
 		return root.GenBashCompletionV2(out, true)

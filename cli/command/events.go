@@ -23,8 +23,11 @@ func newEvents(inv *invocation) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "events STACK",
 		Short: "Show the events of a stack's run, or prune old events",
-		Long: `Events lists the events of a stack's latest deploy or destroy, or of the run that --run names. For a stack that was
-never deployed, it shows the last plan that was refused. For a summary of a run over several stacks, use
+		Long: `Events prints the progress of a stack's latest deploy or destroy, or of the run that --run names. --verbose adds the
+start of each operation and the resources' IDs, and --json has every event. For a stack that was never deployed, it
+shows the last plan that was refused.
+
+For a summary of a run over several stacks, use
 "slipway runs show". For the cause of a failure, use "slipway diagnose".`,
 		Example: `  slipway events guestbook-web --local
   slipway events guestbook-web --run 20261129T213124236Z-9d519276 --json --local`,

@@ -2,21 +2,21 @@ package command
 
 import (
 	"cmp"
+	"regexp"
 	"strings"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 )
 
-// helpWidth is where flag descriptions wrap.
-const helpWidth = 100
-
 // helpText returns a command's help: its description, examples, subcommands, and flags grouped under headings. It does not use cobra's
-// template, because cobra can't group flags and its template functions are global.
+// template, because cobra can't group flags and its template functions are global. Streams.Help wraps the lines.
 func helpText(cmd *cobra.Command) string {
+	if isModesTopic(cmd) {
+		return modesHelp(cmd)
+	}
 	var b strings.Builder
-	text := cmp.Or(cmd.Long, cmd.Short+".")
-	b.WriteString(strings.TrimSpace(text) + "\n\nUsage\n  ")
+	b.WriteString(description(cmd) + "\n\nUsage\n  ")
 	if cmd.HasAvailableSubCommands() && cmd.Use == cmd.Name() {
 		b.WriteString(cmd.CommandPath() + " COMMAND [flags]\n")
 	} else {
@@ -30,10 +30,25 @@ func helpText(cmd *cobra.Command) string {
 	}
 	commandsHelp(&b, cmd)
 	flagsHelp(&b, cmd)
+	var further []string
 	if cmd.HasAvailableSubCommands() {
-		b.WriteString("\n`" + cmd.CommandPath() + " COMMAND --help` describes a command.\n")
+		further = append(further, "`"+cmd.CommandPath()+" COMMAND --help` describes a command.\n")
+	}
+	if len(modeFlagsOf(cmd)) > 0 {
+		further = append(further, "`slipway help modes` lists more flags for accounts, roles and the sandbox.\n")
+	}
+	if len(further) > 0 {
+		b.WriteString("\n" + strings.Join(further, ""))
 	}
 	return b.String()
+}
+
+// proseBreak matches a line break between two lines of a paragraph. An indented line is not part of a paragraph.
+var proseBreak = regexp.MustCompile(`(\S)\n(\S)`)
+
+// description returns a command's description, with each paragraph on one line.
+func description(cmd *cobra.Command) string {
+	return proseBreak.ReplaceAllString(strings.TrimSpace(cmp.Or(cmd.Long, cmd.Short+".")), "$1 $2")
 }
 
 func commandsHelp(b *strings.Builder, cmd *cobra.Command) {
@@ -66,23 +81,14 @@ func flagsHelp(b *strings.Builder, cmd *cobra.Command) {
 	headings := []string{everydayHeading, groupSelection, groupRun, groupApp, groupOutput, groupMode, ""}
 	sets := map[string]*pflag.FlagSet{}
 	collect := func(f *pflag.Flag) {
-		if !inHelp(cmd, f) {
+		if !inHelp(cmd, f) || leftToModesTopic(cmd, f) {
 			return
 		}
 		heading := headingOf(cmd, f)
 		if sets[heading] == nil {
 			sets[heading] = pflag.NewFlagSet("", pflag.ContinueOnError)
 		}
-		shown := *f
-		if f.Value.Type() == "bool" {
-			// Hide the IsBoolFlag method. pflag appends "[=true|false]" to every flag that has this method, which would clutter the help.
-			shown.Value = struct{ pflag.Value }{f.Value}
-		}
-		if f.DefValue == "0s" {
-			// pflag leaves a default of "0" out of the help. It does the same for "0s" only if the flag has pflag's own duration type.
-			shown.DefValue = "0"
-		}
-		sets[heading].AddFlag(&shown)
+		sets[heading].AddFlag(forHelp(f))
 	}
 	cmd.LocalFlags().VisitAll(collect)
 	cmd.InheritedFlags().VisitAll(collect)
@@ -91,6 +97,20 @@ func flagsHelp(b *strings.Builder, cmd *cobra.Command) {
 			continue
 		}
 		title := cmp.Or(h, "Other flags")
-		b.WriteString("\n" + title + "\n" + strings.TrimRight(sets[h].FlagUsagesWrapped(helpWidth), "\n") + "\n")
+		b.WriteString("\n" + title + "\n" + sets[h].FlagUsages())
 	}
+}
+
+// forHelp returns a copy of a flag that pflag describes without clutter.
+func forHelp(f *pflag.Flag) *pflag.Flag {
+	shown := *f
+	if f.Value.Type() == "bool" {
+		// Hide the IsBoolFlag method. pflag appends "[=true|false]" to every flag that has this method, which would clutter the help.
+		shown.Value = struct{ pflag.Value }{f.Value}
+	}
+	if f.DefValue == "0s" {
+		// pflag leaves a default of "0" out of the help. It does the same for "0s" only if the flag has pflag's own duration type.
+		shown.DefValue = "0"
+	}
+	return &shown
 }

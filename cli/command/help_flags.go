@@ -13,12 +13,12 @@ const everydayHeading = "Everyday flags"
 
 // everydayFlags has the flags with which a command's help begins. A command with few flags needs no entry.
 var everydayFlags = map[string][]string{
-	"deploy":   {"all", "context", "direct", "dry-run", "exclusively", "local", "outputs-file", "parameters", "profile", "require-approval", "verbose", "yes"},
-	"watch":    {"all", "context", "direct", "exclusively", "local", "no-logs", "parameters", "profile", "verbose"},
-	"diff":     {"all", "context", "direct", "exclusively", "fail", "fail-on", "local", "parameters", "profile", "security-only", "verbose"},
-	"plan":     {"all", "context", "direct", "exclusively", "local", "out", "parameters", "policy", "profile"},
-	"rehearse": {"all", "context", "direct", "fail-at", "local", "parameters", "print-policy", "profile"},
-	"destroy":  {"all", "context", "direct", "dry-run", "exclusively", "local", "profile", "yes"},
+	"deploy":   {"all", "context", "dry-run", "exclusively", "outputs-file", "parameters", "require-approval", "verbose", "yes"},
+	"watch":    {"all", "context", "exclusively", "no-logs", "parameters", "verbose"},
+	"diff":     {"all", "context", "exclusively", "fail", "fail-on", "parameters", "security-only", "verbose"},
+	"plan":     {"all", "context", "exclusively", "out", "parameters", "policy"},
+	"rehearse": {"all", "context", "fail-at", "parameters", "print-policy"},
+	"destroy":  {"all", "context", "dry-run", "exclusively", "yes"},
 }
 
 // referenceFlags are the flags that only the manual's reference lists, because something else has superseded them, or because they exist

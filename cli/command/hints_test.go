@@ -139,6 +139,7 @@ func TestSuggestedCommandsConcernTheSameStacks(t *testing.T) {
 
 func TestEveryCommandThatAMessageQuotesExists(t *testing.T) {
 	root := newRoot(commandTree(func(string) string { return "" }))
+	root.InitDefaultHelpCmd()
 	flag := regexp.MustCompile(` --([a-z][a-z-]*)`)
 	quoted := 0
 	check := func(path string, entry fs.DirEntry, err error) error {

@@ -185,6 +185,7 @@ var (
 
 func TestAdviceNamesCommandsThatExist(t *testing.T) {
 	root := newRoot(commandTree(func(string) string { return "" }))
+	root.InitDefaultHelpCmd()
 	seen := 0
 	check := func(where, text string) {
 		for _, m := range advised.FindAllStringSubmatch(text, -1) {

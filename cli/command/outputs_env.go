@@ -38,7 +38,7 @@ func printEnv(streams *views.Streams, byStack map[string]map[string]any) error {
 		}
 	}
 	streams.Diagnostics(warnings)
-	_, err := fmt.Fprint(streams.Out, file.String())
+	_, err := fmt.Fprint(streams.Out.Writer, file.String())
 	return err
 }
 

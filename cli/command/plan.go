@@ -69,15 +69,15 @@ An unknown field or action is an error. docs/reference/plan-policies.md describe
 
   command    "deploy" or "destroy"
   stack      {name, account, region}
-  changes    [{logicalId, type, action, destructive, speculative, stateful, retain,
-               leftover, deletionPolicy, updateReplacePolicy, properties, changes}]
+  changes    [{logicalId, type, action, destructive, speculative, stateful, retain, leftover, deletionPolicy, updateReplacePolicy, properties, changes}]
              action is "create", "update", "replace", "delete" or "none"
   outputs    [{name, kind, export, old, new, unknown, withheld}]
   broadened  [{logicalId, type, allows, to, on, if, holder}]
 
 This policy refuses to delete data:
 
-  changes.filter(c, c.stateful && !c.retain && c.action in ["delete", "replace"])`,
+  changes.filter(c, c.stateful && !c.retain &&
+    c.action in ["delete", "replace"])`,
 		Example: `  # Plan in one job, deploy after the review in another
   slipway plan --all -o plan.json --policy keep-data.cel --local
   slipway show plan.json

@@ -149,6 +149,6 @@ func runRolloutAssemble(ctx context.Context, inv *invocation, f *rolloutAssemble
 	if inv.json {
 		return views.WriteJSON(inv.streams.Out, views.ProgramDocument{Program: program})
 	}
-	_, err = fmt.Fprintln(inv.streams.Out, program)
+	_, err = fmt.Fprintln(inv.streams.Out.Writer, program)
 	return err
 }

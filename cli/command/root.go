@@ -22,7 +22,9 @@ Every command accepts a stack by its name (Dev-Data) or its construct path (Dev/
 or its construct path. Durations are written as 30d, 12h, 10m or 45s.
 
 Commands use the control plane in your account, unless you pass --local or --direct. To choose the mode for a project,
-put {"context": {"slipway": {"mode": "direct"}}} into cdk.json.`,
+put it into cdk.json:
+
+  {"context": {"slipway": {"mode": "direct"}}}`,
 		Example: `  # Deploy every stack of the app in cdk.json to a simulated AWS on this machine
   slipway deploy --all --local
 
@@ -57,10 +59,11 @@ put {"context": {"slipway": {"mode": "direct"}}} into cdk.json.`,
 	mergeCommands(root)
 	acceptLatest(inv, commandAt(root, "runs approve"))
 	acceptLatest(inv, commandAt(root, "runs reject"))
+	root.AddCommand(newModesTopic())
 	root.SetHelpCommandGroupID(other)
 	root.SetHelpFunc(func(cmd *cobra.Command, _ []string) { inv.streams.Help(helpText(cmd)) })
 	root.SetUsageFunc(func(cmd *cobra.Command) error { inv.streams.Help(helpText(cmd)); return nil })
-	root.SetOut(inv.streams.Out)
+	root.SetOut(inv.streams.Out.Writer)
 	root.SetErr(inv.streams.Err)
 	root.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error {
 		if args := cmd.Flags().Args(); cmd.HasSubCommands() && cmd.Use == cmd.Name() && len(args) > 0 {

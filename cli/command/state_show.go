@@ -18,8 +18,11 @@ func newStateShow(inv *invocation) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "show STACK",
 		Short: "Show a stack's resources and outputs",
-		Long: `Show lists the resources and outputs in a stack's state. With --json it prints the state file with all property
-values, but hides the stack's instance ID, from which the names of future resources can be predicted.
+		Long: `Show lists the resources and outputs in a stack's state. On a terminal it names each resource by its construct path,
+and --verbose adds the logical ID. In a pipe it prints one line for each resource, which starts with the logical ID.
+
+With --json it prints the state file with all property values, but hides the stack's instance ID, from which the names
+of future resources can be predicted.
 For a backup use "slipway state pull", and for the outputs alone "slipway outputs".`,
 		Example: `  slipway state show guestbook-web --local
   slipway state show guestbook-web --json --local`,
@@ -61,7 +64,9 @@ func runStateShow(ctx context.Context, inv *invocation, args []string) (err erro
 		if ownstack.Of(r) != nil {
 			route = string(provider.RouteCloudFormation)
 		}
-		list = append(list, views.RecordResource{LogicalID: id, Type: r.ResourceType, PhysicalID: r.PhysicalID, ProvisionedBy: route})
+		list = append(list, views.RecordResource{
+			LogicalID: id, ConstructPath: r.ConstructPath(), Type: r.ResourceType, PhysicalID: r.PhysicalID, ProvisionedBy: route,
+		})
 	}
 	entry := views.StateEntry{Stack: files.Name, Region: files.Region, LastModified: time.UnixMilli(rec.LastModified).UTC()}
 	if files.Account != states.Account() || b.selector.Scope.Account != "" {

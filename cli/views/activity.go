@@ -65,7 +65,7 @@ func (s *Streams) PrintBuildLine(ln activity.Line) {
 	if s.Live {
 		erase = "\r\x1b[K" // the line of an upload
 	}
-	fmt.Fprintln(s.Err, erase+buildLine(ln))
+	fmt.Fprintln(s.Err.Writer, erase+buildLine(ln))
 }
 
 // buildLine starts with the asset's name, because builds run concurrently.

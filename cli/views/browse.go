@@ -47,7 +47,7 @@ func (s *Streams) Browse(ctx context.Context, title string, document any, at sec
 
 func (s *Streams) listChoices(here any, choices []secret.Path) {
 	if len(choices) == 0 {
-		fmt.Fprintln(s.Out, value(here, 0))
+		fmt.Fprintln(s.Out.Writer, value(here, 0))
 	}
 	for i, path := range choices {
 		member, _ := secret.At(here, path)

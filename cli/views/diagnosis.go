@@ -4,10 +4,9 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/charmbracelet/x/ansi"
-
 	"github.com/slipway-cdk/slipway/internal/feature/diagnosis"
 	"github.com/slipway-cdk/slipway/internal/model/constructnames"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
@@ -47,12 +46,13 @@ func (s *Streams) diagnosedCause(head string, c diagnosis.Cause) {
 	margin := strings.Repeat(" ", labels+2)
 	fmt.Fprintln(s.Out, p.red(head)+p.bold(Clean(c.Summary)))
 	part := func(label, text string) {
-		text = strings.TrimSpace(CleanLines(text))
-		if room := s.Out.Width() - len(margin); room > labels {
-			text = ansi.Wordwrap(text, room, "")
+		if text = strings.TrimSpace(CleanLines(text)); text == "" {
+			return
 		}
-		if text != "" {
-			fmt.Fprintln(s.Out, "  "+p.dim(pad(label+":", labels))+strings.ReplaceAll(text, "\n", "\n"+margin))
+		first, rest, _ := strings.Cut(text, "\n")
+		s.Out.printWrapped("  "+p.dim(pad(label+":", labels))+first, labels)
+		if rest != "" {
+			s.Out.printWrapped(margin+strings.ReplaceAll(rest, "\n", "\n"+margin), 0)
 		}
 	}
 	part("construct", c.ConstructPath)
@@ -67,18 +67,14 @@ func (s *Streams) diagnosedCause(head string, c diagnosis.Cause) {
 	if c.Attempts > 1 {
 		part("attempts", fmt.Sprint(c.Attempts))
 	}
-	label := "requests:"
-	for _, r := range c.Requests { // A request is not wrapped, so that it has the form of the request log.
-		fmt.Fprintln(s.Out, "  "+p.dim(pad(label, labels))+Clean(r.String()))
-		label = ""
-	}
+	part("requests", strings.Join(collections.Map(c.Requests, func(r runlog.Request) string { return Clean(r.String()) }), "\n"))
 	part("why", s.hint(c.Detail))
 	for _, e := range c.Evidence {
 		part("from AWS", evidenceText(e))
 	}
 	part("next", s.hint(c.Advice))
 	for _, command := range c.Commands { // Commands are not wrapped, so that they can be copied.
-		fmt.Fprintln(s.Out, margin+p.cyan(Clean(command)))
+		fmt.Fprintln(s.Out.Writer, margin+p.cyan(Clean(command)))
 	}
 	fmt.Fprintln(s.Out)
 }
@@ -102,7 +98,7 @@ func (s *Streams) Evidence(causes []diagnosis.Cause) {
 			fmt.Fprintln(s.Err, CleanLines(name+": "+evidenceText(e)))
 		}
 		if len(c.Evidence) > 0 && c.Evidence[0].Problem != "" {
-			fmt.Fprintln(s.Err, "  "+Clean(c.Commands[0]))
+			fmt.Fprintln(s.Err.Writer, "  "+Clean(c.Commands[0]))
 		}
 	}
 }

@@ -107,7 +107,7 @@ func (s *Streams) Passthrough() io.Writer {
 	if s.unfiltered != nil {
 		return &lineCleaner{to: s.unfiltered}
 	}
-	return &lineCleaner{to: s.Err}
+	return &lineCleaner{to: s.Err.Writer}
 }
 
 type lineCleaner struct {

@@ -15,7 +15,7 @@ func WriteJSON(w io.Writer, v any) error {
 	if err != nil {
 		return fmt.Errorf("encoding the JSON document: %w", err)
 	}
-	_, err = w.Write(escapeControls(text))
+	_, err = verbatim(w).Write(escapeControls(text))
 	return err
 }
 
@@ -25,7 +25,7 @@ func writeJSONLine(w io.Writer, v any) error {
 	if err != nil {
 		return fmt.Errorf("encoding a JSON line: %w", err)
 	}
-	_, err = w.Write(escapeControls(text))
+	_, err = verbatim(w).Write(escapeControls(text))
 	return err
 }
 
@@ -35,7 +35,7 @@ func WriteStored(s Stream, body []byte) error {
 	if s.Terminal {
 		body = escapeControls(body)
 	}
-	if _, err := s.Write(body); err != nil {
+	if _, err := s.Writer.Write(body); err != nil {
 		return err
 	}
 	if len(body) > 0 && body[len(body)-1] != '\n' && s.Terminal {

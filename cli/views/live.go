@@ -187,5 +187,5 @@ func (l *Live) draw(block []string, width int) {
 		b.WriteString("\r" + ansi.CursorUp(len(block)) + "\x1b[?7h")
 	}
 	b.WriteString("\x1b[?2026l")
-	_, _ = io.WriteString(l.to, b.String())
+	_, _ = io.WriteString(l.to.Writer, b.String())
 }

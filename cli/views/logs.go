@@ -29,7 +29,7 @@ func (s *Streams) Log(e LogEntry, asJSON bool) (err error) {
 	if asJSON {
 		err = writeJSONLine(s.Out, e)
 	} else {
-		_, err = io.WriteString(s.Out, logLines(s.Out.palette(), e.Time.UTC().Format(time.DateTime)+"Z", e.Source, e.Message))
+		_, err = io.WriteString(s.Out.Writer, logLines(s.Out.palette(), e.Time.UTC().Format(time.DateTime)+"Z", e.Source, e.Message))
 	}
 	if err == nil && s.outPipe != nil && s.outPipe.readerClosed.Load() {
 		return ErrPipeClosed

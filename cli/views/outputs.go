@@ -27,7 +27,7 @@ func (s *Streams) outputsOf(stack string, outputs map[string]any, indent string)
 		if v, ok := outputs[name].(string); ok {
 			text = Clean(v)
 		}
-		_, _ = fmt.Fprintf(s.Out, "%s%s = %s\n", indent, Clean(name), text)
+		_, _ = fmt.Fprintln(s.Out.Writer, labelledValue(indent+Clean(name)+" =", text, s.Out.Width()))
 	}
 	if hidden > 0 {
 		_, _ = fmt.Fprintln(s.Out, indent+s.Out.palette().dim("("+generatedOutputs(hidden)+")"))
@@ -48,6 +48,6 @@ func (s *Streams) OutputValue(v any) error {
 	if s.Out.Terminal {
 		text = CleanLines(text)
 	}
-	_, err := fmt.Fprintln(s.Out, text)
+	_, err := fmt.Fprintln(s.Out.Writer, text)
 	return err
 }

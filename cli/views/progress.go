@@ -402,9 +402,9 @@ func past(action string) string    { return conjugate(action, "ed") }
 
 func conjugate(action, ending string) string {
 	switch action {
-	case "create", "update", "replace", "delete":
+	case "create", "update", "replace", "delete", "change", "move":
 		return action[:len(action)-1] + ending
-	case "publish", "deploy", "destroy", "record":
+	case "publish", "deploy", "destroy", "record", "add", "import", "export", "revert", "accept":
 		return action + ending
 	case "forget":
 		if ending == "ed" {

@@ -41,7 +41,8 @@ func (s *Streams) AskText(ctx context.Context, question string) (string, error) 
 
 // ask prints a question and reads a line. bold is the length of the question's prefix that is printed in bold.
 func (s *Streams) ask(ctx context.Context, question string, bold int) (string, error) {
-	_, _ = fmt.Fprint(s.Err, s.Err.palette().bold(Clean(question[:bold]))+Clean(question[bold:])+" ")
+	prompt := s.Err.palette().bold(Clean(question[:bold])) + Clean(question[bold:])
+	_, _ = fmt.Fprint(s.Err.Writer, wrap(prompt, s.Err.Width()-len(" yes"), 2)+" ") // Leave room for the answer.
 	if s.log != nil && s.log.readerClosed.Load() {
 		return "", nil // Standard error is a closed pipe, so nobody saw the question.
 	}

@@ -98,7 +98,7 @@ func (s *Streams) steps(list []rehearsal.Step, withStack bool, among *addrs.Set)
 		}
 		rows = append(rows, []string{predicted(step.Start), predicted(step.Seconds), action, name, step.Type})
 	}
-	s.table([]string{"at", "takes", "action", "resource", "type"}, rows)
+	s.table([]string{"at", "takes", "action", "resource", "type"}, rows, "takes", "action", "resource")
 }
 
 // Rehearsed compares a deploy's actual duration with the rehearsal's estimate.

@@ -58,7 +58,7 @@ func (s *Streams) Rollouts(list []eventlog.Summary, asJSON bool) error {
 		at := cmp.Or(r.Failure, r.Approval, r.Service, r.Step, r.Stage, &rollout.Data{})
 		rows = append(rows, []string{r.ID, r.Flow, r.Caller, formatTime(r.StartedAt), statusOf(r), stepDisplayName(*at)})
 	}
-	s.table([]string{"rollout", "flow", "by", "started", "status", "at"}, rows)
+	s.table([]string{"rollout", "flow", "by", "started", "status", "at"}, rows, "started", "status")
 	for _, r := range list {
 		if r.RunWait != nil {
 			s.Notice("Rollout %s: %s", r.ID, r.RunWait.Sentence())
@@ -105,7 +105,7 @@ func (s *Streams) Versions(list []versions.Deployed, asJSON bool) error {
 		}
 		rows = append(rows, []string{d.Environment, d.Account, d.Region, d.Version, shortCommit(d.Commit), d.Status, since, previous, strings.Join(d.Stacks, ", ")})
 	}
-	s.table([]string{"environment", "account", "region", "version", "commit", "status", "since", "previous", "stacks"}, rows)
+	s.table([]string{"environment", "account", "region", "version", "commit", "status", "since", "previous", "stacks"}, rows, "version", "status")
 	var noted []string
 	for _, d := range list {
 		if len(d.Reverted) > 0 && !slices.Contains(noted, d.Environment) {

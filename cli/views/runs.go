@@ -275,7 +275,7 @@ func (s *Streams) operations(list []OperationDocument, withProperties bool) {
 		rows = append(rows, []string{"  " + string(o.Status), o.Action, name, took, o.Type, detail})
 	}
 	if len(rows) > 0 {
-		s.table([]string{"  status", "action", "resource", "took", "type", "detail"}, rows)
+		s.table([]string{"  status", "action", "resource", "took", "type", "detail"}, rows, "action", "resource")
 	}
 }
 

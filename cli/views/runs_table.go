@@ -2,11 +2,8 @@ package views
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"strings"
-
-	"github.com/charmbracelet/x/ansi"
 
 	"github.com/slipway-cdk/slipway/internal/core/audit"
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
@@ -20,20 +17,28 @@ import (
 // runRow has the cells of a run in a list. A cell is "" if the run has no value for it.
 type runRow struct{ run, command, stacks, region, requested, by, commit, took, state, changes string }
 
-// RunTable prints one line for each run. On a terminal that is too narrow for that, each run gets a second line.
+// RunTable prints a table of runs. It omits the columns for the region and the commit if they are empty.
 func (s *Streams) RunTable(list []RunEntry) {
 	if len(list) == 0 {
 		s.Notice("There are no runs.")
 		return
 	}
 	rows := runRows(list)
-	lines := wideRuns(rows)
-	if width := s.Out.Width(); width > 0 && slices.ContainsFunc(lines, func(line string) bool { return ansi.StringWidth(line) > width }) {
-		lines = narrowRuns(rows, width)
+	regions := slices.ContainsFunc(rows, func(r runRow) bool { return r.region != "" })
+	commits := slices.ContainsFunc(rows, func(r runRow) bool { return r.commit != "" })
+	cells := func(r runRow) []string {
+		cells := []string{r.run, r.command, r.stacks}
+		if regions {
+			cells = append(cells, cmp.Or(r.region, "-"))
+		}
+		cells = append(cells, r.requested, r.by)
+		if commits {
+			cells = append(cells, cmp.Or(r.commit, "-"))
+		}
+		return append(cells, cmp.Or(r.took, "-"), r.state, cmp.Or(r.changes, "-"))
 	}
-	for _, line := range lines {
-		_, _ = fmt.Fprintln(s.Out, line)
-	}
+	heading := runRow{"run", "command", "stacks", "region", "requested", "by", "commit", "took", "state", "changes"}
+	s.table(cells(heading), collections.Map(rows, cells), "command", "requested", "state")
 }
 
 func runRows(list []RunEntry) (rows []runRow) {
@@ -79,47 +84,4 @@ func changesOf(e RunEntry) string {
 		return strings.Join(parts, "; ")
 	}
 	return CountsLine(e.Counts)
-}
-
-// wideRuns lays out a table. It omits the columns for the region and the commit if they are empty.
-func wideRuns(rows []runRow) []string {
-	heading := runRow{"RUN", "COMMAND", "STACKS", "REGION", "REQUESTED", "BY", "COMMIT", "TOOK", "STATE", "CHANGES"}
-	regions := slices.ContainsFunc(rows, func(r runRow) bool { return r.region != "" })
-	commits := slices.ContainsFunc(rows, func(r runRow) bool { return r.commit != "" })
-	var table [][]string
-	for _, r := range append([]runRow{heading}, rows...) {
-		cells := []string{r.run, r.command, r.stacks}
-		if regions {
-			cells = append(cells, cmp.Or(r.region, "-"))
-		}
-		cells = append(cells, r.requested, r.by)
-		if commits {
-			cells = append(cells, cmp.Or(r.commit, "-"))
-		}
-		table = append(table, append(cells, cmp.Or(r.took, "-"), r.state, cmp.Or(r.changes, "-")))
-	}
-	return columns(table, 0)
-}
-
-// narrowRuns lays out the cells of a fixed width as a table, and the others as text below each row. It omits the duration.
-func narrowRuns(rows []runRow, width int) []string {
-	table := [][]string{{"RUN", "COMMAND", "REQUESTED", "STATE"}}
-	for _, r := range rows {
-		table = append(table, []string{r.run, r.command, r.requested, r.state})
-	}
-	lines := columns(table, width)
-	labelled := func(label, cell string) string {
-		if cell == "" || cell == "-" {
-			return ""
-		}
-		return label + cell
-	}
-	for i, r := range rows {
-		what := texts.JoinNonEmpty(": ", texts.JoinNonEmpty(" in ", r.stacks, r.region), r.changes)
-		who := texts.JoinNonEmpty(", ", labelled("by ", r.by), labelled("commit ", r.commit))
-		if text := texts.JoinNonEmpty("; ", what, who); text != "" {
-			lines[i+1] += "\n" + wrap("  "+text, width, 2)
-		}
-	}
-	return lines
 }

@@ -8,25 +8,11 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/feature/stacklist"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/internal/util/texts"
+	"github.com/slipway-cdk/slipway/pkg/construct"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
-
-// table prints rows in columns without a frame.
-func (s *Streams) table(header []string, rows [][]string) {
-	cells := make([][]string, len(rows)+1)
-	for _, name := range header {
-		cells[0] = append(cells[0], strings.ToUpper(name))
-	}
-	for i, row := range rows {
-		for _, cell := range row {
-			cells[i+1] = append(cells[i+1], strings.TrimRight(Clean(cell), " "))
-		}
-	}
-	for _, line := range columns(cells, s.Out.Width()) {
-		_, _ = fmt.Fprintln(s.Out, line)
-	}
-}
 
 // tableWithAccounts prints a table that has a "region" column. If the rows span several accounts, it inserts an "account" column before
 // the "region" column.
@@ -59,7 +45,7 @@ type StackEntry struct {
 // StackNames prints one display name per line.
 func (s *Streams) StackNames(list []StackEntry) {
 	for _, e := range list {
-		_, _ = fmt.Fprintln(s.Out, Clean(e.DisplayName))
+		_, _ = fmt.Fprintln(s.Out.Writer, Clean(e.DisplayName))
 	}
 }
 
@@ -104,7 +90,7 @@ func formatTime(t time.Time) string {
 }
 
 // RecordResource is one resource in the output of `slipway state show`.
-type RecordResource struct{ LogicalID, Type, PhysicalID, ProvisionedBy string }
+type RecordResource struct{ LogicalID, Type, PhysicalID, ProvisionedBy, ConstructPath string }
 
 // Record prints the resources and outputs in a stack's state. It omits the resources' property values, which only --json shows.
 func (s *Streams) Record(e StateEntry, resources []RecordResource, outputs map[string]any) {
@@ -113,18 +99,35 @@ func (s *Streams) Record(e StateEntry, resources []RecordResource, outputs map[s
 	if e.StatePrefix != "" {
 		_, _ = fmt.Fprintf(s.Out, "State prefix: %s\n", Clean(e.StatePrefix))
 	}
-	var rows [][]string
-	for _, r := range resources {
-		by := cmp.Or(r.ProvisionedBy, "sdk")
-		rows = append(rows, []string{r.LogicalID, r.Type, r.PhysicalID, by})
-	}
-	if len(rows) > 0 {
-		s.table([]string{"logical id", "type", "physical id", "by"}, rows)
+	if len(resources) > 0 {
+		s.recordTable(resources)
 	}
 	if len(outputs) > 0 {
 		_, _ = fmt.Fprintln(s.Out, "Outputs")
 		s.Outputs(outputs, "  ")
 	}
+}
+
+// recordTable prints the resources of a stack's state. On a terminal it names them as a plan does, and Verbose adds the logical IDs. In a
+// pipe the first column is the logical ID, by which scripts look up a resource.
+func (s *Streams) recordTable(resources []RecordResource) {
+	header := []string{"logical id", "type", "physical id", "by"}
+	rows := collections.Map(resources, func(r RecordResource) []string {
+		return []string{r.LogicalID, r.Type, r.PhysicalID, cmp.Or(r.ProvisionedBy, "sdk")}
+	})
+	if s.Out.Width() == 0 {
+		s.table(header, rows)
+		return
+	}
+	replaced := 1
+	if s.Verbose {
+		replaced = 0
+	}
+	for i, r := range resources {
+		rows[i] = slices.Replace(rows[i], 0, replaced, construct.Origin{ConstructPath: r.ConstructPath}.Label(r.LogicalID))
+	}
+	slices.SortStableFunc(rows, func(a, b []string) int { return cmp.Compare(a[0], b[0]) })
+	s.table(slices.Replace(header, 0, replaced, "construct"), rows, "type")
 }
 
 // SandboxEntry is one resource of the simulated AWS.
@@ -147,66 +150,6 @@ func (s *Streams) SandboxTable(list []SandboxEntry) {
 		rows = append(rows, []string{e.Type, e.Identifier, e.Region})
 	}
 	s.tableWithAccounts([]string{"type", "identifier", "region"}, rows, func(i int) string { return list[i].Account })
-}
-
-// EventEntry is an event in the JSON output of `slipway events`. The key logicalId is always present. Its value is empty if the event
-// concerns the whole run.
-type EventEntry struct {
-	runlog.Event
-	LogicalID string `json:"logicalId"`
-}
-
-// EventTable prints the events of one run.
-//
-// Deprecated: Use [Streams.EventTree].
-func (s *Streams) EventTable(list []runlog.Event) { s.EventTree("", list) }
-
-// EventTree prints one line for each event of a stack's run, including the events of its nested stacks.
-func (s *Streams) EventTree(stack string, list []runlog.Event) {
-	var rows [][]string
-	header := []string{"time", "event", "logical id", "action", "took", "type", "detail"}
-	paths := slices.ContainsFunc(list, func(e runlog.Event) bool { return e.ConstructPath != "" })
-	const pathColumn = 6
-	if paths {
-		header = slices.Insert(header, pathColumn, "construct")
-	}
-	for _, e := range list {
-		if e.Type == runlog.PlannedMore {
-			continue
-		}
-		detail := e.Message
-		switch {
-		case e.Error != nil:
-			detail = ErrorText(e.Error)
-		case e.Failure != nil && e.Failure.Summary != "":
-			detail = e.Failure.Summary
-		case e.Counts != nil:
-			detail = CountsLine(*e.Counts)
-		}
-		if e.Result != "" {
-			detail = strings.TrimSuffix(runlog.Ending(e.Result, e.Failure)+": "+detail, ": ")
-		}
-		took := ""
-		if e.DurationMs > 0 && e.DurationMs < neverStartedMillis {
-			took = Elapsed(time.Duration(e.DurationMs) * time.Millisecond)
-		}
-		row := []string{e.Time.UTC().Format("15:04:05.000"), string(e.Type), within(stack, e), e.Action, took, e.ResourceType, detail}
-		if paths {
-			row = slices.Insert(row, pathColumn, e.Label(""))
-		}
-		rows = append(rows, row)
-	}
-	s.table(header, rows)
-}
-
-// within returns an event's logical ID. For an event of a nested stack, it prepends that stack's path below the given stack. For example,
-// resource Queue in "App~Child" is "Child/Queue" within "App".
-func within(stack string, e runlog.Event) string {
-	way, nested := strings.CutPrefix(e.Stack, stack+"~")
-	if !nested {
-		return e.LogicalID
-	}
-	return strings.TrimSuffix(strings.ReplaceAll(way, "~", "/")+"/"+e.LogicalID, "/")
 }
 
 // RunHeading prints a heading with a run's ID, command, stack and result. It shows the stack's account if the header has one.

@@ -57,7 +57,7 @@ func (u *upload) sent(done, total int64) {
 	case text == u.drawn:
 	case u.streams.Live:
 		u.drawn = text
-		_, _ = fmt.Fprint(to, "\r"+fit(text, to.Width()-1)+"\x1b[K")
+		_, _ = fmt.Fprint(to.Writer, "\r"+fit(text, to.Width()-1)+"\x1b[K")
 	case total < uploadQuiet || u.streams.Quiet:
 	case first || u.now().Sub(u.logged) >= uploadEvery || done == total:
 		u.logged = u.now()
@@ -69,7 +69,7 @@ func (u *upload) end() {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	if u.drawn != "" {
-		_, _ = fmt.Fprint(u.streams.Err, "\r\x1b[K")
+		_, _ = fmt.Fprint(u.streams.Err.Writer, "\r\x1b[K")
 	}
 }
 

@@ -1,14 +1,16 @@
 // Package views renders all output of the slipway command: plans, progress, results, tables, JSON documents, diagnostics and prompts. It
 // makes none of the engine's decisions and knows no flags. A command passes it the data and chooses the format.
 //
-// Data goes to Streams.Out. Progress and problems go to Streams.Err. Colour and cursor movement are used only on a terminal, and a status
-// is always shown as a word too. The package removes control characters from all text that comes from a template, an app or a lock file
-// (see Clean), so callers don't have to.
+// Data goes to Streams.Out. Progress and problems go to Streams.Err. Both wrap their lines at the terminal's width (see Stream.Write).
+// Colour and cursor movement are used only on a terminal, and a status is always shown as a word too. The package removes control
+// characters from all text that comes from a template, an app or a lock file (see Clean), so callers don't have to.
 package views
 
 import (
+	"cmp"
 	"io"
 	"os"
+	"strconv"
 
 	"golang.org/x/term"
 
@@ -32,12 +34,15 @@ type Stream struct {
 	Color bool
 	// Size returns the terminal's columns and rows. It is called for every frame, so a resize needs no signal handler.
 	Size func() (width, height int)
+
+	// columns is the width that the user has set, or 0.
+	columns int
 }
 
-// Width returns the maximum line width, or 0 (no limit) if the stream is not a terminal.
+// Width returns the maximum line width. It is 0 (no limit) if the stream is not a terminal, unless the user has set a width.
 func (s Stream) Width() int {
 	if !s.Terminal {
-		return 0
+		return s.columns
 	}
 	w, _ := s.size()
 	return w
@@ -48,7 +53,10 @@ func (s Stream) size() (width, height int) {
 		width, height = s.Size()
 	}
 	if width <= 0 {
-		width = defaultWidth
+		width = cmp.Or(s.columns, defaultWidth)
+	}
+	if s.columns > 0 {
+		width = min(width, s.columns)
 	}
 	if height <= 0 {
 		height = defaultHeight
@@ -98,11 +106,12 @@ type Streams struct {
 }
 
 // NewStreams returns the Streams for this process, and reads its settings with getenv. NO_COLOR disables colours (https://no-color.org).
-// Setting CI or TERM=dumb disables redrawing in place.
+// Setting CI or TERM=dumb disables redrawing in place. SLIPWAY_COLUMNS limits the width of lines, also without a terminal.
 func NewStreams(in, out, errs *os.File, getenv func(string) string) *Streams {
 	dumb := getenv("TERM") == "dumb"
 	colourless := getenv("NO_COLOR") != ""
 	ci := isSet(getenv("CI"))
+	columns, _ := strconv.Atoi(getenv("SLIPWAY_COLUMNS")) // Anything but a positive number sets no limit.
 	stream := func(f *os.File) Stream {
 		fd := int(f.Fd())
 		terminal := term.IsTerminal(fd)
@@ -117,6 +126,7 @@ func NewStreams(in, out, errs *os.File, getenv func(string) string) *Streams {
 				}
 				return w, h
 			},
+			columns: max(columns, 0),
 		}
 	}
 	s := &Streams{Out: stream(out), Err: stream(errs), In: in, InTerminal: term.IsTerminal(int(in.Fd()))}
@@ -165,6 +175,3 @@ func (p palette) red(s string) string    { return p.paint("31", s) }
 func (p palette) green(s string) string  { return p.paint("32", s) }
 func (p palette) yellow(s string) string { return p.paint("33", s) }
 func (p palette) cyan(s string) string   { return p.paint("36", s) }
-
-// Help prints a command's help on Out, because requested help is the command's regular output.
-func (s *Streams) Help(text string) { _, _ = io.WriteString(s.Out, text) }

@@ -11,12 +11,16 @@ import (
 	"github.com/slipway-cdk/slipway/internal/util/texts"
 )
 
-// wrapWord matches a word and its leading spaces. A command in backticks counts as one word, and so does a duration such as "3 s".
-var wrapWord = regexp.MustCompile(" *(?:`[^`]*`|[0-9] s\\b|[^ ])+")
+// wrapWord matches a word and its leading spaces. A command in backticks counts as one word, and so do a duration such as "3 s" and
+// the possible answers to a question.
+var wrapWord = regexp.MustCompile(" *(?:`[^`]*`|[0-9] s\\b|\\[y/N\\] \\([^)]*\\)|[^ ])+")
+
+// copied matches the words that users copy: commands, URLs and ARNs.
+var copied = regexp.MustCompile("`|://|arn:")
 
 // wrap breaks a line between words into rows of the given width. A width of 0 means no limit. Every row after the first is indented by hang
-// columns. A word that is longer than a row is split, unless it is a command or a URL. Those are left for the terminal to wrap, so that the
-// user can still copy them in one piece.
+// columns. A word that is longer than a row is split, unless it is a command, a URL or an ARN. Those are left for the terminal to wrap, so
+// that the user can still copy them in one piece.
 func wrap(line string, width, hang int) string {
 	if width <= 0 || ansi.StringWidth(line) <= width {
 		return line
@@ -40,7 +44,7 @@ func wrap(line string, width, hang int) string {
 			b.WriteString(spaced[:column])
 		}
 		rows := []string{word}
-		if !strings.Contains(word, "`") && !strings.Contains(word, "://") {
+		if !copied.MatchString(word) {
 			rows = strings.Split(ansi.Hardwrap(word, width-hang, true), "\n")
 		}
 		b.WriteString(strings.Join(rows, next))
@@ -62,7 +66,7 @@ var painted = regexp.MustCompile(`\x1b\[[1-9]\d*m[^\x1b]*`)
 func (s Stream) printWrapped(text string, hang int) {
 	width := s.Width()
 	for line := range strings.SplitSeq(text, "\n") {
-		_, _ = fmt.Fprintln(s, wrap(line, width, len(line)-len(strings.TrimLeft(line, " "))+hang))
+		_, _ = fmt.Fprintln(s.Writer, fitLine(line, width, indentOf(line)+hang))
 	}
 }
 
@@ -137,7 +141,7 @@ func columnTail(line, rest string, start, width int, crowded bool) string {
 	switch {
 	case line == "":
 		return wrap(rest, width, tailIndent)
-	case crowded || room < minTailWidth || slices.ContainsFunc(strings.Fields(rest), func(w string) bool { return ansi.StringWidth(w) > room }):
+	case crowded || room < minTailWidth || hasWiderWord(rest, room):
 		return line + "\n" + wrap(pad("", tailIndent)+rest, width, tailIndent)
 	}
 	return pad(line, start) + strings.ReplaceAll(wrap(rest, room, 0), "\n", "\n"+pad("", start))

@@ -75,4 +75,5 @@ func (r *Reader) watch(command string) {
 	p.kill()
 	r.Output = p.output.String()
 	r.t.Logf("$ %s\n%s", command, r.Output)
+	r.checkWidth(command)
 }

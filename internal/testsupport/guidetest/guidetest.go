@@ -15,6 +15,9 @@
 //   - <!-- start: COMMAND # TEXT --> starts a command, and leaves it running once it has printed TEXT. <!-- kill: ANY TEXT --> kills it.
 //   - <!-- NAME: ARGUMENT --> calls one of the reader's Directives.
 //
+// Each command prints as for a terminal of 80 columns, and must not print a longer line (see TooWide). A page may show a wrapped line in
+// one piece. It may also show a table at its full width, and the command then runs a second time without the limit.
+//
 // The CDK takes seconds to start, so the app's assemblies are recorded in testdata.
 package guidetest
 
@@ -95,6 +98,8 @@ type Reader struct {
 	runIDs map[string]string
 	// unedited is the text of app.ts before the page's most recent diff block.
 	unedited string
+	// unlimited is true while commands run without a limit on the width of their lines.
+	unlimited bool
 	// background is the command that the most recent start directive has started.
 	background *process
 }
@@ -255,25 +260,34 @@ func (r *Reader) console(commands []string) {
 				}
 			}
 		}
+		typed := runID.ReplaceAllStringFunc(command, func(id string) string { return cmp.Or(r.runIDs[id], id) })
 		if strings.HasPrefix(command, "slipway watch ") {
 			r.watch(command)
 		} else if answers := answersIn(shown); len(answers) > 0 {
 			r.converse(command, answers, code)
 		} else {
-			r.expect(runID.ReplaceAllStringFunc(command, func(id string) string { return cmp.Or(r.runIDs[id], id) }), code)
+			r.expect(typed, code)
 		}
-		r.compare(command, shown)
+		missing := r.compare(shown)
+		if len(missing) > 0 && printsTable.MatchString(command) {
+			r.unlimited = true
+			r.expect(typed, code)
+			r.unlimited = false
+			missing = r.compare(shown)
+		}
+		if len(missing) > 0 {
+			r.t.Errorf("%s does not print:\n%s\n\nIt prints:\n%s", command, strings.Join(missing, "\n"), r.Output)
+		}
 	}
 }
 
-// compare checks that the latest command has printed every line of the output shown on the page.
-func (r *Reader) compare(command, shown string) {
+// compare returns those lines of the output shown on the page that the latest command has not printed.
+func (r *Reader) compare(shown string) (missing []string) {
 	if shown = strings.TrimSpace(shown); shown == "" {
-		return
+		return nil
 	}
 	lines := strings.Split(shown, "\n")
 	r.compared += len(lines)
-	var missing []string
 	for _, line := range lines {
 		printed, found := findLine(r.Output, line)
 		if !found {
@@ -282,9 +296,7 @@ func (r *Reader) compare(command, shown string) {
 			r.runIDs[id] = runID.FindString(printed)
 		}
 	}
-	if len(missing) > 0 {
-		r.t.Errorf("%s does not print:\n%s\n\nIt prints:\n%s", command, strings.Join(missing, "\n"), r.Output)
-	}
+	return missing
 }
 
 // Run runs a command that must succeed.
@@ -303,6 +315,9 @@ func (r *Reader) Try(command string) int {
 	r.unpackAssembly(strings.Join(contextFlag.FindAllString(withContext, -1), ""), recordedDir)
 	code := r.shell(command, copyAssembly(recordedDir))
 	r.t.Logf("$ %s\n%s", command, r.Output)
+	if !r.unlimited {
+		r.checkWidth(command)
+	}
 	return code
 }
 
@@ -315,6 +330,9 @@ func (r *Reader) command(ctx context.Context, command, app string) *exec.Cmd {
 		"AWS_EC2_METADATA_DISABLED=true", "HOME=" + r.Dir, "TMPDIR=" + r.bin, "PATH=" + r.bin + ":" + os.Getenv("PATH"),
 		"GOGC=" + os.Getenv("GOGC"),
 	})
+	if !r.unlimited {
+		cmd.Env = append(cmd.Env, "SLIPWAY_COLUMNS="+strconv.Itoa(Columns))
+	}
 	return cmd
 }
 
@@ -330,15 +348,19 @@ func (r *Reader) shell(command, app string) (code int) {
 	return cmd.ProcessState.ExitCode()
 }
 
-// findLine searches a command's output for an expected line from a manual page, and returns the matching line.
+// findLine searches a command's output for an expected line from a manual page, and returns the matching line. The output may have that
+// line wrapped into several rows.
 func findLine(output, line string) (string, bool) {
 	stable := func(s string) string {
-		return strings.Join(strings.Fields(volatile.ReplaceAllString(s, "#")), " ")
+		return strings.Join(strings.Fields(volatile.ReplaceAllString(s, "#")), "")
 	}
 	pattern := regexp.MustCompile("^" + strings.ReplaceAll(regexp.QuoteMeta(stable(line)), "…", ".*") + "$")
-	for have := range strings.SplitSeq(output, "\n") {
-		if pattern.MatchString(stable(have)) {
-			return have, true
+	rows := strings.Split(output, "\n")
+	for i := range rows {
+		for _, have := range unwrapped(rows[i:min(i+maxRows, len(rows))]) {
+			if pattern.MatchString(stable(have)) {
+				return have, true
+			}
 		}
 	}
 	return "", false

@@ -28,6 +28,39 @@ func TestALineIsComparedWithoutTimesAndGeneratedIDs(t *testing.T) {
 	}
 }
 
+func TestAWrappedLineIsFound(t *testing.T) {
+	split := "  " + strings.Repeat("x", Columns-9) + "-0123456789ab"
+	output := "04:05:06  created App/Queue\n          in 0.2 s\nDone.\nimport\n" + split[:Columns] + "\n  " + split[Columns:] + "\n"
+	for line, want := range map[string]bool{
+		"11:12:13  created App/Queue in 3.0 s":       true,
+		"11:12:13  created App/Queue in 3.0 s Done.": false,
+		"import … x-aaaaaaaaaaaa":                    true,
+	} {
+		if _, got := findLine(output, line); got != want {
+			t.Errorf("%q: found is %t, want %t", line, got, want)
+		}
+	}
+}
+
+func TestAReaderReportsALineThatCouldHaveBeenWrapped(t *testing.T) {
+	words := strings.Repeat("word ", 16) + "end"
+	for line, tooWide := range map[string]bool{
+		words:                            true,
+		words[:Columns]:                  false,
+		strings.Repeat("x", 100):         false,
+		"at " + strings.Repeat("x", 100): true,
+		"  slipway " + words:             false,
+		"  `slipway " + words + "`.":     false,
+		`  "key": "` + words + `",`:      false,
+	} {
+		log := &errorLog{TB: t}
+		NewReader(log, Sandbox, "echo").Run("echo " + quote(line))
+		if got := len(log.errors) > 0; got != tooWide {
+			t.Errorf("%q: reported is %t, want %t", line, got, tooWide)
+		}
+	}
+}
+
 // errorLog collects errors instead of failing the test.
 type errorLog struct {
 	testing.TB

@@ -30,6 +30,7 @@ func (r *Reader) converse(command string, answers []string, code int) {
 	var got int
 	r.Output, got = terminal.Converse(r.t, cmd, answers...)
 	r.t.Logf("$ %s\n%s", command, r.Output)
+	r.checkWidth(command)
 	if got != code {
 		r.t.Fatalf("%s: exit code %d, want %d:\n%s", command, got, code, r.Output)
 	}
