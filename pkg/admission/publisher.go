@@ -5,9 +5,9 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"sync"
 
 	"github.com/slipway-cdk/slipway/internal/core/assettrust"
+	"github.com/slipway-cdk/slipway/internal/util/lazy"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/asset"
 	"github.com/slipway-cdk/slipway/pkg/image"
@@ -41,7 +41,7 @@ func (p *Publisher) PublishUpload(ctx context.Context, req run.Request, a assemb
 	}
 	sent := images{source: from, tempDir: p.TempDir}
 	recording := recorder{publisher: p, caller: uploaderOf(req), seen: map[assettrust.Place]assettrust.Stored{}}
-	recording.source = sync.OnceValues(func() (string, error) {
+	recording.source = lazy.Shared(func() (string, error) {
 		admitted.Asset = a
 		digest, err := (&sourceDigests{admitter: p.Desk, req: req}).of(ctx, admitted)
 		if !errors.Is(err, errPacked) {

@@ -12,6 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/aws/awscall"
 	"github.com/slipway-cdk/slipway/internal/core/assettrust"
 	"github.com/slipway-cdk/slipway/internal/model/codes"
+	"github.com/slipway-cdk/slipway/internal/util/lazy"
 	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/asset"
@@ -89,12 +90,12 @@ type trial struct {
 func (p *Publisher) newTrial(ctx context.Context, req run.Request, when assettrust.Moment, caller Who) *trial {
 	t := &trial{
 		publisher: p, records: p.Desk.records(), req: req, when: when, caller: caller, senders: []string{caller.String(), uploaderOf(req)},
-		policy:  sync.OnceValues(func() (Policy, error) { return ReadPolicy(ctx, p.Desk.Engine.Objects) }),
+		policy:  lazy.Shared(func() (Policy, error) { return ReadPolicy(ctx, p.Desk.Engine.Objects) }),
 		sources: map[string]func() (string, error){}, omitted: map[string]bool{},
 	}
 	digests := &sourceDigests{admitter: p.Desk, req: req}
 	for _, a := range req.Assets {
-		t.sources[a.ID] = sync.OnceValues(func() (string, error) { return digests.of(ctx, a) })
+		t.sources[a.ID] = lazy.Shared(func() (string, error) { return digests.of(ctx, a) })
 		t.omitted[a.ID] = a.Omitted
 	}
 	return t
@@ -146,7 +147,7 @@ func (t *trial) judge(ctx context.Context, c assettrust.Case, use request.AssetU
 		d.place = placeOfImage(at)
 		d.inspect = func() (assettrust.Stored, error) { return t.publisher.inspectImage(there, at) }
 	}
-	read, _ := t.read.LoadOrStore(d.place, sync.OnceValues(func() (assettrust.Record, error) { return t.records.Read(ctx, d.place) }))
+	read, _ := t.read.LoadOrStore(d.place, lazy.Shared(func() (assettrust.Record, error) { return t.records.Read(ctx, d.place) }))
 	if d.record, err = read.(func() (assettrust.Record, error))(); err != nil {
 		return finding{}, err
 	}

@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"context"
 	"slices"
-	"sync"
 
 	"github.com/slipway-cdk/slipway/internal/core/assettrust"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
+	"github.com/slipway-cdk/slipway/internal/util/lazy"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
@@ -85,7 +85,7 @@ func (c *planning) checkPublishersAgain(ctx context.Context) (diag.Diagnostics, 
 
 // assetsInUse returns assettrust.Case.InUse for a stack. It reads the sidecar on the first call.
 func (planner Planner) assetsInUse(ctx context.Context, s request.Stack) func(name string) (bool, error) {
-	listed := sync.OnceValues(func() (map[string]bool, error) {
+	listed := lazy.Shared(func() (map[string]bool, error) {
 		sidecar, _, err := planner.States.Of(s.State()).LoadSidecar(ctx)
 		if state.IsNotFound(err) {
 			return nil, nil
@@ -109,7 +109,7 @@ func (planner Planner) assetsInUse(ctx context.Context, s request.Stack) func(na
 
 // assetsMovedIn returns assettrust.Case.MovedFrom for a stack. It reads the sidecar on the first call.
 func (planner Planner) assetsMovedIn(ctx context.Context, s request.Stack) func(name string) (*runlog.StackRef, error) {
-	sidecarOnce := sync.OnceValues(func() (*state.Sidecar, error) {
+	sidecarOnce := lazy.Shared(func() (*state.Sidecar, error) {
 		sidecar, _, err := planner.States.Of(s.State()).LoadSidecar(ctx)
 		if state.IsNotFound(err) {
 			return &state.Sidecar{}, nil
