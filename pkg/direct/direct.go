@@ -81,7 +81,8 @@ type Options struct {
 	// VerifyLater lets Open return before STS has confirmed the account, if the account ID is known from the credentials or a cache. The
 	// Ready method and every access to the state bucket then wait for the STS call, and return an error if that call fails.
 	VerifyLater bool
-	// ReadOnly keeps every write to the state bucket in memory, and creates no key. The Plane then only computes transient plans.
+	// ReadOnly keeps the writes to the state bucket in memory, and creates no key. The Plane then only computes transient plans.
+	// It only tries to upload a template that has macros and is too large for a request to CloudFormation.
 	ReadOnly bool
 	// WrapProvider, when set, decorates every provider. Tests inject faults with it.
 	WrapProvider func(provider.Provider) provider.Provider

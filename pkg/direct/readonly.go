@@ -58,7 +58,7 @@ type readOnlyMacros struct {
 
 // Start implements run.Macros.
 func (m *readOnlyMacros) Start(ctx context.Context, req macro.Request, h macro.Handle) (macro.Progress, error) {
-	// A template that is too large for the request can't be uploaded, but may fit without its indentation.
+	// A template that is too large for the request may fit without its indentation, and then needs no upload.
 	var compact bytes.Buffer
 	if len(req.Body) > macro.MaxInline && json.Compact(&compact, req.Body) == nil {
 		req.Body = compact.Bytes()
@@ -95,7 +95,8 @@ func uncheckedIfDenied(err error) error {
 	return diag.Diagnostics{d}
 }
 
-// storedTemplates provides the URLs of only those templates that an earlier command has stored.
+// storedTemplates provides the URLs of the templates that are too large for a request to expand their macros. It uploads such a template
+// if the role may do so, as a deploy would. That is the only write of a read-only Plane.
 type storedTemplates struct {
 	templates
 	bucket objectstore.Store
@@ -104,15 +105,34 @@ type storedTemplates struct {
 // URL implements macro.Templates.
 func (t storedTemplates) URL(ctx context.Context, key string) (string, error) {
 	_, err := t.bucket.Get(ctx, key) // A denied Head has no error code.
+	if errors.Is(err, objectstore.ErrNotFound) {
+		err = t.upload(ctx, key)
+	}
 	switch {
-	case errors.Is(err, objectstore.ErrNotFound) || awscall.Denied(err):
+	case awscall.Denied(err):
 		return "", diag.Diagnostics{{
 			Severity: diag.Error, Code: codes.NotChecked, Summary: "its template has macros, and is too large to expand without an upload",
 			Detail: fmt.Sprintf("CloudFormation reads a template of more than %d bytes only from a bucket", macro.MaxInline),
-			Next:   "Run `slipway deploy --dry-run` with a role that may write to the state bucket.",
+			Next:   "Allow the role s3:GetObject and s3:PutObject on " + layout.Template.Prefix() + "* in the state bucket.",
 		}}
 	case err != nil:
-		return "", fmt.Errorf("looking for %s: %w", key, err)
+		return "", fmt.Errorf("storing %s: %w", key, err)
 	}
 	return t.templates.URL(ctx, key)
+}
+
+// upload copies a template from memory to the bucket. Its key is its digest, so an existing object has the same content.
+func (t storedTemplates) upload(ctx context.Context, key string) error {
+	if err := t.plane.writeBehind.Flush(ctx); err != nil {
+		return err
+	}
+	template, err := t.plane.bucket.Get(ctx, key)
+	if err != nil {
+		return err
+	}
+	_, err = t.bucket.Put(ctx, key, template.Body, objectstore.Condition{IfNoneMatch: true})
+	if errors.Is(err, objectstore.ErrPrecondition) {
+		return nil
+	}
+	return err
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/core/plancheck"
 	"github.com/slipway-cdk/slipway/internal/core/planrisk"
 	"github.com/slipway-cdk/slipway/internal/model/codes"
+	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeaws"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/emulators/faultproxy"
@@ -38,24 +39,44 @@ func (c comparison) counts() string { return plancheck.Count(c.views).String() }
 
 // diffReadOnly plans stacks on a read-only Plane, whose requests to the given services are denied. It fails the test if the Plane sends a
 // write to the state bucket, reads the files of a run or changes anything else.
-func (l *laptop) diffReadOnly(stacks []*assembly.Stack, denied ...string) (c comparison) {
+func (l *laptop) diffReadOnly(stacks []*assembly.Stack, denied ...string) comparison {
 	l.Helper()
 	reader := l.colleague()
-	reader.readOnly = true
 	reader.fault = func(_ int, r *http.Request) answer {
-		signedFor := func(service string) bool { return strings.Contains(r.Header.Get("Authorization"), "/"+service+"/") }
 		ofRun := strings.Contains(r.URL.Path, "/slipway/runs/") || strings.Contains(r.URL.Path, "/slipway/log/")
-		if signedFor("s3") && (ofRun || (r.Method != http.MethodGet && r.Method != http.MethodHead)) {
+		if writesToS3(r) || (ofRun && signedFor(r, "s3")) {
 			l.Errorf("the diff sends %s %s", r.Method, r.URL.Path)
 		}
-		if !slices.ContainsFunc(denied, signedFor) {
+		if !slices.ContainsFunc(denied, func(service string) bool { return signedFor(r, service) }) {
 			return nil
 		}
 		return deny
 	}
 	before, err := l.cloud.Snapshot()
 	l.must(err)
-	l.must(reader.command(func(p plane.Plane) error {
+	reader.parameters = l.parameters
+	c := reader.compare(stacks)
+	after, err := l.cloud.Snapshot()
+	l.must(err)
+	if !bytes.Equal(before, after) {
+		l.Error("the diff has changed the account")
+	}
+	return c
+}
+
+func signedFor(r *http.Request, service string) bool {
+	return strings.Contains(r.Header.Get("Authorization"), "/"+service+"/")
+}
+
+func writesToS3(r *http.Request) bool {
+	return signedFor(r, "s3") && r.Method != http.MethodGet && r.Method != http.MethodHead
+}
+
+// compare plans stacks on a read-only Plane.
+func (l *laptop) compare(stacks []*assembly.Stack) (c comparison) {
+	l.Helper()
+	l.readOnly = true
+	l.must(l.command(func(p plane.Plane) error {
 		runID, err := p.Submit(l.Context(), &assembly.Assembly{}, stacks, run.Submission{
 			Command: runlog.CommandPlan, Of: runlog.CommandDeploy, Options: run.Options{Lenient: true}, Parameters: l.parameters, Transient: true, ReadOnly: true,
 		})
@@ -76,11 +97,6 @@ func (l *laptop) diffReadOnly(stacks []*assembly.Stack, denied ...string) (c com
 		c.views, err = p.PlanViews(l.Context(), runID)
 		return err
 	}))
-	after, err := l.cloud.Snapshot()
-	l.must(err)
-	if !bytes.Equal(before, after) {
-		l.Error("the diff has changed the account")
-	}
 	return c
 }
 
@@ -141,13 +157,11 @@ func TestAReadOnlyPlaneComparesSecretsOnlyWithTheKey(t *testing.T) {
 
 func TestAReadOnlyPlaneSaysWhichLookupsAndMacrosAreDenied(t *testing.T) {
 	const transform = `"Transform": "Macro",`
-	large := `"Metadata": {"Text": "` + strings.Repeat("x", 60_000) + `"},`
 	const notCompared = "1 stack not compared, 0 unchanged"
 	onLaptop(t, []string{"A a 1"}, func(l *laptop) {
 		for _, c := range []struct{ tag, rest, denied, counts, unchecked string }{
 			{`"2"`, transform, "", "1 to update, 0 unchanged", ""},
 			{`"2"`, transform + strings.Repeat(" ", 60_000), "", "1 to update, 0 unchanged", ""},
-			{`"1"`, transform + large, "", notCompared, "too large to expand without an upload"},
 			{`"1"`, transform, "cloudformation", notCompared, "the role may not run its macros"},
 			{`{"Ref": "P"}`, `"Parameters": {"P": {"Type": "AWS::SSM::Parameter::Value<String>", "Default": "/p"}},`, "ssm", notCompared, "SSM parameter /p"},
 			{`{"Fn::Select": [0, {"Fn::GetAZs": ""}]}`, "", "ec2", notCompared, "availability zones"},
@@ -159,6 +173,28 @@ func TestAReadOnlyPlaneSaysWhichLookupsAndMacrosAreDenied(t *testing.T) {
 				l.Errorf("a diff that warns of %q counts as safe", c.unchecked)
 			}
 		}
+	})
+}
+
+func TestAReadOnlyPlaneUploadsOnlyALargeTemplateWithMacros(t *testing.T) {
+	large := withStream(`"a"`, `"2"`, `"Transform": "Macro", "Metadata": {"Text": "`+strings.Repeat("x", 60_000)+`"},`)
+	onLaptop(t, []string{"A a 1"}, func(l *laptop) {
+		diff := func(mayUpload bool) comparison {
+			reader := l.colleague()
+			reader.fault = func(_ int, r *http.Request) answer {
+				switch {
+				case !writesToS3(r):
+				case !strings.Contains(r.URL.Path, layout.Template.Prefix()):
+					l.Errorf("the diff sends %s %s", r.Method, r.URL.Path)
+				case !mayUpload:
+					return deny
+				}
+				return nil
+			}
+			return reader.compare(large)
+		}
+		l.wantDiff(diff(false), "1 stack not compared, 0 unchanged", "too large to expand without an upload")
+		l.wantDiff(diff(true), "1 to update, 0 unchanged", "")
 	})
 }
 

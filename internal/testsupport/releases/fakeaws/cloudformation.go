@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"html"
 	"net/http"
+	"net/url"
 	"strings"
 )
 
@@ -19,6 +20,16 @@ type Stack struct {
 // StackID returns the ID of the CloudFormation stack with the given name.
 func StackID(name string) string {
 	return "arn:aws:cloudformation:" + Region + ":" + Account + ":stack/" + name + "/00000000-0000-4000-8000-000000000000"
+}
+
+// templateOf returns the template of a request, which is either in the request or in the bucket of a path-style URL.
+func (c *Contents) templateOf(r *http.Request) []byte {
+	at, err := url.Parse(r.FormValue("TemplateURL"))
+	if err != nil || at.Path == "" {
+		return []byte(r.FormValue("TemplateBody"))
+	}
+	bucket, key, _ := strings.Cut(strings.TrimPrefix(at.Path, "/"), "/")
+	return c.Buckets[bucket][key].Body()
 }
 
 // cloudFormation serves the operations that Slipway needs to run macros, to export a stack, and to migrate a stack whose resources are all
@@ -38,7 +49,7 @@ func (c *Contents) cloudFormation(w http.ResponseWriter, r *http.Request) {
 		queryResult(w, action, "")
 	case action == "CreateChangeSet":
 		var template map[string]json.RawMessage
-		if err := json.Unmarshal([]byte(r.FormValue("TemplateBody")), &template); err != nil {
+		if err := json.Unmarshal(c.templateOf(r), &template); err != nil {
 			queryError(w, "ValidationError", "the template is not JSON")
 			return
 		}
