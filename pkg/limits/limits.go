@@ -1,5 +1,5 @@
 // Package limits defines the size limits for user input. Each limit is higher than real apps need, and is checked before the work that
-// it bounds. docs/reference/limits.md lists them.
+// it bounds. docs/reference/limits.md lists those that users may reach.
 package limits
 
 const (

@@ -12,7 +12,7 @@ import (
 )
 
 // KeptWhenRemoved reports whether a property keeps its value in AWS when it is removed from the template. The `value` argument is the
-// property's value before the removal. docs/reference/resource-types.md lists these properties with their sources.
+// property's value before the removal. conformance/testdata/evidence.md lists these properties with their sources.
 func KeptWhenRemoved(typeName, property string, value any) bool {
 	if typeName == "AWS::EFS::FileSystem" && value == "provisioned" {
 		return false // This value is not kept: CloudFormation switches the file system's throughput mode from provisioned to bursting.

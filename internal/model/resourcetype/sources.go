@@ -31,7 +31,7 @@ func (k SourceKind) String() string {
 }
 
 // Source is a piece of evidence for how a resource type behaves, such as a page of AWS's documentation or a test that ran on AWS.
-// docs/reference/resource-types.md is generated from these values.
+// pkg/provider/conformance/testdata/evidence.md is generated from these values.
 type Source struct {
 	Kind SourceKind
 	// Name describes the behavior for which this Source is evidence, such as "a delete leaves the role". In the field Removal.Source, Name

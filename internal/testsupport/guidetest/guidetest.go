@@ -54,6 +54,7 @@ var SandboxPages = []string{
 	"docs/troubleshooting.md", "docs/drift-and-state.md", "docs/pipelines.md", "docs/accounts.md",
 	"docs/control-plane/access.md", "docs/reference/assets-and-secrets.md", "docs/reference/flows.md",
 	"docs/reference/commands.md", "docs/reference/limits.md", "docs/reference/plan-policies.md", "docs/reference/templates.md",
+	"docs/reference/moves.md", "docs/reference/resource-types.md",
 }
 
 // AWSPages lists the manual pages that have steps which must run against an AWS emulator.

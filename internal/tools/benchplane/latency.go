@@ -3,7 +3,7 @@ package main
 import "time"
 
 // These are the latencies that the benchmark simulates for AWS requests. They were chosen before the control plane was tuned, and they may
-// be raised but never lowered. docs/maintainers/performance.md repeats them for readers. A figure without a source is an assumption.
+// be raised but never lowered. A figure without a source is an assumption.
 const (
 	// callerLatency is the round-trip time between the command line and the region. `make bench-peer` uses the same value, and
 	// https://github.com/sirupsen/napkin-math lists this value for a transatlantic round trip.

@@ -15,7 +15,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider/services"
 )
 
-// TestThePageOfResourceTypes checks that docs/reference/resource-types.md and docs/maintainers/provider-laws.md are current.
+// TestThePageOfResourceTypes checks that docs/reference/resource-types.md, testdata/evidence.md and docs/maintainers/provider-laws.md
+// are current.
 func TestThePageOfResourceTypes(t *testing.T) {
 	cases, err := Cases()
 	if err != nil {
@@ -24,8 +25,11 @@ func TestThePageOfResourceTypes(t *testing.T) {
 	var b strings.Builder
 	coverage := services.Coverage()
 	writeTypes(&b, coverage)
-	writeRemovals(&b)
 	golden.Check(t, "../../../docs/reference/resource-types.md", b.String())
+	b.Reset()
+	writeEvidence(&b, coverage)
+	writeRemovals(&b)
+	golden.Check(t, "testdata/evidence.md", b.String())
 	b.Reset()
 	if err := writeLaws(&b, coverage, cases); err != nil {
 		t.Fatal(err)
@@ -55,7 +59,63 @@ func link(text, url string) string {
 	return "[" + text + "](" + url + ")"
 }
 
+// writeTypes writes the page for users. The guides' test runs its examples.
 func writeTypes(b *strings.Builder, coverage []direct.Coverage) {
+	prose(b, fmt.Sprintf(`# Resource types
+
+Slipway provisions these %d resource types through their services' own APIs, with SDK providers. Every other type goes
+[through Cloud Control](templates.md#resource-types), which runs CloudFormation's own handler. So does a resource with a property that its SDK provider lacks.
+
+<!-- written by SLIPWAY_TEST_UPDATE=1 go test ./pkg/provider/conformance -->
+
+| Service | Types |
+|---|---|
+`, len(coverage)))
+	byService := map[string][]string{}
+	for _, c := range coverage {
+		at := strings.LastIndex(c.Type, "::")
+		service := c.Type[:at]
+		byService[service] = append(byService[service], c.Type[at+len("::"):])
+	}
+	for _, service := range slices.Sorted(maps.Keys(byService)) {
+		row(b, service, strings.Join(byService[service], ", "))
+	}
+	prose(b, `
+## Removed settings
+
+This queue has a timeout of 60 seconds. Save it as ´queue.yaml´:
+
+´´´yaml
+Resources:
+  Jobs:
+    Type: AWS::SQS::Queue
+    Properties:
+      DelaySeconds: 5
+      VisibilityTimeout: 60
+´´´
+
+<!-- test: slipway deploy jobs --app queue.yaml --yes --local && grep -v Visibility queue.yaml > edited && mv edited queue.yaml -->
+
+Deploy it, and then remove the last line. The plan says which value the queue will have:
+
+´´´console
+$ slipway diff jobs --app queue.yaml --local
+Warning: Jobs resets VisibilityTimeout to 30
+  why:   such a setting is reset when it is removed from the template
+  where: jobs/Jobs Properties.VisibilityTimeout
+  next:  To keep a setting, leave it in the template.
+Stack jobs (123456789012, us-east-1)
+  ~  update   Jobs  AWS::SQS::Queue
+       VisibilityTimeout: 60 → (removed)
+´´´
+
+If you remove a grant, rule, tag, variable, list entry, text or reference from a template, the update removes it from the resource. Other
+settings always have a value. Slipway resets such a setting where it knows AWS's default. Otherwise it keeps the current value, and the plan says so.
+To change a setting that is kept, state the value that you want.
+`)
+}
+
+func writeEvidence(b *strings.Builder, coverage []direct.Coverage) {
 	strongest := map[resourcetype.SourceKind]int{}
 	var rows strings.Builder
 	for _, c := range coverage {
@@ -75,12 +135,10 @@ func writeTypes(b *strings.Builder, coverage []direct.Coverage) {
 		strongest[best]++
 		row(&rows, c.Type, route, cmp.Or(strings.Join(links, "; "), resourcetype.Documentation.String()))
 	}
-	prose(b, fmt.Sprintf(`# Resource types
+	prose(b, fmt.Sprintf(`# Evidence for the SDK providers
 
-Slipway provisions %d resource types through their services' own APIs, with SDK providers. Every other type goes
-[through Cloud Control](templates.md#resource-types), which runs CloudFormation's own handler. This page lists the types with an SDK
-provider, and says what happens to [removed settings](#removed-settings). The maintainers' pages have the
-[laws](../maintainers/provider-laws.md) that every provider obeys.
+This report lists the sources of the %d SDK providers, and what they do with [removed settings](#removed-settings).
+Every provider also obeys [the laws](../../../../docs/maintainers/provider-laws.md).
 
 <!-- written by SLIPWAY_TEST_UPDATE=1 go test ./pkg/provider/conformance -->
 
@@ -88,7 +146,7 @@ provider, and says what happens to [removed settings](#removed-settings). The ma
 
 No SDK provider has run on AWS. The evidence of a type says what was compared with an outside source, and links to that source. That is often
 a single error code, and says nothing about the rest of the provider. The permissions of each type's handler are also
-[compared with the provider's calls](../../pkg/schema/permissions/handlers_test.go).
+[compared with the provider's calls](../../../schema/permissions/handlers_test.go).
 
 | Evidence | Meaning | Types with nothing stronger |
 |---|---|---|
@@ -97,7 +155,7 @@ a single error code, and says nothing about the rest of the provider. The permis
 | a peer's measurement | What another tool has measured on AWS, or what a user has reported. | %d |
 | documentation only | AWS's API reference and the type's schema. | %d |
 
-"SDK provider only" means that Cloud Control does not support the type. A [separate list](../../pkg/provider/conformance/testdata/coverage.md)
+"SDK provider only" means that Cloud Control does not support the type. A [separate list](coverage.md)
 names the properties that send a resource to Cloud Control.
 
 | Type | Route | Evidence |
@@ -110,15 +168,8 @@ func writeRemovals(b *strings.Builder) {
 	prose(b, `
 ## Removed settings
 
-If you remove a grant, rule, tag, variable, list entry, text or reference from a template, the update removes it from the resource. Other
-settings always have a value. Slipway resets such a setting only where a source gives the value, and keeps it otherwise. The plan says which:
-
-´´´
-Orders resets VisibilityTimeout to 30
-Database keeps its current DeletionProtection, MultiAZ
-´´´
-
-To change a setting that is kept, state the value that you want. An automatic rollback restores the value from before the failed update.
+Slipway resets a [removed setting](../../../../docs/reference/resource-types.md#removed-settings) only where a source gives the value, and keeps it otherwise.
+An automatic rollback restores the value from before the failed update.
 Fields inside a property that stays in the template are listed only where the table names them; ´*´ is each entry of a list or map.
 A removed entry of a load balancer's attributes counts as a removed setting. A file system's ´ThroughputMode´ is reset
 if it was ´provisioned´, and kept otherwise. A route of an HTTP or WebSocket API keeps its authorizer with its ´AuthorizationType´.

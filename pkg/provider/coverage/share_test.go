@@ -52,8 +52,8 @@ func TestMostOfTheCorpusUsesSDKProviders(t *testing.T) {
 	}
 	share := fmt.Sprintf("%.1f %%", 100*float64(own)/float64(all))
 	t.Logf("%d of %d, %s; the others: %v", own, all, share, others)
-	if manual, err := os.ReadFile("../../../docs/reference/templates.md"); err != nil || !strings.Contains(string(manual), share) {
-		t.Errorf("docs/reference/templates.md does not say %s (%v)", share, err)
+	if manual, err := os.ReadFile("../../../docs/maintainers/testing.md"); err != nil || !strings.Contains(string(manual), share) {
+		t.Errorf("docs/maintainers/testing.md does not say %s (%v)", share, err)
 	}
 	if own*100 < all*95 {
 		t.Error("that is less than 95 %")
