@@ -68,6 +68,7 @@ func TestASuggestedCommandIsAboutTheSameAppAndStacks(t *testing.T) {
 		{"deploy web -c a=1", "refactor", " --context=a=1"},
 		{"plan web --app out", "deploy --plan plan.json", ""},
 		{"destroy web", "deploy", ""},
+		{"deploy web --no-lookups", "synth --lookups", ""},
 		{"deploy web --app out", "runs list", ""},
 	} {
 		cmd, rest, err := newRoot(commandTree(func(string) string { return "" })).Find(strings.Fields(c.given))

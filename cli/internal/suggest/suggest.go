@@ -147,7 +147,7 @@ func (r Request) Complete(root *cobra.Command, message string) string {
 }
 
 // completeCommand adds the stack arguments and flags of the user's original command to line, which is a command that Slipway suggests. It
-// skips those that the suggested command does not accept or already has.
+// skips those that the suggested command does not accept, already has, or reverses.
 func (r Request) completeCommand(root *cobra.Command, line string) string {
 	target, rest, err := root.Find(strings.Fields(line)[1:])
 	// A saved plan already specifies its app.
@@ -164,7 +164,7 @@ func (r Request) completeCommand(root *cobra.Command, line string) string {
 			// The suggested command has no --preview flag, so pass the preview's name as CDK context. Otherwise the app would synthesize
 			// its permanent stacks instead of the preview's temporary ones.
 			words = append(words, "--context="+stackgroup.ContextKey+"="+value)
-		case target.Flag(name) != nil && !hasFlag(rest, name):
+		case target.Flag(name) != nil && !hasFlag(rest, name) && !hasFlag(rest, strings.TrimPrefix(name, "no-")):
 			words = append(words, flag)
 		}
 	}
