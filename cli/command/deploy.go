@@ -29,8 +29,8 @@ func newDeploy(inv *invocation) *cobra.Command {
 use "slipway diff". To deploy whenever a file changes, use "slipway watch".
 
 STACK is a stack name, a construct path ("Prod/Web") or a glob over either ("Prod/*"). The stacks that it depends on
-are deployed too. An app with a single stack needs no name. "!Name" excludes a stack. --all and "*" leave out
-the Stages of pipelines, and "**" includes them.`,
+are deployed too. An app with a single stack needs no name. "!Name" excludes a stack. Unlike in cdk, --all and
+"*" include the stacks of Stages. They leave out only the Stages of pipelines, and "**" includes those too.`,
 		Example: `  # Deploy the only stack of the app
   slipway deploy --local
 
