@@ -262,6 +262,39 @@ func TestTheManualQuotesCurrentMessages(t *testing.T) {
 	}
 }
 
+func TestThePageForScriptsNamesCodesAndFlagsThatExist(t *testing.T) {
+	page, err := os.ReadFile("../../docs/scripts.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	literals := map[string]bool{}
+	for _, dir := range []string{".", "../internal", "../../pkg", "../../internal"} {
+		eachText(t, dir, func(_, text string) { literals[strings.Trim(text, `"`)] = true })
+	}
+	_, section, _ := strings.Cut(string(page), "## Diagnostic codes")
+	section, _, _ = strings.Cut(section, "\n## ")
+	codes := regexp.MustCompile("`([a-z]+(?:_[a-z]+)+)`").FindAllStringSubmatch(section, -1)
+	if len(codes) < 10 {
+		t.Errorf("only %d codes were found", len(codes))
+	}
+	for _, code := range codes {
+		if !literals[code[1]] {
+			t.Errorf("no diagnostic has the code %s", code[1])
+		}
+	}
+	flags := map[string]bool{}
+	visitCommands(newRoot(commandTree(func(string) string { return "" })), func(cmd *cobra.Command) {
+		for _, set := range []*pflag.FlagSet{cmd.LocalFlags(), cmd.InheritedFlags()} {
+			set.VisitAll(func(f *pflag.Flag) { flags["--"+f.Name] = true })
+		}
+	})
+	for _, flag := range regexp.MustCompile(`--[a-z][a-z-]+`).FindAllString(string(page), -1) {
+		if !flags[flag] {
+			t.Errorf("no command has the flag %s", flag)
+		}
+	}
+}
+
 // eachText visits the string literals in the source files, excluding tests.
 func eachText(t *testing.T, dir string, visit func(where, text string)) {
 	t.Helper()

@@ -28,9 +28,14 @@ const (
 
 var contextFlag = regexp.MustCompile(` -c \S+`)
 
+// contextOf returns the flags with which a command sets the app's context.
+func contextOf(command string) string {
+	return strings.Join(contextFlag.FindAllString(strings.ReplaceAll(command, " --preview ", " -c slipway:preview="), -1), "")
+}
+
 // copyAssembly returns an app command that copies an unpacked assembly instead of synthesizing one.
 func copyAssembly(dir string) string {
-	return `mkdir -p "$CDK_OUTDIR" && cp ` + dir + `/* "$CDK_OUTDIR"`
+	return `mkdir -p "$CDK_OUTDIR" && cp -R ` + dir + `/* "$CDK_OUTDIR"`
 }
 
 // unpackAssembly extracts a cloud assembly from the test data into a directory beside the app. It picks the assembly that was synthesized
@@ -77,12 +82,21 @@ func (r *Reader) recordAssembly(contextFlags string) *txtar.Archive {
 	if err != nil {
 		r.t.Fatal(err)
 	}
+	portable := strings.NewReplacer(r.Dir, dirMark, modules, dirMark+"/node_modules")
 	for _, path := range paths {
 		var compact bytes.Buffer
-		if err := json.Compact(&compact, []byte(strings.ReplaceAll(read(r.t, path), r.Dir, dirMark))); err != nil {
+		if err := json.Compact(&compact, []byte(portable.Replace(read(r.t, path)))); err != nil {
 			r.t.Fatal(err)
 		}
 		archive.Files = append(archive.Files, txtar.File{Name: filepath.Base(path), Data: compact.Bytes()})
+	}
+	// A placeholder stands for the code of each of the CDK's handlers, which the sandbox does not run.
+	assets, err := filepath.Glob(filepath.Join(r.Dir, "real", "asset.*"))
+	if err != nil {
+		r.t.Fatal(err)
+	}
+	for _, path := range assets {
+		archive.Files = append(archive.Files, txtar.File{Name: filepath.Base(path) + "/index.js", Data: []byte("// placeholder\n")})
 	}
 	return archive
 }

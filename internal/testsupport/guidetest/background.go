@@ -64,10 +64,10 @@ func (r *Reader) startDirective(argument string) {
 func (r *Reader) watch(command string) {
 	// Both assemblies are unpacked first, and the app's source chooses between them. The edit is then the only change that the watch sees.
 	edited := r.file("app.ts")
-	r.unpackAssembly("", "edited")
+	r.unpackAssembly(contextOf(command), "edited")
 	r.Save("edited.ts", edited)
 	r.Save("app.ts", r.unedited)
-	r.unpackAssembly("", recordedDir)
+	r.unpackAssembly(contextOf(command), recordedDir)
 	p := r.start(command, "if cmp -s app.ts edited.ts; then "+copyAssembly("edited")+"; else "+copyAssembly(recordedDir)+"; fi")
 	r.await(p, watchIdle)
 	r.Save("app.ts", edited)

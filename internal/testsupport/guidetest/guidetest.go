@@ -52,6 +52,7 @@ const (
 var SandboxPages = []string{
 	"README.md", "docs/getting-started.md", "docs/coming-from-cdk.md", "docs/everyday-work.md", "docs/keeping-data-safe.md",
 	"docs/troubleshooting.md", "docs/drift-and-state.md", "docs/pipelines.md", "docs/accounts.md",
+	"docs/containers.md", "docs/developer-stacks.md", "docs/scripts.md",
 	"docs/control-plane/access.md", "docs/reference/assets-and-secrets.md", "docs/reference/flows.md",
 	"docs/reference/commands.md", "docs/reference/limits.md", "docs/reference/plan-policies.md", "docs/reference/templates.md",
 	"docs/reference/moves.md", "docs/reference/resource-types.md",
@@ -59,7 +60,7 @@ var SandboxPages = []string{
 
 // AWSPages lists the manual pages that have steps which must run against an AWS emulator.
 var AWSPages = []string{
-	"docs/getting-started.md", "docs/from-cloudformation.md", "docs/accounts.md",
+	"docs/getting-started.md", "docs/from-cloudformation.md", "docs/accounts.md", "docs/removing.md", "docs/reference/emulators.md",
 	"docs/control-plane/installing.md", "docs/control-plane/access.md", "docs/control-plane/operating.md",
 }
 
@@ -229,11 +230,11 @@ func (r *Reader) Follow(page string) {
 	}
 }
 
-// edit applies a diff from a manual page to app.ts. The diff replaces one line or a part of it, removes one line, or appends one line.
+// edit applies a diff from a manual page to app.ts. The diff replaces one line or a part of it, removes one line, or appends lines.
 func (r *Reader) edit(diff string) {
 	r.unedited = r.file("app.ts")
 	if added, ok := strings.CutPrefix(diff, "+"); ok {
-		r.Save("app.ts", r.unedited+added)
+		r.Save("app.ts", r.unedited+strings.ReplaceAll(added, "\n+", "\n"))
 		return
 	}
 	before, after, replaces := strings.Cut(strings.TrimPrefix(strings.TrimSpace(diff), "-"), "\n+")
@@ -312,8 +313,7 @@ func (r *Reader) expect(command string, code int) {
 // Try runs a command and returns its exit code. If the command needs a cloud assembly, it gets one from the test data instead of running
 // the CDK app.
 func (r *Reader) Try(command string) int {
-	withContext := strings.ReplaceAll(command, " --preview ", " -c slipway:preview=")
-	r.unpackAssembly(strings.Join(contextFlag.FindAllString(withContext, -1), ""), recordedDir)
+	r.unpackAssembly(contextOf(command), recordedDir)
 	code := r.shell(command, copyAssembly(recordedDir))
 	r.t.Logf("$ %s\n%s", command, r.Output)
 	if !r.unlimited {

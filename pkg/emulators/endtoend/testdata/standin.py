@@ -42,12 +42,35 @@ def compare(stack):
         sys.exit(f"CloudFormation has another template for {stack}: {json.dumps(deployed)}")
 
 
+def remove_bucket(url: str, force: bool) -> None:
+    s3, bucket = client("s3"), url.removeprefix("s3://")
+    for entry in s3.list_objects_v2(Bucket=bucket).get("Contents", []) if force else []:
+        s3.delete_object(Bucket=bucket, Key=entry["Key"])
+    s3.delete_bucket(Bucket=bucket)
+
+
+def list_versions(bucket: str, query: str) -> None:
+    import jmespath
+
+    print(json.dumps(jmespath.search(query, client("s3").list_object_versions(Bucket=bucket))))
+
+
 match sys.argv[1:]:
     case ["aws", "iam", "create-policy", "--policy-name", name, "--policy-document", document]:
         client("iam").create_policy(PolicyName=name, PolicyDocument=Path(document.removeprefix("file://")).read_text())
     case ["aws", "s3", "cp", source, url] if url.startswith("s3://"):
         bucket, key = url.removeprefix("s3://").split("/", 1)
         client("s3").put_object(Bucket=bucket, Key=key, Body=Path(source).read_bytes())
+    case ["aws", "s3", "rb", "--force", url]:
+        remove_bucket(url, force=True)
+    case ["aws", "s3", "rb", url]:
+        remove_bucket(url, force=False)
+    case ["aws", "s3api", "list-object-versions", "--bucket", bucket, "--no-paginate", "--output", "json", "--query", query]:
+        list_versions(bucket, query)
+    case ["aws", "s3api", "delete-objects", "--bucket", bucket, "--delete", document]:
+        client("s3").delete_objects(Bucket=bucket, Delete=json.loads(Path(document.removeprefix("file://")).read_text()))
+    case ["aws", "ecr", "delete-repository", "--force", "--repository-name", name]:
+        client("ecr").delete_repository(repositoryName=name, force=True)
     case ["cdk", "bootstrap"]:
         bootstrap()
     case ["cdk", "synth"]:
