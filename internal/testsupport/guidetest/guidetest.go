@@ -10,6 +10,7 @@
 //   - An sh block is run on AWS as one script, which must succeed. A shell block is not run, because it installs something.
 //   - A diff block edits app.ts. If "slipway watch" follows it, the edit is made while the watch is running.
 //   - A block after a line that ends in "as `NAME`:" is saved under that name.
+//   - <!-- from: PAGE NAME --> saves the block that another page saves as NAME, for a page that refers to that file.
 //   - <!-- test: COMMAND --> runs a command against the sandbox, for a step that the page describes only in prose. <!-- aws: COMMAND -->
 //     does the same against AWS.
 //   - <!-- start: COMMAND # TEXT --> starts a command, and leaves it running once it has printed TEXT. <!-- kill: ANY TEXT --> kills it.
@@ -56,6 +57,7 @@ var SandboxPages = []string{
 	"docs/control-plane/access.md", "docs/reference/assets-and-secrets.md", "docs/reference/flows.md",
 	"docs/reference/commands.md", "docs/reference/limits.md", "docs/reference/plan-policies.md", "docs/reference/templates.md",
 	"docs/reference/moves.md", "docs/reference/resource-types.md",
+	"docs/reference/admission.md", "docs/reference/permissions.md",
 }
 
 // AWSPages lists the manual pages that have steps which must run against an AWS emulator.
@@ -201,6 +203,8 @@ func (r *Reader) Follow(page string) {
 			if (s.directive == "aws") == (r.target == AWS) {
 				r.Run(s.argument)
 			}
+		case s.directive == "from":
+			r.fromDirective(s.argument)
 		case s.directive == "start":
 			r.startDirective(s.argument)
 		case s.directive == "kill":
@@ -228,6 +232,17 @@ func (r *Reader) Follow(page string) {
 	if r.compared == 0 {
 		r.t.Error("no output of the page was compared")
 	}
+}
+
+// fromDirective implements <!-- from: PAGE NAME -->.
+func (r *Reader) fromDirective(argument string) {
+	page, name, _ := strings.Cut(argument, " ")
+	list := steps(Page(r.t, page))
+	i := slices.IndexFunc(list, func(s step) bool { return s.saveAs == name })
+	if name == "" || i < 0 {
+		r.t.Fatalf("%s saves no block as %q", page, name)
+	}
+	r.Save(name, list[i].body)
 }
 
 // edit applies a diff from a manual page to app.ts. The diff replaces one line or a part of it, removes one line, or appends lines.

@@ -6,16 +6,11 @@ import (
 	"testing"
 )
 
-// Other tests check the example files. A reader copies them from the manual, so the copies must not differ.
-func TestTheManualShowsThePipelineExamplesUnchanged(t *testing.T) {
-	for example, page := range map[string]string{
-		"examples/pipelines/direct/github.yml":         "docs/pipelines.md",
-		"examples/pipelines/direct/github-preview.yml": "docs/reference/pipeline-files.md",
-		"examples/pipelines/direct/role.yaml":          "docs/reference/pipeline-files.md",
-	} {
-		block := "\n```yaml\n" + read(t, filepath.Join(root, example)) + "```\n"
-		if !strings.Contains(read(t, filepath.Join(root, page)), block) {
-			t.Errorf("%s has no yaml block that equals %s: copy the file into the page", page, example)
-		}
+// Other tests check the example file. A reader copies it from the manual, so the copy must not differ.
+func TestTheManualShowsTheDeployWorkflowUnchanged(t *testing.T) {
+	const example, page = "examples/pipelines/direct/github.yml", "docs/pipelines.md"
+	block := "\n```yaml\n" + read(t, filepath.Join(root, example)) + "```\n"
+	if !strings.Contains(read(t, filepath.Join(root, page)), block) {
+		t.Errorf("%s has no yaml block that equals %s: copy the file into the page", page, example)
 	}
 }
