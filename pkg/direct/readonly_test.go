@@ -15,6 +15,8 @@ import (
 	"strings"
 	"testing"
 
+	gocmp "github.com/google/go-cmp/cmp"
+
 	"github.com/slipway-cdk/slipway/internal/core/plancheck"
 	"github.com/slipway-cdk/slipway/internal/core/planrisk"
 	"github.com/slipway-cdk/slipway/internal/model/codes"
@@ -59,7 +61,7 @@ func (l *laptop) diffReadOnly(stacks []*assembly.Stack, denied ...string) compar
 	after, err := l.cloud.Snapshot()
 	l.must(err)
 	if !bytes.Equal(before, after) {
-		l.Error("the diff has changed the account")
+		l.Errorf("the diff has changed the account (-before +after):\n%s", gocmp.Diff(string(before), string(after)))
 	}
 	return c
 }
