@@ -388,9 +388,13 @@ func (s *writer) FlushAll(ctx context.Context) error {
 	return s.wait(ctx, func(w *write) bool { return !w.trails() })
 }
 
-// Wait waits until all pending writes are stored.
+// Wait waits until all pending writes are stored, including those that the functions of Do make meanwhile.
 func (s *writer) Wait(ctx context.Context) error {
-	return s.wait(ctx, func(*write) bool { return true })
+	all := func(*write) bool { return true }
+	if err := s.wait(ctx, all); err != nil {
+		return err
+	}
+	return s.wait(ctx, all)
 }
 
 func (s *writer) wait(ctx context.Context, which func(*write) bool) error {

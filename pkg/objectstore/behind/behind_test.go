@@ -304,3 +304,22 @@ func TestAnIndependentRunBlocksNoOtherWrites(t *testing.T) {
 		}
 	})
 }
+
+func TestWaitIncludesTheWritesOfABackgroundFunction(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		d := &slowStore{latency: always(time.Second)}
+		s := d.store()
+		s.Do(func() {
+			time.Sleep(time.Second)
+			if _, err := s.Put(t.Context(), "r/note", nil, objectstore.Condition{}); err != nil {
+				t.Error(err)
+			}
+		})
+		if err := s.Wait(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := d.Objects.Get(t.Context(), "r/note"); err != nil {
+			t.Errorf("the note is not stored after Wait: %v", err)
+		}
+	})
+}
