@@ -251,11 +251,15 @@ func (c *change) approve(ctx context.Context, p planned) error {
 		c.streams.Stateful(c.streams.Err, views.RisksOf(p.views))
 	}
 	if !c.streams.InTerminal {
+		reason := "is not empty"
+		if level := c.flags.cdkCompat.RequireApproval; slices.Contains([]string{approveBroadening, approveDestructive, approveStateful}, level) {
+			reason = "reaches the level " + level
+		}
 		d := diag.Diagnostic{
 			Severity: diag.Error,
 			Code:     "approval_needed",
 			Summary:  "approval is needed, but Slipway can't prompt for it",
-			Detail:   fmt.Sprintf("standard input is not a terminal, and the plan is not empty: %s", counts),
+			Detail:   fmt.Sprintf("standard input is not a terminal, and the plan %s: %s", reason, counts),
 			Next:     "Review the plan above, then repeat the command with --yes.",
 		}
 		if !c.flags.JSON {
