@@ -69,7 +69,8 @@ match sys.argv[1:]:
         list_versions(bucket, query)
     case ["aws", "s3api", "delete-objects", "--bucket", bucket, "--delete", document]:
         client("s3").delete_objects(Bucket=bucket, Delete=json.loads(Path(document.removeprefix("file://")).read_text()))
-    case ["aws", "ecr", "delete-repository", "--force", "--repository-name", name]:
+    case ["aws", "ecr", "delete-repository", "--region", region, "--force", "--repository-name", name]:
+        os.environ["AWS_DEFAULT_REGION"] = region
         client("ecr").delete_repository(repositoryName=name, force=True)
     case ["cdk", "bootstrap"]:
         bootstrap()
