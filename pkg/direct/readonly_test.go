@@ -90,9 +90,10 @@ func (l *laptop) compare(stacks []*assembly.Stack) (c comparison) {
 			return err
 		}
 		for _, d := range h.Diagnostics {
-			if d.Code == codes.NotChecked {
+			switch d.Code {
+			case codes.NotChecked:
 				c.unchecked += d.Summary + "\n"
-			} else if d.Code == "macro_stack_left" {
+			case "macro_stack_left":
 				l.Errorf("the diff warns: %v", d)
 			}
 		}

@@ -318,7 +318,7 @@ func TestWaitIncludesTheWritesOfABackgroundFunction(t *testing.T) {
 		if err := s.Wait(t.Context()); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := d.Objects.Get(t.Context(), "r/note"); err != nil {
+		if _, err := d.Get(t.Context(), "r/note"); err != nil {
 			t.Errorf("the note is not stored after Wait: %v", err)
 		}
 	})
