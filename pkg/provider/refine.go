@@ -105,6 +105,7 @@ var refinements = []refinement{
 			"The bucket you tried to delete is not empty", // S3, through Cloud Control
 			// EventBridge returns this error for a bus with rules, and for a short time after the last rule is deleted.
 			"EventBus can't be deleted since it has rules",
+			"Rule can't be deleted since it has targets", // The same holds for a rule and its targets.
 		},
 	},
 	{

@@ -79,6 +79,7 @@ func TestErrorsThatBlockADelete(t *testing.T) {
 	}{
 		"a bucket that is not empty, through Cloud Control": {KindFailed, "GeneralServiceException", `The bucket you tried to delete is not empty (Service: S3, Status Code: 409, Request ID: X)`, KindDependencyViolation},
 		"an event bus with rules":                           {KindInvalid, "ValidationException", `EventBus can't be deleted since it has rules.`, KindDependencyViolation},
+		"a rule with targets":                               {KindInvalid, "ValidationException", `Rule can't be deleted since it has targets.`, KindDependencyViolation},
 		"a log group with delete protection":                {KindInvalid, "InvalidParameterException", `LogGroup has delete protection enabled. Disable delete protection before attempting to delete the resource.`, KindProtected},
 	} {
 		if got := Refine(c.kind, c.code, c.message); got != c.want {

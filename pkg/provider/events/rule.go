@@ -172,7 +172,7 @@ func deleteRule(ctx context.Context, c *call) error {
 	}
 	bus, name := ruleName(c)
 	_, err := c.Client.DeleteRule(ctx, &eventbridge.DeleteRuleInput{EventBusName: bus, Name: name})
-	if !errorKinds.IsKind(err, provider.KindInvalid) {
+	if !errorKinds.IsKind(err, provider.KindInvalid) && !errorKinds.IsKind(err, provider.KindDependencyViolation) {
 		return err
 	}
 	left, listErr := listTargets(ctx, c)
