@@ -3,7 +3,9 @@ package run_test
 import (
 	"context"
 	"errors"
+	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/run"
@@ -130,6 +132,34 @@ func TestAStackCountsAsTheExecutionRoleOfItsAccountAndRegion(t *testing.T) {
 		w.succeeded(h)
 		if got := w.record("App").Outputs["Id"]; got != "shared" {
 			w.Errorf("the output is read as %v", got)
+		}
+	}
+}
+
+// lateRoles is an STS that denies its first requests, as it does for a new role.
+type lateRoles struct{ denials atomic.Int32 }
+
+func (r *lateRoles) AssumeRole(context.Context, string, string, string) (string, error) {
+	if r.denials.Add(-1) >= 0 {
+		return "access is denied", nil
+	}
+	return "", nil
+}
+
+func TestOnlyANewRoleOfAReferenceIsAssumedAgain(t *testing.T) {
+	for _, age := range []time.Duration{0, time.Hour} {
+		w := newWorld(t, age)
+		roles := &lateRoles{}
+		roles.denials.Store(3)
+		w.engine.Lookups.Roles = roles
+		role := object{"Type": "AWS::IAM::Role", "Properties": object{"RoleName": "reader", "AssumeRolePolicyDocument": object{"Statement": []any{}}}}
+		w.succeeded(w.deployStack("Data", object{"Resources": object{"Role": role}, "Outputs": object{"Id": object{"Value": "shared"}}}))
+		w.clk.Advance(age)
+		h := w.deploy(passingOn(outputOf("Data", "RoleArn", "arn:aws:iam::"+account+":role/"+w.record("Data").Resources["Role"].PhysicalID)))
+		if age == 0 {
+			w.succeeded(h)
+		} else {
+			w.failed(h, says("can't be read"))
 		}
 	}
 }

@@ -98,7 +98,7 @@ func (e *Engine) exports() resolver.ExportGuard {
 func (e *Engine) planner() planner.Planner {
 	return planner.Planner{
 		Clock: e.Clock, Objects: e.Objects, States: e.states(), Runs: e.runs(), Providers: e.providers(), Roles: e.Roles,
-		Facts:      resolver.Gatherer{Objects: e.Objects, States: e.states(), Account: e.Facts, Lookups: e.lookups(), Sealing: e.secrets()},
+		Facts:      resolver.Gatherer{Objects: e.Objects, States: e.states(), Account: e.Facts, Lookups: e.lookups(), Sealing: e.secrets(), Clock: e.Clock},
 		Identities: workingstate.IdentityFinder{States: e.states(), StateFormat: e.StateFormat, NewInstance: e.NewInstance},
 		Live:       e.liveReader(), Journal: e.journal(), Macros: e.macros(), Exports: e.exports(),
 		Sealing: e.secrets(), RecoverFirst: e.recoverBeforeRollback, Closed: e.Closed, Judge: e.Judge, Targets: e.AssetTargets,

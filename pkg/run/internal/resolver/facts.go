@@ -13,6 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/model/restore"
 	"github.com/slipway-cdk/slipway/internal/model/stackstate"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
+	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
@@ -37,6 +38,7 @@ type Gatherer struct {
 	Account Account
 	Lookups Lookups
 	Sealing secrets.Vault
+	Clock   clock.Clock
 	// Sources are the stacks from which a refactor may move resources into the stack. It takes over their zones.
 	Sources []*workingstate.State
 	// ReadOnlyRole is true in a diff whose role may lack permissions that the deploy has. A denied lookup then has the code codes.NotChecked.

@@ -168,7 +168,7 @@ func (r references) currentOutput(ctx context.Context, o intrinsic.StackOutput, 
 		return nil, err
 	}
 	if absent || !r.trustedBy(rec, o.RoleARN) {
-		if err := r.assume(ctx, o); err != nil {
+		if err := r.assume(ctx, o, rec); err != nil {
 			return r.keepOutput(ctx, o, err)
 		}
 	}

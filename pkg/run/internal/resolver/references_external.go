@@ -5,11 +5,13 @@ import (
 	"context"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/slipway-cdk/slipway/internal/model/cdktrust"
 	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/internal/model/physical"
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
+	"github.com/slipway-cdk/slipway/internal/util/backoff"
 	"github.com/slipway-cdk/slipway/internal/util/lazy"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
@@ -125,23 +127,43 @@ func (r references) accountOf(o intrinsic.StackOutput) (string, error) {
 // stack. STS can't decide that, because Slipway never acts as that role. Only the account and region for which the stack was admitted count.
 // The role in the manifest does not, because the caller writes the manifest.
 func (r references) trustedBy(producer *state.Record, role string) bool {
-	for _, entry := range producer.Resources {
-		if role != "" && entry.PhysicalID == physical.Last(role) && resourcetype.Of(entry.ResourceType).Access.IsRole {
-			known := !slices.Contains(entry.UnsettledProperties, cdktrust.Property)
-			return known && cdktrust.Trusts(entry.Properties[cdktrust.Property], r.stack.Account, r.stack.Region)
-		}
-	}
-	return false
+	entry := roleIn(producer, role)
+	return entry != nil && !slices.Contains(entry.UnsettledProperties, cdktrust.Property) &&
+		cdktrust.Trusts(entry.Properties[cdktrust.Property], r.stack.Account, r.stack.Region)
 }
 
+// roleIn returns the entry of a role in the state of a stack, or nil. The state may be nil.
+func roleIn(stack *state.Record, role string) *state.Resource {
+	if stack == nil || role == "" {
+		return nil
+	}
+	for _, entry := range stack.Resources {
+		if entry.PhysicalID == physical.Last(role) && resourcetype.Of(entry.ResourceType).Access.IsRole {
+			return entry
+		}
+	}
+	return nil
+}
+
+// rolePropagation is how long STS may deny a role after its stack has created it or changed its trust policy.
+const rolePropagation = 30 * time.Second
+
+// whileRolePropagates has the pauses between the attempts to assume such a role. They add up to rolePropagation.
+var whileRolePropagates = backoff.Policy{First: time.Second, Max: 8 * time.Second, Attempts: 7}
+
 // assume checks that the stack may assume the role that a reference names. The state bucket may hold the other account's state, and
-// the role is what permits the stack to read it.
-func (r references) assume(ctx context.Context, o intrinsic.StackOutput) error {
+// the role is what permits the stack to read it. If the producer has the role and has just been deployed, a denial is retried.
+func (r references) assume(ctx context.Context, o intrinsic.StackOutput, producer *state.Record) error {
 	if o.RoleARN == "" || r.Lookups.Roles == nil {
 		return nil
 	}
-	denied, err := r.Lookups.Roles.AssumeRole(ctx, r.stack.Account, o.RoleARN, o.Region)
-	if err != nil || denied == "" {
+	var denied string
+	var err error
+	interrupted := whileRolePropagates.Poll(ctx, r.Clock, func() bool {
+		denied, err = r.Lookups.Roles.AssumeRole(ctx, r.stack.Account, o.RoleARN, o.Region)
+		return denied == "" || roleIn(producer, o.RoleARN) == nil || r.Clock.Now().Sub(time.UnixMilli(producer.LastModified)) >= rolePropagation
+	})
+	if err := cmp.Or(err, interrupted); err != nil || denied == "" {
 		return err
 	}
 	code := "output_unreadable"
