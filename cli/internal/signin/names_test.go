@@ -9,6 +9,7 @@ import (
 	"os/user"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -41,7 +42,13 @@ func fakeSTS(w http.ResponseWriter, r *http.Request) {
 // inProfile loads the profile "work" of a configuration as a new command does.
 func inProfile(t *testing.T, text string) aws.CredentialsProvider {
 	t.Helper()
-	server := httptest.NewServer(http.HandlerFunc(fakeSTS))
+	return inProfileAt(t, fakeSTS, text)
+}
+
+// inProfileAt is inProfile with another STS.
+func inProfileAt(t *testing.T, service http.HandlerFunc, text string) aws.CredentialsProvider {
+	t.Helper()
+	server := httptest.NewServer(service)
 	t.Cleanup(server.Close)
 	dir := testfiles.Dir(t, map[string]string{"config": "[profile work]\n" + text})
 	t.Setenv("AWS_CONFIG_FILE", filepath.Join(dir, "config"))
@@ -151,6 +158,28 @@ func TestShortCredentialsOfAProcessAreRenewedForTheFirstURL(t *testing.T) {
 	for range 3 {
 		if c, err := credentials.Retrieve(awscall.Presigning(t.Context())); err != nil || c.AccessKeyID != "fresh" || calls() != 2 {
 			t.Fatalf("a URL is signed with %q after %d calls of the process (%v), want the fresh credentials after 2", c.AccessKeyID, calls(), err)
+		}
+	}
+}
+
+func TestARenewalAssumesEveryRoleOfAChainAgain(t *testing.T) {
+	var assumed atomic.Int32
+	s := inProfileAt(t, func(w http.ResponseWriter, r *http.Request) {
+		if strings.HasSuffix(r.FormValue("RoleArn"), "/inner") {
+			assumed.Add(1)
+		}
+		fakeSTS(w, r)
+	}, `role_arn = arn:aws:iam::111122223333:role/outer
+source_profile = inner
+[profile inner]
+role_arn = arn:aws:iam::111122223333:role/inner
+source_profile = keys
+[profile keys]
+aws_access_key_id = ann
+aws_secret_access_key = s`).(*session)
+	for want := int32(1); want <= 2; want++ {
+		if _, err := s.renew(t.Context()); err != nil || assumed.Load() != want {
+			t.Errorf("after %d renewals, the inner role was assumed %d times: %v", want, assumed.Load(), err)
 		}
 	}
 }

@@ -95,6 +95,7 @@ func (l *loader) role(o *stscreds.AssumeRoleOptions) {
 		return
 	}
 	client = l.withEndpoint(client)
+	source, cached := client.Options().Credentials.(*aws.CredentialsCache)
 	var named *namedRole
 	if o.RoleSessionName == "" {
 		named = newNamedRole(client)
@@ -110,6 +111,22 @@ func (l *loader) role(o *stscreds.AssumeRoleOptions) {
 		named.next = o.Client
 		o.Client = named
 	}
+	if cached && !source.IsCredentialsProvider((*ec2rolecreds.Provider)(nil)) && l.loginProvider(source) == nil {
+		o.Client = chainedRole{next: o.Client, source: source}
+	}
+}
+
+// chainedRole makes every renewal of a role renew its source profile too. The STS client would otherwise keep the source's credentials
+// until the time at which they were due to expire, even if AWS rejects them earlier.
+type chainedRole struct {
+	next   stscreds.AssumeRoleAPIClient
+	source *aws.CredentialsCache
+}
+
+// AssumeRole implements stscreds.AssumeRoleAPIClient.
+func (r chainedRole) AssumeRole(ctx context.Context, in *sts.AssumeRoleInput, opts ...func(*sts.Options)) (*sts.AssumeRoleOutput, error) {
+	defer r.source.Invalidate()
+	return r.next.AssumeRole(ctx, in, opts...)
 }
 
 func (l *loader) webIdentity(o *stscreds.WebIdentityRoleOptions) {
