@@ -150,6 +150,7 @@ var generatedPatterns = []struct {
 	{regexp.MustCompile(`\bA(ROA|NPA)[A-Z0-9]{12,}\b`), "{random}"},       // the ID of a role or a managed policy
 	{regexp.MustCompile(`-[A-Za-z0-9]{6}$`), "-{random}"},                 // the suffix of a secret's ARN
 	{regexp.MustCompile(`\b[a-z0-9]{20,}\b`), "{random}"},                 // the generated part of a URL
+	{regexp.MustCompile(`\b[A-Za-z0-9]{26}$`), "{random}"},                // the ID of a user pool client, which may have no digit
 	{regexp.MustCompile(`\bus-east-1[a-f]\b|\x00.\x00[a-f]\b`), "{zone}"}, // the Availability Zone assigned to a subnet
 	{regexp.MustCompile(`\buse1-az[1-6]\b`), "{zone id}"},
 	{regexp.MustCompile(`\b[A-Za-z]*[0-9][A-Za-z0-9]{5,}\b|\b[A-Za-z0-9]{5,}[0-9][A-Za-z0-9]*\b`), "{random}"},

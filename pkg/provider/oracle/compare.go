@@ -105,8 +105,10 @@ var (
 	digest = regexp.MustCompile(`^[A-Za-z0-9+/]{43}=$`)
 	// random matches any value of 32 hex digits, which is the form of Slipway's tokens. It also matches the random parts of the host names,
 	// IDs and ARNs of load balancers, databases, distributions and Auto Scaling groups.
-	random    = regexp.MustCompile(`\b[a-z0-9]{8,14}(\.us-east-1\.(?:docdb|elb|rds)\.|\.cloudfront\.net)|\b[0-9A-F]{20}$|[0-9a-f-]{36}(:autoScalingGroupName)|^[0-9a-f]{32}$`)
-	timestamp = regexp.MustCompile(`\b20\d\d-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?(Z|\+\d\d:?\d\d)?`)
+	random = regexp.MustCompile(`\b[a-z0-9]{8,14}(\.us-east-1\.(?:docdb|elb|rds)\.|\.cloudfront\.net)|\b[0-9A-F]{20}$|[0-9a-f-]{36}(:autoScalingGroupName)|^[0-9a-f]{32}$`)
+	// secretSuffix matches the random end of a secret's ARN, after the secret's name has become a placeholder.
+	secretSuffix = regexp.MustCompile(`(:secret:<\w+>)-[A-Za-z0-9]{6}\b`)
+	timestamp    = regexp.MustCompile(`\b20\d\d-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?(Z|\+\d\d:?\d\d)?`)
 )
 
 // Add records the generated names and IDs of a resource. It skips values that appear in the template, whose text is the `given` argument.
@@ -186,7 +188,7 @@ func (s Stack) normalized() Stack {
 	clean := func(v any) any {
 		return mapped(a.Plain(v), func(s string) string {
 			s = host.ReplaceAllString(emulatorURL.ReplaceAllString(s, "https://<emulator>/"), "https://<id>.$1.")
-			s = random.ReplaceAllString(s, "<id>$1$2")
+			s = secretSuffix.ReplaceAllString(random.ReplaceAllString(s, "<id>$1$2"), "$1")
 			return digest.ReplaceAllString(timestamp.ReplaceAllString(s, "<time>"), "<digest>")
 		})
 	}
