@@ -71,9 +71,7 @@ func Find(ctx context.Context, objects objectstore.Store, log runlog.Store, now 
 // startsOfLockHolders returns when the runs began that hold a stack's lock. They include the runs of another mode or control plane that
 // shares the bucket, which has a run log of its own.
 func startsOfLockHolders(ctx context.Context, objects objectstore.Store) ([]time.Time, error) {
-	infos, err := storecall.List(ctx, objects, "", storecall.Bounds{Delimiter: layout.HistoryDelimiter, Folders: []string{
-		layout.RunFolder.Prefix(), layout.LogPrefix, layout.Template.Prefix(), layout.Audit.Prefix(), layout.AuditOfRead.Prefix(),
-	}})
+	infos, err := storecall.List(ctx, objects, "", storecall.Bounds{Delimiter: layout.HistoryDelimiter, Folders: layout.HistoryFolders()})
 	if err != nil {
 		return nil, fmt.Errorf("listing the locks: %w", err)
 	}

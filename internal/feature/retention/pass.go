@@ -89,9 +89,7 @@ func (p *Pass) Continue(ctx context.Context, objects objectstore.Store, log runl
 // stacks that are stored under a non-default key prefix. They never refer to a control plane's runs, and the control plane's cleanup
 // function (the janitor) has no permission to read them.
 func (c *Collection) scanStacks(ctx context.Context) error {
-	bounds := storecall.Bounds{Delimiter: layout.HistoryDelimiter, Folders: []string{
-		layout.RunFolder.Prefix(), layout.LogPrefix, layout.Template.Prefix(), layout.Audit.Prefix(), layout.AuditOfRead.Prefix(),
-	}}
+	bounds := storecall.Bounds{Delimiter: layout.HistoryDelimiter, Folders: layout.HistoryFolders()}
 	for _, prefix := range []string{layout.DefaultPrefix + "/", layout.SlipwayPrefix} {
 		infos, err := storecall.List(ctx, c.objects, prefix, bounds)
 		if err != nil {

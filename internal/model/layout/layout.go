@@ -165,3 +165,8 @@ func (b Bucket) ExpiringPrefixes() []string {
 	slices.Sort(prefixes)
 	return prefixes
 }
+
+// HistoryFolders returns the folders that grow with every run. A listing of the stacks' files skips them.
+func HistoryFolders() []string {
+	return []string{RunFolder.Prefix(), LogPrefix, Template.Prefix(), Audit.Prefix(), AuditOfRead.Prefix()}
+}
