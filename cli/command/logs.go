@@ -80,7 +80,7 @@ func runLogs(ctx context.Context, inv *invocation, f *logsFlags, args []string) 
 	if f.Follow {
 		tail.Warn = func(p functionlogs.Problem) { inv.streams.Diagnostics(diag.Diagnostics{unreadableLogs(p)}) }
 		if !inv.streams.Quiet {
-			inv.streams.Notice("Following %s. Ctrl-C ends it.", logGroups(len(groups)))
+			inv.streams.Notice("Following %s. Ctrl-C ends it.", texts.Plural(len(groups), "log group"))
 		}
 		err = tail.Follow(ctx)
 	} else {
@@ -105,7 +105,7 @@ func runLogs(ctx context.Context, inv *invocation, f *logsFlags, args []string) 
 		inv.streams.Diagnostics(failures)
 		return exitError{exitPartial}
 	case !shown && !inv.streams.Quiet:
-		inv.streams.Notice("Nothing was logged to %s since %s. --since goes further back.", logGroups(len(groups)), since.UTC().Format(time.RFC3339))
+		inv.streams.Notice("Nothing was logged to %s since %s. --since goes further back.", texts.Plural(len(groups), "log group"), since.UTC().Format(time.RFC3339))
 	}
 	return nil
 }
@@ -141,7 +141,7 @@ func findLogs(ctx context.Context, inv *invocation, addresses []string) (groups 
 func describeSandboxLogs(streams *views.Streams, groups []functionlogs.Group) {
 	streams.Notice("The sandbox runs no code, so it has no logs. Use --direct or a control plane instead of --local.")
 	if len(groups) > 0 {
-		streams.Notice("In AWS, this command would read %s:", logGroups(len(groups)))
+		streams.Notice("In AWS, this command would read %s:", texts.Plural(len(groups), "log group"))
 	}
 	for _, g := range groups {
 		streams.Notice("[%s] %s", g.Label, g.Name)
@@ -150,13 +150,6 @@ func describeSandboxLogs(streams *views.Streams, groups []functionlogs.Group) {
 
 // namedLogs is the number of resources that a message about logs names.
 const namedLogs = 3
-
-func logGroups(n int) string {
-	if n == 1 {
-		return "1 log group"
-	}
-	return fmt.Sprintf("%d log groups", n)
-}
 
 // unreadableLogs returns the warning for log groups that can't be read.
 func unreadableLogs(p functionlogs.Problem) diag.Diagnostic {

@@ -12,6 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/core/planview"
 	"github.com/slipway-cdk/slipway/internal/model/addrs/planaddrs"
 	"github.com/slipway-cdk/slipway/internal/model/constructnames"
+	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 )
@@ -45,13 +46,13 @@ func (p planPrinter) dataSummary(list []plan.StackView) {
 	named := func(names []string) string {
 		text := strings.Join(names[:min(len(names), namedLosses)], ", ")
 		if len(names) > namedLosses {
-			text += " and " + plural(len(names)-namedLosses, "other")
+			text += " and " + texts.Plural(len(names)-namedLosses, "other")
 		}
 		return text
 	}
 	deleted, others := r.dataAtRisk()
 	if len(deleted) > 0 {
-		p.line(p.red("This deletes " + plural(len(deleted), "stateful resource") + ": " + named(deleted) + "."))
+		p.line(p.red("This deletes " + texts.Plural(len(deleted), "stateful resource") + ": " + named(deleted) + "."))
 	}
 	if len(others) > 0 {
 		p.line(p.yellow("The app may lose data, or the use of it: " + named(others) + "."))
@@ -95,7 +96,7 @@ func (s *Streams) Security(to Stream, list []plan.StackView) {
 		p.line("")
 	}
 	if len(r.NotCompared) > 0 {
-		total += ", and " + plural(len(r.NotCompared), "stack") + " not compared, which counts as broadening"
+		total += ", and " + texts.Plural(len(r.NotCompared), "stack") + " not compared, which counts as broadening"
 	}
 	p.line(p.bold(total + "."))
 }
@@ -150,9 +151,9 @@ func accessCounts(list []planview.Access) string {
 		}
 	}
 	if losses == 0 {
-		return plural(gains, "new permission")
+		return texts.Plural(gains, "new permission")
 	}
-	return fmt.Sprintf("%s, %d removed", plural(gains, "new permission"), losses)
+	return fmt.Sprintf("%s, %d removed", texts.Plural(gains, "new permission"), losses)
 }
 
 // access prints a stack's IAM and security group changes, as one sentence each.

@@ -32,7 +32,7 @@ func (s *Streams) MigrationCheck(checked []tasks.CheckedStack) {
 		if len(rows) > 0 {
 			s.table([]string{"resource", "type", "route", "not compared"}, rows)
 		}
-		s.Text("Compared %s, %s and %s.", plural(stack.Compared.Refs, "physical ID"), plural(stack.Compared.Outputs, "output"), plural(stack.Compared.Properties, "property value"))
+		s.Text("Compared %s, %s and %s.", texts.Plural(stack.Compared.Refs, "physical ID"), texts.Plural(stack.Compared.Outputs, "output"), texts.Plural(stack.Compared.Properties, "property value"))
 		for _, f := range stack.Findings {
 			s.checkFinding(f)
 		}

@@ -5,6 +5,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"github.com/slipway-cdk/slipway/internal/util/texts"
 )
 
 // Outputs prints a stack's outputs, one per line. Unless Verbose is set, outputs that the CDK generated are counted instead of listed.
@@ -35,7 +37,7 @@ func (s *Streams) outputsOf(stack string, outputs map[string]any, indent string)
 }
 
 func generatedOutputs(n int) string {
-	return plural(n, "generated output") + " for other stacks; --verbose shows all"
+	return texts.Plural(n, "generated output") + " for other stacks; --verbose shows all"
 }
 
 // OutputValue prints one output value for use in a script. A string is printed without quotes. Its control characters are removed only if

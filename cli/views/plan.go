@@ -9,6 +9,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/core/planview"
 	"github.com/slipway-cdk/slipway/internal/model/addrs/planaddrs"
 	"github.com/slipway-cdk/slipway/internal/model/constructnames"
+	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 )
@@ -57,7 +58,7 @@ func (p planPrinter) plan(list []plan.StackView) PlanCounts {
 		p.stack(s)
 	}
 	if n := len(list) - len(shown); n > 0 {
-		p.line(plural(n, "stack") + " without changes" + p.dim(" (--verbose names them)"))
+		p.line(texts.Plural(n, "stack") + " without changes" + p.dim(" (--verbose names them)"))
 	}
 	p.dataSummary(list)
 	counts := CountPlan(list)
@@ -92,7 +93,7 @@ func (p planPrinter) stack(s planview.Stack) {
 	p.outputs(s)
 	p.replay(v)
 	if len(s.Destructive)+len(s.Access)+len(s.Others)+len(s.Outputs)+len(s.Generated)+len(v.Replay) == 0 {
-		p.line("  no changes (" + plural(v.Unchanged, "resource") + " unchanged)")
+		p.line("  no changes (" + texts.Plural(v.Unchanged, "resource") + " unchanged)")
 	}
 	p.line("")
 }

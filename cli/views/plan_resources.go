@@ -8,6 +8,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/core/planview"
 	"github.com/slipway-cdk/slipway/internal/core/valuediff"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
+	"github.com/slipway-cdk/slipway/internal/util/texts"
 )
 
 const (
@@ -107,6 +108,6 @@ func (p planPrinter) property(c planview.Property) {
 		p.line(below + "  " + text)
 	}
 	if c.More > 0 {
-		p.line(below + "  " + p.dim("… "+plural(c.More, "more line")+": --verbose shows all, --json too"))
+		p.line(below + "  " + p.dim("… "+texts.Plural(c.More, "more line")+": --verbose shows all, --json too"))
 	}
 }

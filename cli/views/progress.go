@@ -129,7 +129,7 @@ func (p *progress) take(e runlog.Event) (l line, ok bool) {
 	case runlog.Planned:
 		r.total = e.Total
 		delete(p.stacks, p.plannedAs(r.stack))
-		return line{at: e.Time, tone: toneQuiet, verb: "planned", name: "stack " + p.stackName(e), detail: plural(e.Total, "operation") + ", run " + Clean(e.RunID)}, p.verbose && !r.deployment
+		return line{at: e.Time, tone: toneQuiet, verb: "planned", name: "stack " + p.stackName(e), detail: texts.Plural(e.Total, "operation") + ", run " + Clean(e.RunID)}, p.verbose && !r.deployment
 	case runlog.OpStarted, runlog.AssetStarted:
 		p.start(e)
 		if f := p.inFlight[keyOf(e)]; f != nil && f.message == retrying {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 )
 
@@ -22,7 +23,7 @@ func isYes(line string) bool { return strings.EqualFold(line, "y") || strings.Eq
 // resources to be deleted, because the plan may have been redirected to a file or scrolled off the screen.
 func (s *Streams) Approve(ctx context.Context, question string, plans []plan.StackView) (bool, error) {
 	if lost, _ := RisksOf(plans).dataAtRisk(); len(lost) > 0 {
-		question = plural(len(lost), "stateful resource") + " will be deleted. " + question
+		question = texts.Plural(len(lost), "stateful resource") + " will be deleted. " + question
 	}
 	line, err := s.ask(ctx, question+" [y/N] (d: details)", len(question))
 	if !strings.EqualFold(line, "d") && !strings.EqualFold(line, "details") {

@@ -168,7 +168,7 @@ func (s *Streams) FailuresAmong(list []runlog.Event, stacks *addrs.Set) {
 		return
 	}
 	p := s.Err.palette()
-	s.Err.printWrapped(p.red(plural(len(list), "operation")+" failed:"), 0)
+	s.Err.printWrapped(p.red(texts.Plural(len(list), "operation")+" failed:"), 0)
 	for _, e := range list {
 		name := Clean(e.LogicalID)
 		if e.Stack != "" && e.Type == runlog.OpFail {
@@ -241,7 +241,7 @@ func (s *Streams) ResultAfter(waited time.Duration, root runlog.Header, list []O
 		}
 	}
 	if len(list) > 1 && (shown != 1 || root.Result != runlog.ResultSucceeded) {
-		s.Out.printWrapped(fmt.Sprintf("%s  %s in %s: %s", p.bold(plural(len(listed), "stack")), endingWord(p, root), Elapsed(cmp.Or(waited, Duration(root))), CountsLine(total)+rolledBackStacks(list)), tailIndent)
+		s.Out.printWrapped(fmt.Sprintf("%s  %s in %s: %s", p.bold(texts.Plural(len(listed), "stack")), endingWord(p, root), Elapsed(cmp.Or(waited, Duration(root))), CountsLine(total)+rolledBackStacks(list)), tailIndent)
 	}
 	s.unstable(root, list)
 	s.SaySimulated()
@@ -277,7 +277,7 @@ func rolledBackStacks(list []Outcome) string {
 	if n == 0 {
 		return ""
 	}
-	return ", before the rollback of " + plural(n, "stack")
+	return ", before the rollback of " + texts.Plural(n, "stack")
 }
 
 // endingWord returns the coloured word for a run's result.

@@ -9,6 +9,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
 	"github.com/slipway-cdk/slipway/internal/feature/retention"
 	"github.com/slipway-cdk/slipway/internal/model/addrs"
+	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
@@ -59,15 +60,15 @@ func Pruned(w io.Writer, r tasks.PruneReport) bool {
 	for _, id := range r.Pruned {
 		fmt.Fprintln(w, "prune  "+Clean(id))
 	}
-	fmt.Fprintf(w, "The events of %s are deleted, and those of %d are kept.\n", plural(len(r.Pruned), "run"), r.Kept)
+	fmt.Fprintf(w, "The events of %s are deleted, and those of %d are kept.\n", texts.Plural(len(r.Pruned), "run"), r.Kept)
 	return len(r.Pruned) > 0
 }
 
 // OldRuns returns the number and total size of the old runs, uploaded templates and late responses that `slipway gc` can delete.
 func OldRuns(f retention.Found) string {
 	if len(f.Responses) > 0 {
-		return fmt.Sprintf("%s, %s and %s, %s", plural(len(f.Runs), "run"), plural(len(f.Templates), "uploaded template"),
-			plural(len(f.Responses), "custom resource response"), size(f.Bytes))
+		return fmt.Sprintf("%s, %s and %s, %s", texts.Plural(len(f.Runs), "run"), texts.Plural(len(f.Templates), "uploaded template"),
+			texts.Plural(len(f.Responses), "custom resource response"), size(f.Bytes))
 	}
-	return fmt.Sprintf("%s and %s, %s", plural(len(f.Runs), "run"), plural(len(f.Templates), "uploaded template"), size(f.Bytes))
+	return fmt.Sprintf("%s and %s, %s", texts.Plural(len(f.Runs), "run"), texts.Plural(len(f.Templates), "uploaded template"), size(f.Bytes))
 }

@@ -99,14 +99,6 @@ func Elapsed(d time.Duration) string {
 	}
 }
 
-// plural formats a count with a singular or plural noun: "1 stack", "2 stacks".
-func plural(n int, noun string) string {
-	if n == 1 {
-		return "1 " + noun
-	}
-	return fmt.Sprintf("%d %ss", n, noun)
-}
-
 // value formats a JSON value on one line, without control characters. It truncates the text to the given number of columns, unless that
 // number is 0.
 func value(v any, limit int) string {

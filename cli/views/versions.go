@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
+	"github.com/slipway-cdk/slipway/internal/util/texts"
 )
 
 // StateVersions prints the versions of a stack's state.
@@ -20,6 +21,6 @@ func (s *Streams) StateVersions(r tasks.VersionsReport) {
 	}
 	s.table([]string{"version", "written", "status", "resources", "run"}, rows)
 	if r.Older > 0 {
-		s.Notice("The bucket has %s. Raise --limit to list more.", plural(r.Older, "older version"))
+		s.Notice("The bucket has %s. Raise --limit to list more.", texts.Plural(r.Older, "older version"))
 	}
 }

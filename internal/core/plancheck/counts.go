@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/core/planrisk"
+	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 )
@@ -105,22 +106,15 @@ func (c Counts) changes() string {
 	add(c.Retain, "to leave in AWS")
 	add(c.Record, "in the state only")
 	if c.Outputs > 0 {
-		parts = append(parts, plural(c.Outputs, "output")+" to change")
+		parts = append(parts, texts.Plural(c.Outputs, "output")+" to change")
 	}
 	if c.Later > 0 {
-		parts = append(parts, plural(c.Later, "stack")+" not compared")
+		parts = append(parts, texts.Plural(c.Later, "stack")+" not compared")
 	}
 	if c.Undecided > 0 {
-		parts = append(parts, plural(c.Undecided, "nested stack")+" not compared")
+		parts = append(parts, texts.Plural(c.Undecided, "nested stack")+" not compared")
 	}
 	return strings.Join(parts, ", ")
-}
-
-func plural(n int, noun string) string {
-	if n == 1 {
-		return "1 " + noun
-	}
-	return fmt.Sprintf("%d %ss", n, noun)
 }
 
 // Changed reports whether a plan does anything to a resource, or to its entry in the state.

@@ -55,3 +55,11 @@ func MatchesAny(patterns []string, s string) bool {
 		return err == nil && ok
 	})
 }
+
+// Plural returns a number with its noun, such as "1 stack" or "2 stacks". The noun must form its plural with an s.
+func Plural(n int, noun string) string {
+	if n == 1 {
+		return "1 " + noun
+	}
+	return fmt.Sprintf("%d %ss", n, noun)
+}
