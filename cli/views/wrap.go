@@ -36,12 +36,17 @@ func wrap(line string, width, hang int) string {
 			continue
 		}
 		word := strings.TrimLeft(spaced, " ")
-		column = hang
-		if i > 0 {
-			b.WriteString(next)
-		} else {
-			column = min(hang, len(spaced)-len(word))
+		spaces := len(spaced) - len(word)
+		switch {
+		case i == 0:
+			column = min(hang, spaces)
 			b.WriteString(spaced[:column])
+		case column+spaces <= hang: // The row has only a label such as "why:", so the next row would have no more room.
+			column += spaces
+			b.WriteString(spaced[:spaces])
+		default:
+			column = hang
+			b.WriteString(next)
 		}
 		rows := []string{word}
 		if !copied.MatchString(word) {

@@ -44,6 +44,14 @@ func TestCommandsAndLinksCanBeCopied(t *testing.T) {
 	}
 }
 
+func TestALongWordStaysBesideItsLabel(t *testing.T) {
+	key := strings.Repeat("k", 31)
+	got := wrap("  why:   "+key+"ey is damaged", 40, 9)
+	if want := "  why:   " + key + "\n         ey is damaged"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
 func TestPlansAndEventsShowConstructPathsAndKeepTheirColumns(t *testing.T) {
 	in := func(path string) construct.Origin {
 		return construct.Origin{ConstructPath: "Shop/" + path + "/Resource"}
