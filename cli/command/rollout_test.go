@@ -133,6 +133,9 @@ func TestEveryFaultOfAFlowIsReportedAndShownBeforeAnyWork(t *testing.T) {
 			!strings.Contains(shown, test.reason) || !strings.Contains(shown, fmt.Sprint(data["error"])) || strings.Contains(shown, "steps[1]") != (test.position != "[]") {
 			t.Errorf("%s is reported as %v:\n%s", test.flow, data, out)
 		}
+		if strings.HasSuffix(test.reason, "environment_not_found") && !strings.Contains(shown, "next:") {
+			t.Errorf("%s is refused without a next step:\n%s", test.flow, out)
+		}
 	}
 }
 

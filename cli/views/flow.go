@@ -57,5 +57,12 @@ func (s *Streams) flowDiagnostic(code, what string, d rollout.Data) diag.Diagnos
 		}
 		problem.Detail = "reason code " + reason
 	}
+	problem.Next = nextForReason[d.Reason]
 	return problem
+}
+
+// nextForReason has the next step for those problems of a flow whose message does not imply it.
+var nextForReason = map[string]string{
+	"com.gitlab.cd.reason.environment_not_found":         "Correct the name, or define the environment in the file of --environments.",
+	"com.gitlab.cd.reason.service_environment_not_found": "Add the environment to the environments that the flow lists.",
 }
