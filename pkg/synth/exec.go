@@ -33,18 +33,29 @@ func (s *session) exec(ctx context.Context, what, line string, standby *Standby)
 	case err == nil:
 		return nil
 	case s.opts.Shown:
-		return failed(what, line, err, "its output is above")
+		return failed(what, err, "its output is above", nextStep(line, out.Tail()))
 	default:
-		return failed(what, line, err, out.Tail())
+		return failed(what, err, out.Tail(), nextStep(line, out.Tail()))
 	}
 }
 
-func failed(what, line string, err error, tail string) error {
+// nextStep tells the user what to do about a command that has failed with the given output.
+func nextStep(line, output string) string {
+	switch {
+	case strings.Contains(output, "No module named 'aws_cdk'"):
+		return "Activate the app's virtual environment, and install its requirements there."
+	case strings.Contains(output, "Cannot find module 'aws-cdk-lib'"):
+		return "Install the app's packages, for example with `npm ci`."
+	}
+	return "Run it on its own to see more: " + line
+}
+
+func failed(what string, err error, tail, next string) error {
 	d := diag.Diagnostic{
 		Severity: diag.Error,
 		Code:     "app_failed",
 		Summary:  "the " + what + " failed",
-		Next:     "Run it on its own to see more: " + line,
+		Next:     next,
 	}
 	var exit *exec.ExitError
 	switch {

@@ -205,6 +205,18 @@ func TestAFailedAppIsQuoted(t *testing.T) {
 	}
 }
 
+func TestAnAppWithoutTheCDKLibraryIsToldToInstallIt(t *testing.T) {
+	for output, next := range map[string]string{
+		"ModuleNotFoundError: No module named 'aws_cdk'": "virtual environment",
+		"Error: Cannot find module 'aws-cdk-lib'":        "npm ci",
+	} {
+		_, opts := project(t, `echo "`+output+`" >&2; exit 1`, nil)
+		opts.Shown = true
+		_, err := Run(t.Context(), opts)
+		wantError(t, err, next)
+	}
+}
+
 func TestOnlyTheEndOfLongOutputIsQuoted(t *testing.T) {
 	_, opts := project(t, `i=0; while [ $i -lt 2000 ]; do echo "line $i of the output"; i=$((i+1)); done; exit 1`, nil)
 	_, err := Run(context.Background(), opts)
