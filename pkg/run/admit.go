@@ -42,7 +42,7 @@ type Queries interface {
 }
 
 // runIDPattern matches every run ID. See NewRunID.
-var runIDPattern = lazy.Regexp(`^[0-9]{8}T[0-9]{9}Z-[0-9a-f]{8}$`)
+var runIDPattern = lazy.Regexp("^" + layout.RunIDForm + "$")
 
 // admitted lists the commands that an upload may request, besides state commands and queries.
 var admitted = []runlog.Command{runlog.CommandDeploy, runlog.CommandDestroy, runlog.CommandRollback, runlog.CommandPlan, runlog.CommandCancel}

@@ -21,7 +21,7 @@ import (
 // maxConcurrentReads is how many documents are read concurrently.
 const maxConcurrentReads = 16
 
-var runID = lazy.Regexp(`[0-9]{8}T[0-9]{9}Z-[0-9a-f]{8}`)
+var runID = lazy.Regexp(layout.RunIDForm)
 
 // document holds what the search for unused assets extracts from one object in the state bucket. The kind of object determines which fields
 // are set.

@@ -28,8 +28,10 @@ const What = "the responses of custom resources"
 // control plane accepts if it is within a day of its own.
 const margin = 24 * time.Hour
 
-// runTime finds the time in a run ID.
-var runTime = lazy.Regexp(`([0-9]{8}T[0-9]{6})[0-9]{3}Z-[0-9a-f]{8}`)
+var runID = lazy.Regexp(layout.RunIDForm)
+
+// runTime is the format of the time at the start of a run ID, without its milliseconds.
+const runTime = "20060102T150405"
 
 // Find returns the responses in a state bucket that are a day older than now, and than the start of every unfinished run of a stack. The
 // recovery of an interrupted run reads its responses, however old they are. Find leaves out the responses to cdkd's requests, whose IDs are
@@ -84,8 +86,8 @@ func startsOfLockHolders(ctx context.Context, objects objectstore.Store) ([]time
 		if err != nil && !errors.Is(err, objectstore.ErrNotFound) {
 			return nil, fmt.Errorf("reading the lock %s: %w", info.Key, err)
 		}
-		if m := runTime().FindSubmatch(lock.Body); m != nil {
-			start, _ := time.Parse("20060102T150405", string(m[1])) // An invalid date gives the zero time, which keeps every response.
+		if id := runID().Find(lock.Body); id != nil {
+			start, _ := time.Parse(runTime, string(id[:len(runTime)])) // An invalid date gives the zero time, which keeps every response.
 			starts = append(starts, start)
 		}
 	}

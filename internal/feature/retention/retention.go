@@ -35,12 +35,10 @@ const MinAge = 48 * time.Hour
 // concurrency is how many objects are read or deleted at once.
 const concurrency = 16
 
-const runIDForm = `[0-9]{8}T[0-9]{9}Z-[0-9a-f]{8}`
-
 var (
-	runID = lazy.Regexp(runIDForm)
+	runID = lazy.Regexp(layout.RunIDForm)
 	// named finds run IDs and template digests in the text of a stored file. A run or template is not deleted while a file refers to it.
-	named = lazy.Regexp(runIDForm + `|[0-9a-f]{64}`)
+	named = lazy.Regexp(layout.RunIDForm + `|[0-9a-f]{64}`)
 )
 
 // Found lists the runs and templates that can be deleted.

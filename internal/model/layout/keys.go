@@ -6,6 +6,9 @@ import (
 	"strings"
 )
 
+// RunIDForm is a regular expression that matches a run ID, which many keys contain. An ID begins with the time of the run's submission.
+const RunIDForm = `[0-9]{8}T[0-9]{9}Z-[0-9a-f]{8}`
+
 // pattern is a parsed Entry.Pattern.
 type pattern struct {
 	// head is the pattern's text before its first variable. tail is the text with which every matching key ends.
