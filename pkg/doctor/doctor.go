@@ -191,6 +191,10 @@ func (x *checkRun) controlPlane(d descriptor.Descriptor, err error) bool {
 	case errors.Is(err, descriptor.ErrNoPlane):
 		x.addCheck(name, Warning, "there is none named "+x.Plane+" in this account and region", "Install it with `slipway bootstrap`, or deploy with --direct.")
 		return false
+	case awscall.Denied(err):
+		x.addCheck(name, Warning, "your credentials may not look for one named "+x.Plane+" (ssm:GetParameter)",
+			"To deploy through one, ask for its caller policy. --direct needs none.")
+		return false
 	case err != nil:
 		x.addCheck(name, Failed, err.Error(), "")
 		return false
