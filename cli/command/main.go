@@ -19,6 +19,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/internal/aws/awscall"
 	"github.com/slipway-cdk/slipway/internal/feature/diagnosis"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/isolated"
 	"github.com/slipway-cdk/slipway/pkg/clock"
@@ -129,6 +130,11 @@ func exitCode(ctx context.Context, inv *invocation, cmd *cobra.Command, err erro
 // problems converts an error to diagnostics, of which at least one has the severity Error.
 func problems(cmd *cobra.Command, err error) diag.Diagnostics {
 	list := diag.From(err)
+	if len(list) == 1 && list[0].Next == "" && awscall.Denied(err) {
+		denied := list[0]
+		denied.Next = "Allow the denied action. docs/reference/permissions.md lists what each command needs."
+		return diag.Diagnostics{denied}
+	}
 	if !list.HasErrors() {
 		list = append(list, diag.Diagnostic{Severity: diag.Error, Code: "command_failed", Summary: "slipway " + cmd.Name() + " failed"})
 	}
