@@ -10,7 +10,7 @@ import (
 const maxListedActions = 8
 
 // Told formats missing actions for a message, grouped by purpose: "sqs:TagQueue, sqs:UntagQueue for AWS::SQS::Queue; lambda:InvokeFunction
-// for custom resources".
+// for custom resources". Purposes that lack the same actions share a group.
 func Told(lacks []Lack) string {
 	var purposes []string
 	actions := map[string][]string{}
@@ -27,8 +27,15 @@ func Told(lacks []Lack) string {
 		}
 		actions[l.For] = append(actions[l.For], text)
 	}
-	parts := make([]string, 0, len(purposes))
+	var parts []string
+	partOf := map[string]int{}
 	for _, p := range purposes {
+		all := strings.Join(actions[p], "\n")
+		if i, shared := partOf[all]; shared {
+			parts[i] += ", " + p
+			continue
+		}
+		partOf[all] = len(parts)
 		parts = append(parts, texts.FirstFew(actions[p], maxListedActions)+" for "+p)
 	}
 	return strings.Join(parts, "; ")
