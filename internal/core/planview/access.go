@@ -2,6 +2,7 @@ package planview
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/util/texts"
@@ -14,6 +15,23 @@ type Access struct {
 	diff.AccessChange
 	// Resources has, for each of those changes, the name of the resource with the policy or rule.
 	Resources []string
+}
+
+// spelledOut words the elements NotPrincipal, NotAction and NotResource, which a plan writes as "not: s3:*", so that they fit a sentence.
+func spelledOut(c diff.AccessChange) diff.AccessChange {
+	reword := func(terms []string, all string) []string {
+		terms = slices.Clone(terms)
+		for i, term := range terms {
+			if exceptions, negated := strings.CutPrefix(term, "not: "); negated {
+				terms[i] = all + " except (" + exceptions + ")"
+			}
+		}
+		return terms
+	}
+	c.Who = reword(c.Who, "everybody")
+	c.Actions = reword(c.Actions, "every action")
+	c.On = reword(c.On, "every resource")
+	return c
 }
 
 // Verb returns "gains" or "loses", or their plural.

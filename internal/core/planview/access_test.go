@@ -34,6 +34,17 @@ func TestAGrantOfSeveralRolesIsShownOnce(t *testing.T) {
 	}
 }
 
+func TestANegatedElementIsSpelledOut(t *testing.T) {
+	v := plan.StackView{Access: []diff.AccessChange{{Who: []string{"${A}"}, Actions: []string{"not: s3:Get*, s3:List*"}, On: []string{"not: ${B}"}}}}
+	got := OfStack(v, Options{}).Access[0].Sentence()
+	if want := "${A} loses every action except (s3:Get*, s3:List*) on every resource except (${B})"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+	if kept := v.Access[0].Actions[0]; kept != "not: s3:Get*, s3:List*" {
+		t.Errorf("the plan has changed to %q", kept)
+	}
+}
+
 func TestFoldingNeitherLosesNorInventsAGrant(t *testing.T) {
 	combinations := func(list []Access) (all map[string]bool, changes int) {
 		all = map[string]bool{}

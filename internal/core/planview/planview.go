@@ -77,7 +77,7 @@ func ofStack(v plan.StackView, o Options) Stack {
 	s.Outputs, s.Generated = d.outputs(plancheck.Outputs(v))
 	for _, change := range planrisk.Access(v, o.Names) {
 		d.changesAccess[change.LogicalID] = true
-		s.Access = append(s.Access, Access{change, []string{d.name(change.LogicalID)}})
+		s.Access = append(s.Access, Access{spelledOut(change), []string{d.name(change.LogicalID)}})
 	}
 	var resources []Resource
 	for _, c := range v.Changes {
