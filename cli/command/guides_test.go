@@ -31,7 +31,7 @@ func TestTheGuidesShowWhatTheirCommandsPrint(t *testing.T) {
 			r.Env, r.Record = []string{processTest + "=1"}, golden.Update()
 			r.Directives = map[string]func(string){
 				"drift": func(argument string) { driftInSandbox(t, r.Dir, strings.Fields(argument)) },
-				"rule":  nil, "until": nil, "as": nil,
+				"rule":  nil, "until": nil, "as": nil, "allowed": nil,
 			}
 			r.Follow(guidetest.Page(t, page))
 		})

@@ -63,7 +63,7 @@ var SandboxPages = []string{
 // AWSPages lists the manual pages that have steps which must run against an AWS emulator.
 var AWSPages = []string{
 	"docs/getting-started.md", "docs/from-cloudformation.md", "docs/accounts.md", "docs/removing.md", "docs/reference/emulators.md",
-	"docs/control-plane/installing.md", "docs/control-plane/access.md", "docs/control-plane/operating.md",
+	"docs/control-plane/installing.md", "docs/control-plane/access.md", "docs/control-plane/operating.md", "docs/reference/permissions.md",
 }
 
 // commandTimeout is how long a command may run before it is considered hung and is stopped.

@@ -78,7 +78,7 @@ func newReader(t *testing.T) *reader {
 	r.prod = emulated.NewAccount()
 	r.administrator = []string{"AWS_ENDPOINT_URL=" + requireEnv(t, bridgeVariable), "AWS_REGION=" + guideRegion, "AWS_DEFAULT_REGION=" + guideRegion, "USER=me"}
 	r.Env = r.administrator
-	r.Directives = map[string]func(string){"rule": r.addRule, "until": r.until, "as": r.actAs}
+	r.Directives = map[string]func(string){"rule": r.addRule, "until": r.until, "as": r.actAs, "allowed": r.actWith}
 	// MiniStack treats a 12-digit access key as the account ID.
 	const profile = "[%s]\naws_access_key_id = %s\naws_secret_access_key = testing\n"
 	r.Save(".aws/credentials", fmt.Sprintf(profile+profile, "default", r.own, "prod", r.prod))
@@ -129,6 +129,27 @@ func (r *reader) actAs(who string) {
 	if err != nil {
 		r.t.Fatal(err)
 	}
+}
+
+// actWith runs the next commands under a role that allows only the given actions, which are separated by spaces. "*" returns to
+// the administrator. A page can have only one other list, because the bridge caches a role's policies.
+func (r *reader) actWith(actions string) {
+	if actions == "*" {
+		r.Env = r.administrator
+		return
+	}
+	policy, err := json.Marshal(map[string]any{
+		"Version":   "2012-10-17",
+		"Statement": []any{map[string]any{"Effect": "Allow", "Action": strings.Fields(actions), "Resource": "*"}},
+	})
+	if err == nil {
+		input := &iam.PutRolePolicyInput{RoleName: new(guideCaller), PolicyName: new("allowed"), PolicyDocument: new(string(policy))}
+		_, err = iam.NewFromConfig(r.config()).PutRolePolicy(r.t.Context(), input)
+	}
+	if err != nil {
+		r.t.Fatal(err)
+	}
+	r.Env = append(slices.Clone(r.administrator), "AWS_PROFILE=caller")
 }
 
 // until repeats a command until it succeeds.
