@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/model/layout"
+	"github.com/slipway-cdk/slipway/internal/util/storecall"
 	"github.com/slipway-cdk/slipway/pkg/asset"
 	"github.com/slipway-cdk/slipway/pkg/assetstore"
 	"github.com/slipway-cdk/slipway/pkg/run"
@@ -19,6 +20,8 @@ const (
 	warmEvery = 5 * time.Second
 	// warmRounds is the maximum number of times that Slipway sends a round of requests to keep its S3 connections open before a deploy.
 	warmRounds = 12
+	// markerEvery is the interval between the reads of the asset storage's marker. The engine's store caches each for two seconds.
+	markerEvery = time.Second
 )
 
 // warmUp implements plane.Capabilities.WarmUp. It opens connections to S3 in advance, because opening a connection during the deploy would
@@ -38,8 +41,22 @@ func (p *Plane) warmUp(ctx context.Context) error {
 			requests.Go(func() { p.findAssetBucket(ctx) })
 		}
 		requests.Wait()
-		if p.Clock.Sleep(ctx, warmEvery) != nil {
+		if p.keepMarkerCached(ctx) != nil {
 			break
+		}
+	}
+	return nil
+}
+
+// keepMarkerCached waits for warmEvery, and meanwhile reads the marker of the asset storage. A template's key depends on that marker, so
+// a deploy that has it can look for its templates while it reads the state. The error is that of ctx.
+func (p *Plane) keepMarkerCached(ctx context.Context) error {
+	for range warmEvery / markerEvery {
+		if p.OwnStorage {
+			_, _ = assetstore.Read(storecall.Fresh(ctx), p.Engine.Objects, p.Region)
+		}
+		if err := p.Clock.Sleep(ctx, markerEvery); err != nil {
+			return err
 		}
 	}
 	return nil
