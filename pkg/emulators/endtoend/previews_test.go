@@ -30,8 +30,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// previewApp has resources that an ordinary destroy retains or fails to delete. Creating them takes several waves, so the test can kill a
-// deploy partway through.
+// previewApp has resources that an ordinary destroy retains or fails to delete.
 const previewApp = `{"Resources": {
 	"Bucket": {"Type": "AWS::S3::Bucket", "DeletionPolicy": "Retain", "Properties": {"VersioningConfiguration": {"Status": "Enabled"}}},
 	"Table": {"Type": "AWS::DynamoDB::Table", "DeletionPolicy": "Retain", "Properties": {"DeletionProtectionEnabled": true, "BillingMode": "PAY_PER_REQUEST",
@@ -40,6 +39,18 @@ const previewApp = `{"Resources": {
 		"Statement": [{"Effect": "Allow", "Action": "sts:AssumeRole", "Principal": {"Service": "lambda.amazonaws.com"}}]}}},
 	"Function": {"Type": "AWS::Lambda::Function", "Properties": {"Runtime": "python3.13", "Handler": "index.handler",
 		"Role": {"Fn::GetAtt": ["Role", "Arn"]}, "Code": {"ZipFile": "def handler(event, context):\n    print('hello')\n"}}}}}`
+
+// longPreviewApp is previewApp with a long chain of queues at its end. The deploy of previewApp alone can end before the test has killed it.
+func longPreviewApp() string {
+	var queues strings.Builder
+	previous := "Function"
+	for i := range 200 {
+		id := fmt.Sprint("Queue", i)
+		fmt.Fprintf(&queues, `, %q: {"Type": "AWS::SQS::Queue", "DependsOn": %q}`, id, previous)
+		previous = id
+	}
+	return strings.TrimSuffix(previewApp, "}}") + queues.String() + "}}"
+}
 
 func TestTenPreviewsLeaveNothingBehind(t *testing.T) {
 	for _, mode := range []string{"local", "direct", "plane"} {
@@ -57,12 +68,14 @@ func TestTenPreviewsLeaveNothingBehind(t *testing.T) {
 			for i := range 10 {
 				name := fmt.Sprintf("%s-%d", mode, i)
 				stack := p.app + "-" + name
-				deploy := []string{"deploy", "--yes", "--app", assemblyDir(t, stack, previewApp), "--preview", name}
+				deploy := func(template string) []string {
+					return []string{"deploy", "--yes", "--app", assemblyDir(t, stack, template), "--preview", name}
+				}
 				if i%4 == 1 {
-					p.kill(stack, deploy)
+					p.kill(stack, deploy(longPreviewApp()))
 					continue
 				}
-				p.user.must(t, deploy...)
+				p.user.must(t, deploy(previewApp)...)
 				p.use(stack)
 			}
 			if added := difference(before, p.everything()); len(added) <= 7*4 {
