@@ -15,7 +15,11 @@ func TestAfterASynthesisOfAnyLengthTheAssetStorageIsKnownWithoutARequest(t *test
 		synctest.Test(t, func(t *testing.T) {
 			requests := new(atomic.Int32)
 			p := countingPlaneWithLatency(t, requests, shortKeysFirst)
-			defer p.Close() //nolint:errcheck // the plane has run nothing
+			defer func() {
+				if err := p.Close(); err != nil {
+					t.Error(err)
+				}
+			}()
 			p.OwnStorage = true
 			p.Roles = map[string]string{p.Account: "arn:aws:iam::111111111111:role/deploy"}
 			want := assetstore.OwnNames(p.Account, p.Region)

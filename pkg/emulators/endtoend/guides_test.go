@@ -25,6 +25,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/admission"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/emulators"
+	"github.com/slipway-cdk/slipway/pkg/iampolicy"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/objectstore/s3"
 )
@@ -138,10 +139,7 @@ func (r *reader) actWith(actions string) {
 		r.Env = r.administrator
 		return
 	}
-	policy, err := json.Marshal(map[string]any{
-		"Version":   "2012-10-17",
-		"Statement": []any{map[string]any{"Effect": "Allow", "Action": strings.Fields(actions), "Resource": "*"}},
-	})
+	policy, err := iampolicy.New(iampolicy.Allow("", strings.Fields(actions), "*")).JSON()
 	if err == nil {
 		input := &iam.PutRolePolicyInput{RoleName: new(guideCaller), PolicyName: new("allowed"), PolicyDocument: new(string(policy))}
 		_, err = iam.NewFromConfig(r.config()).PutRolePolicy(r.t.Context(), input)
