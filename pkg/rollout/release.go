@@ -38,6 +38,10 @@ var (
 	engine050 string
 	//go:embed released/0.5.0/stacks.star
 	stacks050 string
+	//go:embed released/0.6.0/engine.star
+	engine060 string
+	//go:embed released/0.6.0/stacks.star
+	stacks060 string
 )
 
 // current holds this version's Starlark sources. New rollouts start with them.
@@ -50,6 +54,7 @@ var releases = []Release{
 	{"0.3.0", engine030, stacks030},
 	{"0.4.0", engine040, stacks040},
 	{"0.5.0", engine050, stacks050},
+	{"0.6.0", engine060, stacks060},
 	current,
 }
 
