@@ -9,10 +9,20 @@ GOLANGCI := $(TOOLS)/v2.15.0/golangci-lint
 ACTIONLINT := $(TOOLS)/v1.7.12/actionlint
 FREEZE := $(TOOLS)/v0.2.2/freeze
 GOVULNCHECK := $(TOOLS)/v1.11.0/govulncheck
+# Every target uses the compiler flags of flags.env, so that the AWS SDK is compiled once. The user's own flags follow, and so take precedence.
+GIVEN_GOFLAGS := $(shell $(GO) env GOFLAGS)
+include internal/util/gobuild/flags.env
+USER_GOFLAGS := $(strip $(subst $(GOFLAGS),,$(GIVEN_GOFLAGS)))
+GOFLAGS += $(USER_GOFLAGS)
+export GOFLAGS CGO_ENABLED
+# This compiles packages and shows its progress. The go command that follows it only has to link.
+COMPILE := $(GO) run ./internal/tools/compile
 # VERSION=… replaces the version number of internal/util/version in the programs.
 LDFLAGS := -X main.release=$(VERSION) -X github.com/slipway-cdk/slipway/cli/command.release=$(VERSION)
 # The programs record their commit even where GOFLAGS turns that off: `slipway bootstrap` finds its source by it.
 STAMP := $(if $(shell git rev-parse HEAD 2>/dev/null),-buildvcs=true)
+# It looks for that commit in this clone, whose path -trimpath would hide.
+PROGRAM_FLAGS = $(STAMP) -ldflags '$(LDFLAGS) -s -w'" -X \"github.com/slipway-cdk/slipway/cli/internal/planebuild.builtIn=$$(pwd)\""
 DEMO_DIR := .cache/demo
 DEMO_APP := examples/orders
 CONSOLE := internal/feature/console/web
@@ -38,14 +48,22 @@ help: ## list the targets
 
 ##@ Build
 
-# build, install, demo, test and the emulator suites use the same compiler flags, so that the AWS SDK is compiled once.
-# Only packages and the functions for Lambda are compiled again, for their platform and with -trimpath.
 build: ## build bin/slipway
 	@mkdir -p bin
-	$(GO) build $(STAMP) -ldflags '$(LDFLAGS) -s -w' -o $(BIN) ./cli/slipway
+	$(COMPILE) ./cli/slipway
+	@$(GO) build $(PROGRAM_FLAGS) -o $(BIN) ./cli/slipway
 
 install: ## put slipway where go install puts programs
-	$(GO) install $(STAMP) -ldflags '$(LDFLAGS) -s -w' ./cli/slipway
+	$(COMPILE) ./cli/slipway
+	@$(GO) install $(PROGRAM_FLAGS) ./cli/slipway
+	@$(GO) list -f 'Installed {{.Target}}' ./cli/slipway
+
+.PHONY: go-env
+go-env: ## print the compiler flags for your own go commands: eval "$(make go-env)"
+	@printf 'export CGO_ENABLED=%s GOFLAGS="%s"\n' "$$CGO_ENABLED" "$$GOFLAGS"
+
+# A package is built once and runs for long, so it gets all of the compiler's optimizations.
+packages lambdas bench-init: GOFLAGS = $(USER_GOFLAGS)
 
 .PHONY: npm
 npm: build ## pack bin/slipway as npm packages in dist/packages/npm, without the control plane
@@ -67,12 +85,13 @@ demo-plane: ## deploy a TypeScript app through a control plane on an emulator of
 # The tag leaves out --direct and the control plane, and with them most of the AWS SDK.
 .PHONY: $(DEMO_DIR)/bin/slipway
 $(DEMO_DIR)/bin/slipway:
-	$(GO) build $(STAMP) -tags localonly -ldflags '$(LDFLAGS) -s -w' -o $@ ./cli/slipway
+	$(COMPILE) -tags localonly ./cli/slipway
+	@$(GO) build $(PROGRAM_FLAGS) -tags localonly -o $@ ./cli/slipway
 
 %/node_modules: %/package-lock.json
 	cd $* && npm ci --no-audit --no-fund --ignore-scripts && touch node_modules
 
-lambdas: ## build the functions' arm64 zips under dist/
+lambdas: ## build the functions' zips under dist/, for arm64 or LAMBDA_ARCH=amd64
 	$(GO) run ./functions/pack -arch $(LAMBDA_ARCH) -out dist
 
 synth: lambdas ## synthesize the control plane's own app into infra/cdk.out
@@ -137,8 +156,8 @@ CACHED_TEST = $(TEST_ENV) GOMEMLIMIT=3GiB $(GO) test $(TEST_FLAGS)
 
 # Some tests run the go command. The first two lines compile what they need, so that they don't do it at the same time as go test.
 test: ## run the tests; sweeps take every fifth case, or every case with SAMPLE=1; SEED=S takes other random cases
-	@$(GO) list -export ./examples/guestbook >/dev/null
-	@$(GO) list -export -tags localonly ./cli/slipway >/dev/null
+	@$(COMPILE) ./cli/slipway ./examples/guestbook
+	@$(COMPILE) -tags localonly ./cli/slipway
 	$(SAMPLED) $(if $(filter 5/0,$(SAMPLE)/$(SEED)),$(CACHED_TEST),$(GO_TEST)) ./...
 
 .PHONY: test-times
@@ -150,7 +169,7 @@ test-data: $(if $(BEFORE),build) ## run the tests on other projects' templates a
 	$(if $(BEFORE),$(SAMPLED) SLIPWAY_TEST_BEFORE='$(abspath $(BEFORE))' SLIPWAY_TEST_PROGRAM='$(abspath $(BIN))') .ci/data '$(DATA)' $(GO_TEST)
 
 test-race: ## run the tests of the concurrent packages under the race detector; SAMPLE=1 runs all of them, SEED=S another sample
-	$(SAMPLED) .ci/race $(GO_TEST)
+	$(SAMPLED) CGO_ENABLED=1 .ci/race $(GO_TEST)
 
 .cache/standin:
 	$(GO) build -o $@ ./internal/feature/console/standin
@@ -183,7 +202,7 @@ providers-on-%:
 	$(SAMPLED) PACKAGES=./pkg/provider/conformance GO_TEST_ARGS='-run ^TestMatrix$$' pkg/emulators/run.sh $*
 
 test-plane: ## install a control plane on an emulator, deploy through its built functions under their IAM policies, and remove it; follow the guides that need AWS, and the steps of demo-plane
-	PACKAGES=./pkg/emulators/endtoend GO_TEST_ARGS='-v -run ^Test(AControlPlaneLives|AHalfMigratedAppKeepsItsTable|ACallerCanUseOnlyItsOwnUploads|ACallerCannotChooseTheCodeOfOthers|TheDemoOfAControlPlanePasses|TheGuidesShowWhatTheirCommandsPrint)$$' pkg/emulators/run.sh ministack
+	PACKAGES=./pkg/emulators/endtoend GO_TEST_ARGS='-v -run ^Test(AControlPlaneLives|AnAssemblyForTheOtherArchitectureUpgradesAControlPlane|AHalfMigratedAppKeepsItsTable|ACallerCanUseOnlyItsOwnUploads|ACallerCannotChooseTheCodeOfOthers|TheDemoOfAControlPlanePasses|TheGuidesShowWhatTheirCommandsPrint)$$' pkg/emulators/run.sh ministack
 
 test-everyday: $(DEMO_APP)/node_modules ## deploy, fail, update and destroy CDK apps with --direct on a slow emulator; SAMPLE=1 runs all, APP=NAME one
 	pkg/emulators/python.sh
@@ -224,8 +243,8 @@ test-npm: export SLIPWAY_TEST_NPM = 1
 test-npm: test-launcher $(DEMO_APP)/node_modules ## the npm part of test-packages, without a release build
 	PACKAGES=./pkg/emulators/endtoend GO_TEST_ARGS='-v -run TestAPackageFromNpm' pkg/emulators/run.sh ministack
 
-# The commits of releases 0.2.0, 0.3.0, 0.4.0 and 0.5.0.
-FROM = f579eef b9e4acb0 9c4ed2a0 4053c8e6
+# The commits of releases 0.2.0, 0.3.0, 0.4.0, 0.5.0 and 0.6.0.
+FROM = f579eef b9e4acb0 9c4ed2a0 4053c8e6 62c63be0
 .PHONY: test-upgrade
 test-upgrade: ## install each release since 0.2.0 on an emulator, and upgrade it while runs are open; FROM=COMMIT chooses one
 	for commit in $(FROM); do \
@@ -233,7 +252,7 @@ test-upgrade: ## install each release since 0.2.0 on an emulator, and upgrade it
 		SLIPWAY_TEST_RELEASE='$(CURDIR)/.cache/release' PACKAGES=./pkg/emulators/endtoend GO_TEST_ARGS='-v -run TestAnUpgrade' pkg/emulators/run.sh ministack || exit; \
 	done
 
-test-install: ## go install the last commit from a Git URL and from a clone, then deploy and bootstrap with each
+test-install: ## install the last commit with go install and with make install, then deploy and bootstrap with each
 	SLIPWAY_TEST_INSTALL='$(CURDIR)' PACKAGES=./pkg/emulators/endtoend GO_TEST_ARGS='-v -run TestAProgramFromGoInstall' pkg/emulators/run.sh ministack
 
 # These options count only on the command line, so that a variable of the environment can't confirm an account or raise the cost.
@@ -311,6 +330,10 @@ schema: ## regenerate the embedded resource-type index
 	internal/tools/schemagen/fetch.sh .cache/schema
 	$(GO) run ./internal/tools/schemagen -from .cache/schema -out pkg/schema/types.bin -permissions pkg/schema/permissions/handlers.bin
 
+.PHONY: plane-template
+plane-template: ## regenerate the control plane's template for bootstrap from the CDK app in infra/
+	SLIPWAY_TEST_UPDATE=1 $(GO_TEST) -run '^TestTheCommittedAssemblyIsCurrent$$' ./infra
+
 models: ## regenerate the API models of the services that direct providers call without a client
 	pkg/emulators/python.sh
 	pkg/emulators/.venv/bin/python internal/aws/jsonapi/cut.py
@@ -325,5 +348,5 @@ screenshots: test-console ## take pictures at two widths in both themes, and put
 		pngquant --force --nofs --strip 64 -o docs/images/console-$${name%%-*}.png .cache/screenshots/console-$$name.png || exit; done
 
 .PHONY: picture
-picture: $(FREEZE) $(DEMO_DIR)/bin/slipway $(DEMO_APP)/node_modules ## draw the README's picture from a deploy to the simulated AWS; needs script of util-linux
+picture: $(FREEZE) $(DEMO_DIR)/bin/slipway $(DEMO_APP)/node_modules ## draw the README's picture from a plan in the simulated AWS; needs script of util-linux
 	sh examples/picture.sh '$(CURDIR)/$(DEMO_DIR)/bin' | $(FREEZE) --language ansi --window --font.family monospace --output docs/images/deploy.svg

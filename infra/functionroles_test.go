@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/slipway-cdk/slipway/internal/feature/planepack"
 	"github.com/slipway-cdk/slipway/internal/testsupport/functionroles"
 	"github.com/slipway-cdk/slipway/internal/testsupport/golden"
 )
@@ -22,7 +23,7 @@ func TestTheEngineIsTestedUnderTheseRoles(t *testing.T) {
 	const file = "../internal/testsupport/functionroles/policies.jsonl"
 	f := readTemplate(t)
 	var want bytes.Buffer
-	for _, name := range functionNames {
+	for _, name := range planepack.Functions() {
 		for _, s := range policiesOf(t, f, name).Statement {
 			if s.NotAction == nil && !slices.ContainsFunc(s.Action, mayConcernStores) {
 				continue

@@ -1,9 +1,6 @@
 package main
 
 import (
-	"errors"
-	"fmt"
-	"os"
 	"path/filepath"
 	"slices"
 
@@ -14,6 +11,7 @@ import (
 	"github.com/aws/aws-cdk-go/awscdk/v2/awssqs"
 	"github.com/aws/jsii-runtime-go"
 
+	"github.com/slipway-cdk/slipway/internal/feature/planepack"
 	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/pkg/controlplane"
 	"github.com/slipway-cdk/slipway/pkg/runlog/dynamo"
@@ -33,26 +31,16 @@ func (f functions) all() []function {
 	return []function{f.planner, f.provisioner, f.publisher, f.janitor, f.trigger, f.rollout}
 }
 
-// archives maps each function's name to the path of its zip file.
-type archives map[string]string
-
-var functionNames = []string{"planner", "provisioner", "publisher", "janitor", "trigger", "rollout"}
+// archives says where the functions' zip files are, and what they were built for.
+type archives struct {
+	dir          string
+	architecture planepack.Architecture
+}
 
 // findArchives finds the archives of all functions in a directory.
 func findArchives(dir string) (archives, error) {
-	found := archives{}
-	for _, name := range functionNames {
-		file := filepath.Join(dir, name+".zip")
-		_, err := os.Stat(file)
-		if errors.Is(err, os.ErrNotExist) {
-			return nil, fmt.Errorf("the functions are not built, %s is missing: run `make lambdas` first", file)
-		}
-		if err != nil {
-			return nil, fmt.Errorf("looking for the archive of function %s: %w", name, err)
-		}
-		found[name] = file
-	}
-	return found, nil
+	architecture, err := planepack.ArchitectureOf(dir)
+	return archives{dir: dir, architecture: architecture}, err
 }
 
 // functionSpec has a function's names and resource limits.
@@ -143,10 +131,10 @@ func newFunction(s settings, storage stores, found archives, of functionSpec, un
 	}, s.stateAccess(layout.Role(of.name)), uploadsAccess(storage, layout.Role(of.name)), responseBucketAccess(layout.Role(of.name)), s.selfProtection(), may)
 	role := newRole(s, of.id+"Role", lambdaService, "Slipway: "+of.description, may...)
 	add(role, append(under, s.networkUse(of.name))...)
-	code := awss3assets.NewAsset(s.stack, jsii.String(of.id+"Code"), &awss3assets.AssetProps{Path: jsii.String(found[of.name])})
+	code := awss3assets.NewAsset(s.stack, jsii.String(of.id+"Code"), &awss3assets.AssetProps{Path: jsii.String(filepath.Join(found.dir, of.name+".zip"))})
 	fn := awslambda.NewCfnFunction(s.stack, jsii.String(of.id), &awslambda.CfnFunctionProps{
 		FunctionName: s.name(of.name), Description: jsii.String(of.description),
-		Runtime: jsii.String("provided.al2023"), Architectures: jsii.Strings("arm64"), Handler: jsii.String("bootstrap"),
+		Runtime: jsii.String("provided.al2023"), Architectures: jsii.Strings(string(found.architecture)), Handler: jsii.String("bootstrap"),
 		Code: &awslambda.CfnFunction_CodeProperty{S3Bucket: code.S3BucketName(), S3Key: code.S3ObjectKey()},
 		Role: role.AttrArn(), MemorySize: jsii.Number(of.memory), Timeout: jsii.Number(of.timeout),
 		Environment: &awslambda.CfnFunction_EnvironmentProperty{Variables: map[string]any{

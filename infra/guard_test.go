@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/slipway-cdk/slipway/internal/feature/planepack"
 	"github.com/slipway-cdk/slipway/pkg/bootstrap"
 	"github.com/slipway-cdk/slipway/pkg/iampolicy"
 )
@@ -43,7 +44,7 @@ func TestAnExecutionRoleIsDeniedChangesToEveryPart(t *testing.T) {
 func TestNoFunctionCanChangeThePolicyOrDeleteAuditRecords(t *testing.T) {
 	f := readTemplate(t)
 	attached := iampolicy.New(iampolicy.Allow("All", []string{"*"}, "*"))
-	for _, name := range functionNames {
+	for _, name := range planepack.Functions() {
 		for _, request := range []string{
 			"PutObject /slipway/policy.json", "DeleteObject /slipway/policy.json", "PutLifecycleConfiguration",
 			"DeleteObject /slipway/audit/a.json", "DeleteObjectVersion /slipway/audit/a.json", "DeleteObject /slipway/audit-reads/a.json",

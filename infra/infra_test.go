@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/slipway-cdk/slipway/internal/feature/planepack/packtest"
 	"github.com/slipway-cdk/slipway/pkg/asl"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/controlplane"
@@ -23,7 +24,7 @@ func TestWithoutArchivesItSaysWhatToRun(t *testing.T) {
 		t.Errorf("the error is %v", err)
 	}
 	dist := t.TempDir()
-	if err := writeArchives(dist, functionNames[1:]); err != nil {
+	if err := packtest.WriteArchives(dist, dummyArchitecture, "janitor"); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := findArchives(dist); err == nil || !strings.Contains(err.Error(), "planner.zip") {
@@ -64,7 +65,7 @@ func TestFunctionsAreWhatLambdaRuns(t *testing.T) {
 	for id, r := range f.of(t, "AWS::Lambda::Function", 6) {
 		p := r.Properties
 		for path, want := range map[string]string{
-			"Runtime": `"provided.al2023"`, "Architectures": `["arm64"]`, "Timeout": timeouts[id], "TracingConfig.Mode": `"Active"`,
+			"Runtime": `"provided.al2023"`, "Architectures": `["x86_64"]`, "Timeout": timeouts[id], "TracingConfig.Mode": `"Active"`,
 			"LoggingConfig.LogGroup": `{"Ref":"` + id + `Log"}`, "Role": `{"Fn::GetAtt":["` + id + `Role","Arn"]}`,
 		} {
 			if got := text(at(p, path)); got != want {

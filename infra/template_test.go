@@ -1,8 +1,6 @@
 package main
 
 import (
-	"archive/zip"
-	"bytes"
 	"encoding/json"
 	"fmt"
 	"os"
@@ -12,7 +10,13 @@ import (
 	"testing"
 
 	"github.com/aws/jsii-runtime-go"
+
+	"github.com/slipway-cdk/slipway/internal/feature/planepack"
+	"github.com/slipway-cdk/slipway/internal/feature/planepack/packtest"
 )
+
+// dummyArchitecture is that of the dummy archives. It is not the default, so that the template has to follow them.
+const dummyArchitecture = planepack.X8664
 
 // synthesized is the assembly that all tests share. The app runs once, with dummy function archives.
 var synthesized struct {
@@ -43,7 +47,7 @@ func TestMain(m *testing.M) {
 
 func synthesize(dir string) (string, error) {
 	dist, out := filepath.Join(dir, "dist"), filepath.Join(dir, "cdk.out")
-	if err := writeArchives(dist, functionNames); err != nil {
+	if err := packtest.WriteArchives(dist, dummyArchitecture, planepack.Functions()...); err != nil {
 		return "", err
 	}
 	found, err := findArchives(dist)
@@ -56,31 +60,6 @@ func synthesize(dir string) (string, error) {
 	app.Synth(nil)
 	synthesized.problems, err = problems(out)
 	return out, err
-}
-
-// writeArchives writes a dummy function archive for each name. No two archives have the same content.
-func writeArchives(dist string, names []string) error {
-	if err := os.MkdirAll(dist, 0o755); err != nil {
-		return err
-	}
-	for _, name := range names {
-		var b bytes.Buffer
-		z := zip.NewWriter(&b)
-		w, err := z.Create("bootstrap")
-		if err == nil {
-			_, err = w.Write([]byte(name))
-		}
-		if err == nil {
-			err = z.Close()
-		}
-		if err == nil {
-			err = os.WriteFile(filepath.Join(dist, name+".zip"), b.Bytes(), 0o600)
-		}
-		if err != nil {
-			return err
-		}
-	}
-	return nil
 }
 
 type resource struct {

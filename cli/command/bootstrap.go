@@ -71,7 +71,7 @@ A new control plane gets its own asset storage, which cdk gc does not delete fro
 the storage of cdk bootstrap instead. An upgrade keeps the current storage.
 
 A package includes the control plane's assembly. A program from go install builds it once from the source of its own
-version, which needs Go and Node.js.
+version, which needs Go. That build keeps the architecture of an installed control plane.
 
 The control plane deploys stacks under an execution role with the IAM policies that you name. There is no default.
 Bootstrap warns of missing permissions before it creates anything.
@@ -179,8 +179,8 @@ type installation struct {
 	role              []doctor.Check
 }
 
-// newInstallation reads the control plane's assembly, and its parameters from the command line.
-func newInstallation(ctx context.Context, inv *invocation, f *bootstrapFlags) (*installation, error) {
+// newInstallation reads the control plane's name and parameters from the command line.
+func newInstallation(inv *invocation, f *bootstrapFlags) (*installation, error) {
 	in := &installation{streams: inv.streams, clock: inv.clock, f: f, parameters: map[string]string{}}
 	for _, p := range f.Parameters {
 		name, value, ok := strings.Cut(p, "=")
@@ -192,18 +192,16 @@ func newInstallation(ctx context.Context, inv *invocation, f *bootstrapFlags) (*
 	if err := in.applyGuardrailFlags(); err != nil {
 		return nil, err
 	}
-	var err error
-	in.asm, err = findPlaneAssembly(ctx, inv, f)
-	return in, err
+	in.plane(*inv.global)
+	return in, nil
 }
 
 // bootstrapLocal deploys the control plane's stack to the sandbox, which needs no buckets to be created first.
 func bootstrapLocal(ctx context.Context, inv *invocation, f *bootstrapFlags) (err error) {
-	in, err := newInstallation(ctx, inv, f)
+	in, err := newInstallation(inv, f)
 	if err != nil {
 		return err
 	}
-	in.plane(*inv.global)
 	b, err := inv.connect(ctx)
 	if err != nil {
 		return err
@@ -214,6 +212,9 @@ func bootstrapLocal(ctx context.Context, inv *invocation, f *bootstrapFlags) (er
 	}
 	in.bucket = statebucket.Found{Name: statebucket.DefaultName(in.account), Region: in.region, Owner: in.account}
 	if err := in.readBefore(ctx, b.plane.States()); err != nil {
+		return err
+	}
+	if err := in.findAssembly(ctx, inv); err != nil {
 		return err
 	}
 	return in.install(ctx, b)
@@ -232,10 +233,9 @@ func bootstrapAWS(ctx context.Context, inv *invocation, f *bootstrapFlags) (err 
 	}
 	in := &installation{streams: inv.streams, clock: inv.clock, f: f}
 	if !f.BucketOnly {
-		if in, err = newInstallation(ctx, inv, f); err != nil {
+		if in, err = newInstallation(inv, f); err != nil {
 			return err
 		}
-		in.plane(g)
 	}
 	in.account = account
 	in.region = cfg.Region
@@ -258,17 +258,20 @@ func bootstrapAWS(ctx context.Context, inv *invocation, f *bootstrapFlags) (err 
 	in.newBucket = absent
 	in.prefix = choice.Prefix
 	objects := &s3.Store{Client: s3.NewClient(cfg, in.bucket.Region), Bucket: in.bucket.Name, Owner: account, Clock: inv.clock}
-	if !f.Destroy && !f.BucketOnly && !absent {
-		if err := in.checkStoredPolicies(ctx, objects); err != nil {
-			return err
-		}
-	}
 	if !f.BucketOnly {
 		var states *state.Store
 		if !absent {
 			states = &state.Store{Objects: objects, Prefix: in.prefix}
 		}
 		if err := in.readBefore(ctx, states); err != nil {
+			return err
+		}
+		if err := in.findAssembly(ctx, inv); err != nil {
+			return err
+		}
+	}
+	if !f.Destroy && !f.BucketOnly && !absent {
+		if err := in.checkStoredPolicies(ctx, objects); err != nil {
 			return err
 		}
 	}
@@ -464,13 +467,12 @@ func (in *installation) roleStack(ctx context.Context, plane Plane) (*assembly.S
 	}.Stack(in.asm.Stacks[0].Name)
 }
 
-// plane sets the name of the control plane and of its stack. The name comes from the NamePrefix parameter, or else from --plane.
+// plane sets the name of the control plane. The name comes from the NamePrefix parameter, or else from --plane.
 func (in *installation) plane(g globalFlags) {
 	if in.parameters["NamePrefix"] == "" {
 		in.parameters["NamePrefix"] = g.Plane
 	}
 	in.name = in.parameters["NamePrefix"]
-	in.asm.Stacks[0].Name = bootstrap.StackName(in.name)
 }
 
 // askPolicies asks for the policies of a new execution role.

@@ -174,9 +174,10 @@ func TestBootstrapReadsTheAccountsConcurrency(t *testing.T) {
 			_, _ = io.WriteString(w, `{"AccountLimit": {"ConcurrentExecutions": 50, "UnreservedConcurrentExecutions": 10}}`)
 		}))
 		env, _, errs := environmentAt(t, server)
-		in, err := newInstallation(t.Context(), newInvocation(env), &bootstrapFlags{Assembly: c.dir})
+		inv := newInvocation(env)
+		in, err := newInstallation(inv, &bootstrapFlags{Assembly: c.dir})
 		cfg, unread := awsConfig(t.Context(), globalFlags{})
-		if err := errors.Join(err, unread); err != nil {
+		if err := errors.Join(err, unread, in.findAssembly(t.Context(), inv)); err != nil {
 			t.Fatal(err)
 		}
 		in.region = cfg.Region

@@ -1,150 +1,76 @@
-// Pack builds the Lambda functions and writes one zip archive for each. An archive contains a single file, bootstrap, for the
-// provided.al2023 runtime on arm64. The same source tree and Go release give identical archives on every machine, so a function is
-// redeployed only when it has changed.
+// Pack builds the Lambda functions and writes one zip archive for each. It runs in the root of the source.
 //
 //	go run ./functions/pack -out dist                      every function
 //	go run ./functions/pack -out dist planner provisioner
 //	go run ./functions/pack -out DIR -emulated             for the emulators on this machine
+//	go run ./functions/pack -out DIR -assembly DIR         also the control plane's cloud assembly, as `slipway bootstrap` builds it
 package main
 
 import (
-	"archive/zip"
-	"bytes"
-	"compress/flate"
-	"crypto/sha256"
-	"encoding/hex"
+	"context"
 	"flag"
 	"fmt"
-	"io"
 	"os"
-	"os/exec"
-	"path/filepath"
-	"time"
+	"os/signal"
+	"runtime"
+	"syscall"
+
+	"github.com/slipway-cdk/slipway/internal/feature/planepack"
+	"github.com/slipway-cdk/slipway/internal/util/gobuild"
+	"github.com/slipway-cdk/slipway/internal/util/version"
 )
 
-// entryTime is the modification time of every file in an archive. It is the earliest time that the zip format supports.
-var entryTime = time.Date(1980, 1, 1, 0, 0, 0, 0, time.UTC)
-
-// functions lists the Lambda functions. Each name is also the name of the function's source directory.
-var functions = []string{"janitor", "planner", "provisioner", "publisher", "rollout", "trigger"}
-
-// packer says how functions are built and where their archives go.
-type packer struct {
-	out, arch string
-	emulated  bool
+type options struct {
+	out, arch         string
+	assembly, release string
+	emulated          bool
 }
 
 func main() {
-	var p packer
-	flag.StringVar(&p.out, "out", "dist", "directory for the archives")
-	flag.StringVar(&p.arch, "arch", "arm64", "GOARCH of the functions")
-	flag.BoolVar(&p.emulated, "emulated", false, "build for this machine with the default flags, so that the tests' compilation is reused")
+	var o options
+	flag.StringVar(&o.out, "out", "dist", "directory for the archives")
+	flag.StringVar(&o.arch, "arch", "arm64", "GOARCH of the functions")
+	flag.BoolVar(&o.emulated, "emulated", false, "build for this machine, so that the compilation of the command line is reused")
+	flag.StringVar(&o.assembly, "assembly", "", "directory for the control plane's cloud assembly")
+	flag.StringVar(&o.release, "release", version.Read().Release(), "version that the control plane of -assembly reports")
 	flag.Parse()
-	names := flag.Args()
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
+	err := run(ctx, o, flag.Args())
+	stop()
+	if err != nil {
+		fmt.Fprintln(os.Stderr, err)
+		os.Exit(1)
+	}
+}
+
+func run(ctx context.Context, o options, names []string) (err error) {
 	if len(names) == 0 {
-		names = functions
+		names = planepack.Functions()
 	}
-	for _, name := range names {
-		if err := p.pack(name); err != nil {
-			fmt.Fprintf(os.Stderr, "packing %s: %v\n", name, err)
-			os.Exit(1)
-		}
+	packer := planepack.Packer{Out: o.out, OS: "linux", Fast: o.emulated}
+	if o.emulated {
+		packer.OS = runtime.GOOS
+		o.arch = runtime.GOARCH
 	}
-}
-
-// tagsOf returns the build tags of a function. The tag lambda.norpc omits the RPC server, which only Lambda's old go1.x runtime needed. The
-// tag noproviders is for functions that provision no resources. It omits the AWS service clients that Slipway's resource providers use. The
-// linker alone would remove those clients' unused calls, but not their initialization code.
-func tagsOf(name string) string {
-	if name == "publisher" || name == "rollout" {
-		return "lambda.norpc,noproviders"
+	if packer.Architecture, err = planepack.ParseArchitecture(o.arch); err != nil {
+		return err
 	}
-	return "lambda.norpc"
-}
-
-// command returns the command that builds a function into a file.
-func (p packer) command(name, file string) *exec.Cmd {
-	// Pass -buildvcs=false, because the embedded commit ID would change the archive with every commit.
-	build := exec.Command("go", "build", "-buildvcs=false", "-tags", tagsOf(name), "-ldflags", "-s -w -buildid=", "-o", file)
-	if !p.emulated {
-		// Don't add a flag that disables inlining to save space. Without inlining, the AWS SDK's schema tables compile to code that the
-		// linker can't remove.
-		build.Args = append(build.Args, "-trimpath")
-		build.Env = append(os.Environ(), "GOOS=linux", "GOARCH="+p.arch, "CGO_ENABLED=0")
-	}
-	build.Args = append(build.Args, "./functions/"+name)
-	return build
-}
-
-func (p packer) pack(name string) error {
-	dir, err := os.MkdirTemp("", "slipway-pack-*")
+	reporter, end := gobuild.ToStderr("Compiling the functions")
+	packer.Progress = reporter
+	err = packer.Compile(ctx, names)
+	end()
 	if err != nil {
 		return err
 	}
-	defer os.RemoveAll(dir)
-	bootstrap := filepath.Join(dir, "bootstrap")
-	build := p.command(name, bootstrap)
-	build.Stdout = os.Stderr
-	build.Stderr = os.Stderr
-	if err := build.Run(); err != nil {
-		return fmt.Errorf("building it: %w", err)
-	}
-	binary, err := os.ReadFile(bootstrap)
+	archives, err := packer.Pack(ctx, names)
 	if err != nil {
 		return err
 	}
-	level := flate.BestCompression
-	if p.emulated {
-		level = flate.BestSpeed
+	for _, archive := range archives {
+		fmt.Println(archive)
 	}
-	var archive bytes.Buffer
-	if err := archiveOf(&archive, binary, level); err != nil {
-		return fmt.Errorf("archiving it: %w", err)
-	}
-	if err := small(archive.Len()); err != nil {
-		return err
-	}
-	if err := os.MkdirAll(p.out, 0o755); err != nil {
-		return err
-	}
-	file := filepath.Join(p.out, name+".zip")
-	// Write to a temporary file and rename it, so that a reader never sees a partial archive.
-	if err := os.WriteFile(file+".tmp", archive.Bytes(), 0o644); err != nil {
-		return err
-	}
-	if err := os.Rename(file+".tmp", file); err != nil {
-		return err
-	}
-	sum := sha256.Sum256(archive.Bytes())
-	fmt.Printf("%-28s %5.1f MB  binary %5.1f MB  sha256 %s\n", file, megabytes(archive.Len()), megabytes(len(binary)), hex.EncodeToString(sum[:])[:16])
-	return nil
-}
-
-// largest is Lambda's quota for an archive that is uploaded directly, in bytes
-// (https://docs.aws.amazon.com/lambda/latest/dg/gettingstarted-limits.html).
-const largest = 50_000_000
-
-func small(n int) error {
-	if n < largest {
+	if o.assembly == "" {
 		return nil
 	}
-	return fmt.Errorf("the archive has %.1f MB, and %.1f are too many: see with `go list -deps` what the function links", megabytes(n), megabytes(largest))
-}
-
-func megabytes(n int) float64 { return float64(n) / 1e6 }
-
-// archiveOf writes a zip archive that contains the binary under the name "bootstrap". level is a compress/flate compression level.
-func archiveOf(w io.Writer, binary []byte, level int) error {
-	z := zip.NewWriter(w)
-	z.RegisterCompressor(zip.Deflate, func(w io.Writer) (io.WriteCloser, error) { return flate.NewWriter(w, level) })
-	header := &zip.FileHeader{Name: "bootstrap", Method: zip.Deflate, Modified: entryTime}
-	header.SetMode(0o755)
-	entry, err := z.CreateHeader(header)
-	if err != nil {
-		return err
-	}
-	if _, err := entry.Write(binary); err != nil {
-		return err
-	}
-	return z.Close()
+	return planepack.WriteAssembly(o.assembly, o.out, o.release)
 }

@@ -7,13 +7,12 @@ out=$2
 rm -rf "$out"
 mkdir -p "$out/source"
 git -C "$root" archive "$1" | tar -x -C "$out/source"
+go -C "$root" build -o "$out/pack" ./functions/pack
 cd "$out/source"
-rm -rf functions/pack
-cp -R "$root/functions/pack" functions/
 cp "$root/go.mod" "$root/go.sum" .
 GOFLAGS="$(go env GOFLAGS) -mod=mod -buildvcs=false"
 export GOFLAGS
-go run ./functions/pack -emulated -out "$out/dist"
+"$out/pack" -emulated -out "$out/dist"
 go build -o "$out/slipway" ./cli/slipway
 go build -o "$out/infra" ./infra
 cd infra

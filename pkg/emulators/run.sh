@@ -33,8 +33,7 @@ case $packages in
 	# The handlers of CDK's custom resources find the SDK in Lambda's Node.js.
 	export NODE_PATH="$sdk/node_modules"
 	build_program
-	build_functions
-	synthesize_plane
+	build_plane
 	(cd "$root" && go build -ldflags=-w -o "$work/" ./examples/guestbook ./examples/customs)
 	;;
 *interop*) (cd "$root" && go build -ldflags=-w -o "$work/slipway" ./cli/slipway) ;;

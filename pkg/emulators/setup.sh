@@ -56,14 +56,9 @@ build_program() {
 	(cd "$root" && go build -ldflags "-w -X github.com/slipway-cdk/slipway/cli/command.release=emulated" -o "$work/slipway" ./cli/slipway)
 }
 
-build_functions() {
-	(cd "$root" && go run ./functions/pack -emulated -out "$work/dist")
-}
-
-# synthesize_plane: writes the control plane's cloud assembly to $work/plane. It needs the result of build_functions.
-synthesize_plane() {
-	(cd "$root" && go build -ldflags "-w -X main.release=emulated" -o "$work/infra" ./infra)
-	(cd "$root/infra" && CDK_OUTDIR=$work/plane CDK_CONTEXT_JSON="{\"dist\":\"$work/dist\"}" "$work/infra")
+# build_plane: writes the control plane's cloud assembly to $work/plane, with functions for this machine.
+build_plane() {
+	(cd "$root" && go run ./functions/pack -emulated -out "$work/dist" -assembly "$work/plane" -release emulated)
 }
 
 # start NAME [ARGUMENT…]: starts an emulator on $port and its bridge on $bridge_port, and stores their PIDs in $pid and $bridge. Both listen

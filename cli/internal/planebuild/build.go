@@ -12,10 +12,11 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"runtime"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/feature/planepack"
 	"github.com/slipway-cdk/slipway/internal/util/child"
+	"github.com/slipway-cdk/slipway/internal/util/gobuild"
 	"github.com/slipway-cdk/slipway/internal/util/version"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
@@ -28,12 +29,16 @@ type Builder struct {
 	Program version.Build
 	// Release is the name that the control plane reports as its version.
 	Release string
+	// Architecture is that of the functions.
+	Architecture planepack.Architecture
 	// Clones lists the directories in which to look for a Git repository that contains the commit from which the program was built.
 	Clones []string
-	// Cache is the directory that keeps built assemblies, one for each version.
+	// Cache is the directory that keeps built assemblies, one for each version and architecture.
 	Cache string
 	// Progress receives one sentence before each slow step.
 	Progress func(format string, args ...any)
+	// Compiling receives the progress of the compiler.
+	Compiling gobuild.Reporter
 	// Confirm, if set, is asked before a build starts.
 	Confirm func(ctx context.Context, question string) (bool, error)
 }
@@ -44,13 +49,13 @@ func (b Builder) Assembly(ctx context.Context) (string, error) {
 	if err := b.checkProgram(); err != nil {
 		return "", err
 	}
-	key := sha256.Sum256([]byte(b.Release + " " + b.Program.Commit + " " + b.Program.Sum))
+	key := sha256.Sum256([]byte(b.Release + " " + b.Program.Commit + " " + b.Program.Sum + " " + string(b.Architecture)))
 	dir := filepath.Join(b.Cache, fmt.Sprintf("%x", key[:16]))
 	if complete(dir) {
 		return dir, nil
 	}
-	if err := checkTools(); err != nil {
-		return "", err
+	if _, err := exec.LookPath("go"); err != nil {
+		return "", buildError("building it needs Go in PATH", "Install Go")
 	}
 	if err := b.confirm(ctx); err != nil {
 		return "", err
@@ -65,13 +70,13 @@ func (b Builder) Assembly(ctx context.Context) (string, error) {
 	}
 	defer os.RemoveAll(work)
 
-	b.Progress("Building the control plane of Slipway %s from its source. This is done once and can take 10 minutes.", b.Release)
+	b.Progress("Building the control plane of Slipway %s from its source. This is done once for each version.", b.Release)
 	source := filepath.Join(work, "source")
 	out := filepath.Join(work, "assembly")
 	if err := b.fetch(ctx, work, source); err != nil {
 		return "", failure(ctx, "the source of this version was not found", err)
 	}
-	if err := b.build(ctx, source, out); err != nil {
+	if err := b.build(ctx, source, filepath.Join(work, "archives"), out); err != nil {
 		return "", failure(ctx, "the build failed", err)
 	}
 	if !complete(dir) {
@@ -85,11 +90,20 @@ func (b Builder) Assembly(ctx context.Context) (string, error) {
 	return dir, nil
 }
 
+// DefaultArchitecture returns the architecture of a new installation that is built on a machine with Go's names for its system. On Linux,
+// the functions can reuse what was compiled for the command line. Elsewhere nothing is reused, and arm64 costs less to run.
+func DefaultArchitecture(goos, goarch string) planepack.Architecture {
+	if goos == "linux" && goarch == "amd64" {
+		return planepack.X8664
+	}
+	return planepack.ARM64
+}
+
 func (b Builder) confirm(ctx context.Context) error {
 	if b.Confirm == nil {
 		return nil
 	}
-	yes, err := b.Confirm(ctx, "The control plane has to be built from its source once, which can take 10 minutes. Build it now?")
+	yes, err := b.Confirm(ctx, "The control plane has to be built from its source once, which can take several minutes. Build it now?")
 	if err != nil || yes {
 		return err
 	}
@@ -115,20 +129,6 @@ func (b Builder) checkProgram() error {
 	return nil
 }
 
-func checkTools() error {
-	var missing []string
-	for _, tool := range []struct{ program, name string }{{"go", "Go"}, {"node", "Node.js"}} {
-		if _, err := exec.LookPath(tool.program); err != nil {
-			missing = append(missing, tool.name)
-		}
-	}
-	if len(missing) == 0 {
-		return nil
-	}
-	list := strings.Join(missing, " and ")
-	return buildError("building it needs "+list+" in PATH", "Install "+list)
-}
-
 func buildError(why, next string) error {
 	return diag.Diagnostics{{
 		Severity: diag.Error, Code: "control_plane_assembly_missing", Summary: "the assembly of the control plane is not here and can't be built",
@@ -143,28 +143,29 @@ func failure(ctx context.Context, what string, err error) error {
 	return buildError(what+": "+err.Error(), "Correct that and run the command again")
 }
 
-// build does what `make synth` does. It does not need make.
-func (b Builder) build(ctx context.Context, source, out string) error {
-	b.Progress("Compiling the functions.")
-	if _, err := runGo(ctx, source, nil, "run", "./functions/pack", "-out", "dist"); err != nil {
+// build writes the assembly of the source to out.
+func (b Builder) build(ctx context.Context, source, archives, out string) error {
+	packer := planepack.Packer{Go: goIn(source), Out: archives, OS: "linux", Architecture: b.Architecture, Progress: b.Compiling}
+	b.Progress("Compiling the functions for %s.", b.Architecture)
+	if err := packer.Compile(ctx, planepack.Functions()); err != nil {
 		return err
 	}
-	b.Progress("Synthesizing the control plane's stack.")
-	_, err := runGo(ctx, filepath.Join(source, "infra"), []string{"CDK_OUTDIR=" + out, "CDK_CONTEXT_JSON={}"},
-		"run", "-ldflags", "-X 'main.release="+b.Release+"'", ".")
-	return err
+	b.Progress("Linking and compressing the functions.")
+	if _, err := packer.Pack(ctx, planepack.Functions()); err != nil {
+		return err
+	}
+	return planepack.WriteAssembly(out, archives, b.Release)
 }
 
-// runGo runs the go command. It keeps the user's settings for proxies and private modules. It overrides any setting that could change
-// which source code is built, or the target platform.
-func runGo(ctx context.Context, dir string, env []string, args ...string) (stdout string, err error) {
-	env = append(env, "GO111MODULE=on", "GOWORK=off", "GOFLAGS=-mod=readonly -buildvcs=false", "GOOS="+runtime.GOOS, "GOARCH="+runtime.GOARCH)
-	return run(ctx, dir, env, append([]string{"go"}, args...)...)
+// goIn returns the go command for a directory. It keeps the user's settings for proxies and private modules. It overrides any setting that
+// could change which source code is built, and uses the compiler flags of `make install`.
+func goIn(dir string) gobuild.Tool {
+	return gobuild.Tool{Dir: dir, Env: append(gobuild.Env("-mod=readonly", "-buildvcs=false"), "GO111MODULE=on", "GOWORK=off")}
 }
 
-func run(ctx context.Context, dir string, env []string, line ...string) (stdout string, err error) {
+func run(ctx context.Context, dir string, line ...string) (stdout string, err error) {
 	var out strings.Builder
-	tail, err := child.Command{Line: line, Dir: dir, Env: env, Stdout: &out, Silence: child.SilentFor}.Run(ctx)
+	tail, err := child.Command{Line: line, Dir: dir, Stdout: &out, Silence: child.SilentFor}.Run(ctx)
 	if err != nil {
 		return out.String(), fmt.Errorf("%s: %w\n%s", strings.Join(line, " "), err, tail)
 	}

@@ -3,11 +3,15 @@
 package planebuild
 
 import (
+	ziparchive "archive/zip"
+	"bytes"
 	"context"
 	"errors"
+	"io/fs"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"testing"
 
@@ -15,27 +19,24 @@ import (
 	"golang.org/x/mod/sumdb/dirhash"
 	"golang.org/x/mod/zip"
 
+	"github.com/slipway-cdk/slipway/internal/feature/planepack"
 	"github.com/slipway-cdk/slipway/internal/util/version"
+	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
-// minimalSource is a minimal stand-in for Slipway's source, with the two programs that a build uses. The resulting manifest records which
-// source and which release were built.
-var minimalSource = map[string]string{
-	"go.mod": "module " + version.Module + "\n\ngo 1.26\n",
-	"mark":   "committed",
-	"functions/pack/main.go": `package main
-import "os"
-func main() { if os.Rename("mark", os.Args[2]) != nil { panic("there is no mark") } }`,
-	"infra/main.go": `package main
-import "os"
-var release string
-func main() {
-	mark, _ := os.ReadFile("../dist")
-	os.Mkdir(os.Getenv("CDK_OUTDIR"), 0o700)
-	os.WriteFile(os.Getenv("CDK_OUTDIR")+"/manifest.json", append(mark, " "+release...), 0o600)
-}`,
-}
+// minimalSource is a stand-in for Slipway's source. Each of its functions prints the file mark, which shows which source was built.
+var minimalSource = func() map[string]string {
+	files := map[string]string{
+		"go.mod":  "module " + version.Module + "\n\ngo 1.26\n",
+		"mark":    "the committed mark",
+		"mark.go": "package slipway\nimport _ \"embed\"\n//go:embed mark\nvar Mark string",
+	}
+	for _, name := range planepack.Functions() {
+		files["functions/"+name+"/main.go"] = "package main\nimport \"" + version.Module + "\"\nfunc main() { print(slipway.Mark) }"
+	}
+	return files
+}()
 
 // world is a test fixture with a Git clone of the miniature source and an empty module proxy, both on disk. Nothing is fetched from the
 // network.
@@ -47,11 +48,9 @@ type world struct {
 
 func newWorld(t *testing.T) *world {
 	w := &world{T: t, clone: t.TempDir(), proxy: t.TempDir()}
-	tools := t.TempDir()
-	w.write(filepath.Join(tools, "node"), "")
 	for name, value := range map[string]string{
 		"GOPROXY": "file://" + w.proxy, "GONOPROXY": "none", "GOSUMDB": "off", "GOMODCACHE": filepath.Join(t.TempDir(), "modules"),
-		"GIT_CONFIG_GLOBAL": os.DevNull, "PATH": os.Getenv("PATH") + ":" + tools,
+		"GIT_CONFIG_GLOBAL": os.DevNull,
 	} {
 		t.Setenv(name, value)
 	}
@@ -61,7 +60,10 @@ func newWorld(t *testing.T) *world {
 	}
 	w.git("init")
 	w.commit = w.commitAll()
-	w.builder = Builder{Program: version.Build{Commit: w.commit}, Release: "1.2.3", Cache: t.TempDir(), Progress: t.Logf}
+	w.builder = Builder{
+		Program: version.Build{Commit: w.commit}, Release: "1.2.3", Architecture: DefaultArchitecture(runtime.GOOS, runtime.GOARCH),
+		Cache: t.TempDir(), Progress: t.Logf,
+	}
 	return w
 }
 
@@ -79,7 +81,7 @@ func (w *world) write(path, text string) {
 
 func (w *world) git(args ...string) string {
 	w.Helper()
-	out, err := run(w.Context(), w.clone, nil, append([]string{"git", "-c", "user.name=test", "-c", "user.email=test@example.com"}, args...)...)
+	out, err := run(w.Context(), w.clone, append([]string{"git", "-c", "user.name=test", "-c", "user.email=test@example.com"}, args...)...)
 	w.must(err)
 	return strings.TrimSpace(out)
 }
@@ -107,12 +109,38 @@ func (w *world) publish(v, origin string) string {
 	return sum
 }
 
-func (w *world) builds() {
+// builds checks that the assembly has the committed source, the release and the architecture. It returns the assembly's directory.
+func (w *world) builds() string {
 	w.Helper()
 	dir, err := w.builder.Assembly(w.Context())
 	w.must(err)
-	if got, err := os.ReadFile(filepath.Join(dir, "manifest.json")); string(got) != "committed "+w.builder.Release {
-		w.Errorf("it built %q, %v", got, err)
+	asm, err := assembly.Read(dir)
+	w.must(err)
+	stack := asm.Stacks[0]
+	for _, want := range []string{w.builder.Release, `"` + string(w.builder.Architecture) + `"`} {
+		if !bytes.Contains(stack.Template, []byte(want)) {
+			w.Errorf("the template lacks %s", want)
+		}
+	}
+	archive, err := ziparchive.OpenReader(stack.Assets[0].Path)
+	w.must(err)
+	defer archive.Close()
+	program, err := fs.ReadFile(archive, "bootstrap")
+	w.must(err)
+	if !bytes.Contains(program, []byte(minimalSource["mark"])) {
+		w.Errorf("the function was not built from the committed source")
+	}
+	return dir
+}
+
+func TestEachArchitectureHasItsOwnAssemblyInTheCache(t *testing.T) {
+	w := newWorld(t)
+	w.builder.Clones = []string{w.clone}
+	w.builder.Architecture = planepack.X8664
+	first := w.builds()
+	w.builder.Architecture = planepack.ARM64
+	if second := w.builds(); second == first {
+		t.Errorf("both architectures are in %s", first)
 	}
 }
 
@@ -143,7 +171,7 @@ func TestTheRecordedCommitIsBuiltWhateverTheCloneHasNow(t *testing.T) {
 	w.write(filepath.Join(w.clone, "mark"), "a later commit")
 	w.git("replace", w.commit, w.commitAll())
 	w.write(filepath.Join(w.clone, "mark"), "an uncommitted change")
-	w.builder.Clones = []string{"", filepath.Join(w.clone, "gone"), t.TempDir(), filepath.Join(w.clone, "infra")}
+	w.builder.Clones = []string{"", filepath.Join(w.clone, "gone"), t.TempDir(), filepath.Join(w.clone, "functions")}
 	t.Setenv("GOFLAGS", "-mod=vendor")
 	t.Setenv("GOOS", "plan9")
 	w.builds()
@@ -184,8 +212,8 @@ func TestBuildErrorsIncludeANextStep(t *testing.T) {
 	for why, prepare := range map[string]func(*world){
 		"uncommitted changes":             func(w *world) { w.builder.Program.Modified = true },
 		"neither a commit nor a checksum": func(w *world) { w.builder.Program = version.Build{} },
-		"needs Go and Node.js in PATH":    func(w *world) { w.Setenv("PATH", "") },
-		"there is no mark": func(w *world) {
+		"needs Go in PATH":                func(w *world) { w.Setenv("PATH", "") },
+		"pattern mark: no matching files": func(w *world) {
 			w.git("rm", "mark")
 			w.builder.Program.Commit = w.commitAll()
 		},
@@ -205,7 +233,7 @@ func TestAnInterruptedBuildLeavesNothing(t *testing.T) {
 	defer cancel()
 	w.builder.Clones = []string{w.clone}
 	w.builder.Progress = func(step string, _ ...any) {
-		if strings.HasPrefix(step, "Synthesizing") {
+		if strings.HasPrefix(step, "Linking") {
 			cancel()
 		}
 	}

@@ -17,12 +17,15 @@ import (
 	"github.com/slipway-cdk/slipway/internal/util/version"
 )
 
-// CompiledIn returns the directory that this package was compiled in, or "" for a build with -trimpath.
+// builtIn is the directory in which make has built the program. The linker sets it, because -trimpath removes the paths of the source files.
+var builtIn string
+
+// CompiledIn returns a directory of the source that the program was compiled from, or "" if it is not known.
 func CompiledIn() string {
 	if _, file, _, ok := runtime.Caller(0); ok && filepath.IsAbs(file) {
 		return filepath.Dir(file)
 	}
-	return ""
+	return builtIn
 }
 
 // archive is a zip file with the source, in the layout of a Go module.
@@ -79,13 +82,13 @@ func (b Builder) fromClone(ctx context.Context, work, clone string) (archive, er
 	if clone == "" {
 		return archive{}, errors.New("no directory")
 	}
-	root, err := run(ctx, clone, nil, "git", "rev-parse", "--show-toplevel")
+	root, err := run(ctx, clone, "git", "rev-parse", "--show-toplevel")
 	if err != nil {
 		return archive{}, err
 	}
 	a := archive{filepath.Join(work, "source.zip"), "v0.0.0"}
 	// Disable Git's replace refs and line-ending conversion, because both could alter the exported files.
-	_, err = run(ctx, strings.TrimSpace(root), nil, "git", "--no-replace-objects", "-c", "core.autocrlf=false", "-c", "core.eol=lf",
+	_, err = run(ctx, strings.TrimSpace(root), "git", "--no-replace-objects", "-c", "core.autocrlf=false", "-c", "core.eol=lf",
 		"archive", "--format=zip", "--prefix="+version.Module+"@"+a.version+"/", "--output="+a.file, b.Program.Commit+"^{commit}")
 	return a, err
 }
@@ -113,7 +116,7 @@ type downloaded struct {
 
 func download(ctx context.Context, work, query string) (downloaded, error) {
 	var m downloaded
-	out, err := runGo(ctx, work, nil, "mod", "download", "-json", version.Module+"@"+query)
+	out, err := goIn(work).Run(ctx, "mod", "download", "-json", version.Module+"@"+query)
 	decodeErr := json.Unmarshal([]byte(out), &m)
 	if m.Error != "" {
 		err = errors.New(m.Error)

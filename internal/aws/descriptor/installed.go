@@ -3,6 +3,8 @@ package descriptor
 import (
 	"context"
 	"fmt"
+	"maps"
+	"slices"
 
 	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -39,6 +41,17 @@ func ReadInstalled(ctx context.Context, states *state.Store, name, region string
 		s.Parameters = sidecar.Next.Parameters
 	}
 	return s, err
+}
+
+// Architecture returns the architecture of the installed functions in Lambda's spelling, or "" if there are none.
+func (s Installed) Architecture() string {
+	for _, id := range slices.Sorted(maps.Keys(s.Resources)) {
+		if list, _ := s.Resources[id].Properties["Architectures"].([]any); len(list) > 0 {
+			name, _ := list[0].(string)
+			return name
+		}
+	}
+	return ""
 }
 
 // Tags returns the stack-level tags that the user set when installing the control plane. It reads them from the IAM role with the logical

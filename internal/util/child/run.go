@@ -24,8 +24,8 @@ type Command struct {
 	Line, Env []string
 	Dir       string
 	Stdin     io.Reader
-	// Stdout receives the standard output, and Output receives both streams. Either may be nil.
-	Stdout, Output io.Writer
+	// Stdout and Stderr each receive one stream, and Output receives both. Each may be nil.
+	Stdout, Stderr, Output io.Writer
 	// Silence is how long the command may run without printing anything.
 	Silence time.Duration
 }
@@ -44,6 +44,9 @@ func (c Command) Run(ctx context.Context) (last string, err error) {
 	cmd.Stderr = out
 	if c.Stdout != nil {
 		cmd.Stdout = io.MultiWriter(c.Stdout, out)
+	}
+	if c.Stderr != nil {
+		cmd.Stderr = io.MultiWriter(c.Stderr, out)
 	}
 	cmd.Env = append(cmd.Environ(), c.Env...)
 	cmd.WaitDelay = grace

@@ -62,21 +62,32 @@ func TestAProgramFromGoInstallBuildsItsControlPlane(t *testing.T) {
 	for _, name := range []string{"GOCACHE", "GOMODCACHE", "GOENV"} {
 		settings = append(settings, name+"="+strings.TrimSpace(string(user{program: "go"}.must(t, "env", name))))
 	}
-	settings = append(settings, "GOFLAGS=-buildvcs=auto", "GOPRIVATE="+version.Module,
+	settings = append(settings, "GOFLAGS=-buildvcs=auto", "CGO_ENABLED=", "GOPRIVATE="+version.Module,
 		"GIT_CONFIG_COUNT=1", "GIT_CONFIG_KEY_0=url."+url+".insteadOf", "GIT_CONFIG_VALUE_0=https://"+version.Module)
 
-	for name, script := range map[string]string{
-		"from a Git URL": `go install "$2/cli/slipway@$1"`,
-		"from a clone":   `git clone --quiet "$0" clone && cd clone && git checkout --quiet "$1" && go install ./cli/slipway`,
+	// The program builds its control plane without Node.js.
+	tools := t.TempDir()
+	user{program: "sh", dir: tools, env: os.Environ()}.must(t, "-c", `ln -s "$(go env GOROOT)/bin/go" "$(command -v git)" .`)
+
+	const clone = `git clone --quiet "$0" "a clone" && cd "a clone" && git checkout --quiet "$1" && `
+	for _, c := range []struct {
+		name, script string
+		// offline keeps the program from downloading its source, so that it has to find the clone.
+		offline []string
+	}{
+		{"from a Git URL", `go install "$2/cli/slipway@$1"`, nil},
+		{"from a clone", clone + "go install ./cli/slipway", nil},
+		{"with make install", clone + "make install", []string{"GOPRIVATE=", "GOPROXY=off"}},
 	} {
-		t.Run(name, func(t *testing.T) {
+		t.Run(c.name, func(t *testing.T) {
 			bin, plane := t.TempDir(), "i"+randomHex(4)
 			u := userOf(t, plane)
 			u.env, u.timeout = slices.Concat(settings, u.env, []string{"GOBIN=" + bin}), 45*time.Minute
 			installer := u
 			installer.program, installer.dir = "sh", t.TempDir()
-			installer.must(t, "-c", script, url, commit, version.Module)
+			installer.must(t, "-c", c.script, url, commit, version.Module)
 
+			u = u.with(append(c.offline, "PATH="+tools)...)
 			u.program = filepath.Join(bin, "slipway")
 			if got, want := string(u.must(t, "version")), "slipway "+version.Number+" (commit "+commit[:7]+","; !strings.HasPrefix(got, want) {
 				t.Errorf("the version is %q, want %q…", got, want)

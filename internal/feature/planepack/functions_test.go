@@ -1,4 +1,4 @@
-package main
+package planepack
 
 import (
 	"archive/zip"
@@ -49,12 +49,12 @@ func TestAnArchiveThatGrowsTooLargeIsNotPacked(t *testing.T) {
 }
 
 func TestEveryFunctionIsPackedByDefault(t *testing.T) {
-	mains, err := filepath.Glob("../*/main.go")
+	mains, err := filepath.Glob("../../../functions/*/main.go")
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, file := range mains {
-		if name := filepath.Base(filepath.Dir(file)); name != "pack" && !slices.Contains(functions, name) {
+		if name := filepath.Base(filepath.Dir(file)); name != "pack" && !slices.Contains(Functions(), name) {
 			t.Errorf("%s is not in the list of functions", name)
 		}
 	}
@@ -76,7 +76,7 @@ func TestTheTriggerLinksNoClientThatItDoesNotCall(t *testing.T) {
 // service/ directory.
 func linked(t *testing.T, function string) []string {
 	t.Helper()
-	out, err := exec.Command("go", "list", "-deps", "../"+function).Output()
+	out, err := exec.Command("go", "list", "-deps", "../../../functions/"+function).Output()
 	if err != nil {
 		t.Fatalf("listing what %s links: %v", function, err)
 	}
