@@ -28,35 +28,49 @@ unset $("$python" -c 'import os, re; print(*filter(re.compile(r"(AWS|SLIPWAY|CDK
 export TMPDIR="$work"
 trap 'printf "\nThe demo stops its processes, and deletes its files.\n"; exit 130' INT
 
-# prepare DESCRIPTION COMMAND…: says what a slow step is, runs it, and prints its duration. The command's output is shown only if it fails.
+# prepare RESULT COMMAND…: runs a slow step, and prints its result and duration. The command's output is shown only if it fails.
 prepare() {
-	printf '%s … ' "$1"
+	result=$1
 	shift
+	log=$(mktemp "$work/prepare.XXXXXX")
 	began=$(date +%s)
 	# In the condition of an `if`, the shell would ignore the errors within a function.
 	set +e
 	(
 		set -e
 		"$@"
-	) >"$work/prepare.log" 2>&1
+	) >"$log" 2>&1
 	status=$?
 	set -e
+	[ ! -t 1 ] || printf '\r\033[K' # The compiler's progress may be on this line.
 	if [ "$status" != 0 ]; then
-		echo "failed"
-		cat "$work/prepare.log" >&2
+		echo "The demo has failed to prepare $result:" >&2
+		cat "$log" >&2
 		exit 1
 	fi
-	echo "$(($(date +%s) - began)) s"
+	echo "Ready after $(($(date +%s) - began)) s: $result"
 }
 
-echo "The demo needs no AWS account. Its first run compiles the AWS SDK and the CDK for Go, which takes several minutes. Later runs reuse that."
+install() {
+	prepare "MiniStack, an emulator of AWS, from pip" "$emulators/python.sh"
+	prepare "the CDK and the AWS SDK for JavaScript, from npm" install_node_packages
+	: >"$work/installed"
+}
+
+build() {
+	go -C "$root" run ./internal/tools/compile ./cli/slipway ./internal/tools/servebridge
+	prepare "the command line" build_program
+	prepare "the bridge, which runs Lambda functions and enforces IAM policies" build_bridge
+	echo "Building the control plane's six Lambda functions."
+	build_plane >/dev/null
+}
+
+echo "The demo needs no AWS account. Its first run compiles the AWS SDK, which takes a few minutes. Later runs reuse that."
+echo "Meanwhile it installs an emulator of AWS with pip, and the CDK with npm."
 echo
-prepare "Installing MiniStack, an emulator of AWS, with pip" "$emulators/python.sh"
-prepare "Installing the CDK and the AWS SDK for JavaScript with npm" install_node_packages
-prepare "Building the command line, which is the longest step of a first run" build_program
-prepare "Building the control plane's six Lambda functions" build_functions
-prepare "Building the CDK app in infra/, and synthesizing the control plane's template" synthesize_plane
-prepare "Building the bridge, which runs Lambda functions and enforces IAM policies" build_bridge
+# Nothing flows through this pipe. It runs both sides at once, and Ctrl-C stops both, whereas a background job would ignore it.
+{ install >&3 | build; } 3>&1
+[ -f "$work/installed" ] || exit 1
 
 # From here on, no process inherits the user's environment or home directory. A version manager's shim for Node.js would need both, so the
 # real program comes first in the path.

@@ -168,6 +168,20 @@ def queues() -> set[str]:
     return set(ADMIN.client("sqs").list_queues()["QueueUrls"])
 
 
+def summarize(installed: bool) -> None:
+    title("All checks have passed. This is what the demo has shown")
+    shown = [
+        "A developer deployed two stacks without any permission on their resources, and the app stored an order.",
+        "Step Functions ran that deploy in waves of Lambda functions, and DynamoDB recorded its events.",
+        "A pipeline started a deploy with one upload to S3. That deploy waited until the right person had approved it.",
+        "A deploy failed and was rolled back, and its execution named the cause.",
+    ]
+    if installed:
+        shown.insert(0, "An administrator installed the control plane with one command, and without CloudFormation.")
+    print(*(f"- {sentence}" for sentence in shown), sep="\n")
+    print("\nThe template, the functions and the state machines were the real ones. Only AWS was emulated.")
+
+
 def invite(workspace: Workspace) -> None:
     title("The control plane keeps running until you press Ctrl-C, which deletes everything")
     print("In another terminal, replace your AWS settings with those of the emulator:\n")
@@ -217,7 +231,7 @@ def main() -> None:
     inspect(plane, run)
     deploy_from_inbox(plane, queue)
     fail_and_roll_back(plane, queue)
-    print("\nAll checks have passed.")
+    summarize(installed=bool(arguments.assembly))
     if arguments.keep:
         invite(workspace)
 
