@@ -1,5 +1,5 @@
 #!/bin/sh
-# Prints a deploy of examples/orders to the simulated AWS as a terminal of 100 columns shows it, for the README's picture.
+# Prints the plan of a risky change to examples/orders as a terminal of 110 columns shows it, for the README's picture.
 # $1 is the directory of the slipway binary.
 set -eu
 sandbox=$(mktemp -d)
@@ -7,8 +7,9 @@ trap 'rm -rf "$sandbox"' EXIT
 export PATH="$1:$PATH" SLIPWAY_LOCAL_DIR="$sandbox" AWS_REGION=us-east-1 TERM=xterm-256color
 cd "$(dirname "$0")/orders"
 
-# CI=1 turns the live display into lines, which the picture leaves out, as a terminal does at the end.
-command='slipway deploy --all --yes --local'
+slipway deploy --all --yes --local >/dev/null 2>&1
+
+# CI=1 turns off the live display, which a terminal would have erased at the end.
+command='slipway diff OrdersService --exclusively --local -c queueName=orders'
 echo "\$ $command"
-script --quiet --return --command "stty cols 100; CI=1 $command" /dev/null </dev/null |
-	tr -d '\r' | sed -e '/^[0-9][0-9]:[0-9][0-9]:/d'
+script --quiet --return --command "stty cols 110; CI=1 $command" /dev/null </dev/null | tr -d '\r'
