@@ -14,7 +14,8 @@ venv=${XDG_CACHE_HOME:-$HOME/.cache}/slipway-development/python/$key
 if [ ! -f "$venv/requirements.txt" ]; then
 	rm -rf "$venv"
 	"$python" -m venv "$venv"
-	"$venv/bin/pip" install --quiet --disable-pip-version-check -r "$here/requirements.txt"
+	# Few of the modules are ever imported, and Python compiles those by itself.
+	"$venv/bin/pip" install --no-compile --quiet --disable-pip-version-check -r "$here/requirements.txt"
 	cp "$here/requirements.txt" "$venv/requirements.txt"
 fi
 if [ "$(readlink "$here/.venv")" != "$venv" ]; then

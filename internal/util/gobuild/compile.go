@@ -63,8 +63,6 @@ func (t Tool) Compile(ctx context.Context, to Reporter, args ...string) error {
 	c.expect(sizes)
 
 	compile := t.command(nil, slices.Concat([]string{"list", "-export", "-v", "-f", `{{""}}`}, args))
-	// The compiler is faster if it collects garbage less often. The limit bounds what that costs for the largest AWS client.
-	compile.Env = append([]string{"GOGC=400", "GOMEMLIMIT=3GiB"}, compile.Env...)
 	return c.run(ctx, compile)
 }
 

@@ -48,5 +48,7 @@ func (t Tool) Run(ctx context.Context, args ...string) (string, error) {
 }
 
 func (t Tool) command(stdout io.Writer, args []string) child.Command {
-	return child.Command{Line: append([]string{"go"}, args...), Dir: t.Dir, Env: t.Env, Stdout: stdout, Silence: child.SilentFor}
+	// The compiler and the linker are faster if they collect garbage less often. The limit bounds what that costs for the largest AWS client.
+	env := append([]string{"GOGC=400", "GOMEMLIMIT=3GiB"}, t.Env...)
+	return child.Command{Line: append([]string{"go"}, args...), Dir: t.Dir, Env: env, Stdout: stdout, Silence: child.SilentFor}
 }
