@@ -85,7 +85,7 @@ func (u *upgrade) uploadsAreReadable() {
 
 // openRunsFinish checks that the current control plane code finishes the Step Functions executions that the old release started. They are a
 // deploy, a second deploy that is waiting for the lock, and a migration from CloudFormation. Since 0.5.0, there are also a
-// deployment with an unchanged stack, and a deploy that has not been admitted yet.
+// deployment with an unchanged stack, and a deploy that has not been admitted yet. Since 0.6.0, a deploy has stored its moves, and has not applied them.
 func (u *upgrade) openRunsFinish() {
 	open, err := u.plane.Engine.Log.ListRuns(u.Context(), runlog.Filter{Open: true})
 	u.check(err)
@@ -97,6 +97,9 @@ func (u *upgrade) openRunsFinish() {
 	}
 	if u.since("0.5.0") {
 		want += 4 // One more command deploys two stacks, and the one that is not admitted has only its top-level run.
+	}
+	if u.since("0.6.0") {
+		want++ // The deploy with moves has only its top-level run.
 	}
 	if len(open) != want {
 		u.Fatalf("%d runs are open, want %d: %+v", len(open), want, open)

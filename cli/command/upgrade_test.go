@@ -150,6 +150,9 @@ func TestUpgradeWithControlPlane(t *testing.T) {
 		u.historyIsReadable()
 		u.largeEventIsReadable()
 		u.uploadsAreReadable()
+		if u.since("0.6.0") {
+			u.waitingRunsAreDescribed()
+		}
 		u.openRunsFinish()
 		if u.since("0.3.0") {
 			u.inboxNoticeIsReadable() // The janitor's sweep deletes the notice.
@@ -203,6 +206,9 @@ func (u *upgrade) sharedSteps() {
 	}
 	if u.since("0.5.0") {
 		u.marksAreObeyed()
+	}
+	if u.since("0.6.0") {
+		u.furtherAppsAreContinued()
 	}
 	u.deployedStacksHaveNoChanges()
 	u.ownAccountGetsTheKeyOfAnother()

@@ -67,6 +67,43 @@ var samples = map[string][]string{
 	"ID of a version that an update has written to a secret":        {`secret:rotated/slipway-\d+-[0-9a-f]{12}-.*`},
 	"Creation tag of a preview's resource":                          {`s3:cdkd/.*/state.json "slipwayMark"`},
 
+	"Former logical ID of a renamed resource's secret attribute": {sidecar + ` for` + fakeaws.SecretResource + `Key"`},
+	"Sources of outputs, values of weak references, and readers in other accounts": {
+		sidecar + ` "sources":{"output|`, `s3:slipway/.*/sidecar.json "imports":[{"name":"output|`, sidecar + ` "readers"`,
+	},
+	"Resources that refer to a recreated one":      {sidecar + ` "stale":{`},
+	"Name that is the `Ref` of a security group":   {`s3:cdkd/.*/state.json "slipwayRef"`},
+	"Zones that `Fn::GetAZs` omits":                {sidecar + ` "omittedZones"`},
+	"Role of the last successful deploy":           {sidecar + ` "role":"arn:`},
+	"Assets that have moved in from another stack": {sidecar + ` "movedAssets"`},
+	"Registration of a state bucket":               {`s3:_slipway/state-buckets/\d+/.*`},
+	"Applied moves":                                {`s3:slipway/moves/.*.json`},
+	"Moves of a deployment":                        {run + `moves.json`, run + `request.json "moves":{"links"`},
+	"File of moves":                                {`file:project/apps/.*/slipway.moves.json`, `zip:slipway.moves.json`},
+
+	"Passes of a rollback":                                            {run + `rollback.json "pass"`},
+	"Asset bucket of a storage with custom names":                     {run + `request.json "storageBucket"`},
+	"Version of an app's CDK that is newer than the embedded schemas": {localRun + `request.json "newerCdk"`},
+	"Resources that a stack's run has to await":                       {localRun + `request.json "awaited"`},
+	"Resources that a run has not waited for":                         {`sqlite:header/.* "unstable":[`, `sqlite:operation/.* "unstable":true`},
+	"Siblings of a wave":                                              {run + `waves/\d+.json "siblings"`},
+	"Warnings of a plan":                                              {run + `view.json "warnings"`, run + `approval.json "warnings"`},
+	"ARN of a requester, and count of drifted resources":              {header + ` "principalArn"`, header + ` "drifted"`},
+	"Outcome of a deploy's rollback":                                  {header + ` "rollback":"complete"`},
+	"What an operation waits for":                                     {operation + ` "waiting"`, operation + ` "reports"`},
+	"Last requests of an operation, and the call that failed": {
+		operation + ` "requests"`, operation + ` "call"`, `dynamodb:run#.* "requests"`, `dynamodb:run#.* "call"`,
+	},
+	"Latest writes of a stack and of those that it relies on": {
+		header + ` "writes"`, operation + ` "writes"`, run + `waves/\d+.json "accessWritten"`,
+	},
+
+	"Stack or inbox in the names of a deployment's executions": {header + ` "subject"`, `s3:slipway/inbox/notices/.*.json "subject"`},
+	"Publishers of an asset":                                   {`s3:slipway/asset-records/.*/record.json`, `s3:slipway/asset-records/.*/accepted/.*`},
+	"Digest of a file asset":                                   {`metadata:.*/x-amz-meta-slipway-digest sha256:`},
+	"Destinations of a stack's assets":                         {run + `request.json "assetUses"`},
+	"Digest of a function's archive":                           {`s3:control-planes/slipway/[0-9a-f]{64}.zip`},
+
 	"Unchanged stacks of a deployment":              {run + `plan.json "unchanged":[`},
 	"Prunes that a rollout has postponed":           {rollout + `journal/.* "prunes"`},
 	"File assets that have archives of their own":   {`zip:slipway-assets.json`},
@@ -160,14 +197,18 @@ const (
 	history = `s3:slipway/rollouts/versions/.*/versions.json`
 	sidecar = `s3:slipway/stacks/.*/sidecar.json`
 	uploads = `s3:uploads/[^/]*/`
+
+	header    = `dynamodb:run#.*/header`
+	operation = `dynamodb:ops#.*`
+	localRun  = `sqlite:slipway/runs/[^/]*/`
 )
 
 // notFormats matches the names of stored items that are not one of Slipway's formats. They need no row in the tables of
 // docs/maintainers/compatibility.md.
 var notFormats = regexp.MustCompile(`^(` + strings.Join([]string{
 	// The app and its assets.
-	`file:project/(cdk.out|lookup)/.*`, `file:project/(flow.yaml|cancelled.yaml|trial.yaml|trial.json|environments.json)`, `ssm:/aws/service/.*`,
-	`zip:(manifest.json|.*\.(template|assets).json|asset\..*)`, `s3:(page.html|retained.html|fetched.json)`, `file:project/.slipway/assets/assets/.*`,
+	`file:project/(cdk.out|lookup|apps)/.*`, `file:project/(flow.yaml|cancelled.yaml|trial.yaml|trial.json|environments.json)`, `ssm:/aws/service/.*`,
+	`zip:(manifest.json|.*\.(template|assets).json|asset\..*)`, `s3:(page.html|moved.html|stored.html|retained.html|fetched.json)`, `file:project/.slipway/assets/assets/.*`,
 	// Human-readable logs, and empty lock files.
 	`file:(project/.slipway|cache/slipway)/(logs/.*|processes/.*|folder.lock|.gitignore)`,
 	// These files belong to the test setup, such as the saved contents of the fake AWS.
@@ -304,10 +345,12 @@ type entry struct {
 	//   - "file:PATH" for a file in a test data archive
 	//   - "s3:KEY" for an S3 object
 	//   - "zip:PATH" for a file inside an S3 object
+	//   - "metadata:KEY/NAME" for an entry in the user-defined metadata of an S3 object
 	//   - "ssm:NAME" for an SSM parameter
 	//   - "secret:NAME/ID" for a version of a secret whose ID begins with "slipway-"
 	//   - "dynamodb:KEYS" for an item, with its partition key and its sort key
 	//   - "sqlite:KEY" for a key that exists only in the local database
+	//   - "sqlite:header/RUN" and "sqlite:operation/RUN" for an entry of the local run log that has a field which only --local writes
 	name string
 	// content is the entry's data with all white space removed. For a SQLite database it is only the user_version, written as a JSON field.
 	content string
@@ -347,6 +390,9 @@ func readEntries(t *testing.T, release string) (entries []entry) {
 				for key, object := range bucket {
 					body := object.Body()
 					add("s3:"+key, body)
+					for name, value := range object.Metadata {
+						add("metadata:"+key+"/"+name, []byte(value))
+					}
 					if strings.HasSuffix(key, ".zip") {
 						archive, err := zip.NewReader(bytes.NewReader(body), int64(len(body)))
 						check(t, err)
@@ -378,7 +424,10 @@ func readSandboxObjects(t *testing.T, file string, add func(name string, body []
 	check(t, err)
 	defer func() { check(t, db.Close()) }()
 	rows, err := db.QueryContext(t.Context(), `SELECT key, body FROM objects
-		WHERE CAST(key AS TEXT) LIKE 'slipway/sandbox/%' OR CAST(key AS TEXT) LIKE 'cdkd/own-stack/%/state.json'`)
+		WHERE CAST(key AS TEXT) LIKE 'slipway/sandbox/%' OR CAST(key AS TEXT) LIKE 'cdkd/own-stack/%/state.json'
+			OR CAST(key AS TEXT) LIKE 'slipway/runs/%/request.json' AND CAST(body AS TEXT) LIKE '%"newerCdk"%'
+		UNION ALL SELECT 'header/' || run_id, body FROM runs WHERE CAST(body AS TEXT) LIKE '%"unstable"%'
+		UNION ALL SELECT 'operation/' || run_id, body FROM ops WHERE CAST(body AS TEXT) LIKE '%"unstable"%'`)
 	check(t, err)
 	for rows.Next() {
 		var key, body []byte

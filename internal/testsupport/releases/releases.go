@@ -5,11 +5,12 @@
 //
 //	written     the time at which the release stopped writing
 //	project/    the working directory: the cloud assembly, cdk.json, a saved plan and, with --local, the folder .slipway
+//	            Since 0.6.0, project/apps has further cloud assemblies.
 //	cache/      the user's cache directory
 //	aws.json    the contents of a fakeaws.Cloud (not with --local)
 //	sandbox/    the simulated resources behind that cloud's Cloud Control API (not with --local)
 //
-// The files generate/app.go and generate/marks.go describe the stacks, and generate/scenario.go describes what was done to them.
+// The file generate/scenario.go describes what was done, and the other files of that folder describe the stacks.
 package releases
 
 import (
@@ -63,6 +64,10 @@ const (
 	LongStackName = "long-nnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnnn"
 	// LargeAssetSize is the size of the asset of the stack "bulky". It is just large enough to get an archive of its own.
 	LargeAssetSize = 1<<20 + 1
+	// CodeBucket has the archive of a control plane's function.
+	CodeBucket = "slipway-assets-123456789012-us-east-1"
+	// NewerCDK is the version of the CDK in the app of the stack "serving".
+	NewerCDK = "2.9999.0"
 )
 
 // Role returns the ARN of the execution role in an account.

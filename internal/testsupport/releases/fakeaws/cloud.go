@@ -19,11 +19,12 @@ import (
 	"sync"
 )
 
-// These constants identify the default caller of the fake AWS: its account, its region and its IAM user ID.
+// These constants identify the default caller of the fake AWS: its account, its region, and the ID and ARN of its IAM user.
 const (
 	Account = "123456789012"
 	Region  = "us-east-1"
 	UserID  = "AIDAEXAMPLEDEVELOPER"
+	UserARN = "arn:aws:iam::" + Account + ":user/developer"
 )
 
 // Contents is everything that a Cloud stores.
@@ -170,6 +171,8 @@ func (c *Cloud) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		c.contents.sns(w, r)
 	case "kms":
 		ServeJSON(w, r, kms)
+	case "ec2":
+		ec2(w, r)
 	case "sts":
 		sts(w, r, account)
 	case "cloudformation":

@@ -59,7 +59,7 @@ func (c *Contents) kinesis(operation string, in kinesisRequest) (any, *Error) {
 	return nil, NotImplemented(operation)
 }
 
-// The handler of a custom resource with the logical ID SecretResource responds with NoEcho. Its attribute Token has the value SecretToken.
+// The handler of a custom resource whose logical ID begins with SecretResource responds with NoEcho. Its attribute Token has the value SecretToken.
 const (
 	SecretResource = "Generated"
 	SecretToken    = "test-only-token"
@@ -118,7 +118,7 @@ func (c *Contents) Respond(request CustomRequest) {
 		"Status": "SUCCESS", "PhysicalResourceId": "custom",
 		"StackId": request.StackID, "RequestId": request.RequestID, "LogicalResourceId": request.LogicalResourceID,
 	}
-	if request.LogicalResourceID == SecretResource {
+	if strings.HasPrefix(request.LogicalResourceID, SecretResource) {
 		response["NoEcho"] = true
 		response["Data"] = map[string]string{"Token": SecretToken}
 	}

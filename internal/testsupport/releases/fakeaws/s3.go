@@ -19,6 +19,8 @@ type Object struct {
 	Text     string    `json:"text,omitempty"`
 	Binary   []byte    `json:"binary,omitempty"`
 	Modified time.Time `json:"modified"`
+	// Metadata has the headers of the object's user-defined metadata, with their names in lower case.
+	Metadata map[string]string `json:"metadata,omitempty"`
 }
 
 // NewObject returns an object that was written just now.
@@ -69,12 +71,27 @@ func (c *Contents) s3(w http.ResponseWriter, r *http.Request, body []byte) {
 		delete(bucket, key)
 		w.WriteHeader(http.StatusNoContent)
 	case r.Method == http.MethodPut:
-		bucket[key] = NewObject(body)
-		identify(w, bucket[key])
+		object = NewObject(body)
+		object.Metadata = metadataOf(r)
+		bucket[key] = object
+		identify(w, object)
 	default:
+		for name, value := range object.Metadata {
+			w.Header().Set(name, value)
+		}
 		identify(w, object)
 		http.ServeContent(w, r, "", object.Modified, bytes.NewReader(object.Body()))
 	}
+}
+
+func metadataOf(r *http.Request) map[string]string {
+	metadata := map[string]string{}
+	for header := range r.Header {
+		if name := strings.ToLower(header); strings.HasPrefix(name, "x-amz-meta-") {
+			metadata[name] = r.Header.Get(header)
+		}
+	}
+	return metadata
 }
 
 func identify(w http.ResponseWriter, o Object) {

@@ -129,7 +129,9 @@ func stacks(mode releases.Mode) []stack {
 	}
 	if mode == releases.ControlPlane {
 		list = append(list, stack{name: "migrated", template: migratedTemplate("migrated")}, stack{name: "migrating", template: migratedTemplate("migrating")})
-		list = append(list, stack{name: "throttled", template: sized("throttled")}, stack{name: "reviewed", template: `{"Resources": {
+		// The plan of the stack "reviewed" has a warning, because the repository of its image can't be checked.
+		list = append(list, stack{name: "throttled", template: sized("throttled")})
+		list = append(list, stack{name: "reviewed", dependencies: []string{"packaged.assets"}, template: `{"Resources": {
 			"Worker": {"Type": "AWS::CloudFormation::Stack", "Properties": {"Parameters": {"Size": "fetched"},
 				"TemplateURL": "https://` + assetBucket + `.s3.us-east-1.amazonaws.com/` + fetchedKey + `"}}}}`})
 		list = append(list,
@@ -155,8 +157,8 @@ func migratedTemplate(name string) string {
 		"Properties": {"TrackerName": "` + name + `", "Description": {"Ref": "AWS::StackId"}}}}}`
 }
 
-// writeApp writes the cloud assembly, cdk.json and the files of the rollout.
-func (u *user) writeApp() {
+// writeAssembly writes the templates and the manifest of a cloud assembly. manifests are the IDs of its asset manifests.
+func (u *user) writeAssembly(dir string, list []stack, manifests ...string) {
 	type artifact struct {
 		Type         string            `json:"type"`
 		Environment  string            `json:"environment,omitempty"`
@@ -164,22 +166,27 @@ func (u *user) writeApp() {
 		Properties   map[string]string `json:"properties"`
 	}
 	artifacts := map[string]artifact{}
-	manifests := []string{"packaged.assets", "retained.assets"}
-	if u.mode == releases.ControlPlane {
-		manifests = append(manifests, "bulky.assets")
-		u.writeLargeAsset()
-	}
 	for _, id := range manifests {
 		artifacts[id] = artifact{Type: "cdk:asset-manifest", Properties: map[string]string{"file": id + ".json"}}
 	}
-	for _, s := range stacks(u.mode) {
-		u.write("project/cdk.out/"+s.name+".template.json", s.template)
+	for _, s := range list {
+		u.write("project/"+dir+"/"+s.name+".template.json", s.template)
 		artifacts[s.name] = artifact{
 			Type: "aws:cloudformation:stack", Environment: "aws://" + cmp.Or(s.environment, "unknown-account/unknown-region"),
 			Dependencies: s.dependencies, Properties: map[string]string{"templateFile": s.name + ".template.json"},
 		}
 	}
-	u.write("project/cdk.out/manifest.json", toJSON(map[string]any{"version": "48.0.0", "artifacts": artifacts}))
+	u.write("project/"+dir+"/manifest.json", toJSON(map[string]any{"version": "48.0.0", "artifacts": artifacts}))
+}
+
+// writeApp writes the cloud assembly, cdk.json and the files of the rollout.
+func (u *user) writeApp() {
+	manifests := []string{"packaged.assets", "retained.assets"}
+	if u.mode == releases.ControlPlane {
+		manifests = append(manifests, "bulky.assets")
+		u.writeLargeAsset()
+	}
+	u.writeAssembly("cdk.out", stacks(u.mode), manifests...)
 	u.write("project/cdk.out/worker.template.json",
 		`{"Parameters": {"Size": {"Type": "String"}}, "Resources": {"App": `+app("worker", `{"Ref": "Size"}`)+`}}`)
 	u.writeAssets()

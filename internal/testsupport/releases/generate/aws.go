@@ -41,6 +41,8 @@ type account struct {
 	throttling atomic.Bool
 	// holding is true while the control plane should get no response when it reads the submission of a deploy. held is set once it waits.
 	holding, held atomic.Bool
+	// holdingMoves is true while the control plane should get no response when a deployment begins to apply its moves.
+	holdingMoves atomic.Bool
 }
 
 // newAccount starts a server on the loopback interface and points the user's commands at it.
@@ -81,6 +83,9 @@ func (a *account) RoundTrip(r *http.Request) (*http.Response, error) {
 		a.held.Store(true)
 		<-r.Context().Done()
 	}
+	if a.holdingMoves.Load() && a.followsMoves(r) {
+		<-r.Context().Done()
+	}
 	if r.Body != nil {
 		body := must(io.ReadAll(r.Body))
 		if bytes.Contains(body, []byte("Action=DeleteStack")) && bytes.Contains(body, []byte("migrating")) {
@@ -91,6 +96,12 @@ func (a *account) RoundTrip(r *http.Request) (*http.Response, error) {
 		r.Body = io.NopCloser(bytes.NewReader(body))
 	}
 	return a.Cloud.RoundTrip(r)
+}
+
+// followsMoves reports whether a request is for the task of a deployment that has stored its moves.
+func (a *account) followsMoves(r *http.Request) bool {
+	run, isTask := strings.CutSuffix(strings.TrimPrefix(r.URL.Path, "/"+fakeplane.StateBucket+"/"), "/task.json")
+	return isTask && a.count(fakeplane.StateBucket, run+"/moves.json") > 0
 }
 
 // readsDeploySubmission reports whether a request reads the submission of a deploy from the uploads bucket.
@@ -112,6 +123,18 @@ func (a *account) awaitStored(pattern string) {
 	wanted := regexp.MustCompile(pattern)
 	unquote := strings.NewReplacer(`"`, "", `\`, "")
 	await(pattern, func() bool { return wanted.MatchString(unquote.Replace(string(must(a.Snapshot())))) })
+}
+
+// count returns how many keys of a bucket contain a text.
+func (a *account) count(bucket, text string) (n int) {
+	a.With(func(c *fakeaws.Contents) {
+		for key := range c.Buckets[bucket] {
+			if strings.Contains(key, text) {
+				n++
+			}
+		}
+	})
+	return n
 }
 
 // awaitSlowResources waits until only the slow resources of the stack "interrupted" are still being created.
@@ -147,12 +170,14 @@ func useDirect(u *user) {
 	u.lookUp()
 	u.deployStacks(a.rememberRetained)
 	a.leaveMarksInAWS(u)
+	u.deployThroughCloudControl()
 	a.deploySealed(u)
 	u.run("deploy prefixed --yes --state-prefix team --parameters Size=large")
 	u.run("deploy exported --yes")
 	u.run("export exported --yes --cfn-stack-name handed-over")
 	// Record the region's asset bucket and image repository, as `bootstrap --assets` does in its last step.
 	must(assetstore.Write(context.Background(), a.state, "eu-north-1", assetstore.Storage{Bucket: "own-assets", Repository: "own-images"}, time.Now()))
+	a.publishToCustomStorage(u)
 	u.kill(deployInterrupted, a.awaitSlowResources)
 	a.save(u, func() error { return nil })
 }

@@ -41,6 +41,9 @@ func useControlPlane(u *user) {
 	a.install(ctx)
 	u.deployStacks(a.rememberRetained)
 	a.leaveMarksInAWS(u)
+	u.deployThroughCloudControl()
+	a.findDrift(ctx, u)
+	a.uploadFunctionCode(ctx, u)
 	u.run("deploy leader follower --yes")
 	a.deploySealed(u)
 	u.run("publish-assets packaged")
@@ -74,16 +77,19 @@ func useControlPlane(u *user) {
 	a.awaitStored(`/queue/`)
 	a.createInCloudFormation(ctx, "migrating")
 	u.kill("import migrating --migrate-from-cloudformation --yes", func() { await("the deletion in CloudFormation", a.deleting.Load) })
+	a.awaitStored(`waiting:the handler has not responded`)
+	a.beginMove(u)
 	a.submitLargeAsset(u)
 	a.save(u, plane.Close)
 }
 
 // submitLargeAsset leaves a deploy that is submitted but not yet admitted. Its asset is in an archive of its own.
 func (a *account) submitLargeAsset(u *user) {
+	marks := a.count(fakeplane.UploadsBucket, "/deployed/")
 	a.holding.Store(true)
 	u.kill("deploy bulky --yes", func() {
 		await("the admission of the deploy", a.held.Load)
-		a.awaitStored(`(?s)/deployed/.*/deployed/`) // The first mark is that of the stack "packaged".
+		await("the mark of its assets", func() bool { return a.count(fakeplane.UploadsBucket, "/deployed/") > marks })
 	})
 }
 
@@ -116,7 +122,7 @@ func (a *account) requestApprovals(ctx context.Context, u *user) {
 	rule.Commands = []string{"deploy", "state-rm"}
 	rule.Approval = &admission.Approval{By: []string{releases.Approver}}
 	policy.Rules = append([]admission.Rule{rule}, policy.Rules...)
-	must(a.state.Put(ctx, admission.PolicyKey, []byte(toJSON(policy)), objectstore.Condition{}))
+	a.putPolicy(ctx, policy)
 
 	nested := fakeaws.NewObject(must(os.ReadFile(u.path("project/cdk.out/worker.template.json"))))
 	a.With(func(c *fakeaws.Contents) { c.Buckets[assetBucket][fetchedKey] = nested })
@@ -147,7 +153,26 @@ func (a *account) install(ctx context.Context) {
 		Name: "previews", Principals: []string{fakeaws.UserID}, Stacks: []string{"*-pr-*"}, Commands: []string{"deploy", "destroy"},
 		Roles: []admission.Role{{ARN: releases.Role(fakeaws.Account)}}, Previews: &admission.Previews{MaxLife: "7d", MaxCount: 5},
 	})
-	must(a.state.Put(ctx, admission.PolicyKey, []byte(toJSON(policy)), objectstore.Condition{}))
+	a.putPolicy(ctx, policy)
+}
+
+// putPolicy stores an admission policy. Like `slipway policy put`, it keeps the caller's ARN as a comment before the caller's ID.
+func (a *account) putPolicy(ctx context.Context, policy admission.Policy) {
+	id := `"` + fakeaws.UserID + `"`
+	text := strings.ReplaceAll(toJSON(policy), id, "/* "+fakeaws.UserARN+" */ "+id)
+	must(a.state.Put(ctx, admission.PolicyKey, []byte(text), objectstore.Condition{}))
+}
+
+// findDrift deletes a resource outside Slipway, and runs a drift check that finds it.
+func (a *account) findDrift(ctx context.Context, u *user) {
+	u.writeAssembly("apps/drifted", []stack{{name: "drifted", template: `{"Resources": {
+		"Tracker": {"Type": "AWS::Location::Tracker", "Properties": {"TrackerName": "drifted"}}}}`}})
+	u.run("deploy --app apps/drifted --yes")
+	must(cloudcontrol.NewFromConfig(fakeplane.Config(a)).DeleteResource(ctx, &cloudcontrol.DeleteResourceInput{
+		TypeName: new("AWS::Location::Tracker"), Identifier: new("drifted"),
+	}))
+	u.fail("drift --app apps/drifted --fail")
+	u.run("destroy --app apps/drifted --yes")
 }
 
 // deployFromInbox uploads an archive to an inbox (an S3 prefix where each upload starts a deploy), as a pipeline would. The archive

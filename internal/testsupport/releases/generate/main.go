@@ -99,7 +99,7 @@ func expect(cmd *exec.Cmd, exitCode int) string {
 
 // await polls until a condition holds.
 func await(what string, holds func() bool) {
-	for deadline := time.Now().Add(time.Minute); !holds(); time.Sleep(200 * time.Millisecond) {
+	for deadline := time.Now().Add(3 * time.Minute); !holds(); time.Sleep(200 * time.Millisecond) {
 		if time.Now().After(deadline) {
 			log.Fatalf("timed out waiting for %s", what)
 		}

@@ -43,6 +43,9 @@ func (u *user) deployStacks(beforeDestroy func()) {
 	u.run("deploy claimant --yes")
 	u.fail("deploy claimant --yes --disable-validation --no-rollback --parameters Size=large")
 	u.leaveMarks()
+	u.moveResources()
+	u.leaveStaleReader()
+	u.readAcrossAccounts(partnerRole)
 	if u.mode == releases.ControlPlane {
 		u.rotateByRollouts()
 		u.deployEarlierApp()
@@ -114,6 +117,7 @@ func (u *user) stopBackgroundProcess() {
 
 func useLocal(u *user) {
 	u.deployStacks(func() {})
+	u.deployService()
 	u.run("deploy packaged --yes --build")
 	u.run("deploy own-stack --yes --cloudformation AWS::AppConfig::Application")
 	u.run("sandbox set-alarm errors ALARM --after-deploy --region eu-west-1 --account " + releases.StagingAccount)
