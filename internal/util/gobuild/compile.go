@@ -8,7 +8,9 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"runtime"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"time"
@@ -63,8 +65,15 @@ func (t Tool) Compile(ctx context.Context, to Reporter, args ...string) error {
 	c.expect(sizes)
 
 	compile := t.command(nil, slices.Concat([]string{"list", "-export", "-v", "-f", `{{""}}`}, args))
+	// With few processors, there is always a package for each. A compiler that uses several would then only add the cost of its threads.
+	if n := runtime.GOMAXPROCS(0); n <= fewProcessors {
+		compile.Line = slices.Insert(compile.Line, 2, "-p", strconv.Itoa(n))
+		compile.Env = append(compile.Env, "GOMAXPROCS=1")
+	}
 	return c.run(ctx, compile)
 }
+
+const fewProcessors = 4
 
 // staleSizes reads the output of `go list -json`, and returns the bytes of source of each package that is not in the build cache. It leaves
 // out main packages, which are stale until they are installed.
