@@ -63,7 +63,7 @@ func TestAnAssemblyFollowsItsArchives(t *testing.T) {
 
 func TestArchivesThatLambdaCannotRunAreRefused(t *testing.T) {
 	for want, spoil := range map[string]func(dir string){
-		"planner.zip is built for x86_64, and other functions for arm64": func(dir string) { writeArchives(t, dir, planepack.X8664, "planner") },
+		"trigger.zip is built for x86_64, and other functions for arm64": func(dir string) { writeArchives(t, dir, planepack.X8664, "trigger") },
 		"planner.zip is missing":            func(dir string) { _ = os.Remove(filepath.Join(dir, "planner.zip")) },
 		"planner.zip: zip: not a valid zip": func(dir string) { testfiles.Write(t, dir, "planner.zip", "text") },
 	} {

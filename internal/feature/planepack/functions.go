@@ -27,7 +27,7 @@ var entryTime = time.Date(1980, 1, 1, 0, 0, 0, 0, time.UTC)
 
 // Functions lists the Lambda functions. Each name is also the name of the function's source directory.
 func Functions() []string {
-	return []string{"janitor", "planner", "provisioner", "publisher", "rollout", "trigger"}
+	return []string{"planner", "provisioner", "publisher", "janitor", "trigger", "rollout"}
 }
 
 // Packer builds functions. An archive contains a single file, bootstrap, for the provided.al2023 runtime. The same source, compiler flags
