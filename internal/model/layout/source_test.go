@@ -30,6 +30,7 @@ var lookalikes = map[string][]string{
 	"cli/command/flags.go":                      {"slipway/json", "slipway/group"},
 	"cli/internal/planebuild/build.go":          {"manifest.json"}, // This file belongs to a cloud assembly.
 	"cli/internal/selftest/app.go":              {"manifest.json"},
+	"internal/feature/planepack/assembly.go":    {"manifest.json"},
 	"pkg/assembly/manifest.go":                  {"manifest.json"},
 	"pkg/bootstrap/assembly.go":                 {"manifest.json"},
 	"internal/model/resourcetype/types_logs.go": {"/cdkd/"}, // This string is part of log group names.
