@@ -11,6 +11,7 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/service/ssm"
 
+	"github.com/slipway-cdk/slipway/internal/aws/descriptor"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/assetstore"
 	"github.com/slipway-cdk/slipway/pkg/controlplane"
@@ -43,6 +44,14 @@ func TestAnUpgradeFinishesTheRunsThatTheReleaseHasOpen(t *testing.T) {
 	}
 	w := look()
 	installed := w.descriptor.Release
+	// Since 0.6.0, an execution is named after its stack.
+	namesExecutions := w.descriptor.Protocol >= descriptor.NamedExecutions
+	earlierSubject := func(stack string) string {
+		if namesExecutions {
+			return stack
+		}
+		return "deployment"
+	}
 
 	lock, err := w.plane.Engine.States.Acquire(t.Context(), "Locked", region, "somebody@else", "deploy")
 	if err != nil {
@@ -62,7 +71,7 @@ func TestAnUpgradeFinishesTheRunsThatTheReleaseHasOpen(t *testing.T) {
 			t.Errorf("run %s has the execution %s, want %s", runID, got, want)
 		}
 	}
-	wantExecution(start(userOf(t, plane), "Early", 1), "deployment")
+	wantExecution(start(userOf(t, plane), "Early", 1), earlierSubject("Early"))
 	if err := createCDKBucket(t, cfg); err != nil { // The first releases install no storage of their own.
 		t.Fatal(err)
 	}
@@ -85,7 +94,7 @@ func TestAnUpgradeFinishesTheRunsThatTheReleaseHasOpen(t *testing.T) {
 		if h := w.wait(open[i]); h.Result != runlog.ResultSucceeded || h.Counts.Created != want {
 			t.Errorf("run %s has ended as %s with %+v: %+v", h.RunID, h.Result, h.Counts, h.Failure)
 		}
-		wantExecution(open[i], "deployment")
+		wantExecution(open[i], earlierSubject([]string{"Locked", "Busy"}[i]))
 	}
 	if first, err := changes(t, plane, runlog.ResultSucceeded, "deploy", "--all", "--app", app); err != nil || !noChanges(first.counts()) {
 		t.Errorf("the first deploy after the upgrade has %+v, want no changes: %v", first.counts(), err)
