@@ -15,7 +15,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/lock"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/planner"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/resolver"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/scheduler"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
@@ -34,7 +33,7 @@ func (e deploymentRun) next(ctx context.Context, h runlog.Header, in PlannerInpu
 	return e.decide(ctx, h, in, e.choose)
 }
 
-// makePlan plans a deployment. It checks every stack before anything is changed, and writes the request and header of each stack's run.
+// makePlan opens a deployment. It checks every stack before anything is changed, and waits for what the deployment has to wait for.
 func (e deploymentRun) makePlan(ctx context.Context, h runlog.Header, req request.Request) (step.Step, error) {
 	stored := req
 	moved, held, err := e.applyMoves(ctx, &h, &req)
@@ -50,77 +49,18 @@ func (e deploymentRun) makePlan(ctx context.Context, h runlog.Header, req reques
 	if held, err := e.resumeAtGate(ctx, &h, req); held != nil || err != nil {
 		return *cmp.Or(held, &step.Step{}), err
 	}
-	planning := e.planner()
-	planning.Reads = new(planner.Reads)
-	if inv := invocationOf(ctx); inv != nil {
-		inv.reads = planning.Reads
-	}
-	var due dueMoves
-	if moved == nil {
-		if due, err = e.draftMoves(ctx, h, &req, &planning); err != nil {
-			return step.Step{}, err
-		}
-	}
-	planned := req
-	if req.Options.AssetsOnly {
-		planned.Stacks = nil
-	}
-	planned.Options.Outline = req.Options.Outline || demandsApproval(req) // the outline shows whether an approved plan is stale
 	// Plan every stack before any of them is changed. That way a destroy also finds damaged state first.
-	plans, diags, err := planning.Deployable(ctx, &planned)
-	if req.Options.AssetsOnly {
-		diags, err = e.judgeAssetsOnly(ctx, &req, diags, err)
-	}
+	planned, due, err := e.plan(ctx, h, req, moved == nil)
 	if err != nil {
 		return step.Step{}, err
 	}
-	if diags.HasErrors() {
-		return e.refuse(ctx, h, append(diags, moved.warnings()...))
+	warnings := planned.Diagnostics
+	if warnings.HasErrors() {
+		return e.refuse(ctx, h, append(warnings, moved.warnings()...))
 	}
-	if !req.Options.AssetsOnly {
-		req.Stacks = planned.Stacks
-		req.Assets = planned.Assets
-	}
-	order := req
-	order.Stacks = planned.Stacks
-	req.Slots = planner.SlotOwners(plans)
-	others := planner.OtherAccounts(req, plans)
-	var cleanups map[string][]string
-	var ofReaders diag.Diagnostics
-	if h.Command == runlog.CommandDeploy {
-		order.Assets = planner.AssetsToPublish(ctx, planned, plans)
-		req.Assets = order.Assets // the others need no place in the queue
-		if order.Stacks, err = e.planner().OrderPruned(ctx, order.Stacks, others); err != nil {
-			return step.Step{}, err
-		}
-		order.Stacks, cleanups = resolver.OrderByExports(order.Stacks, planner.Exchanges(plans))
-		if req.Options.Group.PruneLater {
-			order.Stacks = planner.WithoutPrunes(order.Stacks, cleanups)
-		}
-	}
-	if h.Command != runlog.CommandDeploy && !req.Options.AssetsOnly {
-		// Both calls read the state of every stack in the bucket.
-		var both errgroup.Group
-		both.Go(func() (err error) {
-			ofReaders, err = e.exports().GuardDestroy(ctx, req, others)
-			return err
-		})
-		both.Go(func() (err error) {
-			order.Stacks, err = e.exports().ReadersFirst(ctx, req.Stacks, others)
-			return err
-		})
-		if err := both.Wait(); err != nil {
-			return step.Step{}, err
-		}
-		if ofReaders.HasErrors() {
-			return e.refuse(ctx, h, ofReaders)
-		}
-	}
-	shown := req.PlanRun != ""
-	warnings := slices.Concat(diags, ofReaders)
 	h.Diagnostics = warnings // If the run has to wait, its requester finds them in the header.
-	showing := e.showOwnPlans(ctx, &req, plans, warnings)
-	held, capacity, err := e.passGate(ctx, &h, &req, plans, moved)
+	showing := e.showOwnPlans(ctx, &planned.Request, planned.Plans, warnings)
+	held, capacity, err := e.passGate(ctx, &h, &planned.Request, planned.Plans, moved)
 	if held == nil && err == nil {
 		err = e.recordReuses(ctx, due.reuses)
 	}
@@ -131,59 +71,14 @@ func (e deploymentRun) makePlan(ctx context.Context, h runlog.Header, req reques
 		if err := showing(); err != nil {
 			return step.Step{}, err
 		}
-		return e.beginMoves(ctx, h, stored, req, plans, due)
+		return e.beginMoves(ctx, h, stored, planned.Request, planned.Plans, due)
 	}
-	order.Stacks = scheduler.ShareKeys(order.Stacks, h.Command, planner.Occupants(plans[:min(len(plans), len(order.Stacks))]))
-	children := map[string]string{}
-	for _, s := range order.Stacks {
-		children[runstore.StackID(s.StackRef)] = runstore.ChildRunID(req.SaltedRoot(), s.Name, s.StackRef)
-	}
-	file := planner.File{Version: runstore.Version, Plan: scheduler.PlanDeployment(order, h.Command, children, cleanups), Limit: capacity}
-	planner.AwaitDestinations(ctx, file.Plan.Operations, req, plans, children)
-	inline := ""
-	if inv := invocationOf(ctx); inv != nil && endsWithItsOnlyStack(file.Plan) {
-		inline = h.Execution
-		inv.planned = plans[0]
-	}
-	unchanged := map[string]*planner.Stack{}
-	var preparing errgroup.Group
-	preparing.SetLimit(prepareConcurrency)
-	for i, s := range order.Stacks {
-		s.Unchanged = h.Command == runlog.CommandDeploy && plans[i].Idle() && s.Displaces == ""
-		own := req
-		id := children[runstore.StackID(s.StackRef)]
-		if s.Unchanged && inline == "" {
-			file.Unchanged = append(file.Unchanged, id)
-			if plans[i].StaysValid(s) {
-				unchanged[id] = plans[i]
-			}
-		}
-		own.RunID = id
-		own.Root = h.Root
-		own.Stacks = []request.Stack{s}
-		own.Assets = nil
-		own.Links = nil
-		own.Moves = request.Moves{}
-		own.Skipped = nil
-		own.After = ""
-		own.Audit = nil
-		own.Forecast = plans[i].Forecast
-		if h.Command == runlog.CommandDeploy {
-			own.Again = planner.NestedStacksToRun(plans[i : i+1])
-		}
-		own = partOf(own, plans[i])
-		_, own.DeferCleanup = cleanups[s.ID()]
-		preparing.Go(func() error {
-			return e.prepare(ctx, own.Versioned(), plans[i], inline, scheduler.Displacer(order.Stacks, s) != "")
-		})
-	}
-	if err := errors.Join(preparing.Wait(), showing()); err != nil {
+	file, err := e.prepareStacks(ctx, h, planned)
+	if err := errors.Join(err, showing()); err != nil {
 		return step.Step{}, err
 	}
-	if inv := invocationOf(ctx); inv != nil {
-		inv.unchanged = unchanged
-	}
-	if !shown { // otherwise the plan run has reported them
+	file.Limit = capacity
+	if req.PlanRun == "" { // otherwise the plan run has reported them
 		file.Warnings = warnings
 	}
 	file.Warnings = append(file.Warnings, moved.warnings()...)
@@ -192,6 +87,64 @@ func (e deploymentRun) makePlan(ctx context.Context, h runlog.Header, req reques
 		return step.Step{}, err
 	}
 	return e.markOpen(ctx, h, file)
+}
+
+// plan returns the plan of a deployment or of a plan run. If beforeMoves is true, it starts from the state that the due moves would leave.
+func (e deploymentRun) plan(ctx context.Context, h runlog.Header, req request.Request, beforeMoves bool) (_ *planner.Deployment, due dueMoves, err error) {
+	planning := e.planner()
+	planning.Reads = new(planner.Reads)
+	if inv := invocationOf(ctx); inv != nil && h.Command != runlog.CommandPlan {
+		inv.reads = planning.Reads
+	}
+	if beforeMoves {
+		if due, err = e.draftMoves(ctx, h, &req, &planning); err != nil {
+			return nil, due, err
+		}
+	}
+	planned, err := planning.Deployment(ctx, req)
+	return planned, due, err
+}
+
+// prepareStacks writes the request and the header of each stack's run, and returns the deployment's operations.
+func (e deploymentRun) prepareStacks(ctx context.Context, h runlog.Header, planned *planner.Deployment) (planner.File, error) {
+	planned.Order = scheduler.ShareKeys(planned.Order, h.Command, planned.Occupants())
+	order := planned.Request
+	order.Stacks = planned.Order
+	children := map[string]string{}
+	for _, s := range order.Stacks {
+		children[runstore.StackID(s.StackRef)] = runstore.ChildRunID(order.SaltedRoot(), s.Name, s.StackRef)
+	}
+	file := planner.File{Version: runstore.Version, Plan: scheduler.PlanDeployment(order, h.Command, children, planned.Cleanups)}
+	planner.AwaitDestinations(ctx, file.Plan.Operations, planned.Request, planned.Plans, children)
+	inline := ""
+	inv := invocationOf(ctx)
+	if inv != nil && endsWithItsOnlyStack(file.Plan) {
+		inline = h.Execution
+		inv.planned = planned.Plans[0]
+	}
+	reusable := map[string]*planner.Stack{}
+	var preparing errgroup.Group
+	preparing.SetLimit(prepareConcurrency)
+	for i, s := range order.Stacks {
+		p := planned.Plans[i]
+		own, unchanged := planned.OwnRequest(i, children[runstore.StackID(s.StackRef)], h.Root)
+		if unchanged && inline == "" {
+			file.Unchanged = append(file.Unchanged, own.RunID)
+			if p.StaysValid(s) {
+				reusable[own.RunID] = p
+			}
+		}
+		preparing.Go(func() error {
+			return e.prepare(ctx, own.Versioned(), p, inline, scheduler.Displacer(order.Stacks, s) != "")
+		})
+	}
+	if err := preparing.Wait(); err != nil {
+		return file, err
+	}
+	if inv != nil {
+		inv.unchanged = reusable
+	}
+	return file, nil
 }
 
 // endsWithItsOnlyStack reports whether a deployment has one stack, which waits for all of its other operations. The deployment has nothing
@@ -236,27 +189,13 @@ func (e deploymentRun) prepare(ctx context.Context, req request.Request, planned
 
 // openPlan executes a plan run. It stores the redacted plans and closes the run, and changes no stack.
 func (e deploymentRun) openPlan(ctx context.Context, h runlog.Header, req request.Request) (step.Step, error) {
-	var plans []*planner.Stack
-	var diags diag.Diagnostics
-	var err error
-	if req.Options.AssetsOnly {
-		plans, diags, err = e.planner().Readiness(ctx, req)
-		diags, err = e.judgeAssetsOnly(ctx, &req, diags, err)
-	} else {
-		planning := e.planner()
-		planning.Reads = new(planner.Reads)
-		if _, err = e.draftMoves(ctx, h, &req, &planning); err == nil {
-			plans, diags, err = planning.Deployable(ctx, &req)
-		}
-	}
+	planned, _, err := e.plan(ctx, h, req, true)
 	if err != nil {
 		return step.Step{}, err
 	}
-	more, err := e.exports().GuardDestroy(ctx, req, planner.OtherAccounts(req, plans))
-	if err != nil {
-		return step.Step{}, err
-	}
-	diags = append(diags, more...)
+	req = planned.Request
+	plans := planned.Plans
+	diags := planned.Diagnostics
 	if !diags.HasErrors() {
 		views := planner.ViewsToStore(req, plans)
 		views.Warnings = diags

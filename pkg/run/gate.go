@@ -51,7 +51,7 @@ func (e *Engine) passGate(
 	}
 	if moved != nil {
 		req.PlanRun = moved.PlanRun
-	} else if demandsApproval(*req) {
+	} else if planner.DemandsApproval(*req) {
 		if held, err = e.approvePlans(ctx, h, *req, plans); held != nil || err != nil {
 			return held, 0, err
 		}
@@ -76,7 +76,7 @@ func (e *Engine) passGateAsTask(ctx context.Context, h *runlog.Header) (held *st
 	if err != nil {
 		return nil, nil, err
 	}
-	needsApproval := demandsApproval(req) && !taskKinds[h.Command].ReadOnly && (req.Options.Task == nil || !req.Options.Task.DryRun)
+	needsApproval := planner.DemandsApproval(req) && !taskKinds[h.Command].ReadOnly && (req.Options.Task == nil || !req.Options.Task.DryRun)
 	if h.Status != runlog.StatusNew {
 		if !needsApproval {
 			return nil, nil, nil

@@ -26,11 +26,6 @@ import (
 // maxNamedStacks limits how many stacks the message of an approval request names.
 const maxNamedStacks = 20
 
-func demandsApproval(req request.Request) bool {
-	demands := func(s request.Stack) bool { return s.Approval != nil }
-	return slices.ContainsFunc(req.Stacks, demands) || slices.ContainsFunc(req.Moves.Sources, demands)
-}
-
 // approvePlans requests the approval of a deployment's plans. Once they are approved, it checks that they are still the same. The runs of
 // the stacks are bound to the stored plans even if those need no approval, because other plans might.
 func (e *Engine) approvePlans(ctx context.Context, h *runlog.Header, req request.Request, plans []*planner.Stack) (*step.Step, error) {

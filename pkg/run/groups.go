@@ -6,7 +6,6 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
 	"github.com/slipway-cdk/slipway/pkg/diag"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/planner"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -50,18 +49,4 @@ func checkExpired(g stackgroup.Group, name string, now time.Time) error {
 		Severity: diag.Error, Code: "preview_not_expired", Summary: "preview " + name + " is no longer due to be destroyed",
 		Detail: "another run has deployed or destroyed it since its expiry", Next: "`slipway gc --previews` shows when each preview expires.",
 	}}
-}
-
-// partOf completes the request of a stack's own run with the stack's part in its app and group.
-func partOf(own request.Request, planned *planner.Stack) request.Request {
-	s := &own.Stacks[0]
-	own.App = nil
-	s.Part.App = planned.App
-	if own.Options.Group != (stackgroup.Spec{}) {
-		s.Unchanged = false // The index is changed only under the stack's lock.
-	}
-	if s.Part.Pruned {
-		own.Command = runlog.CommandDestroy
-	}
-	return own
 }

@@ -41,7 +41,7 @@ func (e *Engine) showOwnPlans(ctx context.Context, req *request.Request, plans [
 	views := planner.ViewsToStore(*req, plans)
 	views.Warnings = warnings
 	showing.Go(func() error { return e.showPlans(ctx, own, views) })
-	if demandsApproval(own) {
+	if planner.DemandsApproval(own) {
 		_ = showing.Wait() // the approval stores the same plans, and binds the request itself; wait returns the error again
 	} else if req.Options.WaitForLock == 0 {
 		req.PlanRun = req.RunID

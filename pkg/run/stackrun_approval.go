@@ -53,7 +53,7 @@ func (e stackRun) requestOwnApproval(ctx context.Context, h runlog.Header, req r
 // awaitOwnApproval returns nil unless a stack's run has requested an approval and does not have it. It adds the reviews to those of the
 // deployment, which has the audit record.
 func (e stackRun) awaitOwnApproval(ctx context.Context, h runlog.Header, req request.Request) (*step.Step, error) {
-	if !demandsApproval(req) {
+	if !planner.DemandsApproval(req) {
 		return nil, nil
 	}
 	asked, err := approval.Read(ctx, e.Objects, h.RunID)
@@ -86,7 +86,7 @@ func (e deploymentRun) copyLateReviews(ctx context.Context, h *runlog.Header) er
 		return nil
 	}
 	req, err := e.Request(ctx, h.RunID)
-	if err != nil || !demandsApproval(req) {
+	if err != nil || !planner.DemandsApproval(req) {
 		return err
 	}
 	return e.copyReviews(ctx, h)

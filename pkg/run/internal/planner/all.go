@@ -8,12 +8,11 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/resolver"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// deployment holds the plans of all stacks while they are judged together.
+// deployment holds the plans of all stacks while they are made and judged together.
 type deployment struct {
 	Planner
 	at  situation
@@ -24,6 +23,101 @@ type deployment struct {
 	destinations *destinationCheck
 	outsideUses  []outsideUse
 	diags        diag.Diagnostics
+
+	// declared has the stacks in the app's order. leaving is nil until it is known which of them stay with CloudFormation.
+	declared []request.Stack
+	leaving  *omission
+	// sharing and prediction are nil until they have been derived from the plans of the present stacks in their present order.
+	sharing    *slotSharing
+	prediction *prediction
+}
+
+// revision looks at the plans of a round. If it learns something that they did not know, it changes the inputs of the next round, and
+// returns true. It forgets whatever was derived from the earlier inputs. Each one can learn only a finite number of things.
+type revision func(*deployment, context.Context) (bool, error)
+
+// Deployment plans a deploy, a destroy or a rollback, or the plan run of one. It may sort the stacks, and leave out those that stay with
+// CloudFormation. Problems with a stack are in the result's diagnostics.
+func (planner Planner) Deployment(ctx context.Context, req request.Request) (*Deployment, error) {
+	d := planner.newDeployment(req)
+	if req.Command != runlog.CommandPlan && DemandsApproval(req) {
+		d.req.Options.Outline = true // The outline shows whether an approved plan is stale.
+	}
+	var err error
+	switch {
+	case req.Options.AssetsOnly && req.Command == runlog.CommandPlan:
+		err = d.checkReadiness(ctx)
+	case req.Options.AssetsOnly:
+		d.req.Stacks = nil
+		err = d.plan(ctx, (*deployment).applyPrediction, (*deployment).shareSlots)
+		d.req.Stacks = req.Stacks
+	default:
+		err = d.plan(ctx, (*deployment).sortByReads, (*deployment).applyPrediction, (*deployment).shareSlots, (*deployment).leaveOutStaying)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return d.finish(ctx, req)
+}
+
+// All plans exactly the stacks of a request, in their order, for a state command that needs to know what their templates declare.
+func (planner Planner) All(ctx context.Context, req request.Request) ([]*Stack, diag.Diagnostics, error) {
+	d := planner.newDeployment(req)
+	err := d.plan(ctx, (*deployment).applyPrediction, (*deployment).shareSlots)
+	return d.plans, d.diags, err
+}
+
+func (planner Planner) newDeployment(req request.Request) *deployment {
+	if planner.Reads == nil {
+		planner.Reads = new(Reads)
+	}
+	planner.order = readOrder{}
+	return &deployment{Planner: planner, at: situationOf(req), req: req, declared: req.Stacks}
+}
+
+// plan plans all stacks in rounds, until no revision has anything to change. It then judges the plans once. Most deployments need one round.
+func (d *deployment) plan(ctx context.Context, revisions ...revision) (err error) {
+	if d.at.command != runlog.CommandRollback { // A rollback first recovers the stack's last run.
+		ctx = d.Reads.In(ctx)
+	}
+	d.names = d.newNameSearch()
+	defer d.names.running.Wait()
+	d.startOver()
+	var ofFile diag.Diagnostics
+	if err := ofMoves.judge(ctx, d.at, d, &ofFile); err != nil || ofFile.HasErrors() {
+		d.diags = ofFile
+		d.blamePreviews(ctx, d.req, d.diags)
+		return err
+	}
+	d.destinations = d.startDestinationCheck(ctx, d.req)
+	defer func() { d.destinations.stop() }()
+	for revised := true; revised; {
+		round := d.req
+		if d.prediction != nil {
+			round.Again = d.prediction.again
+		}
+		if d.plans, d.diags, err = d.inOrder(ctx, round); err != nil {
+			return err
+		}
+		revised = false
+		for _, revise := range revisions {
+			if revised, err = revise(d, ctx); err != nil {
+				return err
+			}
+			if revised {
+				break
+			}
+		}
+	}
+	return d.review(ctx, ofFile)
+}
+
+// startOver forgets what was derived from the plans, because the stacks or their order have changed.
+func (d *deployment) startOver() {
+	d.owners = d.newSlotSearch()
+	d.sharing = nil
+	d.req.Slots = nil
+	d.forgetPrediction()
 }
 
 // judge adds the diagnostics of some phases to those of the deployment.
@@ -37,82 +131,6 @@ func (planner Planner) judgePlan(
 ) (diags diag.Diagnostics, err error) {
 	err = rules.judge(ctx, at, &planning{Planner: planner, at: at, req: req, stack: s, plan: p}, &diags)
 	return diags, err
-}
-
-// predicting plans the stacks of a deployment and checks the plans together. If a value that crosses a stack's boundary changes more than
-// the plans show, it plans a second time with that knowledge.
-func (planner Planner) predicting(ctx context.Context, req request.Request) (_ []*Stack, _ diag.Diagnostics, err error) {
-	d := &deployment{Planner: planner, at: situationOf(req), req: req}
-	var ofFile diag.Diagnostics
-	if err := ofMoves.judge(ctx, d.at, d, &ofFile); err != nil || ofFile.HasErrors() {
-		return nil, ofFile, err
-	}
-	d.destinations = planner.startDestinationCheck(ctx, req)
-	defer d.destinations.stop()
-	d.plans, d.diags, err = planner.inOrder(ctx, req)
-	if err == nil && d.at.command == runlog.CommandDeploy && !d.diags.HasErrors() {
-		err = d.acrossStacks(ctx)
-	}
-	if err == nil {
-		d.showMoves()
-		err = ofHistory.judge(ctx, d.at, d, &ofFile)
-	}
-	d.diags = slices.Concat(ofFile, emptyStacks(req), d.diags)
-	if err == nil && !d.diags.HasErrors() {
-		d.awaitAcrossStacks()
-		err = d.review(ctx)
-	}
-	if err != nil {
-		return nil, nil, err
-	}
-	return d.plans, d.diags, nil
-}
-
-// acrossStacks applies the prediction to the plans of a deploy, and gives each its forecast.
-func (d *deployment) acrossStacks(ctx context.Context) (err error) {
-	planner := d.Planner
-	req := d.req
-	pr := predict(d.plans[:deployedCount(req.Stacks)])
-	if pr.unplanned || len(pr.again) > 0 {
-		planner.predicted = pr.all
-		req.Again = pr.again
-		if d.plans, d.diags, err = planner.inOrder(ctx, req); err != nil || d.diags.HasErrors() {
-			return err
-		}
-	}
-	plans := d.plans
-	all := withNested(plans)
-	for _, p := range all {
-		p.exportChanges = pr.exports[runstore.StackID(p.ref())]
-	}
-	others := OtherAccounts(req, plans)
-	for i, s := range req.Stacks[:deployedCount(req.Stacks)] {
-		plans[i].Forecast.Readers = others[s.StackRef]
-		plans[i].Forecast.Replacements = pr.replacements[familyID(s.StackRef)]
-		plans[i].Forecast.Approved = isApproved(req, s)
-		for _, p := range withNested(plans[i : i+1]) {
-			plans[i].Forecast.Written = append(plans[i].Forecast.Written, p.file.Facts.WrittenSSM()...)
-		}
-		more, err := planner.protectExports(ctx, req, s, plans[i], all)
-		if err != nil {
-			return err
-		}
-		d.diags = append(d.diags, inAccount(s, more)...)
-	}
-	for _, p := range all {
-		if expected, found := pr.changes[runstore.StackID(p.ref())]; found {
-			p.hideUnchanged(expected)
-			p.showPredictedResends(expected)
-		}
-	}
-	if err := planner.markSwitches(ctx, plans); err != nil {
-		return err
-	}
-	if err := d.judge(ctx, ofApp); err != nil {
-		return err
-	}
-	d.diags = append(d.diags, planner.noticeLeft(ctx, req, plans)...)
-	return nil
 }
 
 // inOrder returns the plans that the stacks of a deployment have if each sees what the earlier ones will publish. It plans them
@@ -165,14 +183,6 @@ func inAccount(s request.Stack, diags diag.Diagnostics) diag.Diagnostics {
 		}
 	}
 	return diags
-}
-
-// Occupants returns for each plan the account whose stack uses the planned stack's state key, or "".
-func Occupants(plans []*Stack) (accounts []string) {
-	for _, p := range plans {
-		accounts = append(accounts, p.Occupant)
-	}
-	return accounts
 }
 
 // announce records what a planned stack will publish, for the plans of later stacks.

@@ -19,15 +19,7 @@ import (
 // A control plane judges who has published a stack's assets twice. The deployment does so before any change. The stack's own run does so
 // after the assets have been published, because another caller's upload may have come first. Package assettrust has the terms.
 
-// JudgeAssets judges the assets of a deployment, and marks the disputed ones in req. plans has the plan of each of the request's stacks,
-// or is empty if the deployment only publishes.
-func (planner Planner) JudgeAssets(ctx context.Context, req *request.Request, plans []*Stack) (diag.Diagnostics, error) {
-	d := &deployment{Planner: planner, at: situationOf(*req), req: *req, plans: plans}
-	err := d.judge(ctx, ofAssets)
-	req.Assets = d.req.Assets
-	return d.diags, err
-}
-
+// checkPublishers judges the assets of a deployment, and marks the disputed ones in its request. A deployment that only publishes has no plans.
 func (d *deployment) checkPublishers(ctx context.Context) (diags diag.Diagnostics, _ error) {
 	if d.Publishers == nil {
 		return nil, nil

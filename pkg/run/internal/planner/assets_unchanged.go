@@ -12,7 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run/request"
 )
 
-// AssetsToPublish returns the assets of a deployment without those that it need not even look for. plans has the plan of each of the
+// assetsToPublish returns the assets of a deployment without those that it need not even look for. plans has the plan of each of the
 // request's stacks, in the same order.
 //
 // An asset is left out only if it is not disputed, and both of these are known:
@@ -21,7 +21,7 @@ import (
 //     sidecar lists the asset for that resource. `slipway gc` keeps such an asset.
 //   - The deployment does not use it. No resource that changes refers to it, before or after the change, and neither does a resource on
 //     which such a resource depends, such as the launch template of an Auto Scaling group.
-func AssetsToPublish(ctx context.Context, req request.Request, plans []*Stack) []request.Asset {
+func assetsToPublish(ctx context.Context, req request.Request, plans []*Stack) []request.Asset {
 	if len(req.Assets) == 0 || req.Options.AssetsOnly || req.Options.BuildImages {
 		return req.Assets
 	}
@@ -50,13 +50,13 @@ func AssetsToPublish(ctx context.Context, req request.Request, plans []*Stack) [
 	return slices.DeleteFunc(slices.Clone(req.Assets), func(a request.Asset) bool { return unchanged[a.ID] && !a.Disputed })
 }
 
-// markUnchanged sets Present for the omitted assets that AssetsToPublish leaves out.
+// markUnchanged sets Present for the omitted assets that assetsToPublish leaves out.
 func markUnchanged(ctx context.Context, req *request.Request, plans []*Stack) {
 	if !slices.ContainsFunc(req.Assets, func(a request.Asset) bool { return a.Omitted }) {
 		return
 	}
 	toPublish := map[string]bool{}
-	for _, a := range AssetsToPublish(ctx, *req, plans) {
+	for _, a := range assetsToPublish(ctx, *req, plans) {
 		toPublish[a.ID] = true
 	}
 	req.Assets = slices.Clone(req.Assets)

@@ -156,7 +156,7 @@ func (p *Stack) expectedOperations() []plan.Operation {
 // have used the other stack.
 func (d *deployment) usersOfDeleted() map[*Stack]bool {
 	prunes := deployedCount(d.req.Stacks) < len(d.req.Stacks)
-	_, cleanups := resolver.OrderByExports(d.req.Stacks, Exchanges(d.plans))
+	_, cleanups := resolver.OrderByExports(d.req.Stacks, exchanges(d.plans))
 	readers := map[string]bool{}
 	for _, ids := range cleanups {
 		for _, id := range ids {

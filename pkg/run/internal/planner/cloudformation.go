@@ -26,8 +26,8 @@ type twin struct {
 	unreadable diag.Diagnostics
 }
 
-// judgeNewStacks looks in CloudFormation for the stacks that a deploy would create, and judges what it finds.
-func (d *deployment) judgeNewStacks(ctx context.Context) error {
+// findTwins looks in CloudFormation for each stack that has no state yet.
+func (d *deployment) findTwins(ctx context.Context) error {
 	if d.CloudFormation == nil {
 		return nil
 	}
@@ -49,16 +49,25 @@ func (d *deployment) judgeNewStacks(ctx context.Context) error {
 				return err
 			}
 			p.View.Duplicate = p.twin.sameName && !req.Options.Group.Preview
-			diags, err := d.judgePlan(ctx, ofNewStack, d.at, req, s, p)
-			p.inCloudFormation = inAccount(s, diags.InStack(s.Name))
-			return err
+			return nil
 		})
 	}
-	err := group.Wait()
-	for _, p := range d.plans {
-		d.diags = append(d.diags, p.inCloudFormation...)
+	return group.Wait()
+}
+
+// judgeNewStacks judges what findTwins has found.
+func (d *deployment) judgeNewStacks(ctx context.Context) error {
+	for i, s := range d.req.Stacks {
+		if !d.plans[i].isNew {
+			continue
+		}
+		diags, err := d.judgePlan(ctx, ofNewStack, d.at, d.req, s, d.plans[i])
+		if err != nil {
+			return err
+		}
+		d.diags = append(d.diags, inAccount(s, diags.InStack(s.Name))...)
 	}
-	return err
+	return nil
 }
 
 // findTwin looks for the stack to which s was exported. If byName is true, it also looks for a stack with the name of s.

@@ -13,8 +13,8 @@ import (
 // replaced resources await deletion and removed ones stay in the state. The second is an ordinary deploy of the same template, after the
 // other stacks. If the second run never happens, the next deploy finds the same work and shows it in its plan.
 
-// Exchanges returns for each plan the values that the stack and its nested stacks exchange with other stacks.
-func Exchanges(plans []*Stack) []resolver.ExportExchange {
+// exchanges returns for each plan the values that the stack and its nested stacks exchange with other stacks.
+func exchanges(plans []*Stack) []resolver.ExportExchange {
 	var all []resolver.ExportExchange
 	for _, root := range plans {
 		x := resolver.ExportExchange{Reads: root.Reads, Rechecks: root.rechecks}

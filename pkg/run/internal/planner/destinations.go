@@ -249,27 +249,29 @@ func markPrerequisites(byID map[string]*plan.Operation, id string, marked map[st
 	}
 }
 
-// Readiness checks only the roles and the asset storage of a deploy. It has the signature of All, and returns no plans.
-func (planner Planner) Readiness(ctx context.Context, req request.Request) ([]*Stack, diag.Diagnostics, error) {
+// checkReadiness checks only the roles and the asset storage of a deploy, and leaves no plans.
+func (d *deployment) checkReadiness(ctx context.Context) error {
+	req := d.req
 	req.Of = runlog.CommandDeploy
-	d := &deployment{Planner: planner, at: situationOf(req), req: req}
+	ready := &deployment{Planner: d.Planner, at: situationOf(req), req: req}
 	for _, s := range req.Stacks {
-		if more, err := planner.judgePlan(s.Acting(ctx, req.RunID), beforeLoading, d.at, req, s, nil); err != nil || more.HasErrors() {
-			return nil, inAccount(s, more), err
+		if more, err := d.judgePlan(s.Acting(ctx, req.RunID), beforeLoading, ready.at, req, s, nil); err != nil || more.HasErrors() {
+			d.diags = inAccount(s, more)
+			return err
 		}
 	}
-	d.destinations = planner.startDestinationCheck(ctx, req)
-	defer d.destinations.stop()
-	if err := d.judge(ctx, ofDestinations); err != nil || !d.diags.HasErrors() {
-		return nil, d.diags, err
+	ready.destinations = d.startDestinationCheck(ctx, req)
+	defer ready.destinations.stop()
+	if err := ofDestinations.judge(ctx, ready.at, ready, &d.diags); err != nil || !d.diags.HasErrors() {
+		return err
 	}
 	// One of the stacks may create what is missing.
 	req.Options.Lenient = true
-	plans, problems, err := planner.inOrder(ctx, req)
-	if err == nil && !problems.HasErrors() {
-		d.plans = plans
-		d.diags = nil
-		err = d.judge(ctx, ofDestinations)
+	plans, problems, err := d.inOrder(ctx, req)
+	if err != nil || problems.HasErrors() {
+		return err
 	}
-	return nil, d.diags, err
+	ready.plans = plans
+	d.diags = nil
+	return ofDestinations.judge(ctx, ready.at, ready, &d.diags)
 }

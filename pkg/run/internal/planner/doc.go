@@ -4,8 +4,9 @@
 //
 // # Two plans for each stack
 //
-// [Planner.All] makes the plan of a deployment. It plans all stacks and their nested stacks in order, without locks, and runs the checks
-// that span stacks. Users see and approve this plan. [Planner.Run] plans each stack again in the stack's own run, under its lock and with
+// [Planner.Deployment] makes the plan of a deployment. It plans all stacks and their nested stacks without locks, in rounds, until their
+// order, the prediction, the slots and the omitted stacks are stable. It then runs the checks that span stacks, once.
+// Users see and approve this plan. [Planner.Run] plans each stack again in the stack's own run, under its lock and with
 // the values that earlier stacks have published. The result is the [File] that the run executes. Run refuses a plan that starts from
 // different state than the one that was shown, or that deletes more.
 //
@@ -38,5 +39,5 @@
 // situation is the command, the pass, and whether the stack is nested or only displayed.
 //
 // Start with stack_plan.go, which plans the deploy, the destroy and the rollback of one stack. deploy.go lists the steps of a deploy, all.go
-// plans a deployment, and run.go plans a stack's own run. Each other file has the steps and the rules of one subject.
+// plans a deployment, review.go judges it, and run.go plans a stack's own run. Each other file has the steps and the rules of one subject.
 package planner

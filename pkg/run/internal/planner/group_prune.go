@@ -97,8 +97,8 @@ func (d *deployment) checkPruned(ctx context.Context) (diags diag.Diagnostics, _
 	return diags, nil
 }
 
-// OrderPruned makes the pruned stacks of a deploy wait for all deployed stacks, and for the pruned stacks that depend on them.
-func (planner Planner) OrderPruned(ctx context.Context, stacks []request.Stack, others resolver.OtherAccounts) ([]request.Stack, error) {
+// orderPruned makes the pruned stacks of a deploy wait for all deployed stacks, and for the pruned stacks that depend on them.
+func (planner Planner) orderPruned(ctx context.Context, stacks []request.Stack, others resolver.OtherAccounts) ([]request.Stack, error) {
 	first := deployedCount(stacks)
 	pruned, err := planner.Exports.ReadersFirst(ctx, stacks[first:], others)
 	if err != nil {
@@ -123,8 +123,8 @@ func isStranger(p *Stack, deployed []*Stack, names map[string]bool) bool {
 	})
 }
 
-// WithoutPrunes returns the stacks of a deploy that leaves its prunes to a later one. Its deferred cleanups no longer wait for them.
-func WithoutPrunes(stacks []request.Stack, cleanups map[string][]string) []request.Stack {
+// withoutPrunes returns the stacks of a deploy that leaves its prunes to a later one. Its deferred cleanups no longer wait for them.
+func withoutPrunes(stacks []request.Stack, cleanups map[string][]string) []request.Stack {
 	first := deployedCount(stacks)
 	for id, readers := range cleanups {
 		cleanups[id] = slices.DeleteFunc(readers, func(reader string) bool {

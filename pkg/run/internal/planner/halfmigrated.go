@@ -16,63 +16,79 @@ import (
 // Deploying a stack that CloudFormation manages creates a duplicate. That is harmless only if the duplicates form a complete second app.
 // A migrated reader would switch to the duplicate's empty resources, and a duplicate reader would work on the original's data.
 
-// Deployable is All for a deploy or its plan. It leaves out the stacks that have to stay with CloudFormation, and removes them from req.
-// It also judges who has published the assets. In a plan run it marks the omitted assets that the deploy won't look for.
-func (planner Planner) Deployable(ctx context.Context, req *request.Request) ([]*Stack, diag.Diagnostics, error) {
-	plans, diags, err := planner.withoutStaying(ctx, req)
-	if err == nil && !diags.HasErrors() {
-		var more diag.Diagnostics
-		more, err = planner.JudgeAssets(ctx, req, plans)
-		diags = append(diags, more...)
-	}
-	if err == nil && !diags.HasErrors() && req.Command == runlog.CommandPlan {
-		markUnchanged(ctx, req, plans)
-	}
-	return plans, diags, err
+// omission has the stacks that have to stay with CloudFormation.
+type omission struct {
+	stacks []runlog.StackRef
+	// impossible is true if the deploy can't do without them.
+	impossible bool
 }
 
-func (planner Planner) withoutStaying(ctx context.Context, req *request.Request) ([]*Stack, diag.Diagnostics, error) {
-	plans, diags, err := planner.inOrderOfReads(ctx, req)
-	deploys := req.Command == runlog.CommandDeploy || req.Of == runlog.CommandDeploy
-	checked := planner.CloudFormation != nil && !req.Options.NoCloudFormation && !req.Options.Group.Preview
-	if err != nil || !deploys || !checked || len(req.Links) == 0 {
-		return plans, diags, err
+// leaveOutStaying is the revision that takes those stacks out of a deploy.
+func (d *deployment) leaveOutStaying(ctx context.Context) (bool, error) {
+	req := d.req
+	if !d.diags.HasErrors() {
+		if err := d.findTwins(ctx); err != nil {
+			return false, err
+		}
 	}
-	var staying []runlog.StackRef
+	checked := d.CloudFormation != nil && !req.Options.NoCloudFormation && !req.Options.Group.Preview
+	if d.leaving != nil || d.at.command != runlog.CommandDeploy || !checked || len(req.Links) == 0 {
+		return false, nil
+	}
+	staying, err := d.findStaying(ctx)
+	if err != nil || len(staying) == 0 {
+		return false, err
+	}
+	rest := without(req, staying)
+	inRollout := req.Audit != nil && req.Audit.Rollout != "" // A rollout has to be able to revert each of its stacks.
+	d.leaving = &omission{stacks: staying, impossible: len(rest.Stacks) == 0 || rest.Stacks[0].Part.Pruned || inRollout}
+	if d.leaving.impossible {
+		return false, nil
+	}
+	d.req = rest
+	d.startOver()
+	d.destinations.stop()
+	d.destinations = d.startDestinationCheck(ctx, rest)
+	return true, nil
+}
+
+// findStaying asks CloudFormation about the linked stacks only if the plans suggest that it has one.
+func (d *deployment) findStaying(ctx context.Context) (staying []runlog.StackRef, err error) {
 	switch {
-	case req.PlanRun != "":
+	case d.req.PlanRun != "":
 		var shown runstore.PlanViews
-		if err = runstore.Get(ctx, planner.Objects, runstore.ViewsKey(req.PlanRun), &shown); runstore.IsAbsent(err) {
+		if err = runstore.Get(ctx, d.Objects, runstore.ViewsKey(d.req.PlanRun), &shown); runstore.IsAbsent(err) {
 			err = nil
 		}
-		staying = shown.LeftOut
-	case diags.HasErrors() || slices.ContainsFunc(plans, func(p *Stack) bool { return p.View.Duplicate }):
-		if staying, err = planner.staying(ctx, *req); err != nil && diags.HasErrors() {
-			return plans, diags, nil // The deploy is refused anyway.
+		return shown.LeftOut, err
+	case d.diags.HasErrors():
+		if staying, err = d.staying(ctx, d.req); err != nil {
+			return nil, nil // The deploy is refused anyway.
 		}
+		return staying, nil
+	case slices.ContainsFunc(d.plans, func(p *Stack) bool { return p.View.Duplicate }):
+		return d.staying(ctx, d.req)
 	}
-	if err != nil || len(staying) == 0 {
-		return plans, diags, err
+	return nil, nil
+}
+
+// checkOmitted names the stacks that stay with CloudFormation. It refuses a deploy that can't do without them.
+func (d *deployment) checkOmitted() diag.Diagnostics {
+	if d.leaving == nil {
+		return nil
 	}
-	names := strings.Join(collections.Map(staying, func(s runlog.StackRef) string { return s.Name }), ", ")
-	d := diag.Diagnostic{
+	names := strings.Join(collections.Map(d.leaving.stacks, func(s runlog.StackRef) string { return s.Name }), ", ")
+	found := diag.Diagnostic{
 		Severity: diag.Warning, Code: "managed_by_cloudformation", Summary: "these stacks are left out, because CloudFormation manages them: " + names,
 		Detail: "a second copy would be connected to the stacks that are in use, so their outputs are read from CloudFormation",
 		Next:   "Deploy them with `cdk deploy --exclusively`, or take them over with `slipway migrate --all`.",
 	}
-	rest := without(*req, staying)
-	inRollout := req.Audit != nil && req.Audit.Rollout != "" // A rollout has to be able to revert each of its stacks.
-	if len(rest.Stacks) == 0 || rest.Stacks[0].Part.Pruned || inRollout {
-		d.Severity = situationOf(*req).severity()
-		d.Summary = "these stacks can't be deployed, because CloudFormation manages them: " + names
-		d.Detail = "a second copy would be connected to the stacks that are in use"
-		return plans, append(diags, d), nil
+	if d.leaving.impossible {
+		found.Severity = d.at.severity()
+		found.Summary = "these stacks can't be deployed, because CloudFormation manages them: " + names
+		found.Detail = "a second copy would be connected to the stacks that are in use"
 	}
-	*req = rest
-	if plans, diags, err = planner.All(ctx, rest); len(plans) > 0 {
-		plans[0].leftOut = staying
-	}
-	return plans, append(diags, d), err
+	return diag.Diagnostics{found}
 }
 
 // without returns a request without some of its stacks, and without the assets that only they use.

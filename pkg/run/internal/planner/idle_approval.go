@@ -139,7 +139,7 @@ func (d *deployment) warnOfHiddenChanges(ctx context.Context) (diags diag.Diagno
 			continue
 		}
 		if toPublish == nil {
-			toPublish = assetIDs(AssetsToPublish(ctx, d.req, d.plans))
+			toPublish = assetIDs(assetsToPublish(ctx, d.req, d.plans))
 		}
 		if why := d.plans[i].pendingWorkOfFamily(s, toPublish); why != "" {
 			diags = append(diags, inAccount(s, diag.Diagnostics{hiddenChange(s, why)})...)

@@ -13,9 +13,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// NestedStacksToRun lists the nested stacks that have to run even if their template and parameters are unchanged, because another stack
+// nestedStacksToRun lists the nested stacks that have to run even if their template and parameters are unchanged, because another stack
 // needs one of their secret outputs or because they have work of their own. Only the plan of the whole deployment can detect that.
-func NestedStacksToRun(plans []*Stack) (stacks []string) {
+func nestedStacksToRun(plans []*Stack) (stacks []string) {
 	for _, p := range withNested(plans) {
 		if p.mustRun {
 			stacks = append(stacks, runstore.StackID(p.ref()))

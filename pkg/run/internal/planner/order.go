@@ -5,36 +5,31 @@ import (
 	"slices"
 
 	"github.com/slipway-cdk/slipway/internal/util/collections"
-	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/resolver"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
 )
 
-// inOrderOfReads is All for a request whose stacks may read from later ones, because the app declares no dependency. It sorts req.Stacks
-// and plans them again. Only a plan shows what a stack reads: a name may be computed, or be in the template of a nested stack.
-func (planner Planner) inOrderOfReads(ctx context.Context, req *request.Request) ([]*Stack, diag.Diagnostics, error) {
-	planner.order = readOrder{}
-	declared := req.Stacks
-	deployed := deployedCount(declared)
-	sameStack := func(a, b request.Stack) bool { return a.StackRef == b.StackRef }
-	for { // The order changes only if a plan has found another read, so the loop ends.
-		plans, diags, err := planner.All(ctx, *req)
-		sorted := slices.Concat(planner.order.sort(declared[:deployed]), declared[deployed:])
-		if err != nil || slices.EqualFunc(sorted, req.Stacks, sameStack) {
-			return plans, diags, err
-		}
-		req.Stacks = sorted
+// sortByReads is the revision for stacks that read from later ones, because the app declares no dependency. Only a plan shows what a stack
+// reads: a name may be computed, or be in the template of a nested stack. The order changes only if a plan has found another read.
+func (d *deployment) sortByReads(context.Context) (bool, error) {
+	if d.leaving != nil {
+		return false, nil // The remaining stacks keep their order.
 	}
+	deployed := deployedCount(d.declared)
+	sorted := slices.Concat(d.order.sort(d.declared[:deployed]), d.declared[deployed:])
+	if slices.EqualFunc(sorted, d.req.Stacks, func(a, b request.Stack) bool { return a.StackRef == b.StackRef }) {
+		return false, nil
+	}
+	d.req.Stacks = sorted
+	d.startOver()
+	return true, nil
 }
 
 // readOrder has the IDs of the stacks that each stack reads from, by its own ID.
 type readOrder map[string][]string
 
-// note adds the reads of some drafts, also of those with errors. o may be nil.
+// note adds the reads of some drafts, also of those with errors.
 func (o readOrder) note(stacks []request.Stack, drafts []*draft) {
-	if o == nil {
-		return
-	}
 	for i, producers := range resolver.Producers(collections.Map(drafts, func(d *draft) *resolver.EarlierStacks { return d.layer })) {
 		for _, k := range producers {
 			if reader := stacks[i].ID(); !slices.Contains(o[reader], stacks[k].ID()) {

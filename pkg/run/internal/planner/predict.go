@@ -1,6 +1,7 @@
 package planner
 
 import (
+	"context"
 	"maps"
 	"slices"
 	"strings"
@@ -59,6 +60,24 @@ func (r replacements) add(p *Stack, logicalID string, effect schema.Replacement)
 type predicted struct {
 	value  any
 	effect schema.Replacement
+}
+
+// applyPrediction is the revision for a value that crosses a stack's boundary, and changes more than the plans show.
+func (d *deployment) applyPrediction(context.Context) (bool, error) {
+	if d.prediction != nil || d.at.command != runlog.CommandDeploy || d.diags.HasErrors() {
+		return false, nil
+	}
+	d.prediction = predict(d.plans[:deployedCount(d.req.Stacks)])
+	if !d.prediction.unplanned && len(d.prediction.again) == 0 {
+		return false, nil
+	}
+	d.predicted = d.prediction.all
+	return true, nil
+}
+
+func (d *deployment) forgetPrediction() {
+	d.prediction = nil
+	d.predicted = nil
 }
 
 // predict makes the prediction for the plans of a deployment.

@@ -10,10 +10,83 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// review judges the plans of a deployment in which every stack could be planned.
-func (d *deployment) review(ctx context.Context) (err error) {
+// review completes the final plans with what only the whole deployment shows, and judges them. ofFile has the findings on the app's moves.
+func (d *deployment) review(ctx context.Context, ofFile diag.Diagnostics) error {
+	if d.at.command == runlog.CommandDeploy && !d.diags.HasErrors() {
+		if err := d.acrossStacks(ctx); err != nil {
+			return err
+		}
+	}
+	d.showMoves()
+	if err := ofHistory.judge(ctx, d.at, d, &ofFile); err != nil {
+		return err
+	}
+	d.diags = slices.Concat(ofFile, emptyStacks(d.req), d.diags)
+	if !d.diags.HasErrors() {
+		d.awaitAcrossStacks()
+		if err := d.reviewValid(ctx); err != nil {
+			return err
+		}
+	}
+	if d.sharing.changing {
+		orderSharers(d.req, d.plans)
+	}
+	if err := d.judge(ctx, ofSlots); err != nil {
+		return err
+	}
+	for _, p := range withNested(d.plans) {
+		p.slots.between = d.req.Slots
+		d.diags = append(d.diags, p.lateErrors...)
+	}
+	d.blamePreviews(ctx, d.req, d.diags)
+	d.diags = append(d.diags, d.checkOmitted()...)
+	return nil
+}
+
+// acrossStacks shows the prediction in the plans of a deploy, and gives each its forecast.
+func (d *deployment) acrossStacks(ctx context.Context) error {
+	req := d.req
+	pr := d.prediction
+	plans := d.plans
+	all := withNested(plans)
+	for _, p := range all {
+		p.exportChanges = pr.exports[runstore.StackID(p.ref())]
+	}
+	others := OtherAccounts(req, plans)
+	for i, s := range req.Stacks[:deployedCount(req.Stacks)] {
+		plans[i].Forecast.Readers = others[s.StackRef]
+		plans[i].Forecast.Replacements = pr.replacements[familyID(s.StackRef)]
+		plans[i].Forecast.Approved = isApproved(req, s)
+		for _, p := range withNested(plans[i : i+1]) {
+			plans[i].Forecast.Written = append(plans[i].Forecast.Written, p.file.Facts.WrittenSSM()...)
+		}
+		more, err := d.protectExports(ctx, req, s, plans[i], all)
+		if err != nil {
+			return err
+		}
+		d.diags = append(d.diags, inAccount(s, more)...)
+	}
+	for _, p := range all {
+		if expected, found := pr.changes[runstore.StackID(p.ref())]; found {
+			p.hideUnchanged(expected)
+			p.showPredictedResends(expected)
+		}
+	}
+	if err := d.markSwitches(ctx, plans); err != nil {
+		return err
+	}
+	if err := d.judge(ctx, ofApp); err != nil {
+		return err
+	}
+	d.diags = append(d.diags, d.noticeLeft(ctx, req, plans)...)
+	return nil
+}
+
+// reviewValid judges the plans of a deployment in which every stack could be planned.
+func (d *deployment) reviewValid(ctx context.Context) (err error) {
 	d.findOutsideUses(ctx)
 	if err := d.judge(ctx, ofPlans, ofDestinations); err != nil {
 		return err

@@ -16,7 +16,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
-	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
 // slotPlan is what the plan of a stack knows about slots.
@@ -27,39 +26,24 @@ type slotPlan struct {
 	between []request.SlotHolder
 }
 
-// All plans every stack of a deployment. If a slot moves between two stacks, it plans all stacks a second time, so that each plan accounts
-// for the others.
-func (planner Planner) All(ctx context.Context, req request.Request) ([]*Stack, diag.Diagnostics, error) {
-	if planner.Reads == nil {
-		planner.Reads = new(Reads)
+// slotSharing is what the first plans of a deployment have shown about slots.
+type slotSharing struct {
+	// initial describes the slots of those plans.
+	initial []*stackSlots
+	// changing is true if the deployment changes the owner of a slot that concerns several stacks.
+	changing bool
+}
+
+// shareSlots is the revision for a slot that moves between two stacks. In the next round, each plan accounts for the others.
+func (d *deployment) shareSlots(context.Context) (bool, error) {
+	if d.sharing != nil {
+		return false, nil
 	}
-	if situationOf(req).command != runlog.CommandRollback { // A rollback first recovers the stack's last run.
-		ctx = planner.Reads.In(ctx)
+	d.sharing = &slotSharing{initial: d.initialSlots()}
+	if d.req.Slots, d.sharing.changing = d.owners.Between(d.sharing.initial); d.sharing.changing {
+		d.forgetPrediction()
 	}
-	planner.owners = planner.newSlotSearch()
-	req.Slots = nil
-	planner.names = planner.newNameSearch()
-	defer planner.names.running.Wait()
-	plans, diags, err := planner.predicting(ctx, req)
-	if err != nil {
-		return nil, nil, err
-	}
-	first := &deployment{Planner: planner, at: situationOf(req), req: req, plans: plans}
-	var changing bool
-	if req.Slots, changing = planner.owners.Between(first.initialSlots()); changing {
-		if plans, diags, err = planner.predicting(ctx, req); err != nil {
-			return nil, nil, err
-		}
-		orderSharers(req, plans)
-	}
-	if err := ofSlots.judge(ctx, first.at, first, &diags); err != nil {
-		return nil, nil, err
-	}
-	for _, p := range withNested(plans) {
-		p.slots.between, diags = req.Slots, append(diags, p.lateErrors...)
-	}
-	planner.blamePreviews(ctx, req, diags)
-	return plans, diags, nil
+	return d.sharing.changing, nil
 }
 
 // initialSlots describes the slots of all plans before any edit of their state.
@@ -73,15 +57,7 @@ func (d *deployment) initialSlots() (initial []*stackSlots) {
 }
 
 func (d *deployment) checkHiddenSlotConflicts() diag.Diagnostics {
-	return hiddenSlotConflicts(d.initialSlots())
-}
-
-// SlotOwners returns request.Request.Slots for the runs of a deployment's stacks.
-func SlotOwners(plans []*Stack) []request.SlotHolder {
-	if len(plans) == 0 {
-		return nil
-	}
-	return plans[0].slots.between
+	return hiddenSlotConflicts(d.sharing.initial)
 }
 
 // orderSharers makes stacks that create the same shared slot run one after the other.

@@ -30,7 +30,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
-// Planner makes the plans of deploys, destroys and rollbacks. All plans a whole deployment, and Run plans one stack's own run.
+// Planner makes the plans of deploys, destroys and rollbacks. Deployment plans a whole deployment, and Run plans one stack's own run.
 //
 // Planning does not change a stack's resources. It reads each stack's state, sidecar, rollback journal and template from S3, and looks up
 // the values that the template refers to. Its side effects are few: it runs macros and stores templates and sealed secrets, and before a
@@ -78,9 +78,9 @@ type Planner struct {
 	names *nameSearch
 	// preflight checks the names of a deployment's plans, once all of them are made.
 	preflight *preflight
-	// predicted has prediction.replacements when a deployment is planned for the second time.
+	// predicted has prediction.replacements once a deployment is planned with a prediction.
 	predicted map[string]map[string]schema.Replacement
-	// order collects which stacks of a deployment read from which. It is nil unless the planner may sort them.
+	// order collects which stacks of a deployment read from which.
 	order readOrder
 	// known is the plan to reuse, if any.
 	known *Stack
@@ -96,10 +96,9 @@ type Stack struct {
 	Occupant string
 	// app is what the stack remembers of its app, and App is what it will remember after a deploy. Both may be nil.
 	app, App *stackgroup.App
-	// isNew is true for a stack's first deploy. twin is what CloudFormation has of such a stack, and inCloudFormation what users are told of it.
-	isNew            bool
-	twin             twin
-	inCloudFormation diag.Diagnostics
+	// isNew is true for a stack's first deploy. twin is what CloudFormation has of such a stack.
+	isNew bool
+	twin  twin
 	// Outputs are the values that the stack will publish, as far as they are known.
 	Outputs diff.OutputSet
 	// expanded is the template after macros have run and loops were expanded. It is nil if the template has neither.
