@@ -54,11 +54,7 @@ func (d *deployment) finish(ctx context.Context, asked request.Request) (*Deploy
 		both.Go(func() error { return d.orderRuns(ctx, result) })
 	}
 	if valid || isPlanRun {
-		both.Go(func() error {
-			more, err := d.Exports.GuardDestroy(ctx, d.req, OtherAccounts(d.req, d.plans))
-			d.diags = append(d.diags, more...)
-			return err
-		})
+		both.Go(func() error { return d.judge(ctx, ofDestroyed) })
 	}
 	err := both.Wait()
 	if valid && isPlanRun && !asked.Options.AssetsOnly {

@@ -279,7 +279,11 @@ func (c *comparison) buildOperations(ctx context.Context) error {
 		DeleteEdges: deleteEdges(ws), Leftovers: old,
 	}))
 	c.plan.showEmptying(entriesIn(ws.Persisted, c.pending))
-	c.add(c.plan.warnOfEarlyDeletes(readers))
+	var early diag.Diagnostics
+	if err := ofReaders.judge(ctx, c.at, readStack{Stack: c.plan, users: readers}, &early); err != nil {
+		return err
+	}
+	c.add(early)
 	c.add(c.plan.leaveToReaders(importers))
 	c.postponeDeletions(ctx, importers)
 	if c.req.Cleanup {

@@ -6,15 +6,15 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run/request"
 )
 
-// emptyStacks returns a warning for each stack of a deploy whose template has no resources.
-func emptyStacks(req request.Request) (diags diag.Diagnostics) {
-	for _, s := range req.Skipped {
-		diags = append(diags, diag.Diagnostic{Severity: diag.Warning, Code: "empty_stack", Summary: "stack " + s.Name + " has no resources, so it is skipped"})
+// warnOfEmptyStacks returns a warning for each stack of a deploy whose template has no resources.
+func (d *deployment) warnOfEmptyStacks() (diags diag.Diagnostics) {
+	for _, s := range d.req.Skipped {
+		diags = append(diags, diag.Diagnostic{Severity: diag.Warning, Summary: "stack " + s.Name + " has no resources, so it is skipped"})
 	}
-	for _, s := range req.Stacks {
+	for _, s := range d.req.Stacks {
 		if s.Part.Emptied && s.Part.Pruned {
 			diags = append(diags, diag.Diagnostic{
-				Severity: diag.Warning, Code: "empty_stack", Summary: "stack " + s.Name + " has no resources any more, so the deploy destroys it",
+				Severity: diag.Warning, Summary: "stack " + s.Name + " has no resources any more, so the deploy destroys it",
 			})
 		}
 	}

@@ -66,6 +66,11 @@ func (c *planning) checkImporters(ctx context.Context) (diag.Diagnostics, error)
 	return c.Exports.GuardDestroy(ctx, c.req, nil)
 }
 
+// checkReadersOfDestroyed is checkImporters for a deployment, whose other stacks don't count.
+func (d *deployment) checkReadersOfDestroyed(ctx context.Context) (diag.Diagnostics, error) {
+	return d.Exports.GuardDestroy(ctx, d.req, OtherAccounts(d.req, d.plans))
+}
+
 // protectExports completes the forecast of a family with its exports and outputs, and finds the readers that its deletions wait for. all
 // are the plans of the whole deployment.
 func (planner Planner) protectExports(ctx context.Context, req request.Request, s request.Stack, root *Stack, all []*Stack) (diag.Diagnostics, error) {
@@ -86,7 +91,7 @@ func (planner Planner) protectExports(ctx context.Context, req request.Request, 
 		return nil, err
 	}
 	root.noteReaders(users)
-	var outside []resolver.ExportUser
+	var outside, uncertain []resolver.ExportUser
 	for _, user := range outdated(users) {
 		deletes := len(user.Export.Deletions) > 0
 		switch {
@@ -99,13 +104,18 @@ func (planner Planner) protectExports(ctx context.Context, req request.Request, 
 			}
 		case undecided[user.Name]:
 			root.rechecks = root.rechecks || deletes
-			diags = append(diags, warnOfUndecided(s.StackRef, user.Reader))
+			uncertain = append(uncertain, user)
 		case user.Weak() || s.Restore.Reverts() || (!user.Export.Changing && !user.Export.Dropped): // ExportGuard.Guard has refused the others.
 			outside = append(outside, user)
 		}
 	}
 	for _, p := range family {
-		diags = slices.Concat(diags, p.warnOfEarlyDeletes(users), p.leaveToReaders(outside))
+		at := situationOf(req)
+		at.nested = p != root
+		if err := ofReaders.judge(ctx, at, readStack{Stack: p, users: users, undecided: uncertain}, &diags); err != nil {
+			return nil, err
+		}
+		diags = append(diags, p.leaveToReaders(outside)...)
 	}
 	return diags, nil
 }

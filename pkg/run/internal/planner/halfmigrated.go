@@ -79,12 +79,12 @@ func (d *deployment) checkOmitted() diag.Diagnostics {
 	}
 	names := strings.Join(collections.Map(d.leaving.stacks, func(s runlog.StackRef) string { return s.Name }), ", ")
 	found := diag.Diagnostic{
-		Severity: diag.Warning, Code: "managed_by_cloudformation", Summary: "these stacks are left out, because CloudFormation manages them: " + names,
+		Severity: diag.Warning, Summary: "these stacks are left out, because CloudFormation manages them: " + names,
 		Detail: "a second copy would be connected to the stacks that are in use, so their outputs are read from CloudFormation",
 		Next:   "Deploy them with `cdk deploy --exclusively`, or take them over with `slipway migrate --all`.",
 	}
 	if d.leaving.impossible {
-		found.Severity = d.at.severity()
+		found.Severity = diag.Error
 		found.Summary = "these stacks can't be deployed, because CloudFormation manages them: " + names
 		found.Detail = "a second copy would be connected to the stacks that are in use"
 	}

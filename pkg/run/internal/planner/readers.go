@@ -58,8 +58,19 @@ func outdated(users []resolver.ExportUser) []resolver.ExportUser {
 	return slices.DeleteFunc(slices.Clone(users), func(u resolver.ExportUser) bool { return !u.Outdated })
 }
 
-// warnOfUndecided warns of a reader outside the deployment, if only the deploy can tell whether its value changes.
-func warnOfUndecided(producer runlog.StackRef, r resolver.Reader) diag.Diagnostic {
+// readStack is a plan with the readers of its family's exports and outputs.
+type readStack struct {
+	*Stack
+	users []resolver.ExportUser
+	// undecided are the users outside the deployment for which only the deploy can tell whether their value changes.
+	undecided []resolver.ExportUser
+}
+
+func (p readStack) warnOfUndecided() diag.Diagnostics {
+	return collections.Map(p.undecided, func(u resolver.ExportUser) diag.Diagnostic { return undecidedReader(p.ref(), u.Reader) })
+}
+
+func undecidedReader(producer runlog.StackRef, r resolver.Reader) diag.Diagnostic {
 	d := diag.Diagnostic{
 		Severity: diag.Warning, Code: "export_in_use", Stack: producer.Name, Path: "Outputs", Summary: "the value of the export " + r.Name + " may change, and it is imported",
 		Detail: "stack " + r.Label(producer) + " would keep the old value, and the resources behind it would not be deleted yet",
@@ -102,10 +113,10 @@ func (p *Stack) leaveToReaders(users []resolver.ExportUser) (warnings diag.Diagn
 }
 
 // warnOfEarlyDeletes names the weak readers of the resources whose deletion can't wait for them.
-func (p *Stack) warnOfEarlyDeletes(users []resolver.ExportUser) (warnings diag.Diagnostics) {
+func (p readStack) warnOfEarlyDeletes() (warnings diag.Diagnostics) {
 	for _, c := range p.View.Changes {
 		var stacks []string
-		for _, user := range users {
+		for _, user := range p.users {
 			if user.Weak() && mayDelete(c) && crossstack.ComesFrom(user.Export, crossstack.Path(p.View.Stack, c.LogicalID)) && p.deletesFirst(c) {
 				stacks = append(stacks, user.Label(p.ref()))
 			}

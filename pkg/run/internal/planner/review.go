@@ -21,10 +21,10 @@ func (d *deployment) review(ctx context.Context, ofFile diag.Diagnostics) error 
 		}
 	}
 	d.showMoves()
-	if err := ofHistory.judge(ctx, d.at, d, &ofFile); err != nil {
+	if err := slices.Concat(ofHistory, ofRequest).judge(ctx, d.at, d, &ofFile); err != nil {
 		return err
 	}
-	d.diags = slices.Concat(ofFile, emptyStacks(d.req), d.diags)
+	d.diags = slices.Concat(ofFile, d.diags)
 	if !d.diags.HasErrors() {
 		d.awaitAcrossStacks()
 		if err := d.reviewValid(ctx); err != nil {
@@ -42,8 +42,7 @@ func (d *deployment) review(ctx context.Context, ofFile diag.Diagnostics) error 
 		d.diags = append(d.diags, p.lateErrors...)
 	}
 	d.blamePreviews(ctx, d.req, d.diags)
-	d.diags = append(d.diags, d.checkOmitted()...)
-	return nil
+	return d.judge(ctx, ofOmitted)
 }
 
 // acrossStacks shows the prediction in the plans of a deploy, and gives each its forecast.

@@ -115,6 +115,10 @@ var (
 	ofHistory = phase[*deployment]{
 		{code: "older_commit", in: deploy | inDeployment | outermost, lenient: true, judge: (*deployment).checkOlderCommit},
 	}
+	// This phase is also judged after errors.
+	ofRequest = phase[*deployment]{
+		{code: "empty_stack", in: inDeployment | outermost, judge: pure((*deployment).warnOfEmptyStacks)},
+	}
 	// This phase is judged for each nested stack that has been compared.
 	ofNested = phase[*planning]{
 		{code: "nested_output_unreadable", in: inDeployment | inNested, lenient: true, judge: pure((*planning).checkOutputReads)},
@@ -124,6 +128,11 @@ var (
 	}
 	ofOrder = phase[*deployment]{
 		{code: "export_taken", in: inDeployment | outermost, judge: pure((*deployment).checkExportClaims)},
+	}
+	// This phase is judged for each stack and nested stack, with the readers of its family. A stack's own run judges it too.
+	ofReaders = phase[readStack]{
+		{code: "export_in_use", in: deploy | inDeployment | outermost, judge: pure(readStack.warnOfUndecided)},
+		{code: "output_in_use", in: deploy, judge: pure(readStack.warnOfEarlyDeletes)},
 	}
 	ofApp = phase[*deployment]{
 		{code: "group_refused", in: deploy | inDeployment | outermost, lenient: true, judge: (*deployment).checkGroup},
@@ -140,7 +149,7 @@ var (
 	ofDestinations = phase[*deployment]{
 		{code: "asset_destination", in: deploy | inDeployment | outermost, lenient: true, judge: pure((*deployment).checkDestinations)},
 	}
-	// This phase is judged once, also for a deployment that only publishes.
+	// This phase is also judged for a deployment that only publishes.
 	ofAssets = phase[*deployment]{
 		{code: "asset_untrusted", in: deploy | inDeployment | outermost | carriedOut, judge: (*deployment).checkPublishers},
 	}
@@ -156,9 +165,16 @@ var (
 	ofNames = phase[*planning]{
 		{code: codes.NameTaken, in: deploy | inDeployment | carriedOut, judge: pure((*planning).checkNames)},
 	}
-	// This phase is judged once, after the last time that the stacks were planned.
+	// The next two phases are also judged after errors.
 	ofSlots = phase[*deployment]{
 		{code: "slot_conflict", in: inDeployment | outermost, lenient: true, judge: pure((*deployment).checkHiddenSlotConflicts)},
+	}
+	ofOmitted = phase[*deployment]{
+		{code: "managed_by_cloudformation", in: deploy | inDeployment | outermost, lenient: true, judge: pure((*deployment).checkOmitted)},
+	}
+	// A plan run judges this phase also after errors, to report all that is in the way at once.
+	ofDestroyed = phase[*deployment]{
+		{code: "export_in_use", in: destroy | inDeployment | outermost, judge: (*deployment).checkReadersOfDestroyed},
 	}
 )
 

@@ -29,6 +29,7 @@ var rulesBySituation = map[string][][]string{
 	"ofDestinations": cellsOf(ofDestinations), "ofNewStack": cellsOf(ofNewStack), "ofTargets": cellsOf(ofTargets), "ofNames": cellsOf(ofNames),
 	"ofSlots": cellsOf(ofSlots), "underLock": cellsOf(underLock), "ofApproval": cellsOf(ofApproval), "ofPolicies": cellsOf(ofPolicies),
 	"ofAssets": cellsOf(ofAssets), "ofMoves": cellsOf(ofMoves), "ofHistory": cellsOf(ofHistory), "ofDenials": cellsOf(ofDenials),
+	"ofRequest": cellsOf(ofRequest), "ofReaders": cellsOf(ofReaders), "ofOmitted": cellsOf(ofOmitted), "ofDestroyed": cellsOf(ofDestroyed),
 }
 
 const legend = `Each command has four columns: the plan of the deployment for an outermost stack (D) and a nested one (d), and the own run of
