@@ -30,6 +30,8 @@ type deployment struct {
 	// sharing and prediction are nil until they have been derived from the plans of the present stacks in their present order.
 	sharing    *slotSharing
 	prediction *prediction
+	// graph is what references returns.
+	graph *references
 }
 
 // revision looks at the plans of a round. If it learns something that they did not know, it changes the inputs of the next round, and

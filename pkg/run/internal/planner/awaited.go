@@ -66,6 +66,7 @@ func (d *deployment) awaitAcrossStacks() {
 	if len(all) < 2 || d.at.command != runlog.CommandDeploy || d.req.Options.Wait == provider.WaitFull {
 		return
 	}
+	compareNeeds(d)
 	stacks := describeStacks(all)
 	if !slices.ContainsFunc(stacks, (*stability.Stack).HasLate) {
 		return
@@ -74,7 +75,7 @@ func (d *deployment) awaitAcrossStacks() {
 	for i, p := range all {
 		stacks[i].UsesDeleted = users[p.outermost()]
 	}
-	verdicts := stability.Deployment{Mode: d.req.Options.Wait, Stacks: stacks, Needs: d.links()}.Decide()
+	verdicts := stability.Deployment{Mode: d.req.Options.Wait, Stacks: stacks, Needs: d.references().needs()}.Decide()
 	for i, p := range all {
 		s := stacks[i]
 		root := p.outermost()
@@ -94,6 +95,35 @@ func (d *deployment) awaitAcrossStacks() {
 	for _, root := range d.plans {
 		slices.Sort(root.Forecast.Awaited)
 	}
+}
+
+// needs returns the dependencies of all resources, and of the values between them.
+func (g *references) needs() map[stability.Node][]stability.Node {
+	ids := map[*Stack]string{}
+	var resources []node
+	for _, p := range g.plans {
+		ids[p] = runstore.StackID(p.ref())
+		resources = append(resources, p.node(resourceNode, wholeStack))
+		for id := range p.desired {
+			resources = append(resources, p.node(resourceNode, id))
+		}
+	}
+	describe := func(n node) stability.Node {
+		switch {
+		case n.plan == nil:
+			return stability.Node{Stack: string(n.kind) + " " + n.scope, Name: n.name}
+		case n.kind != resourceNode: // A name with a space is not a logical ID.
+			return stability.Node{Stack: ids[n.plan], Name: string(n.kind) + " " + n.name}
+		}
+		return stability.Node{Stack: ids[n.plan], Name: n.name}
+	}
+	needs := map[stability.Node][]stability.Node{}
+	g.walk(resources, func(from node, e edge) bool {
+		user := describe(from)
+		needs[user] = append(needs[user], describe(e.to))
+		return true
+	})
+	return needs
 }
 
 func (p *Stack) outermost() *Stack {

@@ -4,21 +4,18 @@ import (
 	"context"
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/model/budget"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/crossstack"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/nested"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/resolver"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/secrets"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/schema"
-	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
 // stackExports is what a plan knows about the exports and imports of its stack.
@@ -71,11 +68,11 @@ func (d *deployment) checkReadersOfDestroyed(ctx context.Context) (diag.Diagnost
 	return d.Exports.GuardDestroy(ctx, d.req, OtherAccounts(d.req, d.plans))
 }
 
-// protectExports completes the forecast of a family with its exports and outputs, and finds the readers that its deletions wait for. all
-// are the plans of the whole deployment.
-func (planner Planner) protectExports(ctx context.Context, req request.Request, s request.Stack, root *Stack, all []*Stack) (diag.Diagnostics, error) {
+// protectExports completes the forecast of a family with its exports and outputs, and finds the readers that its deletions wait for.
+func (planner Planner) protectExports(ctx context.Context, req request.Request, s request.Stack, root *Stack, g *references) (diag.Diagnostics, error) {
+	all := g.plans
 	family := withNested([]*Stack{root})
-	root.Forecast.Exports = exportsOf(family)
+	root.Forecast.Exports = exportsOf(g, family)
 	for _, p := range family {
 		p.noteSecretChanges(root.Forecast.Exports)
 	}
@@ -173,7 +170,7 @@ func (planner Planner) guardPredicted(ctx context.Context, req request.Request, 
 }
 
 // exportsOf describes the exports and outputs of a family, whose first plan is that of the outermost stack.
-func exportsOf(family []*Stack) []crossstack.Export {
+func exportsOf(g *references, family []*Stack) []crossstack.Export {
 	stored := family[0].exportSources
 	planned := map[string][]string{}
 	changing := map[string]bool{}
@@ -183,13 +180,15 @@ func exportsOf(family []*Stack) []crossstack.Export {
 	if root := family[0]; root.input.Template != nil {
 		for name, output := range root.input.Template.Outputs {
 			if output.Condition == "" || root.input.Conditions[output.Condition] {
-				planned[root.outputName(name)] = root.sourcesOf(output.Value, map[string]bool{})
+				planned[root.outputName(name)] = g.exportSources(root, name)
+				compareSources(g, root, name)
 			}
 		}
 	}
 	for _, p := range family {
 		for name, output := range p.Outputs.Sources {
-			planned[name] = p.sourcesOf(p.input.Template.Outputs[output].Value, map[string]bool{})
+			planned[name] = g.exportSources(p, output)
+			compareSources(g, p, output)
 		}
 		for name := range p.exportChanges {
 			changing[name] = true
@@ -241,33 +240,22 @@ func exportsOf(family []*Stack) []crossstack.Export {
 	return exports
 }
 
-// sourcesOf returns the paths of the resources that an expression reads. It follows the outputs and parameters of nested stacks. seen has
-// the references that have been followed.
-func (p *Stack) sourcesOf(expression any, seen map[string]bool) []string {
-	var sources []string
-	if hasImport(expression) {
-		sources = append(sources, p.importsPath())
-	}
-	template.WalkReferences(expression, "", func(ref template.Reference) {
-		path := crossstack.Path(p.View.Stack, ref.Target)
-		if seen[path+"."+ref.Attribute] {
-			return
+// exportSources returns the paths of the resources of its own family that an output reads.
+func (g *references) exportSources(p *Stack, output string) (sources []string) {
+	g.walk([]node{p.node(outputNode, output)}, func(from node, e edge) bool {
+		to := e.to
+		if to.kind == outputNode && to.plan.input.Template.Outputs[to.name] == nil {
+			to = to.plan.resourceInParent()
 		}
-		seen[path+"."+ref.Attribute] = true
-		child := p.child(ref.Target)
-		output := strings.TrimPrefix(ref.Attribute, nested.OutputPrefix)
 		switch {
-		case child != nil && child.input.Template != nil && child.input.Template.Outputs[output] != nil:
-			sources = append(sources, child.sourcesOf(child.input.Template.Outputs[output].Value, seen)...)
-		case p.desired[ref.Target] != nil:
-			sources = append(sources, path)
-		case p.parent != nil:
-			passed := p.parent.input.Template.Resources[p.View.Nested.LogicalID].Properties["Parameters"]
-			if byName, ok := passed.(map[string]any); ok && byName["Fn::If"] == nil {
-				passed = byName[ref.Target]
-			}
-			sources = append(sources, p.parent.sourcesOf(passed, seen)...)
+		case e.kind == importEdge:
+			sources = append(sources, from.evaluatedIn().importsPath())
+		case to.kind != resourceNode:
+			return e.kind == valueEdge
+		case to.plan.desired[to.name] != nil:
+			sources = append(sources, crossstack.Path(to.plan.View.Stack, to.name))
 		}
+		return false
 	})
 	return sources
 }
@@ -275,21 +263,6 @@ func (p *Stack) sourcesOf(expression any, seen map[string]bool) []string {
 // importsPath is the source of an export that passes an imported value on. The release of an old value counts as its deletion, so the stack
 // keeps that value, and its producer keeps the resource, until the importers of this stack have the new one.
 func (p *Stack) importsPath() string { return crossstack.Path(p.View.Stack, importFunction) }
-
-const (
-	importFunction = "Fn::ImportValue"
-	outputFunction = "Fn::GetStackOutput"
-)
-
-func hasImport(expression any) bool {
-	switch e := expression.(type) {
-	case []any:
-		return slices.ContainsFunc(e, hasImport)
-	case map[string]any:
-		return e[importFunction] != nil || e[outputFunction] != nil || slices.ContainsFunc(slices.Collect(maps.Values(e)), hasImport)
-	}
-	return false
-}
 
 // child returns the plan of a stack that is nested directly in this one, or nil.
 func (p *Stack) child(logicalID string) *Stack {

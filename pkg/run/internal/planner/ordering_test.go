@@ -47,7 +47,7 @@ func TestAChangingExportOfUnknownOriginProtectsItsStackOnlyIfSomethingIsDeleted(
 		p.exportChanges = map[string]schema.Replacement{"table-name": schema.ReplaceMaybe}
 		p.View.Stack = "App"
 		p.View.Changes = []diff.Change{{LogicalID: "Table", Action: action}}
-		if got := exportsOf([]*Stack{p}); len(got) != 1 || !slices.Equal(got[0].Sources, want) || !slices.Equal(got[0].Deletions, want) {
+		if got := exportsOf(newReferences(nil, nil), []*Stack{p}); len(got) != 1 || !slices.Equal(got[0].Sources, want) || !slices.Equal(got[0].Deletions, want) {
 			t.Errorf("%s: got %+v, want one export whose sources and protected deletions are %v", action, got, want)
 		}
 	}

@@ -62,7 +62,7 @@ func (d *deployment) acrossStacks(ctx context.Context) error {
 		for _, p := range withNested(plans[i : i+1]) {
 			plans[i].Forecast.Written = append(plans[i].Forecast.Written, p.file.Facts.WrittenSSM()...)
 		}
-		more, err := d.protectExports(ctx, req, s, plans[i], all)
+		more, err := d.protectExports(ctx, req, s, plans[i], d.references())
 		if err != nil {
 			return err
 		}
@@ -74,7 +74,7 @@ func (d *deployment) acrossStacks(ctx context.Context) error {
 			p.showPredictedResends(expected)
 		}
 	}
-	if err := d.markSwitches(ctx, plans); err != nil {
+	if err := d.markSwitches(ctx, d.references()); err != nil {
 		return err
 	}
 	if err := d.judge(ctx, ofApp); err != nil {

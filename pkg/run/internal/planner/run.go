@@ -38,7 +38,7 @@ func (planner Planner) Run(ctx context.Context, h runlog.Header, req request.Req
 		}
 	}
 	if at.command == runlog.CommandDeploy && (asksIfStateful(s) || len(req.Options.Policies) > 0) {
-		if err := planner.markSwitches(ctx, []*Stack{p}); err != nil {
+		if err := planner.markSwitches(ctx, newReferences(req.Stacks, []*Stack{p})); err != nil {
 			return File{}, nil, err
 		}
 	}

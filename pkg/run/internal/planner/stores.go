@@ -16,9 +16,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/crossstack"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/nested"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/resolver"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/secrets"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -146,27 +144,20 @@ func (s *stackStores) addSources(reader runlog.StackRef, reads crossstack.Reads)
 type storeSearch struct {
 	states stackstate.Bucket
 	plans  map[runlog.StackRef]*Stack
-	// published has the planned exports and outputs, by publishedKey.
-	published map[string]plannedValue
-	read      map[runlog.StackRef]*stackStores
+	graph  *references
+	read   map[runlog.StackRef]*stackStores
 }
 
-// plannedValue is an output or a reference of a planned stack.
+// plannedValue is one of the Refs of an unknown value in a planned stack.
 type plannedValue struct {
 	by   *Stack
 	name string
 }
 
-func newStoreSearch(states stackstate.Bucket, plans []*Stack) *storeSearch {
-	s := &storeSearch{states: states, plans: map[runlog.StackRef]*Stack{}, published: map[string]plannedValue{}, read: map[runlog.StackRef]*stackStores{}}
-	for _, p := range withNested(plans) {
+func newStoreSearch(states stackstate.Bucket, g *references) *storeSearch {
+	s := &storeSearch{states: states, plans: map[runlog.StackRef]*Stack{}, graph: g, read: map[runlog.StackRef]*stackStores{}}
+	for _, p := range g.plans {
 		s.plans[p.ref()] = p
-		for name := range p.Outputs.UnknownRefs {
-			s.published[publishedKey(p.ref(), resolver.OutputName(p.View.Stack, p.View.Region, name))] = plannedValue{p, name}
-			if p.Outputs.Exports[name] {
-				s.published[publishedKey(p.ref(), intrinsic.ExportPrefix+name)] = plannedValue{p, name}
-			}
-		}
 	}
 	return s
 }
@@ -275,35 +266,23 @@ func (v visibleStores) follow(p *Stack, ref string) []store {
 	key := plannedValue{p, ref}
 	if _, begun := v.followed[key]; !begun {
 		v.followed[key] = nil // This ends a cycle between stacks.
-		stores := v.behind(p, ref)
+		stores := v.at(v.graph.awaitedBy(p, ref))
+		compareStores(v, p, ref, stores)
 		slices.SortStableFunc(stores, func(a, b store) int { return strings.Compare(a.name, b.name) })
 		v.followed[key] = slices.Compact(stores)
 	}
 	return v.followed[key]
 }
 
-func (v visibleStores) behind(p *Stack, ref string) []store {
-	output := func(of *Stack, name string) []store {
-		return v.named(of, []any{of.Outputs.Values[name], intrinsic.Unknown{Refs: of.Outputs.UnknownRefs[name]}})
+// at returns the stores that an output, a parameter or the attribute of a resource names.
+func (v visibleStores) at(n node, attribute string) []store {
+	if n.kind != resourceNode {
+		return v.named(n.evaluatedIn(), n.planned())
 	}
-	if intrinsic.Foreign(ref) {
-		if value, found := v.published[publishedKey(p.ref(), ref)]; found {
-			return output(value.by, value.name)
-		}
-		return nil
-	}
-	if name, isParameter := strings.CutPrefix(ref, secrets.KeptPrefix); isParameter {
-		if p.parent == nil {
-			return nil
-		}
-		passed, _ := p.parent.wanted[p.View.Nested.LogicalID]["Parameters"].(map[string]any)
-		return v.named(p.parent, passed[name])
-	}
-	id, attribute, _ := strings.Cut(ref, ".")
+	p := n.plan
+	id := n.name
 	declared := p.declared[id]
-	switch child := p.child(id); {
-	case child != nil:
-		return output(child, strings.TrimPrefix(attribute, nested.OutputPrefix))
+	switch {
 	case declared == nil:
 		return nil
 	case isStore(declared.Type):

@@ -29,15 +29,18 @@ var placeholder = lazy.Regexp(`\(known after deploy: [^)]*\)`)
 
 // markSwitches marks the switches in the plans of a deploy. It reads the states of other stacks only for a family in which a value from one
 // of them changes.
-func (planner Planner) markSwitches(ctx context.Context, plans []*Stack) error {
+func (planner Planner) markSwitches(ctx context.Context, g *references) error {
 	var search *storeSearch
-	for _, root := range plans {
+	for _, root := range g.plans {
+		if root.parent != nil {
+			continue
+		}
 		family := withNested([]*Stack{root})
 		if root.destroyedLast || !slices.ContainsFunc(family, (*Stack).changesExisting) {
 			continue
 		}
 		if search == nil {
-			search = newStoreSearch(planner.States, plans)
+			search = newStoreSearch(planner.States, g)
 		}
 		visible, err := search.visibleFrom(ctx, root.ref(), changesForeignValue(family))
 		if err != nil {
