@@ -66,7 +66,6 @@ func (d *deployment) awaitAcrossStacks() {
 	if len(all) < 2 || d.at.command != runlog.CommandDeploy || d.req.Options.Wait == provider.WaitFull {
 		return
 	}
-	compareNeeds(d)
 	stacks := describeStacks(all)
 	if !slices.ContainsFunc(stacks, (*stability.Stack).HasLate) {
 		return

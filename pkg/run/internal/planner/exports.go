@@ -181,14 +181,12 @@ func exportsOf(g *references, family []*Stack) []crossstack.Export {
 		for name, output := range root.input.Template.Outputs {
 			if output.Condition == "" || root.input.Conditions[output.Condition] {
 				planned[root.outputName(name)] = g.exportSources(root, name)
-				compareSources(g, root, name)
 			}
 		}
 	}
 	for _, p := range family {
 		for name, output := range p.Outputs.Sources {
 			planned[name] = g.exportSources(p, output)
-			compareSources(g, p, output)
 		}
 		for name := range p.exportChanges {
 			changing[name] = true

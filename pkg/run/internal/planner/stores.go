@@ -267,7 +267,6 @@ func (v visibleStores) follow(p *Stack, ref string) []store {
 	if _, begun := v.followed[key]; !begun {
 		v.followed[key] = nil // This ends a cycle between stacks.
 		stores := v.at(v.graph.awaitedBy(p, ref))
-		compareStores(v, p, ref, stores)
 		slices.SortStableFunc(stores, func(a, b store) int { return strings.Compare(a.name, b.name) })
 		v.followed[key] = slices.Compact(stores)
 	}
