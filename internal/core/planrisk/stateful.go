@@ -8,7 +8,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
-	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
 // DataRisk is a change through which an app may lose data, or the use of it.
@@ -94,7 +93,7 @@ func (s surroundings) ofRemoval(c diff.Change) DataRisk {
 // ofReplacement also describes an update that may turn out to be a replacement.
 func (s surroundings) ofReplacement(c diff.Change) DataRisk {
 	// The plan of a rollback does not mark a retained resource as stateful.
-	if (!c.Stateful && !statefulType(cmp.Or(c.OldType, c.Type))) || c.StatefulExempt || c.HeldBy != "" {
+	if (!c.Stateful && !IsStateful(cmp.Or(c.OldType, c.Type))) || c.StatefulExempt || c.HeldBy != "" {
 		return DataRisk{}
 	}
 	certain := c.Action == diff.ActionReplace && !c.Speculative
@@ -173,12 +172,8 @@ func withSwitches(risk DataRisk, c diff.Change) DataRisk {
 // startsEmpty reports whether a new resource lacks the content of the one whose place it takes.
 func (s surroundings) startsEmpty(c diff.Change) bool {
 	facts := resourcetype.Of(c.Type)
-	stateful := statefulType(cmp.Or(c.OldType, c.Type)) || facts.ManagesStore
+	stateful := IsStateful(cmp.Or(c.OldType, c.Type)) || facts.ManagesStore
 	return stateful && !s.rollback && !facts.ValueInTemplate && !resourcetype.IsStack(c.Type)
-}
-
-func statefulType(typeName string) bool {
-	return diff.Stateful(&state.Resource{ResourceType: typeName})
 }
 
 // deletion says how a stateful resource is deleted under a DeletionPolicy or an UpdateReplacePolicy.

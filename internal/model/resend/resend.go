@@ -17,63 +17,10 @@ import (
 	"github.com/slipway-cdk/slipway/internal/model/physical"
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
-	"github.com/slipway-cdk/slipway/internal/util/lazy"
 	"github.com/slipway-cdk/slipway/pkg/schema"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
-
-// A changed secret is detected by its digest, so the name in a dynamic reference does not count.
-var dynamicReference = lazy.Regexp(`\{\{resolve:.*?\}\}`)
-
-// Mentions reports whether a string within a value has one of the names, and not only as a part of a longer name.
-func Mentions(value any, names []string) bool {
-	return len(names) > 0 && jsonvalue.Any(value, func(leaf any) bool {
-		text, _ := leaf.(string)
-		if strings.Contains(text, "{{") {
-			text = dynamicReference().ReplaceAllString(text, " ")
-		}
-		return slices.ContainsFunc(names, func(name string) bool { return hasWord(text, name) })
-	})
-}
-
-// Resolves reports whether a dynamic reference within a value has one of the names.
-func Resolves(value any, names []string) bool {
-	return len(names) > 0 && jsonvalue.Any(value, func(leaf any) bool {
-		text, _ := leaf.(string)
-		return slices.ContainsFunc(dynamicReference().FindAllString(text, -1), func(reference string) bool {
-			return slices.ContainsFunc(names, func(name string) bool { return hasWord(reference, name) })
-		})
-	})
-}
-
-// Mentioned returns those of the names that a value mentions.
-func Mentioned(value any, names []string) []string {
-	return slices.DeleteFunc(slices.Clone(names), func(name string) bool { return !Mentions(value, []string{name}) })
-}
-
-func hasWord(text, word string) bool {
-	for from := 0; from < len(text); {
-		i := strings.Index(text[from:], word)
-		if i < 0 {
-			return false
-		}
-		start := from + i
-		if !continuesName(text, start-1) && !continuesName(text, start+len(word)) {
-			return true
-		}
-		from = start + 1
-	}
-	return false
-}
-
-func continuesName(text string, i int) bool {
-	if i < 0 || i >= len(text) {
-		return false
-	}
-	c := text[i]
-	return c == '-' || c == '_' || ('0' <= c && c <= '9') || ('a' <= c && c <= 'z') || ('A' <= c && c <= 'Z')
-}
 
 // Referring returns the sorted top-level properties of a resource that mention one of the names. r may be nil.
 func Referring(r *state.Resource, names []string) (properties []string) {
@@ -82,7 +29,7 @@ func Referring(r *state.Resource, names []string) (properties []string) {
 	}
 	for name, value := range r.Properties {
 		// A handler is only invoked, and keeps nothing of its custom resources.
-		if name != customresource.ServiceToken && !physical.NamesItself(r.ResourceType, name) && Mentions(value, names) {
+		if name != customresource.ServiceToken && !physical.NamesItself(r.ResourceType, name) && physical.Mentions(value, names) {
 			properties = append(properties, name)
 		}
 	}
@@ -119,7 +66,7 @@ func canResend(t *schema.Type, r *state.Resource, property string, names, read [
 	can := !changesAttribute && resourcetype.Of(r.ResourceType).ReplacedWhen(property) == 0
 	jsonvalue.Walk(r.Properties[property], []string{property}, func(path []string, leaf any) {
 		// A write-only value may be a password, or make AWS generate one.
-		replaces := Mentions(leaf, names) && t.Replacement(path) != schema.ReplaceNever
+		replaces := physical.Mentions(leaf, names) && t.Replacement(path) != schema.ReplaceNever
 		can = can && !replaces && !t.IsWriteOnly(path)
 	})
 	return can
@@ -160,11 +107,11 @@ func without(was, is any, names []string) (rest any, dropped bool) {
 		return kept, dropped
 	case []any:
 		kept := slices.DeleteFunc(slices.Clone(was), func(item any) bool {
-			return Mentions(item, names) && slices.ContainsFunc(jsonvalue.Items(is), func(other any) bool { return jsonvalue.Equal(item, other) })
+			return physical.Mentions(item, names) && slices.ContainsFunc(jsonvalue.Items(is), func(other any) bool { return jsonvalue.Equal(item, other) })
 		})
 		return kept, len(kept) < len(was)
 	}
-	if Mentions(was, names) && jsonvalue.Equal(was, is) {
+	if physical.Mentions(was, names) && jsonvalue.Equal(was, is) {
 		return nil, true
 	}
 	return was, false

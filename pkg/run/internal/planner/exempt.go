@@ -32,13 +32,8 @@ func asksIfStateful(s request.Stack) bool { return s.Approval != nil && s.Approv
 // exemptRetainedLogs marks the retained log groups of the stack's functions. The logs stay, and a function does not read them.
 func (p *Stack) exemptRetainedLogs() {
 	for i, change := range p.View.Changes {
-		if change.RetainedID == "" || !resourcetype.IsLogGroup(change.Type) || change.OldType != "" || p.current == nil {
-			continue
-		}
-		for _, r := range p.current.Resources {
-			if name, _ := resourcetype.ImplicitLogGroup(r.ResourceType, r.PhysicalID, r.Properties); name == change.RetainedID {
-				p.View.Changes[i].StatefulExempt = true
-			}
+		if change.OldType == "" && p.current != nil && planrisk.IsFunctionLog(p.current.Resources, change.Type, change.RetainedID) {
+			p.View.Changes[i].StatefulExempt = true
 		}
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/model/physical"
 	"github.com/slipway-cdk/slipway/internal/model/resend"
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
@@ -142,5 +143,5 @@ func recreatedInOutputs(in diff.Input, result diff.Result, passed []string) []st
 	for _, c := range result.Changes {
 		names = append(names, result.Recreated(c.LogicalID)...)
 	}
-	return resend.Mentioned(in.Record.Outputs, names)
+	return physical.Mentioned(in.Record.Outputs, names)
 }

@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/model/physical"
-	"github.com/slipway-cdk/slipway/internal/model/resend"
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -90,7 +89,7 @@ func publishedValues(family []*Stack) map[string]any {
 func recreatedIn(family []*Stack, value any) (found []recreatedResource) {
 	for _, p := range family {
 		for _, id := range slices.Sorted(maps.Keys(p.recreated)) {
-			if resend.Mentions(value, p.recreated[id]) {
+			if physical.Mentions(value, p.recreated[id]) {
 				found = append(found, recreatedResource{p, id})
 			}
 		}

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/core/drift"
+	"github.com/slipway-cdk/slipway/internal/core/planrisk"
 	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/internal/model/physical"
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
@@ -211,7 +212,7 @@ func (c *comparison) warnOfRevert() diag.Diagnostics {
 // checkRecreated warns if a resource that a revert creates takes the place of one that had data, or that still exists.
 func (c *comparison) checkRecreated(change diff.Change, version *restore.Snapshot) {
 	id := change.LogicalID
-	stateful := diff.Stateful(&state.Resource{ResourceType: change.Type}) && !restore.MayStartEmpty(change.Type)
+	stateful := planrisk.IsStateful(change.Type) && !restore.MayStartEmpty(change.Type)
 	switch {
 	case stateful && version == nil:
 		c.differs(id, "it is created empty, because the version has no record of its resources; `slipway import` can bring a retained one back")

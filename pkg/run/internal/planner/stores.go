@@ -5,10 +5,10 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"unicode"
 
+	"github.com/slipway-cdk/slipway/internal/core/planrisk"
+	"github.com/slipway-cdk/slipway/internal/model/physical"
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
-	"github.com/slipway-cdk/slipway/internal/model/restore"
 	"github.com/slipway-cdk/slipway/internal/model/stackstate"
 	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/construct"
@@ -36,25 +36,6 @@ type store struct {
 	name string
 }
 
-// isStore leaves out logs and parameters, which may start empty, and keys, which the data names itself.
-func isStore(typeName string) bool {
-	return diff.Stateful(&state.Resource{ResourceType: typeName}) && !restore.MayStartEmpty(typeName) && !resourcetype.IsEncryptionKey(typeName)
-}
-
-// tokens splits a text at the characters that the name of a store and a host name lack.
-func tokens(text string) []string {
-	return strings.FieldsFunc(text, func(r rune) bool {
-		return !unicode.IsLetter(r) && !unicode.IsDigit(r) && !strings.ContainsRune("_.-", r)
-	})
-}
-
-func lastToken(text string) string {
-	if all := tokens(text); len(all) > 0 {
-		return all[len(all)-1]
-	}
-	return ""
-}
-
 // stackStores describes the resources of one stack.
 type stackStores struct {
 	// byToken has the stores by their names and host names. others has the names of the resources that are known not to be stores.
@@ -66,7 +47,7 @@ type stackStores struct {
 
 func existingStore(stack runlog.StackRef, id string, r *state.Resource) store {
 	return store{
-		stack: stack, logicalID: id, typeName: r.ResourceType, physicalID: r.PhysicalID, name: lastToken(r.PhysicalID),
+		stack: stack, logicalID: id, typeName: r.ResourceType, physicalID: r.PhysicalID, name: physical.LastWord(r.PhysicalID),
 		label: stack.Name + "/" + construct.NewOrigin(r.ConstructPath(), "").Label(id),
 	}
 }
@@ -84,10 +65,10 @@ func storesOf(stack runlog.StackRef, rec *state.Record) *stackStores {
 		switch {
 		case resourcetype.IsStack(r.ResourceType):
 			found.nested = append(found.nested, nested.RefOf(stack, id))
-		case isStore(r.ResourceType):
+		case planrisk.IsStore(r.ResourceType):
 			found.add(existingStore(stack, id, r), r.Attributes)
 		case !borrowsID:
-			found.others[lastToken(r.PhysicalID)] = true
+			found.others[physical.LastWord(r.PhysicalID)] = true
 		}
 	}
 	found.addSources(stack, crossstack.Reads{Imports: rec.Imports, Outputs: rec.OutputReads})
@@ -100,7 +81,7 @@ func (s *stackStores) add(one store, attributes map[string]any) {
 		text, _ := leaf.(string)
 		key := strings.Join(path, ".")
 		isEndpoint := strings.Contains(key, "Endpoint") || strings.Contains(key, "Address") || strings.Contains(key, "DomainName")
-		all := tokens(strings.TrimPrefix(text, "https://"))
+		all := physical.Words(strings.TrimPrefix(text, "https://"))
 		for _, token := range all {
 			if strings.HasPrefix(token, one.name+".") || (isEndpoint && len(all) == 1 && strings.Contains(token, ".")) {
 				s.byToken[token] = one
@@ -113,7 +94,7 @@ func (s *stackStores) add(one store, attributes map[string]any) {
 func (s *stackStores) addCustomNames(p *Stack) {
 	for _, c := range p.View.Changes {
 		creates := c.Action == diff.ActionCreate || c.Action == diff.ActionReplace
-		if !creates || !isStore(c.Type) || len(givenNames(p.file.Facts.Types, c.Type, p.wanted[c.LogicalID])) == 0 {
+		if !creates || !planrisk.IsStore(c.Type) || len(givenNames(p.file.Facts.Types, c.Type, p.wanted[c.LogicalID])) == 0 {
 			continue
 		}
 		created := p.plannedStore(c.LogicalID, c.Type)
@@ -252,7 +233,7 @@ func (v visibleStores) named(p *Stack, value any) (stores []store) {
 				stores = append(stores, v.follow(p, ref)...)
 			}
 		}
-		for _, token := range tokens(placeholder().ReplaceAllString(text, " ")) {
+		for _, token := range physical.Words(placeholder().ReplaceAllString(text, " ")) {
 			if one, found := v.lookUp(token); found {
 				stores = append(stores, one)
 			}
@@ -284,7 +265,7 @@ func (v visibleStores) at(n node, attribute string) []store {
 	switch {
 	case declared == nil:
 		return nil
-	case isStore(declared.Type):
+	case planrisk.IsStore(declared.Type):
 		return []store{p.plannedStore(id, declared.Type)}
 	}
 	// The Ref of a setting may be the ID of its resource, as that of a secret's attachment is.
@@ -308,7 +289,7 @@ func (p *Stack) plannedStore(id, typeName string) store {
 	}
 	created := store{stack: p.ref(), logicalID: id, typeName: typeName, label: p.View.Stack + "/" + change.Label(id), name: crossstack.Path(p.View.Stack, id)}
 	if names := givenNames(p.file.Facts.Types, typeName, p.wanted[id]); len(names) > 0 {
-		created.name = lastToken(names[0])
+		created.name = physical.LastWord(names[0])
 	}
 	return created
 }

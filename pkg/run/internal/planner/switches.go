@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/core/planrisk"
+	"github.com/slipway-cdk/slipway/internal/model/physical"
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
@@ -73,13 +74,13 @@ func changesForeignValue(family []*Stack) bool {
 		}
 		for _, value := range p.file.Facts.Foreign() {
 			for _, text := range jsonvalue.Texts(value) {
-				read[lastToken(text)] = true
+				read[physical.LastWord(text)] = true
 			}
 		}
 	}
 	usesRead := func(leaf any) bool {
 		text, _ := leaf.(string)
-		return slices.ContainsFunc(tokens(text), func(token string) bool { return read[token] })
+		return slices.ContainsFunc(physical.Words(text), func(token string) bool { return read[token] })
 	}
 	for _, p := range family {
 		for _, c := range p.View.Changes {
@@ -224,10 +225,10 @@ func (f switchFinder) displaced(pc diff.PropertyChange, now []any, gained []stor
 	old, _ := pc.Old.(string)
 	kept := map[string]bool{}
 	for _, text := range jsonvalue.Texts(now) {
-		maps.Copy(kept, collections.Set(tokens(placeholder().ReplaceAllString(text, " "))))
+		maps.Copy(kept, collections.Set(physical.Words(placeholder().ReplaceAllString(text, " "))))
 	}
-	lost := slices.DeleteFunc(tokens(old), func(token string) bool { return kept[token] })
-	named := func(s store) bool { return slices.Contains(tokens(old), s.name) } // The new store takes over a custom name.
+	lost := slices.DeleteFunc(physical.Words(old), func(token string) bool { return kept[token] })
+	named := func(s store) bool { return slices.Contains(physical.Words(old), s.name) } // The new store takes over a custom name.
 	if len(lost) == 0 || slices.ContainsFunc(gained, named) {
 		return "", false
 	}
@@ -235,7 +236,7 @@ func (f switchFinder) displaced(pc diff.PropertyChange, now []any, gained []stor
 		return old, f.isOutsideStore(old)
 	}
 	// In a longer text, such as a script or a document, the stores must be all that is new.
-	before := collections.Set(tokens(old))
+	before := collections.Set(physical.Words(old))
 	for token := range kept {
 		if _, isStore := f.lookUp(token); !before[token] && !isStore {
 			return "", false
@@ -247,14 +248,14 @@ func (f switchFinder) displaced(pc diff.PropertyChange, now []any, gained []stor
 // isOutsideStore reports whether a value may name a store that none of the visible stacks has.
 func (f switchFinder) isOutsideStore(value any) bool {
 	text, _ := value.(string)
-	_, known := f.lookUp(lastToken(text))
-	return isWord(value) && !strings.Contains(text, "*") && !known && !f.isOther(lastToken(text))
+	_, known := f.lookUp(physical.LastWord(text))
+	return isWord(value) && !strings.Contains(text, "*") && !known && !f.isOther(physical.LastWord(text))
 }
 
 // isWord reports whether a value is a single name, ARN, URL or dynamic reference.
 func isWord(value any) bool {
 	text, _ := value.(string)
-	return lastToken(text) != "" && !strings.ContainsAny(text, " \t\n\"',")
+	return physical.LastWord(text) != "" && !strings.ContainsAny(text, " \t\n\"',")
 }
 
 func isIndex(segment string) bool {

@@ -10,6 +10,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/slipway-cdk/slipway/internal/aws/awscall"
+	"github.com/slipway-cdk/slipway/internal/core/planrisk"
 	"github.com/slipway-cdk/slipway/internal/model/physical"
 	"github.com/slipway-cdk/slipway/internal/model/resend"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
@@ -74,7 +75,7 @@ func (p *Stack) doomedStores() (stores []doomedStore) {
 	for _, c := range p.View.Changes {
 		deleted := c.Action == diff.ActionDelete || (c.Action == diff.ActionReplace && !c.DeleteFirst)
 		id := p.physicalID(c)
-		if !deleted || c.Retain || id == "" || !isStore(c.Type) {
+		if !deleted || c.Retain || id == "" || !planrisk.IsStore(c.Type) {
 			continue
 		}
 		entry := workingstate.Entry(p.current, c.LogicalID)
@@ -86,7 +87,7 @@ func (p *Stack) doomedStores() (stores []doomedStore) {
 		if entry == nil || len(givenNames(p.file.Facts.Types, c.Type, entry.Properties)) > 0 {
 			names = slices.DeleteFunc(names, func(name string) bool { return !strings.Contains(name, ":") })
 		}
-		if p.current != nil && resend.Mentions(p.current.Outputs, names) {
+		if p.current != nil && physical.Mentions(p.current.Outputs, names) {
 			stores = append(stores, doomedStore{p, c, names})
 		}
 	}
@@ -137,7 +138,7 @@ func (d *deployment) findUsers(ctx context.Context, place runlog.StackRef, selec
 func (s doomedStore) isUsedIn(rec *state.Record) bool {
 	for _, p := range withNested([]*Stack{s.plan.outermost()}) {
 		publishes := func(stack, name string) bool {
-			return stack == p.View.Stack && p.current != nil && resend.Mentions(p.current.Outputs[name], s.names)
+			return stack == p.View.Stack && p.current != nil && physical.Mentions(p.current.Outputs[name], s.names)
 		}
 		if slices.ContainsFunc(rec.Imports, func(i state.Import) bool { return publishes(i.SourceStack, i.ExportName) }) ||
 			slices.ContainsFunc(rec.OutputReads, func(o state.OutputRead) bool { return publishes(o.SourceStack, o.OutputName) }) {

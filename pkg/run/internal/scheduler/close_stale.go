@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/slipway-cdk/slipway/internal/model/physical"
 	"github.com/slipway-cdk/slipway/internal/model/resend"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -45,7 +46,7 @@ func ReportStale(h *runlog.Header, file planner.File, ops map[string]runlog.Op, 
 			names = append(names, more...)
 		}
 	}
-	h.Recreated = resend.Mentioned(ws.Record.Outputs, collections.SortUnique(names))
+	h.Recreated = physical.Mentioned(ws.Record.Outputs, collections.SortUnique(names))
 	for _, id := range slices.Sorted(maps.Keys(unsent)) {
 		h.Diagnostics = append(h.Diagnostics, unsentWarning(h.Stack.Name, id, file.Display.Label(id), unsent[id]))
 	}

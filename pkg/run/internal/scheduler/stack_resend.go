@@ -10,6 +10,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/model/livemodel"
 	"github.com/slipway-cdk/slipway/internal/model/ownstack"
+	"github.com/slipway-cdk/slipway/internal/model/physical"
 	"github.com/slipway-cdk/slipway/internal/model/resend"
 	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/diff"
@@ -118,16 +119,16 @@ func (s *StackTurn) actionForGone(planned plan.Operation) plan.Action {
 // lostReference reports whether one of the properties has a live value that no longer refers to the names.
 func lostReference(properties []string, declared, live map[string]any, names []string) bool {
 	return slices.ContainsFunc(properties, func(name string) bool {
-		return live[name] != nil && !resend.Mentions(live[name], resend.Mentioned(declared[name], names))
+		return live[name] != nil && !physical.Mentions(live[name], physical.Mentioned(declared[name], names))
 	})
 }
 
 // lacksReference reports whether a live value refers to the names less often than the declared one.
 func lacksReference(declared, live any, names []string) bool {
-	names = resend.Mentioned(declared, names) // The others include the unique ID that AWS shows for a deleted role.
+	names = physical.Mentioned(declared, names) // The others include the unique ID that AWS shows for a deleted role.
 	count := func(v any) (n int) {
 		jsonvalue.Walk(v, nil, func(_ []string, leaf any) {
-			if resend.Mentions(leaf, names) {
+			if physical.Mentions(leaf, names) {
 				n++
 			}
 		})

@@ -90,7 +90,7 @@ func (f *FollowUps) visit(id string) {
 	for _, used := range entry.Dependencies {
 		f.visit(used)
 		// A recreated secret has another ARN, which a dynamic reference has to follow.
-		if len(resend.Referring(entry, f.names[used])) == 0 && !resend.Resolves(entry.Properties, f.names[used]) {
+		if len(resend.Referring(entry, f.names[used])) == 0 && !physical.Resolves(entry.Properties, f.names[used]) {
 			continue
 		}
 		found.Causes = append(found.Causes, used)

@@ -1,0 +1,53 @@
+package planrisk
+
+import (
+	"github.com/slipway-cdk/slipway/internal/model/physical"
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
+	"github.com/slipway-cdk/slipway/internal/model/restore"
+	"github.com/slipway-cdk/slipway/pkg/diff"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// This file says which resources the guards of data protect.
+
+// IsStateful reports whether deleting a resource of a type loses data. It is diff.Stateful for a caller that has no entry.
+func IsStateful(typeName string) bool {
+	return diff.Stateful(&state.Resource{ResourceType: typeName})
+}
+
+// IsStore reports whether a type is stateful, and an app misses its data if it switches to another resource of the type. That leaves out
+// logs and parameters, which may start empty, and keys, which the data names itself.
+func IsStore(typeName string) bool {
+	return IsStateful(typeName) && !restore.MayStartEmpty(typeName) && !resourcetype.IsEncryptionKey(typeName)
+}
+
+// IsFunctionLog reports whether a resource is the log group of one of a stack's functions. A function does not read its logs, so it misses
+// nothing if they stay behind.
+func IsFunctionLog(stack map[string]*state.Resource, typeName, physicalID string) bool {
+	if !resourcetype.IsLogGroup(typeName) || physicalID == "" {
+		return false
+	}
+	for _, r := range stack {
+		if name, _ := resourcetype.ImplicitLogGroup(r.ResourceType, r.PhysicalID, r.Properties); name == physicalID {
+			return true
+		}
+	}
+	return false
+}
+
+// RemovalRisksData reports whether the removal of an entry from its stack reaches the approval level "stateful". It knows only the state.
+// So it is true for an SSM parameter and a nested stack, which a plan may exempt once it has read them. A custom resource that only empties
+// a store does not count, because it acts only when that store is deleted.
+func RemovalRisksData(stack map[string]*state.Resource, id string) bool {
+	r := stack[id]
+	if r == nil {
+		return false
+	}
+	retained := diff.Retained(r.DeletionPolicy)
+	empties := !retained && physical.Empties(r) && !physical.OnlyEmpties(r)
+	removal := diff.Change{
+		LogicalID: id, Type: r.ResourceType, Action: diff.ActionDelete, Retain: retained, Stateful: diff.Stateful(r) || empties,
+		StatefulExempt: retained && IsFunctionLog(stack, r.ResourceType, r.PhysicalID),
+	}
+	return surroundings{}.ofRemoval(removal).Reason != ""
+}
