@@ -7,11 +7,11 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"sync"
 
 	"golang.org/x/sync/errgroup"
 
 	"github.com/slipway-cdk/slipway/internal/model/layout"
+	"github.com/slipway-cdk/slipway/internal/util/storecall"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -37,9 +37,9 @@ type Listed struct {
 
 // AccountCache caches which account each state file belongs to, for files whose key has no account prefix. An entry is valid for one ETag.
 // The zero value is an empty cache. It is safe for concurrent use.
-type AccountCache struct{ byKey sync.Map }
-
-type cachedAccount struct{ etag, account string }
+type AccountCache struct {
+	byKey storecall.ByETag[string, string]
+}
 
 // Inventory returns the stacks that have state or a lock, ordered by account, region and name. It lists the bucket once. If a stack's keys
 // have no account prefix, Inventory finds the account in the stack's sidecar (the metadata file that accompanies the state). It reads the
@@ -155,13 +155,11 @@ func (b Bucket) withVersion1(ctx context.Context, all []Listed, infos []objectst
 }
 
 func (b Bucket) findAccount(ctx context.Context, l *Listed, cache *AccountCache) {
-	entry, _ := cache.byKey.Load(l.Object.Key)
-	known, ok := entry.(cachedAccount)
-	if !ok || known.etag != l.Object.ETag {
-		known.etag = l.Object.ETag
-		if known.account, _, l.Err = b.sharedAccount(ctx, l.Name, l.Region); l.Err == nil && l.Object.Key != "" {
-			cache.byKey.Store(l.Object.Key, known)
+	account, ok := cache.byKey.Get(l.Object.Key, l.Object.ETag)
+	if !ok {
+		if account, _, l.Err = b.sharedAccount(ctx, l.Name, l.Region); l.Err == nil && l.Object.Key != "" {
+			cache.byKey.Put(l.Object.Key, l.Object.ETag, account)
 		}
 	}
-	l.Account = cmp.Or(known.account, b.Account())
+	l.Account = cmp.Or(account, b.Account())
 }

@@ -4,8 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"slices"
-	"sync"
 
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -65,25 +65,7 @@ func (r WaveReader) linkInput(ctx context.Context, runID string, w Wave, head st
 
 // Inputs returns the inputs of a wave. The caller must not change them, because they are cached.
 func (r WaveReader) Inputs(ctx context.Context, runID string, n int) (Wave, error) {
-	key := WaveKey(runID, n)
-	if w, ok := r.Cache.get(key); ok {
-		return w, nil
-	}
-	obj, err := r.Objects.Get(ctx, key)
-	if err != nil {
-		return Wave{}, fmt.Errorf("reading %s: %w", key, err)
-	}
-	r.Cache.decoding.Lock()
-	defer r.Cache.decoding.Unlock()
-	w, ok := r.Cache.get(key)
-	if ok {
-		return w, nil
-	}
-	if err := Decode(key, obj.Body, &w); err != nil {
-		return Wave{}, err
-	}
-	r.Cache.put(key, w)
-	return w, nil
+	return getCached[Wave](ctx, &r.Cache.files, waveEviction, r.Objects, WaveKey(runID, n))
 }
 
 // Store writes the inputs of a wave. If they are already stored, it reads those into w. It also caches them, so that the operations which
@@ -99,38 +81,13 @@ func (r WaveReader) Store(ctx context.Context, runID string, n int, w *Wave) err
 
 // WaveCache caches the inputs of the latest waves, which never change. Without it, a process would read the whole wave for each of its
 // operations. The zero value is ready to use, and safe for concurrent use.
-type WaveCache struct {
-	mu   sync.Mutex
-	last []cachedWave // newest last
-	// decoding lets only the first of several concurrent readers decode a wave.
-	decoding sync.Mutex
-}
-
-func (c *WaveCache) get(key string) (Wave, bool) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	for _, w := range c.last {
-		if w.key == key {
-			return w.input, true
-		}
-	}
-	return Wave{}, false
-}
+type WaveCache struct{ files fileCache }
 
 func (c *WaveCache) put(key string, input Wave) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.last = slices.DeleteFunc(c.last, func(w cachedWave) bool { return w.key == key })
-	if len(c.last) == cachedWaves {
-		c.last = slices.Delete(c.last, 0, 1)
-	}
-	c.last = append(c.last, cachedWave{key, input})
+	c.files.put(waveEviction, cachedFile{key: key, value: input})
 }
 
-type cachedWave struct {
-	key   string
-	input Wave
-}
+var waveEviction = eviction{maxFiles: cachedWaves, maxBytes: math.MaxInt}
 
 // cachedWaves is the size of the cache. It is enough for the current wave of a few concurrent runs.
 const cachedWaves = 4

@@ -45,11 +45,11 @@ func TestAProcessKeepsTheWavesThatItHasReadLast(t *testing.T) {
 	put(3)
 	put(6)
 	for n, kept := range []bool{false, false, false, true, true, true, true} {
-		if w, ok := c.get(fmt.Sprint(n)); ok != kept || ok && w.Wave != n {
+		if w, ok := c.files.get(waveEviction, fmt.Sprint(n)).(Wave); ok != kept || ok && w.Wave != n {
 			t.Errorf("wave %d: %+v, %v", n, w, ok)
 		}
 	}
-	if len(c.last) != cachedWaves {
-		t.Errorf("%d waves are kept", len(c.last))
+	if len(c.files.last) != cachedWaves {
+		t.Errorf("%d waves are kept", len(c.files.last))
 	}
 }
