@@ -21,10 +21,14 @@ const maxKey = 1024
 
 // Store is an objectstore.Store that never writes to Base. Its reads see its own writes and deletes. It is safe for concurrent use.
 type Store struct {
-	Base  objectstore.Store
+	Base objectstore.Store
+	// Clock gives each write its LastModified time, which stays zero if Clock is nil.
 	Clock clock.Clock
 	// Private reports whether a key, or every key with that prefix, is never looked up in Base. It may be nil.
 	Private func(key string) bool
+	// Unchecked may be set for a store that has only one writer. The store then checks no conditions, so that no write reads Base, and a
+	// written object has the ETag that Unchecked returns for the condition of its write.
+	Unchecked func(cond objectstore.Condition) (etag string)
 
 	mu sync.Mutex
 	// written has nil for a deleted object.
@@ -68,7 +72,15 @@ func (s *Store) Head(ctx context.Context, key string) (objectstore.Info, error) 
 
 // Put implements objectstore.Store.
 func (s *Store) Put(ctx context.Context, key string, body []byte, cond objectstore.Condition) (string, error) {
-	info := objectstore.Info{Key: key, ETag: fmt.Sprintf(`"%x"`, sha256.Sum256(body)), Size: int64(len(body)), LastModified: s.Clock.Now()}
+	info := objectstore.Info{Key: key, Size: int64(len(body))}
+	if s.Unchecked != nil {
+		info.ETag = s.Unchecked(cond)
+	} else {
+		info.ETag = fmt.Sprintf(`"%x"`, sha256.Sum256(body))
+	}
+	if s.Clock != nil {
+		info.LastModified = s.Clock.Now()
+	}
 	if err := s.write(ctx, key, &objectstore.Object{Info: info, Body: slices.Clone(body)}, cond); err != nil {
 		return "", err
 	}
@@ -92,6 +104,9 @@ func (s *Store) write(ctx context.Context, key string, o *objectstore.Object, co
 		return fmt.Errorf("%q is not a valid key", key)
 	case cond.IfNoneMatch && cond.IfMatch != "":
 		return errors.New("IfNoneMatch and IfMatch exclude each other")
+	}
+	if s.Unchecked != nil {
+		cond = objectstore.Condition{}
 	}
 	var current objectstore.Info
 	if cond != (objectstore.Condition{}) {
@@ -135,7 +150,7 @@ func (s *Store) List(ctx context.Context, prefix string) ([]objectstore.Info, er
 			return nil, err
 		}
 	}
-	infos = slices.DeleteFunc(infos, func(info objectstore.Info) bool {
+	infos = slices.DeleteFunc(slices.Clone(infos), func(info objectstore.Info) bool {
 		_, hidden := own[info.Key]
 		return hidden || s.isPrivate(info.Key)
 	})

@@ -67,3 +67,23 @@ func TestWritesHideTheBaseAndNeverReachIt(t *testing.T) {
 		t.Errorf("the base has %v, and had %v", now, before)
 	}
 }
+
+func TestAnUncheckedWriteReadsNothingAndGetsTheETagOfTheCaller(t *testing.T) {
+	// Base is nil, so a read of it would panic.
+	s := &overlay.Store{Unchecked: func(cond objectstore.Condition) string { return "after " + cond.IfMatch }}
+	for _, previous := range []string{"first", "stale"} {
+		etag, err := s.Put(t.Context(), "key", []byte("new"), objectstore.Condition{IfMatch: previous})
+		if err != nil || etag != "after "+previous {
+			t.Fatalf("the write after %s returns %q, %v", previous, etag, err)
+		}
+		if info, err := s.Head(t.Context(), "key"); err != nil || info.ETag != etag {
+			t.Errorf("got %+v, %v, want the ETag %q", info, err, etag)
+		}
+	}
+	if err := s.Delete(t.Context(), "key", objectstore.Condition{IfMatch: "stale"}); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := s.Get(t.Context(), "key"); !errors.Is(err, objectstore.ErrNotFound) {
+		t.Errorf("reading the deleted object returns %v", err)
+	}
+}
