@@ -62,43 +62,43 @@ func newFunctions(s settings, storage stores, undelivered awssqs.CfnQueue, found
 	withAll := func(more ...statement) []statement { return append(recovery[:len(recovery):len(recovery)], more...) }
 	fns := functions{
 		planner: newFunction(s, storage, found, functionSpec{
-			"Planner", "planner", "Admits uploads, and opens, schedules and closes runs", 1769,
+			id: "Planner", name: "planner", description: "Admits uploads, and opens, schedules and closes runs", memory: 1769,
 			// The timeout is 600 seconds, because the planner may have to plan thousands of resources, or spend four minutes recovering an
 			// interrupted run.
-			600, 0,
+			timeout: 600,
 		}, []condition{s.stateKeyUse(), s.tableKeyUse(), s.uploadsKeyUse("kms:Decrypt", "kms:GenerateDataKey"), s.topicUse()},
 			withAll(slices.Concat(planFacts(), findAssetStorage(), listRuns(storage, dynamo.OpenIndex, dynamo.RunsIndex))...)...),
 		provisioner: newFunction(s, storage, found, functionSpec{
-			"Provisioner", "provisioner", "Performs one operation on one resource", 512,
+			id: "Provisioner", name: "provisioner", description: "Performs one operation on one resource", memory: 512,
 			// The timeout is 360 seconds. A batch of operations that start together lasts at most five minutes, and its last AWS call may
 			// end up to 30 seconds later.
-			360, 0,
+			timeout: 360,
 		}, []condition{s.stateKeyUse(), s.tableKeyUse()},
 			// The provisioner needs the KMS key to encrypt secret attributes of resources, such as a secret access key. It stores the
 			// encrypted values separately, and writes only their digests to the DynamoDB table of runs.
 			secretsKeyUse(storage, "kms:GenerateDataKey", "kms:Decrypt"),
 			runLogAccess(storage, writeRunLog), cloudControl(), s.assumeExecutionRoles()),
 		publisher: newFunction(s, storage, found, functionSpec{
-			"Publisher", "publisher", "Publishes one asset", 1024,
+			id: "Publisher", name: "publisher", description: "Publishes one asset", memory: 1024,
 			// The publisher gets Lambda's maximum of 10,240 MB of ephemeral storage, because it builds each asset on disk and an asset can
 			// be gigabytes in size.
-			maxTimeout, 10_240,
+			timeout: maxTimeout, disk: 10_240,
 		}, []condition{s.stateKeyUse(), s.tableKeyUse(), s.uploadsKeyUse("kms:Decrypt")},
 			append([]statement{
 				runLogAccess(storage, writeRunLog),
 				s.assumeExecutionRoles(),
 			}, append(assetBuckets(), imageRepositories()...)...)...),
 		janitor: newFunction(s, storage, found, functionSpec{
-			"Janitor", "janitor", "Recovers runs whose execution was interrupted", 1769,
+			id: "Janitor", name: "janitor", description: "Recovers runs whose execution was interrupted", memory: 1769,
 			// The janitor needs the longest timeout. It recovers operations in batches of twenty, and each batch may take four minutes.
-			maxTimeout, 0,
+			timeout: maxTimeout,
 		}, []condition{s.stateKeyUse(), s.tableKeyUse(), s.uploadsKeyUse("kms:GenerateDataKey"), s.topicUse()},
 			withAll(append(listRuns(storage, dynamo.OpenIndex, dynamo.RunsIndex), s.startRuns(), sendDeadLetters(undelivered))...)...),
 		trigger: newFunction(s, storage, found, functionSpec{
-			"Trigger", "trigger", "Starts a deployment for each assembly that is uploaded to an inbox", 256,
+			id: "Trigger", name: "trigger", description: "Starts a deployment for each assembly that is uploaded to an inbox", memory: 256,
 			// A timeout of 60 seconds is enough. The trigger function makes only three AWS calls, and is invoked again if one of them
 			// fails.
-			60, 0,
+			timeout: 60,
 		}, []condition{s.stateKeyUse(), s.uploadsKeyUse("kms:Decrypt")},
 			s.startRuns(), sendDeadLetters(undelivered)),
 		rollout: newRolloutFunction(s, storage, undelivered, found),

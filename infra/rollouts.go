@@ -26,7 +26,7 @@ func newRolloutFunction(s settings, storage stores, undelivered awssqs.CfnQueue,
 		// This Lambda function runs the script that defines a rollout (a sequence of deploys) in a child process. The memory size (1769 MB)
 		// allows for that process, which may use almost 1 GB before it is killed. In one invocation, the script may start new calls for
 		// three minutes. The timeout leaves five more minutes for the last call to finish.
-		"Rollout", "rollout", "Admits rollouts and decisions, and advances rollouts by replay", 1769, maxTimeout, 0,
+		id: "Rollout", name: "rollout", description: "Admits rollouts and decisions, and advances rollouts by replay", memory: 1769, timeout: maxTimeout,
 	}, []condition{s.stateKeyUse(), s.tableKeyUse(), s.uploadsKeyUse("kms:Decrypt", "kms:GenerateDataKey"), s.topicUse()},
 		runLogAccess(storage, []string{"dynamodb:GetItem", "dynamodb:PutItem", "dynamodb:Query"}), secretsKeyUse(storage, "kms:GenerateDataKey", "kms:Decrypt"),
 		s.assumeExecutionRoles(), s.notify(), sendDeadLetters(undelivered),
