@@ -15,7 +15,6 @@ import (
 
 // span is a span in OTLP's JSON encoding. The OpenTelemetry SDK is not used, because it is designed for live spans of the current process,
 // and its exporters would link gRPC into the program.
-
 type span struct {
 	TraceID    string      `json:"traceId"`
 	SpanID     string      `json:"spanId"`
