@@ -4,6 +4,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 )
 
 // entry describes one of the synthetic cloud assemblies that this package can write.
@@ -49,20 +51,15 @@ func (a *app) describe(s *Spec, used map[string]bool) {
 
 // intrinsics adds the intrinsic functions that occur in v to the given set.
 func intrinsics(v any, used map[string]bool) {
-	switch v := v.(type) {
-	case object:
-		for k, e := range v {
-			if strings.HasPrefix(k, "Fn::") || k == "Ref" && len(v) == 1 {
+	for _, node := range jsonvalue.Nodes(v) {
+		fields, _ := node.(object)
+		for k, e := range fields {
+			if strings.HasPrefix(k, "Fn::") || (k == "Ref" && len(fields) == 1) {
 				used[k] = true
 			}
 			if k == "Ref" && e == "AWS::NoValue" {
 				used["AWS::NoValue"] = true
 			}
-			intrinsics(e, used)
-		}
-	case list:
-		for _, e := range v {
-			intrinsics(e, used)
 		}
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/format"
 )
 
@@ -53,15 +54,8 @@ func decodeStrict(text []byte) (any, error) {
 }
 
 func keysInValue(v any) (n int) {
-	switch v := v.(type) {
-	case map[string]any:
-		for _, field := range v {
-			n += 1 + keysInValue(field)
-		}
-	case []any:
-		for _, item := range v {
-			n += keysInValue(item)
-		}
+	for range jsonvalue.Keys(v) {
+		n++
 	}
 	return n
 }

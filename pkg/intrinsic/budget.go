@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/model/budget"
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
@@ -84,9 +85,8 @@ func property(path string) string {
 
 // escapes returns the number of bytes that JSON escaping adds to the strings and keys of a value.
 func escapes(v any) (n int) {
-	switch v := v.(type) {
-	case string:
-		for _, r := range v {
+	count := func(text string) {
+		for _, r := range text {
 			switch {
 			case r == '"', r == '\\', r == '\b', r == '\f', r == '\n', r == '\r', r == '\t':
 				n++
@@ -96,14 +96,13 @@ func escapes(v any) (n int) {
 				n += len(`\u2028`) - len("\u2028")
 			}
 		}
-	case []any:
-		for _, x := range v {
-			n += escapes(x)
-		}
-	case map[string]any:
-		for k, x := range v {
-			n += escapes(k) + escapes(x)
-		}
+	}
+	for key := range jsonvalue.Keys(v) {
+		count(key)
+	}
+	for leaf := range jsonvalue.Leaves(v) {
+		text, _ := leaf.(string)
+		count(text)
 	}
 	return n
 }

@@ -262,21 +262,15 @@ func blocked(operands ...any) (any, bool) {
 // gather finds the Unknown values inside v, and appends the references that they depend on, such as "Role.Arn", to refs. It returns true if
 // any part of v has failed to evaluate.
 func gather(v any, refs *[]string) (bad bool) {
-	switch v := v.(type) {
-	case failed:
-		return true
-	case Unknown:
-		*refs = append(*refs, v.Refs...)
-		if *refs == nil {
-			*refs = []string{}
-		}
-	case map[string]any:
-		for _, x := range v {
-			bad = gather(x, refs) || bad
-		}
-	case []any:
-		for _, x := range v {
-			bad = gather(x, refs) || bad
+	for leaf := range jsonvalue.Leaves(v) {
+		switch leaf := leaf.(type) {
+		case failed:
+			bad = true
+		case Unknown:
+			*refs = append(*refs, leaf.Refs...)
+			if *refs == nil {
+				*refs = []string{}
+			}
 		}
 	}
 	return bad

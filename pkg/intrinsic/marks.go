@@ -7,6 +7,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/model/budget"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
@@ -63,14 +64,9 @@ func (r *Resolver) importedSecrets(v any) (names []string) {
 // mayImport reports whether an expression contains Fn::ImportValue or Fn::GetStackOutput, which read other stacks. Fn::FindInMap counts
 // too, because a value in the Mappings section can contain one of those two.
 func mayImport(v any) bool {
-	switch v := v.(type) {
-	case []any:
-		return slices.ContainsFunc(v, mayImport)
-	case map[string]any:
-		for key, x := range v {
-			if key == "Fn::ImportValue" || key == "Fn::GetStackOutput" || key == "Fn::FindInMap" || mayImport(x) {
-				return true
-			}
+	for key := range jsonvalue.Keys(v) {
+		if key == "Fn::ImportValue" || key == "Fn::GetStackOutput" || key == "Fn::FindInMap" {
+			return true
 		}
 	}
 	return false

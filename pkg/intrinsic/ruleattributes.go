@@ -48,34 +48,22 @@ func RuleAttributes(t *template.Template, params map[string]any) []RuleAttribute
 		}
 		out = append(out, a)
 	}
-	var walk func(v any)
-	walk = func(v any) {
-		name, arg, _ := template.Intrinsic(v)
-		if list, ok := arg.([]any); ok && len(list) == 2 {
-			of, _ := list[0].(string)
-			attribute, _ := list[1].(string)
-			switch name {
-			case "Fn::ValueOf":
-				add(of, attribute)
-			case "Fn::ValueOfAll":
-				for _, name := range parametersOf(t, of) {
-					add(name, attribute)
+	for _, rule := range slices.Sorted(maps.Keys(t.Rules)) {
+		for _, node := range jsonvalue.Nodes(t.Rules[rule]) {
+			name, arg, _ := template.Intrinsic(node)
+			if list, ok := arg.([]any); ok && len(list) == 2 {
+				of, _ := list[0].(string)
+				attribute, _ := list[1].(string)
+				switch name {
+				case "Fn::ValueOf":
+					add(of, attribute)
+				case "Fn::ValueOfAll":
+					for _, name := range parametersOf(t, of) {
+						add(name, attribute)
+					}
 				}
 			}
 		}
-		switch v := v.(type) {
-		case map[string]any:
-			for _, k := range slices.Sorted(maps.Keys(v)) {
-				walk(v[k])
-			}
-		case []any:
-			for _, x := range v {
-				walk(x)
-			}
-		}
-	}
-	for _, name := range slices.Sorted(maps.Keys(t.Rules)) {
-		walk(t.Rules[name])
 	}
 	return out
 }

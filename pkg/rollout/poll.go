@@ -10,6 +10,8 @@ import (
 	"cel.dev/cel-go/common"
 	units "go.starlark.net/lib/time"
 	"go.starlark.net/starlark"
+
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 )
 
 const (
@@ -137,7 +139,7 @@ func (p *poller) passes(result starlark.Value) (bool, error) {
 	if err != nil {
 		return false, fmt.Errorf("poll: the result of the action can't be checked: %w", err)
 	}
-	verdict, _, err := p.check.Eval(map[string]any{"ret": withNumbers(ret)})
+	verdict, _, err := p.check.Eval(map[string]any{"ret": jsonvalue.Map(ret, celNumber)})
 	if err != nil {
 		return false, fmt.Errorf("poll: evaluating the check: %w", err)
 	}
@@ -148,23 +150,15 @@ func (p *poller) passes(result starlark.Value) (bool, error) {
 	return passed, nil
 }
 
-// withNumbers replaces each json.Number in v with an int64 or a float64, which are CEL's int and double. It modifies v.
-func withNumbers(v any) any {
-	switch v := v.(type) {
-	case json.Number:
-		if n, err := v.Int64(); err == nil {
-			return n
-		}
-		f, _ := v.Float64() // a number that is out of range becomes an infinity
-		return f
-	case []any:
-		for i, item := range v {
-			v[i] = withNumbers(item)
-		}
-	case map[string]any:
-		for key, item := range v {
-			v[key] = withNumbers(item)
-		}
+// celNumber converts a json.Number to an int64 or a float64, which are CEL's int and double. It returns any other leaf as it is.
+func celNumber(leaf any) any {
+	number, ok := leaf.(json.Number)
+	if !ok {
+		return leaf
 	}
-	return v
+	if n, err := number.Int64(); err == nil {
+		return n
+	}
+	f, _ := number.Float64() // a number that is out of range becomes an infinity
+	return f
 }

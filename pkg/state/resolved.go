@@ -2,12 +2,11 @@ package state
 
 import (
 	"encoding/json"
-	"maps"
 	"reflect"
 	"slices"
-	"strconv"
 
 	"github.com/slipway-cdk/slipway/internal/util/collections"
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/format"
 )
 
@@ -75,39 +74,15 @@ func withField(fields map[string]json.RawMessage, name string, v any, present bo
 // resolvedAs converts properties or outputs between their two forms. If values is true, it replaces each "{{resolve:ssm:…}}" reference with
 // its recorded value, as the state file stores it. If values is false, it puts the references back.
 func resolvedAs(fields map[string]any, extra map[string]json.RawMessage, values bool) map[string]any {
-	var all any = fields
 	for _, at := range resolvedIn(extra) {
 		from := at.Value
 		to := at.Text
 		if values {
 			from, to = to, from
 		}
-		all = swapped(all, at.Path, from, to)
-	}
-	return all.(map[string]any)
-}
-
-// swapped returns v with the string at path replaced. The string is replaced only if it has the expected old value.
-func swapped(v any, path []string, from, to string) any {
-	if len(path) == 0 {
-		if v == from {
-			return to
-		}
-		return v
-	}
-	switch in := v.(type) {
-	case map[string]any:
-		if field, present := in[path[0]]; present {
-			in = maps.Clone(in)
-			in[path[0]] = swapped(field, path[1:], from, to)
-			return in
-		}
-	case []any:
-		if i, err := strconv.Atoi(path[0]); err == nil && i >= 0 && i < len(in) {
-			in = slices.Clone(in)
-			in[i] = swapped(in[i], path[1:], from, to)
-			return in
+		if current, _ := jsonvalue.At(fields, at.Path); current == from {
+			fields = jsonvalue.ReplaceIn(fields, at.Path, to)
 		}
 	}
-	return v
+	return fields
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/internal/util/lazy"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
@@ -31,43 +32,27 @@ func localPaths(file string, body []byte) (diags diag.Diagnostics) {
 			})
 		}
 	}
-	check(valueAt(root, "Globals.Function.CodeUri"), "", "Globals.Function.CodeUri")
+	checkField := func(object any, id, path string) {
+		value, _ := jsonvalue.Field(object, strings.Split(path, ".")...)
+		check(value, id, path)
+	}
+	checkField(root, "", "Globals.Function.CodeUri")
 	resources, _ := root["Resources"].(map[string]any)
 	for _, id := range slices.Sorted(maps.Keys(resources)) {
-		typeName, _ := valueAt(resources[id], "Type").(string)
+		resource, _ := resources[id].(map[string]any)
+		typeName, _ := resource["Type"].(string)
 		for _, property := range resourcetype.Packaged(typeName) {
-			check(valueAt(resources[id], "Properties."+property), id, "Properties."+property)
+			checkField(resource, id, "Properties."+property)
 		}
-		if valueAt(resources[id], "Properties.ImageUri") == nil { // SAM builds a function's image from this directory.
-			check(valueAt(resources[id], "Metadata.DockerContext"), id, "Metadata.DockerContext")
+		if image, _ := jsonvalue.Field(resource, "Properties", "ImageUri"); image == nil { // SAM builds a function's image from this directory.
+			checkField(resource, id, "Metadata.DockerContext")
 		}
-		eachInclude(resources[id], func(location any) { check(location, id, "") })
+		for _, node := range jsonvalue.Nodes(resources[id]) {
+			if name, _ := jsonvalue.Field(node, "Fn::Transform", "Name"); name == "AWS::Include" {
+				location, _ := jsonvalue.Field(node, "Fn::Transform", "Parameters", "Location")
+				check(location, id, "")
+			}
+		}
 	}
 	return diags
-}
-
-// eachInclude calls found with the Location of each AWS::Include transform in a value.
-func eachInclude(value any, found func(location any)) {
-	switch value := value.(type) {
-	case []any:
-		for _, item := range value {
-			eachInclude(item, found)
-		}
-	case map[string]any:
-		if valueAt(value, "Fn::Transform.Name") == "AWS::Include" {
-			found(valueAt(value, "Fn::Transform.Parameters.Location"))
-		}
-		for _, key := range slices.Sorted(maps.Keys(value)) {
-			eachInclude(value[key], found)
-		}
-	}
-}
-
-// valueAt returns the value at a dotted path, or nil.
-func valueAt(value any, path string) any {
-	for key := range strings.SplitSeq(path, ".") {
-		object, _ := value.(map[string]any)
-		value = object[key]
-	}
-	return value
 }

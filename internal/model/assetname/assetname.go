@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/util/collections"
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 )
 
 const (
@@ -63,30 +64,25 @@ func (s Set) In(values ...any) []string {
 		return nil
 	}
 	found := map[string]bool{}
-	s.walk(values, found)
+	for key := range jsonvalue.Keys(values) {
+		s.search(key, found)
+	}
+	for leaf := range jsonvalue.Leaves(values) {
+		if text, ok := leaf.(string); ok {
+			s.search(text, found)
+			s.searchBase64(text, found)
+		}
+	}
 	return slices.Sorted(maps.Keys(found))
 }
 
-func (s Set) walk(value any, found map[string]bool) {
-	switch v := value.(type) {
-	case []any:
-		for _, item := range v {
-			s.walk(item, found)
+func (s Set) searchBase64(text string, found map[string]bool) {
+	for word := range strings.FieldsFuncSeq(text, notBase64) {
+		if len(word) < shortestEncoded {
+			continue
 		}
-	case map[string]any:
-		for key, item := range v {
-			s.search(key, found)
-			s.walk(item, found)
-		}
-	case string:
-		s.search(v, found)
-		for word := range strings.FieldsFuncSeq(v, notBase64) {
-			if len(word) < shortestEncoded {
-				continue
-			}
-			if decoded, err := base64.RawStdEncoding.DecodeString(word); err == nil {
-				s.search(string(decoded), found)
-			}
+		if decoded, err := base64.RawStdEncoding.DecodeString(word); err == nil {
+			s.search(string(decoded), found)
 		}
 	}
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/internal/util/archive"
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/internal/util/lazy"
 )
 
@@ -121,12 +122,8 @@ func Direct(typeName string, properties map[string]any) (needs []Need, ok bool) 
 
 // has reports whether the property at path is set.
 func has(properties map[string]any, path string) bool {
-	name, rest, deeper := strings.Cut(path, "/")
-	if !deeper {
-		return properties[name] != nil
-	}
-	inner, _ := properties[name].(map[string]any)
-	return has(inner, rest)
+	value, _ := jsonvalue.Field(properties, strings.Split(path, "/")...)
+	return value != nil
 }
 
 // DirectTypes returns the sorted names of the resource types that Slipway deploys through their service's own API instead of Cloud Control.

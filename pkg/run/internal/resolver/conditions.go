@@ -9,6 +9,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/secrets"
@@ -131,22 +132,15 @@ func (p *parameters) usedBy(condition string, seen map[string]bool) []string {
 // Fn::If.
 func conditionsIn(v any) []string {
 	var out []string
-	switch v := v.(type) {
-	case map[string]any:
-		if name, ok := v["Condition"].(string); ok && len(v) == 1 {
-			return []string{name}
+	for _, node := range jsonvalue.Nodes(v) {
+		object, _ := node.(map[string]any)
+		if name, ok := object["Condition"].(string); ok && len(object) == 1 {
+			out = append(out, name)
 		}
-		if list, ok := v["Fn::If"].([]any); ok && len(list) > 0 {
+		if list, ok := object["Fn::If"].([]any); ok && len(list) > 0 {
 			if name, ok := list[0].(string); ok {
 				out = append(out, name)
 			}
-		}
-		for _, k := range slices.Sorted(maps.Keys(v)) {
-			out = append(out, conditionsIn(v[k])...)
-		}
-	case []any:
-		for _, item := range v {
-			out = append(out, conditionsIn(item)...)
 		}
 	}
 	return out
@@ -202,29 +196,17 @@ func (p *parameters) firstUnknown(unchanged []string) (what, parameter string) {
 			}
 		})
 	}
-	var walk func(v any)
-	walk = func(v any) {
-		switch v := v.(type) {
-		case []any:
-			for _, item := range v {
-				walk(item)
-			}
-		case map[string]any:
-			for _, key := range slices.Sorted(maps.Keys(v)) {
-				switch {
-				case key == "Fn::ImportValue", key == "Fn::GetStackOutput":
-					decides(key, v[key])
-				case strings.HasPrefix(key, "Fn::ForEach::"):
-					if list, ok := v[key].([]any); ok && len(list) > 1 {
-						decides("the loop "+strings.TrimPrefix(key, "Fn::ForEach::"), list[1])
-					}
+	for _, section := range []string{"Conditions", "Resources", "Outputs"} {
+		for key, node := range jsonvalue.Nodes(p.t.Document[section]) {
+			switch {
+			case key == "Fn::ImportValue", key == "Fn::GetStackOutput":
+				decides(key, node)
+			case strings.HasPrefix(key, "Fn::ForEach::"):
+				if list, ok := node.([]any); ok && len(list) > 1 {
+					decides("the loop "+strings.TrimPrefix(key, "Fn::ForEach::"), list[1])
 				}
-				walk(v[key])
 			}
 		}
-	}
-	for _, section := range []string{"Conditions", "Resources", "Outputs"} {
-		walk(p.t.Document[section])
 	}
 	resources, _ := p.t.Document["Resources"].(map[string]any)
 	for _, id := range slices.Sorted(maps.Keys(resources)) {
