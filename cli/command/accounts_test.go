@@ -6,7 +6,6 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/json"
-	"fmt"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -57,12 +56,11 @@ func newOrganization(t *testing.T, accounts ...string) *organization {
 	t.Cleanup(server.Close)
 	o.endpoint = server.URL
 
-	var artifacts []string
+	var stacks []testfiles.Stack
 	for _, account := range accounts {
-		artifacts = append(artifacts, fmt.Sprintf(`"web%s": {"type": "aws:cloudformation:stack", "environment": "aws://%s/unknown-region",
-			"properties": {"templateFile": "web.json", "stackName": "web"}}`, cmp.Or(account, "Anywhere"), cmp.Or(account, "unknown-account")))
+		stacks = append(stacks, testfiles.Stack{ID: "web" + cmp.Or(account, "Anywhere"), Name: "web", Template: "web.json", Account: account})
 	}
-	o.write("app/manifest.json", `{"version": "48.0.0", "artifacts": {`+strings.Join(artifacts, ",")+`}}`)
+	o.write("app/manifest.json", testfiles.Manifest(stacks...))
 	o.write("app/web.json", tracker)
 	o.write(".aws/credentials", "[prod]\naws_access_key_id = "+production+"\naws_secret_access_key = test\n")
 	o.configure(`{}`)

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 	"github.com/slipway-cdk/slipway/pkg/plane"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
@@ -24,8 +25,7 @@ func (p asControlPlane) Capabilities() plane.Capabilities {
 func TestAddressesWorkThroughAControlPlane(t *testing.T) {
 	k := newDeployedProject(t, `{"Resources": {"Jobs5": {"Type": "AWS::SQS::Queue", "Metadata": {"aws:cdk:path": "Dev/App/Jobs/Resource"}}},
 		"Outputs": {"Size": {"Value": "large"}}}`)
-	k.write("manifest.json", `{"version": "48.0.0", "artifacts": {"App": {"type": "aws:cloudformation:stack", "displayName": "Dev/App",
-		"properties": {"templateFile": "App.json"}}}}`)
+	k.write("manifest.json", testfiles.Manifest(testfiles.Stack{ID: "App", DisplayName: "Dev/App"}))
 	k.open = func(ctx context.Context, g globalFlags) (Plane, error) {
 		p, err := openPlane(ctx, g)
 		return asControlPlane{p}, err

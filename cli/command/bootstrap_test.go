@@ -9,12 +9,13 @@ import (
 	"testing"
 
 	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 )
 
+var planeManifest = testfiles.Manifest(testfiles.Stack{ID: "SlipwayControlPlane", Template: "t.template.json"})
+
 const (
-	planeManifest = `{"version": "36.0.0", "artifacts": {"SlipwayControlPlane": {"type": "aws:cloudformation:stack",
-		"environment": "aws://unknown-account/unknown-region", "properties": {"templateFile": "t.template.json"}}}}`
 	planeTemplate = `{
 		"Parameters": {"StateBucketName": {"Type": "String"}, "NamePrefix": {"Type": "String", "Default": "slipway"}},
 		"Resources": {

@@ -10,15 +10,14 @@ import (
 
 func TestCompletionOffersStacksAndValues(t *testing.T) {
 	t.Parallel()
-	manifest := func(artifacts string) string { return `{"version": "48.0.0", "artifacts": {` + artifacts + `}}` }
-	stack := func(name, path string) string {
-		return `"` + name + `": {"type": "aws:cloudformation:stack", "displayName": "` + path + `", "properties": {"templateFile": "t.json"}}`
+	stack := func(id, path string) testfiles.Stack {
+		return testfiles.Stack{ID: id, DisplayName: path, Template: "t.json"}
 	}
 	const template = `{"Resources": {"Queue": {"Type": "AWS::SQS::Queue"}}}`
 	dir := testfiles.Dir(t, map[string]string{
 		"cdk.json":              `{"app": "touch started", "context": {"slipway": {"mode": "local"}}}`,
-		"cdk.out/manifest.json": manifest(stack("Web", "Web") + "," + stack("Dev-Data", "Dev/Data")), "cdk.out/t.json": template,
-		"old/manifest.json": manifest(stack("Old", "Old")), "old/t.json": template,
+		"cdk.out/manifest.json": testfiles.Manifest(stack("Web", "Web"), stack("Dev-Data", "Dev/Data")), "cdk.out/t.json": template,
+		"old/manifest.json": testfiles.Manifest(stack("Old", "Old")), "old/t.json": template,
 		".aws/config":      "[default]\n[profile dev]\n[sso-session company]\n",
 		".aws/credentials": "[dev]\n[ prod ] # keys\n",
 	})

@@ -1,12 +1,15 @@
 package command
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
+)
 
 func TestAStackMayBeCalledPrune(t *testing.T) {
 	k := deployedProject{newInProcess(t, deployedAppTemplate)}
 	k.expectRun("events prune", exitFailed, "slipway events prune STACK")
-	k.write("manifest.json", `{"version":"48.0.0","artifacts":{"prune":{"type":"aws:cloudformation:stack",
-		"environment":"aws://unknown-account/unknown-region","properties":{"templateFile":"App.json"}}}}`)
+	k.write("manifest.json", testfiles.Manifest(testfiles.Stack{ID: "prune", Template: "App.json"}))
 	k.expectRun("deploy --yes --app @", exitDone)
 	for _, command := range []string{"events prune", "events --json prune", "--region us-east-1 events prune --json"} {
 		k.expectRun(command, exitDone, "Jobs")

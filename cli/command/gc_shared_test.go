@@ -18,6 +18,7 @@ import (
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeaws"
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeplane"
+	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 	"github.com/slipway-cdk/slipway/pkg/admission"
 	"github.com/slipway-cdk/slipway/pkg/assetstore"
 	"github.com/slipway-cdk/slipway/pkg/controlplane"
@@ -59,9 +60,7 @@ func newSharedStorage(t *testing.T, storage assetstore.Storage) *sharedStorage {
 			t.Fatal(err)
 		}
 	}
-	s.write("app/manifest.json", `{"version":"48.0.0","artifacts":{"web.assets":{"type":"cdk:asset-manifest","properties":{"file":"assets.json"}},
-		"web":{"type":"aws:cloudformation:stack","environment":"aws://unknown-account/unknown-region","dependencies":["web.assets"],
-		"properties":{"templateFile":"web.json"}}}}`)
+	s.write("app/manifest.json", testfiles.Manifest(testfiles.Stack{ID: "web", Assets: "assets.json"}))
 	s.synth(storage.Bucket, assetKey("one"), assetKey("two"))
 	return s
 }

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 	"github.com/slipway-cdk/slipway/pkg/local"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -23,9 +24,7 @@ type assetApp struct{ deployedProject }
 func newAssetApp(t *testing.T) assetApp {
 	t.Parallel()
 	a := assetApp{deployedProject{newInProcess(t, "{}")}}
-	a.write("manifest.json", `{"version":"48.0.0","artifacts":{"App.assets":{"type":"cdk:asset-manifest","properties":{"file":"assets.json"}},
-		"App":{"type":"aws:cloudformation:stack","environment":"aws://unknown-account/unknown-region","dependencies":["App.assets"],
-		"properties":{"templateFile":"App.json"}}}}`)
+	a.write("manifest.json", testfiles.Manifest(testfiles.Stack{ID: "App", Assets: "assets.json"}))
 	return a
 }
 

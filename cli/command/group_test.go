@@ -1,9 +1,7 @@
 package command
 
 import (
-	"cmp"
 	"context"
-	"fmt"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -11,6 +9,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/cli/internal/locate"
+	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/local"
@@ -57,16 +56,14 @@ func (c offsetClock) Now() time.Time { return time.Now().Add(c.offset.Now().Sub(
 // synth replaces the app's cloud assembly. The arguments alternate between a stack and its template. A stack is written as "Web", as
 // "Web<Db" if it depends on the stack Db, or as "Web@eu-west-1" if it has a region.
 func (w groupWorld) synth(pairs ...string) {
-	var artifacts []string
+	var stacks []testfiles.Stack
 	for pair := range slices.Chunk(pairs, 2) {
 		name, dependency, _ := strings.Cut(pair[0], "<")
 		name, region, _ := strings.Cut(name, "@")
 		w.write(name+".json", pair[1])
-		artifacts = append(artifacts, fmt.Sprintf(
-			`%q: {"type": "aws:cloudformation:stack", "environment": "aws://unknown-account/%s", "dependencies": %q, "properties": {"templateFile": "%s.json", "terminationProtection": %t}}`,
-			name, cmp.Or(region, "unknown-region"), strings.Fields(dependency), name, strings.HasPrefix(name, "Protected")))
+		stacks = append(stacks, testfiles.Stack{ID: name, Region: region, DependsOn: strings.Fields(dependency), Protected: strings.HasPrefix(name, "Protected")})
 	}
-	w.write("manifest.json", `{"version": "48.0.0", "artifacts": {`+strings.Join(artifacts, ",")+`}}`)
+	w.write("manifest.json", testfiles.Manifest(stacks...))
 }
 
 // expect runs a command and checks that its output contains each of the given strings. A string prefixed with "!" must not appear.

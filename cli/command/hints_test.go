@@ -10,6 +10,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/cli/internal/cdkcli"
 	"github.com/slipway-cdk/slipway/cli/internal/suggest"
+	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 )
 
 func TestASuggestedCommandGetsTheModeFlags(t *testing.T) {
@@ -86,8 +87,10 @@ func TestASuggestedCommandIsAboutTheSameAppAndStacks(t *testing.T) {
 func TestSuggestedCommandsConcernTheSameStacks(t *testing.T) {
 	t.Parallel()
 	p := newProject(t)
-	artifact := `{"type": "aws:cloudformation:stack", "environment": "aws://unknown-account/unknown-region", "properties": {"templateFile": "line.template.json"}}`
-	p.write("manifest.json", `{"version": "48.0.0", "artifacts": {"line": `+artifact+`, "other": `+artifact+`}}`)
+	p.write("manifest.json", testfiles.Manifest(
+		testfiles.Stack{ID: "line", Template: "line.template.json"},
+		testfiles.Stack{ID: "other", Template: "line.template.json"},
+	))
 	p.write("synth", "#!/bin/sh\ncase $CDK_CONTEXT_JSON in *blue*) mkdir -p \"$CDK_OUTDIR\" && cp app/*.json \"$CDK_OUTDIR\";; *) exit 1;; esac\n")
 	if err := os.Chmod(filepath.Join(p.dir, "app", "synth"), 0o700); err != nil {
 		t.Fatal(err)

@@ -27,7 +27,7 @@ func newInProcess(t *testing.T, template string) inProcess {
 	if err := os.MkdirAll(in.app, 0o755); err != nil {
 		t.Fatal(err)
 	}
-	in.write("manifest.json", `{"version":"48.0.0","artifacts":{"App":{"type":"aws:cloudformation:stack","environment":"aws://unknown-account/unknown-region","properties":{"templateFile":"App.json"}}}}`)
+	in.write("manifest.json", testfiles.Manifest(testfiles.Stack{ID: "App"}))
 	in.write("App.json", template)
 	return in
 }

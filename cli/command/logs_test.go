@@ -16,6 +16,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/testsupport/shapes"
+	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/plane"
 )
@@ -36,11 +37,11 @@ func newLoggingProject(t *testing.T) deployedProject {
 	}
 	k := deployedProject{newInProcess(t, `{"Resources": {`+group("early", "App/Early")+`, `+group("late", "App/Late")+`, "Jobs": {"Type": "AWS::SQS::Queue"}}}`)}
 	k.write("web.json", `{"Resources": {`+group("denied", "App/Prod/Web/Access")+`}}`)
-	k.write("manifest.json", `{"version": "48.0.0", "artifacts": {
-		"App": {"type": "aws:cloudformation:stack", "properties": {"templateFile": "App.json"}},
-		"Web": {"type": "aws:cloudformation:stack", "displayName": "App/Prod/Web", "environment": "aws://unknown-account/eu-west-1",
-			"properties": {"templateFile": "web.json", "stackName": "Prod-Web"}},
-		"Later": {"type": "aws:cloudformation:stack", "properties": {"templateFile": "web.json"}}}}`)
+	k.write("manifest.json", testfiles.Manifest(
+		testfiles.Stack{ID: "App"},
+		testfiles.Stack{ID: "Web", Name: "Prod-Web", DisplayName: "App/Prod/Web", Template: "web.json", Region: "eu-west-1"},
+		testfiles.Stack{ID: "Later", Template: "web.json"},
+	))
 	k.expectRun("deploy App App/Prod/Web --yes --app @", exitDone)
 	return k
 }

@@ -38,9 +38,7 @@ type project struct {
 
 func newProject(t *testing.T) project {
 	p := project{t, t.TempDir()}
-	p.write("manifest.json", `{"version": "48.0.0", "artifacts": {"line": {"type": "aws:cloudformation:stack",
-		"environment": "aws://unknown-account/unknown-region", "displayName": "Line",
-		"properties": {"templateFile": "line.template.json", "stackName": "line"}}}}`)
+	p.write("manifest.json", testfiles.Manifest(testfiles.Stack{ID: "line", DisplayName: "Line", Template: "line.template.json"}))
 	p.write("line.template.json", `{"Resources": {
 		"A": {"Type": "AWS::ApiGateway::ClientCertificate"},
 		"B": {"Type": "AWS::ApiGateway::ClientCertificate", "DependsOn": "A"},

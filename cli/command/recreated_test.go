@@ -3,6 +3,8 @@ package command
 import (
 	"strings"
 	"testing"
+
+	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 )
 
 const (
@@ -163,10 +165,9 @@ func TestAnotherStackThatRefersToARecreatedResourceIsNamed(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			const stack = `{"type": "aws:cloudformation:stack", "environment": "aws://unknown-account/unknown-region", "properties": {"templateFile": `
 			const warning = "stack far refers to Role, and is not written again"
 			p := newProject(t)
-			p.write("manifest.json", `{"version": "36.0.0", "artifacts": {"line": `+stack+`"line.template.json"}}, "far": `+stack+`"far.json"}}}}`)
+			p.write("manifest.json", testfiles.Manifest(testfiles.Stack{ID: "line", Template: "line.template.json"}, testfiles.Stack{ID: "far"}))
 			p.write("line.template.json", `{"Resources": {`+recreatedRole+`}, "Outputs": {"Arn": {"Value": `+roleARN+`, "Export": {"Name": "worker-arn"}}}}`)
 			p.write("far.json", `{"Resources": {`+grantTo(read)+`}}`)
 			p.does("deploy line", 0)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
+	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 )
 
 const (
@@ -102,9 +103,10 @@ func TestAMoveByPathNamesAStackOutsideTheApp(t *testing.T) {
 
 func TestTheAdviceOfARefactorNamesTheRegionOfANamesake(t *testing.T) {
 	w := newGroupWorld(t)
-	w.write("manifest.json", `{"version": "48.0.0", "artifacts": {
-		"a": {"type": "aws:cloudformation:stack", "environment": "aws://unknown-account/us-east-1", "properties": {"templateFile": "t.json", "stackName": "Data"}},
-		"b": {"type": "aws:cloudformation:stack", "environment": "aws://unknown-account/eu-west-1", "properties": {"templateFile": "t.json", "stackName": "Data"}}}}`)
+	w.write("manifest.json", testfiles.Manifest(
+		testfiles.Stack{ID: "a", Name: "Data", Template: "t.json", Region: "us-east-1"},
+		testfiles.Stack{ID: "b", Name: "Data", Template: "t.json", Region: "eu-west-1"},
+	))
 	w.write("t.json", oneQueue)
 	w.expect(0, "deploy --all --yes")
 	w.write("t.json", strings.Replace(oneQueue, `"Queue":`, `"Jobs":`, 1))

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 )
 
@@ -16,8 +17,7 @@ import (
 func TestOneAppHasOtherNamesInEveryRegion(t *testing.T) {
 	app, simulated := t.TempDir(), t.TempDir()
 	for name, body := range map[string]string{
-		"manifest.json": `{"version": "36.0.0", "artifacts": {"Shop": {"type": "aws:cloudformation:stack",
-			"environment": "aws://unknown-account/unknown-region", "properties": {"templateFile": "t.json"}}}}`,
+		"manifest.json": testfiles.Manifest(testfiles.Stack{ID: "Shop", Template: "t.json"}),
 		"t.json": `{"Resources": {
 			"Role": {"Type": "AWS::IAM::Role", "Properties": {"AssumeRolePolicyDocument": {"Statement": []}}},
 			"Profile": {"Type": "AWS::IAM::InstanceProfile", "Properties": {"Roles": [{"Ref": "Role"}]}},

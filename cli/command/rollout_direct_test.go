@@ -16,6 +16,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases"
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeaws"
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeplane"
+	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 )
 
@@ -45,8 +46,7 @@ func newStagedApp(t *testing.T) *upgrade {
 	u.newJob()
 	u.check(os.MkdirAll("app/asset.code/bin", 0o755))
 	for name, text := range map[string]string{
-		"app/manifest.json": `{"version": "48.0.0", "artifacts": {"assets": {"type": "cdk:asset-manifest", "properties": {"file": "assets.json"}},
-			"web": {"type": "aws:cloudformation:stack", "dependencies": ["assets"], "properties": {"templateFile": "web.json"}}}}`,
+		"app/manifest.json": testfiles.Manifest(testfiles.Stack{ID: "web", Assets: "assets.json"}),
 		"app/assets.json": `{"version": "48.0.0", "files": {"code": {"source": {"path": "asset.code", "packaging": "zip"},
 			"destinations": {"d": {"bucketName": "assets-${AWS::Region}", "objectKey": "code.zip"}}}}}`,
 		"app/web.json": `{"Parameters": {"Password": {"Type": "String", "NoEcho": true}},

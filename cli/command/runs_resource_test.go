@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases"
+	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 	"github.com/slipway-cdk/slipway/pkg/admission"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 )
@@ -19,8 +20,7 @@ func TestAControlPlaneShowsPastValuesOnlyToCallersWhoMayReadThem(t *testing.T) {
 			{"principals": ["AIDAOPS"], "stacks": ["fleet"], "commands": ["state-pull"]}]}`), objectstore.Condition{})
 		u.check(err)
 		app := u.TempDir()
-		u.check(os.WriteFile(filepath.Join(app, "manifest.json"), []byte(`{"version": "48.0.0", "artifacts": {
-			"fleet": {"type": "aws:cloudformation:stack", "properties": {"templateFile": "t.json"}}}}`), 0o600))
+		u.check(os.WriteFile(filepath.Join(app, "manifest.json"), []byte(testfiles.Manifest(testfiles.Stack{ID: "fleet", Template: "t.json"})), 0o600))
 		u.who = "AROADEV:ann"
 		for _, description := range []string{"old-value", "new-value"} {
 			u.check(os.WriteFile(filepath.Join(app, "t.json"), fmt.Appendf(nil, `{"Resources": {"Vans1A2B3C4D": {"Type": "AWS::Location::Tracker",

@@ -12,6 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases"
 	"github.com/slipway-cdk/slipway/internal/testsupport/shapes"
+	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 	"github.com/slipway-cdk/slipway/pkg/admission"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 )
@@ -56,8 +57,7 @@ func TestRunsAreApprovedAndRejectedThroughAControlPlane(t *testing.T) {
 		u.check(err)
 		app := u.TempDir()
 		u.check(os.WriteFile(filepath.Join(app, "t.json"), []byte(`{"Resources": {"Tracker": {"Type": "AWS::Location::Tracker", "Properties": {"TrackerName": "guarded"}}}}`), 0o600))
-		u.check(os.WriteFile(filepath.Join(app, "manifest.json"), []byte(`{"version": "48.0.0", "artifacts": {
-			"guarded": {"type": "aws:cloudformation:stack", "properties": {"templateFile": "t.json"}}}}`), 0o600))
+		u.check(os.WriteFile(filepath.Join(app, "manifest.json"), []byte(testfiles.Manifest(testfiles.Stack{ID: "guarded", Template: "t.json"})), 0o600))
 		deploy := "deploy guarded --yes --app " + app
 
 		u.who = "AIDAOPS"
@@ -112,9 +112,10 @@ func TestTheRequesterAndTheApproverSeeAWarningOnce(t *testing.T) {
 		app := u.TempDir()
 		u.check(os.WriteFile(filepath.Join(app, "t.json"), []byte(`{"Resources": {"Tracker": {"Type": "AWS::Location::Tracker", "Properties": {"TrackerName": "guarded"}}}}`), 0o600))
 		u.check(os.WriteFile(filepath.Join(app, "empty.json"), []byte(`{}`), 0o600))
-		u.check(os.WriteFile(filepath.Join(app, "manifest.json"), []byte(`{"version": "48.0.0", "artifacts": {
-			"guarded": {"type": "aws:cloudformation:stack", "properties": {"templateFile": "t.json"}},
-			"hollow": {"type": "aws:cloudformation:stack", "properties": {"templateFile": "empty.json"}}}}`), 0o600))
+		u.check(os.WriteFile(filepath.Join(app, "manifest.json"), []byte(testfiles.Manifest(
+			testfiles.Stack{ID: "guarded", Template: "t.json"},
+			testfiles.Stack{ID: "hollow", Template: "empty.json"},
+		)), 0o600))
 		const warning = "stack hollow has no resources"
 		comment := filepath.Join(u.TempDir(), "comment.md")
 

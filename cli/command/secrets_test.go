@@ -18,6 +18,7 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 	"github.com/slipway-cdk/slipway/pkg/asl"
 	"github.com/slipway-cdk/slipway/pkg/local"
 	"github.com/slipway-cdk/slipway/pkg/localdb"
@@ -262,9 +263,7 @@ func TestASecretIsFoundNowhereButInTheCallToAWS(t *testing.T) {
 		digits := base64.RawStdEncoding.EncodeToString([]byte(strings.Repeat(" ", before) + marker))
 		s.forms = append(s.forms, digits[before+min(before, 1):len(digits)-1])
 	}
-	s.write("manifest.json", `{"version":"48.0.0","artifacts":{
-		"Source":{"type":"aws:cloudformation:stack","environment":"aws://unknown-account/unknown-region","properties":{"templateFile":"Source.json"}},
-		"App":{"type":"aws:cloudformation:stack","environment":"aws://unknown-account/unknown-region","properties":{"templateFile":"App.json"}}}}`)
+	s.write("manifest.json", testfiles.Manifest(testfiles.Stack{ID: "Source"}, testfiles.Stack{ID: "App"}))
 	s.write("Source.json", `{"Parameters":{"Whole":{"Type":"String","NoEcho":true},"Object":{"Type":"String","NoEcho":true},"Secure":{"Type":"String","NoEcho":true}},"Resources":{
 		"First":{"Type":"AWS::SecretsManager::Secret","Properties":{"Name":"whole","SecretString":{"Ref":"Whole"}}},
 		"Second":{"Type":"AWS::SecretsManager::Secret","Properties":{"Name":"object","SecretString":{"Ref":"Object"}}},

@@ -33,8 +33,7 @@ func (p project) writeQueues(dir, stack string, ids ...string) {
 		resources = append(resources, fmt.Sprintf(`%q: {"Type": "AWS::SQS::Queue", "Properties": {"DelaySeconds": %d}}`, id, i+1))
 	}
 	testfiles.Write(p, p.dir, dir+"/t.json", `{"Resources": {`+strings.Join(resources, ",")+`}}`)
-	testfiles.Write(p, p.dir, dir+"/manifest.json", `{"version": "48.0.0", "artifacts": {"`+stack+`": {"type": "aws:cloudformation:stack",
-		"environment": "aws://unknown-account/unknown-region", "properties": {"templateFile": "t.json"}}}}`)
+	testfiles.Write(p, p.dir, dir+"/manifest.json", testfiles.Manifest(testfiles.Stack{ID: stack, Template: "t.json"}))
 }
 
 // eachStack calls f with every deployed stack.

@@ -17,6 +17,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases"
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeaws"
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeplane"
+	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 	"github.com/slipway-cdk/slipway/pkg/assetstore"
 	"github.com/slipway-cdk/slipway/pkg/bootstrap"
 	"github.com/slipway-cdk/slipway/pkg/image"
@@ -385,8 +386,9 @@ func (u *upgrade) destroyService(account, region string) {
 func (u *upgrade) appWith(stack, template, account, region string) string {
 	app := u.TempDir()
 	u.check(os.CopyFS(app, os.DirFS("cdk.out")))
-	u.check(os.WriteFile(filepath.Join(app, "manifest.json"), []byte(`{"version": "48.0.0", "artifacts": {"`+stack+`": {"type": "aws:cloudformation:stack",
-		"environment": "aws://`+account+"/"+region+`", "properties": {"templateFile": "`+template+`.template.json"}}}}`), 0o600))
+	u.check(os.WriteFile(filepath.Join(app, "manifest.json"), []byte(testfiles.Manifest(
+		testfiles.Stack{ID: stack, Template: template + ".template.json", Account: account, Region: region},
+	)), 0o600))
 	return app
 }
 

@@ -7,6 +7,8 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+
+	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 )
 
 // This file has the app that the random walk tests edit and deploy at random. The app has the stacks A and B, and a stack nested in A. B
@@ -143,20 +145,17 @@ func (a *walkApp) write(dir, failing string) error {
 		}
 		files[stack+".json"] = template
 	}
-	artifacts := jsonObject{}
-	for _, account := range walkAccounts {
-		for _, stack := range []string{"A", "B"} {
-			artifact := jsonObject{
-				"type": "aws:cloudformation:stack", "environment": "aws://" + account + "/us-east-1",
-				"properties": jsonObject{"templateFile": stack + ".json", "stackName": stack},
+	var stacks []testfiles.Stack
+	for _, name := range []string{"A", "B"} {
+		for _, account := range slices.Sorted(slices.Values(walkAccounts)) {
+			stack := testfiles.Stack{ID: name + account, Name: name, Template: name + ".json", Account: account, Region: "us-east-1"}
+			if name == "B" && len(outputs) > 0 {
+				stack.DependsOn = []string{"A" + account}
 			}
-			if stack == "B" && len(outputs) > 0 {
-				artifact["dependencies"] = []string{"A" + account}
-			}
-			artifacts[stack+account] = artifact
+			stacks = append(stacks, stack)
 		}
 	}
-	files["manifest.json"] = jsonObject{"version": "48.0.0", "artifacts": artifacts}
+	files["manifest.json"] = json.RawMessage(testfiles.Manifest(stacks...))
 	for name, content := range files {
 		body, err := json.Marshal(content)
 		if err == nil {

@@ -1,14 +1,16 @@
 package command
 
 import (
-	"encoding/json"
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"slices"
 	"testing"
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/division"
+	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
@@ -80,14 +82,11 @@ func (w *dividedWalk) command(failing string, args ...string) int {
 	for _, template := range app.Templates {
 		w.must(os.WriteFile(filepath.Join(w.dir, division.FileName(template)), template, 0o600))
 	}
-	artifacts := jsonObject{}
-	for name, dependencies := range app.DependsOn {
-		properties := jsonObject{"templateFile": division.FileName(app.Templates[name])}
-		artifacts[name] = jsonObject{"type": "aws:cloudformation:stack", "dependencies": dependencies, "properties": properties}
+	var stacks []testfiles.Stack
+	for _, name := range slices.Sorted(maps.Keys(app.DependsOn)) {
+		stacks = append(stacks, testfiles.Stack{ID: name, Template: division.FileName(app.Templates[name]), DependsOn: app.DependsOn[name]})
 	}
-	manifest, err := json.Marshal(jsonObject{"version": "48.0.0", "artifacts": artifacts})
-	w.must(err)
-	w.must(os.WriteFile(filepath.Join(w.dir, "manifest.json"), manifest, 0o600))
+	w.must(os.WriteFile(filepath.Join(w.dir, "manifest.json"), []byte(testfiles.Manifest(stacks...)), 0o600))
 	return w.change(append(args, "--app", w.dir)...)
 }
 

@@ -16,6 +16,7 @@ import (
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/eventlog"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
+	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 )
 
 // TestRandomWalksOfReverts rolls out random edits, and reverts to random versions. The edits include renames, retained resources, SSM
@@ -143,17 +144,15 @@ func (w *revertWalk) writeJSON(name string, document any) string {
 }
 
 func (w *revertWalk) writeAssembly(folder string, templates map[string]jsonObject) string {
-	artifacts := jsonObject{}
-	for name, template := range templates {
-		w.writeJSON(filepath.Join(folder, name+".json"), template)
+	var stacks []testfiles.Stack
+	dependsOn := map[string][]string{"Extra": {"B"}}
+	for _, name := range slices.Sorted(maps.Keys(templates)) {
+		w.writeJSON(filepath.Join(folder, name+".json"), templates[name])
 		if !strings.Contains(name, "~") {
-			artifacts[name] = jsonObject{"type": "aws:cloudformation:stack", "properties": jsonObject{"templateFile": name + ".json"}}
+			stacks = append(stacks, testfiles.Stack{ID: name, DependsOn: dependsOn[name]})
 		}
 	}
-	if artifacts["Extra"] != nil {
-		artifacts["Extra"].(jsonObject)["dependencies"] = []string{"B"}
-	}
-	return filepath.Dir(w.writeJSON(filepath.Join(folder, "manifest.json"), jsonObject{"version": "48.0.0", "artifacts": artifacts}))
+	return filepath.Dir(w.writeJSON(filepath.Join(folder, "manifest.json"), json.RawMessage(testfiles.Manifest(stacks...))))
 }
 
 func (w *revertWalk) writeApp() string {

@@ -15,6 +15,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/feature/functionlogs"
+	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/plane"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -58,7 +59,7 @@ func (s *stopAt) Write(p []byte) (int, error) {
 func TestWatchShowsTheLogsOfItsFunctions(t *testing.T) {
 	app := t.TempDir()
 	for name, text := range map[string]string{
-		"manifest.json": `{"version": "48.0.0", "artifacts": {"Shop": {"type": "aws:cloudformation:stack", "properties": {"templateFile": "t.json"}}}}`,
+		"manifest.json": testfiles.Manifest(testfiles.Stack{ID: "Shop", Template: "t.json"}),
 		"t.json": `{"Resources": {
 			"Role": {"Type": "AWS::IAM::Role", "Properties": {"AssumeRolePolicyDocument": {"Version": "2012-10-17", "Statement": [
 				{"Effect": "Allow", "Action": "sts:AssumeRole", "Principal": {"Service": "lambda.amazonaws.com"}}]}}},

@@ -15,6 +15,7 @@ import (
 	gocmp "github.com/google/go-cmp/cmp"
 
 	"github.com/slipway-cdk/slipway/examples/internal/apptest"
+	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/local"
 	"github.com/slipway-cdk/slipway/pkg/run"
@@ -42,9 +43,8 @@ func newPlane(t *testing.T) *local.Plane {
 	t.Cleanup(func() { _ = p.Close() })
 	dir := t.TempDir()
 	for name, body := range map[string]string{
-		"manifest.json": `{"version":"38.0.0","artifacts":{"Other":{"type":"aws:cloudformation:stack","environment":"aws://` + account + "/" + region +
-			`","properties":{"templateFile":"other.json"}}}}`,
-		"other.json": `{"Resources":{"Queue":{"Type":"AWS::SQS::Queue","Properties":{"QueueName":"` + taken + `"}}}}`,
+		"manifest.json": testfiles.Manifest(testfiles.Stack{ID: "Other", Template: "other.json", Account: account, Region: region}),
+		"other.json":    `{"Resources":{"Queue":{"Type":"AWS::SQS::Queue","Properties":{"QueueName":"` + taken + `"}}}}`,
 	} {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(body), 0o600); err != nil {
 			t.Fatal(err)

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/memory"
+	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 	"github.com/slipway-cdk/slipway/pkg/admission"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
@@ -26,8 +27,7 @@ func assemblyIn(t *testing.T, dir, stack string) {
 		t.Fatal(err)
 	}
 	for name, body := range map[string]string{
-		"manifest.json": `{"version":"36.0.0","artifacts":{"` + stack + `":{"type":"aws:cloudformation:stack",
-			"environment":"aws://unknown-account/unknown-region","properties":{"templateFile":"t.template.json"}}}}`,
+		"manifest.json":   testfiles.Manifest(testfiles.Stack{ID: stack, Template: "t.template.json"}),
 		"t.template.json": `{"Resources":{"Q":{"Type":"AWS::SQS::Queue"}}}`,
 	} {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(body), 0o600); err != nil {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
 	"github.com/slipway-cdk/slipway/internal/model/stackstate"
+	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/run"
@@ -34,19 +35,16 @@ type stackInEnv struct {
 func placedApp(t *testing.T, stacks ...stackInEnv) *assembly.Assembly {
 	t.Helper()
 	dir := t.TempDir()
-	artifacts := object{}
+	var listed []testfiles.Stack
 	write(t, filepath.Join(dir, "inner.template.json"), object{
 		"Parameters": object{"Value": object{"Type": "String"}}, "Resources": object{"Copy": ssmParameterWith(ref("Value"))},
 	})
 	for i, s := range stacks {
 		id := fmt.Sprintf("s%02d", i)
 		write(t, filepath.Join(dir, id+".json"), s.template)
-		artifacts[id] = object{
-			"type": "aws:cloudformation:stack", "environment": "aws://" + s.account + "/" + s.region,
-			"properties": object{"templateFile": id + ".json", "stackName": s.name},
-		}
+		listed = append(listed, testfiles.Stack{ID: id, Name: s.name, Account: s.account, Region: s.region})
 	}
-	write(t, filepath.Join(dir, assembly.ManifestFile), object{"version": "48.0.0", "artifacts": artifacts})
+	testfiles.Write(t, dir, assembly.ManifestFile, testfiles.Manifest(listed...))
 	return readAssembly(t, dir)
 }
 

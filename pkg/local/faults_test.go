@@ -4,14 +4,17 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"os"
 	"path"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
 
 	"github.com/slipway-cdk/slipway/internal/core/audit"
+	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/provider"
@@ -49,15 +52,12 @@ func with(r object, key string, value any) object {
 func writeApp(t *testing.T, templates map[string]object, dependsOn map[string][]string) *assembly.Assembly {
 	t.Helper()
 	dir := t.TempDir()
-	artifacts := object{}
-	for name, template := range templates {
-		write(t, filepath.Join(dir, name+".template.json"), template)
-		artifacts[name] = object{
-			"type": "aws:cloudformation:stack", "environment": "aws://unknown-account/unknown-region", "displayName": name,
-			"dependencies": dependsOn[name], "properties": object{"templateFile": name + ".template.json"},
-		}
+	var stacks []testfiles.Stack
+	for _, name := range slices.Sorted(maps.Keys(templates)) {
+		write(t, filepath.Join(dir, name+".template.json"), templates[name])
+		stacks = append(stacks, testfiles.Stack{ID: name, Template: name + ".template.json", DependsOn: dependsOn[name]})
 	}
-	write(t, filepath.Join(dir, assembly.ManifestFile), object{"version": fmt.Sprintf("%d.0.0", assembly.SchemaVersion), "artifacts": artifacts})
+	testfiles.Write(t, dir, assembly.ManifestFile, testfiles.Manifest(stacks...))
 	return readAssembly(t, dir)
 }
 

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 	"github.com/slipway-cdk/slipway/pkg/asl"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/run"
@@ -140,8 +141,9 @@ func independent(t *testing.T, n int) *assembly.Assembly {
 	}
 	dir := t.TempDir()
 	for name, body := range map[string]string{
-		"manifest.json": `{"version":"38.0.0","artifacts":{"Wide":{"type":"aws:cloudformation:stack","environment":"aws://` + sandbox.DefaultAccount + "/" +
-			sandbox.DefaultRegion + `","properties":{"templateFile":"wide.json"}}}}`,
+		"manifest.json": testfiles.Manifest(
+			testfiles.Stack{ID: "Wide", Template: "wide.json", Account: sandbox.DefaultAccount, Region: sandbox.DefaultRegion},
+		),
 		"wide.json": `{"Resources":{` + strings.Join(resources, ",") + `}}`,
 	} {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(body), 0o600); err != nil {

@@ -19,6 +19,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/testsupport/cputime"
 	"github.com/slipway-cdk/slipway/internal/testsupport/outsidedata"
 	"github.com/slipway-cdk/slipway/internal/testsupport/sample"
+	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/run"
@@ -288,23 +289,8 @@ func (trip *templateTrip) deployPrerequisites(tmpl map[string]any) {
 // assemblyOf is an assembly of one stack.
 func assemblyOf(t *testing.T, stack string, body []byte, parameters map[string]string) *assembly.Assembly {
 	t.Helper()
-	manifest, err := json.Marshal(map[string]any{
-		"version": "48.0.0",
-		"artifacts": map[string]any{stack: map[string]any{
-			"type": "aws:cloudformation:stack", "environment": "aws://unknown-account/unknown-region",
-			"properties": map[string]any{"templateFile": "template.json", "parameters": parameters},
-		}},
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	dir := t.TempDir()
-	for name, content := range map[string][]byte{"manifest.json": manifest, "template.json": body} {
-		if err := os.WriteFile(filepath.Join(dir, name), content, 0o600); err != nil {
-			t.Fatal(err)
-		}
-	}
-	asm, err := assembly.Read(dir)
+	manifest := testfiles.Manifest(testfiles.Stack{ID: stack, Template: "template.json", Parameters: parameters})
+	asm, err := assembly.Read(testfiles.Dir(t, map[string]string{"manifest.json": manifest, "template.json": string(body)}))
 	if err != nil {
 		t.Fatal(err)
 	}

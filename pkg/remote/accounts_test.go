@@ -2,13 +2,13 @@ package remote_test
 
 import (
 	"encoding/json"
-	"fmt"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
 	"github.com/slipway-cdk/slipway/internal/model/stackstate"
+	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -52,8 +52,8 @@ func valueTemplate(value string, exported bool) string {
 // submitAs submits a run for one stack on behalf of a team. It returns all of the run's data that the team is allowed to read.
 func (w *world) submitAs(who team, sub run.Submission, stack, template string, want runlog.Result) string {
 	w.Helper()
-	asm := w.synthesized(map[string]string{"template.json": template, "manifest.json": fmt.Sprintf(`{"version": "48.0.0", "artifacts": {%q: {
-		"type": "aws:cloudformation:stack", "environment": "aws://%s/us-east-1", "properties": {"templateFile": "template.json"}}}}`, stack, who.account)})
+	manifest := testfiles.Manifest(testfiles.Stack{ID: stack, Template: "template.json", Account: who.account, Region: "us-east-1"})
+	asm := w.synthesized(map[string]string{"template.json": template, "manifest.json": manifest})
 	caller := w.as(who.caller)
 	id, err := caller.Submit(w.ctx, asm, asm.Stacks, sub)
 	if err != nil {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/aws/descriptor"
+	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
@@ -15,9 +16,7 @@ import (
 // appWithFiles has a stack that refers to the file asset "used", and that has the given file assets.
 func appWithFiles(names ...string) map[string]string {
 	files := map[string]string{
-		"manifest.json": `{"version": "48.0.0", "artifacts": {
-			"assets": {"type": "cdk:asset-manifest", "properties": {"file": "assets.json"}},
-			"web-shop": {"type": "aws:cloudformation:stack", "dependencies": ["assets"], "properties": {"templateFile": "template.json"}}}}`,
+		"manifest.json": testfiles.Manifest(testfiles.Stack{ID: "web-shop", Template: "template.json", Assets: "assets.json"}),
 		"template.json": `{"Resources": {"Script": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Value": "s3://assets/` + keyOfFile("used") + `"}}}}`,
 	}
 	var assets []string

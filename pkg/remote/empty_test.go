@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
@@ -18,10 +19,8 @@ func TestAnEmptyStackNeedsARuleForItsDestroyOnlyIfItIsDeployed(t *testing.T) {
 	deploy := func(cron, api, reason string, states int) runlog.Header {
 		t.Helper()
 		asm := w.synthesized(map[string]string{
-			"manifest.json": `{"version": "48.0.0", "artifacts": {
-				"cron": {"type": "aws:cloudformation:stack", "properties": {"templateFile": "cron.json"}},
-				"api": {"type": "aws:cloudformation:stack", "dependencies": ["cron"], "properties": {"templateFile": "api.json"}}}}`,
-			"cron.json": cron, "api.json": api,
+			"manifest.json": testfiles.Manifest(testfiles.Stack{ID: "cron"}, testfiles.Stack{ID: "api", DependsOn: []string{"cron"}}),
+			"cron.json":     cron, "api.json": api,
 		})
 		caller := w.as(ann)
 		id, err := caller.Submit(w.ctx, asm, asm.Stacks, run.Submission{Command: runlog.CommandDeploy, ShowPlan: true})

@@ -29,6 +29,7 @@ import (
 	"github.com/google/go-containerregistry/pkg/v1/remote"
 	"github.com/google/go-containerregistry/pkg/v1/tarball"
 
+	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 	"github.com/slipway-cdk/slipway/pkg/admission"
 	"github.com/slipway-cdk/slipway/pkg/image"
 	"github.com/slipway-cdk/slipway/pkg/run"
@@ -132,10 +133,7 @@ func (r *fakeRegistry) has(t *testing.T, repository, tag string, want v1.Image) 
 // imageApp returns an app whose stack needs the container image in the given archive.
 func imageApp(archive string) map[string]string {
 	return map[string]string{
-		"manifest.json": `{"version": "48.0.0", "artifacts": {
-			"web.assets": {"type": "cdk:asset-manifest", "properties": {"file": "web.assets.json"}},
-			"web": {"type": "aws:cloudformation:stack", "displayName": "web", "dependencies": ["web.assets"],
-				"properties": {"templateFile": "web.template.json", "stackName": "web-app"}}}}`,
+		"manifest.json":     testfiles.Manifest(webStack()),
 		"web.template.json": `{"Resources": {"Topic": {"Type": "AWS::SNS::Topic"}}}`,
 		"web.assets.json": `{"version": "48.0.0", "dockerImages": {
 			"server": {"displayName": "Web/Server", "source": {"executable": ["sh", "-c", "docker load -i \"$1\" | tail -n 1 | sed \"s/Loaded image[^:]*: //g\"", "cdk-tarball-image-asset", "asset.server.tar"]},

@@ -13,6 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
 	"github.com/slipway-cdk/slipway/internal/feature/schedule"
 	"github.com/slipway-cdk/slipway/internal/model/stackstate"
+	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -31,11 +32,9 @@ func previewOf(name string, days int64) stackgroup.Spec {
 // inGroup runs a command on an app with the named stacks. The command must fail for the given reason, or succeed if the reason is empty.
 func (w *world) inGroup(who string, command runlog.Command, group stackgroup.Spec, names, reason string) runlog.Header {
 	w.Helper()
-	artifacts := collections.Map(strings.Fields(names), func(name string) string {
-		return `"` + name + `": {"type": "aws:cloudformation:stack", "properties": {"templateFile": "t.json"}}`
-	})
+	stacks := collections.Map(strings.Fields(names), func(name string) testfiles.Stack { return testfiles.Stack{ID: name, Template: "t.json"} })
 	asm := w.synthesized(map[string]string{
-		"manifest.json": `{"version": "48.0.0", "artifacts": {` + strings.Join(artifacts, ",") + `}}`,
+		"manifest.json": testfiles.Manifest(stacks...),
 		"t.json":        `{"Resources": {"Queue": {"Type": "AWS::SQS::Queue", "DeletionPolicy": "Retain"}}}`,
 	})
 	caller := w.as(who)

@@ -15,6 +15,7 @@ import (
 	decision "github.com/slipway-cdk/slipway/internal/core/approval"
 	"github.com/slipway-cdk/slipway/internal/core/assettrust"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
+	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 	"github.com/slipway-cdk/slipway/pkg/admission"
 	"github.com/slipway-cdk/slipway/pkg/asset"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -86,9 +87,8 @@ func newTeams(t *testing.T, rules ...string) *world {
 // scriptApp has one stack, whose parameter refers to a file with a key that does not depend on its content.
 func scriptApp(stack, content string) map[string]string {
 	return map[string]string{
-		"manifest.json": `{"version": "48.0.0", "artifacts": {"assets": {"type": "cdk:asset-manifest", "properties": {"file": "assets.json"}},
-			"web": {"type": "aws:cloudformation:stack", "dependencies": ["assets"], "properties": {"templateFile": "web.json", "stackName": "` + stack + `"}}}}`,
-		"web.json": `{"Resources": {"Script": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Value": "s3://assets/` + scriptKey + `"}}}}`,
+		"manifest.json": testfiles.Manifest(testfiles.Stack{ID: "web", Name: stack, Assets: "assets.json"}),
+		"web.json":      `{"Resources": {"Script": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Value": "s3://assets/` + scriptKey + `"}}}}`,
 		"assets.json": `{"version": "48.0.0", "files": {"script": {"source": {"path": "asset.sh", "packaging": "file"},
 			"destinations": {"d": {"bucketName": "assets", "objectKey": "` + scriptKey + `"}}}}}`,
 		"asset.sh": content,
@@ -351,8 +351,11 @@ func TestARevertReturnsToTheAssetsOfAFormerCaller(t *testing.T) {
 func TestAStackIsJudgedForAnAssetInTheManifestOfAnotherStack(t *testing.T) {
 	w := newTeams(t)
 	w.attempt(pat, onlyPublish, scriptApp("pay-api", "pay"), "")
-	app := replaced(scriptApp("web-shop", "web"), `"web": {`,
-		`"borrower": {"type": "aws:cloudformation:stack", "properties": {"templateFile": "web.json", "stackName": "web-borrower"}}, "web": {`)
+	app := scriptApp("web-shop", "web")
+	app["manifest.json"] = testfiles.Manifest(
+		testfiles.Stack{ID: "borrower", Name: "web-borrower", Template: "web.json"},
+		testfiles.Stack{ID: "web", Name: "web-shop", Assets: "assets.json"},
+	)
 	asm := w.synthesized(app)
 	id, err := w.current(ann).Submit(w.ctx, asm, asm.Stacks[:1], plainDeploy)
 	if err != nil || asm.Stacks[0].Name != "web-borrower" {

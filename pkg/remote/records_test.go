@@ -14,6 +14,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/feature/schedule"
 	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/internal/model/stackstate"
+	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
@@ -21,15 +22,16 @@ import (
 func TestTheHeaderOfALargeRefusalFitsAnItem(t *testing.T) {
 	w := newWorld(t)
 	w.policy(`{"version": 1, "rules": [{"principals": ["*"], "stacks": ["*"]}], "plans": [{"name": "tags", "cel": "changes.filter(c, !has(c.properties.Tags))"}]}`)
-	var resources, stacks []string
+	var resources []string
+	var stacks []testfiles.Stack
 	for n := range 300 {
 		resources = append(resources, fmt.Sprintf(`"%s%d": {"Type": "AWS::SNS::Topic"}`, strings.Repeat("Topic", 40), n))
 	}
 	for n := range 4 {
-		stacks = append(stacks, fmt.Sprintf(`"web-%d": {"type": "aws:cloudformation:stack", "properties": {"templateFile": "t.json"}}`, n))
+		stacks = append(stacks, testfiles.Stack{ID: fmt.Sprint("web-", n), Template: "t.json"})
 	}
 	asm := w.synthesized(map[string]string{
-		"manifest.json": `{"version": "48.0.0", "artifacts": {` + strings.Join(stacks, ",") + `}}`,
+		"manifest.json": testfiles.Manifest(stacks...),
 		"t.json":        `{"Resources": {` + strings.Join(resources, ",") + `}}`,
 	})
 	id, err := w.as(ann).Submit(w.ctx, asm, asm.Stacks, run.Submission{Command: runlog.CommandDeploy})

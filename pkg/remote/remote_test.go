@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 	"github.com/slipway-cdk/slipway/pkg/admission"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -470,7 +471,9 @@ func TestAccessToTheStateSuggestsDirect(t *testing.T) {
 func TestASecretInTheAssemblyIsNotUploaded(t *testing.T) {
 	w := newWorld(t)
 	files := webApp()
-	files["manifest.json"] = strings.ReplaceAll(files["manifest.json"], `"stackName"`, `"parameters": {"Secret": "`+password+`"}, "stackName"`)
+	stack := webStack()
+	stack.Parameters = map[string]string{"Secret": password}
+	files["manifest.json"] = testfiles.Manifest(stack)
 	asm := w.synthesized(files)
 	if _, err := w.as(ann).Submit(w.ctx, asm, asm.Stacks, run.Submission{Command: runlog.CommandDeploy}); err == nil || !strings.Contains(err.Error(), "parameter Secret") {
 		t.Errorf("got %v, want an error containing %q", err, "parameter Secret")
@@ -483,8 +486,7 @@ func TestASecretInTheAssemblyIsNotUploaded(t *testing.T) {
 func TestUnselectedStacksAreNotDeployed(t *testing.T) {
 	w := newWorld(t)
 	files := maps.Clone(webApp())
-	files["manifest.json"] = strings.TrimSuffix(files["manifest.json"], "}}") + `,
-		"api": {"type": "aws:cloudformation:stack", "properties": {"templateFile": "web.template.json"}}}}`
+	files["manifest.json"] = testfiles.Manifest(webStack(), testfiles.Stack{ID: "api", Template: "web.template.json"})
 	asm := w.synthesized(files)
 	var only []*assembly.Stack
 	for _, s := range asm.Stacks {

@@ -267,10 +267,9 @@ func (h hidden) failing(template object) object {
 func (w *agedWorld) run(sub run.Submission, template object, want runlog.Result) runlog.Header {
 	w.Helper()
 	asm := w.synthesized(map[string]string{
-		"manifest.json": `{"version": "48.0.0", "artifacts": {"S": {"type": "aws:cloudformation:stack",
-			"environment": "aws://` + sandbox.DefaultAccount + "/" + w.region + `", "properties": {"templateFile": "S.json"}}}}`,
-		"tree.json": `{"version": "tree-0.1", "tree": {"id": "App", "constructInfo": {"fqn": "aws-cdk-lib.App", "version": "` + w.cdk + `"}}}`,
-		"S.json":    string(toJSON(w, template)),
+		"manifest.json": testfiles.Manifest(testfiles.Stack{ID: "S", Account: sandbox.DefaultAccount, Region: w.region}),
+		"tree.json":     `{"version": "tree-0.1", "tree": {"id": "App", "constructInfo": {"fqn": "aws-cdk-lib.App", "version": "` + w.cdk + `"}}}`,
+		"S.json":        string(toJSON(w, template)),
 	})
 	sub.Caller = "ann@laptop"
 	id, err := w.caller.Submit(w.ctx, asm, asm.Stacks, sub)

@@ -163,10 +163,7 @@ func (w *world) stateKeys() []string {
 // code, and an output.
 func webApp() map[string]string {
 	return map[string]string{
-		"manifest.json": `{"version": "48.0.0", "artifacts": {
-			"web.assets": {"type": "cdk:asset-manifest", "properties": {"file": "web.assets.json"}},
-			"web": {"type": "aws:cloudformation:stack", "displayName": "web", "dependencies": ["web.assets"],
-				"properties": {"templateFile": "web.template.json", "stackName": "web-app"}}}}`,
+		"manifest.json": testfiles.Manifest(webStack()),
 		"web.template.json": `{"Parameters": {"Secret": {"Type": "String", "NoEcho": true, "Default": "none"}, "Shown": {"Type": "String", "Default": "one"}},
 			"Resources": {
 				"Topic": {"Type": "AWS::SNS::Topic", "Properties": {"DisplayName": {"Ref": "Shown"}}},
@@ -232,4 +229,9 @@ func toJSON(t testing.TB, v any) []byte {
 		t.Fatal(err)
 	}
 	return b
+}
+
+// webStack returns the stack of webApp.
+func webStack() testfiles.Stack {
+	return testfiles.Stack{ID: "web", Name: "web-app", Template: "web.template.json", Assets: "web.assets.json"}
 }

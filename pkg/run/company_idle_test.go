@@ -10,6 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/core/audit"
 	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
 	"github.com/slipway-cdk/slipway/internal/feature/timeline"
+	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/run"
@@ -18,9 +19,10 @@ import (
 
 // guardedApp is a deploy of the stack web.
 type guardedApp struct {
-	template, properties object
-	options              run.Options
-	parameters           map[string]string
+	template   object
+	protected  bool
+	options    run.Options
+	parameters map[string]string
 	// others are further stacks of the app, which are not selected.
 	others []string
 }
@@ -34,18 +36,18 @@ func newGuardedApp() guardedApp {
 	}
 	template["Outputs"] = object{"Topic": object{"Value": ref("B"), "Export": object{"Name": "topic"}}}
 	return guardedApp{
-		template: template, properties: object{"templateFile": "web.json"}, options: run.Options{Context: "c"},
+		template: template, options: run.Options{Context: "c"},
 		parameters: map[string]string{"Secret": "the first secret"},
 	}
 }
 
 func (c *company) requestApp(who string, a guardedApp) string {
 	c.Helper()
-	artifacts := object{"web": object{"type": "aws:cloudformation:stack", "properties": a.properties}}
-	for _, name := range a.others {
-		artifacts[name] = object{"type": "aws:cloudformation:stack", "properties": object{"templateFile": "web.json"}}
+	var stacks []testfiles.Stack
+	for _, name := range slices.Sorted(slices.Values(append([]string{"web"}, a.others...))) {
+		stacks = append(stacks, testfiles.Stack{ID: name, Template: "web.json", Protected: name == "web" && a.protected})
 	}
-	asm := c.assemblyOf(map[string][]byte{"web.json": encoded(a.template), "manifest.json": encoded(object{"version": "48.0.0", "artifacts": artifacts})})
+	asm := c.assemblyOf(map[string][]byte{"web.json": encoded(a.template), "manifest.json": []byte(testfiles.Manifest(stacks...))})
 	caller := c.as(who)
 	caller.Sealer = c.engine.Vault.Sealer
 	sub := run.Submission{Command: runlog.CommandDeploy, Options: a.options, Parameters: map[string]map[string]string{"web": a.parameters}}
@@ -94,7 +96,7 @@ func TestOnlyADeployThatChangesNothingSkipsItsApproval(t *testing.T) {
 		"the description":  {func(_ *company, a *guardedApp) { a.template["Description"] = "new" }, "its template"},
 		"a parameter":      {func(_ *company, a *guardedApp) { a.parameters["Unused"] = "some" }, "its parameters"},
 		"a secret":         {func(_ *company, a *guardedApp) { a.parameters["Secret"] = "the second secret" }, "its parameters"},
-		"the protection":   {func(_ *company, a *guardedApp) { a.properties["terminationProtection"] = true }, "termination protection"},
+		"the protection":   {func(_ *company, a *guardedApp) { a.protected = true }, "termination protection"},
 		"the group":        {func(_ *company, a *guardedApp) { a.options.Group = stackgroup.Spec{Name: "shop"} }, "its group"},
 		"the app":          {func(_ *company, a *guardedApp) { a.others = []string{"api"} }, "its app"},
 		"the role": {func(c *company, _ *guardedApp) {

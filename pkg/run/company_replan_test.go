@@ -10,6 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/core/approval"
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
 	"github.com/slipway-cdk/slipway/internal/feature/timeline"
+	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/run"
@@ -37,11 +38,8 @@ func (c *company) deployTrusting(who, version string, nested bool) string {
 			"Properties": object{"TemplateURL": "https://assets.s3.amazonaws.com/" + version + ".json"},
 		})
 	}
-	files["manifest.json"] = object{"version": "48.0.0", "artifacts": object{
-		"config": object{"type": "aws:cloudformation:stack", "properties": object{"templateFile": "config.json"}},
-		"web":    object{"type": "aws:cloudformation:stack", "properties": object{"templateFile": "web.json"}, "dependencies": []string{"config"}},
-	}}
-	dir := c.TempDir()
+	manifest := testfiles.Manifest(testfiles.Stack{ID: "config"}, testfiles.Stack{ID: "web", DependsOn: []string{"config"}})
+	dir := testfiles.Dir(c, map[string]string{"manifest.json": manifest})
 	for name, body := range files {
 		equal(c, nil, os.WriteFile(filepath.Join(dir, name), encoded(body), 0o600), "writing the assembly: %v")
 	}

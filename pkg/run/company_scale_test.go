@@ -24,6 +24,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/testsupport/functionroles"
 	"github.com/slipway-cdk/slipway/internal/testsupport/intercept"
 	"github.com/slipway-cdk/slipway/internal/testsupport/pagedlist"
+	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/run"
@@ -124,7 +125,7 @@ func (m *meteredCompany) deployNth(n int, version string) string {
 	template := two(fmt.Sprint(version, n))
 	template["Outputs"] = object{"Version": object{"Value": version, "Export": object{"Name": stack.Name}}}
 	files := filesOf(map[string]object{stack.Name: template})
-	files["manifest.json"] = []byte(strings.Replace(string(files["manifest.json"]), `"type"`, `"environment":"aws://`+stack.Account+"/"+region+`","type"`, 1))
+	files["manifest.json"] = []byte(testfiles.Manifest(testfiles.Stack{ID: stack.Name, Account: stack.Account, Region: region}))
 	asm := m.assemblyOf(files)
 	return must(m.as(ann).Submit(m.Context(), asm, asm.Stacks, run.Submission{Command: runlog.CommandDeploy}))(m)
 }

@@ -7,8 +7,10 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -18,6 +20,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/aws/descriptor"
 	"github.com/slipway-cdk/slipway/internal/core/approval"
+	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 	"github.com/slipway-cdk/slipway/pkg/admission"
 	"github.com/slipway-cdk/slipway/pkg/asl"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
@@ -121,12 +124,13 @@ func (c *company) as(who string) *remote.Plane {
 
 // filesOf returns the cloud assembly of some templates, by the names of their stacks.
 func filesOf(templates map[string]object) map[string][]byte {
-	files, artifacts := map[string][]byte{}, object{}
-	for name, template := range templates {
-		files[name+".json"] = encoded(template)
-		artifacts[name] = object{"type": "aws:cloudformation:stack", "properties": object{"templateFile": name + ".json"}}
+	files := map[string][]byte{}
+	var stacks []testfiles.Stack
+	for _, name := range slices.Sorted(maps.Keys(templates)) {
+		files[name+".json"] = encoded(templates[name])
+		stacks = append(stacks, testfiles.Stack{ID: name})
 	}
-	files["manifest.json"] = encoded(object{"version": "48.0.0", "artifacts": artifacts})
+	files["manifest.json"] = []byte(testfiles.Manifest(stacks...))
 	return files
 }
 

@@ -18,6 +18,8 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 )
 
 const zippedAsset = "folder"
@@ -68,10 +70,7 @@ func writeAssets(dir, bucket string) error {
 	}
 	write("assets.json", `{"version": "48.0.0", "files": {`+strings.Join(entries, ",")+`}}`, 0o644)
 	write("stack.json", `{"Resources": {"Queue": {"Type": "AWS::SQS::Queue"}}}`, 0o644)
-	write("manifest.json", `{"version": "48.0.0", "artifacts": {
-		"assets": {"type": "cdk:asset-manifest", "properties": {"file": "assets.json"}},
-		"Stack": {"type": "aws:cloudformation:stack", "environment": "aws://unknown-account/unknown-region",
-			"properties": {"templateFile": "stack.json"}, "dependencies": ["assets"]}}}`, 0o644)
+	write("manifest.json", testfiles.Manifest(testfiles.Stack{ID: "Stack", Template: "stack.json", Assets: "assets.json"}), 0o644)
 	return errors.Join(errs...)
 }
 

@@ -16,6 +16,7 @@ import (
 	"testing"
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/slow"
+	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 	"github.com/slipway-cdk/slipway/pkg/emulators/faultproxy"
 )
 
@@ -42,7 +43,7 @@ func TestAFailureShowsTheLogOfItsHandler(t *testing.T) {
 	defer proxy.Close()
 	app := t.TempDir()
 	for name, text := range map[string]string{
-		"manifest.json": `{"version": "48.0.0", "artifacts": {"Seed": {"type": "aws:cloudformation:stack", "properties": {"templateFile": "seed.json"}}}}`,
+		"manifest.json": testfiles.Manifest(testfiles.Stack{ID: "Seed", Template: "seed.json"}),
 		"seed.json":     `{"Resources": {"Rows": {"Type": "Custom::Rows", "Properties": {"ServiceToken": "arn:aws:lambda:` + region + ":" + a.id + `:function:seed"}}}}`,
 	} {
 		if err := os.WriteFile(filepath.Join(app, name), []byte(text), 0o600); err != nil {

@@ -13,6 +13,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/emulated"
 	"github.com/slipway-cdk/slipway/internal/testsupport/slow"
+	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 )
 
 // TestANewAccountOverTLS deploys one VPC more than a new account may have, in real time and over HTTP/2.
@@ -35,8 +36,7 @@ func TestANewAccountOverTLS(t *testing.T) {
 	for name, content := range map[string]string{
 		"ca.pem":            string(certificate),
 		"App.template.json": `{"Resources": {` + strings.Join(vpcs, ",") + `}}`,
-		"manifest.json": `{"version": "36.0.0", "artifacts": {"App": {"type": "aws:cloudformation:stack",
-			"environment": "aws://unknown-account/us-east-1", "properties": {"templateFile": "App.template.json"}}}}`,
+		"manifest.json":     testfiles.Manifest(testfiles.Stack{ID: "App", Template: "App.template.json", Region: "us-east-1"}),
 	} {
 		if err := os.WriteFile(filepath.Join(a.dir, name), []byte(content), 0o644); err != nil {
 			t.Fatal(err)

@@ -12,6 +12,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/slipway-cdk/slipway/internal/feature/timeline"
+	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/construct"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -102,8 +103,7 @@ func TestABugReportOfADeployHasNoParameterSecretOrAccount(t *testing.T) {
 		p := privates.Example(i)
 		dir := t.TempDir()
 		for file, text := range map[string]string{
-			"manifest.json": `{"version": "48.0.0", "artifacts": {"` + p.stack + `": {"type": "aws:cloudformation:stack",
-				"environment": "aws://` + p.account + `/us-east-1", "properties": {"templateFile": "t.json"}}}}`,
+			"manifest.json": testfiles.Manifest(testfiles.Stack{ID: p.stack, Template: "t.json", Account: p.account, Region: "us-east-1"}),
 			"t.json": `{"Parameters": {"Plain": {"Type": "String"}, "Secret": {"Type": "String", "NoEcho": true}},
 				"Resources": {"First": {"Type": "AWS::SQS::Queue", "Properties": {"QueueName": {"Ref": "Plain"}}}, "NAME": ` + c.resource + `}}`,
 		} {

@@ -34,7 +34,7 @@ func (s *session) write(stacks ...stack) string {
 	if err := os.Mkdir(dir, 0o700); err != nil {
 		s.t.Fatal(err)
 	}
-	artifacts := object{}
+	var listed []testfiles.Stack
 	for _, st := range stacks {
 		var short object
 		if err := yaml.Unmarshal([]byte(st.template), &short); err != nil {
@@ -42,18 +42,15 @@ func (s *session) write(stacks ...stack) string {
 		}
 		file := st.name + ".template.json"
 		s.writeJSON(filepath.Join(dir, file), s.expand(dir, short))
-		dependencies := slices.Clone(st.after)
+		entry := testfiles.Stack{ID: st.name, Template: file, DependsOn: st.after, Protected: st.protected}
 		if st.asset != "" {
 			s.writeAsset(dir, st.asset)
-			artifacts[st.asset] = object{"type": "cdk:asset-manifest", "properties": object{"file": st.asset + ".assets.json"}}
-			dependencies = append(dependencies, st.asset)
+			entry.Assets = st.asset + ".assets.json"
 		}
-		artifacts[st.name] = object{
-			"type": "aws:cloudformation:stack", "environment": "aws://unknown-account/unknown-region", "dependencies": dependencies,
-			"properties": object{"templateFile": file, "terminationProtection": st.protected},
-		}
+		listed = append(listed, entry)
 	}
-	s.writeJSON(filepath.Join(dir, "manifest.json"), object{"version": "36.0.0", "artifacts": artifacts})
+	slices.SortFunc(listed, func(a, b testfiles.Stack) int { return strings.Compare(a.ID, b.ID) })
+	testfiles.Write(s.t, dir, "manifest.json", testfiles.Manifest(listed...))
 	return dir
 }
 

@@ -16,6 +16,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/iam"
 	"github.com/aws/aws-sdk-go-v2/service/ssm"
 
+	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 	"github.com/slipway-cdk/slipway/pkg/admission"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -100,16 +101,18 @@ func (e *multiAccountApp) synthesize(version string, environments ...string) {
 	e.write("web.json", `{"Resources": {"Web": `+parameter("web", host)+`, "Inner": {"Type": "AWS::CloudFormation::Stack",
 		"Metadata": {"aws:asset:path": "inner.json"}, "Properties": {"TemplateURL": "https://s3.amazonaws.com/assets/inner.json", "Parameters": {"Host": `+host+`}}}}}`)
 	e.write("inner.json", `{"Parameters": {"Host": {"Type": "String"}}, "Resources": {"Inner": `+parameter("inner", `{"Ref": "Host"}`)+`}}`)
-	artifacts := map[string]any{}
-	for i, environment := range environments {
-		for stack, dependencies := range map[string][]string{"db": {}, "web": {fmt.Sprint("db", i)}} {
-			artifacts[fmt.Sprint(stack, i)] = map[string]any{
-				"type": "aws:cloudformation:stack", "environment": "aws://" + environment, "dependencies": dependencies,
-				"properties": map[string]string{"templateFile": stack + ".json", "stackName": "NAME-" + stack},
+	var stacks []testfiles.Stack
+	for _, name := range []string{"db", "web"} {
+		for i, environment := range environments {
+			stack := testfiles.Stack{ID: fmt.Sprint(name, i), Name: "NAME-" + name, Template: name + ".json"}
+			stack.Account, stack.Region, _ = strings.Cut(environment, "/")
+			if name == "web" {
+				stack.DependsOn = []string{fmt.Sprint("db", i)}
 			}
+			stacks = append(stacks, stack)
 		}
 	}
-	e.write("manifest.json", e.text(map[string]any{"version": "48.0.0", "artifacts": artifacts}))
+	e.write("manifest.json", testfiles.Manifest(stacks...))
 }
 
 func environmentsOf(accounts ...string) (all []string) {

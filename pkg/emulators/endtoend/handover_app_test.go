@@ -46,17 +46,16 @@ func TestAHalfMigratedAppKeepsItsTable(t *testing.T) {
 		return `{"Resources": {"P": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Value": ` + value + `}}}}`
 	}
 	cfn := client.Client{API: cloudformation.NewFromConfig(w.cfg), Account: account}
-	var artifacts []string
+	var stacks []testfiles.Stack
 	for _, s := range []struct{ name, dependencies, template string }{
 		{"Data", "", `{"Resources": {"T": {"Type": "AWS::DynamoDB::Table", "Properties": {"BillingMode": "PAY_PER_REQUEST",
 			"KeySchema": [{"AttributeName": "k", "KeyType": "HASH"}], "AttributeDefinitions": [{"AttributeName": "k", "AttributeType": "S"}]}}},
 			"Outputs": {"Name": {"Value": {"Ref": "T"}, "Export": {"Name": "` + app + `"}}}}`},
-		{"Api", `"` + app + `Data"`, reader(`{"Fn::ImportValue": "` + app + `"}`)},
-		{"Web", `"` + app + `Data"`, reader(`{"Fn::GetStackOutput": {"StackName": "` + app + `Data", "OutputName": "Name"}}`)},
+		{"Api", app + "Data", reader(`{"Fn::ImportValue": "` + app + `"}`)},
+		{"Web", app + "Data", reader(`{"Fn::GetStackOutput": {"StackName": "` + app + `Data", "OutputName": "Name"}}`)},
 	} {
 		testfiles.Write(t, u.dir, "app/"+s.name+".json", s.template)
-		artifacts = append(artifacts, `"`+app+s.name+`": {"type": "aws:cloudformation:stack", "environment": "aws://unknown-account/unknown-region",
-			"dependencies": [`+s.dependencies+`], "properties": {"templateFile": "`+s.name+`.json"}}`)
+		stacks = append(stacks, testfiles.Stack{ID: app + s.name, Template: s.name + ".json", DependsOn: strings.Fields(s.dependencies)})
 		if _, err := cfn.API.CreateStack(t.Context(), &cloudformation.CreateStackInput{StackName: new(app + s.name), TemplateBody: &s.template}); err != nil {
 			t.Fatal(err)
 		}
@@ -65,7 +64,7 @@ func TestAHalfMigratedAppKeepsItsTable(t *testing.T) {
 			return !s.Busy(), err
 		})
 	}
-	testfiles.Write(t, u.dir, "app/manifest.json", `{"version": "48.0.0", "artifacts": {`+strings.Join(artifacts, ",")+`}}`)
+	testfiles.Write(t, u.dir, "app/manifest.json", testfiles.Manifest(stacks...))
 	first, err := cfn.Resources(t.Context(), app+"Data")
 	if err != nil {
 		t.Fatal(err)

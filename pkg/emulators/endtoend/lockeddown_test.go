@@ -77,8 +77,7 @@ func (c lockedDownAccount) app(stack string) string {
 		"t.json":   `{"Resources": {"A": {"Type": "AWS::SQS::Queue"}, "B": {"Type": "AWS::SQS::Queue", "DependsOn": "A"}}}`,
 		"a.json": `{"version": "36.0.0", "files": {"code": {"source": {"path": "code.txt"},
 			"destinations": {"d": {"bucketName": "cdk-hnb659fds-assets-` + c.id + "-" + region + `", "objectKey": "` + stack + `"}}}}}`,
-		"manifest.json": `{"version": "36.0.0", "artifacts": {"a": {"type": "cdk:asset-manifest", "properties": {"file": "a.json"}}, "` + stack + `": {
-			"type": "aws:cloudformation:stack", "environment": "aws://` + c.id + "/" + region + `", "dependencies": ["a"], "properties": {"templateFile": "t.json"}}}}`,
+		"manifest.json": testfiles.Manifest(testfiles.Stack{ID: stack, Template: "t.json", Account: c.id, Region: region, Assets: "a.json"}),
 	})
 }
 

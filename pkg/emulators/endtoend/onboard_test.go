@@ -16,6 +16,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/iam"
 	sdk "github.com/aws/aws-sdk-go-v2/service/s3"
 
+	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 	"github.com/slipway-cdk/slipway/pkg/admission"
 	"github.com/slipway-cdk/slipway/pkg/assetstore"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
@@ -39,8 +40,9 @@ func appWithAssets(t *testing.T, stack, region string) string {
 			"files": {"code": {"source": {"path": "code.txt"}, "destinations": {"d": {"bucketName": "cdk-hnb659fds-assets-ACCOUNT-REGION", "objectKey": "STACK", ` + role + `}}}},
 			"dockerImages": {"image": {"source": {"executable": ["sh", "-c", "docker load -i image.tar | tail -n 1 | sed \"s/Loaded image: //g\""]},
 				"destinations": {"d": {"repositoryName": "cdk-hnb659fds-container-assets-ACCOUNT-REGION", "imageTag": "STACK", ` + role + `}}}}}`,
-		"manifest.json": `{"version": "36.0.0", "artifacts": {"S.assets": {"type": "cdk:asset-manifest", "properties": {"file": "S.assets.json"}},
-			"STACK": {"type": "aws:cloudformation:stack", "environment": "aws://ACCOUNT/REGION", "dependencies": ["S.assets"], "properties": {"templateFile": "S.template.json"}}}}`,
+		"manifest.json": testfiles.Manifest(
+			testfiles.Stack{ID: "STACK", Template: "S.template.json", Account: "ACCOUNT", Region: "REGION", Assets: "S.assets.json"},
+		),
 	} {
 		text = strings.NewReplacer("ACCOUNT", onboarded, "REGION", region, "STACK", stack).Replace(text)
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {

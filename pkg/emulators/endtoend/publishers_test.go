@@ -70,8 +70,7 @@ func (a teamApp) write(t *testing.T) (dir string) {
 		"code.txt":        a.content,
 		"S.template.json": `{"Resources": {"Queue": {"Type": "AWS::SQS::Queue"}}}`,
 		"S.assets.json":   `{"version": "36.0.0", "files": {` + strings.Join(files, ",") + `}, "dockerImages": {` + images + `}}`,
-		"manifest.json": `{"version": "36.0.0", "artifacts": {"S.assets": {"type": "cdk:asset-manifest", "properties": {"file": "S.assets.json"}},
-			"` + a.stack + `": {"type": "aws:cloudformation:stack", "dependencies": ["S.assets"], "properties": {"templateFile": "S.template.json"}}}}`,
+		"manifest.json":   testfiles.Manifest(testfiles.Stack{ID: a.stack, Template: "S.template.json", Assets: "S.assets.json"}),
 	})
 	image, err := random.Image(1000, 1)
 	if err == nil {

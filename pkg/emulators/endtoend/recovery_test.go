@@ -56,8 +56,7 @@ type recovery struct {
 func (r *recovery) writeApp() {
 	r.app = r.TempDir()
 	for name, body := range map[string]string{
-		"manifest.json": `{"version": "36.0.0", "artifacts": {"` + r.stack + `": {"type": "aws:cloudformation:stack",
-			"environment": "aws://unknown-account/` + region + `", "properties": {"templateFile": "t.json"}}}}`,
+		"manifest.json": testfiles.Manifest(testfiles.Stack{ID: r.stack, Template: "t.json", Region: region}),
 		"t.json": `{"Parameters": {"Timeout": {"Type": "Number"}, "Token": {"Type": "String", "NoEcho": true}}, "Resources": {
 			"Queue": {"Type": "AWS::SQS::Queue", "Properties": {"VisibilityTimeout": {"Ref": "Timeout"}}},
 			"Setting": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Value": {"Ref": "Token"}}}}}`,

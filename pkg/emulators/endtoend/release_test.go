@@ -28,6 +28,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/eventlog"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/versions"
+	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 	"github.com/slipway-cdk/slipway/pkg/controlplane"
 	"github.com/slipway-cdk/slipway/pkg/emulators/bridge"
 	"github.com/slipway-cdk/slipway/pkg/objectstore/s3"
@@ -160,8 +161,7 @@ func (r release) start(version, steps, status string) rolloutOutput {
 	parameter := func(name, value string) string {
 		return `{"Type": "AWS::SSM::Parameter", "Properties": {"Name": "/NAME/` + name + `", "Type": "String", "Value": ` + value + `}}`
 	}
-	r.write("manifest.json", `{"version": "48.0.0", "artifacts": {"assets": {"type": "cdk:asset-manifest", "properties": {"file": "assets.json"}},
-		"web": {"type": "aws:cloudformation:stack", "dependencies": ["assets"], "properties": {"templateFile": "web.json", "stackName": "NAME-web"}}}}`)
+	r.write("manifest.json", testfiles.Manifest(testfiles.Stack{ID: "web", Name: "NAME-web", Assets: "assets.json"}))
 	r.write("assets.json", `{"version": "48.0.0", "files": {"`+version+`": {"source": {"path": "`+r.write(version+".html", version)+`", "packaging": "file"},
 		"destinations": {"d": {"bucketName": "NAME-${AWS::AccountId}-${AWS::Region}", "objectKey": "`+version+`.html"}}}}}`)
 	r.write("web.json", `{"Parameters": {"Token": {"Type": "String", "NoEcho": true}}, "Resources": {

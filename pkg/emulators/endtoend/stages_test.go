@@ -3,6 +3,7 @@
 package endtoend
 
 import (
+	"maps"
 	"slices"
 	"strings"
 	"testing"
@@ -12,6 +13,7 @@ import (
 	sdk "github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/aws/aws-sdk-go-v2/service/ssm"
 
+	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 	"github.com/slipway-cdk/slipway/pkg/admission"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/objectstore/s3"
@@ -91,14 +93,14 @@ func (r release) rollStages(status, logicalID string, hasTable bool, options, ba
 			"Statistic": "Sum", "Period": 60, "EvaluationPeriods": 1, "Threshold": 0, "ComparisonOperator": "GreaterThanThreshold"}}}}`)
 	r.write("assets.json", `{"version": "48.0.0", "files": {"page": {"source": {"path": "`+r.write("page.html", "page")+`", "packaging": "file"},
 		"destinations": {"d": {"bucketName": "NAME-${AWS::AccountId}", "objectKey": "page.html"}}}}}`)
-	artifacts := map[string]any{"assets": map[string]any{"type": "cdk:asset-manifest", "properties": map[string]string{"file": "assets.json"}}}
-	for stage, id := range stageAccounts {
-		artifacts[stage+"Web"] = map[string]any{
-			"type": "aws:cloudformation:stack", "displayName": stage + "/Web", "environment": "aws://" + id + "/" + region, "dependencies": []string{"assets"},
-			"properties": map[string]string{"templateFile": "web.json", "stackName": "NAME-" + stage},
-		}
+	var stacks []testfiles.Stack
+	for _, stage := range slices.Sorted(maps.Keys(stageAccounts)) {
+		stacks = append(stacks, testfiles.Stack{
+			ID: stage + "Web", Name: "NAME-" + stage, DisplayName: stage + "/Web", Template: "web.json", Assets: "assets.json",
+			Account: stageAccounts[stage], Region: region,
+		})
 	}
-	r.write("manifest.json", r.text(map[string]any{"version": "48.0.0", "artifacts": artifacts}))
+	r.write("manifest.json", testfiles.Manifest(stacks...))
 	flow := r.write("flow.yaml", strings.NewReplacer("OPTIONS", options, "BAKE", bake).Replace(stagesFlow))
 	return r.rollout(r.user, status, "run", flow, "--app", ".", "--until-approval")
 }

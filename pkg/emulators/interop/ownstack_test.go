@@ -20,6 +20,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/model/ownstack"
 	"github.com/slipway-cdk/slipway/internal/model/physical"
+	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 )
 
 const deployInOwnStacks = "deploy App --yes --force-stateful-recreation --cloudformation AWS::SQS::Queue,AWS::DynamoDB::Table"
@@ -86,10 +87,10 @@ func (s subject) write(w *world, size int, shape, policy string, fails bool) {
 		resources["Taken"] = object{"Type": "AWS::SSM::Parameter", "DependsOn": "Subject", "Properties": object{"Name": "/plain", "Type": "String", "Value": "x"}}
 	}
 	template := object{"Resources": resources, "Outputs": object{"Arn": object{"Value": object{"Fn::GetAtt": []any{"Subject", "Arn"}}}}}
-	stack := object{"type": "aws:cloudformation:stack", "environment": "aws://" + w.account + "/" + region, "properties": object{"templateFile": "App.json"}}
+	stack := testfiles.Stack{ID: "App", Account: w.account, Region: region}
 	w.ok(os.MkdirAll(w.file(""), 0o700))
 	w.ok(os.WriteFile(w.file("App.json"), must(json.Marshal(template)), 0o600))
-	w.ok(os.WriteFile(w.file("manifest.json"), must(json.Marshal(object{"version": "48.0.0", "artifacts": object{"App": stack}})), 0o600))
+	w.ok(os.WriteFile(w.file("manifest.json"), []byte(testfiles.Manifest(stack)), 0o600))
 }
 
 func (w *world) stackIDs() (ids []string) {

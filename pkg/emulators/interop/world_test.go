@@ -30,6 +30,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/aws/cfn/client"
 	"github.com/slipway-cdk/slipway/internal/testsupport/emulated"
+	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 	"github.com/slipway-cdk/slipway/pkg/emulators"
 	bucket "github.com/slipway-cdk/slipway/pkg/objectstore/s3"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -92,7 +93,8 @@ func (w *world) parameter(name, value string) {
 func (w *world) write(app string, update, replace int, more object) {
 	fill := strings.NewReplacer("@U", strconv.Itoa(update), "@R", strconv.Itoa(replace), "@BUCKET", "assets-"+w.account)
 	w.ok(os.MkdirAll(w.file(""), 0o700))
-	artifacts, before := object{}, []string{}
+	var stacks []testfiles.Stack
+	var before []string
 	for _, f := range must(txtar.ParseFile("testdata/apps.txtar")).Files {
 		name, of := strings.CutPrefix(f.Name, app+"/")
 		if !of {
@@ -110,13 +112,12 @@ func (w *world) write(app string, update, replace int, more object) {
 		}
 		w.ok(os.WriteFile(w.file(name), must(json.Marshal(doc)), 0o600))
 		if stack != "kid" {
-			artifacts[stack] = object{
-				"type": "aws:cloudformation:stack", "environment": "aws://" + w.account + "/" + region, "properties": object{"templateFile": name}, "dependencies": before,
-			}
+			stacks = append(stacks, testfiles.Stack{ID: stack, Template: name, Account: w.account, Region: region, DependsOn: before})
 			before = []string{stack}
 		}
 	}
-	w.ok(os.WriteFile(w.file("manifest.json"), must(json.Marshal(object{"version": "48.0.0", "artifacts": artifacts})), 0o600))
+	slices.SortFunc(stacks, func(a, b testfiles.Stack) int { return strings.Compare(a.ID, b.ID) })
+	w.ok(os.WriteFile(w.file("manifest.json"), []byte(testfiles.Manifest(stacks...)), 0o600))
 }
 
 func (w *world) file(name string) string { return filepath.Join(w.dir, "app", name) }

@@ -8,6 +8,7 @@ import (
 	"os"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/iampolicy/calls"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -34,7 +35,7 @@ func queues(n int, timeout string) map[string]string {
 		resources = append(resources, fmt.Sprintf(`"Q%d":{"Type":"AWS::SQS::Queue","Properties":{"VisibilityTimeout":%s}}`, i, timeout))
 	}
 	return map[string]string{
-		"manifest.json":      `{"version":"48.0.0","artifacts":{"many":{"type":"aws:cloudformation:stack","properties":{"templateFile":"many.template.json","stackName":"many"}}}}`,
+		"manifest.json":      testfiles.Manifest(testfiles.Stack{ID: "many", Template: "many.template.json"}),
 		"many.template.json": `{"Resources":{` + strings.Join(resources, ",") + `}}`,
 	}
 }

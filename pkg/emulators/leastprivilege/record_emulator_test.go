@@ -38,10 +38,10 @@ func app(t *testing.T, shown string) map[string]string {
 		t.Fatal(err)
 	}
 	return map[string]string{
-		"manifest.json": `{"version":"48.0.0","artifacts":{
-			"web.assets":{"type":"cdk:asset-manifest","properties":{"file":"web.assets.json"}},
-			"web":{"type":"aws:cloudformation:stack","displayName":"web","dependencies":["web.assets"],"properties":{"templateFile":"web.template.json","stackName":"web"}},
-			"api":{"type":"aws:cloudformation:stack","displayName":"api","dependencies":["web"],"properties":{"templateFile":"api.template.json","stackName":"api"}}}}`,
+		"manifest.json": testfiles.Manifest(
+			testfiles.Stack{ID: "web", Template: "web.template.json", Assets: "web.assets.json"},
+			testfiles.Stack{ID: "api", Template: "api.template.json", DependsOn: []string{"web"}},
+		),
 		"web.template.json": fmt.Sprintf(`{"Parameters":{
 				"Secret":{"Type":"String","NoEcho":true,"Default":"none"},
 				"Version":{"Type":"AWS::SSM::Parameter::Value<String>","Default":"/cdk-bootstrap/hnb659fds/version"},
@@ -179,7 +179,7 @@ func (w *world) secretAttribute() {
 	w.Helper()
 	w.rules(`,"roles":[{"arn":"` + role + `","externalId":"acme"}]`)
 	asm := w.synthesized(map[string]string{
-		"manifest.json": `{"version":"48.0.0","artifacts":{"web":{"type":"aws:cloudformation:stack","properties":{"templateFile":"web.json"}}}}`,
+		"manifest.json": testfiles.Manifest(testfiles.Stack{ID: "web"}),
 		"web.json":      `{"Resources":{"` + secretResource + `":` + customResourceJSON(0) + `}}`,
 	})
 	w.want(w.byCaller(runlog.CommandDeploy, "", asm, nil), runlog.ResultSucceeded, "the deploy of a secret attribute")

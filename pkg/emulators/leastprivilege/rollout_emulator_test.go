@@ -21,6 +21,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/isolated"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/versions"
+	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 	"github.com/slipway-cdk/slipway/pkg/admission"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/controlplane"
@@ -99,7 +100,7 @@ func (w *world) revert(p *remote.Plane) {
 	var s eventlog.Summary
 	for i, bake := range []string{"", `,{"type":"com.slipway.steps.bake","environment":"own","alarms":["` + alarm + `"],"seconds":3,"interval":1}`} {
 		asm := w.synthesized(map[string]string{
-			"manifest.json": `{"version":"48.0.0","artifacts":{"jobs":{"type":"aws:cloudformation:stack","properties":{"templateFile":"jobs.json"}}}}`,
+			"manifest.json": testfiles.Manifest(testfiles.Stack{ID: "jobs"}),
 			"jobs.json": fmt.Sprintf(`{"Parameters":{"Secret":{"Type":"String","NoEcho":true}},"Resources":{
 				"Jobs":{"Type":"AWS::SQS::Queue","Properties":{"VisibilityTimeout":%d,"Tags":[{"Key":"k","Value":{"Ref":"Secret"}}]}}}}`, 30+i),
 		})

@@ -13,6 +13,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/memory"
+	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -158,11 +159,10 @@ func nesting(t *testing.T, deepest string) *assembly.Assembly {
 		return `{"Resources":{"Kid":{"Type":"AWS::CloudFormation::Stack","Properties":{"TemplateURL":"x"},"Metadata":{"aws:asset:path":"` + template + `"}}}}`
 	}
 	asm, err := assembly.ReadFS(fstest.MapFS{
-		"manifest.json": {Data: []byte(`{"version":"48.0.0","artifacts":{"Top":{"type":"aws:cloudformation:stack",
-			"environment":"aws://unknown-account/unknown-region","properties":{"templateFile":"top.json"}}}}`)},
-		"top.json":    {Data: []byte(nested("middle.json"))},
-		"middle.json": {Data: []byte(nested("deep.json"))},
-		"deep.json":   {Data: []byte(strings.ReplaceAll(deepest, "MIDDLE", nested("middle.json")))},
+		"manifest.json": {Data: []byte(testfiles.Manifest(testfiles.Stack{ID: "Top", Template: "top.json"}))},
+		"top.json":      {Data: []byte(nested("middle.json"))},
+		"middle.json":   {Data: []byte(nested("deep.json"))},
+		"deep.json":     {Data: []byte(strings.ReplaceAll(deepest, "MIDDLE", nested("middle.json")))},
 	})
 	if err != nil {
 		t.Fatal(err)

@@ -13,6 +13,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/internal/testsupport/memory"
+	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/secret"
 )
@@ -31,7 +32,7 @@ func storedApp(t *testing.T) (Store, fstest.MapFS) {
 	large := make([]byte, partSize+1000)
 	_, _ = rand.NewChaCha8([32]byte{}).Read(large) // ChaCha8.Read never fails
 	files := fstest.MapFS{
-		"manifest.json": {Data: []byte(`{"version": "48.0.0", "artifacts": {"Web": {"type": "aws:cloudformation:stack", "properties": {"templateFile": "web.json"}}}}`)},
+		"manifest.json": {Data: []byte(testfiles.Manifest(testfiles.Stack{ID: "Web", Template: "web.json"}))},
 		"web.json": {Data: []byte(`{"Parameters": {"Key": {"Type": "String", "NoEcho": true, "Default": "` + secretDefault + `"}}, "Resources": {
 			"Inner": {"Type": "AWS::CloudFormation::Stack", "Metadata": {"aws:asset:path": "inner.json"}, "Properties": {"TemplateURL": "https://x"}}}}`)},
 		"inner.json":      {Data: []byte(`{"Resources": {}}`)},
