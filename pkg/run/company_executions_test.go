@@ -17,7 +17,7 @@ import (
 )
 
 // executionName has the parts of an execution's name: its subject, the decision of a successor, the secret, the command and the run's ID.
-var executionName = regexp.MustCompile(`^(.+?)(-\d+)?(-[0-9a-f]{12})?-(deploy|approve|cancel)-\d{8}T\d{9}Z-[0-9a-f]{8}$`)
+var executionName = regexp.MustCompile(`^(.+?)(-\d{1,11})?(-[0-9a-f]{12})?-(deploy|approve|cancel)-\d{8}T\d{9}Z-[0-9a-f]{8}$`)
 
 // console is what an operator sees of some executions in the Step Functions console.
 type console struct {
