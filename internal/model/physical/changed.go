@@ -35,18 +35,18 @@ const distinctive = 8
 // Identifies reports whether the text of a property is certain to have the old value of an attribute. A short value, such as the number of
 // a version, counts only in a property that is named after the attribute.
 func (c ChangedValue) Identifies(attribute, property, text string) bool {
-	return c.mayBeIn(text) && (len(c.From) >= distinctive || strings.HasSuffix(property, attribute))
+	return c.isIn(text) && (len(c.From) >= distinctive || strings.HasSuffix(property, attribute))
 }
 
-func (c ChangedValue) mayBeIn(text string) bool {
-	hasNew := c.To != "" && strings.Contains(text, c.To)
-	return text == c.From || (len(c.From) >= distinctive && strings.Contains(text, c.From) && !hasNew)
+func (c ChangedValue) isIn(text string) bool {
+	hasNew := c.To != "" && ofValues.has(text, c.To)
+	return text == c.From || (len(c.From) >= distinctive && ofValues.has(text, c.From) && !hasNew)
 }
 
 // Outdates reports whether a scalar within a value may have the old value in place of the new one.
 func (c ChangedValue) Outdates(value any) bool {
 	return jsonvalue.Any(value, func(leaf any) bool {
 		text, isScalar := jsonvalue.FormatScalar(leaf)
-		return isScalar && c.mayBeIn(text)
+		return isScalar && c.isIn(text)
 	})
 }

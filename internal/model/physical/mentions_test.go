@@ -12,3 +12,21 @@ func TestANameCountsOnlyAsAWhole(t *testing.T) {
 		}
 	}
 }
+
+func TestAChangedValueCountsOnlyAsAWhole(t *testing.T) {
+	const version = "function:api:"
+	for _, c := range []struct {
+		from, to, text string
+		want           bool
+	}{
+		{"1", "2", "1/invocations", true},
+		{"1", "2", "1-live", true},
+		{"1", "2", "12", false},
+		{"12", "1", "12/invocations", true},
+		{"1", "12", "12", false},
+	} {
+		if got := (ChangedValue{version + c.from, version + c.to}).Outdates(version + c.text); got != c.want {
+			t.Errorf("from version %s to %s: Outdates(%q) = %t", c.from, c.to, version+c.text, got)
+		}
+	}
+}
