@@ -97,6 +97,16 @@ func TestWhichValuesSwitchAStore(t *testing.T) {
 	passed := func(value string) string {
 		return strings.Replace(innerStack, `"TemplateURL"`, `"Parameters": {"Value": `+value+`}, "TemplateURL"`, 1)
 	}
+	const repositories = `"Blue": {"Type": "AWS::ECR::Repository", "Properties": {"RepositoryName": "blue/api"}},
+		"Green": {"Type": "AWS::ECR::Repository", "Properties": {"RepositoryName": "green/api"}},`
+	// A queue and a table have each of these names.
+	var namesakes string
+	for _, name := range []string{"orders", "users"} {
+		table := strings.Replace(retainedTable(name+"Table", "id"), `"BillingMode"`, `"TableName": "`+name+`", "BillingMode"`, 1)
+		namesakes += table + `, "` + name + `Waiting": {"Type": "AWS::SQS::Queue", "Properties": {"QueueName": "` + name + `"}},`
+	}
+	among := func(others, value string) string { return others + valueUser(value) }
+	queueName := func(id string) string { return `{"Fn::GetAtt": ["` + id + `", "QueueName"]}` }
 	for name, c := range map[string]struct {
 		before, after string
 		// says is empty if the deploy passes.
@@ -123,6 +133,19 @@ func TestWhichValuesSwitchAStore(t *testing.T) {
 		"a narrower wildcard":      {valueUser(`"arn:aws:sqs:*"`), valueUser(arn("Queue")), ""},
 		"a policy for another one": {policy(arn("A")), policy(arn("B")), ""},
 		"a word that is a name":    {unprotectedTable("orders") + "," + valueUser(`"carts"`), unprotectedTable("orders") + "," + valueUser(`"orders"`), ""},
+
+		"names with one ending": {among(repositories, refTo("Blue")), among(repositories, refTo("Green")), "from App/Blue (blue/api) to App/Green"},
+		"that ending outside":   {among(repositories, refTo("Blue")), among(repositories, `"red/api"`), "to red/api"},
+		"a table like a queue":  {among(namesakes, refTo("ordersTable")), among(namesakes, refTo("A")), "from App/ordersTable"},
+		"a queue like a table":  {among(namesakes, queueName("ordersWaiting")), among(namesakes, queueName("Queue")), "from App/ordersWaiting"},
+		"to its namesake":       {among(namesakes, arn("ordersTable")), among(namesakes, arn("ordersWaiting")), "to App/ordersWaiting"},
+		"literal names":         {among(namesakes, `"orders"`), among(namesakes, `"users"`), "from App/ordersTable"},
+		"quoted names":          {among(namesakes, `"table = 'orders'"`), among(namesakes, `"table = 'users'"`), "from App/ordersTable"},
+		"names in a sentence":   {among(namesakes, `"Lists orders"`), among(namesakes, `"Lists users"`), ""},
+		"names of handlers":     {among(namesakes, `"orders.main"`), among(namesakes, `"users.main"`), ""},
+		"references in a sentence": {
+			among(namesakes, `{"Fn::Sub": "scan ${ordersTable}"}`), among(namesakes, `{"Fn::Sub": "scan ${usersTable}"}`), "from App/ordersTable",
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newGroupWorld(t)

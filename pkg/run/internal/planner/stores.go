@@ -10,6 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/model/physical"
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/internal/model/stackstate"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/construct"
 	"github.com/slipway-cdk/slipway/pkg/diff"
@@ -32,29 +33,50 @@ type store struct {
 	logicalID, typeName string
 	// label is "Stack/Resource". physicalID is empty if the deploy creates the store.
 	label, physicalID string
-	// name is the token that its physical ID, ARN and URL have in common. Two stores with one name count as the same.
+	// entry is nil if the deploy creates the store.
+	entry *state.Resource
+	// name is its custom name, or else the last word of its physical ID. A new store without a custom name has its path.
 	name string
+	// custom is true if a person has chosen the name, which may then be an ordinary word.
+	custom bool
+}
+
+// is reports whether two stores are one resource in AWS. A new store takes the place of one whose name it gets.
+func (s store) is(other store) bool {
+	samePlace := s.stack.Account == other.stack.Account && s.stack.Region == other.stack.Region
+	switch {
+	case !sameType(s, other) || (!samePlace && !resourcetype.HasGlobalID(s.typeName)):
+		return false
+	case s.entry != nil && other.entry != nil:
+		return s.entry == other.entry || physical.Same(s.stack.Region, s.entry, other.entry)
+	}
+	return s.name == other.name || s.name == other.physicalID || s.physicalID == other.name
 }
 
 // stackStores describes the resources of one stack.
 type stackStores struct {
-	// byToken has the stores by their names and host names. others has the names of the resources that are known not to be stores.
-	byToken map[string]store
-	others  map[string]bool
+	// byName has the stores by their IDs, names, ARNs and host names. others has the last words of the IDs of the other resources.
+	byName physical.Index[store]
+	others map[string]bool
 	// nested are its nested stacks, and sources are the stacks that it reads from.
 	nested, sources []runlog.StackRef
 }
 
 func existingStore(stack runlog.StackRef, id string, r *state.Resource) store {
-	return store{
-		stack: stack, logicalID: id, typeName: r.ResourceType, physicalID: r.PhysicalID, name: physical.LastWord(r.PhysicalID),
+	s := store{
+		stack: stack, logicalID: id, typeName: r.ResourceType, physicalID: r.PhysicalID, entry: r, name: physical.LastWord(r.PhysicalID),
 		label: stack.Name + "/" + construct.NewOrigin(r.ConstructPath(), "").Label(id),
 	}
+	if names := givenNames(nil, r.ResourceType, r.Properties); len(names) > 0 && strings.HasSuffix(r.PhysicalID, names[0]) && len(names[0]) >= len(s.name) {
+		s.name = names[0]
+		s.custom = true
+	}
+	return s
 }
 
 // storesOf describes a state, which may be nil.
 func storesOf(stack runlog.StackRef, rec *state.Record) *stackStores {
-	found := &stackStores{byToken: map[string]store{}, others: map[string]bool{}}
+	found := &stackStores{byName: physical.Index[store]{}, others: map[string]bool{}}
 	if rec == nil {
 		return found
 	}
@@ -66,7 +88,7 @@ func storesOf(stack runlog.StackRef, rec *state.Record) *stackStores {
 		case resourcetype.IsStack(r.ResourceType):
 			found.nested = append(found.nested, nested.RefOf(stack, id))
 		case planrisk.IsStore(r.ResourceType):
-			found.add(existingStore(stack, id, r), r.Attributes)
+			found.add(existingStore(stack, id, r))
 		case !borrowsID:
 			found.others[physical.LastWord(r.PhysicalID)] = true
 		}
@@ -75,19 +97,23 @@ func storesOf(stack runlog.StackRef, rec *state.Record) *stackStores {
 	return found
 }
 
-func (s *stackStores) add(one store, attributes map[string]any) {
-	s.byToken[one.name] = one
-	jsonvalue.Walk(attributes, nil, func(path []string, leaf any) {
+func (s *stackStores) add(one store) {
+	names := slices.DeleteFunc(physical.Names(one.entry), func(name string) bool { return !strings.HasPrefix(name, "arn:") })
+	names = append(names, one.physicalID, one.name)
+	jsonvalue.Walk(one.entry.Attributes, nil, func(path []string, leaf any) {
 		text, _ := leaf.(string)
 		key := strings.Join(path, ".")
 		isEndpoint := strings.Contains(key, "Endpoint") || strings.Contains(key, "Address") || strings.Contains(key, "DomainName")
 		all := physical.Words(strings.TrimPrefix(text, "https://"))
 		for _, token := range all {
 			if strings.HasPrefix(token, one.name+".") || (isEndpoint && len(all) == 1 && strings.Contains(token, ".")) {
-				s.byToken[token] = one
+				names = append(names, token)
 			}
 		}
 	})
+	for _, name := range collections.SortUnique(names) {
+		s.byName.Add(name, one)
+	}
 }
 
 // addCustomNames adds the stores that a plan creates with a custom name. The values that name them are known before the deploy.
@@ -98,8 +124,9 @@ func (s *stackStores) addCustomNames(p *Stack) {
 			continue
 		}
 		created := p.plannedStore(c.LogicalID, c.Type)
-		if _, exists := s.byToken[created.name]; !exists {
-			s.byToken[created.name] = created
+		exists := func(m physical.Mention[store]) bool { return slices.ContainsFunc(m.Of, created.is) }
+		if !slices.ContainsFunc(physical.Find(created.name, s.byName), exists) {
+			s.byName.Add(created.name, created)
 		}
 	}
 }
@@ -177,6 +204,7 @@ func (s *storeSearch) of(ctx context.Context, stack runlog.StackRef) (*stackStor
 type visibleStores struct {
 	*storeSearch
 	stacks []*stackStores
+	names  []physical.Index[store]
 	// followed has the results of follow.
 	followed map[plannedValue][]store
 }
@@ -198,6 +226,7 @@ func (s *storeSearch) visibleFrom(ctx context.Context, root runlog.StackRef, sou
 			return visible, err
 		}
 		visible.stacks = append(visible.stacks, found)
+		visible.names = append(visible.names, found.byName)
 		open = slices.Concat(found.nested, open)
 		if sources {
 			open = append(open, found.sources...)
@@ -206,22 +235,13 @@ func (s *storeSearch) visibleFrom(ctx context.Context, root runlog.StackRef, sou
 	return visible, nil
 }
 
-func (v visibleStores) lookUp(token string) (store, bool) {
-	for _, stack := range v.stacks {
-		if one, found := stack.byToken[token]; found {
-			return one, true
-		}
-	}
-	return store{}, false
-}
-
 // isOther reports whether a token is the name of a resource that is not a store.
 func (v visibleStores) isOther(token string) bool {
 	return slices.ContainsFunc(v.stacks, func(stack *stackStores) bool { return stack.others[token] })
 }
 
-// named returns the stores that a value of a planned stack names. A policy's statements don't count, because they only allow a use.
-func (v visibleStores) named(p *Stack, value any) (stores []store) {
+// named returns the stores that a value names. A policy's statements don't count, because they only allow a use.
+func (v visibleStores) named(by storeReader, value any) (stores []store) {
 	jsonvalue.Walk(value, nil, func(path []string, leaf any) {
 		if slices.Contains(path, policyStatements) {
 			return
@@ -230,11 +250,12 @@ func (v visibleStores) named(p *Stack, value any) (stores []store) {
 		if unknown, ok := leaf.(intrinsic.Unknown); ok {
 			text = unknown.Draft
 			for _, ref := range unknown.Refs {
-				stores = append(stores, v.follow(p, ref)...)
+				stores = append(stores, v.follow(by.plan, ref)...)
 			}
 		}
-		for _, token := range physical.Words(placeholder().ReplaceAllString(text, " ")) {
-			if one, found := v.lookUp(token); found {
+		text = placeholder().ReplaceAllString(text, " ")
+		for _, m := range physical.Find(text, v.names...) {
+			if one, found := by.meant(text, m); found {
 				stores = append(stores, one)
 			}
 		}
@@ -257,7 +278,7 @@ func (v visibleStores) follow(p *Stack, ref string) []store {
 // at returns the stores that an output, a parameter or the attribute of a resource names.
 func (v visibleStores) at(n node, attribute string) []store {
 	if n.kind != resourceNode {
-		return v.named(n.evaluatedIn(), n.planned())
+		return v.named(storeReader{plan: n.evaluatedIn()}, n.planned())
 	}
 	p := n.plan
 	id := n.name
@@ -272,7 +293,7 @@ func (v visibleStores) at(n node, attribute string) []store {
 	var stores []store
 	for _, slot := range resourcetype.Of(declared.Type).Slots {
 		if attribute == "" {
-			stores = append(stores, v.named(p, p.wanted[id][slot.On])...)
+			stores = append(stores, v.named(p.plannedReader(id), p.wanted[id][slot.On])...)
 		}
 	}
 	return stores
@@ -289,7 +310,8 @@ func (p *Stack) plannedStore(id, typeName string) store {
 	}
 	created := store{stack: p.ref(), logicalID: id, typeName: typeName, label: p.View.Stack + "/" + change.Label(id), name: crossstack.Path(p.View.Stack, id)}
 	if names := givenNames(p.file.Facts.Types, typeName, p.wanted[id]); len(names) > 0 {
-		created.name = physical.LastWord(names[0])
+		created.name = names[0]
+		created.custom = true
 	}
 	return created
 }

@@ -115,10 +115,10 @@ func (f switchFinder) mark(family []*Stack) {
 		for _, c := range p.View.Changes {
 			switch entry := workingstate.Entry(p.current, c.LogicalID); {
 			case c.Action == diff.ActionCreate:
-				rest, stores := f.split(p, c, p.wanted[c.LogicalID])
+				rest, stores := f.split(p.plannedReader(c.LogicalID), c, p.wanted[c.LogicalID])
 				created[rest] = append(created[rest], stores...)
 			case c.Action == diff.ActionDelete && c.Leftover == "" && entry != nil:
-				rest, stores := f.split(p, c, entry.Properties)
+				rest, stores := f.split(p.deployedReader(c.LogicalID), c, entry.Properties)
 				deleted[rest] = append(deleted[rest], stores...)
 			}
 		}
@@ -135,7 +135,7 @@ func (f switchFinder) mark(family []*Stack) {
 			case diff.ActionUpdate, diff.ActionReplace:
 				found = f.inUpdate(p, c)
 			case diff.ActionDelete:
-				rest, stores := f.split(p, c, entry.Properties)
+				rest, stores := f.split(p.deployedReader(c.LogicalID), c, entry.Properties)
 				found = ofSameType(except(stores, created[rest]), except(created[rest], deleted[rest]))
 			}
 			p.View.Changes[i].Switches = f.describe(found, p)
@@ -144,15 +144,15 @@ func (f switchFinder) mark(family []*Stack) {
 }
 
 // usedBy returns the stores that a value of a resource names. A store does not use itself, although its properties may have its name.
-func (f switchFinder) usedBy(p *Stack, id string, value any) []store {
-	return slices.DeleteFunc(f.named(p, value), func(s store) bool { return s.stack == p.ref() && s.logicalID == id })
+func (f switchFinder) usedBy(r storeReader, value any) []store {
+	return slices.DeleteFunc(f.named(r, value), r.is)
 }
 
 // split returns the stores that a resource uses, and a key for its type and its other properties.
-func (f switchFinder) split(p *Stack, c diff.Change, properties map[string]any) (rest string, stores []store) {
+func (f switchFinder) split(r storeReader, c diff.Change, properties map[string]any) (rest string, stores []store) {
 	others := map[string]any{}
 	for _, name := range slices.Sorted(maps.Keys(properties)) {
-		used := f.usedBy(p, c.LogicalID, properties[name])
+		used := f.usedBy(r, properties[name])
 		if len(used) == 0 {
 			others[name] = properties[name]
 		}
@@ -182,19 +182,20 @@ func (f switchFinder) describe(found []storeSwitch, reader *Stack) (switches []d
 
 // inUpdate returns the switches of a resource that is updated or replaced.
 func (f switchFinder) inUpdate(p *Stack, c diff.Change) (found []storeSwitch) {
-	others := func(value any) []store { return f.usedBy(p, c.LogicalID, value) }
+	deployed := p.deployedReader(c.LogicalID)
+	planned := p.plannedReader(c.LogicalID)
 	for _, pc := range c.Changes {
 		path := strings.Split(pc.Path, ".")
 		if pc.Old == nil || (pc.New == nil && !pc.Unknown) || slices.Contains(path, policyStatements) {
 			continue
 		}
 		now := []any{pc.New, pc.Draft, intrinsic.Unknown{Refs: pc.NewRefs}}
-		before := others(pc.Old)
-		after := others(now)
+		before := f.usedBy(deployed, pc.Old)
+		after := f.usedBy(planned, now)
 		gained := except(after, before)
 		if pc.Label == "" && slices.ContainsFunc(path, isIndex) { // The old item may only have moved within its list.
 			now = append(now, p.wanted[c.LogicalID][path[0]])
-			after = others(now)
+			after = f.usedBy(planned, now)
 		}
 		text, _ := pc.New.(string)
 		switch lost := except(before, after); {
@@ -215,8 +216,8 @@ func (f switchFinder) inUpdate(p *Stack, c diff.Change) (found []storeSwitch) {
 		return found
 	}
 	// The store may also have moved to another key, such as a renamed environment variable.
-	before := others(p.current.Resources[c.LogicalID].Properties)
-	after := others(p.wanted[c.LogicalID])
+	before := f.usedBy(deployed, p.current.Resources[c.LogicalID].Properties)
+	after := f.usedBy(planned, p.wanted[c.LogicalID])
 	return ofSameType(except(before, after), except(after, before))
 }
 
@@ -224,12 +225,17 @@ func (f switchFinder) inUpdate(p *Stack, c diff.Change) (found []storeSwitch) {
 func (f switchFinder) displaced(pc diff.PropertyChange, now []any, gained []store) (string, bool) {
 	old, _ := pc.Old.(string)
 	kept := map[string]bool{}
+	ofStores := map[string]bool{}
 	for _, text := range jsonvalue.Texts(now) {
-		maps.Copy(kept, collections.Set(physical.Words(placeholder().ReplaceAllString(text, " "))))
+		text = placeholder().ReplaceAllString(text, " ")
+		maps.Copy(kept, collections.Set(physical.Words(text)))
+		for _, m := range physical.Find(text, f.names...) {
+			maps.Copy(ofStores, collections.Set(physical.Words(m.Name)))
+		}
 	}
 	lost := slices.DeleteFunc(physical.Words(old), func(token string) bool { return kept[token] })
-	named := func(s store) bool { return slices.Contains(physical.Words(old), s.name) } // The new store takes over a custom name.
-	if len(lost) == 0 || slices.ContainsFunc(gained, named) {
+	named := func(m physical.Mention[store]) bool { return len(except(m.Of, gained)) < len(m.Of) } // The new store takes over a custom name.
+	if len(lost) == 0 || slices.ContainsFunc(physical.Find(old, f.names...), named) {
 		return "", false
 	}
 	if isWord(old) {
@@ -238,7 +244,7 @@ func (f switchFinder) displaced(pc diff.PropertyChange, now []any, gained []stor
 	// In a longer text, such as a script or a document, the stores must be all that is new.
 	before := collections.Set(physical.Words(old))
 	for token := range kept {
-		if _, isStore := f.lookUp(token); !before[token] && !isStore {
+		if !before[token] && !ofStores[token] {
 			return "", false
 		}
 	}
@@ -248,7 +254,9 @@ func (f switchFinder) displaced(pc diff.PropertyChange, now []any, gained []stor
 // isOutsideStore reports whether a value may name a store that none of the visible stacks has.
 func (f switchFinder) isOutsideStore(value any) bool {
 	text, _ := value.(string)
-	_, known := f.lookUp(physical.LastWord(text))
+	known := slices.ContainsFunc(physical.Find(text, f.names...), func(m physical.Mention[store]) bool {
+		return physical.LastWord(text[m.Start+len(m.Name):]) == ""
+	})
 	return isWord(value) && !strings.Contains(text, "*") && !known && !f.isOther(physical.LastWord(text))
 }
 
@@ -276,8 +284,12 @@ func (p *Stack) refersTo(id string, s store) bool {
 
 // except returns the stores of a list that others lacks.
 func except(list, others []store) []store {
-	names := collections.Set(collections.Map(others, func(s store) string { return s.name }))
-	return slices.DeleteFunc(slices.Clone(list), func(s store) bool { return names[s.name] })
+	byWord := map[string][]store{}
+	for _, s := range others {
+		word := physical.LastWord(s.name)
+		byWord[word] = append(byWord[word], s)
+	}
+	return slices.DeleteFunc(slices.Clone(list), func(s store) bool { return slices.ContainsFunc(byWord[physical.LastWord(s.name)], s.is) })
 }
 
 // ofSameType pairs each lost store with a gained store of its type, if there is one.
