@@ -44,11 +44,16 @@ func TestALivePropertyMustContainTheTemplatesValue(t *testing.T) {
 		{"an object where a text was", "", `{"P":"a"}`, `{"P":{"A":"a"}}`, false, true, true, false},
 		{"a longer list", "", `{"P":["a"]}`, `{"P":["a","b"]}`, false, true, true, false},
 		{"a list with another item", "", `{"P":["a","b"]}`, `{"P":["a","c"]}`, false, true, true, false},
-		{"a list in another order", "", `{"P":["a","b"]}`, `{"P":["b","a"]}`, false, false, true, true},
+		{"a list in another order", "", `{"P":["a","b"]}`, `{"P":["b","a"]}`, false, false, false, false},
+		{"a text in another case", "", `{"P":"abc"}`, `{"P":"ABC"}`, true, true, false, false},
+		{"a list that has a write-only field", "AWS::S3::Bucket", `{"LifecycleConfiguration":{"Rules":[{"ExpirationInDays":30}]}}`,
+			`{"LifecycleConfiguration":{"Rules":[{"ExpirationInDays":1}]}}`, false, true, true, false},
+		{"one more tag", "AWS::SQS::Queue", `{"Tags":[{"Key":"a","Value":"1"}]}`,
+			`{"Tags":[{"Key":"a","Value":"1"},{"Key":"b","Value":"2"}]}`, false, true, true, false},
 		{"a list whose order says nothing", "AWS::EC2::Instance", `{"SecurityGroupIds":["a","b"]}`, `{"SecurityGroupIds":["b","a"]}`, false, false, false, false},
 		{"tags in another order", "AWS::SQS::Queue", `{"Tags":[{"Key":"a","Value":"1"},{"Key":"b","Value":"2"}]}`,
 			`{"Tags":[{"Key":"b","Value":"2"},{"Key":"a","Value":"1"}]}`, false, false, false, false},
-		{"another tag", "AWS::SQS::Queue", `{"Tags":[{"Key":"a","Value":"1"}]}`, `{"Tags":[{"Key":"a","Value":"2"}]}`, false, true, true, false},
+		{"another tag", "AWS::SQS::Queue", `{"Tags":[{"Key":"a","Value":"1"}]}`, `{"Tags":[{"Key":"a","Value":"2"}]}`, true, true, false, false},
 		{"a document as a text", "", `{"P":{"Version":"1","Statement":[{"Effect":"Allow"}]}}`,
 			`{"P":"{\"Statement\":[{\"Effect\":\"Allow\"}],\"Version\":\"1\"}"}`, false, false, false, false},
 		{"two texts of one document", "", `{"P":"{\"a\":1,\"b\":2}"}`, `{"P":"{ \"b\": 2, \"a\": 1 }"}`, false, false, false, false},
@@ -65,7 +70,7 @@ func TestALivePropertyMustContainTheTemplatesValue(t *testing.T) {
 			}
 		}
 	}
-	differ, unsure := compare("", true, values(t, `{"B":1,"A":1,"C":["a","b"],"D":1}`), values(t, `{"A":2,"B":2,"C":["b","a"],"D":1}`))
+	differ, unsure := compare("", false, values(t, `{"B":1,"A":1,"C":["a","b"],"D":1}`), values(t, `{"A":2,"B":2,"C":["a","c"],"D":1}`))
 	if !slices.Equal(differ, []string{"A", "B"}) || !slices.Equal(unsure, []string{"C"}) {
 		t.Errorf("differing are %v, unsure %v", differ, unsure)
 	}

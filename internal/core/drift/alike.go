@@ -12,13 +12,22 @@ import (
 
 // Alike reports whether a live value may be AWS's spelling of a declared one. Services change the case, the order and the spacing, complete
 // versions and ARNs, add fields, and leave out what is turned off.
-func Alike(declared, live any) bool { return AlikeAt("", declared, live) }
+func Alike(declared, live any) bool { return anySpelling.agrees("", declared, live) }
 
 // settings matches the names of the lists to which AWS adds an item for each setting that the template leaves out.
 var settings = lazy.Regexp(`(Attributes|Settings|Parameters|OptionsSpecifications|^Schema)$`)
 
-// AlikeAt is Alike for the value of a property or field.
-func AlikeAt(path string, declared, live any) bool {
+// tolerance says whether another spelling of a value agrees with it.
+type tolerance int
+
+const (
+	sameSpelling tolerance = iota
+	anySpelling
+)
+
+// agrees reports whether the live value of a property or field has all that is declared. AWS may have reordered lists, added fields and
+// settings, and left out what is turned off.
+func (t tolerance) agrees(path string, declared, live any) bool {
 	live = document(live)
 	switch want := document(declared).(type) {
 	case nil:
@@ -26,23 +35,52 @@ func AlikeAt(path string, declared, live any) bool {
 	case map[string]any:
 		fields, _ := live.(map[string]any)
 		for name, field := range want {
-			if !AlikeAt(name, field, fieldOf(fields, name)) {
+			if !t.agrees(name, field, t.fieldOf(fields, name)) {
 				return false
 			}
 		}
-		return true
+		// An empty object can be a choice, as in {"Block": {}}.
+		return t == anySpelling || len(want) > 0 || fields != nil
 	case []any:
 		items := jsonvalue.Items(live)
-		return (len(items) == len(want) || settings().MatchString(path)) && !slices.ContainsFunc(want, func(item any) bool {
-			return !slices.ContainsFunc(items, func(other any) bool { return Alike(item, other) })
+		onlyAddsRoot := len(items) == len(want)+1 && slices.ContainsFunc(items, isRootVolume) && !slices.ContainsFunc(want, isRootVolume)
+		return (len(items) == len(want) || onlyAddsRoot || settings().MatchString(path)) && !slices.ContainsFunc(want, func(item any) bool {
+			return !slices.ContainsFunc(items, func(other any) bool { return t.agrees("", item, other) })
 		})
 	}
-	if live == nil {
+	switch {
+	case live == nil:
 		return off(declared)
+	case t == sameSpelling:
+		return sameScalar(declared, live)
 	}
 	a := spelling(declared)
 	b := spelling(live)
 	return text(declared) == text(live) || a == b || completes(a, b) || completes(b, a) || isVersionOf(a, b) || (a == "latest" && strings.HasSuffix(path, "Version"))
+}
+
+// isRootVolume reports whether a list item has a device name that EC2 reserves for the root volume
+// (https://docs.aws.amazon.com/AWSEC2/latest/UserGuide/device_naming.html). An instance lists that volume with the declared ones.
+func isRootVolume(item any) bool {
+	fields, _ := item.(map[string]any)
+	return slices.ContainsFunc([]string{"/dev/sda1", "/dev/xvda"}, func(name string) bool { return fields["Device"] == name || fields["DeviceName"] == name })
+}
+
+// sameScalar reports whether two scalars are equal. Services return numbers and booleans as strings, in a notation of their own.
+func sameScalar(a, b any) bool {
+	if _, isText := a.(string); isText {
+		a, b = b, a
+	}
+	written, isText := b.(string)
+	switch a.(type) {
+	case bool:
+		return strings.EqualFold(text(a), text(b))
+	case json.Number:
+		if isText {
+			b = json.Number(written)
+		}
+	}
+	return text(a) == text(b)
 }
 
 func document(v any) any {
@@ -53,8 +91,8 @@ func document(v any) any {
 	return v
 }
 
-func fieldOf(fields map[string]any, name string) any {
-	if v, found := fields[name]; found {
+func (t tolerance) fieldOf(fields map[string]any, name string) any {
+	if v, found := fields[name]; found || t == sameSpelling {
 		return v
 	}
 	for other, v := range fields {

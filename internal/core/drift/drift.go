@@ -8,6 +8,8 @@
 // If both the baseline and the template lack a property, the property was either unset or not read. A baseline written by cdkd, an import
 // or an older release does not distinguish the two cases, so a live value for such a property is reported as not compared. If the baseline
 // is complete (state.Resource.Baseline), such a value is reported as drift.
+//
+// Imports, `migrate --check` and `doctor` compare with the template instead of a baseline. They call Subject.CompareDeclared.
 package drift
 
 import (

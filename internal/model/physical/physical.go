@@ -8,6 +8,7 @@ package physical
 
 import (
 	"cmp"
+	"maps"
 	"os"
 	"slices"
 	"strings"
@@ -245,14 +246,33 @@ func Text(v any) string {
 	return strings.Join(collections.Map(list, Text), ",")
 }
 
-// Unreadable returns the sorted names of the given properties that are write-only, in whole or in part.
+// Unreadable returns the sorted names of the given properties that are write-only, or in which a write-only field is set.
 func Unreadable(t *schema.Type, properties map[string]any) (names []string) {
 	for _, path := range t.WriteOnly {
-		name, rest, _ := strings.Cut(path, "/")
-		field, _, _ := strings.Cut(rest, "/")
-		if object, isObject := properties[name].(map[string]any); properties[name] != nil && (field == "" || !isObject || object[field] != nil) {
-			names = append(names, name)
+		if steps := strings.Split(path, "/"); maySet(properties, steps) {
+			names = append(names, steps[0])
 		}
 	}
 	return collections.SortUnique(names)
+}
+
+// maySet reports whether v has a value at a schema's path, in which "*" stands for any item. It is also true if the path leads into a value
+// that is not known yet, or into a JSON document.
+func maySet(v any, path []string) bool {
+	if v == nil || len(path) == 0 {
+		return v != nil
+	}
+	switch v := v.(type) {
+	case map[string]any:
+		if path[0] != "*" {
+			return maySet(v[path[0]], path[1:])
+		}
+		return slices.ContainsFunc(slices.Collect(maps.Values(v)), func(field any) bool { return maySet(field, path[1:]) })
+	case []any:
+		if path[0] == "*" {
+			path = path[1:]
+		}
+		return slices.ContainsFunc(v, func(item any) bool { return maySet(item, path) })
+	}
+	return true
 }

@@ -81,3 +81,13 @@ func TestKeysIdentifyAResourceOnEveryRoute(t *testing.T) {
 		}
 	}
 }
+
+func TestAPropertyIsUnreadableOnlyIfItSetsAWriteOnlyField(t *testing.T) {
+	bucket, _ := schema.Lookup("AWS::S3::Bucket")
+	for field, want := range map[string][]string{"ExpirationInDays": nil, "NoncurrentVersionExpirationInDays": {"LifecycleConfiguration"}} {
+		properties := object{"LifecycleConfiguration": object{"Rules": []any{object{"Id": "a"}, object{field: 30}}}}
+		if got := Unreadable(bucket, properties); !slices.Equal(got, want) {
+			t.Errorf("with %s: got %q, want %q", field, got, want)
+		}
+	}
+}

@@ -120,21 +120,15 @@ func (c *checker) compareRef(d *stackDraft, id string, used bool) {
 // compareProperties compares the properties that the template sets with the live ones, and returns those that it could not compare in full.
 func (c *checker) compareProperties(d *stackDraft, want *wantedResource, dependents []*state.Resource) (notCompared []string) {
 	declared := *d.Added[want.LogicalID]
-	live := declared.ObservedProperties
-	declared.ObservedProperties = nil
 	declared.Properties = declared.ResolvedProperties()
 	subject := drift.Subject{Resource: &declared, Dependents: dependents, Unread: map[string]string{}}.Extended(d.Schemas[want.Type])
 	for _, name := range want.Located.live.Unread {
 		subject.Unread[name] = drift.NotRead
 	}
-	differences, gaps := subject.Compare(live)
+	compared := subject.CompareDeclared(declared.ObservedProperties)
 	skipped := map[string]bool{}
-	for _, gap := range gaps {
-		if gap.NotReturned && !touches(want.Schema.WriteOnly, gap.Property) && !resourcetype.NeverReturned(want.Type, gap.Property) {
-			differences = append(differences, drift.Difference{Path: gap.Property, Expected: declared.Properties[gap.Property]})
-		} else {
-			skipped[gap.Property] = true
-		}
+	for _, gap := range compared.Gaps {
+		skipped[gap.Property] = true
 	}
 	hidden := func(name string) bool {
 		return want.Record.Properties[name] == nil || want.Located.search.hasSecret(name)
@@ -146,13 +140,13 @@ func (c *checker) compareProperties(d *stackDraft, want *wantedResource, depende
 			c.report.Compared.Properties++
 		}
 	}
-	for _, found := range differences {
-		name, _, _ := strings.Cut(found.Path, ".")
+	for _, found := range compared.Mismatches {
 		// A secret such as the user name "postgres" is also redacted inside other values.
-		onlyRedacted := jsonvalue.Contains(found.Actual, secret.Mask) && satisfies(want.Located.live.Properties[name], declared.Properties[name])
-		if !hidden(name) && !onlyRedacted {
+		onlyRedacted := jsonvalue.Contains(found.Actual, secret.Mask) &&
+			!subject.CompareDeclared(want.Located.live.Properties).Has(found.Property, drift.Respelled, drift.Extended, drift.Different)
+		if !hidden(found.Property) && !onlyRedacted {
 			f := tasks.CheckFinding{Kind: tasks.FoundProperty, Path: found.Path, Summary: "the live value differs", Slipway: found.Expected, Actual: found.Actual}
-			if found.Expected != nil && drift.AlikeAt(found.Path, found.Expected, found.Actual) {
+			if found.Kind == drift.Defaulted || found.Kind == drift.Respelled {
 				f.Kind = tasks.FoundNote
 				f.Summary = "AWS spells the value differently"
 			}

@@ -37,7 +37,8 @@
 //
 //   - draft*.go build drafts.
 //   - import.go is the import command. import_search.go finds live resources, import_entry.go builds their entries,
-//     import_mismatch.go refuses those that would need a replacement, and import_owners.go those that have an owner.
+//     import_reconcile.go records how they differ from the template, import_mismatch.go refuses those that would need a replacement,
+//     and import_owners.go those that have an owner.
 //   - import_deploy.go builds the entries for a deploy with --import-existing-resources.
 //   - check.go drafts a migration without making it, and check_compare.go compares that draft with CloudFormation and the live resources.
 //   - orphan.go is the orphan command.

@@ -100,6 +100,7 @@ func (im importer) claim(ctx context.Context, d *stackDraft, want *wantedResourc
 		return nil, err
 	}
 	im.differing[r] = differing
+	im.session.Note(planner.WarnOfExtraItems(d.Name, want.LogicalID, r).InStack(d.Name)...)
 	if err := im.own(ctx, d, want.LogicalID, r); err != nil {
 		return nil, err
 	}

@@ -2,7 +2,10 @@ package migrate
 
 import (
 	"context"
+	"slices"
+	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/core/drift"
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
 	"github.com/slipway-cdk/slipway/internal/model/physical"
 	"github.com/slipway-cdk/slipway/pkg/diff"
@@ -41,7 +44,9 @@ func EntryForDeploy(ctx context.Context, p planner.Planner, in planner.Import) (
 		return nil, err
 	}
 	for _, name := range physical.Unreadable(q.Type, want.Plaintext) {
-		if !q.createOnly(name) && q.Type.Replacement([]string{name}) != schema.ReplaceMaybe && !q.maybeSecret(name) {
+		// Sending the property would remove its extra items.
+		hasExtra := slices.ContainsFunc(drift.ExtraPaths(r), func(path string) bool { return strings.HasPrefix(path+".", name+".") })
+		if !hasExtra && !q.createOnly(name) && q.Type.Replacement([]string{name}) != schema.ReplaceMaybe && !q.maybeSecret(name) {
 			r.UnsettledProperties = append(r.UnsettledProperties, name)
 		}
 	}

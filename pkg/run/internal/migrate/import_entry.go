@@ -10,7 +10,6 @@ import (
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/internal/util/lazy"
 	"github.com/slipway-cdk/slipway/pkg/diag"
-	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/secrets"
@@ -68,12 +67,14 @@ func (q *search) imported(f *found) (_ *state.Resource, differing []string, _ er
 	if err := q.refuseReplacement(r, f); err != nil {
 		return nil, nil, err
 	}
+	differing = q.reconcile(r, f)
 	for _, name := range q.want.Unknown { // A rollback returns to these values.
 		if live := f.Properties[name]; live != nil && r.Properties[name] == nil && !q.maybeSecret(name) {
 			r.Properties[name] = secret.NewRedactor(q.hidden, q.named).Object(map[string]any{name: live})[name]
 		}
 	}
-	return r, append(q.reconcile(r, f), q.want.Unknown...), nil
+	r.MarkNoEcho(len(r.NoEchoLeaves) > 0, false)
+	return r, append(differing, q.want.Unknown...), nil
 }
 
 func (q *search) warn(path, summary, detail string) {
@@ -143,64 +144,4 @@ func (q *search) masked(r *state.Resource, f *found) (observed, attributes map[s
 		attributes[name] = secret.Mask
 	}
 	return observed, attributes
-}
-
-// reconcile changes an entry where the live resource differs from the template, so that the next deploy sends those properties. It returns
-// their names. A create-only property gets only a warning here: refuseReplacement has found no contradiction in it, and a service's own
-// spelling of a value must not cause a replacement.
-func (q *search) reconcile(r *state.Resource, f *found) (differing []string) {
-	for _, name := range slices.Sorted(maps.Keys(q.Properties)) {
-		if f.Properties == nil || touches(q.Type.WriteOnly, name) || satisfies(f.Properties[name], q.Properties[name]) {
-			continue
-		}
-		switch live := r.ObservedProperties[name]; {
-		case q.createOnly(name):
-			q.warn("Properties."+name, "AWS reports another "+name+" than the template has", "it can't be updated, so it is taken to be the same")
-			continue
-		case live == nil || q.hasSecret(name):
-			delete(r.Properties, name)
-		default:
-			r.Properties[name] = live
-		}
-		differing = append(differing, name)
-	}
-	r.MarkNoEcho(len(r.NoEchoLeaves) > 0, false)
-	return differing
-}
-
-// satisfies reports whether a live value has everything that the template asks for. Services add fields, omit values that are empty or off,
-// reorder lists, and return JSON documents as strings or the reverse.
-func satisfies(live, wanted any) bool {
-	live, wanted = parsed(live), parsed(wanted)
-	switch wanted := wanted.(type) {
-	case map[string]any:
-		have, _ := live.(map[string]any)
-		for key, field := range wanted {
-			if !satisfies(have[key], field) {
-				return false
-			}
-		}
-		return true
-	case []any:
-		have, isList := live.([]any)
-		if !isList {
-			have = []any{live}
-		}
-		for i, item := range wanted {
-			if (i >= len(have) || !satisfies(have[i], item)) && !slices.ContainsFunc(have, func(v any) bool { return satisfies(v, item) }) {
-				return false
-			}
-		}
-		return true
-	}
-	text := physical.Text(wanted)
-	return physical.Text(live) == text || live == nil && (text == "false" || text == "0")
-}
-
-func parsed(v any) any {
-	var document map[string]any
-	if text, ok := v.(string); ok && strings.HasPrefix(text, "{") && format.Unmarshal([]byte(text), &document) == nil {
-		return document
-	}
-	return v
 }

@@ -83,3 +83,11 @@ func sameValue(a, b string) bool {
 		strings.HasPrefix(b, "arn:") && (strings.HasPrefix(b, a) || strings.Contains(b, ":"+a) || strings.Contains(b, "/"+a)) ||
 		strings.HasSuffix(b, "/"+a) || strings.Contains(a, "alias/") != strings.Contains(b, "alias/")
 }
+
+func parsed(v any) any {
+	var document map[string]any
+	if text, ok := v.(string); ok && strings.HasPrefix(text, "{") && format.Unmarshal([]byte(text), &document) == nil {
+		return document
+	}
+	return v
+}

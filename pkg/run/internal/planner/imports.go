@@ -3,7 +3,9 @@ package planner
 import (
 	"context"
 	"slices"
+	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/core/drift"
 	"github.com/slipway-cdk/slipway/internal/model/physical"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
@@ -137,6 +139,60 @@ func (c *comparison) warnOfUnread() (diags diag.Diagnostics) {
 				d.Detail = "AWS does not return it, and this deploy sends the template's value"
 			}
 			diags = append(diags, d)
+		}
+	}
+	return diags
+}
+
+const codeExtraItems = "import_extra_items"
+
+// WarnOfExtraItems reports the list items that the import of a resource has found in AWS, and that its template lacks. It shows no values,
+// because somebody may have typed a secret into one.
+func WarnOfExtraItems(stack, id string, imported *state.Resource) (diags diag.Diagnostics) {
+	for _, path := range drift.ExtraPaths(imported) {
+		diags = append(diags, diag.Diagnostic{
+			Severity: diag.Warning, Code: codeExtraItems, LogicalID: id, Path: "Properties." + path,
+			Summary: "AWS has items in " + path + " that the template does not list there",
+			Detail:  "they count as drift, unless another resource of your stacks manages them",
+			Next:    "After the import, " + driftCommand(stack) + " shows them. Add those that you need to the app.",
+		})
+	}
+	return diags
+}
+
+func driftCommand(stack string) string { return "`slipway drift " + state.OutermostStack(stack) + "`" }
+
+// warnOfExtraItems reports the extra items of the resources that a deploy imports. It also says which update may remove such items, whether
+// this deploy or an earlier command has imported the resource.
+func (c *comparison) warnOfExtraItems() (diags diag.Diagnostics) {
+	for _, change := range c.result.Changes {
+		id := change.LogicalID
+		entry := workingstate.Entry(c.working.Persisted, id)
+		if entry == nil || len(drift.ExtraPaths(entry)) == 0 {
+			continue
+		}
+		if change.Imported != "" {
+			diags = append(diags, WarnOfExtraItems(c.stack.Name, id, entry)...)
+		}
+		if change.Action != diff.ActionUpdate {
+			continue
+		}
+		route, err := c.route(c.req.Options, c.facts.Types, c.working.Persisted, id, change.Type, c.result.Desired[id])
+		if err != nil {
+			continue // checkRoute refuses the change.
+		}
+		var changed []string
+		for _, pc := range change.Changes {
+			name, _, _ := strings.Cut(pc.Path, ".")
+			changed = append(changed, name)
+		}
+		for _, path := range (drift.Subject{Resource: entry}).ExtraAtRisk(changed, route) {
+			diags = append(diags, diag.Diagnostic{
+				Severity: diag.Warning, Code: "update_removes_extra_items", LogicalID: id, Path: "Properties." + path,
+				Summary: "the update may remove items from " + path + " that only AWS has",
+				Detail:  "the import found them, and the update writes the template's list",
+				Next:    "Add those that you need to the app first. Once the resource is imported, " + driftCommand(c.stack.Name) + " shows them.",
+			})
 		}
 	}
 	return diags

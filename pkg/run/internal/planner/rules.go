@@ -71,6 +71,7 @@ var (
 	}
 	ofImports = phase[*comparison]{
 		{code: "import_unread_property", in: deploy, judge: pure((*comparison).warnOfUnread)},
+		{code: codeExtraItems, in: deploy, judge: pure((*comparison).warnOfExtraItems)},
 	}
 	ofOutputs = phase[*comparison]{
 		{code: "export_taken", in: deploy, lenient: true, judge: (*comparison).checkExportOwners},
