@@ -49,14 +49,33 @@ func addAppFlags(fs *pflag.FlagSet, a *cdkapp.Flags) {
 	})
 }
 
-// addPreviewFlag adds --preview to a command that only runs the app.
+// addPreviewFlag adds --preview to a command that runs the app, but does not deploy it.
 func addPreviewFlag(fs *pflag.FlagSet, a *cdkapp.Flags) {
 	grouped(fs, groupSelection, func(fs *pflag.FlagSet) {
-		fs.Func("preview", "give the app the name of the preview `NAME`", func(name string) error {
-			a.Preview = stackgroup.Spec{Name: name, Preview: true, Seconds: 1}
-			return a.Preview.Check(runlog.CommandDeploy)
-		})
+		fs.Var(previewFlag{&a.Preview}, "preview", "give the app the name of the preview `NAME`")
 	})
+}
+
+// previewFlag is the value of --preview. It keeps the name, so that a suggested command can repeat it.
+type previewFlag struct{ group *stackgroup.Spec }
+
+func (f previewFlag) String() string { return f.group.Name }
+
+// Type returns the type with which the flag was released.
+func (previewFlag) Type() string { return "func" }
+
+func (f previewFlag) Set(name string) error {
+	*f.group = stackgroup.Spec{Name: name, Preview: true, Seconds: 1}
+	return f.group.Check(runlog.CommandDeploy)
+}
+
+// addAddressFlags adds the flags of the app to a command that runs it only to find stacks. The help shows only --context, which often
+// decides what the stacks are called.
+func addAddressFlags(fs *pflag.FlagSet, a *cdkapp.Flags) {
+	hidden(fs, func(fs *pflag.FlagSet) { addAppFlags(fs, a) })
+	shown := fs.Lookup("context")
+	shown.Hidden = false
+	shown.Annotations[flagGroup] = []string{groupSelection}
 }
 
 // forSelection returns flags that make the app bundle only the assets of the selected stacks. It does so for the watch command and for

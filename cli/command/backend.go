@@ -65,7 +65,7 @@ func (inv *invocation) connectToStack(ctx context.Context, address string) (*bac
 	if err != nil {
 		return nil, "", err
 	}
-	within, name, err := b.addresses.LookUpStack(ctx, address)
+	within, name, err := b.addresses.OnePlace(ctx, address)
 	if err != nil {
 		b.close(&err)
 		return nil, "", err

@@ -72,7 +72,7 @@ func addCDKGlobalFlags(root *cobra.Command, inv *invocation) {
 		case suggest.TakesApp(cmd):
 			grouped(cmd.Flags(), groupApp, noLookups)
 		case slices.Contains([]string{"rollback", "diagnose", "logs", "outputs"}, cmd.Name()):
-			hidden(cmd.Flags(), func(fs *pflag.FlagSet) { addAppFlags(fs, &inv.addressFlags) }) // These run the app only to find a stack.
+			addAddressFlags(cmd.Flags(), &inv.addressFlags)
 		}
 	}
 	rest := root.PersistentPreRunE

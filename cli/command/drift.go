@@ -15,6 +15,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/model/addrs"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/run"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
@@ -39,6 +40,8 @@ To see what changed in the app instead, use "slipway diff".
 --accept makes the live values the baseline, and adds the properties that the baseline lacks. The next deploy
 finds no change. --revert updates the resources to their baselines. It never creates or replaces a resource.
 
+STACK can also be a Stage ("Prod") or a glob ("Prod/*"). --preview without a STACK checks the preview's own stacks.
+
 --all checks every stack that has state. With a control plane, and with --accept or --revert beside a cdk.json, it
 takes only the stacks of the app. If an account has no credentials, its stacks are reported and the others are checked.
 
@@ -46,6 +49,7 @@ The exit code is 1 if there is drift and you passed neither --accept nor --rever
 read, accepted or reverted.`,
 		Example: `  slipway drift --all --local
   slipway drift guestbook-web --json
+  slipway drift 'Prod/*'
 
   # Keep a manual change, or revert it
   slipway drift guestbook-web --accept
@@ -61,6 +65,7 @@ read, accepted or reverted.`,
 	})
 	hidden(cmd.Flags(), func(fs *pflag.FlagSet) { fs.BoolVar(&f.Fail, "fail", true, "exit with 1 if there is drift") })
 	addAppFlags(cmd.Flags(), &f.app)
+	addPreviewFlag(cmd.Flags(), &f.app)
 	return cmd
 }
 
@@ -74,14 +79,36 @@ func runDrift(ctx context.Context, inv *invocation, f *driftFlags, args []string
 	}
 	defer b.close(&err)
 	b.addresses.AppFlags = f.app
-	stacks, err := b.addresses.EachStack(ctx, b.plane, args, locate.Scope.DeployedRootStacks)
-	if len(args) == 0 {
-		stacks, err = unnamedStacks(ctx, b, *f)
-	}
+	stacks, mayBeAbsent, err := driftStacks(ctx, b, *f, args)
 	if err != nil {
 		return err
 	}
-	return checkDrift(ctx, b, stacks, *f)
+	return checkDrift(ctx, b, stacks, mayBeAbsent, *f)
+}
+
+// driftStacks returns the selected stacks. mayBeAbsent is true if a glob, a Stage or a preview has selected some. The run then leaves out
+// those that are not deployed, which the caller of a control plane can't know.
+func driftStacks(ctx context.Context, b *backend, f driftFlags, args []string) (stacks []*assembly.Stack, mayBeAbsent bool, err error) {
+	switch {
+	case len(args) == 0 && f.app.Preview.Preview:
+		stacks, err = stacksOfPreview(ctx, b, f.app.Preview.Name)
+		return stacks, true, err
+	case len(args) == 0:
+		stacks, err = unnamedStacks(ctx, b, f)
+		return stacks, false, err
+	}
+	places, err := b.addresses.Places(ctx, locate.Query{Several: true}, args...)
+	if err != nil {
+		return nil, false, err
+	}
+	stacks, err = locate.EachStack(places, func(p locate.Place) ([]*assembly.Stack, error) {
+		if p.Declared == nil {
+			return b.addresses.ScopeOf(p).DeployedRootStacks(ctx, b.plane, []string{p.Stack.Name})
+		}
+		mayBeAbsent = true
+		return []*assembly.Stack{locate.StackAt(p.Stack)}, nil
+	})
+	return stacks, mayBeAbsent, err
 }
 
 func (f driftFlags) check(args []string) error {
@@ -137,13 +164,38 @@ func unnamedStacks(ctx context.Context, b *backend, f driftFlags) ([]*assembly.S
 	return stacks, nil
 }
 
-func checkDrift(ctx context.Context, b *backend, stacks []*assembly.Stack, f driftFlags) error {
-	in := &tasks.DriftInput{SkipAbsent: f.All}
+// stacksOfPreview returns the stacks of a preview. The app would also have the permanent stacks that the preview shares.
+func stacksOfPreview(ctx context.Context, b *backend, name string) ([]*assembly.Stack, error) {
+	groups, err := b.readGroups(ctx, name)
+	if err != nil {
+		return nil, err
+	}
+	var stacks []*assembly.Stack
+	if len(groups) == 1 && groups[0].Preview {
+		for _, e := range groups[0].Stacks {
+			stacks = append(stacks, locate.StackAt(e.StackRef))
+		}
+	}
+	if stacks, err = b.selector.FilterOfScope().Choose(stacks); err != nil || len(stacks) > 0 {
+		return stacks, err
+	}
+	return nil, refusal("stack_not_deployed", "preview "+name+" has no stacks"+b.selector.Scope.String(), "`slipway gc --previews` lists the previews.")
+}
+
+// checkDrift checks, accepts or reverts the drift of stacks. mayBeAbsent is true if some were selected without knowing that they are deployed.
+func checkDrift(ctx context.Context, b *backend, stacks []*assembly.Stack, mayBeAbsent bool, f driftFlags) error {
+	in := &tasks.DriftInput{SkipAbsent: f.All || mayBeAbsent}
 	t := taskCall{command: tasks.Drift, input: in, stacks: stacks, options: run.Options{WaitForLock: int(f.given.LockTimeout.Seconds())}}
+	noteUnchecked := func(r tasks.DriftReport) {
+		if names := uncheckedStacks(stacks, r); mayBeAbsent && len(names) > 0 {
+			b.streams.Notice("Leaving out the stacks that are not deployed or can't be read: %s.", locate.Abridged(names))
+		}
+	}
 	switch {
 	case f.Accept:
 		t.command = tasks.DriftAccept
 		return changeState(ctx, b, t, f.taskFlags, "Make these values the baseline?", func(w io.Writer, r tasks.DriftReport) bool {
+			noteUnchecked(r)
 			b.streams.DriftToAccept(w, r, locate.RefsOf(stacks)...)
 			in.Approved = append(r.Revertible(), recordable(r)...)
 			return len(in.Approved) > 0
@@ -151,6 +203,7 @@ func checkDrift(ctx context.Context, b *backend, stacks []*assembly.Stack, f dri
 	case f.Revert:
 		t.command = tasks.DriftRevert
 		return changeState(ctx, b, t, f.taskFlags, "Revert these changes?", func(w io.Writer, r tasks.DriftReport) bool {
+			noteUnchecked(r)
 			b.streams.DriftAmong(w, r, locate.RefsOf(stacks)...)
 			in.Approved = r.Revertible()
 			return len(in.Approved) > 0
@@ -161,6 +214,11 @@ func checkDrift(ctx context.Context, b *backend, stacks []*assembly.Stack, f dri
 		return err
 	}
 	report := cmp.Or(out.Report, &tasks.DriftReport{})
+	if mayBeAbsent && out.Header.Result == runlog.ResultSucceeded {
+		if err := b.reportUndeployed(uncheckedStacks(stacks, *report), len(stacks)); err != nil {
+			return err
+		}
+	}
 	out.dryRun = true
 	if !f.JSON {
 		b.streams.DriftAmong(b.streams.Out, *report, locate.RefsOf(stacks)...)
@@ -174,6 +232,20 @@ func checkDrift(ctx context.Context, b *backend, stacks []*assembly.Stack, f dri
 		return err
 	}
 	return exitError{exitFailed}
+}
+
+// uncheckedStacks returns the names of the stacks that a report lacks.
+func uncheckedStacks(stacks []*assembly.Stack, r tasks.DriftReport) (names []string) {
+	var checked []runlog.StackRef
+	for _, s := range r.Stacks {
+		checked = append(checked, runlog.StackRef{Account: s.Account, Region: s.Region, Name: s.Stack})
+	}
+	for _, s := range stacks {
+		if !locate.IsAmong(checked, locate.RefOf(s)) {
+			names = append(names, s.Name)
+		}
+	}
+	return names
 }
 
 // recordable returns a fingerprint for each value that the drift check could not compare and that --accept would store. Once --accept has

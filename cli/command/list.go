@@ -41,7 +41,6 @@ func newList(inv *invocation) *cobra.Command {
 }
 
 func runList(ctx context.Context, inv *invocation, f *listFlags, args []string) (err error) {
-	f.app.InPreview(f.app.Preview)
 	b, err := inv.connectIfChosen(ctx)
 	if err != nil {
 		return err

@@ -29,7 +29,7 @@ func newLogs(inv *invocation) *cobra.Command {
 		Short: "Print or follow the logs of deployed stacks",
 		Long: `Logs prints what the Lambda functions, ECS containers and state machines of a stack have written to CloudWatch Logs,
 and the events of the stack's other log groups. Nested stacks are included. Name a construct to see only its logs.
-Without an argument, it prints the logs of all stacks of the app.
+A Stage ("Prod") or a glob ("Prod/*") selects several stacks. Without an argument, it takes all stacks of the app.
 
 Each line has the time in UTC, the construct path and the message.
 
@@ -37,12 +37,14 @@ Your own credentials need logs:FilterLogEvents, also with a control plane, whose
 command "state-pull". The sandbox of --local runs no code, so it has no logs.`,
 		Example: `  slipway logs --follow --direct
   slipway logs OrdersService/Worker --since 2h
+  slipway logs --preview pr-12
   slipway logs Prod/Web --since 2026-03-01T09:30:00Z --json`,
 		ValidArgsFunction: cobra.NoFileCompletions,
 		RunE:              func(cmd *cobra.Command, args []string) error { return runLogs(cmd.Context(), inv, f, args) },
 	}
 	cmd.Flags().StringVar(&f.Since, "since", "10m", "begin at `TIME`: a duration ago, or a time such as 2026-03-01T09:30:00Z")
 	cmd.Flags().BoolVarP(&f.Follow, "follow", "f", false, "keep printing new events until Ctrl-C")
+	addPreviewFlag(cmd.Flags(), &inv.addressFlags)
 	jsonFlag(cmd, new(bool), "print each event as one line of JSON")
 	return cmd
 }

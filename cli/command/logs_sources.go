@@ -6,8 +6,6 @@ import (
 
 	"github.com/slipway-cdk/slipway/cli/internal/locate"
 	"github.com/slipway-cdk/slipway/internal/feature/functionlogs"
-	"github.com/slipway-cdk/slipway/internal/util/collections"
-	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
@@ -15,13 +13,11 @@ import (
 // logSources returns the deployed resources that the addresses refer to, or else those of the app's stacks.
 func (b *backend) logSources(ctx context.Context, addresses []string) (all []functionlogs.Source, err error) {
 	if len(addresses) == 0 {
-		stacks, err := b.addresses.AppStacks(ctx)
+		places, err := b.addresses.AppPlaces(ctx)
 		if err != nil {
 			return nil, err
 		}
-		return b.sourcesIn(ctx, b.stateIfDeployed, collections.Map(stacks, func(s *assembly.Stack) locate.Place {
-			return locate.Place{Stack: locate.TargetOf(s, b.selector.Home), Path: s.DisplayName, Whole: true}
-		}))
+		return b.sourcesIn(ctx, b.stateIfDeployed, places)
 	}
 	load := loadOnce(b.stateIfDeployed)
 	for _, address := range addresses {
@@ -34,24 +30,25 @@ func (b *backend) logSources(ctx context.Context, addresses []string) (all []fun
 	return all, nil
 }
 
-// sourcesAt returns the deployed resources that an address refers to. An address that begins with a stack's name needs no app, unless that
-// stack has no such construct. The address may then be the path of another stack, because stacks can contain stages and stacks.
+// sourcesAt returns the deployed resources that an address refers to.
 func (b *backend) sourcesAt(ctx context.Context, load functionlogs.Loader, address string) ([]functionlogs.Source, error) {
-	for _, find := range []func(context.Context, string) ([]locate.Place, error){b.addresses.PlaceByName, b.addresses.Places} {
-		places, err := find(ctx, address)
-		if err != nil {
-			return nil, err
-		}
-		if len(places) == 0 {
-			continue
-		}
+	find := func(places ...locate.Place) ([]functionlogs.Source, error) {
 		sources, err := b.sourcesIn(ctx, load, places)
 		if err != nil || places[0].Whole {
 			return sources, err
 		}
-		if sources, err = functionlogs.Select(sources, address); err != nil || len(sources) > 0 {
-			return sources, err
-		}
+		return functionlogs.Select(sources, address)
+	}
+	contains := func(p locate.Place) (bool, error) {
+		sources, err := find(p)
+		return len(sources) > 0, err
+	}
+	places, err := b.addresses.Places(ctx, locate.Query{Several: true, Contains: contains}, address)
+	if err != nil {
+		return nil, err
+	}
+	if sources, err := find(places...); err != nil || places[0].Whole || len(sources) > 0 {
+		return sources, err
 	}
 	return nil, refusal("resource_not_found", fmt.Sprintf("%q is not a deployed stack, construct or resource", address),
 		"`slipway state list` shows the stacks, and `slipway state show STACK` shows the resources of one.")
@@ -61,14 +58,18 @@ func (b *backend) sourcesAt(ctx context.Context, load functionlogs.Loader, addre
 func (b *backend) sourcesIn(ctx context.Context, load functionlogs.Loader, places []locate.Place) (all []functionlogs.Source, err error) {
 	var undeployed []string
 	for _, p := range places {
-		rec, err := load(ctx, p.Stack)
+		ref, err := b.addresses.Pinned(ctx, p)
+		if err != nil {
+			return nil, err
+		}
+		rec, err := load(ctx, ref)
 		if err != nil {
 			return nil, err
 		}
 		if rec == nil {
-			undeployed = append(undeployed, p.Stack.Name)
+			undeployed = append(undeployed, ref.Name)
 		}
-		sources, err := functionlogs.Sources(ctx, load, p.Stack, p.Path, rec)
+		sources, err := functionlogs.Sources(ctx, load, ref, p.Path(), rec)
 		if err != nil {
 			return nil, err
 		}

@@ -16,7 +16,6 @@ import (
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/model/addrs"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
-	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -31,12 +30,15 @@ func newOutputs(inv *invocation) *cobra.Command {
 directory you can leave out the STACK, and it uses the app's stacks. To write the outputs during a deploy, use
 "slipway deploy --outputs-file". To see the resources too, use "slipway state show".
 
+STACK can also be a Stage ("Dev") or a glob ("Dev/*").
+
 --env prints a .env file. If several stacks have an output of the same name, its keys begin with their stacks.
 
 The outputs that the CDK generates for references between stacks are listed only with --verbose or --json.
 The admission policy of a control plane must allow the command "state-pull".`,
 		Example: `  slipway outputs --local
-  slipway outputs --env > .env
+  slipway outputs Dev --env > .env.outputs
+  slipway outputs --preview pr-12 --env > .env.outputs
 
   # Use one value in a script
   curl "$(slipway outputs Prod/Web ApiUrl)"`,
@@ -47,6 +49,7 @@ The admission policy of a control plane must allow the command "state-pull".`,
 	grouped(cmd.Flags(), groupOutput, func(fs *pflag.FlagSet) {
 		fs.Bool("env", false, "print the outputs as a .env file, without secrets")
 	})
+	addPreviewFlag(cmd.Flags(), &inv.addressFlags)
 	jsonFlag(cmd, new(bool), "print the outputs as one JSON document, in the format of --outputs-file")
 	return cmd
 }
@@ -67,16 +70,33 @@ func runOutputs(ctx context.Context, inv *invocation, args []string) (err error)
 	}
 	defer b.close(&err)
 	if len(args) == 0 {
-		return b.printAppOutputs(ctx)
+		places, err := b.addresses.AppPlaces(ctx)
+		if err != nil {
+			return err
+		}
+		// Scripts rely on the keys of the whole app, for which only the deployed stacks count.
+		return b.printOutputsByStack(ctx, places, inv.addressFlags.Preview.Preview)
 	}
 	if args, err = b.withStackOfOutput(ctx, args); err != nil {
 		return err
 	}
-	within, stack, err := b.addresses.LookUpStack(ctx, args[0])
+	places, err := b.addresses.Places(ctx, locate.Query{Several: true}, args[0])
 	if err != nil {
 		return err
 	}
-	body, err := b.pull(ctx, within, stack)
+	if len(args) == 1 && places[0].Declared != nil {
+		return b.printOutputsByStack(ctx, places, true)
+	}
+	if len(places) > 1 {
+		if places, err = placeOfOutput(places, args[1]); err != nil {
+			return err
+		}
+		if len(places) == 0 {
+			return refusal("output_not_found", fmt.Sprintf("no stack of %s has an output %q", args[0], args[1]), "Leave out the name to see all outputs.")
+		}
+	}
+	stack := places[0].Stack.Name
+	body, err := b.pull(ctx, b.addresses.ScopeOf(places[0]), stack)
 	if err != nil {
 		return err
 	}
@@ -93,35 +113,50 @@ func (b *backend) withStackOfOutput(ctx context.Context, args []string) ([]strin
 	if len(args) > 1 || !outputName.MatchString(name) || locate.IsKnownStack(ctx, b.plane, name) {
 		return args, nil
 	}
-	stacks, _ := b.addresses.AppStacks(ctx) // Without an app, the argument can only be a stack.
-	var found, paths []string
-	for _, s := range stacks {
-		if addrs.ParseStack(name).Matches(locate.RefOf(s), s.DisplayName, s.ID) {
+	places, _ := b.addresses.AppPlaces(ctx) // Without an app, the argument can only be a stack.
+	for _, p := range places {
+		if s := p.Declared; addrs.ParseStack(name).Matches(locate.RefOf(s), s.DisplayName, s.ID) {
 			return args, nil
 		}
-		var t struct{ Outputs map[string]json.RawMessage }
-		if json.Unmarshal(s.Template, &t) == nil && t.Outputs[name] != nil {
-			found = append(found, locate.TargetOf(s, b.selector.Home).String())
-			paths = append(paths, s.DisplayName)
-		}
 	}
-	if len(found) > 1 {
-		return nil, refusal("ambiguous_stack", fmt.Sprintf("several stacks have an output %q", name), "Name one of them first: "+locate.Abridged(paths)+".")
+	found, err := placeOfOutput(places, name)
+	if err != nil || len(found) == 0 {
+		return args, err
 	}
-	return append(found, name), nil
+	return []string{found[0].Stack.String(), name}, nil
 }
 
-// printAppOutputs prints the outputs of the app's deployed stacks.
-func (b *backend) printAppOutputs(ctx context.Context) error {
-	stacks, err := b.addresses.AppStacks(ctx)
-	if err != nil {
-		return err
+// placeOfOutput returns the stack of the app that declares an output, if there is one. It fails if there are several.
+func placeOfOutput(places []locate.Place, name string) ([]locate.Place, error) {
+	found := slices.DeleteFunc(slices.Clone(places), func(p locate.Place) bool { return !slices.Contains(declaredOutputs(p), name) })
+	if len(found) > 1 {
+		paths := collections.Map(found, locate.Place.Path)
+		return nil, refusal("ambiguous_stack", fmt.Sprintf("several stacks have an output %q", name), "Name one of them first: "+locate.Abridged(paths)+".")
 	}
-	refs := collections.Map(stacks, func(s *assembly.Stack) runlog.StackRef { return locate.TargetOf(s, b.selector.Home) })
-	names := addrs.Of(refs...)
+	return found, nil
+}
+
+// declaredOutputs returns the names of the outputs in the template of a stack of the app. It returns none for a nested stack.
+func declaredOutputs(p locate.Place) []string {
+	var t struct{ Outputs map[string]json.RawMessage }
+	if p.Stack.Name != p.Declared.Name || json.Unmarshal(p.Declared.Template, &t) != nil {
+		return nil
+	}
+	return slices.Collect(maps.Keys(t.Outputs))
+}
+
+// printOutputsByStack prints the outputs of those stacks of the app that are deployed. With stableKeys, the keys of --env also depend on the
+// outputs that are only declared, so that a key does not change when another of the stacks is deployed.
+func (b *backend) printOutputsByStack(ctx context.Context, places []locate.Place, stableKeys bool) error {
+	names := addrs.Of(collections.Map(places, func(p locate.Place) runlog.StackRef { return p.Stack })...)
 	byStack := map[string]map[string]any{}
+	declared := map[string][]string{}
 	var undeployed []string
-	for _, ref := range refs {
+	for _, p := range places {
+		ref := p.Stack
+		if stableKeys {
+			declared[names.Key(ref)] = declaredOutputs(p)
+		}
 		switch rec, err := b.stateIfDeployed(ctx, ref); {
 		case err != nil:
 			return err
@@ -131,18 +166,18 @@ func (b *backend) printAppOutputs(ctx context.Context) error {
 			byStack[names.Key(ref)] = storedOutputs(rec)
 		}
 	}
-	if err := b.reportUndeployed(undeployed, len(refs)); err != nil {
+	if err := b.reportUndeployed(undeployed, len(places)); err != nil {
 		return err
 	}
 	switch {
 	case b.json:
 		return views.WriteJSON(b.streams.Out, byStack)
 	case printsEnvFile(b.cmd):
-		return printEnv(b.streams, withoutGenerated(b.streams, byStack))
+		return printEnv(b.streams, withoutGenerated(b.streams, byStack), declared)
 	}
 	maps.DeleteFunc(byStack, func(_ string, outputs map[string]any) bool { return len(outputs) == 0 })
 	if len(byStack) == 0 {
-		b.streams.Notice("The app's stacks have no outputs.")
+		b.streams.Notice("The selected stacks have no outputs.")
 	}
 	for _, stack := range slices.Sorted(maps.Keys(byStack)) {
 		b.streams.Text("%s", stack)
@@ -183,7 +218,7 @@ func printOutputs(inv *invocation, stack string, outputs map[string]any, names [
 		}
 		outputs = map[string]any{name: v}
 		if printsEnvFile(inv.cmd) {
-			return printEnv(inv.streams, map[string]map[string]any{stack: outputs})
+			return printEnv(inv.streams, map[string]map[string]any{stack: outputs}, nil)
 		}
 		if !inv.json {
 			return inv.streams.OutputValue(v)
@@ -196,7 +231,7 @@ func printOutputs(inv *invocation, stack string, outputs map[string]any, names [
 		inv.streams.Notice("Stack %s has no outputs.", stack)
 	}
 	if printsEnvFile(inv.cmd) {
-		return printEnv(inv.streams, withoutGenerated(inv.streams, map[string]map[string]any{stack: outputs}))
+		return printEnv(inv.streams, withoutGenerated(inv.streams, map[string]map[string]any{stack: outputs}), nil)
 	}
 	inv.streams.Outputs(outputs, "")
 	return nil

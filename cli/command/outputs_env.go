@@ -15,8 +15,16 @@ import (
 
 // printEnv prints the outputs of stacks as a .env file. A key is the output's name. The stack comes first if several stacks have that name,
 // or if it begins with a digit, which a variable's name can't.
-func printEnv(streams *views.Streams, byStack map[string]map[string]any) error {
+// declared has more names for each stack, which count even if they are not deployed.
+func printEnv(streams *views.Streams, byStack map[string]map[string]any, declared map[string][]string) error {
 	stacksWith := map[string]int{}
+	for stack, names := range declared {
+		for _, name := range names {
+			if _, deployed := byStack[stack][name]; !deployed {
+				stacksWith[name]++
+			}
+		}
+	}
 	for _, outputs := range byStack {
 		for name := range outputs {
 			stacksWith[name]++

@@ -9,6 +9,7 @@ import (
 	"github.com/slipway-cdk/slipway/cli/internal/locate"
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/core/option"
+	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
@@ -58,7 +59,13 @@ func runRollback(ctx context.Context, inv *invocation, f *rollbackFlags, args []
 	if f.change.DryRun {
 		finder = readOnlyPlane{b.plane, inv.streams}
 	}
-	stacks, err := b.addresses.EachStack(ctx, finder, args, locate.Scope.Journaled)
+	places, err := b.addresses.Places(ctx, locate.Query{}, args...)
+	if err != nil {
+		return err
+	}
+	stacks, err := locate.EachStack(places, func(p locate.Place) ([]*assembly.Stack, error) {
+		return b.addresses.ScopeOf(p).Journaled(ctx, finder, []string{p.Stack.Name})
+	})
 	if len(args) == 0 {
 		stacks, err = b.selector.Scope.OnlyJournaled(ctx, finder, b.addresses.FilterOfApp(ctx), f.given.RevertFailed)
 	}

@@ -91,7 +91,7 @@ func byRunOrStack[T any](ctx context.Context, b *backend, word string, find func
 			return found, err
 		}
 	}
-	within, name, err := b.addresses.LookUpStack(ctx, word)
+	within, name, err := b.addresses.OnePlace(ctx, word)
 	if err != nil {
 		return found, err
 	}

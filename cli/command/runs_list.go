@@ -108,7 +108,7 @@ func selectRuns(ctx context.Context, b *backend, f *runsListFlags, args []string
 	}
 	// Don't filter by region, because the user may have passed --region only to say where the control plane is.
 	b.selector.Scope.Region = ""
-	within, name, err := b.addresses.LookUpStack(ctx, f.Stack)
+	within, name, err := b.addresses.OnePlace(ctx, f.Stack)
 	if err != nil {
 		return runlog.StackRef{}, err
 	}

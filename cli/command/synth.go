@@ -62,7 +62,6 @@ template. Other commands synthesize by themselves, so use synth to read a templa
 }
 
 func runSynth(ctx context.Context, inv *invocation, f *synthFlags, args []string) (err error) {
-	f.app.InPreview(f.app.Preview)
 	f.app.LeavesAssembly = true
 	b, err := inv.connectIfChosen(ctx)
 	if err != nil {

@@ -21,7 +21,7 @@ type Flags struct {
 	Validation, NoValidation bool
 	// FlagSet is the pflag.FlagSet that contains --validation and --no-validation. It is nil if the command does not have those flags.
 	FlagSet *pflag.FlagSet
-	// Preview is the value of --preview, for a command that only runs the app.
+	// Preview is the value of --preview, for a command that does not deploy the preview.
 	Preview stackgroup.Spec
 
 	// LeavesAssembly is true if a later command is meant to find the cloud assembly in its usual directory.

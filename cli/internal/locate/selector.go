@@ -3,7 +3,7 @@
 //   - A Scope is an account and a region. Its methods find deployed stacks and their runs.
 //   - A Selector chooses among the stacks of an app.
 //   - A Filter chooses among the deployed stacks, if the command line names none.
-//   - Addresses converts construct paths to the names of stacks and to logical IDs, and runs the app if it has to.
+//   - Addresses resolves the addresses of deployed stacks (Places) and of resources, and runs the app if it has to.
 package locate
 
 import (

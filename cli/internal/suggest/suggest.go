@@ -151,7 +151,7 @@ func (r Request) Complete(root *cobra.Command, message string) string {
 func (r Request) completeCommand(root *cobra.Command, line string) string {
 	target, rest, err := root.Find(strings.Fields(line)[1:])
 	// A saved plan already specifies its app.
-	if err != nil || !TakesApp(target) || hasFlag(rest, "help") || hasFlag(rest, "plan") {
+	if err != nil || (!TakesApp(target) && target.Flag("preview") == nil) || hasFlag(rest, "help") || hasFlag(rest, "plan") {
 		return line
 	}
 	words := append([]string{line}, r.stacksFor(commandPath(target), rest)...)

@@ -1,0 +1,121 @@
+package command
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"testing"
+)
+
+// inEachMode runs a test with direct access to the state, and as the caller of a control plane.
+func inEachMode(t *testing.T, k deployedProject, test func(deployedProject)) {
+	t.Run("with the state", func(t *testing.T) {
+		k.T = t
+		test(k)
+	})
+	t.Run("through a control plane", func(t *testing.T) {
+		k.T = t
+		k.open = func(ctx context.Context, g globalFlags) (Plane, error) {
+			p, err := openPlane(ctx, g)
+			return asControlPlane{p}, err
+		}
+		test(k)
+	})
+}
+
+// expectWithout runs a command that must succeed, say some texts and not say another.
+func (k deployedProject) expectWithout(command, unwanted string, says ...string) {
+	k.Helper()
+	if text := k.expectRun(command, exitDone, says...); strings.Contains(text, unwanted) {
+		k.Errorf("%s has printed %q:\n%s", command, unwanted, text)
+	}
+}
+
+// logGroupAsOutput returns a template with a log group that is named after its stack, and with that name as an output.
+func logGroupAsOutput(stack, output string) string {
+	return fmt.Sprintf(`{"Resources": {"Log": {"Type": "AWS::Logs::LogGroup", "Properties": {"LogGroupName": "of-%s"}}},
+		"Outputs": {%q: {"Value": {"Ref": "Log"}}}}`, stack, output)
+}
+
+func TestGlobsAndStagesSelectDeployedStacks(t *testing.T) {
+	k := deployedProject{newInProcess(t, `{}`)}
+	var artifacts []string
+	for path, output := range map[string]string{
+		"Tools": "Test", "Dev/Api": "ApiLog", "Dev/Web": "WebLog", "Prod/Api": "ProdLog", "Prod/Web": "ProdLog", "Test/Api": "TestLog",
+	} {
+		name := strings.ReplaceAll(path, "/", "-")
+		k.write(name+".json", logGroupAsOutput(name, output))
+		artifacts = append(artifacts, fmt.Sprintf(`%q: {"type": "aws:cloudformation:stack", "displayName": %q, "properties": {"templateFile": "%[1]s.json"}}`, name, path))
+	}
+	k.write("manifest.json", `{"version": "48.0.0", "artifacts": {`+strings.Join(artifacts, ",")+`}}`)
+	k.expectRun("deploy Tools Dev/* Prod/Api --yes --app @", exitDone)
+
+	inEachMode(t, k, func(k deployedProject) {
+		for _, dev := range []string{"Dev", "Dev/*", "Dev-*", "123456789012/Dev/*"} {
+			k.expectWithout("outputs --env --app @ "+dev, "Prod", "ApiLog=of-Dev-Api\nWebLog=of-Dev-Web\n")
+			k.expectWithout("logs --app @ "+dev, "Prod", "of-Dev-Api", "of-Dev-Web")
+			k.expectWithout("drift --app @ "+dev, "Prod", "Dev-Api (", "Dev-Web (")
+		}
+		for _, command := range []string{"outputs", "logs", "drift"} {
+			k.expectRun(command+" Prod --app @", exitDone, "Prod-Api", "not deployed: Prod-Web")
+			k.expectRun(command+" Test/* --app @", exitFailed, "none of the selected stacks is deployed")
+		}
+		if text := k.expectRun("drift Dev Dev-Api --app @", exitDone); strings.Count(text, "Dev-Api (") != 1 {
+			k.Errorf("a stack that is selected twice is not checked once:\n%s", text)
+		}
+		k.expectWithout("drift Prod --revert --yes --app @", "Dev-", "Prod-Api (", "can't be read: Prod-Web")
+		k.expectRun("drift Nowhere/* --app @", exitFailed, `no stack matches "Nowhere/*"`, "Dev/Api")
+		k.expectRun("outputs Dev/*", exitFailed, "there is no app")
+		k.expectRun("outputs Dev WebLog --app @", exitDone, "of-Dev-Web\n")
+		k.expectRun("outputs Dev ProdLog --app @", exitFailed, `no stack of Dev has an output "ProdLog"`)
+		k.expectRun("outputs Prod ProdLog --app @", exitFailed, "several stacks have an output")
+		k.expectRun("outputs Prod --env --app @", exitDone, "Prod_Api_ProdLog=of-Prod-Api")
+		k.expectRun("rollback Dev/* --app @", exitFailed, "matches several stacks")
+
+		// These selections mean what they meant in release 0.6.0.
+		k.expectRun("outputs --env --app @", exitDone, "\nProdLog=of-Prod-Api")
+		k.expectRun("outputs Test --app @", exitDone, "of-Tools\n")
+		k.expectWithout("logs * --app @", "Dev-", "of-Tools")
+	})
+}
+
+func TestAPreviewSelectsItsOwnStacks(t *testing.T) {
+	k := deployedProject{newInProcess(t, `{}`)}
+	for _, name := range []string{"Api", "Api-mine", "Data"} {
+		k.write(name+".json", logGroupAsOutput(name+".", strings.TrimSuffix(name, "-mine")+"Log"))
+	}
+	k.write("synth.sh", `case $CDK_CONTEXT_JSON in *mine*) name=Api-mine;; *) name=Api;; esac
+cp "$(dirname "$0")"/*.json "$CDK_OUTDIR"
+echo '{"version": "48.0.0", "artifacts": {"Data": {"type": "aws:cloudformation:stack", "properties": {"templateFile": "Data.json"}},
+  "Api": {"type": "aws:cloudformation:stack", "properties": {"templateFile": "'$name'.json", "stackName": "'$name'"}}}}' >"$CDK_OUTDIR/manifest.json"
+`)
+	t.Chdir(k.dir)
+	t.Setenv("SLIPWAY_APP", "sh cdk.out/synth.sh")
+	k.expectRun("deploy --all --yes -o out", exitDone)
+	k.expectRun("deploy Api --preview mine --yes -o out", exitDone)
+
+	k.expectWithout("drift --preview mine", "Data", "Api-mine (")
+	k.expectWithout("drift --all --preview mine --revert --yes", "Data")
+	k.expectRun("drift --preview yours", exitFailed, "preview yours has no stacks")
+	inEachMode(t, k, func(k deployedProject) {
+		k.expectRun("outputs --env --preview mine", exitDone, "ApiLog=of-Api-mine.\nDataLog=of-Data.\n")
+		k.expectWithout("logs --preview mine", "of-Api.", "of-Api-mine.")
+		// Api is both the name of the permanent stack and the path of the preview's stack.
+		k.expectRun("outputs Api", exitDone, "of-Api.")
+		k.expectRun("outputs Api --preview mine", exitDone, "of-Api-mine.")
+		k.expectRun("outputs ApiLog --preview mine", exitDone, "of-Api-mine.")
+		k.expectWithout("logs Api --preview mine", "of-Api.", "of-Api-mine.")
+		k.expectRun("drift Api --preview mine", exitDone, "Api-mine (")
+		k.expectRun("outputs Web --preview mine", exitFailed, `no stack matches "Web"`, "`slipway list --preview=mine")
+		k.expectRun("outputs --preview=", exitFailed)
+	})
+	k.expectRun("list --preview mine --long -o out", exitDone, "Api-mine")
+}
+
+func TestTheHelpShowsTheContextFlagWhereItFindsStacks(t *testing.T) {
+	for _, name := range []string{"outputs", "logs", "drift", "rollback", "diagnose"} {
+		if help := helpAt(commandAt(Tree(), name), 100); !strings.Contains(help, "-c, --context") {
+			t.Errorf("the help of %s lacks --context:\n%s", name, help)
+		}
+	}
+}
