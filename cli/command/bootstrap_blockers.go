@@ -15,6 +15,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/aws/awscall"
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/bootstrap"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -50,7 +51,9 @@ func removalBlockers(ctx context.Context, client *iam.Client, stacks []*state.Re
 	for _, rec := range stacks {
 		for _, r := range rec.Resources {
 			own[r.PhysicalID] = true
-			addStrings(declared, r.Properties)
+			for _, text := range jsonvalue.Texts(r.Properties) {
+				declared[text] = true
+			}
 		}
 	}
 	for _, rec := range stacks {
@@ -79,21 +82,6 @@ func removalBlockers(ctx context.Context, client *iam.Client, stacks []*state.Re
 		}
 	}
 	return blockers, failure
-}
-
-func addStrings(to map[string]bool, value any) {
-	switch v := value.(type) {
-	case string:
-		to[v] = true
-	case []any:
-		for _, item := range v {
-			addStrings(to, item)
-		}
-	case map[string]any:
-		for _, item := range v {
-			addStrings(to, item)
-		}
-	}
 }
 
 // usersOfPolicy returns the roles, users and groups that have a managed policy, also as their permissions boundary, except those in own.
