@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -17,6 +18,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
 	"github.com/slipway-cdk/slipway/internal/model/addrs"
+	"github.com/slipway-cdk/slipway/internal/model/moves"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -44,21 +46,21 @@ slipway.moves.json beside cdk.json, and the next deploy in each environment appl
 state now, of either all stacks or none. It changes nothing in AWS. Without a STACK it checks all stacks. To rename
 one logical ID without the app, use "slipway state mv".
 
-It pairs a removed resource with a new one if only these two have the same custom name or the same properties.
-Name other pairs with --move, or in a file: {"STACK.ID": "STACK.ID"}, or the override file of cdk refactor.
-Both also take construct paths. A nested stack is named PARENT~LOGICALID.
+It pairs removed resources with new ones by their custom names, by the ends of their construct paths, and then by
+their properties. Name other pairs with --move OLD=NEW. Each side is a construct path or a stack, which stands for
+everything below it, or STACK.ID. A nested stack is named PARENT~LOGICALID.
 
 It takes resources from a stack that is not in the app only if you name that stack, or if it is in the app's group.
 It ends with the stateful resources that a deploy would still drop or create.`,
 		Example: `  slipway refactor --write
   slipway refactor --dry-run --local
-  slipway refactor --move Web.TableCD117FA1=Data.Entries3E0F8A2B --yes
+  slipway refactor --write --move Shop/Cart=Shop/Basket
   slipway refactor --additional-stack-name OldName`,
 		RunE: func(cmd *cobra.Command, args []string) error { return runRefactor(cmd.Context(), inv, f, args) },
 	}
 	grouped(cmd.Flags(), groupSelection, func(fs *pflag.FlagSet) {
 		fs.BoolVar(&f.Write, "write", false, "add the moves to slipway.moves.json, and change no state")
-		fs.StringArrayVar(&f.Moves, "move", nil, "move a resource, as `STACK.ID=STACK.ID` or with construct paths; may be repeated")
+		fs.StringArrayVar(&f.Moves, "move", nil, "move a construct, a stack or a resource, as `OLD=NEW`; may be repeated")
 		fs.StringVar(&f.File, "override-file", "", "JSON `FILE` with resources to move")
 		fs.BoolVar(&f.OnlyMapped, "only-mapped", false, "move only the resources that you name")
 		fs.StringArrayVar(&f.Additional, "additional-stack-name", nil, "also take resources from the deployed `STACK`, which is not in the app; may be repeated")
@@ -85,7 +87,7 @@ func runRefactor(ctx context.Context, inv *invocation, f *refactorFlags, args []
 	if err != nil {
 		return err
 	}
-	departed, err := departedStacks(ctx, b, d, in)
+	departed, err := departedStacks(ctx, b, d, &in)
 	if err != nil {
 		return err
 	}
@@ -98,6 +100,9 @@ func runRefactor(ctx context.Context, inv *invocation, f *refactorFlags, args []
 	complete := b.streams.CompleteCommands
 	b.streams.CompleteCommands = func(message string) string {
 		const command = "`slipway refactor"
+		if f.Write {
+			message = strings.ReplaceAll(message, command+" --write", command)
+		}
 		return complete(strings.ReplaceAll(message, command, command+f.repeated(args, moved)))
 	}
 	w := b.streams.Out
@@ -191,28 +196,30 @@ func (f *refactorFlags) input(ctx context.Context) (in tasks.RefactorInput, err 
 
 func checkMove(pair string) error {
 	if _, err := mapping.Move(pair); err != nil {
-		return usage(err.Error(), "Give each side as STACK.ID, or as a construct path that `slipway diff` shows. FROM must be deployed, and TO must be in the app.")
+		return usage(err.Error(), "Give each side as a stack, as STACK.ID, or as a construct path that `slipway diff` shows. FROM must be deployed, and TO must be in the app.")
 	}
 	return nil
 }
 
-// resolveMoves rewrites the source and the target of each resource move in the form "Stack.LogicalID". It looks up the source among the
-// deployed resources, and the target in the CDK app.
-func resolveMoves(ctx context.Context, b *backend, d desired, moves []tasks.Move) error {
+// resolveMoves rewrites each move of one resource in the form "Stack.LogicalID". It looks up the source among the deployed resources, and the
+// target in the CDK app. The other moves become entries, which the refactor expands.
+func resolveMoves(ctx context.Context, b *backend, d desired, in *tasks.RefactorInput) error {
 	isPlain := func(address string) bool {
 		stack, _, ok := strings.Cut(address, ".")
 		return ok && slices.ContainsFunc(d.stacks, func(s *assembly.Stack) bool { return s.Name == state.OutermostStack(stack) })
 	}
 	var sources []string
-	for _, m := range moves {
+	for _, m := range in.Moves {
 		if !isPlain(m.From) {
 			sources = append(sources, m.From)
 		}
 	}
 	deployed := b.addresses.ReadResources(ctx, d.stacks, sources).List
 	declared := b.selector.DeclaredResources(d.asm, d.stacks)
-	for i := range moves {
-		m := &moves[i]
+	var resolved []tasks.Move
+	for _, m := range in.Moves {
+		entry := moves.Entry{From: m.From, To: m.To}
+		var paths []string
 		for _, side := range []struct {
 			address *string
 			list    []addrs.Resource
@@ -223,18 +230,28 @@ func resolveMoves(ctx context.Context, b *backend, d desired, moves []tasks.Move
 			// A resource can't move to another account or region, so look for the target only in the source's account and region.
 			here := locate.Scope{Account: m.Account, Region: m.Region}
 			r, ok, err := addrs.Find(slices.DeleteFunc(slices.Clone(side.list), func(r addrs.Resource) bool { return !here.Has(r.Stack) }), *side.address)
-			if err != nil {
+			if err != nil && entry.Check() != nil {
 				return err
 			}
 			if ok {
+				paths = append(paths, r.Path)
 				*side.address = r.Stack.Name + "." + r.LogicalID
 				m.Account = r.Stack.Account
 				m.Region = r.Stack.Region
 			}
 		}
-		if err := checkMove(m.From + "=" + m.To); err != nil {
-			return err
+		switch err := checkMove(m.From + "=" + m.To); {
+		case err == nil && !entry.HasWildcard():
+			resolved = append(resolved, m)
+			if len(paths) == 2 && !slices.Contains(paths, "") {
+				in.Below = append(in.Below, moves.Entry{From: paths[0], To: paths[1]})
+			}
+		case entry.Check() == nil:
+			in.Entries = append(in.Entries, entry)
+		default:
+			return cmp.Or(err, usage("--move "+entry.From+"="+entry.To+" is not valid: "+entry.Check().Error(), ""))
 		}
 	}
+	in.Moves = resolved
 	return nil
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
 	"github.com/slipway-cdk/slipway/internal/model/addrs"
+	"github.com/slipway-cdk/slipway/internal/model/moves"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -20,7 +21,7 @@ import (
 // the app's group. The refactor itself checks that the latter were deployed with the same context.
 //
 // It also resolves in.Moves, which may name such stacks.
-func departedStacks(ctx context.Context, b *backend, d desired, in tasks.RefactorInput) ([]*assembly.Stack, error) {
+func departedStacks(ctx context.Context, b *backend, d desired, in *tasks.RefactorInput) ([]*assembly.Stack, error) {
 	account, region, err := b.plane.Identity(ctx)
 	if err != nil {
 		return nil, err
@@ -64,8 +65,11 @@ func departedStacks(ctx context.Context, b *backend, d desired, in tasks.Refacto
 		return collections.Map(slices.Compact(refs), locate.StackAt)
 	}
 	d.stacks = slices.Concat(d.stacks, stacksAt(slices.Concat(found, possible)))
-	if err := resolveMoves(ctx, b, d, in.Moves); err != nil {
+	if err := resolveMoves(ctx, b, d, in); err != nil {
 		return nil, err
+	}
+	for _, entry := range in.Entries {
+		found = append(found, sourcesOf(entry, d, own)...)
 	}
 	// The beginning of a path may equal the name of an unrelated stack.
 	possible = slices.DeleteFunc(possible, func(ref runlog.StackRef) bool {
@@ -75,6 +79,15 @@ func departedStacks(ctx context.Context, b *backend, d desired, in tasks.Refacto
 		})
 	})
 	return stacksAt(slices.Concat(found, possible)), nil
+}
+
+// sourcesOf returns the stacks from which an entry takes resources. own has the place of each selected stack.
+func sourcesOf(entry moves.Entry, d desired, own []runlog.StackRef) []runlog.StackRef {
+	var app []moves.Stack
+	for i, ref := range own {
+		app = append(app, moves.Stack{StackRef: ref, Path: d.stacks[i].DisplayName, Stage: d.stacks[i].Stage()})
+	}
+	return collections.Map(moves.Resolve([]moves.Entry{entry}, app, nil).Uses(), func(u moves.Use) runlog.StackRef { return u.Stack })
 }
 
 // groupMembers returns the stacks of the app's group. That is the only group with stacks of the app or, if there is none, the group in

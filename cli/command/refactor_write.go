@@ -14,6 +14,8 @@ import (
 	"github.com/slipway-cdk/slipway/internal/core/appmoves"
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
 	"github.com/slipway-cdk/slipway/internal/model/moves"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
+	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/input"
 	"github.com/slipway-cdk/slipway/pkg/limits"
@@ -22,6 +24,7 @@ import (
 
 // writeMoves adds the moves of a refactor's dry run to the app's file of moves. It returns the report of that run.
 func writeMoves(ctx context.Context, b *backend, d desired, in tasks.RefactorInput, f taskFlags, w io.Writer) (tasks.EditReport, error) {
+	in.Write = true
 	call := taskCall{command: tasks.Refactor, input: in, dryRun: true}.on(d)
 	call.options.WaitForLock = int(f.given.LockTimeout.Seconds())
 	out, err := runTask[tasks.EditReport](ctx, b, call)
@@ -38,9 +41,12 @@ func writeMoves(ctx context.Context, b *backend, d desired, in tasks.RefactorInp
 	app := appmoves.Stacks(d.asm, d.asm.Stacks, func(s *assembly.Stack) runlog.StackRef {
 		return runlog.StackRef{Account: cmp.Or(s.Account, account), Region: cmp.Or(s.Region, region), Name: s.Name}
 	})
-	entries, err := entriesFor(ctx, b, d, app, pairsOf(*out.Report, in.Moves))
-	if err != nil {
-		return *out.Report, err
+	found := out.Report.Entries
+	entries := collections.Map(found, func(e tasks.NewEntry) moves.Entry { return moves.Entry{From: e.From, To: e.To} })
+	if found == nil { // An earlier control plane reports only the moves.
+		if entries, err = entriesFor(ctx, b, d, app, pairsOf(*out.Report, in.Moves)); err != nil {
+			return *out.Report, err
+		}
 	}
 	body, err := input.File(moves.FileName, limits.Settings)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -50,8 +56,24 @@ func writeMoves(ctx context.Context, b *backend, d desired, in tasks.RefactorInp
 	if err != nil {
 		return *out.Report, err
 	}
+	var served []string
 	for _, e := range added {
-		_, _ = fmt.Fprintln(w, views.Clean("move    "+e.String()))
+		// An entry that continues another has a new source, but keeps its target.
+		about := tasks.NewEntry{}
+		if i := slices.IndexFunc(found, func(one tasks.NewEntry) bool { return one.To == e.To }); i >= 0 {
+			about = found[i]
+		}
+		line := "move    " + e.String()
+		if about.Resources > 1 {
+			line += "  (" + texts.Plural(about.Resources, "resource") + ")"
+		}
+		_, _ = fmt.Fprintln(w, views.Clean(line))
+		served = append(served, describeServed(e, about.Stacks)...)
+		if about.Expanded {
+			if body, err = moves.WithVersion(body); err != nil {
+				return *out.Report, err
+			}
+		}
 	}
 	switch {
 	case len(added) == 0:
@@ -62,9 +84,20 @@ func writeMoves(ctx context.Context, b *backend, d desired, in tasks.RefactorInp
 		if err := os.WriteFile(moves.FileName, body, 0o666); err != nil {
 			return *out.Report, fmt.Errorf("writing the moves: %w", err)
 		}
-		b.streams.Notice("Commit %s. The next deploy in each environment applies these moves.", moves.FileName)
+		b.streams.Notice("Commit %s. The next deploy applies these moves in %s.", moves.FileName, cmp.Or(texts.FirstFew(collections.SortUnique(served), maxServed), "the stacks that they name"))
 	}
 	return *out.Report, out.end(b.streams, f.JSON)
+}
+
+// maxServed limits the stacks that a message names.
+const maxServed = 10
+
+// describeServed says which stacks an entry serves. stacks are those that the app has now.
+func describeServed(e moves.Entry, stacks []string) []string {
+	if e.HasWildcard() {
+		return []string{"every stack that has their targets"}
+	}
+	return collections.Map(stacks, func(name string) string { return "stack " + name })
 }
 
 // pairsOf returns the moves of a report, and those of the named ones that this environment has already made.

@@ -6,6 +6,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/core/approval"
 	"github.com/slipway-cdk/slipway/internal/core/plancheck"
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/run"
@@ -16,16 +17,13 @@ import (
 // admitMoves decides whether the caller may move the resources of each stack that the app's file of moves names. Only the plan shows which
 // moves are due, so the engine enforces the decisions. A preview needs none, because it moves resources only among its own stacks.
 func (a *uploadAdmission) admitMoves(req *run.Request) {
-	if len(req.Moves.Links) == 0 || req.Options.Group.Preview {
+	if !req.Moves.HasEntries() || req.Options.Group.Preview {
 		return
 	}
 	req.Moves.Rights = map[string]request.MoveRights{}
-	for _, l := range req.Moves.Links {
-		for _, stack := range []runlog.StackRef{l.Source(), l.Target()} {
-			if _, decided := req.Moves.Rights[stack.String()]; !decided {
-				req.Moves.Rights[stack.String()] = a.moveRights(*req, stack)
-			}
-		}
+	own := collections.Map(req.Stacks, func(s run.StackRequest) runlog.StackRef { return s.StackRef })
+	for stack := range req.Moves.Resolve().Connected(own) {
+		req.Moves.Rights[stack.String()] = a.moveRights(*req, stack)
 	}
 }
 

@@ -36,7 +36,7 @@ func (p *Plane) refuseDueMoves(ctx context.Context, asm *assembly.Assembly, stac
 		_, found = moves.NewIndex(deployed[stack], stackPath).Find(a)
 		return found, err
 	}
-	for _, l := range moves.Links(entries, appmoves.Stacks(asm, asm.Stacks, place)) {
+	for _, l := range moves.Resolve(entries, appmoves.Stacks(asm, asm.Stacks, place), nil).Links() {
 		selected := slices.ContainsFunc(stacks, func(s *assembly.Stack) bool { return place(s) == l.Source() || place(s) == l.Target() })
 		if !selected {
 			continue

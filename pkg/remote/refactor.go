@@ -3,14 +3,16 @@ package remote
 import (
 	"fmt"
 
+	"github.com/slipway-cdk/slipway/internal/aws/descriptor"
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
+	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
 )
 
-// olderRefactor returns the task of a refactor without the fields that release 0.5.0 and earlier refuse. Such a control plane needs
-// neither, because it looks only at the stacks of the request.
-func olderRefactor(task *request.Task) (*request.Task, error) {
+// olderRefactor returns the task of a refactor without the fields that an earlier control plane refuses. Release 0.5.0 needs no stacks to
+// be named or ignored, because it looks only at those of the request. Without Write, the caller derives the entries from the moves.
+func olderRefactor(task *request.Task, protocol int) (*request.Task, error) {
 	if task == nil || len(task.Input) == 0 {
 		return task, nil
 	}
@@ -18,8 +20,18 @@ func olderRefactor(task *request.Task) (*request.Task, error) {
 	if err := format.Unmarshal(task.Input, &in); err != nil {
 		return nil, fmt.Errorf("reading the input of the refactor: %w", err)
 	}
-	in.Named = nil
-	in.Ignored = nil
+	if len(in.Entries) > 0 {
+		return nil, diag.Diagnostics{{
+			Severity: diag.Error, Code: "control_plane_outdated", Summary: "this control plane can't move a whole construct or stack",
+			Next: "Upgrade it with `slipway bootstrap`, or name each resource with --move.",
+		}}
+	}
+	in.Below = nil
+	in.Write = false
+	if protocol < descriptor.NamedExecutions {
+		in.Named = nil
+		in.Ignored = nil
+	}
 	older := *task
 	var err error
 	older.Input, err = format.Marshal(in)

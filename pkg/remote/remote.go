@@ -186,9 +186,9 @@ func (p *Plane) draft(stacks []*assembly.Stack, sub run.Submission) (draft, erro
 			}}
 		}
 	}
-	if sub.Command == tasks.Refactor && p.Protocol < descriptor.NamedExecutions {
+	if sub.Command == tasks.Refactor && p.Protocol < descriptor.ConstructMoves {
 		var err error
-		if s.Options.Task, err = olderRefactor(s.Options.Task); err != nil {
+		if s.Options.Task, err = olderRefactor(s.Options.Task, p.Protocol); err != nil {
 			return draft{}, err
 		}
 	}

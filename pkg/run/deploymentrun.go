@@ -62,7 +62,7 @@ func (e deploymentRun) makePlan(ctx context.Context, h runlog.Header, req reques
 	showing := e.showOwnPlans(ctx, &planned.Request, planned.Plans, warnings)
 	held, capacity, err := e.passGate(ctx, &h, &planned.Request, planned.Plans, moved)
 	if held == nil && err == nil {
-		err = e.recordReuses(ctx, due.reuses)
+		err = e.recordEntries(ctx, due)
 	}
 	if held != nil || err != nil {
 		return *cmp.Or(held, &step.Step{}), errors.Join(err, showing())

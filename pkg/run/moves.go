@@ -3,10 +3,12 @@ package run
 import (
 	"cmp"
 	"context"
+	"maps"
 	"slices"
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/aws/awscall"
+	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
 	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/internal/model/layout"
@@ -53,10 +55,11 @@ type movesFile struct {
 type dueMoves struct {
 	movesFile
 	reuses []moves.Link
+	uses   []moves.Use
 }
 
 func mayMove(req request.Request) bool {
-	return req.Command == runlog.CommandDeploy && len(req.Moves.Links) > 0
+	return req.Command == runlog.CommandDeploy && req.Moves.HasEntries()
 }
 
 // refactorOf returns the request of a deployment's refactor.
@@ -77,7 +80,7 @@ func (e deploymentRun) draftMoves(ctx context.Context, h runlog.Header, req *req
 			req.Moves.Prepared = append(req.Moves.Prepared, m)
 		})
 	}
-	if len(req.Moves.Links)+len(req.Moves.Prepared) == 0 {
+	if !req.Moves.HasEntries() && len(req.Moves.Prepared) == 0 {
 		return dueMoves{}, nil
 	}
 	due, err := e.draft(planning.Reads.In(ctx), h, req, planning)
@@ -96,6 +99,7 @@ func (e deploymentRun) draft(ctx context.Context, h runlog.Header, req *request.
 		}
 	}
 	due.reuses = found.Reuses
+	due.uses = found.Uses
 	list := slices.Concat(req.Moves.Prepared, found.Moves)
 	if len(list) == 0 {
 		return due, nil
@@ -178,10 +182,25 @@ func demandApprovals(req *request.Request, made []planner.Move) {
 	}
 }
 
-// recordReuses stores the entries of which a deployment's app has both addresses.
-func (e deploymentRun) recordReuses(ctx context.Context, links []moves.Link) error {
-	for _, l := range links {
-		err := e.states().UpdateMoves(ctx, l.Source(), func(h *moves.History) { h.AddReuse(l.Reuse()) })
+// recordEntries stores what a deployment's app shows about the entries of its stacks, such as that it has both addresses of one.
+func (e deploymentRun) recordEntries(ctx context.Context, due dueMoves) error {
+	reuses := map[runlog.StackRef][]moves.Reuse{}
+	for _, l := range due.reuses {
+		reuses[l.Source()] = append(reuses[l.Source()], l.Reuse())
+	}
+	uses := map[runlog.StackRef][]moves.Use{}
+	for _, u := range due.uses {
+		uses[u.Stack] = append(uses[u.Stack], u)
+	}
+	stacks := slices.AppendSeq(slices.Collect(maps.Keys(reuses)), maps.Keys(uses))
+	slices.SortFunc(stacks, stackgroup.Compare)
+	for _, stack := range slices.Compact(stacks) {
+		err := e.states().UpdateMoves(ctx, stack, func(h *moves.History) {
+			for _, r := range reuses[stack] {
+				h.AddReuse(r)
+			}
+			h.Learn(uses[stack])
+		})
 		if awscall.Code(err) == "AccessDenied" {
 			e.logger().WarnContext(ctx, "a later deploy may be refused, because s3:PutObject is denied", "error", err)
 		} else if err != nil {

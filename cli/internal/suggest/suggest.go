@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
+	"github.com/slipway-cdk/slipway/internal/util/texts"
 )
 
 // modeFlag is a flag that selects where a command runs, such as --local. The text field is the flag as written on a command line, with a
@@ -190,15 +191,8 @@ func hasFlag(words []string, name string) bool {
 	return slices.ContainsFunc(words, func(word string) bool { return word == "--"+name || strings.HasPrefix(word, "--"+name+"=") })
 }
 
-var needsNoQuotes = regexp.MustCompile(`^[\w@%+=:,./-]+$`)
-
 // ForShell quotes text as one argument for a POSIX shell.
-func ForShell(text string) string {
-	if needsNoQuotes.MatchString(text) {
-		return text
-	}
-	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
-}
+func ForShell(text string) string { return texts.ForShell(text) }
 
 // FlagValues returns the values of a flag. To pass them on a command line, repeat the flag once for each value.
 func FlagValues(f *pflag.Flag) []string {

@@ -70,7 +70,11 @@ type Descriptor struct {
 
 // Protocol is the version of the format in which callers submit requests to a control plane. This release writes it to Descriptor.Protocol.
 // Version 1 added git commits, approvals and queries. The following constants describe the later versions.
-const Protocol = NamedExecutions
+const Protocol = ConstructMoves
+
+// ConstructMoves is the first protocol version in which an entry of the file of moves may name a construct or a stack, or have a *. A
+// refactor also takes such entries, and reports those that the file lacks.
+const ConstructMoves = 7
 
 // NamedExecutions is the first protocol version in which a caller may name an execution after one of the request's stacks. It also has
 // more options for the steps of a flow, which option.Table lists, and the named and ignored stacks of a refactor. Its deploys apply

@@ -1,4 +1,5 @@
-// Package appmoves reads the file of moves in a cloud assembly, and lists the resources that its entries may name.
+// Package appmoves reads the file of moves in a cloud assembly, lists the resources that its entries may name, and finds the moves that
+// an app has made without an entry.
 package appmoves
 
 import (

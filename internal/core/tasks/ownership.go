@@ -1,6 +1,7 @@
 package tasks
 
 import (
+	"github.com/slipway-cdk/slipway/internal/model/moves"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
@@ -65,6 +66,12 @@ type RefactorInput struct {
 	Named []string `json:"named,omitempty"`
 	// Ignored lists stacks outside the app in which the refactor does not look for resources.
 	Ignored []string `json:"ignored,omitempty"`
+	// Entries has the moves that the user has named in the form of the file of moves.
+	Entries []moves.Entry `json:"entries,omitempty"`
+	// Below has the construct paths of those Moves that the user has named by path. What is below them moves too.
+	Below []moves.Entry `json:"below,omitempty"`
+	// Write asks for the entries that the app's file of moves lacks. It needs a dry run.
+	Write bool `json:"write,omitempty"`
 }
 
 // Remaining is a stateful resource that a deploy would still drop or create after a refactor.

@@ -34,6 +34,20 @@ type EditReport struct {
 	// OtherStacks names the stacks with stateful resources that the app no longer has, and from which a refactor may not take any. It is set
 	// only if a deploy would create a stateful resource.
 	OtherStacks []string `json:"otherStacks,omitempty"`
+	// Entries has what a refactor with RefactorInput.Write adds to the app's file of moves. It is nil in any other report.
+	Entries []NewEntry `json:"entries,omitzero"`
+}
+
+// NewEntry is an entry for the file of moves.
+type NewEntry struct {
+	From string `json:"from"`
+	To   string `json:"to"`
+	// Resources counts the resources that it moves here.
+	Resources int `json:"resources"`
+	// Expanded is true if it names a construct or a stack, which release 0.6.0 would not expand.
+	Expanded bool `json:"expanded,omitempty"`
+	// Stacks are the app's stacks that it serves.
+	Stacks []string `json:"stacks"`
 }
 
 // Edit describes a change to a resource's entry in the state. If the logical ID is empty, the change applies to the state as a whole. An

@@ -1,9 +1,12 @@
 package moves
 
 import (
+	"iter"
+	"path"
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/model/uniqueid"
+	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
@@ -32,7 +35,7 @@ func (r Resource) Address() Address {
 	return Address{Stack: outermost, ID: r.String()[len(outermost):]}
 }
 
-// Address is a side of an entry, with the name of its outermost stack. It has either an ID or a Path.
+// Address is a side of an entry, with the name of its outermost stack. It has an ID or a Path, or neither if it names the whole stack.
 type Address struct {
 	Stack string `json:"stack"`
 	// ID is what follows the stack's name in STACK.ID or STACK~NESTED.ID.
@@ -46,6 +49,94 @@ func (a Address) String() string {
 		return a.Stack + "/" + a.Path
 	}
 	return a.Stack + a.ID
+}
+
+// covers reports whether another address is at or below this one, and returns the rest of its path.
+func (a Address) covers(other Address) (rest string, ok bool) {
+	switch {
+	case a.Stack != other.Stack:
+		return "", false
+	case a.isStack():
+		return other.Path, true
+	case a.ID != "" || a == other:
+		return "", a == other
+	}
+	return strings.CutPrefix(other.Path, a.Path+"/")
+}
+
+func (a Address) isStack() bool { return a.ID == "" && a.Path == "" }
+
+// below returns the address of a path below this one.
+func (a Address) below(rest string) Address {
+	a.Path = texts.JoinNonEmpty("/", a.Path, rest)
+	return a
+}
+
+// ancestors yields the address itself, and then those that cover it, up to its stack.
+func (a Address) ancestors(yield func(Address) bool) {
+	for yield(a) && !a.isStack() {
+		a.ID = ""
+		a.Path = a.Path[:max(strings.LastIndexByte(a.Path, '/'), 0)]
+	}
+}
+
+// Locator gives the resources of some stacks their addresses by construct path.
+type Locator struct {
+	// stackPaths has the construct path of each outermost stack, as far as its resources show it.
+	stackPaths map[string]string
+}
+
+// NewLocator returns the Locator for the resources of one account and region.
+func NewLocator(lists ...[]Resource) Locator {
+	l := Locator{stackPaths: map[string]string{}}
+	for _, list := range lists {
+		for _, r := range list {
+			if stack := state.OutermostStack(r.Stack); l.stackPaths[stack] == "" {
+				l.stackPaths[stack], _, _ = r.SplitPath()
+			}
+		}
+	}
+	return l
+}
+
+// StackPath returns the construct path of an outermost stack, or "" if it is not known.
+func (l Locator) StackPath(stack string) string { return l.stackPaths[stack] }
+
+// Address returns a resource's address by its construct path, or by its logical ID if it has no path.
+func (l Locator) Address(r Resource) Address {
+	a := r.Address()
+	if below, found := r.below(l.stackPaths[a.Stack]); found {
+		return Address{Stack: a.Stack, Path: below}
+	}
+	return a
+}
+
+// Widest returns the constructs whose move explains a pair of addresses, by removing the names with which both paths end.
+func Widest(from, to Address) (Address, Address) {
+	for from.Path != "" && to.Path != "" && path.Base(from.Path) == path.Base(to.Path) {
+		from.Path = from.Path[:max(strings.LastIndexByte(from.Path, '/'), 0)]
+		to.Path = to.Path[:max(strings.LastIndexByte(to.Path, '/'), 0)]
+	}
+	return from, to
+}
+
+// Ancestors yields an address, and then those of the constructs around it, up to its stack.
+func Ancestors(a Address) iter.Seq[Address] { return a.ancestors }
+
+// Translate returns where an address is after a construct or a stack has moved. ok is false if that move does not concern it.
+func Translate(a, from, to Address) (_ Address, ok bool) {
+	rest, ok := from.covers(a)
+	if _, wraps := from.covers(to); wraps { // The move into a new construct leaves alone what is already in it.
+		_, arrived := to.covers(a)
+		ok = ok && !arrived
+	}
+	switch {
+	case !ok || a == from:
+		return to, ok
+	case a.ID != "":
+		return Address{Stack: to.Stack, ID: a.ID}, to.isStack()
+	}
+	return to.below(rest), to.ID == ""
 }
 
 // short removes the names that the CDK gives to a construct's main resource from the end of a path.
@@ -98,7 +189,7 @@ func defaultName(stackPath string) string { return strings.ReplaceAll(stackPath,
 // Find returns the resource at an address. For a path, it prefers the logical ID that the CDK derives from it, because a state's paths
 // may be missing or out of date.
 func (x Index) Find(a Address) (Resource, bool) {
-	if a.Path == "" {
+	if a.Path == "" { // A whole stack is not a resource, and no ID is empty.
 		r, found := x.byID[a.ID]
 		return r, found
 	}

@@ -3,15 +3,19 @@
 //
 // # Terms
 //
-//   - An entry is a line of the file. It has an old and a new address, whose stacks are named relative to their Stage.
+//   - An entry is a line of the file. It has an old and a new address, whose stacks are named relative to their Stage. An address names
+//     a resource, a construct or a stack, and stands for everything at or below it.
+//   - A rule is an entry in one Stage, account and region, with the real names of its stacks.
 //   - A chain is a series of entries of which each starts where the one before it ends.
-//   - A link is an entry in one Stage, account and region, with its chain followed to the first address that the app has.
+//   - A link leads from an earlier address of one resource, along a chain, to the first address that the app has. It is expanded if an entry
+//     names only a construct or a stack around the resource.
 //   - A move is due if the state has a link's source, and the app has only its target. Package migrate decides that, and applies it.
 package moves
 
 import (
 	"bytes"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -27,7 +31,11 @@ import (
 // FileName is the name of the file, beside cdk.json and at the root of a cloud assembly.
 const FileName = "slipway.moves.json"
 
-// Entry says that a resource has a new address. An address is STACK/PATH with a construct path, or STACK.ID with a logical ID.
+// FileVersion is the version of a file with an entry for a construct or a stack, or with a *. Release 0.6.0 refuses any version field.
+const FileVersion = 2
+
+// Entry says that something has a new address. An address is STACK, STACK/PATH with a construct path, or STACK.ID with a logical ID. One *
+// in STACK stands for the same text on both sides.
 type Entry struct {
 	From string `json:"from"`
 	To   string `json:"to"`
@@ -35,12 +43,47 @@ type Entry struct {
 
 func (e Entry) String() string { return e.From + " to " + e.To }
 
-var addressForm = lazy.Regexp(`^[^./\s]+\.[A-Za-z0-9]+$|^[^/]+(/[^/]+)+$`)
+// Line returns the entry as the file has it.
+func (e Entry) Line() string {
+	quote := func(text string) []byte {
+		quoted, _ := json.Marshal(text) // A string can always be encoded.
+		return quoted
+	}
+	return fmt.Sprintf(`{ "from": %s, "to": %s }`, quote(e.From), quote(e.To))
+}
+
+// HasWildcard reports whether the entry's stacks have a *.
+func (e Entry) HasWildcard() bool {
+	stack, _ := cutStack(e.From)
+	return strings.Contains(stack, "*")
+}
+
+// ForStacks returns the entry with other names for its two stacks.
+func (e Entry) ForStacks(from, to string) Entry {
+	_, source := cutStack(e.From)
+	_, target := cutStack(e.To)
+	return Entry{From: from + source, To: to + target}
+}
+
+// cutStack divides an address after its first name. The rest begins with its separator.
+func cutStack(address string) (stack, rest string) {
+	i := strings.IndexByte(address, '/')
+	if i < 0 {
+		i = strings.IndexAny(address, "~.")
+	}
+	if i < 0 {
+		return address, ""
+	}
+	return address[:i], address[i:]
+}
+
+var addressForm = lazy.Regexp(`^[^./\s]+\.[A-Za-z0-9]+$|^[^/]+(/[^/]+)+$|^[A-Za-z*][\w*-]*$`)
 
 // Parse returns the entries of a file, which may have comments and trailing commas. The error is a diag.Diagnostics.
 func Parse(body []byte) ([]Entry, error) {
 	var file struct {
-		Moves []Entry `json:"moves"`
+		Version int     `json:"version"`
+		Moves   []Entry `json:"moves"`
 	}
 	text, err := input.JSON(body)
 	if err == nil {
@@ -49,8 +92,13 @@ func Parse(body []byte) ([]Entry, error) {
 	if err == nil {
 		err = input.DecodeKnown(text, &file)
 	}
-	if err == nil {
-		err = check(file.Moves)
+	if err == nil && (file.Version < 0 || file.Version > FileVersion) {
+		err = fmt.Errorf("it has version %d, and this release of Slipway reads up to version %d", file.Version, FileVersion)
+	}
+	for i, e := range file.Moves {
+		if problem := e.Check(); err == nil && problem != nil {
+			err = fmt.Errorf("move %d: %w", i+1, problem)
+		}
 	}
 	if err != nil {
 		return nil, Unreadable(err)
@@ -66,34 +114,73 @@ func Unreadable(why error) error {
 	}}
 }
 
-func check(entries []Entry) error {
-	onward := map[string][]string{}
-	for i, e := range entries {
-		for _, side := range [][2]string{{"from", e.From}, {"to", e.To}} {
-			if !addressForm().MatchString(side[1]) {
-				return fmt.Errorf("move %d: %q must be a construct path such as Data/Orders, or STACK.LOGICALID", i+1, side[0])
-			}
+// Check returns an error if a side of the entry is not an address.
+func (e Entry) Check() error {
+	var wildcards []int
+	for _, side := range [][2]string{{"from", e.From}, {"to", e.To}} {
+		if !addressForm().MatchString(side[1]) {
+			return fmt.Errorf("%q must be a stack, a construct path such as Data/Orders, or STACK.LOGICALID", side[0])
 		}
-		onward[short(e.From)] = append(onward[short(e.From)], short(e.To))
+		stack, _ := cutStack(side[1])
+		wildcards = append(wildcards, strings.Count(stack, "*"))
 	}
-	const open, done = 1, 2
-	visited := map[string]int{}
-	var circles func(address string) bool
-	circles = func(address string) bool {
-		if visited[address] == 0 {
-			visited[address] = open
-			if !slices.ContainsFunc(onward[address], circles) {
-				visited[address] = done
-			}
-		}
-		return visited[address] == open
-	}
-	for _, e := range entries {
-		if circles(short(e.From)) {
-			return fmt.Errorf("the moves from %s lead in a circle: resources can't swap addresses, and a reverted move needs only its reverse entry", e.From)
-		}
+	if wildcards[0] != wildcards[1] || wildcards[0] > 1 {
+		return errors.New("both stacks must have one *, or neither, because it stands for the same text on both sides")
 	}
 	return nil
+}
+
+// Reverses reports whether a file's entries lead from an entry's target to its source, or from a construct around the target.
+func Reverses(entries []Entry, e Entry) bool {
+	return slices.ContainsFunc(entries, func(was Entry) bool {
+		rest, below := strings.CutPrefix(short(e.To)+"/", was.forStackOf(e.To, short(was.From))+"/")
+		return below && slices.ContainsFunc(chainFrom(entries, was.From), func(i int) bool {
+			return was.forStackOf(e.To, short(entries[i].To))+"/"+rest == short(e.From)+"/"
+		})
+	})
+}
+
+// forStackOf replaces the * of a text with what the entry's source matches in an address.
+func (e Entry) forStackOf(address, text string) string {
+	pattern, _ := cutStack(e.From)
+	stack, _ := cutStack(address)
+	if matched, ok := matchWildcard(pattern, stack); ok {
+		return strings.Replace(text, "*", matched, 1)
+	}
+	return text
+}
+
+// WithVersion returns a valid file with FileVersion, so that release 0.6.0 refuses it and does not ignore the entries that it can't expand.
+func WithVersion(body []byte) ([]byte, error) {
+	root, err := input.Parse(body)
+	if err != nil {
+		return nil, Unreadable(err)
+	}
+	listIn(&root)
+	object, _ := root.Value.(*hujson.Object) // listIn has seen to that.
+	version := hujson.Int(FileVersion)
+	if i := memberIndex(object, "version"); i >= 0 {
+		object.Members[i].Value.Value = version
+		return root.Pack(), nil
+	}
+	first := hujson.ObjectMember{Name: hujson.Value{Value: hujson.String("version")}, Value: hujson.Value{BeforeExtra: hujson.Extra(" "), Value: version}}
+	first.Name.BeforeExtra = hujson.Extra(newlineOf(body) + "  ")
+	object.Members = slices.Insert(object.Members, 0, first)
+	return root.Pack(), nil
+}
+
+func memberIndex(object *hujson.Object, name string) int {
+	return slices.IndexFunc(object.Members, func(m hujson.ObjectMember) bool {
+		literal, _ := m.Name.Value.(hujson.Literal)
+		return strings.EqualFold(literal.String(), name)
+	})
+}
+
+func newlineOf(body []byte) string {
+	if bytes.Contains(body, []byte("\r\n")) {
+		return "\r\n"
+	}
+	return "\n"
 }
 
 // Add returns a file with further entries, and keeps its comments. body is nil if there is no file yet. inApp reports whether the app has
@@ -129,7 +216,7 @@ func Add(body []byte, more []Entry, inApp func(address string) bool) (_ []byte, 
 		}
 		entries = append(entries, e)
 		added = append(added, e)
-		appendEntry(list, e, bytes.Contains(body, []byte("\r\n")))
+		appendEntry(list, e, newlineOf(body))
 	}
 	body = root.Pack()
 	_, err = Parse(body)
@@ -138,16 +225,16 @@ func Add(body []byte, more []Entry, inApp func(address string) bool) (_ []byte, 
 
 // chainFrom returns the indexes of the entries that lead on from an address, beginning with its latest entry.
 func chainFrom(entries []Entry, address string) (chain []int) {
+	latest := make(map[string]int, len(entries))
+	for i, e := range entries {
+		latest[short(e.From)] = i
+	}
 	for {
-		next := -1
-		for i, e := range entries {
-			if short(e.From) == short(address) {
-				next = i
-			}
-		}
-		if next < 0 || slices.Contains(chain, next) {
+		next, found := latest[short(address)]
+		if !found {
 			return chain
 		}
+		delete(latest, short(address)) // A circle ends here.
 		chain = append(chain, next)
 		address = entries[next].To
 	}
@@ -160,10 +247,10 @@ func listIn(root *hujson.Value) *hujson.Array {
 		object = &hujson.Object{}
 		root.Value = object
 	}
-	if len(object.Members) == 0 {
-		object.Members = []hujson.ObjectMember{{Name: hujson.Value{Value: hujson.String("moves")}}}
+	if memberIndex(object, "moves") < 0 {
+		object.Members = append(object.Members, hujson.ObjectMember{Name: hujson.Value{Value: hujson.String("moves")}})
 	}
-	value := &object.Members[0].Value
+	value := &object.Members[memberIndex(object, "moves")].Value
 	list, ok := value.Value.(*hujson.Array)
 	if !ok {
 		list = &hujson.Array{}
@@ -173,17 +260,8 @@ func listIn(root *hujson.Value) *hujson.Array {
 }
 
 // appendEntry adds an entry on a line of its own. A comment at the end of the list stays in front of it.
-func appendEntry(list *hujson.Array, e Entry, crlf bool) {
-	newline := "\n"
-	if crlf {
-		newline = "\r\n"
-	}
-	quote := func(text string) []byte {
-		quoted, _ := json.Marshal(text) // A string can always be encoded.
-		return quoted
-	}
-	line := fmt.Appendf(nil, `{ "from": %s, "to": %s }`, quote(e.From), quote(e.To))
+func appendEntry(list *hujson.Array, e Entry, newline string) {
 	comment := strings.TrimRight(string(list.AfterExtra), " \t\r\n")
-	list.Elements = append(list.Elements, hujson.Value{BeforeExtra: hujson.Extra(comment + newline + "    "), Value: hujson.Literal(line)})
+	list.Elements = append(list.Elements, hujson.Value{BeforeExtra: hujson.Extra(comment + newline + "    "), Value: hujson.Literal(e.Line())})
 	list.AfterExtra = hujson.Extra(newline + "  ")
 }

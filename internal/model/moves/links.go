@@ -1,12 +1,10 @@
 package moves
 
 import (
-	"cmp"
+	"iter"
 	"slices"
 	"strings"
 
-	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
-	"github.com/slipway-cdk/slipway/internal/util/lazy"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
@@ -15,15 +13,16 @@ import (
 type Stack struct {
 	runlog.StackRef
 	// Path is the stack's construct path, and Stage is that of the innermost Stage around it.
-	Path, Stage string
+	Path  string `json:"path,omitempty"`
+	Stage string `json:"stage,omitempty"`
 	// Resources includes those of its nested stacks.
-	Resources []Resource
+	Resources []Resource `json:"resources,omitempty"`
 }
 
 // Relative returns the stack's name in an entry.
 func (s Stack) Relative() string { return strings.TrimPrefix(s.Path, s.Stage+"/") }
 
-// Link is an entry in one Stage, account and region of an app.
+// Link leads from an earlier address to a resource of the app, in one Stage, account and region.
 type Link struct {
 	Account string  `json:"account"`
 	Region  string  `json:"region"`
@@ -38,6 +37,13 @@ type Link struct {
 	Reused string `json:"reused,omitempty"`
 	// Left is set if the source's stack is not in the app.
 	Left Naming `json:"left,omitempty"`
+	// Entry is the first entry of the chain, and Position its index in the file.
+	Entry    Entry `json:"-"`
+	Position int   `json:"-"`
+	// Expanded is true if an entry of the chain names only a construct or a stack around the resource.
+	Expanded bool `json:"-"`
+	// Circular is true if an entry of the chain is part of a circle.
+	Circular bool `json:"-"`
 }
 
 // Naming says how an entry names a source stack that has left the app. Such a stack may also belong to another variant of the app.
@@ -62,182 +68,153 @@ func (l Link) Target() runlog.StackRef {
 	return runlog.StackRef{Account: l.Account, Region: l.Region, Name: state.OutermostStack(l.To.Stack)}
 }
 
-// Links resolves entries in each Stage, account and region of an app. It leaves out an entry whose chain has no address of the app, or
-// crosses one of those boundaries.
-func Links(entries []Entry, app []Stack) (links []Link) {
-	for _, sc := range scopesOf(app) {
-		links = append(links, sc.links(entries)...)
+// IsConfirmedBy reports whether a resource that a state has at the link's source is in the right stack. Unless the entry determines the name
+// of a stack that has left the app, the resource's path must show that.
+func (l Link) IsConfirmedBy(source Resource) bool {
+	return l.Left != ByPath || strings.HasPrefix(source.Path, l.StackPath+"/")
+}
+
+// Resolution has the rules of a file in each Stage, account and region of an app. It leaves out an entry that crosses one of those boundaries.
+type Resolution struct {
+	scopes  []*scope
+	byStack map[runlog.StackRef]*scope
+}
+
+// Resolve applies entries to an app. departed has the stacks that have left the app's group. A source stack whose name the entry does not
+// determine may be any of them.
+func Resolve(entries []Entry, app []Stack, departed []runlog.StackRef) *Resolution {
+	r := &Resolution{scopes: scopesOf(app), byStack: map[runlog.StackRef]*scope{}}
+	for _, sc := range r.scopes {
+		sc.addRules(entries)
+		for _, s := range sc.stacks {
+			r.byStack[s.StackRef] = sc
+		}
+		for _, ref := range departed {
+			if ref.Account == sc.account && ref.Region == sc.region {
+				sc.departed = append(sc.departed, ref.Name)
+			}
+		}
 	}
+	return r
+}
+
+// Targets yields the resources of the stacks that a rule leads to, each with its outermost stack.
+func (r *Resolution) Targets() iter.Seq2[runlog.StackRef, Resource] {
+	return func(yield func(runlog.StackRef, Resource) bool) {
+		for _, sc := range r.scopes {
+			for _, s := range sc.stacks {
+				for _, resource := range s.Resources {
+					if sc.targets[s.Name] && !yield(s.StackRef, resource) {
+						return
+					}
+				}
+			}
+		}
+	}
+}
+
+// LinksTo returns the links that lead to a resource of the app. Without expand, it follows only the entries that name the resource itself.
+func (r *Resolution) LinksTo(stack runlog.StackRef, to Resource, expand bool) []Link {
+	if sc := r.byStack[stack]; sc != nil && sc.targets[stack.Name] {
+		if declared, found := sc.indexes[stack.Name].Find(to.Address()); found {
+			return sc.linksTo(declared, expand)
+		}
+	}
+	return nil
+}
+
+// Links returns all links, in the order in which they compete for a resource.
+func (r *Resolution) Links() (links []Link) {
+	for stack, resource := range r.Targets() {
+		links = append(links, r.LinksTo(stack, resource, true)...)
+	}
+	Sort(links)
 	return links
 }
 
-// InApp returns a function that reports whether any Stage of an app has an address.
+// Sort puts the links that name their resource first, and otherwise keeps the order of the file.
+func Sort(links []Link) {
+	slices.SortStableFunc(links, func(a, b Link) int {
+		switch {
+		case a.Expanded == b.Expanded:
+			return a.Position - b.Position
+		case a.Expanded:
+			return 1
+		}
+		return -1
+	})
+}
+
+// Connected returns the stacks between which and one of the given stacks a resource could move, including those that have left the app.
+func (r *Resolution) Connected(stacks []runlog.StackRef) map[runlog.StackRef]bool {
+	neighbours := map[runlog.StackRef][]runlog.StackRef{}
+	for _, sc := range r.scopes {
+		for _, one := range sc.rules {
+			sources := []string{one.from.Stack}
+			if !one.from.inApp && !one.from.exact {
+				sources = append(sources, sc.departed...)
+			}
+			for _, name := range sources {
+				from, to := sc.ref(name), sc.ref(one.to.Stack)
+				neighbours[from] = append(neighbours[from], to)
+				neighbours[to] = append(neighbours[to], from)
+			}
+		}
+	}
+	connected := map[runlog.StackRef]bool{}
+	for queue := slices.Clone(stacks); len(queue) > 0; queue = queue[1:] {
+		if next := queue[0]; !connected[next] && neighbours[next] != nil {
+			connected[next] = true
+			queue = append(queue, neighbours[next]...)
+		}
+	}
+	return connected
+}
+
+// NeedsGroup reports whether a source stack has left the app, and only the app's group can tell whether it belongs to this app.
+func (r *Resolution) NeedsGroup() bool {
+	return slices.ContainsFunc(r.scopes, func(sc *scope) bool {
+		return slices.ContainsFunc(sc.rules, func(one rule) bool {
+			return !one.from.inApp && (!one.to.inApp || sc.naming(one.from, one.to) != Exactly)
+		})
+	})
+}
+
+// Use says what an app has of an entry in the entry's source stack.
+type Use struct {
+	Stack runlog.StackRef
+	Entry Entry
+	Span  Span
+	// StackPath is the construct path of the source stack, if the entry or the app shows it.
+	StackPath string
+	// HasTarget is true if the app has something at the entry's target, or at the end of a chain from there. HasSource is true if the app
+	// still has something that the entry would move.
+	HasSource, HasTarget bool
+	// NamesResource is true if the app has a resource at exactly the target.
+	NamesResource bool
+}
+
+// Uses returns a Use for each rule.
+func (r *Resolution) Uses() (uses []Use) {
+	for _, sc := range r.scopes {
+		hasTarget := sc.reached()
+		for i, one := range sc.rules {
+			_, namesResource := sc.find(one.to)
+			uses = append(uses, Use{
+				Stack: sc.ref(one.from.Stack), Entry: one.entry, Span: Span{one.from.Address, one.to.Address}, StackPath: one.from.stackPath,
+				HasSource: sc.hasSource(one), HasTarget: hasTarget[i], NamesResource: namesResource,
+			})
+		}
+	}
+	return uses
+}
+
+// InApp returns a function that reports whether any Stage of an app has something at or below an address.
 func InApp(app []Stack) func(address string) bool {
 	scopes := scopesOf(app)
 	return func(address string) bool {
 		return slices.ContainsFunc(scopes, func(sc *scope) bool {
-			_, found := sc.find(sc.resolve(address, false))
-			return found
+			return slices.ContainsFunc(sc.instances(Entry{From: address, To: address}, nil), func(e Entry) bool { return sc.has(sc.resolve(e.To, false)) })
 		})
 	}
-}
-
-// scope has the stacks between which a resource can move.
-type scope struct {
-	stage, account, region string
-	// named has the app's stacks by each name that an entry may give them here. A stack of another scope is nil.
-	named   map[string]*Stack
-	indexes map[string]Index
-}
-
-func scopesOf(app []Stack) (scopes []*scope) {
-	byKey := map[[3]string]*scope{}
-	byStage := map[string][]*Stack{}
-	for i, s := range app {
-		byStage[s.Stage] = append(byStage[s.Stage], &app[i])
-		if key := [3]string{s.Stage, s.Account, s.Region}; byKey[key] == nil {
-			byKey[key] = &scope{stage: s.Stage, account: s.Account, region: s.Region, named: map[string]*Stack{}, indexes: map[string]Index{}}
-			scopes = append(scopes, byKey[key])
-		}
-	}
-	for _, sc := range scopes {
-		var own []*Stack
-		for _, s := range byStage[sc.stage] {
-			sc.named[s.Relative()] = nil
-			if s.Account == sc.account && s.Region == sc.region {
-				own = append(own, s)
-			}
-		}
-		for _, s := range app {
-			sc.named[s.Path] = nil
-			if s.Account == sc.account && s.Region == sc.region {
-				sc.named[s.Name] = nil
-			}
-		}
-		for _, s := range own {
-			sc.named[s.Name] = s
-			sc.indexes[s.Name] = NewIndex(s.Resources, s.Path)
-		}
-		for _, s := range own {
-			sc.named[s.Path] = s
-			sc.named[s.Relative()] = s
-		}
-	}
-	return scopes
-}
-
-// side is an address of an entry in a scope.
-type side struct {
-	Address
-	stackPath string
-	// inApp is true if the app has the stack. foreign is true if that is in another scope.
-	inApp, foreign bool
-	// exact is true if the entry determines the stack's name without the Stage.
-	exact bool
-}
-
-var (
-	idForm    = lazy.Regexp(`^(~[A-Za-z0-9]+)*\.[A-Za-z0-9]+$`)
-	stackName = lazy.Regexp(`^[A-Za-z][A-Za-z0-9-]{0,127}$`)
-)
-
-// resolve divides an address into its stack and the rest. If exact is true, an unknown stack has the name that the address begins with.
-func (sc *scope) resolve(text string, exact bool) side {
-	at := func(stack, rest string) Address {
-		if rest[0] == '/' {
-			return Address{Stack: stack, Path: short("S" + rest)[2:]}
-		}
-		return Address{Stack: stack, ID: rest}
-	}
-	for i := len(text) - 2; i > 0; i-- {
-		s, known := sc.named[text[:i]]
-		switch {
-		case !known || (text[i] != '/' && !idForm().MatchString(text[i:])):
-		case s == nil:
-			return side{foreign: true}
-		default:
-			return side{Address: at(s.Name, text[i:]), stackPath: s.Path, inApp: true, exact: defaultName(text[:i]) == s.Name}
-		}
-	}
-	prefix := ""
-	if sc.stage != "" {
-		prefix = sc.stage + "/"
-	}
-	rest, hasStage := strings.CutPrefix(text, prefix)
-	i := strings.IndexByte(rest, '/')
-	if i < 0 {
-		i = strings.IndexAny(rest, "~.")
-	}
-	if i <= 0 {
-		return side{foreign: true}
-	}
-	left := side{Address: at(defaultName(prefix+rest[:i]), rest[i:]), stackPath: prefix + rest[:i], exact: hasStage}
-	if !hasStage && (exact || strings.HasPrefix(rest, defaultName(prefix))) {
-		left = side{Address: at(rest[:i], rest[i:]), exact: true}
-	}
-	_, taken := sc.named[left.Stack]
-	left.foreign = taken || !stackName().MatchString(left.Stack)
-	return left
-}
-
-func (sc *scope) find(s side) (Resource, bool) {
-	if !s.inApp {
-		return Resource{}, false
-	}
-	return sc.indexes[s.Stack].Find(s.Address)
-}
-
-func (sc *scope) links(entries []Entry) (links []Link) {
-	from := make([]side, len(entries))
-	to := make([]side, len(entries))
-	startsAt := map[Address][]int{}
-	for i, e := range entries {
-		to[i] = sc.resolve(e.To, false)
-		from[i] = sc.resolve(e.From, to[i].exact)
-		if !from[i].foreign && !to[i].foreign {
-			startsAt[from[i].Address] = append(startsAt[from[i].Address], i)
-		}
-	}
-	// next returns the entry that continues another. An address can be used several times, so that is the nearest later one, if any.
-	next := func(i int) (int, bool) {
-		candidates := startsAt[to[i].Address]
-		if len(candidates) == 0 {
-			return 0, false
-		}
-		later, _ := slices.BinarySearch(candidates, i)
-		return candidates[min(later, len(candidates)-1)], true
-	}
-	for first, source := range from {
-		if source.foreign || to[first].foreign {
-			continue
-		}
-		l := Link{Account: sc.account, Region: sc.region, From: source.Address, StackPath: source.stackPath, Next: to[first].Address}
-		found := false
-		for i, goesOn := first, true; goesOn && !found && l.Steps < len(entries); i, goesOn = next(i) {
-			l.Steps++
-			l.To, found = sc.find(to[i])
-			if !source.inApp && to[i].inApp {
-				l.Left = cmp.Or(l.Left, sc.naming(source, to[i]))
-			}
-		}
-		kept, reused := sc.find(source)
-		if reused {
-			l.Reused = kept.String()
-		}
-		// A new version or deployment has the path of the one before it. It follows its function or API if that is unchanged.
-		if found && kept != l.To && !resourcetype.Of(l.To.Type).HashedLogicalID {
-			links = append(links, l)
-		}
-	}
-	return links
-}
-
-func (sc *scope) naming(source, target side) Naming {
-	switch {
-	case source.exact && target.exact:
-		return Exactly
-	case defaultName(target.stackPath) == target.Stack:
-		return ByStage
-	}
-	return ByPath
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/slipway-cdk/slipway/internal/model/uniqueid"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
@@ -16,9 +17,11 @@ func TestAFileIsReadAsPeopleSaveIt(t *testing.T) {
 		"an unknown key":      {`{"moves": [{"from": "A/B", "to": "A/C", "why": ""}]}`, "why"},
 		"a duplicate key":     {`{"moves": [], "Moves": []}`, "oves"},
 		"a missing side":      {`{"moves": [{"from": "A/B"}]}`, `"to" must be`},
-		"only a stack":        {`{"moves": [{"from": "A", "to": "B"}]}`, `"from" must be`},
-		"a swap":              {`{"moves": [{"from": "A/B", "to": "A/C"}, {"from": "A/C/Resource", "to": "A/B"}]}`, "circle"},
-		"no move":             {`{"moves": [{"from": "A.B", "to": "A.B"}]}`, "circle"},
+		"whole stacks":        {text: `{"version": 2, "moves": [{"from": "A", "to": "B"}, {"from": "*-A", "to": "*-A/Backend"}]}`},
+		"a circle":            {text: `{"moves": [{"from": "A/B", "to": "A/C"}, {"from": "A/C/Resource", "to": "A/B"}]}`},
+		"one *":               {`{"moves": [{"from": "*/B", "to": "A/C"}]}`, "both stacks"},
+		"two * in a name":     {`{"moves": [{"from": "*-*/B", "to": "*-*/C"}]}`, "both stacks"},
+		"a later version":     {`{"version": 3, "moves": []}`, "version 3"},
 	} {
 		if _, err := Parse([]byte(c.text)); (err == nil) != (c.problem == "") || !strings.Contains(fmt.Sprint(err), c.problem) {
 			t.Errorf("%s: got %v, want the problem %q", name, err, c.problem)
@@ -35,7 +38,7 @@ func FuzzAnAddedEntryIsRead(f *testing.F) {
 		if err != nil || strings.Contains(fmt.Sprint(entries), "X/") {
 			return
 		}
-		Links(entries, []Stack{stack("Prod", "A", "C")})
+		Resolve(entries, []Stack{stack("Prod", "A", "C")}, nil).Links()
 		more := Entry{"X/Old", "X/New"}
 		body, _, err = Add(body, []Entry{more}, func(string) bool { return true })
 		if now, _ := Parse(body); err != nil || !slices.Equal(now, append(entries, more)) {
@@ -85,12 +88,12 @@ func TestAPathFindsItsLogicalIDWithoutMetadata(t *testing.T) {
 	}
 }
 
-// stack returns a stack with the default name, whose resources have their names as logical IDs.
+// stack returns a stack with the default name, and with resources at some paths.
 func stack(stage, name string, resources ...string) Stack {
 	s := Stack{Path: strings.TrimPrefix(stage+"/"+name, "/"), Stage: stage}
 	s.StackRef = runlog.StackRef{Account: "1", Region: "r", Name: defaultName(s.Path)}
 	for _, id := range resources {
-		s.Resources = append(s.Resources, Resource{Stack: s.Name, LogicalID: id, Path: s.Path + "/" + id})
+		s.Resources = append(s.Resources, Resource{Stack: s.Name, LogicalID: uniqueid.Of(strings.Split(id, "/")), Path: s.Path + "/" + id})
 	}
 	return s
 }
@@ -117,7 +120,7 @@ func TestLinksStayWithinTheirStageAccountAndRegion(t *testing.T) {
 		"in another variant": {[]Stack{variant}, []Entry{{"Old/A", "New/B"}}, "Old/A>New-dev.B(path)"},
 	} {
 		var got []string
-		for _, l := range Links(c.entries, c.app) {
+		for _, l := range Resolve(c.entries, c.app, []runlog.StackRef{{Account: "1", Region: "r", Name: "Old"}}).Links() {
 			got = append(got, strings.TrimSuffix(fmt.Sprintf("%s>%s(%s)", l.From, l.To, l.Left), "()"))
 		}
 		if strings.Join(got, " ") != c.want {

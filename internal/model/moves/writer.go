@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
+	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
@@ -32,46 +32,64 @@ func NewWriter(app []Stack, group []runlog.StackRef) Writer {
 	return w
 }
 
-// Entries returns the entries for the move of a deployed resource to one of the app. It returns none for a resource that the CDK renews
-// or shares by itself. The error is a diag.Diagnostics.
+// Entries returns the entries for the move of one deployed resource to one of the app, in the kind that release 0.6.0 reads. It returns
+// none unless MovesByEntry holds. The error is a diag.Diagnostics.
 func (w Writer) Entries(from, to Resource) ([]Entry, error) {
 	to, declared := w.resources[to.String()]
-	if !declared || resourcetype.Of(to.Type).HashedLogicalID || resourcetype.IsMetadata(to.Type) || isSharedProvider(to) {
+	if !declared || !MovesByEntry(to) {
 		return nil, nil
 	}
-	old, now := relativeAddresses(from, to)
-	for _, target := range w.stacks[now.Stack] {
-		sources := w.stacks[old.Stack]
-		if len(sources) == 0 {
-			return w.fromOutside(from, to, target)
-		}
-		if i := slices.IndexFunc(sources, func(s Stack) bool { return s.Stage == target.Stage }); i >= 0 {
-			return []Entry{{From: old.in(sources[i].Relative()), To: now.in(target.Relative())}}, nil
-		}
-	}
-	return nil, crossesStage(from, to)
+	stackPath, _, _ := from.SplitPath()
+	return w.Spell(Pair{from, to}.Closest(), stackPath)
 }
 
-// fromOutside is Entries for a source stack that has left the app. Outside a group, it needs an entry with the names of both stacks. The
+// Spell returns the entries for a span. stackPath is the construct path of its source stack, or "" if that is not known. The error is a
+// diag.Diagnostics.
+func (w Writer) Spell(s Span, stackPath string) ([]Entry, error) {
+	for _, target := range w.stacks[s.To.Stack] {
+		sources := w.stacks[s.From.Stack]
+		if len(sources) == 0 {
+			return w.fromOutside(s, stackPath, target)
+		}
+		if i := slices.IndexFunc(sources, func(s Stack) bool { return s.Stage == target.Stage }); i >= 0 {
+			return []Entry{{From: s.From.in(sources[i].Relative()), To: s.To.in(target.Relative())}}, nil
+		}
+	}
+	return nil, crossesStage(s)
+}
+
+// ForEveryStack returns the entry that makes the move of a span in a stack of any name. ok is false unless the span stays within one stack
+// outside a Stage.
+func (w Writer) ForEveryStack(s Span) (_ Entry, ok bool) {
+	outsideStage := slices.ContainsFunc(w.stacks[s.To.Stack], func(own Stack) bool { return own.Stage == "" })
+	return Entry{From: s.From.in("*"), To: s.To.in("*")}, outsideStage && s.From.Stack == s.To.Stack
+}
+
+// fromOutside is Spell for a source stack that has left the app. Outside a group, it needs an entry with the names of both stacks. The
 // relative entry then makes a deploy of another Stage stop, until that has its own.
-func (w Writer) fromOutside(from, to Resource, target Stack) (entries []Entry, _ error) {
-	old, now := relativeAddresses(from, to)
-	stackPath, _, known := from.SplitPath()
+func (w Writer) fromOutside(s Span, stackPath string, target Stack) (entries []Entry, _ error) {
+	known := stackPath != ""
 	stage, name := path.Split(stackPath)
 	switch {
 	case known && strings.TrimSuffix(stage, "/") == target.Stage:
-		entries = []Entry{{From: old.in(name), To: now.in(target.Relative())}}
-	case known, target.Stage != "" && !strings.HasPrefix(old.Stack, defaultName(target.Stage+"/")):
-		return nil, crossesStage(from, to)
+		entries = []Entry{{From: s.From.in(name), To: s.To.in(target.Relative())}}
+	case known, target.Stage != "" && !strings.HasPrefix(s.From.Stack, defaultName(target.Stage+"/")):
+		return nil, crossesStage(s)
 	}
-	if exact := (Entry{From: old.String(), To: now.String()}); !known || (!w.inGroup[old.Stack] && exact != entries[0]) {
+	if exact := s.Entry(); !known || (!w.inGroup[s.From.Stack] && exact != entries[0]) {
 		entries = append(entries, exact)
 	}
 	return entries, nil
 }
 
-// relativeAddresses returns the two sides of a move, with construct paths where those determine the logical IDs.
-func relativeAddresses(from, to Resource) (old, now Address) {
+// Entry returns the entry that has the real names of the span's stacks.
+func (s Span) Entry() Entry { return Entry{From: s.From.String(), To: s.To.String()} }
+
+// Flag returns the span as the value of `slipway refactor --move`, quoted for a shell.
+func (s Span) Flag() string { return texts.ForShell(s.From.String() + "=" + s.To.String()) }
+
+// Closest returns the span that names both resources, with construct paths where those determine the logical IDs.
+func (p Pair) Closest() Span {
 	address := func(r Resource) Address {
 		a := r.Address()
 		if _, below, derived := r.SplitPath(); derived {
@@ -79,10 +97,10 @@ func relativeAddresses(from, to Resource) (old, now Address) {
 		}
 		return a
 	}
-	if old, now = address(from), address(to); old == now { // Only the name of the main resource differs.
-		return from.Address(), to.Address()
+	if s := (Span{address(p.From), address(p.To)}); s.From != s.To {
+		return s
 	}
-	return old, now
+	return p.ByID() // Only the name of the main resource differs.
 }
 
 // in returns the address with another name for its stack.
@@ -91,15 +109,9 @@ func (a Address) in(stack string) string {
 	return a.String()
 }
 
-// isSharedProvider reports whether a resource belongs to a provider of custom resources that the CDK adds to each stack that needs one,
-// under the name of their type. A stack may gain or lose that at any time, so an entry for it would soon conflict.
-func isSharedProvider(r Resource) bool {
-	return slices.ContainsFunc(strings.Split(r.Path, "/"), resourcetype.IsCustom)
-}
-
-func crossesStage(from, to Resource) error {
+func crossesStage(s Span) error {
 	return diag.Diagnostics{{
-		Severity: diag.Error, Code: "move_crosses_stage", Summary: FileName + " can't move " + from.String() + " to " + to.String(),
+		Severity: diag.Error, Code: "move_crosses_stage", Summary: FileName + " can't move " + s.Entry().String(),
 		Detail: "an entry serves every Stage, so it can't lead from one Stage to another",
 		Next:   "Leave out --write, and run the command in each environment just before you deploy it.",
 	}}

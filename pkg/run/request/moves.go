@@ -9,7 +9,13 @@ import (
 
 // Moves has what a deploy, its plan or a refactor needs to find the moves that are due, and to recognize an older commit.
 type Moves struct {
-	// Links are the entries of the app's file of moves whose chains concern a stack of the request.
+	// Entries are those of the app's file of moves.
+	Entries []moves.Entry `json:"entries,omitempty"`
+	// App has the app's stacks, if it has entries or Stages. It lists the resources of those that a move may concern.
+	App []moves.Stack `json:"app,omitempty"`
+	// Departed are the stacks that have left the app's group.
+	Departed []runlog.StackRef `json:"departed,omitempty"`
+	// Links is what release 0.6.0 has stored instead of Entries and App.
 	Links []moves.Link `json:"links,omitempty"`
 	// Group is the group in which the source stacks that have left the app were looked for.
 	Group string `json:"group,omitempty"`
@@ -28,6 +34,12 @@ type MoveRights struct {
 	Denied   *diag.Diagnostic `json:"denied,omitempty"`
 	Approval *Approval        `json:"approval,omitempty"`
 }
+
+// HasEntries reports whether the app has a file of moves.
+func (m Moves) HasEntries() bool { return len(m.Entries)+len(m.Links) > 0 }
+
+// Resolve returns the rules of the app's file of moves.
+func (m Moves) Resolve() *moves.Resolution { return moves.Resolve(m.Entries, m.App, m.Departed) }
 
 // RightsFor returns the policy's decision for an outermost stack.
 func (m Moves) RightsFor(stack runlog.StackRef) MoveRights { return m.Rights[stack.String()] }

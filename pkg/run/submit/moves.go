@@ -2,6 +2,7 @@ package submit
 
 import (
 	"context"
+	"maps"
 	"slices"
 
 	"github.com/slipway-cdk/slipway/internal/core/appmoves"
@@ -24,7 +25,7 @@ func (d Desk) describeMoves(ctx context.Context, req *run.Request, asm *assembly
 		return nil
 	}
 	entries, err := appmoves.Entries(asm)
-	if err != nil || (refactors && len(entries) == 0) {
+	if err != nil {
 		return err
 	}
 	selected := map[runlog.StackRef]bool{}
@@ -45,22 +46,24 @@ func (d Desk) describeMoves(ctx context.Context, req *run.Request, asm *assembly
 	if !refactors {
 		req.Moves.Stateful = statefulOf(app)
 	}
-	if len(entries) == 0 {
-		return nil
-	}
-	links, err := d.withGroupSources(ctx, req, moves.Links(entries, app), app)
-	type target struct {
-		stack runlog.StackRef
-		moves.Resource
-	}
-	concerned := map[target]bool{}
-	for _, l := range links {
-		if selected[l.Source()] || selected[l.Target()] {
-			concerned[target{l.Target(), l.To}] = true
+	req.Moves.Entries = entries
+	if len(entries) > 0 || refactors {
+		if err := d.findDeparted(ctx, req, app); err != nil {
+			return err
 		}
 	}
-	req.Moves.Links = slices.DeleteFunc(links, func(l moves.Link) bool { return !concerned[target{l.Target(), l.To}] })
-	return err
+	if !refactors { // A refactor may move anything.
+		connected := moves.Resolve(entries, app, req.Moves.Departed).Connected(slices.Collect(maps.Keys(selected)))
+		for i, s := range app {
+			if !connected[s.StackRef] {
+				app[i].Resources = nil
+			}
+		}
+	}
+	if len(entries) > 0 || refactors || slices.ContainsFunc(app, func(s moves.Stack) bool { return s.Stage != "" }) {
+		req.Moves.App = app
+	}
+	return nil
 }
 
 func statefulOf(app []moves.Stack) (byStack map[string][]moves.Resource) {
@@ -78,16 +81,15 @@ func statefulOf(app []moves.Stack) (byStack map[string][]moves.Resource) {
 	return byStack
 }
 
-// withGroupSources looks in the app's group for the source stacks that have left the app, unless their entries name them exactly. A link
-// whose source has no known name is repeated for each stack that has left the group's app. Their states then show which one it is.
-func (d Desk) withGroupSources(ctx context.Context, req *run.Request, links []moves.Link, app []moves.Stack) ([]moves.Link, error) {
+// findDeparted looks in the app's group for the source stacks that have left the app, unless their entries name them exactly.
+func (d Desk) findDeparted(ctx context.Context, req *run.Request, app []moves.Stack) error {
 	req.Moves.Group = req.Options.Group.Name
-	if !slices.ContainsFunc(links, func(l moves.Link) bool { return l.Left == moves.ByStage || l.Left == moves.ByPath }) {
-		return links, nil
+	if !moves.Resolve(req.Moves.Entries, app, nil).NeedsGroup() {
+		return nil
 	}
 	all, err := stackgroup.Index{Objects: d.Engine.Objects, States: stackstate.New(d.Engine.States, d.Engine.Log)}.Read(ctx)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	selected := collections.Set(collections.Map(req.Stacks, func(s run.StackRequest) runlog.StackRef { return s.StackRef }))
 	own := slices.DeleteFunc(all.Sorted(), func(g stackgroup.Group) bool {
@@ -97,18 +99,10 @@ func (d Desk) withGroupSources(ctx context.Context, req *run.Request, links []mo
 		req.Moves.Group = own[0].Name
 	}
 	inApp := collections.Set(collections.Map(app, func(s moves.Stack) string { return s.Name }))
-	var found []moves.Link
-	for _, l := range links {
-		if l.Left != moves.ByPath {
-			found = append(found, l)
-			continue
-		}
-		for _, member := range all[req.Moves.Group].Stacks {
-			if !inApp[member.Name] && member.Account == l.Account && member.Region == l.Region {
-				l.From.Stack = member.Name
-				found = append(found, l)
-			}
+	for _, member := range all[req.Moves.Group].Stacks {
+		if !inApp[member.Name] {
+			req.Moves.Departed = append(req.Moves.Departed, member.StackRef)
 		}
 	}
-	return found, nil
+	return nil
 }

@@ -9,10 +9,10 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
 	"github.com/slipway-cdk/slipway/internal/model/customresource"
+	"github.com/slipway-cdk/slipway/internal/model/moves"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/construct"
 	"github.com/slipway-cdk/slipway/pkg/diag"
-	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/secrets"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/statecmd"
@@ -37,16 +37,23 @@ func (p location) recorded() *state.Resource {
 // refactoring is one turn of a refactor.
 type refactoring struct {
 	session *statecmd.Session
+	input   tasks.RefactorInput
 	roots   []*statecmd.Stack
 	// held lists the stacks of the request from which the refactor may take nothing.
 	held []runlog.StackRef
 	// stacks lists the stacks that have state or a template. drafts has the drafts of those with a template.
 	stacks []*statecmd.Stack
 	drafts map[*statecmd.Stack]*stackDraft
+	byRef  map[runlog.StackRef]*statecmd.Stack
+	// locators give the resources of each account and region their addresses.
+	locators map[runlog.StackRef]moves.Locator
 	// ofDeploy is true if a deploy applies the moves. fromFile has those that the app's file names.
 	ofDeploy bool
 	fromFile map[tasks.Move]bool
 	matcher
+	followers *followers
+	// done are the given moves that this environment has already made.
+	done []moves.Use
 }
 
 // Refactor moves resources in the state to another logical ID or stack, after their constructs have moved. It applies the moves of the
@@ -65,8 +72,16 @@ func (r *refactoring) run(ctx context.Context, in tasks.RefactorInput) (err erro
 	if r.roots, err = s.Stacks(ctx); err != nil {
 		return err
 	}
+	r.input = in
 	r.holdBack(in)
 	if err := r.draft(ctx, nil); err != nil {
+		return err
+	}
+	r.locators = map[runlog.StackRef]moves.Locator{}
+	for at, inventory := range r.inventories() {
+		r.locators[at] = moves.NewLocator(inventory.Declared, inventory.Deployed)
+	}
+	if in.Moves, err = r.addNamed(in.Moves, in.Entries, in.Below); err != nil {
 		return err
 	}
 	if !in.Only {
@@ -77,13 +92,8 @@ func (r *refactoring) run(ctx context.Context, in tasks.RefactorInput) (err erro
 	if r.mapped, err = r.mapping(in.Moves); err != nil {
 		return err
 	}
-	if !in.Only {
-		r.index(r.departed())
-	}
-	for r.begin() {
-		if err := r.draft(ctx, r.claim); err != nil {
-			return err
-		}
+	if err := r.match(ctx, in.Only); err != nil {
+		return err
 	}
 	left := r.remainder()
 	report := tasks.EditReport{Edits: []tasks.Edit{}, Remaining: r.describe(left)}
@@ -93,6 +103,10 @@ func (r *refactoring) run(ctx context.Context, in tasks.RefactorInput) (err erro
 			return err
 		}
 	}
+	r.warnOfPairs()
+	if in.Write {
+		return r.reportEntries(ctx, report)
+	}
 	if err := s.LockOwners(ctx); err != nil {
 		return err
 	}
@@ -100,8 +114,11 @@ func (r *refactoring) run(ctx context.Context, in tasks.RefactorInput) (err erro
 }
 
 func (r *refactoring) draft(ctx context.Context, claim func(context.Context, *stackDraft, *wantedResource) (*state.Resource, error)) error {
-	r.stacks = nil
-	r.drafts = map[*statecmd.Stack]*stackDraft{}
+	// A claim looks at other stacks, so the earlier drafts stay until they are replaced.
+	if r.drafts == nil {
+		r.drafts = map[*statecmd.Stack]*stackDraft{}
+	}
+	var stacks []*statecmd.Stack
 	walk := drafter{Session: r.session, Sources: r.roots, Claim: claim}
 	for _, st := range r.roots {
 		if st.TemplateKey != "" { // Otherwise the stack has left the app, or is empty.
@@ -110,7 +127,7 @@ func (r *refactoring) draft(ctx context.Context, claim func(context.Context, *st
 				return err
 			}
 			for _, d := range root.Family() {
-				r.stacks = append(r.stacks, d.Stack)
+				stacks = append(stacks, d.Stack)
 				r.drafts[d.Stack] = d
 			}
 		}
@@ -118,7 +135,12 @@ func (r *refactoring) draft(ctx context.Context, claim func(context.Context, *st
 		if err != nil {
 			return err
 		}
-		r.stacks = append(r.stacks, slices.DeleteFunc(recorded, func(st *statecmd.Stack) bool { return r.drafts[st] != nil })...)
+		stacks = append(stacks, slices.DeleteFunc(recorded, func(st *statecmd.Stack) bool { return r.drafts[st] != nil })...)
+	}
+	r.stacks = stacks
+	r.byRef = map[runlog.StackRef]*statecmd.Stack{}
+	for _, st := range stacks {
+		r.byRef[st.StackRef] = st
 	}
 	return nil
 }
@@ -148,16 +170,18 @@ func (r *refactoring) departed() (gone []location) {
 
 // claim returns the entry that a wanted resource had at its old location, or nil if it has no match.
 func (r *refactoring) claim(ctx context.Context, d *stackDraft, want *wantedResource) (*state.Resource, error) {
-	from, found := r.match(location{d.Stack, want.LogicalID}, want)
-	if !found {
-		from, found = r.matchPart(d, want)
-	}
+	r.drafts[d.Stack] = d
+	to := location{d.Stack, want.LogicalID}
+	from, found := r.source(to)
 	if !found {
 		return nil, nil
 	}
+	r.moves = append(r.moves, move{from, to})
+	r.followers.taken[from] = true
+	r.followers.note(from, to)
 	moved := *from.recorded()
 	moved.Dependencies = want.Record.Dependencies
-	moved.SetConstructPath(construct.NewOrigin(cmp.Or(d.Requested.Constructs.Of(want.LogicalID).ConstructPath, constructPath(want.Resource)), "").ConstructPath)
+	moved.SetConstructPath(d.pathOf(want))
 	if customresource.StackID(&moved) == "" {
 		customresource.SetStackID(&moved, customresource.DerivedStackID(from.stack.Account, from.stack.Region, from.stack.Name))
 	}
@@ -199,10 +223,20 @@ func carryAttributes(d *stackDraft, want *wantedResource, from location) {
 	d.Input.Scope.Secret = d.Places.Scope().Secret
 }
 
+// pathOf returns the construct path of a wanted resource, or "".
+func (d *stackDraft) pathOf(want *wantedResource) string {
+	return construct.NewOrigin(cmp.Or(d.Requested.Constructs.Of(want.LogicalID).ConstructPath, constructPath(want.Resource)), "").ConstructPath
+}
+
+func (m move) edit() tasks.Edit {
+	e := describeEdit(m.from.stack, tasks.Moved, m.from.id, m.from.recorded())
+	e.To = m.to.String()
+	return e
+}
+
 func (r *refactoring) apply(ctx context.Context, report tasks.EditReport) error {
 	for _, m := range r.moves {
-		e := describeEdit(m.from.stack, tasks.Moved, m.from.id, m.from.recorded())
-		e.To = m.to.String()
+		e := m.edit()
 		report.Edits = append(report.Edits, emitEdit(m.from.stack, e))
 		if m.from.stack == m.to.stack {
 			m.from.stack.Working.Rename(m.from.id, m.to.id)
@@ -210,10 +244,6 @@ func (r *refactoring) apply(ctx context.Context, report tasks.EditReport) error 
 			m.to.stack.Working.CarryStale(m.from.stack.Working, m.from.id, m.to.id)
 			m.from.stack.Working.Forget(m.from.id)
 			emitEdit(m.to.stack, e)
-		}
-		want := r.drafts[m.to.stack].Wanted[m.to.id]
-		if action, _ := diff.Reassess(want.Schema, want.Type, m.from.recorded().Properties, want.Record.Properties); action == diff.ActionReplace {
-			r.warn("replacement_pending", m.to, "the next deploy would replace "+m.to.id+" all the same", "`slipway diff` shows why.")
 		}
 	}
 	for _, st := range r.stacks {
@@ -231,10 +261,6 @@ func (r *refactoring) apply(ctx context.Context, report tasks.EditReport) error 
 	}
 	if err := r.keepInPreview(); err != nil {
 		return err
-	}
-	for _, m := range r.uncertain {
-		r.warn("ambiguous_resource", m.to, "it is not certain which resource "+m.to.id+" was, so it is left out",
-			"If it was "+m.from.id+", pass --move "+r.address(m.from)+"="+r.address(m.to)+".")
 	}
 	r.session.Report = report
 	return r.record(ctx)

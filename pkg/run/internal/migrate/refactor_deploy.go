@@ -25,7 +25,7 @@ func ForDeploy(ctx context.Context, s *statecmd.Session, due []tasks.Move) ([]pl
 	}
 	return collections.Map(r.moves, func(m move) planner.Move {
 		return planner.Move{
-			Account: m.to.stack.Account, Region: m.to.stack.Region, From: m.from.resource(m.from.recorded()), To: r.arrival(m),
+			Account: m.to.stack.Account, Region: m.to.stack.Region, From: m.from.deployed(), To: r.arrival(m),
 			PhysicalID: m.from.recorded().PhysicalID,
 		}
 	}), nil
@@ -139,19 +139,28 @@ func (r *refactoring) keepInPreview() error {
 func (r *refactoring) record(ctx context.Context) error {
 	req := r.session.Request
 	own := collections.Set(collections.Map(r.roots, func(st *statecmd.Stack) runlog.StackRef { return st.StackRef }))
-	earlier := map[placed][]moves.Address{}
-	for _, l := range req.Moves.Links {
-		// A record makes deploys fail, so it needs the right to move that stack's resources.
-		foreign := req.Options.Group.Preview || l.Left == moves.ByPath || req.Moves.RightsFor(l.Source()).Denied != nil
-		if own[l.Source()] || !foreign {
-			earlier[place(l, l.To)] = append(earlier[place(l, l.To)], l.From)
+	resolution := req.Moves.Resolve()
+	earlier := func(m move) (addresses []moves.Address) {
+		target := m.to.stack.StackRef
+		target.Name = state.OutermostStack(target.Name)
+		to := r.arrival(m)
+		links := slices.DeleteFunc(slices.Clone(req.Moves.Links), func(l moves.Link) bool { return l.Target() != target || l.To.String() != to.String() })
+		if m.from.risksData() { // The history would otherwise grow with each entry for each resource.
+			links = append(links, resolution.LinksTo(target, to, true)...)
 		}
+		for _, l := range links {
+			// A record makes deploys fail, so it needs the right to move that stack's resources.
+			foreign := req.Options.Group.Preview || l.Left == moves.ByPath || req.Moves.RightsFor(l.Source()).Denied != nil
+			if own[l.Source()] || !foreign {
+				addresses = append(addresses, l.From)
+			}
+		}
+		return addresses
 	}
 	return r.session.RecordMoves(ctx, collections.Map(r.moves, func(m move) statecmd.Moved {
-		chain := earlier[placed{m.to.stack.Account, m.to.stack.Region, m.to.String()}]
 		return statecmd.Moved{
 			Place: m.to.stack.StackRef, To: r.arrival(m), Entry: m.from.recorded(),
-			Earlier: append(slices.Clip(chain), m.from.resource(m.from.recorded()).Address()),
+			Earlier: append(earlier(m), m.from.deployed().Address()),
 		}
 	}))
 }

@@ -6,17 +6,19 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
+	"github.com/slipway-cdk/slipway/internal/model/moves"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/statecmd"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
 // mapping validates the given moves, and returns the source of each destination.
-func (r *refactoring) mapping(moves []tasks.Move) (map[location]location, error) {
+func (r *refactoring) mapping(given []tasks.Move) (map[location]location, error) {
 	mapped := map[location]location{}
 	taken := map[location]bool{}
 	var refused diag.Diagnostics
-	for _, m := range moves {
+	for _, m := range given {
 		from, problem := r.find(m, m.From)
 		to, another := r.find(m, m.To)
 		if problem = append(problem, another...); len(problem) > 0 {
@@ -27,6 +29,7 @@ func (r *refactoring) mapping(moves []tasks.Move) (map[location]location, error)
 			continue
 		}
 		if from.recorded() == nil && to.recorded() != nil {
+			r.done = append(r.done, moves.Use{Stack: from.stack.StackRef, Span: moves.Pair{From: moves.Named(m.From), To: to.deployed()}.Closest()})
 			r.warn("already_moved", from, "the state has no "+from.id+", and "+m.To+" is in the state, so it is assumed to have moved already", "")
 			continue
 		}
@@ -41,6 +44,93 @@ func (r *refactoring) mapping(moves []tasks.Move) (map[location]location, error)
 		refused = append(refused, problem...)
 	}
 	return mapped, refused.Err()
+}
+
+// addNamed adds the moves that some entries of the user stand for. Those of optional may stand for none.
+func (r *refactoring) addNamed(given []tasks.Move, entries, optional []moves.Entry) ([]tasks.Move, error) {
+	if len(entries)+len(optional) == 0 {
+		return given, nil
+	}
+	resolution := r.resolve(slices.Concat(entries, optional))
+	named := map[location]bool{}
+	for _, m := range given {
+		from, _ := r.find(m, m.From)
+		to, _ := r.find(m, m.To)
+		named[from] = true
+		named[to] = true
+	}
+	effective := map[moves.Entry]bool{}
+	sources := r.sourceFinder()
+	for _, l := range resolution.Links() {
+		from, to, found := sources(l)
+		if !found || (l.Expanded && (l.Reused != "" || to.recorded() != nil || from.recorded().ResourceType != l.To.Type)) {
+			continue // mapping reports what is wrong with a resource that the entry names itself.
+		}
+		effective[l.Entry] = true
+		if !named[from] && !named[to] {
+			named[from] = true
+			named[to] = true
+			given = append(given, tasks.Move{From: from.String(), To: to.String(), Account: l.Account, Region: l.Region})
+		}
+	}
+	for _, u := range resolution.Uses() {
+		if !effective[u.Entry] && slices.Contains(entries, u.Entry) && r.hasArrived(u) {
+			r.done = append(r.done, u)
+			r.session.Note(diag.Diagnostic{
+				Severity: diag.Warning, Code: "already_moved", Stack: u.Span.To.Stack,
+				Summary: "the state has nothing to move from " + u.Span.Entry().String() + ", so it is assumed to have moved already",
+			})
+		}
+	}
+	var refused diag.Diagnostics
+	for _, e := range entries {
+		if !effective[e] && !slices.ContainsFunc(r.done, func(u moves.Use) bool { return u.Entry == e }) {
+			refused = append(refused, diag.Diagnostic{
+				Severity: diag.Error, Code: "resource_not_found", Summary: "no resource moves from " + e.String(),
+				Detail: "the state has nothing at or below the first address that the app has at the same place below the second",
+				Next:   "Give each side as a stack, as STACK.ID, or as a construct path that `slipway diff` shows.",
+			})
+		}
+	}
+	return given, refused.Err()
+}
+
+// hasArrived reports whether the state has something at an entry's target, and the app has left its source.
+func (r *refactoring) hasArrived(u moves.Use) bool {
+	at := runlog.StackRef{Account: u.Stack.Account, Region: u.Stack.Region}
+	inventory := r.inventories()[at]
+	if inventory == nil || !u.HasTarget {
+		return false
+	}
+	_, found := moves.NewIndex(inventory.Deployed, "").Find(u.Span.To)
+	return found || slices.ContainsFunc(inventory.Deployed, func(one moves.Resource) bool {
+		return slices.Contains(slices.Collect(moves.Ancestors(r.locators[at].Address(one))), u.Span.To)
+	})
+}
+
+// sourceFinder returns a function that finds both ends of a link among the stacks of the refactor.
+func (r *refactoring) sourceFinder() func(moves.Link) (from, to location, found bool) {
+	deployed := map[runlog.StackRef][]moves.Resource{}
+	for at, inventory := range r.inventories() {
+		for _, one := range inventory.Deployed {
+			at.Name = one.Address().Stack
+			deployed[at] = append(deployed[at], one)
+		}
+	}
+	indexes := map[indexKey]moves.Index{}
+	return func(l moves.Link) (from, to location, found bool) {
+		key := indexKey{l.Source(), l.StackPath}
+		if _, known := indexes[key]; !known {
+			indexes[key] = moves.NewIndex(deployed[key.stack], key.stackPath)
+		}
+		source, found := indexes[key].Find(l.From)
+		to = r.locate(l.Target(), l.To)
+		if !found || !l.IsConfirmedBy(source) || r.drafts[to.stack] == nil || r.wanted(to) == nil {
+			return from, to, false
+		}
+		from = r.locate(l.Source(), source)
+		return from, to, from != to
+	}
 }
 
 // find resolves a location of the form "Stack.LogicalID".

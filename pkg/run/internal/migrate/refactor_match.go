@@ -1,112 +1,232 @@
 package migrate
 
 import (
+	"context"
 	"maps"
+	"slices"
 
-	"github.com/slipway-cdk/slipway/pkg/diff"
+	"github.com/slipway-cdk/slipway/internal/core/appmoves"
+	"github.com/slipway-cdk/slipway/internal/core/planrisk"
+	"github.com/slipway-cdk/slipway/internal/model/moves"
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/statecmd"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// matcher pairs the resources that the templates add with those that they remove. A pair is certain if the two share a conclusive trait
-// that no third resource has. The traits of a new resource depend on the earlier pairs, so a second candidate may appear late. The matcher
-// then discards that trait and starts another round.
-type matcher struct {
-	// mapped has the moves that the user gave, by destination.
-	mapped  map[location]location
-	byTrait map[trait][]location
-	shared  map[trait]bool
-
-	// The remaining fields are reset in each round.
-	moves, uncertain []move
-	taken            map[location]trait
-	stable           bool
-}
+// A refactor drafts its stacks in rounds. Each round claims the pairs that are known, which resolves the properties that refer to them, and
+// package appmoves then pairs again. That ends when a round finds the same pairs as the one before it.
 
 type move struct{ from, to location }
 
-// trait is one of diff.Traits, in an account and region. A lower rank is stronger evidence.
-type trait struct {
-	rank                  int
-	account, region, text string
+// place is the account and the region of a stack.
+func (p location) place() runlog.StackRef {
+	return runlog.StackRef{Account: p.stack.Account, Region: p.stack.Region}
 }
 
-// untagged is the rank of a trait that follows those of diff.Traits: the properties without the tags, which a deploy may have added
-// with --tags. It suggests a pair and never decides one.
-const untagged = 3
+// matcher has the pairs of a refactor. Its maps of pairs have the source of each destination.
+type matcher struct {
+	// mapped has the moves that the user or the app's file has given, and inferred those that the refactor has found.
+	mapped, inferred map[location]location
+	// byPath has the destinations of the stateful pairs that only their paths support.
+	byPath map[location]bool
+	// retracted has the pairs that a later round has doubted. They are not inferred again, so the rounds end.
+	retracted map[move]bool
+	// advised are the pairs that the user has to confirm. ambiguous are the destinations that have several equal candidates.
+	advised   []move
+	ambiguous []location
 
-func traits(p location, typeName string, properties map[string]any) (list []trait) {
-	texts := diff.Traits(p.id, typeName, properties)
-	all := texts[:]
-	if texts[2] != "" {
-		all = append(all, diff.Traits("", typeName, properties)[1])
+	// moves are the claims of the present round. followed has the destinations of those that need no entry.
+	moves    []move
+	followed map[location]bool
+}
+
+// inventories returns the resources in the states and the templates of each account and region.
+func (r *refactoring) inventories() map[runlog.StackRef]*moves.Inventory {
+	all := map[runlog.StackRef]*moves.Inventory{}
+	for _, st := range r.stacks {
+		at := location{stack: st}.place()
+		if all[at] == nil {
+			all[at] = &moves.Inventory{Stateful: func(one moves.Resource) bool { return r.locate(at, one).risksData() }}
+		}
+		for _, id := range storedIDs(st) {
+			all[at].Deployed = append(all[at].Deployed, location{st, id}.deployed())
+		}
+		if d := r.drafts[st]; d != nil {
+			for _, id := range slices.Sorted(maps.Keys(d.Wanted)) {
+				all[at].Declared = append(all[at].Declared, r.declared(location{st, id}))
+			}
+		}
 	}
-	for rank, text := range all {
-		if text != "" {
-			list = append(list, trait{rank, p.stack.Account, p.stack.Region, text})
+	return all
+}
+
+func storedIDs(st *statecmd.Stack) []string {
+	if st.Working.Persisted == nil {
+		return nil
+	}
+	return slices.Sorted(maps.Keys(st.Working.Persisted.Resources))
+}
+
+// locate returns the location of a resource in an account and region. Its stack is nil if the refactor does not have it.
+func (r *refactoring) locate(at runlog.StackRef, resource moves.Resource) location {
+	at.Name = resource.Stack
+	return location{r.byRef[at], resource.LogicalID}
+}
+
+func (p location) deployed() moves.Resource { return p.resource(p.recorded()) }
+
+func (r *refactoring) declared(p location) moves.Resource {
+	return moves.Resource{Stack: p.stack.Name, LogicalID: p.id, Type: r.wanted(p).Type, Path: r.drafts[p.stack].pathOf(r.wanted(p))}
+}
+
+// risksData reports whether the removal of the resource at a location reaches the level stateful.
+func (p location) risksData() bool {
+	return planrisk.RemovalRisksData(p.stack.Working.Persisted.Resources, p.id)
+}
+
+// newcomers returns the resources that a deploy would create.
+func (r *refactoring) newcomers() (list []location) {
+	for _, st := range r.stacks {
+		if d := r.drafts[st]; d != nil {
+			for _, id := range slices.Sorted(maps.Keys(d.Wanted)) {
+				if p := (location{st, id}); p.recorded() == nil && !resourcetype.IsStack(d.Wanted[id].Type) {
+					list = append(list, p)
+				}
+			}
 		}
 	}
 	return list
 }
 
-// index indexes by trait the removed resources that the mapping does not name.
-func (m *matcher) index(departed []location) {
-	m.byTrait = map[trait][]location{}
-	m.shared = map[trait]bool{}
-	given := map[location]bool{}
-	for _, from := range m.mapped {
-		given[from] = true
+// match drafts the stacks until their pairs are stable. With only, it finds none but those that follow the given ones.
+func (r *refactoring) match(ctx context.Context, only bool) error {
+	r.retracted = map[move]bool{}
+	if !only {
+		r.infer()
 	}
-	for _, p := range departed {
-		for _, t := range traits(p, p.recorded().ResourceType, p.recorded().Properties) {
-			if !given[p] {
-				m.byTrait[t] = append(m.byTrait[t], p)
+	for {
+		r.moves = nil
+		r.followed = map[location]bool{}
+		r.followers = r.newFollowers()
+		if err := r.draft(ctx, r.claim); err != nil {
+			return err
+		}
+		claimed := r.inferred
+		if only {
+			return nil
+		}
+		r.infer()
+		if maps.Equal(claimed, r.inferred) {
+			return nil
+		}
+		for to, from := range claimed {
+			if r.inferred[to] != from && !r.followed[to] {
+				r.retracted[move{from, to}] = true
 			}
 		}
 	}
 }
 
-// begin starts a round. It returns false if the previous round found no conflict.
-func (m *matcher) begin() bool {
-	if m.stable {
-		return false
+// infer pairs the resources with the properties that the last draft has resolved.
+func (r *refactoring) infer() {
+	removed := r.departed()
+	added := r.newcomers()
+	given := maps.Clone(r.mapped)
+	for _, m := range r.moves {
+		if r.followed[m.to] {
+			given[m.to] = m.from
+		}
 	}
-	m.moves = nil
-	m.uncertain = nil
-	m.taken = map[location]trait{}
-	m.stable = true
-	return true
+	position := map[location]int{}
+	for o, p := range removed {
+		position[p] = o
+	}
+	var seeds []appmoves.Match
+	for n, to := range added {
+		if from, known := given[to]; known {
+			seeds = append(seeds, appmoves.Match{Removed: position[from], Added: n})
+		}
+	}
+	olds, news := r.candidates(removed, added)
+	matches, ambiguous := appmoves.Pair(olds, news, seeds)
+
+	r.inferred = map[location]location{}
+	r.byPath = map[location]bool{}
+	r.advised = nil
+	r.ambiguous = nil
+	for _, n := range ambiguous {
+		r.ambiguous = append(r.ambiguous, added[n])
+	}
+	// The resources below a construct that waits for the user's confirmation wait with it.
+	waiting := map[constructAt]bool{}
+	var certain []appmoves.Match
+	for _, m := range matches {
+		pair := move{removed[m.Removed], added[m.Added]}
+		weak := m.Evidence == appmoves.ByPath && olds[m.Removed].Stateful
+		switch {
+		case m.Evidence == appmoves.Given:
+		case m.Evidence >= appmoves.Likely, r.retracted[pair], weak && !r.input.Write:
+			r.advised = append(r.advised, pair)
+			waiting[constructAt{pair.from.place(), olds[m.Removed].Address}] = olds[m.Removed].Stateful
+		default:
+			r.byPath[pair.to] = weak
+			certain = append(certain, m)
+		}
+	}
+	for _, m := range certain {
+		from := removed[m.Removed]
+		waits := false
+		for around := range moves.Ancestors(olds[m.Removed].Address) {
+			waits = waits || waiting[constructAt{from.place(), around}]
+		}
+		if !waits || olds[m.Removed].Stateful {
+			r.inferred[added[m.Added]] = from
+		}
+	}
 }
 
-func (m *matcher) match(to location, want *wantedResource) (location, bool) {
-	if from, given := m.mapped[to]; given {
-		m.moves = append(m.moves, move{from, to})
+// candidates describes the resources for appmoves.Pair.
+func (r *refactoring) candidates(removed, added []location) (olds, news []appmoves.Candidate) {
+	stages := appmoves.StagesOf(r.session.Request.Moves.App)
+	describe := func(p location, resource moves.Resource, entry *state.Resource) appmoves.Candidate {
+		locator := r.locators[p.place()]
+		c := appmoves.Candidate{Resource: resource, Account: p.stack.Account, Region: p.stack.Region, Address: locator.Address(resource), Entry: entry}
+		c.Stage, c.AnyStage = stages.Of(p.stack.StackRef, locator.StackPath(c.Address.Stack))
+		return c
+	}
+	for _, p := range removed {
+		c := describe(p, p.deployed(), p.recorded())
+		c.Stateful = p.risksData()
+		olds = append(olds, c)
+	}
+	for _, p := range added {
+		entry := r.wanted(p).Record
+		entry.Properties = collections.Merge(entry.Properties)
+		for _, name := range r.wanted(p).Unknown {
+			entry.Properties[name] = intrinsic.Unknown{Refs: []string{name}}
+		}
+		news = append(news, describe(p, r.declared(p), &entry))
+	}
+	return olds, news
+}
+
+// source returns the old location of a wanted resource. A resource with a derived name follows those that it refers to, if it can, because
+// an entry with that name would serve only one environment.
+func (r *refactoring) source(to location) (from location, found bool) {
+	if from, found = r.mapped[to]; found {
 		return from, true
 	}
-	properties := maps.Clone(want.Record.Properties)
-	for _, name := range want.Unknown {
-		properties[name] = intrinsic.Unknown{Refs: []string{name}}
+	inferred, isInferred := r.inferred[to]
+	from, derived, found := r.followers.find(to)
+	switch {
+	case found && (derived || !isInferred):
+		r.followed[to] = true
+		return from, true
+	case isInferred && !r.followers.taken[inferred]:
+		return inferred, true
 	}
-	var candidate []move
-	for _, t := range traits(to, want.Type, properties) {
-		if len(m.byTrait[t]) == 0 || t.rank == untagged && candidate != nil {
-			continue
-		}
-		from := m.byTrait[t][0]
-		switch by, taken := m.taken[from]; {
-		case len(m.byTrait[t]) > 1 || m.shared[t]:
-			candidate = []move{{from, to}}
-		case t.rank == untagged || !diff.Conclusive(t.rank, from.recorded(), want.Record.DeletionPolicy, want.Record.UpdateReplacePolicy):
-			if !taken {
-				candidate = []move{{from, to}}
-			}
-		case !taken:
-			m.taken[from], m.moves = t, append(m.moves, move{from, to})
-			return from, true
-		case by.rank >= t.rank:
-			m.shared[by] = true
-			m.stable = false
-		}
-	}
-	m.uncertain = append(m.uncertain, candidate...)
 	return location{}, false
 }

@@ -1,13 +1,17 @@
 package migrate
 
 import (
-	"maps"
+	"encoding/json"
 	"slices"
+	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/core/planrisk"
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
+	"github.com/slipway-cdk/slipway/internal/model/moves"
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/statecmd"
+	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
 // remainder has the stateful resources that a deploy would drop or create after the moves of a refactor.
@@ -27,49 +31,77 @@ func (r *refactoring) remainder() remainder {
 		moved[m.to] = true
 	}
 	left := remainder{pairs: map[location]move{}}
-	left.dropped = slices.DeleteFunc(r.departed(), func(p location) bool { return moved[p] || !diff.Stateful(p.recorded()) })
-	for _, st := range r.stacks {
-		d := r.drafts[st]
-		if d == nil {
-			continue
-		}
-		for _, id := range slices.Sorted(maps.Keys(d.Wanted)) {
-			p := location{st, id}
-			want := d.Wanted[id]
-			stateful := want.Schema.Stateful || diff.Stateful(&want.Record)
-			if stateful && !resourcetype.IsStack(want.Type) && !moved[p] && p.recorded() == nil {
-				left.created = append(left.created, p)
-			}
-		}
-	}
-	// The strongest evidence comes first. The last round pairs the only resources of their type.
-	r.pair(left, func(m move) bool { return m.from.id == m.to.id })
-	r.pair(left, func(m move) bool { return slices.Contains(r.uncertain, m) })
-	r.pair(left, func(move) bool { return true })
-	return left
-}
-
-// pair adds the pairs that are valid moves and fit, unless one of their resources fits a third.
-func (r *refactoring) pair(left remainder, fits func(move) bool) {
-	var candidates []move
-	count := map[location]int{}
-	for _, to := range left.created {
-		for _, from := range left.dropped {
-			m := move{from, to}
-			free := left.pairs[from] == move{} && left.pairs[to] == move{}
-			if free && from.recorded().ResourceType == r.wanted(to).Type && fits(m) && len(r.check(from, to)) == 0 {
-				candidates = append(candidates, m)
-				count[from]++
-				count[to]++
-			}
-		}
-	}
-	for _, m := range candidates {
-		if count[m.from] == 1 && count[m.to] == 1 {
+	left.dropped = slices.DeleteFunc(r.departed(), func(p location) bool { return moved[p] || !p.risksData() })
+	left.created = slices.DeleteFunc(r.newcomers(), func(p location) bool { return moved[p] || !r.holdsData(p) })
+	for _, m := range r.advised {
+		if !moved[m.from] && !moved[m.to] && m.from.risksData() {
 			left.pairs[m.from] = m
 			left.pairs[m.to] = m
 		}
 	}
+	return left
+}
+
+// holdsData reports whether a wanted resource is stateful. The log group of a function does not count, as for the level stateful.
+func (r *refactoring) holdsData(p location) bool {
+	want := r.wanted(p)
+	if !want.Schema.Stateful && !diff.Stateful(&want.Record) {
+		return false
+	}
+	return planrisk.IsStore(want.Type) || !diff.Retained(want.Record.DeletionPolicy) || !slices.ContainsFunc(want.Record.Dependencies, func(id string) bool {
+		on := r.wanted(location{p.stack, id})
+		return on != nil && resourcetype.Of(on.Type).IsFunction
+	})
+}
+
+// warnOfPairs names the pairs that are left to the user, those on weak evidence, and those that a deploy would replace all the same.
+func (r *refactoring) warnOfPairs() {
+	moved := map[location]bool{}
+	for _, m := range r.moves {
+		moved[m.to] = true
+		r.warnOfReplacement(m)
+		if r.byPath[m.to] && r.inferred[m.to] == m.from {
+			r.warn("paired_by_path", m.to, r.nameOf(m.to)+" is taken to be "+r.nameOfOld(m.from)+" only because their paths end alike",
+				"If they are different resources, correct the entry in "+moves.FileName+".")
+		}
+	}
+	for _, m := range r.advised {
+		if !moved[m.to] && moves.MovesByEntry(r.declared(m.to)) && !m.from.risksData() { // The report has the stateful ones.
+			r.warn("ambiguous_resource", m.to, "it is not certain which resource "+m.to.id+" was, so it is left out",
+				"If it was "+m.from.id+", pass --move "+r.address(m.from)+"="+r.address(m.to)+".")
+		}
+	}
+	for _, to := range r.ambiguous {
+		if !moved[to] && moves.MovesByEntry(r.declared(to)) {
+			r.warn("ambiguous_resource", to, "it is not certain which resource "+to.id+" was, so it is left out",
+				"Several resources are alike. Name the right one with --move OLD="+r.address(to)+".")
+		}
+	}
+}
+
+func (r *refactoring) nameOf(p location) string    { return r.newAddress(p).String() }
+func (r *refactoring) nameOfOld(p location) string { return r.oldAddress(p).String() }
+
+// warnOfReplacement names the create-only properties that differ, with the values that keep the resource. The CDK derives some from the path.
+func (r *refactoring) warnOfReplacement(m move) {
+	action, changes := reassessKnown(m.from.recorded(), r.wanted(m.to))
+	if action != diff.ActionReplace {
+		return
+	}
+	var pins []string
+	for _, c := range changes {
+		if c.Replacement == schema.ReplaceNever {
+			continue
+		}
+		value, err := json.Marshal(c.Old)
+		if c.Old == nil || err != nil {
+			pins = append(pins, "leave "+c.Path+" unset")
+		} else {
+			pins = append(pins, "set "+c.Path+" to "+string(value))
+		}
+	}
+	r.warn("replacement_pending", m.to, "the next deploy would replace "+m.to.id+" all the same",
+		"To keep it, "+strings.Join(pins, " and ")+" in the app. That is its value in this environment.")
 }
 
 // describe returns the report's entries for a remainder.

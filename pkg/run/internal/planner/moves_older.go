@@ -104,7 +104,7 @@ func (s *moveSearch) onward(ctx context.Context, from moves.Resource) (_ []moves
 		h, err = s.states.Moves(ctx, s.stackOf(from))
 		s.histories[s.stackOf(from)] = h
 	}
-	return h.Onward(from), err
+	return h.Departures().Onward(from), err
 }
 
 // entry returns what the state has at an address, or nil if that is nothing of the resource's type.

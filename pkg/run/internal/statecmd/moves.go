@@ -2,15 +2,14 @@ package statecmd
 
 import (
 	"context"
-	"maps"
 	"slices"
 
 	"github.com/slipway-cdk/slipway/internal/aws/awscall"
 	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
+	"github.com/slipway-cdk/slipway/internal/core/tasks"
 	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/internal/model/moves"
 	"github.com/slipway-cdk/slipway/pkg/diag"
-	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
@@ -25,31 +24,39 @@ type Moved struct {
 	Entry   *state.Resource
 }
 
-// RecordMoves remembers where stateful resources have moved, so that a plan can recognize an older commit. A command calls it last in its
+// onlyWritesMoves reports whether the session is that of `slipway refactor --write`, which changes no state.
+func (s *Session) onlyWritesMoves() bool {
+	var in tasks.RefactorInput
+	return s.Request.Command == tasks.Refactor && s.DryRun && s.Input(&in) == nil && in.Write
+}
+
+// RecordMoves remembers where resources have moved, so that a plan can recognize an older commit. A command calls it last in its
 // turn. The save may still fail, but a record has no effect unless the state has the resource at its new address.
 func (s *Session) RecordMoves(ctx context.Context, list []Moved) error {
 	if s.DryRun {
 		return nil
 	}
-	edits := map[runlog.StackRef][]func(*moves.History){}
+	arrived := map[runlog.StackRef][]moves.Resource{}
+	left := map[runlog.StackRef][]moves.Applied{}
+	var stacks []runlog.StackRef
 	for _, m := range list {
-		edit := func(stack string, change func(*moves.History)) {
+		outermost := func(stack string) runlog.StackRef {
 			ref := runlog.StackRef{Account: m.Place.Account, Region: m.Place.Region, Name: state.OutermostStack(stack)}
-			edits[ref] = append(edits[ref], change)
+			stacks = append(stacks, ref)
+			return ref
 		}
-		edit(m.To.Stack, func(h *moves.History) { h.Return(m.To) })
-		if !diff.Stateful(m.Entry) {
-			continue
-		}
+		target := outermost(m.To.Stack)
+		arrived[target] = append(arrived[target], m.To)
 		for _, from := range m.Earlier {
-			edit(from.Stack, func(h *moves.History) { h.Record(moves.Applied{From: from, To: m.To, PhysicalID: m.Entry.PhysicalID}) })
+			source := outermost(from.Stack)
+			left[source] = append(left[source], moves.Applied{From: from, To: m.To, PhysicalID: m.Entry.PhysicalID})
 		}
 	}
-	for _, stack := range slices.SortedFunc(maps.Keys(edits), stackgroup.Compare) {
+	slices.SortFunc(stacks, stackgroup.Compare)
+	for _, stack := range slices.Compact(stacks) {
 		err := s.Planner.States.UpdateMoves(ctx, stack, func(h *moves.History) {
-			for _, change := range edits[stack] {
-				change(h)
-			}
+			h.Return(arrived[stack]...)
+			h.Record(left[stack]...)
 		})
 		if awscall.Code(err) == "AccessDenied" {
 			s.Note(diag.Diagnostic{
