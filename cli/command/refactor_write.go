@@ -24,6 +24,15 @@ import (
 
 // writeMoves adds the moves of a refactor's dry run to the app's file of moves. It returns the report of that run.
 func writeMoves(ctx context.Context, b *backend, d desired, in tasks.RefactorInput, f taskFlags, w io.Writer) (tasks.EditReport, error) {
+	body, err := input.File(moves.FileName, limits.Settings)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return tasks.EditReport{}, moves.Unreadable(err)
+	}
+	if body != nil {
+		if in.File, err = moves.Parse(body); err != nil {
+			return tasks.EditReport{}, err
+		}
+	}
 	in.Write = true
 	call := taskCall{command: tasks.Refactor, input: in, dryRun: true}.on(d)
 	call.options.WaitForLock = int(f.given.LockTimeout.Seconds())
@@ -47,10 +56,6 @@ func writeMoves(ctx context.Context, b *backend, d desired, in tasks.RefactorInp
 		if entries, err = entriesFor(ctx, b, d, app, pairsOf(*out.Report, in.Moves)); err != nil {
 			return *out.Report, err
 		}
-	}
-	body, err := input.File(moves.FileName, limits.Settings)
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return *out.Report, moves.Unreadable(err)
 	}
 	body, added, err := moves.Add(body, entries, moves.InApp(app))
 	if err != nil {

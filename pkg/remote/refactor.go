@@ -28,6 +28,7 @@ func olderRefactor(task *request.Task, protocol int) (*request.Task, error) {
 	}
 	in.Below = nil
 	in.Write = false
+	in.File = nil
 	if protocol < descriptor.NamedExecutions {
 		in.Named = nil
 		in.Ignored = nil

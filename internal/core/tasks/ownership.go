@@ -72,6 +72,8 @@ type RefactorInput struct {
 	Below []moves.Entry `json:"below,omitempty"`
 	// Write asks for the entries that the app's file of moves lacks. It needs a dry run.
 	Write bool `json:"write,omitempty"`
+	// File has the entries of that file, which an existing cloud assembly may lack.
+	File []moves.Entry `json:"file,omitempty"`
 }
 
 // Remaining is a stateful resource that a deploy would still drop or create after a refactor.

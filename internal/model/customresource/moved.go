@@ -16,7 +16,7 @@ func MarkMoved(r *state.Resource) { r.UnsettledProperties = []string{ServiceToke
 
 // HasMoved reports whether MarkMoved applies. r may be nil.
 func HasMoved(r *state.Resource) bool {
-	return r != nil && slices.Contains(r.UnsettledProperties, ServiceToken) && len(resourcetype.WholeProperties(r.ResourceType)) > 0
+	return r != nil && slices.Contains(r.UnsettledProperties, ServiceToken) && resourcetype.HasCDKHandler(r.ResourceType, r.Properties)
 }
 
 // WithLeftBy returns an entry which records that a resource that it refers to has been moved or released.

@@ -1,5 +1,10 @@
 package resourcetype
 
+import (
+	"slices"
+	"strings"
+)
+
 var customTypes = []Facts{
 	{Type: "Custom::AWSCDK-EKS-Cluster", ManagesStore: true},
 	{
@@ -18,4 +23,19 @@ var customTypes = []Facts{
 	},
 	{Type: "Custom::S3AutoDeleteObjects", EmptiesIfTagged: "aws-cdk:auto-delete-objects", ContentOnly: true},
 	{Type: "Custom::S3BucketNotifications", Sets: Setter{"BucketName", []string{"NotificationConfiguration"}}, IdempotentHandler: true},
+}
+
+// cdkCustomTypes has the names of the custom resources in aws-cdk-lib 2.278, apart from those that begin with AWSCDK.
+var cdkCustomTypes = []string{
+	"AWS", "CDKBucketDeployment", "CloudwatchLogResourcePolicy", "CrossAccountZoneDelegation", "CrossRegionStringParameterReader",
+	"DeleteExistingRecordSet", "DescribeCognitoUserPoolClient", "DynamoDBReplica", "ECRAutoDeleteImages", "ElasticsearchAccessPolicy",
+	"GluePartitionIndex", "LogRetention", "OpenSearchAccessPolicy", "S3AutoDeleteObjects", "S3BucketNotifications", "S3ObjectCopy",
+	"SyntheticsAutoDeleteUnderlyingResources", "Trigger", "UserPoolCloudFrontDomainName", "VpcRestrictDefaultSG",
+}
+
+// HasCDKHandler reports whether a custom resource is one of the CDK's own. Each stack has a copy of its handler, and the copies are
+// interchangeable. An AwsCustomResource may have any type, and always has the property InstallLatestAwsSdk.
+func HasCDKHandler(typeName string, properties map[string]any) bool {
+	name, named := strings.CutPrefix(typeName, customPrefix)
+	return named && (slices.Contains(cdkCustomTypes, name) || strings.HasPrefix(name, "AWSCDK") || properties["InstallLatestAwsSdk"] != nil)
 }

@@ -73,6 +73,9 @@ func (r *refactoring) run(ctx context.Context, in tasks.RefactorInput) (err erro
 		return err
 	}
 	r.input = in
+	if in.Write {
+		s.Request.Moves.Entries = in.File
+	}
 	r.holdBack(in)
 	if err := r.draft(ctx, nil); err != nil {
 		return err
