@@ -28,6 +28,10 @@ type groupWorld struct {
 
 func newGroupWorld(t *testing.T) groupWorld {
 	t.Parallel()
+	return openGroupWorld(t)
+}
+
+func openGroupWorld(t *testing.T) groupWorld {
 	w := groupWorld{inProcess: newInProcess(t, "{}"), clock: clock.NewFake(time.Now()), reads: &readWatch{}}
 	var err error
 	w.plane, err = local.Open(t.Context(), local.Options{

@@ -7,6 +7,7 @@ import (
 	"io"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -15,12 +16,14 @@ import (
 	"github.com/slipway-cdk/slipway/cli/internal/mapping"
 	"github.com/slipway-cdk/slipway/cli/internal/suggest"
 	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/internal/core/appmoves"
 	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
 	"github.com/slipway-cdk/slipway/internal/model/addrs"
 	"github.com/slipway-cdk/slipway/internal/model/moves"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/synth"
 )
@@ -216,10 +219,14 @@ func resolveMoves(ctx context.Context, b *backend, d desired, in *tasks.Refactor
 	}
 	deployed := b.addresses.ReadResources(ctx, d.stacks, sources).List
 	declared := b.selector.DeclaredResources(d.asm, d.stacks)
+	inApp := sync.OnceValue(func() func(string) bool {
+		return moves.InApp(appmoves.Stacks(d.asm, d.asm.Stacks, func(s *assembly.Stack) runlog.StackRef { return runlog.StackRef{Name: s.Name} }))
+	})
 	var resolved []tasks.Move
 	for _, m := range in.Moves {
 		entry := moves.Entry{From: m.From, To: m.To}
 		var paths []string
+		var ambiguous error
 		for _, side := range []struct {
 			address *string
 			list    []addrs.Resource
@@ -230,9 +237,7 @@ func resolveMoves(ctx context.Context, b *backend, d desired, in *tasks.Refactor
 			// A resource can't move to another account or region, so look for the target only in the source's account and region.
 			here := locate.Scope{Account: m.Account, Region: m.Region}
 			r, ok, err := addrs.Find(slices.DeleteFunc(slices.Clone(side.list), func(r addrs.Resource) bool { return !here.Has(r.Stack) }), *side.address)
-			if err != nil && entry.Check() != nil {
-				return err
-			}
+			ambiguous = cmp.Or(ambiguous, err)
 			if ok {
 				paths = append(paths, r.Path)
 				*side.address = r.Stack.Name + "." + r.LogicalID
@@ -246,10 +251,14 @@ func resolveMoves(ctx context.Context, b *backend, d desired, in *tasks.Refactor
 			if len(paths) == 2 && !slices.Contains(paths, "") {
 				in.Below = append(in.Below, moves.Entry{From: paths[0], To: paths[1]})
 			}
-		case entry.Check() == nil:
-			in.Entries = append(in.Entries, entry)
-		default:
+		case ambiguous != nil && (len(paths) > 0 || entry.Check() != nil): // An entry may serve several Stages, but then with both sides.
+			return ambiguous
+		case entry.Check() != nil:
 			return cmp.Or(err, usage("--move "+entry.From+"="+entry.To+" is not valid: "+entry.Check().Error(), ""))
+		case !inApp()(entry.To):
+			return cmp.Or(err, usage("the app has nothing at "+entry.To, "Change the app first."))
+		default:
+			in.Entries = append(in.Entries, entry)
 		}
 	}
 	in.Moves = resolved

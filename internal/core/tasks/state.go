@@ -42,7 +42,7 @@ type EditReport struct {
 type NewEntry struct {
 	From string `json:"from"`
 	To   string `json:"to"`
-	// Resources counts the resources that it moves here.
+	// Resources counts the resources that it moves into one stack.
 	Resources int `json:"resources"`
 	// Expanded is true if it names a construct or a stack, which release 0.6.0 would not expand.
 	Expanded bool `json:"expanded,omitempty"`

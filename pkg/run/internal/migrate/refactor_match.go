@@ -38,6 +38,9 @@ type matcher struct {
 	advised   []move
 	ambiguous []location
 
+	// onlyOfType has the advised pairs whose resources have nothing else in common.
+	onlyOfType map[move]bool
+
 	// moves are the claims of the present round. followed has the destinations of those that need no entry.
 	moves    []move
 	followed map[location]bool
@@ -156,6 +159,7 @@ func (r *refactoring) infer() {
 	r.inferred = map[location]location{}
 	r.byPath = map[location]bool{}
 	r.advised = nil
+	r.onlyOfType = map[move]bool{}
 	r.ambiguous = nil
 	for _, n := range ambiguous {
 		r.ambiguous = append(r.ambiguous, added[n])
@@ -170,6 +174,7 @@ func (r *refactoring) infer() {
 		case m.Evidence == appmoves.Given:
 		case m.Evidence >= appmoves.Likely, r.retracted[pair], weak && !r.input.Write:
 			r.advised = append(r.advised, pair)
+			r.onlyOfType[pair] = m.Evidence == appmoves.OnlyOfType
 			waiting[constructAt{pair.from.place(), olds[m.Removed].Address}] = olds[m.Removed].Stateful
 		default:
 			r.byPath[pair.to] = weak
@@ -220,9 +225,9 @@ func (r *refactoring) source(to location) (from location, found bool) {
 		return from, true
 	}
 	inferred, isInferred := r.inferred[to]
-	from, derived, found := r.followers.find(to)
+	from, found = r.followers.find(to, !isInferred)
 	switch {
-	case found && (derived || !isInferred):
+	case found:
 		r.followed[to] = true
 		return from, true
 	case isInferred && !r.followers.taken[inferred]:

@@ -96,16 +96,15 @@ func (f *followers) note(from, to location) {
 	}
 }
 
-// find returns the resource that a wanted one follows from. derived is true if its name is derived, and false for a part.
-func (f *followers) find(to location) (from location, derived, found bool) {
+// find returns the resource that a wanted one follows from. It looks among the parts of other resources only if orPart is true.
+func (f *followers) find(to location, orPart bool) (from location, found bool) {
 	if len(f.now) == 0 {
-		return location{}, false, false
+		return location{}, false
 	}
-	if from, found = f.findDerived(to); found {
-		return from, true, true
+	if from, found = f.findDerived(to); found || !orPart {
+		return from, found
 	}
-	from, found = f.findPart(to)
-	return from, found && resourcetype.Of(f.wanted(to).Type).HashedLogicalID, found
+	return f.findPart(to)
 }
 
 // isFree reports whether a removed resource may become a wanted one.

@@ -66,7 +66,7 @@ func (r *refactoring) warnOfPairs() {
 		}
 	}
 	for _, m := range r.advised {
-		if !moved[m.to] && moves.MovesByEntry(r.declared(m.to)) && !m.from.risksData() { // The report has the stateful ones.
+		if !moved[m.to] && moves.MovesByEntry(r.declared(m.to)) && !r.onlyOfType[m] {
 			r.warn("ambiguous_resource", m.to, "it is not certain which resource "+m.to.id+" was, so it is left out",
 				"If it was "+m.from.id+", pass --move "+r.address(m.from)+"="+r.address(m.to)+".")
 		}

@@ -255,10 +255,16 @@ func (w *entryWriter) describe() (list []tasks.NewEntry) {
 	}
 	sources := w.sourceFinder()
 	found := collections.Set(w.moves)
+	type served struct {
+		entry moves.Entry
+		stack runlog.StackRef
+	}
+	moved := map[served]int{}
 	for _, l := range resolution.Links() {
 		if from, to, deployed := sources(l); deployed && found[move{from, to}] {
 			delete(found, move{from, to})
-			described[l.Entry].Resources++
+			moved[served{l.Entry, l.Target()}]++
+			described[l.Entry].Resources = max(described[l.Entry].Resources, moved[served{l.Entry, l.Target()}])
 			described[l.Entry].Expanded = described[l.Entry].Expanded || l.Expanded
 		}
 	}
