@@ -62,6 +62,7 @@ func writeMoves(ctx context.Context, b *backend, d desired, in tasks.RefactorInp
 		return *out.Report, err
 	}
 	var served []string
+	anyName := false
 	for _, e := range added {
 		// An entry that continues another has a new source, but keeps its target.
 		about := tasks.NewEntry{}
@@ -73,7 +74,8 @@ func writeMoves(ctx context.Context, b *backend, d desired, in tasks.RefactorInp
 			line += "  (" + texts.Plural(about.Resources, "resource") + ")"
 		}
 		_, _ = fmt.Fprintln(w, views.Clean(line))
-		served = append(served, describeServed(e, about.Stacks)...)
+		served = append(served, about.Stacks...)
+		anyName = anyName || e.HasWildcard()
 		if about.Expanded {
 			if body, err = moves.WithVersion(body); err != nil {
 				return *out.Report, err
@@ -89,7 +91,7 @@ func writeMoves(ctx context.Context, b *backend, d desired, in tasks.RefactorInp
 		if err := os.WriteFile(moves.FileName, body, 0o666); err != nil {
 			return *out.Report, fmt.Errorf("writing the moves: %w", err)
 		}
-		b.streams.Notice("Commit %s. The next deploy applies these moves in %s.", moves.FileName, cmp.Or(texts.FirstFew(collections.SortUnique(served), maxServed), "the stacks that they name"))
+		b.streams.Notice("Commit %s. The next deploy applies these moves in %s.", moves.FileName, describeServed(served, anyName))
 	}
 	return *out.Report, out.end(b.streams, f.JSON)
 }
@@ -97,12 +99,16 @@ func writeMoves(ctx context.Context, b *backend, d desired, in tasks.RefactorInp
 // maxServed limits the stacks that a message names.
 const maxServed = 10
 
-// describeServed says which stacks an entry serves. stacks are those that the app has now.
-func describeServed(e moves.Entry, stacks []string) []string {
-	if e.HasWildcard() {
-		return []string{"every stack that has their targets"}
+// describeServed says which stacks the new entries serve. stacks are those that the app has now. An earlier control plane reports none.
+func describeServed(stacks []string, anyName bool) string {
+	names := texts.FirstFew(collections.SortUnique(stacks), maxServed)
+	switch {
+	case len(stacks) == 0:
+		return "the stacks that they name"
+	case anyName:
+		return names + ", and in any other stack that has their targets"
 	}
-	return collections.Map(stacks, func(name string) string { return "stack " + name })
+	return names
 }
 
 // pairsOf returns the moves of a report, and those of the named ones that this environment has already made.
