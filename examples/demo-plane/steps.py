@@ -44,7 +44,7 @@ def grant_access(plane: Plane, stack: str, account: str) -> None:
     rules = [
         {
             "name": "developers", "principals": [roles[DEVELOPER]], "stacks": ["*"], "roles": execution_roles,
-            "commands": ["deploy", "destroy", "rollback", "drift", "state-pull"], "options": ["*"],
+            "commands": ["deploy", "destroy", "rollback", "refactor", "drift", "state-pull"], "options": ["*"],
         },
         {"name": "pipeline", "inboxes": [INBOX], "stacks": ["Orders*"], "roles": execution_roles, "approval": {"by": [roles[APPROVER]]}},
     ]

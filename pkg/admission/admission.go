@@ -379,6 +379,7 @@ func (a *uploadAdmission) request(ctx context.Context, asm *assembly.Assembly, s
 		}
 		ask := Ask{Who: a.uploadKey.who, Command: sub.Command, Of: sub.Of, Stack: desk.Place(s), Options: sub.Options, Role: role, Own: d.Account}
 		ask.Options.Group = group
+		ask = a.policy.judgedAs(ask)
 		rule, no := a.policy.ruleFor(ask)
 		if no != nil {
 			denied = append(denied, *no)

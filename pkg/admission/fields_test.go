@@ -72,13 +72,15 @@ var harmlessFields = map[string]string{
 		tasks.Selector: called identifier tags
 		tasks.HandoverInput: abort custom all after
 		tasks.OrphanInput: resources
-		tasks.RefactorInput: moves named ignored
+		tasks.RefactorInput: moves named ignored entries below
+		moves.Entry: from to
 		tasks.MoveInput: from to
 		tasks.PushInput: record
 		tasks.VersionsInput: limit
 		tasks.RestoreInput: version
 		tasks.RemoveInput: logicalIds
 		tasks.PruneInput: keep olderThan`,
+	"it needs a dry run, which shows only stacks whose plan a rule allows": `tasks.RefactorInput: write file`,
 	"the caller's rules for each stack decide what the response has of it": `admission.Submission: view
 		stackview.Query: subject stacks runs`,
 	"it selects among run headers, which all callers may read": `admission.Submission: search

@@ -164,7 +164,7 @@ func withMoved(stacks []request.Stack, moved map[string]request.Moved) []request
 	})
 }
 
-// demandApprovals gives the stacks of moves the approvals of a refactor. As for that command, they apply to every plan.
+// demandApprovals gives the stacks of moves the approvals that the admission policy demands for a move. They apply to every plan.
 func demandApprovals(req *request.Request, made []planner.Move) {
 	moving := map[runlog.StackRef]bool{}
 	for _, m := range made {

@@ -39,15 +39,16 @@ func IsFunctionLog(stack map[string]*state.Resource, typeName, physicalID string
 // So it is true for an SSM parameter and a nested stack, which a plan may exempt once it has read them. A custom resource that only empties
 // a store does not count, because it acts only when that store is deleted.
 func RemovalRisksData(stack map[string]*state.Resource, id string) bool {
+	return stack[id] != nil && surroundings{}.ofRemoval(Removal(stack, id)).Reason != ""
+}
+
+// Removal returns the change that removes an entry from its stack, as far as the state shows it. The stack must have the entry.
+func Removal(stack map[string]*state.Resource, id string) diff.Change {
 	r := stack[id]
-	if r == nil {
-		return false
-	}
 	retained := diff.Retained(r.DeletionPolicy)
 	empties := !retained && physical.Empties(r) && !physical.OnlyEmpties(r)
-	removal := diff.Change{
+	return diff.Change{
 		LogicalID: id, Type: r.ResourceType, Action: diff.ActionDelete, Retain: retained, Stateful: diff.Stateful(r) || empties,
 		StatefulExempt: retained && IsFunctionLog(stack, r.ResourceType, r.PhysicalID),
 	}
-	return surroundings{}.ofRemoval(removal).Reason != ""
 }

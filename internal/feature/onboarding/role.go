@@ -48,7 +48,8 @@ func (r *Role) Rule(account string) *admission.Rule {
 	}
 	return &admission.Rule{
 		Name: "account " + account, Principals: []string{"*"}, Stacks: []string{"*"}, Accounts: []string{account},
-		Commands: []string{"deploy", "destroy", "rollback", "drift"}, Roles: []admission.Role{{ARN: r.ARN, ExternalID: r.ExternalID, SourceIdentity: r.SourceIdentity}},
+		Commands: []string{"deploy", "destroy", "rollback", "refactor", "drift"},
+		Roles:    []admission.Role{{ARN: r.ARN, ExternalID: r.ExternalID, SourceIdentity: r.SourceIdentity}},
 	}
 }
 

@@ -1,9 +1,12 @@
 package request
 
 import (
+	"cmp"
+
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
 	"github.com/slipway-cdk/slipway/internal/model/moves"
 	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
@@ -23,6 +26,8 @@ type Moves struct {
 	Stateful map[string][]moves.Resource `json:"stateful,omitempty"`
 	// Rights has what an admission policy says about a refactor of the links' stacks, by StackRef. A stack that it lacks has no limits.
 	Rights map[string]MoveRights `json:"rights,omitempty"`
+	// Policies are the plan policies of the control plane, if a stack has MoveRights.Within.
+	Policies []plan.Policy `json:"policies,omitempty"`
 	// Prepared lists the moves that a rollout applies before it deploys. Only the plan for its approvers has them.
 	Prepared []tasks.Move `json:"prepared,omitempty"`
 	// Sources are the stacks outside the request from which a due move takes a resource. The deployment finds them.
@@ -31,8 +36,13 @@ type Moves struct {
 
 // MoveRights is an admission policy's decision on moving the resources of a stack.
 type MoveRights struct {
-	Denied   *diag.Diagnostic `json:"denied,omitempty"`
-	Approval *Approval        `json:"approval,omitempty"`
+	// Denied is set if the caller may not refactor the stack.
+	Denied *diag.Diagnostic `json:"denied,omitempty"`
+	// Within allows moves within the stack and its nested stacks despite Denied, because the caller's deploy could delete those resources.
+	// It does not apply to a resource whose delete one of Moves.Policies would refuse.
+	Within bool `json:"within,omitempty"`
+	// Approval is needed for every move, whatever else the plan has.
+	Approval *Approval `json:"approval,omitempty"`
 }
 
 // HasEntries reports whether the app has a file of moves.
@@ -43,6 +53,15 @@ func (m Moves) Resolve() *moves.Resolution { return moves.Resolve(m.Entries, m.A
 
 // RightsFor returns the policy's decision for an outermost stack.
 func (m Moves) RightsFor(stack runlog.StackRef) MoveRights { return m.Rights[stack.String()] }
+
+// Denial returns why the caller may not move a resource from one outermost stack to another or within one, or nil. It does not evaluate
+// plan policies.
+func (m Moves) Denial(source, target runlog.StackRef) *diag.Diagnostic {
+	if source == target && m.RightsFor(source).Within {
+		return nil
+	}
+	return cmp.Or(m.RightsFor(source).Denied, m.RightsFor(target).Denied)
+}
 
 // Moved has the ETags of a stack's state before and after the moves of its deployment.
 type Moved struct {

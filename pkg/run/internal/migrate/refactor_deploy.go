@@ -23,6 +23,9 @@ func ForDeploy(ctx context.Context, s *statecmd.Session, due []tasks.Move) ([]pl
 	if err := r.run(ctx, tasks.RefactorInput{Moves: due, Only: true}); err != nil {
 		return nil, err
 	}
+	if err := r.checkRights(ctx); err != nil {
+		return nil, err
+	}
 	return collections.Map(r.moves, func(m move) planner.Move {
 		return planner.Move{
 			Account: m.to.stack.Account, Region: m.to.stack.Region, From: m.from.deployed(), To: r.arrival(m),

@@ -244,10 +244,8 @@ func (s *dueSearch) consider(ctx context.Context, c candidate) (diag.Diagnostics
 		return refusal(c.Link, "move_needs_stacks", c.source.String()+" has to move to "+c.To.String()+", which needs both stacks", "",
 			"Select the stacks "+c.Source().Name+" and "+c.Target().Name+" together."), nil
 	}
-	for _, stack := range []runlog.StackRef{c.Source(), c.Target()} {
-		if denied := s.req.Moves.RightsFor(stack).Denied; denied != nil {
-			return diag.Diagnostics{*denied}, nil
-		}
+	if denied := s.req.Moves.Denial(c.Source(), c.Target()); denied != nil {
+		return diag.Diagnostics{*denied}, nil
 	}
 	s.taken[from] = c.To.String()
 	s.named[from] = !c.Expanded
