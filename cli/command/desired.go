@@ -60,6 +60,10 @@ func (f *desiredFlags) deployOf(ctx context.Context, b *backend, args []string, 
 	if err != nil {
 		return nil, err
 	}
+	home := runlog.StackRef{Account: b.selector.Home.Account, Region: b.selector.Home.Region}
+	if err := b.refuseMissingMoves(ctx, d.asm, d.stacks, home); err != nil {
+		return nil, err
+	}
 	o := f.given
 	if len(o.ViaCloudControl)+len(o.ViaSDK) > 0 {
 		if o.RecreateVia, err = routesToRecreate(o, b.selector.DeclaredResources(d.asm, d.stacks)); err != nil {

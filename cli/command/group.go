@@ -65,16 +65,23 @@ func groupSetting() (string, error) {
 	return name, nil
 }
 
-// readGroups returns the group with the given name, or all groups if the name is empty.
-func (b *backend) readGroups(ctx context.Context, name string) ([]stackgroup.Group, error) {
-	var read func(context.Context, stackview.Query) (stackview.Response, error)
+// stackViews returns the source of facts about deployed stacks. It returns nil for a control plane of release 0.2.0, which has none.
+func (b *backend) stackViews() stackview.Source {
 	switch can := b.plane.Capabilities(); {
 	case can.Queries != nil:
-		read = can.Queries.View
+		return can.Queries.View
 	case can.Reports != nil:
+		return nil
+	}
+	states := b.plane.States()
+	return stackview.Reader{States: states, Log: b.plane.Log(), Objects: states.Objects}.Read
+}
+
+// readGroups returns the group with the given name, or all groups if the name is empty.
+func (b *backend) readGroups(ctx context.Context, name string) ([]stackgroup.Group, error) {
+	read := b.stackViews()
+	if read == nil {
 		return nil, refusal("control_plane_outdated", "this control plane does not support groups and previews", "Upgrade it with `slipway bootstrap`.")
-	default:
-		read = stackview.Reader{States: b.plane.States(), Log: b.plane.Log()}.Read
 	}
 	response, err := read(ctx, stackview.Query{Subject: stackview.Groups, Group: name})
 	return response.Groups, err

@@ -130,6 +130,9 @@ func startRollout(ctx context.Context, b *backend, f *rolloutRunFlags, o *spec.O
 	if err := b.rollouts().checkRollout(ctx, o, asm, secrets); err != nil {
 		return err
 	}
+	if err := b.refuseRolloutWithoutMoves(ctx, o, asm); err != nil {
+		return err
+	}
 	o.Origin.Commit, o.Origin.Subject = gitCommit(ctx), gitSubject(ctx)
 	secrets.Token = token
 	return beginRollout(ctx, b, f, o, secrets, asm)

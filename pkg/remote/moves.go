@@ -1,86 +1,90 @@
 package remote
 
 import (
-	"cmp"
 	"context"
-	"slices"
 
 	"github.com/slipway-cdk/slipway/internal/aws/descriptor"
 	"github.com/slipway-cdk/slipway/internal/core/appmoves"
+	"github.com/slipway-cdk/slipway/internal/core/planrisk"
 	"github.com/slipway-cdk/slipway/internal/feature/stackview"
 	"github.com/slipway-cdk/slipway/internal/model/moves"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
-	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// refuseDueMoves refuses a deploy of some stacks if a move may be due, and the control plane would ignore the app's file of moves. home
-// has the account and the region of environment-agnostic stacks.
-func (p *Plane) refuseDueMoves(ctx context.Context, asm *assembly.Assembly, stacks []*assembly.Stack, home runlog.StackRef) error {
-	if p.Protocol >= descriptor.NamedExecutions || asm == nil {
-		return nil
+const upgradeAdvice = "Upgrade it with `slipway bootstrap`"
+
+// entriesToCheck returns the entries of an assembly's file of moves, unless the control plane knows all kinds of entries. It refuses a file
+// that an earlier one can't read.
+func (p *Plane) entriesToCheck(asm *assembly.Assembly) ([]moves.Entry, error) {
+	if p.Protocol >= descriptor.ConstructMoves || asm == nil {
+		return nil, nil
 	}
-	entries, err := appmoves.Entries(asm)
-	if err != nil || len(entries) == 0 {
-		return err
+	body, err := appmoves.File(asm)
+	if body == nil {
+		return nil, err
 	}
-	place := func(s *assembly.Stack) runlog.StackRef {
-		return runlog.StackRef{Account: cmp.Or(s.Account, home.Account), Region: cmp.Or(s.Region, home.Region), Name: s.Name}
+	entries, err := moves.Parse(body)
+	if err != nil {
+		return nil, err
 	}
-	deployed := map[runlog.StackRef][]moves.Resource{}
-	has := func(stack runlog.StackRef, stackPath string, a moves.Address) (found bool, err error) {
-		if _, known := deployed[stack]; !known {
-			deployed[stack], err = p.deployedResources(ctx, stack)
-		}
-		_, found = moves.NewIndex(deployed[stack], stackPath).Find(a)
-		return found, err
+	if part := moves.NewerPart(body, entries); part != "" {
+		return nil, diag.Diagnostics{{
+			Severity: diag.Error, Code: "control_plane_outdated", Summary: "this control plane can't read " + moves.FileName,
+			Detail: "the file has " + part + ", and the control plane knows only entries that name one resource of one stack",
+			Next:   upgradeAdvice + ".",
+		}}
 	}
-	for _, l := range moves.Resolve(entries, appmoves.Stacks(asm, asm.Stacks, place), nil).Links() {
-		selected := slices.ContainsFunc(stacks, func(s *assembly.Stack) bool { return place(s) == l.Source() || place(s) == l.Target() })
-		if !selected {
-			continue
-		}
-		arrived, err := has(l.Target(), "", l.To.Address())
-		waiting := false
-		if err == nil && !arrived {
-			waiting, err = has(l.Source(), l.StackPath, l.From)
-		}
-		if !waiting && err == nil {
-			continue
-		}
-		d := diag.Diagnostic{
-			Severity: diag.Error, Code: "control_plane_outdated", Summary: "this control plane can't apply the moves of " + moves.FileName,
-			Detail: l.From.String() + " has to move to " + l.To.String(),
-			Next:   "Upgrade it with `slipway bootstrap`, or first run `slipway refactor --move " + l.From.String() + "=" + l.To.String() + "`.",
-		}
-		if err != nil {
-			d.Detail = "it is not known whether " + d.Detail + ": " + diag.From(err)[0].Summary
-			d.Next = "Upgrade it with `slipway bootstrap`."
-		}
-		return diag.Diagnostics{d}
-	}
-	return nil
+	return entries, nil
 }
 
-// deployedResources requests the resources of a stack and its nested stacks.
-func (p *Plane) deployedResources(ctx context.Context, stack runlog.StackRef) (list []moves.Resource, _ error) {
-	names := []string{stack.Name}
-	for i := 0; i < len(names); i++ {
-		ref := runlog.StackRef{Account: stack.Account, Region: stack.Region, Name: names[i]}
-		response, err := queries{p}.View(ctx, stackview.Query{Subject: stackview.Details, Stacks: []runlog.StackRef{ref}})
-		if err != nil {
-			return nil, err
-		}
-		if response.Details == nil || response.Details.Problem != nil {
-			return nil, diag.Errorf("the state of stack "+ref.Name+" can't be read", "").WithCode("state_damaged")
-		}
-		for _, r := range response.Details.Resources {
-			list = append(list, moves.Resource{Stack: ref.Name, LogicalID: r.LogicalID, Type: r.Type, Path: r.Path})
-		}
-		if ref.Name == state.OutermostStack(ref.Name) {
-			names = append(names, response.Details.Nested...)
+// refuseDueMoves refuses a deploy of some stacks if a move may be due that the control plane would not apply. home has the account and the
+// region of environment-agnostic stacks.
+func (p *Plane) refuseDueMoves(ctx context.Context, asm *assembly.Assembly, stacks []*assembly.Stack, home runlog.StackRef) error {
+	entries, err := p.entriesToCheck(asm)
+	if len(entries) == 0 {
+		return err
+	}
+	search := appmoves.NewPendingSearch(entries, asm, stacks, home)
+	missed := func(moves.Link) bool { return true }
+	if p.Protocol >= descriptor.NamedExecutions {
+		missed = needingExpansion(search)
+	}
+	l, err := search.First(ctx, stackview.Source(queries{p}.View).Resources, missed)
+	if l == nil {
+		return nil
+	}
+	d := diag.Diagnostic{
+		Severity: diag.Error, Code: "control_plane_outdated", Summary: "this control plane can't apply the moves of " + moves.FileName,
+		Detail: appmoves.DescribePending(l, err),
+	}
+	switch {
+	case err != nil:
+		d.Next = upgradeAdvice + "."
+	case p.Protocol >= descriptor.NamedExecutions:
+		d.Next = upgradeAdvice + ", or add an entry for each resource, such as " + moves.Entry{From: l.From.String(), To: l.To.String()}.Line() + "."
+	default:
+		d.Next = upgradeAdvice + ", or first run `slipway refactor --move " + l.From.String() + "=" + l.To.String() + "`."
+	}
+	return diag.Diagnostics{d}
+}
+
+// needingExpansion returns a function that reports whether release 0.6.0 would miss the move of a link. That release moves the resources that
+// an entry names. It moves or recreates their stateless parts, so a file that it has written needs no more.
+func needingExpansion(search appmoves.PendingSearch) func(moves.Link) bool {
+	type target struct {
+		stack    runlog.StackRef
+		resource moves.Resource
+	}
+	named := map[target]bool{}
+	for _, l := range search.Links {
+		if !l.Expanded {
+			named[target{l.Target(), l.To}] = true
 		}
 	}
-	return list, nil
+	return func(l moves.Link) bool {
+		isPart := search.ForResource[l.Entry] && !planrisk.IsStateful(l.To.Type)
+		return !named[target{l.Target(), l.To}] && !isPart && moves.MovesByEntry(l.To)
+	}
 }

@@ -145,6 +145,9 @@ func (p *Plane) Submit(ctx context.Context, asm *assembly.Assembly, stacks []*as
 	if err == nil && sub.Deploys() && sub.Options.Task == nil && !sub.Options.AssetsOnly {
 		err = p.refuseDueMoves(ctx, asm, stacks, runlog.StackRef{Account: cmp.Or(d.Account, p.Account), Region: p.Region})
 	}
+	if err == nil && sub.Command == tasks.Refactor {
+		_, err = p.entriesToCheck(asm)
+	}
 	switch {
 	case err != nil:
 		return "", err

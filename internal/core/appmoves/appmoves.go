@@ -19,6 +19,15 @@ import (
 
 // Entries returns the entries of an assembly's file of moves, or nil if it has none.
 func Entries(asm *assembly.Assembly) ([]moves.Entry, error) {
+	body, err := File(asm)
+	if body == nil {
+		return nil, err
+	}
+	return moves.Parse(body)
+}
+
+// File returns the content of an assembly's file of moves, or nil if it has none.
+func File(asm *assembly.Assembly) ([]byte, error) {
 	path := filepath.Join(asm.Dir, moves.FileName)
 	if !slices.Contains(asm.Documents(), path) {
 		return nil, nil
@@ -27,7 +36,7 @@ func Entries(asm *assembly.Assembly) ([]moves.Entry, error) {
 	if err != nil {
 		return nil, moves.Unreadable(err)
 	}
-	return moves.Parse(body)
+	return append([]byte{}, body...), nil // An empty file is not a missing one.
 }
 
 // maxNested bounds the work for templates that refer to each other. A deploy refuses a stack with more nested stacks.

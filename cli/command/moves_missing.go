@@ -1,0 +1,83 @@
+package command
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"github.com/slipway-cdk/slipway/internal/core/appmoves"
+	"github.com/slipway-cdk/slipway/internal/core/planrisk"
+	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
+	"github.com/slipway-cdk/slipway/internal/model/moves"
+	"github.com/slipway-cdk/slipway/internal/util/texts"
+	"github.com/slipway-cdk/slipway/pkg/assembly"
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/input"
+	"github.com/slipway-cdk/slipway/pkg/limits"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+)
+
+// refuseMissingMoves refuses a deploy of some stacks if their assembly lacks the file of moves beside cdk.json, as one that `cdk synth` has
+// written does, and an entry would move a stateful resource. home has the account and the region of environment-agnostic stacks.
+func (b *backend) refuseMissingMoves(ctx context.Context, asm *assembly.Assembly, stacks []*assembly.Stack, home runlog.StackRef) error {
+	if copied, err := appmoves.File(asm); copied != nil || err != nil {
+		return err
+	}
+	body, err := input.File(moves.FileName, limits.Settings)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	if err != nil {
+		return moves.Unreadable(err)
+	}
+	entries, err := moves.Parse(body)
+	read := b.stackViews()
+	if err != nil || read == nil {
+		return err
+	}
+	stateful := func(l moves.Link) bool { return planrisk.IsStateful(l.To.Type) }
+	l, err := appmoves.NewPendingSearch(entries, asm, stacks, home).First(ctx, read.Resources, stateful)
+	if l == nil {
+		return nil
+	}
+	dir := asm.Dir
+	if here, err := os.Getwd(); err == nil {
+		if below, err := filepath.Rel(here, dir); err == nil && filepath.IsLocal(below) {
+			dir = below
+		}
+	}
+	return diag.Diagnostics{{
+		Severity: diag.Error, Code: "move_missed", Stack: l.Target().Name,
+		Summary: "the cloud assembly lacks " + moves.FileName + ", so the deploy would replace a stateful resource with an empty one",
+		Detail:  appmoves.DescribePending(l, err),
+		Next:    "Run `cp " + moves.FileName + " " + texts.ForShell(filepath.ToSlash(dir)+"/") + "`, or synthesize with `slipway synth`, which copies the file.",
+	}}
+}
+
+// refuseRolloutWithoutMoves is refuseMissingMoves for each account and region of a rollout. asm may be nil.
+func (b *backend) refuseRolloutWithoutMoves(ctx context.Context, o *spec.Order, asm *assembly.Assembly) error {
+	if asm == nil {
+		return nil
+	}
+	account, region, err := b.plane.Identity(ctx)
+	if err != nil {
+		return err
+	}
+	targets := map[runlog.StackRef][]spec.Target{}
+	for _, t := range o.Targets() {
+		home := runlog.StackRef{Account: cmp.Or(t.Place.Account, account), Region: cmp.Or(t.Place.Region, region)}
+		targets[home] = append(targets[home], t)
+	}
+	for _, home := range slices.SortedFunc(maps.Keys(targets), stackgroup.Compare) {
+		if err := b.refuseMissingMoves(ctx, asm, spec.Among(asm, targets[home]...), home); err != nil {
+			return err
+		}
+	}
+	return nil
+}
