@@ -5,8 +5,10 @@ package endtoend
 import (
 	"bytes"
 	"context"
+	"encoding/json"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -14,8 +16,10 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
 	dynamodbtypes "github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 	sdk "github.com/aws/aws-sdk-go-v2/service/s3"
+	"github.com/aws/aws-sdk-go-v2/service/sqs"
 
 	"github.com/slipway-cdk/slipway/internal/model/moves"
+	"github.com/slipway-cdk/slipway/pkg/admission"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
@@ -36,6 +40,76 @@ func TestAMovedOrReleasedBucketKeepsItsObjects(t *testing.T) {
 		if _, err := a.s3.HeadObject(t.Context(), &sdk.HeadObjectInput{Bucket: bucket, Key: new("data")}); err != nil {
 			t.Fatalf("after %v: %v", step, err)
 		}
+	}
+}
+
+func TestAWrappedBucketKeepsItsObjectsAndItsNotifications(t *testing.T) {
+	a := synthesizeHandlers(t, "moves")
+	t.Run("direct", func(t *testing.T) {
+		a.wrapsBucket(t, "direct", a.user, []string{"--direct", "--state-bucket", handlersBucket}, func(string) {})
+	})
+	t.Run("plane", func(t *testing.T) {
+		w := newWorld(t)
+		u := userOf(t, w.prefix)
+		u.timeout = a.user.timeout
+		a.wrapsBucket(t, "plane", u, nil, w.admitAsInTheManual)
+	})
+}
+
+// admitAsInTheManual lets every caller do what the sample pipeline's role for a command may do, under the guide's plan policy.
+func (w *world) admitAsInTheManual(command string) {
+	w.Helper()
+	sample := succeeds(admission.ParsePolicy(succeeds(os.ReadFile("../../../examples/pipelines/policy.json"))(w.T)))(w.T)
+	rule := sample.Rules[slices.IndexFunc(sample.Rules, func(r admission.Rule) bool { return slices.Contains(r.Commands, command) })]
+	rule.Principals = []string{"*"}
+	rule.Roles = succeeds(admission.ParsePolicy(policy(w.descriptor, w.prefix)))(w.T).Rules[0].Roles
+	plans := regexp.MustCompile(`(?m)^"plans": .*keep-data.*$`).Find(succeeds(os.ReadFile("../../../docs/control-plane/access.md"))(w.T))
+	w.setPolicy(`{"version": 1, ` + string(plans) + `, "rules": [` + string(succeeds(json.Marshal(rule))(w.T)) + `]}`)
+}
+
+// wrapsBucket deploys a bucket, wraps it in a construct, records that with `refactor --write`, and deploys again. admit is called with the
+// command that the next steps need.
+func (a *handlersApp) wrapsBucket(t *testing.T, mode string, u user, flags []string, admit func(command string)) {
+	name := new("wrapped-" + mode)
+	dirOf := func(variant string) string { return filepath.Join(a.assemblies, mode+"-"+variant) }
+	on := func(variant string, args ...string) []string {
+		return slices.Concat(args, flags, []string{"--app", dirOf(variant)})
+	}
+	put := func(key string) {
+		succeeds(a.s3.PutObject(t.Context(), &sdk.PutObjectInput{Bucket: name, Key: &key, Body: strings.NewReader("kept")}))(t)
+	}
+	admit("deploy")
+	succeeds(u.changes(t, runlog.ResultSucceeded, on("plain", "deploy")...))(t)
+	put("before-the-wrap")
+
+	admit("plan")
+	u.must(t, on("wrapped", "refactor", "--write")...)
+	file := succeeds(os.ReadFile(filepath.Join(u.dir, moves.FileName)))(t)
+	if entries := succeeds(moves.Parse(file))(t); len(entries) != 1 {
+		t.Errorf("the wrap has the entries %v, want one", entries)
+	}
+
+	admit("deploy")
+	if _, errOut, code := u.run(t, on("wrapped", "deploy", "--yes")...); code == 0 || !bytes.Contains(errOut, []byte("cp "+moves.FileName)) {
+		t.Fatalf("the deploy of an assembly without the file has ended with %d, want a refusal:\n%s", code, errOut)
+	}
+	if err := os.WriteFile(filepath.Join(dirOf("wrapped"), moves.FileName), file, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	succeeds(u.changes(t, runlog.ResultSucceeded, on("wrapped", "deploy")...))(t)
+	u.must(t, on("wrapped", "diff", "--fail")...)
+	succeeds(a.s3.HeadObject(t.Context(), &sdk.HeadObjectInput{Bucket: name, Key: new("before-the-wrap")}))(t)
+
+	put("after-the-wrap")
+	queues := sqs.NewFromConfig(a.cfg)
+	url := succeeds(queues.GetQueueUrl(t.Context(), &sqs.GetQueueUrlInput{QueueName: name}))(t).QueueUrl
+	var events string
+	for !strings.Contains(events, "before-the-wrap") || !strings.Contains(events, "after-the-wrap") {
+		received := succeeds(queues.ReceiveMessage(t.Context(), &sqs.ReceiveMessageInput{QueueUrl: url, WaitTimeSeconds: 10}))(t).Messages
+		if len(received) == 0 {
+			t.Fatalf("the queue has only these events, want one for each object: %s", events)
+		}
+		events += *received[0].Body
 	}
 }
 
