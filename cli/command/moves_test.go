@@ -130,7 +130,8 @@ func TestAFileRenamesAStack(t *testing.T) {
 			w.wantStacks("Storage", "Web")
 			w.synth("Data", tables("Orders"), "Web", oneQueue)
 			w.moves()
-			w.expect(1, deploy, "--move Storage.Orders=Data.Orders")
+			w.expect(0, w.advised(1, deploy, "--move Storage=Data")+" --yes")
+			w.expect(0, deploy)
 			w.wantLive(before...)
 		})
 	}

@@ -95,8 +95,9 @@ func runRefactor(ctx context.Context, inv *invocation, f *refactorFlags, args []
 		return err
 	}
 	d.stacks = append(d.stacks, departed...)
+	values, _ := synth.ParseContext(f.app.Context) // The synthesis has checked it.
+	in.Preview, _ = values[stackgroup.ContextKey].(string)
 	if len(departed) > 0 {
-		values, _ := synth.ParseContext(f.app.Context) // The synthesis has checked it.
 		in.Context = stackgroup.ContextDigest(values)
 	}
 	moved := false

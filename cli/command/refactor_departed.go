@@ -69,7 +69,10 @@ func departedStacks(ctx context.Context, b *backend, d desired, in *tasks.Refact
 		return nil, err
 	}
 	for _, entry := range in.Entries {
-		found = append(found, sourcesOf(entry, d, own)...)
+		for _, source := range slices.DeleteFunc(sourcesOf(entry, d, own), unusable) {
+			found = append(found, source)
+			in.Named = append(slices.Clip(in.Named), source.Name)
+		}
 	}
 	// The beginning of a path may equal the name of an unrelated stack.
 	possible = slices.DeleteFunc(possible, func(ref runlog.StackRef) bool {

@@ -10,9 +10,15 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/core/appmoves"
 	"github.com/slipway-cdk/slipway/internal/model/moves"
+	"github.com/slipway-cdk/slipway/internal/testsupport/sample"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
+
+// regressionMovesWalks is regressionDataWalks for TestRandomWalksLoseNoDataWithMoves.
+var regressionMovesWalks = []uint64{
+	7710017, // An entry was ignored because its target had an overridden logical ID, and still had the path of its source.
+}
 
 // TestRandomWalksLoseNoDataWithMoves records each rename in the commit's file of moves. Three environments deploy the commits at different
 // times and skip some, and two of them also go back. Besides the three laws of TestRandomWalksLoseNoData, it checks two more:
@@ -21,7 +27,7 @@ import (
 //   - the environment that only goes forwards is refused only if an old address is in use again.
 func TestRandomWalksLoseNoDataWithMoves(t *testing.T) {
 	const commits = 4
-	takeDataWalks(t, dataWalkSeeds(1, nil), func(w *dataWalk, recording *shopRecording) {
+	takeDataWalks(t, dataWalkSeeds(1, sample.Of(t, regressionMovesWalks)), func(w *dataWalk, recording *shopRecording) {
 		m := &movesWalk{dataWalk: w}
 		m.begin(recording)
 		for range commits {
@@ -156,7 +162,7 @@ func (m *movesWalk) catchUp(env *shopEnvironment) {
 	m.takeOne(steps...)
 }
 
-var advisedMoves = regexp.MustCompile("first move back with `slipway (refactor [^`]*)`")
+var advisedMoves = regexp.MustCompile("To deploy this commit, first move back with `slipway (refactor [^`]*)`")
 
 // deployIn deploys a commit and approves its plan. If it is refused as an older commit, the team follows the advice and tries again.
 func (m *movesWalk) deployIn(env *shopEnvironment, index int, failing string) bool {

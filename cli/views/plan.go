@@ -87,6 +87,9 @@ func (p planPrinter) stack(s planview.Stack) {
 	if v.Duplicate {
 		p.line("  " + p.yellow("! CloudFormation manages this stack. The deploy creates a second copy, whose resources are empty."))
 	}
+	if v.Predecessor != "" {
+		p.line("  " + p.yellow("! This stack seems to take the place of "+Clean(v.Predecessor)+", and starts with empty resources."))
+	}
 	p.resources(s.Destructive)
 	p.access(s.Access)
 	p.resources(s.Others)

@@ -13,6 +13,9 @@ func (s *Streams) Stateful(to Stream, r Risks) {
 	for _, stack := range r.Duplicates {
 		line(p.stackTitle(stack), "is created a second time, with empty resources, although CloudFormation manages it")
 	}
+	for _, s := range r.Successors {
+		line(p.stackTitle(s.Stack), "is created with empty resources, although it seems to take the place of stack "+s.Of)
+	}
 	for _, n := range r.NotCompared {
 		if !n.New {
 			line(p.stackTitle(n.Stack), "is not compared: "+n.Why)

@@ -160,6 +160,9 @@ type StackView struct {
 	Pruned bool `json:"pruned,omitempty"`
 	// Duplicate is true if the deploy creates a second copy of a stack that CloudFormation manages.
 	Duplicate bool `json:"duplicate,omitempty"`
+	// Predecessor is a deployed stack with stateful resources whose place this new stack seems to take, because the file of moves has such
+	// an entry for another environment.
+	Predecessor string `json:"predecessor,omitempty"`
 	// Outline describes how the changes would be applied. It is set only if the caller requested it.
 	Outline *Outline `json:"outline,omitempty"`
 	// StateETag is that of the state which an outermost stack was compared with. A control plane does not report it.

@@ -27,6 +27,7 @@ func olderRefactor(task *request.Task, protocol int) (*request.Task, error) {
 		}}
 	}
 	in.Below = nil
+	in.Preview = ""
 	in.Write = false
 	in.File = nil
 	if protocol < descriptor.NamedExecutions {

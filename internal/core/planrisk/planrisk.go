@@ -22,6 +22,8 @@ type Risks struct {
 	Stateful []DataRisk
 	// Duplicates are the stacks that CloudFormation manages, and that the deploy creates a second time.
 	Duplicates []string
+	// Successors are the new stacks that start empty, although they seem to take the place of a stack with data.
+	Successors []Successor
 	// NotCompared lists the stacks that the deploy may change, but whose changes can't be computed in advance.
 	NotCompared []NotCompared
 }
@@ -31,6 +33,9 @@ type StackChange struct {
 	Stack string
 	diff.Change
 }
+
+// Successor is a new stack, and the name of the deployed one whose place it seems to take.
+type Successor struct{ Stack, Of string }
 
 // NotCompared is a stack whose changes are not known before the deploy.
 type NotCompared struct {
@@ -57,6 +62,9 @@ func Of(list []plan.StackView) Risks {
 		}
 		if v.Duplicate {
 			r.Duplicates = append(r.Duplicates, stack)
+		}
+		if v.Predecessor != "" {
+			r.Successors = append(r.Successors, Successor{Stack: stack, Of: v.Predecessor})
 		}
 		if why := Undecided(v); why != "" {
 			if action := actionInParent(v, list); action != diff.ActionNone || v.Undecided != "" {

@@ -23,7 +23,7 @@ type DataRisk struct {
 
 // MayLoseData reports whether the app may lose data or the use of it. That is the approval level "stateful".
 func (r Risks) MayLoseData() bool {
-	return len(r.Stateful) > 0 || len(r.Duplicates) > 0 || r.hidesDeployedStack()
+	return len(r.Stateful) > 0 || len(r.Duplicates) > 0 || len(r.Successors) > 0 || r.hidesDeployedStack()
 }
 
 // DataRisks returns the changes of one stack through which the app may lose data or the use of it, in the order of the plan.

@@ -150,6 +150,19 @@ func (all Groups) Join(j Joining) {
 	all[g.Name] = g
 }
 
+// JoinLike adds a stack to a group with the role of one of its members, and leaves the group's expiry as it is.
+func (all Groups) JoinLike(name string, stack, member runlog.StackRef) {
+	g := all[name]
+	joining := Entry{StackRef: stack}
+	if i := slices.IndexFunc(g.Stacks, func(e Entry) bool { return e.StackRef == member }); i >= 0 {
+		joining.Role = g.Stacks[i].Role
+	}
+	if at, found := slices.BinarySearchFunc(g.Stacks, stack, func(e Entry, ref runlog.StackRef) int { return Compare(e.StackRef, ref) }); !found {
+		g.Stacks = slices.Insert(g.Stacks, at, joining)
+	}
+	all[name] = g
+}
+
 // Remove takes a stack out of a group. Removing the last stack deletes the group.
 func (all Groups) Remove(name string, stack runlog.StackRef) {
 	g := all[name]

@@ -62,6 +62,8 @@ type RefactorInput struct {
 	Only bool `json:"only,omitempty"`
 	// Context is the digest of the app's context. A stack of the app's group that has left the app gives resources only if it had the same.
 	Context string `json:"context,omitempty"`
+	// Preview is the preview that the app was synthesized for. A stack without a state joins it if it gets one of its resources.
+	Preview string `json:"preview,omitempty"`
 	// Named lists stacks outside the app that the user has named as sources. The source of a move counts as named too.
 	Named []string `json:"named,omitempty"`
 	// Ignored lists stacks outside the app in which the refactor does not look for resources.

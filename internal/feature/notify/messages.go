@@ -85,6 +85,7 @@ func planLines(asked approval.Request, stacks []runlog.StackRef) []string {
 	add("destructive changes", len(risks.Destructive))
 	add("IAM and security group changes", risks.Broadened)
 	add("copies of CloudFormation stacks", len(risks.Duplicates))
+	add("new stacks in the place of others", len(risks.Successors))
 	add("stacks not compared", len(risks.NotCompared))
 	add("warnings", len(asked.Warnings))
 	return []string{"Changes: " + plancheck.Summary(plans), "Risks: " + cmp.Or(strings.Join(found, ", "), "none found")}

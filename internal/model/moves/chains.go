@@ -103,9 +103,8 @@ func (s *search) stepBack(t trail, i int) {
 		return
 	}
 	kept, reused := s.find(side{Address: from, inApp: r.from.inApp})
-	if kept != s.to {
-		s.addLink(t, next, kept, reused)
-	}
+	// A resource whose logical ID is overridden also answers to its old path, at which the state may have it under the derived ID.
+	s.addLink(t, next, kept, reused && kept != s.to)
 	if !reused { // A chain ends at the first address that the app has.
 		s.used[i] = true
 		s.followBack(t)

@@ -60,7 +60,7 @@ func (d Desk) describeMoves(ctx context.Context, req *run.Request, asm *assembly
 			}
 		}
 	}
-	if len(entries) > 0 || refactors || slices.ContainsFunc(app, func(s moves.Stack) bool { return s.Stage != "" }) {
+	if len(entries) > 0 || refactors || len(selected) < len(app) || slices.ContainsFunc(app, func(s moves.Stack) bool { return s.Stage != "" }) {
 		req.Moves.App = app
 	}
 	return nil

@@ -10,6 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/eventlog"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/internal/model/codes"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/rollout"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -163,7 +164,7 @@ func (t *turn) advanceJob(ctx context.Context, j job, p *jobRecord) error {
 	case j.approved != nil && h.Failure.HasCode(codes.OutsideValueChanged):
 		return t.freshness().stale(false, "%s", cause(h))
 	default:
-		advice, changesFlow := adviceFor(j.work, h)
+		advice, changesFlow := adviceFor(j.work, h, t.Runs.Plane)
 		if changesFlow {
 			t.j.Code = codes.NeedsNewRollout
 		}
@@ -247,15 +248,16 @@ func cause(h runlog.Header) string {
 }
 
 // adviceFor returns the advice to append to the error message of a refused run, or "". changesFlow is true if the user
-// must edit the flow to follow it.
-func adviceFor(w Work, h runlog.Header) (advice string, changesFlow bool) {
+// must edit the flow to follow it. plane is run.Engine.Plane.
+func adviceFor(w Work, h runlog.Header, plane string) (advice string, changesFlow bool) {
 	i := slices.IndexFunc(h.Diagnostics, func(d diag.Diagnostic) bool { return d.Severity == diag.Error })
 	if i < 0 || w.Returning {
 		return "", false
 	}
 	switch advice, changesFlow := stepAdvice(h.Diagnostics[i].Next); {
 	case changesFlow:
-		return ". " + advice + " " + spec.StartNew, true
+		stacks := collections.Map(w.Targets, func(t spec.Target) runlog.StackRef { return t.Place })
+		return ". " + inPlace(advice, stacks, plane) + " " + spec.StartNew, true
 	case w.Options.AssetsOnly:
 		return ". " + advice, false
 	}

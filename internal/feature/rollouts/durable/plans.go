@@ -241,7 +241,8 @@ func (e *Engine) show(ctx context.Context, p stepPlan) (spec.Plan, error) {
 		if code := codes.Of(d); p.Version != "" && (code == codes.DataLoss || code == codes.IndexRebuilt) {
 			shown.Warnings[i].Next = "Approving the revert accepts that."
 		} else if p.Version == "" {
-			shown.Warnings[i].Next, _ = stepAdvice(d.Next)
+			advice, _ := stepAdvice(d.Next)
+			shown.Warnings[i].Next = inPlace(advice, p.Stacks, e.Runs.Plane)
 		}
 	}
 	if p.Version != "" && p.Blocked != nil {

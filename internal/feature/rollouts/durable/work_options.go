@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/aws/aws-sdk-go-v2/aws/arn"
+
 	"github.com/slipway-cdk/slipway/internal/core/option"
 	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
@@ -156,10 +158,30 @@ func stepAdvice(next string) (advice string, changesFlow bool) {
 		return map[string]string{"Pass ": "Set ", "pass ": "set "}[verb] + "the step's option " + options[i]
 	})
 	if strings.Contains(next, moves.FileName) { // The file is part of the commit, so it needs a new rollout.
-		return next, true
+		return advice, true
 	}
 	if strings.Contains(next, "slipway refactor") {
-		return "If the resource was renamed or moved, give the step the option moves.", true
+		return "If the resource was renamed or moved, run `slipway refactor --write` and commit " + moves.FileName + ".", true
 	}
 	return advice, changesFlow
+}
+
+var commandOnState = lazy.Regexp("`slipway (?:refactor|import|state rm)\\b[^`]*")
+
+// inPlace adds the account and the region of a step's stacks to the commands in some advice that work on their state. A rollout takes those
+// from its environment, which no other command knows. plane is the ARN of a resource of the control plane, or "".
+func inPlace(advice string, stacks []runlog.StackRef, plane string) string {
+	if len(stacks) == 0 {
+		return advice
+	}
+	return commandOnState().ReplaceAllStringFunc(advice, func(command string) string {
+		words := strings.FieldsFunc(command, func(r rune) bool { return strings.ContainsRune(" '=/.~", r) })
+		named := slices.IndexFunc(stacks, func(s runlog.StackRef) bool { return slices.Contains(words, s.Name) })
+		at := stacks[max(named, 0)]
+		command += " --account " + at.Account + " --region " + at.Region
+		if home, err := arn.Parse(plane); err == nil && home.Region != at.Region {
+			command += " --plane-region " + home.Region
+		}
+		return command
+	})
 }

@@ -1,6 +1,11 @@
 package durable
 
-import "testing"
+import (
+	"strings"
+	"testing"
+
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+)
 
 func TestAdviceNamesOptionsInPlaceOfFlags(t *testing.T) {
 	for next, want := range map[string]string{
@@ -13,6 +18,27 @@ func TestAdviceNamesOptionsInPlaceOfFlags(t *testing.T) {
 		advice, changesFlow := stepAdvice(next)
 		if want == "" && (advice != next || changesFlow) || want != "" && (advice != want || !changesFlow) {
 			t.Errorf("the advice for %q is %q, and %t that it changes the flow", next, advice, changesFlow)
+		}
+	}
+}
+
+func TestAdviceForARenameNamesTheFile(t *testing.T) {
+	advice, _ := stepAdvice("Move it with `slipway refactor` first.")
+	if !strings.Contains(advice, "`slipway refactor --write`") || strings.Contains(advice, "option moves") {
+		t.Errorf("the advice is %q", advice)
+	}
+}
+
+func TestAdvisedCommandsWorkInTheStepsEnvironment(t *testing.T) {
+	stacks := []runlog.StackRef{{Account: "1", Region: "us-east-1", Name: "Edge"}, {Account: "2", Region: "eu-west-1", Name: "Data"}}
+	const command = "slipway refactor --move Data/Purchases=Data/Orders"
+	for plane, want := range map[string]string{
+		"": " --account 2 --region eu-west-1",
+		"arn:aws:states:eu-west-1:1:stateMachine:run": " --account 2 --region eu-west-1",
+		"arn:aws:states:us-east-1:1:stateMachine:run": " --account 2 --region eu-west-1 --plane-region us-east-1",
+	} {
+		if got := inPlace("Run `"+command+"`.", stacks, plane); got != "Run `"+command+want+"`." {
+			t.Errorf("with the control plane %q, the advice is %q", plane, got)
 		}
 	}
 }

@@ -262,7 +262,7 @@ func (r *refactoring) apply(ctx context.Context, report tasks.EditReport) error 
 	if err := r.carryAssets(); err != nil {
 		return err
 	}
-	if err := r.keepInPreview(); err != nil {
+	if err := r.keepInPreview(ctx); err != nil {
 		return err
 	}
 	r.session.Report = report

@@ -4,7 +4,6 @@ import (
 	"context"
 	"slices"
 
-	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
 	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/internal/model/moves"
@@ -107,42 +106,12 @@ func (r *refactoring) carryAssets() (err error) {
 	return nil
 }
 
-// keepInPreview makes the stacks that gain their first resources members of the deploy's preview. A resource that the preview has
-// created stays disposable.
-func (r *refactoring) keepInPreview() error {
-	o := r.session.Request.Options
-	if !o.Group.Preview {
-		return nil
-	}
-	for _, st := range r.stacks {
-		ws := st.Working
-		switch {
-		case !ws.Changed:
-			continue
-		case ws.Persisted == nil:
-			ws.SetMembership(stackgroup.Membership{Name: o.Group.Name, Preview: true, Instance: ws.Record.StackInstanceID, Context: o.Context}, nil)
-		case ws.Group.PreviewName() != o.Group.Name:
-			return st.Refusal("wrong_group", "", "stack "+st.Name+" exists outside preview "+o.Group.Name, "Leave the stack out with --exclusively.")
-		}
-	}
-	for _, m := range r.moves {
-		m.to.stack.Working.CarryCreated(m.from.stack.Working, m.from.recorded(), m.to.id)
-	}
-	for st, d := range r.drafts {
-		for _, added := range d.Added {
-			if statecmd.IsNested(added) {
-				st.Working.NoteCreated(added)
-			}
-		}
-	}
-	return nil
-}
-
 // record remembers the moves under their sources, and under the other addresses of their chains in the app's file.
 func (r *refactoring) record(ctx context.Context) error {
 	req := r.session.Request
 	own := collections.Set(collections.Map(r.roots, func(st *statecmd.Stack) runlog.StackRef { return st.StackRef }))
 	resolution := req.Moves.Resolve()
+	preview := r.concernsPreview()
 	earlier := func(m move) (addresses []moves.Address) {
 		target := m.to.stack.StackRef
 		target.Name = state.OutermostStack(target.Name)
@@ -153,7 +122,7 @@ func (r *refactoring) record(ctx context.Context) error {
 		}
 		for _, l := range links {
 			// A record makes deploys fail, so it needs the right to move that stack's resources.
-			foreign := req.Options.Group.Preview || l.Left == moves.ByPath || req.Moves.RightsFor(l.Source()).Denied != nil
+			foreign := preview || l.Left == moves.ByPath || req.Moves.RightsFor(l.Source()).Denied != nil
 			if own[l.Source()] || !foreign {
 				addresses = append(addresses, l.From)
 			}

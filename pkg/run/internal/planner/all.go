@@ -22,6 +22,7 @@ type deployment struct {
 	earlier      *resolver.EarlierStacks
 	destinations *destinationCheck
 	outsideUses  []outsideUse
+	predecessors []predecessor
 	diags        diag.Diagnostics
 
 	// declared has the stacks in the app's order. leaving is nil until it is known which of them stay with CloudFormation.

@@ -3,56 +3,102 @@ package planner
 import (
 	"context"
 	"slices"
-	"strings"
+	"sync"
 
 	"golang.org/x/sync/errgroup"
 
 	"github.com/slipway-cdk/slipway/internal/aws/awscall"
-	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
+	"github.com/slipway-cdk/slipway/internal/core/planrisk"
 	"github.com/slipway-cdk/slipway/internal/model/moves"
-	"github.com/slipway-cdk/slipway/internal/model/stackstate"
-	"github.com/slipway-cdk/slipway/internal/util/collections"
-	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
-	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// An app is an older commit if it would create a resource at an address from which a stateful one has moved, and lacks the address at
-// which the state has that resource now. Its deploy would give the app an empty resource, and may delete the one with the data.
-
-// maxNamedMoves limits the resources that the summary of an older commit names.
-const maxNamedMoves = 5
+// An app is an older commit if it would create a resource at an address from which one has moved, and lacks the address at which the state
+// has that resource now. Its deploy would give the app a new resource, and may delete the one that it has used. The commit of another branch
+// counts too, if its own entries lead from such an address to the resource that it would create.
 
 // Reverts reports whether a deployment returns to a version of a rollout. Such a deployment finds the version's resources by itself.
 func Reverts(req request.Request) bool {
 	return slices.ContainsFunc(req.Stacks, func(s request.Stack) bool { return s.Restore.Reverts() })
 }
 
-// checkOlderCommit refuses an older commit. It reads the moves only of a stack that may get a new stateful resource.
+// moveBack is a move after which the state has a resource where an older commit expects it.
+type moveBack struct {
+	Move
+	// stateful is true if the removal of the resource reaches the level stateful.
+	stateful bool
+}
+
+// olderSearch follows the recorded moves for the resources that a deployment would create.
+type olderSearch struct {
+	*deployment
+	stored     *storedMoves
+	resolution func() *moves.Resolution
+	// inApp has the stacks of the app, and planned the plans of the request's stacks.
+	inApp   map[runlog.StackRef]bool
+	planned map[runlog.StackRef]*Stack
+	// listed has the resources that the request lists for the app's stacks. complete has the stacks of which it lists all, and not only the
+	// stateful ones.
+	listed   map[runlog.StackRef][]moves.Resource
+	complete map[runlog.StackRef]bool
+	// These have resources by their account, region and address. compared has the stacks, also nested ones, whose plans show all changes.
+	isListed map[placedResource]bool
+	removals map[placedResource]diff.Change
+	compared map[runlog.StackRef]bool
+}
+
+type placedResource struct{ account, region, address string }
+
+func placed(at runlog.StackRef, r moves.Resource) placedResource {
+	return placedResource{at.Account, at.Region, r.String()}
+}
+
+func (d *deployment) newOlderSearch() *olderSearch {
+	s := &olderSearch{
+		deployment: d, stored: newStoredMoves(d.States), resolution: sync.OnceValue(d.req.Moves.Resolve), planned: d.plansByStack(),
+		inApp: map[runlog.StackRef]bool{}, listed: map[runlog.StackRef][]moves.Resource{}, complete: map[runlog.StackRef]bool{},
+		isListed: map[placedResource]bool{}, removals: map[placedResource]diff.Change{}, compared: map[runlog.StackRef]bool{},
+	}
+	for _, stack := range d.appStacks() {
+		s.inApp[stack.StackRef] = true
+		s.listed[stack.StackRef] = stack.Resources
+		s.complete[stack.StackRef] = len(stack.Resources) > 0
+		if len(stack.Resources) == 0 {
+			s.listed[stack.StackRef] = d.req.Moves.Stateful[stack.String()]
+		}
+		for _, r := range s.listed[stack.StackRef] {
+			s.isListed[placed(stack.StackRef, r)] = true
+		}
+	}
+	for _, p := range withNested(d.plans) {
+		s.compared[p.ref()] = !p.isUndecided()
+		for _, c := range p.View.Changes {
+			if c.Action == diff.ActionDelete && c.Leftover == "" {
+				s.removals[placed(p.ref(), p.resourceOf(c))] = c
+			}
+		}
+	}
+	return s
+}
+
+// checkOlderCommit refuses an older commit that would lose the use of a stateful resource, and warns of one that would only recreate
+// others. It reads the moves only of a stack that may get a new resource.
 func (d *deployment) checkOlderCommit(ctx context.Context) (diag.Diagnostics, error) {
 	if Reverts(d.req) {
 		return nil, nil
 	}
-	plans := map[runlog.StackRef]*Stack{}
-	for _, p := range d.plans {
-		plans[p.ref()] = p
-	}
+	search := d.newOlderSearch()
 	stacks := d.req.Stacks[:deployedCount(d.req.Stacks)]
-	back := make([][]Move, len(stacks))
+	back := make([][]moveBack, len(stacks))
 	unread := make([]diag.Diagnostics, len(stacks))
 	var searching errgroup.Group
 	searching.SetLimit(concurrentPlans)
 	for i, s := range stacks {
-		wanted := mayCreate(plans[s.StackRef], d.req.Moves.Stateful[s.String()])
-		if len(wanted) == 0 {
-			continue
-		}
 		searching.Go(func() (err error) {
-			search := moveSearch{states: d.States, app: d.req.Moves.Stateful, stack: s.StackRef}
-			if back[i], err = search.movesBack(ctx, wanted); awscall.Code(err) != "AccessDenied" {
+			if back[i], err = search.movesBack(ctx, s.StackRef); awscall.Code(err) != "AccessDenied" {
 				return err
 			}
 			unread[i] = diag.Diagnostics{{
@@ -62,157 +108,135 @@ func (d *deployment) checkOlderCommit(ctx context.Context) (diag.Diagnostics, er
 			return nil
 		})
 	}
-	err := searching.Wait()
-	return append(refuseOlderCommit(d.req, slices.Concat(back...)), slices.Concat(unread...)...), err
+	if err := searching.Wait(); err != nil {
+		return nil, err
+	}
+	diags, err := search.describe(ctx, slices.Concat(back...))
+	return append(diags, slices.Concat(unread...)...), err
 }
 
-// mayCreate returns those of a stack's resources that its plan does not show to exist. p is nil after an error.
-func mayCreate(p *Stack, declared []moves.Resource) []moves.Resource {
-	if p == nil || len(declared) == 0 {
-		return declared
-	}
-	compared := map[string]bool{}
-	gained := map[string]bool{}
-	for _, one := range withNested([]*Stack{p}) {
-		compared[one.View.Stack] = !one.isUndecided()
-		for _, c := range one.View.Changes {
-			if c.Action == diff.ActionCreate || c.Adopted || c.Imported != "" {
-				gained[one.View.Stack+"."+c.LogicalID] = true
+// mayCreate returns the resources of an outermost stack that its plan does not show to exist. A stack has no plan after an error.
+func (s *olderSearch) mayCreate(stack runlog.StackRef) (wanted []moves.Resource) {
+	if root := s.planned[stack]; root != nil {
+		for _, p := range withNested([]*Stack{root}) {
+			for _, c := range p.View.Changes {
+				if c.Action == diff.ActionCreate || c.Adopted || c.Imported != "" {
+					wanted = append(wanted, p.resourceOf(c))
+				}
 			}
 		}
 	}
-	return slices.DeleteFunc(slices.Clone(declared), func(r moves.Resource) bool { return compared[r.Stack] && !gained[r.String()] })
-}
-
-// moveSearch follows the recorded moves out of one stack. It reads each stack once.
-type moveSearch struct {
-	states stackstate.Bucket
-	app    map[string][]moves.Resource
-	stack  runlog.StackRef
-
-	histories map[runlog.StackRef]moves.History
-	entries   map[runlog.StackRef]map[string]*state.Resource
-}
-
-func (s *moveSearch) stackOf(r moves.Resource) runlog.StackRef {
-	return runlog.StackRef{Account: s.stack.Account, Region: s.stack.Region, Name: state.OutermostStack(r.Stack)}
-}
-
-func (s *moveSearch) onward(ctx context.Context, from moves.Resource) (_ []moves.Applied, err error) {
-	h, known := s.histories[s.stackOf(from)]
-	if !known {
-		h, err = s.states.Moves(ctx, s.stackOf(from))
-		s.histories[s.stackOf(from)] = h
+	for _, r := range s.listed[stack] {
+		if !s.isCompared(stack, r) {
+			wanted = append(wanted, r)
+		}
 	}
-	return h.Departures().Onward(from), err
+	return wanted
 }
 
-// entry returns what the state has at an address, or nil if that is nothing of the resource's type.
-func (s *moveSearch) entry(ctx context.Context, at moves.Resource) (_ *state.Resource, err error) {
-	entries, known := s.entries[s.stackOf(at)]
-	if !known {
-		_, entries, err = stackgroup.Addresses(ctx, s.states, s.stackOf(at))
-		s.entries[s.stackOf(at)] = entries
-	}
-	if r := entries[at.String()]; r != nil && r.ResourceType == at.Type {
-		return r, nil
-	}
-	return nil, err
+func (s *olderSearch) isCompared(place runlog.StackRef, r moves.Resource) bool {
+	place.Name = r.Stack
+	return s.compared[place]
 }
 
-// movesBack returns the moves after which the state would have the wanted resources where the app expects them.
-func (s *moveSearch) movesBack(ctx context.Context, wanted []moves.Resource) (back []Move, _ error) {
-	s.histories = map[runlog.StackRef]moves.History{}
-	s.entries = map[runlog.StackRef]map[string]*state.Resource{}
-	for _, r := range wanted {
-		left, err := s.onward(ctx, r)
+// lacks reports whether the app may lack a resource that the state has. It is not known for a stateless one in a stack without a plan,
+// unless the request lists that stack's resources.
+func (s *olderSearch) lacks(place runlog.StackRef, r moves.Resource) (lacks, known bool) {
+	if s.isCompared(place, r) {
+		_, removed := s.removals[placed(place, r)]
+		return removed, true
+	}
+	stack := outermostOf(place, r)
+	return !s.isListed[placed(place, r)], !s.inApp[stack] || s.complete[stack] || planrisk.IsStateful(r.Type)
+}
+
+// movesBack returns the moves after which the state would have a stack's resources where the app expects them.
+func (s *olderSearch) movesBack(ctx context.Context, stack runlog.StackRef) (back []moveBack, _ error) {
+	for _, r := range s.mayCreate(stack) {
+		left, err := s.departures(ctx, stack, r)
 		if err != nil {
 			return nil, err
 		}
 		if len(left) == 0 {
 			continue
 		}
-		if existing, err := s.entry(ctx, r); err != nil {
+		if own, err := s.stored.state(ctx, stack); err != nil {
 			return nil, err
-		} else if existing != nil {
+		} else if own.entry(r) != nil {
 			continue
 		}
-		present, err := s.follow(ctx, left, map[moves.Applied]bool{})
+		present, err := s.follow(ctx, stack, left, map[moves.Applied]bool{})
 		if err != nil {
 			return nil, err
 		}
-		if i := slices.IndexFunc(present, s.lacks); i >= 0 {
-			back = append(back, Move{Account: s.stack.Account, Region: s.stack.Region, From: present[i], To: r})
+		for _, from := range present {
+			lacks, known := s.lacks(stack, from)
+			if !lacks {
+				continue
+			}
+			source, _ := s.stored.state(ctx, outermostOf(stack, from)) // follow has read it.
+			from.Path = source.entry(from).ConstructPath()
+			stateful := known && source.risksData(from) && !s.removals[placed(stack, from)].StatefulExempt
+			back = append(back, moveBack{Move: Move{Account: stack.Account, Region: stack.Region, From: from, To: r}, stateful: stateful})
+			break
 		}
 	}
 	return back, nil
 }
 
-func (s *moveSearch) lacks(r moves.Resource) bool {
-	return !slices.ContainsFunc(s.app[s.stackOf(r).String()], func(own moves.Resource) bool { return own.String() == r.String() })
+// departures returns the recorded moves from a resource's address, and before them those from the addresses that the app's entries give it.
+func (s *olderSearch) departures(ctx context.Context, stack runlog.StackRef, r moves.Resource) (left []moves.Applied, _ error) {
+	own, err := s.stored.history(ctx, stack)
+	if err != nil {
+		return nil, err
+	}
+	for _, l := range s.resolution().LinksTo(stack, r, true) {
+		// A stack outside the request may belong to another variant of the app.
+		foreign := s.planned[l.Source()] == nil && (s.req.Options.Group.Preview || l.Left == moves.ByPath)
+		if foreign || l.Reused != "" {
+			continue
+		}
+		h, err := s.stored.history(ctx, l.Source())
+		if err != nil {
+			return nil, err
+		}
+		left = append(left, h.departures.From(l.From, r.Type)...)
+	}
+	return append(left, own.departures.Onward(r)...), nil
 }
 
 // follow returns the addresses at which the state has the resources of some moves, for the latest move first. A deploy may have replaced a
 // resource since, so the physical ID only tells which way it has gone, if it can.
-func (s *moveSearch) follow(ctx context.Context, applied []moves.Applied, seen map[moves.Applied]bool) (present []moves.Resource, _ error) {
+func (s *olderSearch) follow(ctx context.Context, place runlog.StackRef, applied []moves.Applied, seen map[moves.Applied]bool) (present []moves.Resource, _ error) {
 	for _, a := range slices.Backward(applied) {
 		if seen[a] {
 			continue
 		}
 		seen[a] = true
-		entry, err := s.entry(ctx, a.To)
+		stored, err := s.stored.state(ctx, outermostOf(place, a.To))
 		if err != nil {
 			return nil, err
 		}
+		entry := stored.entry(a.To)
 		if entry != nil && entry.PhysicalID == a.PhysicalID {
 			present = append(present, a.To)
 			continue
 		}
-		onward, err := s.onward(ctx, a.To)
+		h, err := s.stored.history(ctx, outermostOf(place, a.To))
 		if err != nil {
 			return nil, err
 		}
+		onward := h.departures.Onward(a.To)
 		if same := slices.IndexFunc(onward, func(next moves.Applied) bool { return next.PhysicalID == a.PhysicalID }); same >= 0 {
 			onward = onward[same : same+1]
 		} else if entry != nil {
 			present = append(present, a.To)
 		}
-		further, err := s.follow(ctx, onward, seen)
+		further, err := s.follow(ctx, place, onward, seen)
 		if err != nil {
 			return nil, err
 		}
 		present = append(present, further...)
 	}
 	return present, nil
-}
-
-// refuseOlderCommit returns one refusal for all moves, so that one command makes them.
-func refuseOlderCommit(req request.Request, back []Move) diag.Diagnostics {
-	if len(back) == 0 {
-		return nil
-	}
-	shared := map[string]bool{}
-	for _, s := range req.Stacks {
-		shared[s.Name] = shared[s.Name] || s.Label != ""
-	}
-	var flags, sentences []string
-	for _, m := range back {
-		from := m.From.String()
-		to := m.To.String()
-		sentences = append(sentences, to+" has moved to "+from)
-		if shared[state.OutermostStack(m.To.Stack)] {
-			from = m.Source().String() + "/" + m.From.LogicalID
-			to = m.Target().String() + "/" + m.To.LogicalID
-		}
-		if !slices.ContainsFunc(flags, func(flag string) bool { return strings.HasPrefix(flag, from+"=") }) {
-			flags = append(flags, from+"="+to)
-		}
-	}
-	command := "slipway refactor" + strings.Join(collections.Map(flags, func(pair string) string { return " --move " + pair }), "")
-	return diag.Diagnostics{{
-		Severity: diag.Error, Summary: "the app is older than a move: " + texts.FirstFew(sentences, maxNamedMoves),
-		Detail: "the deploy would create an empty resource at the old address, and the app would lose the one with the data",
-		Next: "To deploy this commit, first move back with `" + command + "`. If the commit reverts the rename, add --write and commit " +
-			moves.FileName + ". If the resource is meant to be a new one, give it another logical ID.",
-	}}
 }

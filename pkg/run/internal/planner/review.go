@@ -87,6 +87,9 @@ func (d *deployment) acrossStacks(ctx context.Context) error {
 // reviewValid judges the plans of a deployment in which every stack could be planned.
 func (d *deployment) reviewValid(ctx context.Context) (err error) {
 	d.findOutsideUses(ctx)
+	if err := d.findPredecessors(ctx); err != nil {
+		return err
+	}
 	if err := d.judge(ctx, ofPlans, ofDestinations); err != nil {
 		return err
 	}

@@ -143,6 +143,8 @@ var (
 	ofPlans = phase[*deployment]{
 		{code: "reader_not_written_again", in: deploy | rollback | inDeployment | outermost, judge: (*deployment).warnOfStaleReaders},
 		{code: "resource_in_use", in: inDeployment | outermost, judge: (*deployment).warnOfOtherUsers},
+		{code: "move_not_due", in: deploy | inDeployment | outermost, lenient: true, judge: (*deployment).checkNearMisses},
+		{code: "stack_has_predecessor", in: deploy | inDeployment | outermost, judge: pure((*deployment).warnOfPredecessors)},
 		{code: "probable_move", in: inDeployment | outermost, judge: pure((*deployment).suggestMoves)},
 		{code: codeHiddenChange, in: deploy | inDeployment | outermost | carriedOut, judge: (*deployment).warnOfHiddenChanges},
 		{code: "preview_uses_outside", in: deploy | inDeployment | outermost, judge: pure((*deployment).warnOfOutsideUses)},

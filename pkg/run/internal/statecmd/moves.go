@@ -6,7 +6,6 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/aws/awscall"
 	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
-	"github.com/slipway-cdk/slipway/internal/core/tasks"
 	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/internal/model/moves"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -22,12 +21,6 @@ type Moved struct {
 	Earlier []moves.Address
 	To      moves.Resource
 	Entry   *state.Resource
-}
-
-// onlyWritesMoves reports whether the session is that of `slipway refactor --write`, which changes no state.
-func (s *Session) onlyWritesMoves() bool {
-	var in tasks.RefactorInput
-	return s.Request.Command == tasks.Refactor && s.DryRun && s.Input(&in) == nil && in.Write
 }
 
 // RecordMoves remembers where resources have moved, so that a plan can recognize an older commit. A command calls it last in its

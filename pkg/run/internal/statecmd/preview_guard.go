@@ -4,14 +4,18 @@ import (
 	"context"
 
 	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
+	"github.com/slipway-cdk/slipway/internal/core/tasks"
 	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
 // refusePreviews refuses a command that could bring a resource into the stack of a preview, where it would be deleted with the preview.
-// Only the deploy of a preview names a group, and it moves resources among its own stacks.
+// Only the deploy of a preview names a group, and it moves resources among its own stacks. The command refactor checks each move itself.
 func (s *Session) refusePreviews(ctx context.Context) error {
+	if s.header.Command == tasks.Refactor {
+		return nil
+	}
 	for _, stack := range s.Request.Stacks {
 		files := s.Planner.States.Of(stack.State())
 		sidecar, _, err := files.LoadSidecar(ctx)

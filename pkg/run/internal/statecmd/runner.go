@@ -190,7 +190,7 @@ func (s *Session) work(ctx context.Context, kind Kind) error {
 	if err := s.lockAll(ctx); err != nil {
 		return err
 	}
-	if kind.Creates && !s.onlyWritesMoves() {
+	if kind.Creates {
 		if err := s.refusePreviews(ctx); err != nil {
 			return err
 		}

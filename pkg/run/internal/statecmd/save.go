@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
+	"github.com/slipway-cdk/slipway/internal/core/tasks"
 	"github.com/slipway-cdk/slipway/internal/model/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/format"
@@ -29,7 +30,7 @@ type change struct {
 	Cleanup    []state.OldHalf  `json:"cleanup,omitempty"`
 	Retained   []string         `json:"retained,omitempty"`
 	Claimed    bool             `json:"claimed,omitempty"`
-	// Preview is set if the deploy of a preview makes the change.
+	// Preview is set if the change moves resources among the stacks of a preview.
 	Preview *stackgroup.Member `json:"preview,omitempty"`
 }
 
@@ -101,7 +102,7 @@ func (s *Session) changes() ([]change, error) {
 		}
 		c := change{Stack: st.State(), From: l.StateETag, Generation: st.Generation, Cleanup: l.Cleanup, Retained: l.Sidecar.Retained, Claimed: l.Claimed}
 		c.Generation.Masked = l.Masked
-		if s.Request.Options.Group.Preview {
+		if s.Request.Options.Group.Preview || (s.Request.Command == tasks.Refactor && l.Group.Preview) {
 			c.Preview = &l.Group
 		}
 		body, err := l.Record.Encode()
