@@ -54,7 +54,8 @@ func (p *pairing) byProperties() {
 	removedChildren := childrenOf(p.removed)
 	addedChildren := childrenOf(p.added)
 	p.byKnownProperties(func(o, n int) {
-		from, to := p.removed[o], p.added[n]
+		from := p.removed[o]
+		to := p.added[n]
 		sharesChild := slices.ContainsFunc(removedChildren[from.at(from.Address)], func(child string) bool {
 			return slices.Contains(addedChildren[to.at(to.Address)], child)
 		})
@@ -81,7 +82,8 @@ func (p *pairing) byKnownProperties(found func(o, n int)) {
 	// The added resources of a type have only a few different sets of unknown properties.
 	sets := map[string][]string{}
 	for n, c := range p.added {
-		if unknown := unknownOf(c); p.source[n] < 0 {
+		if p.source[n] < 0 {
+			unknown := unknownOf(c)
 			sets[strings.Join(unknown, " ")] = unknown
 		}
 	}

@@ -155,7 +155,8 @@ func (r *Resolution) Connected(stacks []runlog.StackRef) map[runlog.StackRef]boo
 				sources = append(sources, sc.departed...)
 			}
 			for _, name := range sources {
-				from, to := sc.ref(name), sc.ref(one.to.Stack)
+				from := sc.ref(name)
+				to := sc.ref(one.to.Stack)
 				neighbours[from] = append(neighbours[from], to)
 				neighbours[to] = append(neighbours[to], from)
 			}

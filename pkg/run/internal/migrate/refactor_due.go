@@ -260,7 +260,8 @@ func (s *dueSearch) checkFork(ctx context.Context, c candidate, arrived bool) er
 		return nil
 	}
 	excused, err := s.isExcused(ctx, c.Link, c.stateful)
-	if first := s.taken[place(c.Link, c.source)]; err == nil && !excused && !s.named[place(c.Link, c.source)] {
+	if from := place(c.Link, c.source); err == nil && !excused && !s.named[from] {
+		first := s.taken[from]
 		choice := moves.Entry{From: c.source.String(), To: first}
 		s.refuse(refusal(c.Link, "move_conflict", c.source.String()+" can't move to both "+first+" and "+c.To.String(),
 			"two chains of entries lead there", "Name the one that it is in "+moves.FileName+", with a line such as "+choice.Line()+"."))

@@ -84,7 +84,8 @@ func (r *refactoring) newFollowers() *followers {
 func (f *followers) note(from, to location) {
 	f.was[to] = from
 	f.now[from] = to
-	old, now := f.oldAddress(from), f.newAddress(to)
+	old := f.oldAddress(from)
+	now := f.newAddress(to)
 	for old.ID == "" && now.ID == "" {
 		if at := (constructAt{to.place(), now}); !slices.Contains(f.parents[at], old) {
 			f.parents[at] = append(f.parents[at], old)

@@ -248,7 +248,8 @@ func (w *entryWriter) describe() (list []tasks.NewEntry) {
 		described[e] = &list[i]
 	}
 	for _, u := range resolution.Uses() {
-		if one := described[u.Entry]; u.HasTarget {
+		if u.HasTarget {
+			one := described[u.Entry]
 			one.Stacks = collections.SortUnique(append(one.Stacks, u.Span.To.Stack))
 			one.Expanded = one.Expanded || !u.NamesResource
 		}
