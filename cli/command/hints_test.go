@@ -137,7 +137,7 @@ func TestSuggestedCommandsConcernTheSameStacks(t *testing.T) {
 	run(exitDone, suggested(run(exitDone, "diagnose"), "diff")).has(stack).lacks("Stack other")
 
 	template(queue("New", `{"Ref": "Name"}`))
-	run(exitDone, suggested(run(exitFailed, "deploy --yes"+request), "refactor")+" --move line.Old=line.New --yes").has("line/Old", "line.New")
+	run(exitDone, suggested(run(exitFailed, "deploy --yes"+request), "refactor")+" --move line.Old=line.New --yes").has("*.Old to *.New")
 	run(exitDone, "state list --json").has("line", "444455556666", "ap-south-1").lacks("other", localRegion)
 }
 

@@ -32,7 +32,7 @@ func newImport(inv *invocation) *cobra.Command {
 		Long: `Import adds existing resources to a stack's state, and does not change them. Either all of them are imported or none.
 Without flags it finds the resources that have a custom name in the template. If a resource differs from the template,
 import lists the properties, and the next deploy updates them. A resource that belongs to another stack is refused:
-use "slipway refactor" to move it. The opposite of import is "slipway orphan".
+use "slipway refactor --write" to move it. The opposite of import is "slipway orphan".
 
 ID is a logical ID, NESTED/ID in a nested stack, or a construct path. VALUE is a physical ID, a name, an ARN, or
 tag:KEY=VALUE. A mapping file is {"ID": "VALUE"}, or as cdk import writes it: {"ID": {"BucketName": "logs"}}.

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"slices"
@@ -23,8 +24,8 @@ func printRemaining(w io.Writer, r tasks.EditReport, complete func(string) strin
 	var moves []string
 	unpaired := map[string]bool{}
 	for _, left := range r.Remaining {
-		say("  " + texts.JoinNonEmpty("  ", fmt.Sprintf("%-6s", left.Action), left.Address, left.Type, left.PhysicalID))
-		flag := "--move " + suggest.ForShell(left.Move)
+		say("  " + texts.JoinNonEmpty("  ", fmt.Sprintf("%-6s", left.Action), cmp.Or(left.Path, left.Address), left.Type, left.PhysicalID))
+		flag := "--move " + suggest.ForShell(cmp.Or(left.MoveByPath, left.Move))
 		if left.Move == "" {
 			unpaired[left.Action] = true
 		} else if !slices.Contains(moves, flag) {

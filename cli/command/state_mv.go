@@ -19,7 +19,8 @@ func newStateMove(inv *invocation) *cobra.Command {
 		Use:   "mv STACK FROM TO",
 		Short: "Change a resource's logical ID in the state",
 		Long: `Mv renames a resource in the state of its stack, so that the next deploy keeps it under its new logical ID. It changes
-nothing in AWS. To detect renames automatically, or to move resources between stacks, use "slipway refactor".
+nothing in AWS. To detect renames automatically, or to move resources between stacks, use
+"slipway refactor --write".
 
 FROM and TO are logical IDs or construct paths. FROM may also be the physical ID of an old resource that awaits
 deletion. A nested stack is named PARENT~LOGICALID.`,

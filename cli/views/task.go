@@ -34,7 +34,14 @@ func Edits(w io.Writer, r tasks.EditReport) bool {
 		among.Add(runlog.StackRef{Account: e.Account, Name: e.Stack})
 	}
 	for _, e := range r.Edits {
-		where := diag.Diagnostic{Stack: among.Label(runlog.StackRef{Account: e.Account, Name: e.Stack}), LogicalID: e.LogicalID}.Where()
+		stack := among.Label(runlog.StackRef{Account: e.Account, Name: e.Stack})
+		where := diag.Diagnostic{Stack: stack, LogicalID: e.LogicalID}.Where()
+		if e.Path != "" {
+			where = strings.TrimSuffix(stack, e.Stack) + e.Path
+		}
+		if e.ToPath != "" && e.ToPath != e.Path {
+			e.To = e.ToPath
+		}
 		parts := slices.DeleteFunc([]string{pad(e.Action, len(tasks.Forgotten)), where, e.Type, e.PhysicalID, e.Detail()}, func(s string) bool { return s == "" })
 		fmt.Fprintln(w, Clean(strings.Join(parts, "  ")))
 	}

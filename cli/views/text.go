@@ -117,6 +117,7 @@ func CountsLine(c runlog.Counts) string {
 			parts = append(parts, fmt.Sprintf("%d %s", n, word))
 		}
 	}
+	add(max(c.Moved, c.MovedOut), "moved")
 	add(c.Created, "created")
 	add(c.Updated, "updated")
 	add(c.Replaced, "replaced")
@@ -143,5 +144,7 @@ func addCounts(a, b runlog.Counts) runlog.Counts {
 	a.Skipped += b.Skipped
 	a.Retained += b.Retained
 	a.Drifted += b.Drifted
+	a.Moved += b.Moved
+	a.MovedOut += b.MovedOut
 	return a
 }

@@ -111,7 +111,7 @@ func TestPlanningGrowsWithTheTemplate(t *testing.T) {
 	}
 }
 
-// Every logical ID changes, so every new resource is a rename candidate for every removed one.
+// Every logical ID changes, so every new resource may take the name of a removed one.
 func TestALargeStackThatIsRenamedPlans(t *testing.T) {
 	const n = 5000
 	in := deployedLarge(t, n)
@@ -125,10 +125,6 @@ func TestALargeStackThatIsRenamedPlans(t *testing.T) {
 	took := cputime.Used() - began
 	if len(result.Changes) != 2*n || diags.HasErrors() {
 		t.Errorf("%d changes, %v", len(result.Changes), diags)
-	}
-	want := fmt.Sprintf("%d more resources", n/2-maxWarnings) // The queues and the parameters are stateful.
-	if last := diags[len(diags)-1].Summary; len(diags) != maxWarnings+1 || !strings.Contains(last, want) {
-		t.Errorf("%d warnings, the last is %q, want %q", len(diags), last, want)
 	}
 	if took > 5*time.Second {
 		t.Errorf("it took %v", took)

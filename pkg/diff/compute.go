@@ -436,9 +436,7 @@ func (d *differ) finish() {
 		}
 	}
 	d.orderRemovals()
-	refused := d.renames()
-	d.diags = append(d.diags, refused...)
-	d.diags = append(d.diags, d.renamed(refused)...)
+	d.diags = append(d.diags, d.renames()...)
 }
 
 // Reassess chooses again between no action, an update and a replacement, just before a resource is deployed. By then, all references have

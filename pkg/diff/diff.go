@@ -79,6 +79,10 @@ type Change struct {
 	// MovedTo is set in the plan of the stack that the resource leaves. The planner sets both.
 	MovedFrom string `json:"movedFrom,omitempty"`
 	MovedTo   string `json:"movedTo,omitempty"`
+	// MovedPath is the address in MovedFrom or MovedTo as "Stack/Path", if the resource has a construct path there.
+	MovedPath string `json:"movedPath,omitempty"`
+	// MovedWith is set if the resource is one of several that move with a construct.
+	MovedWith *MovedConstruct `json:"movedWith,omitempty"`
 	// TakesOver applies to a resource that is really a setting of another resource, such as a queue's policy. It names the resource that
 	// managed the setting until now, such as the same policy under its old logical ID. If it is set, nothing is created.
 	TakesOver string `json:"takesOver,omitempty"`
@@ -99,6 +103,12 @@ type Change struct {
 	PolicyChanges []PolicyChange `json:"policyChanges,omitempty"`
 	// Origin holds the resource's construct path and source location in the CDK app.
 	construct.Origin
+}
+
+// MovedConstruct has the old and the new address of a construct, as "Stack/Path". From is the name of a stack if that is wrapped in a construct.
+type MovedConstruct struct {
+	From string `json:"from"`
+	To   string `json:"to"`
 }
 
 // Switch describes a value that moves an app from one stateful resource to another.

@@ -1,11 +1,13 @@
 package diff
 
 import (
+	"encoding/json"
 	"maps"
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
+	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/schema"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
@@ -55,4 +57,16 @@ func Conclusive(rank int, deployed *state.Resource, deletionPolicy, updateReplac
 		delete(untagged, t.TagProperty)
 	}
 	return len(untagged) > 0
+}
+
+// fingerprint returns a string that is equal for equal properties, or "" if any value is unknown.
+func fingerprint(properties map[string]any) string {
+	if len(intrinsic.HasUnknown(properties)) > 0 {
+		return ""
+	}
+	encoded, err := json.Marshal(properties)
+	if err != nil {
+		return ""
+	}
+	return string(encoded)
 }

@@ -46,6 +46,9 @@ type movesFile struct {
 	PlanRun string            `json:"planRun,omitempty"`
 	Seen    map[string]string `json:"seen,omitempty"`
 	Began   time.Time         `json:"began"`
+	// Constructs names what moves, as "OLD to NEW". Counts has the counts of each stack by its ID. Release 0.6.0 has stored neither.
+	Constructs []string                      `json:"constructs,omitempty"`
+	Counts     map[string]request.MoveCounts `json:"counts,omitempty"`
 
 	// notes are the warnings of the finished refactor.
 	notes diag.Diagnostics
@@ -118,6 +121,7 @@ func (e deploymentRun) draft(ctx context.Context, h runlog.Header, req *request.
 		return due, err
 	}
 	due.Moves = list
+	due.Constructs = collections.Map(planner.MovedConstructs(made), describeMoved)
 	due.Seen = drafted.Seen
 	planning.Moves.Moves = made
 	planning.States = drafted.States
@@ -224,6 +228,7 @@ func (e deploymentRun) beginMoves(ctx context.Context, h runlog.Header, stored, 
 	}
 	f := due.movesFile
 	f.Version = runstore.Version
+	f.Counts = planner.CountMoves(plans)
 	f.Began = e.Clock.Now().UTC()
 	if f.PlanRun = req.PlanRun; f.PlanRun == "" {
 		f.Seen = nil // The run may wait for a lock, and then starts from what it finds.
@@ -280,6 +285,11 @@ func (e deploymentRun) applyMoves(ctx context.Context, h *runlog.Header, req *re
 	}
 	*h = out.Header
 	req.Stacks = withMoved(req.Stacks, out.Moved)
+	for _, s := range req.Stacks {
+		if s.Moved != nil {
+			s.Moved.Counts = f.Counts[runstore.StackID(s.StackRef)]
+		}
+	}
 	req.ShowPlan = false
 	f.notes = append(slices.DeleteFunc(out.Problems, func(d diag.Diagnostic) bool { return d.Code != codes.MovesNotRecorded }), f.note())
 	return &f, nil, nil
@@ -288,9 +298,20 @@ func (e deploymentRun) applyMoves(ctx context.Context, h *runlog.Header, req *re
 // maxNotedMoves limits how many moves a run's warning names.
 const maxNotedMoves = 10
 
+func describeMoved(c moves.Construct) string {
+	text := c.From.String() + " to " + c.To.String()
+	if len(c.Members) > 1 {
+		text += " (" + texts.Plural(len(c.Members), "resource") + ")"
+	}
+	return text
+}
+
 // note says what has moved, because that stays if the deploy fails.
 func (f *movesFile) note() diag.Diagnostic {
-	pairs := collections.Map(f.Moves, func(m tasks.Move) string { return m.From + " to " + m.To })
+	pairs := f.Constructs
+	if len(pairs) == 0 {
+		pairs = collections.Map(f.Moves, func(m tasks.Move) string { return m.From + " to " + m.To })
+	}
 	return diag.Diagnostic{
 		Severity: diag.Warning, Code: "resources_moved", Summary: "the deploy has moved " + texts.FirstFew(pairs, maxNotedMoves),
 		Detail: "a rollback does not move them back",

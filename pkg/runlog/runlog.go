@@ -114,6 +114,10 @@ type Counts struct {
 	Retained int `json:"retained,omitempty"`
 	// Drifted counts the resources that a drift check has found to be modified or deleted. It is omitted if there are none.
 	Drifted int `json:"drifted,omitempty"`
+	// Moved counts the resources that have got a new address, with or without another change. MovedOut counts those that have left a stack
+	// for another one. Each is omitted if there are none.
+	Moved    int `json:"moved,omitempty"`
+	MovedOut int `json:"movedOut,omitempty"`
 }
 
 // Failure describes the first error that made a run end as FAILED or PARTIAL.

@@ -88,7 +88,7 @@ func ofStack(v plan.StackView, o Options) Stack {
 	sortByRisk(resources)
 	if !o.Unfolded {
 		s.Access = foldAccess(s.Access)
-		resources = fold(resources)
+		resources = foldMoves(fold(resources))
 		sortByRisk(resources)
 	}
 	for _, r := range resources {

@@ -172,3 +172,25 @@ func TestNoValuesQuotesNothingInNotesRisksAndPaths(t *testing.T) {
 		}
 	}
 }
+
+func TestAMovedConstructHasOneRow(t *testing.T) {
+	moved := func(path string, action diff.Action, changes ...diff.PropertyChange) diff.Change {
+		return with(at("New/"+path, action, changes...), func(c *diff.Change) {
+			c.MovedFrom = "Shop." + idOf(path)
+			c.MovedPath = "Shop/Old/" + path
+			c.MovedWith = &diff.MovedConstruct{From: "Shop/Old", To: "Shop/New"}
+		})
+	}
+	v := plan.StackView{Stack: "Shop", Changes: []diff.Change{moved("A", diff.ActionNone), moved("B", diff.ActionNone), moved("C", diff.ActionUpdate, resized)}}
+	var got []string
+	for _, r := range OfStack(v, Options{}).Others {
+		got = append(got, fmt.Sprint(r.Action, " ", r.Name, " ", r.Type, " ", r.Notes))
+	}
+	want := []string{"update New/C AWS::SNS::Topic [moved from Shop/Old/C]", "move New 3 resources [moved from Shop/Old]"}
+	if d := cmp.Diff(want, got); d != "" {
+		t.Error(d)
+	}
+	if rows := OfStack(v, Options{Unfolded: true}).Others; len(rows) != 3 {
+		t.Errorf("got %v, want a row for each resource", rows)
+	}
+}

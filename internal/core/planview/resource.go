@@ -29,7 +29,7 @@ const (
 	Record  = "record"
 )
 
-// Resource is the change of one resource.
+// Resource is the change of one resource, or the move of a construct. That has no LogicalID, and its Type is the count of its resources.
 type Resource struct {
 	// Name is the construct path within the stack, or the logical ID of a resource that has no path.
 	Name      string
@@ -53,6 +53,7 @@ type Resource struct {
 	// leftover is true for a resource that the stack no longer uses. Another change may have the same logical ID.
 	leftover      bool
 	changesAccess bool
+	movesWith     movedConstruct
 }
 
 // Property is a changed property.
@@ -149,7 +150,7 @@ func (d describer) withRenewals(c diff.Change) diff.Change {
 func (d describer) resource(c diff.Change) Resource {
 	r := Resource{
 		Name: c.Label(c.LogicalID), LogicalID: c.LogicalID, Type: c.Type, Action: string(c.Action), Destructive: c.Destructive(),
-		leftover: c.Leftover != "", changesAccess: d.changesAccess[c.LogicalID],
+		leftover: c.Leftover != "", changesAccess: d.changesAccess[c.LogicalID], movesWith: movedConstructOf(c),
 	}
 	if c.Action == diff.ActionNone {
 		r.Action = Record
@@ -271,9 +272,9 @@ func (d describer) notes(c diff.Change) (notes []string) {
 	}
 	switch {
 	case c.MovedFrom != "":
-		add("moved from " + c.MovedFrom)
+		add("moved from " + cmp.Or(c.MovedPath, c.MovedFrom))
 	case c.MovedTo != "":
-		add("moved to " + c.MovedTo)
+		add("moved to " + cmp.Or(c.MovedPath, c.MovedTo))
 	case c.Imported != "":
 		add("imports the existing " + physical(c.Imported))
 	case c.Adopted:

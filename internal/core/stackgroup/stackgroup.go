@@ -136,7 +136,7 @@ func NothingInCommon(group, stack string, data Data) diag.Diagnostic {
 		Severity: diag.Error, Code: "prune_refused",
 		Summary: "stack " + stack + " of group " + group + " was deployed without any stack of this app, so it is not pruned",
 		Detail:  "it may belong to another app or variant, which needs a group of its own",
-		Next: data.Sentence() + " If you have renamed it, keep its resources with `slipway refactor --additional-stack-name " + stack + "`. " +
+		Next: data.Sentence() + " If you have renamed it, keep its resources with `slipway refactor --write --additional-stack-name " + stack + "`. " +
 			"If you need nothing that is left in it, run `slipway destroy " + stack + "`.",
 	}
 }

@@ -92,6 +92,9 @@ type Remaining struct {
 	Address string `json:"address"`
 	// Move is the value of --move that pairs the resource with its likely counterpart, if it has one.
 	Move string `json:"move,omitempty"`
+	// Path and MoveByPath are Address and Move with construct paths. Each is set only if those name the resources.
+	Path       string `json:"path,omitempty"`
+	MoveByPath string `json:"moveByPath,omitempty"`
 }
 
 // The values of Remaining.Action.

@@ -61,6 +61,9 @@ type Edit struct {
 	PhysicalID string `json:"physicalId,omitempty"`
 	// To is the new logical ID.
 	To string `json:"to,omitempty"`
+	// Path and ToPath are the resource's address and its new one as "Stack/Path". Each is set only if it is known.
+	Path   string `json:"path,omitempty"`
+	ToPath string `json:"toPath,omitempty"`
 	// Fields lists the fields that change in the resource's entry in the state, by name.
 	Fields []string `json:"members,omitempty"`
 }

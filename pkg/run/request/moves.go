@@ -67,6 +67,17 @@ func (m Moves) Denial(source, target runlog.StackRef) *diag.Diagnostic {
 type Moved struct {
 	Before string `json:"before"`
 	After  string `json:"after"`
+	// Counts is set for the stack's own run, which reports it.
+	Counts MoveCounts `json:"counts,omitzero"`
+}
+
+// MoveCounts says how many resources a deployment has moved in a stack and its nested stacks.
+type MoveCounts struct {
+	// In counts those that have a new address there, and Out those that have left for another stack.
+	In  int `json:"in,omitempty"`
+	Out int `json:"out,omitempty"`
+	// Unchanged counts those of In that are in the stack itself and have no other change.
+	Unchanged int `json:"unchanged,omitempty"`
 }
 
 // Unmoved returns the ETag that a plan is bound to if the stack's state has the given one. The moves are part of the plan, so they don't

@@ -151,7 +151,7 @@ func (h *handover) blockers(d *stackDraft) (refused diag.Diagnostics) {
 			add(id, "CloudFormation can't import a custom resource", "Pass --recreate-custom-resources if its handler can take another Create.")
 		case resourcetype.IsStack(r.ResourceType) && d.Requested.Passed != nil:
 			// https://docs.aws.amazon.com/AWSCloudFormation/latest/UserGuide/resource-import-nested-stacks.html
-			add(id, "CloudFormation imports one level of nested stacks", "Move its resources up with `slipway refactor` first.")
+			add(id, "CloudFormation imports one level of nested stacks", "Move its resources up with `slipway refactor --write`, and deploy that first.")
 		}
 	}
 	needs := func(stack, value string) {

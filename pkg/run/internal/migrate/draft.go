@@ -119,7 +119,10 @@ func (d *stackDraft) Apply(exports bool) {
 
 // describeEdit returns the report's entry for an action on a resource.
 func describeEdit(st *statecmd.Stack, action, id string, r *state.Resource) tasks.Edit {
-	return tasks.Edit{Action: action, Stack: st.Name, Account: st.Account, LogicalID: id, Type: r.ResourceType, PhysicalID: r.PhysicalID}
+	return tasks.Edit{
+		Action: action, Stack: st.Name, Account: st.Account, LogicalID: id, Type: r.ResourceType, PhysicalID: r.PhysicalID,
+		Path: location{st, id}.resource(r).DisplayPath(),
+	}
 }
 
 // emitEdit emits the event for an edit, and returns the edit.

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
+	"github.com/slipway-cdk/slipway/internal/model/moves"
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/provider"
@@ -45,6 +46,9 @@ func Import(ctx context.Context, s *statecmd.Session) error {
 		}
 		for _, id := range slices.Sorted(maps.Keys(d.Added)) {
 			e := describeEdit(d.Stack, tasks.Imported, id, d.Added[id])
+			if want := d.Wanted[id]; want != nil {
+				e.Path = moves.Resource{Stack: d.Name, LogicalID: id, Path: d.pathOf(want)}.DisplayPath()
+			}
 			e.Fields = im.differing[d.Added[id]]
 			report.Edits = append(report.Edits, emitEdit(d.Stack, e))
 		}

@@ -113,7 +113,7 @@ func (a *adopter) own(ctx context.Context, d *stackDraft, id string, r *state.Re
 	here := state.Ref{Stack: d.Name, Region: state.Region(d.Region)}
 	for _, key := range physical.Keys(d.Region, r) {
 		for _, o := range a.owners[key] {
-			next := "Name another resource, move this one with `slipway refactor`, or remove it from that stack with `slipway orphan`."
+			next := "Name another resource, move this one with `slipway refactor --write`, or remove it from that stack with `slipway orphan`."
 			if o.Unused {
 				next = "Release it with `slipway state rm " + o.Stack + " " + r.PhysicalID + "`, then import it."
 			}

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
+	"github.com/slipway-cdk/slipway/internal/model/moves"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/planner"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
@@ -120,11 +121,13 @@ func (o *orphaner) stack(ctx context.Context, st *statecmd.Stack, source request
 		if !selected {
 			continue
 		}
+		e := describeEdit(st, tasks.Forgotten, id, r)
 		if wanted != nil {
 			o.declared = append(o.declared, address)
+			e.Path = cmp.Or(e.Path, moves.Resource{Stack: st.Name, LogicalID: id, Path: constructPath(wanted)}.DisplayPath())
 		}
 		st.Working.Forget(id)
-		o.report.Edits = append(o.report.Edits, emitEdit(st, describeEdit(st, tasks.Forgotten, id, r)))
+		o.report.Edits = append(o.report.Edits, emitEdit(st, e))
 	}
 	if !st.Remove {
 		st.LeaveParts(func(string) bool { return false })

@@ -240,6 +240,7 @@ func (m move) edit() tasks.Edit {
 func (r *refactoring) apply(ctx context.Context, report tasks.EditReport) error {
 	for _, m := range r.moves {
 		e := m.edit()
+		e.ToPath = r.declared(m.to).DisplayPath()
 		report.Edits = append(report.Edits, emitEdit(m.from.stack, e))
 		if m.from.stack == m.to.stack {
 			m.from.stack.Working.Rename(m.from.id, m.to.id)

@@ -106,21 +106,24 @@ func (r *refactoring) warnOfReplacement(m move) {
 
 // describe returns the report's entries for a remainder.
 func (r *refactoring) describe(left remainder) (list []tasks.Remaining) {
-	add := func(action string, p location, typeName, physicalID string) {
+	add := func(action string, p location, resource moves.Resource, physicalID string) {
 		entry := tasks.Remaining{
-			Action: action, Stack: p.stack.Name, Account: p.stack.Account, Region: p.stack.Region, LogicalID: p.id, Type: typeName,
-			PhysicalID: physicalID, Address: r.address(p),
+			Action: action, Stack: p.stack.Name, Account: p.stack.Account, Region: p.stack.Region, LogicalID: p.id, Type: resource.Type,
+			PhysicalID: physicalID, Address: r.address(p), Path: r.pathAddress(p, resource),
 		}
 		if m, paired := left.pairs[p]; paired {
 			entry.Move = r.address(m.from) + "=" + r.address(m.to)
+			if from, to := r.pathAddress(m.from, m.from.deployed()), r.pathAddress(m.to, r.declared(m.to)); from != "" && to != "" && from != to {
+				entry.MoveByPath = from + "=" + to
+			}
 		}
 		list = append(list, entry)
 	}
 	for _, p := range left.dropped {
-		add(tasks.Drop, p, p.recorded().ResourceType, p.recorded().PhysicalID)
+		add(tasks.Drop, p, p.deployed(), p.recorded().PhysicalID)
 	}
 	for _, p := range left.created {
-		add(tasks.Create, p, r.wanted(p).Type, "")
+		add(tasks.Create, p, r.declared(p), "")
 	}
 	return list
 }
@@ -131,6 +134,14 @@ func (r *refactoring) address(p location) string {
 		return p.stack.String() + "/" + p.id
 	}
 	return p.String()
+}
+
+// pathAddress is address with a construct path. It is "" if there is none, or if the address needs the account and the region.
+func (r *refactoring) pathAddress(p location, resource moves.Resource) string {
+	if r.address(p) != p.String() {
+		return ""
+	}
+	return resource.DisplayPath()
 }
 
 // warnOfUndecided names the stacks for which the remainder is not known.

@@ -39,17 +39,6 @@ func TestThePlanOfARollbackSaysWhetherANestedStackIsRetained(t *testing.T) {
 	}
 }
 
-func TestABucketThatMovesBetweenTwoStacksCausesAWarning(t *testing.T) {
-	bucketIn := func(stack string) []moveCandidate {
-		r := &state.Resource{ResourceType: "AWS::S3::Bucket", Properties: map[string]any{"BucketName": "orders"}}
-		return []moveCandidate{{stack: stack, id: "Orders", typeName: r.ResourceType, properties: r.Properties, deployed: r}}
-	}
-	diags := suggestMoves([]*Stack{{removed: bucketIn("Old")}, {added: bucketIn("New")}})
-	if len(diags) != 1 || diags[0].Stack != "New" || !strings.Contains(diags[0].Next, "slipway refactor") {
-		t.Errorf("got %v, want one warning for New that suggests a refactor", diags)
-	}
-}
-
 func TestARevertWarnsThatARecreatedTableIsEmpty(t *testing.T) {
 	var c comparison
 	c.checkRecreated(diff.Change{LogicalID: "Topic", Type: "AWS::SNS::Topic"}, nil)

@@ -11,6 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run/internal/resolver"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
+	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
@@ -78,6 +79,8 @@ type File struct {
 	// cross-stack reads from before this run.
 	Held   []plan.Operation `json:"held,omitempty"`
 	Before *Published       `json:"before,omitempty"`
+	// Moves counts the resources that the deployment has moved before this run.
+	Moves request.MoveCounts `json:"moves,omitzero"`
 	// FinishesCleanup is true if the run performs the cleanup that another run of its deployment has held back or deferred.
 	FinishesCleanup bool `json:"finishesCleanup,omitempty"`
 	// Of is the ID of the nested stack's run that this run rolls back.

@@ -55,7 +55,7 @@ func leftNote(ref runlog.StackRef, group string, requested stackgroup.Spec, data
 	}
 	next := "If you no longer need it, " + command
 	if data.Possible() {
-		next = "If you have renamed it, run `slipway refactor --additional-stack-name " + ref.Name + "` before you deploy. " +
+		next = "If you have renamed it, run `slipway refactor --write --additional-stack-name " + ref.Name + "` before you deploy. " +
 			"If you no longer need it or its data, " + command
 	}
 	return diag.Diagnostic{

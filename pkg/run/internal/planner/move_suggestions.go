@@ -1,56 +1,162 @@
 package planner
 
 import (
+	"cmp"
+	"fmt"
 	"slices"
 
+	"github.com/slipway-cdk/slipway/internal/core/appmoves"
+	"github.com/slipway-cdk/slipway/internal/model/moves"
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
+	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// maxSuggestions limits the warnings of suggestMoves. A user who moves a whole stack does not need one for each resource.
+// maxSuggestions limits the warnings of suggestMoves. A user who moves a whole stack does not need one for each construct.
 const maxSuggestions = 10
 
-// suggestMoves warns if one stack removes a resource, another adds a similar one, and no third resource matches. Package diff does the same
-// within a stack.
-func suggestMoves(plans []*Stack) (diags diag.Diagnostics) {
-	type trait struct{ account, region, text string }
-	added := map[trait][]moveCandidate{}
-	removed := map[trait][]moveCandidate{}
-	note := func(into map[trait][]moveCandidate, p *Stack, list []moveCandidate) {
-		for _, r := range list {
-			for _, text := range diff.Traits(r.id, r.typeName, r.properties) {
-				t := trait{p.View.Account, p.View.Region, text}
-				if text != "" {
-					into[t] = append(into[t], r)
-				}
-			}
-		}
-	}
-	all := withNested(plans)
-	if len(all) < 2 || !slices.ContainsFunc(all, func(p *Stack) bool { return len(p.removed) > 0 }) {
+// suggestion is a removed resource and the added one that it has probably become.
+type suggestion struct {
+	from, to appmoves.Candidate
+	evidence appmoves.Evidence
+}
+
+// suggestMoves warns of each construct that seems to have been renamed or moved. Like CloudFormation, the plan still deletes the old
+// resources and creates new ones. The warnings have only names and types, because properties may contain secrets.
+func (d *deployment) suggestMoves() (diags diag.Diagnostics) {
+	all := withNested(d.plans)
+	if !slices.ContainsFunc(all, func(p *Stack) bool { return len(p.removed) > 0 }) {
 		return nil
 	}
-	for _, p := range all {
-		note(added, p, p.added)
-		note(removed, p, p.removed)
-	}
-	for _, p := range all {
-		for _, r := range p.added {
-			for rank, text := range diff.Traits(r.id, r.typeName, r.properties) {
-				t := trait{p.View.Account, p.View.Region, text}
-				if len(added[t]) != 1 || len(removed[t]) != 1 || removed[t][0].stack == r.stack || len(diags) == maxSuggestions ||
-					!diff.Conclusive(rank, removed[t][0].deployed, r.change.DeletionPolicy, r.change.UpdateReplacePolicy) {
-					continue
-				}
-				diags = append(diags, diag.Diagnostic{
-					Severity: diag.Warning, Stack: r.stack, LogicalID: r.id, Summary: r.id + " looks like " + removed[t][0].id + " of stack " + removed[t][0].stack,
-					Detail: "a deploy creates the one and deletes the other", Next: "If it has moved, run `slipway refactor --write` first: that keeps the resource.",
-				})
-				break
-			}
+	removed, added, logs := pairingCandidates(all, appmoves.StagesOf(d.req.Moves.App))
+	matches, _ := appmoves.Pair(removed, added, nil)
+	slices.SortFunc(matches, func(a, b appmoves.Match) int { return cmp.Compare(a.Added, b.Added) })
+	var list []suggestion
+	var spans []moves.Span
+	for _, m := range matches {
+		if s := (suggestion{removed[m.Removed], added[m.Added], m.Evidence}); !logs[m.Removed] && s.deservesWarning() {
+			list = append(list, s)
+			spans = append(spans, moves.Span{From: s.from.Address, To: s.to.Address})
 		}
+	}
+	constructs := moves.Constructs(spans)
+	for _, c := range constructs[:min(len(constructs), maxSuggestions)] {
+		main := c.Members[max(slices.IndexFunc(c.Members, func(i int) bool { return list[i].from.Stateful }), 0)]
+		diags = append(diags, list[main].warning(c))
+	}
+	if more := len(constructs) - maxSuggestions; more > 0 {
+		diags = append(diags, diag.Diagnostic{
+			Severity: diag.Warning, Code: "probable_rename", Summary: fmt.Sprintf("%d more resources or constructs look like others under another logical ID", more),
+			Next: "If they are meant to be the same resources, run `slipway refactor --write` first, or keep their logical IDs.",
+		})
 	}
 	return diags
 }
 
-func (d *deployment) suggestMoves() diag.Diagnostics { return suggestMoves(d.plans) }
+// pairingCandidates describes what the plans remove and add. logs has the indexes of the removed log groups of functions.
+func pairingCandidates(plans []*Stack, stages appmoves.Stages) (removed, added []appmoves.Candidate, logs map[int]bool) {
+	logs = map[int]bool{}
+	for _, p := range plans {
+		paths := map[string]string{}
+		for _, c := range p.View.Changes {
+			paths[c.LogicalID] = c.ConstructPath
+		}
+		describe := func(r moveCandidate, entry *state.Resource) appmoves.Candidate {
+			return appmoves.Candidate{
+				Resource: moves.Resource{Stack: r.stack, LogicalID: r.id, Type: r.typeName, Path: paths[r.id]},
+				Account:  p.View.Account, Region: p.View.Region, Entry: entry, Stateful: r.stateful,
+			}
+		}
+		functionLogs := p.functionLogs()
+		for _, r := range p.removed {
+			logs[len(removed)] = resourcetype.IsLogGroup(r.typeName) && functionLogs[r.deployed.PhysicalID]
+			removed = append(removed, describe(r, r.deployed))
+		}
+		for _, r := range p.added {
+			added = append(added, describe(r, &state.Resource{
+				ResourceType: r.typeName, Properties: r.properties, DeletionPolicy: r.change.DeletionPolicy, UpdateReplacePolicy: r.change.UpdateReplacePolicy,
+			}))
+		}
+	}
+	for _, list := range [][]appmoves.Candidate{removed, added} {
+		for i, c := range list {
+			stackPath, _, _ := c.SplitPath()
+			list[i].Address = c.PathAddress()
+			list[i].Stage, list[i].AnyStage = stages.Of(runlog.StackRef{Account: c.Account, Region: c.Region, Name: c.Stack}, stackPath)
+		}
+	}
+	return removed, added, logs
+}
+
+// functionLogs returns the names of the log groups of the stack's deployed functions.
+func (p *Stack) functionLogs() map[string]bool {
+	if p.current == nil || len(p.removed) == 0 {
+		return nil
+	}
+	names := map[string]bool{}
+	for _, r := range p.current.Resources {
+		if name, _ := resourcetype.ImplicitLogGroup(r.ResourceType, r.PhysicalID, r.Properties); name != "" {
+			names[name] = true
+		}
+	}
+	return names
+}
+
+func (s suggestion) withinStack() bool { return s.from.Stack == s.to.Stack }
+
+// deservesWarning leaves out the pairs that are often chance, such as two roles of a stack or two default buckets of different stacks.
+func (s suggestion) deservesWarning() bool {
+	switch {
+	case !moves.MovesByEntry(s.from.Resource) || !moves.MovesByEntry(s.to.Resource):
+		return false
+	case s.withinStack():
+		return s.from.Stateful && s.evidence <= appmoves.Likely
+	case s.from.Stateful:
+		return s.evidence <= appmoves.ByPath
+	}
+	return s.evidence <= appmoves.ByProperties
+}
+
+// warning returns the warning for a construct. The suggestion is that of its most important resource.
+func (s suggestion) warning(c moves.Construct) diag.Diagnostic {
+	from := s.from.LogicalID
+	to := s.to.LogicalID
+	d := diag.Diagnostic{Severity: diag.Warning, Stack: s.to.Stack, LogicalID: to}
+	if s.withinStack() {
+		both := "both are " + s.to.Type
+		if s.evidence == appmoves.ByProperties {
+			both += " with the same properties"
+		}
+		d.Code = "probable_rename"
+		d.Summary = to + " looks like " + from + " under another logical ID"
+		d.Detail = both + "; " + to + " is created and " + from + " " + fateOf(s.from.Entry)
+		d.Next = "If it is meant to be the same resource, run `slipway refactor --write` first, or keep the logical ID " + from + "."
+	} else {
+		d.Summary = to + " looks like " + from + " of stack " + s.from.Stack
+		d.Detail = "a deploy creates the one and deletes the other"
+		d.Next = "If it has moved, run `slipway refactor --write` first: that keeps the resource."
+	}
+	if len(c.Members) > 1 {
+		d.Summary = c.To.String() + " looks like " + c.From.String() + " under another path"
+		d.Detail = to + " is created and " + from + " " + fateOf(s.from.Entry) +
+			"; the deploy also recreates at least " + texts.Plural(len(c.Members)-1, "other resource")
+		d.Next = "If it has moved, run `slipway refactor --write` first: that keeps its resources."
+	}
+	return d
+}
+
+// fateOf says what a deploy does with a resource that has left its template.
+func fateOf(r *state.Resource) string {
+	switch {
+	case diff.Retained(r.DeletionPolicy):
+		return "stays in AWS, outside the stack"
+	case diff.DeletionPolicy(r) == "Snapshot":
+		return "deleted after a final snapshot"
+	case diff.Stateful(r):
+		return "deleted, with its data"
+	}
+	return "deleted"
+}

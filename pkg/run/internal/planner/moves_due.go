@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/slipway-cdk/slipway/internal/model/moves"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/construct"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
@@ -46,7 +47,13 @@ func unchanged(r moves.Resource) diff.Change {
 func (m Move) departure() diff.Change {
 	c := unchanged(m.From)
 	c.MovedTo = m.To.String()
+	c.MovedPath = m.To.DisplayPath()
 	return c
+}
+
+// MovedConstructs groups moves by the constructs that they belong to.
+func MovedConstructs(list []Move) []moves.Construct {
+	return moves.Constructs(collections.Map(list, func(m Move) moves.Span { return moves.Span{From: m.From.PathAddress(), To: m.To.PathAddress()} }))
 }
 
 func (d *deployment) checkDueMoves() diag.Diagnostics { return slices.Clone(d.Moves.Refused) }
@@ -70,7 +77,16 @@ func (d *deployment) showMoves() {
 			}
 		}
 	}
-	for _, m := range d.Moves.Moves {
+	movesWith := map[int]*diff.MovedConstruct{}
+	for _, c := range MovedConstructs(d.Moves.Moves) {
+		if len(c.Members) > 1 {
+			whole := &diff.MovedConstruct{From: c.From.String(), To: c.To.String()}
+			for _, i := range c.Members {
+				movesWith[i] = whole
+			}
+		}
+	}
+	for i, m := range d.Moves.Moves {
 		if p := plans[m.Target()]; p != nil {
 			at, changes := changeAt[place{m.Target(), m.To.LogicalID}]
 			if !changes {
@@ -79,10 +95,14 @@ func (d *deployment) showMoves() {
 				p.View.Unchanged = max(p.View.Unchanged-1, 0)
 			}
 			p.View.Changes[at].MovedFrom = m.From.String()
+			p.View.Changes[at].MovedPath = m.From.DisplayPath()
+			p.View.Changes[at].MovedWith = movesWith[i]
 			p.moved = append(p.moved, m)
 		}
 		if p := plans[m.Source()]; p != nil && m.Source() != m.Target() {
-			p.View.Changes = append(p.View.Changes, m.departure())
+			c := m.departure()
+			c.MovedWith = movesWith[i]
+			p.View.Changes = append(p.View.Changes, c)
 			p.moved = append(p.moved, m)
 		}
 	}
@@ -97,7 +117,10 @@ func ViewsOfSources(sources []request.Stack, planned []plan.StackView) (views []
 				from := moves.Named(c.MovedFrom)
 				if target.Account == s.Account && target.Region == s.Region && from.Address().Stack == s.Name {
 					from.Type = c.Type
-					v.Changes = append(v.Changes, Move{From: from, To: moves.Resource{Stack: target.Stack, LogicalID: c.LogicalID}}.departure())
+					left := Move{From: from, To: moves.Resource{Stack: target.Stack, LogicalID: c.LogicalID, Path: c.ConstructPath}}.departure()
+					left.ConstructPath = c.MovedPath
+					left.MovedWith = c.MovedWith
+					v.Changes = append(v.Changes, left)
 				}
 			}
 		}
@@ -135,4 +158,28 @@ func (planner Planner) CheckMovesShown(ctx context.Context, req request.Request,
 		}
 	}
 	return nil, nil
+}
+
+// CountMoves counts the moves in the plans of a deployment, by the ID of each outermost stack.
+func CountMoves(plans []*Stack) map[string]request.MoveCounts {
+	counts := map[string]request.MoveCounts{}
+	for _, root := range plans {
+		var n request.MoveCounts
+		for _, p := range withNested([]*Stack{root}) {
+			for _, c := range p.View.Changes {
+				if c.MovedFrom != "" {
+					n.In++
+				} else if c.MovedTo != "" && moves.Named(c.MovedTo).Address().Stack != root.View.Stack {
+					n.Out++
+				}
+				if c.MovedFrom != "" && p == root && c.Action == diff.ActionNone {
+					n.Unchanged++
+				}
+			}
+		}
+		if n != (request.MoveCounts{}) {
+			counts[runstore.StackID(root.ref())] = n
+		}
+	}
+	return counts
 }

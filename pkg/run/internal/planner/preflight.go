@@ -1,8 +1,10 @@
 package planner
 
 import (
+	"cmp"
 	"context"
 	"slices"
+	"sync"
 
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/internal/util/storecall"
@@ -117,6 +119,7 @@ func (s *preflight) checkNames(p *Stack) diag.Diagnostics {
 	}
 	s.checked[p] = true
 	unread := map[kind]bool{}
+	leaving := sync.OnceValue(p.leavingByPhysicalID)
 	for _, n := range p.newNames {
 		other, twice := s.named[n.name]
 		s.named[n.name] = n.change.LogicalID + " of stack " + p.View.Stack
@@ -145,6 +148,10 @@ func (s *preflight) checkNames(p *Stack) diag.Diagnostics {
 			d.Summary = "the deploy deletes the existing " + n.typeName + " " + n.text
 			d.Detail = "the handler of " + n.freedBy + " does that to free the name, and a rollback does not bring it back"
 			d.Next = "To keep it, give the new resource another name."
+		default:
+			if old, found := leaving()[id]; found && cmp.Or(old.OldType, old.Type) != n.change.Type {
+				d.Next = adviceForNewType(p.View.Stack, old.LogicalID)
+			}
 		}
 		diags = append(diags, d)
 	}

@@ -22,6 +22,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/schema"
 	"github.com/slipway-cdk/slipway/pkg/secret"
+	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
 // concurrentLookups limits how many resources are looked up at once.
@@ -79,6 +80,24 @@ func (n newName) taken(id, notImported string) diag.Diagnostic {
 		d.Next = "Give it another name. To import the existing resource, set its removal policy to RETAIN and pass --import-existing-resources."
 	}
 	return d
+}
+
+// leavingByPhysicalID returns the changes that delete or replace a resource, by the physical ID of that resource.
+func (p *Stack) leavingByPhysicalID() map[string]diff.Change {
+	leaving := map[string]diff.Change{}
+	for _, c := range p.View.Changes {
+		if c.Action == diff.ActionDelete || c.Action == diff.ActionReplace {
+			leaving[p.physicalID(c)] = c
+		}
+	}
+	return leaving
+}
+
+// adviceForNewType is for a name that the stack's own resource has under another type, as when the CDK's Table becomes a TableV2.
+func adviceForNewType(stack, logicalID string) string {
+	outermost := state.OutermostStack(stack)
+	return "To keep the resource and its data under the new type, run `slipway orphan " + outermost + " " + ResourceAddress(stack, logicalID) +
+		"` and then `slipway import " + outermost + "`. To get a new, empty one, give it another name."
 }
 
 // startNameChecks starts the lookups of a stack's new custom names. They run while the deployment's other stacks and checks are planned.

@@ -204,7 +204,7 @@ func (d *decision) refuseRival(h holding) bool {
 		default:
 			next := "Merge the two into one resource, or give one of them another name or target."
 			if !d.has(other.SlotHolder) && !other.arrives() {
-				next += " If the resource has moved, deploy both stacks with one command, or run `slipway refactor` first."
+				next += " If the resource has moved, deploy both stacks with one command, or run `slipway refactor --write` first."
 			}
 			d.refuse(h, id+" would overwrite "+d.name(other), detail+", and a slot has only one owner", next)
 		}
@@ -229,7 +229,7 @@ func (d *decision) refuseSecret(h holding) bool {
 }
 
 func refactorOrSplit(old, h holding) string {
-	return "If they are the same, run `slipway refactor --move " + old.Stack + "." + old.LogicalID + "=" + h.Stack + "." + h.LogicalID +
+	return "If they are the same, run `slipway refactor --write --move " + old.Stack + "." + old.LogicalID + "=" + h.Stack + "." + h.LogicalID +
 		"` first. If not, add the new resource in one deploy and remove the old one in the next."
 }
 

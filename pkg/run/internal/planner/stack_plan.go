@@ -130,6 +130,9 @@ func (c *planning) identify(ctx context.Context) error {
 		identity.LogicalID = s.Passed.LogicalID
 	}
 	c.plan.file = File{Version: runstore.Version, Initial: c.working.Persisted == nil, Identity: identity}
+	if s.Moved != nil && !c.at.nested {
+		c.plan.file.Moves = s.Moved.Counts
+	}
 	return err
 }
 

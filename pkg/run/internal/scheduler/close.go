@@ -187,5 +187,6 @@ func add(a, b runlog.Counts) runlog.Counts {
 		Created: a.Created + b.Created, Updated: a.Updated + b.Updated, Replaced: a.Replaced + b.Replaced,
 		Deleted: a.Deleted + b.Deleted, Unchanged: a.Unchanged + b.Unchanged,
 		Failed: a.Failed + b.Failed, Skipped: a.Skipped + b.Skipped, Retained: a.Retained + b.Retained,
+		Moved: a.Moved + b.Moved, MovedOut: a.MovedOut + b.MovedOut,
 	}
 }

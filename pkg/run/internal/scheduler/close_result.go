@@ -67,6 +67,11 @@ func (c Closer) Verdict(h *runlog.Header, file planner.File, ops map[string]runl
 			}
 		}
 	}
+	if !file.FinishesCleanup { // The stack's first run has counted the moves.
+		counts.Moved = file.Moves.In
+		counts.MovedOut = file.Moves.Out
+		counts.Unchanged = max(counts.Unchanged-file.Moves.Unchanged, 0)
+	}
 	h.Counts = counts
 	if h.Failure == nil && first.Error != nil {
 		h.Failure = &runlog.Failure{
