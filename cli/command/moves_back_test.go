@@ -136,3 +136,19 @@ func TestAnEntryOverridesALogicalID(t *testing.T) {
 	w.expect(0, "diff --all --fail")
 	w.wantLive(before...)
 }
+
+func TestAChainContinuesFromAPathToItsLogicalID(t *testing.T) {
+	byID := "Shop." + derivedID("Purchases")
+	for name, middle := range map[string][2]string{"the path first": {"Shop/Purchases", byID}, "the logical ID first": {byID, "Shop/Purchases"}} {
+		t.Run(name, func(t *testing.T) {
+			w := newGroupWorld(t)
+			w.synth("Shop", withConstructs("Shop", "Orders", asTable))
+			w.expect(0, deployAll)
+			before := w.live()
+			w.synth("Shop", withConstructs("Shop", "Sales", asTable))
+			w.moves("Shop/Orders", middle[0], middle[1], "Shop/Sales")
+			w.expect(0, deployAll)
+			w.wantLive(before...)
+		})
+	}
+}

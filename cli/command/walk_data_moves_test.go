@@ -18,6 +18,7 @@ import (
 // regressionMovesWalks is regressionDataWalks for TestRandomWalksLoseNoDataWithMoves.
 var regressionMovesWalks = []uint64{
 	7710017, // An entry was ignored because its target had an overridden logical ID, and still had the path of its source.
+	9031025, // A chain ended where one entry had a construct path, and the next had the logical ID that is derived from it.
 }
 
 // TestRandomWalksLoseNoDataWithMoves records each rename in the commit's file of moves. Three environments deploy the commits at different

@@ -43,7 +43,7 @@ func (sc *scope) linksTo(to Resource, expand bool) []Link {
 	s := &search{scope: sc, to: to, used: map[int]bool{}}
 	s.expand = expand && !resourcetype.IsStack(to.Type) && !resourcetype.IsMetadata(to.Type)
 	for _, i := range sc.leadsTo[to] {
-		s.stepBack(trail{at: sc.rules[i].to.Address, rule: -1}, i)
+		s.stepBack(trail{at: sc.rules[i].to.Address, rule: -1}, sc.rules[i].to.Address, i)
 	}
 	if s.expand {
 		byID := to.Address()
@@ -67,21 +67,32 @@ func (s *search) followBack(t trail) {
 		exact := around == t.at
 		if (exact && t.rule >= 0) || (!exact && s.expand) { // The caller has tried the rules that name the app's resource.
 			for _, i := range s.endsAt[around] {
-				s.stepBack(t, i)
+				s.stepBack(t, t.at, i)
+			}
+		}
+	}
+	if t.rule < 0 {
+		return
+	}
+	for _, other := range s.spellings[t.at] {
+		for _, i := range s.endsAt[other] {
+			if !slices.ContainsFunc(s.startsAt[other], func(k int) bool { return i < k && k < t.rule }) { // Such a rule continues it instead.
+				s.stepBack(t, other, i)
 			}
 		}
 	}
 }
 
-// stepBack adds a rule in front of a trail, if a resource that the rule has moved would take that trail.
-func (s *search) stepBack(t trail, i int) {
+// stepBack adds a rule in front of a trail, if a resource that the rule has moved would take that trail. at is the trail's
+// beginning as the rule spells it.
+func (s *search) stepBack(t trail, at Address, i int) {
 	r := s.rules[i]
-	rest, _ := r.to.covers(t.at)
+	rest, _ := r.to.covers(at)
 	from := r.from.below(rest)
-	if t.at.ID != "" && r.to.isStack() {
-		from.ID = t.at.ID
+	if at.ID != "" && r.to.isStack() {
+		from.ID = at.ID
 	}
-	if moved, ok := Translate(from, r.from.Address, r.to.Address); !ok || moved != t.at || from.isStack() || s.used[i] {
+	if moved, ok := Translate(from, r.from.Address, r.to.Address); !ok || moved != at || from.isStack() || s.used[i] {
 		return
 	}
 	if s.hasLongerSource(from, r) || (t.rule >= 0 && s.continuation(i, t) != t.rule) {

@@ -24,6 +24,8 @@ type scope struct {
 	rules            []rule
 	startsAt, endsAt map[Address][]int
 	leadsTo          map[Resource][]int
+	// spellings has for an address of a rule those that other rules give the same resource: a path, or the logical ID derived from it.
+	spellings map[Address][]Address
 	// targets has the names of the stacks that a rule leads to.
 	targets map[string]bool
 }
@@ -194,7 +196,40 @@ func (sc *scope) addRules(entries []Entry) {
 			sc.leadsTo[resource] = append(sc.leadsTo[resource], i)
 		}
 	}
+	sc.findSpellings()
 	sc.markCircles()
+}
+
+func (sc *scope) findSpellings() {
+	var paths []Address
+	byStack := map[string][]Resource{}
+	seen := map[Address]bool{}
+	for _, r := range sc.rules {
+		for _, a := range []Address{r.from.Address, r.to.Address} {
+			switch {
+			case seen[a]:
+			case a.ID != "":
+				byStack[a.Stack] = append(byStack[a.Stack], Named(a.String()))
+			case a.Path != "":
+				paths = append(paths, a)
+			}
+			seen[a] = true
+		}
+	}
+	indexes := map[string]Index{}
+	for stack, list := range byStack {
+		indexes[stack] = NewIndex(list, "")
+	}
+	sc.spellings = map[Address][]Address{}
+	for _, a := range paths {
+		if byStack[a.Stack] == nil {
+			continue
+		}
+		if r, derived := indexes[a.Stack].Find(a); derived {
+			sc.spellings[a] = append(sc.spellings[a], r.Address())
+			sc.spellings[r.Address()] = append(sc.spellings[r.Address()], a)
+		}
+	}
 }
 
 // instances returns an entry with its * replaced, once for each stack of the scope that its target matches, and for each name of left.
