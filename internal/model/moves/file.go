@@ -187,7 +187,8 @@ func newlineOf(body []byte) string {
 // an address. The entries that are returned are those that the file has gained.
 //
 // An entry that reverts a move takes that move's place. An entry whose source the file already leads to an address outside the app
-// continues from there, because some environments have the resource at that address.
+// continues from there, because some environments have the resource at that address. It does not if the file has only wrapped the source
+// in a construct that the entry takes along.
 func Add(body []byte, more []Entry, inApp func(address string) bool) (_ []byte, added []Entry, err error) {
 	if body == nil {
 		body = []byte("{\n  \"moves\": [\n  ]\n}\n")
@@ -207,7 +208,10 @@ func Add(body []byte, more []Entry, inApp func(address string) bool) (_ []byte, 
 			continue
 		}
 		if len(chain) > 0 && !slices.ContainsFunc(chain, func(i int) bool { return inApp(entries[i].To) }) {
-			e.From = entries[chain[len(chain)-1]].To
+			end := entries[chain[len(chain)-1]].To
+			if wrapper, wraps := strings.CutPrefix(end, e.From+"/"); !wraps || !inApp(e.To+"/"+wrapper) {
+				e.From = end
+			}
 		}
 		back := chainFrom(entries, e.To)
 		if slices.ContainsFunc(back, func(i int) bool { return short(entries[i].To) == short(e.From) }) {

@@ -70,6 +70,22 @@ func TestAddKeepsOneChainForEachResource(t *testing.T) {
 	}
 }
 
+func TestAddAfterAStackWasWrapped(t *testing.T) {
+	const file = `{"moves": [{"from": "S", "to": "S/W"}]}`
+	for name, c := range map[string]struct {
+		add         Entry
+		inApp, want string
+	}{
+		"the stack moves with its wrapper": {Entry{"S", "T"}, "T/W", "[S to T]"},
+		"an environment lacks the wrapper": {Entry{"S", "T/V"}, "T/V", "[S/W to T/V]"},
+	} {
+		_, added, err := Add([]byte(file), []Entry{c.add}, func(address string) bool { return strings.HasPrefix(c.inApp, address) })
+		if err != nil || fmt.Sprint(added) != c.want {
+			t.Errorf("%s: got %v (%v), want %s", name, added, err, c.want)
+		}
+	}
+}
+
 // The logical IDs are those that the CDK has written for examples/shop.
 func TestAPathFindsItsLogicalIDWithoutMetadata(t *testing.T) {
 	x := NewIndex([]Resource{
