@@ -201,3 +201,15 @@ func TestTheFileIsWrittenForAPreviewAndAfterAFailedDeploy(t *testing.T) {
 		})
 	}
 }
+
+// The topic has a derived name, and only its own pair says where its parent was.
+func TestAResourceThatFollowsNothingGetsAnEntry(t *testing.T) {
+	w := newWritingWorld(t)
+	w.synthConstructs("Shop", "Orders", "Cart/Carts", "Provider8693BB64/Alerts")
+	w.expect(0, deployAll)
+	before := w.live()
+	w.synth("Shop", constructsOf("Shop", "Orders"), "Core", constructsOf("Core", "Cart/Carts", "Provider8693BB64/Alerts"))
+	w.expect(0, "refactor --write")
+	w.expect(0, deployKeepingData, "!to create", "!to delete")
+	w.wantLive(before...)
+}

@@ -122,13 +122,17 @@ func (r *refactoring) match(ctx context.Context, only bool) error {
 			return nil
 		}
 		r.infer()
-		if maps.Equal(claimed, r.inferred) {
-			return nil
-		}
+		// A pair either stays or is retracted for good, so the rounds end.
 		for to, from := range claimed {
-			if r.inferred[to] != from && !r.followed[to] {
+			switch {
+			case r.followed[to] && r.followers.was[to] == from:
+				r.inferred[to] = from
+			case r.inferred[to] != from:
 				r.retracted[move{from, to}] = true
 			}
+		}
+		if maps.Equal(claimed, r.inferred) {
+			return nil
 		}
 	}
 }

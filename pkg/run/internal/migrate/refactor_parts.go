@@ -62,10 +62,17 @@ func (r *refactoring) newFollowers() *followers {
 		refactoring: r, was: map[location]location{}, now: map[location]location{}, taken: map[location]bool{},
 		parents: map[constructAt][]moves.Address{}, siblings: map[sibling][]location{}, dependents: map[location][]location{},
 	}
-	for _, pairs := range []map[location]location{r.mapped, r.inferred} {
-		for to, from := range pairs {
+	for to, from := range r.mapped {
+		f.note(from, to)
+	}
+	for to, from := range r.inferred {
+		if from.risksData() || !f.hasDerivedName(to) {
 			f.note(from, to)
+			continue
 		}
+		// Its own pair must not say where its parent was. It would follow from itself, and so get no entry.
+		f.was[to] = from
+		f.now[from] = to
 	}
 	for _, p := range r.departed() {
 		if p.risksData() {
@@ -108,6 +115,11 @@ func (f *followers) find(to location, orPart bool) (from location, found bool) {
 	return f.findPart(to)
 }
 
+func (f *followers) hasDerivedName(to location) bool {
+	now := f.newAddress(to)
+	return moves.HasDerivedName(now, f.locators[to.place()].StackPath(now.Stack))
+}
+
 // isFree reports whether a removed resource may become a wanted one.
 func (f *followers) isFree(from, to location) bool {
 	reserved, paired := f.now[from]
@@ -117,12 +129,11 @@ func (f *followers) isFree(from, to location) bool {
 // findDerived returns the only resource of the same type and parent that refers to the same resources, and that needs no replacement.
 func (f *followers) findDerived(to location) (location, bool) {
 	want := f.wanted(to)
-	now := f.newAddress(to)
-	if resourcetype.Of(want.Type).HashedLogicalID || !moves.HasDerivedName(now, f.locators[to.place()].StackPath(now.Stack)) {
+	if resourcetype.Of(want.Type).HashedLogicalID || !f.hasDerivedName(to) {
 		return location{}, false
 	}
 	var found []location
-	parent := parentOf(now)
+	parent := parentOf(f.newAddress(to))
 	for _, before := range append(slices.Clip(f.parents[constructAt{to.place(), parent}]), parent) {
 		for _, from := range f.siblings[sibling{constructAt{to.place(), before}, want.Type}] {
 			if f.isFree(from, to) && !slices.Contains(found, from) && f.refersToTheSame(from, to) && f.keepsIdentity(from, to) {
