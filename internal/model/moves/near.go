@@ -301,14 +301,17 @@ var wordOfName = lazy.Regexp(`[A-Z]+[a-z]*|[a-z]+|[0-9]+|.`)
 // App-prod.
 func counterpart(source, target, other string) string {
 	words := func(name string) []string { return wordOfName().FindAllString(name, -1) }
-	was, now := words(target), words(other)
+	was := words(target)
+	now := words(other)
 	shared := 0
 	for len(was) > 0 && len(now) > 0 && was[0] == now[0] {
-		was, now = was[1:], now[1:]
+		was = was[1:]
+		now = now[1:]
 		shared++
 	}
 	for len(was) > 0 && len(now) > 0 && was[len(was)-1] == now[len(now)-1] {
-		was, now = was[:len(was)-1], now[:len(now)-1]
+		was = was[:len(was)-1]
+		now = now[:len(now)-1]
 	}
 	environment := strings.Join(now, "")
 	switch {
