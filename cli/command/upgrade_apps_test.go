@@ -54,13 +54,17 @@ func (u *upgrade) furtherAppsAreContinued() {
 // begun that move. A reader of the renamed custom resource stays unchanged only if the digest of its value has the former logical ID.
 func (u *upgrade) movesAreRemembered() {
 	u.refused("deploy origin --app apps/moves1 --yes", "the app is older than a move")
-	unchanged := 5
+	resources := 5
 	if u.mode == releases.Local {
-		unchanged = 3
+		resources = 3
 	}
-	u.change("deploy origin target --app apps/moves4", runlog.Counts{Unchanged: unchanged})
+	want := runlog.Counts{Moved: 1, Unchanged: resources - 1}
+	if u.mode == releases.ControlPlane {
+		want = runlog.Counts{Unchanged: resources}
+	}
+	u.change("deploy origin target --app apps/moves4", want)
 	u.run("state pull origin", `"Third"`)
-	u.change("destroy origin target --app apps/moves4", runlog.Counts{Deleted: unchanged})
+	u.change("destroy origin target --app apps/moves4", runlog.Counts{Deleted: resources})
 }
 
 // staleReaderIsWritten deploys a stack whose properties are all unchanged. Only the sidecar knows that the index was recreated.

@@ -47,6 +47,6 @@ func TestRefactorWritesAnEntryForEachResourceForTheControlPlaneOfRelease060(t *t
 			u.Fatalf("the file has %s, want %v and no version", body, want)
 		}
 		u.check(os.WriteFile(filepath.Join("after", moves.FileName), body, 0o600))
-		u.change("deploy --app after", runlog.Counts{Unchanged: 2})
+		u.change("deploy --app after", runlog.Counts{Moved: 2})
 	})
 }

@@ -220,6 +220,7 @@ func (u *upgrade) change(line string, want runlog.Counts) {
 		got.Replaced += r.Counts.Replaced
 		got.Deleted += r.Counts.Deleted
 		got.Unchanged += r.Counts.Unchanged
+		got.Moved += r.Counts.Moved
 	}
 	if got != want {
 		u.Errorf("slipway %s counted %+v, want %+v", line, got, want)
