@@ -159,7 +159,8 @@ func IsSharedProvider(r Resource) bool {
 	})
 }
 
-var hashInName = lazy.Regexp(`[0-9A-F]{8}|[0-9a-f]{8}`)
+// hashInName matches the CDK's hashes. That in the name of the role for a schedule's target is shorter than the others.
+var hashInName = lazy.Regexp(`[0-9A-F]{8}|[0-9a-f]{8}|RoleForTarget-[0-9a-f]{6}`)
 
 // HasDerivedName reports whether the CDK seems to have written another construct's path, or its hash, into a name of a resource's path. It
 // does so for a permission, a rule or an event source. stackPath is the construct path of the resource's stack.

@@ -158,3 +158,13 @@ func TestAWriterNamesAStackOutsideTheAppExactlyUnlessItIsInTheGroup(t *testing.T
 		t.Errorf("a move into a Stage has the entries %v, want an error", got)
 	}
 }
+
+func TestWhichNamesTheCDKDerives(t *testing.T) {
+	for path, want := range map[string]bool{
+		"Worker/SqsEventSource:ShopJobs8E5D4B6A": true, "SchedulerRoleForTarget-e66661/DefaultPolicy": true, "Shop-facade": false,
+	} {
+		if got := HasDerivedName(Address{Stack: "Shop", Path: path}, "Shop"); got != want {
+			t.Errorf("%s: got %t, want %t", path, got, want)
+		}
+	}
+}
