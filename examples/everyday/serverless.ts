@@ -160,7 +160,8 @@ export const serverless: Apps = {
   },
 
   "two-stacks"(stack, { changed }) {
-    const storage = new Stack(stack.node.root, "storage", { env: { region: stack.region } });
+    const { account, region, node } = Stack.of(stack);
+    const storage = new Stack(node.scope, "storage", { env: { account, region } });
     const table = new dynamodb.Table(storage, "Orders", { partitionKey });
     const api = handler(stack, "Api", { environment: { TABLE: table.tableName } });
     table.grant(api, ...(changed ? ["dynamodb:GetItem", "dynamodb:PutItem"] : ["dynamodb:GetItem"]));
@@ -176,7 +177,7 @@ export const serverless: Apps = {
   // Another team has published the template.
   "nested-stack-in-s3"(stack, { changed }) {
     const shared = new CfnStack(stack, "Shared", {
-      templateUrl: `https://foreign-${stack.account}.s3.us-east-1.amazonaws.com/queue.json`,
+      templateUrl: `https://foreign-${Stack.of(stack).account}.s3.us-east-1.amazonaws.com/queue.json`,
       parameters: { Delay: changed ? "10" : "5" },
     });
     new ssm.StringParameter(stack, "QueueUrl", { stringValue: shared.getAtt("Outputs.Url").toString() });

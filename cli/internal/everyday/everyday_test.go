@@ -102,7 +102,13 @@ func chooseApps(t *testing.T, all []string) []string {
 func synthesize(t *testing.T, chosen []string) (dir string, all []string) {
 	t.Helper()
 	dir = t.TempDir()
-	script := must(filepath.Abs("../../../examples/everyday/synth.ts"))
+	return dir, strings.Fields(runScript(t, "synth.ts", dir, chosen))
+}
+
+// runScript runs a script of examples/everyday that synthesizes the chosen apps into dir. It returns the script's output.
+func runScript(t *testing.T, name, dir string, chosen []string) string {
+	t.Helper()
+	script := must(filepath.Abs("../../../examples/everyday/" + name))
 	node := exec.CommandContext(t.Context(), "node", append([]string{"--import", "tsx", script, dir}, chosen...)...)
 	node.Dir = nodeProject
 	// The CDK's own validation of the templates would take ten times as long as the synthesis.
@@ -113,7 +119,7 @@ func synthesize(t *testing.T, chosen []string) (dir string, all []string) {
 	if err != nil {
 		t.Fatalf("synthesizing the apps, which needs `npm ci` in examples/orders: %v\n%s", err, &stderr)
 	}
-	return dir, strings.Fields(string(out))
+	return string(out)
 }
 
 // lifecycleTest is the lifecycle test of one app in its own account.

@@ -6,6 +6,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"flag"
 	"os"
 	"os/exec"
 	"os/signal"
@@ -32,11 +33,11 @@ const (
 // requests, and a busy machine can't cause a timeout. The simulated account reads the virtual time from the request signatures, so the
 // program needs no changes.
 func TestProgram(t *testing.T) {
-	arguments := os.Getenv(argumentsVariable)
-	if arguments == "" {
+	arguments := append(strings.Fields(os.Getenv(argumentsVariable)), flag.Args()...)
+	if len(arguments) == 0 {
 		return // this test does nothing unless another test started it as a child process
 	}
-	os.Args = append([]string{"slipway"}, strings.Fields(arguments)...)
+	os.Args = append([]string{"slipway"}, arguments...)
 	if os.Getenv(timeVariable) == "" {
 		os.Exit(command.Main()) // no virtual time was requested, so use the real clock
 	}
