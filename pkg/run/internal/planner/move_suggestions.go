@@ -124,6 +124,9 @@ func (s suggestion) deservesWarning() bool {
 func (s suggestion) warning(c moves.Construct) diag.Diagnostic {
 	from := s.from.LogicalID
 	to := s.to.LogicalID
+	if from == to { // A message shows this logical ID as the target's path, so the source needs other words.
+		from = "the resource with the same logical ID"
+	}
 	d := diag.Diagnostic{Severity: diag.Warning, Stack: s.to.Stack, LogicalID: to}
 	if s.withinStack() {
 		both := "both are " + s.to.Type

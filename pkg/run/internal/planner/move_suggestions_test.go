@@ -65,6 +65,7 @@ func TestThePlanPointsOutRenamesAndMoves(t *testing.T) {
 		"a retained resource": {"-S/A:kept +S/B:kept", renamed + "AWS::SQS::Queue with the same properties; B is created and A stays in AWS, outside the stack"},
 		"a snapshot":          {"-S/A:volume +S/B:volume", renamed + "AWS::EC2::Volume with the same properties; B is created and A deleted after a final snapshot"},
 		"another stack":       {"-S/A:bucket +R/B:bucket", "probable_move: B looks like A of stack S: a deploy creates the one and deletes the other"},
+		"the same logical ID": {"-S/A:bucket +R/A:bucket", "probable_move: A looks like the resource with the same logical ID of stack S: a deploy creates the one and deletes the other"},
 		"a construct": {
 			"-S/A:queue -S/B:queue +S/W/A:queue +S/W/B:queue",
 			"probable_rename: S/W looks like S under another path: WA is created and A deleted, with its data; the deploy also recreates at least 1 other resource",
