@@ -152,3 +152,19 @@ func TestAChainContinuesFromAPathToItsLogicalID(t *testing.T) {
 		})
 	}
 }
+
+func TestARefactorNamesThePropertyThatKeepsAResource(t *testing.T) {
+	w := newWritingWorld(t)
+	synth := func(construct, description string) {
+		group := fmt.Sprintf(`"Type": "AWS::EC2::SecurityGroup", "Properties": {"GroupDescription": %q}`, description)
+		w.synth("Shop", withConstructs("Shop", construct+"/Orders", asTable, construct+"/Clients", group))
+	}
+	synth("Cart", "Shop/Cart/Clients")
+	w.expect(0, deployAll)
+	before := w.live()
+	synth("Basket", "Shop/Basket/Clients")
+	w.expect(0, "refactor --write", `set GroupDescription to "Shop/Cart/Clients"`)
+	synth("Basket", "Shop/Cart/Clients")
+	w.expect(0, deployKeepingData)
+	w.wantLive(before...)
+}

@@ -72,7 +72,7 @@ var harmlessFields = map[string]string{
 		tasks.Selector: called identifier tags
 		tasks.HandoverInput: abort custom all after
 		tasks.OrphanInput: resources
-		tasks.RefactorInput: moves named ignored entries below
+		tasks.RefactorInput: moves named ignored entries below preview
 		moves.Entry: from to
 		tasks.MoveInput: from to
 		tasks.PushInput: record

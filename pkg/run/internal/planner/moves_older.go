@@ -152,6 +152,9 @@ func (s *olderSearch) lacks(place runlog.StackRef, r moves.Resource) (lacks, kno
 
 // movesBack returns the moves after which the state would have a stack's resources where the app expects them.
 func (s *olderSearch) movesBack(ctx context.Context, stack runlog.StackRef) (back []moveBack, _ error) {
+	if p := s.planned[stack]; p != nil && p.isNew && len(s.listed[stack]) == 0 {
+		return nil, nil // No data is at risk, and the first deploy of a stack should not wait for one more read.
+	}
 	for _, r := range s.mayCreate(stack) {
 		left, err := s.departures(ctx, stack, r)
 		if err != nil {

@@ -2,6 +2,7 @@ package planner
 
 import (
 	"context"
+	"errors"
 	"sync"
 
 	"github.com/slipway-cdk/slipway/internal/core/planrisk"
@@ -17,8 +18,8 @@ import (
 type storedMoves struct {
 	bucket    stackstate.Bucket
 	mu        sync.Mutex
-	histories map[runlog.StackRef]func() (indexedHistory, error)
-	states    map[runlog.StackRef]func() (indexedState, error)
+	histories map[runlog.StackRef]*sharedRead[indexedHistory]
+	states    map[runlog.StackRef]*sharedRead[indexedState]
 }
 
 type indexedHistory struct {
@@ -34,18 +35,34 @@ type indexedState struct {
 
 func newStoredMoves(bucket stackstate.Bucket) *storedMoves {
 	return &storedMoves{
-		bucket: bucket, histories: map[runlog.StackRef]func() (indexedHistory, error){}, states: map[runlog.StackRef]func() (indexedState, error){},
+		bucket: bucket, histories: map[runlog.StackRef]*sharedRead[indexedHistory]{}, states: map[runlog.StackRef]*sharedRead[indexedState]{},
 	}
 }
 
-func readOnce[T any](mu *sync.Mutex, reads map[runlog.StackRef]func() (T, error), stack runlog.StackRef, read func() (T, error)) (T, error) {
+// sharedRead is a read that several goroutines may wait for. Unlike sync.OnceValues, it allows the reader's goroutine to be ended.
+type sharedRead[T any] struct {
+	done  chan struct{}
+	value T
+	err   error
+}
+
+var errReadEnded = errors.New("the read was interrupted")
+
+func readOnce[T any](mu *sync.Mutex, reads map[runlog.StackRef]*sharedRead[T], stack runlog.StackRef, read func() (T, error)) (T, error) {
 	mu.Lock()
-	if reads[stack] == nil {
-		reads[stack] = sync.OnceValues(read)
+	r, started := reads[stack]
+	if !started {
+		r = &sharedRead[T]{done: make(chan struct{}), err: errReadEnded}
+		reads[stack] = r
 	}
-	once := reads[stack]
 	mu.Unlock()
-	return once()
+	if started {
+		<-r.done
+	} else {
+		defer close(r.done)
+		r.value, r.err = read()
+	}
+	return r.value, r.err
 }
 
 func (s *storedMoves) history(ctx context.Context, stack runlog.StackRef) (indexedHistory, error) {

@@ -34,8 +34,7 @@ export const purposeLabel = ({ purpose }) => purpose && html`<span class="label"
 
 /** @param {Heading} run */
 export const outcome = (run) =>
-  run.failure?.summary ??
-  joined(", ", ...Object.entries(run.counts).map(([what, n]) => (n ? `${n} ${what.replace("Out", " out")}` : "")));
+  run.failure?.summary ?? joined(", ", ...Object.entries(run.counts).map(([what, n]) => (n ? `${n} ${what.replace("Out", " out")}` : "")));
 
 /** @param {Heading} [run] */
 export function commit(run) {
