@@ -52,7 +52,7 @@ func (a *uploadAdmission) admitMoves(req *run.Request) {
 			rights.Approval = s.Approval
 			req.Moves.Policies = a.policy.Plans
 		}
-		req.Moves.Rights[s.StackRef.String()] = rights
+		req.Moves.Rights[s.String()] = rights
 	}
 }
 

@@ -17,10 +17,10 @@ func movedConstructOf(c diff.Change) movedConstruct {
 		return movedConstruct{}
 	}
 	name := c.MovedWith.To
-	note := "moved from "+c.MovedWith.From
+	note := "moved from " + c.MovedWith.From
 	if c.MovedFrom == "" {
 		name = c.MovedWith.From
-		note = "moved to "+c.MovedWith.To
+		note = "moved to " + c.MovedWith.To
 	}
 	if _, path, found := strings.Cut(name, "/"); found {
 		name = path
