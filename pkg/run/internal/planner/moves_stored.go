@@ -2,7 +2,6 @@ package planner
 
 import (
 	"context"
-	"errors"
 	"sync"
 
 	"github.com/slipway-cdk/slipway/internal/core/planrisk"
@@ -10,6 +9,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/model/moves"
 	"github.com/slipway-cdk/slipway/internal/model/stackstate"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
+	"github.com/slipway-cdk/slipway/internal/util/lazy"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
@@ -18,8 +18,8 @@ import (
 type storedMoves struct {
 	bucket    stackstate.Bucket
 	mu        sync.Mutex
-	histories map[runlog.StackRef]*sharedRead[indexedHistory]
-	states    map[runlog.StackRef]*sharedRead[indexedState]
+	histories map[runlog.StackRef]func() (indexedHistory, error)
+	states    map[runlog.StackRef]func() (indexedState, error)
 }
 
 type indexedHistory struct {
@@ -35,34 +35,18 @@ type indexedState struct {
 
 func newStoredMoves(bucket stackstate.Bucket) *storedMoves {
 	return &storedMoves{
-		bucket: bucket, histories: map[runlog.StackRef]*sharedRead[indexedHistory]{}, states: map[runlog.StackRef]*sharedRead[indexedState]{},
+		bucket: bucket, histories: map[runlog.StackRef]func() (indexedHistory, error){}, states: map[runlog.StackRef]func() (indexedState, error){},
 	}
 }
 
-// sharedRead is a read that several goroutines may wait for. Unlike sync.OnceValues, it allows the reader's goroutine to be ended.
-type sharedRead[T any] struct {
-	done  chan struct{}
-	value T
-	err   error
-}
-
-var errReadEnded = errors.New("the read was interrupted")
-
-func readOnce[T any](mu *sync.Mutex, reads map[runlog.StackRef]*sharedRead[T], stack runlog.StackRef, read func() (T, error)) (T, error) {
+func readOnce[T any](mu *sync.Mutex, reads map[runlog.StackRef]func() (T, error), stack runlog.StackRef, read func() (T, error)) (T, error) {
 	mu.Lock()
-	r, started := reads[stack]
-	if !started {
-		r = &sharedRead[T]{done: make(chan struct{}), err: errReadEnded}
-		reads[stack] = r
+	if reads[stack] == nil {
+		reads[stack] = lazy.Shared(read)
 	}
+	once := reads[stack]
 	mu.Unlock()
-	if started {
-		<-r.done
-	} else {
-		defer close(r.done)
-		r.value, r.err = read()
-	}
-	return r.value, r.err
+	return once()
 }
 
 func (s *storedMoves) history(ctx context.Context, stack runlog.StackRef) (indexedHistory, error) {
