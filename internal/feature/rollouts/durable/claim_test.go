@@ -100,17 +100,20 @@ func TestSavesBetweenTheReadsOfStateAndSidecarAreNotBlamedOnAnotherTool(t *testi
 	})
 }
 
-func TestARevertThatWritesOnlyTheSidecarDoesNotHideAChangeOfAnotherTool(t *testing.T) {
+func TestAFailedRevertDoesNotHideAChangeOfAnotherTool(t *testing.T) {
 	runInVirtualTime(t, func(w *world) {
 		ctx := w.t.Context()
 		states := &state.Store{Objects: w.engine.Runs.Objects, Account: contested.Account}
 		w.engine.Runs.States = states
 		rolloutOf := func(rank, baseline string) *turn {
 			start := &spec.Start{Rank: rank, Baseline: map[string]string{contested.String(): baseline}}
-			return &turn{Engine: w.engine, order: &spec.Order{ID: rank, Start: start}, j: &replayLog{}}
+			return &turn{Engine: w.engine, order: &spec.Order{ID: rank, Start: start, CreatedAt: time.Now()}, j: &replayLog{}}
 		}
+		earlier := rolloutOf("2", "before the hotfix")
+		time.Sleep(time.Minute)
 		rec := &state.Record{StackName: contested.Name, Region: contested.Region, Outputs: map[string]any{"Out": "hotfix"}}
-		_, err := states.Save(ctx, rec, "")
+		rec.LastModified = time.Now().UnixMilli()
+		etag, err := states.Save(ctx, rec, "")
 		w.must(err)
 		hotfix, err := w.engine.observe(ctx, contested)
 		w.must(err)
@@ -133,14 +136,46 @@ func TestARevertThatWritesOnlyTheSidecarDoesNotHideAChangeOfAnotherTool(t *testi
 		})
 		w.must(err)
 		next := state.Generation{StateDigest: hotfix.fingerprint, RunID: "revert", Account: contested.Account}
-		_, err = states.SaveSidecar(ctx, &state.Sidecar{StackName: contested.Name, Region: contested.Region, Next: next}, "")
+		sidecar := &state.Sidecar{StackName: contested.Name, Region: contested.Region, Next: next}
+		sidecarETag, err := states.SaveSidecar(ctx, sidecar, "")
 		w.must(err)
 
-		if _, err := rolloutOf("2", "before the hotfix").freshness().check(ctx, contested, nil); err == nil || !strings.Contains(err.Error(), "without a rollout") {
-			t.Errorf("a rollout that began before the hotfix gets %v, want it to be stale", err)
+		later := rolloutOf("3", hotfix.Content)
+		check := func(written string) {
+			if _, err := earlier.freshness().check(ctx, contested, nil); err == nil || !strings.Contains(err.Error(), "without a rollout") {
+				t.Errorf("after a write of %s, a rollout that began before the hotfix gets %v, want it to be stale", written, err)
+			}
+			if _, err := later.freshness().check(ctx, contested, nil); err != nil {
+				t.Errorf("after a write of %s, a rollout that began after the hotfix gets %v", written, err)
+			}
 		}
-		if _, err := rolloutOf("3", hotfix.Content).freshness().check(ctx, contested, nil); err != nil {
-			t.Errorf("a rollout that began after the hotfix gets %v", err)
+		check("the sidecar")
+
+		rec.Outputs = map[string]any{"Out": "hotfix", "Reverted": "a part"}
+		_, err = states.SaveWithSidecar(ctx, state.Save{
+			Record: rec, StateETag: etag, Was: hotfix.fingerprint, Sidecar: sidecar, SidecarETag: sidecarETag, Next: next,
+		})
+		w.must(err)
+		check("the state")
+	})
+}
+
+func TestAnInterruptedPlanIsNoRefusal(t *testing.T) {
+	runInVirtualTime(t, func(w *world) {
+		failure := spec.Failf("run_failed", "the run has failed")
+		for id, want := range map[string]*spec.Failure{"refused": failure, "interrupted": nil} {
+			h := runlog.Header{
+				RunID: id, Root: id, Kind: runlog.KindDeployment, Command: runlog.CommandPlan, Status: runlog.StatusClosed,
+				Result: runlog.ResultFailed, CreatedAt: time.Now(),
+			}
+			if id == "interrupted" {
+				h.Epoch = 1
+			}
+			_, err := w.engine.Runs.Log.CreateRun(t.Context(), h)
+			w.must(err)
+			if got, err := (&turn{Engine: w.engine}).refusalOf(t.Context(), &jobRecord{Run: id, Failure: failure}); got != want || err != nil {
+				t.Errorf("the %s plan counts as the refusal %v, %v; want %v", id, got, err, want)
+			}
 		}
 	})
 }

@@ -165,6 +165,19 @@ func (t *turn) strictJobs(ctx context.Context, previews []preview) ([]job, error
 
 func strictKey(key string) string { return key + "\nstrict" }
 
+// refusalOf returns the error with which a job of strictJobs was refused, or nil. An interrupted run says nothing about the plan.
+func (t *turn) refusalOf(ctx context.Context, strict *jobRecord) (*spec.Failure, error) {
+	if strict == nil || strict.Failure == nil {
+		return nil, nil
+	}
+	if strict.Run != "" {
+		if h, err := t.header(ctx, strict.Run); err != nil || h.Epoch > 0 {
+			return nil, err
+		}
+	}
+	return strict.Failure, nil
+}
+
 // makePlans computes the plans for an approval request, and adds them to the replay log. A failed plan is added with its failure, so the
 // approver sees that the changes are unknown. Such a failure is normal if the changes depend on an earlier step that has not run yet.
 func (t *turn) makePlans(ctx context.Context, previews []preview, reply string) error {
@@ -194,8 +207,8 @@ func (t *turn) makePlans(ctx context.Context, previews []preview, reply string) 
 		done := t.progress(p.key)
 		made := stepPlan{Key: p.key, Reply: reply, Step: p.step, Run: done.Run, Failure: done.Failure, States: done.States}
 		made.Stacks = stackRefsOf(p.own)
-		if checked := t.begun(strictKey(p.key)); checked != nil {
-			made.Blocked = checked.Failure
+		if made.Blocked, err = t.refusalOf(ctx, t.begun(strictKey(p.key))); err != nil {
+			return err
 		}
 		if p.work.Returning {
 			made.Version = p.work.Version

@@ -136,7 +136,11 @@ func (f freshness) check(ctx context.Context, stack runlog.StackRef, approved *s
 	if err != nil || !sinceStart && !sincePlan {
 		return now, err
 	}
-	if d := record.Discarding; sinceStart && d != nil && d.ETag == now.ETag {
+	by, err := f.writerOf(ctx, now, record)
+	if err != nil {
+		return now, err
+	}
+	if d := record.Discarding; sinceStart && d != nil && (d.ETag == now.ETag || !by.own && d.Modified.After(f.order.CreatedAt)) {
 		before := now
 		before.Content = d.Content
 		switch missed, err := f.changedSinceStart(ctx, stack, before); {
@@ -146,10 +150,8 @@ func (f freshness) check(ctx context.Context, stack runlog.StackRef, approved *s
 			return now, f.stale(true, "%s was changed without a rollout after this rollout began", stack)
 		}
 	}
-	by, err := f.writerOf(ctx, now, record)
 	switch {
-	case err != nil || by.own:
-		return now, err
+	case by.own:
 	case sinceStart && (by.rank == "" || by.rank > f.order.Rank()):
 		return now, f.stale(true, "%s was %s after this rollout began", stack, by.change)
 	case sincePlan:
@@ -164,14 +166,14 @@ func changedSincePlan(approved *stepPlan, stack runlog.StackRef, now observed) b
 }
 
 // noteDiscarded is called when a revert is about to overwrite a stack. If the stack was last changed outside any rollout, for example by a
-// manual deploy, noteDiscarded stores the ETag and the digest of that state in r.Discarding.
+// manual deploy, noteDiscarded identifies that state in r.Discarding.
 func (f freshness) noteDiscarded(ctx context.Context, r *versions.Record, now observed) error {
 	if now.record == nil {
 		return nil
 	}
 	by, err := f.writerOf(ctx, now, r)
 	if err == nil && !by.own && by.rank == "" {
-		r.Discarding = &versions.Discarding{ETag: now.ETag, Content: now.Content}
+		r.Discarding = &versions.Discarding{ETag: now.ETag, Content: now.Content, Modified: now.modified}
 	}
 	return err
 }

@@ -58,6 +58,9 @@ type Record struct {
 type Discarding struct {
 	ETag    string `json:"etag"`
 	Content string `json:"content"`
+	// Modified is when the outside change was made. A revert that fails halfway leaves a part of that change, so a rollout that began
+	// earlier stays stale until a deploy has succeeded.
+	Modified time.Time `json:"modified,omitzero"`
 }
 
 // Version describes what one rollout deployed to one stack. Its ID is the ID of that rollout.
