@@ -19,7 +19,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/rollout"
-	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/synth"
 )
 
@@ -158,12 +157,8 @@ func addApp(ctx context.Context, b *backend, f *flowFlags, o *spec.Order) (asm *
 
 // rolloutSettings converts the cdk.json settings that apply to the deploy command into options for a rollout step.
 func rolloutSettings(inv *invocation) (map[string]any, error) {
-	o := run.Options{Tags: inv.settings.tags}
-	var err error
-	if o.StackNameTag, err = stackNameTag(); err != nil {
-		return nil, err
-	}
-	if err := chooseRoutes(&o); err != nil {
+	o, err := deploySettings(inv)
+	if err != nil {
 		return nil, err
 	}
 	var settings map[string]any

@@ -20,6 +20,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/input"
 	"github.com/slipway-cdk/slipway/pkg/limits"
+	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/synth"
 )
@@ -85,6 +86,16 @@ func applySettings(inv *invocation, cmd *cobra.Command) error {
 		inv.streams.Notice("Slipway ignores %s.", strings.Join(settings.Ignored, ", "))
 	}
 	return nil
+}
+
+// deploySettings returns the options that cdk.json sets for every deploy of the app. A rollout and an inbox get them with the assembly.
+func deploySettings(inv *invocation) (o run.Options, err error) {
+	o.Tags = inv.settings.tags
+	if o.StackNameTag, err = stackNameTag(); err != nil {
+		return o, err
+	}
+	err = chooseRoutes(&o)
+	return o, err
 }
 
 // applyMode takes the mode from cdk.json, unless a flag or an environment variable selects a mode or a control plane.

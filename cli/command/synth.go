@@ -9,6 +9,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/cli/internal/cdkapp"
 	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/internal/core/appsettings"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/asset"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -72,6 +73,11 @@ func runSynth(ctx context.Context, inv *invocation, f *synthFlags, args []string
 	if err != nil {
 		return err
 	}
+	if inv.app.Ran() {
+		if err := includeSettings(ctx, inv, asm); err != nil {
+			return err
+		}
+	}
 	opts := assembly.SelectOptions{All: len(args) == 0, Exclusively: true}
 	stacks, err := b.selector.ChooseStacks(ctx, asm, args, opts)
 	if err != nil {
@@ -96,6 +102,15 @@ func runSynth(ctx context.Context, inv *invocation, f *synthFlags, args []string
 	inv.streams.StackTable(stackEntries(stacks))
 	inv.streams.Notice("The cloud assembly is in %s.", asm.Dir)
 	return nil
+}
+
+// includeSettings adds the settings of cdk.json and the commit to the assembly, because an inbox sees nothing else of the app.
+func includeSettings(ctx context.Context, inv *invocation, asm *assembly.Assembly) error {
+	settings, err := deploySettings(inv)
+	if err != nil {
+		return err
+	}
+	return appsettings.Write(asm, settings, gitCommit(ctx))
 }
 
 // includeImages builds the stacks' container images and command-generated file assets, and adds them to the assembly.

@@ -6,8 +6,10 @@ import (
 	"encoding/json"
 	"fmt"
 	"io/fs"
+	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/core/appsettings"
 	"github.com/slipway-cdk/slipway/internal/core/audit"
 	"github.com/slipway-cdk/slipway/internal/util/userfile"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
@@ -19,7 +21,7 @@ import (
 )
 
 // inbox builds the deploy request for a cloud assembly that was uploaded to an inbox (an S3 prefix where every upload starts a deploy).
-// The options come from the file slipway.json in the archive.
+// The options come from the file slipway.json in the archive, and else from the settings that `slipway synth` has put there.
 func (a *uploadAdmission) inbox(ctx context.Context) (run.Request, error) {
 	if a.command != runlog.CommandDeploy {
 		return run.Request{}, rejection("invalid_submission", "an inbox is for deploys", "the run is a "+string(a.command), "")
@@ -44,7 +46,11 @@ func (a *uploadAdmission) inbox(ctx context.Context) (run.Request, error) {
 	if err != nil {
 		return run.Request{}, err
 	}
-	o, err := arch.options()
+	settings, outdated, err := arch.settings(asm)
+	if err != nil {
+		return run.Request{}, err
+	}
+	o, err := arch.options(settings)
 	if err != nil {
 		return run.Request{}, err
 	}
@@ -78,7 +84,7 @@ func (a *uploadAdmission) inbox(ctx context.Context) (run.Request, error) {
 		req.Stacks[i].Warnings = byStack[s.StackRef]
 	}
 	if len(req.Stacks) > 0 {
-		req.Stacks[0].Warnings = append(req.Stacks[0].Warnings, clipped(asm.Warnings)...)
+		req.Stacks[0].Warnings = slices.Concat(req.Stacks[0].Warnings, clipped(asm.Warnings), outdated)
 	}
 	if body, err := fs.ReadFile(arch.reader.FS(), upload.OptionsFile); err == nil && len(req.Stacks) > 0 {
 		if twice := userfile.DuplicateKey(body); twice != nil {
@@ -120,9 +126,53 @@ func setsWaitForLock(body []byte) bool {
 	return json.Unmarshal(body, &parsed) == nil && parsed.Options.WaitForLock != nil
 }
 
-// options reads the archive's slipway.json file, if the file exists.
-func (a *archive) options() (Options, error) {
-	var o Options
+// settings reads the file that `slipway synth` has written, if the archive has it. If the app was synthesized again by another command,
+// the settings probably still hold, but the commit does not.
+func (a *archive) settings(asm *assembly.Assembly) (appsettings.File, diag.Diagnostics, error) {
+	var f appsettings.File
+	if len(a.reader.Files(appsettings.FileName)) == 0 {
+		return f, nil, nil
+	}
+	body, err := fs.ReadFile(a.reader.FS(), appsettings.FileName)
+	if err != nil {
+		return f, nil, a.rootCause(err)
+	}
+	if body, err = toStandardJSON(body); err == nil {
+		f, err = appsettings.Parse(body)
+	}
+	if err != nil {
+		return f, nil, rejection("invalid_submission", appsettings.FileName+" in the upload can't be read", clip(err.Error()),
+			"Run `slipway synth` with the release of Slipway that the control plane has.")
+	}
+	f.Commit = audit.Commit(f.Commit)
+	if f.Describes(asm) {
+		return f, nil, nil
+	}
+	f.Commit = ""
+	return f, diag.Diagnostics{{
+		Severity: diag.Warning, Code: "settings_outdated", Summary: appsettings.FileName + " in the upload is older than the templates",
+		Detail: "the deploy uses its settings, but does not record its commit", Next: "Synthesize the app with `slipway synth` before each upload.",
+	}}, nil
+}
+
+// options returns the options of the upload. Each key of the archive's slipway.json overrides the app's setting, also with an empty value.
+func (a *archive) options(app appsettings.File) (Options, error) {
+	o, err := a.overriding(Options{Commit: app.Commit, Options: run.Options{StackNameTag: app.StackNameTag}})
+	// The decoder would merge a map, so the collections get their defaults afterwards.
+	if o.Options.Tags == nil {
+		o.Options.Tags = app.Tags
+	}
+	if o.Options.CloudControl == nil {
+		o.Options.CloudControl = app.CloudControl
+	}
+	if o.Options.CloudFormation == nil {
+		o.Options.CloudFormation = app.CloudFormation
+	}
+	return o, err
+}
+
+// overriding returns o with the keys of the archive's slipway.json file, if the file exists.
+func (a *archive) overriding(o Options) (Options, error) {
 	if len(a.reader.Files(upload.OptionsFile)) == 0 {
 		o.Options.WaitForLock = run.MaxWaitForLock
 		return o, nil

@@ -215,14 +215,8 @@ func readExistingAssembly(ctx context.Context, dir string) (*assembly.Assembly, 
 	if err != nil {
 		return nil, err
 	}
-	if len(asm.Missing) > 0 {
-		return nil, diag.Diagnostics{{
-			Severity: diag.Error,
-			Code:     "context_missing",
-			Summary:  "the cloud assembly is not complete: " + dir,
-			Detail:   "the app was still missing context when it was synthesized: " + strings.Join(slices.Sorted(maps.Keys(keys(asm.Missing))), ", "),
-			Next:     "Synthesize it from the app (--app with a command), so that the context can be looked up.",
-		}}
+	if err := asm.CheckContext(); err != nil {
+		return nil, err
 	}
 	return asm, nil
 }

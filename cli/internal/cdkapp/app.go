@@ -46,6 +46,8 @@ type App struct {
 	ownOutput *ownOutput
 	// standby keeps the app's next process ready. It is set only while the watch command runs an app.
 	standby *synth.Standby
+	// ran is true if the last assembly came from a run of the app.
+	ran bool
 	// advised is true once the user was told how to speed up the app.
 	advised bool
 }
@@ -86,6 +88,7 @@ func (app *App) synthesize(ctx context.Context, plane Plane, a Flags) (*assembly
 	if err := app.lockAssembly(ctx, opts, ready, a.LeavesAssembly); err != nil {
 		return nil, err
 	}
+	app.ran = !ready
 	if ready {
 		return synth.Run(ctx, opts)
 	}
@@ -103,6 +106,9 @@ func (app *App) synthesize(ctx context.Context, plane Plane, a Flags) (*assembly
 	}
 	return asm, app.Lease.Written()
 }
+
+// Ran reports whether Synthesize has written its assembly, and has not only read an existing one.
+func (app *App) Ran() bool { return app.ran }
 
 // UseStandby makes each synthesis use the process that the caller has prepared, for the watch command.
 func (app *App) UseStandby(standby *synth.Standby) { app.standby = standby }
@@ -155,7 +161,11 @@ func (app *App) ReadAssembly(ctx context.Context, dir string) (*assembly.Assembl
 	if err != nil {
 		return nil, err
 	}
-	return app.warn(assembly.Read(dir))
+	asm, err := assembly.Read(dir)
+	if err == nil {
+		err = asm.CheckContext()
+	}
+	return app.warn(asm, err)
 }
 
 // Inspect runs the app without showing its output, and passes its assembly to look. It does nothing if there is no app. It uses a temporary

@@ -67,6 +67,11 @@ func (d Desk) Prepare(ctx context.Context, asm *assembly.Assembly, stacks []*ass
 	if err := assembly.Supported(stacks); err != nil && sub.Deploys() {
 		return run.Request{}, err
 	}
+	if asm != nil && sub.Deploys() {
+		if err := asm.CheckContext(); err != nil {
+			return run.Request{}, err
+		}
+	}
 	stacks, empty := splitEmpty(stacks, sub)
 	stacks, redirects, err := d.redirected(ctx, stacks, sub)
 	if err != nil {

@@ -23,6 +23,9 @@ func (s LocalSite) folder(id string) string { return filepath.Join(s.Dir, id) }
 // Copy copies a new rollout's assembly into the rollout's own directory. Production then gets exactly what staging got, even if the app is
 // synthesized again in between.
 func (s LocalSite) Copy(id string, asm *assembly.Assembly) error {
+	if err := asm.CheckContext(); err != nil {
+		return err
+	}
 	if err := os.MkdirAll(s.folder(id), 0o700); err != nil {
 		return err
 	}

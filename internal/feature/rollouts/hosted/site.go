@@ -69,6 +69,7 @@ func (s Site) Request(ctx context.Context, o *spec.Order, w durable.Work, runID 
 	if err != nil {
 		return run.Request{}, diag.From(err)
 	}
+	asm.Missing = nil // The version has been deployed, so a return to it is not refused.
 	return grant.RequestFrom(ctx, asm, sub, w.Submission, account)
 }
 
@@ -81,6 +82,9 @@ func (s Site) Keep(ctx context.Context, o *spec.Order) error {
 	}
 	err = grant.WithUploadsOf(o.Origin.FirstUpload).Assembly(ctx, o.Origin.Assembly, func(asm *assembly.Assembly) error {
 		if o.Retry == nil {
+			if err := asm.CheckContext(); err != nil {
+				return err
+			}
 			return versions.StoreOf(s.Admission.Engine).PutAssembly(ctx, o.ID, asm, nil)
 		}
 		_, err := versions.StoreOf(s.Admission.Engine).Manifest(ctx, o.Version())

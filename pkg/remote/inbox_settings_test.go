@@ -1,0 +1,75 @@
+package remote_test
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/slipway-cdk/slipway/internal/core/appsettings"
+	"github.com/slipway-cdk/slipway/pkg/run"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/sandbox"
+)
+
+func TestAnInboxUsesTheSettingsAndTheCommitOfTheSynthesis(t *testing.T) {
+	const commit = "4f2a9c1e7b0d"
+	for name, c := range map[string]struct {
+		own, template string
+		tags          []string
+		commit        string
+	}{
+		"without slipway.json":    {tags: []string{"team-tag", "name-tag"}, commit: commit},
+		"with other keys":         {own: `{"version": 1, "options": {"concurrency": 2}}`, tags: []string{"team-tag", "name-tag"}, commit: commit},
+		"with keys that override": {own: `{"version": 1, "commit": "abcdef0", "options": {"tags": {"own-tag": "x"}}}`, tags: []string{"own-tag", "name-tag"}, commit: "abcdef0"},
+		"with empty values":       {own: `{"version": 1, "commit": "", "options": {"tags": {}, "stackNameTag": ""}}`},
+		"after another synthesis": {template: `{"Resources": {"Topic": {"Type": "AWS::SNS::Topic"}}}`, tags: []string{"team-tag", "name-tag"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newWorld(t)
+			w.policy(`{"version": 1, "rules": [{"inboxes": ["web"], "stacks": ["web-*"]}]}`)
+			files := webApp()
+			asm := w.synthesized(files)
+			if err := appsettings.Write(asm, run.Options{Tags: map[string]string{"team-tag": "shop"}, StackNameTag: "name-tag"}, commit); err != nil {
+				t.Fatal(err)
+			}
+			written, err := os.ReadFile(filepath.Join(asm.Dir, appsettings.FileName))
+			if err != nil {
+				t.Fatal(err)
+			}
+			files[appsettings.FileName] = string(written)
+			if c.own != "" {
+				files["slipway.json"] = c.own
+			}
+			if c.template != "" {
+				files["web.template.json"] = c.template
+			}
+			x := inboxExecution(w, "web", "app.zip", zipped(t, files))
+			w.startUpload(x)
+			if h := w.header(x.RunID); h.Result != runlog.ResultSucceeded || h.Audit.Commit != c.commit {
+				t.Fatalf("it ended as %s with the commit %q, want %q: %v", h.Result, h.Audit.Commit, c.commit, h.Diagnostics)
+			}
+			live, err := w.plane.Sandbox().List(w.ctx, sandbox.Filter{})
+			if err != nil {
+				t.Fatal(err)
+			}
+			for _, tag := range []string{"team-tag", "name-tag", "own-tag"} {
+				if has, want := strings.Contains(string(toJSON(t, live)), tag), strings.Contains(strings.Join(c.tags, " "), tag); has != want {
+					t.Errorf("a resource has the tag %s: %t, want %t", tag, has, want)
+				}
+			}
+		})
+	}
+}
+
+func TestAnInboxRefusesSettingsThatItCannotRead(t *testing.T) {
+	w := newWorld(t)
+	w.policy(`{"version": 1, "rules": [{"inboxes": ["web"], "stacks": ["web-*"]}]}`)
+	for _, body := range []string{`{"version": 2}`, `{"version": 1, "tags": []}`, `{`} {
+		files := webApp()
+		files[appsettings.FileName] = body
+		x := inboxExecution(w, "web", "app.zip", zipped(t, files))
+		w.startUpload(x)
+		w.failed(x.RunID, "slipway.synth.json in the upload can't be read")
+	}
+}
