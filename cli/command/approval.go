@@ -5,45 +5,27 @@ import (
 	"fmt"
 
 	"github.com/slipway-cdk/slipway/cli/internal/locate"
-	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/internal/core/plancheck"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 )
 
-// The levels that --require-approval and diff --fail-on take. All but "stateful" are the CDK's.
+// The levels that --require-approval and diff --fail-on take.
 const (
-	approveNever       = "never"
-	approveAnyChange   = "any-change"
-	approveBroadening  = "broadening"
-	approveDestructive = "destructive"
-	approveStateful    = "stateful"
+	approveNever       = plancheck.Never
+	approveAnyChange   = plancheck.AnyChange
+	approveBroadening  = plancheck.Broadening
+	approveDestructive = plancheck.Destructive
+	approveStateful    = plancheck.Stateful
 )
 
-const chooseLevel = "Choose any-change, broadening, destructive, stateful or never."
+const chooseLevel = "Choose " + plancheck.Levels + "."
 
 // checkLevel returns an error if a flag's value is not a valid approval level. An empty value selects the flag's default.
 func checkLevel(flag, level string) error {
-	switch level {
-	case "", approveNever, approveAnyChange, approveBroadening, approveDestructive, approveStateful:
+	if level == "" || plancheck.IsLevel(level) {
 		return nil
 	}
 	return usage(fmt.Sprintf("%s can't be %q", flag, level), chooseLevel)
-}
-
-// reachesLevel reports whether the plans have, or may have, a change of the kind that level names. The level is a value of
-// --require-approval or --fail-on, such as "broadening". An empty level means "any-change".
-func reachesLevel(level string, list []plan.StackView) bool {
-	switch risks := views.RisksOf(list); level {
-	case approveNever:
-		return false
-	case approveBroadening:
-		return risks.MayBroaden()
-	case approveDestructive:
-		return risks.MayDestroy()
-	case approveStateful:
-		return risks.MayLoseData()
-	default:
-		return views.CountPlan(list).Any() || len(risks.NotCompared) > 0
-	}
 }
 
 // duplicatesToApprove returns the stacks of CloudFormation that a deploy would copy, if a person is there to be asked.

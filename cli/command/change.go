@@ -15,6 +15,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/core/option"
+	"github.com/slipway-cdk/slipway/internal/core/plancheck"
 	"github.com/slipway-cdk/slipway/internal/feature/rehearsal"
 	"github.com/slipway-cdk/slipway/internal/feature/resume"
 	"github.com/slipway-cdk/slipway/internal/model/addrs/planaddrs"
@@ -192,7 +193,7 @@ func (c *change) execute(ctx context.Context) error {
 		err = c.approveStateful(ctx, p, atRisk)
 	} else if duplicates := c.duplicatesToApprove(p.views); len(duplicates) > 0 {
 		err = c.approveDuplicates(ctx, p, duplicates)
-	} else if !c.flags.Yes && reachesLevel(c.flags.cdkCompat.RequireApproval, p.views) {
+	} else if !c.flags.Yes && plancheck.Reaches(c.flags.cdkCompat.RequireApproval, p.views) {
 		err = c.approve(ctx, p)
 	}
 	if err != nil {

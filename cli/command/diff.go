@@ -122,11 +122,11 @@ func runDiff(ctx context.Context, inv *invocation, f *diffFlags, args []string) 
 	}
 	differences := plancheck.Differences(p.views)
 	risks := views.RisksOf(differences)
-	reached := slices.DeleteFunc(levels, func(level string) bool { return !reachesLevel(level, differences) })
+	reached := slices.DeleteFunc(levels, func(level string) bool { return !plancheck.Reaches(level, differences) })
 	if f.JSON {
 		doc := views.DiffDocument{
 			Simulated: inv.streams.Simulated, Incomplete: isIncomplete(p.warnings),
-			Differences: reachesLevel(approveAnyChange, differences), PermissionsBroadened: risks.MayBroaden(), Destructive: risks.MayDestroy(),
+			Differences: plancheck.Reaches(approveAnyChange, differences), PermissionsBroadened: risks.MayBroaden(), Destructive: risks.MayDestroy(),
 			Stateful: risks.MayLoseData(), Stacks: p.views, Diagnostics: p.warnings,
 		}
 		if err := views.WriteJSON(inv.streams.Out, doc); err != nil {

@@ -53,7 +53,7 @@ func newRolloutRun(inv *invocation) *cobra.Command {
 		Use:   "run FLOW",
 		Short: "Start a rollout and follow it",
 		Long: `Run synthesizes the app once, validates the whole flow, and deploys that one assembly through the stages. It does not
-prompt. Add an approval step to the flow wherever a person has to agree.
+prompt. Where a person has to agree, add an approval step to the flow, or give a step the option requireApproval.
 
 Ctrl-C stops following the rollout, and does not cancel it. A control plane continues it. With --local and --direct it
 pauses until "slipway runs watch" or a decision resumes it, as it does after a crash.`,

@@ -261,7 +261,7 @@ func (w *dataWalk) rollBackOrRevert() {
 	w.withFaults(w.sometimes(15), func() { w.run(true, args...) })
 }
 
-// rollOut is like deploy, with a rollout. A rollout has no levels, so the team checks the commit with diff first.
+// rollOut is like deploy, with a rollout. Its steps have no level, so the team checks the commit with diff first.
 func (w *dataWalk) rollOut(commit *shopVariant, failing string, approve bool) bool {
 	check := w.execute(false, w.withApp(commit, failing, "diff", "--all", "--force-stateful-recreation", "--fail-on", approveStateful)...)
 	check.shown.stopped = check.code != exitDone

@@ -226,8 +226,9 @@ func TestARunIsRepeatedOnlyAfterACrashAndNotForever(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := newStaging(t, toStaging)
-			s.crashes = test.deaths
 			s.must(s.begin(ann))
+			s.execute(s.nextRun()) // the step's plan
+			s.crashes = test.deaths
 			s.advanceTo(test.want, test.stacks)
 			if len(s.crashes) > 0 {
 				t.Errorf("the rollout has ended before the errors %v", s.crashes)
@@ -283,11 +284,9 @@ func TestARolloutsDeployWaitsForTheApprovalThatARuleDemands(t *testing.T) {
 	s := newStaging(t, toStaging)
 	s.policy(`{"version":1,"rules":[{"principals":["` + ann + `"],"stacks":["web-*"],"accounts":["*"],"commands":["deploy","approve"],"approval":{"by":["*"]}}]}`)
 	s.must(s.begin(ann))
-	var next struct{ Kind, Execution, RunID string }
-	for next.Kind != "RUN" {
-		out, err := durable.Handle(s.ctx, toJSON(s, durable.Input{Action: "advance", Rollout: s.order.ID, Execution: s.executionName}), s.admitter.Do)
-		s.must(errors.Join(err, format.Unmarshal(out, &next)))
-	}
+	s.execute(s.nextRun()) // the step's plan
+	var next struct{ Execution, RunID string }
+	next.Execution, next.RunID = s.nextRun()
 	step, err := s.plane.Engine.Open(s.ctx, run.PlannerInput{RunID: next.RunID, Execution: next.Execution})
 	s.must(err)
 	if step.Kind != run.StepWait {

@@ -90,6 +90,10 @@ func (w *world) noteRequest(r *racer, work durable.Work, runID string) {
 	if w.race.requested[runID] || work.Options.AssetsOnly {
 		return
 	}
+	// A step without an approval plans only to name the data at risk. That plan has no outline, and does not bind the deploy.
+	if work.Command == runlog.CommandPlan && !work.Options.Outline && r.stepPlan.runID == "" {
+		return
+	}
 	w.race.requested[runID] = true
 	plan := &r.stepPlan
 	if work.Returning {

@@ -116,6 +116,12 @@ func Guarded(in request.Options) map[string]bool {
 // ReadByDeployStep lists the options of a flow's deploy step that the step interprets itself. They apply to a single deploy.
 var ReadByDeployStep = []string{"group", "moves", "onDrift", "prune"}
 
+// RequireApproval is the option of a deploy or destroy step that holds its approval level. The rollout enforces it, so no request has it.
+const RequireApproval = "requireApproval"
+
+// levelProtocol is the first protocol version in which a control plane accepts RequireApproval.
+const levelProtocol = 7
+
 // StepNames returns the sorted names of all options that a step of a flow may have.
 func StepNames() []string { return stepNames(func(Option) bool { return true }) }
 
@@ -123,7 +129,7 @@ func StepNames() []string { return stepNames(func(Option) bool { return true }) 
 func OneTimeStepNames() []string { return stepNames(func(o Option) bool { return o.OneTime }) }
 
 func stepNames(wanted func(Option) bool) []string {
-	names := slices.Clone(ReadByDeployStep)
+	names := append(slices.Clone(ReadByDeployStep), RequireApproval)
 	for _, o := range Table {
 		if o.Step != "" && wanted(o) {
 			names = append(names, o.Step)
@@ -135,6 +141,9 @@ func stepNames(wanted func(Option) bool) []string {
 
 // UnknownInSteps returns the names of the options that a control plane with the given protocol version does not yet accept in a step.
 func UnknownInSteps(protocol int) (names []string) {
+	if protocol < levelProtocol {
+		names = append(names, RequireApproval)
+	}
 	for _, o := range Table {
 		if o.StepProtocol > protocol {
 			names = append(names, o.Step)

@@ -60,9 +60,9 @@ func TestARequestNeedsTheGuardsOfTheOptionsThatItUses(t *testing.T) {
 func TestTheOptionsOfAStep(t *testing.T) {
 	all := `allowHandlerChange buildImages cloudControl cloudFormation concurrency disableValidation forceStatefulRecreation group
 		importExistingResources moves noCfnFallback noPreviousParameters noRollback onDrift policies prune recreate recreateVia relaxVpcRoutes
-		removeProtection replace skipAssets skipFinalSnapshot stackConcurrency stackNameTag tags wait waitForLock`
+		removeProtection replace requireApproval skipAssets skipFinalSnapshot stackConcurrency stackNameTag tags wait waitForLock`
 	oneTime := `forceStatefulRecreation group importExistingResources moves noPreviousParameters noRollback onDrift prune recreate recreateVia
-		removeProtection replace skipFinalSnapshot waitForLock`
+		removeProtection replace requireApproval skipFinalSnapshot waitForLock`
 	if got := StepNames(); !slices.Equal(got, strings.Fields(all)) {
 		t.Errorf("a step may have %q, want %s", got, all)
 	}

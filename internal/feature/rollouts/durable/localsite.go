@@ -9,7 +9,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/run/submit"
-	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
 // LocalSite is the Site of --local and --direct, where a rollout runs on the user's machine with the user's own permissions. The rollout's
@@ -60,6 +59,9 @@ func (s LocalSite) Request(ctx context.Context, o *spec.Order, w Work, runID str
 	if err != nil {
 		return run.Request{}, diag.From(err)
 	}
+	if w.Returning {
+		asm.Missing = nil // The version has been deployed, so a return to it is not refused.
+	}
 	roles := map[string]*run.Role{}
 	for _, t := range w.Targets {
 		if s.Accounts != nil && t.Role != "" {
@@ -69,7 +71,6 @@ func (s LocalSite) Request(ctx context.Context, o *spec.Order, w Work, runID str
 	submitter := submit.Desk{Engine: s.Runs, Holder: s.Runs.Holder, RunID: runID, OwnStorage: o.Origin.OwnStorage, Accounts: &submit.Accounts{ByStack: roles}}
 	submitter.Account, submitter.Region = w.Home()
 	w.Options.SkipAssets = w.Options.SkipAssets || !assets
-	w.Options.DeleteRetained = s.Accounts == nil && (w.Command == runlog.CommandDestroy || w.Of == runlog.CommandDestroy)
 	stacks := spec.Among(asm, w.Targets...)
 	for _, t := range w.Targets {
 		if t.Stack.Removed && len(spec.Among(asm, t)) == 0 {

@@ -12,6 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/eventlog"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/versions"
+	"github.com/slipway-cdk/slipway/internal/model/addrs/planaddrs"
 	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
@@ -40,6 +41,8 @@ type preview struct {
 	job
 	step rollout.Data
 	own  []spec.Target
+	// once is true if the plan is not repeated to tell its errors from its warnings.
+	once bool
 }
 
 // approvedPlan returns the approved plan that w, a part of the current step, must follow. It returns nil if no approval covers the step.
@@ -54,7 +57,7 @@ func (t *turn) approvedPlan(ctx context.Context, w Work) (*stepPlan, error) {
 		w.Targets = slices.DeleteFunc(t.order.Targets(), func(target spec.Target) bool {
 			return target.Environment != p.Step.Environment || !slices.Contains(p.Stacks, target.Place)
 		})
-		if err := t.makePlans(ctx, []preview{{job{key: key, work: w.Preview(), preview: true}, p.Step, w.Targets}}, ""); err != nil {
+		if err := t.makePlans(ctx, []preview{{job: job{key: key, work: w.Preview(), preview: true}, step: p.Step, own: w.Targets}}, ""); err != nil {
 			return nil, err
 		}
 	}
@@ -139,7 +142,7 @@ func (t *turn) strictJobs(ctx context.Context, previews []preview) ([]job, error
 	var jobs []job
 	for _, p := range previews {
 		done := t.progress(p.key)
-		if done.Failure != nil {
+		if done.Failure != nil || p.once {
 			continue
 		}
 		h, err := t.header(ctx, done.Run)
@@ -223,7 +226,8 @@ func (t *turn) makePlans(ctx context.Context, previews []preview, reply string) 
 	return nil
 }
 
-// show loads the changes and the warnings of a stored plan, in the form in which they are shown to approvers.
+// show loads the changes and the warnings of a stored plan, in the form in which they are shown to approvers. The changes
+// include those of the stacks that the step prunes.
 func (e *Engine) show(ctx context.Context, p stepPlan) (spec.Plan, error) {
 	shown := spec.Plan{Step: p.Step, Version: p.Version, Run: p.Run, Stacks: []plan.StackView{}}
 	for _, stack := range p.Stacks {
@@ -240,7 +244,13 @@ func (e *Engine) show(ctx context.Context, p stepPlan) (spec.Plan, error) {
 	if err != nil {
 		return shown, err
 	}
-	for _, stack := range p.Stacks {
+	stacks := slices.Clone(p.Stacks)
+	for _, v := range views {
+		if pruned := planaddrs.Stack(v); v.Pruned && v.Nested == nil && !slices.Contains(stacks, pruned) {
+			stacks = append(stacks, pruned)
+		}
+	}
+	for _, stack := range stacks {
 		shown.Stacks = append(shown.Stacks, planrisk.Family(views, stack)...)
 	}
 	for i := range shown.Stacks {
@@ -248,7 +258,7 @@ func (e *Engine) show(ctx context.Context, p stepPlan) (spec.Plan, error) {
 	}
 	h, err := e.header(ctx, p.Run)
 	shown.Warnings = slices.DeleteFunc(slices.Clone(h.Diagnostics), func(d diag.Diagnostic) bool {
-		return d.Stack != "" && !slices.ContainsFunc(p.Stacks, func(s runlog.StackRef) bool { return s.Name == state.OutermostStack(d.Stack) })
+		return d.Stack != "" && !slices.ContainsFunc(stacks, func(s runlog.StackRef) bool { return s.Name == state.OutermostStack(d.Stack) })
 	})
 	for i, d := range shown.Warnings {
 		if code := codes.Of(d); p.Version != "" && (code == codes.DataLoss || code == codes.IndexRebuilt) {
@@ -321,7 +331,8 @@ func (e *Engine) Plans(ctx context.Context, id string, visible func(runlog.Stack
 		if err != nil {
 			return request, err
 		}
-		if slices.ContainsFunc(p.Stacks, func(s runlog.StackRef) bool { return !visible(s) }) {
+		prunesHidden := slices.ContainsFunc(shown.Stacks, func(v plan.StackView) bool { return v.Pruned && v.Nested == nil && !visible(planaddrs.Stack(v)) })
+		if prunesHidden || slices.ContainsFunc(p.Stacks, func(s runlog.StackRef) bool { return !visible(s) }) {
 			shown.Stacks = []plan.StackView{}
 			shown.Withheld = true
 		}

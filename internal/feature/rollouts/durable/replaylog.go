@@ -121,8 +121,8 @@ func (p *pendingCall) Running() (ids []string) {
 type stepPlan struct {
 	// Key identifies the step and the environment.
 	Key string `json:"key"`
-	// Reply is the ID of the approval request that shows this plan to the approver. It is "" if the plan was computed after the approval
-	// had been given.
+	// Reply is the ID of the approval request that shows this plan to the approver. It is "" if no approver has been asked about the
+	// plan, because it was computed after the approval, or for a step that no approval covers.
 	Reply string       `json:"reply"`
 	Step  rollout.Data `json:"step"`
 	// Run is the ID of the run that computed the plan.
@@ -134,6 +134,8 @@ type stepPlan struct {
 	// Blocked is set if a deploy of this plan would be refused. It holds the error that the deploy would fail with. Planning reports the
 	// same problem only as a warning.
 	Blocked *spec.Failure `json:"blocked,omitempty"`
+	// Judged is true once the step has named the data that this plan puts at risk, and has compared the plan with its approval level.
+	Judged bool `json:"judged,omitempty"`
 	// Stacks are the step's stacks.
 	Stacks []runlog.StackRef `json:"stacks"`
 	// States identifies the state that each stack had when the plan was computed.
@@ -165,7 +167,8 @@ type pendingPrune struct {
 // waiting for, and how many events have been delivered.
 type replayHead struct {
 	Pending *pendingCall `json:"pending,omitempty"`
-	// Plans holds the plans that were shown to approvers. They are kept while a step may still need them.
+	// Plans holds the plans that were made for approvers, and those that steps have made for themselves.
+	// They are kept while a step may still need them.
 	Plans []stepPlan `json:"plans,omitempty"`
 	// Revert is the progress of redeploying earlier versions. After a stage with "on_failure: revert" has failed, the revert begins once
 	// the rollout's steps have ended. A rollout started by `slipway rollout revert` runs no steps, only the revert.

@@ -209,7 +209,9 @@ func (t *turn) planRevert(ctx context.Context) error {
 		}
 		if err == nil { // An environment that can't be reverted gets no plan. deployReturn reports its failure later.
 			w.Options.Outline = true
-			previews = append(previews, preview{job{key: returnKey(i), work: w.Preview(), preview: true}, rollout.Data{Environment: r.Environment}, w.Targets})
+			previews = append(previews, preview{
+				job: job{key: returnKey(i), work: w.Preview(), preview: true}, step: rollout.Data{Environment: r.Environment}, own: w.Targets,
+			})
 		}
 	}
 	if err := t.makePlans(ctx, previews, eventlog.RevertReply); err != nil {

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/core/audit"
+	"github.com/slipway-cdk/slipway/internal/core/option"
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/versions"
@@ -69,20 +70,30 @@ func (t *turn) deployAll(ctx context.Context, c builtinCall) (any, error) {
 	return map[string]any{"failures": failures}, nil
 }
 
-// stepJobs returns one job (a deploy, destroy or plan to run) for each environment of the current step. If the step needed an approval,
-// each job gets the plan that was approved, and must follow it.
+// stepJobs returns one job (a deploy, destroy or plan to run) for each environment of the current step. If the step needed an approval
+// or has an approval level, each job gets its plan, and must follow it. A job that must not run already has its failure.
 func (t *turn) stepJobs(ctx context.Context, work []Work) ([]job, error) {
 	var jobs []job
 	for _, w := range work {
 		j := job{key: w.Environment(), work: w}
 		if t.summary.Step != nil && w.Command != runlog.CommandPlan {
-			var err error
-			if j.approved, err = t.approvedPlan(ctx, w); err != nil {
+			approved, err := t.approvedPlan(ctx, w)
+			if err != nil {
 				return nil, err
 			}
+			if approved != nil {
+				j.approved = new(*approved) // The next plan may move the entries of the replay log.
+			}
 		}
-		t.postponePrune(&j)
 		jobs = append(jobs, j)
+	}
+	if work[0].Command != runlog.CommandPlan {
+		if err := t.review(ctx, jobs); err != nil {
+			return nil, err
+		}
+	}
+	for i := range jobs {
+		t.postponePrune(&jobs[i])
 	}
 	return jobs, nil
 }
@@ -242,8 +253,10 @@ func (t *turn) claimAll(ctx context.Context, w Work, req run.Request, states []o
 				changed, err := t.changed(ctx, r, states[i])
 				r.App = app
 				r.Push(versions.Version{
-					ID: w.Version, Commit: audit.Commit(w.Commit), Target: target, Options: w.StepOptions, Began: t.j.Pending.Since,
-					Rank: t.order.Rank(), Found: before.states().WithData(),
+					ID: w.Version, Commit: audit.Commit(w.Commit), Target: target, Began: t.j.Pending.Since,
+					// A revert has its own reasons to ask, and release 0.6.0 would refuse a version that has a level.
+					Options: collections.Omit(w.StepOptions, option.RequireApproval),
+					Rank:    t.order.Rank(), Found: before.states().WithData(),
 					Before: states[i].Content, Fingerprint: states[i].fingerprint, Overwrote: changed, Assets: cmp.Or(stacks[target.Place], &request.Stack{}).AssetNames,
 				})
 				return err
@@ -294,6 +307,11 @@ func (t *turn) recordResult(ctx context.Context, j job, p *jobRecord, h runlog.H
 	}
 	if j.approved != nil && j.approved.Reply != "" {
 		return nil
+	}
+	if j.approved != nil && j.work.Command == runlog.CommandDeploy { // A deploy does not repeat the warnings of the plan that it follows.
+		if err := t.reportWarnings(ctx, p, j.approved.Run); err != nil {
+			return err
+		}
 	}
 	return t.reportWarnings(ctx, p, h.RunID)
 }

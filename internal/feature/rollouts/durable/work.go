@@ -27,6 +27,8 @@ type Work struct {
 	Returning bool
 	// Inherits holds the parameter values that each stack had in the version being restored. It is keyed by runlog.StackRef.String().
 	Inherits map[string]*request.Inherited
+	// Level is the approval level at which the step waits for an approval. It is empty if the step never does.
+	Level string
 	// StepOptions holds the step's options, merged with the settings from cdk.json.
 	StepOptions map[string]any
 	// Moves is the step option that lists renamed or moved resources. A refactor command applies them before the deploy.

@@ -10,6 +10,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws/arn"
 
 	"github.com/slipway-cdk/slipway/internal/core/option"
+	"github.com/slipway-cdk/slipway/internal/core/plancheck"
 	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/versions"
@@ -34,6 +35,8 @@ func (w *Work) readOptions() error {
 		var err error
 		switch value := w.StepOptions[name]; {
 		case name == ContextSetting:
+		case name == option.RequireApproval:
+			err = w.readLevel(value)
 		case !slices.Contains(option.StepNames(), name):
 			err = spec.Failf("step_invalid", "there is no option %s: a step may have %s", name, strings.Join(option.StepNames(), ", "))
 		case !slices.Contains(option.ReadByDeployStep, name):
@@ -54,6 +57,17 @@ func (w *Work) readOptions() error {
 		}
 	}
 	return checkRunOptions(&w.Options)
+}
+
+func (w *Work) readLevel(value any) error {
+	level, _ := value.(string)
+	if !plancheck.IsLevel(level) {
+		return spec.Failf("step_invalid", "the option %s can't be %v: it is %s", option.RequireApproval, value, plancheck.Levels)
+	}
+	if level != plancheck.Never {
+		w.Level = level
+	}
+	return nil
 }
 
 func readRunOption(name string, value any, into *run.Options) error {

@@ -1,0 +1,83 @@
+package plancheck
+
+import (
+	"github.com/slipway-cdk/slipway/internal/core/planrisk"
+	"github.com/slipway-cdk/slipway/internal/model/addrs"
+	"github.com/slipway-cdk/slipway/internal/model/constructnames"
+	"github.com/slipway-cdk/slipway/pkg/diff"
+	"github.com/slipway-cdk/slipway/pkg/plan"
+)
+
+// These are the approval levels, which --require-approval, diff --fail-on and the steps of a rollout take. All but "stateful" are the CDK's.
+const (
+	Never       = "never"
+	AnyChange   = "any-change"
+	Broadening  = "broadening"
+	Destructive = "destructive"
+	Stateful    = "stateful"
+)
+
+// Levels lists the approval levels for a message.
+const Levels = "any-change, broadening, destructive, stateful or never"
+
+// IsLevel reports whether a text is an approval level.
+func IsLevel(text string) bool {
+	switch text {
+	case Never, AnyChange, Broadening, Destructive, Stateful:
+		return true
+	}
+	return false
+}
+
+// Reaches reports whether the plans have, or may have, a change of the kind that an approval level names. An empty level means AnyChange.
+func Reaches(level string, list []plan.StackView) bool {
+	switch risks := planrisk.Of(list); level {
+	case Never:
+		return false
+	case Broadening:
+		return risks.MayBroaden()
+	case Destructive:
+		return risks.MayDestroy()
+	case Stateful:
+		return risks.MayLoseData()
+	default:
+		return Count(list).Any() || len(risks.NotCompared) > 0
+	}
+}
+
+// DataAtRisk returns a clause such as "Data/Orders is deleted" for each reason why the plans reach the level Stateful. The clauses contain
+// no property values, so they are safe to include in an event.
+func DataAtRisk(list []plan.StackView) (clauses []string) {
+	risks := planrisk.Of(list)
+	for _, risk := range risks.Stateful {
+		clauses = append(clauses, constructnames.Resource(risk.Stack, risk.LogicalID, risk.Origin)+" "+fate(risk.Change))
+	}
+	for _, stack := range risks.Duplicates {
+		clauses = append(clauses, "stack "+addrs.Title(stack)+" is created a second time")
+	}
+	for _, s := range risks.Successors {
+		clauses = append(clauses, "stack "+addrs.Title(s.Stack)+" starts empty in place of "+s.Of)
+	}
+	for _, n := range risks.NotCompared {
+		if !n.New {
+			clauses = append(clauses, "stack "+addrs.Title(n.Stack)+" can't be compared")
+		}
+	}
+	return clauses
+}
+
+func fate(c diff.Change) string {
+	switch {
+	case c.Action == diff.ActionDelete && c.Retain:
+		return "leaves its stack"
+	case c.Action == diff.ActionDelete:
+		return "is deleted"
+	case c.Action == diff.ActionReplace && !c.Speculative:
+		return "is replaced"
+	case c.Action == diff.ActionReplace:
+		return "may be replaced"
+	case c.Action == diff.ActionCreate:
+		return "is created"
+	}
+	return "is updated"
+}
