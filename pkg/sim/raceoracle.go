@@ -281,6 +281,8 @@ func (w *world) checkFailureEvent(r *racer, e eventlog.Event) {
 		case reason == "stale":
 			w.checkStaleRollout(r, e)
 		case reason == "function_failed" && r.failing, reason == "run_failed" && (spoiled || w.s.faults.n > 0):
+		case (reason == "run_failed" || reason == "plan_refused") && strings.Contains(e.Data.Error, "can't change from Custom::"):
+			// The versions are generated independently, so one may give another type to a custom resource of the other. That is refused.
 		default:
 			w.violate("a rollout fails for its work alone", "%s: %s: %s", r, reason, e.Data.Error)
 		}
