@@ -45,8 +45,8 @@ type CustomResourceResponse struct {
 	Data               map[string]any `json:"Data,omitempty"`
 }
 
-// invokeCustom is the simulated handler. It stores a custom resource like any other resource, so the resource appears in lists and its
-// references are tracked. The `began` result is the time of the first invocation with this request ID.
+// invokeCustom is the simulated handler. It stores a custom resource like any other resource, so the resource appears in lists.
+// The `began` result is the time of the first invocation with this request ID.
 func (s *Sandbox) invokeCustom(ctx context.Context, caller Caller, e CustomResourceEvent) (response CustomResourceResponse, began time.Time, err error) {
 	if e.ResourceType != customType && (!strings.HasPrefix(e.ResourceType, customPrefix) || e.ResourceType == customPrefix) {
 		return response, began, apiError(codeValidation, "%s is not a custom resource", e.ResourceType)
@@ -146,23 +146,12 @@ func (c *customCall) create() (CustomResourceResponse, error) {
 	return c.success(physical), nil
 }
 
-// store inserts the custom resource. It records only one reference to another resource: the ServiceToken. The other properties are not
-// searched for references, because only the real handler knows what they mean.
-func (c *customCall) store(row *resourceRow) error {
-	var err error
+// store inserts the custom resource. It records no references. Only the real handler knows what the properties mean, and Lambda knows nothing
+// of the custom resources that name a function.
+func (c *customCall) store(row *resourceRow) (err error) {
 	row.id, err = c.tx.insert(`INSERT INTO resources (account, region, type, identifier, route, model, born) VALUES (?, ?, ?, ?, ?, ?, ?)`,
 		row.account, row.region, row.typeName, row.identifier, row.route, encode(row.model), row.createdAt)
-	if err != nil {
-		return err
-	}
-	return c.link(row)
-}
-
-func (c *customCall) link(row *resourceRow) error {
-	if err := c.tx.exec(`DELETE FROM refs WHERE resource = ?`, row.id); err != nil {
-		return err
-	}
-	return c.tx.exec(`INSERT OR REPLACE INTO refs (value, resource, path, relation, required) VALUES (?, ?, 'ServiceToken', '', 1)`, c.event.ServiceToken, row.id)
+	return err
 }
 
 func (c *customCall) update() (CustomResourceResponse, error) {
@@ -189,7 +178,7 @@ func (c *customCall) update() (CustomResourceResponse, error) {
 	if err := c.tx.exec(`UPDATE resources SET type = ?, model = ? WHERE id = ?`, row.typeName, encode(row.model), row.id); err != nil {
 		return CustomResourceResponse{}, err
 	}
-	return c.success(physical), c.link(row)
+	return c.success(physical), nil
 }
 
 // delete handles a Delete request for a custom resource. It succeeds if the resource does not exist, as a real handler must.

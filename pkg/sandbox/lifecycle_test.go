@@ -332,9 +332,6 @@ func TestCustomResourceLifecycle(t *testing.T) {
 	if list, err := b.s.List(bg, Filter{Type: "Custom::Thing"}); err != nil || len(list) != 1 || list[0].Properties["A"] != "x" {
 		t.Errorf("listed: %+v, %v", list, err)
 	}
-	if e := b.delete("AWS::Lambda::Function", fn); e.ErrorCode != cctypes.HandlerErrorCodeResourceConflict {
-		t.Errorf("its function can be deleted: %v", e.ErrorCode)
-	}
 	update := event
 	update.RequestType = "Update"
 	update.RequestID = "2"

@@ -313,6 +313,8 @@ func (m *generator) function(fn, argument string) string {
 	switch fn {
 	case "lower":
 		return strings.ToLower(m.value(argument, true))
+	case "slug": // Image Builder allows capitals and spaces in a name, but not in an ARN.
+		return strings.ToLower(strings.ReplaceAll(m.value(argument, true), " ", "-"))
 	case "last":
 		return afterLast(m.value(argument, true), "/:")
 	case "after":
