@@ -10,6 +10,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
+	"github.com/slipway-cdk/slipway/internal/util/texts"
 )
 
 // minRedactedLength is the minimum length of a secret that is redacted inside longer text. A shorter secret is redacted only if it is the
@@ -21,6 +22,8 @@ const minRedactedLength = 4
 type Redactor struct {
 	whole map[string]string // secret value → its replacement
 	parts *strings.Replacer
+	// pairs are the arguments of parts. public has the texts inside which nothing is redacted.
+	pairs, public []string
 }
 
 // NewRedactor returns a Redactor for two sets of secrets. The Redactor replaces each string and number in values with "***". It replaces
@@ -62,7 +65,41 @@ func NewRedactor(values []any, named map[string]string) *Redactor {
 		}
 	}
 	r.parts = strings.NewReplacer(pairs...)
+	r.pairs = pairs
 	return r
+}
+
+// Except returns a Redactor that leaves a secret alone where it lies completely inside one of the public texts. For example, the user name
+// "postgres" may be a part of a database's physical ID. To redact it there would corrupt the host name, and would hide nothing.
+func (r *Redactor) Except(public []string) *Redactor {
+	if r.Empty() {
+		return r
+	}
+	narrowed := *r
+	narrowed.public = slices.Concat(r.public, slices.DeleteFunc(slices.Clone(public), func(text string) bool { return r.parts.Replace(text) == text }))
+	return &narrowed
+}
+
+// replace redacts the secrets inside a text.
+func (r *Redactor) replace(s string) string {
+	if len(r.public) == 0 {
+		return r.parts.Replace(s)
+	}
+	var out strings.Builder
+	for at := 0; at < len(s); {
+		shown := s[at : at+1]
+		length := 1
+		for pair := range slices.Chunk(r.pairs, 2) {
+			if strings.HasPrefix(s[at:], pair[0]) && !texts.Covers(r.public, s, at, at+len(pair[0])) {
+				shown = pair[1]
+				length = len(pair[0])
+				break
+			}
+		}
+		out.WriteString(shown)
+		at += length
+	}
+	return out.String()
 }
 
 // encodedForms returns the forms in which a service may echo a value: JSON-escaped once or twice, Go-quoted, URL-encoded, Base64-encoded
@@ -104,10 +141,10 @@ func (r *Redactor) Text(s string) string {
 	if r.Empty() {
 		return s
 	}
-	if shown, ok := r.whole[s]; ok {
+	if shown, ok := r.whole[s]; ok && !slices.Contains(r.public, s) {
 		return shown
 	}
-	return r.parts.Replace(s)
+	return r.replace(s)
 }
 
 // Value redacts secrets from every scalar of a JSON value, but not from object keys. It ignores secrets shorter than four characters.
@@ -118,9 +155,9 @@ func (r *Redactor) Value(v any) any {
 	return Leaves(v, func(leaf any) any {
 		switch leaf := leaf.(type) {
 		case string:
-			return r.parts.Replace(leaf)
+			return r.replace(leaf)
 		case json.Number:
-			if shown, ok := r.whole[leaf.String()]; ok && len(leaf) >= minRedactedLength {
+			if shown, ok := r.whole[leaf.String()]; ok && len(leaf) >= minRedactedLength && !slices.Contains(r.public, leaf.String()) {
 				return shown
 			}
 		}

@@ -95,3 +95,18 @@ func TestVaultReferencesReplaceWholeLeaves(t *testing.T) {
 		t.Errorf("got %v, want %v", got, want)
 	}
 }
+
+func TestASecretStaysInsidePublicText(t *testing.T) {
+	r := NewRedactor([]any{"postgres", "postgres9-pw"}, nil).Except([]string{"data-postgres9", "other"})
+	for text, want := range map[string]string{
+		"data-postgres9.rds.amazonaws.com": "data-postgres9.rds.amazonaws.com",
+		"postgres@data-postgres9":          "***@data-postgres9",
+		"data-postgres8":                   "data-***8",
+		"data-postgres9-pw":                "data-***",
+		"postgres":                         "***",
+	} {
+		if got := r.Text(text); got != want || r.Value(text) != want {
+			t.Errorf("%s becomes %s and %s, want %s", text, got, r.Value(text), want)
+		}
+	}
+}

@@ -30,6 +30,7 @@ var readNames = []string{
 	"diagnosis.commandsIn", "durable.stepAdvice", "suggest.Complete",
 	// a name, an ARN or a value
 	"constructnames.References", "constructnames.reword", "diagnosis.leadOf", "durable.cause", "planner.causes", "secrets.maskWord", "views.warningText",
+	"secret.Text", "secret.replace", "texts.Covers",
 	// a rollout's reason, which is a code
 	"durable.afterFailure", "views.flowDiagnostic",
 	// the same message

@@ -45,6 +45,16 @@ func EscapePointer(key string) string {
 	return strings.ReplaceAll(strings.ReplaceAll(key, "~", "~0"), "/", "~1")
 }
 
+// Covers reports whether s[from:to] lies completely inside an occurrence of one of the parts in s.
+func Covers(parts []string, s string, from, to int) bool {
+	for _, part := range parts {
+		if len(part) >= to-from && strings.Contains(s[max(to-len(part), 0):min(from+len(part), len(s))], part) {
+			return true
+		}
+	}
+	return false
+}
+
 // IsDigits reports whether s consists of one or more ASCII digits, as the index of a list does.
 func IsDigits(s string) bool { return s != "" && strings.Trim(s, "0123456789") == "" }
 

@@ -123,7 +123,10 @@ func (q *search) masked(r *state.Resource, f *found) (observed, attributes map[s
 			hidden = append(hidden, live)
 		}
 	})
-	redactor := secret.NewRedactor(hidden, q.named)
+	// The entry may have the live value of a property with an unknown part, so only the template's own values are public.
+	declared := maps.Clone(r.Properties)
+	maps.DeleteFunc(declared, func(name string, _ any) bool { return q.maybeSecret(name) || slices.Contains(q.want.Unknown, name) })
+	redactor := secret.NewRedactor(hidden, q.named).Except(secrets.PublicTexts(r.PhysicalID, declared))
 	observed, attributes = maps.Clone(redactor.Object(f.Properties)), maps.Clone(redactor.Object(f.Attributes))
 	for name := range q.want.Plaintext {
 		recorded, known := r.Properties[name]

@@ -44,6 +44,7 @@
 //   - parameters.go: NoEcho parameters and their Defaults.
 //   - vault.go: digests, and sealing an operation's input and attributes.
 //   - reveal.go, redact_provider.go, redact_quotes.go: the provider's request in clear text, and the redaction of what it returns.
+//   - redact_public.go: the text that is never redacted, and the repair of attributes in which it was.
 //   - places.go: whether a place has changed. The places_*.go files cover attributes, outputs, missing secrets, rollbacks, moved
 //     resources, two checks of a plan, and a diff without the key.
 //   - sealed.go: the encrypted attributes in the sidecar.

@@ -1,8 +1,10 @@
 package secrets
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"slices"
 	"strings"
 
 	"github.com/slipway-cdk/slipway/pkg/provider"
@@ -19,35 +21,42 @@ type redactingProvider struct {
 	// hide names the top-level properties and attributes that are redacted completely when they are read back.
 	hide   map[string]bool
 	before earlier
+	// physicalID is that of the resource which a response is about.
+	physicalID string
 }
 
 // Create implements provider.Provider.
 func (m redactingProvider) Create(ctx context.Context, req provider.Request) (provider.Progress, error) {
 	progress, err := m.Provider.Create(ctx, req)
+	m.physicalID = cmp.Or(progress.PhysicalID, req.PhysicalID)
 	return m.progress(progress), m.failure(err)
 }
 
 // Update implements provider.Provider.
 func (m redactingProvider) Update(ctx context.Context, req provider.Request) (provider.Progress, error) {
 	progress, err := m.Provider.Update(ctx, req)
+	m.physicalID = cmp.Or(progress.PhysicalID, req.PhysicalID)
 	return m.progress(progress), m.changeFailure(ctx, req, err)
 }
 
 // Delete implements provider.Provider.
 func (m redactingProvider) Delete(ctx context.Context, req provider.Request) (provider.Progress, error) {
 	progress, err := m.Provider.Delete(ctx, req)
+	m.physicalID = cmp.Or(progress.PhysicalID, req.PhysicalID)
 	return m.progress(progress), m.changeFailure(ctx, req, err)
 }
 
 // Poll implements provider.Provider.
 func (m redactingProvider) Poll(ctx context.Context, req provider.Request, h provider.Handle) (provider.Progress, error) {
 	progress, err := m.Provider.Poll(ctx, req, h)
+	m.physicalID = cmp.Or(progress.PhysicalID, req.PhysicalID)
 	return m.progress(progress), m.changeFailure(ctx, req, err)
 }
 
 // Read implements provider.Provider.
 func (m redactingProvider) Read(ctx context.Context, req provider.Request) (provider.Snapshot, error) {
 	snapshot, err := m.Provider.Read(ctx, req)
+	m.physicalID = req.PhysicalID
 	snapshot.Properties, snapshot.Attributes = m.read(snapshot.Properties), m.read(snapshot.Attributes)
 	return snapshot, m.failure(err)
 }
@@ -58,8 +67,8 @@ func (m redactingProvider) progress(p provider.Progress) provider.Progress {
 	}
 	p.Effective = m.object(p.Effective)
 	p.Observed = m.read(p.Observed)
-	p.Skipped = m.redactor.Text(p.Skipped)
-	p.Waiting = m.redactor.Text(p.Waiting)
+	p.Skipped = m.message(p.Skipped)
+	p.Waiting = m.message(p.Waiting)
 	if p.Retrying != nil {
 		p.Retrying, _ = errors.AsType[*provider.Error](m.failure(p.Retrying))
 		if m.before.masked {
@@ -84,7 +93,19 @@ func (m redactingProvider) object(v map[string]any) map[string]any {
 	if v == nil {
 		return nil
 	}
-	return m.redactor.Object(m.position(m.expressions, v).(map[string]any))
+	return m.redactor.Except(PublicTexts(m.physicalID, m.expressions)).Object(m.position(m.expressions, v).(map[string]any))
+}
+
+// message redacts a text for people. A secret that equals a public text stays redacted there, because the words around it may say that it
+// is the password.
+func (m redactingProvider) message(text string) string {
+	if text == "" {
+		return ""
+	}
+	public := slices.DeleteFunc(PublicTexts(m.physicalID, m.expressions), func(p string) bool {
+		return m.named[p] != "" || m.redactor.Text(p) == secret.Mask
+	})
+	return m.redactor.Except(public).Text(text)
 }
 
 // secretReference reports whether a string contains a dynamic reference to a secret. Such a string is stored in place of the secret.
@@ -140,13 +161,13 @@ func (m redactingProvider) failure(err error) error {
 	}
 	var perr *provider.Error
 	if !errors.As(err, &perr) {
-		return &provider.Error{Kind: provider.KindFailed, Message: m.redactor.Text(err.Error())}
+		return &provider.Error{Kind: provider.KindFailed, Message: m.message(err.Error())}
 	}
 	masked := *perr
-	masked.Message = m.redactor.Text(perr.Message)
+	masked.Message = m.message(perr.Message)
 	masked.Err = nil
 	if masked.Message == "" && perr.Err != nil {
-		masked.Message = m.redactor.Text(perr.Err.Error())
+		masked.Message = m.message(perr.Err.Error())
 	}
 	return &masked
 }

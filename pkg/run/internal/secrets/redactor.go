@@ -79,6 +79,7 @@ func (r Redactor) object(live, before map[string]any) map[string]any {
 	if live == nil {
 		return nil
 	}
+	redactor := r.redactor.Except(PublicTexts(r.record.PhysicalID, r.record.Properties))
 	out := make(map[string]any, len(live))
 	for name, value := range live {
 		sent := r.record.Properties[name]
@@ -89,7 +90,7 @@ func (r Redactor) object(live, before map[string]any) map[string]any {
 			if secret.HasReference(leaf) {
 				return leaf
 			}
-			return r.redactor.Value(leaf)
+			return redactor.Value(leaf)
 		})
 	}
 	return out
