@@ -129,6 +129,7 @@ func TestWhichValuesSwitchAStore(t *testing.T) {
 		"a renamed variable":       {function(`"X": {"Ref": "A"}`), function(`"Y": {"Ref": "A"}`), ""},
 		"a further store in text":  {valueUser(`{"Fn::Sub": "first ${A}"}`), valueUser(`{"Fn::Sub": "both ${A} ${C}"}`) + "," + more, ""},
 		"the ARN for the name":     {valueUser(refTo("A")), valueUser(arn("A")), ""},
+		"from the asset bucket":    {valueUser(`"cdk-hnb659fds-assets-123456789012-us-east-1"`), valueUser(refTo("C")) + "," + more, ""},
 		"a queue for a topic":      {valueUser(refTo("Spare")), valueUser(refTo("Queue")), ""},
 		"a narrower wildcard":      {valueUser(`"arn:aws:sqs:*"`), valueUser(arn("Queue")), ""},
 		"a policy for another one": {policy(arn("A")), policy(arn("B")), ""},

@@ -5,8 +5,11 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/internal/model/codes"
+	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
 // shownWarnings records the warnings that a command has shown, so that it shows each one once. A warning of the planning comes with the
@@ -61,7 +64,42 @@ func (s shownWarnings) others(root runlog.Header, outcomes []views.Outcome) (lis
 		add(o.Header)
 	}
 	add(root)
-	return list
+	return mergeMadeUp(list)
+}
+
+// mergeMadeUp gives a stack and its nested stacks one warning of each kind about the values that the sandbox has made up. Some libraries
+// have a nested stack for each table. The warning has a line for each of the first stacks.
+func mergeMadeUp(list diag.Diagnostics) (merged diag.Diagnostics) {
+	const maxLines = 3
+	type key struct{ account, stack, summary string }
+	keyOf := func(d diag.Diagnostic) key { return key{d.Account, state.OutermostStack(d.Stack), d.Summary} }
+	alike := map[key]diag.Diagnostics{}
+	for _, d := range list {
+		if d.Code == codes.ValueMadeUp {
+			alike[keyOf(d)] = append(alike[keyOf(d)], d)
+		}
+	}
+	seen := map[key]bool{}
+	for _, d := range list {
+		k := keyOf(d)
+		if all := alike[k]; len(all) > 1 {
+			if seen[k] {
+				continue
+			}
+			seen[k] = true
+			var lines []string
+			for _, one := range all[:min(len(all), maxLines)] {
+				lines = append(lines, one.Stack+": "+one.Detail)
+			}
+			if len(all) > maxLines {
+				lines = append(lines, "and likewise in "+texts.Plural(len(all)-maxLines, "other stack"))
+			}
+			d.Stack = k.stack
+			d.Detail = strings.Join(lines, "\n")
+		}
+		merged = append(merged, d)
+	}
+	return merged
 }
 
 func onlyWarnings(list diag.Diagnostics) diag.Diagnostics {

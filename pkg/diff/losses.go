@@ -114,7 +114,7 @@ func (c Change) Losses() []Loss {
 	}
 	for _, s := range resourcetype.Of(c.Type).Safeguards {
 		pattern := strings.Split(s.Path, ".")
-		var was, is []string
+		var was, is, prefixes []string
 		for _, pc := range c.Changes {
 			rest, matches := below(pattern, strings.Split(pc.Path, "."))
 			if !matches || pc.Path == pattern[0] && pc.New == nil && !pc.Unknown && provider.KeptWhenRemoved(c.Type, pc.Path, pc.Old) {
@@ -122,7 +122,9 @@ func (c Change) Losses() []Loss {
 			}
 			before := valuesAt(pc.Old, rest)
 			now := valuesAt(pc.New, rest)
+			limits := prefixesOf(s, pc)
 			for i := range max(len(before), len(now), 1) {
+				prefixes = append(prefixes, nth(limits, i))
 				was = append(was, cmp.Or(nth(before, i), s.Unset))
 				is = append(is, cmp.Or(nth(now, i), s.Unset))
 				if pc.Unknown && nth(now, i) == "" {
@@ -130,11 +132,58 @@ func (c Change) Losses() []Loss {
 				}
 			}
 		}
-		if summary := lossOf(s, was, is); summary != "" {
+		for _, summary := range lossesByPrefix(s, was, is, prefixes) {
 			losses = append(losses, Loss{Property: pattern[0], Summary: summary})
 		}
 	}
 	return losses
+}
+
+// prefixesOf returns the key prefix for each new value of a setting that a property change has. It returns nil if the change is inside one
+// rule, because it then lacks the rule's prefix.
+func prefixesOf(s resourcetype.Safeguard, pc PropertyChange) (prefixes []string) {
+	pattern := strings.Split(s.Prefix, ".")
+	rule := len(pattern) - 1
+	toRules, matches := below(pattern[:rule], strings.Split(pc.Path, "."))
+	if !matches {
+		return nil
+	}
+	rules := []any{pc.New}
+	for _, key := range toRules {
+		if key == "*" {
+			rules, _ = rules[0].([]any)
+		} else {
+			object, _ := rules[0].(map[string]any)
+			rules[0] = object[key]
+		}
+	}
+	for _, r := range rules {
+		for range valuesAt(r, strings.Split(s.Path, ".")[rule:]) {
+			prefixes = append(prefixes, nth(valuesAt(r, pattern[rule:]), 0))
+		}
+	}
+	return prefixes
+}
+
+// lossesByPrefix applies lossOf to the values of each key prefix, so that the rule for one prefix does not hide a wider one.
+func lossesByPrefix(s resourcetype.Safeguard, was, is, prefixes []string) (summaries []string) {
+	for _, prefix := range slices.Compact(slices.Sorted(slices.Values(prefixes))) {
+		var before, now []string
+		for i := range prefixes {
+			if prefixes[i] == prefix {
+				before = append(before, was[i])
+				now = append(now, is[i])
+			}
+		}
+		summary := lossOf(s, before, now)
+		if summary != "" && prefix != "" {
+			summary += " for the prefix " + prefix
+		}
+		if summary != "" {
+			summaries = append(summaries, summary)
+		}
+	}
+	return summaries
 }
 
 // below removes path from the start of pattern. For the pattern Rules.*.Days and the path Rules.0, it returns Days. ok is false if pattern

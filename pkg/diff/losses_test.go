@@ -34,6 +34,19 @@ func TestAnUpdateThatLosesDataOrASafeguardIsDestructive(t *testing.T) {
 		{"an earlier expiration", "S3::Bucket", rules(expires("a", "30")), rules(expires("a", "7")), lowered + "30 to 7"},
 		{"one more expiration", "S3::Bucket", rules(expires("b", "7")), rules(expires("a", "30") + "," + expires("b", "7")), lowered + "unlimited to 30"},
 		{"one expiration less", "S3::Bucket", rules(expires("a", "30") + "," + expires("b", "7")), rules(expires("b", "7")), ""},
+		{
+			"an expiration for a prefix", "S3::Bucket", ``, rules(`{"Status":"Enabled","Prefix":".temp/","ExpirationInDays":1}`),
+			lowered + "unlimited to 1 for the prefix .temp/",
+		},
+		{
+			"a prefix does not hide a wider rule", "S3::Bucket", ``, rules(`{"Status":"Enabled","Prefix":"a/","ExpirationInDays":1},` + expires("b", "7")),
+			lowered + "unlimited to 7; " + lowered + "unlimited to 1 for the prefix a/",
+		},
+		{
+			"a further rule for old versions", "S3::Bucket", rules(expires("a", "7")),
+			rules(expires("a", "7") + `,{"Id":"b","Status":"Enabled","Prefix":"b/","NoncurrentVersionExpiration":{"NoncurrentDays":2}}`),
+			"lowers LifecycleConfiguration.Rules.NoncurrentVersionExpiration.NoncurrentDays from unlimited to 2 for the prefix b/",
+		},
 		{"a later expiration", "S3::Bucket", rules(expires("a", "7")), rules(expires("a", "30")), ""},
 		{"fewer images", "ECR::Repository", images, strings.Replace(images, "5", "3", 1), "changes when images expire"},
 		{"no more rules for images", "ECR::Repository", images, ``, ""},

@@ -104,6 +104,8 @@ type OldHalf struct {
 	// Remnant is true if the resource was left behind by a failed create. The stack never used it, and it may block the next attempt to
 	// create the resource.
 	Remnant bool `json:"remnant,omitempty"`
+	// Retained is true if the resource is never deleted. The stack only tracks it until no other stack uses it any more.
+	Retained bool `json:"retained,omitempty"`
 	// RunID is the run that superseded the resource.
 	RunID string `json:"runId,omitempty"`
 	// Since is the time from which the resource has been waiting to be deleted, in Unix milliseconds.

@@ -49,6 +49,6 @@ func Removal(stack map[string]*state.Resource, id string) diff.Change {
 	empties := !retained && physical.Empties(r) && !physical.OnlyEmpties(r)
 	return diff.Change{
 		LogicalID: id, Type: r.ResourceType, Action: diff.ActionDelete, Retain: retained, Stateful: diff.Stateful(r) || empties,
-		StatefulExempt: retained && IsFunctionLog(stack, r.ResourceType, r.PhysicalID),
+		StatefulExempt: (retained && IsFunctionLog(stack, r.ResourceType, r.PhysicalID)) || IsHarmlessDelete(r.ResourceType, r.Properties),
 	}
 }

@@ -29,6 +29,7 @@ func (r Risks) MayLoseData() bool {
 // DataRisks returns the changes of one stack through which the app may lose data or the use of it, in the order of the plan.
 func DataRisks(v plan.StackView) (risks []DataRisk) {
 	around := surroundings{rollback: v.Command == string(runlog.CommandRollback), created: map[string]bool{}, adopted: map[string]bool{}}
+	around.rebuilt = v.Command == ""
 	for _, c := range v.Changes {
 		if c.Adopted {
 			around.adopted[c.LogicalID] = true
@@ -39,6 +40,10 @@ func DataRisks(v plan.StackView) (risks []DataRisk) {
 	for _, c := range v.Changes {
 		var risk DataRisk
 		switch c.Action {
+		case diff.ActionCreate:
+			if c.Predecessor != "" {
+				risk = DataRisk{Empty: true, Reason: "is a new, empty resource, and seems to take the place of " + c.Predecessor + ", whose stack has left the app"}
+			}
 		case diff.ActionDelete:
 			risk = around.ofRemoval(c)
 		case diff.ActionReplace:
@@ -62,6 +67,8 @@ func DataRisks(v plan.StackView) (risks []DataRisk) {
 type surroundings struct {
 	// rollback is true if a replacement switches back to the original resource.
 	rollback bool
+	// rebuilt is true for a plan that is rebuilt from a past run. It does not say which deletes are harmless.
+	rebuilt bool
 	// created has the types of the new resources. adopted has the logical IDs that get an earlier resource back.
 	created, adopted map[string]bool
 }
@@ -70,7 +77,10 @@ func (s surroundings) ofRemoval(c diff.Change) DataRisk {
 	facts := resourcetype.Of(c.Type)
 	// The app has already left the old resource of an earlier replacement, so retaining it changes nothing.
 	unused := c.Leftover != "" && !s.adopted[c.LogicalID]
-	if (!c.Stateful && !facts.ManagesStore) || c.StatefulExempt || c.HeldBy != "" || (c.Retain && unused) {
+	if !c.Stateful && !facts.ManagesStore {
+		return s.ofDelete(c)
+	}
+	if c.StatefulExempt || c.HeldBy != "" || (c.Retain && unused) {
 		return DataRisk{}
 	}
 	risk := DataRisk{Deletes: !c.Retain, Empty: c.Leftover == "" && s.created[resourcetype.Canonical(c.Type)] && s.startsEmpty(c)}
@@ -80,9 +90,9 @@ func (s surroundings) ofRemoval(c diff.Change) DataRisk {
 	case facts.ContentOnly:
 		risk.Reason = "is deleted, which empties its bucket or repository"
 	case c.Leftover != "":
-		risk.Reason = "is " + deletion(cmp.Or(c.UpdateReplacePolicy, c.DeletionPolicy))
+		risk.Reason = "is " + deletion(c, cmp.Or(c.UpdateReplacePolicy, c.DeletionPolicy))
 	default:
-		risk.Reason = "is " + deletion(c.DeletionPolicy)
+		risk.Reason = "is " + deletion(c, c.DeletionPolicy)
 	}
 	if risk.Empty {
 		risk.Reason += ", and the app may move to a new, empty resource"
@@ -93,7 +103,10 @@ func (s surroundings) ofRemoval(c diff.Change) DataRisk {
 // ofReplacement also describes an update that may turn out to be a replacement.
 func (s surroundings) ofReplacement(c diff.Change) DataRisk {
 	// The plan of a rollback does not mark a retained resource as stateful.
-	if (!c.Stateful && !IsStateful(cmp.Or(c.OldType, c.Type))) || c.StatefulExempt || c.HeldBy != "" {
+	if !c.Stateful && !IsStateful(cmp.Or(c.OldType, c.Type)) {
+		return s.ofDelete(c)
+	}
+	if c.StatefulExempt || c.HeldBy != "" {
 		return DataRisk{}
 	}
 	certain := c.Action == diff.ActionReplace && !c.Speculative
@@ -108,7 +121,7 @@ func (s surroundings) ofReplacement(c diff.Change) DataRisk {
 		stays = "would stay"
 		is = "would be"
 	}
-	fate := is + " " + deletion(c.UpdateReplacePolicy)
+	fate := is + " " + deletion(c, c.UpdateReplacePolicy)
 	if retained {
 		fate = stays + " in AWS"
 	}
@@ -177,8 +190,8 @@ func (s surroundings) startsEmpty(c diff.Change) bool {
 }
 
 // deletion says how a stateful resource is deleted under a DeletionPolicy or an UpdateReplacePolicy.
-func deletion(policy string) string {
-	if policy == "Snapshot" {
+func deletion(c diff.Change, policy string) string {
+	if policy == "Snapshot" && resourcetype.Of(cmp.Or(c.OldType, c.Type)).SnapshotNameLen > 0 {
 		return "deleted after a final snapshot"
 	}
 	return "deleted with its data"

@@ -59,6 +59,9 @@ const (
 	NestedStacksTooLarge = "nested_stacks_too_large"
 )
 
+// ValueMadeUp is the code of the warnings about values that the sandbox has made up.
+const ValueMadeUp = "value_made_up"
+
 // The codes of a plan that may lack changes.
 const (
 	// NotCompared means that a stack's changes can't be computed before the deploy.

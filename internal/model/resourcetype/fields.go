@@ -53,12 +53,20 @@ type Safeguard struct {
 	Expires string
 	// Starts says in words what the switch turns on.
 	Starts string
+	// Prefix is the path of the key prefix to which a list item limits the setting.
+	Prefix string
 }
 
 // Unlimited is the value of a retention period that never ends.
 const Unlimited = "unlimited"
 
 func retention(path, unset string) Safeguard { return Safeguard{Path: path, Unset: unset} }
+
+// lifecycleRetention describes a retention in the lifecycle rules of a bucket.
+func lifecycleRetention(field string) Safeguard {
+	const rule = "LifecycleConfiguration.Rules.*."
+	return Safeguard{Path: rule + field, Unset: Unlimited, Prefix: rule + "Prefix"}
+}
 
 func protection(path, unset string, on ...string) Safeguard {
 	return Safeguard{Path: path, Unset: unset, On: on}

@@ -5,7 +5,7 @@ import "github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 var route53Types = []Facts{
 	{Type: "AWS::Route53::DNSSEC", Slots: []Slot{{On: "HostedZoneId", Global: true}}},
 	{
-		Type:         "AWS::Route53::HostedZone",
+		Type:         hostedZone,
 		SharesID:     true,
 		IDAttributes: []string{"Id"},
 		ComparedWith: []Source{
@@ -31,7 +31,10 @@ var route53Types = []Facts{
 	{Type: recordSetGroup, ParentByID: "HostedZoneId", ParentByName: "HostedZoneName"},
 }
 
-const recordSetGroup = "AWS::Route53::RecordSetGroup"
+const (
+	hostedZone     = "AWS::Route53::HostedZone"
+	recordSetGroup = "AWS::Route53::RecordSetGroup"
+)
 
 // ParentProbe returns a resource whose read reports the ID of the parent that it names (see Facts.ParentByName). That is the given
 // resource itself, or the first record of a group of records. The properties of the result are nil if there is none.

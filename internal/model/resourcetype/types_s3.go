@@ -13,8 +13,8 @@ var s3Types = []Facts{
 		SharesID: true,
 		Safeguards: []Safeguard{
 			protection("VersioningConfiguration.Status", "Suspended", "Enabled"),
-			retention("LifecycleConfiguration.Rules.*.ExpirationInDays", Unlimited),
-			retention("LifecycleConfiguration.Rules.*.NoncurrentVersionExpiration.NoncurrentDays", Unlimited),
+			lifecycleRetention("ExpirationInDays"),
+			lifecycleRetention("NoncurrentVersionExpiration.NoncurrentDays"),
 			expiry("LifecycleConfiguration.Rules.*.ExpirationDate", "objects"),
 		},
 		Removals: []Removal{

@@ -166,7 +166,9 @@ func (h *handover) blockers(d *stackDraft) (refused diag.Diagnostics) {
 		needs(read.SourceStack, "output "+read.OutputName+" of stack "+read.SourceStack)
 	}
 	for _, old := range d.Working.Cleanup {
-		add(old.LogicalID, old.Resource.PhysicalID+" awaits its deletion", "Deploy the stack first.")
+		if !old.Retained {
+			add(old.LogicalID, old.Resource.PhysicalID+" awaits its deletion", "Deploy the stack first.")
+		}
 	}
 	for _, o := range rec.Orphans {
 		h.Note(diag.Diagnostic{

@@ -57,7 +57,7 @@ func (c *comparison) run(ctx context.Context) error {
 	for _, stage := range [][]step{
 		{c.gather},
 		{judge(ofTemplate)},
-		{c.prepareRestore},
+		{c.repairRedacted, c.prepareRestore},
 		{c.compareWithSlots},
 		{c.keepRewrites, c.markCustomUpdates, judge(ofComparison)},
 		{c.orderRecreations, judge(ofRecreations)},
@@ -175,6 +175,7 @@ func (c *comparison) compare(ctx context.Context) error {
 		return value, same
 	}
 	imports := newImporter(c, &orphans)
+	owners := &ownerSearch{comparison: c}
 	for recorded := ws.Persisted; ; {
 		ws.Persisted = orphans.Into(recorded, c.stack.StackRef)
 		c.in = diff.Input{
@@ -204,6 +205,9 @@ func (c *comparison) compare(ctx context.Context) error {
 		}
 		if orphans.Release(c.result.Changes, ws.Record.Orphans) {
 			continue
+		}
+		if err := c.skipTakenOver(ctx, owners, &orphans); err != nil {
+			return err
 		}
 		if swapped, err := c.Live.Swap(ctx, &orphans, c.stack.StackRef, ws, c.replaceable()); err != nil {
 			return err

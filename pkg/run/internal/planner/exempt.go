@@ -12,6 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
 // This file sets diff.Change.StatefulExempt. Each exemption needs evidence that the plan's changes alone don't have. Without that evidence,
@@ -20,6 +21,7 @@ import (
 // exemptRemovals marks the stateful resources that leave a stack without a risk to its data. The plan must name its retained resources.
 func (c *planning) exemptRemovals(ctx context.Context) {
 	c.plan.exemptRetainedLogs()
+	c.exemptHarmlessDeletes()
 	byDeploy := situationOf(c.req).command == runlog.CommandDeploy || c.req.Stacks[0].Part.Pruned
 	if byDeploy && (c.at.pass == deploymentPass || asksIfStateful(c.stack)) {
 		c.exemptParameters(ctx)
@@ -34,6 +36,26 @@ func (p *Stack) exemptRetainedLogs() {
 	for i, change := range p.View.Changes {
 		if change.OldType == "" && p.current != nil && planrisk.IsFunctionLog(p.current.Resources, change.Type, change.RetainedID) {
 			p.View.Changes[i].StatefulExempt = true
+		}
+	}
+}
+
+// exemptHarmlessDeletes marks the deletes of custom resources and hosted zones that their entries show to be harmless. The remnant of a
+// failed create was never in use.
+func (c *planning) exemptHarmlessDeletes() {
+	ws := c.working
+	for i, change := range c.plan.View.Changes {
+		if planrisk.DeleteRisk(change) == "" {
+			continue
+		}
+		old := state.OldHalf{Resource: workingstate.Entry(ws.Persisted, change.LogicalID)}
+		for _, pending := range slices.Concat(c.pending, ws.Cleanup) {
+			if pending.LogicalID == change.LogicalID && change.Leftover != "" && pending.Resource.PhysicalID == change.Leftover {
+				old = pending
+			}
+		}
+		if r := old.Resource; r != nil && (change.Leftover == "" || change.Leftover == r.PhysicalID) {
+			c.plan.View.Changes[i].StatefulExempt = old.Remnant || planrisk.IsHarmlessDelete(r.ResourceType, r.Properties)
 		}
 	}
 }

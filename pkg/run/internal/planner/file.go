@@ -10,6 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run/internal/claims"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/resolver"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/secrets"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -50,6 +51,8 @@ type File struct {
 	Reverted []workingstate.OrphanDecision `json:"reverted,omitempty"`
 	// Slots are the edits of the state with which resources take over slots, or leave them to other owners.
 	Slots []SlotEdit `json:"slots,omitempty"`
+	// Repairs correct the attributes in which an earlier release has redacted public text, by logical ID.
+	Repairs map[string]secrets.Repair `json:"repairs,omitempty"`
 	// SlotsHeld are the logical IDs that a rollback only removes from the state, because their slots have other owners.
 	SlotsHeld []string `json:"slotsHeld,omitempty"`
 	// Signals are the resources for which instances call cfn-init or cfn-signal.

@@ -15,6 +15,7 @@ import (
 
 // leftoverChanges returns a change for each resource that awaits deletion, in the same order. The old resource of a replacement follows the
 // UpdateReplacePolicy that its logical ID has now. The remnant of a failed create was never in use, and is always deleted.
+// A store that waits for its release stays retained.
 func leftoverChanges(pending []state.OldHalf, rec *state.Record, changes []diff.Change) []diff.Change {
 	var out []diff.Change
 	for _, old := range pending {
@@ -25,6 +26,9 @@ func leftoverChanges(pending []state.OldHalf, rec *state.Record, changes []diff.
 		wanted := func(c diff.Change) bool { return c.LogicalID == old.LogicalID && c.Action != diff.ActionDelete }
 		if i := slices.IndexFunc(changes, wanted); i >= 0 && !old.Remnant {
 			policy = changes[i].UpdateReplacePolicy
+		}
+		if old.Retained {
+			policy = "Retain"
 		}
 		out = append(out, diff.Change{
 			LogicalID: old.LogicalID, Type: old.Resource.ResourceType, Action: diff.ActionDelete, Leftover: old.Resource.PhysicalID,

@@ -112,6 +112,7 @@ func (planner Planner) heldCleanupPlan(ctx context.Context, of string) (File, er
 	file.Initial = false
 	file.Orphans = nil
 	file.Slots = nil
+	file.Repairs = nil
 	file.Warnings = nil
 	return file, nil
 }

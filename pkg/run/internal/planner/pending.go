@@ -45,6 +45,7 @@ const (
 // postponeDeletions decides which deletions are due, and takes the others out of the plan.
 func (c *comparison) postponeDeletions(ctx context.Context, importers []resolver.ExportUser) {
 	file := &c.plan.file
+	c.postponeReleases(importers)
 	services := c.servicesInUse(ctx)
 	users := map[string][]User{}
 	add := func(user User, deletes []plan.Operation) {
@@ -57,7 +58,8 @@ func (c *comparison) postponeDeletions(ctx context.Context, importers []resolver
 	}
 	for _, importer := range importers {
 		add(User{stillImports, importer.Stack.Name}, slices.DeleteFunc(slices.Clone(file.Plan.Operations), func(op plan.Operation) bool {
-			return !isCleanup(op) || op.Action != plan.ActionDelete || !importer.Export.Protects(crossstack.Path(c.stack.Name, op.LogicalID))
+			removes := op.Action == plan.ActionDelete || finishesRelease(op)
+			return !isCleanup(op) || !removes || !importer.Export.Protects(crossstack.Path(c.stack.Name, op.LogicalID))
 		}))
 	}
 	file.postpone(func(op plan.Operation) []User { return users[op.ID] })
@@ -113,11 +115,11 @@ func (c *comparison) findReaders(ctx context.Context) ([]resolver.ExportUser, er
 	return c.Exports.Users(ctx, c.req, c.stack, exports)
 }
 
-// deletionPaths returns the paths of the resources that a plan deletes or may delete.
+// deletionPaths returns the paths of the resources that a plan deletes or may delete, and of the stores that it releases.
 func (p *Stack) deletionPaths() []string {
 	var paths []string
 	for _, c := range p.View.Changes {
-		if mayDelete(c) {
+		if mayDelete(c) || releasesStore(c) {
 			paths = append(paths, crossstack.Path(p.View.Stack, c.LogicalID))
 		}
 	}

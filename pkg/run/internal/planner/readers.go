@@ -83,14 +83,16 @@ func undecidedReader(producer runlog.StackRef, r resolver.Reader) diag.Diagnosti
 	return d
 }
 
-// leaveToReaders takes the deletions that wait for readers out of the plan that is shown, and warns of each.
+// leaveToReaders takes the deletions that wait for readers out of the plan that is shown, and warns of each. A retained store leaves
+// the state at once, so only its release from the cleanup list waits.
 func (p *Stack) leaveToReaders(users []resolver.ExportUser) (warnings diag.Diagnostics) {
 	var postponed []diff.Change
 	p.View.Changes = slices.DeleteFunc(p.View.Changes, func(c diff.Change) bool {
 		var stacks []string
 		how := "reads an output of"
+		waits := mayDelete(c) || (releasesStore(c) && (p.View.Nested == nil || !p.View.Nested.Gone))
 		for _, user := range users {
-			if !mayDelete(c) || !user.Export.Protects(crossstack.Path(p.View.Stack, c.LogicalID)) || (user.Weak() && p.deletesFirst(c)) {
+			if !waits || !user.Export.Protects(crossstack.Path(p.View.Stack, c.LogicalID)) || (user.Weak() && p.deletesFirst(c)) {
 				continue
 			}
 			stacks = append(stacks, user.Label(p.ref()))
@@ -101,11 +103,17 @@ func (p *Stack) leaveToReaders(users []resolver.ExportUser) (warnings diag.Diagn
 		if len(stacks) == 0 {
 			return false
 		}
-		warnings = append(warnings, diag.Diagnostic{
+		warning := diag.Diagnostic{
 			Severity: diag.Warning, Code: "delete_postponed", Stack: p.View.Stack, LogicalID: c.LogicalID, Origin: c.Origin, Summary: p.nameOf(c) + " is not deleted yet",
 			Detail: "stack " + strings.Join(collections.SortUnique(stacks), " or ") + " " + how + " this stack and may still use it",
 			Next:   "Deploy that stack together with this one.",
-		})
+		}
+		if !mayDelete(c) {
+			warning.Summary = "the stack still tracks the retained " + p.physicalID(c)
+			warnings = append(warnings, warning)
+			return c.Leftover != ""
+		}
+		warnings = append(warnings, warning)
 		postponed = append(postponed, c)
 		return c.Action == diff.ActionDelete
 	})

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/core/planrisk"
 	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
 	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -154,7 +155,8 @@ func (c *planning) checkStackName() diag.Diagnostics {
 const PolicySnapshot = "Snapshot"
 
 // checkSnapshots refuses a policy of Snapshot for types that have no snapshots, as CloudFormation does
-// (https://docs.aws.amazon.com/AWSCloudFormation/latest/TemplateReference/aws-attribute-deletionpolicy.html).
+// (https://docs.aws.amazon.com/AWSCloudFormation/latest/TemplateReference/aws-attribute-deletionpolicy.html). CloudFormation accepts it on a
+// file system, so a stateful type only gets a warning. The executor refuses its delete.
 func (c *comparison) checkSnapshots() diag.Diagnostics {
 	t := c.template
 	conditions := c.facts.Conditions
@@ -168,13 +170,21 @@ func (c *comparison) checkSnapshots() diag.Diagnostics {
 			name  string
 			value any
 		}{{"DeletionPolicy", r.DeletionPolicy}, {"UpdateReplacePolicy", r.UpdateReplacePolicy}} {
-			if policy.value == PolicySnapshot {
-				diags = append(diags, diag.Diagnostic{
-					Severity: diag.Error, LogicalID: id, Path: policy.name,
-					Summary: r.Type + " has no snapshots", Detail: "its " + policy.name + " is Snapshot",
-					Next: "Choose Delete, Retain or RetainExceptOnCreate.",
-				})
+			if policy.value != PolicySnapshot {
+				continue
 			}
+			d := diag.Diagnostic{
+				Severity: diag.Error, LogicalID: id, Path: policy.name,
+				Summary: r.Type + " has no snapshots", Detail: "its " + policy.name + " is Snapshot",
+				Next: "Choose Delete, Retain or RetainExceptOnCreate.",
+			}
+			if planrisk.IsStore(r.Type) {
+				d.Severity = diag.Warning
+				d.Detail += ", so its delete fails unless you pass --skip-final-snapshot"
+				diags = append(diags, d)
+				break
+			}
+			diags = append(diags, d)
 		}
 	}
 	return diags

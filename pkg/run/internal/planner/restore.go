@@ -55,7 +55,8 @@ func (c *comparison) findReusable(ctx context.Context, part restore.Stack) error
 		for _, o := range c.working.AllUnused() {
 			if part.Version.IDs[o.LogicalID] == restore.ID(o.Resource) {
 				candidates[o.LogicalID] = o.Resource
-				tracked[o.LogicalID] = true
+				// Another stack may have imported a store that waits for its release.
+				tracked[o.LogicalID] = !slices.ContainsFunc(c.working.Cleanup, func(old state.OldHalf) bool { return old.Retained && old.Resource == o.Resource })
 			}
 		}
 	}

@@ -81,6 +81,7 @@ func (d *deployment) acrossStacks(ctx context.Context) error {
 		return err
 	}
 	d.diags = append(d.diags, d.noticeLeft(ctx, req, plans)...)
+	d.markSuccessors(ctx)
 	return nil
 }
 

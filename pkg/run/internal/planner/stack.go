@@ -175,7 +175,8 @@ func (p *Stack) destroy(ws *workingstate.State, deleteRetained bool) diag.Diagno
 	pending := slices.Concat(ws.Cleanup, orphans)
 	unused := leftoverChanges(pending, ws.Persisted, nil)
 	for i := range unused {
-		unused[i].Retain = unused[i].Retain && !deleteRetained && !ws.Group.Disposable(stackgroup.KeyOf(pending[i].Resource))
+		disposed := deleteRetained || ws.Group.Disposable(stackgroup.KeyOf(pending[i].Resource))
+		unused[i].Retain = pending[i].Retained || (unused[i].Retain && !disposed)
 	}
 	for i, o := range orphans {
 		unused[len(ws.Cleanup)+i].DeletionPolicy = o.Resource.DeletionPolicy
@@ -186,7 +187,7 @@ func (p *Stack) destroy(ws *workingstate.State, deleteRetained bool) diag.Diagno
 	p.dispose(ws)
 	for i := range p.file.Plan.Operations {
 		op := &p.file.Plan.Operations[i]
-		if op.Action == plan.ActionForget && (deleteRetained || ws.Group.Disposable(stackgroup.Key(op.Type, op.PhysicalID))) {
+		if op.Action == plan.ActionForget && !plan.RoleOf(op.ID).Old && (deleteRetained || ws.Group.Disposable(stackgroup.Key(op.Type, op.PhysicalID))) {
 			op.Action = plan.ActionDelete
 		}
 		if !plan.RoleOf(op.ID).Old {

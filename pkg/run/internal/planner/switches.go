@@ -28,6 +28,9 @@ const policyStatements = "Statement"
 // placeholder matches what diff.Redact shows for an unknown part of a value.
 var placeholder = lazy.Regexp(`\(known after deploy: [^)]*\)`)
 
+// assetStorage matches a value that names the bucket or repository to which the CDK or Slipway publishes assets. An app has no data there.
+var assetStorage = lazy.Regexp(`(^|[/:])(cdk-[a-z0-9]+|cdkd)-(container-)?assets-\d{12}-`)
+
 // markSwitches marks the switches in the plans of a deploy. It reads the states of other stacks only for a family in which a value from one
 // of them changes.
 func (planner Planner) markSwitches(ctx context.Context, g *references) error {
@@ -168,6 +171,9 @@ func (f switchFinder) describe(found []storeSwitch, reader *Stack) (switches []d
 	for _, s := range found {
 		samePlace := s.from.stack.Account == reader.View.Account && s.from.stack.Region == reader.View.Region
 		if samePlace && f.reported[crossstack.Path(s.from.stack.Name, s.from.logicalID)] {
+			continue
+		}
+		if assetStorage().MatchString(s.from.physicalID) {
 			continue
 		}
 		one := diff.Switch{From: s.from.label, FromID: s.from.physicalID, To: s.to.label, ToID: s.to.physicalID}

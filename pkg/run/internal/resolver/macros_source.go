@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 
+	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/macro"
@@ -79,7 +80,7 @@ func simulated(s request.Stack, t *template.Template, uses []template.MacroUse) 
 	src := source{T: plain, Macros: runstore.Digest(s.TemplateKey)}
 	if len(affected) > 0 {
 		src.Warnings = diag.Diagnostics{{
-			Severity: diag.Warning, Code: "value_made_up", Stack: s.Name, Summary: "the sandbox makes up the results of transforms",
+			Severity: diag.Warning, Code: codes.ValueMadeUp, Stack: s.Name, Summary: "the sandbox makes up the results of transforms",
 			Detail: "on AWS, a transform creates further resources, such as a rotation function and its role, for " + texts.FirstFew(affected, 5) +
 				"; they are missing from this plan and from a printed policy",
 		}}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/internal/model/madeup"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
@@ -24,7 +25,7 @@ func (f FactSet) warnOfMadeUp(s request.Stack) diag.Diagnostics {
 		return nil
 	}
 	return diag.Diagnostics{{
-		Severity: diag.Warning, Code: "value_made_up", Stack: s.Name, Summary: "the sandbox makes up values that its account lacks",
+		Severity: diag.Warning, Code: codes.ValueMadeUp, Stack: s.Name, Summary: "the sandbox makes up values that its account lacks",
 		Detail: "on AWS, the deploy needs " + strings.Join(f.madeUp, ", "),
 	}}
 }
@@ -62,7 +63,7 @@ func (p *parameters) bindValues(ssm map[string]any) (map[string]any, diag.Diagno
 		return bound, diags
 	}
 	return bound, append(diags, diag.Diagnostic{
-		Severity: diag.Warning, Code: "value_made_up", Stack: p.s.Name, Path: "Parameters", Summary: "the sandbox can't check values that it has made up",
+		Severity: diag.Warning, Code: codes.ValueMadeUp, Stack: p.s.Name, Path: "Parameters", Summary: "the sandbox can't check values that it has made up",
 		Detail: "a constraint fails on the made-up value of one of these parameters: " + strings.Join(unchecked, ", "),
 	})
 }

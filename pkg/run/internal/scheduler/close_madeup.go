@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/internal/model/madeup"
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
@@ -65,14 +66,14 @@ func (c Closer) warnOfMadeUp(ctx context.Context, h *runlog.Header, role *acting
 
 	if len(missing) > 0 {
 		h.Diagnostics = append(h.Diagnostics, diag.Diagnostic{
-			Severity: diag.Warning, Code: "value_made_up", Stack: h.Stack.Name, Summary: "the sandbox has made up the values of dynamic references",
+			Severity: diag.Warning, Code: codes.ValueMadeUp, Stack: h.Stack.Name, Summary: "the sandbox has made up the values of dynamic references",
 			Detail: "on AWS, the deploy needs " + strings.Join(collections.SortUnique(missing), ", "),
 		})
 	}
 	if len(unchecked) > 0 {
 		h.Diagnostics = append(h.Diagnostics, diag.Diagnostic{
-			Severity: diag.Warning, Code: "value_made_up", Stack: h.Stack.Name, Summary: "the sandbox can't check values that it has made up",
-			Detail: "a function or a check fails on a made-up value in " + texts.FirstFew(unchecked, 5) + "; on AWS, the real value decides",
+			Severity: diag.Warning, Code: codes.ValueMadeUp, Stack: h.Stack.Name, Summary: "the sandbox can't check values that it has made up",
+			Detail: "a function or a check fails on a made-up value in " + texts.FirstFew(unchecked, 3) + "; on AWS, the real value decides",
 		})
 	}
 }

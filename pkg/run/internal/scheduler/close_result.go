@@ -172,7 +172,7 @@ func warnOfOperations(h *runlog.Header, ops map[string]runlog.Op) {
 // warnLeftovers adds a warning for each resource that still exists and waits for the next run's cleanup.
 func warnLeftovers(h *runlog.Header, ws *workingstate.State, file planner.File, ops map[string]runlog.Op) {
 	for _, old := range ws.Cleanup {
-		if file.Postpones(old.LogicalID) || runstore.Postponed(ops[old.LogicalID+plan.OldSuffix]) {
+		if old.Retained || file.Postpones(old.LogicalID) || runstore.Postponed(ops[old.LogicalID+plan.OldSuffix]) {
 			continue // it was left on purpose
 		}
 		h.Diagnostics = append(h.Diagnostics, diag.Diagnostic{

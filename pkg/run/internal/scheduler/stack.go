@@ -67,6 +67,7 @@ func (s *StackTurn) Decide(ctx context.Context) (step.Step, error) {
 		return step.Step{}, err
 	}
 	if s.Number == 1 {
+		planner.ApplyRepairs(s.working, s.File.Repairs)
 		planner.ApplySlotEdits(s.working, s.File.Slots)
 		workingstate.ApplyOrphanDecisions(s.working, s.File.Orphans)
 		s.working.InheritStale(s.Request.Stacks[0].RecreatedByParent())

@@ -92,6 +92,9 @@ func (ws *State) applyDelete(op runlog.Op, planned plan.Operation, before *state
 	default:
 		ws.resolveConflict(op, planned, before, old)
 	}
+	if planned.TracksRetained && before != nil && ws.Record.Resources[op.LogicalID] == nil {
+		ws.trackRetained(op.LogicalID, before)
+	}
 	leaves := op.Action == string(plan.ActionForget) && (undone.Action == string(plan.ActionCreate) || old != nil)
 	if now := ws.Record.Resources[op.LogicalID]; leaves && orphaned != nil && (now == nil || SameResource(now, old)) && !ws.orphaned(op.LogicalID, orphaned) {
 		ws.addOrphan(op.LogicalID, orphaned, op.FinishedAt.UnixMilli())
@@ -134,6 +137,8 @@ func (ws *State) applyWrite(op runlog.Op, planned plan.Operation, before, after 
 		ws.keepReplacedSecrets(id, before)
 		if leavesOld(planned, op, before, after) {
 			ws.AddCleanup(id, before)
+		} else if planned.TracksRetained && op.Stage != retry.StageDeleted {
+			ws.trackRetained(id, before)
 		}
 	}
 	// A resource in use must not be cleaned up. It may have the same name as one that was awaiting deletion.
@@ -210,6 +215,17 @@ func (ws *State) addRemnant(id string, r *state.Resource) {
 func SameResource(a, b *state.Resource) bool {
 	return a != nil && b != nil && a.PhysicalID == b.PhysicalID && a.ResourceType == b.ResourceType &&
 		!provider.Namesakes(a.ResourceType, a.Properties, b.Properties)
+}
+
+// trackRetained adds a retained store to the cleanup list, from which it is only released. It is idempotent.
+func (ws *State) trackRetained(id string, r *state.Resource) {
+	entry := *r
+	entry.UpdateReplacePolicy = "Retain" // Releases up to 0.6.0 go by this policy if the logical ID has left the state.
+	n := len(ws.Cleanup)
+	ws.AddCleanup(id, &entry)
+	if len(ws.Cleanup) > n {
+		ws.Cleanup[n].Retained = true
+	}
 }
 
 // AddCleanup adds a resource to those that await deletion. It is idempotent.

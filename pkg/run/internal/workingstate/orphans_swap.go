@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/slipway-cdk/slipway/internal/core/planrisk"
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/plan"
@@ -22,12 +23,7 @@ func (live LiveReader) Swap(ctx context.Context, a *OrphanAdoption, stack runlog
 	}
 	swapped := false
 	for _, o := range candidates {
-		wanted := func(c diff.Change) bool {
-			return c.LogicalID == o.LogicalID && c.Type == o.Resource.ResourceType && (c.Action == diff.ActionReplace || c.Action == diff.ActionCreate)
-		}
-		// The digests that show whether a secret property has changed are kept only for the resource in use.
-		if a.tried[o.Resource] || a.adopted[o.LogicalID] != nil || !slices.ContainsFunc(changes, wanted) ||
-			plan.Unrestorable(o.Resource) != "" || resourcetype.IsStack(o.Resource.ResourceType) {
+		if !a.MaySwap(o.LogicalID, o.Resource, changes) {
 			continue
 		}
 		a.tried[o.Resource] = true
@@ -49,12 +45,29 @@ func (live LiveReader) Swap(ctx context.Context, a *OrphanAdoption, stack runlog
 	return swapped, nil
 }
 
+// MaySwap reports whether Swap would try to use an unused resource for one of the changes.
+func (a *OrphanAdoption) MaySwap(id string, r *state.Resource, changes []diff.Change) bool {
+	wanted := func(c diff.Change) bool {
+		return c.LogicalID == id && c.Type == r.ResourceType && (c.Action == diff.ActionReplace || c.Action == diff.ActionCreate)
+	}
+	// The digests that show whether a secret property has changed are kept only for the resource in use.
+	return !a.tried[r] && a.adopted[id] == nil && slices.ContainsFunc(changes, wanted) && plan.Unrestorable(r) == "" && !resourcetype.IsStack(r.ResourceType)
+}
+
+// Skip keeps Swap from using a resource.
+func (a *OrphanAdoption) Skip(r *state.Resource) { a.tried[r] = true }
+
+// staysRetained reports whether a swap leaves a store behind that both its own policy and that of the earlier resource retain.
+func staysRetained(displaced, earlier *state.Resource) bool {
+	return displaced.UpdateReplacePolicy == "Retain" && earlier.UpdateReplacePolicy == "Retain" && planrisk.IsStore(displaced.ResourceType)
+}
+
 // Pending returns the resources that await deletion once the swaps are made, and those of them that were in use until now.
 func (a *OrphanAdoption) Pending(ws *State) (all, displaced []state.OldHalf) {
 	all = slices.DeleteFunc(slices.Clone(ws.Cleanup), func(old state.OldHalf) bool { return a.adopted[old.LogicalID] == old.Resource })
 	for _, f := range a.Decisions {
 		if current := ws.Record.Resources[f.LogicalID]; f.Action == orphanSwap && current != nil {
-			displaced = append(displaced, state.OldHalf{LogicalID: f.LogicalID, Resource: current})
+			displaced = append(displaced, state.OldHalf{LogicalID: f.LogicalID, Resource: current, Retained: staysRetained(current, a.adopted[f.LogicalID])})
 		}
 	}
 	return append(all, displaced...), displaced
@@ -68,7 +81,9 @@ func swap(ws *State, f OrphanDecision) {
 		if !f.matches(o) || SameResource(current, o.Resource) {
 			continue
 		}
-		if current != nil {
+		if current != nil && staysRetained(current, o.Resource) {
+			ws.trackRetained(f.LogicalID, current)
+		} else if current != nil {
 			ws.AddCleanup(f.LogicalID, current)
 		}
 		ws.Record.Orphans = slices.DeleteFunc(slices.Clone(ws.Record.Orphans), f.matches)

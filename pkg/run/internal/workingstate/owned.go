@@ -42,7 +42,9 @@ func VisitTracked(ctx context.Context, states stackstate.Bucket, account string,
 			visit(Owner{Ref: ref, Label: id}, ws.Record.Resources[id])
 		}
 		for _, old := range ws.Cleanup {
-			visit(Owner{Ref: ref, Label: "the replaced " + old.LogicalID, Unused: true}, old.Resource)
+			if !old.Retained { // The stack has given that one up.
+				visit(Owner{Ref: ref, Label: "the replaced " + old.LogicalID, Unused: true}, old.Resource)
+			}
 		}
 		for _, o := range ws.Record.Orphans {
 			visit(Owner{Ref: ref, Label: o.LogicalID, Unused: true}, o.Resource)
