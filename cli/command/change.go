@@ -16,6 +16,7 @@ import (
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/core/option"
 	"github.com/slipway-cdk/slipway/internal/core/plancheck"
+	"github.com/slipway-cdk/slipway/internal/core/planrisk"
 	"github.com/slipway-cdk/slipway/internal/feature/rehearsal"
 	"github.com/slipway-cdk/slipway/internal/feature/resume"
 	"github.com/slipway-cdk/slipway/internal/model/addrs/planaddrs"
@@ -189,12 +190,15 @@ func (c *change) execute(ctx context.Context) error {
 	}
 	// Ask for approval if it is needed. A plan without changes needs none, but the run still starts, so that the stack outputs are resolved
 	// again. That is safe, because the run can't make changes that are not in the plan.
+	asked := true
 	if atRisk := c.statefulAtRisk(p.views); c.flags.keepsStateful != "" && len(atRisk) > 0 {
 		err = c.approveStateful(ctx, p, atRisk)
 	} else if duplicates := c.duplicatesToApprove(p.views); len(duplicates) > 0 {
 		err = c.approveDuplicates(ctx, p, duplicates)
-	} else if !c.flags.Yes && plancheck.Reaches(c.flags.cdkCompat.RequireApproval, p.views) {
+	} else if !c.flags.Yes && (plancheck.Reaches(c.flags.cdkCompat.RequireApproval, p.views) || planrisk.RevertsDrift(p.views)) {
 		err = c.approve(ctx, p)
+	} else {
+		asked = false
 	}
 	if err != nil {
 		return err
@@ -207,6 +211,8 @@ func (c *change) execute(ctx context.Context) error {
 		// stale.
 		if !c.flags.Yes || c.options.LockTimeout == 0 || c.checkSavedPlan != nil || c.flags.keepsStateful != "" {
 			sub.PlanRun = p.runID
+			// The live values are read again only if the user had time to change them.
+			sub.Options.SkipLiveReads = sub.Options.SkipLiveReads || (c.command == runlog.CommandDeploy && !asked)
 		}
 		sub.Commit = <-commit
 		command.Submission = sub
@@ -253,7 +259,9 @@ func (c *change) approve(ctx context.Context, p planned) error {
 	}
 	if !c.streams.InTerminal {
 		reason := "is not empty"
-		if level := c.flags.cdkCompat.RequireApproval; slices.Contains([]string{approveBroadening, approveDestructive, approveStateful}, level) {
+		if level := c.flags.cdkCompat.RequireApproval; !plancheck.Reaches(level, p.views) && planrisk.RevertsDrift(p.views) {
+			reason = "reverts drift"
+		} else if slices.Contains([]string{approveBroadening, approveDestructive, approveStateful}, level) {
 			reason = "reaches the level " + level
 		}
 		d := diag.Diagnostic{
@@ -317,6 +325,7 @@ func (c *change) planOnce(ctx context.Context) (planned, error) {
 	if err != nil {
 		return planned{}, err
 	}
+	c.showDriftOf(ctx, runID)
 	if header.Result != runlog.ResultSucceeded {
 		c.requests.Save(runID)
 		return planned{runID: runID}, planFailureReason(header, c.stacks, c.parameters)

@@ -13,6 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/pkg/input"
 	"github.com/slipway-cdk/slipway/pkg/limits"
+	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/sandbox/published"
 )
 
@@ -36,7 +37,7 @@ func flagCompletion(inv *invocation, f *pflag.Flag) cobra.CompletionFunc {
 	case "require-approval", "fail-on":
 		return offering(approveAnyChange, approveBroadening, approveDestructive, approveStateful, approveNever)
 	case "on-drift":
-		return offering(string(driftWarns), string(driftFails), string(driftReverts))
+		return offering(request.WarnOfDrift, request.FailOnDrift, request.RevertDrift)
 	case "progress":
 		return offering("bar", "events", "errors-only")
 	case "profile":

@@ -15,7 +15,6 @@ type deployFlags struct {
 
 	Plan           string
 	IgnoreNoStacks bool
-	OnDrift        onDrift
 	Watch          bool
 	Logs, NoLogs   bool
 }
@@ -66,7 +65,6 @@ func (f *deployFlags) register(cmd *cobra.Command) {
 	f.change.cdkCompat.register(cmd, &f.change.DryRun)
 	grouped(cmd.Flags(), groupRun, func(fs *pflag.FlagSet) {
 		fs.BoolVar(&f.Watch, "watch", false, "deploy now, and whenever a file of the app changes")
-		fs.Var(&f.OnDrift, "on-drift", "check for drift first, and then do `WHAT`: warn, fail or revert")
 		fs.StringVar(&f.Plan, "plan", "", "deploy the plan that slipway plan saved in `FILE`; fails if the plan is stale")
 	})
 	grouped(cmd.Flags(), groupOutput, func(fs *pflag.FlagSet) {
@@ -105,6 +103,7 @@ func runDeploy(ctx context.Context, inv *invocation, f *deployFlags, args []stri
 	}
 	f.change.Yes = true
 	f.change.keepsStateful = "watch"
+	f.given.SkipLiveReads = true
 	return redeploy(ctx, inv, f, args)
 }
 
@@ -124,7 +123,7 @@ func deployOnce(ctx context.Context, inv *invocation, f *deployFlags, args []str
 		return err
 	}
 	c.flags = f.change
-	if err := f.OnDrift.beforeDeploy(ctx, c); err != nil {
+	if err := c.checkDriftFirst(ctx); err != nil {
 		return err
 	}
 	defer logs.update(ctx, b, c.stacks, began)

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"slices"
@@ -14,6 +15,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
@@ -22,12 +24,16 @@ func deploySaved(ctx context.Context, inv *invocation, f *deployFlags, args []st
 	if decided := decidedByPlan(inv.cmd, args); decided != "" {
 		return usage("--plan and "+decided+" exclude each other", "The saved plan decides what is deployed and how. Pass this to `slipway plan` instead.")
 	}
-	if f.OnDrift == driftReverts {
-		return usage("--plan and --on-drift=revert exclude each other", "Run `slipway drift --revert` before `slipway plan`, and deploy with --on-drift=fail.")
+	if err := checkOnDrift(f.given.OnDrift, inv.cmd.Flags().Changed("on-drift")); err != nil {
+		return err
 	}
 	file, err := planfile.Read(ctx, f.Plan)
 	if err != nil {
 		return err
+	}
+	// The flag may add a check. It must not add a revert that nobody has reviewed, or weaken what the plan says.
+	if given, saved := f.given.OnDrift, file.Options.OnDrift; given != "" && given != saved && (given == request.RevertDrift || saved != "") {
+		return usage("--plan and --on-drift="+given+" exclude each other", "The saved plan decides this. Pass the flag to `slipway plan` instead.")
 	}
 	if err := file.CheckAccount(inv.global.Account); err != nil {
 		return err
@@ -51,14 +57,16 @@ func deploySaved(ctx context.Context, inv *invocation, f *deployFlags, args []st
 	}
 	b.selector.Scope.StateAccount = file.Options.StateAccount
 	c := &change{backend: b, command: runlog.CommandDeploy, desired: d, options: f.given, flags: f.change}
-	if err := f.OnDrift.beforeDeploy(ctx, c); err != nil {
+	c.options.Options = file.Options
+	c.options.OnDrift = cmp.Or(file.Options.OnDrift, f.given.OnDrift)
+	if err := c.checkDriftFirst(ctx); err != nil {
 		return err
 	}
 	if err := f.change.check(inv.streams, f.given); err != nil {
 		return err
 	}
-	c.options.Options = file.Options
 	c.options.Outline = true
+	c.options.SkipLiveReads = false
 	c.checkSavedPlan = func(now []plan.StackView) error { return inv.requests.CheckFresh(file, now) }
 	c.flags.Yes = true
 	return c.run(ctx)

@@ -34,6 +34,9 @@ func (f *desiredFlags) prepare(fs *pflag.FlagSet, args []string) (err error) {
 	if _, err := routesToRecreate(f.given, nil); err != nil {
 		return err
 	}
+	if err := checkOnDrift(f.given.OnDrift, fs.Changed("on-drift")); err != nil {
+		return err
+	}
 	f.given.Group, f.given.Context, err = resolveGroup(f.given, fs, &f.app, f.selection.All && len(args) == 0)
 	return err
 }

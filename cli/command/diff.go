@@ -135,7 +135,7 @@ func runDiff(ctx context.Context, inv *invocation, f *diffFlags, args []string) 
 	} else {
 		showDiff(inv.streams, p.views, f)
 	}
-	if len(reached) == 0 {
+	if len(reached) == 0 && !refusedForDrift(f.given.OnDrift, p.warnings) {
 		return nil
 	}
 	if slices.Contains(reached, approveDestructive) {

@@ -52,10 +52,10 @@ func TestADeployHandlesDriftAsItsFlagSays(t *testing.T) {
 	k.expectRun("deploy --app @ --yes --on-drift fail", exitDone, "4 created")
 	k.changeOutOfBand("Jobs", func(live object) { live["DelaySeconds"] = 7 })
 	k.expectRun("deploy --app @ --yes --on-drift warn", exitDone, "1 modified")
-	k.expectRun("deploy --app @ --yes --on-drift revert --dry-run", exitDone, "would revert this drift")
+	k.expectRun("deploy --app @ --yes --on-drift revert --dry-run", exitDone, "reverts the drift of DelaySeconds")
 	k.expectRun("deploy --app @ --on-drift revert", exitFailed, "approval is needed")
 	k.expectRun("deploy --app @ --yes --on-drift fail --json", exitFailed, "there is drift in 1", `"result": "FAILED"`)
-	k.expectRun("deploy --app @ --yes --on-drift revert", exitDone, "1 reverted")
+	k.expectRun("deploy --app @ --yes --on-drift revert", exitDone, "1 updated")
 	k.expectRun("drift", exitDone)
 }
 

@@ -162,7 +162,8 @@ func (f *fakePlane) States() *state.Store {
 
 // Capabilities returns the capabilities of --local mode, which has a simulated AWS.
 func (f *fakePlane) Capabilities() plane.Capabilities {
-	return plane.Capabilities{Simulation: &plane.Simulation{
+	noReport := func(context.Context, string) ([]byte, error) { return nil, nil }
+	return plane.Capabilities{DriftReport: noReport, Simulation: &plane.Simulation{
 		List: func(_ context.Context, by sandbox.Filter) ([]sandbox.Resource, error) {
 			return slices.DeleteFunc(slices.Clone(f.Sandbox), func(r sandbox.Resource) bool {
 				return by.Type != "" && by.Type != r.Type || by.Identifier != "" && by.Identifier != r.Identifier || by.Region != "" && by.Region != r.Region

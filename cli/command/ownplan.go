@@ -32,6 +32,9 @@ func (c *change) submitAndPlan(ctx context.Context, sub run.Submission) (planned
 	}
 	c.requests.Save(runID)
 	header, list, err := c.plane.Capabilities().OwnPlan(ctx, runID)
+	if err == nil {
+		c.showDriftOf(ctx, runID)
+	}
 	switch {
 	case ctx.Err() != nil:
 	case err != nil:

@@ -305,7 +305,7 @@ func TestASecretIsFoundNowhereButInTheCallToAWS(t *testing.T) {
 		{2, false, "drift App --json", exitDone, `"inSync": 36`, 0},
 		{2, false, "drift App --verbose MEDDLED", exitFailed, "12 modified", 0},
 		{2, true, "drift App --revert --yes --json", exitPartial, "Refused", 2},
-		{2, false, "deploy App --yes --on-drift revert VALUES", exitDone, "6 reverted", 2},
+		{2, false, "deploy App --yes --on-drift revert VALUES", exitDone, "6 updated", 2},
 		{2, false, "drift App --accept --yes --json MEDDLED", exitDone, "12 accepted", 0},
 		{2, false, "scrub App --yes VALUES", exitDone, "nothing to change", 0},
 		{2, false, "state mv App GivenFunction Moved --yes", exitDone, "to Moved", 0},

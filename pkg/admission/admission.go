@@ -407,6 +407,9 @@ func (a *uploadAdmission) request(ctx context.Context, asm *assembly.Assembly, s
 	for i, s := range req.Stacks {
 		req.Stacks[i].Approval = approvals[s.StackRef]
 	}
+	if err := a.admitDrift(&req); err != nil {
+		return run.Request{}, err
+	}
 	a.admitMoves(&req)
 	err = a.admitGroup(ctx, &req)
 	return req, err

@@ -110,7 +110,7 @@ func (a *uploadAdmission) reviewable(req run.Request, asked approval.Request) (m
 		if slices.ContainsFunc(req.Stacks, func(other run.StackRequest) bool { return other.StackRef == s && other.Part.Pruned }) {
 			ask.Command = runlog.CommandDestroy
 		}
-		due := a.policy.approvalsFor(req, ask, planrisk.Family(asked.Plans, s))
+		due := a.policy.approvalsWithRevert(req, ask, planrisk.Family(asked.Plans, s))
 		gives := func(who string) func(*Approval) bool {
 			return func(needed *Approval) bool {
 				return matches(needed.By, who) && !needed.isRequester(who, from.who.Principal)

@@ -30,6 +30,8 @@ type Broadening struct {
 	// Holder lists what the policy or rule is attached to, such as "Roles: deployer" or "GroupId: sg-1". It includes only the roles, groups
 	// and other targets whose access changes. It is empty for an inline policy or rule, which applies to the resource that declares it.
 	Holder string `json:"holder,omitempty"`
+	// Note is set if the access only grows because the update overwrites a change that was made outside Slipway.
+	Note string `json:"note,omitempty"`
 }
 
 // Broadened returns the statements and rules through which the changes add permissions, compared with the stack's state. The result is in
@@ -43,14 +45,18 @@ func Broadened(changes []Change, rec *state.Record, desired map[string]map[strin
 	all := transitionsOf(changes, rec, func(id string) map[string]any { return withoutDrafts(desired[id]) })
 	for _, t := range all.list {
 		for _, gain := range all.gains(t) {
-			b := gain.entry.Broadening
-			b.LogicalID = t.LogicalID
-			b.Type = t.Type
-			b.Holder = strings.Join(gain.targets, ", ")
-			out = append(out, b)
+			out = append(out, t.broadening(gain))
 		}
 	}
 	return out
+}
+
+func (t transition) broadening(gain remainder) Broadening {
+	b := gain.entry.Broadening
+	b.LogicalID = t.LogicalID
+	b.Type = t.Type
+	b.Holder = strings.Join(gain.targets, ", ")
+	return b
 }
 
 // withoutDrafts keeps the texts of a Broadening in the form that users' policies expect: an unknown value is one placeholder.

@@ -66,6 +66,10 @@ type Change struct {
 	// Switches lists the values of the resource that named one stateful resource, and come to name another. A switch is left out if the
 	// same stack's plan removes or replaces the earlier resource. The planner sets it.
 	Switches []Switch `json:"switches,omitempty"`
+	// LiveLosses are the losses of an update that only the live values show. Losses includes them. The planner sets it.
+	LiveLosses []Loss `json:"liveLosses,omitempty"`
+	// Reverted lists the top-level properties whose drift the update reverts, because of --on-drift revert. The planner sets it.
+	Reverted []string `json:"reverted,omitempty"`
 	// RebuiltIndexes lists the global secondary indexes that are deleted and recreated when a DynamoDB table is updated. The planner requires
 	// the user's consent to rebuild them.
 	RebuiltIndexes []string `json:"rebuiltIndexes,omitempty"`
@@ -122,6 +126,13 @@ type Switch struct {
 	// FromID and ToID are their physical IDs, or the values that name them. ToID is "" if the deploy creates the resource.
 	FromID string `json:"fromId"`
 	ToID   string `json:"toId,omitempty"`
+	// ChangedOutside is true if only the live value names the earlier resource. FromID is then masked, unless a stack has that resource.
+	ChangedOutside bool `json:"changedOutside,omitempty"`
+}
+
+// LeadsToSame reports whether two switches lead to one resource.
+func (s Switch) LeadsToSame(other Switch) bool {
+	return s.To == other.To && (s.ToID == other.ToID || s.To == "")
 }
 
 // PolicyChange describes a changed DeletionPolicy or UpdateReplacePolicy. A value is "" if the policy is not specified.
@@ -146,6 +157,10 @@ type PropertyChange struct {
 	Item bool `json:"item,omitempty"`
 	Old  any  `json:"old,omitempty"`
 	New  any  `json:"new,omitempty"`
+	// ChangedOutside is true if the update overwrites drift or an accepted value here. If the template keeps the value, Old equals New.
+	ChangedOutside bool `json:"changedOutside,omitempty"`
+	// Live is the value that is overwritten, or nil if it was removed. It is "***" unless the schema makes it a number or a boolean.
+	Live any `json:"live,omitempty"`
 	// Unknown is true if the new value is known only after the deploy. NewRefs lists the references that the new value depends on.
 	Unknown bool     `json:"unknown,omitempty"`
 	NewRefs []string `json:"newRefs,omitempty"`

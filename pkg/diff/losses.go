@@ -14,9 +14,9 @@ import (
 // Loss describes how an in-place update deletes data or weakens the protection of data.
 type Loss struct {
 	// Property is the top-level property whose change causes the loss.
-	Property string
+	Property string `json:"property"`
 	// Summary says what the update does: "lowers RetentionInDays from 30 to 7".
-	Summary string
+	Summary string `json:"summary"`
 }
 
 // notKnown represents a value that is unknown until the deploy. The checks assume the worst case for such a value.
@@ -24,11 +24,11 @@ const notKnown = "\x00"
 
 // lossOf describes how a change weakens a setting that protects data, such as a retention period. It returns "" for a harmless change.
 // "was" has the setting's old values and "is" has the new ones. Both are slices, because the setting may occur in several items of a list.
-func lossOf(s resourcetype.Safeguard, was, is []string) string {
+func lossOf(s resourcetype.Safeguard, was, is []string, named func(part string) bool) string {
 	name := strings.ReplaceAll(s.Path, ".*", "")
 	switch {
 	case s.Part != "":
-		return deletedPart(s.Part, was, is)
+		return deletedPart(s.Part, was, is, named)
 	case s.Expires != "":
 		return newExpiry(s.Expires, was, is)
 	case s.Starts != "":
@@ -89,13 +89,15 @@ func startedExpiry(what string, was, is []string) string {
 	return ""
 }
 
-func deletedPart(what string, was, is []string) string {
+func deletedPart(what string, was, is []string, named func(part string) bool) string {
 	gone := slices.DeleteFunc(slices.Clone(was), func(name string) bool { return name == "" || slices.Contains(is, name) })
 	switch {
 	case len(gone) == 0:
 		return ""
 	case slices.Contains(is, notKnown) || slices.Contains(gone, notKnown):
 		return "may delete a " + what
+	case slices.ContainsFunc(gone, func(name string) bool { return !named(name) }):
+		return "deletes a " + what
 	}
 	return "deletes the " + what + " " + strings.Join(gone, ", ")
 }
@@ -106,6 +108,11 @@ func (c Change) Losses() []Loss {
 	if c.Action != ActionUpdate {
 		return nil
 	}
+	return append(c.losses(func(string) bool { return true }), c.LiveLosses...)
+}
+
+// losses returns the losses that the changed properties show. named reports whether the name of a deleted part, or a prefix, may be shown.
+func (c Change) losses(named func(part string) bool) []Loss {
 	var losses []Loss
 	if by := resourcetype.Of(c.Type).GeneratedBy; by != "" && slices.ContainsFunc(c.Changes, func(pc PropertyChange) bool {
 		return strings.HasPrefix(pc.Path, by+".") || (pc.Path == by && (pc.New != nil || pc.Unknown))
@@ -132,7 +139,7 @@ func (c Change) Losses() []Loss {
 				}
 			}
 		}
-		for _, summary := range lossesByPrefix(s, was, is, prefixes) {
+		for _, summary := range lossesByPrefix(s, was, is, prefixes, named) {
 			losses = append(losses, Loss{Property: pattern[0], Summary: summary})
 		}
 	}
@@ -166,7 +173,7 @@ func prefixesOf(s resourcetype.Safeguard, pc PropertyChange) (prefixes []string)
 }
 
 // lossesByPrefix applies lossOf to the values of each key prefix, so that the rule for one prefix does not hide a wider one.
-func lossesByPrefix(s resourcetype.Safeguard, was, is, prefixes []string) (summaries []string) {
+func lossesByPrefix(s resourcetype.Safeguard, was, is, prefixes []string, named func(string) bool) (summaries []string) {
 	for _, prefix := range slices.Compact(slices.Sorted(slices.Values(prefixes))) {
 		var before, now []string
 		for i := range prefixes {
@@ -175,8 +182,8 @@ func lossesByPrefix(s resourcetype.Safeguard, was, is, prefixes []string) (summa
 				now = append(now, is[i])
 			}
 		}
-		summary := lossOf(s, before, now)
-		if summary != "" && prefix != "" {
+		summary := lossOf(s, before, now, named)
+		if summary != "" && prefix != "" && named(prefix) {
 			summary += " for the prefix " + prefix
 		}
 		if summary != "" {

@@ -1,7 +1,6 @@
 package diff
 
 import (
-	"cmp"
 	"encoding/json"
 	"fmt"
 	"slices"
@@ -42,7 +41,7 @@ func updateWarnings(c Change, route provider.Route, old, desired map[string]any)
 			"such a setting is reset when it is removed from the template",
 			"To keep a setting, leave it in the template.")
 	}
-	if sent := resent(c, desired); len(sent) > 0 && route != provider.RouteCloudControl {
+	if sent := resourcetype.Resent(c.Type, c.Properties(), desired); len(sent) > 0 && route != provider.RouteCloudControl {
 		warn(sent[0], "the update of "+c.LogicalID+" also sends its unchanged "+strings.Join(sent, ", "), "a value that was set outside the app is overwritten", "")
 	}
 	for _, loss := range c.Losses() {
@@ -77,21 +76,10 @@ func shownValue(v any) string {
 	return fmt.Sprint(v)
 }
 
-// resent returns the unchanged properties that an SDK provider has to send with the changed ones.
-func resent(c Change, desired map[string]any) (names []string) {
-	changed := map[string]bool{}
-	for _, pc := range c.Changes {
+// Properties returns the sorted names of the top-level properties that have changes.
+func (c Change) Properties() []string {
+	return collections.SortUnique(collections.Map(c.Changes, func(pc PropertyChange) string {
 		name, _, _ := strings.Cut(pc.Path, ".")
-		changed[name] = true
-		changed["*"] = changed["*"] || name != "Tags"
-	}
-	for _, r := range resourcetype.Resends {
-		if slices.Contains(strings.Fields(r.Types), strings.TrimPrefix(c.Type, "AWS::")) &&
-			slices.ContainsFunc(strings.Fields(cmp.Or(r.When, r.Sends)), func(name string) bool { return changed[name] }) {
-			names = append(names, strings.Fields(r.Sends)...)
-		}
-	}
-	return slices.DeleteFunc(names, func(name string) bool {
-		return changed[name] || desired[name] == nil || resourcetype.GrowsByItself(c.Type, name, desired)
-	})
+		return name
+	}))
 }

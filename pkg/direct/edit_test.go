@@ -22,6 +22,12 @@ func (instant) Update(_ context.Context, req provider.Request) (provider.Progres
 	return provider.Progress{Done: true, PhysicalID: req.PhysicalID}, nil
 }
 
+// Read takes one round trip, so that the reads of a plan count.
+func (instant) Read(_ context.Context, req provider.Request) (provider.Snapshot, error) {
+	time.Sleep(trip)
+	return provider.Snapshot{PhysicalID: req.PhysicalID, Properties: req.Previous}, nil
+}
+
 // countedAssets is a publisher without latency that counts its calls.
 type countedAssets struct{ atomic.Int32 }
 
@@ -58,7 +64,7 @@ func TestTheCostOfAnEdit(t *testing.T) {
 }
 
 func checkCostOfAnEdit(t *testing.T, order responseOrder, mostRequests int32) {
-	const mostTrips = 11
+	const mostTrips = 12 // One of them is the plan's read of the queue.
 	synctest.Test(t, func(t *testing.T) {
 		var requests atomic.Int32
 		p, assets := countingPlaneWithLatency(t, &requests, order), &countedAssets{}
@@ -66,6 +72,7 @@ func checkCostOfAnEdit(t *testing.T, order responseOrder, mostRequests int32) {
 		deploy := func(version int) (plan string) {
 			for _, sub := range []run.Submission{{Command: runlog.CommandPlan, Of: runlog.CommandDeploy, Transient: true}, {Command: runlog.CommandDeploy}} {
 				sub.Caller, sub.PlanRun = "me", plan
+				sub.Options.SkipLiveReads = plan != ""
 				id, err := p.Submit(t.Context(), &assembly.Assembly{}, editedStack(version), sub)
 				if err != nil {
 					t.Fatal(err)

@@ -149,6 +149,7 @@ func (p *Plane) Capabilities() plane.Capabilities {
 	c.TaskReport = func(ctx context.Context, runID string) (request.TaskReport, error) {
 		return run.TaskReport(ctx, p.Engine, runID)
 	}
+	c.DriftReport = func(ctx context.Context, runID string) ([]byte, error) { return run.DriftReport(ctx, p.Engine, runID) }
 	c.Conclude = p.conclude
 	c.Dead = p.Engine.Dead
 	c.Revoke = p.Engine.Revoke

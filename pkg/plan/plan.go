@@ -166,6 +166,8 @@ type StackView struct {
 	// Predecessor is a deployed stack with stateful resources whose place this new stack seems to take, because the file of moves has such
 	// an entry for another environment.
 	Predecessor string `json:"predecessor,omitempty"`
+	// RevertsDrift is true if the deploy reverts drift in the stack, even if the stack can't be compared.
+	RevertsDrift bool `json:"revertsDrift,omitempty"`
 	// Outline describes how the changes would be applied. It is set only if the caller requested it.
 	Outline *Outline `json:"outline,omitempty"`
 	// StateETag is that of the state which an outermost stack was compared with. A control plane does not report it.

@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"encoding/json"
 	"fmt"
 	"maps"
 	"reflect"
@@ -108,6 +109,8 @@ type Undone struct {
 	Failed bool `json:"failed,omitempty"`
 	// Attempted has the properties that a failed update may have applied.
 	Attempted map[string]any `json:"attempted,omitempty"`
+	// Overwritten is state.CompletedOperation.Overwritten.
+	Overwritten json.RawMessage `json:"overwritten,omitempty"`
 }
 
 // BuildReplay plans the rollback of the changes in a rollback journal, by the rules of BuildRollback
@@ -291,7 +294,7 @@ func (r *replay) update(segment int, op state.CompletedOperation, current *state
 	id := op.LogicalID
 	was := op.PreviousState
 	skip := func(fate Fate, reason string) { r.entry(segment, id, op.ResourceType, false, fate, reason) }
-	undone := Undone{LogicalID: id, Type: current.ResourceType, Action: ActionUpdate, Before: was, PhysicalID: current.PhysicalID}
+	undone := Undone{LogicalID: id, Type: current.ResourceType, Action: ActionUpdate, Before: was, PhysicalID: current.PhysicalID, Overwritten: op.Overwritten}
 	old := oldExists
 	reason := ""
 	switch {
@@ -373,7 +376,7 @@ func (r *replay) failed(segment int, op state.FailedOperation) {
 	default:
 		r.planRevert(segment, Undone{
 			LogicalID: id, Type: current.ResourceType, Action: ActionUpdate, Before: was, PhysicalID: current.PhysicalID,
-			Failed: true, Attempted: op.AttemptedProperties,
+			Failed: true, Attempted: op.AttemptedProperties, Overwritten: op.Overwritten,
 		}, current.DeletionPolicy, oldExists, "")
 		r.now[id] = was
 	}

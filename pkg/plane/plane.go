@@ -88,6 +88,9 @@ type Capabilities struct {
 	Dead func(ctx context.Context) ([]runlog.Header, error)
 	// TaskReport returns the result of a finished run whose command works on a stack's state instead of deploying it.
 	TaskReport func(ctx context.Context, runID string) (request.TaskReport, error)
+	// DriftReport returns the report that a run's plan has made under --on-drift, as JSON, or nil if there is none. DriftReport is nil for a
+	// control plane whose plans lack that option.
+	DriftReport func(ctx context.Context, runID string) ([]byte, error)
 	// Rollouts manages rollouts, which deploy a version to several environments in stages.
 	Rollouts Rollouts
 	// RolloutQueries reads the plans and deployed versions of rollouts. It is nil for a control plane of release 0.2.0.

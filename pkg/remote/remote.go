@@ -116,6 +116,9 @@ func (p *Plane) Capabilities() plane.Capabilities {
 		c.Queries = queries{p}
 		c.OwnPlan = p.ownPlan
 	}
+	if p.Protocol >= descriptor.LiveValues {
+		c.DriftReport = p.driftReport
+	}
 	if p.StartRollout != nil && p.Sealer != nil {
 		c.Rollouts = rollouts{p}
 		if p.Protocol > 0 {
@@ -186,6 +189,15 @@ func (p *Plane) draft(stacks []*assembly.Stack, sub run.Submission) (draft, erro
 			return draft{}, diag.Diagnostics{{
 				Severity: diag.Error, Code: "control_plane_outdated",
 				Summary: "this control plane does not support groups and previews", Next: "Upgrade it with `slipway bootstrap`.",
+			}}
+		}
+	}
+	if p.Protocol < descriptor.LiveValues {
+		s.Options.SkipLiveReads = false
+		if s.Options.OnDrift != "" {
+			return draft{}, diag.Diagnostics{{
+				Severity: diag.Error, Code: "control_plane_outdated",
+				Summary: "this control plane supports --on-drift only for a deploy", Next: "Upgrade it with `slipway bootstrap`, or run `slipway drift`.",
 			}}
 		}
 	}
@@ -420,6 +432,11 @@ func (p *Plane) Outputs(ctx context.Context, runID string) (map[string]any, erro
 func (p *Plane) taskReport(ctx context.Context, runID string) (request.TaskReport, error) {
 	r, err := p.report(ctx, runID)
 	return cmp.Or(r, &admission.Report{}).Task, err
+}
+
+func (p *Plane) driftReport(ctx context.Context, runID string) ([]byte, error) {
+	r, err := p.taskReport(ctx, tasks.DriftReportID(runID))
+	return r.Body, err
 }
 
 // report reads the S3 object in which the control plane returns a run's results, such as its plans and outputs, to this caller. It returns

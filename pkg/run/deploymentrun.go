@@ -80,6 +80,8 @@ func (e deploymentRun) makePlan(ctx context.Context, h runlog.Header, req reques
 	file.Limit = capacity
 	if req.PlanRun == "" { // otherwise the plan run has reported them
 		file.Warnings = warnings
+	} else if !req.ShowPlan { // The drift may be newer than the plan.
+		file.Warnings = slices.DeleteFunc(slices.Clone(warnings), func(d diag.Diagnostic) bool { return !codes.IsOfDrift(d.Code) })
 	}
 	file.Warnings = append(file.Warnings, moved.warnings()...)
 	e.readsOfNext(h, 1).startEarly(ctx)
@@ -102,7 +104,10 @@ func (e deploymentRun) plan(ctx context.Context, h runlog.Header, req request.Re
 		}
 	}
 	planned, err := planning.Deployment(ctx, req)
-	return planned, due, err
+	if err != nil {
+		return nil, due, err
+	}
+	return planned, due, e.reportDrift(ctx, req, planned.Drift)
 }
 
 // prepareStacks writes the request and the header of each stack's run, and returns the deployment's operations.

@@ -288,6 +288,10 @@ type Op struct {
 	// Former is set for an update that adds properties to a resource. It holds the values that those properties had in AWS before the
 	// update (see provider.Request.Former).
 	Former json.RawMessage `json:"former,omitempty"`
+	// Overwritten has the drift and the accepted values that an update overwrites, for its rollback. Text that only AWS had is encrypted.
+	Overwritten json.RawMessage `json:"overwritten,omitempty"`
+	// OnlyReverts is true if an update does nothing but revert drift. It is not rolled back.
+	OnlyReverts bool `json:"onlyReverts,omitempty"`
 	// FullMessage is the message of Error with the values of properties, if those were masked for the callers of a control plane.
 	FullMessage string `json:"fullMessage,omitempty"`
 	// PolicyWritten is that of the header of ChildRun.

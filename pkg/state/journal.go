@@ -87,8 +87,10 @@ type CompletedOperation struct {
 	PhysicalID    string         `json:"physicalId,omitempty"`
 	Properties    map[string]any `json:"properties,omitzero"`
 	// DeletedFirst is true if PreviousState was deleted to make way for another change. A rollback creates it again. Only Slipway writes it.
-	DeletedFirst bool                       `json:"slipwayDeletedFirst,omitempty"`
-	Extra        map[string]json.RawMessage `json:"-"`
+	DeletedFirst bool `json:"slipwayDeletedFirst,omitempty"`
+	// Overwritten has the drift and the accepted values that an update has overwritten. A rollback restores them. Only Slipway writes it.
+	Overwritten json.RawMessage            `json:"slipwayOverwritten,omitempty"`
+	Extra       map[string]json.RawMessage `json:"-"`
 }
 
 // FailedOperation is a change that was attempted and failed. AttemptedProperties is nil if the properties could not even be resolved
@@ -101,6 +103,7 @@ type FailedOperation struct {
 	PreviousState       *Resource                  `json:"previousState,omitempty"`
 	PhysicalID          string                     `json:"physicalId,omitempty"`
 	AttemptedProperties map[string]any             `json:"attemptedProperties,omitzero"`
+	Overwritten         json.RawMessage            `json:"slipwayOverwritten,omitempty"`
 	Extra               map[string]json.RawMessage `json:"-"`
 }
 

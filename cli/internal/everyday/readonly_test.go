@@ -78,13 +78,20 @@ func (l *lifecycleTest) diffAs(role *reader, version string) (complete bool) {
 			l.t.Errorf("diff of the %s version calls %s", version, call)
 		}
 	}
+	// Nobody changes these apps by hand, so live values must add nothing.
+	for _, mark := range []string{`"changedOutside"`, "changed outside Slipway", "resource_gone"} {
+		if at := strings.Index(o.stdout, mark); at >= 0 {
+			l.t.Errorf("diff of the %s version raises a false alarm: %s", version, o.stdout[max(0, at-600):min(len(o.stdout), at+300)])
+		}
+	}
+	usesBaseline := strings.Contains(o.stdout, "live_values_unread")
 	for _, call := range collections.SortUnique(role.reads) {
 		isState := strings.Contains(call, ":::cdkd-state-") && !strings.Contains(call, "/slipway/keys/")
-		if isState || !document.Incomplete {
+		if isState || (!document.Incomplete && !usesBaseline) {
 			l.t.Errorf("diff of the %s version needs %s, which diff-role.yaml denies", version, call)
 		}
 	}
-	return !document.Incomplete
+	return !document.Incomplete && !usesBaseline
 }
 
 // planTables matches the tables of a pull request comment that have the plan.

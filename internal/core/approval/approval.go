@@ -148,6 +148,11 @@ func IsDue(rule request.Approval, views []plan.StackView) bool {
 	imports := slices.ContainsFunc(views, func(v plan.StackView) bool {
 		return slices.ContainsFunc(v.Changes, func(c diff.Change) bool { return c.Imported != "" })
 	})
-	always := !rule.Destructive && !rule.Stateful && !rule.Broadening
-	return imports || always || (rule.Destructive && risks.MayDestroy()) || (rule.Stateful && risks.MayLoseData()) || (rule.Broadening && risks.MayBroaden())
+	if rule.Revert && planrisk.RevertsDrift(views) {
+		return true
+	}
+	if !rule.Destructive && !rule.Stateful && !rule.Broadening {
+		return !rule.Revert
+	}
+	return imports || (rule.Destructive && risks.MayDestroy()) || (rule.Stateful && risks.MayLoseData()) || (rule.Broadening && risks.MayBroaden())
 }

@@ -26,8 +26,9 @@ func OptionNames(o request.Options) []string {
 		names = append(names, dryRunOption)
 	}
 	o.Task = nil
-	// Don't list Outline among the options that the user set, because the CLI sets it automatically.
+	// Don't list these two among the options that the user set, because the CLI sets them automatically.
 	o.Outline = false
+	o.SkipLiveReads = false
 	// Don't list Context among the options that the user set, because the CLI always sends it.
 	o.Context = ""
 	if o.Group.Preview {

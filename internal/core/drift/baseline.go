@@ -108,6 +108,7 @@ func AfterUpdate(extended *schema.Type, before, after *state.Resource, drifted, 
 	stillUnread = append(stillUnread, u.dropStale(baseline, live, drifted)...)
 	after.SetBaseline(baseline, true, stillUnread)
 	forgetRemovedExtra(extended, after, live, unread)
+	forgetOverwritten(u.Subject, Subject{Resource: after}.Extended(extended))
 }
 
 // update describes an update of a resource. Subject is the resource before the update. sentBefore has the properties that were sent to AWS

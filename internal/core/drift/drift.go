@@ -10,6 +10,7 @@
 // is complete (state.Resource.Baseline), such a value is reported as drift.
 //
 // Imports, `migrate --check` and `doctor` compare with the template instead of a baseline. They call Subject.CompareDeclared.
+// A plan and a rollback call Subject.Overwritten, which gives drift and accepted values the form of the template.
 package drift
 
 import (
@@ -199,12 +200,17 @@ func (s Subject) removed(name string, was any) ([]Difference, Gap) {
 // hidden returns the reason why part of a property's template value can't be compared, or "" if the whole value can be compared.
 func (s Subject) hidden(name string) string {
 	switch sent := s.Properties[name]; {
-	case text(without([]string{name}, sent, s.shape().IsWriteOnly)) != text(without(nil, sent, func([]string) bool { return false })):
+	case s.hasWriteOnly(name):
 		return "write-only values"
 	case sent != nil && redacted(s.ResolvedProperties()[name]):
 		return "secret values"
 	}
 	return ""
+}
+
+func (s Subject) hasWriteOnly(name string) bool {
+	sent := s.Properties[name]
+	return text(without([]string{name}, sent, s.shape().IsWriteOnly)) != text(without(nil, sent, func([]string) bool { return false }))
 }
 
 // off reports whether a value only says that a feature is turned off. AWS returns false for some features that were never configured.

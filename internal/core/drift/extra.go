@@ -114,18 +114,33 @@ func (s shape) listWithoutExtra(path []string, declared any, live []any) (rest [
 
 // addedByAWS reports whether an item is a tag that users don't set, a root volume, or a setting that AWS lists with its default.
 func addedByAWS(path []string, item any) bool {
-	fields, isObject := item.(map[string]any)
-	key, _ := fields["Key"].(string)
-	return foreignTag().MatchString(key) || isRootVolume(item) || (isObject && settings().MatchString(path[len(path)-1]))
+	_, isObject := item.(map[string]any)
+	return isForeignTag(item) || isRootVolume(item) || (isObject && settings().MatchString(path[len(path)-1]))
 }
 
-// pair returns for each live item the declared item that it stands for, or nil. Closer matches are made first.
+func isForeignTag(item any) bool {
+	fields, _ := item.(map[string]any)
+	key, _ := fields["Key"].(string)
+	return foreignTag().MatchString(key)
+}
+
+// pair returns for each live item the declared item that it stands for, or nil.
 func (s shape) pair(path []string, declared, live []any) []any {
+	return collections.Map(s.pairIndexes(path, declared, live), func(d int) any {
+		if d < 0 {
+			return nil
+		}
+		return declared[d]
+	})
+}
+
+// pairIndexes is like pair, and returns the index of the declared item, or -1. Closer matches are made first.
+func (s shape) pairIndexes(path []string, declared, live []any) []int {
 	at := below(path, "*")
 	normalized := func(item any) any { return s.normalize(at, item) }
 	wanted := collections.Map(declared, normalized)
 	have := collections.Map(live, normalized)
-	partners := make([]any, len(live))
+	partners := slices.Repeat([]int{-1}, len(live))
 	taken := make([]bool, len(declared))
 	for _, matches := range []func(d, l int) bool{
 		func(d, l int) bool { return jsonvalue.Equal(wanted[d], have[l]) },
@@ -138,8 +153,8 @@ func (s shape) pair(path []string, declared, live []any) []any {
 	} {
 		for d := range declared {
 			for l := 0; l < len(live) && !taken[d]; l++ {
-				if partners[l] == nil && matches(d, l) {
-					partners[l] = declared[d]
+				if partners[l] < 0 && matches(d, l) {
+					partners[l] = d
 					taken[d] = true
 				}
 			}
@@ -152,12 +167,21 @@ func (s shape) pair(path []string, declared, live []any) []any {
 func sameItem(declared, live any) bool {
 	want, _ := declared.(map[string]any)
 	have, _ := live.(map[string]any)
-	for _, field := range []string{"Key", "Id", "Sid", "Name", "PolicyName", "IndexName"} {
-		if want[field] != nil {
-			return text(want[field]) == text(have[field])
-		}
+	if field := nameField(declared); field != "" {
+		return text(want[field]) == text(have[field])
 	}
 	return len(want) > 1 && anySpelling.agrees("", collections.Omit(want, "Description"), have)
+}
+
+// nameField returns the field that has the name of a list's item, or "".
+func nameField(item any) string {
+	fields, _ := item.(map[string]any)
+	for _, field := range []string{"Key", "Id", "Sid", "Name", "PolicyName", "IndexName"} {
+		if fields[field] != nil {
+			return field
+		}
+	}
+	return ""
 }
 
 // extraField is the field of a state entry that has the paths of the lists in which an import has found extra items. It has no values,
@@ -165,22 +189,10 @@ func sameItem(declared, live any) bool {
 const extraField = "slipwayExtraItems"
 
 // ExtraPaths returns the paths of the lists in which an import has found extra items.
-func ExtraPaths(r *state.Resource) (paths []string) {
-	if json.Unmarshal(r.Extra[extraField], &paths) != nil {
-		return nil
-	}
-	return paths
-}
+func ExtraPaths(r *state.Resource) []string { return listIn(r, extraField) }
 
 // SetExtraPaths records the paths that ExtraPaths returns.
-func SetExtraPaths(r *state.Resource, paths []string) {
-	r.Extra = maps.Clone(r.Extra)
-	delete(r.Extra, extraField)
-	if len(paths) > 0 {
-		raw, _ := json.Marshal(paths) // Strings can always be encoded.
-		r.Extra = collections.Merge(r.Extra, map[string]json.RawMessage{extraField: raw})
-	}
-}
+func SetExtraPaths(r *state.Resource, paths []string) { setList(r, extraField, paths) }
 
 // ExtraAtRisk returns those of ExtraPaths whose extra items an update may remove. The update changes the given properties, and goes
 // through the given route.

@@ -114,7 +114,7 @@ func Guarded(in request.Options) map[string]bool {
 }
 
 // ReadByDeployStep lists the options of a flow's deploy step that the step interprets itself. They apply to a single deploy.
-var ReadByDeployStep = []string{"group", "moves", "onDrift", "prune"}
+var ReadByDeployStep = []string{"group", "moves", "prune"}
 
 // RequireApproval is the option of a deploy or destroy step that holds its approval level. The rollout enforces it, so no request has it.
 const RequireApproval = "requireApproval"

@@ -72,6 +72,11 @@ var Table = []Option{
 		Flags: []Flag{{Name: "no-previous-parameters", Commands: planning, Usage: "give parameters that you don't pass their defaults, not the values of the last deploy"}},
 	},
 	{
+		Key: "onDrift", ChangesPlan: true, WithSavedPlan: true, Step: "onDrift", OneTime: true,
+		Harmless: "a rule must allow the command drift, and drift-revert for a plan that reverts",
+		Flags:    []Flag{{Name: "on-drift", Commands: planning, Usage: "check all resources for drift, and then do `WHAT`: warn, fail or revert"}},
+	},
+	{
 		Key: "allowHandlerChange", ChangesPlan: true, Step: "allowHandlerChange", Harmless: asTemplate,
 		Flags: []Flag{{Name: "allow-handler-change", Commands: planning, Usage: "allow another ServiceToken or type name for custom resources"}},
 	},
@@ -198,6 +203,7 @@ var Table = []Option{
 		Flags: []Flag{{Name: "skip-assets", Commands: preparing, Usage: "skip assets, because slipway publish-assets has published them"}},
 	},
 	{Key: "stateFormat", Harmless: howOrWhen},
+	{Key: "skipLiveReads", Harmless: "it is ignored if a plan policy or an approval of the admission policy judges the plan"},
 
 	// These options belong to other commands than deploy.
 	{

@@ -60,6 +60,8 @@ type Approval struct {
 	Bound bool
 	// Reviewed is true under an admission rule's approval and in a rollout, where hours may pass between the plan and the run.
 	Reviewed bool
+	// AnyRevert is true if the approval covers the revert of any drift, as the option of a rollout's step does.
+	AnyRevert bool
 	// OwnStates has the ETags of the state that the command's interrupted runs have saved.
 	OwnStates map[runlog.StackRef][]string
 }
@@ -84,7 +86,12 @@ const (
 	FurtherChange
 	FurtherImport
 	FurtherDeletion
+	// FurtherRisk is a risk that only the live values show, or the revert of drift, which the approved plan lacks.
+	FurtherRisk
 )
+
+// WhyRiskIsNew explains a FurtherRisk.
+const WhyRiskIsNew = "a resource was changed outside Slipway since the plan was shown, and the deploy would undo that"
 
 // Difference is one way in which the plan of a stack goes beyond the approved one.
 type Difference struct {

@@ -106,12 +106,58 @@ func sameActions(p pair) *Difference {
 			actions[key(c)] = both
 		}
 	}
+	for _, c := range p.was.View.Changes {
+		if len(c.Reverted) > 0 && cmp.Or(actions[key(c)][1], diff.ActionNone) == diff.ActionNone {
+			delete(actions, key(c)) // Somebody else has reverted the drift.
+		}
+	}
 	for _, c := range slices.Concat(p.now.View.Changes, p.was.View.Changes) {
 		if both := actions[key(c)]; both[0] != both[1] {
 			return &Difference{Kind: OtherAction, LogicalID: c.LogicalID, Approved: cmp.Or(both[0], diff.ActionNone), Now: cmp.Or(both[1], diff.ActionNone)}
 		}
 	}
 	return nil
+}
+
+// noFurtherRisk does not apply to a stack that could not be compared, whose plan has counted as every risk.
+func noFurtherRisk(p pair) *Difference {
+	was := p.was.View
+	if p.now.View.RevertsDrift && !was.RevertsDrift && !p.AnyRevert {
+		return &Difference{Kind: FurtherRisk}
+	}
+	if was.Stack == "" || planrisk.Undecided(was) != "" {
+		return nil
+	}
+	for _, b := range p.now.View.Broadened {
+		same := func(shown diff.Broadening) bool {
+			shown.Note = b.Note
+			return shown == b
+		}
+		if b.Note != "" && !slices.ContainsFunc(was.Broadened, same) {
+			return &Difference{Kind: FurtherRisk, LogicalID: b.LogicalID}
+		}
+	}
+	shown := map[string]diff.Change{}
+	for _, c := range was.Changes {
+		if c.Leftover == "" {
+			shown[c.LogicalID] = c
+		}
+	}
+	for _, c := range p.now.View.Changes {
+		if hasNewRisk(shown[c.LogicalID], c, p.AnyRevert) {
+			return &Difference{Kind: FurtherRisk, LogicalID: c.LogicalID}
+		}
+	}
+	return nil
+}
+
+func hasNewRisk(was, now diff.Change, anyRevert bool) bool {
+	newLoss := func(l diff.Loss) bool {
+		return !slices.ContainsFunc(was.Losses(), func(shown diff.Loss) bool { return shown.Property == l.Property })
+	}
+	newSwitch := func(s diff.Switch) bool { return s.ChangedOutside && !slices.ContainsFunc(was.Switches, s.LeadsToSame) }
+	newRevert := func(name string) bool { return !anyRevert && !slices.Contains(was.Reverted, name) }
+	return slices.ContainsFunc(now.LiveLosses, newLoss) || slices.ContainsFunc(now.Switches, newSwitch) || slices.ContainsFunc(now.Reverted, newRevert)
 }
 
 // ownState demands the state that an interrupted run has saved, or that of the approved plan if the stack's run had not begun.
@@ -148,6 +194,9 @@ func noFurtherChange(p pair) *Difference {
 // covers reports whether a change is an approved one, or what is left of it.
 func covers(was, now diff.Change) bool {
 	for _, p := range now.Changes {
+		if p.ChangedOutside && reflect.DeepEqual(p.Old, p.New) {
+			continue // The template does not change it.
+		}
 		// A list can lose an item and gain another at the same position, so a path can occur twice.
 		approved := slices.DeleteFunc(slices.Clone(was.Changes), func(q diff.PropertyChange) bool { return q.Path != p.Path })
 		same := func(q diff.PropertyChange) bool { return q.Unknown || p.Unknown || reflect.DeepEqual(q.New, p.New) }

@@ -9,6 +9,7 @@ const (
 	Saved
 	Resumed
 	Rollout
+	Live
 )
 
 var rules = [...]struct {
@@ -18,11 +19,11 @@ var rules = [...]struct {
 }{
 	// Shown holds a stack's own run to the plan that was shown before the deployment. The run plans again under the lock, after earlier
 	// stacks have published their values. Its actions may therefore differ, but it must not delete or import anything else.
-	Shown: {checks: []check{sameBinding, sameOutsideValues, noFurtherImport, noFurtherDeletion}},
+	Shown: {checks: []check{sameBinding, sameOutsideValues, noFurtherImport, noFurtherDeletion, noFurtherRisk}},
 
 	// Saved holds a whole deployment to a plan file, or to the plan that waits for an admission rule's approval. Nothing has been deployed
 	// between the two plans, so they must be equal. A plan that does less is refused too, because somebody else has done the rest.
-	Saved: {sameStacks: true, checks: []check{sameBasis, sameActions}},
+	Saved: {sameStacks: true, checks: []check{sameBasis, sameActions, noFurtherRisk}},
 
 	// Resumed holds the rest of an interrupted command to the plan that it began with. The command has changed the state itself, so no
 	// fingerprint of the approved plan matches any more. The state must be its own, and each change must be the rest of an approved one.
@@ -32,4 +33,8 @@ var rules = [...]struct {
 	// deployed side can differ. It compares content and not ETags, because a run may save the state without changing it. A difference is
 	// not yet a refusal: the rollout goes on if it has made the change itself. Its runs are then held to Shown.
 	Rollout: {checks: []check{sameContent}},
+
+	// Live holds a deployment that has read the live values again to the plan that was shown. Those values may differ, because AWS and other
+	// people go on changing them. They must not show another risk.
+	Live: {checks: []check{noFurtherRisk}},
 }

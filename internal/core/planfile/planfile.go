@@ -116,7 +116,7 @@ func (f File) CheckFresh(now []plan.StackView) error {
 	found := plancheck.Beyond(plancheck.Approval{Stacks: plancheck.Stacks(f.Plan)}, plancheck.Stacks(now), plancheck.Saved)
 	for i, d := range found {
 		switch {
-		case i > 0 && d.Kind == plancheck.DroppedStack:
+		case i > 0 && d.Kind == plancheck.DroppedStack, i > 0 && d.Kind == plancheck.FurtherRisk && d.Stack == found[i-1].Stack:
 		case i > 0 && d.Kind == plancheck.OtherAction && d.Stack == found[i-1].Stack:
 			diags[len(diags)-1].LogicalID = d.LogicalID // The input that has changed is the cause of the other action.
 		default:
@@ -143,6 +143,8 @@ func whyStale(d plancheck.Difference) string {
 		return "the parameters have other values; those of NoEcho parameters are not in a plan, and have to be given again"
 	case plancheck.OtherOutsideValue:
 		return "an export, output or SSM parameter that the stack reads has another value"
+	case plancheck.FurtherRisk:
+		return plancheck.WhyRiskIsNew
 	}
 	return fmt.Sprintf("its action is %s, and the plan says %s", d.Now, d.Approved)
 }

@@ -155,3 +155,8 @@ func NeedsForce(list []plan.StackView) bool {
 		return len(c.RebuiltIndexes) > 0 || c.Stateful && !c.Retain && (c.Action != diff.ActionDelete || c.Leftover != "")
 	})
 }
+
+// RevertsDrift reports whether a deploy reverts drift. That needs its own approval, whatever the level.
+func RevertsDrift(list []plan.StackView) bool {
+	return slices.ContainsFunc(list, func(v plan.StackView) bool { return v.RevertsDrift })
+}

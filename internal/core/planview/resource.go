@@ -198,7 +198,7 @@ func (d describer) properties(c diff.Change) []Property {
 	}
 	var list []Property
 	for _, e := range d.entries(changes) {
-		p := Property{Entry: e, InAccess: d.changesAccess[c.LogicalID] && inPolicy(e)}
+		p := Property{Entry: e, InAccess: d.changesAccess[c.LogicalID] && inPolicy(e) && !e.ChangedOutside}
 		if parameter, ok := strings.CutPrefix(e.Path, "Parameters."); ok && !d.Unfolded && d.Names.Passed(parameter) != "" {
 			p.Path = "Parameters.${" + d.Names.Passed(parameter) + "}"
 		}
@@ -290,6 +290,9 @@ func (d describer) notes(c diff.Change) (notes []string) {
 	}
 	for _, p := range c.PolicyChanges {
 		add(p.Policy + " changes from " + cmp.Or(p.Old, "the default") + " to " + cmp.Or(p.New, "the default"))
+	}
+	if len(c.Reverted) > 0 {
+		add("reverts the drift of " + strings.Join(c.Reverted, ", "))
 	}
 	if c.Leftover != "" {
 		add("no longer in use: " + physical(c.Leftover))

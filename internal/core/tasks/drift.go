@@ -156,3 +156,6 @@ func (r DriftReport) Revertible() (fingerprints []string) {
 	}
 	return fingerprints
 }
+
+// DriftReportID returns the ID under which a control plane gives its caller the report of a plan's --on-drift.
+func DriftReportID(runID string) string { return runID + ".drift" }

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/util/collections"
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/internal/util/lazy"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/schema"
@@ -54,6 +55,8 @@ type Entry struct {
 	Replacement schema.Replacement `json:"replacement,omitempty"`
 	// Cause is the resource whose change leads to this one. It is empty for a change in the template, also inside a string that has both.
 	Cause string `json:"cause,omitempty"`
+	// ChangedOutside is true if Old is the live value, and not the template's.
+	ChangedOutside bool `json:"changedOutside,omitempty"`
 	// Summary describes the whole entry in one line.
 	Summary string `json:"summary"`
 }
@@ -82,7 +85,7 @@ type Line struct {
 func Of(changes []diff.PropertyChange, o Options) []Entry {
 	var entries []Entry
 	for _, pc := range changes {
-		for _, e := range o.entries(o.changeOf(pc)) {
+		for _, e := range o.withLive(pc) {
 			e.Replacement = pc.Replacement
 			if last := len(entries) - 1; last >= 0 && sameList(entries[last], e) {
 				entries[last].Lines = append(entries[last].Lines, e.Lines...)
@@ -92,6 +95,26 @@ func Of(changes []diff.PropertyChange, o Options) []Entry {
 		}
 	}
 	return collections.Map(entries, o.finish)
+}
+
+// withLive returns the entries of one change. A value that was changed outside Slipway gets an entry of its own, which starts from that.
+func (o Options) withLive(pc diff.PropertyChange) []Entry {
+	c := o.changeOf(pc)
+	if !pc.ChangedOutside {
+		return o.entries(c)
+	}
+	var entries []Entry
+	if pc.Unknown || !jsonvalue.Equal(pc.Old, pc.New) {
+		entries = o.entries(c)
+	}
+	live := Entry{Path: c.label, OldPath: c.oldPath, Kind: Value, Note: diff.ChangedOutside, ChangedOutside: true, New: c.later}
+	if pc.Live != nil {
+		live.Old = oneLine(pc.Live)
+	}
+	if c.new != nil {
+		live.New = oneLine(c.new)
+	}
+	return append(entries, live)
 }
 
 func sameList(a, b Entry) bool {

@@ -57,10 +57,16 @@ type property struct {
 	NewRefs     []string           `json:"newRefs,omitempty"`
 	Replacement schema.Replacement `json:"replacement,omitempty"`
 	Cause       string             `json:"cause,omitempty"`
+	// ChangedOutside is always present, so a policy need not test it with has().
+	ChangedOutside bool `json:"changedOutside"`
+	Live           any  `json:"live,omitempty"`
 }
 
 func propertyOf(pc diff.PropertyChange) property {
-	return property{Path: pc.Path, Old: pc.Old, New: pc.New, Unknown: pc.Unknown, NewRefs: pc.NewRefs, Replacement: pc.Replacement, Cause: pc.Cause}
+	return property{
+		Path: pc.Path, Old: pc.Old, New: pc.New, Unknown: pc.Unknown, NewRefs: pc.NewRefs, Replacement: pc.Replacement, Cause: pc.Cause,
+		ChangedOutside: pc.ChangedOutside, Live: pc.Live,
+	}
 }
 
 // variables returns the variables that a policy's CEL expression can use, such as "changes" and "stack", as decoded JSON values.

@@ -12,6 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/plane"
 	"github.com/slipway-cdk/slipway/pkg/run"
+	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
@@ -69,6 +70,9 @@ func (c *Command) Follow(ctx context.Context, runID string, follow func(runID st
 func (c *Command) submit(ctx context.Context) (views []plan.StackView, err error) {
 	sub := c.Submission
 	if c.repeated {
+		if sub.Options.OnDrift != request.RevertDrift {
+			sub.Options.OnDrift = "" // The check has passed, and an interrupted update may look like drift.
+		}
 		h, err := c.execute(ctx, c.Stacks, run.Submission{
 			Command: runlog.CommandPlan, Of: sub.Command, Options: sub.Options, Parameters: sub.Parameters, Caller: sub.Caller, Transient: true,
 		})

@@ -70,7 +70,13 @@ const (
 	NotChecked = "not_checked"
 	// AccessDenied means that a policy has denied a request.
 	AccessDenied = "access_denied"
+	// DriftFound and DriftUnchecked mean that --on-drift has found drift that stays, or could not check a resource.
+	DriftFound     = "drift_found"
+	DriftUnchecked = "drift_unchecked"
 )
+
+// IsOfDrift reports whether a code is a finding of --on-drift.
+func IsOfDrift(code string) bool { return code == DriftFound || code == DriftUnchecked }
 
 // The codes of the reasons with which an operation ends.
 const (

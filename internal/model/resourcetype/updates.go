@@ -1,5 +1,11 @@
 package resourcetype
 
+import (
+	"cmp"
+	"slices"
+	"strings"
+)
+
 // Replacing describes an API whose update replaces a whole configuration. Its provider sends the live values of the properties that the
 // template has not changed. The strings are lists of names, separated by spaces.
 type Replacing struct {
@@ -87,6 +93,21 @@ var Resends = []Resend{
 	{"RDS::DBCluster RDS::DBInstance", "", "AllocatedStorage Iops StorageThroughput StorageType", "RDS takes the settings of the storage only together."},
 	{"StepFunctions::StateMachine", "EncryptionConfiguration LoggingConfiguration TracingConfiguration", "RoleArn", "An update requires the definition or the role."},
 	{"StepFunctions::StateMachine", "EncryptionConfiguration", "Definition DefinitionS3Location DefinitionString", "A new key requires the definition."},
+}
+
+// Resent returns the unchanged properties that an SDK provider has to send with the changed ones.
+func Resent(typeName string, changed []string, desired map[string]any) (names []string) {
+	changes := func(when string) bool {
+		return slices.ContainsFunc(changed, func(name string) bool { return name == when || (when == "*" && name != "Tags") })
+	}
+	for _, r := range Resends {
+		if slices.Contains(strings.Fields(r.Types), strings.TrimPrefix(typeName, "AWS::")) && slices.ContainsFunc(strings.Fields(cmp.Or(r.When, r.Sends)), changes) {
+			names = append(names, strings.Fields(r.Sends)...)
+		}
+	}
+	return slices.DeleteFunc(names, func(name string) bool {
+		return changes(name) || desired[name] == nil || GrowsByItself(typeName, name, desired)
+	})
 }
 
 // GrowsByItself reports whether auto scaling raises a property of a resource. An SDK provider then sends the live value if that is larger.

@@ -20,6 +20,7 @@ type law string
 
 const (
 	onlyWhatChanged     law = "Only what changed"
+	levelsReached       law = "No hotfix is lost unseen"
 	changesApplied      law = "It arrived"
 	foreignUntouched    law = "Not ours, not touched"
 	noHiddenDestruction law = "No hidden destruction"

@@ -193,6 +193,9 @@ func (a *audit) checkOutsideChanges() error {
 		return fmt.Errorf("changing everything: %w", err)
 	}
 	a.all = append(a.all, outside)
+	if err := a.checkLevels(outside); err != nil {
+		return fmt.Errorf("reading the changed resource: %w", err)
+	}
 	for _, name := range a.c.singlyChangeable() {
 		if len(bound) < 2 {
 			break

@@ -10,6 +10,18 @@ import (
 // StacksAtOnce is the default number of stacks that a deployment works on at once.
 const StacksAtOnce = 4
 
+// The values of Options.OnDrift.
+const (
+	WarnOfDrift = "warn"
+	FailOnDrift = "fail"
+	RevertDrift = "revert"
+)
+
+// IsOnDrift reports whether a word is a value of Options.OnDrift.
+func IsOnDrift(word string) bool {
+	return word == WarnOfDrift || word == FailOnDrift || word == RevertDrift
+}
+
 // Options are the settings of a deploy or destroy.
 type Options struct {
 	// Concurrency caps the operations in one wave. 0 means 40.
@@ -52,6 +64,11 @@ type Options struct {
 	CloudControl provider.TypePatterns `json:"cloudControl,omitempty"`
 	// CloudFormation selects the types whose resources each get a CloudFormation stack of their own. It takes precedence over CloudControl.
 	CloudFormation provider.TypePatterns `json:"cloudFormation,omitempty"`
+	// OnDrift makes the plan of a deploy check all resources for drift, and says what to do about it. It is empty for no such check.
+	OnDrift string `json:"onDrift,omitempty"`
+	// SkipLiveReads keeps the plan from reading the resources that it updates. It then relies on the request's PlanRun, which has just read
+	// them, or else on their baselines.
+	SkipLiveReads bool `json:"skipLiveReads,omitempty"`
 	// WaitForLock is how many seconds a run waits for a stack's lock. Waiting runs get the lock in the order of their arrival. With 0, the
 	// run is refused at once if the stack is locked. The limit is run.MaxWaitForLock.
 	WaitForLock int `json:"waitForLock,omitempty"`

@@ -106,10 +106,12 @@ type Request struct {
 
 // Approval is the approval that an admission rule demands for a stack.
 type Approval struct {
-	// Destructive, Stateful and Broadening limit it to plans of these kinds. If all are false, every plan needs it.
+	// Destructive, Stateful and Broadening limit it to plans of these kinds. If all are false, and Revert is too, every plan needs it.
 	Destructive bool `json:"destructive,omitempty"`
 	Stateful    bool `json:"stateful,omitempty"`
 	Broadening  bool `json:"broadening,omitempty"`
+	// Revert demands it for a plan that reverts drift.
+	Revert bool `json:"revert,omitempty"`
 	// Seconds is how long the run waits for it.
 	Seconds int `json:"seconds"`
 }
@@ -185,6 +187,8 @@ type Stack struct {
 	Unchanged bool `json:"unchanged,omitempty"`
 	// Approval is nil unless the stack's admission rule demands one.
 	Approval *Approval `json:"approval,omitempty"`
+	// RevertDenied is the error of a plan that reverts drift, if the admission policy does not allow that.
+	RevertDenied *diag.Diagnostic `json:"revertDenied,omitempty"`
 	// ExpectedState is the ETag that the stack's state must have, or "" if the stack must not exist. The deployment checks it before it
 	// changes anything, and the stack's run checks it again under the lock. If it is nil, any state is accepted.
 	ExpectedState *string `json:"expectedState,omitempty"`

@@ -66,7 +66,7 @@ func (t *turn) prune(ctx context.Context, p pendingPrune) error {
 	if j.work, err = newWork(t.order, runlog.CommandDeploy, targets, p.Options); err != nil {
 		return err
 	}
-	j.work.OnDrift = ""
+	j.work.Options.OnDrift = ""
 	if t.begun(j.key) == nil {
 		groups, err := stackgroup.Index{Objects: t.Runs.Objects, States: t.states()}.Read(ctx)
 		departed := slices.DeleteFunc(groups[j.work.Options.Group.Name].Stacks, func(e stackgroup.Entry) bool {

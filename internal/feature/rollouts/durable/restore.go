@@ -118,7 +118,7 @@ func (t *turn) restorationOfReturn(ctx context.Context, w Work) (versions.Restor
 		return out, nil
 	}
 	w.Targets = slices.Concat(w.Targets, out.Givers)
-	denied := t.checkWorkAllowed(ctx, w.Task(tasks.Refactor, nil))
+	denied := t.checkWorkAllowed(ctx, w.Refactor(tasks.RefactorInput{}))
 	if denied != nil && unlessFailure(denied) == nil {
 		for _, m := range out.Moves {
 			out.Obstacles = append(out.Obstacles, m.To.String()+" has moved to "+m.From.String()+", and the admission policy does not allow the refactor that moves it back")

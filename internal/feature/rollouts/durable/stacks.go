@@ -12,8 +12,10 @@ import (
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/versions"
+	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/internal/util/texts"
+	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
@@ -305,7 +307,12 @@ func (t *turn) recordResult(ctx context.Context, j job, p *jobRecord, h runlog.H
 			return err
 		}
 	}
-	if j.approved != nil && j.approved.Reply != "" {
+	if j.approved != nil && j.approved.Reply != "" { // The approvers have seen the warnings, but the drift may be newer.
+		for _, d := range h.Diagnostics {
+			if d.Severity == diag.Warning && codes.IsOfDrift(d.Code) {
+				t.warnOnce("%s: %s", d.Summary, d.Detail)
+			}
+		}
 		return nil
 	}
 	if j.approved != nil && j.work.Command == runlog.CommandDeploy { // A deploy does not repeat the warnings of the plan that it follows.
@@ -380,7 +387,7 @@ func (t *turn) recordStack(ctx context.Context, w Work, stack runlog.StackRef, s
 			r.Versions = nil
 			r.Reverted = nil
 			r.Entries = nil
-		case w.Command == runlog.CommandDestroy, w.Options.Task != nil && w.Command != tasks.Refactor:
+		case w.Command == runlog.CommandDestroy:
 		case succeeded:
 			r.Deployed(w.Version, left, t.now())
 			r.Discarding = nil

@@ -33,8 +33,6 @@ type Work struct {
 	StepOptions map[string]any
 	// Moves is the step option that lists renamed or moved resources. A refactor command applies them before the deploy.
 	Moves []versions.Move
-	// OnDrift is the step option that says what to do about drift. A separate command checks for drift before the deploy.
-	OnDrift string
 	run.Submission
 }
 
@@ -102,21 +100,20 @@ func (w Work) Readiness() Work {
 	return w
 }
 
-// Task returns a copy of w that runs another command on the same stacks, such as a drift check or a refactor. The parameter "input" holds
-// the command's arguments.
-func (w Work) Task(command runlog.Command, input any) Work {
-	body, _ := json.Marshal(input) // This can't fail, because the inputs contain only strings and booleans.
-	w.Command = command
+// Refactor returns a copy of w that runs a refactor on the same stacks.
+func (w Work) Refactor(input tasks.RefactorInput) Work {
+	body, _ := json.Marshal(input) // This can't fail, because the input contains only strings and booleans.
+	w.Command = tasks.Refactor
 	w.Of = ""
 	w.Options = run.Options{
-		Task: &request.Task{Input: body, Templates: command == tasks.Refactor}, SkipAssets: true, WaitForLock: w.Options.WaitForLock,
+		Task: &request.Task{Input: body, Templates: true}, SkipAssets: true, WaitForLock: w.Options.WaitForLock,
 		StateFormat: w.Options.StateFormat, Tags: w.Options.Tags, StackNameTag: w.Options.StackNameTag, NoCloudFormation: w.Options.NoCloudFormation,
 	}
 	return w
 }
 
-// Changes reports whether w may modify its stacks' stored state. It is false only for a plan and a drift check.
-func (w Work) Changes() bool { return w.Command != runlog.CommandPlan && w.Command != tasks.Drift }
+// Changes reports whether w may modify its stacks' stored state. It is false only for a plan.
+func (w Work) Changes() bool { return w.Command != runlog.CommandPlan }
 
 // Locate returns an alarm's name, and the stack of w whose IAM role and region are used to read the alarm. If the alarm's name comes from a
 // stack output, that stack is returned. Otherwise Locate picks a stack in the alarm's account, and returns it with the alarm's region. Any

@@ -3,6 +3,7 @@ package durable
 import (
 	"cmp"
 	"encoding/json"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -19,14 +20,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/input"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/run"
+	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
-)
-
-// The values of the option onDrift.
-const (
-	warnOfDrift = "warn"
-	failOnDrift = "fail"
-	revertDrift = "revert"
 )
 
 // readOptions parses w.StepOptions and sets the corresponding fields of w. Any error is of type *spec.Failure.
@@ -39,18 +34,16 @@ func (w *Work) readOptions() error {
 			err = w.readLevel(value)
 		case !slices.Contains(option.StepNames(), name):
 			err = spec.Failf("step_invalid", "there is no option %s: a step may have %s", name, strings.Join(option.StepNames(), ", "))
-		case !slices.Contains(option.ReadByDeployStep, name):
-			err = readRunOption(name, value, &w.Options)
-		case w.Command != runlog.CommandDeploy:
+		case w.Command != runlog.CommandDeploy && (name == "onDrift" || slices.Contains(option.ReadByDeployStep, name)):
 			err = spec.Failf("step_invalid", "only a deploy step can have the option %s", name)
 		case name == "group" || name == "prune":
 			err = w.readGroup()
 		case name == "moves":
 			err = w.readMoves(value)
-		case value == warnOfDrift || value == failOnDrift || value == revertDrift:
-			w.OnDrift = value.(string)
-		default:
+		case name == "onDrift" && !request.IsOnDrift(fmt.Sprint(value)):
 			err = spec.Failf("step_invalid", "the option onDrift can't be %v: it is warn, fail or revert", value)
+		default:
+			err = readRunOption(name, value, &w.Options)
 		}
 		if err != nil {
 			return err

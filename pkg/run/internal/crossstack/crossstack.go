@@ -42,6 +42,24 @@ type Forecast struct {
 	Approved bool `json:"approved,omitempty"`
 	// Awaited are the sorted paths of the resources that have to be stable before the deployment goes on.
 	Awaited []string `json:"awaited,omitempty"`
+	// Live has what the live values have shown, by the ID of the stack or nested stack. It lacks the stacks without such an update.
+	Live map[string]Live `json:"live,omitempty"`
+}
+
+// Live is what the plan of a deployment has found in the live resources of one stack. It has no live value.
+type Live struct {
+	// StateETag is that of the state whose updates were judged.
+	StateETag string `json:"stateEtag,omitempty"`
+	// Overwritten has the logical IDs of the resources whose update overwrites drift or an accepted value.
+	Overwritten []string `json:"overwritten,omitempty"`
+	// Reverts has the drift to revert, by logical ID.
+	Reverts map[string]Revert `json:"reverts,omitempty"`
+}
+
+// Revert names the drifted properties of a resource. Dependents are the resources, of any stack, whose changes to it are no drift.
+type Revert struct {
+	Properties []string          `json:"properties"`
+	Dependents []*state.Resource `json:"dependents,omitempty"`
 }
 
 // Awaits reports whether Awaited has a resource, or a stack that contains it.

@@ -2,7 +2,6 @@ package executor
 
 import (
 	"context"
-	"encoding/json"
 
 	"github.com/slipway-cdk/slipway/internal/core/drift"
 	"github.com/slipway-cdk/slipway/pkg/plan"
@@ -12,20 +11,21 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// readBeforeUpdate reads a resource before its update. drifted has the properties that differ from its baseline. After the update, they
-// would be indistinguishable from the properties that AWS changes as a side effect. former has the values that a rollback restores.
+// readBeforeUpdate reads a resource before its update. It records the properties that differ from its baseline, because after the update
+// they would be indistinguishable from those that AWS changes as a side effect. It also records the values that a rollback restores.
 //
-// Both are nil if the read is unnecessary or fails. The update then still runs, and moves the baseline only for the properties that it
-// writes.
-func readBeforeUpdate(ctx context.Context, p provider.Provider, req provider.Request, before *state.Resource, desired map[string]any) (drifted []string, former json.RawMessage) {
-	if before == nil || before.ObservedProperties == nil || !drift.MayHaveSideEffects(before, desired) {
-		return nil, nil
+// If the read is unnecessary or fails, the update still runs, and moves the baseline only for the properties that it writes.
+func (e Executor) readBeforeUpdate(ctx context.Context, o Invocation, c *providerCall, op runlog.Op) (runlog.Op, error) {
+	if c.before == nil || c.before.ObservedProperties == nil || (!c.input.Overwrites && !drift.MayHaveSideEffects(c.before, c.input.Recordable())) {
+		return e.keepOverwritten(ctx, o, c, op, nil)
 	}
-	live, err := p.Read(ctx, req)
+	live, err := c.provider.Read(ctx, c.req)
 	if err != nil {
-		return nil, nil
+		return e.keepOverwritten(ctx, o, c, op, nil)
 	}
-	return drift.Changed(req.Registered, before, live.Properties), formerValues(req, live)
+	op.Drifted = drift.Changed(c.req.Registered, c.before, live.Properties)
+	op.Former = formerValues(c.req, live)
+	return e.keepOverwritten(ctx, o, c, op, &live)
 }
 
 // recordBaseline sets the drift baseline of a resource that was just created or updated.
@@ -34,6 +34,9 @@ func recordBaseline(after, before *state.Resource, input runstore.OperationInput
 		drift.AfterUpdate(input.Schema, before, after, op.Drifted, p.Unread)
 	} else {
 		drift.AfterCreate(after, p.Unread)
+	}
+	if s := input.Substituted; s != nil {
+		drift.RestoreBaseline(after, s.Entry, s.Properties)
 	}
 	if input.Wait == provider.WaitNone {
 		// AWS may still be filling in properties, so one that is missing now is not known to be unset.

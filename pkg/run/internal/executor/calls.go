@@ -3,6 +3,7 @@ package executor
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"time"
@@ -64,7 +65,9 @@ func (e Executor) callProvider(ctx context.Context, o Invocation, input runstore
 		progress, err = c.provider.Delete(ctx, c.request())
 	default:
 		if op.Drifted == nil && input.Operation.Action == plan.ActionUpdate {
-			op.Drifted, op.Former = readBeforeUpdate(ctx, c.provider, c.req, c.before, input.Recordable())
+			if op, err = e.readBeforeUpdate(ctx, o, c, op); err != nil {
+				return op, err
+			}
 		}
 		progress, err = startInTurn(ctx, c)
 		if declined(err) && len(input.Resend.Properties) > 0 {
@@ -131,10 +134,27 @@ func (e Executor) prepareCall(ctx context.Context, o Invocation, input runstore.
 		req.Previous = resend.Previous(req.Previous, req.Properties, input.Resend.Properties, input.Resend.Names)
 	}
 	req.Release = e.released(o)
-	return &providerCall{
+	c := &providerCall{
 		input: input, provider: p, route: chosen.route, req: req, before: before, deleting: deleting, until: until,
 		byCloudControl: req.OwnStack == nil && (chosen.route == provider.RouteCloudControl || routeOf(input, op, before) == provider.RouteHandOver),
-	}, op, nil
+	}
+	if err := e.substitute(ctx, c, op, chosen.provider); err != nil {
+		return withoutRequest(ctx, op, err)
+	}
+	return c, op, nil
+}
+
+// withoutRequest returns the results of prepareCall for an attempt that has failed before its request.
+func withoutRequest(ctx context.Context, op runlog.Op, err error) (*providerCall, runlog.Op, error) {
+	if ctx.Err() != nil {
+		return nil, op, interrupted(op, ctx.Err())
+	}
+	perr, ok := errors.AsType[*provider.Error](err)
+	if !ok {
+		perr = &provider.Error{Kind: provider.KindFailed, Err: err}
+	}
+	perr.NoEffect = op.Handle == nil
+	return nil, failed(op, perr), nil
 }
 
 // pollUntilDone continues from a provider's response, and polls until the operation ends or the slice is over.
@@ -165,8 +185,8 @@ func (e Executor) pollUntilDone(ctx context.Context, o Invocation, c *providerCa
 		}
 		// Record the handle before waiting, so that another process can resume polling if this one dies.
 		op.Requests = o.trail.Requests()
-		if op, err = e.Log.PutOp(ctx, o.RunID, o.RunStatus, op); err != nil {
-			return op, fmt.Errorf("recording the progress of %s: %w", op.OpID, err)
+		if op, err = e.putProgress(ctx, o, op); err != nil {
+			return op, err
 		}
 		// The time of that write counts toward the wait. With --direct, it is two round trips.
 		wait := progress.RetryAfter - max(0, e.Clock.Now().Sub(responded))
@@ -186,8 +206,8 @@ func (e Executor) finishStage(ctx context.Context, o Invocation, c *providerCall
 		op.Stage = retry.StageDeleted
 		op.Status = runlog.OpIntent
 		op.Handle = nil
-		if op, err = e.Log.PutOp(ctx, o.RunID, o.RunStatus, op); err != nil {
-			return op, fmt.Errorf("recording the progress of %s: %w", op.OpID, err)
+		if op, err = e.putProgress(ctx, o, op); err != nil {
+			return op, err
 		}
 		return e.callProvider(ctx, o, c.input, op, c.until)
 	}
@@ -202,6 +222,9 @@ func (e Executor) finishStage(ctx context.Context, o Invocation, c *providerCall
 func (e Executor) handleCallError(ctx context.Context, o Invocation, c *providerCall, op runlog.Op, err error) (runlog.Op, error) {
 	if ctx.Err() != nil {
 		return op, interrupted(op, ctx.Err())
+	}
+	if c.refusesLiveValues(err) && !o.lockLost {
+		return e.withoutLiveValues(ctx, o, c, op)
 	}
 	creates := c.input.Creates() && !c.deleting
 	unknown := provider.IsUndecided(err) || creates && o.mayYetSucceed(op, err)

@@ -213,6 +213,9 @@ const (
 	remnantToken = "-remnant" // for what it left behind when it failed
 )
 
+// templateToken is the suffix of the token of a rollback that is repeated without its live values.
+const templateToken = "-template"
+
 // intent returns the run log entry of an attempt that is about to begin. last is the previous attempt, if any. If that attempt has already
 // deleted the old resource of a replacement, the new one continues with the create.
 func intent(runID string, input runstore.OperationInput, last runlog.Op, now time.Time) runlog.Op {
@@ -238,6 +241,8 @@ func intent(runID string, input runstore.OperationInput, last runlog.Op, now tim
 	op.Failures = retry.Failures(last)
 	op.Drifted = last.Drifted
 	op.Former = last.Former
+	op.Overwritten = last.Overwritten
+	op.OnlyReverts = input.Revert != nil && input.Revert.Only
 	if input.Uncounted {
 		op.Failures = last.Failures
 	}

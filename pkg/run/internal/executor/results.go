@@ -88,6 +88,10 @@ func (e Executor) succeeded(ctx context.Context, op runlog.Op, input runstore.Op
 	if after.Properties == nil {
 		after.Properties = map[string]any{}
 	}
+	if input.Substituted != nil {
+		withTemplateValues(after, input)
+		op.Reason = cmp.Or(input.Substituted.Warning, op.Reason)
+	}
 	if before != nil && input.Operation.Action == plan.ActionUpdate {
 		before.AfterUpdate(after)
 		restore.CountUpdate(after)

@@ -18,6 +18,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/secrets"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/statecmd"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/schema"
 	"github.com/slipway-cdk/slipway/pkg/secret"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -218,7 +219,7 @@ func (w *drafter) resource(ctx context.Context, d *stackDraft, want *wantedResou
 	switch {
 	case r != nil && r.ResourceType != want.Type:
 		return nil, nil // a deploy replaces it
-	case resourcetype.IsStack(want.Type) && (r == nil || statecmd.IsNested(r)):
+	case resourcetype.IsStack(want.Type) && (r == nil || workingstate.IsNested(r)):
 		return w.nested(ctx, d, want, r)
 	case r != nil || w.Claim == nil:
 		return r, nil

@@ -13,6 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run/internal/planner"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/statecmd"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
@@ -108,7 +109,7 @@ func (o *orphaner) stack(ctx context.Context, st *statecmd.Stack, source request
 		address := planner.ResourceAddress(st.Name, id)
 		byPath := wanted != nil && o.matches(constructPath(wanted))
 		selected := o.matches(address) || byPath || st.Remove
-		if statecmd.IsNested(r) {
+		if workingstate.IsNested(r) {
 			inner, err := o.session.Stack(ctx, st.NestedRef(id))
 			if err != nil {
 				return err

@@ -163,7 +163,7 @@ func (r *refactoring) removedFromApp(p location) bool {
 func (r *refactoring) departed() (gone []location) {
 	for _, st := range r.stacks {
 		for _, id := range slices.Sorted(maps.Keys(st.Working.Record.Resources)) {
-			if p := (location{st, id}); !statecmd.IsNested(p.recorded()) && r.removedFromApp(p) {
+			if p := (location{st, id}); !workingstate.IsNested(p.recorded()) && r.removedFromApp(p) {
 				gone = append(gone, p)
 			}
 		}

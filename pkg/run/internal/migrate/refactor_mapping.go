@@ -9,6 +9,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/model/moves"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/statecmd"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
@@ -170,7 +171,7 @@ func (r *refactoring) check(from, to location) diag.Diagnostics {
 	case was == nil:
 		return from.stack.Refusal("resource_not_found", from.id, "the state has no resource "+from.id,
 			"`slipway state show "+from.stack.Name+"` lists the logical IDs.")
-	case statecmd.IsNested(was):
+	case workingstate.IsNested(was):
 		return from.stack.Refusal("stack_is_nested", from.id, from.id+" is a nested stack",
 			"Move its resources: "+state.NestedStackName(from.stack.Name, from.id)+".ID.")
 	case d == nil || d.Wanted[to.id] == nil:

@@ -7,6 +7,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
 	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/statecmd"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
@@ -26,7 +27,7 @@ func (r *refactoring) keepInPreview(ctx context.Context) error {
 	}
 	for st, d := range r.drafts {
 		for _, added := range d.Added {
-			if statecmd.IsNested(added) && st.Working.Group.Preview {
+			if workingstate.IsNested(added) && st.Working.Group.Preview {
 				st.Working.NoteCreated(added)
 			}
 		}

@@ -7,6 +7,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/crossstack"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/resolver"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -33,6 +34,13 @@ type deployment struct {
 	prediction *prediction
 	// graph is what references returns.
 	graph *references
+
+	// readsLive is true if the plans get the live values, and updates then has those that were judged. drift is set once checkedDrift is.
+	readsLive, checkedDrift bool
+	updates                 []*liveUpdate
+	drift                   driftCheck
+	// live has crossstack.Forecast.Live of all stacks.
+	live map[string]crossstack.Live
 }
 
 // revision looks at the plans of a round. If it learns something that they did not know, it changes the inputs of the next round, and
@@ -55,7 +63,9 @@ func (planner Planner) Deployment(ctx context.Context, req request.Request) (*De
 		err = d.plan(ctx, (*deployment).applyPrediction, (*deployment).shareSlots)
 		d.req.Stacks = req.Stacks
 	default:
-		err = d.plan(ctx, (*deployment).sortByReads, (*deployment).applyPrediction, (*deployment).shareSlots, (*deployment).leaveOutStaying)
+		d.readsLive = true
+		err = d.plan(ctx, (*deployment).sortByReads, (*deployment).applyPrediction, (*deployment).shareSlots, (*deployment).leaveOutStaying,
+			(*deployment).checkDrift)
 	}
 	if err != nil {
 		return nil, err
@@ -75,7 +85,7 @@ func (planner Planner) newDeployment(req request.Request) *deployment {
 		planner.Reads = new(Reads)
 	}
 	planner.order = readOrder{}
-	return &deployment{Planner: planner, at: situationOf(req), req: req, declared: req.Stacks}
+	return &deployment{Planner: planner, at: situationOf(req), req: req, declared: req.Stacks, live: map[string]crossstack.Live{}}
 }
 
 // plan plans all stacks in rounds, until no revision has anything to change. It then judges the plans once. Most deployments need one round.
@@ -96,6 +106,7 @@ func (d *deployment) plan(ctx context.Context, revisions ...revision) (err error
 	defer func() { d.destinations.stop() }()
 	for revised := true; revised; {
 		round := d.req
+		round.Forecast.Live = d.live
 		if d.prediction != nil {
 			round.Again = d.prediction.again
 		}

@@ -7,6 +7,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
+	"github.com/slipway-cdk/slipway/internal/core/tasks"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/resolver"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
@@ -24,6 +25,8 @@ type Deployment struct {
 	// the ID of its stack. A plan run has neither, and nor does a deployment with errors.
 	Order    []request.Stack
 	Cleanups map[string][]string
+	// Drift is the report of --on-drift, or nil. It has live values, so it is only for the caller.
+	Drift *tasks.DriftReport
 }
 
 // DemandsApproval reports whether an admission rule may ask for the approval of a request.
@@ -42,7 +45,7 @@ func (d *deployment) finish(ctx context.Context, asked request.Request) (*Deploy
 	if d.leaving != nil && !d.leaving.impossible && len(d.plans) > 0 {
 		d.plans[0].leftOut = d.leaving.stacks
 	}
-	result := &Deployment{Request: asked, Plans: d.plans}
+	result := &Deployment{Request: asked, Plans: d.plans, Drift: d.drift.report()}
 	result.Request.Stacks = d.req.Stacks
 	result.Request.Assets = d.req.Assets
 	valid := !d.diags.HasErrors()

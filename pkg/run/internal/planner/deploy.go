@@ -64,7 +64,7 @@ func (c *comparison) run(ctx context.Context) error {
 		{c.deletePartsFirst, judge(ofParts)},
 		{judge(ofPreview)},
 		{c.judgeEachChange, judge(ofChanges), c.findNeeds, judge(ofNeeds)},
-		{c.buildOperations, judgeRemovals},
+		{c.planReverts, c.buildOperations, judgeRemovals},
 		{c.orderContested, c.noteReaders, judge(ofImports), c.readOutside},
 		{c.planOutputs, judge(ofOutputs)},
 		{c.findAbsentLogGroups, judge(ofHandlers)},

@@ -60,6 +60,7 @@ func (p *Stack) display(from *origins, planRun string) {
 		}
 	}
 	p.file.Display = d
+	p.origins = from
 	if p.wanted != nil {
 		p.View.Access = diff.AccessChanges(p.View.Changes, p.current, p.wanted, p.file.Dependencies, from.label)
 	}

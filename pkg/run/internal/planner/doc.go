@@ -32,6 +32,12 @@
 // The planner finds the owners in other stacks by reading their state. The plan of a deployment adds what its stacks are about to do,
 // and passes that to their runs in request.Request.Slots, so the order in which the stacks run does not matter.
 //
+// # Live values
+//
+// The plan of a deployment reads the resources that it updates, once its plans are final, and shows what the updates overwrite
+// (live_values.go). With --on-drift it reads all resources first, and a revert becomes an update (live_drift.go). The runs of the stacks
+// get the result in their forecast.
+//
 // # Steps and rules
 //
 // A step builds a part of a plan, and reports a problem only if that keeps it from doing its work. A rule judges a plan, and does not

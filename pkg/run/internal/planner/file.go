@@ -8,6 +8,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/claims"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/crossstack"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/resolver"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/secrets"
@@ -62,6 +63,8 @@ type File struct {
 	// IfItWrites is set if the run goes without an approval only because it changes nothing. It has the plan to approve if closing the run
 	// would write one of the stack's files.
 	IfItWrites *Unapproved `json:"-"`
+	// Reverts has the drift that the updates revert, by logical ID.
+	Reverts map[string]crossstack.Revert `json:"reverts,omitempty"`
 	// Retained are the logical IDs of which a resource may leave the state and stay in AWS.
 	Retained []string `json:"retained,omitempty"`
 	// ReleasesImports is true if the stack has imported values that its template no longer uses. KeepsImports is true if a pending

@@ -20,6 +20,14 @@ func (d *deployment) review(ctx context.Context, ofFile diag.Diagnostics) error 
 			return err
 		}
 	}
+	if d.at.command == runlog.CommandDeploy && !d.diags.HasErrors() && d.readsLive {
+		if err := d.judgeLive(ctx); err != nil {
+			return err
+		}
+		if err := d.judge(ctx, ofLiveValues); err != nil {
+			return err
+		}
+	}
 	d.showMoves()
 	if err := slices.Concat(ofHistory, ofRequest).judge(ctx, d.at, d, &ofFile); err != nil {
 		return err

@@ -140,6 +140,17 @@ var (
 		{code: "export_in_use", in: deploy | inDeployment | outermost, judge: (*deployment).checkPrunedExports},
 		{code: "prune_refused", in: deploy | inDeployment | outermost, lenient: true, judge: (*deployment).checkPruned},
 	}
+	// This phase is judged before the moves are shown, which changes the positions of the changes.
+	ofLiveValues = phase[*deployment]{
+		{code: codes.DriftFound, in: deploy | inDeployment | outermost, lenient: true, judge: pure((*deployment).checkNoDrift)},
+		{code: codes.DriftUnchecked, in: deploy | inDeployment | outermost, lenient: true, ifValid: true, judge: pure((*deployment).checkAllRead)},
+		{code: codes.NotAdmitted, in: deploy | inDeployment | outermost, lenient: true, ifValid: true, judge: pure((*deployment).checkMayRevert)},
+		{code: "stale_plan", in: deploy | inDeployment | outermost | carriedOut, ifValid: true, judge: (*deployment).checkLiveShown},
+		{code: "drift_accepted_value", in: deploy | inDeployment | outermost, ifValid: true, judge: pure((*deployment).warnOfAcceptedValues)},
+		{code: "changed_outside", in: deploy | inDeployment | outermost, ifValid: true, judge: pure((*deployment).warnOfOverwritten)},
+		{code: "resource_gone", in: deploy | inDeployment | outermost, ifValid: true, judge: pure((*deployment).warnOfGone)},
+		{code: "live_values_unread", in: deploy | inDeployment | outermost, ifValid: true, judge: pure((*deployment).warnOfUnreadValues)},
+	}
 	ofPlans = phase[*deployment]{
 		{code: "reader_not_written_again", in: deploy | rollback | inDeployment | outermost, judge: (*deployment).warnOfStaleReaders},
 		{code: "resource_in_use", in: inDeployment | outermost, judge: (*deployment).warnOfOtherUsers},

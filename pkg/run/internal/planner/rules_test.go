@@ -26,6 +26,7 @@ var rulesBySituation = map[string][][]string{
 	"ofImports": cellsOf(ofImports), "ofOutputs": cellsOf(ofOutputs), "ofHandlers": cellsOf(ofHandlers), "ofParameters": cellsOf(ofParameters),
 	"beforeDestroy": cellsOf(beforeDestroy), "ofRemovals": cellsOf(ofRemovals), "ofDeletes": cellsOf(ofDeletes), "ofNested": cellsOf(ofNested),
 	"ofFamily": cellsOf(ofFamily), "ofOrder": cellsOf(ofOrder), "ofApp": cellsOf(ofApp), "ofPlans": cellsOf(ofPlans),
+	"ofLiveValues":   cellsOf(ofLiveValues),
 	"ofDestinations": cellsOf(ofDestinations), "ofNewStack": cellsOf(ofNewStack), "ofTargets": cellsOf(ofTargets), "ofNames": cellsOf(ofNames),
 	"ofSlots": cellsOf(ofSlots), "underLock": cellsOf(underLock), "ofApproval": cellsOf(ofApproval), "ofPolicies": cellsOf(ofPolicies),
 	"ofAssets": cellsOf(ofAssets), "ofMoves": cellsOf(ofMoves), "ofHistory": cellsOf(ofHistory), "ofDenials": cellsOf(ofDenials),

@@ -37,8 +37,13 @@ func (planner Planner) Run(ctx context.Context, h runlog.Header, req request.Req
 			return File{}, nil, err
 		}
 	}
-	if at.command == runlog.CommandDeploy && (asksIfStateful(s) || len(req.Options.Policies) > 0) {
+	if at.command == runlog.CommandDeploy && (asksIfStateful(s) || len(req.Options.Policies) > 0) && !p.hasLiveValues {
 		if err := planner.markSwitches(ctx, newReferences(req.Stacks, []*Stack{p})); err != nil {
+			return File{}, nil, err
+		}
+	}
+	if at.command == runlog.CommandDeploy {
+		if err := planner.judgeLiveAgain(ctx, req, p); err != nil {
 			return File{}, nil, err
 		}
 	}

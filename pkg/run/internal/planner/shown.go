@@ -3,6 +3,7 @@ package planner
 import (
 	"cmp"
 	"context"
+	"maps"
 	"slices"
 	"strings"
 
@@ -11,6 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/model/restore"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/crossstack"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -21,10 +23,12 @@ import (
 func ViewsToStore(req request.Request, plans []*Stack) runstore.PlanViews {
 	views := runstore.PlanViews{
 		Bindings: map[string]plancheck.Binding{}, Deletions: map[string][]plancheck.Deletion{}, Outside: map[string]map[string]string{},
+		Live: map[string]crossstack.Live{},
 	}
 	for i, root := range plans {
 		views.LeftOut = append(views.LeftOut, root.leftOut...)
 		views.Bindings[runstore.StackID(req.Stacks[i].StackRef)] = root.Binding
+		maps.Copy(views.Live, root.Forecast.Live)
 		for _, p := range append([]*Stack{root}, root.Children...) {
 			views.Views = append(views.Views, p.View)
 			if p.outside != nil {
@@ -88,6 +92,7 @@ func (planner Planner) checkShown(ctx context.Context, req request.Request, p *S
 func beyondShown(req request.Request, p *Stack, views runstore.PlanViews) diag.Diagnostics {
 	s := req.Stacks[0]
 	approved := plancheck.Approval{Stacks: []plancheck.Stack{views.Stack(s.StackRef)}, Bound: req.PlanRun != "", Reviewed: isApproved(req, s)}
+	approved.AnyRevert = true // The deployment has checked the reverts.
 	now := plancheck.Stack{
 		Ref: s.StackRef, View: p.View, Binding: &p.Binding, Deletions: p.deletions(),
 		Outside: p.outside, AllOutside: p.file.Facts.OutsideDigest(), Dependent: len(s.DependsOn) > 0,
@@ -102,6 +107,8 @@ func beyondShown(req request.Request, p *Stack, views runstore.PlanViews) diag.D
 		refusal := notShown(req, s, "", "the plan of stack "+s.Name+" is stale", what+restore.HasChanged)
 		refusal[0].Code = codes.OutsideValueChanged
 		return refusal
+	case plancheck.FurtherRisk:
+		return riskNotShown(req, s, d)
 	case plancheck.FurtherImport:
 		return notShown(req, s, d.LogicalID, "the run would import "+d.LogicalID+", and the plan that was shown does not", "its name was free or not yet known then")
 	case plancheck.FurtherDeletion:

@@ -156,6 +156,9 @@ type Stack struct {
 	lateErrors diag.Diagnostics
 	// moved has the moves to and from the stack. It is set only in the plan of a deployment.
 	moved []Move
+	// origins names the resources. hasLiveValues is true once the view shows what its updates overwrite.
+	origins       *origins
+	hasLiveValues bool
 	// stored is what the deploy leaves as it is stored.
 	stored asStored
 	// compared is true if the template was compared with the state. diags are the plan's diagnostics, and sidecarETag is the version of the

@@ -7,6 +7,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/model/addrs/planaddrs"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/crossstack"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
@@ -22,6 +23,8 @@ type PlanViews struct {
 	Outside map[string]map[string]string `json:"outside,omitempty"`
 	// LeftOut are the stacks of the request that stay with CloudFormation.
 	LeftOut []runlog.StackRef `json:"leftOut,omitempty"`
+	// Live has crossstack.Forecast.Live of all stacks, for a deployment that does not read the values again.
+	Live map[string]crossstack.Live `json:"live,omitempty"`
 }
 
 // Stack returns what is stored about the plan of one stack.

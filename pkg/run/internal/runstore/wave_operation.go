@@ -83,6 +83,11 @@ type OperationInput struct {
 	Resend Resend `json:"resend,omitzero"`
 	// Former is the runlog.Op.Former of the update that this operation rolls back.
 	Former json.RawMessage `json:"former,omitempty"`
+	// Restores is set if this operation rolls back an update that has overwritten drift or an accepted value.
+	Restores *Restores `json:"restores,omitempty"`
+	// Revert is set if the update reverts drift. Overwrites is true if the plan has found that it overwrites some, or an accepted value.
+	Revert     *Revert `json:"revert,omitempty"`
+	Overwrites bool    `json:"overwrites,omitempty"`
 	// Secrets says which of the properties are secret.
 	Secrets *OperationSecrets `json:"secrets,omitempty"`
 	// Mask is the vault entry ID of the values of the run's NoEcho parameters. They are redacted from every response.
@@ -143,6 +148,8 @@ type OperationInput struct {
 
 	// Repeats is true if an earlier call for this operation may already have had an effect. The executor sets it.
 	Repeats bool `json:"-"`
+	// Substituted is set by the executor for a rollback to live values, and for a revert.
+	Substituted *Substitution `json:"-"`
 	// Sources are the hidden attributes that secret properties are built from. A service may quote one of them on its own.
 	Sources []any `json:"-"`
 }
@@ -193,6 +200,7 @@ func (in *OperationInput) RestoreUndone(u plan.Undone) error {
 		}}
 	}
 	in.Restore(u.Before)
+	in.RestoreLive(u.Before, u.Overwritten)
 	in.Attempted = u.Attempted
 	return nil
 }

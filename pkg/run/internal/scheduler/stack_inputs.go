@@ -220,6 +220,7 @@ func (s *StackTurn) resolve(ctx context.Context, planned plan.Operation, link bo
 	if err := s.places.MissingAtStart(in.Operation, marks, before, compared).Err(); err != nil {
 		return in, err
 	}
+	s.addLive(&in, before)
 	if in.Operation.Action == plan.ActionCreate {
 		var gone *state.Resource
 		if in.Resend.Gone {
@@ -237,6 +238,21 @@ func (s *StackTurn) resolve(ctx context.Context, planned plan.Operation, link bo
 		}
 	}
 	return in, nil
+}
+
+// addLive tells an operation on an existing resource what the plan has found in AWS. The revert of drift makes it an update.
+func (s *StackTurn) addLive(in *runstore.OperationInput, before *state.Resource) {
+	id := in.Operation.LogicalID
+	in.Overwrites = slices.Contains(s.Request.Forecast.Live[runstore.StackID(s.Header.Stack)].Overwritten, id)
+	revert, planned := s.File.Reverts[id]
+	if !planned || before == nil || in.Creates() {
+		return
+	}
+	sameEntry := in.DeletionPolicy == before.DeletionPolicy && in.UpdateReplacePolicy == before.UpdateReplacePolicy &&
+		slices.Equal(in.Dependencies, before.Dependencies)
+	in.Revert = &runstore.Revert{Revert: revert, Only: in.Operation.Action == plan.ActionRecord && sameEntry}
+	in.Operation.Action = plan.ActionUpdate
+	in.Resend.Only = false
 }
 
 // policyOf resolves a DeletionPolicy or an UpdateReplacePolicy, and returns "" if there is none. The planner has already validated it.

@@ -157,7 +157,7 @@ func (s *StackTurn) resendInRollback(ctx context.Context, planned plan.Operation
 	followUp := workingstate.IsFollowUp(planned.ID)
 	_, stale := s.working.Stale[planned.LogicalID]
 	same := before != nil && in.Attempted == nil && in.Secrets == nil && reflect.DeepEqual(before.Properties, in.Properties)
-	if same && planned.Action == plan.ActionUpdate && (followUp || (stale && !in.Nested() && in.Former == nil)) {
+	if same && planned.Action == plan.ActionUpdate && (followUp || (stale && !in.Nested() && in.Former == nil && in.Restores == nil)) {
 		in.Operation.Action = plan.ActionRecord
 	}
 	if followUp && (stale || !same) && plan.Unrestorable(before) != "" {

@@ -88,6 +88,7 @@ func (s *StackTurn) undoInput(ctx context.Context, planned plan.Operation, in *r
 		return fmt.Errorf("the journal does not have the state of %s from before the run", planned.LogicalID)
 	}
 	in.Restore(was)
+	in.RestoreLive(was, undone.Overwritten)
 	in.Former = undone.Former
 	if err := s.restoreSecrets(ctx, undone, in); err != nil {
 		return err

@@ -63,6 +63,7 @@ func (s *StackTurn) nestedUndoInput(ctx context.Context, entry plan.Undone, in *
 		return fmt.Errorf("run %s does not have the earlier state of %s", s.File.Of, entry.LogicalID)
 	}
 	in.Restore(entry.Before)
+	in.RestoreLive(entry.Before, entry.Overwritten)
 	in.Attempted = entry.Attempted
 	if plan.MaskedPath(entry.Before.Properties) == "" {
 		return nil

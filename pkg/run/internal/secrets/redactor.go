@@ -53,6 +53,11 @@ func (vault Vault) RedactorFor(ctx context.Context, r *state.Resource) Redactor 
 	return v
 }
 
+// RedactorByPosition returns a Redactor that resolves no reference, and so treats each one as a secret.
+func RedactorByPosition(r *state.Resource) Redactor {
+	return Redactor{record: r, redactor: secret.NewRedactor(nil, nil)}
+}
+
 // Properties redacts live properties.
 func (r Redactor) Properties(live map[string]any) map[string]any {
 	return r.object(live, r.record.ObservedProperties)

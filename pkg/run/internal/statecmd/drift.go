@@ -11,9 +11,11 @@ import (
 	"github.com/slipway-cdk/slipway/internal/core/drift"
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
 	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/observer"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/schema"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
@@ -51,13 +53,14 @@ type driftCheck struct {
 	driftProgress
 	in          tasks.DriftInput
 	began       time.Time
-	attachments attachments
+	attachments observer.Attachments
 }
 
 // Drift detects drift. Depending on the run's command, it also accepts or reverts it. Package internal/core/drift decides what counts as
 // drift.
 func Drift(ctx context.Context, s *Session) error {
 	c := &driftCheck{Session: s, began: s.Clock.Now(), driftProgress: driftProgress{Report: tasks.DriftReport{Stacks: []tasks.DriftStack{}}, Cursors: map[string]*driftCursor{}}}
+	c.attachments.Visit = s.VisitOwned
 	if err := cmp.Or(s.Input(&c.in), s.Memo(&c.driftProgress)); err != nil {
 		return err
 	}
@@ -149,14 +152,14 @@ func (c *driftCheck) checkStack(ctx context.Context, st *Stack) (done bool, err 
 		if c.outOfTime() {
 			return false, nil
 		}
-		seen := c.observeAll(ctx, st, all, ids)
+		seen := c.observerOf(st).ObserveAll(st.Context(ctx), all, ids, driftConcurrency)
 		busy, err := c.busy(ctx, st, at.ETag)
 		if err := cmp.Or(err, ctx.Err()); err != nil {
 			return false, err
 		}
 		for _, obs := range seen {
 			if busy {
-				obs = obs.unchecked("the stack is locked by another run")
+				obs = obs.Unchecked(observer.Locked)
 			}
 			c.addResult(st, at.Index, obs)
 		}
@@ -185,25 +188,29 @@ func (c *driftCheck) busy(ctx context.Context, st *Stack, etag string) (bool, er
 	return true, err
 }
 
+// subjectsOf returns the subjects of a stack, with the schemas that their properties need.
+func (c *driftCheck) subjectsOf(ctx context.Context, st *Stack) map[string]drift.Subject {
+	if st.Schemas == nil {
+		st.Schemas = schema.Registered{}
+		deployed := slices.Collect(maps.Values(st.Working.Record.Resources))
+		c.Note(c.Planner.Facts.Schemas(c.Request, st.StackRef, st.Schemas).Cover(st.Context(ctx), deployed).InStack(st.Name)...)
+	}
+	return observer.Subjects(st.Working.Record, st.Schemas)
+}
+
+func (c *driftCheck) observerOf(st *Stack) observer.Stack {
+	o := st.Observer()
+	o.Attachments = &c.attachments
+	return o
+}
+
 // addResult adds the result for one resource to the report and the events.
-func (c *driftCheck) addResult(st *Stack, index int, seen observation) {
-	into := &c.driftProgress.Report.Stacks[index]
-	listed := len(seen.gaps) > 0 || seen.Status != ""
-	if path := st.Working.Record.Resources[seen.LogicalID].ConstructPath(); listed && path != "" {
-		if into.ConstructPaths == nil {
-			into.ConstructPaths = map[string]string{}
-		}
-		into.ConstructPaths[seen.LogicalID] = path
-	}
-	if len(seen.gaps) > 0 {
-		into.NotCompared = append(into.NotCompared, c.notCompared(st, &seen))
-	}
+func (c *driftCheck) addResult(st *Stack, index int, seen observer.Observation) {
+	recorded := c.recordGaps(st, &seen)
 	switch seen.Status {
 	case "":
-		into.InSync++
-		return
 	case tasks.Unchecked:
-		if seen.failed {
+		if seen.Failed {
 			c.skip(st, seen.Finding, "it could not be read", seen.Reason, "Run the command again; the stack's role must be allowed to read it.")
 		}
 	default:
@@ -212,19 +219,23 @@ func (c *driftCheck) addResult(st *Stack, index int, seen observation) {
 			c.acceptOrRevert(st, &seen, index)
 		}
 	}
-	into.Resources = append(into.Resources, seen.Finding)
+	into := &c.driftProgress.Report.Stacks[index]
+	seen.AddTo(into)
+	if recorded {
+		into.NotCompared[len(into.NotCompared)-1].Recorded = true
+	}
 }
 
-// notCompared returns the report's entry for the gaps of a resource. Under --accept it first adds the recordable ones to the baseline.
-func (c *driftCheck) notCompared(st *Stack, seen *observation) tasks.NotCompared {
-	entry := tasks.NotCompared{LogicalID: seen.LogicalID, Type: seen.Type, Properties: seen.gaps}
-	if c.Request.Command == tasks.DriftAccept && !c.DryRun && entry.Recordable() && c.approved(entry.Fingerprint()) {
-		seen.subject.Resource = seen.subject.Completed(seen.live, seen.gaps)
-		st.Working.Record.Resources[seen.LogicalID] = seen.subject.Resource
-		st.Working.Changed = true
-		entry.Recorded = true
+// recordGaps adds the recordable gaps of a resource to its baseline under --accept, and reports whether it has.
+func (c *driftCheck) recordGaps(st *Stack, seen *observer.Observation) bool {
+	entry := seen.NotCompared()
+	if c.Request.Command != tasks.DriftAccept || c.DryRun || !entry.Recordable() || !c.approved(entry.Fingerprint()) {
+		return false
 	}
-	return entry
+	seen.Subject.Resource = seen.Subject.Completed(seen.Live, seen.Gaps)
+	st.Working.Record.Resources[seen.LogicalID] = seen.Subject.Resource
+	st.Working.Changed = true
+	return true
 }
 
 // approved reports whether the user has approved the finding with this fingerprint, or has approved all findings in advance.
@@ -233,10 +244,10 @@ func (c *driftCheck) approved(fingerprint string) bool {
 }
 
 // acceptOrRevert accepts a finding, or queues its revert.
-func (c *driftCheck) acceptOrRevert(st *Stack, seen *observation, index int) {
+func (c *driftCheck) acceptOrRevert(st *Stack, seen *observer.Observation, index int) {
 	properties := drift.Properties(seen.Differences)
 	if len(properties) > 0 && c.Request.Command != tasks.DriftAccept {
-		for _, name := range seen.subject.AwayFromTemplate(properties) {
+		for _, name := range seen.Subject.AwayFromTemplate(properties) {
 			d := c.diagnostic(st, "drift_accepted_value", seen.LogicalID, "the revert gives "+name+" its accepted value, which is not the template's", "",
 				"To get another value, set it in AWS and pass --accept.")
 			d.Severity = diag.Warning
@@ -250,12 +261,12 @@ func (c *driftCheck) acceptOrRevert(st *Stack, seen *observation, index int) {
 	case !c.approved(seen.Fingerprint()):
 		c.skip(st, seen.Finding, "it has changed since it was shown", "", "Run the command again.")
 	case c.Request.Command == tasks.DriftAccept:
-		st.Working.Record.Resources[seen.LogicalID] = seen.subject.Accepted(seen.live, properties)
+		st.Working.Record.Resources[seen.LogicalID] = seen.Subject.Accepted(seen.Live, properties)
 		st.Working.Changed = true
 		seen.Status = tasks.Accepted
 		st.Emit(findingEvent(runlog.OpDone, seen.Finding, "accept"))
 	default:
-		c.Reverts = append(c.Reverts, &revert{Stack: index, Finding: len(c.driftProgress.Report.Stacks[index].Resources), Update: seen.subject.Revert(seen.live, properties)})
+		c.Reverts = append(c.Reverts, &revert{Stack: index, Finding: len(c.driftProgress.Report.Stacks[index].Resources), Update: seen.Subject.Revert(seen.Live, properties)})
 	}
 }
 

@@ -101,7 +101,7 @@ func (c *driftCheck) step(ctx context.Context, st *Stack, r *revert, f *tasks.Fi
 			st.Working.Changed = true
 		}
 	}
-	now := c.observe(ctx, st, f.LogicalID, subject)
+	now := c.observerOf(st).Observe(st.Context(ctx), f.LogicalID, subject, nil)
 	switch r.Looks++; {
 	case now.Status == "":
 		f.Status = tasks.Reverted
@@ -116,7 +116,7 @@ func (c *driftCheck) step(ctx context.Context, st *Stack, r *revert, f *tasks.Fi
 
 // send starts the update or polls it. The update's secrets are in plaintext only inside this function.
 func (c *driftCheck) send(ctx context.Context, st *Stack, r *revert, id string, recorded *state.Resource) (provider.Progress, error) {
-	p, req, err := st.callFor(id, recorded, schemacache.Unhandled(st.Schemas[recorded.ResourceType], recorded.Properties))
+	p, req, err := st.Observer().Call(id, recorded, schemacache.Unhandled(st.Schemas[recorded.ResourceType], recorded.Properties))
 	if err != nil {
 		return provider.Progress{}, err
 	}

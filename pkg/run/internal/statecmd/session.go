@@ -9,12 +9,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/internal/util/lazy"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/input"
-	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/planner"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
@@ -185,7 +183,7 @@ func (s *Session) StackEvenIfDamaged(ctx context.Context, ref runlog.StackRef) (
 func (s *Session) Family(ctx context.Context, st *Stack) ([]*Stack, error) {
 	family := []*Stack{st}
 	for _, id := range slices.Sorted(maps.Keys(st.Working.Record.Resources)) {
-		if !IsNested(st.Working.Record.Resources[id]) {
+		if !workingstate.IsNested(st.Working.Record.Resources[id]) {
 			continue
 		}
 		inner, err := s.Stack(ctx, st.NestedRef(id))
@@ -223,9 +221,4 @@ func (s *Session) Families(ctx context.Context, skipAbsent bool) ([]*Stack, erro
 		all = append(all, family...)
 	}
 	return all, nil
-}
-
-// IsNested reports whether a resource is a nested stack that has its own state.
-func IsNested(r *state.Resource) bool {
-	return resourcetype.IsStack(r.ResourceType) && r.ProvisionedBy != string(provider.RouteCloudControl)
 }

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
@@ -14,6 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/nested"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/observer"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/secrets"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
@@ -186,23 +186,15 @@ func (st *Stack) RequireIdle(ctx context.Context) error {
 		"Deploy it again, or run `slipway rollback "+state.OutermostStack(st.Name)+"`.")
 }
 
-// Call returns the provider of a resource in the state, and a request for that resource. The provider's responses are not redacted.
-func (st *Stack) Call(id string, r *state.Resource) (provider.Provider, provider.Request, error) {
-	return st.callFor(id, r, nil)
+// Observer returns the reader of the stack's live resources. Its methods need the result of Context.
+func (st *Stack) Observer() observer.Stack {
+	p := st.session.Planner
+	return observer.Stack{StackRef: st.StackRef, Clock: st.session.Clock, Providers: p.Providers, Schemas: st.Schemas, Redactor: p.Sealing.RedactorFor}
 }
 
-// callFor is like Call, for a provider that can send the given properties.
-func (st *Stack) callFor(id string, r *state.Resource, given []string) (provider.Provider, provider.Request, error) {
-	all := st.session.Planner.Providers
-	t := st.Schemas[r.ResourceType]
-	p, route, err := all.For(r.ResourceType, provider.Route(r.ProvisionedBy), given)
-	if err != nil {
-		err = &provider.Error{Kind: provider.KindUnsupported, Message: err.Error()}
-	}
-	return workingstate.ReadingAdditions(all, t, p, route), provider.Request{
-		Stack: st.Name, Region: st.Region, Account: st.Account, LogicalID: id, Type: r.ResourceType,
-		PhysicalID: r.PhysicalID, Previous: r.Properties, Attributes: r.Attributes, Registered: t,
-	}, err
+// Call returns the provider of a resource in the state, and a request for that resource. The provider's responses are not redacted.
+func (st *Stack) Call(id string, r *state.Resource) (provider.Provider, provider.Request, error) {
+	return st.Observer().Call(id, r, nil)
 }
 
 // Redactor returns a redactor for the secrets of a resource in the state. It is safe for concurrent use.
@@ -213,20 +205,7 @@ func (st *Stack) Redactor(ctx context.Context, r *state.Resource) secrets.Redact
 // Read reads a live resource, and redacts the values that are secret in its state. also names properties to read although the template does
 // not set them. It is safe for concurrent use.
 func (st *Stack) Read(ctx context.Context, id string, r *state.Resource, also ...string) (provider.Snapshot, error) {
-	p, req, err := st.Call(id, r)
-	if err != nil {
-		return provider.Snapshot{}, err
-	}
-	req.AlsoRead = also
-	if len(r.Properties) == 0 {
-		// Without any properties, a provider would read the whole resource. The deploy's read had the generated name, so pass that.
-		req.Previous = maps.Clone(r.ObservedProperties)
-		maps.DeleteFunc(req.Previous, func(name string, _ any) bool { return !slices.Contains(req.Schema().CreateOnly, name) })
-	}
-	found, err := p.Read(st.Context(ctx), req)
-	redactor := st.Redactor(ctx, r)
-	found.Properties, found.Attributes = redactor.Properties(found.Properties), redactor.Attributes(found.Attributes)
-	return found, redactor.Failure(err)
+	return st.Observer().Read(st.Context(ctx), id, r, also...)
 }
 
 // Emit queues an event for the stack's run. The next save writes it. If the user requested a dry run, the event is dropped.

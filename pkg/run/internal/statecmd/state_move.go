@@ -10,6 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/model/moves"
 	"github.com/slipway-cdk/slipway/internal/util/lazy"
 	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
@@ -45,7 +46,7 @@ func Move(ctx context.Context, s *Session) error {
 		return st.Refusal("invalid_move", in.From, fmt.Sprintf("%q is not a valid logical ID", in.To), "A logical ID has up to 255 letters and digits.")
 	case rec.Resources[in.To] != nil || slices.ContainsFunc(rec.Orphans, func(o state.Orphan) bool { return o.LogicalID == in.To }):
 		return st.Refusal("resource_exists", in.To, "the state has "+in.To+" already", "Choose another logical ID, or move that resource away first.")
-	case IsNested(r):
+	case workingstate.IsNested(r):
 		return st.Refusal("stack_is_nested", in.From, "a nested stack can't be renamed, because its name contains its logical ID",
 			"Keep the logical ID in the app, with overrideLogicalId.")
 	}

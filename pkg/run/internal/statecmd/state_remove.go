@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
@@ -78,7 +79,7 @@ func (r *removal) resources(ctx context.Context, st *Stack, ids []string) error 
 		res := st.Working.Record.Resources[id]
 		r.edits = append(r.edits, recordEdit(st, id, res, tasks.Edit{Action: tasks.Forgotten}))
 		st.Working.Forget(id)
-		if !IsNested(res) {
+		if !workingstate.IsNested(res) {
 			continue
 		}
 		inner, err := r.Stack(ctx, st.NestedRef(id))

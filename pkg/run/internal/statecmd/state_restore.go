@@ -119,7 +119,7 @@ func (r *restoration) checkCurrent(ctx context.Context) error {
 // checkNested checks the nested stacks of both versions. Each has state of its own, which the restore of its parent does not change.
 func (r *restoration) checkNested(ctx context.Context) error {
 	st := r.stack
-	isNested := func(res *state.Resource) bool { return res != nil && IsNested(res) }
+	isNested := func(res *state.Resource) bool { return res != nil && workingstate.IsNested(res) }
 	var unchanged []string
 	for _, id := range collections.UnionKeys(st.Working.Record.Resources, r.Record.Resources) {
 		restored := isNested(r.Record.Resources[id])

@@ -70,7 +70,7 @@ func (j Journal) Segment(ctx context.Context, h runlog.Header, of plan.Plan, ini
 	var ended []runlog.Op
 	for _, planned := range of.Operations {
 		op, ok := ops[planned.ID]
-		if ok && !runstore.Unchanged(op) && !plan.RoleOf(op.OpID).Old {
+		if ok && !runstore.Unchanged(op) && !op.OnlyReverts && !plan.RoleOf(op.OpID).Old {
 			ended = append(ended, op)
 		}
 	}
@@ -106,7 +106,7 @@ func (j Journal) Segment(ctx context.Context, h runlog.Header, of plan.Plan, ini
 func completed(op runlog.Op, before *state.Resource) (state.CompletedOperation, error) {
 	done := state.CompletedOperation{
 		LogicalID: op.LogicalID, ChangeType: runstore.ChangeType(plan.Action(op.Action)), ResourceType: op.Type,
-		PhysicalID: op.PhysicalID, PreviousState: before,
+		PhysicalID: op.PhysicalID, PreviousState: before, Overwritten: op.Overwritten,
 		DeletedFirst: before != nil && (op.Stage == retry.StageDeleted || strings.HasSuffix(op.OpID, plan.FirstSuffix)),
 	}
 	after, err := DecodeResource(op.After)
@@ -131,6 +131,7 @@ func (j Journal) failed(ctx context.Context, h runlog.Header, op runlog.Op, befo
 	failed := state.FailedOperation{LogicalID: op.LogicalID, ChangeType: runstore.ChangeType(plan.Action(op.Action)), ResourceType: op.Type}
 	if before != nil {
 		failed.PreviousState = before
+		failed.Overwritten = op.Overwritten
 		failed.PhysicalID = before.PhysicalID
 		failed.ProvisionedBy = before.ProvisionedBy
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/schema"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
@@ -61,6 +62,7 @@ func eachChange(types schema.Registered, r plan.Replay, rec *state.Record, visit
 			c.Leftover = op.PhysicalID
 		}
 		undone := r.Undone[op.Undoes]
+		undone.Before = runstore.DecodeOverwritten(undone.Overwritten).Shown(undone.Before)
 		current := cmp.Or(reverted[op.ID], Entry(rec, op.LogicalID))
 		c.Stateful = op.Action == plan.ActionDelete && current != nil && diff.Stateful(current)
 		switch {

@@ -16,8 +16,8 @@ import (
 // OutcomeOf returns what the planning of a rollback needs to know about an operation's result.
 func OutcomeOf(op runlog.Op) (plan.Outcome, error) {
 	o := plan.Outcome{
-		Succeeded: op.Status == runlog.OpSucceeded && !runstore.Unchanged(op),
-		Touched:   runstore.MayHaveUpdated(op),
+		Succeeded: op.Status == runlog.OpSucceeded && !runstore.Unchanged(op) && !op.OnlyReverts,
+		Touched:   runstore.MayHaveUpdated(op) && !op.OnlyReverts,
 		Gone:      op.Status == runlog.OpFailed && op.Action == string(plan.ActionReplace) && op.Stage == retry.StageDeleted,
 	}
 	was, after, err := beforeAndAfter(op)

@@ -7,6 +7,7 @@ import (
 	"reflect"
 	"slices"
 
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -125,4 +126,9 @@ func appliedProperties(before, observed, recorded, sent, live map[string]any) ma
 		}
 	}
 	return out
+}
+
+// IsNested reports whether a resource is a nested stack that has its own state.
+func IsNested(r *state.Resource) bool {
+	return resourcetype.IsStack(r.ResourceType) && r.ProvisionedBy != string(provider.RouteCloudControl)
 }

@@ -1,12 +1,14 @@
-package statecmd
+package observer
 
 import (
+	"context"
 	"strings"
 	"testing"
 
 	"github.com/slipway-cdk/slipway/internal/model/stackstate"
 	"github.com/slipway-cdk/slipway/internal/testsupport/memory"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
@@ -15,14 +17,15 @@ func TestAttachmentsAreUnknownWhileAStateCannotBeRead(t *testing.T) {
 	const account = "111122223333"
 	store := &state.Store{Objects: &memory.Objects{}, Account: account}
 	log := &memory.RunLog{}
-	s := &Session{file: &taskFile{}}
-	s.runner.Events.Log = log
-	s.Planner.States = stackstate.New(store, log)
+	visitOwned := func(ctx context.Context, account string, visit func(workingstate.Owner, *state.Resource)) (bool, error) {
+		unread, err := workingstate.VisitOwned(ctx, log, stackstate.New(store, log), account, visit)
+		return len(unread) == 0, err
+	}
 	findWithState := func(body string) ([]*state.Resource, error) {
 		if _, err := store.Objects.Put(t.Context(), store.StateKey("Other", "eu-west-1"), []byte(body), objectstore.Condition{}); err != nil {
 			t.Fatal(err)
 		}
-		return new(attachments).to(t.Context(), s, account, "shared-role")
+		return (&Attachments{Visit: visitOwned}).to(t.Context(), account, "shared-role")
 	}
 
 	const whole = `{"version": 8, "stackName": "Other", "region": "eu-west-1", "resources": {

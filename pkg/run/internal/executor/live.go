@@ -1,0 +1,191 @@
+package executor
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/internal/core/drift"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
+	"github.com/slipway-cdk/slipway/internal/util/lazy"
+	"github.com/slipway-cdk/slipway/pkg/format"
+	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/secrets"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/secret"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// An update sends the template's values, with two exceptions. A rollback returns to the values that were live before the deploy, and
+// --on-drift revert returns to the baseline. The state keeps the template's values in both cases.
+
+// keepOverwritten records the drift and the accepted values that an update is about to overwrite. live is nil if the resource was not read.
+func (e Executor) keepOverwritten(ctx context.Context, o Invocation, c *providerCall, op runlog.Op, live *provider.Snapshot) (runlog.Op, error) {
+	if c.before == nil || c.req.Undoing || op.Overwritten != nil {
+		return op, nil
+	}
+	subject := drift.Subject{Resource: c.before, Unread: map[string]string{}}.Extended(c.input.Schema)
+	var now map[string]any
+	if live != nil && !c.req.Repeat { // In a repeated update, the live values may be the new ones already.
+		redactor := secrets.RedactorByPosition(c.before)
+		redacted := *c.before
+		redacted.ObservedProperties = redactor.Properties(redacted.ObservedProperties)
+		subject.Resource = &redacted
+		now = collections.Merge(redactor.Properties(live.Properties))
+		for _, name := range live.Unread {
+			subject.Unread[name] = drift.NotRead
+		}
+		for _, name := range cmp.Or(c.input.Revert, &runstore.Revert{}).Properties { // A revert is not rolled back.
+			now[name] = redacted.ObservedProperties[name]
+		}
+	}
+	values := subject.Overwritten(c.write(), now)
+	if len(values) == 0 {
+		return op, nil
+	}
+	var err error
+	if op.Overwritten, err = format.Marshal(e.Sealing.SealOverwritten(ctx, c.req, c.before.Properties, values)); err != nil {
+		return op, fmt.Errorf("encoding the former values of %s: %w", op.LogicalID, err)
+	}
+	return e.putProgress(ctx, o, op)
+}
+
+func (e Executor) putProgress(ctx context.Context, o Invocation, op runlog.Op) (runlog.Op, error) {
+	recorded, err := e.Log.PutOp(ctx, o.RunID, o.RunStatus, op)
+	if err != nil {
+		return op, fmt.Errorf("recording the progress of %s: %w", op.OpID, err)
+	}
+	return recorded, nil
+}
+
+// write describes the call's update.
+func (c *providerCall) write() drift.Write {
+	w := drift.Write{Desired: c.input.Recordable(), Route: c.route}
+	w.Changed = slices.Concat(drift.Subject{Resource: c.before}.ChangedProperties(w.Desired), c.input.Resend.Properties)
+	for key := range c.input.Secrets.Changed() {
+		w.Changed = append(w.Changed, secret.ParsePath(key)[0])
+	}
+	if c.req.OwnStack != nil {
+		w.Route = provider.RouteCloudFormation
+	}
+	return w
+}
+
+// substitute puts the values of a rollback or a revert into the call's request. unredacted is its provider without the redaction.
+func (e Executor) substitute(ctx context.Context, c *providerCall, op runlog.Op, unredacted provider.Provider) error {
+	switch {
+	case c.input.Operation.Action != plan.ActionUpdate || c.before == nil:
+	case c.input.Restores != nil:
+		return e.restoreLive(ctx, c, op)
+	case c.input.Revert != nil:
+		return e.revertDrift(ctx, c, unredacted)
+	}
+	return nil
+}
+
+func (e Executor) restoreLive(ctx context.Context, c *providerCall, op runlog.Op) error {
+	entry := c.input.Restores.Entry
+	kept := runstore.DecodeOverwritten(c.input.Restores.Overwritten)
+	if op.Overwritten != nil { // See withoutLiveValues.
+		kept = runstore.DecodeOverwritten(op.Overwritten)
+	}
+	values, lost, err := e.Sealing.OpenOverwritten(ctx, c.req, entry.Properties, kept)
+	if err != nil {
+		return secrets.Unresolvable(err)
+	}
+	c.input.Substituted = &runstore.Substitution{Properties: slices.Sorted(maps.Keys(values)), Entry: entry}
+	if len(lost) > 0 {
+		c.input.Substituted.Warning = "the rollback can't restore what was changed outside Slipway in " + strings.Join(lost, ", ") +
+			", so it has used the earlier template"
+	}
+	c.req.Properties = drift.Overlay(c.req.Properties, values)
+	c.provider = secrets.RedactorByPosition(entry).Guard(c.provider, values)
+	return nil
+}
+
+// refusesLiveValues reports whether AWS has refused a rollback to live values for good.
+func (c *providerCall) refusesLiveValues(err error) bool {
+	return c.input.Restores != nil && c.input.Substituted != nil && len(c.input.Substituted.Properties) > 0 &&
+		!provider.Retryable(err) && !provider.IsUndecided(err) && !provider.IsNotFound(err)
+}
+
+// withoutLiveValues repeats a rollback with the earlier template, for example because a live value names something that is gone by now.
+func (e Executor) withoutLiveValues(ctx context.Context, o Invocation, c *providerCall, op runlog.Op) (_ runlog.Op, err error) {
+	lost := runstore.Overwritten{Lost: runstore.DecodeOverwritten(c.input.Restores.Overwritten).Properties()}
+	if op.Overwritten, err = format.Marshal(lost); err != nil {
+		return op, fmt.Errorf("encoding the former values of %s: %w", op.LogicalID, err)
+	}
+	op.Token += templateToken
+	op.Status = runlog.OpIntent
+	op.Handle = nil
+	if op, err = e.putProgress(ctx, o, op); err != nil {
+		return op, err
+	}
+	c.input.Repeats = true
+	return e.callProvider(ctx, o, c.input, op, c.until)
+}
+
+// revertDrift makes the update start from the live values of the drifted properties. A property that the template does not change gets
+// its baseline, so that accepted values stay.
+func (e Executor) revertDrift(ctx context.Context, c *providerCall, unredacted provider.Provider) error {
+	subject := drift.Subject{Resource: c.before, Dependents: c.input.Revert.Dependents}.Extended(c.input.Schema)
+	drifted := c.input.Revert.Properties
+	reading := c.req
+	reading.Properties = nil
+	reading.Previous = c.before.Properties
+	reading.AlsoRead = slices.DeleteFunc(slices.Clone(subject.AlsoRead()), func(name string) bool { return !slices.Contains(drifted, name) })
+	redactor := e.Sealing.RedactorFor(ctx, c.before)
+	read := lazy.Shared(func() (map[string]any, error) {
+		found, err := unredacted.Read(ctx, reading)
+		return found.Properties, err
+	})
+	clear, err := read()
+	if err != nil {
+		return redactor.Failure(err)
+	}
+	live := redactor.Properties(clear)
+	if slices.Contains(subject.AlsoRead(), "Policies") { // See observer.Stack.Observe.
+		live = subject.WithoutAttachments(live)
+	}
+	update := subject.Revert(live, drifted)
+	changed := c.write().Changed
+	desired := map[string]any{}
+	for _, name := range collections.UnionKeys(update.Desired, update.Previous) {
+		asDeclared := jsonvalue.Equal(update.Desired[name], c.before.Properties[name]) && !jsonvalue.Contains(c.req.Properties[name], secret.Mask)
+		if !slices.Contains(changed, name) && !asDeclared {
+			desired[name] = update.Desired[name]
+		}
+	}
+	if desired, err = redactor.Reveal(desired, read); err != nil {
+		return redactor.Failure(err)
+	}
+	c.req.Properties = drift.Overlay(c.req.Properties, desired)
+	previous := maps.Clone(desired)
+	maps.Copy(previous, subject.Drifted(drifted, live))
+	for _, name := range drifted {
+		if !slices.Contains(changed, name) {
+			previous[name] = update.Previous[name]
+		}
+	}
+	c.req.Previous = drift.Overlay(c.req.Previous, previous)
+	kept := slices.DeleteFunc(slices.Collect(maps.Keys(previous)), func(name string) bool { return slices.Contains(changed, name) })
+	c.input.Substituted = &runstore.Substitution{Properties: kept, Entry: c.before}
+	c.provider = redactor.Guard(c.provider, desired, previous)
+	return nil
+}
+
+// withTemplateValues undoes a substitution in the entry that an update has produced.
+func withTemplateValues(after *state.Resource, input runstore.OperationInput) {
+	declared := input.Recordable()
+	values := map[string]any{}
+	for _, name := range input.Substituted.Properties {
+		values[name] = declared[name]
+	}
+	after.Properties = drift.Overlay(after.Properties, values)
+}

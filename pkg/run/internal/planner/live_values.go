@@ -1,0 +1,399 @@
+package planner
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/slipway-cdk/slipway/internal/core/drift"
+	"github.com/slipway-cdk/slipway/internal/core/plancheck"
+	"github.com/slipway-cdk/slipway/internal/core/tasks"
+	"github.com/slipway-cdk/slipway/internal/model/constructnames"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
+	"github.com/slipway-cdk/slipway/internal/util/texts"
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/diff"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/crossstack"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/observer"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/secrets"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
+	"github.com/slipway-cdk/slipway/pkg/run/request"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// A plan judges the change that AWS will see. This file reads the resources that the final plans update, and shows where an update
+// overwrites drift or an accepted value. It only adds to what users and rules see, and changes no operation.
+
+const (
+	// liveTimeout is how long a plan waits for its live values before it uses the baselines.
+	liveTimeout = 15 * time.Second
+	// concurrentLiveReads is how many resources a plan reads at once.
+	concurrentLiveReads = 64
+)
+
+// liveUpdate is an update whose live values count.
+type liveUpdate struct {
+	plan  *Stack
+	stack request.Stack
+	// change is the index of the update in the plan's changes.
+	change int
+	write  drift.Write
+	// seen lacks the live values if the resource was not read.
+	seen observer.Observation
+}
+
+// liveUpdates returns the updates of some stacks and their nested stacks that may overwrite something.
+func (planner Planner) liveUpdates(req request.Request, plans []*Stack) (updates []*liveUpdate) {
+	for i, root := range plans {
+		for _, p := range withNested([]*Stack{root}) {
+			var subjects map[string]drift.Subject
+			for at, c := range p.View.Changes {
+				if c.Action != diff.ActionUpdate || c.Imported != "" || workingstate.Entry(p.current, c.LogicalID) == nil {
+					continue
+				}
+				if subjects == nil {
+					subjects = observer.Subjects(p.current, p.file.Facts.Types)
+				}
+				subject, found := subjects[c.LogicalID]
+				w := drift.Write{Changed: c.Properties(), Desired: p.wanted[c.LogicalID]}
+				if c.Resend != nil {
+					w.Changed = append(w.Changed, c.Resend.Sent...)
+				}
+				w.Route, _ = planner.route(req.Options, p.file.Facts.Types, p.current, c.LogicalID, c.Type, w.Desired) // A rule has refused a change without one.
+				if found && len(subject.Written(w))+len(c.Reverted) > 0 {
+					seen := observer.Observation{Finding: tasks.Finding{LogicalID: c.LogicalID}, Subject: subject}
+					updates = append(updates, &liveUpdate{plan: p, stack: req.Stacks[i], change: at, write: w, seen: seen})
+				}
+			}
+		}
+	}
+	return updates
+}
+
+// attachments returns a new search for what other stacks attach to a resource.
+func (planner Planner) attachments() *observer.Attachments {
+	return &observer.Attachments{Visit: func(ctx context.Context, account string, visit func(workingstate.Owner, *state.Resource)) (bool, error) {
+		unread, err := workingstate.VisitOwned(ctx, planner.Runs, planner.States, account, visit)
+		return len(unread) == 0, err
+	}}
+}
+
+// readUpdated reads the resources of some updates side by side. It resolves no secret, because no text that it reads is shown.
+func (planner Planner) readUpdated(ctx context.Context, runID string, updates []*liveUpdate) {
+	ctx, cancel := context.WithTimeout(ctx, liveTimeout)
+	defer cancel()
+	attachments := planner.attachments()
+	var readers errgroup.Group
+	readers.SetLimit(concurrentLiveReads)
+	for _, u := range updates {
+		o := observer.Stack{
+			StackRef: u.plan.ref(), Clock: planner.Clock, Providers: planner.Providers, Schemas: u.plan.file.Facts.Types, Attachments: attachments,
+			Redactor: func(_ context.Context, r *state.Resource) secrets.Redactor { return secrets.RedactorByPosition(r) },
+		}
+		readers.Go(func() error {
+			u.seen = o.Observe(u.stack.Acting(ctx, runID), u.seen.LogicalID, u.seen.Subject, &u.write)
+			return nil
+		})
+	}
+	_ = readers.Wait() // The observations have the errors.
+}
+
+// judgeLive adds the live values to the final plans of a deploy, and tells the runs of the stacks about them.
+func (d *deployment) judgeLive(ctx context.Context) error {
+	plans := d.plans[:deployedCount(d.req.Stacks)]
+	updates := d.liveUpdates(d.req, plans)
+	switch {
+	case len(updates) == 0:
+	case d.trustsPlanRun():
+		if err := d.takeLiveOfPlanRun(ctx); err != nil {
+			return err
+		}
+	default:
+		unread := slices.DeleteFunc(slices.Clone(updates), d.drift.fill)
+		if !d.req.Options.SkipLiveReads {
+			d.readUpdated(ctx, d.req.RunID, unread)
+		}
+		d.updates = updates
+		if err := d.showLive(ctx, updates, d.references()); err != nil {
+			return err
+		}
+		for _, u := range updates {
+			d.noteLive(u)
+		}
+	}
+	for _, root := range plans {
+		for _, p := range withNested([]*Stack{root}) {
+			id := runstore.StackID(p.ref())
+			if live, found := d.live[id]; found {
+				root.Forecast.Live = collections.Merge(root.Forecast.Live, map[string]crossstack.Live{id: live})
+			}
+			p.View.RevertsDrift = len(d.live[id].Reverts) > 0
+			for forced := p; p.View.RevertsDrift && forced.parent != nil; forced = forced.parent {
+				forced.mustRun = true
+			}
+		}
+	}
+	return nil
+}
+
+// trustsPlanRun reports whether the deployment's plan run has read the live values a moment ago.
+func (d *deployment) trustsPlanRun() bool { return d.req.Options.SkipLiveReads && d.req.PlanRun != "" }
+
+func (d *deployment) takeLiveOfPlanRun(ctx context.Context) error {
+	views, err := d.Cache.Documents.Views(ctx, d.Objects, d.req.PlanRun)
+	if runstore.IsAbsent(err) {
+		return nil // The runs of the stacks refuse that.
+	}
+	for id, live := range views.Live {
+		if d.req.Options.OnDrift != request.RevertDrift { // Only that option makes the admission policy judge a revert.
+			live.Reverts = nil
+		}
+		d.live[id] = live
+	}
+	return err
+}
+
+// noteLive records that an update was judged, and whether it overwrites something.
+func (d *deployment) noteLive(u *liveUpdate) {
+	id := runstore.StackID(u.plan.ref())
+	live := d.live[id]
+	live.StateETag = u.plan.Binding.StateETag
+	if len(overwrittenIn(u.plan.View.Changes[u.change])) > 0 {
+		live.Overwritten = append(live.Overwritten, u.seen.LogicalID)
+	}
+	d.live[id] = live
+}
+
+// judgeLiveAgain is judgeLive for a stack's own run. It reads only if an approval or a policy judges the plan, and the deployment has not
+// read the values from the same state since the last wait.
+func (planner Planner) judgeLiveAgain(ctx context.Context, req request.Request, p *Stack) error {
+	s := req.Stacks[0]
+	known, judged := req.Forecast.Live[runstore.StackID(s.StackRef)]
+	p.View.RevertsDrift = len(known.Reverts) > 0
+	if p.hasLiveValues || req.Cleanup || (s.Approval == nil && len(req.Options.Policies) == 0) {
+		return nil
+	}
+	updates := planner.liveUpdates(req, []*Stack{p})
+	if len(updates) == 0 {
+		return nil
+	}
+	if judged && known.StateETag == p.Binding.StateETag {
+		if s.Approval == nil {
+			return nil
+		}
+		if approvedIn, err := planner.approvalOf(ctx, req); err != nil || approvedIn != req.RunID {
+			return err
+		}
+	}
+	if !req.Options.SkipLiveReads {
+		planner.readUpdated(ctx, req.RunID, updates)
+	}
+	return planner.showLive(ctx, updates, newReferences(req.Stacks, []*Stack{p}))
+}
+
+// showLive adds to the plans what their updates overwrite, and the risks of that.
+func (planner Planner) showLive(ctx context.Context, updates []*liveUpdate, g *references) error {
+	overwrites := map[*Stack]map[string]diff.Overwrite{}
+	for _, u := range updates {
+		u.plan.hasLiveValues = true
+		if o, found := u.overwrite(); found {
+			overwrites[u.plan] = collections.Merge(overwrites[u.plan], map[string]diff.Overwrite{u.seen.LogicalID: o})
+		}
+	}
+	if len(overwrites) == 0 {
+		return nil
+	}
+	if err := planner.markLiveSwitches(ctx, overwrites, g); err != nil {
+		return err
+	}
+	for p, byID := range overwrites {
+		broadened, gained := diff.LiveAccess(byID, p.View.Changes, p.current, p.wanted, p.file.Dependencies, p.origins.label)
+		p.View.Broadened = append(p.View.Broadened, broadened...)
+		p.View.Access = append(gained, p.View.Access...)
+		for i, c := range p.View.Changes {
+			if o, found := byID[c.LogicalID]; found && c.Action == diff.ActionUpdate {
+				p.View.Changes[i] = o.Mark(c)
+			}
+		}
+	}
+	return nil
+}
+
+// overwrite returns what the update overwrites, if anything.
+func (u *liveUpdate) overwrite() (_ diff.Overwrite, found bool) {
+	s := u.seen.Subject
+	reverted := u.plan.View.Changes[u.change].Reverted
+	outside := s.Overwritten(u.write, u.seen.Live)
+	live := maps.Clone(outside)
+	sent := map[string]any{}
+	for name, drifted := range s.Drifted(reverted, u.seen.Live) {
+		only := []string{name}
+		switch _, overwritten := outside[name]; {
+		case !slices.Contains(u.write.Changed, name): // The revert keeps the accepted values.
+			outside[name] = drifted
+			maps.Copy(live, s.Outside(only, u.seen.Live))
+			maps.Copy(sent, s.Outside(only, nil))
+		case !overwritten:
+			outside[name] = drifted
+			live[name] = drifted
+		default:
+			maps.Copy(outside, s.Outside(only, u.seen.Live))
+			live[name] = outside[name]
+		}
+	}
+	t, _ := u.plan.file.Facts.Types.Lookup(s.ResourceType)
+	return diff.Overwrite{
+		Schema: t, Recorded: s.Properties, Desired: u.write.Desired,
+		Outside: drift.Overlay(s.Properties, outside), Live: drift.Overlay(s.Properties, live), Sent: drift.Overlay(u.write.Desired, sent),
+	}, len(outside) > 0 && u.seen.Status != tasks.Deleted
+}
+
+// markLiveSwitches adds the switches that only the live values show. It searches plans that start from those values, and then restores them.
+func (planner Planner) markLiveSwitches(ctx context.Context, overwrites map[*Stack]map[string]diff.Overwrite, g *references) error {
+	shown := map[*Stack][]diff.Change{}
+	recorded := map[*Stack]*state.Record{}
+	for _, p := range g.plans {
+		shown[p] = p.View.Changes
+		recorded[p] = p.current
+		p.View.Changes = slices.Clone(p.View.Changes)
+		for i, c := range p.View.Changes {
+			if o, found := overwrites[p][c.LogicalID]; found && c.Action == diff.ActionUpdate {
+				p.View.Changes[i].Changes = o.Changes()
+			}
+		}
+		if len(overwrites[p]) > 0 {
+			p.current = diff.WithLive(p.current, overwrites[p])
+		}
+	}
+	err := planner.markSwitches(ctx, g)
+	for p, changes := range shown {
+		for i, c := range p.View.Changes {
+			if _, found := overwrites[p][c.LogicalID]; found {
+				changes[i].Switches = withLiveSwitches(changes[i].Switches, c.Switches)
+			}
+		}
+		p.View.Changes = changes
+		p.current = recorded[p]
+	}
+	return err
+}
+
+// withLiveSwitches adds the switches to a resource that no shown one leads to.
+func withLiveSwitches(shown, live []diff.Switch) []diff.Switch {
+	for _, s := range live {
+		if slices.ContainsFunc(shown, s.LeadsToSame) {
+			continue
+		}
+		s.ChangedOutside = true
+		if s.From == "" {
+			s.FromID = diff.Mask
+		}
+		if s.To == "" {
+			s.ToID = diff.Mask
+		}
+		shown = append(shown, s)
+	}
+	return shown
+}
+
+// overwrittenIn returns the paths of the values that a change overwrites.
+func overwrittenIn(c diff.Change) (paths []string) {
+	for _, pc := range c.Changes {
+		if pc.ChangedOutside {
+			paths = append(paths, pc.Path)
+		}
+	}
+	return collections.SortUnique(paths)
+}
+
+func (u *liveUpdate) warning(summary, detail, next string) diag.Diagnostics {
+	c := u.plan.View.Changes[u.change]
+	return inAccount(u.stack, diag.Diagnostics{{
+		Severity: diag.Warning, Stack: u.plan.View.Stack, LogicalID: c.LogicalID, Origin: c.Origin, Summary: summary, Detail: detail, Next: next,
+	}})
+}
+
+// warnOfOverwritten names the values that an update overwrites, because the summary of a plan has no properties.
+func (d *deployment) warnOfOverwritten() (diags diag.Diagnostics) {
+	for _, u := range d.updates {
+		c := u.plan.View.Changes[u.change]
+		paths := slices.DeleteFunc(overwrittenIn(c), func(path string) bool {
+			name, _, _ := strings.Cut(path, ".")
+			return slices.Contains(c.Reverted, name)
+		})
+		if len(paths) == 0 {
+			continue
+		}
+		effects := collections.Map(c.LiveLosses, func(l diff.Loss) string { return "it " + l.Summary })
+		diags = append(diags, u.warning("the update of "+c.LogicalID+" overwrites what was "+diff.ChangedOutside+": "+texts.FirstFew(paths, 5),
+			strings.Join(effects, "; "), "To keep such a value, put it into the app.")...)
+	}
+	return diags
+}
+
+// warnOfGone names the resources that a plan updates although they no longer exist.
+func (d *deployment) warnOfGone() (diags diag.Diagnostics) {
+	for _, u := range d.updates {
+		c := u.plan.View.Changes[u.change]
+		if u.seen.Status == tasks.Deleted && c.Resend == nil { // Otherwise the deploy may create it again.
+			v := u.plan.View
+			forget := tasks.DriftStack{Stack: v.Stack, Account: v.Account, Region: v.Region}.ForgetCommand(c.LogicalID)
+			diags = append(diags, u.warning(c.LogicalID+" no longer exists in AWS, so its update will fail", "",
+				"To create it again, run `"+forget+"` and deploy again.")...)
+		}
+	}
+	return diags
+}
+
+// warnOfUnreadValues says in one line which updates were compared with their baselines.
+func (d *deployment) warnOfUnreadValues() diag.Diagnostics {
+	var names []string
+	for _, u := range d.updates {
+		if u.seen.Failed {
+			c := u.plan.View.Changes[u.change]
+			names = append(names, constructnames.Resource(u.plan.View.Stack, c.LogicalID, c.Origin))
+		}
+	}
+	if len(names) == 0 {
+		return nil
+	}
+	return diag.Diagnostics{{
+		Severity: diag.Warning, Summary: "the live values of " + texts.FirstFew(names, 3) + " could not be read, so the plan uses the recorded ones",
+	}}
+}
+
+// checkLiveShown refuses a deployment whose live values show a risk that its plan run did not.
+func (d *deployment) checkLiveShown(ctx context.Context) (diag.Diagnostics, error) {
+	planRun := cmp.Or(d.req.PlanRun, d.req.ShownIn)
+	overwrites := func(l crossstack.Live) bool { return len(l.Overwritten)+len(l.Reverts) > 0 }
+	if planRun == "" || d.trustsPlanRun() || !slices.ContainsFunc(slices.Collect(maps.Values(d.live)), overwrites) {
+		return nil, nil
+	}
+	views, err := d.Cache.Documents.Views(ctx, d.Objects, planRun)
+	if runstore.IsAbsent(err) {
+		return nil, nil // The runs of the stacks refuse that.
+	}
+	if err != nil {
+		return nil, err
+	}
+	for i, s := range d.req.Stacks {
+		for _, p := range withNested(d.plans[i : i+1]) {
+			approved := plancheck.Approval{Stacks: []plancheck.Stack{views.Stack(p.ref())}, AnyRevert: s.ExpectedState != nil}
+			if found := plancheck.Beyond(approved, []plancheck.Stack{{Ref: p.ref(), View: p.View}}, plancheck.Live); len(found) > 0 {
+				s.StackRef = p.ref()
+				return riskNotShown(d.req, s, found[0]), nil
+			}
+		}
+	}
+	return nil, nil
+}
+
+func riskNotShown(req request.Request, s request.Stack, d plancheck.Difference) diag.Diagnostics {
+	return notShown(req, s, d.LogicalID, "the plan of stack "+s.Name+" is stale", plancheck.WhyRiskIsNew)
+}
