@@ -186,14 +186,14 @@ func newLogGroup(s settings, id, name string) awslogs.CfnLogGroup {
 
 // networkUse lets Lambda create the network interfaces of a function in a VPC. Lambda requires these actions on all resources
 // (https://docs.aws.amazon.com/lambda/latest/dg/configuration-vpc.html#configuration-vpc-permissions). As that page advises, the policy
-// denies the same actions to the function's own code.
+// denies the same actions to the function's own code. The exception is ec2:DescribeSubnets, which Fn::GetAZs needs.
 func (s settings) networkUse(name string) condition {
 	actions := []string{
-		"ec2:CreateNetworkInterface", "ec2:DeleteNetworkInterface", "ec2:DescribeNetworkInterfaces", "ec2:DescribeSubnets",
+		"ec2:CreateNetworkInterface", "ec2:DeleteNetworkInterface", "ec2:DescribeNetworkInterfaces",
 		"ec2:AssignPrivateIpAddresses", "ec2:UnassignPrivateIpAddresses",
 	}
 	return condition{when: s.inVPC, name: "network", statements: []statement{
-		{Sid: "Interfaces", Action: actions, Resource: []any{"*"}},
+		{Sid: "Interfaces", Action: append([]string{"ec2:DescribeSubnets"}, actions...), Resource: []any{"*"}},
 		{
 			Sid: "NotByItsCode", Effect: "Deny", Action: actions, Resource: []any{"*"},
 			Condition: map[string]any{"ArnEquals": map[string]any{"lambda:SourceFunctionArn": arn("lambda", "function:"+*s.name(name))}},

@@ -4,7 +4,10 @@
 // A task whose IAM role has not propagated yet fails with States.TaskFailed, and must be retried. But a retrier for States.TaskFailed
 // matches every error except a timeout. An earlier retrier with zero attempts therefore catches the errors that a retry can't fix. These
 // are the errors with which Slipway rejects a request, and the errors of a Lambda function that died or panicked. For a panic, the Lambda
-// runtime for Go uses the Go type of the panic value as the error name.
+// runtime for Go uses the Go type of the panic value as the error name. A planner that has died gets two more attempts first, because the
+// run would otherwise end without a rollback. The planner itself repeats the work of other functions that have died.
+//
+// A function that is not ready (awscall.NotReadyCodes) is treated like a server error of Lambda.
 //
 // The first retrier of a task handles throttling. Its 240 attempts last two hours on average. Step Functions reports a throttled
 // StartExecution as StepFunctions.AWSStepFunctionsException, the name that it uses for every error that the API does not list.

@@ -142,7 +142,6 @@ func TestAPermanentErrorEndsTheRunImmediately(t *testing.T) {
 		"a fence":                   func() error { return &asl.FunctionError{Type: "Slipway.Fenced"} },
 		"a lost lock":               func() error { return &asl.FunctionError{Type: "Slipway.LockLost"} },
 		"a newer format":            func() error { return &asl.FunctionError{Type: "Slipway.Unreadable"} },
-		"a function that died":      func() error { return &asl.FunctionError{Type: "Runtime.ExitError"} },
 		"a panic":                   func() error { panic("at the disco") },
 		"an index out of range":     func() error { return errors.New(strconv.Itoa(none[len(none)])) },
 		"a nil pointer":             func() error { return errors.New((*planner)(nil).name) },
@@ -150,6 +149,21 @@ func TestAPermanentErrorEndsTheRunImmediately(t *testing.T) {
 		p := &planner{action: "open", fail: fail, until: time.Hour}
 		if x := runShipped(t, p, nil, `{"runId":"r-1"}`); !strings.Contains(x.Cause, `"errorType":"`+x.Error+`"`) || p.counts()["open"] != 1 {
 			t.Errorf("%s: %s after %d calls", what, summary(x), p.counts()["open"])
+		}
+	}
+}
+
+func TestAPlannerThatDiesIsInvokedTwiceMore(t *testing.T) {
+	for _, action := range []string{"open", "next", "close"} {
+		for _, name := range []string{"Runtime.ExitError", "Sandbox.Timedout", "Lambda.Unknown"} {
+			for until, survives := range map[time.Duration]bool{2 * time.Second: true, time.Hour: false} {
+				p := &planner{action: action, name: name, until: until, responses: map[string][]string{
+					"open": {next}, "next": {done}, "close": {`{"result":"SUCCEEDED"}`},
+				}}
+				if x := runShipped(t, p, nil, `{"runId":"r-1"}`); (summary(x) == finished) != survives || p.counts()[action] != 3 {
+					t.Errorf("%s of %s for %s: %s, %v", name, action, until, summary(x), p.counts())
+				}
+			}
 		}
 	}
 }

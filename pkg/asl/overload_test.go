@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/aws/awscall"
 	"github.com/slipway-cdk/slipway/statemachine"
 )
 
@@ -40,6 +41,9 @@ func TestEveryTaskOutsideAWaveOutlastsAnHourOfThrottling(t *testing.T) {
 			// A waitForTaskToken task does not retry server errors. It catches them and goes to a Wait state instead.
 			if !strings.HasSuffix(s.Resource, "waitForTaskToken") {
 				want = append(want, "Lambda.ServiceException", "Lambda.SdkClientException", "Slipway.Unavailable")
+				for _, code := range awscall.NotReadyCodes() {
+					want = append(want, "Lambda."+code)
+				}
 			}
 			if strings.Contains(s.Resource, "startExecution") {
 				want = []string{

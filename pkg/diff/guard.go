@@ -2,6 +2,8 @@ package diff
 
 import (
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
@@ -60,17 +62,46 @@ func (d *differ) replacement(c *Change, was *state.Resource) {
 	case d.in.DeleteFirst && !c.Retain:
 		c.DeleteFirst = true
 	default:
-		next := fmt.Sprintf("Change %s or remove it, so that both resources can exist at once, or allow the old one to be deleted first with --replace.", name)
-		if c.Retain {
-			next = fmt.Sprintf("Change %s or remove it: UpdateReplacePolicy Retain keeps the old one and its name.", name)
+		summary := c.LogicalID + " has to be replaced but keeps its custom name"
+		if resourcetype.Of(c.Type).OnePerParent {
+			summary = c.LogicalID + " has to be replaced but can't exist twice"
 		}
 		d.diags = append(d.diags, diag.Diagnostic{
 			Severity: diag.Error, Code: "replacement_name_conflict", LogicalID: c.LogicalID, Path: "Properties." + name,
-			Summary: fmt.Sprintf("%s has to be replaced but keeps its custom name", c.LogicalID),
+			Summary: summary,
 			Detail:  strings.Join(replacementCauses(c.Changes), ", ") + " can't be changed in place, and " + nameTaken(c.Type, name),
-			Next:    next,
+			Next:    d.adviceOnCollision(*c, name),
 		})
 	}
+}
+
+// adviceOnCollision says how to replace a resource that collides with its replacement. name is the property in which they collide.
+func (d *differ) adviceOnCollision(c Change, name string) string {
+	onePerParent := resourcetype.Of(c.Type).OnePerParent
+	switch user := d.blocksDelete(c); {
+	case onePerParent && c.Retain:
+		return "Remove its UpdateReplacePolicy Retain, and allow the old one to be deleted first with --replace."
+	case onePerParent:
+		return "Allow the old one to be deleted first with --replace."
+	case c.Retain:
+		return fmt.Sprintf("Change %s or remove it: UpdateReplacePolicy Retain keeps the old one and its name.", name)
+	case user != "":
+		return fmt.Sprintf("Change %s or remove it, so that both resources can exist at once. The old one can't be deleted first, because %s uses it.", name, user)
+	}
+	return fmt.Sprintf("Change %s or remove it, so that both resources can exist at once, or allow the old one to be deleted first with --replace.", name)
+}
+
+// blocksDelete returns a resource that stays in the template, and that keeps AWS from deleting the old resource of c. It returns "" if
+// there is none.
+func (d *differ) blocksDelete(c Change) string {
+	for _, id := range slices.Sorted(maps.Keys(d.in.Record.Resources)) {
+		r := d.in.Record.Resources[id]
+		blocks := r != nil && slices.Contains(resourcetype.Of(c.Type).DeleteBlockedBy, r.ResourceType) && slices.Contains(r.Dependencies, c.LogicalID)
+		if blocks && d.in.Template.Resources[id] != nil {
+			return id
+		}
+	}
+	return ""
 }
 
 // replacementCauses lists the changed properties that force a replacement.

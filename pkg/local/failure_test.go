@@ -293,7 +293,7 @@ func TestTransientFaultsAreRetried(t *testing.T) {
 func TestPersistentFaultsFail(t *testing.T) {
 	t.Parallel() // This test spends most of its time waiting.
 	for kind, tries := range map[provider.Kind]int{
-		provider.KindAccessDenied: 1, provider.KindInvalid: 1, provider.KindAlreadyExists: 1, provider.KindFailed: 1, provider.KindThrottled: 12,
+		provider.KindAccessDenied: 1, provider.KindInvalid: 1, provider.KindAlreadyExists: 1, provider.KindFailed: 1, provider.KindUnavailable: 11,
 	} {
 		t.Run(string(kind), func(t *testing.T) {
 			t.Parallel()

@@ -142,7 +142,7 @@ func IsUndecided(err error) bool {
 	return errors.As(err, &e) && e.Undecided
 }
 
-// Retryable reports whether a later attempt may succeed without anybody changing anything. For KindPropagation, a retry helps only while
+// Retryable reports whether a later attempt may succeed without anybody changing anything. For KindPropagation, a retry helps only if
 // the role, policy or key is new.
 func Retryable(err error) bool { return RetryableKind(KindOf(err)) }
 

@@ -17,6 +17,8 @@ func MayPass(e *Error) bool {
 		return false // The error did not come from a service.
 	case e.Kind == KindPropagation:
 		return true
+	case e.Kind == KindTimeout && strings.HasPrefix(e.Call, "CloudControl "):
+		// Many of Cloud Control's handlers report NotStabilized for any failure after their first call.
 	case !slices.Contains(propagationKinds, e.Kind):
 		return false
 	case e.Code == CodeHandlerFailed:
@@ -95,7 +97,7 @@ var permanentPhrases = []string{
 	// A name that is taken.
 	"already exists", "already in use", "already taken", "already scheduled for deletion",
 	// A protection against deletes.
-	"deletion protection", "deletionprotection", "termination protection", "protected", "disableapitermination",
+	"deletion protection", "deletionprotection", "termination protection", "disableapitermination",
 	// Unsupported features.
 	"not supported", "no longer supported", "does not support", "doesn't support", "unsupported property",
 }

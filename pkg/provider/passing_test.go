@@ -7,6 +7,7 @@ func TestErrorsThatEventualConsistencyCanCause(t *testing.T) {
 		"EC2, a VPC":                        {Kind: KindNotFound, Code: "InvalidVpcID.NotFound", Message: "The vpc ID 'vpc-0a1b2c3d4e5f60718' does not exist"},
 		"EC2, a subnet":                     {Kind: KindNotFound, Code: "InvalidSubnetID.NotFound", Message: "The subnet ID 'subnet-0a1b' does not exist"},
 		"EC2, a group of another group":     {Kind: KindNotFound, Code: "InvalidGroup.NotFound", Message: "The security group 'sg-0a1b' does not exist"},
+		"Lambda, a name with a known word":  {Kind: KindNotFound, Code: "ResourceNotFoundException", Message: "Function not found: ProtectedApi"},
 		"IAM, a user":                       {Kind: KindNotFound, Code: "NoSuchEntity", Message: "The user with name deployer cannot be found."},
 		"IAM, a permissions boundary":       {Kind: KindNotFound, Code: "NoSuchEntity", Message: "Scope ARN: arn:aws:iam::111122223333:policy/boundary does not exist or is not attachable."},
 		"IAM, a principal":                  {Kind: KindInvalid, Code: "MalformedPolicyDocument", Message: `Invalid principal in policy: "AWS":"arn:aws:iam::111122223333:role/new"`},

@@ -18,7 +18,7 @@ var (
 		`|exceeds per-table limit|is above the per |exceeds TableMax|limit to be exceeded|decreases are limited|there is a limit of \d+ tables`)
 
 	rateCode    = lazy.Regexp(`TooManyRequests|TooManyUpdates|RequestLimit|RateExceeded|RateLimit|ThroughputExceeded|^Concurrent`)
-	rateMessage = lazy.Regexp(`(?i)rate (limit )?exceeded|(number of|too many) requests|simultaneous|concurrently` +
+	rateMessage = lazy.Regexp(`(?i)rate (limit )?exceeded|request limit exceeded|(number of|too many) requests|simultaneous|concurrently` +
 		`|concurrent ([\w-]+ ){0,3}(operation|request|update|modification|call)`)
 )
 

@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/slipway-cdk/slipway/internal/util/lazy"
 )
 
 // Refine returns the error kind that [Refined] would assign to an error with this kind, code and message.
@@ -31,10 +33,28 @@ func Refined(e *Error) *Error {
 		}
 	}
 	e.Kind = kindOfLimit(e)
+	e.Kind = kindOfStatus(e)
 	if e.Kind == KindRecentlyDeleted && e.RetryAfter == 0 && strings.Contains(e.Message, "60 seconds") {
 		e.RetryAfter = queueCoolDown
 	}
 	return e
+}
+
+var quotedStatus = lazy.Regexp(`Service: [^()]*Status Code: (\d{3})\b`)
+
+// kindOfStatus classifies the general failure of a Cloud Control handler by the HTTP status that its message quotes from the service.
+func kindOfStatus(e *Error) Kind {
+	if e.Kind != KindFailed || e.Code != "GeneralServiceException" || OverQuota(e) {
+		return e.Kind
+	}
+	switch status := quotedStatus().FindStringSubmatch(e.Message); {
+	case status == nil, status[1] == "501":
+	case status[1] == "429":
+		return KindThrottled
+	case strings.HasPrefix(status[1], "5"):
+		return KindUnavailable
+	}
+	return e.Kind
 }
 
 // queueCoolDown is how long the name of a deleted queue stays unavailable.
@@ -78,6 +98,8 @@ var refinements = []refinement{
 	// Terraform's AWS provider retries these two (lambda/function.go, secretsmanager/secret.go).
 	{to: KindThrottled, from: []Kind{KindInvalid}, phrases: []string{"throttled by EC2"}},
 	{to: KindRecentlyDeleted, from: []Kind{KindInvalid}, phrases: []string{"on the secret because it was deleted"}},
+	// It also retries this error of ECS's DeleteService (ecs/service.go).
+	{to: KindConflict, from: unspecificKinds, phrases: []string{"The service cannot be stopped while deployments are active"}},
 	{
 		to: KindRecentlyDeleted, from: slices.Concat(unspecificKinds, []Kind{KindAlreadyExists, KindConflict, KindDependencyViolation}),
 		codes: []string{

@@ -111,3 +111,19 @@ func TestADeletionProtectionErrorHasAdvice(t *testing.T) {
 		t.Errorf("it is said twice: %s", e.Message)
 	}
 }
+
+func TestTemporaryErrorsWithAGeneralCode(t *testing.T) {
+	for message, want := range map[string]Kind{
+		"Request limit exceeded. (Service: Ec2, Status Code: 503, Request ID: 1)":          KindThrottled,
+		"Slow down (Service: Glue, Status Code: 429, Request ID: 1)":                       KindThrottled,
+		"Oops (Service: AmazonSQS; Status Code: 500; Error Code: InternalError)":           KindUnavailable,
+		"The service cannot be stopped while deployments are active.":                      KindConflict,
+		"Not here (Service: Glue, Status Code: 501, Request ID: 1)":                        KindFailed,
+		"Bad name (Service: Glue, Status Code: 400, Request ID: 1)":                        KindFailed,
+		"The maximum number of VPCs has been reached. (Service: Ec2, Status Code: 503, R)": KindFailed,
+	} {
+		if got := Refined(&Error{Kind: KindFailed, Code: "GeneralServiceException", Message: message}); got.Kind != want {
+			t.Errorf("%q is %s, want %s", message, got.Kind, want)
+		}
+	}
+}

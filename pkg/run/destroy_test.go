@@ -162,7 +162,7 @@ func TestARemnantIsDeletedBeforeTheNextReplacement(t *testing.T) {
 	w := newWorld(t)
 	w.deploy(one("A", topic(object{})))
 	// Both attempts leave the same resource, and it can't be removed.
-	w.cloud.script("create A", script{id: "remnant", remnant: true, fails: failsUntil(9, provider.KindUnavailable)})
+	w.cloud.script("create A", script{id: "remnant", remnant: true, fails: fails(provider.KindUnavailable)})
 	w.cloud.script("delete A", script{fails: fails(provider.KindFailed)})
 	next := one("A", topic(object{"FifoTopic": true}))
 	w.failed(w.deploy(next, noRollback))

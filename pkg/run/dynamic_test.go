@@ -85,7 +85,7 @@ func TestADynamicReferenceIsResolvedForTheProviderAlone(t *testing.T) {
 }
 
 func TestADynamicReferenceThatCannotBeResolvedFailsItsResource(t *testing.T) {
-	for cause, attempts := range map[error]int{secret.ErrDenied: 1, secret.ErrNotFound: 1, secret.ErrUnavailable: 5} {
+	for cause, attempts := range map[error]int{secret.ErrDenied: 1, secret.ErrNotFound: 1, secret.ErrUnavailable: 11} {
 		w := newWorld(t, cause)
 		w.engine.Secrets = &secrets{fails: cause}
 		h := w.failed(w.deploy(referring("1"), noRollback), because("", "DynamicReference"), calls())

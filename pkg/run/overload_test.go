@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/aws/awscall"
 	"github.com/slipway-cdk/slipway/internal/testsupport/sample"
 	"github.com/slipway-cdk/slipway/pkg/asl"
 	"github.com/slipway-cdk/slipway/pkg/provider"
@@ -124,6 +125,21 @@ func TestStrikesEndAnOperationWhoseFunctionCrashesBetweenThrottling(t *testing.T
 		equal(h, 5, crashes, "it crashed %d times")
 		equal(h, "NotInvoked", h.op(stack.RunID, "A").Error.Code, "the operation's error is %s")
 	})
+}
+
+func TestAFunctionThatIsNotReadyCostsNoStrike(t *testing.T) {
+	for _, code := range awscall.NotReadyCodes() {
+		onControlPlane(t, func(h *hosted) {
+			began := time.Now()
+			h.beforeInvocations(func(call string) error {
+				if strings.HasPrefix(call, "provisioner ") && time.Since(began) < 5*time.Minute {
+					return &asl.FunctionError{Type: "Lambda." + code}
+				}
+				return nil
+			})
+			equal(h, runlog.ResultSucceeded, h.execute(h.submitDeploy(one("A", topic(object{})))).Result, code+": the result is %s")
+		})
+	}
 }
 
 func TestStrikesEndAPollThatCrashesBetweenWaits(t *testing.T) {

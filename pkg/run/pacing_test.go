@@ -187,13 +187,13 @@ func TestAnOperationOnANewRoleIsRetriedOftenAndForLong(t *testing.T) {
 	}
 }
 
-func TestARoleThatHasBeenThereForLongIsNotWaitedFor(t *testing.T) {
+func TestARoleThatHasBeenThereForLongIsWaitedForOnlyBriefly(t *testing.T) {
 	w := newWorld(t)
 	w.deploy(resources(object{"R": role(assumed("lambda.amazonaws.com"))}))
 	w.cloud.script("create F", script{fails: fails(provider.KindPropagation)})
 	m := w.submitDeploy(resources(object{"R": role(assumed("lambda.amazonaws.com")), "F": function("R")}))
 	h := w.finish(m)
-	if h.Result != runlog.ResultFailed || len(w.cloud.steps("create F")) != 1 {
+	if h.Result != runlog.ResultFailed || len(w.cloud.steps("create F")) != 16 {
 		t.Errorf("%s after %d calls", h.Result, len(w.cloud.steps("create F")))
 	}
 	for _, ev := range w.events(m.runID, runlog.OpFail) {

@@ -2,6 +2,7 @@ package run_test
 
 import (
 	"context"
+	"maps"
 	"net/http"
 	"strings"
 	"testing"
@@ -52,17 +53,45 @@ func TestAnUnknownErrorIsRetriedOnlyIfAnotherStackHasWritten(t *testing.T) {
 	}
 }
 
-func TestARecognizedPropagationErrorIsRetriedAfterARecentDeploy(t *testing.T) {
-	for name, appOf := range withReader {
-		for since, want := range map[time.Duration]runlog.Result{time.Second: runlog.ResultSucceeded, time.Hour: runlog.ResultFailed} {
-			w := newWorld(t, name, since)
-			w.finish(w.submitApp(appOf(w, showing("1"), showing("1"))))
-			w.clk.Advance(since)
-			w.cloud.script("update Reader", script{fails: refuses(4, provider.KindPropagation, "InvalidParameterValueException", "cannot be assumed by Lambda")})
-			if h := w.finish(w.submitApp(appOf(w, showing("1"), showing("2")))); h.Result != want {
-				t.Errorf("%s, %s after the other deploy: got %s, want %s", name, since, h.Result, want)
-			}
-		}
+func TestARecognizedPropagationErrorIsRetriedWithoutAKnownWrite(t *testing.T) {
+	w := newWorld(t)
+	w.cloud.script("create A", script{fails: refuses(4, provider.KindPropagation, "ValidationException", "Unable to assume IAM role")})
+	w.succeeded(w.deploy(one("A", topic(object{}))))
+}
+
+func TestEveryWriteOfAPolicyInTheRunIsAReasonToRetry(t *testing.T) {
+	policy := typed("IAM::Policy", object{"PolicyName": "p", "Roles": []any{"old"}, "PolicyDocument": object{}})
+	for name, c := range map[string]struct {
+		other object
+		takes time.Duration
+		want  int
+	}{
+		"a policy in the same wave":         {policy, 0, 3},
+		"a policy that is still in flight":  {policy, time.Minute, 3},
+		"a policy that waits for the topic": {with(maps.Clone(policy), object{"DependsOn": "A"}), 0, 1},
+		"another kind of resource":          {topic(object{}), 0, 1},
+	} {
+		w := newWorld(t, name)
+		w.cloud.script("create A", unknownError(3))
+		w.cloud.script("create Other", script{takes: c.takes})
+		w.deploy(resources(object{"A": topic(object{}), "Other": c.other}))
+		equal(w, c.want, len(w.cloud.steps("create A")), "it was tried %d times")
+	}
+}
+
+func TestAnOperationIsNoReasonToRetryItself(t *testing.T) {
+	w := newWorld(t)
+	w.cloud.script("create R", unknownError(3))
+	w.failed(w.deploy(one("R", role(assumed("lambda.amazonaws.com")))), calls("create R"))
+}
+
+func TestADenialIsRetriedIfItNamesARoleThatTheServiceWasGiven(t *testing.T) {
+	for denied, want := range map[string]int{"service": 3, "deployer": 1} {
+		w := newWorld(t, denied)
+		message := "User: arn:aws:sts::" + account + ":assumed-role/" + denied + "/s is not authorized to perform: s3:GetObject because no identity-based policy allows it"
+		w.cloud.script("create A", script{fails: refuses(3, provider.KindAccessDenied, "AccessDenied", message)})
+		w.deploy(one("A", topic(object{"DisplayName": "arn:aws:iam::" + account + ":role/path/service"})))
+		equal(w, want, len(w.cloud.steps("create A")), "it was tried %d times")
 	}
 }
 

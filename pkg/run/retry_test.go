@@ -1,12 +1,15 @@
 package run_test
 
 import (
+	"context"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/run"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
@@ -50,14 +53,44 @@ func TestAPermanentErrorIsNotRetried(t *testing.T) {
 	}
 }
 
-func TestAttemptsComeToAnEnd(t *testing.T) {
-	for kind, want := range map[provider.Kind]int{
-		provider.KindThrottled: 12, provider.KindUnavailable: 5, provider.KindConflict: 5, provider.KindRecentlyDeleted: 12, provider.KindPropagation: 1,
+func TestEachKindOfErrorIsRetriedForItsOwnTime(t *testing.T) {
+	for kind, want := range map[provider.Kind]time.Duration{
+		provider.KindUnavailable: 3 * time.Minute, provider.KindConflict: 8 * time.Minute, provider.KindRecentlyDeleted: 5 * time.Minute,
+		provider.KindPropagation: 30 * time.Second,
 	} {
 		w := newWorld(t, kind)
 		w.cloud.script("create A", script{fails: fails(kind)})
+		began := w.clk.Now()
 		w.failed(w.deploy(one("A", topic(object{}))))
-		equal(w, want, len(w.cloud.steps("create A")), "it was tried %d times")
+		if took := w.clk.Now().Sub(began); took < want*2/3 || took > want*3/2 {
+			t.Errorf("%s is retried for %s, want about %s", kind, took, want)
+		}
+	}
+}
+
+func TestThrottlingOnlyDelaysAnOperation(t *testing.T) {
+	w := newWorld(t)
+	w.cloud.script("create A", script{fails: failsUntil(130, provider.KindThrottled)})
+	w.succeeded(w.deploy(one("A", topic(object{}))))
+}
+
+func TestAThrottledRequestIsRepeatedUntilTheRunIsCancelled(t *testing.T) {
+	for cancelled, want := range map[bool]runlog.Result{false: runlog.ResultSucceeded, true: runlog.ResultFailed} {
+		w := newWorld(t, cancelled)
+		m := w.submitDeploy(one("A", topic(object{})))
+		rejected := 0
+		w.cloud.around = func(ctx context.Context, _ string, _ provider.Request, do try) (provider.Progress, error) {
+			if rejected++; rejected > 50 {
+				return do()
+			}
+			if cancelled && rejected == 30 {
+				must(w.objects.Put(ctx, runstore.CancelKey(m.runID), []byte(`{}`), objectstore.Condition{}))(w)
+			}
+			return provider.Progress{}, &provider.Error{Kind: provider.KindThrottled, Code: "TooManyRequestsException", Undecided: true}
+		}
+		if h := w.finish(m); h.Result != want || (rejected > 50) == cancelled {
+			t.Errorf("cancelled %t: got %s after %d requests, want %s", cancelled, h.Result, rejected, want)
+		}
 	}
 }
 

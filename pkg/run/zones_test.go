@@ -8,6 +8,7 @@ import (
 	"github.com/aws/smithy-go"
 
 	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/run"
 )
 
 // defaultSubnets is an account whose default VPC has subnets in these zones, or that responds with this error.
@@ -86,5 +87,22 @@ func TestANewStackGetsTheZonesOfItsParentOrOfAStackThatItReads(t *testing.T) {
 	kid, nested := w.nesting(one("A", zoned()), nil, nil)
 	network["Resources"] = object{"A": zoned(), "Kid": kid}
 	w.succeeded(w.deployAll(appStack{name: "App", template: network, nested: nested}))
+	w.hasZones("App~Kid", "A", bothZones)
+}
+
+// outage is an account in which only zone b is available.
+type outage struct{ run.Facts }
+
+func (outage) Zones(context.Context, string, string) ([]string, error) {
+	return []string{region + "b"}, nil
+}
+
+func TestAStackAndItsNewRelativesKeepTheirZonesDuringAnOutage(t *testing.T) {
+	w := newWorld(t)
+	w.succeeded(w.deploy(one("A", zoned())))
+	w.engine.Facts = outage{w.engine.Facts}
+	kid, nested := w.nesting(one("A", zoned()), nil, nil)
+	w.succeeded(w.deployAll(appStack{name: "App", template: resources(object{"A": zoned(), "Kid": kid}), nested: nested}))
+	w.hasZones("App", "A", bothZones)
 	w.hasZones("App~Kid", "A", bothZones)
 }

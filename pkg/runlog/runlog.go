@@ -323,7 +323,9 @@ type Op struct {
 	Young bool `json:"young,omitempty"`
 	// Failures counts the operation's earlier failed attempts, by kind of error.
 	Failures map[provider.Kind]int `json:"failures,omitempty"`
-	Reason   string                `json:"reason,omitempty"` // why it was skipped
+	// Spent is how long the failed attempts have taken, by kind of error. It lacks the pauses between them.
+	Spent  map[provider.Kind]time.Duration `json:"spent,omitempty"`
+	Reason string                          `json:"reason,omitempty"` // why it was skipped
 	// Code identifies Reason or Error, if Slipway's logic depends on which it is.
 	Code string `json:"code,omitempty"`
 	// ChildRun is set for an operation that deploys or destroys a whole stack. It is the ID of the run that was started for that stack.

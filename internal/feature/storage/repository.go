@@ -86,11 +86,16 @@ func (c repositoryClient) policy(ctx context.Context) (*Change, error) {
 	return &Change{Problem: "Lambda can't pull its images", Action: "add a policy that lets Lambda pull images for this account's functions", write: write}, err
 }
 
-// RepositoryPolicy lets Lambda pull the images of this account's functions, as the repository of `cdk bootstrap` does
-// (https://docs.aws.amazon.com/lambda/latest/dg/images-create.html#gettingstarted-images-permissions).
+// RepositoryPolicy lets Lambda and EMR Serverless pull the images of this account's functions and applications, as the repository of
+// `cdk bootstrap` does (https://docs.aws.amazon.com/lambda/latest/dg/images-create.html#gettingstarted-images-permissions).
 func RepositoryPolicy(partition, account, region string) iampolicy.Document {
-	return iampolicy.New(iampolicy.Statement{
+	functions := iampolicy.Statement{
 		Sid: "LambdaECRImageRetrievalPolicy", Effect: "Allow", Principal: map[string]any{"Service": "lambda.amazonaws.com"},
 		Action: []string{"ecr:BatchGetImage", "ecr:GetDownloadUrlForLayer"},
-	}.If("StringLike", "aws:sourceArn", "arn:"+partition+":lambda:"+region+":"+account+":function:*"))
+	}.If("StringLike", "aws:sourceArn", "arn:"+partition+":lambda:"+region+":"+account+":function:*")
+	applications := iampolicy.Statement{
+		Sid: "EmrServerlessImageRetrievalPolicy", Effect: "Allow", Principal: map[string]any{"Service": "emr-serverless.amazonaws.com"},
+		Action: []string{"ecr:BatchGetImage", "ecr:GetDownloadUrlForLayer", "ecr:DescribeImages"},
+	}.If("StringLike", "aws:sourceArn", "arn:"+partition+":emr-serverless:"+region+":"+account+":/applications/*")
+	return iampolicy.New(functions, applications)
 }

@@ -14,6 +14,8 @@ type Facts struct {
 	// UniqueBy lists the properties whose combined values must be unique, starting with the name. It is set only if the schema doesn't provide
 	// this information.
 	UniqueBy []string
+	// OnePerParent is true if UniqueBy starts with a parent that can have only one such resource, and not with a name.
+	OnePerParent bool
 	// IDFrom lists the properties whose values are joined to form Slipway's physical ID. It is set for types whose ID in CloudFormation is
 	// different. Besides a plain property name, an item can have these forms:
 	//   - "InternetGatewayId/VpnGatewayId" is the first of these properties that is set.
@@ -216,6 +218,8 @@ type Facts struct {
 	// DeletedAfter lists resource types. Related resources of these types must be deleted before this resource, even if the state records no
 	// dependency.
 	DeletedAfter []string
+	// DeleteBlockedBy lists the types whose resources keep AWS from deleting this one while they refer to it.
+	DeleteBlockedBy []string
 	// HoldsInterfaces is true if leftover network interfaces can prevent the deletion of the resource, as they do for a subnet or a
 	// security group. The delete is then retried for longer.
 	HoldsInterfaces bool

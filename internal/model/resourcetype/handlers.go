@@ -15,6 +15,9 @@ type HandlerRules struct {
 	Source string
 	// NeedsSDK is true if Cloud Control can't delete resources of the type. The SDK provider is then used even with --cloud-control.
 	NeedsSDK bool
+	// Unpatchable lists the properties with which the update handler rejects every patch. A resource that has one of them is updated in a
+	// CloudFormation stack of its own.
+	Unpatchable []string
 	// Refused lists the values that the read handler returns and the update handler refuses.
 	Refused []RefusedValue
 	// Resets maps the path of a write-only property to the value that clears it. That value is sent when the property is removed from the
@@ -39,6 +42,11 @@ type RefusedValue struct {
 
 // HandlersOf returns the rules for the handlers of a type, or the zero value if they need none.
 func HandlersOf(typeName string) HandlerRules { return handlerRules[typeName] }
+
+// Unpatchable reports whether Cloud Control can't update a resource to the given properties.
+func Unpatchable(typeName string, desired map[string]any) bool {
+	return slices.ContainsFunc(HandlersOf(typeName).Unpatchable, func(name string) bool { return desired[name] != nil })
+}
 
 func anyValue(any, map[string]any) bool { return true }
 
@@ -79,6 +87,8 @@ const (
 // handlerRules holds the rules by resource type. Empty values that the type's schema forbids need no rule, because every update patch
 // removes them anyway.
 var handlerRules = map[string]HandlerRules{
+	// The live model has Name and ProtocolType. The handler rejects them beside an OpenAPI document, and no patch can remove them.
+	"AWS::ApiGatewayV2::Api": {Source: "https://github.com/go-to-k/cdkd/issues/5260", Unpatchable: []string{"Body", "BodyS3Location"}},
 	"AWS::Bedrock::Flow": {
 		Source:  updateMeasurements,
 		Refused: []RefusedValue{{"Definition", alongWith("DefinitionString", "DefinitionS3Location")}},

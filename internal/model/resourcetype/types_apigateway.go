@@ -12,7 +12,11 @@ var apigatewayTypes = []Facts{
 		Identity: Identity{IsRegionSetting: true, FromRef: apiAccountID},
 	},
 	{Type: "AWS::ApiGateway::ApiKey", Removals: []Removal{{Source: schemaDefault, Resets: values{"Enabled": false}}}},
-	{Type: "AWS::ApiGateway::Authorizer", Removals: []Removal{{Source: unknown, Kept: "AuthorizerResultTtlInSeconds"}}},
+	{
+		Type:     "AWS::ApiGateway::Authorizer",
+		UniqueBy: []string{"Name", "RestApiId"},
+		Removals: []Removal{{Source: unknown, Kept: "AuthorizerResultTtlInSeconds"}},
+	},
 	{Type: "AWS::ApiGateway::BasePathMapping", Ref: basePathMappingRef},
 	{
 		Type:         "AWS::ApiGateway::Deployment",
@@ -43,6 +47,7 @@ var apigatewayTypes = []Facts{
 	},
 	{
 		Type:        "AWS::ApiGateway::Resource",
+		UniqueBy:    []string{"PathPart", "ParentId", "RestApiId"},
 		PublishedBy: "AWS::ApiGateway::Deployment",
 		ComparedWith: []Source{
 			recorded("4df2823b", "apigateway/concurrent_duplicate_resource_creation_exactly_one_wins").about(nameTakenError),
@@ -111,7 +116,8 @@ var apigatewayTypes = []Facts{
 		},
 	},
 	{
-		Type: "AWS::ApiGatewayV2::Route",
+		Type:     "AWS::ApiGatewayV2::Route",
+		UniqueBy: []string{"RouteKey", "ApiId"},
 		Removals: []Removal{
 			{Source: reported(roadmap + "2184"), Kept: "AuthorizationType"},
 			{Source: unknown, Kept: "ApiKeyRequired"},

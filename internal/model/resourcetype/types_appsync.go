@@ -11,6 +11,7 @@ var appsyncTypes = []Facts{
 	{Type: "AWS::AppSync::ChannelNamespace", UniqueBy: []string{"Name", "ApiId"}},
 	{
 		Type:           "AWS::AppSync::DataSource",
+		UniqueBy:       []string{"Name", "ApiId"},
 		IDFrom:         []string{"ApiId", "Name"},
 		RefIsAttribute: true,
 		Removals:       []Removal{{Source: appsyncReplaces, Resets: values{"MetricsConfig": "DISABLED"}}},

@@ -47,9 +47,12 @@ var cognitoTypes = []Facts{
 		},
 	},
 	{
-		Type:     "AWS::Cognito::UserPoolDomain",
-		SharesID: true,
-		Removals: []Removal{{Source: unknown, Kept: "ManagedLoginVersion"}},
+		Type: "AWS::Cognito::UserPoolDomain",
+		// A pool can have one prefix and one custom domain.
+		UniqueBy:     []string{"UserPoolId", "CustomDomainConfig"},
+		OnePerParent: true,
+		SharesID:     true,
+		Removals:     []Removal{{Source: unknown, Kept: "ManagedLoginVersion"}},
 		ComparedWith: []Source{
 			recorded("4df2823b", "cognito-idp/user_pool_domain_lifecycle").about(notFoundError),
 		},

@@ -93,6 +93,10 @@ var ec2Types = []Facts{
 	},
 	{
 		Type: "AWS::EC2::SecurityGroup",
+		DeleteBlockedBy: []string{
+			"AWS::EC2::Instance", "AWS::EC2::VPCEndpoint", "AWS::ECS::Service", "AWS::ElasticLoadBalancingV2::LoadBalancer", "AWS::Lambda::Function",
+			"AWS::RDS::DBCluster", "AWS::RDS::DBInstance",
+		},
 		Name: NameRule{
 			// https://docs.aws.amazon.com/AWSEC2/latest/APIReference/API_CreateSecurityGroup.html
 			Property: "GroupName", MaxLen: 255, Reserved: []string{"^sg-"},

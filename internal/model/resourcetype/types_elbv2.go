@@ -3,6 +3,7 @@ package resourcetype
 var elbv2Types = []Facts{
 	{
 		Type:         "AWS::ElasticLoadBalancingV2::Listener",
+		UniqueBy:     []string{"Port", "LoadBalancerArn"},
 		IDAttributes: []string{"ListenerArn"},
 		Removals: []Removal{
 			{Source: compared("elbv2", 1358), Kept: "SslPolicy"},
@@ -34,10 +35,11 @@ var elbv2Types = []Facts{
 		},
 	},
 	{
-		Type:         "AWS::ElasticLoadBalancingV2::TargetGroup",
-		Name:         NameRule{Property: "Name", MaxLen: 32},
-		SharesID:     true,
-		IDAttributes: []string{"TargetGroupArn"},
+		Type:            "AWS::ElasticLoadBalancingV2::TargetGroup",
+		DeleteBlockedBy: []string{"AWS::ElasticLoadBalancingV2::Listener", "AWS::ElasticLoadBalancingV2::ListenerRule"},
+		Name:            NameRule{Property: "Name", MaxLen: 32},
+		SharesID:        true,
+		IDAttributes:    []string{"TargetGroupArn"},
 		AttributesChangedBy: map[string][]string{
 			"AWS::ElasticLoadBalancingV2::Listener":     {"LoadBalancerArns"},
 			"AWS::ElasticLoadBalancingV2::ListenerRule": {"LoadBalancerArns"},

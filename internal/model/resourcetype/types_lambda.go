@@ -9,6 +9,9 @@ var lambdaTypes = []Facts{
 		Policies:           Policies{ShiftsTraffic: true},
 		UpdateSwitchesCode: true,
 	},
+	// The handler fails without a name, although the schema does not require one. The schema's 140 characters are for the ARN, and Lambda
+	// accepts 64 (https://github.com/go-to-k/cdkd/blob/220776f9/src/provisioning/resource-name.ts).
+	{Type: "AWS::Lambda::CapacityProvider", Name: NameRule{Property: "CapacityProviderName", MaxLen: 64}},
 	{
 		Type:        "AWS::Lambda::EventInvokeConfig",
 		IDFrom:      []string{"FunctionName", "Qualifier"},

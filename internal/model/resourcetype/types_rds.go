@@ -31,9 +31,10 @@ var rdsTypes = []Facts{
 		SnapshotByDefault: true,
 	},
 	{
-		Type:        "AWS::RDS::DBClusterParameterGroup",
-		Name:        NameRule{Property: "DBClusterParameterGroupName", MaxLen: 255, Lower: true, Letter: true},
-		NotReadBack: []Unverified{{"Parameters", "RDS normalizes values, as ON to 1"}},
+		Type:            "AWS::RDS::DBClusterParameterGroup",
+		DeleteBlockedBy: []string{"AWS::RDS::DBCluster"},
+		Name:            NameRule{Property: "DBClusterParameterGroupName", MaxLen: 255, Lower: true, Letter: true},
+		NotReadBack:     []Unverified{{"Parameters", "RDS normalizes values, as ON to 1"}},
 		ComparedWith: []Source{
 			recorded("4df2823b", "rds/cluster_parameter_group_reset_with_pending_change_rejected").about(notFoundError),
 			handler("rds", "aws-rds-dbclusterparametergroup").about("which parameters are sent together"),
@@ -69,9 +70,10 @@ var rdsTypes = []Facts{
 		},
 	},
 	{
-		Type:        "AWS::RDS::DBParameterGroup",
-		Name:        NameRule{Property: "DBParameterGroupName", MaxLen: 255, Lower: true, Letter: true},
-		NotReadBack: []Unverified{{"Parameters", "RDS normalizes values, as ON to 1"}},
+		Type:            "AWS::RDS::DBParameterGroup",
+		DeleteBlockedBy: []string{"AWS::RDS::DBInstance"},
+		Name:            NameRule{Property: "DBParameterGroupName", MaxLen: 255, Lower: true, Letter: true},
+		NotReadBack:     []Unverified{{"Parameters", "RDS normalizes values, as ON to 1"}},
 		ComparedWith: []Source{
 			handler("rds", "aws-rds-dbparametergroup").about("which parameters are sent together"),
 		},
@@ -92,8 +94,9 @@ var rdsTypes = []Facts{
 		},
 	},
 	{
-		Type: "AWS::RDS::DBSubnetGroup",
-		Name: NameRule{Property: "DBSubnetGroupName", MaxLen: 255, Lower: true, Letter: true},
+		Type:            "AWS::RDS::DBSubnetGroup",
+		DeleteBlockedBy: []string{"AWS::RDS::DBCluster", "AWS::RDS::DBInstance"},
+		Name:            NameRule{Property: "DBSubnetGroupName", MaxLen: 255, Lower: true, Letter: true},
 		ComparedWith: []Source{
 			recorded("4df2823b", "rds/cluster_deletion_protection_delete_rejected").about(inUseError),
 		},

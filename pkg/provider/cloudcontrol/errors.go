@@ -69,7 +69,7 @@ var apiKinds = map[string]provider.Kind{
 	"NotUpdatableException":           provider.KindImmutable,
 	"PrivateTypeException":            provider.KindUnsupported,
 	"RequestTokenNotFoundException":   provider.KindFailed,
-	"ResourceConflictException":       provider.KindDependencyViolation,
+	"ResourceConflictException":       provider.KindConflict,
 	"ResourceNotFoundException":       provider.KindNotFound,
 	"ServiceInternalErrorException":   provider.KindUnavailable,
 	"ServiceLimitExceededException":   provider.KindFailed,

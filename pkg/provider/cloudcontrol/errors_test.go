@@ -33,7 +33,7 @@ var exceptions = map[smithy.APIError]provider.Kind{
 	&types.NotUpdatableException{}:           provider.KindImmutable,
 	&types.PrivateTypeException{}:            provider.KindUnsupported,
 	&types.RequestTokenNotFoundException{}:   provider.KindFailed,
-	&types.ResourceConflictException{}:       provider.KindDependencyViolation,
+	&types.ResourceConflictException{}:       provider.KindConflict,
 	&types.ResourceNotFoundException{}:       provider.KindNotFound,
 	&types.ServiceInternalErrorException{}:   provider.KindUnavailable,
 	&types.ServiceLimitExceededException{}:   provider.KindFailed,

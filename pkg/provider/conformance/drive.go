@@ -18,8 +18,8 @@ const (
 	deleting action = "delete"
 )
 
-// tries says how many times an operation may fail with each kind of error before a real deploy gives up (see the retry schedules in
-// pkg/run).
+// tries says how many times an operation may fail with each kind of error. A real deploy has limits in minutes instead (see
+// pkg/run/internal/retry).
 var tries = map[provider.Kind]int{
 	provider.KindThrottled: 12, provider.KindUnavailable: 5, provider.KindConflict: 5,
 	provider.KindPropagation: 65, provider.KindRecentlyDeleted: 12,

@@ -79,8 +79,8 @@ const (
 	// defaultTimeout is the default and the maximum of ServiceTimeout, the time that a handler has to respond.
 	// https://docs.aws.amazon.com/AWSCloudFormation/latest/TemplateReference/aws-resource-cloudformation-customresource.html
 	defaultTimeout = time.Hour
-	// readyTimeout is how long the function may take to become ready.
-	readyTimeout = 10 * time.Minute
+	// slowStart is how long a function may take to become ready before the user is told.
+	slowStart = 15 * time.Second
 	// slowResponse is how long a handler may take before the user is told that the deploy waits for it.
 	slowResponse = time.Minute
 	// defaultInvokeWait is how long the provider waits for a handler's Lambda invocation to return, unless Provider.Attend is set. Most
@@ -94,7 +94,7 @@ const (
 type phase string
 
 const (
-	// phaseReady means that the handler's Lambda function can't be invoked yet, because it is being created or updated.
+	// phaseReady means that the handler's Lambda function can't be invoked yet, because it is being created, updated or restored.
 	phaseReady phase = "ready"
 	// phaseResponse means that the request was delivered to the handler, which has not responded yet.
 	phaseResponse phase = "response"
@@ -116,6 +116,8 @@ type handle struct {
 	First   time.Time `json:"first,omitzero"`
 	// Distant is the region of the response URL, if the function may be unable to reach it.
 	Distant string `json:"distant,omitempty"`
+	// Unattended is set if the function was still running when the provider stopped waiting for its result.
+	Unattended unattended `json:"unattended,omitzero"`
 }
 
 // endsEarly reports whether the response URL expires before the handler's timeout. It ignores differences of under a minute. The URL
@@ -238,6 +240,8 @@ func (p *Provider) advance(ctx context.Context, req provider.Request, at handle)
 		}
 	}
 	switch {
+	case at.Unattended.over(p.Clock.Now()) && runsTwice(req.Type):
+		return p.afterSilence(req, at)
 	case at.Phase != phaseReady:
 		return p.wait(req, at)
 	case to.Service == "sns":

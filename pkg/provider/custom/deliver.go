@@ -16,6 +16,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/sns"
 	"github.com/aws/smithy-go"
 
+	"github.com/slipway-cdk/slipway/internal/aws/awscall"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 )
@@ -46,17 +47,11 @@ func (p *Provider) invoke(ctx context.Context, req provider.Request, at handle, 
 		return provider.Progress{}, wrap(err)
 	}
 	ready, logType, err := functionReady(function)
-	switch {
-	case err != nil:
+	if err != nil {
 		return provider.Progress{}, err
-	case ready:
-	case p.Clock.Now().Sub(at.Since) >= readyTimeout:
-		return provider.Progress{}, &provider.Error{
-			Kind: provider.KindTimeout, Code: "HandlerNotReady", Message: fmt.Sprintf("the handler's function has not become active in %s", readyTimeout),
-		}
-	default:
-		at.Polls++
-		return unfinished(at, 2*time.Second)
+	}
+	if !ready {
+		return p.awaitFunction(at)
 	}
 	since := p.Clock.Now()
 	message, url, until, err := p.request(ctx, req, at.Request)
@@ -73,10 +68,14 @@ func (p *Provider) invoke(ctx context.Context, req provider.Request, at handle, 
 		FunctionName: aws.String(to.String()), InvocationType: types.InvocationTypeRequestResponse, Payload: message, LogType: logType,
 	}, func(o *lambda.Options) { o.Retryer = aws.NopRetryer{} })
 	delivered := handle{Request: at.Request, Phase: phaseResponse, Since: cmp.Or(at.First, since), Until: until, Distant: distantRegion(function, req.Region, url)}
-	if err != nil {
-		if ctx.Err() == nil && attended.Err() != nil {
-			return p.wait(req, delivered)
-		}
+	switch {
+	case awscall.NotReady(err):
+		return p.awaitFunction(at)
+	case err != nil && ctx.Err() == nil && attended.Err() != nil:
+		delivered.Crashes = at.Crashes
+		delivered.Unattended = unattendedRun(function, to, p.Clock.Now())
+		return p.wait(req, delivered)
+	case err != nil:
 		return provider.Progress{}, p.undelivered(err)
 	}
 	if done, found, err := p.fetchResponse(ctx, req, at.Request); found || err != nil {
@@ -96,6 +95,21 @@ func (p *Provider) invoke(ctx context.Context, req provider.Request, at handle, 
 		return done, withLog(err, out.LogResult)
 	}
 	return p.wait(req, delivered)
+}
+
+// awaitFunction returns the progress that tries again to invoke a function which is not ready.
+func (p *Provider) awaitFunction(at handle) (provider.Progress, error) {
+	if p.Clock.Now().Sub(at.Since) >= awscall.ReadyTimeout {
+		return provider.Progress{}, &provider.Error{
+			Kind: provider.KindTimeout, Code: "HandlerNotReady", Message: fmt.Sprintf("the handler's function has not become active in %s", awscall.ReadyTimeout),
+		}
+	}
+	at.Polls++
+	progress, err := unfinished(at, 2*time.Second)
+	if p.Clock.Now().Sub(at.Since) >= slowStart {
+		progress.Waiting = "Lambda is preparing the handler's function"
+	}
+	return progress, err
 }
 
 // cancelOnRelease cancels the HTTP request that invokes a handler when the engine asks the provider to return early (Request.Release). The

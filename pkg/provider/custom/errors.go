@@ -1,6 +1,9 @@
 package custom
 
 import (
+	"strings"
+
+	"github.com/slipway-cdk/slipway/internal/aws/awscall"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/provider/internal/apierror"
 )
@@ -11,7 +14,7 @@ import (
 var kinds = apierror.Codes(map[provider.Kind]string{
 	provider.KindAccessDenied: "AuthorizationErrorException KMSAccessDeniedException KMSAccessDenied",
 	provider.KindThrottled:    "KMSThrottling KMSThrottlingException",
-	provider.KindConflict:     "ResourceConflictException ResourceNotReadyException SnapStartNotReadyException",
+	provider.KindConflict:     strings.Join(awscall.NotReadyCodes(), " "),
 	provider.KindUnavailable:  "InternalErrorException",
 	provider.KindInvalid:      "RequestTooLargeException InvalidRequestContentException",
 	// Lambda sends these with the status 502, although the function's configuration is wrong.

@@ -3,8 +3,10 @@ package custom
 import (
 	"cmp"
 	"fmt"
+	"strings"
 	"unicode/utf8"
 
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 )
@@ -80,6 +82,9 @@ func (r response) progress(req provider.Request, requestType string) (provider.P
 	if r.Status == statusFailed {
 		reason := cmp.Or(r.Reason, "the handler gives no reason; see its log")
 		failure := &provider.Error{Kind: provider.KindFailed, Code: provider.CodeHandlerFailed, Message: reason}
+		if resourcetype.Of(req.Type).IdempotentHandler && strings.Contains(reason, "Rate exceeded") {
+			failure.Kind = provider.KindThrottled // Many of these handlers run at once (aws/aws-cdk#26858).
+		}
 		if requestType == requestCreate {
 			// The engine uses this ID to delete whatever the failed create left behind.
 			failure.PhysicalID = r.PhysicalResourceID

@@ -25,8 +25,11 @@ func distantRegion(function *lambda.GetFunctionConfigurationOutput, region, resp
 
 // likelyCause returns the end of a message about a missing response, or "" if no cause is known.
 func (h handle) likelyCause(region string) string {
-	if h.Distant == "" {
-		return ""
+	switch {
+	case h.Distant != "":
+		return ". Its function is in a VPC and must reach S3 in " + h.Distant + ", because the response bucket of " + region + " is missing or denies access"
+	case h.Unattended.LogGroup != "":
+		return ". Its function may have crashed, which the log group " + h.Unattended.LogGroup + " would show"
 	}
-	return ". Its function is in a VPC and must reach S3 in " + h.Distant + ", because the response bucket of " + region + " is missing or denies access"
+	return ""
 }

@@ -125,7 +125,7 @@ func TestACreateHadNoEffectOnlyIfEveryRequestWasRejected(t *testing.T) {
 			}
 			return rejected(call, after)
 		}, false, false},
-		{"a later request is rejected", failing("Read", 1, coded("ValidationError")), false, false},
+		{"a later request is rejected", failing("Read", 100, coded("ValidationError")), false, false},
 	} {
 		b := newBench(t, kind(ByMark))
 		b.store.fail = c.fail

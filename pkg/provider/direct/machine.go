@@ -9,6 +9,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/aws/smithy-go"
+
 	"github.com/slipway-cdk/slipway/internal/aws/awscall"
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/clock"
@@ -251,6 +253,7 @@ func (m *machine[C]) step(ctx context.Context, c *Call[C], pos *position) (live 
 		if err := m.kind.Prepare(ctx, c); err != nil {
 			return live, 0, err
 		}
+		pos.Written = true
 		pos.Phase = phaseDelete
 	case phaseDelete:
 		gone, err := m.deleteOrConfirm(ctx, c)
@@ -289,6 +292,7 @@ func (m *machine[C]) facets(ctx context.Context, c *Call[C], pos *position) erro
 		}
 		switch err := f.Put(ctx, f.fill(current)); {
 		case errors.Is(err, ErrAgain) && pos.Rounds < maxRounds:
+			pos.Written = true
 			pos.Rounds++
 			pos.Phase = phaseStable
 			return nil
@@ -297,6 +301,7 @@ func (m *machine[C]) facets(ctx context.Context, c *Call[C], pos *position) erro
 		case err != nil:
 			return err
 		}
+		pos.Written = true
 		pos.Facet++
 		pos.Rounds = 0
 		if f.Settle && m.kind.Stable != nil {
@@ -412,21 +417,9 @@ func (m *machine[C]) afterFailure(ctx context.Context, c *Call[C], pos *position
 			}
 			return 0, nil
 		}
-	case phaseDelete:
-		// The calls that have prepared the delete may not be visible yet.
-		unexplained := failure.Kind == provider.KindInvalid || failure.Kind == provider.KindFailed
-		if unexplained && m.kind.Prepare != nil && provider.MayPass(failure) && pos.Stumbles < maxTries {
-			return wait, nil
-		}
-	case phaseUnknownOutcome, phaseUnmark:
-	default:
-		// A new resource may not be visible yet, because of eventual consistency.
-		denied := m.kind.DeniedAtFirst && failure.Kind == provider.KindAccessDenied && provider.MayPass(failure)
-		if (failure.Kind == provider.KindNotFound || denied) && pos.Operation == opCreate && pos.Stumbles < maxTries {
-			return wait, nil
-		}
 	}
-	if transient(failure.Kind) && pos.Stumbles < maxTries {
+	tooEarly := pos.hasWritten() && rejected(failure) && provider.MayPass(failure)
+	if (transient(failure.Kind) || tooEarly) && pos.Stumbles < maxTries {
 		return wait, nil
 	}
 	if awscall.Unanswered(failure) {
@@ -436,6 +429,12 @@ func (m *machine[C]) afterFailure(ctx context.Context, c *Call[C], pos *position
 		return 0, &undecided
 	}
 	return 0, failure
+}
+
+// rejected reports whether an error is the service's response to a call, and not the provider's own verdict, such as a failed status.
+func rejected(failure *provider.Error) bool {
+	_, responded := errors.AsType[smithy.APIError](failure)
+	return responded || failure.Kind == provider.KindNotFound
 }
 
 // transient reports whether the provider itself retries a call that failed with this kind of error, continuing where the operation left

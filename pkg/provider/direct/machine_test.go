@@ -496,3 +496,24 @@ func TestPeekOnlyReadsAndKeepsTheHandleWhileInProgress(t *testing.T) {
 		t.Errorf("the handle was the same: %v, want true at first and false at last", same)
 	}
 }
+
+func TestAnUnknownErrorIsRepeatedInPlaceOnlyAfterTheOperationsOwnWrite(t *testing.T) {
+	b := newBench(t, kind(ByName))
+	b.store.fail = once("Put RedrivePolicy", false, coded("InvalidRequest"))
+	first := map[string]any{"QueueName": "q", "RedrivePolicy": "1"}
+	if _, err := b.runStep(b.p.Create, request(first)); err != nil || b.store.created != 1 {
+		t.Fatalf("a create ends with %v after creating %d resources", err, b.store.created)
+	}
+	for delay, repeated := range map[any]bool{nil: false, 5: true} {
+		req := request(map[string]any{"QueueName": "q", "RedrivePolicy": "2"})
+		req.PhysicalID = "q"
+		req.Previous = first
+		if delay != nil {
+			req.Properties["DelaySeconds"] = delay
+		}
+		b.store.fail = once("Put RedrivePolicy", false, coded("InvalidRequest"))
+		if _, err := b.runStep(b.p.Update, req); (err == nil) != repeated {
+			t.Errorf("an update with an earlier write (%t) ends with %v", repeated, err)
+		}
+	}
+}

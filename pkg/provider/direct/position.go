@@ -61,6 +61,8 @@ type position struct {
 	Unchecked bool `json:"unchecked,omitempty"`
 	// Unstable is true if the last check has found the resource below the level Settled.
 	Unstable bool `json:"unstable,omitempty"`
+	// Written is true if a call of an update or a delete has succeeded. For a create, ID says that.
+	Written bool `json:"written,omitempty"`
 	// Taken is true if the service has reported that the name is taken.
 	Taken bool `json:"taken,omitempty"`
 	// Unmarked is true if the create is sent without the tag that identifies the operation, because the role may not set tags. It is set only
@@ -81,6 +83,11 @@ func (p *position) created(id string) {
 	p.ID = id
 	p.Phase = phaseStable
 	p.Facet = 0
+}
+
+// hasWritten reports whether the operation has changed something in AWS.
+func (p *position) hasWritten() bool {
+	return p.Written || (p.Operation == opCreate && p.ID != "")
 }
 
 // since returns when the provider began searching for the resource after a create with an unknown outcome.

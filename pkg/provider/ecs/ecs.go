@@ -29,7 +29,7 @@ func Service() direct.Set {
 		{Code: invalid, Saying: "is still registered", Is: provider.KindRecentlyDeleted},
 		{Code: invalid, Saying: "still Draining", Is: provider.KindRecentlyDeleted},
 		// This error is temporary, because an account's first call to ECS creates the service-linked role.
-		{Code: invalid, Saying: "Unable to assume the service linked role", Is: provider.KindConflict},
+		{Code: invalid, Saying: "Unable to assume the service linked role", Is: provider.KindPropagation},
 	}, cluster(), taskDefinition(), service())
 }
 

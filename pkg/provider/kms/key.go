@@ -24,7 +24,7 @@ func key() direct.Kind[*kms.Client] {
 		// A new key's policy can take a few seconds to propagate. Until then, calls on the key may be denied, and Find can't read the key's
 		// ownership tag.
 		// https://docs.aws.amazon.com/kms/latest/developerguide/accessing-kms.html#programming-eventual-consistency
-		Type: "AWS::KMS::Key", Identity: direct.ByMark, DeniedAtFirst: true, Window: time.Minute,
+		Type: "AWS::KMS::Key", Identity: direct.ByMark, Window: time.Minute,
 		Create: createKey, Find: findKey, Stable: stableKey, Read: readKey, Delete: deleteKey,
 		// Enabled appears twice in this list, because the rotation of a disabled key can't be changed. A key is enabled before its rotation
 		// is changed, and disabled after that.

@@ -73,7 +73,7 @@ func TestTemporaryErrorsAndStaleReadsAreRetried(t *testing.T) {
 	t.Run("a table that stays in its way", func(t *testing.T) {
 		runScriptEvery(t, time.Minute, updating("AWS::DynamoDB::GlobalTable", "t", one, two), provider.KindInvalid, slices.Concat(
 			[]exchange{alone},
-			times(4, alone, leftover),
+			times(14, alone, leftover),
 		)...)
 	})
 	// One UpdateShardCount call can at most halve the shards. Just after the call, Kinesis still reports the old count.

@@ -53,6 +53,7 @@ func TestRecordedDeleteErrorsAreClassified(t *testing.T) {
 		{"the teardown of an import job", "Cognito::UserPool", "p", "UserImportInProgressException", busy},
 		{"global-table-lifecycle-create-describe-update", "DynamoDB::GlobalTable", "t", "ResourceInUseException", busy},
 		{"create-describe-delete-repository", "ECR::Repository", "r", "RepositoryNotFoundException", done},
+		{"not recorded; Terraform's provider retries it", "ECS::Service", "s", "InvalidParameterException The service cannot be stopped while deployments are active.", busy},
 		{"database-rename-rejected-leaves-no-database-under-new-name", "Glue::Database", "d", "EntityNotFoundException", done},
 		{"delete-group-with-inline-policy-rejected", "IAM::Group", "g", "DeleteConflict", inUse},
 		{"access-key-limit-concurrency", "IAM::User", "u", "NoSuchEntity", done},

@@ -85,7 +85,7 @@ func TestDocumentDBRequests(t *testing.T) {
 	described := func(more string) exchange {
 		return exchange{"DescribeDBClusters", "", "<DBClusters><DBCluster><Status>available</Status>" + more + "</DBCluster></DBClusters>"}
 	}
-	rejected := xmlError("InvalidParameterValue")
+	rejected := xmlError("InvalidParameterValue not supported")
 	t.Run("a delete takes the final snapshot", func(t *testing.T) {
 		runScript(t, provider.Request{Type: cluster, PhysicalID: "d", FinalSnapshot: "d-final"}, "", described(""),
 			exchange{"DeleteDBCluster", "FinalDBSnapshotIdentifier=d-final SkipFinalSnapshot=false", ""},

@@ -15,7 +15,7 @@ func TestADocumentDBClusterIsUpgradedBeforeItsOtherChanges(t *testing.T) {
 	)
 	old := cluster("available", "4.0.0")
 	upgraded := cluster("available", "5.0.0")
-	stop := xmlError("ValidationError stop")
+	stop := xmlError("ValidationError stop: not supported")
 	runScriptEvery(t, time.Minute, updating("AWS::DocDB::DBCluster", "d", four, five), "stop",
 		old, exchange{"ModifyDBCluster", "EngineVersion=5.0.0 AllowMajorVersionUpgrade=true GroupName=five !Port", ""},
 		old, cluster("upgrading", "4.0.0"), upgraded, upgraded, exchange{"ModifyDBCluster", "Port=2 !EngineVersion", stop})

@@ -13,10 +13,12 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/aws/arn"
-	"github.com/aws/aws-sdk-go-v2/aws/retry"
 	"github.com/aws/aws-sdk-go-v2/service/lambda"
 
+	"github.com/slipway-cdk/slipway/internal/aws/awscall"
+	"github.com/slipway-cdk/slipway/internal/util/backoff"
 	"github.com/slipway-cdk/slipway/internal/util/child"
+	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/run/acting"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -74,16 +76,14 @@ type Accounts func(account, region string) aws.Config
 // Lambda returns a Function that assumes the given role and invokes a Lambda function. The call belongs to no stack, so the role session's
 // tag for the stack name has the value "rollout".
 func (config Accounts) Lambda(function arn.ARN, role acting.Role, rollout string) Function {
-	client := lambda.NewFromConfig(config(function.AccountID, function.Region), func(o *lambda.Options) {
-		// Retry only throttling errors: after any other error, the function may have run.
-		o.Retryer = retry.NewStandard(func(o *retry.StandardOptions) {
-			o.MaxAttempts = 8
-			o.Retryables = []retry.IsErrorRetryable{retry.RetryableErrorCode{Codes: retry.DefaultThrottleErrorCodes}}
-		})
-	})
+	client := lambda.NewFromConfig(config(function.AccountID, function.Region), func(o *lambda.Options) { o.Retryer = aws.NopRetryer{} })
 	return func(ctx context.Context, input []byte) ([]byte, error) {
 		ctx = acting.With(ctx, acting.Acting{Role: role, RunID: rollout, Stack: runlog.StackRef{Account: function.AccountID, Region: function.Region, Name: "rollout"}})
-		out, err := client.Invoke(ctx, &lambda.InvokeInput{FunctionName: aws.String(function.String()), Payload: input})
+		var out *lambda.InvokeOutput
+		err := untilAccepted(ctx, clock.Real{}, func() (err error) {
+			out, err = client.Invoke(ctx, &lambda.InvokeInput{FunctionName: aws.String(function.String()), Payload: input})
+			return err
+		})
 		if err != nil {
 			return nil, err
 		}
@@ -94,4 +94,18 @@ func (config Accounts) Lambda(function arn.ARN, role acting.Role, rollout string
 		}
 		return out.Payload, nil
 	}
+}
+
+// untilAccepted repeats an invocation that Lambda rejects because the function is throttled or not ready. After any other error, the
+// function may have run.
+func untilAccepted(ctx context.Context, clk clock.Clock, invoke func() error) error {
+	pauses := backoff.Policy{First: time.Second, Max: 15 * time.Second, Jitter: backoff.EqualJitter, Interrupted: backoff.BothErrors}
+	var notReadySince time.Time
+	return pauses.Retry(ctx, clk, func(err error) bool {
+		if !awscall.NotReady(err) {
+			return awscall.Throttled(err) || awscall.Code(err) == "EC2ThrottledException"
+		}
+		notReadySince = cmp.Or(notReadySince, clk.Now())
+		return clk.Now().Sub(notReadySince) < awscall.ReadyTimeout
+	}, invoke)
 }

@@ -228,14 +228,14 @@ func (e Executor) handleCallError(ctx context.Context, o Invocation, c *provider
 	}
 	creates := c.input.Creates() && !c.deleting
 	unknown := provider.IsUndecided(err) || creates && o.mayYetSucceed(op, err)
-	if unknown && op.Doubts < retry.MaxUnknownOutcomes {
+	if unknown && e.mayRepeat(ctx, o, op, err) {
 		op = retry.UnknownOutcome(op, err, e.Clock.Now(), clock.Wall(e.Clock))
 		return e.reportUnknownOutcome(ctx, o, c, op, err), nil
 	}
 	o.trail.End() // The requests of the cleanup would displace the one that has failed.
 	return e.fail(ctx, c.provider, c.req, failedCall{
 		op: op, route: c.route, before: c.before, creates: creates,
-		recorded: c.input.Recordable(), until: c.until, newAccess: c.input.NewAccess, writes: c.input.Writes(),
+		recorded: c.input.Recordable(), until: c.until, writes: c.input.Writes(),
 		byCloudControl: c.byCloudControl, replaceable: c.input.Replaceable, lockLost: o.lockLost,
 	}, err)
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -37,9 +38,8 @@ type failedCall struct {
 	// recorded has the properties in the form that may be saved in the state.
 	recorded map[string]any
 	until    time.Time
-	// newAccess and writes are NewAccess and Writes of runstore.OperationInput.
-	newAccess bool
-	writes    provider.Writes
+	// writes is Writes of runstore.OperationInput.
+	writes provider.Writes
 	// byCloudControl is true if Cloud Control has received the call.
 	byCloudControl bool
 	// replaceable is Replaceable of runstore.OperationInput.
@@ -64,12 +64,13 @@ func (e Executor) fail(ctx context.Context, p provider.Provider, req provider.Re
 		op.Code = codes.DeletePostponed
 		return op, nil
 	}
-	perr = secrets.RedactPasswords(perr, req.Schema(), req.Properties, req.Previous)
-	op.Young = retry.MayBeTooEarly(perr, op.Type, call.writes, op.StartedAt)
-	if perr.Kind == provider.KindPropagation && !call.newAccess && !op.Young {
-		// Nothing that the operation relies on is new, so eventual consistency is not the cause and a retry would not help.
-		perr.Kind = provider.KindAccessDenied
+	if retry.DeniesGivenRole(perr, req.Properties) {
+		unusable := *perr
+		unusable.Kind = provider.KindPropagation
+		perr = &unusable
 	}
+	perr = secrets.RedactPasswords(perr, req.Schema(), req.Properties, req.Previous)
+	op.Young = !perr.Undecided && retry.MayBeTooEarly(perr, op, call.writes, e.Clock.Now())
 	switch {
 	case perr.Undecided:
 		perr = retry.Unresolved(perr, op.Doubts)
@@ -85,7 +86,7 @@ func (e Executor) fail(ctx context.Context, p provider.Provider, req provider.Re
 		op.NotBefore = e.Clock.Now().Add(clock.Wall(e.Clock)(perr.RetryAfter))
 	}
 	ended := func(op runlog.Op) runlog.Op {
-		op = failed(op, perr)
+		op = retry.Charged(failed(op, perr), e.Clock.Now())
 		if public := secrets.RedactQuoted(perr, req.Schema(), req.Properties, req.Previous); e.PublicEvents && public.Message != op.Error.Message {
 			op.FullMessage = op.Error.Message
 			op.Error.Message = public.Message
@@ -136,10 +137,27 @@ func (e Executor) withoutSecrets(ctx context.Context, o Invocation, op runlog.Op
 		return op, cause // the state machine retries the invocation, as after any error of a store
 	case !o.resumed:
 		return failed(op, perr), nil
-	case op.Doubts < retry.MaxUnknownOutcomes && !errors.Is(cause, secret.ErrNotInVault):
+	case !errors.Is(cause, secret.ErrNotInVault) && e.mayRepeat(ctx, o, op, perr):
 		return retry.UnknownOutcome(op, perr, e.Clock.Now(), clock.Wall(e.Clock)), nil
 	}
 	return failed(op, retry.Unresolved(perr, op.Doubts)), nil
+}
+
+// mayRepeat reports whether a call is sent again with the same idempotency token. Throttling has no limit, unless the run is cancelled or
+// being recovered. Both wait for the operation, and a function without any concurrency is throttled forever.
+func (e Executor) mayRepeat(ctx context.Context, o Invocation, op runlog.Op, cause error) bool {
+	switch {
+	case op.Doubts < retry.MaxUnknownOutcomes:
+		return true
+	case !provider.IsThrottled(cause):
+		return op.Doubt == provider.KindThrottled
+	case o.RunStatus == runlog.StatusSettling:
+		return false
+	}
+	return !slices.ContainsFunc([]string{o.RunID, runstore.InputOf(ctx).Root}, func(runID string) bool {
+		_, err := e.Waves.Objects.Get(ctx, runstore.CancelKey(runID))
+		return err == nil
+	})
 }
 
 // mayYetSucceed reports whether AWS has rejected a create, but may still accept the same request from an overtaken invocation. Lambda can

@@ -238,7 +238,8 @@ func intent(runID string, input runstore.OperationInput, last runlog.Op, now tim
 		op.Stage = last.Stage
 		op.Before = last.Before
 	}
-	op.Failures = retry.Failures(last)
+	op.Failures = retry.Inherited(last)
+	op.Spent = last.Spent
 	op.Drifted = last.Drifted
 	op.Former = last.Former
 	op.Overwritten = last.Overwritten

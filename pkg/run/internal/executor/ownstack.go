@@ -8,6 +8,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/format"
+	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
@@ -23,7 +24,8 @@ func (e Executor) ownStackOf(input runstore.OperationInput, typeName string, bef
 		before = nil
 	}
 	mark := ownstack.Of(before)
-	if mark == nil && (routed && !input.OwnStack || !ownstack.Eligible(typeName)) {
+	unpatchable := input.Operation.Action == plan.ActionUpdate && resourcetype.Unpatchable(typeName, input.Properties)
+	if mark == nil && (routed && !input.OwnStack && !unpatchable || !ownstack.Eligible(typeName)) {
 		return nil
 	}
 	own := &provider.OwnStack{Properties: input.Recordable()}

@@ -50,3 +50,22 @@ func TestAPreviewsBucketInAStackOfItsOwnIsEmptiedByTheSDKProvider(t *testing.T) 
 		}
 	}
 }
+
+func TestAnHTTPAPIWithADocumentIsUpdatedInAStackOfItsOwn(t *testing.T) {
+	const api = "AWS::ApiGatewayV2::Api"
+	e := Executor{Providers: &provider.Registry{}}
+	before := &state.Resource{ResourceType: api, PhysicalID: "a1", ProvisionedBy: string(provider.RouteCloudControl)}
+	for _, c := range []struct {
+		action   plan.Action
+		property string
+		want     bool
+	}{
+		{plan.ActionUpdate, "Body", true}, {plan.ActionUpdate, "BodyS3Location", true}, {plan.ActionUpdate, "Name", false},
+		{plan.ActionCreate, "Body", false}, {plan.ActionDelete, "Body", false},
+	} {
+		input := runstore.OperationInput{Operation: plan.Operation{Action: c.action}, Properties: map[string]any{c.property: "v"}}
+		if own := e.ownStackOf(input, api, before, true); (own != nil) != c.want {
+			t.Errorf("%+v: got %+v", c, own)
+		}
+	}
+}

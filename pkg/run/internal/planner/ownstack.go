@@ -3,6 +3,7 @@ package planner
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"sync"
 
 	"github.com/slipway-cdk/slipway/internal/aws/cfn"
@@ -41,6 +42,11 @@ func (c routedChange) checkOwnStack() diag.Diagnostics {
 		note.Detail = "it was deployed in that way before"
 	case c.req.Options.CloudFormation.Match(change.Type):
 		note.Detail = "that route is chosen for " + change.Type
+	case resourcetype.Unpatchable(change.Type, c.result.Desired[change.LogicalID]):
+		if change.Action != diff.ActionUpdate {
+			return nil // Cloud Control can create the replacement.
+		}
+		note.Detail = "Cloud Control can't update it while it has " + strings.Join(resourcetype.HandlersOf(change.Type).Unpatchable, " or ")
 	}
 	diags := diag.Diagnostics{note}
 	if change.Action == diff.ActionUpdate {
@@ -121,7 +127,8 @@ func (c *comparison) withMissingOutputs(again map[string]bool) map[string]bool {
 // properties, so an entry that leaves that route counts as one of an SDK provider.
 func (c *comparison) entryAsWritten(change diff.Change) *state.Resource {
 	r := workingstate.Entry(c.working.Persisted, change.LogicalID)
-	if r == nil || !PrefersOwnStack(c.req.Options, change.LogicalID, change.Type, r) && !resourcetype.LeavesCloudControl(change.Type) {
+	leaves := resourcetype.LeavesCloudControl(change.Type) || resourcetype.Unpatchable(change.Type, c.result.Desired[change.LogicalID])
+	if r == nil || !PrefersOwnStack(c.req.Options, change.LogicalID, change.Type, r) && !leaves {
 		return r
 	}
 	whole := *r

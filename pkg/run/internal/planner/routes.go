@@ -100,7 +100,8 @@ func (planner Planner) route(
 	given := append(provider.Given(typeName, properties), unhandledAdditions(types, typeName, before, properties)...)
 	_, route, err := planner.Providers.For(typeName, recorded, given)
 	unrouted := err != nil || planner.onlySimulated(typeName)
-	if unrouted && ownstack.Eligible(typeName) || PrefersOwnStack(o, id, typeName, before) {
+	unpatchable := recorded != "" && o.RecreateVia[id] == "" && resourcetype.Unpatchable(typeName, properties)
+	if unrouted && ownstack.Eligible(typeName) || unpatchable || PrefersOwnStack(o, id, typeName, before) {
 		if _, _, missing := planner.Providers.For(typeName, provider.RouteCloudFormation, given); missing != nil {
 			return "", cmp.Or(err, missing)
 		}

@@ -12,6 +12,7 @@ import (
 	"encoding/binary"
 	"encoding/hex"
 	"maps"
+	"math"
 	"strconv"
 	"time"
 
@@ -23,8 +24,11 @@ import (
 )
 
 const (
-	// maxAttempts limits the attempts of an operation across all kinds of errors.
+	// maxAttempts limits the attempts of an operation across all kinds of errors but throttling.
 	maxAttempts = 120
+	// maxCharge is the most that one attempt uses of a limit. An SDK provider repeats a call for about that long. The rest of a longer
+	// attempt is work, such as the creation of a database.
+	maxCharge = 90 * time.Second
 	// maxFreed is the number of attempts after which Freed no longer lets a delete skip its delay.
 	maxFreed = 60
 	// maxHint is the longest delay that a service may request. It is well below the lifetime of the stack's lock (state.LockTTL), which
@@ -40,48 +44,53 @@ const StageNotUpdatable = "not-updatable"
 
 // policy says how errors of one kind are retried.
 type policy struct {
-	// tries is the number of errors of this kind at which the operation fails permanently.
-	tries int
+	// limit is how long the failed attempts and the pauses between them may take. The attempts count because an SDK provider repeats a
+	// call for a while before it fails, whereas Cloud Control fails at once.
+	limit time.Duration
 	// pause returns the delay after the nth error.
 	pause func(op runlog.Op, n int) time.Duration
 }
+
+// unlimited is the limit of an error that never fails an operation.
+const unlimited = time.Duration(math.MaxInt64)
 
 // policies has the policy of each kind of temporary error. Each kind is counted separately, so that a brief outage of a service does not
 // use up the retries that wait for a new role.
 var policies = map[provider.Kind]policy{
 	// Decorrelated jitter keeps requests that were throttled together from being retried together.
-	provider.KindThrottled: {tries: 12, pause: jittered(time.Second, 30*time.Second)},
-	// The same call may succeed soon: retry after 1, 2, 4 and 8 seconds.
-	provider.KindUnavailable: {tries: 5, pause: doubling(time.Second, 8*time.Second)},
-	provider.KindConflict:    {tries: 5, pause: scattered(doubling(time.Second, 8*time.Second))},
-	// A change in IAM usually reaches every service within seconds, but sometimes takes a minute or two. Retry every two seconds for the
-	// first 30 seconds and then every three, for about three minutes in total
-	// (https://docs.aws.amazon.com/IAM/latest/UserGuide/troubleshoot.html#troubleshoot_general_eventual-consistency).
-	provider.KindPropagation: {tries: 65, pause: dense},
+	provider.KindThrottled:   {limit: unlimited, pause: jittered(time.Second, 30*time.Second)},
+	provider.KindUnavailable: {limit: 3 * time.Minute, pause: doubling(time.Second, 30*time.Second)},
+	provider.KindConflict:    {limit: 8 * time.Minute, pause: scattered(doubling(time.Second, 15*time.Second))},
+	// This run has written nothing that explains the error, but another deploy may have, or the call itself may have created a
+	// service-linked role.
+	provider.KindPropagation: {limit: 30 * time.Second, pause: dense},
 	// The name of a deleted queue is available again after a minute, and that of a bucket usually within a few minutes.
-	provider.KindRecentlyDeleted: {tries: 12, pause: doubling(5*time.Second, 30*time.Second)},
+	provider.KindRecentlyDeleted: {limit: 5 * time.Minute, pause: doubling(5*time.Second, 30*time.Second)},
 }
+
+// propagationPolicy is for a role, policy or key that a service can't use after a known write.
+var propagationPolicy = policy{limit: propagationWindow, pause: dense}
 
 // inUsePolicy is for deleting a resource that is still in use. A dependent resource, such as a network interface, often disappears some
 // time after the call that deleted it. The delays are 5, 10, 20 and then 30 seconds.
-var inUsePolicy = policy{tries: 9, pause: doubling(5*time.Second, 30*time.Second)}
+var inUsePolicy = policy{limit: 3 * time.Minute, pause: doubling(5*time.Second, 30*time.Second)}
 
 // interfacesPolicy is for deleting a resource that contains network interfaces. The interfaces of a Lambda function in a VPC remain for up
-// to twenty minutes after the function is deleted, and sometimes longer. It uses the delays of inUsePolicy for about half an hour.
+// to twenty minutes after the function is deleted, and sometimes longer.
 // https://docs.aws.amazon.com/lambda/latest/dg/configuration-vpc.html
-var interfacesPolicy = policy{tries: 60, pause: inUsePolicy.pause}
+var interfacesPolicy = policy{limit: 30 * time.Minute, pause: inUsePolicy.pause}
 
 // addressesPolicy is for deleting an internet gateway. EC2 keeps public addresses mapped for five to ten minutes after their load balancer
-// or task is deleted (measured by cdkd, commit 890343e4), and the gateway can't be detached until then. It retries for about 15 minutes.
-var addressesPolicy = policy{tries: 32, pause: inUsePolicy.pause}
+// or task is deleted (measured by cdkd, commit 890343e4), and the gateway can't be detached until then.
+var addressesPolicy = policy{limit: 15 * time.Minute, pause: inUsePolicy.pause}
 
 // consistencyPolicy is for an error that Slipway does not recognize but that eventual consistency may explain. The delays are 3, 6, 12 and
-// then 20 seconds. The retries end when the write is older than consistencyWindow, whatever other errors occurred in between. The number of
-// tries is only an upper bound, with room for a scaled clock, on which each try uses less of the window.
-var consistencyPolicy = policy{tries: 24, pause: doubling(3*time.Second, 20*time.Second)}
+// then 20 seconds. The retries end when the write is older than consistencyWindow, whatever other errors occurred in between. The limit is
+// only an upper bound, with room for later writes, and for a scaled clock, on which each try uses less of the window.
+var consistencyPolicy = policy{limit: 7 * time.Minute, pause: doubling(3*time.Second, 20*time.Second)}
 
 // nameTakenPolicy is for a replacement that has deleted the old resource first. The name may appear to be taken for a while afterwards.
-var nameTakenPolicy = policy{tries: 9, pause: doubling(2*time.Second, 15*time.Second)}
+var nameTakenPolicy = policy{limit: 90 * time.Second, pause: doubling(2*time.Second, 15*time.Second)}
 
 // policyOf returns the retry policy of a failed operation. ok is false if the operation has not failed or its error is not retried.
 func policyOf(op runlog.Op) (p policy, ok bool) {
@@ -89,7 +98,7 @@ func policyOf(op runlog.Op) (p policy, ok bool) {
 	case op.Status != runlog.OpFailed || op.Error == nil:
 		return policy{}, false
 	case op.Stage == StageNotUpdatable:
-		return policy{tries: maxAttempts, pause: doubling(0, 0)}, true
+		return policy{limit: unlimited, pause: doubling(0, 0)}, true
 	case inUse(op) && resourcetype.Of(op.Type).HoldsInterfaces:
 		return interfacesPolicy, true
 	case inUse(op) && resourcetype.Of(op.Type).HoldsAddresses:
@@ -100,28 +109,70 @@ func policyOf(op runlog.Op) (p policy, ok bool) {
 		return nameTakenPolicy, true
 	case cause(op) == causeConsistency:
 		return consistencyPolicy, true
+	case op.Young:
+		return propagationPolicy, true
 	}
 	p, ok = policies[op.Error.Kind]
 	return p, ok
 }
 
 // Due reports whether an operation has failed and will be retried. At returns the time of the retry.
-func Due(op runlog.Op) bool {
+func Due(op runlog.Op) bool { return withinLimit(op) || AfterDeletes(op) }
+
+// withinLimit reports whether the policy of an operation's error allows another attempt. It adds up the policy's pauses and reads no
+// clock, so an operation loses no attempts to a crash, to a throttled control plane or to a scaled clock.
+func withinLimit(op runlog.Op) bool {
 	p, ok := policyOf(op)
-	return (ok && Failures(op)[cause(op)] < p.tries && op.Attempt < maxAttempts) || AfterDeletes(op)
+	if !ok || outOfAttempts(op) {
+		return false
+	}
+	if p.limit == unlimited {
+		return true
+	}
+	spent := op.Spent[cause(op)]
+	for n := range op.Failures[cause(op)] {
+		spent += p.pause(op, n+1)
+	}
+	return spent < p.limit
+}
+
+func outOfAttempts(op runlog.Op) bool {
+	return op.Attempt-Failures(op)[provider.KindThrottled] >= maxAttempts
+}
+
+// Charged returns a failed operation with the duration of its attempt added to the time that errors of this cause have taken.
+func Charged(op runlog.Op, now time.Time) runlog.Op {
+	if took := min(now.Sub(op.StartedAt), maxCharge).Truncate(time.Second); took > 0 {
+		spent := map[provider.Kind]time.Duration{}
+		maps.Copy(spent, op.Spent)
+		spent[cause(op)] += took
+		op.Spent = spent
+	}
+	return op
 }
 
 // AfterDeletes reports whether a revert has used up its retries on a conflict, and has one more attempt after the rollback's deletes. A new
 // resource may hold something that it needs, in a way that the plan could not know.
 func AfterDeletes(op runlog.Op) bool {
-	if op.Status != runlog.OpFailed || op.Error == nil || op.Attempt >= maxAttempts {
+	if op.Status != runlog.OpFailed || op.Error == nil || outOfAttempts(op) {
 		return false
 	}
 	reverts := plan.RoleOf(op.OpID).Undo && op.Action != string(plan.ActionDelete) && !resourcetype.IsStack(op.Type)
 	kind := op.Error.Kind
 	conflict := kind == provider.KindAlreadyExists || kind == provider.KindConflict || kind == provider.KindDependencyViolation
-	p, _ := policyOf(op)
-	return reverts && conflict && Failures(op)[cause(op)] == max(p.tries, 1)
+	return reverts && conflict && op.Failures[usedAfterDeletes] == 0 && !withinLimit(op)
+}
+
+// usedAfterDeletes is the key in runlog.Op.Failures which says that a revert has had its attempt after the deletes.
+const usedAfterDeletes provider.Kind = "AfterDeletes"
+
+// Inherited returns the Failures of the attempt that follows last.
+func Inherited(last runlog.Op) map[provider.Kind]int {
+	failures := Failures(last)
+	if AfterDeletes(last) {
+		failures[usedAfterDeletes] = 1
+	}
+	return failures
 }
 
 // Failures counts the failed attempts of an operation by cause, including the latest attempt.

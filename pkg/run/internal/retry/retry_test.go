@@ -35,6 +35,55 @@ func youngOp(kind provider.Kind, n int) runlog.Op {
 	return op
 }
 
+func afterAWrite(op runlog.Op) runlog.Op {
+	op.Young = true
+	return op
+}
+
+// An SDK provider repeats a call for a minute in each attempt, and Cloud Control fails at once.
+func TestAKindOfErrorHasOneLimitOnEveryRoute(t *testing.T) {
+	for _, kind := range []provider.Kind{provider.KindConflict, provider.KindUnavailable} {
+		for _, attempt := range []time.Duration{0, time.Minute} {
+			op := failedOp(plan.ActionCreate, kind, 1)
+			now := failedAt
+			for {
+				op.StartedAt = now
+				now = now.Add(attempt)
+				op.FinishedAt = now
+				if op = Charged(op, now); !Due(op) {
+					break
+				}
+				now = At(op, real)
+				op.Failures = Inherited(op)
+				op.Attempt++
+			}
+			if took, limit := now.Sub(failedAt), policies[kind].limit; took < limit || took > limit+90*time.Second {
+				t.Errorf("%s in attempts of %s: it is retried for %s, want about %s", kind, attempt, took, limit)
+			}
+		}
+	}
+}
+
+func TestThrottledCallsDoNotCountAsUnknownOutcomes(t *testing.T) {
+	op := runlog.Op{Doubts: 3 * MaxUnknownOutcomes, Doubt: provider.KindThrottled}
+	if op = UnknownOutcome(op, &provider.Error{Kind: provider.KindUnavailable}, failedAt, real); op.Doubts != 1 {
+		t.Errorf("the first lost response counts as number %d", op.Doubts)
+	}
+}
+
+func TestAResourceThatHasNotStabilizedIsRetriedOnlyIfCloudControlSaysSoSoon(t *testing.T) {
+	for _, c := range []struct {
+		call string
+		took time.Duration
+		want bool
+	}{{"CloudControl CreateResource", time.Minute, true}, {"CloudControl CreateResource", time.Hour, false}, {"", time.Minute, false}} {
+		e := &provider.Error{Kind: provider.KindTimeout, Code: "NotStabilized", Call: c.call}
+		if got := MayBeTooEarly(e, runlog.Op{StartedAt: failedAt}, provider.Writes{Resource: failedAt}, failedAt.Add(c.took)); got != c.want {
+			t.Errorf("%+v: got %t", c, got)
+		}
+	}
+}
+
 func TestInterfacesOfFunctionsAreWaitedFor(t *testing.T) {
 	for _, typeName := range []string{"AWS::EC2::Subnet", "AWS::EC2::SecurityGroup", "AWS::EC2::VPC"} {
 		var waited time.Duration
@@ -61,22 +110,24 @@ func TestPausesBetweenAttempts(t *testing.T) {
 	}{
 		{failedOp(plan.ActionCreate, provider.KindUnavailable, 1), true, time.Second},
 		{failedOp(plan.ActionCreate, provider.KindUnavailable, 4), true, 8 * time.Second},
-		{failedOp(plan.ActionCreate, provider.KindUnavailable, 5), false, 8 * time.Second},
+		{failedOp(plan.ActionCreate, provider.KindUnavailable, 10), true, 30 * time.Second},
+		{failedOp(plan.ActionCreate, provider.KindUnavailable, 11), false, 30 * time.Second},
 		{failedOp(plan.ActionUpdate, provider.KindConflict, 2), true, -1},
-		{failedOp(plan.ActionUpdate, provider.KindConflict, 5), false, -1},
+		{failedOp(plan.ActionUpdate, provider.KindConflict, 15), true, -1},
+		{failedOp(plan.ActionUpdate, provider.KindConflict, 40), false, -1},
 		{failedOp(plan.ActionCreate, provider.KindPropagation, 1), true, 2 * time.Second},
 		{failedOp(plan.ActionCreate, provider.KindPropagation, 15), true, 2 * time.Second},
-		{failedOp(plan.ActionCreate, provider.KindPropagation, 16), true, 3 * time.Second},
-		{failedOp(plan.ActionCreate, provider.KindPropagation, 64), true, 3 * time.Second},
-		{failedOp(plan.ActionCreate, provider.KindPropagation, 65), false, 3 * time.Second},
+		{failedOp(plan.ActionCreate, provider.KindPropagation, 16), false, 3 * time.Second},
+		{afterAWrite(failedOp(plan.ActionCreate, provider.KindPropagation, 65)), true, 3 * time.Second},
+		{afterAWrite(failedOp(plan.ActionCreate, provider.KindPropagation, 66)), false, 3 * time.Second},
 		{youngOp(provider.KindInvalid, 1), true, 3 * time.Second},
 		{youngOp(provider.KindAccessDenied, 10), true, 20 * time.Second},
 		{youngOp(provider.KindNotFound, 23), true, 20 * time.Second},
 		{youngOp(provider.KindNotFound, 24), false, 20 * time.Second},
 		{failedOp(plan.ActionCreate, provider.KindRecentlyDeleted, 3), true, 20 * time.Second},
-		{failedOp(plan.ActionCreate, provider.KindRecentlyDeleted, 12), false, 30 * time.Second},
+		{failedOp(plan.ActionCreate, provider.KindRecentlyDeleted, 13), false, 30 * time.Second},
 		{failedOp(plan.ActionCreate, provider.KindThrottled, 11), true, -1},
-		{failedOp(plan.ActionCreate, provider.KindThrottled, 12), false, -1},
+		{failedOp(plan.ActionCreate, provider.KindThrottled, 2*maxAttempts), true, -1},
 		{failedOp(plan.ActionCreate, provider.KindDependencyViolation, 1), false, 0},
 		{failedOp(plan.ActionDelete, provider.KindDependencyViolation, 1), true, 5 * time.Second},
 		{failedOp(plan.ActionDelete, provider.KindDependencyViolation, 8), true, 30 * time.Second},
@@ -134,7 +185,7 @@ func TestTheDelayThatAServiceRequestsIsUsedUpToALimit(t *testing.T) {
 }
 
 func TestTheLosersOfAConflictDoNotRetryTogether(t *testing.T) {
-	for n, least := range map[int]time.Duration{2: 2 * time.Second, 5: 8 * time.Second} {
+	for n, least := range map[int]time.Duration{2: 2 * time.Second, 5: 15 * time.Second} {
 		pauses := map[time.Duration]bool{}
 		for _, token := range []string{"a", "b", "c", "d"} {
 			op := failedOp(plan.ActionUpdate, provider.KindConflict, n)
@@ -171,11 +222,11 @@ func TestPausesKeepTheirBounds(t *testing.T) {
 		}
 		// What is tried again at all comes to its end well before anybody thinks it forgotten.
 		var all time.Duration
-		for i := range l.tries {
+		for i := range n {
 			all += l.pause(op, i+1)
 		}
-		if l.tries >= maxAttempts || all > 10*time.Minute {
-			t.Fatalf("%s: %d failures take %s", kind, l.tries, all)
+		if kind != provider.KindThrottled && Due(op) && all > 10*time.Minute {
+			t.Fatalf("%s: %d failures take %s", kind, n, all)
 		}
 	})
 }

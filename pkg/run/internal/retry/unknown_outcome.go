@@ -10,12 +10,15 @@ import (
 )
 
 // MaxUnknownOutcomes is how many consecutive calls may have an unknown outcome before the operation fails. With delays of up to 30 seconds,
-// that takes about nine minutes.
+// that takes about nine minutes. Throttled calls are repeated in the same way, but only a cancellation or a recovery limits them.
 const MaxUnknownOutcomes = 20
 
 // UnknownOutcome keeps an operation open after a call whose outcome is unknown, and sets the time of the next call. This is not a new
 // attempt: the executor repeats the call with the same idempotency token, or polls the same handle, to learn the outcome.
 func UnknownOutcome(op runlog.Op, cause error, now time.Time, wall func(time.Duration) time.Duration) runlog.Op {
+	if op.Doubt == provider.KindThrottled && !provider.IsThrottled(cause) {
+		op.Doubts = 0 // The throttled calls don't count toward the limit.
+	}
 	op.Doubts++
 	pause := doubling(time.Second, 30*time.Second)
 	var perr *provider.Error

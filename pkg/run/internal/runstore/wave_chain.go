@@ -74,7 +74,9 @@ func (w Wave) LinkInput(done []runlog.Op) (in OperationInput, err error) {
 		if op.Status != runlog.OpSucceeded || len(op.Masked) > 0 || bytes.Contains(op.After, []byte(secret.Mask)) {
 			return in, fmt.Errorf("%s: %w", link.Op, ErrBrokenChain)
 		}
-		in.NewAccess = in.NewAccess || GrantsAccess(op.Type)
+		if GrantsAccess(op.Type) && op.FinishedAt.After(in.AccessWritten) {
+			in.AccessWritten = op.FinishedAt
+		}
 		if len(op.After) == 0 {
 			continue
 		}

@@ -122,11 +122,10 @@ type OperationInput struct {
 	Restored map[string]any `json:"restored,omitempty"`
 	// SparesStore is true if the operation must send no Delete, because the handler would empty a store that stays.
 	SparesStore bool `json:"sparesStore,omitempty"`
-	// NewAccess is true if a role, policy or key that the resource relies on may have been created or changed a moment ago.
-	NewAccess bool `json:"newAccess,omitempty"`
-	// Written is when this deployment last wrote a resource that the operation refers to. It is zero if it has written none.
+	// Written is when this deployment last wrote a resource that the operation refers to, or a role, a key or a policy. It is zero if
+	// it has written none.
 	Written time.Time `json:"written,omitzero"`
-	// AccessWritten is when it last wrote a role, a key or a policy that the operation relies on.
+	// AccessWritten is when it last wrote a role, a key or a policy.
 	AccessWritten time.Time `json:"accessWritten,omitzero"`
 	// Uncounted is true if the previous failure does not count as an attempt, because what blocked the operation is gone.
 	Uncounted bool `json:"uncounted,omitempty"`

@@ -47,6 +47,8 @@ type StackTurn struct {
 	unfinished []string
 	// undos has the results of rollbackOf. It is computed on first use.
 	undos map[string][]string
+	// access has the result of accessWrites. It is computed on first use.
+	access *accessWrites
 	// places handles the values that the resolver marks as secret.
 	places *secrets.Places
 	inputs map[string]runstore.OperationInput

@@ -28,11 +28,11 @@ type stackCache struct {
 	readable map[string]intrinsic.Resource
 	// withSecrets has the operations whose responses had secret attributes.
 	withSecrets map[string]bool
-	// otherDeploy is when another deployment last wrote a resource in the account. It is nil until followsAnotherDeploy needs it.
-	otherDeploy *time.Time
-	// access caches the results of accessWrites, and attached is the result of attachedTo.
-	access   map[string]recentWrites
+	// policies caches the results of policyWrite, and attached is the result of attachedTo.
+	policies map[string]time.Time
 	attached map[string][]string
+	// granting has the operations on roles, keys and policies, and those on nested stacks. It is nil if it must be rebuilt.
+	granting []string
 }
 
 // begin reuses the cache of the previous turn if this process ran that turn and the state's ETag is unchanged. Otherwise it reads the state
@@ -72,7 +72,10 @@ func (s *StackTurn) begin(ctx context.Context) error {
 // switchToRollback makes the rollback's plan the current one.
 func (c *stackCache) switchToRollback(undo plan.Plan) {
 	maps.Copy(c.byID, operationsByID(undo))
-	c.order, c.attached, c.access = plan.NewOrder(undo), attachedTo(c.byID), nil
+	c.order = plan.NewOrder(undo)
+	c.attached = attachedTo(c.byID)
+	c.policies = nil
+	c.granting = nil
 }
 
 // update brings the cache up to date after the results of some operations were applied to the state.
@@ -84,7 +87,7 @@ func (c *stackCache) update(recent []runlog.Op) {
 		}
 		// An operation's dependencies end before it begins, but a policy that is attached to one of them may end at any time.
 		if runstore.GrantsAccess(op.Type) && slices.ContainsFunc(predecessors(c.byID[op.OpID]), func(d string) bool { return len(c.attached[d]) > 0 }) {
-			c.access = nil
+			c.policies = nil
 		}
 		delete(c.readable, op.LogicalID)
 		if r := c.working.Record.Resources[op.LogicalID]; r != nil {

@@ -41,12 +41,12 @@ func (s *StackTurn) chain(ctx context.Context, heads []string, failed bool) (lin
 			if ok {
 				s.chains[head] = append(s.chains[head], link)
 			}
-			delete(s.access, planned.ID) // it was computed before the operation's dependencies had ended
+			delete(s.policies, planned.ID) // it was computed before the operation's dependencies had ended
 			return ok
 		})...)
 	}
 	for _, id := range links {
-		delete(s.access, id)
+		delete(s.policies, id)
 	}
 	return links
 }

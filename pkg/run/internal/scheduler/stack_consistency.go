@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/provider"
@@ -18,18 +19,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// recentWrites describes what this deployment has written among the resources that an operation relies on. AWS is eventually consistent, so
-// these writes determine which errors are retried and how long an operation that runs code is delayed.
-type recentWrites struct {
-	provider.Writes
-	// policy is the time of the latest write of an IAM policy.
-	policy time.Time
-}
-
-func (w *recentWrites) add(more recentWrites) {
-	w.Writes = laterWrites(w.Writes, more.Writes)
-	w.policy = later(w.policy, more.policy)
-}
+// AWS is eventually consistent, so what a deployment has written determines which errors are retried (writesBefore), and how long an
+// operation that runs code is delayed (policyBefore). A retry costs nothing unless a call fails, so it counts more writes than the delay.
 
 func laterWrites(a, b provider.Writes) provider.Writes {
 	return provider.Writes{Resource: later(a.Resource, b.Resource), Access: later(a.Access, b.Access)}
@@ -61,7 +52,7 @@ func (s *StackTurn) reportPolicyDelay(ctx context.Context, next plan.Wave) {
 }
 
 func (s *StackTurn) policyBefore(planned plan.Operation) time.Time {
-	return later(s.Header.PolicyWritten, s.accessWrites(planned.ID).policy)
+	return later(s.Header.PolicyWritten, s.policyWrite(planned.ID))
 }
 
 // inheritWrites returns the header of a stack's run with the writes of the stacks that it depends on.
@@ -118,37 +109,77 @@ func writesOf(op runlog.Op) provider.Writes {
 	return provider.Writes{Resource: op.FinishedAt}
 }
 
-// writesBefore returns the writes to an operation's direct dependencies, those that accessWrites finds, and those of the stacks that this
-// one depends on or is nested in.
+// writesBefore returns the writes that may explain an operation's error: those to its direct dependencies, those to any role, key or policy
+// of this run, and those of the stacks that this one depends on or is nested in. Many templates don't order a resource after the policy
+// that it needs, so a write that is in flight counts too.
 func (s *StackTurn) writesBefore(planned plan.Operation) provider.Writes {
-	w := laterWrites(s.Header.Writes, s.accessWrites(planned.ID).Writes)
+	access := s.accessWrites()
+	at := access.latest
+	if slices.ContainsFunc(access.underWay[planned.Phase], func(id string) bool { return id != planned.ID }) {
+		at = later(at, s.Now())
+	}
+	w := laterWrites(s.Header.Writes, provider.Writes{Resource: at, Access: at})
 	for _, d := range predecessors(s.byID[planned.ID]) {
 		w = laterWrites(w, writesOf(s.Ops[d]))
 	}
 	return w
 }
 
-// accessWrites returns this run's writes to the roles, keys and policies that an operation depends on, directly or indirectly, and to those
-// attached to them, such as a role's policy. The result is cached for each operation.
-func (s *StackTurn) accessWrites(id string) recentWrites {
-	if w, known := s.access[id]; known {
-		return w
+// accessWrites describes a run's operations on roles, keys and policies.
+type accessWrites struct {
+	// latest is when the last of them has succeeded.
+	latest time.Time
+	// underWay has those that are in flight or ready to begin.
+	underWay map[plan.Phase][]string
+}
+
+func (s *StackTurn) accessWrites() *accessWrites {
+	if s.access != nil {
+		return s.access
 	}
-	if s.access == nil {
-		s.access = map[string]recentWrites{}
+	if s.granting == nil {
+		s.granting = []string{}
+		for id, planned := range s.byID {
+			writes := planned.Action != plan.ActionRecord && planned.Action != plan.ActionForget
+			if writes && (runstore.GrantsAccess(planned.Type) || resourcetype.IsStack(planned.Type)) {
+				s.granting = append(s.granting, id)
+			}
+		}
 	}
-	s.access[id] = recentWrites{} // this ends the recursion in a cycle
-	var w recentWrites
+	unfinished := func(id string) bool { return s.Ops[id].Status != runlog.OpSucceeded }
+	s.access = &accessWrites{underWay: map[plan.Phase][]string{}}
+	for _, id := range s.granting {
+		planned := s.byID[id]
+		switch op, begun := s.Ops[id]; {
+		case op.Status.Ended():
+			s.access.latest = later(s.access.latest, writesOf(op).Access)
+		case resourcetype.IsStack(planned.Type):
+		case begun, !slices.ContainsFunc(planned.DependsOn, unfinished):
+			s.access.underWay[planned.Phase] = append(s.access.underWay[planned.Phase], id)
+		}
+	}
+	return s.access
+}
+
+// policyWrite returns when this run last wrote an IAM policy that an operation depends on, directly or indirectly, or one that is attached
+// to a role that it depends on. The result is cached for each operation.
+func (s *StackTurn) policyWrite(id string) time.Time {
+	if at, known := s.policies[id]; known {
+		return at
+	}
+	if s.policies == nil {
+		s.policies = map[string]time.Time{}
+	}
+	s.policies[id] = time.Time{} // this ends the recursion in a cycle
+	var at time.Time
 	for _, d := range predecessors(s.byID[id]) {
 		for _, writer := range append([]string{d}, s.attached[d]...) {
-			op := s.Ops[writer]
-			at := writesOf(op).Access
-			w.add(recentWrites{Writes: provider.Writes{Resource: at, Access: at}, policy: policyWritten(s.byID[writer], op)})
+			at = later(at, policyWritten(s.byID[writer], s.Ops[writer]))
 		}
-		w.add(s.accessWrites(d))
+		at = later(at, s.policyWrite(d))
 	}
-	s.access[id] = w
-	return w
+	s.policies[id] = at
+	return at
 }
 
 // attachedTo maps each operation on a role, a key or a policy to the operations on such resources that depend on it.

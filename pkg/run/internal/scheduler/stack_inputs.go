@@ -109,7 +109,6 @@ func (s *StackTurn) resolve(ctx context.Context, planned plan.Operation, link bo
 	}
 	in.Written = written.Resource
 	in.AccessWritten = written.Access
-	in.NewAccess = !written.Access.IsZero() || s.followsAnotherDeploy(ctx, planned)
 	in.Uncounted = retry.Freed(s.Ops[planned.ID], s.Ops)
 	before := s.before(planned)
 	if before != nil {
