@@ -62,9 +62,7 @@ func TestABucketThatStaysIsNotEmptied(t *testing.T) {
 		"its custom resource is removed with the handler": func(p project) {
 			p.declare(plainBucket)
 			p.does("deploy", 0, spared+" files")
-			if left := p.live("Custom::S3AutoDeleteObjects"); len(left) > 0 {
-				p.Errorf("the sandbox still has %q", left)
-			}
+			p.does("diff --fail", 0)
 		},
 		"its custom resource is renamed, and that is rolled back": func(p project) {
 			p.declare(emptyingHandler, taggedBucket, renamed, failureAfter("NewEmptier"))

@@ -12,6 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/model/ownstack"
 	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
 func newStateShow(inv *invocation) *cobra.Command {
@@ -40,6 +41,7 @@ func runStateShow(ctx context.Context, inv *invocation, args []string) (err erro
 		return err
 	}
 	defer b.close(&err)
+	reportInterrupted(ctx, inv.streams, b.plane, func(h runlog.Header) bool { return h.Stack.Name == stack && b.selector.Scope.Has(h.Stack) })
 	states := locate.StatesOf(b.plane)
 	files, err := b.selector.Scope.Find(ctx, states, stack)
 	if err != nil {
@@ -73,5 +75,8 @@ func runStateShow(ctx context.Context, inv *invocation, args []string) (err erro
 		entry.Account, entry.StatePrefix = files.Account, files.Prefix()
 	}
 	inv.streams.Record(entry, list, rec.Outputs)
+	for _, o := range rec.Orphans {
+		inv.streams.Notice("Orphan: a rollback has retained %s %s.", o.Resource.ResourceType, o.Resource.PhysicalID)
+	}
 	return nil
 }

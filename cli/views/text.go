@@ -9,6 +9,7 @@ import (
 	"github.com/charmbracelet/x/ansi"
 
 	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
+	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
@@ -126,6 +127,9 @@ func CountsLine(c runlog.Counts) string {
 	add(c.Failed, "failed")
 	add(c.Skipped, "skipped")
 	add(c.Drifted, "drifted")
+	if len(parts) == 0 && c.Outputs > 0 {
+		parts = append(parts, texts.Plural(c.Outputs, "output")+" changed")
+	}
 	if len(parts) == 0 {
 		parts = append(parts, "no changes")
 	}
@@ -146,5 +150,6 @@ func addCounts(a, b runlog.Counts) runlog.Counts {
 	a.Drifted += b.Drifted
 	a.Moved += b.Moved
 	a.MovedOut += b.MovedOut
+	a.Outputs += b.Outputs
 	return a
 }

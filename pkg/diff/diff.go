@@ -60,6 +60,9 @@ type Change struct {
 	// nested stack whose own plan lists its resources, to a function's retained log group, and to a removed SSM parameter that still has the
 	// template's value. It also applies to a private hosted zone, and to an AwsCustomResource without a Delete call. The planner sets it.
 	StatefulExempt bool `json:"statefulExempt,omitempty"`
+	// OnlyIfEmpty is true if the change deletes a bucket or repository that nothing empties first. The delete fails if it has contents.
+	// The planner sets it.
+	OnlyIfEmpty bool `json:"onlyIfEmpty,omitempty"`
 	// Predecessor is set for a new stateful resource if a stack that has left the app has one with its logical ID and type. It names that
 	// resource as "Stack/Resource". The planner sets it.
 	Predecessor string `json:"predecessor,omitempty"`

@@ -1,6 +1,7 @@
 package provider
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -28,7 +29,8 @@ func Refine(kind Kind, code, message string) Kind {
 func Refined(e *Error) *Error {
 	if r := refinementOf(e.Kind, e.Code, e.Message); r != nil {
 		e.Kind = r.to
-		if r.advice != "" {
+		e.Code = cmp.Or(r.code, e.Code)
+		if !strings.Contains(e.Message, r.advice) {
 			e.Message = strings.TrimRight(e.Message, ". ") + ": " + r.advice
 		}
 	}
@@ -68,6 +70,8 @@ type refinement struct {
 	from    []Kind
 	codes   []string
 	phrases []string
+	// code, if set, replaces the error's code.
+	code string
 	// advice is appended to the message. It says what the user has to do if waiting does not help.
 	advice string
 }
@@ -124,11 +128,20 @@ var refinements = []refinement{
 	{
 		to: KindDependencyViolation, from: unspecificKinds,
 		phrases: []string{
-			"The bucket you tried to delete is not empty", // S3, through Cloud Control
 			// EventBridge returns this error for a bus with rules, and for a short time after the last rule is deleted.
 			"EventBus can't be deleted since it has rules",
 			"Rule can't be deleted since it has targets", // The same holds for a rule and its targets.
 		},
+	},
+	{
+		// Nothing is emptying the bucket, so a retry can't succeed. Cloud Control reports only the message.
+		to: KindInvalid, from: unspecificKinds, code: "BucketNotEmpty",
+		codes: []string{"BucketNotEmpty"}, phrases: []string{"The bucket you tried to delete is not empty"},
+		advice: "empty the bucket, or deploy it with autoDeleteObjects, then repeat the command",
+	},
+	{
+		to: KindInvalid, from: unspecificKinds, codes: []string{"RepositoryNotEmptyException"},
+		advice: "delete its images, or deploy it with emptyOnDelete, then repeat the command",
 	},
 	{
 		to: KindProtected, from: slices.Concat(unspecificKinds, []Kind{KindConflict, KindDependencyViolation, KindAccessDenied}),

@@ -77,7 +77,7 @@ func TestErrorsThatBlockADelete(t *testing.T) {
 		code, message string
 		want          Kind
 	}{
-		"a bucket that is not empty, through Cloud Control": {KindFailed, "GeneralServiceException", `The bucket you tried to delete is not empty (Service: S3, Status Code: 409, Request ID: X)`, KindDependencyViolation},
+		"a bucket that is not empty, through Cloud Control": {KindFailed, "GeneralServiceException", `The bucket you tried to delete is not empty (Service: S3, Status Code: 409, Request ID: X)`, KindInvalid},
 		"an event bus with rules":                           {KindInvalid, "ValidationException", `EventBus can't be deleted since it has rules.`, KindDependencyViolation},
 		"a rule with targets":                               {KindInvalid, "ValidationException", `Rule can't be deleted since it has targets.`, KindDependencyViolation},
 		"a log group with delete protection":                {KindInvalid, "InvalidParameterException", `LogGroup has delete protection enabled. Disable delete protection before attempting to delete the resource.`, KindProtected},
@@ -98,6 +98,13 @@ func TestAQueuesNameIsFreeAfterAMinute(t *testing.T) {
 	}
 	if e := Refined(&Error{Kind: KindFailed, Code: "OperationAborted"}); e.RetryAfter != 0 {
 		t.Errorf("a hint was made up: %s", e.RetryAfter)
+	}
+}
+
+func TestABucketThatIsNotEmptyHasOneCodeAndAdviceOnEveryRoute(t *testing.T) {
+	e := Refined(Refined(&Error{Kind: KindFailed, Code: "GeneralServiceException", Message: "The bucket you tried to delete is not empty (Service: S3)"}))
+	if Retryable(e) || e.Code != "BucketNotEmpty" || strings.Count(e.Message, "empty the bucket") != 1 {
+		t.Errorf("got %+v, want a permanent BucketNotEmpty error with one piece of advice", e)
 	}
 }
 

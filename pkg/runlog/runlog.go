@@ -118,6 +118,8 @@ type Counts struct {
 	// for another one. Each is omitted if there are none.
 	Moved    int `json:"moved,omitempty"`
 	MovedOut int `json:"movedOut,omitempty"`
+	// Outputs counts the changed outputs of a stack in which a deploy has changed no resource. It is omitted otherwise.
+	Outputs int `json:"outputs,omitempty"`
 }
 
 // Failure describes the first error that made a run end as FAILED or PARTIAL.

@@ -24,6 +24,8 @@ type Client struct {
 	HTTP     *http.Client // normally from NewHTTPClient; nil means http.DefaultClient
 	// FullWait makes creates and updates finish only when CloudFormation would consider the resource stable.
 	FullWait bool
+	// NoWait makes creates and updates of slow resources, such as databases, finish as soon as the resource accepts calls.
+	NoWait bool
 	// DeleteContents makes Delete empty a bucket or repository first.
 	DeleteContents bool
 }
@@ -46,7 +48,7 @@ func NewHTTPClient() *http.Client {
 // clientToken may be empty.
 func (c *Client) Create(ctx context.Context, typeName, label string, properties map[string]any, clientToken string) (ProgressEvent, error) {
 	var e ProgressEvent
-	return e, c.call(ctx, "Create", directInput{Type: typeName, Label: label, Properties: properties, ClientToken: clientToken, Settled: c.FullWait}, &e)
+	return e, c.call(ctx, "Create", directInput{Type: typeName, Label: label, Properties: properties, ClientToken: clientToken, Settled: c.FullWait, NoWait: c.NoWait}, &e)
 }
 
 // Update starts updating a resource to the given complete set of properties. `known` has the previous properties, and serves two purposes.
@@ -55,7 +57,7 @@ func (c *Client) Create(ctx context.Context, typeName, label string, properties 
 // the template.
 func (c *Client) Update(ctx context.Context, typeName, identifier string, known, properties map[string]any, clientToken string) (ProgressEvent, error) {
 	var e ProgressEvent
-	return e, c.call(ctx, "Update", directInput{Type: typeName, Identifier: identifier, Known: known, Properties: properties, ClientToken: clientToken, Settled: c.FullWait}, &e)
+	return e, c.call(ctx, "Update", directInput{Type: typeName, Identifier: identifier, Known: known, Properties: properties, ClientToken: clientToken, Settled: c.FullWait, NoWait: c.NoWait}, &e)
 }
 
 // Delete starts deleting a resource. The properties in `known` distinguish resources that have the same ID under different parents.

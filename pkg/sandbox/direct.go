@@ -23,6 +23,8 @@ type directInput struct {
 	Event *CustomResourceEvent `json:"event,omitempty"`
 	// Settled is true if the caller waits for the resource to stabilize, as CloudFormation does.
 	Settled bool `json:"settled,omitempty"`
+	// NoWait is true if the caller waits only until the resource accepts calls.
+	NoWait bool `json:"noWait,omitempty"`
 	// Unattended is true if the request should return at once, without waiting for the custom resource's handler to respond.
 	Unattended bool `json:"unattended,omitempty"`
 	// DeleteContents is true if a delete empties the bucket or repository first.
@@ -47,7 +49,7 @@ func (s *Sandbox) direct(ctx context.Context, caller Caller, operation string, b
 		return nil, err
 	}
 	m := mutation{caller: caller, route: routeDirect, typeName: in.Type, identifier: in.Identifier, clientToken: in.ClientToken, desired: in.Properties,
-		known: in.Known, label: in.Label, stabilize: in.Settled}
+		known: in.Known, label: in.Label, stabilize: in.Settled, noWait: in.NoWait}
 	if m.desired == nil {
 		m.desired = map[string]any{}
 	}

@@ -112,6 +112,8 @@ type mutation struct {
 	label string
 	// stabilize is true if the caller waits for the resource to stabilize, as CloudFormation does.
 	stabilize bool
+	// noWait is true if the caller waits only until the resource accepts calls.
+	noWait bool
 	// deleteContents is true if a delete empties the bucket or repository first.
 	deleteContents bool
 }
@@ -265,7 +267,7 @@ func (o *operation) due(op string, part float64) time.Time {
 	if o.s.speed <= 0 {
 		return o.now
 	}
-	d := o.s.latencies.sample(o.typeName, op, o.route, o.s.seed, o.digest)
+	d := o.s.latencies.sample(o.typeName, o.s.latencies.awaited(o.typeName, op, o.route, o.noWait), o.route, o.s.seed, o.digest)
 	if o.stabilize && part == 1 {
 		d += o.s.latencies.sample(o.typeName, opStabilize, o.route, o.s.seed, o.digest)
 	}

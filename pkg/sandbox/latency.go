@@ -24,6 +24,10 @@ const (
 // create or update. CloudFormation waits for this stabilization.
 const opStabilize = "SETTLE"
 
+// opUsable is another pseudo-operation. If a type has a row for it, its latency is that of a create or update whose caller waits only until
+// the resource accepts calls.
+const opUsable = "USABLE"
+
 // Operations, as Cloud Control names them.
 const (
 	opCreate = "CREATE"
@@ -72,6 +76,14 @@ func (l latencies) of(typeName, op string, r route) span {
 		return s
 	}
 	return l[latencyKey("*", op, r)]
+}
+
+// awaited returns the operation or pseudo-operation whose latency a caller waits for.
+func (l latencies) awaited(typeName, op string, r route, noWait bool) string {
+	if _, early := l[latencyKey(typeName, opUsable, r)]; early && noWait && op != opDelete {
+		return opUsable
+	}
+	return op
 }
 
 // sample draws one latency between p50 and p90. The draw depends on the seed and the key alone, so one seed gives the same times

@@ -18,7 +18,8 @@ func Latency(typeName, operation, by string, wait provider.WaitMode) (typical, s
 	if provider.IsCustom(typeName) {
 		by = string(routeCustom)
 	}
-	s := embeddedLatencies().of(typeName, operation, route(by))
+	awaited := embeddedLatencies().awaited(typeName, operation, route(by), wait == provider.WaitNone)
+	s := embeddedLatencies().of(typeName, awaited, route(by))
 	if wait == provider.WaitFull && operation != opDelete {
 		more := embeddedLatencies().of(typeName, opStabilize, route(by))
 		s.p50 = s.p50 + more.p50

@@ -129,6 +129,10 @@ func (s Scope) noState(ctx context.Context, states stackstate.Bucket, name strin
 		Severity: diag.Error, Code: codes.StackNotDeployed, Summary: fmt.Sprintf("stack %q has no state", name), Detail: "it has not been deployed here" + s.String(),
 		Next: "`slipway state list` shows the stacks that have been deployed.",
 	}
+	if runID := s.lockingRun(ctx, states, name); runID != "" {
+		d.Detail = "its first run has not saved any yet; that run is in progress or was interrupted, and may have created resources"
+		d.Next = "`slipway runs show " + runID + "` shows what it has done. If it was interrupted, deploy again to recover it."
+	}
 	if s.Account != "" && name != "" {
 		elsewhere, err := Scope{Region: s.Region}.Deployed(ctx, states, name)
 		if err != nil {
@@ -139,6 +143,22 @@ func (s Scope) noState(ctx context.Context, states stackstate.Bucket, name strin
 		}
 	}
 	return fmt.Errorf("%w: %w", errNoState, diag.Diagnostics{d})
+}
+
+// lockingRun returns the run that has the lock of the named stack, or "" if there is none or the lock can't be read.
+func (s Scope) lockingRun(ctx context.Context, states stackstate.Bucket, name string) string {
+	if name == "" {
+		return ""
+	}
+	locked, err := s.Locks(ctx, states, name)
+	if err != nil || len(locked) == 0 {
+		return ""
+	}
+	lock, err := states.Of(locked[0]).ReadLock(ctx)
+	if runID, ours := state.RunOfOwner(lock.Owner); err == nil && ours {
+		return runID
+	}
+	return ""
 }
 
 // Guess chooses the account and region of a named stack if the command uses a control plane, where the CLI can't list state files. It

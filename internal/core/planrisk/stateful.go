@@ -194,5 +194,8 @@ func deletion(c diff.Change, policy string) string {
 	if policy == "Snapshot" && resourcetype.Of(cmp.Or(c.OldType, c.Type)).SnapshotNameLen > 0 {
 		return "deleted after a final snapshot"
 	}
+	if c.OnlyIfEmpty {
+		return "deleted, which fails unless it is empty"
+	}
 	return "deleted with its data"
 }

@@ -54,6 +54,10 @@ func (rd Reader) explain(r *timeline.Run, op *timeline.Op) finding {
 	switch {
 	case expired.MatchString(e.Code):
 		return finding{"credentials", "the credentials have expired or are not valid", "Sign in again.", rd.aws(region, "sts", "get-caller-identity")}
+	case op.Code == codes.NestedStackUsesIt:
+		return finding{kind: "in-use", why: "a nested stack that was not rolled back may still use it", advice: "Remove the cause in that nested stack first."}
+	case e.Code == "BucketNotEmpty", e.Code == "RepositoryNotEmptyException":
+		return finding{kind: "in-use", why: "it is not empty", advice: "Save the contents that you need, and empty it."}
 	case e.Code == "NotInvoked":
 		return finding{"plane", "Slipway's own function did not run", "Examine the control plane.", []string{rd.slipway("doctor")}}
 	case provider.IsCustom(op.Type) && e.Kind == provider.KindTimeout:

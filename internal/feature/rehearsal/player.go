@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
+	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
@@ -128,10 +129,22 @@ func (p *simulator) rollBack(s *simulatedStack) time.Duration {
 // calls maps each plan action to the provider operation that determines its latency. For example, a replacement takes as long as a CREATE.
 var calls = map[plan.Action]string{plan.ActionCreate: "CREATE", plan.ActionReplace: "CREATE", plan.ActionUpdate: "UPDATE", plan.ActionDelete: "DELETE"}
 
+// mayNeed reports whether another create or update waits for an operation, or whether an output may read its result. A plan does not say
+// from which resource an unknown output comes.
+func (s *simulatedStack) mayNeed(op plan.Operation) bool {
+	follows := func(other plan.Operation) bool {
+		return other.Phase == plan.PhaseForward && slices.Contains(other.DependsOn, op.ID)
+	}
+	return slices.ContainsFunc(s.Outline.Operations, follows) || slices.ContainsFunc(s.Outputs, func(o diff.OutputChange) bool { return o.Unknown })
+}
+
 func (p *simulator) durationOf(s *simulatedStack, op plan.Operation) time.Duration {
 	wait := p.Options.Wait
-	if op.Await {
+	switch {
+	case op.Await:
 		wait = provider.WaitFull
+	case wait == provider.WaitNone && resourcetype.Of(op.Type).UnusableEarly && s.mayNeed(op):
+		wait = provider.WaitDefault
 	}
 	one := func(action plan.Action) time.Duration {
 		typical, slow := p.Latency(op.Type, calls[action], cmp.Or(s.Outline.Routes[op.ID], s.Outline.Routes[op.LogicalID]), wait)

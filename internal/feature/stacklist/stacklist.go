@@ -23,8 +23,8 @@ type Entry struct {
 	StatePrefix  string    `json:"statePrefix,omitempty"`
 	Resources    int       `json:"resources"`
 	LastModified time.Time `json:"lastModified"`
-	// Status is deployed, deploying, destroying, rolling back, rolled back, failed, partial, cancelled or interrupted. It is omitted if it is
-	// not known.
+	// Status is deployed, deploying, destroying, rolling back, rolled back, destroyed, failed, partial, cancelled or interrupted. It is
+	// omitted if it is not known.
 	Status string `json:"status,omitempty"`
 	// LockedBy is the owner of the stack's lock, or "" if it is not locked.
 	LockedBy string `json:"lockedBy,omitempty"`
@@ -46,7 +46,7 @@ func Describe(ctx context.Context, states stackstate.Bucket, log stackstate.Runs
 		group.Go(func() (err error) {
 			entries[i], err = describe(ctx, states.Of(at), at.StackRef)
 			if e := &entries[i]; err == nil && e.Stack != "" && !e.Damaged && !e.Newer {
-				e.Status = statusOf(ctx, states.Of(at), log, e.LockedBy)
+				e.Status = statusOf(ctx, states.Of(at), log, *e)
 			}
 			return err
 		})

@@ -36,8 +36,8 @@ func StatusAfter(h runlog.Header, abandoned bool) string {
 }
 
 // statusOf returns the status of a stack that has state. It is "" if the stack's history can't be read.
-func statusOf(ctx context.Context, files stackstate.Files, log stackstate.Runs, lockOwner string) string {
-	if runID, ours := state.RunOfOwner(lockOwner); ours {
+func statusOf(ctx context.Context, files stackstate.Files, log stackstate.Runs, e Entry) string {
+	if runID, ours := state.RunOfOwner(e.LockedBy); ours {
 		if h, err := log.Header(ctx, runID); err == nil && Deploys(h.Command) {
 			return StatusAfter(h, false)
 		}
@@ -53,8 +53,8 @@ func statusOf(ctx context.Context, files stackstate.Files, log stackstate.Runs, 
 		h := runlog.Header{Command: runlog.Command(past.Command), Result: runlog.Result(past.Result)}
 		succeeded := h.Result == runlog.ResultSucceeded
 		switch {
-		case succeeded && h.Command == runlog.CommandDestroy:
-			return "deployed" // The stack has state again, so it has been imported or restored since.
+		case succeeded && h.Command == runlog.CommandDestroy && e.Resources > 0:
+			return "deployed" // The stack has been imported or restored since. Without resources, its state only lists orphans.
 		case !Deploys(h.Command):
 			continue
 		case !succeeded:

@@ -105,6 +105,13 @@ const (
 // CloudFormationWouldReplace means that a change set was not executed, because it would remove or replace resources.
 const CloudFormationWouldReplace = "cloudformation_would_replace"
 
+// NestedStackUsesIt is the code of a rollback's operation that was not begun, because a nested stack that was not rolled back depends on
+// its resource.
+const NestedStackUsesIt = "nested_stack_uses_it"
+
+// OrphanRetained means that an orphan stays in AWS, and that the stack does not use it again.
+const OrphanRetained = "orphan_retained"
+
 // LockNotReleased means that a run has its result, and that a stack is still locked.
 const LockNotReleased = "lock_not_released"
 

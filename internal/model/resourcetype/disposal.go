@@ -80,6 +80,20 @@ func BlocksDelete(value any) bool {
 // also works for a resource that Cloud Control has created.
 func EmptiedBySDK(typeName string) bool { return typeName == S3Bucket || typeName == ECRRepository }
 
+// DeleteNeedsEmpty reports whether the delete of a bucket or repository fails unless it is empty. It is false if the properties may tell
+// the SDK provider to empty it, as the CDK's autoDeleteObjects and emptyOnDelete do.
+func DeleteNeedsEmpty(typeName string, properties map[string]any) bool {
+	switch typeName {
+	case S3Bucket:
+		tag := Of("Custom::S3AutoDeleteObjects").EmptiesIfTagged
+		return !jsonvalue.Any(properties["Tags"], func(leaf any) bool { return leaf == tag })
+	case ECRRepository:
+		value, isSet := jsonvalue.FormatScalar(properties["EmptyOnDelete"])
+		return !isSet || value == "false"
+	}
+	return false
+}
+
 // ImplicitLogGroup returns the name of the log group that AWS creates when a resource first writes logs. It returns "" if there is no such
 // group or its name is unknown. physicalID may be empty before the resource exists. The result shared is true if the template specifies
 // the group, because other resources may then use the group too

@@ -1,6 +1,7 @@
 package s3bucket
 
 import (
+	"errors"
 	"net/http"
 	"strings"
 	"testing"
@@ -41,6 +42,9 @@ func TestABucketIsEmptiedOnlyWhileItHasTheAutoDeleteTag(t *testing.T) {
 		})
 		if got := strings.Join(calls, " "); got != want || (err == nil) != empty {
 			t.Errorf("with the tag %s the calls are %s, want %s: %v", liveTag, got, want, err)
+		}
+		if failure, failed := errors.AsType[*provider.Error](err); failed && (provider.Retryable(failure) || !strings.Contains(failure.Message, "empty the bucket")) {
+			t.Errorf("got %+v, want a permanent error with advice", failure)
 		}
 	}
 }

@@ -32,7 +32,7 @@ func Service() direct.Set {
 var errorKinds = direct.Codes(map[provider.Kind]string{
 	provider.KindNotFound:            "NoSuchBucket",
 	provider.KindAlreadyExists:       "BucketAlreadyExists BucketAlreadyOwnedByYou",
-	provider.KindDependencyViolation: "BucketNotEmpty BucketHasAccessPointsAttached",
+	provider.KindDependencyViolation: "BucketHasAccessPointsAttached",
 	provider.KindInvalid: "InvalidArgument InvalidBucketName InvalidBucketState InvalidBucketAclWithObjectOwnership " +
 		"InvalidBucketAclWithBlockPublicAccessError AccessControlListNotSupported MalformedXML MalformedPolicy InvalidTag",
 })

@@ -63,6 +63,7 @@ func inTurn(ctx context.Context, write func() (sandbox.ProgressEvent, error)) (s
 func (d *Direct) clientFor(req provider.Request) *sandbox.Client {
 	c := *d.Client(req.Account, req.Region)
 	c.FullWait = req.Wait == provider.WaitFull
+	c.NoWait = req.Wait == provider.WaitNone
 	c.DeleteContents = req.DeleteContents
 	return &c
 }
@@ -139,8 +140,7 @@ func (d *Direct) progress(ctx context.Context, req provider.Request, ev sandbox.
 			}
 			return provider.Progress{}, fmt.Errorf("reading %s back: %w", req.LogicalID, err)
 		}
-		unstable := req.Wait != provider.WaitFull && resourcetype.UsualDuration(req.Type, "SETTLE") > 0
-		return provider.Progress{Done: true, PhysicalID: ev.Identifier, Attributes: snap.Attributes, Observed: snap.Properties, Unstable: unstable}, nil
+		return provider.Progress{Done: true, PhysicalID: ev.Identifier, Attributes: snap.Attributes, Observed: snap.Properties, Unstable: returnsEarly(req)}, nil
 	case "FAILED", "CANCEL_COMPLETE":
 		failure := &provider.Error{
 			Kind: cloudcontrol.HandlerKind(ev.Operation, ev.ErrorCode), Code: ev.ErrorCode,
@@ -159,6 +159,14 @@ func (d *Direct) progress(ctx context.Context, req provider.Request, ev sandbox.
 		retry = max(time.Unix(0, int64(ev.RetryAfter*1e9)).Sub(d.Clock.Now()), 0)
 	}
 	return unfinished(req, ev, 0, retry)
+}
+
+// returnsEarly reports whether the SDK provider would end a create or update before the resource is stable.
+func returnsEarly(req provider.Request) bool {
+	if req.Wait == provider.WaitNone && resourcetype.UsualDuration(req.Type, "USABLE") > 0 {
+		return true
+	}
+	return req.Wait != provider.WaitFull && resourcetype.UsualDuration(req.Type, "SETTLE") > 0
 }
 
 // unfinished returns the progress of an operation that must be polled again.

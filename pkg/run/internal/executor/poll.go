@@ -65,6 +65,9 @@ func UsualDuration(input runstore.OperationInput, op runlog.Op) time.Duration {
 	case input.Operation.Action == plan.ActionUpdate:
 		operation = "UPDATE"
 	}
+	if usable := resourcetype.UsualDuration(op.Type, "USABLE"); usable > 0 && input.Wait == provider.WaitNone {
+		return usable
+	}
 	usual := resourcetype.UsualDuration(op.Type, operation)
 	if input.Wait == provider.WaitFull {
 		usual += resourcetype.UsualDuration(op.Type, "SETTLE")

@@ -14,6 +14,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/run/acting"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/secret"
@@ -180,15 +181,19 @@ func (p Provider) failure(ctx context.Context, in runstore.OperationInput, h run
 	return failed
 }
 
-// unfinished reports whether a failed operation has left changes in a nested stack. After a create or delete, that is so if the stack still
-// has state. After an update, it is so if its rollback journal has changes that were not reverted.
+// unfinished reports whether a failed operation has left changes in a nested stack. That is so if its rollback journal has changes that
+// were not reverted. After a create or its rollback, it is also so if the state has more than orphans. After any other delete, it is so if
+// the stack still has state.
 func (p Provider) unfinished(ctx context.Context, in runstore.OperationInput, ref runlog.StateAddress) (bool, error) {
 	if in.Creates() || in.Operation.Action == plan.ActionDelete {
-		_, _, err := p.States.Of(ref).Load(ctx)
-		if state.IsNotFound(err) {
-			return false, nil
+		ws, err := workingstate.Load(ctx, p.States.Of(ref))
+		if err != nil || ws.Persisted == nil {
+			return false, err
 		}
-		return err == nil, err
+		destroys := !in.Creates() && in.Operation.Phase != plan.PhaseRollback
+		if destroys || ws.HasResources() || len(ws.Record.Outputs) > 0 {
+			return true, nil
+		}
 	}
 	journal, _, err := p.States.Of(ref).LoadJournal(ctx)
 	if state.IsNotFound(err) {

@@ -59,6 +59,9 @@ func (p Provider) childRequest(ctx context.Context, parentReq request.Request, i
 		s.Passed.Of, err = p.childRunOf(ctx, a.RunID, parent, in.Operation.LogicalID)
 	case in.Operation.Action == plan.ActionDelete:
 		req.Command = runlog.CommandDestroy
+		if DestroysInRollback(parentReq) {
+			s.Passed.Deployment = parent.Passed.Deployment
+		}
 	default:
 		req.Command, s.Tags, s.Passed.Hold = runlog.CommandDeploy, Tags(in.Properties["Tags"]), !in.Creates()
 		if parent.AssetNames != nil {
@@ -87,7 +90,6 @@ func (p Provider) setRollback(ctx context.Context, runID string, parent request.
 	}
 	if op.Action == plan.ActionDelete {
 		*command = runlog.CommandDestroy
-		return nil
 	}
 	var file struct {
 		Replay plan.Replay `json:"replay"`
@@ -97,6 +99,18 @@ func (p Provider) setRollback(ctx context.Context, runID string, parent request.
 	}
 	passed.Deployment = DeploymentUndoneBy(file.Replay, op.ID)
 	return nil
+}
+
+// DestroysInRollback reports whether a run destroys a nested stack because the earlier deployment that created it is rolled back.
+func DestroysInRollback(req request.Request) bool {
+	passed := req.Stacks[0].Passed
+	return req.Command == runlog.CommandDestroy && passed != nil && passed.Deployment != ""
+}
+
+// Creates reports whether a run creates a nested stack, which its parent does not list yet.
+func Creates(req request.Request) bool {
+	passed := req.Stacks[0].Passed
+	return req.Command == runlog.CommandDeploy && passed != nil && !passed.Hold && passed.Of == ""
 }
 
 // DeploymentUndoneBy returns the common prefix of the run IDs of the deployment that a rollback operation reverts.

@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/slipway-cdk/slipway/internal/core/plancheck"
 	"github.com/slipway-cdk/slipway/internal/model/budget"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -337,6 +338,7 @@ func (c *comparison) planOutputs(ctx context.Context) error {
 		return err
 	}
 	p.View.Outputs = p.Outputs.Changes
+	p.file.ChangedOutputs = len(plancheck.Outputs(plan.StackView{Outputs: p.Outputs.Changes}))
 	moved := resolver.MovedOutputs(c.template, c.result.Changes)
 	p.guarded = resolver.ChangedExports(p.Outputs, moved)
 	importers, more, err := c.Exports.Guard(ctx, c.req, c.stack, p.Outputs, moved)

@@ -2,9 +2,11 @@ package planner
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 
 	"github.com/slipway-cdk/slipway/internal/model/physical"
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
@@ -80,6 +82,38 @@ func (p *Stack) showEmptying(entryOf EntryOf) {
 				change.Stateful = true
 			}
 		}
+	}
+}
+
+// markUnemptied marks the deletes of the buckets and repositories that nothing empties. A preview empties what it has created.
+func (c *planning) markUnemptied() {
+	ws := c.working
+	if ws.Group.Preview || ws.Persisted == nil {
+		return
+	}
+	unused := slices.Concat(
+		collections.Map(slices.Concat(c.pending, ws.Cleanup), func(old state.OldHalf) *state.Resource { return old.Resource }),
+		collections.Map(ws.Persisted.Orphans, func(o state.Orphan) *state.Resource { return o.Resource }),
+	)
+	for i, change := range c.plan.View.Changes {
+		typeName := cmp.Or(change.OldType, change.Type)
+		deletes := change.Action == diff.ActionDelete || change.Action == diff.ActionReplace || change.MayReplace
+		if !deletes || change.Retain || !resourcetype.EmptiedBySDK(typeName) {
+			continue
+		}
+		store := workingstate.Entry(ws.Persisted, change.LogicalID)
+		if change.Leftover != "" {
+			at := slices.IndexFunc(unused, func(r *state.Resource) bool { return r.ResourceType == typeName && r.PhysicalID == change.Leftover })
+			if at < 0 {
+				continue
+			}
+			store = unused[at]
+		}
+		if store == nil || !resourcetype.DeleteNeedsEmpty(store.ResourceType, store.Properties) {
+			continue
+		}
+		all := slices.AppendSeq(slices.Clone(unused), maps.Values(ws.Persisted.Resources))
+		c.plan.View.Changes[i].OnlyIfEmpty = !slices.ContainsFunc(all, func(r *state.Resource) bool { return physical.Empties(r) && physical.IsPart(r, store) })
 	}
 }
 

@@ -87,6 +87,8 @@ type File struct {
 	Before *Published       `json:"before,omitempty"`
 	// Moves counts the resources that the deployment has moved before this run.
 	Moves request.MoveCounts `json:"moves,omitzero"`
+	// ChangedOutputs counts the outputs that change even if no resource does.
+	ChangedOutputs int `json:"changedOutputs,omitempty"`
 	// FinishesCleanup is true if the run performs the cleanup that another run of its deployment has held back or deferred.
 	FinishesCleanup bool `json:"finishesCleanup,omitempty"`
 	// Of is the ID of the nested stack's run that this run rolls back.

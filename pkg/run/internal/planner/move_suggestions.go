@@ -158,7 +158,7 @@ func fateOf(r *state.Resource) string {
 		return "stays in AWS, outside the stack"
 	case diff.DeletionPolicy(r) == "Snapshot":
 		return "deleted after a final snapshot"
-	case diff.Stateful(r):
+	case diff.Stateful(r) && !resourcetype.DeleteNeedsEmpty(r.ResourceType, r.Properties):
 		return "deleted, with its data"
 	}
 	return "deleted"

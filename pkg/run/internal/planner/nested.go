@@ -214,6 +214,9 @@ func (planner Planner) planBelow(ctx context.Context, req request.Request, s req
 		cp.nestIn(p)
 		if n.gone {
 			p.exemptNested(n.logicalID)
+		} else if !cp.inputsChange() && !cp.hasWork() {
+			// Only a run of the nested stack can record that its orphans were reported, so the warnings wait for one.
+			diags = slices.DeleteFunc(diags, func(d diag.Diagnostic) bool { return d.Code == codes.OrphanRetained && d.Stack == child.Name })
 		}
 		if cp.View.Nested.Undecided == "" && !n.gone {
 			at := situationOf(req)
@@ -397,6 +400,7 @@ func (planner Planner) planGone(ctx context.Context, req request.Request, child 
 	c.diags = from.locate(c.diags)
 	cp.nameRetained()
 	c.exemptRemovals(ctx)
+	c.markUnemptied()
 	cp.noteLiftedLimits(child)
 	return cp, slices.Concat(c.notes, c.diags).InStack(child.Name), err
 }

@@ -66,6 +66,7 @@ func (planner Planner) planStack(
 	c.diags = from.locate(c.diags)
 	c.plan.display(from, req.PlanRun)
 	c.exemptRemovals(ctx)
+	c.markUnemptied()
 	if err := c.judge(ctx, ofDenials); err != nil {
 		return c.refuse(err)
 	}

@@ -18,6 +18,15 @@ func NestedUnfinished(op runlog.Op) bool {
 	return op.Status == runlog.OpFailed && op.Error != nil && op.Error.Code == CodeStackUnfinished
 }
 
+// ReportedAction returns the action that events and errors name for an operation with the planned action, which may be empty. An unfinished
+// nested stack is stored as an update, also if it was being created or deleted.
+func ReportedAction(op runlog.Op, planned plan.Action) string {
+	if NestedUnfinished(op) && planned != "" {
+		return string(planned)
+	}
+	return op.Action
+}
+
 // Postponed reports whether the operation is a delete that AWS will accept only hours later. It does not fail a deploy.
 func Postponed(op runlog.Op) bool {
 	return op.Status == runlog.OpSkipped && hasCode(op, codes.DeletePostponed)

@@ -95,6 +95,9 @@ func (c Closer) Stack(ctx context.Context, h *runlog.Header) (runlog.Result, err
 	if cut != nil {
 		result = runlog.ResultFailed
 	}
+	if err := c.keepNestedOfPreview(ctx, h, file, ops, ws); err != nil {
+		return "", err
+	}
 	rolledBack := plan.Phase(h.Phase) == plan.PhaseRollback
 	switch {
 	case cut != nil && h.Command == runlog.CommandDeploy:
@@ -104,7 +107,7 @@ func (c Closer) Stack(ctx context.Context, h *runlog.Header) (runlog.Result, err
 	case h.Command == runlog.CommandRollback:
 		result, err = c.finishReplay(ctx, h, req, file, ops, ws, result)
 	case result == runlog.ResultFailed:
-		err = c.finishFailure(ctx, h, file, ops, ws, rolledBack)
+		err = c.finishFailure(ctx, h, req, file, ops, ws, rolledBack)
 	default:
 		err = c.finishDeploy(ctx, h, req, file, ops, ws)
 	}
@@ -187,6 +190,6 @@ func add(a, b runlog.Counts) runlog.Counts {
 		Created: a.Created + b.Created, Updated: a.Updated + b.Updated, Replaced: a.Replaced + b.Replaced,
 		Deleted: a.Deleted + b.Deleted, Unchanged: a.Unchanged + b.Unchanged,
 		Failed: a.Failed + b.Failed, Skipped: a.Skipped + b.Skipped, Retained: a.Retained + b.Retained,
-		Moved: a.Moved + b.Moved, MovedOut: a.MovedOut + b.MovedOut,
+		Moved: a.Moved + b.Moved, MovedOut: a.MovedOut + b.MovedOut, Outputs: a.Outputs + b.Outputs,
 	}
 }

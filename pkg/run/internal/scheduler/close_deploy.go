@@ -77,6 +77,9 @@ func (c Closer) finishDeploy(ctx context.Context, h *runlog.Header, req request.
 	if err := recordGroup(ws, req, file); err != nil {
 		return err
 	}
+	if err := ws.MarkOrphansReported(); err != nil {
+		return err
+	}
 	if passed := req.Stacks[0].Passed; passed == nil || !passed.Hold { // otherwise the parent can still roll this run back
 		ws.DropReplacedSecrets()
 		releaseImports(ws, file, ops)

@@ -8,6 +8,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/nested"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/planner"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
@@ -17,7 +18,12 @@ import (
 
 // finishDestroy removes a destroyed stack's files and exports. It does nothing while the stack still has resources.
 func (c Closer) finishDestroy(ctx context.Context, h *runlog.Header, req request.Request, file planner.File, ops map[string]runlog.Op, ws *workingstate.State) error {
-	if len(ws.Record.Resources) > 0 || len(ws.Cleanup) > 0 {
+	if nested.DestroysInRollback(req) {
+		if err := c.keepRetainedAsOrphans(ctx, h, file, ops, ws); err != nil {
+			return err
+		}
+	}
+	if ws.HasResources() {
 		return nil
 	}
 	kept, err := c.retained(file, ops)
@@ -27,6 +33,9 @@ func (c Closer) finishDestroy(ctx context.Context, h *runlog.Header, req request
 	c.reportDestroyed(ctx, h, ws, kept)
 	if err := c.finishEmptyStack(ctx, h, ws); err != nil {
 		return err
+	}
+	if nested.DestroysInRollback(req) {
+		warnOfNestedOrphans(h, ws)
 	}
 	c.indexExports(ctx, h, req, nil)
 	return c.leaveGroup(ctx, *h, file.Group.Leaves)
@@ -49,10 +58,18 @@ func (c Closer) finishReplay(ctx context.Context, h *runlog.Header, req request.
 	}
 	left, err := c.Journal.Pop(ctx, c.Files, ws, file.Replay, ops)
 	h.SidecarETag = ws.SidecarETag
-	if err != nil || left > 0 || !file.Replay.Initial || !ws.Empty() || ws.Group.HasLeftovers() {
+	if err != nil || left > 0 || !file.Replay.Initial || ws.HasResources() {
 		return result, err
 	}
-	if err := c.deleteStackFiles(ctx, h, ws); err != nil {
+	switch {
+	case req.Stacks[0].Passed != nil:
+		err = c.finishRevertedCreate(ctx, h, ws)
+	case ws.Empty() && !ws.Group.HasLeftovers():
+		err = c.deleteStackFiles(ctx, h, ws)
+	default:
+		return result, nil
+	}
+	if err != nil {
 		return result, err
 	}
 	c.indexExports(ctx, h, req, nil)
@@ -64,6 +81,11 @@ func (c Closer) finishEmptyStack(ctx context.Context, h *runlog.Header, ws *work
 	if ws.Empty() {
 		return c.deleteStackFiles(ctx, h, ws)
 	}
+	return c.keepEmptyState(ctx, h, ws)
+}
+
+// keepEmptyState saves the state of a stack without resources. It drops the stack's outputs, its imports and its rollback journal.
+func (c Closer) keepEmptyState(ctx context.Context, h *runlog.Header, ws *workingstate.State) error {
 	if len(ws.Record.Outputs) != 0 || len(ws.Record.Imports) != 0 || len(ws.Record.OutputReads) != 0 {
 		ws.Record.Outputs = map[string]any{}
 		ws.Record.Imports = nil

@@ -6,16 +6,20 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/nested"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/planner"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
+	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
 // finishFailure writes the rollback journal of a failed deploy. If a rollback has reverted the stack's first deploy completely, it deletes
 // the stack's files instead.
-func (c Closer) finishFailure(ctx context.Context, h *runlog.Header, file planner.File, ops map[string]runlog.Op, ws *workingstate.State, rolledBack bool) error {
+func (c Closer) finishFailure(
+	ctx context.Context, h *runlog.Header, req request.Request, file planner.File, ops map[string]runlog.Op, ws *workingstate.State, rolledBack bool,
+) error {
 	reason := state.ReasonNoRollback
 	if rolledBack {
 		clean, err := c.rollbackComplete(ctx, h, ops)
@@ -29,6 +33,9 @@ func (c Closer) finishFailure(ctx context.Context, h *runlog.Header, file planne
 		}
 		if err := c.completeRollback(ctx, h, file, file.Orphans, ws, reverted...); err != nil {
 			return err
+		}
+		if nested.Creates(req) && !ws.HasResources() {
+			return c.finishRevertedCreate(ctx, h, ws)
 		}
 		reason = state.ReasonRollbackClean
 	}
@@ -65,6 +72,11 @@ func (c Closer) completeRollback(ctx context.Context, h *runlog.Header, file pla
 	if !workingstate.RevertAdoptions(ws, decisions, c.Clock.Now()) && !imported {
 		return nil
 	}
+	return c.saveInterim(ctx, h, file, ws)
+}
+
+// saveInterim saves the state of a run that has not deployed its template, and notes the new versions in h.
+func (c Closer) saveInterim(ctx context.Context, h *runlog.Header, file planner.File, ws *workingstate.State) error {
 	if err := c.Save(ctx, ws, *h, file.Interim(ws)); err != nil {
 		return err
 	}

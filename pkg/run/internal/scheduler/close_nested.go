@@ -111,11 +111,9 @@ func (c Closer) restorePublished(ctx context.Context, h *runlog.Header, req requ
 	ws.Record.Imports = was.Reads.Imports
 	ws.Record.OutputReads = was.Reads.OutputReads
 	ws.Changed = true
-	if err := c.Save(ctx, ws, *h, file.Interim(ws)); err != nil {
+	if err := c.saveInterim(ctx, h, file, ws); err != nil {
 		return err
 	}
-	h.StateETag = ws.StateETag
-	h.SidecarETag = ws.SidecarETag
 	c.indexExports(ctx, h, req, ws.Record.ResolvedExports())
 	return nil
 }

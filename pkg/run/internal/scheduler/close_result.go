@@ -54,6 +54,7 @@ func (c Closer) Verdict(h *runlog.Header, file planner.File, ops map[string]runl
 			counts.Failed++
 			if first.OpID == "" || op.FinishedAt.Before(first.FinishedAt) {
 				first = op
+				first.Action = runstore.ReportedAction(op, planned.Action)
 			}
 			if planned.Phase == plan.PhaseForward {
 				result = runlog.ResultFailed
@@ -71,6 +72,9 @@ func (c Closer) Verdict(h *runlog.Header, file planner.File, ops map[string]runl
 		counts.Moved = file.Moves.In
 		counts.MovedOut = file.Moves.Out
 		counts.Unchanged = max(counts.Unchanged-file.Moves.Unchanged, 0)
+		if result == runlog.ResultSucceeded && counts == (runlog.Counts{Unchanged: counts.Unchanged}) {
+			counts.Outputs = file.ChangedOutputs
+		}
 	}
 	h.Counts = counts
 	if h.Failure == nil && first.Error != nil {

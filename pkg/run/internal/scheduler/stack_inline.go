@@ -19,11 +19,7 @@ import (
 // happen. An operation whose values can't be resolved fails here, before any request to AWS.
 func (s *StackTurn) endInline(ctx context.Context, planned plan.Operation) (bool, error) {
 	if user := s.unfinishedUser(planned); user != "" {
-		return true, s.failUnresolvable(ctx, planned, diag.Diagnostics{{
-			Severity: diag.Error, Code: "rollback_incomplete", LogicalID: planned.LogicalID,
-			Summary: "the nested stack " + user + " was not rolled back, and may still use it",
-			Next:    "Deploy again, or run `slipway rollback`.",
-		}})
+		return true, s.failUnsent(ctx, planned, codes.NestedStackUsesIt, planned.LogicalID+": the nested stack "+user+" was not rolled back, and may still use it")
 	}
 	if s.waitsForStore(planned, s.mayStillRun) {
 		return true, s.keepEmptier(ctx, planned)
@@ -107,8 +103,14 @@ func (s *StackTurn) failUnresolvable(ctx context.Context, planned plan.Operation
 	if _, err := runstore.AsDiagnostics(cause); err != nil {
 		return err
 	}
+	return s.failUnsent(ctx, planned, "", budget.Message(diag.From(cause)))
+}
+
+// failUnsent fails an operation before any request to AWS. code is from package codes, or is empty.
+func (s *StackTurn) failUnsent(ctx context.Context, planned plan.Operation, code, message string) error {
 	op := s.Ended(planned, runlog.OpFailed, "")
-	op.Error = &runlog.OpError{Kind: provider.KindInvalid, Code: runstore.CodeUnresolvable, Message: budget.Message(diag.From(cause))}
+	op.Code = code
+	op.Error = &runlog.OpError{Kind: provider.KindInvalid, Code: runstore.CodeUnresolvable, Message: message}
 	if err := s.Put(ctx, op); err != nil {
 		return err
 	}

@@ -34,6 +34,13 @@ func (ws *State) NoteCreated(r *state.Resource) {
 	ws.groupChanged = true
 }
 
+// NoteLeftover records a resource that the stack's preview has created, and that the state does not list. The preview's destroy deletes it.
+func (ws *State) NoteLeftover(logicalID string, r *state.Resource) {
+	ws.NoteCreated(r)
+	put(&ws.Group.Retained, stackgroup.KeyOf(r), state.OldHalf{LogicalID: logicalID, Resource: r})
+	ws.Changed = ws.Changed || ws.Persisted == nil // A destroy finds only a stack that has state.
+}
+
 // CarryCreated takes over a resource that the preview has created in another stack or under another logical ID, with its log groups.
 func (ws *State) CarryCreated(from *State, r *state.Resource, logicalID string) {
 	key := stackgroup.KeyOf(r)

@@ -60,7 +60,18 @@ func (ws *State) Orphan(id string, now time.Time) {
 	ws.Changed = true
 }
 
+// AddOrphan records a resource that has already left the state as an orphan. It is idempotent.
+func (ws *State) AddOrphan(id string, r *state.Resource, at time.Time) {
+	if !ws.orphaned(id, r) {
+		ws.addOrphan(id, r, at.UnixMilli())
+		ws.Changed = true
+	}
+}
+
+// HasResources reports whether the stack has a resource that is in use or awaits deletion.
+func (ws *State) HasResources() bool { return len(ws.Record.Resources) > 0 || len(ws.Cleanup) > 0 }
+
 // Empty reports whether the stack has no resources, no orphans and nothing that awaits deletion.
 func (ws *State) Empty() bool {
-	return len(ws.Record.Resources) == 0 && len(ws.Cleanup) == 0 && len(ws.Record.Orphans) == 0
+	return !ws.HasResources() && len(ws.Record.Orphans) == 0
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
+	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
@@ -56,12 +57,16 @@ type OrphanAdoption struct {
 	tried map[*state.Resource]bool
 	// spare are the further resources that Swap may consider.
 	spare map[string]*state.Resource
-	Diags diag.Diagnostics
+	// reported has the reportID of each orphan of which an earlier deploy has warned.
+	reported []string
+	Diags    diag.Diagnostics
 }
 
-// keep adds the warning that an orphan stays an orphan.
+// keep adds the warning that an orphan stays an orphan, unless an earlier deploy has reported that.
 func (a *OrphanAdoption) keep(o state.Orphan, why string) {
-	a.Diags = append(a.Diags, orphanWarning(a.stack, o, why))
+	if !slices.Contains(a.reported, reportID(o)) {
+		a.Diags = append(a.Diags, orphanWarning(a.stack, o, why+"; after this deploy, only `slipway state show "+a.stack+"` names it"))
+	}
 }
 
 // Into returns a state that also has the adopted resources. It does not change rec.
@@ -132,7 +137,7 @@ func (a *OrphanAdoption) Show(result *diff.Result, t *template.Template) {
 // plan then starts from their entries as if they had never left the state, because creating them again would collide with their names. An
 // orphan that no longer exists is dropped, and the resource is created.
 func (live LiveReader) Adoptable(ctx context.Context, s request.Stack, t *template.Template, conditions map[string]bool, ws *State, reusable Reusable) (OrphanAdoption, error) {
-	a := OrphanAdoption{stack: s.Name, adopted: map[string]*state.Resource{}, tried: map[*state.Resource]bool{}}
+	a := OrphanAdoption{stack: s.Name, adopted: map[string]*state.Resource{}, tried: map[*state.Resource]bool{}, reported: ws.reportedOrphans()}
 	if reusable.Required {
 		for _, id := range slices.Sorted(maps.Keys(reusable.Entries)) {
 			a.require(ws, id, reusable.Entries[id])
@@ -180,7 +185,7 @@ func (live LiveReader) Adoptable(ctx context.Context, s request.Stack, t *templa
 
 func orphanWarning(stack string, o state.Orphan, why string) diag.Diagnostic {
 	return diag.Diagnostic{
-		Severity: diag.Warning, Code: "orphan_retained", LogicalID: o.LogicalID,
+		Severity: diag.Warning, Code: codes.OrphanRetained, LogicalID: o.LogicalID,
 		Summary: fmt.Sprintf("%s %s, which a rollback has left, stays in AWS as an orphan", o.Resource.ResourceType, o.Resource.PhysicalID),
 		Detail:  why, Next: "If you don't need it, delete it by hand and release it with `slipway state rm " + stack + " " + o.Resource.PhysicalID + "`.",
 	}
