@@ -53,18 +53,22 @@ func editedStack(version int) []*assembly.Stack {
 // TestTheCostOfAnEdit deploys a change to one of ten assets. It checks upper limits on the total number of requests to the state bucket,
 // and on the number of sequential round trips.
 func TestTheCostOfAnEdit(t *testing.T) {
-	t.Run("short keys are answered first", func(t *testing.T) { checkCostOfAnEdit(t, shortKeysFirst, 69) })
+	t.Run("short keys are answered first", func(t *testing.T) { checkCostOfAnEdit(t, shortKeysFirst, 69, false) })
+	t.Run("under watch", func(t *testing.T) { checkCostOfAnEdit(t, shortKeysFirst, 69, true) })
 	// In other orders, up to two prefetches are cancelled at the end of the plan, and the deploy repeats them.
 	const prime = 7
 	for factor := range prime {
 		t.Run("another order", func(t *testing.T) {
-			checkCostOfAnEdit(t, func(key string) int { return len(key) * factor % prime }, 71)
+			checkCostOfAnEdit(t, func(key string) int { return len(key) * factor % prime }, 71, false)
 		})
 	}
 }
 
-func checkCostOfAnEdit(t *testing.T, order responseOrder, mostRequests int32) {
-	const mostTrips = 12 // One of them is the plan's read of the queue.
+func checkCostOfAnEdit(t *testing.T, order responseOrder, mostRequests int32, watching bool) {
+	mostTrips := time.Duration(11)
+	if !watching {
+		mostTrips++ // The plan reads the queue.
+	}
 	synctest.Test(t, func(t *testing.T) {
 		var requests atomic.Int32
 		p, assets := countingPlaneWithLatency(t, &requests, order), &countedAssets{}
@@ -72,7 +76,7 @@ func checkCostOfAnEdit(t *testing.T, order responseOrder, mostRequests int32) {
 		deploy := func(version int) (plan string) {
 			for _, sub := range []run.Submission{{Command: runlog.CommandPlan, Of: runlog.CommandDeploy, Transient: true}, {Command: runlog.CommandDeploy}} {
 				sub.Caller, sub.PlanRun = "me", plan
-				sub.Options.SkipLiveReads = plan != ""
+				sub.Options.SkipLiveReads = watching || plan != ""
 				id, err := p.Submit(t.Context(), &assembly.Assembly{}, editedStack(version), sub)
 				if err != nil {
 					t.Fatal(err)

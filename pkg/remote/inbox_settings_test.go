@@ -73,3 +73,19 @@ func TestAnInboxRefusesSettingsThatItCannotRead(t *testing.T) {
 		w.failed(x.RunID, "slipway.synth.json in the upload can't be read")
 	}
 }
+
+func TestAnInboxChecksForDriftIfItsRuleAllowsThat(t *testing.T) {
+	for commands, want := range map[string]runlog.Result{`["deploy"]`: runlog.ResultFailed, `["deploy", "drift"]`: runlog.ResultSucceeded} {
+		w := newWorld(t)
+		w.policy(`{"version": 1, "rules": [{"inboxes": ["web"], "stacks": ["web-*"], "commands": ` + commands + `}]}`)
+		files := webApp()
+		files["slipway.json"] = `{"version": 1, "options": {"onDrift": "fail"}}`
+		for _, archive := range []string{"first.zip", "second.zip"} {
+			x := inboxExecution(w, "web", archive, zipped(t, files))
+			w.startUpload(x)
+			if h := w.header(x.RunID); h.Result != want {
+				t.Errorf("with the commands %s, %s ends as %s, want %s: %v", commands, archive, h.Result, want, h.Diagnostics)
+			}
+		}
+	}
+}

@@ -7,6 +7,8 @@ import (
 
 	"github.com/aws/smithy-go"
 	smithyhttp "github.com/aws/smithy-go/transport/http"
+
+	"github.com/slipway-cdk/slipway/internal/util/lazy"
 )
 
 // Code returns the AWS error code of a failed call, or "" if there is no code or there was no response.
@@ -41,6 +43,16 @@ func RequestID(err error) string {
 func Denied(err error) bool {
 	code := Code(err)
 	return code == "AccessDenied" || code == "AccessDeniedException"
+}
+
+var deniedAction = lazy.Regexp(`not authorized to perform:? ([\w-]+:\w+)`)
+
+// DeniedAction returns the IAM action that the message of a denial names, or "".
+func DeniedAction(message string) string {
+	if m := deniedAction().FindStringSubmatch(message); m != nil {
+		return m[1]
+	}
+	return ""
 }
 
 type presigningKey struct{}

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/aws/awscall"
 	"github.com/slipway-cdk/slipway/internal/feature/timeline"
 	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
@@ -37,10 +38,9 @@ var byKind = map[provider.Kind]struct{ kind, why, advice string }{
 }
 
 var (
-	expired      = regexp.MustCompile(`^(ExpiredToken|InvalidClientTokenId|UnrecognizedClient|InvalidCredentials|SignatureDoesNotMatch)`)
-	deniedAction = regexp.MustCompile(`not authorized to perform:? ([\w-]+:\w+)`)
-	deniedRole   = regexp.MustCompile(`:assumed-role/([\w+=,.@-]+)/`)
-	deniedBy     = regexp.MustCompile(`service control policy|resource control policy|permissions boundary|session policy|resource-based policy|VPC endpoint policy`)
+	expired    = regexp.MustCompile(`^(ExpiredToken|InvalidClientTokenId|UnrecognizedClient|InvalidCredentials|SignatureDoesNotMatch)`)
+	deniedRole = regexp.MustCompile(`:assumed-role/([\w+=,.@-]+)/`)
+	deniedBy   = regexp.MustCompile(`service control policy|resource control policy|permissions boundary|session policy|resource-based policy|VPC endpoint policy`)
 )
 
 func (rd Reader) explain(r *timeline.Run, op *timeline.Op) finding {
@@ -68,7 +68,7 @@ func (rd Reader) explain(r *timeline.Run, op *timeline.Op) finding {
 			"Read the handler's log. If its Delete can't succeed, `slipway state rm` removes the resource without calling it.", rd.handlerLog(r, op)}
 	case provider.IsCustom(op.Type) && e.Kind == provider.KindFailed:
 		return finding{"handler", "its handler has failed", "Read the handler's log; --no-rollback keeps a log group that is new.", rd.handlerLog(r, op)}
-	case e.Kind == provider.KindAccessDenied, !known && deniedAction.MatchString(e.Message):
+	case e.Kind == provider.KindAccessDenied, !known && awscall.DeniedAction(e.Message) != "":
 		return permission(e.Message)
 	case provider.OverQuota(&provider.Error{Kind: e.Kind, Code: e.Code, Message: e.Message}):
 		return finding{"quota", "a quota of the account is used up", "Delete unused resources, or request an increase in Service Quotas.", rd.quotas(region, op.Type)}
@@ -85,7 +85,7 @@ const kindPermission = "permission"
 // Denied reports whether an error says that the deploying role lacks a permission. A denial in the message of a custom resource's handler
 // does not count, because it concerns the handler's own role.
 func Denied(e runlog.OpError) bool {
-	return !expired.MatchString(e.Code) && (e.Kind == provider.KindAccessDenied || e.Source == "" && deniedAction.MatchString(e.Message))
+	return !expired.MatchString(e.Code) && (e.Kind == provider.KindAccessDenied || e.Source == "" && awscall.DeniedAction(e.Message) != "")
 }
 
 func permission(message string) finding {
@@ -95,9 +95,9 @@ func permission(message string) finding {
 	if m := deniedRole.FindStringSubmatch(message); m != nil {
 		who = "the role " + m[1]
 	}
-	if m := deniedAction.FindStringSubmatch(message); m != nil {
-		what = m[1]
-		f.why = m[1] + " is not allowed"
+	if action := awscall.DeniedAction(message); action != "" {
+		what = action
+		f.why = action + " is not allowed"
 	}
 	switch by := deniedBy.FindString(message); {
 	case by != "":

@@ -10,6 +10,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/slipway-cdk/slipway/internal/aws/awscall"
 	"github.com/slipway-cdk/slipway/internal/core/drift"
 	"github.com/slipway-cdk/slipway/internal/core/plancheck"
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
@@ -353,18 +354,26 @@ func (d *deployment) warnOfGone() (diags diag.Diagnostics) {
 
 // warnOfUnreadValues says in one line which updates were compared with their baselines.
 func (d *deployment) warnOfUnreadValues() diag.Diagnostics {
-	var names []string
+	var names, denied []string
 	for _, u := range d.updates {
-		if u.seen.Failed {
-			c := u.plan.View.Changes[u.change]
-			names = append(names, constructnames.Resource(u.plan.View.Stack, c.LogicalID, c.Origin))
+		if !u.seen.Failed {
+			continue
+		}
+		c := u.plan.View.Changes[u.change]
+		names = append(names, constructnames.Resource(u.plan.View.Stack, c.LogicalID, c.Origin))
+		if action := awscall.DeniedAction(u.seen.Reason); action != "" {
+			denied = append(denied, action)
 		}
 	}
 	if len(names) == 0 {
 		return nil
 	}
+	why := ""
+	if len(denied) > 0 {
+		why = " without " + texts.FirstFew(collections.SortUnique(denied), 3)
+	}
 	return diag.Diagnostics{{
-		Severity: diag.Warning, Summary: "the live values of " + texts.FirstFew(names, 3) + " could not be read, so the plan uses the recorded ones",
+		Severity: diag.Warning, Summary: "the live values of " + texts.FirstFew(names, 3) + " could not be read" + why + ", so the plan uses the recorded ones",
 	}}
 }
 

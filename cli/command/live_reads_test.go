@@ -1,0 +1,136 @@
+package command
+
+import (
+	"context"
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	"github.com/slipway-cdk/slipway/pkg/local"
+	"github.com/slipway-cdk/slipway/pkg/plane"
+	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// hookedProvider lets a test count or fail the reads and updates of the sandbox.
+type hookedProvider struct {
+	provider.Provider
+	before func(call string, req provider.Request) error
+}
+
+func (h hookedProvider) Read(ctx context.Context, req provider.Request) (provider.Snapshot, error) {
+	if err := h.before("read", req); err != nil {
+		return provider.Snapshot{}, err
+	}
+	return h.Provider.Read(ctx, req)
+}
+
+func (h hookedProvider) Update(ctx context.Context, req provider.Request) (provider.Progress, error) {
+	if err := h.before("update", req); err != nil {
+		return provider.Progress{}, err
+	}
+	return h.Provider.Update(ctx, req)
+}
+
+// hooked returns the project with a sandbox that calls before.
+func (k deployedProject) hooked(before func(call string, req provider.Request) error) deployedProject {
+	k.open = func(ctx context.Context, g globalFlags) (Plane, error) {
+		wrap := func(p provider.Provider) provider.Provider { return hookedProvider{p, before} }
+		p, err := local.Open(ctx, local.Options{Dir: g.LocalDir, WrapProvider: wrap})
+		if err != nil {
+			return nil, err
+		}
+		return p, p.Start()
+	}
+	return k
+}
+
+func TestAPlanReadsNothingWithoutAChangeOrForCodeAlone(t *testing.T) {
+	var reads atomic.Int32
+	k := newDeployedProject(t, templateOfIt("AWS::Lambda::Function", function)).hooked(func(call string, _ provider.Request) error {
+		if call == "read" {
+			reads.Add(1)
+		}
+		return nil
+	})
+	for properties, want := range map[string]int32{
+		function: 0,
+		strings.Replace(function, `"ZipFile":"x"`, `"ZipFile":"y"`, 1): 0,
+		function + `,"Timeout":5`:                                      1,
+	} {
+		reads.Store(0)
+		k.expectRun("deploy --dry-run --app "+appWith(t, "AWS::Lambda::Function", properties), exitDone)
+		if got := reads.Load(); got != want {
+			t.Errorf("the plan of %s reads %d times, want %d", properties, got, want)
+		}
+	}
+}
+
+// A policy that was written for release 0.6.0 does not have to allow any read before an update.
+func TestARoleThatMayNotReadStillDeploys(t *testing.T) {
+	k := newDeployedProject(t, templateOfIt("AWS::Logs::LogGroup", `"RetentionInDays":3`)).hooked(func(call string, _ provider.Request) error {
+		if call != "read" {
+			return nil
+		}
+		return &provider.Error{Kind: provider.KindAccessDenied, Code: "AccessDenied", Message: "User: ci is not authorized to perform: logs:DescribeLogGroups"}
+	})
+	next := " --app " + appWith(t, "AWS::Logs::LogGroup", `"RetentionInDays":7`)
+	const warning = "could not be read without logs:DescribeLogGroups, so the plan uses the recorded ones"
+	k.expectRun("diff --fail-on stateful"+next, exitDone, warning)
+	k.expectRun("deploy --require-approval stateful"+next, exitDone, warning, "1 updated")
+	k.expectRun("diff --fail"+next, exitDone)
+}
+
+func TestARollbackUsesTheEarlierTemplateIfAWSRejectsALiveValue(t *testing.T) {
+	k := newDeployedProject(t, templateOfIt("AWS::Lambda::Function", function+`,"Description":"first"`))
+	k.setByHand(`"Description":"by-hand"`)
+	k.hooked(func(call string, req provider.Request) error {
+		if call == "update" && req.Properties["Description"] == "by-hand" {
+			return &provider.Error{Kind: provider.KindInvalid, Code: "ValidationException", Message: "the value is no longer valid"}
+		}
+		return nil
+	}).expectRun("deploy --yes --app "+appWith(t, "AWS::Lambda::Function", function+`,"Description":"second"`, failing), exitFailed,
+		"can't restore what was changed outside Slipway in Description")
+	k.expectRun("drift", exitDone, "1 in sync")
+	k.expectRun("diff --fail --app @", exitDone)
+}
+
+func TestARevertReachesANestedStack(t *testing.T) {
+	k := deployedProject{newInProcess(t, `{"Resources":{"Kid":{"Type":"AWS::CloudFormation::Stack","Metadata":{"aws:asset:path":"kid.json"},
+		"Properties":{"TemplateURL":"https://s3.amazonaws.com/assets/kid"}}}}`)}
+	k.write("kid.json", templateOfIt("AWS::SQS::Queue", `"DelaySeconds":1`))
+	k.expectRun("deploy --yes --app @", exitDone)
+	k.withDirectAccess(func(p *local.Plane, _ *state.Record) error {
+		rec, _, err := p.States().Load(t.Context(), "App~Kid", localRegion)
+		if err != nil {
+			return err
+		}
+		queue := rec.Resources["It"]
+		service, _, _ := p.Engine.Providers.For(queue.ResourceType, provider.Route(queue.ProvisionedBy), nil)
+		return changeLive(t.Context(), service, queue, func(live object) { live["DelaySeconds"] = 7 })
+	})
+	k.expectRun("deploy --yes --on-drift fail --app @", exitFailed, "there is drift in 1")
+	k.expectRun("deploy --yes --on-drift revert --app @", exitDone, "reverts the drift of DelaySeconds")
+	k.expectRun("drift", exitDone, "1 in sync")
+}
+
+// withoutLiveValues stands for a control plane of release 0.6.0, whose plans lack --on-drift.
+type withoutLiveValues struct{ Plane }
+
+func (p withoutLiveValues) Capabilities() plane.Capabilities {
+	can := p.Plane.Capabilities()
+	can.DriftReport = nil
+	return can
+}
+
+func TestOnDriftWorksWithAnEarlierControlPlane(t *testing.T) {
+	k := newDeployedProject(t, templateOfIt("AWS::SQS::Queue", `"DelaySeconds":1`))
+	k.setByHand(`"DelaySeconds":7`)
+	k.open = func(ctx context.Context, g globalFlags) (Plane, error) {
+		p, err := openPlane(ctx, g)
+		return withoutLiveValues{p}, err
+	}
+	k.expectRun("deploy --yes --on-drift fail --app @", exitFailed, "there is drift in 1")
+	k.expectRun("deploy --yes --on-drift revert --app @", exitDone, "1 reverted")
+	k.expectRun("drift", exitDone, "1 in sync")
+}
