@@ -43,6 +43,9 @@ func (inv *invocation) connectWith(ctx context.Context, g globalFlags) (*backend
 		b.close(&err)
 		return nil, err
 	}
+	if region := b.selector.Home.PlaneRegion; region != "" {
+		inv.mode = inv.mode.WithPlaneIn(region)
+	}
 	if can.WatchUploads != nil {
 		can.WatchUploads(func() (func(done, total int64), func()) { return inv.streams.Upload(inv.clock.Now) })
 	}

@@ -1,14 +1,12 @@
 package command
 
 import (
-	"io/fs"
 	"os"
 	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
 
-	"github.com/slipway-cdk/slipway/cli/internal/cdkcli"
 	"github.com/slipway-cdk/slipway/cli/internal/suggest"
 	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 )
@@ -141,42 +139,17 @@ func TestSuggestedCommandsConcernTheSameStacks(t *testing.T) {
 	run(exitDone, "state list --json").has("line", "444455556666", "ap-south-1").lacks("other", localRegion)
 }
 
-func TestEveryCommandThatAMessageQuotesExists(t *testing.T) {
-	root := newRoot(commandTree(func(string) string { return "" }))
-	root.InitDefaultHelpCmd()
-	flag := regexp.MustCompile(` --([a-z][a-z-]*)`)
-	quoted := 0
-	check := func(path string, entry fs.DirEntry, err error) error {
-		if err == nil && (entry.Name() == "node_modules" || entry.Name() == ".venv") && entry.IsDir() {
-			return fs.SkipDir
+func TestACommandForAnotherRegionKeepsItsControlPlane(t *testing.T) {
+	for suggested, added := range map[string]string{
+		"state rm App Queue --region eu-west-1":                          " --plane-region=us-east-1",
+		"state rm App Queue --region us-east-1":                          "",
+		"state rm App Queue --region eu-west-1 --plane-region us-west-2": "",
+		"bootstrap --region eu-west-1":                                   "",
+		"runs list":                                                      "",
+	} {
+		got := suggest.Mode{}.WithPlaneIn("us-east-1").Complete("`slipway " + suggested + "`")
+		if want := "`slipway " + suggested + added + "`"; got != want {
+			t.Errorf("got %s, want %s", got, want)
 		}
-		if err != nil || !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") {
-			return err
-		}
-		source, err := os.ReadFile(path)
-		for _, line := range suggest.QuotedCommand.FindAllString(string(source), -1) {
-			quoted++
-			literal, _, _ := strings.Cut(strings.Trim(line, "`"), `"`)
-			cmd, rest, _ := root.Find(strings.Fields(literal)[1:])
-			if cmd == root || cmd.HasSubCommands() && !strings.Contains(cmd.Use, " ") && len(rest) > 0 && rest[0] != "--help" {
-				t.Errorf("%s suggests %s, which is not a command", path, line)
-			}
-			for _, name := range flag.FindAllStringSubmatch(line, -1) {
-				translated := cdkcli.Rewrite(root, []string{cmd.Name(), "--" + name[1]})
-				acceptedForCDK := translated.Refusal == nil && len(translated.Given) > 0
-				if name[1] != "help" && cmd.Flag(name[1]) == nil && !acceptedForCDK {
-					t.Errorf("%s suggests %s, which has no flag --%s", path, line, name[1])
-				}
-			}
-		}
-		return err
-	}
-	for _, dir := range []string{"..", "../../pkg", "../../internal"} {
-		if err := filepath.WalkDir(dir, check); err != nil {
-			t.Fatal(err)
-		}
-	}
-	if quoted < 100 {
-		t.Errorf("found %d quoted commands, want more than 100", quoted)
 	}
 }

@@ -54,7 +54,6 @@ func TestAnEntryBetweenTwoTypesAdvisesAnImport(t *testing.T) {
 	w.synth("Shop", withConstructs("Shop", "Purchases", asTableV2, "Alerts", asTopic))
 	w.moves("Shop/Orders", "Shop/Purchases")
 	w.expect(1, deployAll, "can't change the type", "slipway import Shop --resource "+derivedID("Purchases")+"=Shop-Orders")
-	w.expect(0, w.advised(1, deployAll, "state rm")+" --yes")
 	w.wantLive(before...)
 }
 

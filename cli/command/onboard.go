@@ -266,7 +266,7 @@ func printOnboarded(streams *views.Streams, doc views.OnboardDocument, role *onb
 	}
 	streams.Notice("Add this rule to \"rules\" in %s, in the state bucket of account %s. It admits every caller of the control plane, "+
 		"so narrow \"principals\" and \"stacks\" first. Keep the external ID private. With that account's credentials, "+
-		"`slipway policy show` prints the file and `slipway policy put` replaces it.", admission.PolicyKey, role.PlaneAccount)
+		"`slipway policy show` prints the file and `slipway policy put FILE` replaces it.", admission.PolicyKey, role.PlaneAccount)
 	return views.WriteJSON(streams.Out, doc.Rule)
 }
 

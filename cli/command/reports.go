@@ -121,7 +121,7 @@ var logFilteredCommands = slices.Concat(reportPlans, reportRuns, []string{"rehea
 func (r *reports) prepare(cmd *cobra.Command, streams *views.Streams) (err error) {
 	detach, _ := cmd.Flags().GetBool("detach")
 	if detach && r.junit+r.trace != "" {
-		return usage("--junit and --trace can't be written if the command returns before the run ends", "Leave out --detach, or give them to `slipway runs watch`.")
+		return usage("--junit and --trace can't be written if the command returns before the run ends", "Leave out --detach, or give them to `slipway runs watch RUN`.")
 	}
 	if r.markdownValues && r.markdown == "" {
 		return usage("--markdown-values needs --markdown", "Name the file with --markdown FILE.")

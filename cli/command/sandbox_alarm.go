@@ -56,7 +56,7 @@ func runSandboxSetAlarm(ctx context.Context, inv *invocation, f *sandboxSetAlarm
 		return err
 	}
 	doc := views.AlarmDocument{Account: cmp.Or(inv.global.Account, account), Region: region, Name: args[0], State: strings.ToUpper(args[1])}
-	to := spec.Alarm{Name: doc.Name, State: doc.State, Reason: "`slipway sandbox set-alarm` has set it", Raised: f.AfterDeploy}
+	to := spec.Alarm{Name: doc.Name, State: doc.State, Reason: "the command sandbox set-alarm has set it", Raised: f.AfterDeploy}
 	if err := sim.SetAlarm(ctx, doc.Account, doc.Region, to); err != nil {
 		return err
 	}

@@ -18,11 +18,12 @@ func newStateRemove(inv *invocation) *cobra.Command {
 		Long: `Rm removes resources from a stack's state. Without a LOGICALID it removes the whole state, including that of nested
 stacks. It changes nothing in AWS. The next deploy recreates the resources that are still in the app.
 
-Use it for a resource that was deleted outside of Slipway. To stop managing a construct with everything in it, use
-"slipway orphan". To delete the resources, use "slipway destroy".
+Use it for a resource that was deleted outside of Slipway, or whose delete can't succeed. To stop managing a construct
+with everything in it, use "slipway orphan". To delete the resources, use "slipway destroy".
 
 Name a resource by its logical ID or construct path, and an old resource that awaits deletion by its physical ID.
-Without --force, rm refuses state that is damaged, protected or left by a failed deploy, or whose exports are imported.`,
+Without --force, rm refuses a whole state that is damaged, protected or left by a failed deploy, or whose exports are
+imported. It refuses a resource that a failed deploy has replaced until that deploy is rolled back or completed.`,
 		Example: `  # Let the next deploy recreate a queue that was deleted by hand
   slipway state rm guestbook-web Queue4A7E3555 --local
 

@@ -3,13 +3,13 @@ package command
 import (
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/slipway-cdk/slipway/internal/core/appmoves"
 	"github.com/slipway-cdk/slipway/internal/model/moves"
+	"github.com/slipway-cdk/slipway/internal/testsupport/advice"
 	"github.com/slipway-cdk/slipway/internal/testsupport/sample"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -163,8 +163,6 @@ func (m *movesWalk) catchUp(env *shopEnvironment) {
 	m.takeOne(steps...)
 }
 
-var advisedMoves = regexp.MustCompile("To deploy this commit, first move back with `slipway (refactor [^`]*)`")
-
 // deployIn deploys a commit and approves its plan. If it is refused as an older commit, the team follows the advice and tries again.
 func (m *movesWalk) deployIn(env *shopEnvironment, index int, failing string) bool {
 	m.dataWorld = env.dataWorld
@@ -182,12 +180,23 @@ func (m *movesWalk) deployIn(env *shopEnvironment, index int, failing string) bo
 	if s.code != exitDone && !s.started && !env.goesBack && !m.bringsBack(env) {
 		m.violated("an environment that only goes forwards was refused", "commit %d", index)
 	}
-	if advice := advisedMoves.FindStringSubmatch(strings.Join(strings.Fields(s.printed.String()), " ")); advice != nil {
+	if !s.started && strings.Contains(s.printed.String(), "To deploy this commit, first move back") {
 		m.tally.add("an older commit was refused")
-		if m.run(true, m.withApp(commit, "", strings.Fields(strings.ReplaceAll(advice[1], "'", ""))...)...).code != exitDone {
-			m.violated("the advice for an older commit has failed", "%s", advice[1])
+		user := advice.User{ // The judge checks the stores after each command.
+			Run: func(args ...string) advice.Outcome {
+				typed := m.run(true, args...)
+				return advice.Outcome{Code: typed.code, Text: typed.printed.String()}
+			},
+			Deploy: func() advice.Outcome {
+				if s = m.run(true, args...); s.started && failing != "" {
+					return advice.Outcome{} // The walk makes this deploy fail.
+				}
+				return advice.Outcome{Code: s.code, Text: s.printed.String()}
+			},
 		}
-		s = m.run(true, args...)
+		if err := user.Follow(advice.Outcome{Code: s.code, Text: s.printed.String()}); err != nil {
+			m.violated("the advice for an older commit has failed", "%v", err)
+		}
 	}
 	if strings.Contains(s.printed.String(), "the deploy has moved") {
 		m.tally.add("a deploy has moved resources")

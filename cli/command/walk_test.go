@@ -63,6 +63,9 @@ func TestRandomWalks(t *testing.T) {
 			for range steps {
 				choose(w, choices)()
 			}
+			if !slices.Contains(regressionWalks, seed) { // Those depend on how they end.
+				w.getIntoTrouble()
+			}
 			w.end()
 			if *walkCount == 1 {
 				t.Log(strings.Join(w.log, "\n"))

@@ -50,6 +50,9 @@ type walkWorld struct {
 	// the resource, because its policy was not Retain.
 	deletable map[walkPlace]bool
 
+	// deletedByHand may be in the state without existing.
+	deletedByHand walkPlace
+
 	mu sync.Mutex
 	// protected makes every delete of an existing resource fail.
 	protected bool
@@ -206,7 +209,7 @@ func (w *walkWorld) readState(files stackstate.Files, owners map[walkPlace]strin
 		switch {
 		case r.ResourceType == "AWS::CloudFormation::Stack":
 			continue
-		case w.live[at] == nil:
+		case w.live[at] == nil && at != w.deletedByHand:
 			w.broken("%s in account %s is %s, which does not exist", owner, at.account, at.id)
 		case owners[at] != "":
 			w.broken("%s in account %s belongs to %s and to %s", at.id, at.account, owners[at], owner)

@@ -141,14 +141,8 @@ func (s *Streams) DriftAdvice(r tasks.DriftReport) {
 	for _, stack := range r.Stacks {
 		modified = modified || stack.Count(tasks.Modified) > 0
 		recordable = recordable || slices.ContainsFunc(stack.NotCompared, tasks.NotCompared.Recordable)
-		var deleted []string
-		for _, f := range stack.Resources {
-			if f.Status == tasks.Deleted {
-				deleted = append(deleted, f.LogicalID)
-			}
-		}
-		if len(deleted) > 0 {
-			s.Notice("To recreate what was deleted, run `%s` and deploy again.", Clean(stack.ForgetCommand(deleted...)))
+		if advice := stack.AdviceForDeleted(); advice != "" {
+			s.Notice("%s", advice)
 		}
 	}
 	if modified {

@@ -110,7 +110,7 @@ func (s *Streams) Versions(list []versions.Deployed, asJSON bool) error {
 	for _, d := range list {
 		if len(d.Reverted) > 0 && !slices.Contains(noted, d.Environment) {
 			noted = append(noted, d.Environment)
-			s.Notice("%s was reverted from %s. `slipway rollout revert` returns to such a version with --to.", d.Environment, strings.Join(d.Reverted, ", "))
+			s.Notice("%s was reverted from %s. `slipway rollout revert %s` returns to such a version with --to.", d.Environment, strings.Join(d.Reverted, ", "), d.Environment)
 		}
 	}
 	return nil
@@ -208,7 +208,7 @@ func (s *Streams) rolloutEvents(to Stream, r *RolloutDocument, shown int, quiet 
 		case e.Type == rollout.ApprovalRequested || e.Type == eventlog.Warned:
 			paint = to.palette().yellow
 		}
-		to.printWrapped(strings.TrimSpace(e.Time.Local().Format(time.TimeOnly)+"  "+pad(paint(Clean(what)), 20)+Clean(rolloutEvent(r.ID, e))), 10)
+		to.printWrapped(strings.TrimSpace(e.Time.Local().Format(time.TimeOnly)+"  "+pad(paint(Clean(what)), 20)+Clean(s.hint(rolloutEvent(r.ID, e)))), 10)
 		if e.Type == rollout.ApprovalRequested && r.Approval != nil && r.Approval.Reply == e.Data.Reply {
 			s.Notice("Approve it with `slipway runs approve %s`, or stop it with `reject`.", r.ID)
 		}

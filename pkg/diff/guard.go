@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/internal/model/slot"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -67,7 +68,7 @@ func (d *differ) replacement(c *Change, was *state.Resource) {
 			summary = c.LogicalID + " has to be replaced but can't exist twice"
 		}
 		d.diags = append(d.diags, diag.Diagnostic{
-			Severity: diag.Error, Code: "replacement_name_conflict", LogicalID: c.LogicalID, Path: "Properties." + name,
+			Severity: diag.Error, Code: codes.ReplacementNameConflict, LogicalID: c.LogicalID, Path: "Properties." + name,
 			Summary: summary,
 			Detail:  strings.Join(replacementCauses(c.Changes), ", ") + " can't be changed in place, and " + nameTaken(c.Type, name),
 			Next:    d.adviceOnCollision(*c, name),
@@ -151,7 +152,7 @@ func (d *differ) renames() diag.Diagnostics {
 		key := identityOf(c.Type)
 		for _, old := range leaving[resourcetype.Canonical(c.Type)+customName(key, d.result.Desired[c.LogicalID])] {
 			diags = append(diags, diag.Diagnostic{
-				Severity: diag.Error, Code: "replacement_name_conflict", LogicalID: c.LogicalID, Path: "Properties." + key[0],
+				Severity: diag.Error, Code: codes.ReplacementNameConflict, LogicalID: c.LogicalID, Path: "Properties." + key[0],
 				Summary: fmt.Sprintf("%s takes the name of %s, which leaves the template", c.LogicalID, old),
 				Detail:  nameTaken(c.Type, key[0]),
 				Next:    fmt.Sprintf("Run `slipway refactor --write` if it is the same resource. Else keep the logical ID %s, change %s, or remove the old one in a deploy of its own first.", old, key[0]),

@@ -56,7 +56,7 @@ func (r rollouts) handle(ctx context.Context, payload []byte) ([]byte, error) {
 func pausedBy(why error) error {
 	return diag.Diagnostics{{
 		Severity: diag.Error, Code: "rollout_paused", Summary: "the rollout is paused", Detail: why.Error(),
-		Next: "Resume it with `slipway runs watch`.",
+		Next: "Resume it with `slipway runs watch ROLLOUT`.",
 	}}
 }
 

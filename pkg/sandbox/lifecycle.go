@@ -255,8 +255,8 @@ func (o *operation) update() error {
 		return o.recordFailure(o.identifier, f)
 	}
 	due := o.due(opUpdate, 1)
-	if err := o.tx.exec(`UPDATE resources SET model = ?, prior = ?, filled = ?, changed = ? WHERE id = ?`,
-		encode(next.model), encode(row.model), encode(next.filled), millis(due), row.id); err != nil {
+	if err := o.tx.exec(`UPDATE resources SET type = ?, model = ?, prior = ?, filled = ?, changed = ? WHERE id = ?`,
+		o.typeName, encode(next.model), encode(row.model), encode(next.filled), millis(due), row.id); err != nil {
 		return err
 	}
 	if err := row.keepVersion(o.tx, next.model, millis(due)); err != nil {

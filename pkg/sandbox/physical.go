@@ -88,8 +88,8 @@ func query(via route, caller Caller, typeName, identifier string) (statement str
 	if via == routeDirect {
 		column = "direct"
 	}
-	return `SELECT ` + resourceColumns + ` FROM resources WHERE type = ? AND account = ? AND region = ? AND ` + column + ` = ? ORDER BY id`,
-		[]any{typeName, caller.Account, caller.scopeOf(typeName), identifier}
+	return `SELECT ` + resourceColumns + ` FROM resources WHERE type IN (?, ?) AND account = ? AND region = ? AND ` + column + ` = ? ORDER BY id`,
+		[]any{typeName, otherTableType(typeName), caller.Account, caller.scopeOf(typeName), identifier}
 }
 
 // scanAll returns a callback that decodes one database row into a resource and appends it to *into. The query must select resourceColumns.
@@ -123,6 +123,7 @@ func (s *Sandbox) read(ctx context.Context, via route, caller Caller, typeName, 
 	if !ok {
 		return resourceRow{}, nil, apiError(codeNotFound, "Resource of type '%s' with identifier '%s' was not found.", typeName, identifier)
 	}
+	r = r.describedAs(typeName)
 	model, _ := r.visible(now)
 	return r, model, nil
 }

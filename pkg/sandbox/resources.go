@@ -107,6 +107,9 @@ func findVia(tx *tx, via route, s *shape, caller Caller, typeName, identifier st
 		return resourceRow{}, false, err
 	}
 	r, found := disambiguate(s, all, known)
+	if found {
+		r = r.describedAs(typeName)
+	}
 	return r, found, nil
 }
 

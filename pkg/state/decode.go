@@ -89,7 +89,7 @@ type decoder struct {
 
 // The advice that the diagnostics give to the user.
 const (
-	nextRestore = "Nothing was changed. Restore the last good version of the stack's state.json with `slipway state versions` and `slipway state restore`, or correct this field by hand, then run the command again."
+	nextRestore = "Nothing was changed. Restore the last good version of the stack's state.json with `slipway state versions STACK` and `slipway state restore STACK VERSION`, or correct this field by hand, then run the command again."
 	nextUnread  = "This is a preview only: deploy and destroy refuse this state until it is repaired."
 )
 

@@ -17,7 +17,11 @@ import (
 
 // modeFlag is a flag that selects where a command runs, such as --local. The text field is the flag as written on a command line, with a
 // leading space.
-type modeFlag struct{ name, text string }
+type modeFlag struct {
+	name, text string
+	// unlessIn, if set, limits the flag to the commands that name another region.
+	unlessIn string
+}
 
 // Mode are the flags that make a suggested command run against the same target as the current command. Without --local, for example,
 // the suggested command would go to AWS. Settings from the environment and from cdk.json are not included, because they apply to the next
@@ -34,10 +38,10 @@ func ModeOf(cmd *cobra.Command) (flags Mode) {
 		switch f := cmd.Flags().Lookup(name); {
 		case f == nil || !f.Changed:
 		case f.NoOptDefVal != "" && f.Value.String() == f.NoOptDefVal:
-			flags = append(flags, modeFlag{name, " --" + name})
+			flags = append(flags, modeFlag{name: name, text: " --" + name})
 		default:
 			for _, value := range FlagValues(f) {
-				flags = append(flags, modeFlag{name, " --" + name + "=" + ForShell(value)})
+				flags = append(flags, modeFlag{name: name, text: " --" + name + "=" + ForShell(value)})
 			}
 		}
 	}
@@ -49,7 +53,21 @@ func (flags Mode) With(name, text string) Mode {
 	if slices.ContainsFunc(flags, func(f modeFlag) bool { return f.name == name }) {
 		return flags
 	}
-	return append(flags, modeFlag{name, text})
+	return append(flags, modeFlag{name: name, text: text})
+}
+
+// WithPlaneIn adds --plane-region for the commands that name another region, because --region alone also selects the control plane.
+func (flags Mode) WithPlaneIn(region string) Mode {
+	if slices.ContainsFunc(flags, func(f modeFlag) bool { return f.name == "plane-region" }) {
+		return flags
+	}
+	return append(flags, modeFlag{name: "plane-region", text: " --plane-region=" + region, unlessIn: region})
+}
+
+// namesOtherRegion reports whether a command on stacks has --region with another value than the given one.
+func namesOtherRegion(words []string, region string) bool {
+	i := slices.Index(words, "--region")
+	return i >= 0 && i+1 < len(words) && words[i+1] != region && words[0] != "doctor" && !hasFlag(words, "direct")
 }
 
 // QuotedCommand matches a command that a message suggests in backquotes.
@@ -62,7 +80,7 @@ func (flags Mode) Complete(message string) string {
 		command := strings.Trim(quoted, "`")
 		words := strings.Fields(command)[1:]
 		for _, f := range flags {
-			if takesFlag(words, f.name) {
+			if takesFlag(words, f.name) && (f.unlessIn == "" || namesOtherRegion(words, f.unlessIn)) {
 				command += f.text
 			}
 		}

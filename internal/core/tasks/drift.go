@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/core/drift"
 	"github.com/slipway-cdk/slipway/pkg/construct"
@@ -114,16 +113,6 @@ func (s DriftStack) Count(statuses ...string) (n int) {
 		}
 	}
 	return n
-}
-
-// ForgetCommand returns the command that removes deleted resources from the stack's state, so that the next deploy recreates them. The
-// command includes the account and the region, because stacks elsewhere can have the same name.
-func (s DriftStack) ForgetCommand(logicalIDs ...string) string {
-	command := "slipway state rm " + s.Stack + " " + strings.Join(logicalIDs, " ") + " --region " + s.Region
-	if s.Account != "" {
-		command += " --account " + s.Account
-	}
-	return command
 }
 
 // Summary returns the stack's counts as one line.

@@ -159,6 +159,7 @@ func (rd Reader) failure(top, r *timeline.Run, op *timeline.Op) Cause {
 	if lead != nil {
 		f.commands = rd.evidenceCommand(lead)
 	}
+	f = withWayOut(f, r, op)
 	if f.kind == kindPermission && r.Command == runlog.CommandDeploy && r.Stack.Name != "" {
 		f.commands = append(f.commands, rd.onApp("rehearse", r.Header))
 	}
@@ -185,7 +186,7 @@ func (rd Reader) failure(top, r *timeline.Run, op *timeline.Op) Cause {
 // not included.
 func (rd Reader) diagnosed(r *timeline.Run) (found []Cause) {
 	for _, d := range r.Diagnostics {
-		if d.Severity != diag.Error || r.Cancelled() {
+		if d.Severity != diag.Error || r.Cancelled() || d.Code == codes.ResourceDeleted { // That one explains a failed operation.
 			continue
 		}
 		h := r.Header

@@ -64,8 +64,7 @@ func (rd Reader) explain(r *timeline.Run, op *timeline.Op) finding {
 		return finding{"handler-silent", "its handler never responded",
 			"Read the handler's log. It must send a response on every code path, and in a VPC it needs a route to S3.", rd.handlerLog(r, op)}
 	case provider.IsCustom(op.Type) && e.Kind == provider.KindFailed && op.Action == string(plan.ActionDelete):
-		return finding{"handler", "its handler has failed",
-			"Read the handler's log. If its Delete can't succeed, `slipway state rm` removes the resource without calling it.", rd.handlerLog(r, op)}
+		return finding{"handler", "its handler has failed", "Read the handler's log.", rd.handlerLog(r, op)}
 	case provider.IsCustom(op.Type) && e.Kind == provider.KindFailed:
 		return finding{"handler", "its handler has failed", "Read the handler's log; --no-rollback keeps a log group that is new.", rd.handlerLog(r, op)}
 	case e.Kind == provider.KindAccessDenied, !known && awscall.DeniedAction(e.Message) != "":
@@ -76,6 +75,19 @@ func (rd Reader) explain(r *timeline.Run, op *timeline.Op) finding {
 		f.commands = []string{rd.onState("drift", r.Stack)}
 	case !known:
 		return finding{kind: "failed", why: "the call has failed", advice: "Read the error message. AWS Support can look up the request ID."}
+	}
+	return f
+}
+
+// withWayOut adds the advice that a run has given for a failure which another deploy would repeat.
+func withWayOut(f finding, r *timeline.Run, op *timeline.Op) finding {
+	for _, d := range r.Diagnostics {
+		switch {
+		case d.Code == codes.ResourceDeleted && d.LogicalID == op.LogicalID:
+			return finding{kind: "missing", why: d.Summary, advice: d.Next}
+		case d.Code == codes.DeleteFailed && op.Action == string(plan.ActionDelete):
+			f.advice += " " + d.Next
+		}
 	}
 	return f
 }

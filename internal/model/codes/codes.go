@@ -28,6 +28,8 @@ const (
 	IndexRebuilt = "index_rebuilt"
 	// NameTaken means that a resource with a new custom name already exists.
 	NameTaken = "name_taken"
+	// ReplacementNameConflict means that a new resource needs the custom name of one that the stack still has.
+	ReplacementNameConflict = "replacement_name_conflict"
 	// RollbackPending means that a deploy of a stack has failed, and has not been rolled back.
 	RollbackPending = "rollback_pending"
 	// MovesNotRecorded means that a command was denied the write that lets later plans recognize an older commit.
@@ -90,6 +92,14 @@ const (
 	DeletePostponed = "delete_postponed"
 	// NotRepeated means that a recovery has not sent the operation again, so that its outcome is unknown.
 	NotRepeated = "not_repeated"
+)
+
+// The codes of the failures that another deploy would repeat. Their diagnostics have the way out.
+const (
+	// ResourceDeleted means that the state has a resource which was deleted outside Slipway.
+	ResourceDeleted = "resource_deleted"
+	// DeleteFailed means that the stack keeps a resource whose delete has failed.
+	DeleteFailed = "delete_failed"
 )
 
 // The codes of rollouts.

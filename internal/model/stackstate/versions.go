@@ -44,7 +44,7 @@ func (f Files) History(ctx context.Context) (*History, error) {
 	h := &History{files: f, bucket: objectstore.VersionsOf(f.store.Objects), read: map[string]*state.Sidecar{}}
 	if h.bucket == nil {
 		return nil, h.errorDiagnostics("earlier versions of the state are not kept here", "they come from the versioning of an S3 bucket, and --local has no bucket",
-			"Back up the state with `slipway state pull`, and restore it with `slipway state push`.")
+			"Back up the state with `slipway state pull STACK`, and restore it with `slipway state push STACK FILE`.")
 	}
 	var err error
 	if h.States, err = h.bucket.Versions(ctx, f.StateKey()); err != nil {
@@ -56,7 +56,7 @@ func (f Files) History(ctx context.Context) (*History, error) {
 			"it was never deployed there, its versions have expired, or the state bucket has no versioning", "Check the stack's name, --region and --account.")
 	case len(h.States) == 1 && h.States[0].ID == objectstore.UnversionedID:
 		return nil, h.errorDiagnostics("the state bucket has kept no earlier versions of the state", "the bucket's versioning was off when the state was last written",
-			"Turn it on with `aws s3api put-bucket-versioning`, so that later versions are kept. `slipway state push` restores a backup.")
+			"Turn it on with `aws s3api put-bucket-versioning`, so that later versions are kept. `slipway state push STACK FILE` restores a backup.")
 	}
 	if h.sidecars, err = h.bucket.Versions(ctx, h.sidecarKey()); err != nil {
 		return nil, h.explain(err)

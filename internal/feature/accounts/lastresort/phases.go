@@ -154,7 +154,7 @@ func (o *operation) locate(ctx context.Context) error {
 		o.Phase, o.Stack = releasing, o.importName()
 	default:
 		return failure("NoStack", "the resource's CloudFormation stack no longer exists, and CloudFormation can't import %s: "+
-			"remove %s from the state with `slipway orphan`", o.req.Type, o.req.PhysicalID)
+			"remove %s from the state with `slipway state rm %s %s`", o.req.Type, o.req.PhysicalID, o.req.Stack, o.req.LogicalID)
 	}
 	return nil
 }

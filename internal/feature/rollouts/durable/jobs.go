@@ -10,7 +10,6 @@ import (
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/eventlog"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/internal/model/codes"
-	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/rollout"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -140,6 +139,12 @@ func (t *turn) advanceJob(ctx context.Context, j job, p *jobRecord) error {
 	if err != nil {
 		return err
 	}
+	wayOut := ""
+	if h.Result != runlog.ResultSucceeded {
+		if wayOut, err = t.wayOut(ctx, j.work, h.RunID); err != nil {
+			return err
+		}
+	}
 	interrupted := h.Epoch > 0 && p.Execution != t.runner.Execution
 	switch {
 	case h.Result == runlog.ResultSucceeded:
@@ -149,7 +154,7 @@ func (t *turn) advanceJob(ctx context.Context, j job, p *jobRecord) error {
 		p.Partial = true
 	case h.Result == runlog.ResultPartial:
 		t.j.Partial = true
-		t.warn("run %s is incomplete: %s", h.RunID, cause(h))
+		t.warn("run %s is incomplete: %s%s", h.RunID, cause(h), wayOut)
 	case interrupted:
 		// The run was interrupted. A new run continues from the state that it saved.
 		return errNeedsNewRun
@@ -166,11 +171,11 @@ func (t *turn) advanceJob(ctx context.Context, j job, p *jobRecord) error {
 	case j.approved != nil && h.Failure.HasCode(codes.OutsideValueChanged):
 		return t.freshness().stale(false, "%s", cause(h))
 	default:
-		advice, changesFlow := adviceFor(j.work, h, t.Runs.Plane)
+		advice, changesFlow := t.adviceFor(j.work, h)
 		if changesFlow {
 			t.j.Code = codes.NeedsNewRollout
 		}
-		return spec.Failf("run_failed", "%s; `slipway runs show %s` shows the details%s", cause(h), h.RunID, advice)
+		return spec.Failf("run_failed", "%s; `slipway runs show %s` shows the details%s", cause(h), h.RunID, cmp.Or(advice, wayOut))
 	}
 	return nil
 }
@@ -250,16 +255,15 @@ func cause(h runlog.Header) string {
 }
 
 // adviceFor returns the advice to append to the error message of a refused run, or "". changesFlow is true if the user
-// must edit the flow to follow it. plane is run.Engine.Plane.
-func adviceFor(w Work, h runlog.Header, plane string) (advice string, changesFlow bool) {
+// must edit the flow to follow it.
+func (e *Engine) adviceFor(w Work, h runlog.Header) (advice string, changesFlow bool) {
 	i := slices.IndexFunc(h.Diagnostics, func(d diag.Diagnostic) bool { return d.Severity == diag.Error })
 	if i < 0 || w.Returning {
 		return "", false
 	}
 	switch advice, changesFlow := stepAdvice(h.Diagnostics[i].Next); {
 	case changesFlow:
-		stacks := collections.Map(w.Targets, func(t spec.Target) runlog.StackRef { return t.Place })
-		return ". " + inPlace(advice, stacks, plane) + " " + spec.StartNew, true
+		return ". " + inPlace(advice, stackRefsOf(w.Targets), e.rolesToAdvise(w.Targets), e.Runs.Plane) + " " + spec.StartNew, true
 	case w.Options.AssetsOnly:
 		return ". " + advice, false
 	}

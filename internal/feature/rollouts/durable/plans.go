@@ -210,6 +210,7 @@ func (t *turn) makePlans(ctx context.Context, previews []preview, reply string) 
 		done := t.progress(p.key)
 		made := stepPlan{Key: p.key, Reply: reply, Step: p.step, Run: done.Run, Failure: done.Failure, States: done.States}
 		made.Stacks = stackRefsOf(p.own)
+		made.Roles = t.rolesToAdvise(p.own)
 		if made.Blocked, err = t.refusalOf(ctx, t.begun(strictKey(p.key))); err != nil {
 			return err
 		}
@@ -265,7 +266,7 @@ func (e *Engine) show(ctx context.Context, p stepPlan) (spec.Plan, error) {
 			shown.Warnings[i].Next = "Approving the revert accepts that."
 		} else if p.Version == "" {
 			advice, _ := stepAdvice(d.Next)
-			shown.Warnings[i].Next = inPlace(advice, p.Stacks, e.Runs.Plane)
+			shown.Warnings[i].Next = inPlace(advice, p.Stacks, p.Roles, e.Runs.Plane)
 		}
 	}
 	if p.Version != "" && p.Blocked != nil {

@@ -138,6 +138,8 @@ type stepPlan struct {
 	Judged bool `json:"judged,omitempty"`
 	// Stacks are the step's stacks.
 	Stacks []runlog.StackRef `json:"stacks"`
+	// Roles has the role of each account that an advised command has to name.
+	Roles map[string]string `json:"roles,omitempty"`
 	// States identifies the state that each stack had when the plan was computed.
 	States map[string]stateRevision `json:"states,omitempty"`
 }

@@ -2,6 +2,7 @@ package durable
 
 import (
 	"cmp"
+	"context"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -15,8 +16,11 @@ import (
 	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/versions"
+	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/internal/model/moves"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/internal/util/lazy"
+	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/input"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/run"
@@ -175,20 +179,67 @@ func stepAdvice(next string) (advice string, changesFlow bool) {
 
 var commandOnState = lazy.Regexp("`slipway (?:refactor|import|state rm)\\b[^`]*")
 
-// inPlace adds the account and the region of a step's stacks to the commands in some advice that work on their state. A rollout takes those
-// from its environment, which no other command knows. plane is the ARN of a resource of the control plane, or "".
-func inPlace(advice string, stacks []runlog.StackRef, plane string) string {
+// inPlace adds the account, the region and the role of a step's stacks to the commands in some advice that work on their state. A rollout
+// takes those from its environment, which no other command knows. roles has the role of each account. plane is the ARN of a resource of the
+// control plane, or "".
+func inPlace(advice string, stacks []runlog.StackRef, roles map[string]string, plane string) string {
 	if len(stacks) == 0 {
 		return advice
 	}
 	return commandOnState().ReplaceAllStringFunc(advice, func(command string) string {
 		words := strings.FieldsFunc(command, func(r rune) bool { return strings.ContainsRune(" '=/.~", r) })
-		named := slices.IndexFunc(stacks, func(s runlog.StackRef) bool { return slices.Contains(words, s.Name) })
+		placed := slices.Contains(words, "--account")
+		named := slices.IndexFunc(stacks, func(s runlog.StackRef) bool {
+			return slices.Contains(words, s.Name) && (!placed || (slices.Contains(words, s.Account) && slices.Contains(words, s.Region)))
+		})
 		at := stacks[max(named, 0)]
-		command += " --account " + at.Account + " --region " + at.Region
+		if !placed {
+			command += " --account " + at.Account + " --region " + at.Region
+		}
+		if role := roles[at.Account]; role != "" {
+			command += " --role-arn " + texts.ForShell(role)
+		}
 		if home, err := arn.Parse(plane); err == nil && home.Region != at.Region {
 			command += " --plane-region " + home.Region
 		}
 		return command
 	})
+}
+
+// rolesToAdvise returns the role of each account of some targets, if the user has to name it. A control plane chooses the roles itself, and
+// the sandbox has none.
+func (e *Engine) rolesToAdvise(targets []spec.Target) (roles map[string]string) {
+	if e.Simulated || e.Runs.Plane != "" {
+		return nil
+	}
+	for _, target := range targets {
+		if target.Role != "" {
+			roles = collections.Merge(roles, map[string]string{target.Place.Account: target.Role})
+		}
+	}
+	return roles
+}
+
+// wayOut returns the advice of a run's stacks for the failures that a retry would repeat, after a full stop. It is "" if there is none.
+func (e *Engine) wayOut(ctx context.Context, w Work, runID string) (advice string, _ error) {
+	children, err := e.childRuns(ctx, runID)
+	if err != nil {
+		return "", err
+	}
+	for _, child := range children {
+		if child.Result == runlog.ResultSucceeded {
+			continue
+		}
+		nested, err := e.wayOut(ctx, w, child.RunID)
+		if err != nil {
+			return "", err
+		}
+		advice += nested
+		for _, d := range child.Diagnostics {
+			if d.Code == codes.ResourceDeleted || d.Code == codes.DeleteFailed {
+				advice += ". " + strings.TrimSuffix(inPlace(d.Next, []runlog.StackRef{child.Stack}, e.rolesToAdvise(w.Targets), e.Runs.Plane), ".")
+			}
+		}
+	}
+	return advice, nil
 }

@@ -4,6 +4,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
+	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
@@ -37,8 +39,31 @@ func TestAdvisedCommandsWorkInTheStepsEnvironment(t *testing.T) {
 		"arn:aws:states:eu-west-1:1:stateMachine:run": " --account 2 --region eu-west-1",
 		"arn:aws:states:us-east-1:1:stateMachine:run": " --account 2 --region eu-west-1 --plane-region us-east-1",
 	} {
-		if got := inPlace("Run `"+command+"`.", stacks, plane); got != "Run `"+command+want+"`." {
+		if got := inPlace("Run `"+command+"`.", stacks, nil, plane); got != "Run `"+command+want+"`." {
 			t.Errorf("with the control plane %q, the advice is %q", plane, got)
+		}
+	}
+}
+
+func TestAdvisedCommandsNameTheRoleOfTheStepsEnvironment(t *testing.T) {
+	const role = "arn:aws:iam::2:role/deploy"
+	targets := []spec.Target{{Place: runlog.StackRef{Account: "2", Region: "eu-west-1", Name: "Data"}, Role: role}}
+	for name, c := range map[string]struct {
+		engine *Engine
+		want   string
+	}{
+		"--direct":        {&Engine{Runs: &run.Engine{}}, " --role-arn " + role},
+		"--local":         {&Engine{Runs: &run.Engine{}, Simulated: true}, ""},
+		"a control plane": {&Engine{Runs: &run.Engine{Plane: "arn:aws:states:eu-west-1:1:stateMachine:run"}}, ""},
+	} {
+		for command, added := range map[string]string{
+			"slipway refactor --move Data/Purchases=Data/Orders":        " --account 2 --region eu-west-1",
+			"slipway state rm Data Jobs --region eu-west-1 --account 2": "",
+		} {
+			got := inPlace("`"+command+"`", stackRefsOf(targets), c.engine.rolesToAdvise(targets), c.engine.Runs.Plane)
+			if want := "`" + command + added + c.want + "`"; got != want {
+				t.Errorf("with %s, the advice is %s, want %s", name, got, want)
+			}
 		}
 	}
 }

@@ -210,7 +210,8 @@ var errRemains = errors.New("it still exists")
 // Otherwise a deploy of the old template would see no difference from the state, and would leave the new values in place.
 //
 // If the read fails, the changed properties are marked as unsettled instead. Properties with secrets are not taken over, because the state
-// does not have their values.
+// does not have their values. If the read finds no resource, the update has nothing to revert. Its own error does not prove that, because
+// it may be about something that the resource refers to.
 func (e Executor) recordPartialUpdate(ctx context.Context, p provider.Provider, req provider.Request, call failedCall, op runlog.Op) (runlog.Op, error) {
 	op.After = nil
 	if call.before == nil || !runstore.MayHaveUpdated(op) || retry.Due(op) {
@@ -221,6 +222,9 @@ func (e Executor) recordPartialUpdate(ctx context.Context, p provider.Provider, 
 	found, err := p.Read(ctx, read)
 	if err != nil && ctx.Err() != nil {
 		return op, fmt.Errorf("reading %s after its update has failed: %w", op.LogicalID, ctx.Err())
+	}
+	if provider.IsNotFound(err) && !runstore.InputOf(ctx).Nested() {
+		op.NoEffect = true
 	}
 	after := workingstate.AfterFailedUpdate(call.before, call.recorded, req.Properties, found.Properties, err)
 	if after == nil {

@@ -10,6 +10,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/slipway-cdk/slipway/internal/core/tasks"
 	"github.com/slipway-cdk/slipway/internal/aws/cfn"
 	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
 	"github.com/slipway-cdk/slipway/internal/model/customresource"
@@ -187,7 +188,7 @@ func checkSteady(d *stackDraft, old *cfn.Stack) error {
 	switch {
 	case d.Working.Persisted != nil:
 		return d.Refusal("stack_exists", "", "stack "+d.Name+" already has state, in addition to the stack in CloudFormation",
-			stackgroup.DataOf(d.Working.Persisted).Sentence()+" Destroy it, or remove its state with `slipway state rm`.")
+			stackgroup.DataOf(d.Working.Persisted).Sentence()+" Destroy it, or remove its state with "+tasks.RemoveCommand(d.StackRef)+".")
 	case old == nil:
 		return d.Refusal("stack_not_found", "", "CloudFormation has lost the nested stack "+d.Name, "Deploy the app with cdk once more.")
 	case !old.Steady():

@@ -23,7 +23,7 @@ func Import(ctx context.Context, s *statecmd.Session) error {
 	if err != nil {
 		return err
 	}
-	if err := st.RequireIdle(ctx); err != nil {
+	if err := st.RequireImportable(ctx, nil); err != nil {
 		return err
 	}
 	if err := s.LockOwners(ctx); err != nil {
@@ -37,6 +37,11 @@ func Import(ctx context.Context, s *statecmd.Session) error {
 		return err
 	}
 	report := tasks.EditReport{Edits: []tasks.Edit{}}
+	for _, d := range root.Family() {
+		if err := d.RequireImportable(ctx, d.Added); err != nil {
+			return err
+		}
+	}
 	for _, d := range root.Family() {
 		if len(d.Added) == 0 {
 			continue

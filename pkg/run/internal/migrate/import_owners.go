@@ -18,6 +18,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/secrets"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/statecmd"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/secret"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
@@ -113,9 +114,9 @@ func (a *adopter) own(ctx context.Context, d *stackDraft, id string, r *state.Re
 	here := state.Ref{Stack: d.Name, Region: state.Region(d.Region)}
 	for _, key := range physical.Keys(d.Region, r) {
 		for _, o := range a.owners[key] {
-			next := "Name another resource, move this one with `slipway refactor --write`, or remove it from that stack with `slipway orphan`."
+			next := "Name another resource, move this one with `slipway refactor --write`, or remove it from that stack with `slipway orphan STACK RESOURCE`."
 			if o.Unused {
-				next = "Release it with `slipway state rm " + o.Stack + " " + r.PhysicalID + "`, then import it."
+				next = "Release it with " + tasks.RemoveCommand(runlog.StackRef{Account: d.Account, Region: o.Region, Name: o.Stack}, r.PhysicalID) + ", then import it."
 			}
 			if !o.Unused || o.Ref != here {
 				return d.Refusal("resource_owned", id, fmt.Sprintf("%s would have two owners: it is %s of stack %s", r.PhysicalID, o.Label, o.Stack), next)

@@ -235,7 +235,7 @@ func (s *dueSearch) consider(ctx context.Context, c candidate) (diag.Diagnostics
 		}
 		return refusal(c.Link, "move_conflict", c.source.String()+" can't move to "+c.To.String()+", because the state has both",
 			"a deploy without the entry may have created the new resource, or another entry leads to it",
-			"Release the one that you don't need with `slipway state rm`, which leaves it in AWS. Or remove the entry from "+moves.FileName+"."), nil
+			"Release the one that you don't need with `slipway state rm STACK LOGICALID`, which leaves it in AWS. Or remove the entry from "+moves.FileName+"."), nil
 	}
 	if problem != nil {
 		return problem, nil

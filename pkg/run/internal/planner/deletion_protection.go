@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/slipway-cdk/slipway/internal/core/tasks"
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
@@ -130,7 +131,7 @@ func (c *planning) adviseOnProtection(change diff.Change, r *state.Resource) str
 	case c.req.Options.DeleteRetained && !unused && diff.Retained(r.DeletionPolicy):
 		return inApp + withoutOption
 	case unused:
-		return inAWS + "To retain the resource, run `slipway state rm " + c.stack.Name + " " + change.Leftover + "`."
+		return inAWS + "To retain the resource, run " + tasks.RemoveCommand(c.stack.StackRef, change.Leftover) + "."
 	case c.req.Options.DeleteRetained:
 		return inApp + "To retain the resource, deploy it with RemovalPolicy.RETAIN, and pass --delete-retained=false."
 	}

@@ -204,6 +204,7 @@ func (c *comparison) compare(ctx context.Context) error {
 		if failure != nil {
 			return failure
 		}
+		more = c.withAdviceForNewTypes(more)
 		if orphans.Release(c.result.Changes, ws.Record.Orphans) {
 			continue
 		}

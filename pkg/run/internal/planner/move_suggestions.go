@@ -127,6 +127,10 @@ func (s suggestion) warning(c moves.Construct) diag.Diagnostic {
 	if from == to { // A message shows this logical ID as the target's path, so the source needs other words.
 		from = "the resource with the same logical ID"
 	}
+	command := "`slipway refactor --write`"
+	if s.evidence == appmoves.Likely { // A refactor records such a pair only if it is named.
+		command = "`slipway refactor --write --move " + moves.Span{From: c.From, To: c.To}.Flag() + "`"
+	}
 	d := diag.Diagnostic{Severity: diag.Warning, Stack: s.to.Stack, LogicalID: to}
 	if s.withinStack() {
 		both := "both are " + s.to.Type
@@ -136,17 +140,17 @@ func (s suggestion) warning(c moves.Construct) diag.Diagnostic {
 		d.Code = "probable_rename"
 		d.Summary = to + " looks like " + from + " under another logical ID"
 		d.Detail = both + "; " + to + " is created and " + from + " " + fateOf(s.from.Entry)
-		d.Next = "If it is meant to be the same resource, run `slipway refactor --write` first, or keep the logical ID " + from + "."
+		d.Next = "If it is meant to be the same resource, run " + command + " first, or keep the logical ID " + from + "."
 	} else {
 		d.Summary = to + " looks like " + from + " of stack " + s.from.Stack
 		d.Detail = "a deploy creates the one and deletes the other"
-		d.Next = "If it has moved, run `slipway refactor --write` first: that keeps the resource."
+		d.Next = "If it has moved, run " + command + " first: that keeps the resource."
 	}
 	if len(c.Members) > 1 {
 		d.Summary = c.To.String() + " looks like " + c.From.String() + " under another path"
 		d.Detail = to + " is created and " + from + " " + fateOf(s.from.Entry) +
 			"; the deploy also recreates at least " + texts.Plural(len(c.Members)-1, "other resource")
-		d.Next = "If it has moved, run `slipway refactor --write` first: that keeps its resources."
+		d.Next = "If it has moved, run " + command + " first: that keeps its resources."
 	}
 	return d
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/aws/awscall"
 	"github.com/slipway-cdk/slipway/internal/core/planrisk"
+	"github.com/slipway-cdk/slipway/internal/core/tasks"
 	"github.com/slipway-cdk/slipway/internal/model/moves"
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/internal/util/texts"
@@ -174,13 +175,10 @@ func (d *deployment) adviseImport(m moves.NearMiss) string {
 			id = r.PhysicalID
 		}
 	}
-	target := m.Created.LogicalID
-	if m.Created.Stack != m.Created.In.Name && m.Created.Path != "" {
-		target = m.Created.Path
-	}
-	return "If both types can manage the resource, as those of Table and TableV2 can, release it with `slipway state rm " +
-		texts.ForShell(m.Dropped.Stack) + " " + m.Dropped.LogicalID + "`. Then run `slipway import " + m.Created.In.Name + " --resource " +
-		texts.ForShell(target+"="+id) + "`."
+	from := runlog.StackRef{Account: m.Dropped.In.Account, Region: m.Dropped.In.Region, Name: m.Dropped.Stack}
+	to := runlog.StackRef{Account: m.Created.In.Account, Region: m.Created.In.Region, Name: m.Created.Stack}
+	return "If both types can manage the resource, as those of Table and TableV2 can, release it with " + tasks.RemoveCommand(from, m.Dropped.LogicalID) +
+		". Then run " + tasks.ImportCommand(to, tasks.Finding{LogicalID: m.Created.LogicalID, PhysicalID: id}) + "."
 }
 
 // predecessor is a deployed stack whose place a new one seems to take.

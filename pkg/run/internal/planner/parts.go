@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/slipway-cdk/slipway/internal/core/tasks"
 	"github.com/slipway-cdk/slipway/internal/model/customresource"
 	"github.com/slipway-cdk/slipway/internal/model/physical"
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
@@ -35,7 +36,8 @@ func (c *comparison) warnOfReleased() (diags diag.Diagnostics) {
 		if left := customresource.LeftBy(workingstate.Entry(c.working.Persisted, change.LogicalID)); left != "" && change.Action == diff.ActionDelete && !change.Retain {
 			diags = append(diags, diag.Diagnostic{
 				Severity: diag.Warning, LogicalID: change.LogicalID, Summary: "the handler of " + change.LogicalID + " gets a Delete, which may affect " + left,
-				Detail: "that resource was moved or released without this custom resource", Next: "To send no Delete, release it with `slipway orphan`.",
+				Detail: "that resource was moved or released without this custom resource",
+				Next:   "To send no Delete, release it with " + tasks.RemoveCommand(c.stack.StackRef, change.LogicalID) + ".",
 			})
 		}
 	}

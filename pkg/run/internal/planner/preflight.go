@@ -150,8 +150,9 @@ func (s *preflight) checkNames(p *Stack) diag.Diagnostics {
 			d.Next = "To keep it, give the new resource another name."
 		default:
 			if old, found := leaving()[id]; found && cmp.Or(old.OldType, old.Type) != n.change.Type {
-				d.Next = adviceForNewType(p.View.Stack, old.LogicalID)
+				d.Next = adviceForNewType(p.ref(), old.LogicalID, n.change.LogicalID, id) + " To get a new, empty one, give it another name."
 			}
+			d.Next = cmp.Or(p.adviceForOrphan(n, id), d.Next)
 		}
 		diags = append(diags, d)
 	}

@@ -22,7 +22,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/schema"
 	"github.com/slipway-cdk/slipway/pkg/secret"
-	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
 // concurrentLookups limits how many resources are looked up at once.
@@ -91,13 +90,6 @@ func (p *Stack) leavingByPhysicalID() map[string]diff.Change {
 		}
 	}
 	return leaving
-}
-
-// adviceForNewType is for a name that the stack's own resource has under another type, as when the CDK's Table becomes a TableV2.
-func adviceForNewType(stack, logicalID string) string {
-	outermost := state.OutermostStack(stack)
-	return "To keep the resource and its data under the new type, run `slipway orphan " + outermost + " " + ResourceAddress(stack, logicalID) +
-		"` and then `slipway import " + outermost + "`. To get a new, empty one, give it another name."
 }
 
 // startNameChecks starts the lookups of a stack's new custom names. They run while the deployment's other stacks and checks are planned.

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
+	"github.com/slipway-cdk/slipway/internal/core/tasks"
 	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/internal/model/physical"
 	"github.com/slipway-cdk/slipway/internal/model/slot"
@@ -53,7 +54,7 @@ func (c *comparison) checkPreview(ctx context.Context) (diags diag.Diagnostics, 
 		id := touched[key].LogicalID
 		diags = append(diags, diag.Diagnostic{
 			Severity: diag.Error, LogicalID: id, Summary: key + " is no longer the resource that the preview has created",
-			Next: "Run `slipway state rm " + c.stack.Name + " " + id + "`, and put the preview's name into the resource's name.",
+			Next: "Run " + tasks.RemoveCommand(c.stack.StackRef, id) + ", and put the preview's name into the resource's name.",
 		})
 	}
 	return diags, err

@@ -21,7 +21,7 @@ func (c *comparison) checkDataLoss() diag.Diagnostics {
 		return nil
 	}
 	changes := c.result.Changes
-	return append(guardStateful(changes), guardDisplaced(leftoverChanges(c.displaced, c.working.Persisted, changes))...)
+	return append(c.withAdviceForNewTypes(guardStateful(changes)), guardDisplaced(leftoverChanges(c.displaced, c.working.Persisted, changes))...)
 }
 
 // guardStateful reports the replacements that would lose data and the indexes that would be rebuilt.
@@ -40,7 +40,7 @@ func guardStateful(changes []diff.Change) diag.Diagnostics {
 			continue
 		}
 		diags = append(diags, diag.Diagnostic{
-			Severity: diag.Error, LogicalID: c.LogicalID,
+			Severity: diag.Error, Code: codes.DataLoss, LogicalID: c.LogicalID,
 			Summary: fmt.Sprintf("%s (%s) would be replaced and its data lost", c.LogicalID, c.Type),
 			Detail:  "a property that can't be changed in place has changed: " + strings.Join(replacingPaths(c), ", "),
 			Next:    "Pass --force-stateful-recreation if that is meant, set UpdateReplacePolicy: Retain, or revert the change.",

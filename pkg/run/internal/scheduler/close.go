@@ -121,6 +121,10 @@ func (c Closer) Stack(ctx context.Context, h *runlog.Header) (runlog.Result, err
 	if result == runlog.ResultFailed || h.Command != runlog.CommandDeploy { // Otherwise the report has the outputs.
 		c.reportFailure(ctx, h, req)
 	}
+	if cut == nil && result != runlog.ResultSucceeded {
+		c.reportDeleted(ctx, h, file, ops, ws)
+		warnOfFailedDeletes(h, ops, ws)
+	}
 	warnOfOperations(h, ops)
 	err = cmp.Or(err, ReportStale(h, file, ops, ws, req.Stacks[0].RecreatedByParent()))
 	nameRetained(h, file, ops, ws)

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/core/tasks"
 	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan"
@@ -183,7 +184,7 @@ func warnLeftovers(h *runlog.Header, ws *workingstate.State, file planner.File, 
 			Severity: diag.Warning, Code: "resource_left_over", Stack: h.Stack.Name, LogicalID: old.LogicalID,
 			Summary: fmt.Sprintf("%s %s still exists", old.Resource.ResourceType, old.Resource.PhysicalID),
 			Detail:  "it was replaced, or left behind by a creation that failed, and could not be removed",
-			Next:    "The next deploy or destroy deletes it, and shows that in its plan. To keep it, run `slipway state rm " + h.Stack.Name + " " + old.Resource.PhysicalID + "`.",
+			Next:    "The next deploy or destroy deletes it, and shows that in its plan. To keep it, run " + tasks.RemoveCommand(h.Stack, old.Resource.PhysicalID) + ".",
 		})
 	}
 }

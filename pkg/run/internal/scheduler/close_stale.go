@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/slipway-cdk/slipway/internal/core/tasks"
 	"github.com/slipway-cdk/slipway/internal/model/physical"
 	"github.com/slipway-cdk/slipway/internal/model/resend"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
@@ -48,22 +49,22 @@ func ReportStale(h *runlog.Header, file planner.File, ops map[string]runlog.Op, 
 	}
 	h.Recreated = physical.Mentioned(ws.Record.Outputs, collections.SortUnique(names))
 	for _, id := range slices.Sorted(maps.Keys(unsent)) {
-		h.Diagnostics = append(h.Diagnostics, unsentWarning(h.Stack.Name, id, file.Display.Label(id), unsent[id]))
+		h.Diagnostics = append(h.Diagnostics, unsentWarning(h.Stack, id, file.Display.Label(id), ws.Record.Resources[id], unsent[id]))
 	}
 	return nil
 }
 
-func unsentWarning(stack, id, label string, why runlog.Unsent) diag.Diagnostic {
+func unsentWarning(stack runlog.StackRef, id, label string, r *state.Resource, why runlog.Unsent) diag.Diagnostic {
 	d := diag.Diagnostic{
-		Severity: diag.Warning, Code: "not_written_again", Stack: stack, LogicalID: id,
+		Severity: diag.Warning, Code: "not_written_again", Stack: stack.Name, LogicalID: id,
 		Summary: label + " refers to a recreated resource, and was not written again", Detail: why.Reason,
-		Next: "AWS may have dropped the link with the old resource. If it no longer works, deploy with --recreate " + planner.ResourceAddress(stack, id) + ".",
+		Next: "AWS may have dropped the link with the old resource. If it no longer works, deploy with --recreate " + planner.ResourceAddress(stack.Name, id) + ".",
 	}
 	switch {
 	case why.Retry:
 		d.Next = "It may not work until it is written again. The next deploy shows that in its plan."
-	case why.Gone:
-		d.Next = "Restore it from a backup. To get an empty one, run `slipway state rm " + stack + " " + id + "` and deploy."
+	case why.Gone && r != nil:
+		d.Next = tasks.AdviceForDeleted(stack, tasks.Finding{LogicalID: id, Type: r.ResourceType, PhysicalID: r.PhysicalID})
 	}
 	return d
 }

@@ -195,6 +195,7 @@ func (s *StackTurn) resolve(ctx context.Context, planned plan.Operation, link bo
 		return in, intrinsic.InResource(err, planned.LogicalID)
 	}
 	in.WantAttributes, in.Wait = s.File.Attributes[planned.LogicalID], s.waitFor(planned)
+	planned.Speculative = planned.Speculative || s.mayKeepReference(planned)
 	mustRun := in.Nested() && nested.MustRun(s.Request, s.Header.Stack, planned.LogicalID)
 	if !mustRun && !mustReplace(s.Ops[planned.ID]) {
 		in.Operation = reassessed(diff.UnderUpdatePolicy(t, res, resolver), planned, before, compared)

@@ -16,6 +16,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/planner"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/retry"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
@@ -79,6 +80,17 @@ func (s *StackTurn) resendStale(ctx context.Context, planned plan.Operation, in 
 		in.Operation.Action = plan.ActionUpdate
 	}
 	return nil
+}
+
+// mayKeepReference reports whether a replacement is planned for a stale resource, and the user has not asked for it. The plan takes a
+// reference to a new resource for a changed value. If that resource has the names of an earlier one, as after `slipway state rm`, the value
+// may be the same, and the replacement would be the old resource again.
+func (s *StackTurn) mayKeepReference(planned plan.Operation) bool {
+	id := planned.LogicalID
+	_, stale := s.working.Stale[id]
+	_, changesRoute := s.Request.Options.RecreateVia[id]
+	requested := changesRoute || slices.Contains(s.Request.Options.Recreate, planner.ResourceAddress(s.Header.Stack.Name, id))
+	return stale && !requested && planned.Action == plan.ActionReplace && !planned.DeleteFirst
 }
 
 // foundGone reports whether an earlier attempt of an operation has found its resource gone, and has begun to create it.

@@ -256,7 +256,7 @@ func (c *driftCheck) acceptOrRevert(st *Stack, seen *observer.Observation, index
 	}
 	switch {
 	case seen.Status == tasks.Deleted:
-		c.skip(st, seen.Finding, "it was deleted", "", "To recreate it, run `"+c.driftProgress.Report.Stacks[index].ForgetCommand(seen.LogicalID)+"` and deploy again.")
+		c.skip(st, seen.Finding, "it was deleted", "", tasks.AdviceForDeleted(st.StackRef, seen.Finding))
 	case c.DryRun:
 	case !c.approved(seen.Fingerprint()):
 		c.skip(st, seen.Finding, "it has changed since it was shown", "", "Run the command again.")

@@ -160,32 +160,6 @@ func (st *Stack) RequireDeployed() error {
 		"`slipway state list` shows the stacks that have been deployed.")
 }
 
-// RequireIdle returns an error if an unfinished operation relies on the current state: a migration, a cdkd refactor, or a failed deploy
-// that was not rolled back.
-func (st *Stack) RequireIdle(ctx context.Context) error {
-	if h := st.Working.Persisted.Handover(); h != nil {
-		return h.Refusal(st.Name, diag.Error)
-	}
-	moving, err := st.Files().Refactoring(ctx)
-	if err != nil {
-		return err
-	}
-	if moving || len(st.Working.Record.Moves()) > 0 {
-		return st.Refusal("move_unfinished", "", "resources of stack "+st.Name+" are being moved to or from another stack",
-			"Run cdkd refactor again: it finishes the move.")
-	}
-	j, _, err := st.Files().LoadJournal(ctx)
-	if state.IsNotFound(err) {
-		return nil
-	}
-	unreverted := func(seg state.Segment) bool { return len(seg.Operations) > 0 && !st.Working.Obsolete(seg) }
-	if err != nil || !slices.ContainsFunc(j.Segments, unreverted) {
-		return err
-	}
-	return st.Refusal(codes.RollbackPending, "", "a deploy of stack "+st.Name+" has failed and was not rolled back",
-		"Deploy it again, or run `slipway rollback "+state.OutermostStack(st.Name)+"`.")
-}
-
 // Observer returns the reader of the stack's live resources. Its methods need the result of Context.
 func (st *Stack) Observer() observer.Stack {
 	p := st.session.Planner

@@ -48,7 +48,7 @@ func (r *removal) stack(ctx context.Context, st *Stack) error {
 		}
 		if st.Damage != nil {
 			return st.Refusal("state_damaged", "", "the state is damaged, so its resources can't be shown",
-				"Repair it with `slipway state pull` and `slipway state push`, or pass --force.")
+				"Repair it with `slipway state pull "+st.Name+"` and `slipway state push "+st.Name+" FILE`, or pass --force.")
 		}
 		if st.Working.Protected(false) {
 			return st.Refusal("termination_protection", "", "stack "+st.Name+" is protected against termination", "Pass --force to remove its state anyway.")
@@ -61,7 +61,13 @@ func (r *removal) stack(ctx context.Context, st *Stack) error {
 }
 
 func (r *removal) resources(ctx context.Context, st *Stack, ids []string) error {
-	if err := cmp.Or(st.Damage, st.RequireIdle(ctx)); err != nil {
+	logicalIDs := slices.Clone(ids)
+	for _, name := range ids {
+		for _, u := range st.Working.Unused(name) {
+			logicalIDs = append(logicalIDs, u.LogicalID)
+		}
+	}
+	if err := cmp.Or(st.Damage, st.RequireRemovable(ctx, logicalIDs)); err != nil {
 		return err
 	}
 	ids = slices.DeleteFunc(ids, func(name string) bool {

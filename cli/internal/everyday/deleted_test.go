@@ -1,0 +1,140 @@
+//go:build emulators
+
+package everyday
+
+import (
+	"cmp"
+	"hash/fnv"
+	"maps"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/internal/core/planrisk"
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
+	"github.com/slipway-cdk/slipway/internal/testsupport/advice"
+	"github.com/slipway-cdk/slipway/internal/testsupport/sample"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
+	"github.com/slipway-cdk/slipway/internal/util/texts"
+	"github.com/slipway-cdk/slipway/pkg/diff"
+	"github.com/slipway-cdk/slipway/pkg/local"
+	"github.com/slipway-cdk/slipway/pkg/provider"
+)
+
+// TestTheAdviceLeadsOutOfADeletedResource deletes one resource without data by hand, and then deploys the app's everyday change. If that
+// deploy does not notice the loss, `drift` does. The advice must lead to an app that has all its resources.
+func TestTheAdviceLeadsOutOfADeletedResource(t *testing.T) {
+	chosen := slices.DeleteFunc(chooseApps(t, slices.Sorted(maps.Keys(readResults(t)))), func(name string) bool { return refusedBySandbox[name] != "" })
+	assemblies := must(filepath.Abs(cmp.Or(os.Getenv("SLIPWAY_TEST_ASSEMBLIES"), t.TempDir())))
+	missing := slices.DeleteFunc(slices.Clone(chosen), func(name string) bool {
+		_, err := os.Stat(filepath.Join(assemblies, "plain", name, "failing", "manifest.json")) // It is written last.
+		return err == nil
+	})
+	if len(missing) > 0 {
+		runScript(t, "synth.ts", filepath.Join(assemblies, "plain"), missing)
+	}
+	for _, name := range chosen {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			w := newWorkspace(t)
+			w.checkOut(filepath.Join(assemblies, "plain", name, "first"), nil)
+			w.succeed("slipway deploy --all --yes")
+			w.checkOut(filepath.Join(assemblies, "plain", name, "changed"), nil)
+			var edit views.DiffDocument
+			w.decode(w.succeed("slipway diff --all --json"), &edit)
+			w.getOutOfDeletion(name, edit)
+		})
+	}
+}
+
+func (w workspace) getOutOfDeletion(name string, edit views.DiffDocument) {
+	actions := map[string]diff.Action{}
+	for _, v := range edit.Stacks {
+		for _, c := range v.Changes {
+			actions[v.Stack+"/"+c.LogicalID] = c.Action
+		}
+	}
+	var given []string // the stores that the change itself gives up
+	var deleted advice.Deployed
+	w.inSandbox(func(plane *local.Plane) {
+		all := must(advice.Resources(w.t.Context(), plane))
+		for _, r := range all {
+			if action := actions[addressOf(r)]; action == diff.ActionDelete || action == diff.ActionReplace {
+				given = append(given, r.PhysicalID)
+			}
+		}
+		// The sandbox refuses to delete what is in use, as AWS does.
+		for _, r := range drawn(w.t, name, all, actions) {
+			if r.DeleteByHand(w.t.Context(), plane) == nil {
+				deleted = r
+				return
+			}
+		}
+	})
+	if deleted.Resource == nil {
+		w.t.Skip("the app has no resource without data that can be deleted")
+	}
+	run := func(line string) advice.Outcome {
+		o := w.run(line)
+		return advice.Outcome{Code: o.code, Text: o.summary()}
+	}
+	user := advice.User{
+		Run: func(args ...string) advice.Outcome {
+			return run("slipway " + strings.Join(collections.Map(args, texts.ForShell), " ") + " --yes")
+		},
+		Deploy: func() advice.Outcome { return run("slipway deploy --all --yes --force-stateful-recreation") },
+		Stores: func() (stores []string) {
+			w.inSandbox(func(plane *local.Plane) { stores = must(advice.Stores(w.t.Context(), plane)) })
+			return slices.DeleteFunc(stores, func(id string) bool { return slices.Contains(given, id) })
+		},
+	}
+	noticedBy := "nothing, because the change removes or replaces it"
+	if o := user.Deploy(); o.Code != 0 {
+		noticedBy = "the deploy"
+		w.check(user.Follow(o))
+	} else if o := run("slipway drift --all"); o.Code != 0 {
+		noticedBy = "drift"
+		w.check(user.Follow(o))
+	}
+	w.t.Logf("%s (%s) was deleted, and noticed by %s", addressOf(deleted), deleted.ResourceType, noticedBy)
+	w.succeed("slipway drift --all")
+}
+
+func addressOf(r advice.Deployed) string { return r.Stack.Name + "/" + r.LogicalID }
+
+// drawn returns the resources without data in a random order. In two of three draws, those come first that the change updates, and those
+// that they depend on.
+func drawn(t *testing.T, name string, all []advice.Deployed, actions map[string]diff.Action) []advice.Deployed {
+	touched := map[string]bool{}
+	for _, r := range all {
+		if actions[addressOf(r)] == diff.ActionUpdate {
+			touched[addressOf(r)] = true
+			for _, id := range r.Dependencies {
+				touched[r.Stack.Name+"/"+id] = true
+			}
+		}
+	}
+	all = slices.DeleteFunc(slices.Clone(all), func(r advice.Deployed) bool {
+		return planrisk.IsStateful(r.ResourceType) || provider.IsCustom(r.ResourceType) || resourcetype.IsStack(r.ResourceType)
+	})
+	slices.SortFunc(all, func(a, b advice.Deployed) int { return cmp.Compare(addressOf(a), addressOf(b)) })
+	hash := fnv.New64a()
+	hash.Write([]byte(name))
+	rng := rand.New(rand.NewPCG(sample.Seed(t), hash.Sum64()))
+	rng.Shuffle(len(all), func(i, j int) { all[i], all[j] = all[j], all[i] })
+	if rng.IntN(3) == 0 {
+		return all
+	}
+	return append(slices.DeleteFunc(slices.Clone(all), func(r advice.Deployed) bool { return !touched[addressOf(r)] }), all...)
+}
+
+// inSandbox opens the workspace's sandbox between two commands.
+func (w workspace) inSandbox(use func(*local.Plane)) {
+	plane := must(local.Open(w.t.Context(), local.Options{Dir: w.path(".slipway")}))
+	defer func() { w.check(plane.Close()) }()
+	use(plane)
+}
