@@ -48,8 +48,7 @@ func (c *change) checkDriftFirst(ctx context.Context) error {
 	}
 	switch {
 	case left > 0:
-		return refusal(codes.DriftFound, fmt.Sprintf("nothing was deployed: there is drift in %d of the resources", left),
-			"For modified resources, run `slipway drift STACK` with --revert or --accept. To recreate deleted ones, run `slipway state rm STACK LOGICALID` and deploy again.")
+		return refusal(codes.DriftFound, fmt.Sprintf("nothing was deployed: there is drift in %d of the resources", left), report.Advice())
 	case !sure:
 		return refusal(codes.DriftUnchecked, "nothing was deployed: it is not known whether there is drift", "Run the command again, or with --on-drift warn.")
 	}

@@ -197,8 +197,8 @@ func TestTheWayOutOfADeletedFunction(t *testing.T) {
 	}
 }
 
-func TestDiagnoseAndDriftNameTheSameWayOut(t *testing.T) {
-	for _, command := range []string{"diagnose", "drift Shop"} {
+func TestEveryCommandNamesTheSameWayOut(t *testing.T) {
+	for _, command := range []string{"diagnose", "drift Shop", "diff --all", "deploy --all --yes --on-drift fail"} {
 		t.Run(command, func(t *testing.T) {
 			w := newGroupWorld(t)
 			w.synthIn(false, jobsWith(60), afterJobs(workerWith(3)))
@@ -206,7 +206,11 @@ func TestDiagnoseAndDriftNameTheSameWayOut(t *testing.T) {
 			w.deleteByHand("Worker")
 			w.synthIn(false, jobsWith(90), afterJobs(workerWith(5)))
 			w.expect(1, deployAll+" --no-rollback")
-			text, _ := w.execute(strings.Fields(command)...)
+			args := strings.Fields(command)
+			if slices.Contains(args, "--all") {
+				args = append(args, "--app", w.app)
+			}
+			text, _ := w.execute(args...)
 			w.follow(w.user(deployAll), advice.Outcome{Code: exitFailed, Text: text}, "slipway state rm Shop Worker")
 		})
 	}
@@ -233,7 +237,7 @@ func TestOnlyAReadProvesThatAResourceIsGone(t *testing.T) {
 	w.expect(0, deployAll)
 	w.deleteByHand("Worker")
 	w.synthIn(false, workerWith(5))
-	w.reads.reset(slices.Concat(deniedReads("lambda:GetFunction"), deniedReads("lambda:GetFunction"))...)
+	w.reads.reset(slices.Repeat(deniedReads("lambda:GetFunction"), 10)...)
 	w.expect(1, deployAll, "!state rm")
 }
 

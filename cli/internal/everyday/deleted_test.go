@@ -82,11 +82,14 @@ func (w workspace) getOutOfDeletion(name string, edit views.DiffDocument) {
 		o := w.run(line)
 		return advice.Outcome{Code: o.code, Text: o.summary()}
 	}
+	deploy := "slipway deploy --all --yes --force-stateful-recreation"
 	user := advice.User{
+		// A recreated handler has another name, so its custom resources need this consent.
+		Acts: map[string]func(){"pass that flag. The new handler": func() { deploy += " --allow-handler-change" }},
 		Run: func(args ...string) advice.Outcome {
 			return run("slipway " + strings.Join(collections.Map(args, texts.ForShell), " ") + " --yes")
 		},
-		Deploy: func() advice.Outcome { return run("slipway deploy --all --yes --force-stateful-recreation") },
+		Deploy: func() advice.Outcome { return run(deploy) },
 		Stores: func() (stores []string) {
 			w.inSandbox(func(plane *local.Plane) { stores = must(advice.Stores(w.t.Context(), plane)) })
 			return slices.DeleteFunc(stores, func(id string) bool { return slices.Contains(given, id) })
@@ -104,6 +107,9 @@ func (w workspace) getOutOfDeletion(name string, edit views.DiffDocument) {
 	w.succeed("slipway drift --all")
 }
 
+// inUseOnlyOnAWS is a type that AWS refuses to delete while a cluster uses it. The sandbox does not enforce that.
+const inUseOnlyOnAWS = "AWS::DocDB::DBSubnetGroup"
+
 func addressOf(r advice.Deployed) string { return r.Stack.Name + "/" + r.LogicalID }
 
 // drawn returns the resources without data in a random order. In two of three draws, those come first that the change updates, and those
@@ -119,7 +125,7 @@ func drawn(t *testing.T, name string, all []advice.Deployed, actions map[string]
 		}
 	}
 	all = slices.DeleteFunc(slices.Clone(all), func(r advice.Deployed) bool {
-		return planrisk.IsStateful(r.ResourceType) || provider.IsCustom(r.ResourceType) || resourcetype.IsStack(r.ResourceType)
+		return r.ResourceType == inUseOnlyOnAWS || planrisk.IsStateful(r.ResourceType) || provider.IsCustom(r.ResourceType) || resourcetype.IsStack(r.ResourceType)
 	})
 	slices.SortFunc(all, func(a, b advice.Deployed) int { return cmp.Compare(addressOf(a), addressOf(b)) })
 	hash := fnv.New64a()

@@ -61,6 +61,19 @@ func (s DriftStack) AdviceForDeleted() string {
 	return AdviceForDeleted(runlog.StackRef{Account: s.Account, Region: s.Region, Name: s.Stack}, deleted...)
 }
 
+// Advice says how to resolve the drift of a report, for a deploy that it has stopped.
+func (r DriftReport) Advice() string {
+	var sentences []string
+	for _, s := range r.Stacks {
+		if s.Count(Modified) > 0 {
+			command := "slipway drift " + shellWords(state.OutermostStack(s.Stack)) + placeFlags(runlog.StackRef{Account: s.Account, Region: s.Region})
+			sentences = append(sentences, "For the modified resources of "+s.Stack+", run `"+command+"` with --revert or --accept.")
+		}
+		sentences = append(sentences, s.AdviceForDeleted())
+	}
+	return texts.JoinNonEmpty(" ", sentences...)
+}
+
 func placeFlags(stack runlog.StackRef) (flags string) {
 	if stack.Region != "" {
 		flags += " --region " + stack.Region

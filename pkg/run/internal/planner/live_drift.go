@@ -261,20 +261,23 @@ func (d *deployment) driftSeverity() diag.Severity {
 // can read it.
 func (d *deployment) checkNoDrift() diag.Diagnostics {
 	var names []string
+	var found tasks.DriftReport
 	for _, c := range d.drift {
+		stack := tasks.DriftStack{Stack: c.ref.Name, Account: c.ref.Account, Region: c.ref.Region}
 		for _, seen := range c.drifted() {
 			if seen.Status == tasks.Deleted || d.req.Options.OnDrift != request.RevertDrift {
 				names = append(names, c.ref.Name+"/"+seen.LogicalID+" was "+seen.Status)
+				stack.Resources = append(stack.Resources, seen.Finding)
 			}
 		}
+		found.Stacks = append(found.Stacks, stack)
 	}
 	if len(names) == 0 {
 		return nil
 	}
 	return diag.Diagnostics{{
 		Severity: d.driftSeverity(), Summary: d.refusing() + fmt.Sprintf("there is drift in %d of the resources", len(names)), Detail: texts.FirstFew(names, 5),
-		Next: "For modified resources, run `slipway drift STACK` with --revert or --accept. " +
-			"To recreate deleted ones, run `slipway state rm STACK LOGICALID` and deploy again.",
+		Next: found.Advice(),
 	}}
 }
 

@@ -338,18 +338,26 @@ func (d *deployment) warnOfOverwritten() (diags diag.Diagnostics) {
 	return diags
 }
 
-// warnOfGone names the resources that a plan updates although they no longer exist.
-func (d *deployment) warnOfGone() (diags diag.Diagnostics) {
-	for _, u := range d.updates {
-		c := u.plan.View.Changes[u.change]
-		if u.seen.Status == tasks.Deleted && c.Resend == nil { // Otherwise the deploy may create it again.
-			v := u.plan.View
-			forget := tasks.DriftStack{Stack: v.Stack, Account: v.Account, Region: v.Region}.ForgetCommand(c.LogicalID)
-			diags = append(diags, u.warning(c.LogicalID+" no longer exists in AWS, so its update will fail", "",
-				"To create it again, run `"+forget+"` and deploy again.")...)
-		}
+// warnOfGone names the resources that a plan updates although they no longer exist. The warnings of a stack share one way out.
+func (d *deployment) warnOfGone(ctx context.Context) (diags diag.Diagnostics, _ error) {
+	gone := slices.DeleteFunc(slices.Clone(d.updates), func(u *liveUpdate) bool {
+		return u.seen.Status != tasks.Deleted || u.plan.View.Changes[u.change].Resend != nil // With Resend, the deploy may create it again.
+	})
+	known := map[*Stack][]string{}
+	for _, u := range gone {
+		known[u.plan] = append(known[u.plan], u.seen.LogicalID)
 	}
-	return diags
+	advice := map[*Stack]string{}
+	for _, u := range gone {
+		p := u.plan
+		if advice[p] == "" {
+			reader := workingstate.LiveReader{Providers: d.Providers}
+			deleted := reader.WithDeletedNeighbours(u.stack.Acting(ctx, d.req.RunID), p.ref(), p.current.Resources, p.file.Facts.Types, known[p])
+			advice[p] = tasks.AdviceForDeleted(p.ref(), deleted...)
+		}
+		diags = append(diags, u.warning(u.seen.LogicalID+" no longer exists in AWS, so its update will fail", "", advice[p])...)
+	}
+	return diags, nil
 }
 
 // warnOfUnreadValues says in one line which updates were compared with their baselines.

@@ -148,7 +148,7 @@ var (
 		{code: "stale_plan", in: deploy | inDeployment | outermost | carriedOut, ifValid: true, judge: (*deployment).checkLiveShown},
 		{code: "drift_accepted_value", in: deploy | inDeployment | outermost, ifValid: true, judge: pure((*deployment).warnOfAcceptedValues)},
 		{code: "changed_outside", in: deploy | inDeployment | outermost, ifValid: true, judge: pure((*deployment).warnOfOverwritten)},
-		{code: "resource_gone", in: deploy | inDeployment | outermost, ifValid: true, judge: pure((*deployment).warnOfGone)},
+		{code: "resource_gone", in: deploy | inDeployment | outermost, ifValid: true, judge: (*deployment).warnOfGone},
 		{code: "live_values_unread", in: deploy | inDeployment | outermost, ifValid: true, judge: pure((*deployment).warnOfUnreadValues)},
 	}
 	ofPlans = phase[*deployment]{

@@ -10,6 +10,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/schema"
@@ -29,10 +30,27 @@ const (
 // Only a read of the resource itself counts as proof. A resource whose read fails is left out.
 func (reader LiveReader) FindDeleted(
 	ctx context.Context, stack runlog.StackRef, resources map[string]*state.Resource, types schema.Registered, suspects []string,
+) []tasks.Finding {
+	return reader.findDeleted(ctx, stack, resources, types, map[string]bool{}, suspects)
+}
+
+// WithDeletedNeighbours is FindDeleted for resources that a read has already found deleted.
+func (reader LiveReader) WithDeletedNeighbours(
+	ctx context.Context, stack runlog.StackRef, resources map[string]*state.Resource, types schema.Registered, deleted []string,
+) []tasks.Finding {
+	var suspects []string
+	for _, id := range deleted {
+		suspects = append(suspects, neighbours(resources, id)...)
+	}
+	return reader.findDeleted(ctx, stack, resources, types, collections.Set(deleted), suspects)
+}
+
+// findDeleted adds the results of its reads to isGone, and reads no resource that is already there.
+func (reader LiveReader) findDeleted(
+	ctx context.Context, stack runlog.StackRef, resources map[string]*state.Resource, types schema.Registered, isGone map[string]bool, suspects []string,
 ) (deleted []tasks.Finding) {
 	ctx, cancel := context.WithTimeout(ctx, goneTimeout)
 	defer cancel()
-	isGone := map[string]bool{}
 	for len(suspects) > 0 {
 		suspects = slices.DeleteFunc(slices.Compact(slices.Sorted(slices.Values(suspects))), func(id string) bool {
 			_, read := isGone[id]
