@@ -104,7 +104,7 @@ func (w groupWorld) deleteByHand(logicalID string) {
 	}
 }
 
-// failingDeletes makes the deletes of a type fail, as a handler does that reports FAILED.
+// failingDeletes makes the deletes of a type fail. The provider of custom resources reports that as a skipped delete.
 type failingDeletes struct {
 	provider.Provider
 	typeName string
@@ -116,7 +116,10 @@ func (p failingDeletes) Delete(ctx context.Context, req provider.Request) (provi
 		return p.Provider.Delete(ctx, req)
 	}
 	p.sent.Add(1)
-	return provider.Progress{}, &provider.Error{Kind: provider.KindFailed, Code: provider.CodeHandlerFailed, Message: "the handler refuses"}
+	if provider.IsCustom(req.Type) {
+		return provider.Progress{Done: true, Skipped: "its handler has not deleted it"}, nil
+	}
+	return plantedFailure()
 }
 
 // newWorldOfFailingDeletes returns a sandbox that can't delete a type, and the number of attempts.

@@ -223,6 +223,11 @@ func (rd Reader) unexplainedFailure(r *timeline.Run) []Cause {
 		c.Time = r.CreatedAt
 	case r.Result == runlog.ResultPartial:
 		c.Kind, c.Summary, c.Detail = "left-behind", "something was skipped or left behind", leftBehind(r)
+		for _, d := range r.Diagnostics {
+			if d.Code == codes.DeleteFailed {
+				c.Advice = d.Next
+			}
+		}
 		for _, op := range r.Ops {
 			c.lead = cmp.Or(c.lead, leadOf(r, op))
 		}

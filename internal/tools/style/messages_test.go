@@ -27,7 +27,7 @@ var readOtherWords = []string{
 // readNames lists the functions that look for something in our messages that a rewording keeps.
 var readNames = []string{
 	// a command or a flag
-	"diagnosis.commandsIn", "durable.stepAdvice", "suggest.Complete",
+	"diagnosis.commandsIn", "durable.inPlace", "durable.stepAdvice", "suggest.Complete",
 	// a name, an ARN or a value
 	"constructnames.References", "constructnames.reword", "diagnosis.leadOf", "durable.cause", "planner.causes", "secrets.maskWord", "views.warningText",
 	"secret.Text", "secret.replace", "texts.Covers",

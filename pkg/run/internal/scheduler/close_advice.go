@@ -28,12 +28,20 @@ const maxNamed = 5
 // failedOperations returns the failed operations on resources, the earliest first. A nested stack's own run gives the advice for it.
 func failedOperations(ops map[string]runlog.Op) (failed []runlog.Op) {
 	for _, id := range slices.Sorted(maps.Keys(ops)) {
-		if op := ops[id]; op.Status == runlog.OpFailed && op.Error != nil && !resourcetype.IsStack(op.Type) {
+		op := ops[id]
+		hasFailed := (op.Status == runlog.OpFailed && op.Error != nil) || leftByProvider(op)
+		if hasFailed && !resourcetype.IsStack(op.Type) {
 			failed = append(failed, op)
 		}
 	}
 	slices.SortStableFunc(failed, func(a, b runlog.Op) int { return a.FinishedAt.Compare(b.FinishedAt) })
 	return failed
+}
+
+// leftByProvider reports whether a provider has skipped a delete, as it does if a custom resource's handler fails. An operation that the
+// scheduler skips has no entry.
+func leftByProvider(op runlog.Op) bool {
+	return op.Status == runlog.OpSkipped && op.Action == string(plan.ActionDelete) && op.Code == "" && len(op.Before) > 0
 }
 
 // reportDeleted adds an error to h if a write has failed, and its resource or one of its dependencies no longer exists.
