@@ -12,13 +12,13 @@ import (
 var advisedCommand = regexp.MustCompile("`slipway ([^`]+)`")
 
 // followAdvice implements the script command `follow WORD [ARGUMENT…]`. It searches the previous command's output for a suggested command
-// that begins with WORD. It runs that command exactly as printed, with the arguments appended.
+// that begins with WORD, which may be several words in quotes. It runs that command exactly as printed, with the arguments appended.
 func followAdvice(ts *testscript.TestScript, negated bool, args []string) {
 	if negated || len(args) == 0 {
 		ts.Fatalf("usage: follow WORD [ARGUMENT…]")
 	}
 	for _, match := range advisedCommand.FindAllStringSubmatch(ts.ReadFile("stderr")+ts.ReadFile("stdout"), -1) {
-		if words := strings.Fields(match[1]); words[0] == args[0] {
+		if words := strings.Fields(match[1]); strings.HasPrefix(match[1]+" ", args[0]+" ") {
 			words = slices.DeleteFunc(words, func(word string) bool { return strings.HasSuffix(word, "=<value>") }) // Drop the placeholders, because the script supplies the real values.
 			slipwayHere(ts, false, append(words, args[1:]...))
 			return
