@@ -51,6 +51,8 @@ func kindOfLimit(e *Error) Kind {
 		return KindThrottled
 	case temporary && OverQuota(e):
 		return KindFailed
+	case e.Kind == KindThrottled && e.Code == "LimitExceededException" && !limitsRate(e):
+		return KindConflict // It may be a quota in unknown words, and throttling is retried without a limit.
 	}
 	return e.Kind
 }

@@ -25,7 +25,6 @@ func TestALimitOnConcurrentOperationsIsThrottling(t *testing.T) {
 	for name, e := range map[string]Error{
 		"DynamoDB, tables":                {Kind: KindThrottled, Code: "LimitExceededException", Message: "Subscriber limit exceeded: Only 10 tables can be created, updated, or deleted simultaneously"},
 		"DynamoDB, through Cloud Control": {Kind: KindFailed, Code: "ServiceLimitExceeded", Message: "You have exceeded the maximum number of indexed tables that can be created simultaneously"},
-		"DynamoDB, in other words":        {Kind: KindThrottled, Code: "LimitExceededException", Message: "Subscriber limit exceeded: Table tags are being updated"},
 		"Kinesis, a rate":                 {Kind: KindFailed, Code: "LimitExceededException", Message: "Rate exceeded for stream s"},
 		"Kinesis, creates":                {Kind: KindFailed, Code: "LimitExceededException", Message: "This request would exceed the limit on the number of streams being concurrently created"},
 		"EC2, requests":                   {Kind: KindThrottled, Code: "RequestLimitExceeded", Message: "Request limit exceeded."},
@@ -35,6 +34,13 @@ func TestALimitOnConcurrentOperationsIsThrottling(t *testing.T) {
 		if OverQuota(&e) || e.Kind != KindThrottled {
 			t.Errorf("%s: got %+v, want throttling", name, e)
 		}
+	}
+}
+
+func TestALimitInUnknownWordsIsRetriedForALimitedTime(t *testing.T) {
+	e := Refined(&Error{Kind: KindThrottled, Code: "LimitExceededException", Message: "Subscriber limit exceeded: Table tags are being updated"})
+	if OverQuota(e) || e.Kind != KindConflict {
+		t.Errorf("got %+v, want a conflict", e)
 	}
 }
 
