@@ -213,3 +213,24 @@ func TestAResourceThatFollowsNothingGetsAnEntry(t *testing.T) {
 	w.expect(0, deployKeepingData, "!to create", "!to delete")
 	w.wantLive(before...)
 }
+
+func TestTheLogGroupOfARenamedFunctionNeedsNoAdvice(t *testing.T) {
+	w := newWritingWorld(t)
+	synth := func(name, code string) {
+		function := `"Type": "AWS::Lambda::Function", "Properties": {"Runtime": "python3.12", "Handler": "index.handler",
+			"Role": {"Fn::GetAtt": ["` + derivedID(name+"/ServiceRole") + `", "Arn"]}, "Code": {"ZipFile": "` + code + `"}}`
+		role := `"Type": "AWS::IAM::Role", "Properties": {"AssumeRolePolicyDocument": {"Version": "2012-10-17",
+			"Statement": [{"Effect": "Allow", "Action": "sts:AssumeRole", "Principal": {"Service": "lambda.amazonaws.com"}}]}}`
+		logs := `"Type": "AWS::Logs::LogGroup", "DeletionPolicy": "Retain", "UpdateReplacePolicy": "Retain",
+			"Properties": {"LogGroupName": {"Fn::Join": ["", ["/aws/lambda/", {"Ref": "` + derivedID(name) + `"}]]}}`
+		w.synth("Shop", withConstructs("Shop", name, function, name+"/ServiceRole", role, name+"/LogGroup", logs))
+	}
+	synth("Worker", "old")
+	w.expect(0, deployAll)
+	before := w.live()
+	synth("Handler", "new")
+	w.expect(0, "diff", "!looks like")
+	w.expect(0, "refactor --write", "!--move", "!all the same")
+	w.expect(0, deployKeepingData)
+	w.wantLive(before...)
+}

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/model/madeup"
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
@@ -40,6 +41,9 @@ func parseRelations(table string) (relations, error) {
 		undeletableInUse: map[string]bool{}, exists: map[string]bool{}, unrelated: map[string]bool{},
 		owns: map[referenceKind]bool{}, outlives: map[referenceKind]bool{}, blocks: map[referenceKind]bool{}, related: map[string]string{},
 	}
+	for _, typeName := range resourcetype.UndeletableInUse() {
+		r.undeletableInUse[typeName] = true
+	}
 	byVerb := map[string]map[referenceKind]bool{"owns": r.owns, "outlives": r.outlives, "blocks": r.blocks}
 	for n, line := range strings.Split(table, "\n") {
 		if line == "" || strings.HasPrefix(line, "#") {
@@ -47,8 +51,6 @@ func parseRelations(table string) (relations, error) {
 		}
 		verb, rest, _ := strings.Cut(line, " ")
 		switch verb {
-		case "refuses":
-			r.undeletableInUse[rest] = true
 		case "exists":
 			r.exists[rest] = true
 		case "unrelated":

@@ -17,9 +17,6 @@ import (
 
 const nestingAccount = "111111111111"
 
-// retainsInItsVPC lists the apps whose rollback can't delete their new VPC, because a retained resource is in it (docs/reference/limits.md).
-var retainsInItsVPC = []string{"documentdb"}
-
 // TestANewNestedStackIsRolledBackWhateverItRetains adds each app to a deployed stack as a nested stack, with the CDK's default removal
 // policies. The deploy fails at the end of the nested stack, or afterwards in its parent. The corrected app must then deploy.
 func TestANewNestedStackIsRolledBackWhateverItRetains(t *testing.T) {
@@ -30,9 +27,6 @@ func TestANewNestedStackIsRolledBackWhateverItRetains(t *testing.T) {
 	}
 	for _, name := range chosen {
 		t.Run(name, func(t *testing.T) {
-			if slices.Contains(retainsInItsVPC, name) {
-				t.Skip("a known bug: the rollback fails to delete the VPC of a retained resource")
-			}
 			t.Parallel()
 			deployed := newWorkspace(t)
 			deployed.checkOut(filepath.Join(assemblies, name, "before"), nil)

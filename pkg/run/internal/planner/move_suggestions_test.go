@@ -30,7 +30,9 @@ func suggestionsFor(changes string) (lines []string) {
 	var d deployment
 	plans := map[string]*Stack{}
 	for _, one := range strings.Fields(changes) {
-		path, kind, _ := strings.Cut(one[1:], ":")
+		colon := strings.LastIndex(one, ":")
+		path := one[1:colon]
+		kind := one[colon+1:]
 		stack, below, _ := strings.Cut(path, "/")
 		if plans[stack] == nil {
 			plans[stack] = &Stack{View: plan.StackView{Stack: stack}, current: &state.Record{Resources: map[string]*state.Resource{}}}
@@ -75,7 +77,10 @@ func TestThePlanPointsOutRenamesAndMoves(t *testing.T) {
 		"equal candidates":            {"-S/A:queue +S/B:queue +S/C:queue", ""},
 		"a function's log group":      {"-S/A:function -S/A/Logs:logs +S/B:function +S/B/Logs:logs", ""},
 		"a shared provider":           {"-S/AWSCDKCfnUtilsProvider/Role:role +R/AWSCDKCfnUtilsProvider/Role:role", ""},
-		"another Stage":               {"-Dev/A:queue +Prod/A:queue", ""},
+		"the auto-delete provider": {
+			"-S/Custom::S3AutoDeleteObjectsCustomResourceProvider/Role:role +R/Custom::S3AutoDeleteObjectsCustomResourceProvider/Role:role", "",
+		},
+		"another Stage": {"-Dev/A:queue +Prod/A:queue", ""},
 	} {
 		if got := strings.Join(suggestionsFor(c.changes), "\n"); got != c.want {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)

@@ -47,23 +47,28 @@ func warnOfNestedOrphans(h *runlog.Header, ws *workingstate.State) {
 
 // keepRetainedAsOrphans makes orphans of the resources that the destroy of a nested stack has retained, as its own rollback would.
 func (c Closer) keepRetainedAsOrphans(ctx context.Context, h *runlog.Header, file planner.File, ops map[string]runlog.Op, ws *workingstate.State) error {
+	if err := addRetainedAsOrphans(file, ops, ws); err != nil || !ws.Changed {
+		return err
+	}
+	return c.saveInterim(ctx, h, file, ws)
+}
+
+// addRetainedAsOrphans is keepRetainedAsOrphans without the save. It includes the resources that keepIfNeeded has kept.
+func addRetainedAsOrphans(file planner.File, ops map[string]runlog.Op, ws *workingstate.State) error {
 	for _, planned := range file.Plan.Operations {
 		op := ops[planned.ID]
-		if planned.Action != plan.ActionForget || plan.RoleOf(planned.ID).Old || op.Status != runlog.OpSucceeded {
+		if op.Action != string(plan.ActionForget) || plan.RoleOf(planned.ID).Old || op.Status != runlog.OpSucceeded {
 			continue
 		}
 		was, err := workingstate.DecodeResource(op.Before)
 		if err != nil {
 			return err
 		}
-		if was != nil && diff.Retained(was.DeletionPolicy) {
+		if was != nil && (diff.Retained(was.DeletionPolicy) || planned.Action == plan.ActionDelete) {
 			ws.AddOrphan(planned.LogicalID, was, op.FinishedAt)
 		}
 	}
-	if !ws.Changed {
-		return nil
-	}
-	return c.saveInterim(ctx, h, file, ws)
+	return nil
 }
 
 // keepNestedOfPreview records the nested stacks of a preview that could not be created and still have state. The preview's destroy then

@@ -48,7 +48,9 @@ func (c Closer) Verdict(h *runlog.Header, file planner.File, ops map[string]runl
 			if !plan.RoleOf(planned.ID).Old || !file.FinishesCleanup && deletesLeftover(planned, file.Plan) { // a replacement is counted once
 				count(&counts, op)
 			}
-			if planned.Action == plan.ActionForget && !plan.RoleOf(planned.ID).Old && slices.Contains(file.Retained, op.LogicalID) {
+			byPolicy := planned.Action == plan.ActionForget && !plan.RoleOf(planned.ID).Old && slices.Contains(file.Retained, op.LogicalID)
+			forOrphan := planned.Action == plan.ActionDelete && op.Action == string(plan.ActionForget)
+			if byPolicy || forOrphan {
 				counts.Retained++
 			}
 		case runlog.OpFailed:

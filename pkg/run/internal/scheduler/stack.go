@@ -15,6 +15,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/run/step"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
 // StackTurn is a turn of a stack's run. It applies finished operations to the state, starts a rollback after a failure, completes the
@@ -45,6 +46,8 @@ type StackTurn struct {
 	rollbackWaits map[stability.Node]stability.Verdict
 	// unfinished has the result of unfinishedStacks during a rollback. It is computed on first use.
 	unfinished []string
+	// related has the result of relatedOrphans. It is computed on first use.
+	related []state.Orphan
 	// undos has the results of rollbackOf. It is computed on first use.
 	undos map[string][]string
 	// access has the result of accessWrites. It is computed on first use.

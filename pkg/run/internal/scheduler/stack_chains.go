@@ -11,6 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/nested"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 )
 
@@ -59,7 +60,7 @@ func (s *StackTurn) link(ctx context.Context, head string, before, planned plan.
 	}
 	switch current := s.before(planned); {
 	case planned.Action == plan.ActionDelete && planned.Phase == plan.PhaseCleanup:
-		ok = current != nil && !physical.Empties(current) && !s.stillOwned(planned, current)
+		ok = current != nil && !physical.Empties(current) && !s.stillOwned(planned, current) && !nested.DestroysInRollback(s.Request)
 	case planned.Action == plan.ActionCreate && current == nil:
 		ok = !planned.RunsCode() && !sharesSlots(planned.Type) && !s.changesAttributes(before) && s.export(planned, &link)
 	}
