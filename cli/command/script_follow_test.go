@@ -18,8 +18,9 @@ func followAdvice(ts *testscript.TestScript, negated bool, args []string) {
 		ts.Fatalf("usage: follow WORD [ARGUMENT…]")
 	}
 	for _, match := range advisedCommand.FindAllStringSubmatch(ts.ReadFile("stderr")+ts.ReadFile("stdout"), -1) {
-		if words := strings.Fields(match[1]); strings.HasPrefix(match[1]+" ", args[0]+" ") {
-			words = slices.DeleteFunc(words, func(word string) bool { return strings.HasSuffix(word, "=<value>") }) // Drop the placeholders, because the script supplies the real values.
+		if strings.HasPrefix(match[1]+" ", args[0]+" ") {
+			// The script supplies the real values of the placeholders.
+			words := slices.DeleteFunc(strings.Fields(match[1]), func(word string) bool { return strings.HasSuffix(word, "=<value>") })
 			slipwayHere(ts, false, append(words, args[1:]...))
 			return
 		}

@@ -18,8 +18,8 @@ var speakToAWS = []string{"internal/aws", "pkg/provider"}
 
 // readOtherWords lists the other functions that test the words of AWS or of a library.
 var readOtherWords = []string{
-	"accounts.CloudFormationOutputs", "accounts.configForRole", "command.deniedByOrganization", "diagnosis.Denied", "diagnosis.HasLead",
-	"diagnosis.assetStorage", "diagnosis.explain", "diagnosis.permission", "eventual.Says", "input.Explain",
+	"accounts.CloudFormationOutputs", "accounts.configForRole", "command.deniedByOrganization", "diagnosis.HasLead",
+	"diagnosis.assetStorage", "diagnosis.permission", "eventual.Says", "input.Explain",
 	"input.explainParser", "lastresort.classify", "lastresort.needsReplacement", "lastresort.rejection", "macro.absent", "migrate.failed",
 	"retry.DeniesGivenRole", "scheduler.Throttled", "scheduler.startErrorOf", "storage.DeniedByOrganization", "template.notYAML",
 }

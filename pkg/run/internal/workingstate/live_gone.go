@@ -77,7 +77,8 @@ func (reader LiveReader) findDeleted(
 		suspects = next
 	}
 	for _, id := range slices.Sorted(maps.Keys(isGone)) {
-		if r := resources[id]; isGone[id] {
+		if isGone[id] {
+			r := resources[id]
 			deleted = append(deleted, tasks.Finding{LogicalID: id, Type: r.ResourceType, PhysicalID: r.PhysicalID, Status: tasks.Deleted})
 		}
 	}
