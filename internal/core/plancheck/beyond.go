@@ -91,7 +91,7 @@ const (
 )
 
 // WhyRiskIsNew explains a FurtherRisk.
-const WhyRiskIsNew = "a resource was changed outside Slipway since the plan was shown, and the deploy would undo that"
+const WhyRiskIsNew = "a resource was changed outside Slipway since the plan was shown, and the deploy would overwrite that"
 
 // Difference is one way in which the plan of a stack goes beyond the approved one.
 type Difference struct {

@@ -68,7 +68,7 @@ func TestPlansPutTheRiskiestChangesFirst(t *testing.T) {
 		{Stack: "Data", Changes: []diff.Change{
 			{LogicalID: "Table", Action: diff.ActionReplace, Stateful: true, Changes: []diff.PropertyChange{{Path: "Name", New: "b", Replacement: schema.ReplaceAlways}}},
 			{LogicalID: "Bucket", Action: diff.ActionDelete, Stateful: true, Retain: true},
-			{LogicalID: "Database", Action: diff.ActionDelete, Stateful: true, DeletionPolicy: "Snapshot"},
+			{LogicalID: "Database", Type: "AWS::RDS::DBInstance", Action: diff.ActionDelete, Stateful: true, DeletionPolicy: "Snapshot"},
 		}},
 		{Stack: "Idle", Outputs: []diff.OutputChange{{Name: "Arn", Kind: "modify", Unknown: true}}},
 		{Stack: "Later", Undecided: "it imports from Data"},
@@ -84,7 +84,10 @@ func TestPlansPutTheRiskiestChangesFirst(t *testing.T) {
 			Step: rollout.Data{Environment: "eu"}, Stale: []string{"a hotfix"},
 			Warnings: []string{"The changes of Later are not known before the deploy: it imports from Data", "it is slow. Wait."},
 			Destructive: []change{
-				{Stack: "Data", Name: "Database", LogicalID: "Database", Action: "delete", Destructive: true, Data: "It is deleted after a final snapshot."},
+				{
+					Stack: "Data", Name: "Database", LogicalID: "Database", Type: "AWS::RDS::DBInstance", Action: "delete", Destructive: true,
+					Data: "It is deleted after a final snapshot.",
+				},
 				{
 					Stack: "Data", Name: "Table", LogicalID: "Table", Action: "replace", Destructive: true,
 					Data:       "It is replaced, and the old resource is deleted with its data.",
