@@ -200,6 +200,7 @@ var laws = []struct {
 	means string
 }{
 	{onlyWhatChanged, "An update of one property leaves the others as they are in AWS, even if they have drifted."},
+	{levelsReached, "A plan that overwrites drift or an accepted value reaches the levels that it would reach had a deploy made that change."},
 	{changesApplied, "An update is read back. It fails with `" + direct.CodeNotApplied + "` if a changed property still has its previous value after five minutes."},
 	{foreignUntouched, "A create never adopts or changes a resource that existed before. A delete does not detach what others have attached."},
 	{noHiddenDestruction, "An update deletes or disables only what the plan shows. A lower retention is a [destructive change](../reference/plan-policies.md#destructive-changes)."},

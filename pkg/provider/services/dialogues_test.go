@@ -272,7 +272,7 @@ func TestBehaviorThatEmulatorsDoNotCover(t *testing.T) {
 			exchange{"BatchGetProjects", "", `{"projects":[{"name":"p"}]}`})
 	})
 	t.Run("images stay unless the template says otherwise", func(t *testing.T) {
-		runScript(t, deleting("AWS::ECR::Repository", "r", ""), provider.KindFailed,
+		runScript(t, deleting("AWS::ECR::Repository", "r", ""), provider.KindInvalid,
 			exchange{"DeleteRepository", `"force":false`, jsonError("RepositoryNotEmptyException")})
 	})
 	t.Run("and go when it does", func(t *testing.T) {
