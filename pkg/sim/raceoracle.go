@@ -100,6 +100,10 @@ func (w *world) noteRequest(r *racer, work durable.Work, runID string) {
 		plan = &r.revertPlan
 	}
 	if work.Command == runlog.CommandPlan {
+		// A plan with warnings is repeated without leniency, to find its errors. The deploy is still bound to the first one.
+		if !work.Options.Lenient && plan.runID != "" {
+			return
+		}
 		if h, err := w.log.Header(context.Background(), plan.runID); err == nil && h.Result == runlog.ResultFailed {
 			r.planFailed = true
 		}

@@ -159,6 +159,8 @@ type world struct {
 	violation       string
 	why             string
 	finished        bool
+	// impatientDestroys counts the destroys that users have started right after an abort.
+	impatientDestroys int
 }
 
 // duplicateInvocation holds the two processes of a duplicated function invocation.
@@ -420,6 +422,10 @@ func (w *world) recordConcurrentDuplicates() {
 	})
 }
 
+// maxImpatientDestroys limits the destroys that follow aborts. Each may be aborted in turn, so at a high rate of aborts they would multiply
+// without end.
+const maxImpatientDestroys = 10
+
 // abort stops a random running Step Functions execution, like StopExecution. The Lambda invocations that it has started keep running.
 func (w *world) abort() {
 	running, err := w.executions.List(context.Background(), asl.Query{Machine: runMachine, Status: asl.StatusRunning})
@@ -441,7 +447,8 @@ func (w *world) abort() {
 		}
 	}
 	w.s.mu.Unlock()
-	if impatient {
+	if impatient && w.impatientDestroys < maxImpatientDestroys {
+		w.impatientDestroys++
 		// Simulate a user who destroys all stacks right after aborting the execution, without waiting for its recovery.
 		stacks := w.stacks
 		if w.oldRelease {
