@@ -275,9 +275,9 @@ func (w *world) undetectablyDeleted(s *stack, id, typ string) bool {
 
 // deleteOutlivedItsLock reports whether a run has sent the delete of a resource, and has lost its lock by force before it learned the
 // outcome. Such a request can reach AWS after any later deploy, so the run can only report that the outcome is unknown. It counts only
-// after the last late call, so that a resource which recovery has missed is still a violation.
+// after the last late call, or if it has arrived after the recovery, so that a resource which recovery has missed is still a violation.
 func (w *world) deleteOutlivedItsLock(physicalID string) bool {
-	if w.s.phase < phaseRedeployed {
+	if w.s.phase < phaseRedeployed && !slices.Contains(w.changedAfterRecovery, physicalID) {
 		return false
 	}
 	for runID := range w.unlocked {

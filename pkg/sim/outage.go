@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/run"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
 // outageEvery is how many background writes there are for each one that meets an outage, in the histories that have failing calls.
@@ -55,7 +56,13 @@ type functionKey struct{}
 
 // watchExisting checks an update or a delete.
 func (w *world) watchExisting(ctx context.Context, t *liveResource) {
-	if runID := run.ActingOf(ctx).RunID; w.unlocked[runID] && ctx.Value(functionKey{}) == janitor {
+	runID := run.ActingOf(ctx).RunID
+	if w.unlocked[runID] && ctx.Value(functionKey{}) == janitor {
 		w.violate("a recovery that has lost its lock changes no existing resource", "the recovery of run %s changes %s", runID, t.id)
+	}
+	if _, lostLock := w.unlocked[runID]; lostLock {
+		if h, err := w.log.Header(context.Background(), runID); err == nil && h.Status == runlog.StatusClosed {
+			w.changedAfterRecovery = append(w.changedAfterRecovery, t.id)
+		}
 	}
 }

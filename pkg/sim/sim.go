@@ -161,6 +161,8 @@ type world struct {
 	finished        bool
 	// impatientDestroys counts the destroys that users have started right after an abort.
 	impatientDestroys int
+	// changedAfterRecovery has the IDs of the resources that a late call of a force-unlocked run has changed after that run was closed.
+	changedAfterRecovery []string
 }
 
 // duplicateInvocation holds the two processes of a duplicated function invocation.
