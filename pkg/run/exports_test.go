@@ -81,7 +81,7 @@ func TestAnExportThatIsImportedDoesNotVanish(t *testing.T) {
 	w.cloud.forget()
 	// The consumer comes after the producer, so the export goes in a second run of the producer.
 	h = w.succeeded(w.finish(w.submitApp(together)), exported(0), calls("update C"))
-	same(w, "counts", counts{Updated: 1, Unchanged: 1, Outputs: 1}, h.Counts)
+	same(w, "counts", counts{Updated: 1, Unchanged: 1, Outputs: 2}, h.Counts)
 }
 
 func TestAStackThatDropsAnImportIsDeployedFirst(t *testing.T) {

@@ -339,9 +339,7 @@ func (c *comparison) planOutputs(ctx context.Context) error {
 		return err
 	}
 	p.View.Outputs = p.Outputs.Changes
-	if !c.req.Cleanup { // The stack's first run has counted them.
-		p.file.ChangedOutputs = len(plancheck.Outputs(plan.StackView{Outputs: p.Outputs.Changes}))
-	}
+	p.file.ChangedOutputs = len(plancheck.Outputs(plan.StackView{Outputs: p.Outputs.Changes}))
 	moved := resolver.MovedOutputs(c.template, c.result.Changes)
 	p.guarded = resolver.ChangedExports(p.Outputs, moved)
 	importers, more, err := c.Exports.Guard(ctx, c.req, c.stack, p.Outputs, moved)
