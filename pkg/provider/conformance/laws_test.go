@@ -77,9 +77,9 @@ func auditOfQueue(t *testing.T, plant func(*queueKind)) error {
 	l.open = func(typeName string) provider.Provider { return providers[typeName] }
 	return (&life{lab: l, c: Case{
 		Type: "AWS::SQS::Queue", Named: true,
-		Properties: directtest.Object(`{"QueueName": "q", "DelaySeconds": 5, "VisibilityTimeout": 60,
+		Properties: directtest.Object(`{"QueueName": "q", "DelaySeconds": 5, "VisibilityTimeout": 60, "MessageRetentionPeriod": 3600,
 			"RedriveAllowPolicy": {"redrivePermission": "byQueue", "sourceQueueArns": ["arn:one"]}}`),
-		Change: directtest.Object(`{"DelaySeconds": 7, "VisibilityTimeout": 90, "Tags": [{"Key": "theirs", "Value": "1"}],
+		Change: directtest.Object(`{"DelaySeconds": 7, "VisibilityTimeout": 90, "MessageRetentionPeriod": 86400, "Tags": [{"Key": "theirs", "Value": "1"}],
 			"RedriveAllowPolicy": {"redrivePermission": "byQueue", "sourceQueueArns": ["arn:one", "arn:two"]}}`),
 	}}).checkLaws()
 }
@@ -108,6 +108,16 @@ func TestEachLawCatchesAPlantedFault(t *testing.T) {
 			k.Read = func(ctx context.Context, c *queueCall) (direct.Live, error) {
 				live, err := read(ctx, c)
 				live.Properties = direct.Filled(c.Properties, live.Properties)
+				return live, err
+			}
+		}},
+		{levelsReached, "a read returns a raised retention in minutes", func(k *queueKind) {
+			read := k.Read
+			k.Read = func(ctx context.Context, c *queueCall) (direct.Live, error) {
+				live, err := read(ctx, c)
+				if err == nil && direct.Text(live.Properties["MessageRetentionPeriod"]) == "86400" {
+					live.Properties["MessageRetentionPeriod"] = 1440
+				}
 				return live, err
 			}
 		}},
