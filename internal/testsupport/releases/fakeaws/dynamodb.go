@@ -56,7 +56,7 @@ func (c *Contents) dynamoDB(operation string, in dynamoRequest) (any, *Error) {
 		return map[string]any{"Items": c.query(in)}, nil
 	case "PutItem", "UpdateItem":
 		old := c.Items[in.key()]
-		if !in.matches(in.ConditionExpression, old) {
+		if !in.condition(in.ConditionExpression).matches(old) {
 			return nil, &Error{Code: "ConditionalCheckFailedException", Item: old}
 		}
 		c.Items[in.key()] = in.updated(old)
@@ -70,9 +70,11 @@ func (c *Contents) dynamoDB(operation string, in dynamoRequest) (any, *Error) {
 // query returns all matching items in a single page. It sorts the results of an index query by the attribute "created", which is the sort
 // key of both of the run log's indexes.
 func (c *Contents) query(in dynamoRequest) []Item {
+	key := in.condition(in.KeyConditionExpression)
+	filter := in.condition(in.FilterExpression)
 	var items []Item
 	for _, item := range c.Items {
-		if in.matches(in.KeyConditionExpression, item) && in.matches(in.FilterExpression, item) {
+		if key.matches(item) && filter.matches(item) {
 			items = append(items, item)
 		}
 	}
@@ -92,7 +94,7 @@ func (c *Contents) transact(in dynamoRequest) *Error {
 	cancelled := false
 	for _, t := range in.TransactItems {
 		reason := "None"
-		if action := cmp.Or(t.Put, t.Delete, t.ConditionCheck); !action.matches(action.ConditionExpression, c.Items[action.key()]) {
+		if action := cmp.Or(t.Put, t.Delete, t.ConditionCheck); !action.condition(action.ConditionExpression).matches(c.Items[action.key()]) {
 			reason = "ConditionalCheckFailed"
 			cancelled = true
 		}
@@ -137,34 +139,56 @@ func (in *dynamoRequest) updated(old Item) Item {
 	return item
 }
 
-// matches evaluates conditions that are joined with AND. It panics on any other expression, so that a test cannot pass by accident.
-func (in *dynamoRequest) matches(expression string, item Item) bool {
+// condition is a list of comparisons that must all hold.
+type condition []func(Item) bool
+
+func (c condition) matches(item Item) bool {
+	for _, holds := range c {
+		if !holds(item) {
+			return false
+		}
+	}
+	return true
+}
+
+// condition parses comparisons that are joined with AND. It panics on any other expression, so that a test cannot pass by accident.
+func (in *dynamoRequest) condition(expression string) condition {
 	value := func(word string) string { return in.ExpressionAttributeValues[word].String() }
 	words := strings.FieldsFunc(expression, func(r rune) bool { return r == ' ' || r == '(' || r == ')' })
+	var parsed condition
 	for len(words) > 0 {
-		ok := true
 		length := 1
 		switch {
 		case words[0] == "AND":
 		case words[0] == "attribute_exists", words[0] == "attribute_not_exists":
-			_, exists := item[in.name(words[1])]
-			ok = exists == (words[0] == "attribute_exists")
+			name := in.name(words[1])
+			want := words[0] == "attribute_exists"
+			parsed = append(parsed, func(item Item) bool {
+				_, exists := item[name]
+				return exists == want
+			})
 			length = 2
 		case len(words) >= 3 && words[1] == "=":
-			got, exists := item[in.name(words[0])]
-			ok = exists && got.String() == value(words[2])
+			name := in.name(words[0])
+			want := value(words[2])
+			parsed = append(parsed, func(item Item) bool {
+				got, exists := item[name]
+				return exists && got.String() == want
+			})
 			length = 3
 		case len(words) >= 5 && words[1] == "BETWEEN":
-			got := item[in.name(words[0])].String()
-			ok = value(words[2]) <= got && got <= value(words[4])
+			name := in.name(words[0])
+			low := value(words[2])
+			high := value(words[4])
+			parsed = append(parsed, func(item Item) bool {
+				got := item[name].String()
+				return low <= got && got <= high
+			})
 			length = 5
 		default:
 			panic("fakeaws: the condition is not implemented: " + expression)
 		}
-		if !ok {
-			return false
-		}
 		words = words[length:]
 	}
-	return true
+	return parsed
 }

@@ -5,7 +5,6 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"html"
-	"maps"
 	"net/http"
 	"slices"
 	"strings"
@@ -102,23 +101,31 @@ func identify(w http.ResponseWriter, o Object) {
 // list responds to ListObjectsV2 with a single page.
 func list(w http.ResponseWriter, bucket map[string]Object, prefix string) {
 	fmt.Fprint(w, "<ListBucketResult>")
-	for _, key := range slices.Sorted(maps.Keys(bucket)) {
+	for _, key := range keysBelow(bucket, prefix) {
 		o := bucket[key]
-		if strings.HasPrefix(key, prefix) {
-			fmt.Fprintf(w, "<Contents><Key>%s</Key><ETag>%s</ETag><Size>%d</Size><LastModified>%s</LastModified></Contents>",
-				html.EscapeString(key), o.etag(), len(o.Text)+len(o.Binary), o.Modified.Format(time.RFC3339))
-		}
+		fmt.Fprintf(w, "<Contents><Key>%s</Key><ETag>%s</ETag><Size>%d</Size><LastModified>%s</LastModified></Contents>",
+			html.EscapeString(key), o.etag(), len(o.Text)+len(o.Binary), o.Modified.Format(time.RFC3339))
 	}
 	fmt.Fprint(w, "</ListBucketResult>")
+}
+
+// keysBelow returns the sorted keys that have the prefix.
+func keysBelow(bucket map[string]Object, prefix string) []string {
+	var keys []string
+	for key := range bucket {
+		if strings.HasPrefix(key, prefix) {
+			keys = append(keys, key)
+		}
+	}
+	slices.Sort(keys)
+	return keys
 }
 
 // listVersions responds to ListObjectVersions with a single page. Each object has one version.
 func listVersions(w http.ResponseWriter, bucket map[string]Object, prefix string) {
 	fmt.Fprint(w, "<ListVersionsResult>")
-	for _, key := range slices.Sorted(maps.Keys(bucket)) {
-		if strings.HasPrefix(key, prefix) {
-			fmt.Fprintf(w, "<Version><Key>%s</Key><VersionId>%s</VersionId><IsLatest>true</IsLatest></Version>", html.EscapeString(key), bucket[key].Version())
-		}
+	for _, key := range keysBelow(bucket, prefix) {
+		fmt.Fprintf(w, "<Version><Key>%s</Key><VersionId>%s</VersionId><IsLatest>true</IsLatest></Version>", html.EscapeString(key), bucket[key].Version())
 	}
 	fmt.Fprint(w, "</ListVersionsResult>")
 }
