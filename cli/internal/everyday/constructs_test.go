@@ -59,7 +59,7 @@ func (o outcome) mustSucceed(t *testing.T) outcome {
 // synthesized apps and one AWS emulator.
 func TestWithTheCDK(t *testing.T) {
 	term := terminal{newAccount(t, newEmulators(t).url(t, "ministack"))}
-	everydayapps.RunScript(t, "constructs.ts", term.account.dir, nil)
+	everydayapps.RunScript(t, "everyday/constructs.ts", term.account.dir)
 	t.Run("an EKS cluster deploys to the sandbox", func(t *testing.T) {
 		for _, command := range []string{"deploy --yes", "diff --fail", "destroy --yes"} {
 			term.slipway(t, command+" --local --app eks").mustSucceed(t)

@@ -36,7 +36,7 @@ func TestTheAdviceLeadsOutOfADeletedResource(t *testing.T) {
 		return err == nil
 	})
 	if len(missing) > 0 {
-		everydayapps.RunScript(t, "synth.ts", filepath.Join(assemblies, "plain"), missing)
+		everydayapps.RunScript(t, "everyday/synth.ts", filepath.Join(assemblies, "plain"), missing...)
 	}
 	for _, name := range chosen {
 		t.Run(name, func(t *testing.T) {

@@ -59,7 +59,7 @@ func synthesizeForms(t *testing.T, chosen []string) string {
 		return err == nil
 	})
 	if len(missing) > 0 {
-		everydayapps.RunScript(t, "moves.ts", dir, missing)
+		everydayapps.RunScript(t, "everyday/moves.ts", dir, missing...)
 	}
 	return dir
 }

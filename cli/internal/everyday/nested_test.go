@@ -24,7 +24,7 @@ func TestANewNestedStackIsRolledBackWhateverItRetains(t *testing.T) {
 	chosen := slices.DeleteFunc(everydayapps.Choose(t, slices.Sorted(maps.Keys(readResults(t)))), func(name string) bool { return refusedBySandbox[name] != "" })
 	assemblies := t.TempDir()
 	if len(chosen) > 0 {
-		everydayapps.RunScript(t, "nested.ts", assemblies, chosen)
+		everydayapps.RunScript(t, "everyday/nested.ts", assemblies, chosen...)
 	}
 	for _, name := range chosen {
 		t.Run(name, func(t *testing.T) {

@@ -1,4 +1,4 @@
-// Package everydayapps synthesizes the CDK apps of examples/everyday for tests.
+// Package everydayapps synthesizes the CDK apps of examples/everyday for tests. It also runs the scripts of the other examples.
 package everydayapps
 
 import (
@@ -23,7 +23,7 @@ func Project(t testing.TB) string {
 // Names returns the sorted names of all apps.
 func Names(t testing.TB) []string {
 	t.Helper()
-	return strings.Fields(RunScript(t, "synth.ts", "", nil))
+	return strings.Fields(RunScript(t, "everyday/synth.ts", ""))
 }
 
 // Choose returns the apps that APP names, or else a sample.
@@ -40,14 +40,14 @@ func Choose(t testing.TB, all []string) []string {
 func Synthesize(t testing.TB, chosen []string) (dir string, all []string) {
 	t.Helper()
 	dir = t.TempDir()
-	return dir, strings.Fields(RunScript(t, "synth.ts", dir, chosen))
+	return dir, strings.Fields(RunScript(t, "everyday/synth.ts", dir, chosen...))
 }
 
-// RunScript runs a script of examples/everyday that synthesizes the chosen apps into dir. It returns the script's output.
-func RunScript(t testing.TB, name, dir string, chosen []string) string {
+// RunScript runs a script below examples that synthesizes apps into dir. It returns the script's output.
+func RunScript(t testing.TB, name, dir string, args ...string) string {
 	t.Helper()
-	script := filepath.Join(testfiles.Root(t), "examples", "everyday", name)
-	node := exec.CommandContext(t.Context(), "node", append([]string{"--import", "tsx", script, dir}, chosen...)...)
+	script := filepath.Join(testfiles.Root(t), "examples", name)
+	node := exec.CommandContext(t.Context(), "node", append([]string{"--import", "tsx", script, dir}, args...)...)
 	node.Dir = Project(t)
 	// The CDK's own validation of the templates would take ten times as long as the synthesis.
 	node.Env = append(os.Environ(), "NODE_PATH=node_modules", "CDK_VALIDATION=false")

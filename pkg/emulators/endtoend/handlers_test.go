@@ -6,8 +6,6 @@ import (
 	"bytes"
 	"fmt"
 	"maps"
-	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -22,6 +20,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/slipway-cdk/slipway/internal/model/layout"
+	"github.com/slipway-cdk/slipway/internal/testsupport/everydayapps"
 	"github.com/slipway-cdk/slipway/pkg/emulators"
 	"github.com/slipway-cdk/slipway/pkg/objectstore/s3"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -105,12 +104,7 @@ func synthesizeHandlers(t *testing.T, script string) *handlersApp {
 	cfg := emulators.Config(t)
 	a := &handlersApp{t: t, assemblies: t.TempDir(), cfg: cfg, s3: s3.NewClient(cfg, "")}
 	a.user = a.assume(t.Name(), `"Action": "*"`)
-	node := exec.CommandContext(t.Context(), "node", "--import", "tsx", "../handlers/"+script+".ts", a.assemblies, account)
-	node.Dir = "../../../examples/orders"
-	node.Env = append(os.Environ(), "NODE_PATH=node_modules", "CDK_VALIDATION=false")
-	if out, err := node.CombinedOutput(); err != nil {
-		t.Fatalf("synthesizing the app, which needs `npm ci` in examples/orders: %v\n%s", err, out)
-	}
+	everydayapps.RunScript(t, "handlers/"+script+".ts", a.assemblies, account)
 	for _, in := range []string{region, readerRegion} {
 		a.user.with("AWS_REGION="+in).must(t, "bootstrap", "--bucket-only", "--assets", "--state-bucket", handlersBucket, "--yes")
 	}

@@ -5,7 +5,6 @@ package endtoend
 import (
 	"net/url"
 	"os"
-	"os/exec"
 	"slices"
 	"strings"
 	"testing"
@@ -13,6 +12,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/iam"
 	"github.com/aws/aws-sdk-go-v2/service/ssm"
 
+	"github.com/slipway-cdk/slipway/internal/testsupport/everydayapps"
 	"github.com/slipway-cdk/slipway/pkg/admission"
 	"github.com/slipway-cdk/slipway/pkg/iampolicy"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -22,12 +22,7 @@ import (
 // `cdk bootstrap`. The third account is that of the state bucket. See examples/accounts.
 func TestTheCDKsReferenceBetweenAccountsIsReadOnlyByItsConsumers(t *testing.T) {
 	inBothModes(t, func(e *multiAccountApp, mode []string) {
-		node := exec.CommandContext(e.Context(), "node", "--import", "tsx", "../accounts/synth.ts", e.user.dir, e.name, prodAccount, devAccount, account)
-		node.Dir = "../../../examples/orders"
-		node.Env = append(os.Environ(), "NODE_PATH=node_modules", "CDK_VALIDATION=false")
-		if out, err := node.CombinedOutput(); err != nil {
-			e.Fatalf("synthesizing the app, which needs `npm ci` in examples/orders: %v\n%s", err, out)
-		}
+		everydayapps.RunScript(e.T, "accounts/synth.ts", e.user.dir, e.name, prodAccount, devAccount, account)
 		e.useSourceIdentity()
 		cdkRole := func(region string) string { return "cdk-" + e.name + "-cfn-exec-role-" + devAccount + "-" + region }
 		_, err := iam.NewFromConfig(e.in(devAccount, region)).CreateRole(e.Context(), &iam.CreateRoleInput{
