@@ -11,6 +11,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"slices"
 	"testing"
 	"time"
@@ -126,7 +127,14 @@ func (u user) changes(t *testing.T, want runlog.Result, args ...string) (result,
 // guestbook runs a Slipway command on all stacks of the guestbook example app, and checks the result.
 func (w *world) guestbook(want runlog.Result, command string, more ...string) result {
 	w.Helper()
-	r, err := changes(w.T, w.prefix, want, append([]string{command, "--all", "--app", `"` + requireEnv(w.T, guestbookVariable) + `"`}, more...)...)
+	cache, err := os.UserCacheDir()
+	if err != nil {
+		w.Fatal(err)
+	}
+	// Unpacking the CDK into a new home directory takes several times as long as the synthesis, and so does the CDK's validator. The
+	// guestbook's own test runs the validator on this app, and the demo runs it in a deploy through a control plane.
+	u := userOf(w.T, w.prefix).with("JSII_RUNTIME_PACKAGE_CACHE_ROOT="+filepath.Join(cache, "aws", "jsii", "package-cache"), "CDK_VALIDATION=false")
+	r, err := u.changes(w.T, want, append([]string{command, "--all", "--app", `"` + requireEnv(w.T, guestbookVariable) + `"`}, more...)...)
 	if err != nil {
 		for _, one := range r.Runs {
 			logRuns(w.T, w.plane.Engine.Log, one.RunID)
