@@ -35,6 +35,10 @@ func TestMain(m *testing.M) {
 	for _, name := range []string{"GITHUB_SERVER_URL", "CI_JOB_URL", "CI_MERGE_REQUEST_IID"} {
 		_ = os.Unsetenv(name) // Nor must their runs name it.
 	}
+	// A deploy asks Git for the commit of its directory. It must not find this repository, whose status takes longer than many deploys.
+	if above, err := filepath.Abs(".."); err == nil {
+		_ = os.Setenv("GIT_CEILING_DIRECTORIES", above)
+	}
 	isolated.Default = isolated.Here // The commands that run as processes still start a child for their drivers.
 	goroutines.StartWithLargeStacks()
 	m.Run()
