@@ -103,12 +103,15 @@ func (a *accessLog) noteLostLock(c intercept.Call) {
 }
 
 // noteSeenWithoutLock watches for a process that has read the header of a run that has lost its lock. It may then recover that run, whether
-// or not the run's execution has ended.
+// or not the run's execution has ended. With --local, the header may come from a cache, without a call. A read of the run's plan therefore
+// counts too, because a recovery begins with that.
 func (a *accessLog) noteSeenWithoutLock(p *process, c intercept.Call) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if c.Name == "header" && slices.Contains(a.lostLock, c.Run) {
-		a.deadRuns[p] = append(a.deadRuns[p], c.Run)
+	for _, id := range a.lostLock {
+		if c.Name == "header" && c.Run == id || strings.HasSuffix(c.Of, "/"+id+"/plan.json") {
+			a.deadRuns[p] = append(a.deadRuns[p], id)
+		}
 	}
 }
 

@@ -51,7 +51,7 @@ func TestSeedsThatHaveFoundABug(t *testing.T) { bugSeeds.replay(t) }
 
 // These seeds have once failed for a fault of the simulation, or for a cause that was not recorded. They prove no more than any other seed.
 func TestOtherSavedSeeds(t *testing.T) {
-	playSeeds(t, 29, 378, 2836, 6480, 500018, 1798280372, 1798305922, 1798307360, 1798312943, 1798402584, 1798415622, 1798417455, 1798663892, 2026130198)
+	playSeeds(t, 29, 378, 2836, 6480, 500018, 1798280372, 1798305922, 1798307360, 1798312943, 1798402584, 1798415622, 1798417455, 1798663892, 2001090296, 2026130198)
 }
 
 // replay makes sure that the check of each seed exists, and plays the seeds.

@@ -41,6 +41,7 @@ func (w *world) objectsOf(p *process) objectstore.Store {
 			if !c.Writes {
 				err := do(w.objects)
 				if err == nil {
+					w.access.noteSeenWithoutLock(p, c)
 					w.watchRead(p, c)
 				}
 				return err
