@@ -6,6 +6,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/internal/testsupport/intercept"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/run"
@@ -109,7 +110,7 @@ func (a *accessLog) noteSeenWithoutLock(p *process, c intercept.Call) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	for _, id := range a.lostLock {
-		if c.Name == "header" && c.Run == id || strings.HasSuffix(c.Of, "/"+id+"/plan.json") {
+		if c.Name == "header" && c.Run == id || c.Of == layout.Plan.Key(id) {
 			a.deadRuns[p] = append(a.deadRuns[p], id)
 		}
 	}
