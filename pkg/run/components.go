@@ -9,7 +9,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/model/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/executor"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/migrate"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/imports"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/nested"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/planner"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/resolver"
@@ -102,7 +102,7 @@ func (e *Engine) planner() planner.Planner {
 		Identities: workingstate.IdentityFinder{States: e.states(), StateFormat: e.StateFormat, NewInstance: e.NewInstance},
 		Live:       e.liveReader(), Journal: e.journal(), Macros: e.macros(), Exports: e.exports(),
 		Sealing: e.secrets(), RecoverFirst: e.recoverBeforeRollback, Closed: e.Closed, Judge: e.Judge, Targets: e.AssetTargets,
-		CloudFormation: orReleased(e.CloudFormation, e.Macros), Fetcher: e.fetcher(), ImportEntry: migrate.EntryForDeploy, Publishers: e.publishers(),
+		CloudFormation: orReleased(e.CloudFormation, e.Macros), Fetcher: e.fetcher(), ImportEntry: imports.EntryForDeploy, Publishers: e.publishers(),
 		Cache: scheduler.PlannerCache(e.memory()),
 	}
 }

@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/migrate"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/migration"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/statecmd"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
 )
@@ -13,5 +13,5 @@ import (
 // engine needs CloudFormation, and stores that are empty and temporary.
 func CheckMigration(ctx context.Context, e *Engine, stack request.Stack) tasks.CheckedStack {
 	req := request.Request{RunID: NewRunID(e.Clock.Now()), Command: tasks.Migrate, Region: stack.Region, Stacks: []request.Stack{stack}}
-	return migrate.Check(ctx, statecmd.Reading(e.planner(), e.Clock, req))
+	return migration.Check(ctx, statecmd.Reading(e.planner(), e.Clock, req))
 }

@@ -17,8 +17,9 @@ import (
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/diag"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/migrate"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/draft"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/planner"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/refactoring"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/statecmd"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
@@ -95,9 +96,9 @@ func (e deploymentRun) draftMoves(ctx context.Context, h runlog.Header, req *req
 }
 
 func (e deploymentRun) draft(ctx context.Context, h runlog.Header, req *request.Request, planning *planner.Planner) (due dueMoves, err error) {
-	var found migrate.Due
+	var found refactoring.Due
 	if !planner.Reverts(*req) {
-		if found, err = migrate.FindDue(ctx, e.states(), *req); err != nil || found.Refused != nil {
+		if found, err = refactoring.FindDue(ctx, e.states(), *req); err != nil || found.Refused != nil {
 			return due, cmp.Or(err, found.Refused.Err())
 		}
 	}
@@ -114,7 +115,7 @@ func (e deploymentRun) draft(ctx context.Context, h runlog.Header, req *request.
 	due.Stacks = slices.Concat(req.Stacks, sources)
 	var made []planner.Move
 	drafted, err := e.taskRunner().Draft(ctx, h, refactorOf(*req, due.movesFile), func(ctx context.Context, s *statecmd.Session) (err error) {
-		made, err = migrate.ForDeploy(ctx, s, list)
+		made, err = refactoring.ForDeploy(ctx, s, list)
 		return err
 	})
 	if err != nil || len(made) == 0 {
@@ -269,8 +270,8 @@ func (e deploymentRun) applyMoves(ctx context.Context, h *runlog.Header, req *re
 	if err := e.copyReviews(ctx, h); err != nil {
 		return nil, nil, err
 	}
-	kind := creating(migrate.WaitingForMacros(func(ctx context.Context, s *statecmd.Session) error {
-		_, err := migrate.ForDeploy(ctx, s, f.Moves)
+	kind := creating(draft.WaitingForMacros(func(ctx context.Context, s *statecmd.Session) error {
+		_, err := refactoring.ForDeploy(ctx, s, f.Moves)
 		return err
 	}))
 	out, err := e.taskRunner().TurnOfDeployment(ctx, *h, refactorOf(*req, f), kind, f.Began)

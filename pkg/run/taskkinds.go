@@ -5,7 +5,10 @@ import (
 	"slices"
 
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/migrate"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/draft"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/imports"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/migration"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/refactoring"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/statecmd"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
@@ -23,11 +26,11 @@ var taskKinds = map[runlog.Command]statecmd.Kind{
 	tasks.StateRestore:  {Turn: statecmd.Restore, Creates: true},
 	tasks.StateRemove:   {Turn: statecmd.Remove},
 	tasks.StateMove:     {Turn: statecmd.Move},
-	tasks.Import:        creating(migrate.WaitingForMacros(migrate.Import)),
-	tasks.Orphan:        {Turn: migrate.Orphan},
-	tasks.Migrate:       {Turn: migrate.FromCloudFormation, Creates: true},
-	tasks.Export:        migrate.WaitingForMacros(migrate.ToCloudFormation),
-	tasks.Refactor:      creating(migrate.WaitingForMacros(migrate.Refactor)),
+	tasks.Import:        creating(draft.WaitingForMacros(imports.Import)),
+	tasks.Orphan:        {Turn: imports.Orphan},
+	tasks.Migrate:       {Turn: migration.FromCloudFormation, Creates: true},
+	tasks.Export:        draft.WaitingForMacros(migration.ToCloudFormation),
+	tasks.Refactor:      creating(draft.WaitingForMacros(refactoring.Refactor)),
 	tasks.History:       {Turn: statecmd.History, ReadOnly: true},
 }
 

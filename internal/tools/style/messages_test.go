@@ -20,7 +20,7 @@ var speakToAWS = []string{"internal/aws", "pkg/provider"}
 var readOtherWords = []string{
 	"accounts.CloudFormationOutputs", "accounts.configForRole", "command.deniedByOrganization", "diagnosis.HasLead",
 	"diagnosis.assetStorage", "diagnosis.permission", "eventual.Says", "input.Explain",
-	"input.explainParser", "lastresort.classify", "lastresort.needsReplacement", "lastresort.rejection", "macro.absent", "migrate.failed",
+	"input.explainParser", "lastresort.classify", "lastresort.needsReplacement", "lastresort.rejection", "macro.absent", "migration.failed",
 	"resourcetype.FixedLimitAdvice", "retry.DeniesGivenRole", "scheduler.Throttled", "scheduler.startErrorOf", "storage.DeniedByOrganization", "template.notYAML",
 }
 
