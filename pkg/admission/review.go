@@ -48,7 +48,7 @@ func (a *uploadAdmission) review(ctx context.Context, sub Submission) (approval.
 		return approval.Request{}, fmt.Errorf("reading the header of run %s: %w", sub.Run, err)
 	}
 	var mine, completed []runlog.StackRef
-	asked, err := approval.Update(ctx, engine.Objects, sub.Run, func(asked approval.Request) (_ []runlog.Review, err error) {
+	asked, err := approval.Update(ctx, engine.Objects, engine.Clock, sub.Run, func(asked approval.Request) (_ []runlog.Review, err error) {
 		if mine, completed, err = a.reviewable(req, asked); err != nil {
 			return nil, err
 		}

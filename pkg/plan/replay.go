@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/model/customresource"
+	"github.com/slipway-cdk/slipway/internal/model/physical"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/graph"
 	"github.com/slipway-cdk/slipway/pkg/schema"
@@ -298,7 +299,7 @@ func (r *replay) update(segment int, op state.CompletedOperation, current *state
 	old := oldExists
 	reason := ""
 	switch {
-	case replaced(op) && same(current, was):
+	case replaced(op) && physical.SameID(current, was):
 		skip(EntryReverted, "the state has the original resource")
 		return
 	case op.PhysicalID != "" && current.PhysicalID != op.PhysicalID:
@@ -452,14 +453,9 @@ func (r *replay) replaces(op state.FailedOperation) bool {
 	return action == diff.ActionReplace
 }
 
-// same reports whether two state entries describe the same physical resource.
-func same(a, b *state.Resource) bool {
-	return a.PhysicalID == b.PhysicalID && a.ResourceType == b.ResourceType
-}
-
 // recordsEqual reports whether two state entries of one resource have no difference to revert.
 func recordsEqual(a, b *state.Resource) bool {
-	return same(a, b) && a.DeletionPolicy == b.DeletionPolicy && a.UpdateReplacePolicy == b.UpdateReplacePolicy &&
+	return physical.SameID(a, b) && a.DeletionPolicy == b.DeletionPolicy && a.UpdateReplacePolicy == b.UpdateReplacePolicy &&
 		slices.Equal(a.Dependencies, b.Dependencies) && reflect.DeepEqual(a.Properties, b.Properties)
 }
 

@@ -63,7 +63,7 @@ func (e stackRun) awaitOwnApproval(ctx context.Context, h runlog.Header, req req
 	if err != nil {
 		return nil, err
 	}
-	_, err = approval.Update(ctx, e.Objects, h.Root, func(all approval.Request) ([]runlog.Review, error) {
+	_, err = approval.Update(ctx, e.Objects, e.Clock, h.Root, func(all approval.Request) ([]runlog.Review, error) {
 		return slices.DeleteFunc(slices.Clone(asked.Reviews), func(own runlog.Review) bool {
 			return slices.ContainsFunc(all.Reviews, func(r runlog.Review) bool {
 				return r.Principal == own.Principal && r.At.Equal(own.At) && slices.Equal(r.Stacks, own.Stacks)

@@ -55,6 +55,16 @@ func DeniedAction(message string) string {
 	return ""
 }
 
+var deniedRole = lazy.Regexp(`:assumed-role/([\w+=,.@-]+)/\S* is not authorized`)
+
+// DeniedRole returns the name of the role that the message of a denial names as the caller, or "".
+func DeniedRole(message string) string {
+	if m := deniedRole().FindStringSubmatch(message); m != nil {
+		return m[1]
+	}
+	return ""
+}
+
 type presigningKey struct{}
 
 // Presigning returns a context that tells the credentials provider that the credentials will be used to presign a URL. Such a URL expires

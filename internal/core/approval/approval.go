@@ -12,6 +12,8 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/core/planrisk"
 	"github.com/slipway-cdk/slipway/internal/model/layout"
+	"github.com/slipway-cdk/slipway/internal/util/storecall"
+	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/format"
@@ -103,43 +105,41 @@ func read(ctx context.Context, objects objectstore.Store, runID string) (r Reque
 
 // Create stores r as the run's approval request, unless the run already has one. In both cases it returns the stored request.
 func Create(ctx context.Context, objects objectstore.Store, runID string, r Request) (Request, error) {
-	err := write(ctx, objects, runID, r, objectstore.Condition{IfNoneMatch: true})
-	if errors.Is(err, objectstore.ErrPrecondition) {
-		return Read(ctx, objects, runID)
+	body, err := document.Encode(r)
+	if err == nil {
+		_, err = objects.Put(ctx, key(runID), body, objectstore.Condition{IfNoneMatch: true})
 	}
-	return r, err
+	switch {
+	case errors.Is(err, objectstore.ErrPrecondition):
+		return Read(ctx, objects, runID)
+	case err != nil:
+		return r, fmt.Errorf("writing the approval of run %s: %w", runID, err)
+	}
+	return r, nil
 }
 
 // Update adds reviews to a run's approval request, and returns the updated request. The add callback supplies the reviews. If another
 // review was stored concurrently, Update reads the request again and repeats the callback.
-func Update(ctx context.Context, objects objectstore.Store, runID string, add func(Request) ([]runlog.Review, error)) (Request, error) {
-	for {
-		r, etag, err := read(ctx, objects, runID)
-		if err != nil {
-			return r, err
+func Update(ctx context.Context, objects objectstore.Store, clk clock.Clock, runID string, add func(Request) ([]runlog.Review, error)) (Request, error) {
+	var r Request
+	shared := storecall.Shared{Store: objects, Key: key(runID), Clock: clk, Attempts: maxWrites}
+	err := shared.Update(ctx, func() (body []byte, etag string, err error) {
+		if r, etag, err = read(ctx, objects, runID); err != nil {
+			return nil, "", err
 		}
 		reviews, err := add(r)
 		if err != nil || len(reviews) == 0 {
-			return r, err
+			return nil, "", err
 		}
 		r.Reviews = append(r.Reviews, reviews...)
-		// The loop terminates: each write conflict means that one more stack has been reviewed, and the number of stacks is finite.
-		if err := write(ctx, objects, runID, r, objectstore.Condition{IfMatch: etag}); !errors.Is(err, objectstore.ErrPrecondition) {
-			return r, err
-		}
-	}
+		body, err = document.Encode(r)
+		return body, etag, err
+	})
+	return r, err
 }
 
-func write(ctx context.Context, objects objectstore.Store, runID string, r Request, only objectstore.Condition) error {
-	body, err := document.Encode(r)
-	if err == nil {
-		_, err = objects.Put(ctx, key(runID), body, only)
-	}
-	if err != nil {
-		return fmt.Errorf("writing the approval of run %s: %w", runID, err)
-	}
-	return nil
-}
+// maxWrites limits the attempts of one Update. Each conflict means that another stack of the run has been reviewed.
+const maxWrites = 100
 
 // IsDue reports whether an admission rule demands an approval for the plans of a stack and its nested stacks. An import always needs one.
 // The planner exempts a deploy that changes nothing, which these plans alone don't show.

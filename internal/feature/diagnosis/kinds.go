@@ -38,9 +38,8 @@ var byKind = map[provider.Kind]struct{ kind, why, advice string }{
 }
 
 var (
-	expired    = regexp.MustCompile(`^(ExpiredToken|InvalidClientTokenId|UnrecognizedClient|InvalidCredentials|SignatureDoesNotMatch)`)
-	deniedRole = regexp.MustCompile(`:assumed-role/([\w+=,.@-]+)/`)
-	deniedBy   = regexp.MustCompile(`service control policy|resource control policy|permissions boundary|session policy|resource-based policy|VPC endpoint policy`)
+	expired  = regexp.MustCompile(`^(ExpiredToken|InvalidClientTokenId|UnrecognizedClient|InvalidCredentials|SignatureDoesNotMatch)`)
+	deniedBy = regexp.MustCompile(`service control policy|resource control policy|permissions boundary|session policy|resource-based policy|VPC endpoint policy`)
 )
 
 func (rd Reader) explain(r *timeline.Run, op *timeline.Op) finding {
@@ -106,8 +105,8 @@ func permission(message string) finding {
 	who := "the role that deploys"
 	what := "the call"
 	f := finding{kind: kindPermission, why: "a permission is missing"}
-	if m := deniedRole.FindStringSubmatch(message); m != nil {
-		who = "the role " + m[1]
+	if role := awscall.DeniedRole(message); role != "" {
+		who = "the role " + role
 	}
 	if action := awscall.DeniedAction(message); action != "" {
 		what = action

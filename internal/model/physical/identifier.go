@@ -131,7 +131,14 @@ func keysAsWritten(region string, r *state.Resource) []string {
 	return slices.Compact(keys)
 }
 
-// Same reports whether two entries of one account and region are known to mean one resource.
+// SameID reports whether two entries have the same type, physical ID and parent, as the copies of one entry do. Unlike Same, it does not
+// equate a name with its ARN or a table with a global table, and it also holds for custom resources. It is false if either entry is nil.
+func SameID(a, b *state.Resource) bool {
+	return a != nil && b != nil && a.PhysicalID == b.PhysicalID && a.ResourceType == b.ResourceType &&
+		!provider.Namesakes(a.ResourceType, a.Properties, b.Properties)
+}
+
+// Same reports whether two entries of one account and region are known to mean one resource, whichever tool or provider wrote them.
 func Same(region string, a, b *state.Resource) bool {
 	if !strings.Contains(a.PhysicalID, b.PhysicalID) && !strings.Contains(b.PhysicalID, a.PhysicalID) {
 		return false

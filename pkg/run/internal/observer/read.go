@@ -20,14 +20,9 @@ const maxAttempts = 5
 // not redacted.
 func (s Stack) Call(id string, r *state.Resource, given []string) (provider.Provider, provider.Request, error) {
 	t := s.Schemas[r.ResourceType]
-	p, route, err := s.Providers.For(r.ResourceType, provider.Route(r.ProvisionedBy), given)
-	if err != nil {
-		err = &provider.Error{Kind: provider.KindUnsupported, Message: err.Error()}
-	}
-	return workingstate.ReadingAdditions(s.Providers, t, p, route), provider.Request{
-		Stack: s.Name, Region: s.Region, Account: s.Account, LogicalID: id, Type: r.ResourceType,
-		PhysicalID: r.PhysicalID, Previous: r.Properties, Attributes: r.Attributes, Registered: t,
-	}, err
+	reader := workingstate.LiveReader{Providers: s.Providers}
+	p, route, req, err := reader.Call(s.StackRef, r, given, provider.Request{LogicalID: id, Registered: t})
+	return workingstate.ReadingAdditions(s.Providers, t, p, route), req, err
 }
 
 // Read reads a live resource, and redacts the values that are secret in its state. also names properties to read although the template does

@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/slipway-cdk/slipway/internal/model/physical"
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan"
@@ -80,7 +81,7 @@ func assumeReverted(ws *workingstate.State, replay plan.Replay) {
 			continue
 		}
 		ws.Persisted.Resources[id] = before
-		ws.Cleanup = slices.DeleteFunc(ws.Cleanup, func(old state.OldHalf) bool { return workingstate.SameResource(old.Resource, before) })
+		ws.Cleanup = slices.DeleteFunc(ws.Cleanup, func(old state.OldHalf) bool { return physical.SameID(old.Resource, before) })
 	}
 	ws.Record = workingstate.CopyRecord(ws.Persisted, runlog.StackRef{})
 }

@@ -5,9 +5,9 @@ import (
 	"strconv"
 
 	"github.com/slipway-cdk/slipway/internal/model/madeup"
+	"github.com/slipway-cdk/slipway/internal/model/physical"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/secret"
 )
@@ -28,7 +28,7 @@ func (c *comparison) readOutside(ctx context.Context) error {
 	if part := c.stack.Restore.Of(c.stack.Name); part.Version != nil && !c.req.Cleanup {
 		// Without this, a revert would create an empty resource if the one that its plan uses again has been deleted since.
 		for id, r := range part.Retained {
-			usable := c.reusable.Entries[id] != nil || workingstate.SameResource(c.working.Record.Resources[id], r)
+			usable := c.reusable.Entries[id] != nil || physical.SameID(c.working.Record.Resources[id], r)
 			digests["the availability of "+r.PhysicalID] = strconv.FormatBool(usable)
 		}
 	}

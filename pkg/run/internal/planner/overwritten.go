@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/model/physical"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -62,7 +63,7 @@ func (planner Planner) unrecorded(ctx context.Context, runID string, rec *state.
 		if err != nil || after == nil || op.Status != runlog.OpSucceeded {
 			continue
 		}
-		if !workingstate.SameResource(rec.Resources[op.LogicalID], after) {
+		if !physical.SameID(rec.Resources[op.LogicalID], after) {
 			lost = append(lost, fmt.Sprintf("%s (%s %s)", op.LogicalID, after.ResourceType, after.PhysicalID))
 		}
 	}

@@ -64,7 +64,7 @@ func (c *comparison) findReusable(ctx context.Context, part restore.Stack) error
 	for _, id := range slices.Sorted(maps.Keys(candidates)) {
 		r := candidates[id]
 		wanted := c.template.Live(id, c.facts.Conditions) && c.template.Resources[id].Type == r.ResourceType
-		if !wanted || resourcetype.IsStack(r.ResourceType) || workingstate.SameResource(c.working.Record.Resources[id], r) {
+		if !wanted || resourcetype.IsStack(r.ResourceType) || physical.SameID(c.working.Record.Resources[id], r) {
 			continue
 		}
 		live, err := c.Live.Probe(ctx, c.stack.StackRef, r)

@@ -5,9 +5,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/aws/awscall"
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
-	"github.com/slipway-cdk/slipway/internal/util/lazy"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
@@ -48,16 +48,14 @@ func MayBeTooEarly(e *provider.Error, op runlog.Op, writes provider.Writes, now 
 	return RecentlyWritten(writes.Resource, op.StartedAt) && provider.MayPass(e)
 }
 
-var deniedRole = lazy.Regexp(`:assumed-role/([\w+=,.@-]+)/\S* is not authorized`)
-
 // DeniesGivenRole reports whether an access denial is about a role that the resource's properties give to the service, and so not about
 // the caller. Some services try such a role, and pass its denial on unchanged.
 func DeniesGivenRole(e *provider.Error, properties map[string]any) bool {
-	denied := deniedRole().FindStringSubmatch(e.Message)
-	if e.Kind != provider.KindAccessDenied || denied == nil {
+	denied := awscall.DeniedRole(e.Message)
+	if e.Kind != provider.KindAccessDenied || denied == "" {
 		return false
 	}
 	return slices.ContainsFunc(jsonvalue.Texts(properties), func(text string) bool {
-		return strings.Contains(text, ":role/") && strings.HasSuffix(text, "/"+denied[1])
+		return strings.Contains(text, ":role/") && strings.HasSuffix(text, "/"+denied)
 	})
 }

@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/slipway-cdk/slipway/internal/model/physical"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/planner"
@@ -26,7 +27,7 @@ func nameRetained(h *runlog.Header, file planner.File, ops map[string]runlog.Op,
 		if err != nil || was == nil {
 			continue // Applying the result has already decoded it.
 		}
-		if workingstate.SameResource(ws.Record.Resources[op.LogicalID], was) || len(ws.Unused(was.PhysicalID)) > 0 {
+		if physical.SameID(ws.Record.Resources[op.LogicalID], was) || len(ws.Unused(was.PhysicalID)) > 0 {
 			continue
 		}
 		h.Diagnostics = append(h.Diagnostics, diag.Diagnostic{

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/slipway-cdk/slipway/internal/model/physical"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/retry"
@@ -32,7 +33,7 @@ func (w StateWriter) recordPartialUpdates(ctx context.Context, h runlog.Header, 
 			return err
 		}
 		switch current := ws.Record.Resources[op.LogicalID]; {
-		case !workingstate.SameResource(current, before):
+		case !physical.SameID(current, before):
 		case unknown:
 			ws.Unsettle(op, in.Recordable())
 		default:

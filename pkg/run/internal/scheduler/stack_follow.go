@@ -50,7 +50,7 @@ func (s *StackTurn) follow(planned plan.Operation, in *runstore.OperationInput, 
 		return nil
 	}
 	was, err := workingstate.DecodeResource(s.Ops[planned.Undoes].Before)
-	if workingstate.SameResource(was, before) && was.Attributes[name] != nil {
+	if physical.SameID(was, before) && was.Attributes[name] != nil {
 		in.Restored = map[string]any{name: was.Attributes[name]}
 	}
 	return err

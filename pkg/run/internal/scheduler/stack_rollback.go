@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/slipway-cdk/slipway/internal/model/physical"
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
@@ -111,7 +112,7 @@ func (s *StackTurn) createdAnother(planned plan.Operation, current *state.Resour
 		return false
 	}
 	created, err := workingstate.DecodeResource(undone.After)
-	return err != nil || created != nil && !workingstate.SameResource(created, current)
+	return err != nil || created != nil && !physical.SameID(created, current)
 }
 
 // unfinishedUser returns a nested stack that has failed without reverting its changes, and that depends on what an operation of the

@@ -11,11 +11,11 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
+	"github.com/slipway-cdk/slipway/internal/model/physical"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/provider"
-	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/schema"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -141,13 +141,13 @@ func identity(r *state.Resource) string {
 func requireUnowned(ctx context.Context, s *Session, st *Stack, rec *state.Record) error {
 	added := map[string]string{}
 	for _, id := range slices.Sorted(maps.Keys(rec.Resources)) {
-		if r := rec.Resources[id]; identity(r) != "" && !workingstate.SameResource(st.Working.Record.Resources[id], r) {
+		if r := rec.Resources[id]; identity(r) != "" && !physical.SameID(st.Working.Record.Resources[id], r) {
 			added[identity(r)] = id
 		}
 	}
 	known := tracked(st.Working.Record)
 	for _, o := range rec.Orphans {
-		if key := identity(o.Resource); key != "" && added[key] == "" && !slices.ContainsFunc(known, func(r *state.Resource) bool { return workingstate.SameResource(r, o.Resource) }) {
+		if key := identity(o.Resource); key != "" && added[key] == "" && !slices.ContainsFunc(known, func(r *state.Resource) bool { return physical.SameID(r, o.Resource) }) {
 			added[key] = o.LogicalID
 		}
 	}
@@ -197,7 +197,7 @@ func replaceEdits(st *Stack, rec *state.Record) []tasks.Edit {
 				continue
 			}
 		}
-		if was != nil && !workingstate.SameResource(was, now) {
+		if was != nil && !physical.SameID(was, now) {
 			l.SetDigests(id, nil)
 			if now != nil {
 				edits = append(edits, recordEdit(st, id, was, tasks.Edit{Action: tasks.Forgotten}))
@@ -212,7 +212,7 @@ func replaceEdits(st *Stack, rec *state.Record) []tasks.Edit {
 func orphanEdits(st *Stack, action string, from, other *state.Record) (edits []tasks.Edit) {
 	known := tracked(other)
 	for _, o := range from.Orphans {
-		if !slices.ContainsFunc(known, func(r *state.Resource) bool { return workingstate.SameResource(r, o.Resource) }) {
+		if !slices.ContainsFunc(known, func(r *state.Resource) bool { return physical.SameID(r, o.Resource) }) {
 			edits = append(edits, recordEdit(st, o.LogicalID, o.Resource, tasks.Edit{Action: action}))
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/slipway-cdk/slipway/internal/model/customresource"
+	"github.com/slipway-cdk/slipway/internal/model/physical"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/provider"
@@ -51,7 +52,7 @@ func (ws *State) applyResult(op runlog.Op, planned plan.Operation, ops map[strin
 	default:
 		// If another tool has restored the earlier entry, the entry alone does not show a conflict. So foreign counts as again.
 		ws.applyWrite(op, planned, before, after, again || foreign)
-		if op.Action != string(plan.ActionRecord) && planned.Action != plan.ActionRecord && !runstore.Unchanged(op) && SameResource(ws.Record.Resources[op.LogicalID], after) {
+		if op.Action != string(plan.ActionRecord) && planned.Action != plan.ActionRecord && !runstore.Unchanged(op) && physical.SameID(ws.Record.Resources[op.LogicalID], after) {
 			ws.SetDigests(op.LogicalID, op.Masked)
 		}
 	}
@@ -83,7 +84,7 @@ func (ws *State) applyDelete(op runlog.Op, planned plan.Operation, before *state
 	orphaned := before
 	switch {
 	case equalResources(current, old):
-	case !again && SameResource(current, before) && (!foreign || equalResources(current, before) && ws.live(current).Unreadable):
+	case !again && physical.SameID(current, before) && (!foreign || equalResources(current, before) && ws.live(current).Unreadable):
 		// After a write by another tool, even an equal entry may be a newer resource with the same name. The case above therefore requires
 		// that the live resource can't be read.
 		orphaned = current
@@ -96,7 +97,7 @@ func (ws *State) applyDelete(op runlog.Op, planned plan.Operation, before *state
 		ws.trackRetained(op.LogicalID, before)
 	}
 	leaves := op.Action == string(plan.ActionForget) && (undone.Action == string(plan.ActionCreate) || old != nil)
-	if now := ws.Record.Resources[op.LogicalID]; leaves && orphaned != nil && (now == nil || SameResource(now, old)) && !ws.orphaned(op.LogicalID, orphaned) {
+	if now := ws.Record.Resources[op.LogicalID]; leaves && orphaned != nil && (now == nil || physical.SameID(now, old)) && !ws.orphaned(op.LogicalID, orphaned) {
 		ws.addOrphan(op.LogicalID, orphaned, op.FinishedAt.UnixMilli())
 		ws.Changed = true
 	}
@@ -105,7 +106,7 @@ func (ws *State) applyDelete(op runlog.Op, planned plan.Operation, before *state
 
 // orphaned reports whether the state lists a resource as an orphan.
 func (ws *State) orphaned(id string, r *state.Resource) bool {
-	return slices.ContainsFunc(ws.Record.Orphans, func(o state.Orphan) bool { return o.LogicalID == id && SameResource(o.Resource, r) })
+	return slices.ContainsFunc(ws.Record.Orphans, func(o state.Orphan) bool { return o.LogicalID == id && physical.SameID(o.Resource, r) })
 }
 
 // addOrphan records a resource that a rollback retains, so that a later deploy can adopt it instead of colliding with its name.
@@ -133,7 +134,7 @@ func (ws *State) applyWrite(op runlog.Op, planned plan.Operation, before, after 
 		ws.resolveConflict(op, planned, before, after)
 		return
 	}
-	if before != nil && !SameResource(before, after) {
+	if before != nil && !physical.SameID(before, after) {
 		ws.keepReplacedSecrets(id, before)
 		if leavesOld(planned, op, before, after) {
 			ws.AddCleanup(id, before)
@@ -178,7 +179,7 @@ func (ws *State) applyFailure(op runlog.Op, planned plan.Operation, again, forei
 	}
 	if op.Stage == retry.StageDeleted {
 		switch current := ws.Record.Resources[op.LogicalID]; {
-		case !SameResource(current, before):
+		case !physical.SameID(current, before):
 		case again:
 			ws.resolveConflict(op, planned, before, nil)
 		default:
@@ -194,7 +195,7 @@ func (ws *State) applyFailure(op runlog.Op, planned plan.Operation, again, forei
 		// The attempt was abandoned, so only the ID and type of the resource are known.
 		remnant = &state.Resource{PhysicalID: op.PhysicalID, ResourceType: op.Type, Properties: map[string]any{}}
 	}
-	if SameResource(ws.Record.Resources[op.LogicalID], remnant) {
+	if physical.SameID(ws.Record.Resources[op.LogicalID], remnant) {
 		return nil // a later attempt has created it
 	}
 	ws.addRemnant(op.LogicalID, remnant)
@@ -211,12 +212,6 @@ func (ws *State) addRemnant(id string, r *state.Resource) {
 	}
 }
 
-// SameResource reports whether two entries describe the same resource in AWS. It is false if either is nil.
-func SameResource(a, b *state.Resource) bool {
-	return a != nil && b != nil && a.PhysicalID == b.PhysicalID && a.ResourceType == b.ResourceType &&
-		!provider.Namesakes(a.ResourceType, a.Properties, b.Properties)
-}
-
 // trackRetained adds a retained store to the cleanup list, from which it is only released. It is idempotent.
 func (ws *State) trackRetained(id string, r *state.Resource) {
 	entry := *r
@@ -231,7 +226,7 @@ func (ws *State) trackRetained(id string, r *state.Resource) {
 // AddCleanup adds a resource to those that await deletion. It is idempotent.
 func (ws *State) AddCleanup(id string, r *state.Resource) {
 	for _, old := range ws.Cleanup {
-		if old.LogicalID == id && SameResource(old.Resource, r) {
+		if old.LogicalID == id && physical.SameID(old.Resource, r) {
 			return
 		}
 	}
@@ -250,7 +245,7 @@ func (ws *State) dropCleanupOf(id string, r *state.Resource) {
 	}
 	n := len(ws.Cleanup)
 	ws.Cleanup = slices.DeleteFunc(ws.Cleanup, func(old state.OldHalf) bool {
-		return SameResource(old.Resource, r) && (id == "" || id == old.LogicalID || !provider.IsCustom(r.ResourceType))
+		return physical.SameID(old.Resource, r) && (id == "" || id == old.LogicalID || !provider.IsCustom(r.ResourceType))
 	})
 	ws.CleanupChanged = ws.CleanupChanged || len(ws.Cleanup) != n
 }

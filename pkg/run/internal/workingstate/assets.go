@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/slipway-cdk/slipway/internal/model/assetname"
+	"github.com/slipway-cdk/slipway/internal/model/physical"
 	"github.com/slipway-cdk/slipway/internal/model/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/retry"
@@ -120,7 +121,7 @@ func (ws *State) retainedIDs() []string {
 		pending[old.LogicalID] = append(pending[old.LogicalID], old.Resource)
 	}
 	check := func(id string, r *state.Resource) {
-		same := func(other *state.Resource) bool { return other == r || SameResource(other, r) }
+		same := func(other *state.Resource) bool { return other == r || physical.SameID(other, r) }
 		if !same(ws.Record.Resources[id]) && !slices.ContainsFunc(pending[id], same) && !slices.ContainsFunc(ws.Assets.deleted[id], same) {
 			ids = append(ids, id)
 		}

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
+	"github.com/slipway-cdk/slipway/internal/model/physical"
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/internal/model/slot"
 	"github.com/slipway-cdk/slipway/pkg/plan"
@@ -117,7 +118,7 @@ func (ws *State) noteForPreview(op runlog.Op, planned plan.Operation) error {
 		// The rollback of a nested stack keeps its state if it has leftovers of its own.
 		rolledBack := action == plan.ActionDelete && resourcetype.IsStack(op.Type) && plan.RoleOf(op.OpID).Undo
 		switch {
-		case succeeded && (rolledBack || action == plan.ActionForget || planned.Retain && !SameResource(before, after)):
+		case succeeded && (rolledBack || action == plan.ActionForget || planned.Retain && !physical.SameID(before, after)):
 			if !slot.Occupies(before.ResourceType) { // Another resource may have taken its slot.
 				put(&ws.Group.Retained, key, state.OldHalf{LogicalID: op.LogicalID, Resource: before})
 			}

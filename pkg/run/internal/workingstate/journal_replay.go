@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/model/physical"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
@@ -71,7 +72,7 @@ func (j Journal) existingOldResources(ctx context.Context, ref runlog.StackRef, 
 			return nil, err
 		}
 		lives[key(old)] = found.Exists && (!found.Unreadable || retained[old] ||
-			slices.ContainsFunc(ws.Cleanup, func(h state.OldHalf) bool { return SameResource(h.Resource, old) }))
+			slices.ContainsFunc(ws.Cleanup, func(h state.OldHalf) bool { return physical.SameID(h.Resource, old) }))
 	}
 	return func(r *state.Resource) bool { return lives[key(r)] }, nil
 }

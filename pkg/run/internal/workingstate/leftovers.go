@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/model/physical"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
@@ -46,7 +47,7 @@ func (ws *State) Unused(name string) []state.Orphan {
 // Release stops tracking a resource as an orphan or as one that awaits deletion. The resource stays in AWS.
 func (ws *State) Release(r *state.Resource) {
 	ws.DropCleanup(r)
-	if left := slices.DeleteFunc(slices.Clone(ws.Record.Orphans), func(o state.Orphan) bool { return SameResource(o.Resource, r) }); len(left) < len(ws.Record.Orphans) {
+	if left := slices.DeleteFunc(slices.Clone(ws.Record.Orphans), func(o state.Orphan) bool { return physical.SameID(o.Resource, r) }); len(left) < len(ws.Record.Orphans) {
 		ws.Record.Orphans = left
 		ws.Changed = true
 	}

@@ -26,12 +26,11 @@ type Providers interface {
 	For(typeName string, recorded provider.Route, properties []string) (provider.Provider, provider.Route, error)
 }
 
-// Read reads a resource of the state. req has the options of the read. The error is provider.KindUnsupported if no provider can read it.
-func (reader LiveReader) Read(ctx context.Context, ref runlog.StackRef, r *state.Resource, req provider.Request) (provider.Snapshot, error) {
-	p, _, err := reader.Providers.For(r.ResourceType, provider.Route(r.ProvisionedBy), slices.Sorted(maps.Keys(r.Properties)))
-	if err != nil {
-		return provider.Snapshot{}, &provider.Error{Kind: provider.KindUnsupported, Err: err}
-	}
+// Call returns the provider that can send the given properties of a resource of the state, its route, and req with the resource filled in.
+// The error is provider.KindUnsupported if there is no such provider.
+func (reader LiveReader) Call(
+	ref runlog.StackRef, r *state.Resource, given []string, req provider.Request,
+) (provider.Provider, provider.Route, provider.Request, error) {
 	req.Stack = ref.Name
 	req.Region = ref.Region
 	req.Account = ref.Account
@@ -39,6 +38,19 @@ func (reader LiveReader) Read(ctx context.Context, ref runlog.StackRef, r *state
 	req.PhysicalID = r.PhysicalID
 	req.Previous = r.Properties
 	req.Attributes = r.Attributes
+	p, route, err := reader.Providers.For(r.ResourceType, provider.Route(r.ProvisionedBy), given)
+	if err != nil {
+		err = &provider.Error{Kind: provider.KindUnsupported, Err: err}
+	}
+	return p, route, req, err
+}
+
+// Read reads a resource of the state. req has the options of the read. The error is provider.KindUnsupported if no provider can read it.
+func (reader LiveReader) Read(ctx context.Context, ref runlog.StackRef, r *state.Resource, req provider.Request) (provider.Snapshot, error) {
+	p, _, req, err := reader.Call(ref, r, slices.Sorted(maps.Keys(r.Properties)), req)
+	if err != nil {
+		return provider.Snapshot{}, err
+	}
 	found, err := p.Read(ctx, req)
 	if reader.Denied != nil && provider.IsAccessDenied(err) {
 		reader.Denied(r, err)

@@ -6,6 +6,7 @@ import (
 	"reflect"
 	"slices"
 
+	"github.com/slipway-cdk/slipway/internal/model/physical"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -104,13 +105,13 @@ func (ws *State) resolveConflict(op runlog.Op, planned plan.Operation, before, o
 	oursLive := ws.live(ours)
 	theirsLive := ws.live(theirs)
 	switch {
-	case SameResource(ours, theirs):
+	case physical.SameID(ours, theirs):
 		if !oursLive.Exists {
 			ws.set(op, nil)
 			return
 		}
 		ws.set(op, merged(ours, theirs, oursLive.Properties))
-	case oursLive.Exists && theirsLive.Exists && !SameResource(theirs, before):
+	case oursLive.Exists && theirsLive.Exists && !physical.SameID(theirs, before):
 		ws.addRemnant(id, ours)
 	case oursLive.Exists:
 		if theirsLive.Exists && leavesOld(planned, op, theirs, ours) {

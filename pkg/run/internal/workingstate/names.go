@@ -3,6 +3,7 @@ package workingstate
 import (
 	"slices"
 
+	"github.com/slipway-cdk/slipway/internal/model/physical"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
@@ -66,7 +67,7 @@ func (ws *State) adoptSuperseded() {
 		return
 	}
 	for _, s := range ws.Persisted.Superseded {
-		if !SameResource(ws.Persisted.Resources[s.LogicalID], s.Resource) {
+		if !physical.SameID(ws.Persisted.Resources[s.LogicalID], s.Resource) {
 			changed := ws.CleanupChanged
 			ws.AddCleanup(s.LogicalID, s.Resource)
 			ws.CleanupChanged = changed
@@ -79,7 +80,7 @@ func (ws *State) dropSuperseded() {
 	var waiting []state.Superseded
 	for _, s := range ws.Record.Superseded {
 		for _, old := range ws.Cleanup {
-			if SameResource(old.Resource, s.Resource) {
+			if physical.SameID(old.Resource, s.Resource) {
 				waiting = append(waiting, s)
 				break
 			}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
 	"github.com/slipway-cdk/slipway/internal/model/codes"
+	"github.com/slipway-cdk/slipway/internal/model/physical"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
@@ -152,9 +153,9 @@ func (live LiveReader) Adoptable(ctx context.Context, s request.Stack, t *templa
 		wanted := t.Resources[o.LogicalID]
 		recorded := cmp.Or(ws.Persisted.Resources[o.LogicalID], a.adopted[o.LogicalID])
 		switch {
-		case SameResource(a.adopted[o.LogicalID], o.Resource):
+		case physical.SameID(a.adopted[o.LogicalID], o.Resource):
 			continue
-		case SameResource(recorded, o.Resource):
+		case physical.SameID(recorded, o.Resource):
 			a.Decisions = append(a.Decisions, decisionFor(o, orphanDrop))
 			continue
 		case !t.Live(o.LogicalID, conditions) || recorded != nil:

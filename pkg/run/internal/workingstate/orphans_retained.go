@@ -4,6 +4,7 @@ import (
 	"reflect"
 	"slices"
 
+	"github.com/slipway-cdk/slipway/internal/model/physical"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
@@ -42,7 +43,7 @@ func (a *OrphanAdoption) Import(id string, r *state.Resource) {
 
 // track makes the resource of a decision an orphan, unless the state already has it.
 func (ws *State) track(f OrphanDecision) {
-	if f.Resource != nil && !SameResource(ws.Record.Resources[f.LogicalID], f.Resource) && !slices.ContainsFunc(ws.Unused(f.PhysicalID), f.matches) {
+	if f.Resource != nil && !physical.SameID(ws.Record.Resources[f.LogicalID], f.Resource) && !slices.ContainsFunc(ws.Unused(f.PhysicalID), f.matches) {
 		ws.Record.Orphans = append(slices.Clone(ws.Record.Orphans), state.Orphan{LogicalID: f.LogicalID, Resource: f.Resource})
 	}
 }

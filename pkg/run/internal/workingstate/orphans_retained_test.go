@@ -3,6 +3,7 @@ package workingstate
 import (
 	"testing"
 
+	"github.com/slipway-cdk/slipway/internal/model/physical"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
@@ -13,7 +14,7 @@ func TestARevertReturnsAResourceThatAwaitsDeletionToTheState(t *testing.T) {
 	adoption := OrphanAdoption{adopted: map[string]*state.Resource{}, tried: map[*state.Resource]bool{}}
 	adoption.require(ws, "Table", table)
 	ApplyOrphanDecisions(ws, adoption.Decisions)
-	if got := ws.Record.Resources["Table"]; !SameResource(got, table) {
+	if got := ws.Record.Resources["Table"]; !physical.SameID(got, table) {
 		t.Errorf("the state has %+v, want %+v", got, table)
 	}
 }

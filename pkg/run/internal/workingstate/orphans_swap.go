@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/slipway-cdk/slipway/internal/core/planrisk"
+	"github.com/slipway-cdk/slipway/internal/model/physical"
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/plan"
@@ -78,7 +79,7 @@ func (a *OrphanAdoption) Pending(ws *State) (all, displaced []state.OldHalf) {
 func swap(ws *State, f OrphanDecision) {
 	for _, o := range ws.Unused(f.PhysicalID) {
 		current := ws.Record.Resources[f.LogicalID]
-		if !f.matches(o) || SameResource(current, o.Resource) {
+		if !f.matches(o) || physical.SameID(current, o.Resource) {
 			continue
 		}
 		if current != nil && staysRetained(current, o.Resource) {

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
+	"github.com/slipway-cdk/slipway/internal/model/physical"
 	"github.com/slipway-cdk/slipway/internal/model/restore"
 	"github.com/slipway-cdk/slipway/internal/model/stackstate"
 	"github.com/slipway-cdk/slipway/internal/util/storecall"
@@ -259,8 +260,8 @@ func (ws *State) Save(ctx context.Context, files stackstate.Writer, now time.Tim
 // written the sidecar, and has crashed or is about to write the state.
 func (ws *State) announcedCleanup() []state.OldHalf {
 	return slices.DeleteFunc(slices.Clone(ws.Sidecar.Cleanup), func(old state.OldHalf) bool {
-		kept := func(own state.OldHalf) bool { return SameResource(own.Resource, old.Resource) }
-		return ws.Persisted == nil || !SameResource(ws.Persisted.Resources[old.LogicalID], old.Resource) || slices.ContainsFunc(ws.Cleanup, kept)
+		kept := func(own state.OldHalf) bool { return physical.SameID(own.Resource, old.Resource) }
+		return ws.Persisted == nil || !physical.SameID(ws.Persisted.Resources[old.LogicalID], old.Resource) || slices.ContainsFunc(ws.Cleanup, kept)
 	})
 }
 
