@@ -9,7 +9,6 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/slipway-cdk/slipway/cli/internal/mapping"
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
 	"github.com/slipway-cdk/slipway/internal/model/addrs"
@@ -93,11 +92,11 @@ func (f *importFlags) call(ctx context.Context) (t taskCall, question string, er
 	case f.handover.Name != "" || f.handover.Abort:
 		return t, "", usage("--abort and --cfn-stack-name belong to --migrate-from-cloudformation", "Add that flag.")
 	}
-	resources := mapping.Resources{}
+	resources := importMapping{}
 	if err := readMapping(ctx, f.Mapping, resources.AddFile); err != nil {
 		return t, "", err
 	}
-	tags, err := mapping.Tags(f.Tags...)
+	tags, err := parseSearchTags(f.Tags...)
 	if f.Inline != "" {
 		err = cmp.Or(err, resources.AddFile([]byte(f.Inline)))
 	}

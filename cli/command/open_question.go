@@ -12,7 +12,6 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/ssm"
 
-	"github.com/slipway-cdk/slipway/cli/internal/cdkjson"
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/aws/awscall"
 	"github.com/slipway-cdk/slipway/internal/aws/descriptor"
@@ -131,7 +130,7 @@ func runSetUp(ctx context.Context, inv *invocation, account string, flags ...str
 // offerToSaveDirect asks whether "direct" should be the project's mode. A file that can't be changed causes only a warning.
 func offerToSaveDirect(ctx context.Context, inv *invocation) error {
 	const skip = "Pass --direct to select this mode without a question."
-	if !exists(cdkjson.Name) || wouldHideUserSettings() {
+	if !exists(settingsFile) || wouldHideUserSettings() {
 		inv.streams.Notice(skip)
 		return nil
 	}
@@ -143,7 +142,7 @@ func offerToSaveDirect(ctx context.Context, inv *invocation) error {
 		inv.streams.Notice(skip)
 		return nil
 	}
-	if err := cdkjson.SaveMode(cdkjson.Name, directChoice.Name); err != nil {
+	if err := saveMode(settingsFile, directChoice.Name); err != nil {
 		inv.streams.Diagnostics(diag.Diagnostics{{
 			Severity: diag.Warning, Code: "file_not_written", Summary: "the mode could not be saved in cdk.json", Detail: err.Error(),
 			Next: `Add "slipway": {"mode": "direct"} to its "context", or pass --direct.`,

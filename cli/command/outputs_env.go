@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/slipway-cdk/slipway/cli/internal/dotenv"
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -75,19 +74,19 @@ func envValue(name string, v any) (quoted string, written bool, warning diag.Dia
 		}}
 	}
 	const next = "`slipway outputs --json` prints the exact value."
-	quoted, fidelity := dotenv.Quote(text)
+	quoted, fidelity := quoteForEnv(text)
 	switch fidelity {
-	case dotenv.Nowhere:
+	case readNowhere:
 		warning = diag.Diagnostics{{
 			Severity: diag.Warning, Code: "output_unquotable", Summary: "output " + name + " is left out",
 			Detail: "a .env file can't safely hold its control characters, or its combination of quotes and line breaks", Next: next,
 		}}
-	case dotenv.OnlyShell:
+	case readOnlyByShell:
 		warning = diag.Diagnostics{{
 			Severity: diag.Warning, Code: "output_quoted_for_shell", Summary: "output " + name + " is quoted for sh",
 			Detail: "a dotenv library may read its quotes or backslashes differently, or expand what follows a $", Next: next,
 		}}
-	case dotenv.Everywhere:
+	case readEverywhere:
 	}
-	return quoted, fidelity != dotenv.Nowhere, warning
+	return quoted, fidelity != readNowhere, warning
 }

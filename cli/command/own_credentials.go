@@ -10,10 +10,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/ssm"
 
 	"github.com/slipway-cdk/slipway/cli/internal/evidence"
-	"github.com/slipway-cdk/slipway/cli/internal/migratecheck"
-	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/aws/descriptor"
-	"github.com/slipway-cdk/slipway/internal/core/tasks"
 	"github.com/slipway-cdk/slipway/internal/feature/accounts"
 	"github.com/slipway-cdk/slipway/internal/feature/diagnosis"
 	"github.com/slipway-cdk/slipway/internal/feature/functionlogs"
@@ -24,7 +21,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
-	"github.com/slipway-cdk/slipway/pkg/synth"
 )
 
 // ownClients returns AWS clients that use the user's own credentials. For other accounts, they use the same roles and profiles as
@@ -55,20 +51,6 @@ func ownClients(ctx context.Context, g globalFlags, adjust func(aws.Config) aws.
 	}
 	clients.Own, err = direct.Account(ctx, clients.Base)
 	return clients, err
-}
-
-// checkStacks runs migrate --check.
-func checkStacks(ctx context.Context, streams *views.Streams, g globalFlags, patterns []string) ([]tasks.CheckedStack, error) {
-	clients, err := ownClients(ctx, g, migratecheck.ReadOnly)
-	if err != nil {
-		return nil, err
-	}
-	in := request.Stack{StackRef: runlog.StackRef{Name: "check", Account: cmp.Or(g.Account, synth.RoleAccount(g.RoleARN), clients.Own), Region: clients.Base.Region}}
-	in.CDKStorage = g.CDKStorage
-	if role := clients.Roles[in.Account]; role != "" {
-		in.Role = &run.Role{ARN: role}
-	}
-	return migratecheck.Run(ctx, clients, in, patterns, func(stack string) { streams.Working("Checking " + stack) })
 }
 
 // ownEvidence returns a function that fetches the AWS logs that explain a failure. It uses the user's own credentials, and loads them on

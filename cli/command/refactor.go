@@ -13,7 +13,6 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/slipway-cdk/slipway/cli/internal/locate"
-	"github.com/slipway-cdk/slipway/cli/internal/mapping"
 	"github.com/slipway-cdk/slipway/cli/internal/suggest"
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/core/appmoves"
@@ -171,7 +170,7 @@ func (f *refactorFlags) input(ctx context.Context) (in tasks.RefactorInput, err 
 		}
 	}
 	err = readMapping(ctx, f.File, func(body []byte) (err error) {
-		in.Moves, err = mapping.Moves(body)
+		in.Moves, err = parseMoves(body)
 		return err
 	})
 	if err != nil {
@@ -198,7 +197,7 @@ func (f *refactorFlags) input(ctx context.Context) (in tasks.RefactorInput, err 
 }
 
 func checkMove(pair string) error {
-	if _, err := mapping.Move(pair); err != nil {
+	if _, err := parseMove(pair); err != nil {
 		return usage(err.Error(), "Give each side as a stack, as STACK.ID, or as a construct path that `slipway diff` shows. FROM must be deployed, and TO must be in the app.")
 	}
 	return nil

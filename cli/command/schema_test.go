@@ -16,7 +16,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/slipway-cdk/slipway/cli/internal/mapping"
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/testsupport/shapes"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
@@ -73,7 +72,7 @@ func mappingSchemas(t *testing.T) {
 		Description: "By logical ID: the resource's name or physical ID, tag:KEY=VALUE, or the parts of its identifier.",
 		Types:       []string{"string", "object"}, MinLength: new(1), MinProperties: new(1), AdditionalProperties: &shapes.Schema{Type: "string"},
 	}))
-	shapes.Agree(t, "import-file", func(b []byte) error { return mapping.Resources{}.AddFile(b) }, map[string]bool{
+	shapes.Agree(t, "import-file", func(b []byte) error { return importMapping{}.AddFile(b) }, map[string]bool{
 		`{"A": "name", "B": {"BucketName": "b"}, "C": "tag:team=web"}`: true, `{"A": 1}`: false, `{"A": ""}`: false, `{"A": {}}`: false, `[]`: false,
 	})
 
@@ -89,7 +88,7 @@ func mappingSchemas(t *testing.T) {
 	plain := &shapes.Schema{Description: "From STACK.ID to STACK.ID.", Type: "object", PropertyNames: location, AdditionalProperties: location}
 	placed := shapes.Of(t, file, shapes.Options{Closed: true, Own: map[reflect.Type]*shapes.Schema{reflect.TypeFor[moves](): plain}})
 	shapes.Keep(t, "refactor-file", "The file of refactor --override-file", &shapes.Schema{AnyOf: []*shapes.Schema{plain, placed}})
-	shapes.Agree(t, "refactor-file", func(b []byte) error { _, err := mapping.Moves(b); return err }, map[string]bool{
+	shapes.Agree(t, "refactor-file", func(b []byte) error { _, err := parseMoves(b); return err }, map[string]bool{
 		`{"a.X": "b.Y"}`: true, `{"environments": [{"region": "eu-west-1", "resources": {"a.X": "a.Y"}}]}`: true,
 		`{"X": "b.Y"}`: false, `{"a.X": "b.Y.Z"}`: false, `{"environments": [{"zone": "a", "resources": {}}]}`: false,
 	})

@@ -10,7 +10,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/slipway-cdk/slipway/cli/internal/cdkjson"
 	"github.com/slipway-cdk/slipway/cli/internal/watchloop"
 	"github.com/slipway-cdk/slipway/internal/model/moves"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -156,7 +155,7 @@ func (w *watching) idle(ctx context.Context, unsettled string) (done func()) {
 // The lines of the app's source don't count, so a new comment changes nothing.
 func (c *change) digest() string {
 	sum := sha256.New()
-	files := append([]string{cdkjson.Name, moves.FileName}, c.options.PolicyFiles...)
+	files := append([]string{settingsFile, moves.FileName}, c.options.PolicyFiles...)
 	fmt.Fprintf(sum, "%q %q\n", c.parameters, c.options.Tags)
 	for _, s := range c.stacks {
 		fmt.Fprintf(sum, "%q %q %q %q %q %q %q %t\n", s.Name, s.Env(), s.Template, s.Parameters, s.Tags, s.NotificationARNs, s.DependsOn, s.TerminationProtection)

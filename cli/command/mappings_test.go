@@ -1,4 +1,4 @@
-package mapping
+package command
 
 import (
 	"errors"
@@ -11,21 +11,21 @@ import (
 )
 
 func TestMappingsAreReadAsPeopleWriteThem(t *testing.T) {
-	got := Resources{}
+	got := importMapping{}
 	err := errors.Join(got.AddFile([]byte("\ufeff{\"A\": \" a \", // first\r\n\"B\": {\"Name\": \"b\"},}")), got.Add("Kid/C=tag:k=v=w"))
-	want := Resources{"A": {Name: "a"}, "B": {Identifier: map[string]string{"Name": "b"}}, "Kid/C": {Tags: map[string]string{"k": "v=w"}}}
+	want := importMapping{"A": {Name: "a"}, "B": {Identifier: map[string]string{"Name": "b"}}, "Kid/C": {Tags: map[string]string{"k": "v=w"}}}
 	if err != nil || !reflect.DeepEqual(got, want) {
 		t.Errorf("got %v and error %v, want %v", got, err, want)
 	}
-	moves, err := Moves([]byte(`{"environments": [{"account": "1", "region": "r", "resources": {"A.X": "B~Kid.Y"}}]}`))
+	moves, err := parseMoves([]byte(`{"environments": [{"account": "1", "region": "r", "resources": {"A.X": "B~Kid.Y"}}]}`))
 	if err != nil || !slices.Equal(moves, []tasks.Move{{From: "A.X", To: "B~Kid.Y", Account: "1", Region: "r"}}) {
 		t.Errorf("got %v and error %v, want one move from A.X to B~Kid.Y in account 1 and region r", moves, err)
 	}
 }
 
 func TestBadMappingsAreRefused(t *testing.T) {
-	resources := func(body []byte) error { return Resources{}.AddFile(body) }
-	moves := func(body []byte) error { _, err := Moves(body); return err }
+	resources := func(body []byte) error { return importMapping{}.AddFile(body) }
+	moves := func(body []byte) error { _, err := parseMoves(body); return err }
 	for _, c := range []struct {
 		read       func([]byte) error
 		body, want string

@@ -1,4 +1,4 @@
-package cdkjson
+package command
 
 import (
 	"os"
@@ -32,8 +32,8 @@ func TestSavingTheModeChangesNothingElse(t *testing.T) {
 		"UTF-16 is refused":      {"\xff\xfe{\x00}\x00", "\xff\xfe{\x00}\x00"},
 		"broken JSON is refused": {`{"app"`, `{"app"`},
 	} {
-		path := filepath.Join(testfiles.Dir(t, map[string]string{Name: c.before}), Name)
-		if err := SaveMode(path, "direct"); (err != nil) != (c.after == c.before) {
+		path := filepath.Join(testfiles.Dir(t, map[string]string{settingsFile: c.before}), settingsFile)
+		if err := saveMode(path, "direct"); (err != nil) != (c.after == c.before) {
 			t.Errorf("%s: the error is %v", name, err)
 		}
 		if got, err := os.ReadFile(path); err != nil || string(got) != c.after {

@@ -1,4 +1,4 @@
-package dotenv
+package command
 
 import (
 	"encoding/json"
@@ -11,26 +11,26 @@ import (
 	"testing"
 )
 
-var values = map[string]Fidelity{
-	"": Everywhere, "https://a.example/b,c=d": Everywhere, "a b # c": Everywhere, " padded ": Everywhere, "~/*?[a];&|": Everywhere, "größe": Everywhere,
-	`{"a": "b"}`: Everywhere, "it's": Everywhere, "`id`": Everywhere, `C:\new`: Everywhere, "two\nA=lines": Everywhere, "it's\n\tlong": Everywhere,
-	"a:~": Everywhere, "a~[0]{b,c}^?!*€": Everywhere, "a?b&c": Everywhere, "a#b": Everywhere,
-	"$HOME $(id)": OnlyShell, "${HOME}": OnlyShell, `\\server`: OnlyShell, `end\`: OnlyShell, `it's "$HOME"`: OnlyShell,
-	"\x1b[2J": Nowhere, "a\rb": Nowhere, "a\x00": Nowhere, "it's \"\nA=b": Nowhere,
+var envValues = map[string]envFidelity{
+	"": readEverywhere, "https://a.example/b,c=d": readEverywhere, "a b # c": readEverywhere, " padded ": readEverywhere, "~/*?[a];&|": readEverywhere, "größe": readEverywhere,
+	`{"a": "b"}`: readEverywhere, "it's": readEverywhere, "`id`": readEverywhere, `C:\new`: readEverywhere, "two\nA=lines": readEverywhere, "it's\n\tlong": readEverywhere,
+	"a:~": readEverywhere, "a~[0]{b,c}^?!*€": readEverywhere, "a?b&c": readEverywhere, "a#b": readEverywhere,
+	"$HOME $(id)": readOnlyByShell, "${HOME}": readOnlyByShell, `\\server`: readOnlyByShell, `end\`: readOnlyByShell, `it's "$HOME"`: readOnlyByShell,
+	"\x1b[2J": readNowhere, "a\rb": readNowhere, "a\x00": readNowhere, "it's \"\nA=b": readNowhere,
 }
 
 // The programs themselves judge what they read.
 func TestValuesAreReadBackUnchanged(t *testing.T) {
 	const dump = "console.log(JSON.stringify(process.env))"
-	readers := map[Fidelity][]string{Everywhere: {"node", "--env-file=vars", "-e", dump}}
+	readers := map[envFidelity][]string{readEverywhere: {"node", "--env-file=vars", "-e", dump}}
 	if runtime.GOOS != "windows" {
-		readers[OnlyShell] = []string{"sh", "-c", "set -a; . ./vars; node -e '" + dump + "'"}
+		readers[readOnlyByShell] = []string{"sh", "-c", "set -a; . ./vars; node -e '" + dump + "'"}
 	}
 	for least, command := range readers {
 		var file strings.Builder
 		want := map[string]string{}
-		for value, expected := range values {
-			quoted, fidelity := Quote(value)
+		for value, expected := range envValues {
+			quoted, fidelity := quoteForEnv(value)
 			if fidelity != expected {
 				t.Errorf("%q has the fidelity %d, want %d", value, fidelity, expected)
 			}
@@ -64,7 +64,7 @@ func TestValuesAreReadBackUnchanged(t *testing.T) {
 // Docker's --env-file keeps quotes.
 func TestOnlyWhatNeedsQuotesHasThem(t *testing.T) {
 	for _, value := range []string{"https://example.com/login?client=1", "arn:aws:secretsmanager:eu-west-1:1:secret:rds!db-1", "logs/*", "größe", "/{id}/~a"} {
-		if quoted, _ := Quote(value); quoted != value {
+		if quoted, _ := quoteForEnv(value); quoted != value {
 			t.Errorf("%s is written as %s", value, quoted)
 		}
 	}

@@ -1,7 +1,4 @@
-// Package mapping parses the resource mappings that users give as flags or files. For an import it reads the file formats of cdk import and
-// cdkd, and for a refactor the format of cdk refactor. It checks only the syntax, because resolving the names needs the templates and the
-// state.
-package mapping
+package command
 
 import (
 	"bytes"
@@ -17,8 +14,11 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/input"
 )
 
-// entries calls visit for each key of a JSON object, including duplicate keys.
-func entries(text []byte, visit func(key string, value json.RawMessage) error) error {
+// This file parses the resource mappings that users give as flags or files. For an import it reads the formats of cdk import and cdkd, and
+// for a refactor that of cdk refactor. It checks only the syntax, because resolving the names needs the templates and the state.
+
+// eachEntry calls visit for each key of a JSON object, including duplicate keys.
+func eachEntry(text []byte, visit func(key string, value json.RawMessage) error) error {
 	d := json.NewDecoder(bytes.NewReader(text))
 	if first, err := d.Token(); err != nil || first != json.Delim('{') {
 		return errors.New("the resources must be a JSON object")
@@ -36,16 +36,16 @@ func entries(text []byte, visit func(key string, value json.RawMessage) error) e
 	return nil
 }
 
-// Resources specifies the existing AWS resource to import for each logical ID or construct path.
-type Resources map[string]tasks.Selector
+// importMapping specifies the existing AWS resource to import for each logical ID or construct path.
+type importMapping map[string]tasks.Selector
 
 // AddFile adds the entries of a mapping file: {"ID": "physical ID, name or ARN"}, or {"ID": {"identifier property": "value"}}.
-func (r Resources) AddFile(body []byte) error {
+func (r importMapping) AddFile(body []byte) error {
 	text, err := input.JSON(body)
 	if err != nil {
 		return err
 	}
-	return entries(text, func(id string, value json.RawMessage) error {
+	return eachEntry(text, func(id string, value json.RawMessage) error {
 		var s tasks.Selector
 		if json.Unmarshal(value, &s.Name) != nil && json.Unmarshal(value, &s.Identifier) != nil {
 			return fmt.Errorf("%s must be a string, or an object of strings", id)
@@ -55,12 +55,12 @@ func (r Resources) AddFile(body []byte) error {
 }
 
 // Add adds an entry of the form "ID=VALUE".
-func (r Resources) Add(pair string) error {
+func (r importMapping) Add(pair string) error {
 	id, name, _ := strings.Cut(pair, "=")
 	return r.add(id, tasks.Selector{Name: name})
 }
 
-func (r Resources) add(id string, s tasks.Selector) (err error) {
+func (r importMapping) add(id string, s tasks.Selector) (err error) {
 	id, s.Name = strings.TrimSpace(id), strings.TrimSpace(s.Name)
 	if _, twice := r[id]; twice {
 		return fmt.Errorf("%s is named twice", id)
@@ -70,14 +70,14 @@ func (r Resources) add(id string, s tasks.Selector) (err error) {
 	}
 	if tag, byTag := strings.CutPrefix(s.Name, "tag:"); byTag {
 		s.Name = ""
-		s.Tags, err = Tags(tag)
+		s.Tags, err = parseSearchTags(tag)
 	}
 	r[id] = s
 	return err
 }
 
-// Tags parses pairs of the form "KEY=VALUE".
-func Tags(pairs ...string) (map[string]string, error) {
+// parseSearchTags parses pairs of the form "KEY=VALUE".
+func parseSearchTags(pairs ...string) (map[string]string, error) {
 	tags := map[string]string{}
 	for _, pair := range pairs {
 		key, value, ok := strings.Cut(pair, "=")
@@ -94,24 +94,26 @@ func Tags(pairs ...string) (map[string]string, error) {
 	return tags, nil
 }
 
-var location = regexp.MustCompile(`^[^.\s]+\.[A-Za-z0-9]+$`)
+var stackAndID = regexp.MustCompile(`^[^.\s]+\.[A-Za-z0-9]+$`)
 
-// Move parses "STACK.ID=STACK.ID".
-func Move(pair string) (tasks.Move, error) {
+// parseMove parses "STACK.ID=STACK.ID".
+func parseMove(pair string) (tasks.Move, error) {
 	from, to, _ := strings.Cut(pair, "=")
 	m := tasks.Move{From: strings.TrimSpace(from), To: strings.TrimSpace(to)}
-	if !location.MatchString(m.From) || !location.MatchString(m.To) {
+	if !stackAndID.MatchString(m.From) || !stackAndID.MatchString(m.To) {
 		return m, fmt.Errorf("%q is not STACK.ID=STACK.ID", pair)
 	}
 	return m, nil
 }
 
-// isAddress reports whether text is "STACK.ID" or a construct path.
-func isAddress(text string) bool { return location.MatchString(text) || strings.Contains(text, "/") }
+// isMoveAddress reports whether text is "STACK.ID" or a construct path.
+func isMoveAddress(text string) bool {
+	return stackAndID.MatchString(text) || strings.Contains(text, "/")
+}
 
-// Moves parses a mapping of the form {"STACK.ID": "STACK.ID"}, in which either side may be a construct path. The mapping is either the
+// parseMoves parses a mapping of the form {"STACK.ID": "STACK.ID"}, in which either side may be a construct path. The mapping is either the
 // whole document, or the value of "resources" in {"environments": [{"account", "region", "resources"}]}.
-func Moves(body []byte) (moves []tasks.Move, err error) {
+func parseMoves(body []byte) (moves []tasks.Move, err error) {
 	text, err := input.JSON(body)
 	if err != nil {
 		return nil, err
@@ -127,13 +129,13 @@ func Moves(body []byte) (moves []tasks.Move, err error) {
 		return nil, err
 	}
 	for _, e := range file.Environments {
-		err := entries(e.Resources, func(from string, value json.RawMessage) error {
+		err := eachEntry(e.Resources, func(from string, value json.RawMessage) error {
 			var to string
 			if json.Unmarshal(value, &to) != nil {
 				return fmt.Errorf("%s must be a string", from)
 			}
 			m := tasks.Move{From: strings.TrimSpace(from), To: strings.TrimSpace(to), Account: e.Account, Region: partition.Region(e.Region)}
-			if !isAddress(m.From) || !isAddress(m.To) {
+			if !isMoveAddress(m.From) || !isMoveAddress(m.To) {
 				return fmt.Errorf("%q is not STACK.ID=STACK.ID, or a pair of construct paths", from+"="+to)
 			}
 			moves = append(moves, m)

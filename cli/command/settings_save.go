@@ -1,6 +1,4 @@
-// Package cdkjson saves a setting in a project's cdk.json. The file belongs to the user and is under version control, so an edit only
-// inserts text. The order of keys, the indentation, the comments, the line ends and a byte-order mark stay as they are.
-package cdkjson
+package command
 
 import (
 	"bytes"
@@ -17,11 +15,14 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/limits"
 )
 
-// Name is the name of the file.
-const Name = "cdk.json"
+// This file saves a setting in a project's cdk.json. That file belongs to the user and is under version control, so an edit only inserts
+// text. The order of keys, the indentation, the comments, the line ends and a byte-order mark stay as they are.
 
-// SaveMode sets context.slipway.mode in an existing file.
-func SaveMode(path, mode string) error {
+// settingsFile is the name of the project's settings.
+const settingsFile = "cdk.json"
+
+// saveMode sets context.slipway.mode in an existing file.
+func saveMode(path, mode string) error {
 	body, err := input.File(path, limits.Settings)
 	if err != nil {
 		return err
@@ -38,17 +39,17 @@ func SaveMode(path, mode string) error {
 	if err != nil {
 		return err
 	}
-	edited, err := set(string(text), root, []string{"context", "slipway", "mode"}, strconv.Quote(mode))
+	edited, err := withSetting(string(text), root, []string{"context", "slipway", "mode"}, strconv.Quote(mode))
 	if err != nil {
 		return err
 	}
 	return atomicfile.Replace(path, slices.Concat(mark, []byte(edited)))
 }
 
-// set returns the text of the file, with value at the path of keys below at.
-func set(text string, at hujson.Value, keys []string, value string) (string, error) {
+// withSetting returns the text of the file, with value at the path of keys below at.
+func withSetting(text string, at hujson.Value, keys []string, value string) (string, error) {
 	if literal, _ := at.Value.(hujson.Literal); len(keys) == 0 || literal.Kind() == 'n' {
-		return text[:at.StartOffset] + nest(keys, value) + text[at.EndOffset:], nil
+		return text[:at.StartOffset] + nestedIn(keys, value) + text[at.EndOffset:], nil
 	}
 	object, ok := at.Value.(*hujson.Object)
 	if !ok {
@@ -56,14 +57,14 @@ func set(text string, at hujson.Value, keys []string, value string) (string, err
 	}
 	for _, m := range slices.Backward(object.Members) { // Of duplicate keys, the last one counts.
 		if name, _ := m.Name.Value.(hujson.Literal); name.String() == keys[0] {
-			return set(text, m.Value, keys[1:], value)
+			return withSetting(text, m.Value, keys[1:], value)
 		}
 	}
-	return insertFirst(text, at.StartOffset+1, object, strconv.Quote(keys[0])+": "+nest(keys[1:], value)), nil
+	return insertFirst(text, at.StartOffset+1, object, strconv.Quote(keys[0])+": "+nestedIn(keys[1:], value)), nil
 }
 
-// nest wraps a value in an object for each key.
-func nest(keys []string, value string) string {
+// nestedIn wraps a value in an object for each key.
+func nestedIn(keys []string, value string) string {
 	for _, key := range slices.Backward(keys) {
 		value = "{" + strconv.Quote(key) + ": " + value + "}"
 	}

@@ -1,5 +1,6 @@
-// Package migratecheck runs `slipway migrate --check`. It builds an engine that needs no state bucket, and whose AWS clients can only read.
-package migratecheck
+//go:build !localonly
+
+package command
 
 import (
 	"cmp"
@@ -18,6 +19,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/cloudformation/types"
 	"github.com/aws/smithy-go/middleware"
 
+	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/aws/awscall"
 	"github.com/slipway-cdk/slipway/internal/aws/cfn"
 	"github.com/slipway-cdk/slipway/internal/aws/cfn/client"
@@ -33,15 +35,19 @@ import (
 	objects "github.com/slipway-cdk/slipway/pkg/objectstore/local"
 	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
 	logs "github.com/slipway-cdk/slipway/pkg/runlog/local"
 	"github.com/slipway-cdk/slipway/pkg/secret"
 	"github.com/slipway-cdk/slipway/pkg/state"
+	"github.com/slipway-cdk/slipway/pkg/synth"
 )
 
-// Run checks whether CloudFormation stacks can be migrated to Slipway. It checks the stacks that match the patterns, or all stacks if there
-// are no patterns. The argument "in" supplies the account, region and role. The clients must use configurations that ReadOnly returned. Run
-// calls begin before it checks each stack.
-func Run(ctx context.Context, clients *accounts.Accounts, in request.Stack, patterns []string, begin func(stack string)) (_ []tasks.CheckedStack, err error) {
+// This file runs `slipway migrate --check`. It builds an engine that needs no state bucket, and whose AWS clients can only read.
+
+// runChecks checks whether CloudFormation stacks can be migrated to Slipway. It checks the stacks that match the patterns, or all stacks if there
+// are no patterns. The argument "in" supplies the account, region and role. The clients must use configurations that onlyReads returned.
+// It calls begin before it checks each stack.
+func runChecks(ctx context.Context, clients *accounts.Accounts, in request.Stack, patterns []string, begin func(stack string)) (_ []tasks.CheckedStack, err error) {
 	dir, err := os.MkdirTemp("", "slipway-check-")
 	if err != nil {
 		return nil, err
@@ -65,7 +71,7 @@ func Run(ctx context.Context, clients *accounts.Accounts, in request.Stack, patt
 	clients.Connect(e, nil, e.Clock, "")
 	e.Secrets = withoutSecrets{e.Secrets}
 
-	names, err := selectStacks(in.Acting(ctx, run.NewRunID(e.Clock.Now())), clients.Config(in.Account, in.Region), patterns)
+	names, err := stacksToCheck(in.Acting(ctx, run.NewRunID(e.Clock.Now())), clients.Config(in.Account, in.Region), patterns)
 	if err != nil {
 		return nil, err
 	}
@@ -92,8 +98,8 @@ func (withoutSecrets) SecretString(context.Context, secret.Where, string, string
 
 var readOnlyOperation = regexp.MustCompile(`^((Batch)?(Get|Describe)|List|Head|AssumeRole$)`)
 
-// ReadOnly returns a configuration whose clients send only read operations. Any other operation fails without being sent.
-func ReadOnly(cfg aws.Config) aws.Config {
+// onlyReads returns a configuration whose clients send only read operations. Any other operation fails without being sent.
+func onlyReads(cfg aws.Config) aws.Config {
 	cfg.APIOptions = append(slices.Clip(cfg.APIOptions), func(stack *middleware.Stack) error {
 		if !readOnlyOperation.MatchString(stack.ID()) {
 			return fmt.Errorf("the check only reads, so it does not call %s", stack.ID())
@@ -103,8 +109,8 @@ func ReadOnly(cfg aws.Config) aws.Config {
 	return cfg
 }
 
-// selectStacks returns the sorted names of the stacks that match the patterns. It lists the account's stacks only if a pattern is a glob.
-func selectStacks(ctx context.Context, cfg aws.Config, patterns []string) ([]string, error) {
+// stacksToCheck returns the sorted names of the stacks that match the patterns. It lists the account's stacks only if a pattern is a glob.
+func stacksToCheck(ctx context.Context, cfg aws.Config, patterns []string) ([]string, error) {
 	if len(patterns) == 0 {
 		patterns = []string{"*"}
 	}
@@ -144,4 +150,18 @@ func migratable(s types.Stack) bool {
 	managed := name == "CDKToolkit" || strings.HasPrefix(name, "StackSet-") || strings.HasPrefix(name, ownstack.Prefix)
 	receiver := slices.ContainsFunc(s.Tags, func(t types.Tag) bool { return aws.ToString(t.Key) == signals.ReceiverTag })
 	return !managed && !receiver && s.ParentId == nil && s.StackStatus != types.StackStatusDeleteComplete
+}
+
+// checkStacks runs migrate --check.
+func checkStacks(ctx context.Context, streams *views.Streams, g globalFlags, patterns []string) ([]tasks.CheckedStack, error) {
+	clients, err := ownClients(ctx, g, onlyReads)
+	if err != nil {
+		return nil, err
+	}
+	in := request.Stack{StackRef: runlog.StackRef{Name: "check", Account: cmp.Or(g.Account, synth.RoleAccount(g.RoleARN), clients.Own), Region: clients.Base.Region}}
+	in.CDKStorage = g.CDKStorage
+	if role := clients.Roles[in.Account]; role != "" {
+		in.Role = &run.Role{ARN: role}
+	}
+	return runChecks(ctx, clients, in, patterns, func(stack string) { streams.Working("Checking " + stack) })
 }
