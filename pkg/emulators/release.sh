@@ -7,7 +7,7 @@ out=$2
 rm -rf "$out"
 mkdir -p "$out/source"
 git -C "$root" archive "$1" | tar -x -C "$out/source"
-go -C "$root" build -o "$out/pack" ./functions/pack
+go -C "$root" build -o "$out/pack" ./internal/tools/pack
 cd "$out/source"
 cp "$root/go.mod" "$root/go.sum" .
 GOFLAGS="$(go env GOFLAGS) -mod=mod -buildvcs=false"

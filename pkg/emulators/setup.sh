@@ -58,7 +58,7 @@ build_program() {
 
 # build_plane: writes the control plane's cloud assembly to $work/plane, with functions for this machine.
 build_plane() {
-	(cd "$root" && go run ./functions/pack -emulated -out "$work/dist" -assembly "$work/plane" -release emulated)
+	(cd "$root" && go run ./internal/tools/pack -emulated -out "$work/dist" -assembly "$work/plane" -release emulated)
 }
 
 # start NAME [ARGUMENT…]: starts an emulator on $port and its bridge on $bridge_port, and stores their PIDs in $pid and $bridge. Both listen

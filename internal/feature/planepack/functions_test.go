@@ -54,7 +54,7 @@ func TestEveryFunctionIsPackedByDefault(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, file := range mains {
-		if name := filepath.Base(filepath.Dir(file)); name != "pack" && !slices.Contains(Functions(), name) {
+		if name := filepath.Base(filepath.Dir(file)); !slices.Contains(Functions(), name) {
 			t.Errorf("%s is not in the list of functions", name)
 		}
 	}

@@ -3,7 +3,7 @@
 // command exits with status 1 if an archive's size, or a function's processor time relative to the baseline, has regressed. The archives
 // must be built for this machine:
 //
-//	go run ./functions/pack -arch $(go env GOARCH) -out DIR planner provisioner
+//	go run ./internal/tools/pack -arch $(go env GOARCH) -out DIR planner provisioner
 //	go run ./internal/tools/benchinit DIR/planner.zip DIR/provisioner.zip
 package main
 
@@ -113,7 +113,7 @@ func start(b *bridge.Bridge, name string, archive []byte, round int) (time.Durat
 	return r.Init, nil
 }
 
-// buildHello returns the archive of a function that does nothing. It uses the same build flags as functions/pack.
+// buildHello returns the archive of a function that does nothing. It uses the same build flags as internal/tools/pack.
 func buildHello(dir string) ([]byte, error) {
 	file := filepath.Join(dir, "hello")
 	build := exec.Command("go", "build", "-trimpath", "-buildvcs=false", "-tags", "lambda.norpc", "-ldflags", "-s -w -buildid=", "-o", file,

@@ -21,7 +21,7 @@ var readOtherWords = []string{
 	"accounts.CloudFormationOutputs", "accounts.configForRole", "command.deniedByOrganization", "diagnosis.HasLead",
 	"diagnosis.assetStorage", "diagnosis.permission", "eventual.Says", "input.Explain",
 	"input.explainParser", "lastresort.classify", "lastresort.needsReplacement", "lastresort.rejection", "macro.absent", "migration.failed",
-	"resourcetype.FixedLimitAdvice", "retry.DeniesGivenRole", "scheduler.Throttled", "scheduler.startErrorOf", "storage.DeniedByOrganization", "template.notYAML",
+	"resourcetype.FixedLimitAdvice", "scheduler.Throttled", "scheduler.startErrorOf", "storage.DeniedByOrganization", "template.notYAML",
 }
 
 // readNames lists the functions that look for something in our messages that a rewording keeps.

@@ -1,9 +1,9 @@
 // Pack builds the Lambda functions and writes one zip archive for each. It runs in the root of the source.
 //
-//	go run ./functions/pack -out dist                      every function
-//	go run ./functions/pack -out dist planner provisioner
-//	go run ./functions/pack -out DIR -emulated             for the emulators on this machine
-//	go run ./functions/pack -out DIR -assembly DIR         also the control plane's cloud assembly, as `slipway bootstrap` builds it
+//	go run ./internal/tools/pack -out dist                      every function
+//	go run ./internal/tools/pack -out dist planner provisioner
+//	go run ./internal/tools/pack -out DIR -emulated             for the emulators on this machine
+//	go run ./internal/tools/pack -out DIR -assembly DIR         also the control plane's cloud assembly, as `slipway bootstrap` builds it
 package main
 
 import (
