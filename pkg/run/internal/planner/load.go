@@ -10,34 +10,66 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// loadOwn loads the state of a stack and checks that it does not belong to another account.
-//
-// An earlier release may have stored a stack of another account under the key that a stack of the bucket's own account needs. For the plan
-// of a deployment, loadOwn then returns that account as occupant and points c.stack at an empty address. In the stack's own run,
-// the key has to be free.
-func (c *planning) loadOwn(ctx context.Context) (ws *workingstate.State, occupant string, warnings diag.Diagnostics, err error) {
-	s := &c.stack
-	final := c.at.pass == ownRunPass
-	if ws, warnings, err = c.loadState(ctx, s.State(), c.at.displayed); err != nil {
-		return nil, "", nil, err
+// ownState is the state from which a stack is planned.
+type ownState struct {
+	working  *workingstate.State
+	warnings diag.Diagnostics
+	// occupant is the account whose stack an earlier release has stored under this stack's key, or "". The plan then starts from the empty
+	// address under the account's prefix.
+	occupant string
+}
+
+// loadOwn loads the state of a stack, and checks that it does not belong to another account.
+func (c *planning) loadOwn(ctx context.Context) (ownState, error) {
+	own, err := c.loadAt(ctx, c.stack.State())
+	if err != nil || c.inheritsAccount(own) {
+		return own, err
 	}
-	files := c.States.Of(s.State())
-	if c.at.nested && ws.Sidecar.Next.Account == "" {
-		return ws, "", warnings, nil // a nested stack belongs to its parent's account
+	occupant, err := c.findOccupant(ctx, own)
+	if err != nil {
+		return ownState{}, err
 	}
-	switch occupant, err = files.Occupant(ctx, ws.Persisted, ws.Sidecar, c.req.Options.StateAccount); {
-	case err != nil:
-		return nil, "", nil, err
-	case occupant == "" && final:
-		return ws, "", warnings, files.Confirm(ctx, ws.Persisted != nil || ws.SidecarETag != "")
-	case occupant == "":
-		return ws, "", warnings, nil
-	case final || c.at.nested || s.Account != c.States.Account():
-		return nil, "", nil, files.Occupied(occupant)
+	if occupant != "" {
+		return c.loadBesideOccupant(ctx, occupant)
 	}
-	s.AccountPrefix = true
-	ws, warnings, err = c.loadState(ctx, s.State(), c.at.displayed)
-	return ws, occupant, warnings, err
+	return own, c.confirmAddress(ctx, own)
+}
+
+func (c *planning) loadAt(ctx context.Context, at runlog.StateAddress) (ownState, error) {
+	ws, warnings, err := c.loadState(ctx, at, c.at.displayed)
+	return ownState{working: ws, warnings: warnings}, err
+}
+
+// inheritsAccount reports whether the state is that of a nested stack which names no account, and so belongs to its parent's.
+func (c *planning) inheritsAccount(own ownState) bool {
+	return c.at.nested && own.working.Sidecar.Next.Account == ""
+}
+
+// findOccupant returns the other account to which the state belongs, or "".
+func (c *planning) findOccupant(ctx context.Context, own ownState) (string, error) {
+	return c.States.Of(c.stack.State()).Occupant(ctx, own.working.Persisted, own.working.Sidecar, c.req.Options.StateAccount)
+}
+
+// loadBesideOccupant loads the state for a stack whose key is occupied. Only a deployment may plan such a stack, and only an outermost one
+// of the bucket's own account, because the deployment then moves the occupant away. In the stack's own run, the key has to be free.
+func (c *planning) loadBesideOccupant(ctx context.Context, occupant string) (ownState, error) {
+	if c.at.pass == ownRunPass || c.at.nested || c.stack.Account != c.States.Account() {
+		return ownState{}, c.States.Of(c.stack.State()).Occupied(occupant)
+	}
+	beside := c.stack
+	beside.AccountPrefix = true
+	own, err := c.loadAt(ctx, beside.State())
+	own.occupant = occupant
+	return own, err
+}
+
+// confirmAddress checks in the stack's own run, which holds the lock, that the stack's files have not moved since it was planned.
+func (c *planning) confirmAddress(ctx context.Context, own ownState) error {
+	if c.at.pass != ownRunPass {
+		return nil
+	}
+	hasFiles := own.working.Persisted != nil || own.working.SidecarETag != ""
+	return c.States.Of(c.stack.State()).Confirm(ctx, hasFiles)
 }
 
 // loadState loads the working state that a plan starts from. If lenient is true, it repairs damaged state in memory and returns a warning.

@@ -95,20 +95,24 @@ func (c *planning) load(ctx context.Context) (err error) {
 			return err
 		}
 	}
-	ws, occupant, warnings, err := c.loadOwn(ctx)
+	own, err := c.loadOwn(ctx)
 	if err != nil {
 		return err
 	}
+	if own.occupant != "" {
+		s.AccountPrefix = true
+	}
+	ws := own.working
 	c.working = ws
 	c.plan = &Stack{
 		View:    plan.StackView{Stack: s.Name, Region: s.Region, Account: s.Account, Command: string(c.at.command)},
-		Binding: plancheck.Binding{StateETag: s.Unmoved(ws.StateETag), TemplateKey: s.TemplateKey}, leftovers: len(ws.Cleanup) > 0, Occupant: occupant,
+		Binding: plancheck.Binding{StateETag: s.Unmoved(ws.StateETag), TemplateKey: s.TemplateKey}, leftovers: len(ws.Cleanup) > 0, Occupant: own.occupant,
 		stackExports: storedExports(ws), app: stackgroup.AppOf(ws.Sidecar),
 	}
 	if err := afterLoading.judge(ctx, c.at, c, &c.notes); err != nil || c.notes.HasErrors() {
 		return err
 	}
-	c.notes = warnings
+	c.notes = own.warnings
 	if err := ofState.judge(ctx, c.at, c, &c.notes); err != nil || c.notes.HasErrors() {
 		return err
 	}

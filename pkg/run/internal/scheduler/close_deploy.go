@@ -20,92 +20,161 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
-// finishDeploy resolves the outputs against the final state and saves them. It then updates the exports index, reports the outputs and
-// deletes the rollback journal.
+// finishDeploy saves the outputs and the other results of a deploy that has succeeded. It then updates the exports index, reports the
+// outputs and deletes the rollback journal.
 func (c Closer) finishDeploy(ctx context.Context, h *runlog.Header, req request.Request, file planner.File, ops map[string]runlog.Op, ws *workingstate.State) error {
 	t, err := runstore.Template(ctx, c.Objects, file.TemplateKey)
 	if err != nil {
 		return err
 	}
-	if err := file.Facts.Open(ctx, c.Sealing.Vault, h.Root); err != nil {
-		return fmt.Errorf("reading the parameters of run %s: %w", h.RunID, err)
-	}
-	v := file.Facts.Places(c.Sealing, req.Stacks[0], t, ws.Masked)
-	if err := v.OpenSealed(ctx); err != nil {
+	d := &finishedDeploy{Closer: c, header: h, req: req, stack: req.Stacks[0], file: file, template: t, ops: ops, ws: ws}
+	if err := d.resolveOutputs(ctx); err != nil {
 		return err
 	}
-	in := diff.Input{Record: v.WithOpened(ws.Record), Template: t, Conditions: file.Facts.Conditions, Scope: v.Scope()}
-	in.Dependencies = template.Dependencies(t, file.Facts.Conditions)
+	d.keepDroppedExports()
+	d.recordOutputs(ctx)
+	if err := d.recordUses(); err != nil {
+		return err
+	}
+	if err := d.save(ctx); err != nil {
+		return err
+	}
+	c.indexExports(ctx, h, req, d.currentExports())
+	if d.stack.Passed != nil {
+		return nil // the parent stack deletes both rollback journals once it has succeeded too
+	}
+	c.reportOutputs(ctx, h, req, t, ws.Record.Outputs)
+	return c.retireJournal(ctx, h, ws)
+}
+
+// finishedDeploy has what the steps of finishDeploy share.
+type finishedDeploy struct {
+	Closer
+	header   *runlog.Header
+	req      request.Request
+	stack    request.Stack
+	file     planner.File
+	template *template.Template
+	ops      map[string]runlog.Op
+	ws       *workingstate.State
+
+	// outputs has the values to store, and exports says which of its names are exports.
+	outputs map[string]any
+	exports map[string]bool
+	// lost has the outputs and exports whose resources the deploy has deleted.
+	lost map[string]bool
+	// dropped has the exports that the template no longer has, and that stay in the state for now.
+	dropped map[string]any
+}
+
+// resolveOutputs evaluates the template's outputs against the final state, and publishes the secret ones for other stacks.
+func (d *finishedDeploy) resolveOutputs(ctx context.Context) error {
+	h := d.header
+	facts := &d.file.Facts
+	if err := facts.Open(ctx, d.Sealing.Vault, h.Root); err != nil {
+		return fmt.Errorf("reading the parameters of run %s: %w", h.RunID, err)
+	}
+	places := facts.Places(d.Sealing, d.stack, d.template, d.ws.Masked)
+	if err := places.OpenSealed(ctx); err != nil {
+		return err
+	}
+	in := diff.Input{Record: places.WithOpened(d.ws.Record), Template: d.template, Conditions: facts.Conditions, Scope: places.Scope()}
+	in.Dependencies = template.Dependencies(d.template, facts.Conditions)
 	set := diff.EvaluateOutputs(in)
-	hidden, err := v.Outputs(ctx, h.Root, set, workingstate.Readable(ws.Record), ops)
+	hidden, err := places.Outputs(ctx, h.Root, set, workingstate.Readable(d.ws.Record), d.ops)
 	if err != nil {
 		return err
 	}
-	if err := (secrets.Relay{States: c.States, Vault: c.Sealing.Vault}).Publish(ctx, h.Root, ws, hidden); err != nil {
+	if err := (secrets.Relay{States: d.States, Vault: d.Sealing.Vault}).Publish(ctx, h.Root, d.ws, hidden); err != nil {
 		return err
 	}
-	c.warnOfMadeUp(ctx, h, req.Stacks[0].Role, file, ops, in, set.Changes)
+	d.warnOfMadeUp(ctx, h, d.stack.Role, d.file, d.ops, in, set.Changes)
 	outputs, warnings := diff.Carry(in, set)
 	h.Diagnostics = append(h.Diagnostics, warnings.InStack(h.Stack.Name)...)
-	outputs, lost := withoutDeleted(h, outputs, set, req.Forecast)
-	exports := outputExports(set, ws.Persisted, outputs)
-	dropped := map[string]any{}
-	if req.DeferCleanup || len(file.KeptExports) > 0 {
-		maps.Copy(dropped, ws.Record.Exports())
-		maps.DeleteFunc(dropped, func(name string, _ any) bool {
-			return outputs[name] != nil || lost[name] || !req.DeferCleanup && !slices.Contains(file.KeptExports, name)
-		})
-		outputs = maps.Clone(outputs)
+	d.outputs, d.lost = withoutDeleted(h, outputs, set, d.req.Forecast)
+	d.exports = outputExports(set, d.ws.Persisted, d.outputs)
+	return nil
+}
+
+// keepDroppedExports keeps the exports that have left the template while other stacks may still import them.
+func (d *finishedDeploy) keepDroppedExports() {
+	if !d.req.DeferCleanup && len(d.file.KeptExports) == 0 {
+		return
 	}
-	for name, value := range dropped {
-		outputs[name] = value
-		exports[name] = true
+	d.dropped = map[string]any{}
+	for name, value := range d.ws.Record.Exports() {
+		hasLeft := d.outputs[name] == nil && !d.lost[name]
+		mayBeImported := d.req.DeferCleanup || slices.Contains(d.file.KeptExports, name)
+		if hasLeft && mayBeImported {
+			d.dropped[name] = value
+			d.exports[name] = true
+		}
 	}
-	exported := ws.Record.ExportList(exports)
-	if !reflect.DeepEqual(ws.Record.Outputs, outputs) || ws.Persisted == nil ||
-		exported != nil && !slices.Equal(ws.Record.ExportNames, exported) {
-		ws.Record.Outputs = outputs
+	d.outputs = maps.Clone(d.outputs)
+	maps.Copy(d.outputs, d.dropped)
+}
+
+// recordOutputs puts the outputs and the names of the exports into the working state, if they have changed.
+func (d *finishedDeploy) recordOutputs(ctx context.Context) {
+	ws := d.ws
+	exported := ws.Record.ExportList(d.exports)
+	otherExports := exported != nil && !slices.Equal(ws.Record.ExportNames, exported)
+	if ws.Persisted == nil || otherExports || !reflect.DeepEqual(ws.Record.Outputs, d.outputs) {
+		ws.Record.Outputs = d.outputs
 		ws.Record.ExportNames = exported
 		ws.Record.DropOutputDetails()
 		ws.Changed = true
 	}
-	if ws.Record.SetResolved(c.Sealing.Plain(ctx, h.Root, req.Stacks[0].Role, secret.Where{Account: h.Stack.Account, Region: h.Stack.Region}, outputs)) {
+	where := secret.Where{Account: d.header.Stack.Account, Region: d.header.Stack.Region}
+	if ws.Record.SetResolved(d.Sealing.Plain(ctx, d.header.Root, d.stack.Role, where, d.outputs)) {
 		ws.Changed = true
 	}
-	file.EndAssets(ws, ops)
-	recordCrossStack(ws, req, file)
-	if err := recordGroup(ws, req, file); err != nil {
+}
+
+// recordUses records the assets, the other stacks and the group that the stack now depends on, and releases what only a rollback needed.
+func (d *finishedDeploy) recordUses() error {
+	ws := d.ws
+	d.file.EndAssets(ws, d.ops)
+	recordCrossStack(ws, d.req, d.file)
+	if err := recordGroup(ws, d.req, d.file); err != nil {
 		return err
 	}
 	if err := ws.MarkOrphansReported(); err != nil {
 		return err
 	}
-	if passed := req.Stacks[0].Passed; passed == nil || !passed.Hold { // otherwise the parent can still roll this run back
+	parentMayRollBack := d.stack.Passed != nil && d.stack.Passed.Hold
+	if !parentMayRollBack {
 		ws.DropReplacedSecrets()
-		releaseImports(ws, file, ops)
+		releaseImports(ws, d.file, d.ops)
 	}
-	if !maps.EqualFunc(ws.Sidecar.InUse, file.InUse, slices.Equal) {
-		ws.Sidecar.InUse = file.InUse
+	if !maps.EqualFunc(ws.Sidecar.InUse, d.file.InUse, slices.Equal) {
+		ws.Sidecar.InUse = d.file.InUse
 		ws.CleanupChanged = true
 	}
-	gen := file.Generation()
+	return nil
+}
+
+// save stores the working state as the deploy's generation.
+func (d *finishedDeploy) save(ctx context.Context) error {
+	gen := d.file.Generation()
 	// Under an approval, a deploy counts as a change until its role and its template are stored.
-	ws.RecordOrigin(req.Stacks[0].Role, gen, req.Stacks[0].Approval != nil)
-	if err := c.Save(ctx, ws, *h, ws.Protect(gen, req.Stacks[0].TerminationProtection)); err != nil {
+	d.ws.RecordOrigin(d.stack.Role, gen, d.stack.Approval != nil)
+	if err := d.Save(ctx, d.ws, *d.header, d.ws.Protect(gen, d.stack.TerminationProtection)); err != nil {
 		return err
 	}
-	h.StateETag = ws.StateETag
-	h.SidecarETag = ws.SidecarETag
-	indexed := maps.Clone(ws.Record.ResolvedExports())
-	maps.DeleteFunc(indexed, func(name string, _ any) bool {
-		return dropped[name] != nil && !slices.Contains(file.KeptExports, name) // another stack may have taken the name
+	d.header.StateETag = d.ws.StateETag
+	d.header.SidecarETag = d.ws.SidecarETag
+	return nil
+}
+
+// currentExports returns the exports for the index. One that only waits for the cleanup is left out, because another stack may have taken
+// its name.
+func (d *finishedDeploy) currentExports() map[string]any {
+	exports := maps.Clone(d.ws.Record.ResolvedExports())
+	maps.DeleteFunc(exports, func(name string, _ any) bool {
+		return d.dropped[name] != nil && !slices.Contains(d.file.KeptExports, name)
 	})
-	c.indexExports(ctx, h, req, indexed)
-	if req.Stacks[0].Passed != nil {
-		return nil // the parent stack deletes both rollback journals once it has succeeded too
-	}
-	c.reportOutputs(ctx, h, req, t, ws.Record.Outputs)
-	return c.retireJournal(ctx, h, ws)
+	return exports
 }
 
 // indexExports writes the stack's current exports to the exports index. The state also has them, so an error is only a warning.
