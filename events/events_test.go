@@ -1,6 +1,5 @@
 // Package events_test checks that the sample Lambda payloads match both the functions' input types and the payloads that the state
-// machines send. To invoke a function with a sample, run `sam local invoke Planner -e events/planner-open.json`. That command needs Docker
-// and credentials.
+// machines send.
 package events_test
 
 import (
