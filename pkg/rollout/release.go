@@ -34,27 +34,20 @@ var (
 	engine040 string
 	//go:embed released/0.4.0/stacks.star
 	stacks040 string
-	//go:embed released/0.5.0/engine.star
-	engine050 string
-	//go:embed released/0.5.0/stacks.star
-	stacks050 string
-	//go:embed released/0.6.0/engine.star
-	engine060 string
-	//go:embed released/0.6.0/stacks.star
-	stacks060 string
 )
 
 // current holds this version's Starlark sources. New rollouts start with them.
 var current = Release{engine: engineSource, stacks: stacksSource}
 
-// releases lists the releases, oldest first. Two releases can have the same program, and thus the same hash. Select returns the first
-// match, so adding a release does not change which release an existing hash selects.
+// releases lists the releases, oldest first. A release whose program is unchanged names the earlier copy, and thus has the same hash.
+// Select returns the first match, so adding a release does not change which release an existing hash selects.
 var releases = []Release{
 	{"0.2.0", engine020, stacks020},
 	{"0.3.0", engine030, stacks030},
 	{"0.4.0", engine040, stacks040},
-	{"0.5.0", engine050, stacks050},
-	{"0.6.0", engine060, stacks060},
+	{"0.5.0", engine040, stacks040},
+	{"0.6.0", engine040, stacks040},
+	{"0.7.0", engine040, stacks040},
 	current,
 }
 

@@ -3,6 +3,8 @@ package rollout
 import (
 	"crypto/sha256"
 	"fmt"
+	"os"
+	"slices"
 	"testing"
 )
 
@@ -29,6 +31,10 @@ func TestReleasedProgramsNeverChange(t *testing.T) {
 			"ebe8b626994a41b8aeefa55e53d5230bda9516921f6a3fd9210514cf20e76e78",
 			"a8f2bb0577826851b878547474ae16eb0574aa1233eaed8d0feaf2515f0259b5",
 		},
+		"0.7.0": {
+			"ebe8b626994a41b8aeefa55e53d5230bda9516921f6a3fd9210514cf20e76e78",
+			"a8f2bb0577826851b878547474ae16eb0574aa1233eaed8d0feaf2515f0259b5",
+		},
 	}
 	if len(releases) != len(digests)+1 {
 		t.Errorf("there are %d kept releases, and digests for %d", len(releases)-1, len(digests))
@@ -37,9 +43,30 @@ func TestReleasedProgramsNeverChange(t *testing.T) {
 		r, _ := ReleaseNamed(name)
 		for i, source := range []string{r.engine, r.stacks} {
 			if got := fmt.Sprintf("%x", sha256.Sum256([]byte(source))); got != want[i] {
-				t.Errorf("a file in released/%s has the digest %s, want %s: restore it, or that release's rollouts can't finish", name, got, want[i])
+				t.Errorf("a file of release %s has the digest %s, want %s: restore it and its row, or that release's rollouts can't finish", name, got, want[i])
 			}
 		}
+	}
+}
+
+func TestEachReleasedProgramHasOneFolder(t *testing.T) {
+	var want, got []string
+	for _, r := range releases {
+		if first, _ := Select(r.Hash(r.Drivers(nil)), nil); r.Name != "" && first.Name == r.Name {
+			want = append(want, r.Name)
+		}
+	}
+	entries, err := os.ReadDir("released")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, e := range entries {
+		if e.IsDir() {
+			got = append(got, e.Name())
+		}
+	}
+	if slices.Sort(want); !slices.Equal(got, want) {
+		t.Errorf("released has the folders %q, want %q: a release whose program is unchanged names the earlier copy", got, want)
 	}
 }
 
