@@ -133,8 +133,12 @@ func (u *upgrade) olderInboxUploadIsSkipped() {
 func (u *upgrade) uploadedImagesArePublished() {
 	registry := filepath.Join(u.dir, "registry")
 	u.check(os.RemoveAll(registry))
-	if h := u.notifyInbox("FF"); h.Result != runlog.ResultSucceeded {
+	h := u.notifyInbox("FF")
+	if h.Result != runlog.ResultSucceeded {
 		u.Errorf("the run of a newer upload ended as %s: %v", h.Result, h.Diagnostics)
+	}
+	if u.since("0.7.0") {
+		u.inboxRunHasItsOrigin(h)
 	}
 	u.imageIsPublished(registry)
 	u.wantResource(releasedHome + "packaged from-inbox")

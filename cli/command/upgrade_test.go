@@ -52,6 +52,9 @@ func TestUpgradeWithLocal(t *testing.T) {
 		} else {
 			u.lookupIsNotRepeated("synth --local-dir ../.slipway") // Since 0.4.0, simulated lookups are not saved.
 		}
+		if u.since("0.7.0") {
+			u.judgedStepIsApproved()
+		}
 		u.stacksAreDestroyed()
 	})
 }
@@ -73,6 +76,11 @@ func TestUpgradeWithDirect(t *testing.T) {
 			u.refused("deploy exported --yes", "handed-over")
 			left = append(left, releasedHome+"exported small")
 		}
+		if u.since("0.7.0") {
+			left = append(u.batchedExportFinishes(), left...)
+			left = append(left, u.cdkStorageIsKept())
+			u.change("destroy --app apps/guarded", runlog.Counts{Deleted: 2}) // Another test continues its rollout.
+		}
 		u.stacksAreDestroyed(left...)
 		u.keptResourcesAreAdopted()
 	})
@@ -93,6 +101,9 @@ func TestUpgradeOfARolloutWithDirect(t *testing.T) {
 		}
 		if u.since("0.4.0") {
 			u.revertedVersionIsReturnedTo()
+		}
+		if u.since("0.7.0") {
+			u.judgedStepIsApproved()
 		}
 	})
 }
@@ -125,7 +136,7 @@ func TestUpgradeOfAStaleRollout(t *testing.T) {
 				return
 			}
 			before := u.resources()
-			u.run("rollout approve latest")
+			u.approveLatestRollout()
 			code, stdout, stderr := u.try("rollout watch latest")
 			u.background.Wait()
 			if out := stdout + stderr; code != exitFailed || !strings.Contains(out, "the rollout is stale") || !strings.Contains(out, "was "+why) {
@@ -163,6 +174,9 @@ func TestUpgradeWithControlPlane(t *testing.T) {
 			u.separateAssetIsPublishedOnce()
 			u.storedNotificationsAreSent()
 		}
+		if u.since("0.7.0") {
+			u.begunMoveIsCounted()
+		}
 		var left []string
 		if u.since("0.3.0") {
 			u.waitingRunsAreApproved()
@@ -177,6 +191,9 @@ func TestUpgradeWithControlPlane(t *testing.T) {
 		if u.since("0.5.0") {
 			u.postponedPruneHasRun()
 			u.secretVersionIsRestored()
+		}
+		if u.since("0.7.0") {
+			u.judgedStepIsApproved()
 		}
 		u.olderInboxUploadIsSkipped()
 		u.uploadedImagesArePublished()
@@ -210,6 +227,9 @@ func (u *upgrade) sharedSteps() {
 	}
 	if u.since("0.6.0") {
 		u.furtherAppsAreContinued()
+	}
+	if u.since("0.7.0") {
+		u.liveValuesAndEntriesAreRemembered()
 	}
 	u.deployedStacksHaveNoChanges()
 	u.ownAccountGetsTheKeyOfAnother()
@@ -359,6 +379,9 @@ func (u *upgrade) savedPlanDeploys() {
 	before, _ := filepath.Glob(rehearsals) // Glob fails only for a malformed pattern.
 	u.change("deploy --plan plan.json", runlog.Counts{Updated: 1})
 	u.wantResource(releasedHome + "planned large")
+	if u.since("0.7.0") {
+		u.savedPlanKeepsItsLimit()
+	}
 	// The deploy must have read the estimate that `slipway rehearse` saved for this plan. It deletes that file after reading it.
 	if after, _ := filepath.Glob(rehearsals); len(before) != 1 || len(after) != 0 {
 		u.Errorf("the rehearsals were %v before the deploy, and are %v after it", before, after)
@@ -368,12 +391,33 @@ func (u *upgrade) savedPlanDeploys() {
 // waitingRolloutFinishes approves the rollout, and then destroys the stack that it has deployed to production.
 func (u *upgrade) waitingRolloutFinishes() {
 	u.run("rollout show latest", "passed", "Deploy to production?")
-	u.run("rollout approve latest")
+	u.approveLatestRollout()
 	u.run("rollout watch latest", "SUCCEEDED")
 	u.background.Wait()
 	// The old release stored the password encrypted, and the test does not pass it again.
 	u.wantResource(releases.PartnerAccount + " eu-central-1 service " + releases.Password)
 	u.destroyService(releases.PartnerAccount, "eu-central-1")
+}
+
+// approveLatestRollout approves the newest rollout. Since 0.7.0, an older rollout waits too, so the command needs an ID.
+func (u *upgrade) approveLatestRollout() {
+	id := "latest"
+	if u.since("0.7.0") {
+		id = u.newestWaitingRollout()
+	}
+	u.run("rollout approve " + id)
+}
+
+func (u *upgrade) newestWaitingRollout() (id string) {
+	var rollouts []struct{ ID, Status string }
+	u.check(json.Unmarshal([]byte(u.run("rollout list --json")), &rollouts))
+	for _, r := range rollouts {
+		if r.Status == "WAITING" {
+			return r.ID
+		}
+	}
+	u.Fatalf("none of the rollouts %v is waiting", rollouts)
+	return ""
 }
 
 // destroyService destroys the stack named "service", which the rollout deploys, in one account and region. It builds an app for that

@@ -78,8 +78,32 @@ var samples = map[string][]string{
 	"Assets that have moved in from another stack": {sidecar + ` "movedAssets"`},
 	"Registration of a state bucket":               {`s3:_slipway/state-buckets/\d+/.*`},
 	"Applied moves":                                {`s3:slipway/moves/.*.json`},
-	"Moves of a deployment":                        {run + `moves.json`, run + `request.json "moves":{"links"`},
+	"Moves of a deployment":                        {run + `moves.json`, run + `request.json "moves":{`},
 	"File of moves":                                {`file:project/apps/.*/slipway.moves.json`, `zip:slipway.moves.json`},
+
+	"Lists in which an import has found extra items":                  {`s3:cdkd/.*/state.json "slipwayExtraItems"`},
+	"Places of the accepted values":                                   {`s3:cdkd/.*/state.json "slipwayAccepted"`},
+	"Retained stores that wait for their release":                     {sidecar + ` "retained":true`},
+	"Orphans that a deploy has reported":                              {sidecar + ` "reportedOrphans"`},
+	"Live values that an update has overwritten":                      {journal + ` "slipwayOverwritten"`},
+	"Zones that `Fn::GetAZs` returns":                                 {sidecar + ` "zones"`},
+	"Time that the failed attempts of an operation have taken":        {operation + ` "spent"`},
+	"Mark of a stack that keeps the asset storage of `cdk bootstrap`": {sidecar + ` "cdkAssetStorage"`},
+	"Entries that serve a stack, or no longer do":                     {`s3:slipway/moves/.*.json "served":[`, `s3:slipway/moves/.*.json "passed":[`},
+	"Entries and stacks of a deployment's app":                        {run + `request.json "moves":{"entries"`, run + `request.json }],"app":[`},
+	"Construct paths and counts of moved resources": {
+		run + `moves.json "constructs":[`, run + `moves.json "counts"`, run + `request.json "counts":{"in"`, run + `plan.json "moves":{"in"`,
+		run + `view.json "movedPath"`, header + ` "moved":`,
+	},
+	"Asset storage that a run was prepared for": {run + `request.json "cdkStorage"`, run + `request.json "redirected"`, run + `plan.json "cdkStorage"`},
+	"Origin of a run": {
+		audit + ` "sourceUrl"`, audit + ` "key":"` + releases.InboxKey + `","version"`, rollout + `order.json "sourceUrl"`,
+	},
+	"Plans that steps make for themselves": {rollout + `journal/.* "judged"`},
+	"Settings and commit of a synthesis":   {`zip:slipway.synth.json`},
+	"The default limit on stacks, and their sizes": {
+		run + `request.json "moreSmallStacks"`, `file:project/plan.json "moreSmallStacks"`, run + `plan.json "sizes"`,
+	},
 
 	"Passes of a rollback":                                            {run + `rollback.json "pass"`},
 	"Asset bucket of a storage with custom names":                     {run + `request.json "storageBucket"`},
@@ -133,7 +157,7 @@ var samples = map[string][]string{
 	"Chains of a wave":  {run + `waves/\d+.json "chains"`},
 	"Approval of a run": {run + `approval.json`, run + `previews/.*.json`},
 	"Task token of a run that waits for approval, the queue or another run": {run + `parked.json`},
-	"Audit record": {`s3:slipway/audit/.*.json`},
+	"Audit record": {audit},
 	"Template that was read from a `TemplateURL`":               {run + `fetched/.*.json`},
 	"Pointers to a stack's runs, and the time of the first one": {`dynamodb:stack#runs#.*`, `dynamodb:stack#runs/since`},
 	"First events of a `--direct` run":                          {`s3:slipway/log/runs/.*/run.json "events"`},
@@ -149,7 +173,7 @@ var samples = map[string][]string{
 	"Rollout definition, replay log, approvals and cancellation": {
 		rollout + `order.json`, rollout + `journal/.*`, rollout + `decisions/.*`, rollout + `stop.json`,
 	},
-	"Execution and secrets of an open rollout": {`s3:slipway/rollouts/open/.* "sealed"`},
+	"Execution and secrets of an open rollout": {`s3:slipway/rollouts/open/.*`, `s3:slipway/rollouts/open/.* "sealed"`},
 	"Cloud assembly of an open rollout":        {`file:project/.slipway/rollouts/.*`, `file:cache/slipway/rollouts/.*`},
 	"Rollout events and receipts":              {`dynamodb:run#rollout-.*`, `dynamodb:run#receipt-.*`},
 	"Versions of a stack":                      {history},
@@ -187,9 +211,16 @@ var samples = map[string][]string{
 // versionSamples has further patterns for one version of a format that has no version field.
 var versionSamples = map[[2]string][]string{
 	{"Interrupted upload", "2"}: {`file:cache/slipway/uploads/.* "bucket"`, `file:cache/slipway/uploads/.* "crc32"`},
+	{"File of moves", "2"}:      {`file:project/apps/.*/slipway.moves.json "version":2`},
+}
+
+// releaseSamples has further patterns for a format in the data of one release, because later releases have replaced those fields.
+var releaseSamples = map[[2]string][]string{
+	{"Moves of a deployment", "0.6.0"}: {run + `request.json "moves":{"links"`},
 }
 
 const (
+	audit   = `s3:slipway/audit/.*.json`
 	journal = `s3:cdkd/.*/rollback-journal.json`
 	run     = `s3:slipway/runs/[^/]*/`
 	rollout = `s3:slipway/rollouts/\d+/`
@@ -208,7 +239,8 @@ const (
 var notFormats = regexp.MustCompile(`^(` + strings.Join([]string{
 	// The app and its assets.
 	`file:project/(cdk.out|lookup|apps)/.*`, `file:project/(flow.yaml|cancelled.yaml|trial.yaml|trial.json|environments.json)`, `ssm:/aws/service/.*`,
-	`zip:(manifest.json|.*\.(template|assets).json|asset\..*)`, `s3:(page.html|moved.html|stored.html|retained.html|fetched.json)`, `file:project/.slipway/assets/assets/.*`,
+	`zip:(manifest.json|.*\.(template|assets).json|asset\..*)`,
+	`s3:(page.html|moved.html|stored.html|kept.html|retained.html|fetched.json)`, `file:project/.slipway/assets/assets/.*`,
 	// Human-readable logs, and empty lock files.
 	`file:(project/.slipway|cache/slipway)/(logs/.*|processes/.*|folder.lock|.gitignore)`,
 	// These files belong to the test setup, such as the saved contents of the fake AWS.
@@ -240,7 +272,7 @@ func TestEveryStoredFormatHasDataFromEachRelease(t *testing.T) {
 			described := map[string]bool{}
 			for _, r := range rows {
 				if number, written := r.versionIn(release); written {
-					for _, e := range findSamples(t, r, number, entries) {
+					for _, e := range findSamples(t, r, release, number, entries) {
 						described[e.name] = true
 					}
 				}
@@ -256,12 +288,12 @@ func TestEveryStoredFormatHasDataFromEachRelease(t *testing.T) {
 
 // findSamples returns the stored entries that are examples of the format in r. It checks that each of the format's patterns matches an
 // entry, and that at least one entry has the given format version.
-func findSamples(t *testing.T, r row, version string, entries []entry) (found []entry) {
+func findSamples(t *testing.T, r row, release, version string, entries []entry) (found []entry) {
 	if len(samples[r.format]) == 0 {
 		t.Errorf("the row %q has no patterns in the variable samples; if no release writes it yet, mark it as (unreleased)", r.format)
 		return nil
 	}
-	for _, pattern := range slices.Concat(samples[r.format], versionSamples[[2]string{r.format, version}]) {
+	for _, pattern := range slices.Concat(samples[r.format], versionSamples[[2]string{r.format, version}], releaseSamples[[2]string{r.format, release}]) {
 		name, text, _ := strings.Cut(pattern, " ")
 		matches, before := regexp.MustCompile("^"+name+"$"), len(found)
 		for _, e := range entries {

@@ -68,6 +68,12 @@ const (
 	CodeBucket = "slipway-assets-123456789012-us-east-1"
 	// NewerCDK is the version of the CDK in the app of the stack "serving".
 	NewerCDK = "2.9999.0"
+	// SourceURL is the address of the CI job that runs every command.
+	SourceURL = "https://gitlab.example.com/shop/-/jobs/1"
+	// CDKBucket is the asset bucket of cdk bootstrap that the stack "cdk-storage" keeps.
+	CDKBucket = "cdk-hnb659fds-assets-123456789012-eu-north-1"
+	// BatchedResources is the number of resources in the stack "batched". It is one more than a change set can import.
+	BatchedResources = 201
 )
 
 // Role returns the ARN of the execution role in an account.

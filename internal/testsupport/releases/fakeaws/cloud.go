@@ -51,6 +51,8 @@ type Contents struct {
 	// Stalled simulates operations that never finish. While it is true, Kinesis streams don't become active, custom resource handlers
 	// don't respond, and NotificationTopic rejects messages. The field is not saved.
 	Stalled bool `json:"-"`
+	// ThirdZone is true if AWS has added a zone to the region. The field is not saved.
+	ThirdZone bool `json:"-"`
 }
 
 // Execution is a Step Functions execution that has not ended.
@@ -172,7 +174,7 @@ func (c *Cloud) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case "kms":
 		ServeJSON(w, r, kms)
 	case "ec2":
-		ec2(w, r)
+		c.contents.ec2(w, r)
 	case "sts":
 		sts(w, r, account)
 	case "cloudformation":

@@ -15,6 +15,8 @@ type Stack struct {
 	Template string `json:"template"`
 	// Resources holds the physical IDs by logical ID.
 	Resources map[string]string `json:"resources,omitempty"`
+	// Imports counts the resources that the stack's change sets have imported.
+	Imports int `json:"imports,omitempty"`
 }
 
 // StackID returns the ID of the CloudFormation stack with the given name.
@@ -30,6 +32,14 @@ func (c *Contents) templateOf(r *http.Request) []byte {
 	}
 	bucket, key, _ := strings.Cut(strings.TrimPrefix(at.Path, "/"), "/")
 	return c.Buckets[bucket][key].Body()
+}
+
+// countImports returns the number of resources that a change set imports.
+func countImports(r *http.Request) (n int) {
+	for r.FormValue(fmt.Sprintf("ResourcesToImport.member.%d.LogicalResourceId", n+1)) != "" {
+		n++
+	}
+	return n
 }
 
 // cloudFormation serves the operations that Slipway needs to run macros, to export a stack, and to migrate a stack whose resources are all
@@ -55,7 +65,7 @@ func (c *Contents) cloudFormation(w http.ResponseWriter, r *http.Request) {
 		}
 		delete(template, "Transform")
 		processed, _ := json.Marshal(template) // The template was just decoded from JSON, so Marshal can't fail.
-		c.Stacks[name] = Stack{Template: string(processed)}
+		c.Stacks[name] = Stack{Template: string(processed), Imports: stack.Imports + countImports(r)}
 		queryResult(w, action, "<Id>%s</Id><StackId>%[1]s</StackId>", StackID(name))
 	case !exists:
 		queryError(w, "ValidationError", "Stack with id "+name+" does not exist")

@@ -27,9 +27,9 @@ import (
 
 const assetBucket = "assets"
 
-// account is the fake AWS account that --direct and the control plane use. Two kinds of operation never finish there, so that the test data
-// has unfinished runs. One is creating the slow resources of the stack "interrupted". The other is deleting the CloudFormation stack
-// "migrating".
+// account is the fake AWS account that --direct and the control plane use. Some operations never finish there, so that the test data has
+// unfinished runs: creating the slow resources of the stack "interrupted", deleting the CloudFormation stack "migrating", and importing the
+// second batch of the stack "batched".
 type account struct {
 	*fakeaws.Cloud
 	sandbox *sandbox.Sandbox
@@ -37,6 +37,10 @@ type account struct {
 	state *s3.Store
 	// deleting is set once the deletion of the stack "migrating" has been requested. That deletion never finishes.
 	deleting atomic.Bool
+	// importing is set once the second batch of the stack "batched" has been requested. That request gets no response.
+	importing atomic.Bool
+	// delaying is true while the fake Cloud Control should take more than a second for every create request.
+	delaying atomic.Bool
 	// throttling is true while the fake Cloud Control should throttle every create request.
 	throttling atomic.Bool
 	// holding is true while the control plane should get no response when it reads the submission of a deploy. held is set once it waits.
@@ -56,12 +60,35 @@ func newAccount(u *user) *account {
 	a.With(func(c *fakeaws.Contents) {
 		c.Parameters[imageParameter] = fakeaws.Parameter{Name: imageParameter, Type: "String", Value: "ami-0123456789abcdef0"}
 	})
-	u.env = append(u.env, "AWS_ENDPOINT_URL="+httptest.NewServer(a.Cloud).URL, "AWS_ACCESS_KEY_ID="+fakeaws.Account, "AWS_SECRET_ACCESS_KEY=test")
+	u.env = append(u.env, "AWS_ENDPOINT_URL="+httptest.NewServer(a).URL, "AWS_ACCESS_KEY_ID="+fakeaws.Account, "AWS_SECRET_ACCESS_KEY=test")
 	return a
 }
 
+// ServeHTTP implements http.Handler. It serves the AWS requests that the user's commands send.
+func (a *account) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	body, err := io.ReadAll(r.Body)
+	if err != nil {
+		return // The command was killed.
+	}
+	if bytes.Contains(body, []byte("Action=CreateChangeSet")) && bytes.Contains(body, []byte("batched")) {
+		var begun bool
+		a.With(func(c *fakeaws.Contents) { _, begun = c.Stacks["batched"] })
+		if begun {
+			a.importing.Store(true)
+			<-r.Context().Done()
+			return
+		}
+	}
+	r.Body = io.NopCloser(bytes.NewReader(body))
+	a.Cloud.ServeHTTP(w, r)
+}
+
 func (a *account) cloudControl(w http.ResponseWriter, r *http.Request) {
-	if a.throttling.Load() && strings.HasSuffix(r.Header.Get("X-Amz-Target"), ".CreateResource") {
+	creates := strings.HasSuffix(r.Header.Get("X-Amz-Target"), ".CreateResource")
+	if creates && a.delaying.Load() {
+		time.Sleep(1100 * time.Millisecond)
+	}
+	if creates && a.throttling.Load() {
 		fakeaws.ServeJSON(w, r, func(string, struct{}) (any, *fakeaws.Error) {
 			return nil, &fakeaws.Error{Code: "ThrottlingException", Message: "Rate exceeded"}
 		})
@@ -166,18 +193,21 @@ func (a *account) save(u *user, stop func() error) {
 }
 
 func useDirect(u *user) {
+	ctx := context.Background()
 	a := newAccount(u)
 	u.lookUp()
 	u.deployStacks(a.rememberRetained)
 	a.leaveMarksInAWS(u)
 	u.deployThroughCloudControl()
+	a.leaveLiveValues(ctx, u)
 	a.deploySealed(u)
 	u.run("deploy prefixed --yes --state-prefix team --parameters Size=large")
 	u.run("deploy exported --yes")
 	u.run("export exported --yes --cfn-stack-name handed-over")
 	// Record the region's asset bucket and image repository, as `bootstrap --assets` does in its last step.
-	must(assetstore.Write(context.Background(), a.state, "eu-north-1", assetstore.Storage{Bucket: "own-assets", Repository: "own-images"}, time.Now()))
+	must(assetstore.Write(ctx, a.state, "eu-north-1", assetstore.Storage{Bucket: "own-assets", Repository: "own-images"}, time.Now()))
 	a.publishToCustomStorage(u)
-	u.kill(deployInterrupted, a.awaitSlowResources)
+	a.migrateWithCDKStorage(ctx, u)
+	a.interruptExport(u, func() { u.kill(deployInterrupted, a.awaitSlowResources) })
 	a.save(u, func() error { return nil })
 }

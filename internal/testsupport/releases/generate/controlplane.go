@@ -42,6 +42,7 @@ func useControlPlane(u *user) {
 	u.deployStacks(a.rememberRetained)
 	a.leaveMarksInAWS(u)
 	u.deployThroughCloudControl()
+	a.leaveLiveValues(ctx, u)
 	a.findDrift(ctx, u)
 	a.uploadFunctionCode(ctx, u)
 	u.run("deploy leader follower --yes")
@@ -176,10 +177,13 @@ func (a *account) findDrift(ctx context.Context, u *user) {
 }
 
 // deployFromInbox uploads an archive to an inbox (an S3 prefix where each upload starts a deploy), as a pipeline would. The archive
-// includes a container image and options.
+// includes a container image, options and the settings of its synthesis.
 func (a *account) deployFromInbox(ctx context.Context, u *user, plane *fakeplane.Plane) {
-	check(os.CopyFS(u.path("project/pipeline"), os.DirFS(u.path("project/cdk.out"))))
-	u.run("synth packaged --images --app pipeline")
+	// Only the synthesis of an app that runs writes its settings into the assembly.
+	u.write("project/apps/pipeline/cdk.json", `{"app": "cp -R ../../cdk.out/. \"$CDK_OUTDIR\"", "output": "../../pipeline"}`)
+	synth := u.command("synth packaged --images")
+	synth.Dir = u.path("project/apps/pipeline")
+	expect(synth, 0)
 	u.write("project/pipeline/slipway.json",
 		`{"version": 1, "stacks": ["packaged"], "options": {"concurrency": 5}, "parameters": {"packaged": {"Size": "from-inbox"}}}`)
 	var archive bytes.Buffer

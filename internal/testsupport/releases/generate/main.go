@@ -48,7 +48,7 @@ type user struct {
 func newUser(mode releases.Mode, env ...string) *user {
 	u := &user{mode: mode, dir: filepath.Join(os.Args[2], string(mode))}
 	u.env = append(env, "PATH="+os.Getenv("PATH"), "USER=root", "HOME="+u.dir, "XDG_CACHE_HOME="+u.path("cache"),
-		"AWS_REGION="+fakeaws.Region, "AWS_EC2_METADATA_DISABLED=true")
+		"AWS_REGION="+fakeaws.Region, "AWS_EC2_METADATA_DISABLED=true", "CI_JOB_URL="+releases.SourceURL)
 	u.writeApp()
 	return u
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/model/uniqueid"
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases"
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeaws"
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeplane"
@@ -62,6 +63,29 @@ func (u *user) moveResources() {
 	u.run("deploy --all --app apps/moves1 --yes")
 	u.run("deploy --all --app apps/moves2 --yes")
 	u.run("refactor --app apps/moves3 --move origin.Page=target.Page --yes")
+}
+
+// moveConstructs deploys two stacks of an app whose file of moves renames a construct in every stack. The entry has moved a secret of the
+// stack "served". It no longer applies to the stack "passed", which was deployed with only its source. The last commit is left to the tests.
+func (u *user) moveConstructs() {
+	secrets := func(name string, paths ...string) stack {
+		var resources []string
+		for _, path := range paths {
+			resources = append(resources, fmt.Sprintf(`%q: {"Type": "AWS::SecretsManager::Secret", "Properties": {"SecretString": "test"},
+				"Metadata": {"aws:cdk:path": "%s/%s/Resource"}}`, uniqueid.Of(strings.Split(path+"/Resource", "/")), name, path))
+		}
+		return stack{name: name, template: `{"Resources": {` + strings.Join(resources, ", ") + `}}`}
+	}
+	const dir = "apps/constructs"
+	deploy := func(served ...string) {
+		u.writeAssembly(dir, []stack{secrets("served", served...), secrets("passed", "Old/Key")})
+		u.run("deploy --all --app " + dir + " --yes")
+	}
+	deploy("Old/Key")
+	u.write("project/"+dir+"/slipway.moves.json", `{"version": 2, "moves": [{"from": "*/Old", "to": "*/New"}]}`)
+	deploy("New/Key")
+	deploy("New/Key", "Old/Later")
+	u.writeAssembly(dir, []stack{secrets("served", "New/Key", "Old/Later", "New/Later"), secrets("passed", "New/Key")})
 }
 
 // beginMove leaves a deploy of the fourth commit that has stored its moves, and has not applied them.

@@ -3,6 +3,7 @@
 package main
 
 import (
+	"encoding/json"
 	"os"
 	"strconv"
 	"strings"
@@ -19,8 +20,8 @@ const (
 )
 
 // deployStacks runs the commands that are common to --local, --direct and the control plane. They leave behind deployed stacks, a rollback
-// journal, a destroyed stack with a retained resource, a saved plan, a rehearsal (an estimate of a deploy), a cancelled rollout, and a
-// rollout that waits for its second approval.
+// journal, a destroyed stack with a retained resource, a saved plan, a rehearsal (an estimate of a deploy), a cancelled rollout, a
+// rollout whose step waits for its own approval, and a rollout that waits for its second approval.
 func (u *user) deployStacks(beforeDestroy func()) {
 	var partnerRole, approvalTimeout string
 	if u.mode == releases.Direct {
@@ -44,6 +45,10 @@ func (u *user) deployStacks(beforeDestroy func()) {
 	u.fail("deploy claimant --yes --disable-validation --no-rollback --parameters Size=large")
 	u.leaveMarks()
 	u.moveResources()
+	u.moveConstructs()
+	u.importExtraItems()
+	u.reportOrphan()
+	u.retainReadStore()
 	u.leaveStaleReader()
 	u.readAcrossAccounts(partnerRole)
 	if u.mode == releases.ControlPlane {
@@ -51,6 +56,7 @@ func (u *user) deployStacks(beforeDestroy func()) {
 		u.deployEarlierApp()
 	}
 	u.revertAVersion()
+	u.awaitStepApproval(approvalTimeout)
 
 	// This rollout will be cancelled. Its only step waits for an approval, so it deploys nothing.
 	u.write("project/cancelled.yaml", "environments: {}\nsteps: [{type: com.gitlab.cd.steps.approval}]\n")
@@ -59,7 +65,9 @@ func (u *user) deployStacks(beforeDestroy func()) {
 	u.fail("rollout watch latest")
 
 	u.run("rollout run flow.yaml --environments environments.json --until-approval" + approvalTimeout)
-	u.run("rollout approve latest --comment passed")
+	var newest []struct{ ID string }
+	check(json.Unmarshal([]byte(u.run("rollout list --limit 1 --json")), &newest))
+	u.run("rollout approve " + newest[0].ID + " --comment passed")
 	u.run("rollout watch latest --until-approval")
 	if u.mode != releases.ControlPlane {
 		u.stopBackgroundProcess()
@@ -75,6 +83,18 @@ func (u *user) revertAVersion() {
 		u.run("rollout run trial.yaml --environments trial.json")
 	}
 	u.run("rollout revert trial")
+}
+
+// awaitStepApproval leaves a rollout whose only step waits for an approval, because its own plan deletes a secret.
+func (u *user) awaitStepApproval(approvalTimeout string) {
+	kept := `"App": ` + app("guarded", `"created"`)
+	u.writeStack("guarded", kept+`, "Secret": `+secret("guarded", `"SecretString": "test"`))
+	u.run("deploy --app apps/guarded --yes")
+	u.writeStack("guarded", kept)
+	u.write("project/trial.yaml", "environments: {guarded: {services: {guarded: {}}}}\n"+
+		"steps: [{type: com.slipway.steps.deploy, environment: guarded, options: {requireApproval: stateful}}]\n")
+	u.write("project/trial.json", toJSON(map[string]any{"guarded": map[string]any{"account": fakeaws.Account, "region": fakeaws.Region}}))
+	u.run("rollout run trial.yaml --app apps/guarded --environments trial.json --until-approval" + approvalTimeout)
 }
 
 // rotateByRollouts generates three values of a secret, which have 10, 11 and 12 characters. The last two are versions of rollouts.

@@ -31,7 +31,7 @@ func (a *account) publishToCustomStorage(u *user) {
 		name: "stored", environment: fakeaws.Account + "/eu-north-1", dependencies: []string{"stored.assets"},
 		template: `{"Resources": {"App": ` + app("stored", `"stored.html"`) + `}}`,
 	}}, "stored.assets")
-	u.writeFileAsset("apps/stored", "stored", "cdk-hnb659fds-assets-"+fakeaws.Account+"-eu-north-1")
+	u.writeFileAsset("apps/stored", "stored", releases.CDKBucket)
 	u.run("deploy --app apps/stored --yes")
 	u.run("destroy --app apps/stored --yes")
 }
