@@ -16,7 +16,7 @@ import (
 
 // Package guidetest describes how the commands in a guide are run. With SLIPWAY_TEST_UPDATE=1, this test records any missing cloud
 // assemblies.
-func TestTheGuidesShowWhatTheirCommandsPrint(t *testing.T) {
+func TestInRepoTheGuidesShowWhatTheirCommandsPrint(t *testing.T) {
 	exe, err := os.Executable()
 	if err != nil {
 		t.Fatal(err)

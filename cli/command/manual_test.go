@@ -20,14 +20,14 @@ import (
 	"github.com/slipway-cdk/slipway/internal/testsupport/golden"
 )
 
-const flagsPageHead = `<!-- written by SLIPWAY_TEST_UPDATE=1 go test ./cli/command -run TestTheManualListsCommandsAndFlags -->
+const flagsPageHead = `<!-- written by SLIPWAY_TEST_UPDATE=1 go test ./cli/command -run TestInRepoTheManualListsCommandsAndFlags -->
 
 # Commands and flags
 
 This page is generated from the program's help. [Commands and settings](commands.md) has the rules that all commands share.
 ` + "A flag with `…` can be repeated. `ls` is short for `list`. Every command that prints something takes `--json`.\n"
 
-func TestTheManualListsCommandsAndFlags(t *testing.T) {
+func TestInRepoTheManualListsCommandsAndFlags(t *testing.T) {
 	golden.Check(t, "../../docs/reference/flags.md", flagsPageHead+manualTables(Tree()))
 }
 
@@ -183,7 +183,7 @@ var (
 	inCode  = regexp.MustCompile("(?ms)^```.*?^```|`[^`\n]+`")
 )
 
-func TestAdviceNamesCommandsThatExist(t *testing.T) {
+func TestInRepoAdviceNamesCommandsThatExist(t *testing.T) {
 	root := newRoot(commandTree(func(string) string { return "" }))
 	root.InitDefaultHelpCmd()
 	seen := 0
@@ -240,7 +240,7 @@ func manualPages(t *testing.T) []string {
 // placeholder matches the placeholders in a quoted message, such as STACK.
 var placeholder = regexp.MustCompile(`\b(STACK|LOGICALID|OTHER|TYPE|ID|NAME|PROPERTY|MACRO|ACCOUNT|DIRECTORY)\b`)
 
-func TestTheManualQuotesCurrentMessages(t *testing.T) {
+func TestInRepoTheManualQuotesCurrentMessages(t *testing.T) {
 	page, err := os.ReadFile("../../docs/troubleshooting.md")
 	if err != nil {
 		t.Fatal(err)
@@ -262,7 +262,7 @@ func TestTheManualQuotesCurrentMessages(t *testing.T) {
 	}
 }
 
-func TestThePageForScriptsNamesCodesAndFlagsThatExist(t *testing.T) {
+func TestInRepoThePageForScriptsNamesCodesAndFlagsThatExist(t *testing.T) {
 	page, err := os.ReadFile("../../docs/scripts.md")
 	if err != nil {
 		t.Fatal(err)

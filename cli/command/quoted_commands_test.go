@@ -100,7 +100,7 @@ func parseCommand(words []string) error {
 	return errors.Join(cmd.ValidateArgs(cmd.Flags().Args()), cmd.ValidateRequiredFlags(), cmd.ValidateFlagGroups())
 }
 
-func TestEveryCommandThatAMessageQuotesParses(t *testing.T) {
+func TestInRepoEveryCommandThatAMessageQuotesParses(t *testing.T) {
 	t.Parallel()
 	where := map[string]string{}
 	collect := func(path string, entry fs.DirEntry, err error) error {

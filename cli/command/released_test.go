@@ -38,7 +38,7 @@ const (
 	unreleasedFile = "testdata/unreleased.txt"
 )
 
-func TestReleasedInterfacesStayCompatible(t *testing.T) {
+func TestInRepoReleasedInterfacesStayCompatible(t *testing.T) {
 	now := slices.Concat(commandLines(t), environmentLines(t), exitLines(), documentLines(), targetLines(t))
 	slices.Sort(now)
 	now = slices.Compact(now)

@@ -72,7 +72,7 @@ func TestHelpTextsUsePlainWords(t *testing.T) {
 	visit(Tree())
 }
 
-func TestTheManualUsesPlainWords(t *testing.T) {
+func TestInRepoTheManualUsesPlainWords(t *testing.T) {
 	schemas, err := filepath.Glob("../schemas/*.json")
 	if err != nil {
 		t.Fatal(err)
@@ -88,7 +88,7 @@ func TestTheManualUsesPlainWords(t *testing.T) {
 	}
 }
 
-func TestMessagesUsePlainWords(t *testing.T) {
+func TestInRepoMessagesUsePlainWords(t *testing.T) {
 	// Only maintainers see the output of these packages, when they run the project's tests and generators.
 	forMaintainers := regexp.MustCompile(`/(sim|emulators|mutants|bench|conformance|coverage|oracle|\w+test)/`)
 	for _, dir := range []string{".", "../views", "../../pkg", "../../internal", "../../functions"} {
