@@ -3,13 +3,10 @@ package command
 import (
 	"cmp"
 	"context"
-	"maps"
-	"slices"
 	"strings"
 
-	"github.com/slipway-cdk/slipway/cli/internal/suggest"
+	"github.com/slipway-cdk/slipway/cli/internal/locate"
 	"github.com/slipway-cdk/slipway/cli/views"
-	"github.com/slipway-cdk/slipway/internal/feature/diagnosis"
 	"github.com/slipway-cdk/slipway/internal/model/addrs"
 	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -28,33 +25,29 @@ func (pr *progress) advise(root runlog.Header, outcomes []views.Outcome) {
 		stacks = append(stacks, o.Header)
 	}
 	pr.streams.Notice("Stopped: %s. The completed changes are saved, and nothing was rolled back.", root.Failure.Summary)
-	for _, way := range cancellationAdvice(root, stacks, pr.selector.Home) {
+	for _, way := range cancellationAdvice(root, stacks) {
 		pr.streams.Notice("%s", way)
 	}
 }
 
 // cancellationAdvice returns advice on how to continue or roll back a cancelled run. Some stacks may have finished deploying before the
 // cancellation. Slipway keeps no list of changes to roll back for those stacks, so only another deploy can revert them.
-func cancellationAdvice(root runlog.Header, stacks []runlog.Header, home diagnosis.Home) []string {
+func cancellationAdvice(root runlog.Header, stacks []runlog.Header) []string {
 	ways := []string{"To continue, run the same `slipway " + string(root.Command) + "` again. It skips the completed changes."}
 	changed := func(c runlog.Counts) bool { return c.Created+c.Updated+c.Replaced > 0 }
-	// The advice suggests one rollback command for all stacks that need the same flags. This map holds the stack names for each set of
-	// flags.
-	names := map[string]string{}
+	var cancelled []runlog.StackRef
 	whole := false
-	several := addrs.OfRuns(stacks)
 	for _, h := range stacks {
 		switch {
 		case h.Command != runlog.CommandDeploy || !changed(h.Counts) && !changed(h.Nested) || strings.Contains(h.Stack.Name, "~"):
 		case h.Cancelled():
-			flags := strings.Join(append([]string{""}, home.StateFlags(h.Stack, several)...), " ")
-			names[flags] += " " + suggest.ForShell(h.Stack.Name)
+			cancelled = append(cancelled, h.Stack)
 		case h.Result == runlog.ResultSucceeded:
 			whole = true
 		}
 	}
-	for _, flags := range slices.Sorted(maps.Keys(names)) {
-		ways = append(ways, "To roll back: `slipway rollback"+names[flags]+flags+"`")
+	if len(cancelled) > 0 {
+		ways = append(ways, "To roll back: `slipway rollback "+addrs.InCommand(cancelled...)+"`")
 	}
 	if whole {
 		ways = append(ways, "To revert a stack that has SUCCEEDED, deploy its previous version.")
@@ -63,7 +56,7 @@ func cancellationAdvice(root runlog.Header, stacks []runlog.Header, home diagnos
 }
 
 // homeOf returns the default account and region in which a command with these flags looks for a stack.
-func homeOf(ctx context.Context, plane Plane, g *globalFlags) (home diagnosis.Home, err error) {
+func homeOf(ctx context.Context, plane Plane, g *globalFlags) (home locate.Home, err error) {
 	home.Account, home.Region, err = plane.Identity(ctx)
 	home.Account = cmp.Or(g.Account, home.Account)
 	if plane.Capabilities().Reports != nil {

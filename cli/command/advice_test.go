@@ -31,7 +31,7 @@ func TestACancelledRunIsReportedAndCanBeRolledBack(t *testing.T) {
 	x.until("creating line/A")
 	x.interrupt()
 	x.end(exitInterrupted)
-	printed{t, x.stdout.String() + x.stderr.String()}.has("CANCELLED in", "To continue", "To roll back: `slipway rollback line --local`").lacks("FAILED", "Error")
+	printed{t, x.stdout.String() + x.stderr.String()}.has("CANCELLED in", "To continue", "To roll back: `slipway rollback "+atHome+"line --local`").lacks("FAILED", "Error")
 	for _, line := range []string{"runs list", "runs show line", "events line"} {
 		out, _ := p.piped(exitDone, line)
 		out.has("CANCELLED").lacks("FAILED")

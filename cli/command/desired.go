@@ -108,7 +108,7 @@ func (b *backend) desired(ctx context.Context, args []string, app cdkapp.Flags, 
 	}
 	opts := assembly.SelectOptions{All: selection.All, Exclusively: selection.Exclusively, OtherAccounts: selection.otherAccounts}
 	if d.stacks, err = b.selector.ChooseWithStages(ctx, d.asm, args, opts); err != nil {
-		return d, err
+		return d, markIfOtherEnvironment(err, b.selector, args)
 	}
 	if err = b.checkNotMoved(ctx, d.asm, d.stacks); err != nil {
 		return d, err

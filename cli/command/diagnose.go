@@ -1,7 +1,6 @@
 package command
 
 import (
-	"cmp"
 	"context"
 	"os"
 	"slices"
@@ -14,6 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/feature/diagnosis"
 	"github.com/slipway-cdk/slipway/internal/feature/timeline"
+	"github.com/slipway-cdk/slipway/internal/model/addrs"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -122,7 +122,7 @@ func optionalRun(cmd *cobra.Command, args []string) error {
 // diagnosisReader returns the user's settings that a diagnosis needs, such as the AWS profile and flags like --local or --direct. The
 // diagnosis repeats these flags in the commands that it suggests.
 func (b *backend) diagnosisReader() diagnosis.Reader {
-	r := diagnosis.Reader{Home: b.selector.Home, Profile: b.global.Profile, Simulated: b.global.Local, Checkout: os.DirFS(".")}
+	r := diagnosis.Reader{Profile: b.global.Profile, Simulated: b.global.Local, Checkout: os.DirFS(".")}
 	r.WithRequest = b.requests.CompleteCommand
 	if b.evidence != nil {
 		r.Fetch = b.evidence(*b.global).Remembering(b.clock)
@@ -155,7 +155,11 @@ func runToDiagnose(ctx context.Context, b *backend, args []string) (string, erro
 func (pr *progress) showEvidence(ctx context.Context, root runlog.Header, failures []runlog.Event) {
 	denied := func(e runlog.Event) bool { return e.Error != nil && diagnosis.Denied(*e.Error) }
 	if i := slices.IndexFunc(failures, denied); i >= 0 && root.Command == runlog.CommandDeploy {
-		defer pr.streams.Notice("To find all missing permissions at once, run `slipway rehearse %s`.", cmp.Or(state.OutermostStack(failures[i].Stack), "--all"))
+		command := "`slipway rehearse --all`"
+		if failures[i].Stack != "" {
+			command = "`slipway rehearse " + addrs.InCommand(addrs.Outermost(addrs.OfEvent(failures[i]))) + "`"
+		}
+		defer pr.streams.Notice("To find all missing permissions at once, run %s.", command)
 	}
 	promising := func(e runlog.Event) bool { return e.Error != nil && diagnosis.HasLead(*e.Error) }
 	if pr.evidence == nil || pr.global.Local || root.Result != runlog.ResultPartial && !slices.ContainsFunc(failures, promising) {
@@ -167,7 +171,7 @@ func (pr *progress) showEvidence(ctx context.Context, root runlog.Header, failur
 		// `slipway diagnose`.
 		return
 	}
-	reader := diagnosis.Reader{Home: pr.selector.Home, Profile: pr.global.Profile, Fetch: pr.evidence(*pr.global)}
+	reader := diagnosis.Reader{Profile: pr.global.Profile, Fetch: pr.evidence(*pr.global)}
 	causes := reader.Diagnose(events).Causes
 	reader.AddEvidence(ctx, causes)
 	pr.streams.Evidence(causes)

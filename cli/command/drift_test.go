@@ -41,7 +41,7 @@ func TestDriftIsFoundRevertedAndAccepted(t *testing.T) {
 	if advised == nil || strings.Contains(said, "--revert") {
 		t.Fatalf("a deleted queue can't be reverted, but the advice is:\n%s", said)
 	}
-	k.expectRun("drift --revert --yes", exitPartial, "slipway state rm App Mail")
+	k.expectRun("drift --revert --yes", exitPartial, "slipway state rm "+atHome+"App Mail")
 	k.expectRun("deploy --app @ --yes --on-drift revert", exitFailed, "nothing was deployed")
 	k.expectRun(advised[1]+" --yes", exitDone)
 	k.expectRun("deploy --app @ --yes --on-drift fail", exitDone, "1 created")

@@ -67,7 +67,7 @@ func (w groupWorld) synth(pairs ...string) {
 		w.write(name+".json", pair[1])
 		stacks = append(stacks, testfiles.Stack{ID: name, Region: region, DependsOn: strings.Fields(dependency), Protected: strings.HasPrefix(name, "Protected")})
 	}
-	w.write("manifest.json", testfiles.Manifest(stacks...))
+	w.write("manifest.json", testfiles.Manifest(append(stacks, w.twinsOf(stacks)...)...))
 }
 
 // expect runs a command and checks that its output contains each of the given strings. A string prefixed with "!" must not appear.
@@ -91,6 +91,7 @@ func (w groupWorld) expect(code int, command string, texts ...string) {
 func (w groupWorld) wantStacks(want ...string) {
 	w.Helper()
 	list, err := locate.StatesOf(w.plane).List(w.Context())
+	list = slices.DeleteFunc(list, func(at runlog.StateAddress) bool { return w.isTwin(at.StackRef) })
 	got := collections.Map(list, func(at runlog.StateAddress) string { return at.Name })
 	if err != nil || !slices.Equal(got, want) {
 		w.Fatalf("the deployed stacks are %q (%v), want %q", got, err, want)
@@ -103,6 +104,7 @@ func (w groupWorld) live() []string {
 	if err != nil {
 		w.Fatal(err)
 	}
+	list = slices.DeleteFunc(list, func(r sandbox.Resource) bool { return w.isTwin(runlog.StackRef{Account: r.Account, Region: r.Region}) })
 	return collections.SortUnique(collections.Map(list, func(r sandbox.Resource) string { return r.Identifier }))
 }
 

@@ -22,6 +22,8 @@ func TestASuggestedCommandGetsTheModeFlags(t *testing.T) {
 		{"--local --local-dir $HOME --direct=false", "diff", " --local --local-dir='$HOME' --direct=false"},
 		{"--local --local-dir d", "sandbox list", " --local-dir=d"},
 		{"--direct --region us-east-1 --profile dev", "state rm App Queue --region eu-west-1", " --direct --profile=dev"},
+		{"--direct --account 111111111111", "state rm 111111111111/eu-west-1/App Queue", " --direct --account=111111111111"},
+		{"--direct --account 111111111111", "state rm '222222222222/eu-west-1/App~Inner' Queue", " --direct"},
 		{"--direct --account 222222222222", "state list", " --direct"},
 		{"--direct --account 222222222222", "state show list", " --direct --account=222222222222"},
 		{"--direct --account 222222222222 --profile dev", "bootstrap --bucket-only", " --profile=dev"},

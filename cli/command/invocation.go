@@ -3,6 +3,8 @@ package command
 import (
 	"cmp"
 	"context"
+	"errors"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -71,6 +73,11 @@ func (inv *invocation) execute(ctx context.Context, args []string) int {
 			inv.waited.restart()
 			return inv.executeAnother(ctx, append([]string{chosen}, args...))
 		}
+	}
+	if other, ok := errors.AsType[*otherEnvironmentError](err); ok && !namesPipe(args) && !slices.Contains(args, other.flags[0]) {
+		inv.streams.Notice("The app has no such stack in the default account and region. Running it again with %s.", strings.Join(other.flags, " "))
+		inv.global.assembly.Release()
+		return inv.executeAnother(ctx, slices.Concat(args, other.flags))
 	}
 	return inv.reports.write(ctx, inv.streams, exitCode(ctx, inv, cmd, err))
 }

@@ -94,7 +94,7 @@ func TestASavedPlanIsStaleOnlyForARiskThatItDidNotShow(t *testing.T) {
 func TestAPlanWarnsOfAResourceThatIsGone(t *testing.T) {
 	k := newDeployedProject(t, templateOfIt("AWS::Logs::LogGroup", `"RetentionInDays":3`))
 	k.changeOutOfBand("It", nil)
-	k.expectRun("diff --app "+appWith(t, "AWS::Logs::LogGroup", `"RetentionInDays":7`), exitDone, "no longer exists", "slipway state rm App It")
+	k.expectRun("diff --app "+appWith(t, "AWS::Logs::LogGroup", `"RetentionInDays":7`), exitDone, "no longer exists", "slipway state rm "+atHome+"App It")
 }
 
 // failing has a resource that fails after the update of It, when its value turns out not to exist.

@@ -53,7 +53,7 @@ func TestAnEntryBetweenTwoTypesAdvisesAnImport(t *testing.T) {
 	before := w.live()
 	w.synth("Shop", withConstructs("Shop", "Purchases", asTableV2, "Alerts", asTopic))
 	w.moves("Shop/Orders", "Shop/Purchases")
-	w.expect(1, deployAll, "can't change the type", "slipway import Shop --resource "+derivedID("Purchases")+"=Shop-Orders")
+	w.expect(1, deployAll, "can't change the type", "slipway import "+atHome+"Shop --resource "+derivedID("Purchases")+"=Shop-Orders")
 	w.wantLive(before...)
 }
 

@@ -15,6 +15,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
 	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
 // newcomer is a user at a terminal, in an account that has nothing and rejects every write.
@@ -174,8 +175,8 @@ func TestTheControlPlaneIsPreviewedWithItsCodeBucketAndRole(t *testing.T) {
 
 func TestTheAdviceOfAMigrationCheckHasAMode(t *testing.T) {
 	for ssmError, want := range map[string]string{
-		"ParameterNotFound":     "`slipway migrate Data --region=eu-west-1 --direct`",
-		"AccessDeniedException": "`slipway migrate Data --region=eu-west-1`",
+		"ParameterNotFound":     "`slipway migrate 111122223333/eu-west-1/Data --region=eu-west-1 --direct`",
+		"AccessDeniedException": "`slipway migrate 111122223333/eu-west-1/Data --region=eu-west-1`",
 	} {
 		env, output := newcomer{ssmError: ssmError}.environment(t, "")
 		inv := newInvocation(env)
@@ -184,7 +185,9 @@ func TestTheAdviceOfAMigrationCheckHasAMode(t *testing.T) {
 			t.Fatal(err)
 		}
 		adviseDirect(t.Context(), inv)
-		inv.streams.MigrationCheck([]tasks.CheckedStack{{Stack: "Data", Verdict: tasks.VerdictReady}})
+		checked := tasks.NewCheckedStack(runlog.StackRef{Account: "111122223333", Region: "eu-west-1", Name: "Data"})
+		checked.Verdict = tasks.VerdictReady
+		inv.streams.MigrationCheck([]tasks.CheckedStack{checked})
 		if !strings.Contains(output(), want) {
 			t.Errorf("want %s:\n%s", want, output())
 		}

@@ -24,7 +24,7 @@ func withNewNestedStack(t *testing.T, deploy string) groupWorld {
 
 func TestAFailedNestedStackIsReportedAsItIs(t *testing.T) {
 	w := withNewNestedStack(t, deployAll)
-	w.expect(1, deployAll, "FAILED create App/Inner ", "!FAILED update", "!was not rolled back", "`slipway state rm App~Inner --force ")
+	w.expect(1, deployAll, "FAILED create App/Inner ", "!FAILED update", "!was not rolled back", "`slipway state rm '"+atHome+"App~Inner' --force ")
 	w.expect(0, "diagnose App", "Failing", "!the rollback could not")
 	w.expect(0, "state list", "!deployed")
 

@@ -13,7 +13,7 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"github.com/slipway-cdk/slipway/internal/feature/diagnosis"
+	"github.com/slipway-cdk/slipway/cli/internal/locate"
 	"github.com/slipway-cdk/slipway/internal/model/addrs"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
@@ -29,7 +29,7 @@ type parameterFlags struct {
 	Values []string
 	File   string
 	// home has the default account and region for environment-agnostic stacks.
-	home diagnosis.Home
+	home locate.Home
 }
 
 func (f *parameterFlags) register(fs *pflag.FlagSet) {

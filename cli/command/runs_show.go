@@ -12,7 +12,6 @@ import (
 
 	"github.com/slipway-cdk/slipway/cli/internal/locate"
 	"github.com/slipway-cdk/slipway/cli/views"
-	"github.com/slipway-cdk/slipway/internal/feature/diagnosis"
 	"github.com/slipway-cdk/slipway/internal/feature/runchanges"
 	"github.com/slipway-cdk/slipway/internal/feature/timeline"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -63,7 +62,7 @@ func runRunsShow(ctx context.Context, inv *invocation, args []string) (err error
 	if err != nil {
 		return err
 	}
-	doc, err := describeRun(ctx, history, h, b.selector.Home)
+	doc, err := describeRun(ctx, history, h)
 	if err != nil {
 		return err
 	}
@@ -83,7 +82,7 @@ func runRunsShow(ctx context.Context, inv *invocation, args []string) (err error
 }
 
 // describeRun reads a run, the runs of its stacks and all their operations.
-func describeRun(ctx context.Context, log runlog.Store, h runlog.Header, home diagnosis.Home) (views.RunDetailDocument, error) {
+func describeRun(ctx context.Context, log runlog.Store, h runlog.Header) (views.RunDetailDocument, error) {
 	stacks := []runlog.Header{h}
 	var err error
 	if h.Kind == runlog.KindStack {
@@ -105,7 +104,7 @@ func describeRun(ctx context.Context, log runlog.Store, h runlog.Header, home di
 	}
 	doc.RunEntry = entry[0]
 	if h.Cancelled() {
-		doc.Next = strings.Join(cancellationAdvice(h, stacks, home), "\n")
+		doc.Next = strings.Join(cancellationAdvice(h, stacks), "\n")
 	}
 	for _, s := range stacks {
 		// Read the header again. The copy in stacks came from a listing, which is eventually consistent and may be out of date.

@@ -8,8 +8,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/internal/model/addrs"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/limits"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/secret"
 )
 
@@ -37,7 +39,9 @@ func runStateBrowse(ctx context.Context, inv *invocation, f *taskFlags, args []s
 	}
 	var record any
 	if format.Unmarshal(redactInstanceID(body), &record) != nil {
-		return refusal("invalid_state", "the state of stack "+args[0]+" is not JSON", "`slipway state pull "+args[0]+"` prints it as it is.")
+		a := addrs.ParseStack(args[0])
+		stack := runlog.StackRef{Account: a.Account, Region: a.Region, Name: a.Name + a.Nested}
+		return refusal("invalid_state", "the state of stack "+args[0]+" is not JSON", "`slipway state pull "+addrs.InCommand(stack)+"` prints it as it is.")
 	}
 	member, ok := secret.At(record, args[1:])
 	if !ok {

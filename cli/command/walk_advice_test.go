@@ -5,6 +5,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/advice"
 	"github.com/slipway-cdk/slipway/pkg/local"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
 // This file has the steps in which a random walk gets into trouble that another deploy would repeat, and follows the advice.
@@ -51,6 +52,11 @@ func (w *walk) getIntoTrouble() {
 			stores, err := advice.Stores(w.Context(), plane)
 			w.must(err)
 			return stores
+		},
+		Twins: func() map[string]string {
+			states, err := advice.States(w.Context(), plane, func(stack runlog.StackRef) bool { return stack.Account != account })
+			w.must(err)
+			return states
 		},
 	}
 	w.must(user.Follow(user.Deploy()))

@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/slipway-cdk/slipway/internal/model/uniqueid"
@@ -18,7 +19,20 @@ import (
 func (w groupWorld) rolloutUser() *advice.User {
 	testfiles.Write(w, w.dir, "flow.json", `{"steps": [{"type": "deploy", "environment": "prod"}]}`)
 	testfiles.Write(w, w.dir, "environments.json", `{"prod": {"account": "444455556666", "region": "us-east-1"}}`)
-	return w.user("rollout run " + filepath.Join(w.dir, "flow.json") + " --environments " + filepath.Join(w.dir, "environments.json"))
+	u := w.user("rollout run " + filepath.Join(w.dir, "flow.json") + " --environments " + filepath.Join(w.dir, "environments.json"))
+	if w.hasTwins() { // The app of a rollout has one environment, so the twins are deployed before and then leave it.
+		rollout := u.Deploy
+		deployTwins := sync.OnceFunc(func() {
+			w.expect(0, "deploy ShopRegion --yes --account 444455556666")
+			w.expect(0, "deploy ShopAccount --yes")
+		})
+		u.Deploy = func() advice.Outcome {
+			deployTwins()
+			w.write("manifest.json", testfiles.Manifest(testfiles.Stack{ID: "Shop"}))
+			return rollout()
+		}
+	}
+	return u
 }
 
 func (w groupWorld) deployAs(u *advice.User) {
@@ -172,7 +186,7 @@ func TestTheWayOutOfAMoveThatNeedsBothStacks(t *testing.T) {
 	w.expect(0, deployAll)
 	w.synth("Data", tables(), "Core", tables("Orders"))
 	w.moves("Data.Orders", "Core.Orders")
-	u := w.user("deploy Core --yes")
+	u := w.user("deploy " + atHome + "Core --yes")
 	u.Acts["Select the stacks Data and Core together"] = func() { w.expect(0, "deploy Data Core --yes") }
 	w.getOut(u, "needs both stacks")
 }

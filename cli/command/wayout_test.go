@@ -51,6 +51,7 @@ func (w groupWorld) user(deploy string) *advice.User {
 		Run:    w.typeIn,
 		Deploy: func() advice.Outcome { return w.onApp(deploy) },
 		Stores: w.stores,
+		Twins:  w.twinStates,
 		Acts:   map[string]func(){},
 	}
 }
@@ -90,7 +91,7 @@ func (w groupWorld) follow(u *advice.User, failed advice.Outcome, words ...strin
 func (w groupWorld) deployed(logicalID string) advice.Deployed {
 	w.Helper()
 	all, err := advice.Resources(w.Context(), w.plane)
-	i := slices.IndexFunc(all, func(r advice.Deployed) bool { return r.LogicalID == logicalID })
+	i := slices.IndexFunc(all, func(r advice.Deployed) bool { return r.LogicalID == logicalID && !w.isTwin(r.Stack) })
 	if err != nil || i < 0 {
 		w.Fatalf("no stack has %s: %v", logicalID, err)
 	}
@@ -201,7 +202,7 @@ func TestTheWayOutOfADeletedFunction(t *testing.T) {
 }
 
 func TestEveryCommandNamesTheSameWayOut(t *testing.T) {
-	for _, command := range []string{"diagnose", "drift Shop", "diff --all", "deploy --all --yes --on-drift fail"} {
+	for _, command := range []string{"diagnose", "drift " + atHome + "Shop", "diff --all", "deploy --all --yes --on-drift fail"} {
 		t.Run(command, func(t *testing.T) {
 			w := newGroupWorld(t)
 			w.synthIn(false, jobsWith(60), afterJobs(workerWith(3)))
@@ -214,7 +215,7 @@ func TestEveryCommandNamesTheSameWayOut(t *testing.T) {
 				args = append(args, "--app", w.app)
 			}
 			text, _ := w.execute(args...)
-			w.follow(w.user(deployAll), advice.Outcome{Code: exitFailed, Text: text}, "slipway state rm Shop Worker")
+			w.follow(w.user(deployAll), advice.Outcome{Code: exitFailed, Text: text}, "slipway state rm "+atHome+"Shop Worker")
 		})
 	}
 }
@@ -230,7 +231,7 @@ func TestTheWayOutNamesWhatWasDeletedTogether(t *testing.T) {
 	w.deleteByHand("Policy")
 	w.deleteByHand("Role")
 	synth("sqs:*")
-	w.getOut(w.user(deployAll), "slipway state rm Shop Policy Role")
+	w.getOut(w.user(deployAll), "slipway state rm "+atHome+"Shop Policy Role")
 	w.expect(0, "drift --all")
 }
 
@@ -296,11 +297,11 @@ func TestADeletedServiceGetsItsAutoScalingBack(t *testing.T) {
 			w.getOut(w.user(deployAll), "AWS no longer has")
 		},
 		"after state rm of the service alone": func(w groupWorld) {
-			w.expect(0, "state rm Shop Service --yes")
+			w.expect(0, "state rm "+atHome+"Shop Service --yes")
 			w.expect(0, deployAll)
 		},
 		"together with a change of the target": func(w groupWorld) {
-			w.expect(0, "state rm Shop Service --yes")
+			w.expect(0, "state rm "+atHome+"Shop Service --yes")
 			synth(w, 2, 12)
 			w.expect(0, deployAll)
 		},
@@ -349,7 +350,9 @@ func TestTheWayOutOfAFailedDeleteOfAHandler(t *testing.T) {
 			if sent.Load() != 1 {
 				t.Errorf("the handler got %d Deletes, want one", sent.Load())
 			}
-			w.expect(0, "sandbox list", "!AWS::Lambda::Function")
+			if live := w.live(); slices.ContainsFunc(live, func(id string) bool { return strings.Contains(id, "-Worker-") }) {
+				t.Errorf("the sandbox still has the function: %q", live)
+			}
 		})
 	}
 }
@@ -359,7 +362,7 @@ func TestTheWayOutOfAFailedDeleteElsewhere(t *testing.T) {
 		w, _ := newWorldOfFailingDeletes(t, "Custom::Seed")
 		w.synthIn(false, workerWith(3), seed)
 		w.expect(0, deployAll)
-		w.getOut(w.user("destroy --all --yes"), "could not be deleted")
+		w.getOut(w.user("destroy "+atHome+"Shop --yes"), "could not be deleted")
 		w.wantStacks()
 	})
 	t.Run("in a removed nested stack", func(t *testing.T) {
@@ -396,7 +399,7 @@ func TestTheWayOutOfDeletionProtection(t *testing.T) {
 	w := newGroupWorld(t)
 	w.synthIn(false, protectedTable("orders"))
 	w.expect(0, deployAll)
-	u := w.user("destroy --all --yes")
+	u := w.user("destroy " + atHome + "Shop --yes")
 	u.Stores = nil // The user wants the table deleted.
 	u.Acts["Turn the protection off in the app and deploy it"] = func() {
 		w.synthIn(false, unprotectedTable("orders"))
@@ -404,4 +407,13 @@ func TestTheWayOutOfDeletionProtection(t *testing.T) {
 	}
 	w.getOut(u, "has deletion protection")
 	w.wantLive()
+}
+
+func TestTheWayOutOfAnEmptiedProtectedStack(t *testing.T) {
+	w := newGroupWorld(t)
+	w.synth("Protected", oneTopic)
+	w.expect(0, deployAll)
+	w.synth("Protected", resourcesOf())
+	w.getOut(w.user(deployAll), "--remove-protection")
+	w.wantStacks()
 }

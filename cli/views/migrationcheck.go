@@ -71,7 +71,7 @@ func nextStep(stack tasks.CheckedStack) string {
 	case tasks.VerdictIncomplete:
 		return "A part could not be checked. Resolve the `unchecked` findings, and check again."
 	}
-	command := "run `slipway migrate " + stack.Stack + "`. Without a CDK app, pass its template file with --app."
+	command := "run " + tasks.MigrateCommand(stack) + ". Without a CDK app, pass its template file with --app."
 	if slices.ContainsFunc(stack.Findings, func(f tasks.CheckFinding) bool { return f.Kind == tasks.FoundStep }) {
 		return "Take the `prepare` steps, and then " + command
 	}

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/slipway-cdk/slipway/internal/model/stackstate"
+	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeaws"
 	"github.com/slipway-cdk/slipway/pkg/plane"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
@@ -45,7 +46,7 @@ func TestALockThatStaysIsStoredAsAWarningOfTheDeploy(t *testing.T) {
 				h, err = p.Log().Header(l.Context(), h.Root)
 			}
 			warnings := stackstate.UnreleasedLocks(h.Diagnostics)
-			if h.Status != runlog.StatusClosed || len(warnings) != 1 || !strings.Contains(warnings[0].Next, "`slipway force-unlock App`") {
+			if h.Status != runlog.StatusClosed || len(warnings) != 1 || !strings.Contains(warnings[0].Next, "`slipway force-unlock "+fakeaws.Account+"/"+fakeaws.Region+"/App`") {
 				l.Errorf("the deploy is %s with %+v, want it closed with a warning about the lock", h.Status, h.Diagnostics)
 			}
 			return err

@@ -102,18 +102,19 @@ func (x *checkRun) keptStorage(ctx context.Context, objects objectstore.Store, o
 	if err := cmp.Or(err, reading.Wait()); err != nil {
 		x.addCheck(assetStorage, Unknown, "the stacks that keep the storage of cdk bootstrap can't be listed: "+err.Error(), "")
 	}
-	names := map[runlog.StackRef][]string{}
+	byPlace := map[runlog.StackRef][]runlog.StackRef{}
 	for i, s := range stacks {
 		if keeps[i] {
 			place := runlog.StackRef{Account: s.Account, Region: s.Region}
-			names[place] = append(names[place], s.Name)
+			byPlace[place] = append(byPlace[place], s.StackRef)
 		}
 	}
-	for _, place := range slices.SortedFunc(maps.Keys(names), stackgroup.Compare) {
-		if !ofPlane {
-			names[place] = append(names[place], "--direct")
-		}
-		x.addCheck(assetStorage, Warning, tasks.WarningOfCDKStorage(place, names[place]...), "")
+	var flags []string
+	if !ofPlane {
+		flags = append(flags, "--direct")
+	}
+	for _, place := range slices.SortedFunc(maps.Keys(byPlace), stackgroup.Compare) {
+		x.addCheck(assetStorage, Warning, tasks.WarningOfCDKStorage(byPlace[place], flags...), "")
 	}
 }
 

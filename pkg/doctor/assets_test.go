@@ -23,5 +23,5 @@ func TestTheStacksThatKeepTheCDKsStorageShareOneWarning(t *testing.T) {
 	}
 	x := fakeAccounts{}.newCheckRun(t)
 	x.keptStorage(t.Context(), objects, false)
-	wantChecks(t, x.checks, "warning `slipway deploy Api Web --direct --exclusively --use-cdk-bootstrap-assets=false --region eu-west-1 --account "+planeAccount+"`")
+	wantChecks(t, x.checks, "warning `slipway deploy "+planeAccount+"/eu-west-1/Api "+planeAccount+"/eu-west-1/Web --exclusively --use-cdk-bootstrap-assets=false --direct`")
 }

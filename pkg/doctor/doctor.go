@@ -23,6 +23,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/aws/awscall"
 	cfnclient "github.com/slipway-cdk/slipway/internal/aws/cfn/client"
 	"github.com/slipway-cdk/slipway/internal/aws/descriptor"
+	"github.com/slipway-cdk/slipway/internal/core/tasks"
 	"github.com/slipway-cdk/slipway/internal/feature/delivery"
 	"github.com/slipway-cdk/slipway/pkg/bootstrap"
 	"github.com/slipway-cdk/slipway/pkg/clock"
@@ -31,6 +32,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	store "github.com/slipway-cdk/slipway/pkg/objectstore/s3"
 	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/statebucket"
 )
@@ -248,8 +250,9 @@ func (x *checkRun) drift(ctx context.Context, objects objectstore.Store, d descr
 			PhysicalID: r.PhysicalID, Previous: r.Properties, Attributes: r.Attributes,
 		})
 		if provider.IsNotFound(err) {
+			stack := runlog.StackRef{Account: x.account, Region: d.Region, Name: bootstrap.StackName(x.Plane)}
 			x.addCheck(name, Failed, id+" ("+r.ResourceType+") is gone",
-				"Run `slipway state rm "+bootstrap.StackName(x.Plane)+" "+id+" --force --direct`, and then `slipway bootstrap`. docs/control-plane/operating.md has the procedure.")
+				"Run "+tasks.RemoveCommand(stack, id, "--force", "--direct")+", and then `slipway bootstrap`. docs/control-plane/operating.md has the procedure.")
 			drifted++
 			continue
 		}

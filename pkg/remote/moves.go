@@ -6,6 +6,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/aws/descriptor"
 	"github.com/slipway-cdk/slipway/internal/core/appmoves"
 	"github.com/slipway-cdk/slipway/internal/core/planrisk"
+	"github.com/slipway-cdk/slipway/internal/core/tasks"
 	"github.com/slipway-cdk/slipway/internal/feature/stackview"
 	"github.com/slipway-cdk/slipway/internal/model/moves"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
@@ -65,7 +66,7 @@ func (p *Plane) refuseDueMoves(ctx context.Context, asm *assembly.Assembly, stac
 	case p.Protocol >= descriptor.NamedExecutions:
 		d.Next = upgradeAdvice + ", or add an entry for each resource, such as " + moves.Entry{From: l.From.String(), To: l.To.String()}.Line() + "."
 	default:
-		d.Next = upgradeAdvice + ", or first run `slipway refactor --move " + l.From.String() + "=" + l.To.String() + "`."
+		d.Next = upgradeAdvice + ", or first run " + tasks.MoveCommand(*l, l.From.String()) + "."
 	}
 	return diag.Diagnostics{d}
 }

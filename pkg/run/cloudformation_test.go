@@ -42,9 +42,9 @@ func TestAFirstDeployLooksForTheStackInCloudFormation(t *testing.T) {
 	}{
 		"it has no such stack":          {},
 		"its stack was never created":   {cloudFormation: cloudFormation{stacks: map[string]string{"App": "ROLLBACK_COMPLETE"}}},
-		"it has the stack":              {cloudFormation: cloudFormation{stacks: map[string]string{"App": exists}}, advice: "`slipway migrate App`"},
+		"it has the stack":              {cloudFormation: cloudFormation{stacks: map[string]string{"App": exists}}, advice: "`slipway migrate " + account + "/" + region + "/App`"},
 		"the check is denied":           {cloudFormation: cloudFormation{err: denied}, advice: "Allow cloudformation:DescribeStacks"},
-		"exported":                      {cloudFormation{stacks: map[string]string{id: exists}}, true, true, "migrate App --cfn-stack-name Other`"},
+		"exported":                      {cloudFormation{stacks: map[string]string{id: exists}}, true, true, "migrate " + account + "/" + region + "/App --cfn-stack-name Other`"},
 		"exported, the check is denied": {cloudFormation{err: denied}, true, true, "allow cloudformation:DescribeStacks"},
 		"exported, and deleted since":   {exported: true},
 	} {

@@ -8,13 +8,13 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/core/tasks"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/planner"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
-	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
 // isDamage reports whether a file of a run is missing or can't be decoded. No retry and no other release can change that.
@@ -105,6 +105,6 @@ func (e stackRun) salvage(ctx context.Context, h runlog.Header) (unknown diag.Di
 func unknownOutcome(h runlog.Header, logicalID, summary, detail string) diag.Diagnostic {
 	return diag.Diagnostic{
 		Severity: diag.Warning, Code: "outcome_unknown", Stack: h.Stack.Name, LogicalID: logicalID, Summary: summary, Detail: detail,
-		Next: "Compare the stack with `slipway drift " + state.OutermostStack(h.Stack.Name) + "`. Import or delete a new resource that its state lacks.",
+		Next: "Compare the stack with " + tasks.DriftCommand(h.Stack) + ". Import or delete a new resource that its state lacks.",
 	}
 }

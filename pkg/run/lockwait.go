@@ -55,7 +55,7 @@ func (e *Engine) awaitLock(ctx context.Context, h runlog.Header, req request.Req
 	case err != nil || result.Taken:
 		return nil, err
 	case result.Seconds == 0:
-		return e.refuseAtGate(ctx, h, diag.Diagnostics{*e.locker().Diagnostic(ctx, h.Stack.Name, result)})
+		return e.refuseAtGate(ctx, h, diag.Diagnostics{*e.locker().Diagnostic(ctx, h.Stack, result)})
 	case result.Held == nil && result.Ahead == 0: // a dead run is being recovered
 		return &step.Step{RunID: h.RunID, Kind: step.Wait, Decision: h.Decision + 1, Seconds: result.Seconds}, e.returnCapacity(ctx, h.Root)
 	}

@@ -57,7 +57,7 @@ func TestALockThatCannotBeReleasedIsAWarningOfTheRunAndTheReasonOfTheNext(t *tes
 		return w.header(m.runID)
 	}
 	h := w.succeeded(deploy("A"))
-	if d := h.Diagnostics; len(d) != 1 || d[0].Code != codes.LockNotReleased || !strings.Contains(d[0].Next, "`slipway force-unlock App`") {
+	if d := h.Diagnostics; len(d) != 1 || d[0].Code != codes.LockNotReleased || !strings.Contains(d[0].Next, "`slipway force-unlock "+account+"/"+region+"/App`") {
 		t.Fatalf("the run's diagnostics are %+v, want the warning about its lock", d)
 	}
 	w.failed(deploy("B"), says("can't be released", "s3:DeleteObject is denied"), recorded("A"))

@@ -32,7 +32,7 @@ func (e stackRun) planAndImport(ctx context.Context, h runlog.Header, req reques
 	}
 	if !attempt.Taken {
 		if attempt.Held != nil && e.Clock.Now().Sub(time.UnixMilli(attempt.Held.Holder.Timestamp)) > statecmd.OwnersLockWait {
-			return file, diag.Diagnostics{*e.locker().Diagnostic(ctx, importing.Stack.Name, attempt)}, 0, nil
+			return file, diag.Diagnostics{*e.locker().Diagnostic(ctx, importing.Stack.StackRef, attempt)}, 0, nil
 		}
 		return file, diag.Errorf("another run has the lock for imports", "").WithCode("imports_locked"), max(attempt.Seconds, 2), e.sleepRealTime(ctx, time.Second)
 	}

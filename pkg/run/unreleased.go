@@ -19,7 +19,7 @@ func (e *Engine) reportUnreleased(ctx context.Context, h runlog.Header, cause er
 	}
 	stored, err := e.runs().Header(ctx, h.RunID)
 	if err == nil && len(stackstate.UnreleasedLocks(stored.Diagnostics)) == 0 {
-		stored.Diagnostics = append(stored.Diagnostics, stackstate.LockNotReleased(h.Stack.Name, cause))
+		stored.Diagnostics = append(stored.Diagnostics, stackstate.LockNotReleased(h.Stack, cause))
 		_, err = e.runs().UpdateHeader(ctx, stored)
 	}
 	if err != nil {

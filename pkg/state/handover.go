@@ -49,15 +49,16 @@ func (r *Record) Handover() *Handover {
 func (r *Record) SetHandover(h *Handover) { r.Extra = withField(r.Extra, handoverField, h, h != nil) }
 
 // Refusal returns the error or warning that a command shows if it finds that a stack is in the middle of a migration from or to
-// CloudFormation.
+// CloudFormation. stack is the stack's name, or its address ACCOUNT/REGION/NAME, which the advised command then has.
 func (h *Handover) Refusal(stack string, severity diag.Severity) diag.Diagnostics {
+	name := withoutEnvironment(stack)
 	way := "to"
 	again := "slipway export " + OutermostStack(stack)
 	if h.Command == "import" {
 		way, again = "from", "slipway migrate "+OutermostStack(stack)
 	}
 	return diag.Diagnostics{{
-		Severity: severity, Code: "stack_in_transit", Stack: stack, Summary: "stack " + stack + " is being migrated " + way + " CloudFormation",
+		Severity: severity, Code: "stack_in_transit", Stack: name, Summary: "stack " + name + " is being migrated " + way + " CloudFormation",
 		Detail: "run " + cmp.Or(h.RunID, "(unknown)") + " started the migration and did not finish it",
 		Next:   "`" + again + "` finishes it, or rolls it back with --abort.",
 	}}

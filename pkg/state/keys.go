@@ -29,6 +29,11 @@ func OutermostStack(name string) string {
 	return outermost
 }
 
+// withoutEnvironment returns the name in a stack's address.
+func withoutEnvironment(address string) string {
+	return address[strings.LastIndexByte(address, '/')+1:]
+}
+
 // within reports whether the first stack is the same as the second stack, or is nested in it.
 func within(name, other string) bool { return name == other || strings.HasPrefix(name, other+"~") }
 

@@ -10,6 +10,7 @@ import (
 // LockedError says that somebody else holds a stack's lock.
 type LockedError struct {
 	Holder LockInfo
+	// Stack is the stack's name. A caller that knows the account may put the address ACCOUNT/REGION/NAME here, for the advised command.
 	Stack  string
 	Region string
 	// Standing is the existing lock as it was read.
@@ -31,14 +32,15 @@ func (e *LockedError) Expired() bool { return !e.Standing.Unreadable && e.Holder
 
 // Summary describes the lock's holder, the operation, and when the lock was acquired.
 func (e *LockedError) Summary() string {
-	return fmt.Sprintf("stack %s in %s is locked by %s since %s", Printable(e.Stack), Printable(e.Region), holder(e.Standing), stamp(e.Holder.Timestamp))
+	name := withoutEnvironment(e.Stack)
+	return fmt.Sprintf("stack %s in %s is locked by %s since %s", Printable(name), Printable(e.Region), holder(e.Standing), stamp(e.Holder.Timestamp))
 }
 
 // Error describes the lock's holder, the operation, when the lock was acquired and when it expires. It also tells the user what to do.
 func (e *LockedError) Error() string {
-	stack := Printable(e.Stack)
+	stack := Printable(withoutEnvironment(e.Stack))
 	region := Printable(e.Region)
-	unlock := fmt.Sprintf("`slipway force-unlock %s`", stack)
+	unlock := fmt.Sprintf("`slipway force-unlock %s`", Printable(e.Stack))
 	if e.Standing.Unreadable {
 		return fmt.Sprintf("stack %s in %s is locked by an unreadable lock file: make sure that no deploy of the stack is running, then run %s",
 			stack, region, unlock)

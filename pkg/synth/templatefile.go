@@ -10,12 +10,14 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/model/addrs"
 	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/internal/util/lazy"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/input"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
@@ -77,7 +79,8 @@ func (s *session) assemble(ctx context.Context, path string) (*assembly.Assembly
 	case template.IsEmpty(body): // A deploy would destroy the stack.
 		return nil, diag.Diagnostics{{
 			Severity: diag.Error, Code: codes.NoResources, Summary: s.app + " has no Resources",
-			Next: "Add a resource. To see what removing the stack would delete, run `slipway destroy " + name + " --from-state --dry-run`.",
+			Next: "Add a resource. To see what removing the stack would delete, run " +
+				"`slipway destroy " + addrs.InCommand(runlog.StackRef{Name: name}) + " --from-state --dry-run`.",
 		}}
 	case s.opts.StackName == "" && s.opts.Notice != nil:
 		s.opts.Notice("The stack of " + s.app + " is named " + name + ". To choose another name, pass it as the STACK.")

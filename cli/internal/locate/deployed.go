@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/slipway-cdk/slipway/internal/feature/diagnosis"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -37,7 +36,7 @@ func (sel *Selector) DeployedWithNames(ctx context.Context, stacks []*assembly.S
 
 // TargetOf returns the account and region to which a stack is deployed. An environment-agnostic stack gets the command's default account
 // and region, which are in home.
-func TargetOf(s *assembly.Stack, home diagnosis.Home) runlog.StackRef {
+func TargetOf(s *assembly.Stack, home Home) runlog.StackRef {
 	return runlog.StackRef{Account: cmp.Or(s.Account, home.Account), Region: state.Region(cmp.Or(s.Region, home.Region)), Name: s.Name}
 }
 

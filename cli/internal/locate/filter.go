@@ -6,7 +6,6 @@ import (
 	"sync"
 
 	"github.com/slipway-cdk/slipway/cli/views"
-	"github.com/slipway-cdk/slipway/internal/feature/diagnosis"
 	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -17,7 +16,7 @@ import (
 type Filter struct {
 	streams *views.Streams
 	Scope   Scope
-	home    diagnosis.Home
+	home    Home
 	// app returns the app's stacks, or nil if the selection is not limited to an app. It runs the app on its first call.
 	app func() (map[runlog.StackRef]bool, error)
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
+	"github.com/slipway-cdk/slipway/internal/model/addrs"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
@@ -64,7 +65,7 @@ func (s Scope) runOfStack(ctx context.Context, log runlog.Store, stack, word str
 	missing := diag.Diagnostics{{
 		Severity: diag.Error, Code: "run_not_found", Stack: stack,
 		Summary: fmt.Sprintf("stack %q has no run %q", stack, word),
-		Next:    "`slipway events " + stack + "` shows the latest run and names the others.",
+		Next:    "`slipway events " + addrs.InCommand(s.filter(stack)) + "` shows the latest run and names the others.",
 	}}
 	h, err := s.ResolveRun(ctx, log, word)
 	if errors.Is(err, ErrNoRun) {

@@ -12,7 +12,6 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/cli/views"
-	"github.com/slipway-cdk/slipway/internal/feature/diagnosis"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -24,6 +23,13 @@ import (
 // Plane executes a command's runs in one of the modes: --local, --direct or a control plane.
 type Plane = plane.Plane
 
+// Home is the default account and region of the user's commands.
+type Home struct {
+	Account, Region string
+	// PlaneRegion is the region of the control plane, or "" without one.
+	PlaneRegion string
+}
+
 // Selector chooses the stacks that a command works on.
 type Selector struct {
 	Streams *views.Streams
@@ -32,7 +38,7 @@ type Selector struct {
 	// Scope limits the command to the stacks of an account or region.
 	Scope Scope
 	// Home has the default account and region for stacks.
-	Home diagnosis.Home
+	Home Home
 }
 
 // WithDefaultEnvironment returns the stack selection options with the default account and region filled in. These defaults apply to environment-agnostic

@@ -53,7 +53,7 @@ func (d *Direct) reportLeftovers(ctx context.Context, r route) error {
 			region := entry.Value(file.Key, "region")
 			c := finding.Check{
 				Name: checkName + ": earlier test", Verdict: finding.Warning, Detail: "stack " + stack + " in " + region + " has not been destroyed",
-				Next: "Unless that test is still running, run " + destroyCommand(stack, region) + ".",
+				Next: "Unless that test is still running, run " + d.destroyCommand(stack, region) + ".",
 			}
 			if stack != "" && !slices.Contains(d.checks, c) {
 				d.checks = append(d.checks, c)

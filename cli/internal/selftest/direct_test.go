@@ -134,7 +134,7 @@ func TestAStackThatRemainsIsNamedByThisTestAndTheNext(t *testing.T) {
 	d := inSandbox(t, failingAt("delete Second"))
 	var command string
 	checks, err := d.Run(t.Context(), func(stacks []string) error {
-		command = destroyCommand(stacks[0], d.Region)
+		command = d.destroyCommand(stacks[0], d.Region)
 		return nil
 	})
 	if failed := failures(checks); err != nil || len(failed) != 1 || !strings.Contains(failed[0].Next, command) {

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/model/addrs"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/doctor/finding"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
@@ -133,7 +134,7 @@ func (t *Test) runLifecycle(ctx context.Context, r route) {
 		stopping = r.stop(ctx)
 	}
 	if err := errors.Join(stopping, t.destroy(ctx, r)); err != nil {
-		c = finding.Check{Name: c.Name, Detail: err.Error(), Next: "If the stack remains, run " + destroyCommand(r.stack, t.Region) + "."}
+		c = finding.Check{Name: c.Name, Detail: err.Error(), Next: "If the stack remains, run " + t.destroyCommand(r.stack, t.Region) + "."}
 	}
 	t.require(c)
 }
@@ -161,6 +162,6 @@ func (t *Test) runStep(ctx context.Context, r route, s step) finding.Check {
 	return finding.Check{Name: c.Name, Detail: err.Error(), Next: "Run `slipway diagnose " + id + "`. " + r.deployer + " must be allowed to manage " + s.manages + "."}
 }
 
-func destroyCommand(stack, region string) string {
-	return "`slipway destroy " + stack + " --from-state --region " + region + "`"
+func (t *Test) destroyCommand(stack, region string) string {
+	return "`slipway destroy " + addrs.InCommand(runlog.StackRef{Account: t.Account, Region: region, Name: stack}) + " --from-state`"
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
+	"github.com/slipway-cdk/slipway/internal/model/addrs"
 	"github.com/slipway-cdk/slipway/internal/util/texts"
 )
 
@@ -19,6 +20,8 @@ import (
 // leading space.
 type modeFlag struct {
 	name, text string
+	// value is set for the flags that the user has given.
+	value string
 	// unlessIn, if set, limits the flag to the commands that name another region.
 	unlessIn string
 }
@@ -41,7 +44,7 @@ func ModeOf(cmd *cobra.Command) (flags Mode) {
 			flags = append(flags, modeFlag{name: name, text: " --" + name})
 		default:
 			for _, value := range FlagValues(f) {
-				flags = append(flags, modeFlag{name: name, text: " --" + name + "=" + ForShell(value)})
+				flags = append(flags, modeFlag{name: name, text: " --" + name + "=" + ForShell(value), value: value})
 			}
 		}
 	}
@@ -56,7 +59,8 @@ func (flags Mode) With(name, text string) Mode {
 	return append(flags, modeFlag{name: name, text: text})
 }
 
-// WithPlaneIn adds --plane-region for the commands that name another region, because --region alone also selects the control plane.
+// WithPlaneIn adds --plane-region for the commands that name another region, because --region alone also selects the control plane. The
+// advice of releases up to 0.7.0 names regions in that way.
 func (flags Mode) WithPlaneIn(region string) Mode {
 	if slices.ContainsFunc(flags, func(f modeFlag) bool { return f.name == "plane-region" }) {
 		return flags
@@ -80,6 +84,9 @@ func (flags Mode) Complete(message string) string {
 		command := strings.Trim(quoted, "`")
 		words := strings.Fields(command)[1:]
 		for _, f := range flags {
+			if f.name == "account" && addrs.NamesOtherAccount(words, f.value) {
+				continue
+			}
 			if takesFlag(words, f.name) && (f.unlessIn == "" || namesOtherRegion(words, f.unlessIn)) {
 				command += f.text
 			}

@@ -15,6 +15,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/model/addrs"
 	"github.com/slipway-cdk/slipway/internal/util/lazy"
 	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -134,12 +135,13 @@ type Status struct {
 }
 
 // NothingInCommon is the refusal of a prune that looks like the deploy of another app, or of another variant.
-func NothingInCommon(group, stack string, data Data) diag.Diagnostic {
+func NothingInCommon(group string, ref runlog.StackRef, data Data) diag.Diagnostic {
+	stack := ref.Name
 	return diag.Diagnostic{
 		Severity: diag.Error, Code: "prune_refused",
 		Summary: "stack " + stack + " of group " + group + " was deployed without any stack of this app, so it is not pruned",
 		Detail:  "it may belong to another app or variant, which needs a group of its own",
 		Next: data.Sentence() + " If you have renamed it, keep its resources with `slipway refactor --write --additional-stack-name " + stack + "`. " +
-			"If you need nothing that is left in it, run `slipway destroy " + stack + "`.",
+			"If you need nothing that is left in it, run `slipway destroy " + addrs.InCommand(ref) + " --from-state`.",
 	}
 }

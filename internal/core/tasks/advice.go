@@ -4,18 +4,20 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/core/planrisk"
+	"github.com/slipway-cdk/slipway/internal/model/addrs"
+	"github.com/slipway-cdk/slipway/internal/model/moves"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
-	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
 // This file spells the state commands that messages advise. Each is in backquotes, so that the command line adds the flags of the user's
-// mode. Each names the account and the region, because stacks elsewhere can have the same name.
+// mode.
 
 // RemoveCommand returns the command that removes resources from a stack's state. A name is a logical ID, or the physical ID of a resource
-// that is no longer in use. Without names, the command removes the whole state.
+// that is no longer in use. Without names, the command removes the whole state. Flags may follow the names.
 func RemoveCommand(stack runlog.StackRef, names ...string) string {
-	return "`slipway state rm " + shellWords(append([]string{stack.Name}, names...)...) + placeFlags(stack) + "`"
+	return "`slipway state rm " + addrs.InCommand(stack) + shellWords(names) + "`"
 }
 
 // ImportCommand returns the command that imports resources into a stack, which may be a nested one.
@@ -25,14 +27,29 @@ func ImportCommand(stack runlog.StackRef, resources ...Finding) string {
 	for _, r := range resources {
 		flags = append(flags, "--resource", strings.ReplaceAll(nested, "~", "/")+r.LogicalID+"="+r.PhysicalID)
 	}
-	return "`slipway import " + shellWords(state.OutermostStack(stack.Name)) + " " + shellWords(flags...) + placeFlags(stack) + "`"
+	return "`slipway import " + addrs.InCommand(addrs.Outermost(stack)) + shellWords(flags) + "`"
+}
+
+// DriftCommand returns the command that checks a stack for drift. A nested stack is checked with its parent.
+func DriftCommand(stack runlog.StackRef, flags ...string) string {
+	return "`slipway drift " + addrs.InCommand(addrs.Outermost(stack)) + shellWords(flags) + "`"
+}
+
+// MoveCommand returns the command that makes the move of a link. from is the link's source, as --move takes it. The command selects the
+// link's stacks, because their names alone also mean the stacks of other accounts and regions.
+func MoveCommand(l moves.Link, from string) string {
+	stacks := []runlog.StackRef{l.Target()}
+	if l.Left == "" {
+		stacks = append(stacks, l.Source())
+	}
+	return "`slipway refactor --move " + texts.ForShell(from+"="+l.To.String()) + " " + addrs.InCommand(stacks...) + "`"
 }
 
 // WarningOfCDKStorage returns the line that warns of stacks which keep the asset storage of cdk bootstrap, with the command that moves their
-// assets. The stacks are in the account and the region of place.
-func WarningOfCDKStorage(place runlog.StackRef, stacks ...string) string {
-	return "`cdk gc` would delete the assets that stay in the storage of cdk bootstrap until you run `slipway deploy " + shellWords(stacks...) +
-		" --exclusively --use-cdk-bootstrap-assets=false" + placeFlags(place) + "`"
+// assets. The stacks are in one account and region.
+func WarningOfCDKStorage(stacks []runlog.StackRef, flags ...string) string {
+	return "`cdk gc` would delete the assets that stay in the storage of cdk bootstrap until you run `slipway deploy " + addrs.InCommand(stacks...) +
+		" --exclusively --use-cdk-bootstrap-assets=false" + shellWords(flags) + "`"
 }
 
 // AdviceForDeleted returns the way out for resources that the state has and AWS does not. For a store, it begins with a restore, because a
@@ -73,28 +90,15 @@ func (r DriftReport) Advice() string {
 	var sentences []string
 	for _, s := range r.Stacks {
 		if s.Count(Modified) > 0 {
-			command := "slipway drift " + shellWords(state.OutermostStack(s.Stack)) + placeFlags(runlog.StackRef{Account: s.Account, Region: s.Region})
-			sentences = append(sentences, "For the modified resources of "+s.Stack+", run `"+command+"` with --revert or --accept.")
+			command := DriftCommand(runlog.StackRef{Account: s.Account, Region: s.Region, Name: s.Stack})
+			sentences = append(sentences, "For the modified resources of "+s.Stack+", run "+command+" with --revert or --accept.")
 		}
 		sentences = append(sentences, s.AdviceForDeleted())
 	}
 	return texts.JoinNonEmpty(" ", sentences...)
 }
 
-func placeFlags(stack runlog.StackRef) (flags string) {
-	if stack.Region != "" {
-		flags += " --region " + stack.Region
-	}
-	if stack.Account != "" {
-		flags += " --account " + stack.Account
-	}
-	return flags
-}
-
-func shellWords(words ...string) string {
-	quoted := make([]string, len(words))
-	for i, word := range words {
-		quoted[i] = texts.ForShell(word)
-	}
-	return strings.Join(quoted, " ")
+// shellWords returns the words quoted for a shell, each after a space.
+func shellWords(words []string) string {
+	return strings.Join(collections.Map(words, func(word string) string { return " " + texts.ForShell(word) }), "")
 }

@@ -4,7 +4,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/model/addrs"
 	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
@@ -16,6 +18,18 @@ type CheckedStack struct {
 	Resources []CheckedResource `json:"resources"`
 	Compared  Compared          `json:"compared"`
 	Findings  []CheckFinding    `json:"findings"`
+
+	ref runlog.StackRef
+}
+
+// NewCheckedStack returns the result for a stack before anything is checked.
+func NewCheckedStack(stack runlog.StackRef) CheckedStack {
+	return CheckedStack{Stack: stack.Name, Resources: []CheckedResource{}, Findings: []CheckFinding{}, ref: stack}
+}
+
+// MigrateCommand returns the command that migrates a checked stack.
+func MigrateCommand(s CheckedStack) string {
+	return "`slipway migrate " + addrs.InCommand(runlog.StackRef{Account: s.ref.Account, Region: s.ref.Region, Name: s.Stack}) + "`"
 }
 
 // Compared counts the Ref values, outputs and properties that `migrate --check` compared with those of the CloudFormation stack.

@@ -1,11 +1,11 @@
 package diagnosis
 
 import (
-	"cmp"
 	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/model/addrs"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
@@ -32,42 +32,41 @@ func (rd Reader) retryCommand(h runlog.Header, flags ...string) string {
 	case h.Command == runlog.CommandDeploy, h.Command == runlog.CommandDestroy:
 		return rd.onApp(string(h.Command), h, flags...)
 	case h.Command == runlog.CommandRollback:
-		return rd.onState("rollback", h.Stack, flags...)
+		return rd.onStack("rollback", h.Stack, flags...)
 	}
 	return rd.slipway("runs", "show", h.Root)
 }
 
-func (rd Reader) slipway(args ...string) string { return rd.command(args, nil) }
+// slipway builds a command line from args and the user's general flags (Reader.Flags).
+func (rd Reader) slipway(args ...string) string {
+	kept := slices.DeleteFunc(slices.Clone(rd.Flags), func(flag string) bool {
+		account, isAccount := strings.CutPrefix(flag, "--account=")
+		return isAccount && addrs.NamesOtherAccount(args, account)
+	})
+	return commandLine(slices.Concat([]string{"slipway"}, args, kept))
+}
 
 // onApp builds the command line for a Slipway command that needs the CDK app, such as deploy. The line names the stacks of the run that h
 // describes.
 func (rd Reader) onApp(command string, h runlog.Header, flags ...string) string {
-	line := func(stack string) string {
-		return rd.command(slices.Concat([]string{command}, strings.Fields(stack), flags), rd.Home.AppFlags(h.Stack, &rd.stacks))
+	line := func(withoutStack ...string) string {
+		if h.Stack.Name != "" {
+			return rd.onStack(command, h.Stack, flags...)
+		}
+		return rd.slipway(slices.Concat([]string{command}, withoutStack, flags)...)
 	}
-	stack := state.OutermostStack(h.Stack.Name)
 	if rd.WithRequest == nil {
-		return line(cmp.Or(stack, "--all"))
+		return line("--all")
 	}
-	if completed, known := rd.WithRequest(h.Root, line(stack)); known {
+	if completed, known := rd.WithRequest(h.Root, line()); known {
 		return completed
 	}
-	return line(cmp.Or(stack, "--all")) + "  # add the app, context and parameters of the run"
+	return line("--all") + "  # add the app, context and parameters of the run"
 }
 
-// onState builds the command line for a Slipway command that works on a stack's stored state and needs no CDK app, such as rollback.
-func (rd Reader) onState(command string, stack runlog.StackRef, flags ...string) string {
-	return rd.command(append([]string{command, state.OutermostStack(stack.Name)}, flags...), rd.Home.StateFlags(stack, &rd.stacks))
-}
-
-// command builds a `slipway` command line from args, the user's general flags (Reader.Flags) and the flags for one stack (stackFlags). If
-// both lists have a flag of the same name, such as --region, the one in stackFlags is used.
-func (rd Reader) command(args, stackFlags []string) string {
-	kept := slices.DeleteFunc(slices.Clone(rd.Flags), func(flag string) bool {
-		name, _, _ := strings.Cut(flag, "=")
-		return slices.ContainsFunc(stackFlags, func(other string) bool { return strings.HasPrefix(other, name+"=") })
-	})
-	return commandLine(slices.Concat([]string{"slipway"}, args, kept, stackFlags))
+// onStack builds the command line for a Slipway command on one stack, such as rollback.
+func (rd Reader) onStack(command string, stack runlog.StackRef, flags ...string) string {
+	return rd.slipway(append([]string{command, addrs.InCommand(addrs.Outermost(stack))}, flags...)...)
 }
 
 // aws returns an AWS CLI command. It returns nil if AWS is simulated.

@@ -89,8 +89,6 @@ type Reader struct {
 	Simulated bool
 	// Checkout holds the app's source files, if the user has them locally.
 	Checkout fs.FS
-	// Home is the default account and region of the user's commands.
-	Home Home
 	// WithRequest completes a suggested command line. It adds the app, the CDK context and the parameters that the run runID was started
 	// with. If the line selects no stacks, it also adds the stacks of that run. It returns false if the run's arguments are not known.
 	// WithRequest may be nil.
@@ -169,7 +167,7 @@ func (rd Reader) failure(top, r *timeline.Run, op *timeline.Op) Cause {
 	case op.End == 0:
 		verb = "still trying to"
 	case op.Phase == string(plan.PhaseRollback):
-		verb, next = "the rollback could not", rd.onState("rollback", r.Stack)
+		verb, next = "the rollback could not", rd.onStack("rollback", r.Stack)
 	}
 	if top.Result == "" && !top.Abandoned {
 		next = rd.slipway("runs", "watch", top.RunID)
@@ -244,7 +242,7 @@ func (rd Reader) unexplainedFailure(r *timeline.Run) []Cause {
 	}
 	if r.Command == runlog.CommandDeploy && r.Kind == runlog.KindStack && c.Kind != "failed" && len(r.Ops) > 0 {
 		c.Advice = "Deploy again to continue, or roll back."
-		c.Commands = append(c.Commands, rd.onState("rollback", r.Stack))
+		c.Commands = append(c.Commands, rd.onStack("rollback", r.Stack))
 	}
 	return []Cause{c}
 }

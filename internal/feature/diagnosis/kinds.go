@@ -73,7 +73,7 @@ func (rd Reader) explain(r *timeline.Run, op *timeline.Op) finding {
 	case provider.OverQuota(&provider.Error{Kind: e.Kind, Code: e.Code, Message: e.Message}):
 		return finding{"quota", "a quota of the account is used up", "Delete unused resources, or request an increase in Service Quotas.", rd.quotas(region, op.Type)}
 	case e.Kind == provider.KindNotFound && op.Action == string(plan.ActionUpdate):
-		f.commands = []string{rd.onState("drift", r.Stack)}
+		f.commands = []string{rd.onStack("drift", r.Stack)}
 	case !known:
 		return finding{kind: "failed", why: "the call has failed", advice: "Read the error message. AWS Support can look up the request ID."}
 	}

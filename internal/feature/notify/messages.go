@@ -13,6 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/core/planrisk"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/internal/feature/schedule"
+	"github.com/slipway-cdk/slipway/internal/model/addrs"
 	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/internal/util/texts"
@@ -115,7 +116,7 @@ func (n *Notifier) driftMessage(e runlog.Event) message {
 	lines = append(lines, fmt.Sprintf("Drifted resources: %d", e.Counts.Drifted), n.inBrowser(e.RunID))
 	s := cmp.Or(stacks...)
 	return n.compose("stack "+s.Name+" has drifted", lines, "To see the differences, run:",
-		fmt.Sprintf("slipway drift %s --account %s --region %s", s.Name, s.Account, s.Region))
+		"slipway drift "+addrs.InCommand(s))
 }
 
 // outcomeMessage is for the end of a rollout, or of the revert of one environment.

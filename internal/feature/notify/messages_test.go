@@ -85,7 +85,7 @@ func TestOnlyDriftThatAScheduleHasFoundIsAnnounced(t *testing.T) {
 		return e
 	}
 	w.RunEvents(t.Context(), []runlog.Event{check("AROAWEB:ann", 1), check(run.Schedule, 0), check(run.Schedule, 2)})
-	w.wantMessage(t, "Drift Detected", "stack web has drifted", "Drifted resources: 2\n", "slipway drift web --account 444455556666 --region eu-west-1 --plane prod")
+	w.wantMessage(t, "Drift Detected", "stack web has drifted", "Drifted resources: 2\n", "slipway drift 444455556666/eu-west-1/web --plane prod")
 }
 
 func TestTheEndOfARolloutOrARevertIsAnnounced(t *testing.T) {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/aws/arn"
 
+	"github.com/slipway-cdk/slipway/internal/model/addrs"
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/format"
@@ -95,12 +96,14 @@ func (f Files) Occupant(ctx context.Context, rec *state.Record, sidecar *state.S
 }
 
 func (f Files) unknownAccount() error {
+	listed := runlog.StackRef{Account: f.bucket.Account(), Region: f.Region, Name: f.Name}
 	return diag.Diagnostics{{
 		Severity: diag.Error, Code: "state_account_unknown", Stack: f.Name, Account: f.Account,
 		Summary: fmt.Sprintf("the state of stack %s in %s does not say which account it belongs to", f.Name, f.Region),
 		Detail:  "an earlier release or cdkd wrote it, and its resources have no ARNs that name one account",
-		Next: fmt.Sprintf("Find the resources that `slipway state show %s` lists. Then repeat the command with --state-account and their account: "+
-			"%s to use this state, or %s to keep it for the bucket's own account.", f.Name, f.Account, f.bucket.Account()),
+		Next: "Find the resources that `slipway state show " + addrs.InCommand(listed) + "` lists. " +
+			"Then repeat the command with --state-account and their account: " +
+			f.Account + " to use this state, or " + listed.Account + " to keep it for the bucket's own account.",
 	}}
 }
 

@@ -1,24 +1,25 @@
 package stackstate
 
 import (
+	"cmp"
 	"slices"
 
+	"github.com/slipway-cdk/slipway/internal/model/addrs"
 	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// LockNotReleased returns the warning of a run that has its result, and could not release its locks. stack is "" if the run has locked
-// several stacks, and only the cause says which one is left.
-func LockNotReleased(stack string, cause error) diag.Diagnostic {
+// LockNotReleased returns the warning of a run that has its result, and could not release its locks. stack is the zero value if the run has
+// locked several stacks, and only the cause says which one is left.
+func LockNotReleased(stack runlog.StackRef, cause error) diag.Diagnostic {
 	d := diag.Diagnostic{
-		Severity: diag.Warning, Code: codes.LockNotReleased, Stack: stack, Summary: "the run has ended, but its lock could not be released", Detail: cause.Error(),
+		Severity: diag.Warning, Code: codes.LockNotReleased, Stack: stack.Name, Summary: "the run has ended, but its lock could not be released", Detail: cause.Error(),
 	}
-	name := "STACK"
-	if stack != "" {
-		name = state.Printable(stack)
-	}
-	d.Next = "Correct the cause, which blocks the next command too. That command then releases the lock, and so does `slipway force-unlock " + name + "`."
+	stack.Name = cmp.Or(state.Printable(stack.Name), "STACK")
+	d.Next = "Correct the cause, which blocks the next command too. That command then releases the lock, and so does " +
+		"`slipway force-unlock " + addrs.InCommand(stack) + "`."
 	return d
 }
 

@@ -28,12 +28,14 @@ type User struct {
 	Deploy func() Outcome
 	// Stores returns the stores that exist and that the app uses. It may be nil if the caller judges them itself.
 	Stores func() []string
+	// Twins returns the states of the stacks that only share their names with those of the advice, by address. It may be nil.
+	Twins func() map[string]string
 	// Acts has the steps that only a person can take, such as an edit of the app, by the words that ask for them.
 	Acts map[string]func()
 }
 
 // Follow takes the first way that a command's output advises, and deploys. It goes on like that until a deploy succeeds. It returns an
-// error if a printed command fails, if the way takes more than three commands, or if a store is lost.
+// error if a printed command fails or changes a twin, if the way takes more than three commands, or if a store is lost.
 func (u User) Follow(last Outcome) error {
 	stores := func() []string { return nil }
 	if u.Stores != nil {
@@ -61,8 +63,12 @@ func (u User) Follow(last Outcome) error {
 			if err != nil {
 				return fail("`%s` can't be typed as printed: %v", line, err)
 			}
+			twins := u.twins()
 			o := u.Run(words[1:]...)
 			transcript += "\n$ " + line + "\n" + o.Text
+			if !maps.Equal(twins, u.twins()) {
+				return fail("`%s` has changed one of the stacks %q", line, slices.Sorted(maps.Keys(twins)))
+			}
 			if o.Code != 0 {
 				return fail("`%s` exits with %d", line, o.Code)
 			}
@@ -77,6 +83,13 @@ func (u User) Follow(last Outcome) error {
 			return nil
 		}
 	}
+}
+
+func (u User) twins() map[string]string {
+	if u.Twins == nil {
+		return nil
+	}
+	return u.Twins()
 }
 
 // way is a step for a person, followed by commands. Either may be missing.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"crypto/rand"
+	"encoding/json"
 
 	"github.com/slipway-cdk/slipway/internal/core/planrisk"
 	"github.com/slipway-cdk/slipway/internal/model/stackstate"
@@ -38,6 +39,31 @@ func Resources(ctx context.Context, plane *local.Plane) (all []Deployed, _ error
 		}
 	}
 	return all, nil
+}
+
+// States returns the state files of the chosen stacks of a sandbox, by address.
+func States(ctx context.Context, plane *local.Plane, chosen func(runlog.StackRef) bool) (map[string]string, error) {
+	bucket := stackstate.New(plane.States(), nil)
+	stacks, err := bucket.List(ctx)
+	if err != nil {
+		return nil, err
+	}
+	states := map[string]string{}
+	for _, at := range stacks {
+		if !chosen(at.StackRef) {
+			continue
+		}
+		rec, err := bucket.Of(at).Look(ctx)
+		if err != nil {
+			return nil, err
+		}
+		body, err := json.Marshal(rec)
+		if err != nil {
+			return nil, err
+		}
+		states[at.StackRef.String()] = string(body)
+	}
+	return states, nil
 }
 
 // Stores returns the physical IDs of the stores that exist in a sandbox, and that one of its stacks uses.

@@ -67,7 +67,7 @@ func TestAStackComesFromCloudFormationAndGoesBackThroughThePlane(t *testing.T) {
 	does("import STACK APP --migrate-from-cloudformation --yes", 1, "allows migrate")
 	does("events STACK --cdkd", 1, "allows events")
 	w.firstPolicy()
-	does("diff APP", 0, "`slipway migrate "+stack+" --app=")
+	does("diff APP", 0, "`slipway migrate "+account+"/"+region+"/"+stack+" --app=")
 	does("import STACK APP --migrate-from-cloudformation --yes", 0, "News")
 	if s, err := cfn.Stack(ctx, stack); s != nil || err != nil {
 		t.Fatalf("CloudFormation still has %+v, %v", s, err)

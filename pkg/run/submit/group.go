@@ -66,7 +66,7 @@ func (d Desk) pruned(ctx context.Context, req run.Request) ([]stackgroup.Entry, 
 	g.Stacks = slices.DeleteFunc(g.Stacks, func(e stackgroup.Entry) bool { return names[e.Name] || !places[[2]string{e.Account, e.Region}] })
 	members, err := index.Members(ctx, g)
 	if err == nil && len(members) > 0 && !related {
-		return nil, diag.Diagnostics{stackgroup.NothingInCommon(g.Name, members[0].Name, stackgroup.ReadData(ctx, index.States, members[0].StackRef))}
+		return nil, diag.Diagnostics{stackgroup.NothingInCommon(g.Name, members[0].StackRef, stackgroup.ReadData(ctx, index.States, members[0].StackRef))}
 	}
 	return members, err
 }

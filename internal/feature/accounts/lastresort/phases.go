@@ -7,10 +7,12 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/aws/cfn"
+	"github.com/slipway-cdk/slipway/internal/core/tasks"
 	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
 // phase is one stage of a create, an update or a delete. Each goes through these phases in order. The phases in brackets occur only if the
@@ -154,7 +156,8 @@ func (o *operation) locate(ctx context.Context) error {
 		o.Phase, o.Stack = releasing, o.importName()
 	default:
 		return failure("NoStack", "the resource's CloudFormation stack no longer exists, and CloudFormation can't import %s: "+
-			"remove %s from the state with `slipway state rm %s %s`", o.req.Type, o.req.PhysicalID, o.req.Stack, o.req.LogicalID)
+			"remove %s from the state with %s", o.req.Type, o.req.PhysicalID,
+			tasks.RemoveCommand(runlog.StackRef{Account: o.req.Account, Region: o.req.Region, Name: o.req.Stack}, o.req.LogicalID))
 	}
 	return nil
 }

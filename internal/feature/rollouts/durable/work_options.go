@@ -16,6 +16,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/versions"
+	"github.com/slipway-cdk/slipway/internal/model/addrs"
 	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/internal/model/moves"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
@@ -177,30 +178,34 @@ func stepAdvice(next string) (advice string, changesFlow bool) {
 	return advice, changesFlow
 }
 
-var commandOnState = lazy.Regexp("`slipway (?:refactor|import|state rm)\\b[^`]*")
+// commandOnStacks matches a command in backquotes that has the address of a stack, or that takes its stacks from the app.
+var commandOnStacks = lazy.Regexp("`slipway (?:refactor\\b|[a-z -]+ '?[0-9]{12}/)[^`]*")
 
-// inPlace adds the account, the region and the role of a step's stacks to the commands in some advice that work on their state. A rollout
-// takes those from its environment, which no other command knows. roles has the role of each account. plane is the ARN of a resource of the
-// control plane, or "".
+// inPlace completes the commands in some advice with what a rollout takes from its environment, which no other command knows. Each gets the
+// role of its stack's account. A refactor without an address also gets the account and the region, with which it has to run the app. roles
+// has the role of each account. plane is the ARN of a resource of the control plane, or "".
 func inPlace(advice string, stacks []runlog.StackRef, roles map[string]string, plane string) string {
 	if len(stacks) == 0 {
 		return advice
 	}
-	return commandOnState().ReplaceAllStringFunc(advice, func(command string) string {
-		words := strings.FieldsFunc(command, func(r rune) bool { return strings.ContainsRune(" '=/.~", r) })
-		placed := slices.Contains(words, "--account")
-		named := slices.IndexFunc(stacks, func(s runlog.StackRef) bool {
-			return slices.Contains(words, s.Name) && (!placed || (slices.Contains(words, s.Account) && slices.Contains(words, s.Region)))
-		})
-		at := stacks[max(named, 0)]
-		if !placed {
+	return commandOnStacks().ReplaceAllStringFunc(advice, func(command string) string {
+		var account string
+		for word := range strings.FieldsSeq(command) {
+			if a := addrs.ParseStack(strings.Trim(word, "'")); a.Account != "" && !strings.Contains(word, "=") {
+				account = a.Account
+			}
+		}
+		if account == "" {
+			words := strings.FieldsFunc(command, func(r rune) bool { return strings.ContainsRune(" '=/.~", r) })
+			at := stacks[max(slices.IndexFunc(stacks, func(s runlog.StackRef) bool { return slices.Contains(words, s.Name) }), 0)]
+			account = at.Account
 			command += " --account " + at.Account + " --region " + at.Region
+			if home, err := arn.Parse(plane); err == nil && home.Region != at.Region {
+				command += " --plane-region " + home.Region
+			}
 		}
-		if role := roles[at.Account]; role != "" {
+		if role := roles[account]; role != "" {
 			command += " --role-arn " + texts.ForShell(role)
-		}
-		if home, err := arn.Parse(plane); err == nil && home.Region != at.Region {
-			command += " --plane-region " + home.Region
 		}
 		return command
 	})

@@ -46,8 +46,8 @@ func TestAdvisedCommandsWorkInTheStepsEnvironment(t *testing.T) {
 }
 
 func TestAdvisedCommandsNameTheRoleOfTheStepsEnvironment(t *testing.T) {
-	const role = "arn:aws:iam::2:role/deploy"
-	targets := []spec.Target{{Place: runlog.StackRef{Account: "2", Region: "eu-west-1", Name: "Data"}, Role: role}}
+	const role = "arn:aws:iam::222222222222:role/deploy"
+	targets := []spec.Target{{Place: runlog.StackRef{Account: "222222222222", Region: "eu-west-1", Name: "Data"}, Role: role}}
 	for name, c := range map[string]struct {
 		engine *Engine
 		want   string
@@ -57,8 +57,9 @@ func TestAdvisedCommandsNameTheRoleOfTheStepsEnvironment(t *testing.T) {
 		"a control plane": {&Engine{Runs: &run.Engine{Plane: "arn:aws:states:eu-west-1:1:stateMachine:run"}}, ""},
 	} {
 		for command, added := range map[string]string{
-			"slipway refactor --move Data/Purchases=Data/Orders":        " --account 2 --region eu-west-1",
-			"slipway state rm Data Jobs --region eu-west-1 --account 2": "",
+			"slipway refactor --move Data/Purchases=Data/Orders": " --account 222222222222 --region eu-west-1",
+			"slipway state rm 222222222222/eu-west-1/Data Jobs":  "",
+			"slipway drift 222222222222/eu-west-1/Data":          "",
 		} {
 			got := inPlace("`"+command+"`", stackRefsOf(targets), c.engine.rolesToAdvise(targets), c.engine.Runs.Plane)
 			if want := "`" + command + added + c.want + "`"; got != want {

@@ -138,7 +138,7 @@ var (
 )
 
 func TestAStackKeepsItsAssetStorageUntilTheMoveSucceeds(t *testing.T) {
-	const advice = "`slipway deploy App --exclusively --use-cdk-bootstrap-assets=false --region " + region + " --account " + account + "`"
+	const advice = "`slipway deploy " + account + "/" + region + "/App --exclusively --use-cdk-bootstrap-assets=false`"
 	plan := run.Submission{Command: runlog.CommandPlan, Of: runlog.CommandDeploy}
 	w := newWorld(t)
 	w.withOwnStorage()

@@ -149,7 +149,7 @@ func TestAMigrationListsWhatAnExportRefuses(t *testing.T) {
 		flags      tasks.HandoverInput
 		id, reason string
 	}{
-		"a DNS record":     {object{"It": declared("AWS::Route53::RecordSet", record)}, everything, "It", "`slipway orphan App It`"},
+		"a DNS record":     {object{"It": declared("AWS::Route53::RecordSet", record)}, everything, "It", "`slipway orphan " + account + "/" + region + "/App It`"},
 		"a GraphQL schema": {resources: object{"It": declared("AWS::AppSync::GraphQLSchema", object{"ApiId": "api", "Definition": "type Query { a: ID }"})}},
 
 		"policies that fit twice":          {resources: roleWith([]any{}, 2500, 2500)},

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
+	"github.com/slipway-cdk/slipway/internal/model/addrs"
 	"github.com/slipway-cdk/slipway/internal/model/moves"
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -110,7 +111,7 @@ func (im importer) claim(ctx context.Context, d *draft.Stack, want *draft.Resour
 		return nil, err
 	}
 	im.differing[r] = differing
-	im.Session.Note(planner.WarnOfExtraItems(d.Name, want.LogicalID, r).InStack(d.Name)...)
+	im.Session.Note(planner.WarnOfExtraItems(d.StackRef, want.LogicalID, r).InStack(d.Name)...)
 	if err := im.Own(ctx, d, want.LogicalID, r); err != nil {
 		return nil, err
 	}
@@ -141,7 +142,8 @@ func (im importer) checkUnusedEntries(ctx context.Context, root *draft.Stack) er
 				return err
 			} else if f.PhysicalID != recorded.PhysicalID {
 				refused = append(refused, d.Refusal("resource_exists", id, id+" is "+recorded.PhysicalID+" already",
-					"Remove that resource from the stack with `slipway orphan "+root.Name+" "+planner.ResourceAddress(d.Name, id)+"`, which leaves it in AWS. Then import the other one.")...)
+					"Remove that resource from the stack with `slipway orphan "+addrs.InCommand(root.StackRef)+" "+planner.ResourceAddress(d.Name, id)+
+						"`, which leaves it in AWS. Then import the other one.")...)
 			}
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
+	"github.com/slipway-cdk/slipway/internal/model/addrs"
 	"github.com/slipway-cdk/slipway/internal/model/moves"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/draft"
@@ -40,7 +41,7 @@ func Orphan(ctx context.Context, s *statecmd.Session) error {
 	for _, name := range slices.Sorted(maps.Keys(o.matched)) {
 		if !o.matched[name] {
 			refused = append(refused, root.Refusal("resource_not_found", name, "the state has no resource "+name,
-				"`slipway state show "+root.Name+"` lists the logical IDs.")...)
+				"`slipway state show "+addrs.InCommand(root.StackRef)+"` lists the logical IDs.")...)
 		}
 	}
 	if len(refused) > 0 {

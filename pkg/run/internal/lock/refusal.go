@@ -9,11 +9,13 @@ import (
 	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/internal/model/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
 // Diagnostic explains why a run can't have the lock. It names the holder, and says how many runs are ahead.
-func (l Locker) Diagnostic(ctx context.Context, stack string, result Result) *diag.Diagnostic {
+func (l Locker) Diagnostic(ctx context.Context, ref runlog.StackRef, result Result) *diag.Diagnostic {
+	stack := ref.Name
 	holder, unreleased := l.holdingRun(ctx, result.Held)
 	d := &diag.Diagnostic{
 		Severity: diag.Error, Code: codes.StackLocked, Stack: stack, Summary: "stack " + stack + " is locked",
@@ -27,7 +29,9 @@ func (l Locker) Diagnostic(ctx context.Context, stack string, result Result) *di
 	case holder != "":
 		d.Detail = result.Held.Summary()
 	case result.Held != nil:
-		d.Detail = result.Held.Error()
+		held := *result.Held
+		held.Stack = runlog.StackRef{Account: ref.Account, Region: held.Region, Name: held.Stack}.String()
+		d.Detail = held.Error()
 	case result.Ahead > 0:
 		d.Summary = "it is not this run's turn on stack " + stack
 	}

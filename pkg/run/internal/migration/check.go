@@ -69,7 +69,7 @@ type checker struct {
 func newChecker(s *statecmd.Session, st *statecmd.Stack) *checker {
 	return &checker{
 		deployed: deployed{Adopter: imports.NewAdopter(s), stacks: map[string]*cfn.Stack{}, ids: map[string]map[string]string{}},
-		report:   tasks.CheckedStack{Stack: st.Name, Resources: []tasks.CheckedResource{}, Findings: []tasks.CheckFinding{}},
+		report:   tasks.NewCheckedStack(st.StackRef),
 		seen:     map[diag.Diagnostic]bool{},
 
 		recovered: map[address]recoveredAttribute{},

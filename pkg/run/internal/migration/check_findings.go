@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
+	"github.com/slipway-cdk/slipway/internal/model/addrs"
 	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/draft"
@@ -117,7 +118,7 @@ func (c *checker) differs(d *draft.Stack, id string, f tasks.CheckFinding) {
 	}
 	p := diag.Diagnostic{Code: "migration_differs", Stack: d.Name, LogicalID: id, Path: f.Path, Summary: f.Summary}
 	if f.Slipway != nil || f.Actual != nil {
-		p.Next = "`slipway migrate --check " + c.stacks[c.report.Stack].Name + "` shows both values."
+		p.Next = "`slipway migrate --check " + addrs.InCommand(addrs.Outermost(d.StackRef)) + "` shows both values."
 	}
 	c.record(f, p)
 }

@@ -177,7 +177,7 @@ func (h *handover) step(ctx context.Context, name string, next exportStep) (bool
 
 func (h *handover) foreign(s *cfn.Stack) error {
 	return h.root.Refusal("cloudformation_stack_changed", "", "someone else has deployed CloudFormation's stack "+s.Name+" meanwhile",
-		"If it has the resources, remove Slipway's state with `slipway state rm "+h.root.Name+" --force`.")
+		"If it has the resources, remove Slipway's state with "+tasks.RemoveCommand(h.root.StackRef, "--force")+".")
 }
 
 // finish updates the stack to the app's own template.

@@ -10,6 +10,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/aws/cfn"
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
+	"github.com/slipway-cdk/slipway/internal/model/addrs"
 	"github.com/slipway-cdk/slipway/internal/model/physical"
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/internal/model/slot"
@@ -62,7 +63,7 @@ func entriesOf(d *draft.Stack) map[string]*state.Resource {
 
 // releaseAdvice says how to export a stack without one of its resources, and without deleting that resource.
 func releaseAdvice(d *draft.Stack, id string) string {
-	return "Release it with `slipway orphan " + state.OutermostStack(d.Name) + " " + planner.ResourceAddress(d.Name, id) +
+	return "Release it with `slipway orphan " + addrs.InCommand(addrs.Outermost(d.StackRef)) + " " + planner.ResourceAddress(d.Name, id) +
 		"`, which keeps it in AWS. Then remove it from the app, and export."
 }
 

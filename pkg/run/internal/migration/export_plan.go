@@ -15,6 +15,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/aws/cfn"
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
+	"github.com/slipway-cdk/slipway/internal/model/addrs"
 	"github.com/slipway-cdk/slipway/internal/model/ownstack"
 	"github.com/slipway-cdk/slipway/internal/model/physical"
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
@@ -122,7 +123,7 @@ func (h *handover) obstacles(root *draft.Stack) (refused diag.Diagnostics) {
 		for _, d := range root.Family() {
 			for _, id := range slices.Sorted(maps.Keys(d.Working.Record.Resources)) {
 				for _, problem := range destructiveCreate(d, id, d.Working.Record.Resources[id]) {
-					problem.Next = "Roll the export back with `slipway export " + h.root.Name + " --abort`. " + problem.Next
+					problem.Next = "Roll the export back with `slipway export " + addrs.InCommand(h.root.StackRef) + " --abort`. " + problem.Next
 					refused = append(refused, problem)
 				}
 			}

@@ -1,7 +1,6 @@
 package planner
 
 import (
-	"cmp"
 	"maps"
 	"slices"
 
@@ -55,15 +54,15 @@ func (c *planning) warnOfUnmovedAssets() diag.Diagnostics {
 
 // warnOfCDKGarbageCollection returns one warning for each account and region with stacks that keep the storage of cdk bootstrap.
 func (d *deployment) warnOfCDKGarbageCollection() (diags diag.Diagnostics) {
-	names := map[runlog.StackRef][]string{}
+	byPlace := map[runlog.StackRef][]runlog.StackRef{}
 	for i, s := range d.req.Stacks {
 		if d.plans[i].file.CDKStorage {
 			place := runlog.StackRef{Account: s.Account, Region: s.Region}
-			names[place] = append(names[place], cmp.Or(s.DisplayName, s.Name))
+			byPlace[place] = append(byPlace[place], s.StackRef)
 		}
 	}
-	for _, place := range slices.SortedFunc(maps.Keys(names), stackgroup.Compare) {
-		diags = append(diags, diag.Diagnostic{Severity: diag.Warning, Summary: tasks.WarningOfCDKStorage(place, names[place]...)})
+	for _, place := range slices.SortedFunc(maps.Keys(byPlace), stackgroup.Compare) {
+		diags = append(diags, diag.Diagnostic{Severity: diag.Warning, Summary: tasks.WarningOfCDKStorage(byPlace[place])})
 	}
 	return diags
 }

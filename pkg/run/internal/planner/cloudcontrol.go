@@ -12,6 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
@@ -122,7 +123,7 @@ func deletedBy(change diff.Change, ws *workingstate.State) *state.Resource {
 	if displaced := workingstate.Entry(ws.Record, change.LogicalID); displaced != nil && displaced.PhysicalID == change.Leftover {
 		return displaced
 	}
-	_, orphans, _ := workingstate.OrphansOfDestroy(ws, true)
+	_, orphans, _ := workingstate.OrphansOfDestroy(runlog.StackRef{}, ws, true)
 	for _, old := range slices.Concat(ws.Cleanup, orphans) {
 		if old.LogicalID == change.LogicalID && old.Resource.PhysicalID == change.Leftover && !old.Remnant {
 			return old.Resource

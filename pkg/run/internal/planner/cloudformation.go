@@ -8,6 +8,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/aws/cfn"
 	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
+	"github.com/slipway-cdk/slipway/internal/model/addrs"
 	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
@@ -151,7 +152,7 @@ func (c *planning) checkExported() diag.Diagnostics {
 
 // migration returns the command that takes over CloudFormation's stack of the given name.
 func migration(s request.Stack, name string) string {
-	command := "slipway migrate " + s.Name
+	command := "slipway migrate " + addrs.InCommand(s.StackRef)
 	if name != s.Name {
 		command += " --cfn-stack-name " + name
 	}

@@ -2,6 +2,7 @@ package planner
 
 import (
 	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
+	"github.com/slipway-cdk/slipway/internal/model/addrs"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
 )
@@ -33,6 +34,6 @@ func checkEmptiedMember(s request.Stack, was stackgroup.Membership, spec stackgr
 	}
 	return diag.Diagnostics{{
 		Severity: diag.Error, Summary: "stack " + s.Name + " has no resources any more, but this deploy can't destroy it", Detail: detail,
-		Next: data.Sentence() + " Leave the stack out, or run `slipway destroy " + s.Name + "`.",
+		Next: data.Sentence() + " Leave the stack out, or run `slipway destroy " + addrs.InCommand(s.StackRef) + "`.",
 	}}
 }

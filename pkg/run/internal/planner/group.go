@@ -5,6 +5,7 @@ import (
 	"context"
 
 	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
+	"github.com/slipway-cdk/slipway/internal/model/addrs"
 	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -74,7 +75,7 @@ func (c *planning) checkMemberToRemove() diag.Diagnostics {
 	case c.at.command == runlog.CommandDestroy && s.Part.Pruned && exists && !was.Preview && was.Context != c.req.Options.Context:
 		return c.refuseMember("was deployed with other context, so it is not pruned", "the app may still have it under that context",
 			stackgroup.DataOf(c.working.Persisted).Sentence()+
-				" Give each context a group of its own. If the app no longer has the stack, run `slipway destroy "+s.Name+"`.")
+				" Give each context a group of its own. If the app no longer has the stack, run `slipway destroy "+addrs.InCommand(s.StackRef)+" --from-state`.")
 	}
 	return nil
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
+	"github.com/slipway-cdk/slipway/internal/model/addrs"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -49,7 +50,8 @@ func (planner Planner) noticeLeft(ctx context.Context, req request.Request, plan
 }
 
 func leftNote(ref runlog.StackRef, group string, requested stackgroup.Spec, data stackgroup.Data) diag.Diagnostic {
-	command := "run `slipway destroy " + ref.String() + "`."
+	// Without --from-state, the address could select a stack of the app whose construct ID is the name of the one that has left.
+	command := "run `slipway destroy " + addrs.InCommand(ref) + " --from-state`."
 	if group != "" && group == requested.Name && !requested.Prune {
 		command = "deploy with --all --prune, or " + command
 	}

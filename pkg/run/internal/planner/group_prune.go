@@ -91,7 +91,7 @@ func (d *deployment) checkPruned(ctx context.Context) (diags diag.Diagnostics, _
 			diags = append(diags, refusal)
 		case s.Part.Emptied: // It is a stack of this app.
 		case req.Options.Context != "" && p.current != nil && !req.Options.Group.Preview && isStranger(p, plans[:first], names):
-			diags = append(diags, stackgroup.NothingInCommon(req.Options.Group.Name, s.Name, stackgroup.ReadData(ctx, d.States, s.StackRef)))
+			diags = append(diags, stackgroup.NothingInCommon(req.Options.Group.Name, s.StackRef, stackgroup.ReadData(ctx, d.States, s.StackRef)))
 		}
 	}
 	return diags, nil

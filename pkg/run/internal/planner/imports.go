@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/core/drift"
+	"github.com/slipway-cdk/slipway/internal/core/tasks"
 	"github.com/slipway-cdk/slipway/internal/model/physical"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
@@ -15,6 +16,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run/internal/secrets"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
@@ -148,19 +150,17 @@ const codeExtraItems = "import_extra_items"
 
 // WarnOfExtraItems reports the list items that the import of a resource has found in AWS, and that its template lacks. It shows no values,
 // because somebody may have typed a secret into one.
-func WarnOfExtraItems(stack, id string, imported *state.Resource) (diags diag.Diagnostics) {
+func WarnOfExtraItems(stack runlog.StackRef, id string, imported *state.Resource) (diags diag.Diagnostics) {
 	for _, path := range drift.ExtraPaths(imported) {
 		diags = append(diags, diag.Diagnostic{
 			Severity: diag.Warning, Code: codeExtraItems, LogicalID: id, Path: "Properties." + path,
 			Summary: "AWS has items in " + path + " that the template does not list there",
 			Detail:  "they count as drift, unless another resource of your stacks manages them",
-			Next:    "After the import, " + driftCommand(stack) + " shows them. Add those that you need to the app.",
+			Next:    "After the import, " + tasks.DriftCommand(stack) + " shows them. Add those that you need to the app.",
 		})
 	}
 	return diags
 }
-
-func driftCommand(stack string) string { return "`slipway drift " + state.OutermostStack(stack) + "`" }
 
 // warnOfExtraItems reports the extra items of the resources that a deploy imports. It also says which update may remove such items, whether
 // this deploy or an earlier command has imported the resource.
@@ -172,7 +172,7 @@ func (c *comparison) warnOfExtraItems() (diags diag.Diagnostics) {
 			continue
 		}
 		if change.Imported != "" {
-			diags = append(diags, WarnOfExtraItems(c.stack.Name, id, entry)...)
+			diags = append(diags, WarnOfExtraItems(c.stack.StackRef, id, entry)...)
 		}
 		if change.Action != diff.ActionUpdate {
 			continue
@@ -191,7 +191,7 @@ func (c *comparison) warnOfExtraItems() (diags diag.Diagnostics) {
 				Severity: diag.Warning, Code: "update_removes_extra_items", LogicalID: id, Path: "Properties." + path,
 				Summary: "the update may remove items from " + path + " that only AWS has",
 				Detail:  "the import found them, and the update writes the template's list",
-				Next:    "Add those that you need to the app first. Once the resource is imported, " + driftCommand(c.stack.Name) + " shows them.",
+				Next:    "Add those that you need to the app first. Once the resource is imported, " + tasks.DriftCommand(c.stack.StackRef) + " shows them.",
 			})
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/slipway-cdk/slipway/internal/core/appmoves"
+	"github.com/slipway-cdk/slipway/internal/model/addrs"
 	"github.com/slipway-cdk/slipway/internal/model/moves"
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/internal/util/texts"
@@ -45,7 +46,7 @@ func (d *deployment) suggestMoves() (diags diag.Diagnostics) {
 	constructs := moves.Constructs(spans)
 	for _, c := range constructs[:min(len(constructs), maxSuggestions)] {
 		main := c.Members[max(slices.IndexFunc(c.Members, func(i int) bool { return list[i].from.Stateful }), 0)]
-		diags = append(diags, list[main].warning(c))
+		diags = append(diags, list[main].warning(c, d.req.App))
 	}
 	if more := len(constructs) - maxSuggestions; more > 0 {
 		diags = append(diags, diag.Diagnostic{
@@ -120,8 +121,27 @@ func (s suggestion) deservesWarning() bool {
 	return s.evidence <= appmoves.ByProperties
 }
 
+// stacksToSelect returns the stacks that a refactor has to select, so that the names in its --move are not ambiguous. It returns none
+// unless the app has stacks of those names in another account or region.
+func (s suggestion) stacksToSelect(app []runlog.StackRef) (here []runlog.StackRef) {
+	ambiguous := false
+	for _, stack := range app {
+		switch {
+		case stack.Name != state.OutermostStack(s.from.Stack) && stack.Name != state.OutermostStack(s.to.Stack):
+		case stack.Account == s.to.Account && stack.Region == s.to.Region:
+			here = append(here, stack)
+		default:
+			ambiguous = true
+		}
+	}
+	if !ambiguous {
+		return nil
+	}
+	return here
+}
+
 // warning returns the warning for a construct. The suggestion is that of its most important resource.
-func (s suggestion) warning(c moves.Construct) diag.Diagnostic {
+func (s suggestion) warning(c moves.Construct, app []runlog.StackRef) diag.Diagnostic {
 	from := s.from.LogicalID
 	to := s.to.LogicalID
 	if from == to { // A message shows this logical ID as the target's path, so the source needs other words.
@@ -129,7 +149,7 @@ func (s suggestion) warning(c moves.Construct) diag.Diagnostic {
 	}
 	command := "`slipway refactor --write`"
 	if s.evidence == appmoves.Likely { // A refactor records such a pair only if it is named.
-		command = "`slipway refactor --write --move " + moves.Span{From: c.From, To: c.To}.Flag() + "`"
+		command = "`slipway refactor --write --move " + texts.JoinNonEmpty(" ", c.Flag(), addrs.InCommand(s.stacksToSelect(app)...)) + "`"
 	}
 	d := diag.Diagnostic{Severity: diag.Warning, Stack: s.to.Stack, LogicalID: to}
 	if s.withinStack() {

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
+	"github.com/slipway-cdk/slipway/internal/model/addrs"
 	"github.com/slipway-cdk/slipway/internal/model/moves"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/internal/util/texts"
@@ -144,13 +145,14 @@ func (s *olderSearch) command(way wayBack) string {
 	if len(selected) >= len(s.inApp) {
 		return strings.Join(words, " ")
 	}
-	var names []string
+	var stacks []runlog.StackRef
 	for _, stack := range s.appStacks() {
 		if way.stacks[stack.StackRef] {
-			names = append(names, texts.ForShell(stack.Path))
+			stacks = append(stacks, stack.StackRef)
 		}
 	}
-	return strings.Join(append(words, collections.SortUnique(names)...), " ")
+	slices.SortFunc(stacks, stackgroup.Compare)
+	return texts.JoinNonEmpty(" ", append(words, addrs.InCommand(stacks...))...)
 }
 
 // fromFile returns a space and the sentence about the file of moves, or "".

@@ -8,6 +8,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/core/planrisk"
 	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
+	"github.com/slipway-cdk/slipway/internal/model/addrs"
 	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
@@ -78,7 +79,7 @@ func (c *planning) checkOwnership(ctx context.Context) (diag.Diagnostics, error)
 	s := c.stack
 	ws := c.working
 	if h := ws.Persisted.Handover(); h != nil {
-		return h.Refusal(s.Name, diag.Error), nil
+		return h.Refusal(s.StackRef.String(), diag.Error), nil
 	}
 	files := c.States.Of(s.State())
 	moving, err := files.Refactoring(ctx)
@@ -120,7 +121,7 @@ func (c *planning) checkProtectionOfEmptied() diag.Diagnostics {
 		return nil
 	}
 	data := stackgroup.DataOf(c.working.Persisted).Sentence()
-	return c.refuseProtected(data + " Keep a resource in the stack, or run `slipway destroy " + c.stack.Name + " --remove-protection`.")
+	return c.refuseProtected(data + " Keep a resource in the stack, or run `slipway destroy " + addrs.InCommand(c.stack.StackRef) + " --remove-protection`.")
 }
 
 func (c *planning) refuseProtected(next string) diag.Diagnostics {

@@ -5,12 +5,15 @@ import (
 	"reflect"
 	"slices"
 
+	"github.com/slipway-cdk/slipway/internal/core/tasks"
+	"github.com/slipway-cdk/slipway/internal/model/addrs"
 	"github.com/slipway-cdk/slipway/internal/model/slot"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/secret"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
@@ -221,16 +224,19 @@ func (d *decision) refuseSecret(h holding) bool {
 	for _, other := range d.holdings {
 		if other.Change == request.SlotRemoved && (h.slot.Secret || other.slot.Secret) && other.slot.Kind == h.slot.Kind && !d.changes[other.LogicalID].Retain {
 			d.refuse(h, "deleting "+other.LogicalID+" might also delete "+h.LogicalID,
-				"a NoEcho value hides whether both are the same "+h.slot.Kind, refactorOrSplit(other, h))
+				"a NoEcho value hides whether both are the same "+h.slot.Kind, refactorOrSplit(other, h, d.ref.Account))
 			return true
 		}
 	}
 	return false
 }
 
-func refactorOrSplit(old, h holding) string {
+func refactorOrSplit(old, h holding, account string) string {
+	stack := func(of holding) runlog.StackRef {
+		return addrs.Outermost(runlog.StackRef{Account: account, Region: of.Region, Name: of.Stack})
+	}
 	return "If they are the same, run `slipway refactor --write --move " + old.Stack + "." + old.LogicalID + "=" + h.Stack + "." + h.LogicalID +
-		"` first. If not, add the new resource in one deploy and remove the old one in the next."
+		" " + addrs.InCommand(stack(old), stack(h)) + "` first. If not, add the new resource in one deploy and remove the old one in the next."
 }
 
 func inTwoDeploys(old, id string) string {
@@ -317,7 +323,8 @@ func (d *decision) restore(h, next holding) {
 	switch {
 	case !d.has(next.SlotHolder) || next.Inline:
 		d.warn(h.LogicalID, "the policy of "+h.LogicalID+" may stay in force", "the "+h.slot.String()+" is not deleted, because "+d.name(next)+" holds it too",
-			"Run `slipway drift "+next.Stack+" --revert` afterwards to restore the policy of "+next.LogicalID+".")
+			"Run "+tasks.DriftCommand(runlog.StackRef{Account: d.ref.Account, Region: next.Region, Name: next.Stack}, "--revert")+
+				" afterwards to restore the policy of "+next.LogicalID+".")
 	case !slices.Contains(next.Resource.UnsettledProperties, document):
 		d.Edits = append(d.Edits, SlotEdit{LogicalID: next.LogicalID, Rewrite: document})
 	}

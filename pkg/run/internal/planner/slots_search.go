@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/slipway-cdk/slipway/internal/model/addrs"
 	"github.com/slipway-cdk/slipway/internal/model/slot"
 	"github.com/slipway-cdk/slipway/internal/model/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -57,7 +58,7 @@ func (s *slotSearch) Owners(ctx context.Context, account string) ([]request.Slot
 		if at.Err != nil {
 			warnings = append(warnings, diag.Diagnostic{
 				Severity: diag.Warning, Code: "stack_not_searched", Summary: "stack " + at.Name + " was not searched for policies and rules that this stack has too",
-				Detail: "its state can't be read", Next: "Run `slipway state show " + at.Name + "` to see why.",
+				Detail: "its state can't be read", Next: "Run `slipway state show " + addrs.InCommand(at.StackRef) + "` to see why.",
 			})
 		}
 		found = append(found, at.Value...)
@@ -134,7 +135,7 @@ func hiddenSlotConflicts(planned []*stackSlots) (diags diag.Diagnostics) {
 				diags = append(diags, diag.Diagnostic{
 					Severity: diag.Error, Stack: s.ref.Name, LogicalID: h.LogicalID, Summary: "deleting " + s.name(old) + " might also delete " + h.LogicalID,
 					Detail: "it is the " + old.slot.String() + ", and the target of " + h.LogicalID + " is not known before the deploy",
-					Next:   refactorOrSplit(old, h),
+					Next:   refactorOrSplit(old, h, s.ref.Account),
 				})
 			}
 		}

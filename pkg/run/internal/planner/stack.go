@@ -172,7 +172,7 @@ type Stack struct {
 // true or a preview has created it.
 func (p *Stack) destroy(ws *workingstate.State, deleteRetained bool) diag.Diagnostics {
 	deleteRetained = deleteRetained && !ws.Group.Preview
-	decisions, orphans, diags := workingstate.OrphansOfDestroy(ws, deleteRetained)
+	decisions, orphans, diags := workingstate.OrphansOfDestroy(p.ref(), ws, deleteRetained)
 	p.file.Orphans = decisions
 	p.current = ws.Persisted
 	pending := slices.Concat(ws.Cleanup, orphans)

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
+	"github.com/slipway-cdk/slipway/internal/model/addrs"
 	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/internal/model/moves"
 	"github.com/slipway-cdk/slipway/internal/model/stackstate"
@@ -78,7 +79,7 @@ func (r *refactoring) requireIdle(ctx context.Context, st *statecmd.Stack) error
 	if r.ofDeploy && err != nil && diag.From(err)[0].Code == codes.RollbackPending {
 		pending := diag.From(err)
 		pending[0].Detail = "a move is due, and a later rollback would look for the resources at their old addresses"
-		pending[0].Next = "Run `slipway rollback " + state.OutermostStack(st.Name) + "`, or first deploy a commit without the move."
+		pending[0].Next = "Run `slipway rollback " + addrs.InCommand(addrs.Outermost(st.StackRef)) + "`, or first deploy a commit without the move."
 		return pending
 	}
 	return err

@@ -233,9 +233,16 @@ func (s *dueSearch) consider(ctx context.Context, c candidate) (diag.Diagnostics
 		if known, err := s.isExcused(ctx, c.Link, c.stateful); err != nil || known || problem != nil {
 			return nil, err
 		}
+		release := func(r moves.Resource) string {
+			return tasks.RemoveCommand(runlog.StackRef{Account: c.Account, Region: c.Region, Name: r.Stack}, r.LogicalID)
+		}
+		commands := release(c.source)
+		if arrived {
+			commands = release(c.To) + " or " + commands
+		}
 		return refusal(c.Link, "move_conflict", c.source.String()+" can't move to "+c.To.String()+", because the state has both",
 			"a deploy without the entry may have created the new resource, or another entry leads to it",
-			"Release the one that you don't need with `slipway state rm STACK LOGICALID`, which leaves it in AWS. Or remove the entry from "+moves.FileName+"."), nil
+			"Release the one that you don't need with "+commands+", which leaves it in AWS. Or remove the entry from "+moves.FileName+"."), nil
 	}
 	if problem != nil {
 		return problem, nil
@@ -319,7 +326,7 @@ func (s *dueSearch) checkGroups(ctx context.Context, c candidate) (ours bool, pr
 			"If you have renamed it, run `slipway refactor --write --additional-stack-name "+c.From.Stack+"`, which adds entries with the names of both stacks."), nil
 	case source.Name != "" && into != "" && source.Name != into && (!s.selected[c.Source()] || !spec.Change):
 		return true, refusal(c.Link, "move_crosses_group", moving+", because their stacks are in the groups "+source.Name+" and "+into, "",
-			"Move it with `slipway refactor --move "+c.source.String()+"="+c.To.String()+"`."), nil
+			"Move it with "+tasks.MoveCommand(c.Link, c.source.String())+"."), nil
 	}
 	return true, nil, nil
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
+	"github.com/slipway-cdk/slipway/internal/model/addrs"
 	"github.com/slipway-cdk/slipway/internal/model/moves"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/statecmd"
@@ -170,7 +171,7 @@ func (r *refactoring) check(from, to location) diag.Diagnostics {
 	switch {
 	case was == nil:
 		return from.stack.Refusal("resource_not_found", from.id, "the state has no resource "+from.id,
-			"`slipway state show "+from.stack.Name+"` lists the logical IDs.")
+			"`slipway state show "+addrs.InCommand(from.stack.StackRef)+"` lists the logical IDs.")
 	case workingstate.IsNested(was):
 		return from.stack.Refusal("stack_is_nested", from.id, from.id+" is a nested stack",
 			"Move its resources: "+state.NestedStackName(from.stack.Name, from.id)+".ID.")

@@ -8,6 +8,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/aws/awscall"
 	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
+	"github.com/slipway-cdk/slipway/internal/model/addrs"
 	"github.com/slipway-cdk/slipway/internal/model/moves"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -125,11 +126,22 @@ func (w *entryWriter) withoutOtherBranches(ctx context.Context, list []move) (ke
 				Severity: diag.Warning, Code: "move_of_other_branch", Stack: s.To.Stack, Account: w.accountToShow(at),
 				Summary: "the move from " + s.Entry().String() + " is not recorded",
 				Detail:  "it reverts a move that was deployed here and is not in " + moves.FileName + ", such as that of another branch",
-				Next:    "If this commit reverts that move, run `slipway refactor --move " + s.Flag() + "`.",
+				Next:    "If this commit reverts that move, run `slipway refactor --move " + s.Flag() + " " + addrs.InCommand(w.stacksInApp(at, s)...) + "`.",
 			})
 		}
 	}
 	return kept, nil
+}
+
+// stacksInApp returns those stacks of a span that the app has in an account and region.
+func (w *entryWriter) stacksInApp(at runlog.StackRef, s moves.Span) (stacks []runlog.StackRef) {
+	for _, name := range []string{s.To.Stack, s.From.Stack} {
+		at.Name = state.OutermostStack(name)
+		if w.drafts[w.byRef[at]] != nil {
+			stacks = append(stacks, at)
+		}
+	}
+	return stacks
 }
 
 func (w *entryWriter) accountToShow(at runlog.StackRef) string {

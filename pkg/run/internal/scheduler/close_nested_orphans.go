@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/slipway-cdk/slipway/internal/core/tasks"
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -41,7 +42,7 @@ func warnOfNestedOrphans(h *runlog.Header, ws *workingstate.State) {
 		Severity: diag.Warning, Code: "nested_stack_has_orphans", Stack: h.Stack.Name,
 		Summary: "the rollback has left " + texts.Plural(len(ws.Record.Orphans), "retained resource") + " of the nested stack in AWS",
 		Detail:  "the next deploy that creates the nested stack uses its retained resources again, where it can",
-		Next:    "If you drop the nested stack, release them with `slipway state rm " + h.Stack.Name + " --force`, and delete them by hand.",
+		Next:    "If you drop the nested stack, release them with " + tasks.RemoveCommand(h.Stack, "--force") + ", and delete them by hand.",
 	})
 }
 

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/model/addrs"
 	"github.com/slipway-cdk/slipway/internal/model/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -174,17 +175,17 @@ func (w StateWriter) ApplyResults(ctx context.Context, h *runlog.Header, file pl
 		return err
 	}
 	for _, id := range ws.Conflicts {
-		h.Diagnostics = append(h.Diagnostics, conflictWarning(h.Stack.Name, id))
+		h.Diagnostics = append(h.Diagnostics, conflictWarning(h.Stack, id))
 	}
 	ws.Conflicts = nil
 	return w.recordPartialUpdates(ctx, *h, ops, ws)
 }
 
 // conflictWarning returns the warning for a resource whose entry in the state another tool changed during the run.
-func conflictWarning(stack, id string) diag.Diagnostic {
+func conflictWarning(stack runlog.StackRef, id string) diag.Diagnostic {
 	return diag.Diagnostic{
-		Severity: diag.Warning, Code: "state_conflict", Stack: stack, LogicalID: id,
+		Severity: diag.Warning, Code: "state_conflict", Stack: stack.Name, LogicalID: id,
 		Summary: "the state of " + id + " was changed by another tool during the run",
-		Next:    "Compare the resource with its state: `slipway state show " + stack + "`.",
+		Next:    "Compare the resource with its state: `slipway state show " + addrs.InCommand(stack) + "`.",
 	}
 }

@@ -247,7 +247,7 @@ func (s *StackTurn) dispatch(ctx context.Context, next plan.Wave, again []step.I
 // reportConflicts warns about the resources whose entries in the state another tool changed during the run.
 func (s *StackTurn) reportConflicts(ctx context.Context) {
 	for _, id := range s.working.Conflicts {
-		d := conflictWarning(s.Header.Stack.Name, id)
+		d := conflictWarning(s.Header.Stack, id)
 		s.Header.Diagnostics = append(s.Header.Diagnostics, d)
 		ev := runstore.RunEvent(s.Header, s.Number, runlog.Warned)
 		ev.ID = runlog.EventID(s.Number, "conflict."+id, runlog.Warned, 0)

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/model/addrs"
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -37,7 +38,7 @@ func (pl *Places) WarnClearText(result diff.Result, rec *state.Record) (diags di
 				Severity: diag.Warning, Code: "secret_in_state", LogicalID: id, Path: "Properties." + strings.Join(m.Path, "."),
 				Summary: "the state has the value of NoEcho parameter " + m.Secrets[i] + " in clear text",
 				Detail:  "the value was stored before it was treated as a secret, and this deploy does not update the resource",
-				Next: "Run `slipway scrub " + state.OutermostStack(pl.Stack.Name) + "` with the same parameters. " +
+				Next: "Run `slipway scrub " + addrs.InCommand(addrs.Outermost(pl.Stack.StackRef)) + "` with the same parameters. " +
 					"Then change the secret, because earlier versions of the state still have it.",
 			})
 		}

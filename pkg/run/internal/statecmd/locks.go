@@ -73,7 +73,7 @@ func (s *Session) acquire(ctx context.Context, ref runlog.StateAddress) error {
 		return nil
 	case attempt.Seconds == 0 && s.age() >= limit:
 		attempt.TimedOut = limit > 0
-		return diag.Diagnostics{*s.runner.Locker.Diagnostic(ctx, ref.Name, attempt)}
+		return diag.Diagnostics{*s.runner.Locker.Diagnostic(ctx, ref.StackRef, attempt)}
 	case attempt.Held != nil:
 		why := s.runner.Locker.Waiting(ctx, attempt)
 		s.runner.Events.Write(ctx, runstore.WaitEvent(h, why))

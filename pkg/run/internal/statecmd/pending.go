@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/slipway-cdk/slipway/internal/model/addrs"
 	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -55,7 +56,7 @@ func (st *Stack) RequireImportable(ctx context.Context, entries map[string]*stat
 // requireIdleFor is RequireIdle for an edit that matters only to the rollback of those failed deploys for which conflicts is true.
 func (st *Stack) requireIdleFor(ctx context.Context, conflicts func(state.Segment) bool) error {
 	if h := st.Working.Persisted.Handover(); h != nil {
-		return h.Refusal(st.Name, diag.Error)
+		return h.Refusal(st.StackRef.String(), diag.Error)
 	}
 	moving, err := st.Files().Refactoring(ctx)
 	if err != nil {
@@ -76,5 +77,5 @@ func (st *Stack) requireIdleFor(ctx context.Context, conflicts func(state.Segmen
 		return err
 	}
 	return st.Refusal(codes.RollbackPending, "", "a deploy of stack "+st.Name+" has failed and was not rolled back",
-		"Deploy it again, or run `slipway rollback "+state.OutermostStack(st.Name)+"`.")
+		"Deploy it again, or run `slipway rollback "+addrs.InCommand(addrs.Outermost(st.StackRef))+"`.")
 }

@@ -268,7 +268,7 @@ func (s *Session) end(ctx context.Context) error {
 	}
 	s.header.Diagnostics = s.file.Diagnostics
 	if unreleased != nil {
-		s.header.Diagnostics = append(slices.Clip(s.header.Diagnostics), stackstate.LockNotReleased("", unreleased))
+		s.header.Diagnostics = append(slices.Clip(s.header.Diagnostics), stackstate.LockNotReleased(runlog.StackRef{}, unreleased))
 	}
 	_, err := s.runner.Close(ctx, s.header, s.file.Result)
 	return err

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
+	"github.com/slipway-cdk/slipway/internal/model/addrs"
 	"github.com/slipway-cdk/slipway/internal/model/moves"
 	"github.com/slipway-cdk/slipway/internal/util/lazy"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -72,7 +73,7 @@ func requireResources(st *Stack, ids ...string) error {
 	for _, id := range ids {
 		if st.Working.Record.Resources[id] == nil {
 			unknown = append(unknown, st.Refusal("resource_not_found", id, fmt.Sprintf("the state has no resource %q", id),
-				"`slipway state browse "+st.Name+" resources` lists them.")...)
+				"`slipway state browse "+addrs.InCommand(st.StackRef)+" resources` lists them.")...)
 		}
 	}
 	return unknown.Err()

@@ -8,7 +8,9 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
+	"github.com/slipway-cdk/slipway/internal/model/addrs"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
@@ -43,12 +45,14 @@ func Remove(ctx context.Context, s *Session) error {
 func (r *removal) stack(ctx context.Context, st *Stack) error {
 	if !r.Request.Options.Force {
 		if i := strings.LastIndexByte(st.Name, '~'); i >= 0 {
+			parent := runlog.StackRef{Account: st.Account, Region: st.Region, Name: st.Name[:i]}
 			return st.Refusal("stack_is_nested", "", "stack "+st.Name+" is a resource of another one",
-				"Run `slipway state rm "+st.Name[:i]+" "+st.Name[i+1:]+"`, or pass --force.")
+				"Run "+tasks.RemoveCommand(parent, st.Name[i+1:])+", or pass --force.")
 		}
 		if st.Damage != nil {
 			return st.Refusal("state_damaged", "", "the state is damaged, so its resources can't be shown",
-				"Repair it with `slipway state pull "+st.Name+"` and `slipway state push "+st.Name+" FILE`, or pass --force.")
+				"Repair it with `slipway state pull "+addrs.InCommand(st.StackRef)+"` and "+
+					"`slipway state push "+addrs.InCommand(st.StackRef)+" FILE`, or pass --force.")
 		}
 		if st.Working.Protected(false) {
 			return st.Refusal("termination_protection", "", "stack "+st.Name+" is protected against termination", "Pass --force to remove its state anyway.")

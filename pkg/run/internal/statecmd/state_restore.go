@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
+	"github.com/slipway-cdk/slipway/internal/model/addrs"
 	"github.com/slipway-cdk/slipway/internal/model/stackstate"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -62,7 +63,7 @@ func (r *restoration) load(ctx context.Context, id string) error {
 	}
 	refuse := func(why string) diag.Diagnostics {
 		return st.Refusal("state_version_unusable", "", fmt.Sprintf("version %q of the state %s", state.Printable(id), why),
-			"Choose a version that `slipway state versions "+st.Name+"` lists as earlier.")
+			"Choose a version that `slipway state versions "+addrs.InCommand(st.StackRef)+"` lists as earlier.")
 	}
 	i := slices.IndexFunc(history.States, func(v objectstore.Version) bool { return v.ID == id })
 	if i < 0 {
@@ -107,7 +108,7 @@ func (r *restoration) checkCurrent(ctx context.Context) error {
 			return err
 		}
 		return st.Refusal("exported_to_cloudformation", "", "stack "+st.Name+" was exported to CloudFormation, which may still manage its resources",
-			"Migrate it again with `slipway migrate "+state.OutermostStack(st.Name)+"`. If CloudFormation no longer has the stack, pass --force.")
+			"Migrate it again with `slipway migrate "+addrs.InCommand(addrs.Outermost(st.StackRef))+"`. If CloudFormation no longer has the stack, pass --force.")
 	case current.StackInstanceID != r.Record.StackInstanceID:
 		return st.Refusal("state_version_unusable", "",
 			"the version belongs to an earlier stack of the same name, which was destroyed or removed from the state",
@@ -135,12 +136,13 @@ func (r *restoration) checkNested(ctx context.Context) error {
 			unchanged = append(unchanged, inner.Name)
 		case restored && !r.Request.Options.Force:
 			return st.Refusal("state_version_unusable", id, "the version has the nested stack "+inner.Name+", which has no state",
-				"Restore that stack first: `slipway state versions "+inner.Name+"` lists its versions. If its resources are gone, pass --force.")
+				"Restore that stack first: `slipway state versions "+addrs.InCommand(inner.StackRef)+"` lists its versions. "+
+					"If its resources are gone, pass --force.")
 		case exists:
 			r.Note(diag.Diagnostic{
 				Severity: diag.Warning, Code: "restore_incomplete", Stack: st.Name, LogicalID: id,
 				Summary: "the version does not have the nested stack " + inner.Name + ", whose state remains",
-				Next:    "If the app no longer has it, delete its resources and run `slipway state rm " + inner.Name + " --force`.",
+				Next:    "If the app no longer has it, delete its resources and run " + tasks.RemoveCommand(inner.StackRef, "--force") + ".",
 			})
 		}
 	}

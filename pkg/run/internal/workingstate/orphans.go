@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
+	"github.com/slipway-cdk/slipway/internal/core/tasks"
+	"github.com/slipway-cdk/slipway/internal/model/addrs"
 	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/internal/model/physical"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -51,7 +53,7 @@ func decisionFor(o state.Orphan, action string) OrphanDecision {
 
 // OrphanAdoption is what a deploy does with the orphans of its stack.
 type OrphanAdoption struct {
-	stack     string
+	stack     runlog.StackRef
 	Decisions []OrphanDecision
 	adopted   map[string]*state.Resource // by logical ID
 	// tried are the resources that Swap has considered.
@@ -66,7 +68,7 @@ type OrphanAdoption struct {
 // keep adds the warning that an orphan stays an orphan, unless an earlier deploy has reported that.
 func (a *OrphanAdoption) keep(o state.Orphan, why string) {
 	if !slices.Contains(a.reported, reportID(o)) {
-		a.Diags = append(a.Diags, orphanWarning(a.stack, o, why+"; after this deploy, only `slipway state show "+a.stack+"` names it"))
+		a.Diags = append(a.Diags, orphanWarning(a.stack, o, why+"; after this deploy, only `slipway state show "+addrs.InCommand(a.stack)+"` names it"))
 	}
 }
 
@@ -138,7 +140,7 @@ func (a *OrphanAdoption) Show(result *diff.Result, t *template.Template) {
 // plan then starts from their entries as if they had never left the state, because creating them again would collide with their names. An
 // orphan that no longer exists is dropped, and the resource is created.
 func (live LiveReader) Adoptable(ctx context.Context, s request.Stack, t *template.Template, conditions map[string]bool, ws *State, reusable Reusable) (OrphanAdoption, error) {
-	a := OrphanAdoption{stack: s.Name, adopted: map[string]*state.Resource{}, tried: map[*state.Resource]bool{}, reported: ws.reportedOrphans()}
+	a := OrphanAdoption{stack: s.StackRef, adopted: map[string]*state.Resource{}, tried: map[*state.Resource]bool{}, reported: ws.reportedOrphans()}
 	if reusable.Required {
 		for _, id := range slices.Sorted(maps.Keys(reusable.Entries)) {
 			a.require(ws, id, reusable.Entries[id])
@@ -184,11 +186,11 @@ func (live LiveReader) Adoptable(ctx context.Context, s request.Stack, t *templa
 	return a, nil
 }
 
-func orphanWarning(stack string, o state.Orphan, why string) diag.Diagnostic {
+func orphanWarning(stack runlog.StackRef, o state.Orphan, why string) diag.Diagnostic {
 	return diag.Diagnostic{
 		Severity: diag.Warning, Code: codes.OrphanRetained, LogicalID: o.LogicalID,
 		Summary: fmt.Sprintf("%s %s, which a rollback has left, stays in AWS as an orphan", o.Resource.ResourceType, o.Resource.PhysicalID),
-		Detail:  why, Next: "If you don't need it, delete it by hand and release it with `slipway state rm " + stack + " " + o.Resource.PhysicalID + "`.",
+		Detail:  why, Next: "If you don't need it, delete it by hand and release it with " + tasks.RemoveCommand(stack, o.Resource.PhysicalID) + ".",
 	}
 }
 
@@ -243,13 +245,13 @@ func RevertAdoptions(ws *State, decisions []OrphanDecision, now time.Time) (chan
 }
 
 // OrphansOfDestroy decides what a destroy does with orphans. They stay, unless deleteRetained is true.
-func OrphansOfDestroy(ws *State, deleteRetained bool) (decisions []OrphanDecision, deleted []state.OldHalf, diags diag.Diagnostics) {
+func OrphansOfDestroy(stack runlog.StackRef, ws *State, deleteRetained bool) (decisions []OrphanDecision, deleted []state.OldHalf, diags diag.Diagnostics) {
 	if ws.Persisted == nil {
 		return nil, nil, nil
 	}
 	for _, o := range ws.Persisted.Orphans {
 		if !deleteRetained && !ws.Group.Disposable(stackgroup.KeyOf(o.Resource)) {
-			diags = append(diags, orphanWarning(ws.Persisted.StackName, o, "its policy is Retain; the stack's state is kept too, because it names the resource"))
+			diags = append(diags, orphanWarning(stack, o, "its policy is Retain; the stack's state is kept too, because it names the resource"))
 			continue
 		}
 		decisions = append(decisions, decisionFor(o, orphanCleanup))

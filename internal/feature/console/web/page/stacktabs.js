@@ -96,7 +96,8 @@ const quoted = (word) => (/^[\w=./:@-]+$/.test(word) ? word : `'${word.replaceAl
 /** @param {StackTab} props */
 export function Drift({ page: { row, drifted = [] }, stack }) {
   const { drift, last } = row;
-  const words = [stack.name.replace(/~.*/, ""), ...(about.value?.flags ?? []), "--account", stack.account, "--region", stack.region];
+  const flags = (about.value?.flags ?? []).filter((flag) => !flag.startsWith("--account="));
+  const words = [`${stack.account}/${stack.region}/${stack.name.replace(/~.*/, "")}`, ...flags];
   const command = html`<kbd>slipway drift ${words.map(quoted).join(" ")}</kbd>`;
   if (!drift) return html`<p class="empty">No recent run has checked this stack for drift. To check it, run ${command}</p>`;
   const matches = searched();

@@ -55,7 +55,7 @@ test("a deploy, and one that fails and is rolled back", async () => {
     await runs.first().click();
     assert.match(
       await page.getByLabel("Failures").innerText(),
-      /Mail\/Outbox: its name is already in use.*\slib\/shop.ts:52.*import it\.\s+Then\s+slipway deploy ShopApi/s,
+      /Mail\/Outbox: its name is already in use.*\slib\/shop.ts:52.*import it\.\s+Then\s+slipway deploy \d{12}\/[a-z0-9-]+\/ShopApi/s,
     );
     const expected = ["rollback: update", "wave 2", "Mail/Alerts", "rollback started", "512", "IAM::Role"];
     for (const [i, name] of tabs.entries()) {
