@@ -81,7 +81,7 @@ func splitOrphanArguments(b *backend, asm *assembly.Assembly, args []string) (st
 		}
 		resources = append(resources, strings.TrimPrefix(path, "/"))
 	}
-	return []string{owner.ID}, resources, nil
+	return []string{b.selector.PatternOf(owner)}, resources, nil
 }
 
 // stackOfPath returns the innermost stack that contains a construct, or nil.

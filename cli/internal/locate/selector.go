@@ -64,7 +64,7 @@ func (sel *Selector) ChooseStacks(ctx context.Context, asm *assembly.Assembly, p
 			return nil, err
 		}
 	}
-	selected, added, err := assembly.Select(asm, patterns, opts)
+	selected, added, err := sel.Select(asm, patterns, opts)
 	if err != nil {
 		return nil, err
 	}
