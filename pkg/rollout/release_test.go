@@ -65,7 +65,8 @@ func TestEachReleasedProgramHasOneFolder(t *testing.T) {
 			got = append(got, e.Name())
 		}
 	}
-	if slices.Sort(want); !slices.Equal(got, want) {
+	slices.Sort(want)
+	if !slices.Equal(got, want) {
 		t.Errorf("released has the folders %q, want %q: a release whose program is unchanged names the earlier copy", got, want)
 	}
 }
