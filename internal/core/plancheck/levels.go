@@ -1,9 +1,12 @@
 package plancheck
 
 import (
+	"slices"
+
 	"github.com/slipway-cdk/slipway/internal/core/planrisk"
 	"github.com/slipway-cdk/slipway/internal/model/addrs"
 	"github.com/slipway-cdk/slipway/internal/model/constructnames"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 )
@@ -47,8 +50,24 @@ func Reaches(level string, list []plan.StackView) bool {
 
 // DataAtRisk returns a clause such as "Data/Orders is deleted" for each reason why the plans reach the level Stateful. The clauses contain
 // no property values, so they are safe to include in an event.
-func DataAtRisk(list []plan.StackView) (clauses []string) {
+func DataAtRisk(list []plan.StackView) []string { return clausesOf(planrisk.Of(list)) }
+
+// DataAtRiskInRevert is DataAtRisk for the plans of a rollout's revert. It leaves out a resource that is only retained, because a later
+// rollout uses it again. It also leaves out the switches, which the revert words and weighs itself.
+func DataAtRiskInRevert(list []plan.StackView) []string {
+	list = slices.Clone(list)
+	for i, v := range list {
+		list[i].Changes = collections.Map(v.Changes, func(c diff.Change) diff.Change {
+			c.Switches = nil
+			return c
+		})
+	}
 	risks := planrisk.Of(list)
+	risks.Stateful = slices.DeleteFunc(risks.Stateful, func(risk planrisk.DataRisk) bool { return risk.OnlyRetains })
+	return clausesOf(risks)
+}
+
+func clausesOf(risks planrisk.Risks) (clauses []string) {
 	for _, risk := range risks.Stateful {
 		clauses = append(clauses, constructnames.Resource(risk.Stack, risk.LogicalID, risk.Origin)+" "+fate(risk.Change))
 	}

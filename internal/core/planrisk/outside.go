@@ -11,6 +11,7 @@ import (
 func withOutside(risk DataRisk, c diff.Change) DataRisk {
 	if len(c.DeletesOutside) > 0 {
 		risk.Reason = texts.JoinNonEmpty("; it ", risk.Reason, strings.Join(c.DeletesOutside, " and ")+", outside the preview")
+		risk.OnlyRetains = false
 	}
 	return risk
 }

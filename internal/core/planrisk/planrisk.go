@@ -141,14 +141,6 @@ func Family(list []plan.StackView, stack runlog.StackRef) []plan.StackView {
 	})
 }
 
-// DataLoss returns the names of the resources whose changes lose data or remove a safeguard for data. A retained resource loses nothing.
-func DataLoss(list []plan.StackView) []string {
-	return Of(list).AtRisk(func(c diff.Change) bool {
-		return c.Stateful && !c.Retain && c.Action != diff.ActionUpdate || c.Stateful && c.MayReplace && c.UpdateReplacePolicy != "Retain" ||
-			len(c.RebuiltIndexes) > 0 || len(c.Losses()) > 0
-	})
-}
-
 // NeedsForce reports whether the deploy needs --force-stateful-recreation to do what its plan shows.
 func NeedsForce(list []plan.StackView) bool {
 	return slices.ContainsFunc(Of(list).Destructive, func(c StackChange) bool {

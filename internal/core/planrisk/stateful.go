@@ -19,6 +19,8 @@ type DataRisk struct {
 	Deletes bool
 	// Empty is true if the app moves to an empty resource, or may do so. Reason says that too.
 	Empty bool
+	// OnlyRetains is true if the whole risk is that a resource leaves the stack, and stays in AWS.
+	OnlyRetains bool
 }
 
 // MayLoseData reports whether the app may lose data or the use of it. That is the approval level "stateful".
@@ -83,7 +85,7 @@ func (s surroundings) ofRemoval(c diff.Change) DataRisk {
 	if c.StatefulExempt || c.HeldBy != "" || (c.Retain && unused) {
 		return DataRisk{}
 	}
-	risk := DataRisk{Deletes: !c.Retain, Empty: c.Leftover == "" && s.created[resourcetype.Canonical(c.Type)] && s.startsEmpty(c)}
+	risk := DataRisk{Deletes: !c.Retain, OnlyRetains: c.Retain, Empty: c.Leftover == "" && s.created[resourcetype.Canonical(c.Type)] && s.startsEmpty(c)}
 	switch {
 	case c.Retain:
 		risk.Reason = "leaves the stack and stays in AWS"
@@ -125,7 +127,7 @@ func (s surroundings) ofReplacement(c diff.Change) DataRisk {
 	if retained {
 		fate = stays + " in AWS"
 	}
-	risk := DataRisk{Deletes: !retained, Empty: s.startsEmpty(c), Reason: replaced + ", and the old resource " + fate}
+	risk := DataRisk{Deletes: !retained, OnlyRetains: retained, Empty: s.startsEmpty(c), Reason: replaced + ", and the old resource " + fate}
 	if risk.Empty {
 		risk.Reason = replaced + ": the app " + moves + " to a new, empty resource, and the old one " + fate
 	}
@@ -150,6 +152,7 @@ func (s surroundings) ofUpdate(c diff.Change) DataRisk {
 		risk.Reason = "is updated, which " + strings.Join(effects, " and ")
 	default:
 		risk.Reason += "; its update " + strings.Join(effects, " and ")
+		risk.OnlyRetains = false
 	}
 	return risk
 }
@@ -179,6 +182,7 @@ func withSwitches(risk DataRisk, c diff.Change) DataRisk {
 		reason = risk.Reason + "; it " + reason
 	}
 	risk.Reason = reason
+	risk.OnlyRetains = false
 	return risk
 }
 

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/core/plancheck"
 	"github.com/slipway-cdk/slipway/internal/core/planrisk"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/eventlog"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
@@ -198,7 +199,7 @@ func (t *turn) endReturn(r spec.Return, failed *spec.Failure, missing []runlog.S
 	}
 }
 
-// planRevert plans the revert of each environment. It requests an approval if any of the reverts may lose data, discards a change that was
+// planRevert plans the revert of each environment. It requests an approval if any of the reverts puts data at risk, discards a change that was
 // made outside a rollout, or can't restore the earlier version.
 func (t *turn) planRevert(ctx context.Context) error {
 	var previews []preview
@@ -255,8 +256,8 @@ func (t *turn) approvalReasons(ctx context.Context, r spec.Return, made stepPlan
 	}
 	restoration, err := t.restoration(ctx, w)
 	var loss []string
-	if names := planrisk.DataLoss(shown.Stacks); len(names) > 0 {
-		loss = []string{"In " + r.Environment + " it may lose data of " + strings.Join(names, ", ")}
+	if risks := plancheck.DataAtRiskInRevert(shown.Stacks); len(risks) > 0 {
+		loss = []string{"In " + r.Environment + " it may lose data: " + strings.Join(risks, ", ")}
 	}
 	switches := slices.Concat(restoration.Switches, readerSwitches(shown.Stacks, slices.Concat(restoration.Switches, restoration.Obstacles)))
 	if t.order.Revert != nil {
