@@ -127,6 +127,7 @@ func (c Change) losses(named func(part string) bool) []Loss {
 			if !matches || pc.Path == pattern[0] && pc.New == nil && !pc.Unknown && provider.KeptWhenRemoved(c.Type, pc.Path, pc.Old) {
 				continue
 			}
+			pc = withoutDisabled(s, pc)
 			before := valuesAt(pc.Old, rest)
 			now := valuesAt(pc.New, rest)
 			limits := prefixesOf(s, pc)

@@ -13,6 +13,7 @@ func TestAnUpdateThatLosesDataOrASafeguardIsDestructive(t *testing.T) {
 	expires := func(id, days string) string {
 		return `{"Id":"` + id + `","Status":"Enabled","ExpirationInDays":` + days + `}`
 	}
+	paused := func(id, days string) string { return strings.Replace(expires(id, days), "Enabled", "Disabled", 1) }
 	ttl := func(enabled string) string {
 		return `"TimeToLiveSpecification":{"AttributeName":"at","Enabled":` + enabled + `}`
 	}
@@ -48,6 +49,23 @@ func TestAnUpdateThatLosesDataOrASafeguardIsDestructive(t *testing.T) {
 			"lowers LifecycleConfiguration.Rules.NoncurrentVersionExpiration.NoncurrentDays from unlimited to 2 for the prefix b/",
 		},
 		{"a later expiration", "S3::Bucket", rules(expires("a", "7")), rules(expires("a", "30")), ""},
+		{"an expiration that is enabled", "S3::Bucket", rules(paused("a", "30")), rules(expires("a", "30")), lowered + "unlimited to 30"},
+		{"a later one that is enabled", "S3::Bucket", rules(paused("a", "7")), rules(expires("a", "30")), lowered + "unlimited to 30"},
+		{
+			"a status from a dynamic reference", "S3::Bucket", rules(paused("a", "30")),
+			rules(strings.Replace(paused("a", "30"), "Disabled", "{{resolve:ssm:a}}", 1)), lowered + "unlimited to 30",
+		},
+		{
+			"a date that is enabled", "S3::Bucket", rules(`{"Status":"Disabled","ExpirationDate":"2030-01-01T00:00:00Z"}`),
+			rules(`{"Status":"Enabled","ExpirationDate":"2030-01-01T00:00:00Z"}`), "changes when objects expire",
+		},
+		{"an expiration that is disabled", "S3::Bucket", rules(expires("a", "30")), rules(paused("a", "7")), ""},
+		{"a first expiration that is disabled", "S3::Bucket", ``, rules(paused("a", "30")), ""},
+		{"an earlier expiration that stays disabled", "S3::Bucket", rules(paused("a", "30")), rules(paused("a", "7")), ""},
+		{
+			"a rule without an expiration that is enabled", "S3::Bucket", rules(`{"Status":"Disabled","AbortIncompleteMultipartUpload":{"DaysAfterInitiation":1}}`),
+			rules(`{"Status":"Enabled","AbortIncompleteMultipartUpload":{"DaysAfterInitiation":1}}`), "",
+		},
 		{"fewer images", "ECR::Repository", images, strings.Replace(images, "5", "3", 1), "changes when images expire"},
 		{"no more rules for images", "ECR::Repository", images, ``, ""},
 		{"a key that is disabled", "KMS::Key", ``, `"Enabled":false`, "turns off Enabled"},

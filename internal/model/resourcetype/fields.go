@@ -55,17 +55,26 @@ type Safeguard struct {
 	Starts string
 	// Prefix is the path of the key prefix to which a list item limits the setting.
 	Prefix string
+	// Status is the path of the field with which a list item turns the setting on or off. A setting that is off counts as unset.
+	Status string
 }
+
+// These are the values at Safeguard.Status.
+const (
+	Enabled  = "Enabled"
+	Disabled = "Disabled"
+)
 
 // Unlimited is the value of a retention period that never ends.
 const Unlimited = "unlimited"
 
 func retention(path, unset string) Safeguard { return Safeguard{Path: path, Unset: unset} }
 
+const lifecycleRule = "LifecycleConfiguration.Rules.*."
+
 // lifecycleRetention describes a retention in the lifecycle rules of a bucket.
 func lifecycleRetention(field string) Safeguard {
-	const rule = "LifecycleConfiguration.Rules.*."
-	return Safeguard{Path: rule + field, Unset: Unlimited, Prefix: rule + "Prefix"}
+	return Safeguard{Path: lifecycleRule + field, Unset: Unlimited, Prefix: lifecycleRule + "Prefix", Status: lifecycleRule + "Status"}
 }
 
 func protection(path, unset string, on ...string) Safeguard {

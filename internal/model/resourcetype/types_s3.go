@@ -15,7 +15,7 @@ var s3Types = []Facts{
 			protection("VersioningConfiguration.Status", "Suspended", "Enabled"),
 			lifecycleRetention("ExpirationInDays"),
 			lifecycleRetention("NoncurrentVersionExpiration.NoncurrentDays"),
-			expiry("LifecycleConfiguration.Rules.*.ExpirationDate", "objects"),
+			{Path: lifecycleRule + "ExpirationDate", Expires: "objects", Status: lifecycleRule + "Status"},
 		},
 		Removals: []Removal{
 			{Source: compared("s3-bucket", 4401), Kept: "PublicAccessBlockConfiguration", Resets: values{
