@@ -129,9 +129,10 @@ func describe(ctx context.Context, c *call) (*types.TableDescription, error) {
 	return out.Table, nil
 }
 
-// stableTable waits for a table and its indexes, because no index can be changed while another is being built. Time spent on a backfill
-// doesn't count toward the deadline. A backfill's duration depends on the table's size, and a timeout would make the rollback delete the
-// index.
+// stableTable waits for a table and its indexes, because no index can be changed while another is being built. It also waits for the
+// encryption, which has no key yet while it changes, although the table is active (DDB-TABLE-065 in
+// aws-controllers-k8s/dynamodb-controller). Time spent on a backfill or on the encryption doesn't count toward the deadline. It depends on
+// the table's size, and a timeout would make the rollback delete the index.
 func stableTable(ctx context.Context, c *call) (direct.Level, error) {
 	t, err := describe(ctx, c)
 	if err != nil {
@@ -145,6 +146,11 @@ func stableTable(ctx context.Context, c *call) (direct.Level, error) {
 	case types.TableStatusInaccessibleEncryptionCredentials, types.TableStatusArchived, types.TableStatusArchiving:
 		return direct.NotYet, &provider.Error{Kind: provider.KindFailed, Code: string(t.TableStatus), Message: "the key of the table can't be used"}
 	default:
+		return direct.NotYet, nil
+	}
+	changing := []types.SSEStatus{types.SSEStatusEnabling, types.SSEStatusUpdating, types.SSEStatusDisabling}
+	if t.SSEDescription != nil && slices.Contains(changing, t.SSEDescription.Status) {
+		c.Prolong()
 		return direct.NotYet, nil
 	}
 	for _, index := range t.GlobalSecondaryIndexes {

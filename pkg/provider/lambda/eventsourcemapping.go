@@ -166,6 +166,7 @@ func readMapping(ctx context.Context, c *call) (direct.Live, error) {
 	}
 	properties := direct.From(c.Type, out, nil)
 	delete(properties, "StartingPositionTimestamp") // The SDK returns a time.Time, but templates use Unix seconds.
+	skipWithheld(c, properties, "FilterCriteria", out.FilterCriteriaError != nil)
 	properties["FunctionName"] = functionName(c, "FunctionName", aws.ToString(out.FunctionArn))
 	properties["Enabled"] = !slices.Contains([]string{"disabled", "disabling"}, strings.ToLower(aws.ToString(out.State)))
 	properties["Tags"] = direct.TagModel(tags.Tags)

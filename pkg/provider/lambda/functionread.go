@@ -38,6 +38,10 @@ func readFunction(ctx context.Context, c *call) (direct.Live, error) {
 	} else {
 		delete(properties, "ImageConfig")
 	}
+	// Lambda responds with status 200 to a caller who may not read a value, and puts an error in the value's place.
+	skipWithheld(c, properties, "Environment", f.Environment != nil && f.Environment.Error != nil)
+	skipWithheld(c, properties, "ImageConfig", f.ImageConfigResponse != nil && f.ImageConfigResponse.Error != nil)
+	skipWithheld(c, properties, "Tags", out.TagsError != nil)
 	if f.VpcConfig == nil || len(f.VpcConfig.SubnetIds) == 0 {
 		delete(properties, "VpcConfig")
 	}
@@ -57,6 +61,14 @@ func readFunction(ctx context.Context, c *call) (direct.Live, error) {
 		return direct.Live{}, err
 	}
 	return direct.Live{Properties: properties, Attributes: attributes}, nil
+}
+
+// skipWithheld reports a property as unread if the response has withheld it.
+func skipWithheld(c *call, properties map[string]any, name string, withheld bool) {
+	if withheld {
+		delete(properties, name)
+		c.Skips(name)
+	}
 }
 
 func readPostCreateProperties(ctx context.Context, c *call, properties map[string]any) error {

@@ -118,6 +118,10 @@ func readLogGroup(ctx context.Context, c *call) (direct.Live, error) {
 		return direct.Live{}, err
 	}
 	properties := direct.From(c.Type, group, nil)
+	if aws.ToString(group.RetentionPolicyName) != "" { // The response has the retention of the account's policy in place of the group's own.
+		delete(properties, "RetentionInDays")
+		c.Skips("RetentionInDays")
+	}
 	if c.NeedsTags() {
 		tags, err := tagsOf(ctx, c, group)
 		if err != nil {

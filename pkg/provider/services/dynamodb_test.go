@@ -74,3 +74,12 @@ func TestAKinesisDestinationIsPolledUntilItIsActive(t *testing.T) {
 	runScriptEvery(t, 2*time.Second, updating(tableType, "t", `{}`, to("new")), "ENABLE_FAILED", slices.Concat(
 		[]exchange{is("new", "ENABLE_FAILED"), enable}, times(5, is("new", "ENABLING")), []exchange{is("new", "ENABLE_FAILED")})...)
 }
+
+func TestATableIsStableOnlyWhenItsEncryptionIs(t *testing.T) {
+	encrypted := func(status string) exchange {
+		return exchange{"DescribeTable", "", `{"Table": {"TableStatus": "ACTIVE", "SSEDescription": {"Status": "` + status + `"}}}`}
+	}
+	done := encrypted("ENABLED")
+	runScript(t, updating(tableType, "t", `{}`, `{"SSESpecification": {"SSEEnabled": true}}`), "", slices.Concat(
+		[]exchange{tableWith(), {"UpdateTable", "SSESpecification", "{}"}}, times(720, encrypted("UPDATING")), []exchange{done, done, {"ListTags*", "", "{}"}})...)
+}
