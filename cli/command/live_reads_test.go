@@ -134,3 +134,19 @@ func TestOnDriftWorksWithAnEarlierControlPlane(t *testing.T) {
 	k.expectRun("deploy --yes --on-drift revert --app @", exitDone, "1 reverted")
 	k.expectRun("drift", exitDone, "1 in sync")
 }
+
+func TestARejectedUpdateNamesTheDriftThatItHasKept(t *testing.T) {
+	const alarm = `"Namespace":"n","MetricName":"m","Statistic":"Sum","Threshold":1,"ComparisonOperator":"GreaterThanThreshold"`
+	k := newDeployedProject(t, templateOfIt("AWS::CloudWatch::Alarm", alarm+`,"Period":60,"EvaluationPeriods":1`)).hooked(func(call string, _ provider.Request) error {
+		if call == "update" {
+			return &provider.Error{Kind: provider.KindInvalid, Code: "ValidationException", Call: "CloudWatch PutMetricAlarm", Message: "too long", NoEffect: true}
+		}
+		return nil
+	})
+	deploy := "deploy --yes --app " + appWith(t, "AWS::CloudWatch::Alarm", alarm+`,"Period":86400,"EvaluationPeriods":1`)
+	if text := k.expectRun(deploy, exitFailed, "too long"); strings.Contains(text, "--on-drift") {
+		t.Errorf("nothing has drifted:\n%s", text)
+	}
+	k.setByHand(`"EvaluationPeriods":100`)
+	k.expectRun(deploy, exitFailed, "has kept what was changed outside Slipway in EvaluationPeriods", "--on-drift revert")
+}

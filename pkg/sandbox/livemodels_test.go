@@ -52,6 +52,16 @@ var liveExceptions = map[string]struct{ problem, reason string }{
 	"AWS::StepFunctions::StateMachine":        {"extraneous key [CreatedAt]", "the record has a field that the schema lacks"},
 }
 
+// changedByHand has the records that were taken after somebody had changed a property. Such a read is no baseline, so it is drift.
+var changedByHand = map[string][]string{
+	"AWS__Events__Rule.MatrixRuleF1E32BBB.drifted":   {"State"},
+	"AWS__Lambda__EventSourceMapping.QueueTrigger":   {"BatchSize"},
+	"AWS__Lambda__Function.MatrixFn0598BE1E.drifted": {"MemorySize"},
+	"AWS__Logs__LogGroup.MatrixLogsDDD521D9.drifted": {"RetentionInDays"},
+	"AWS__SQS__Queue.MatrixQueueEEAE6F08.drifted":    {"VisibilityTimeout"},
+	"AWS__SQS__Queue.WorkQueue":                      {"VisibilityTimeout"},
+}
+
 // readOnlyInList: the sandbox compares the models, and so refuses a new list without the read-only fields of the old items. The only report
 // of this error on AWS is about the path of a patch operation (carina-rs/carina#806). Copying the fields could give an item another's ID.
 const readOnlyInList = "no record shows whether AWS wants the read-only fields of a list's items back"
@@ -129,8 +139,8 @@ func (record liveRecord) check(r *subject, counts tally) error {
 	if action, changes := diff.Reassess(r.typ, record.Type, entry.Properties, format.Clone(declared)); action != diff.ActionNone {
 		return fmt.Errorf("a second deploy has the changes %v, want none", changes)
 	}
-	if found, _ := (drift.Subject{Resource: entry}).Compare(public(r.typ, record.Live)); len(found) > 0 {
-		return fmt.Errorf("the drift is %v, want none", found)
+	if found, _ := (drift.Subject{Resource: entry}).Compare(public(r.typ, record.Live)); !slices.Equal(drift.Properties(found), changedByHand[record.Record]) {
+		return fmt.Errorf("the drift is %v, want it in %v", found, changedByHand[record.Record])
 	}
 	counts["records without changes and drift"]++
 

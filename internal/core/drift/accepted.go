@@ -39,6 +39,11 @@ func propertyOf(label string) string {
 	return label[:strings.IndexAny(label+".", ".["+itemOrder)]
 }
 
+// hasAccepted reports whether a property has an accepted value.
+func (s Subject) hasAccepted(name string) bool {
+	return slices.ContainsFunc(acceptedLabels(s.Resource), func(label string) bool { return propertyOf(label) == name })
+}
+
 func (s Subject) merger() merger {
 	m := merger{shape: s.shape(), accepted: map[string]bool{}, found: map[string][]string{}}
 	maps.Copy(m.accepted, collections.Set(acceptedLabels(s.Resource)))

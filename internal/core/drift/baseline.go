@@ -36,9 +36,13 @@ func (s Subject) knownUnset(name string) bool {
 
 // AfterCreate makes the properties that were read after a create (ObservedProperties) the baseline for drift detection. It marks the
 // baseline as complete, which means that a property missing from it was unset in AWS. unread lists the properties that the provider did not
-// read.
+// read. A property whose read contradicts the template is left out, and is then compared with the template.
 func AfterCreate(r *state.Resource, unread []string) {
-	r.SetBaseline(r.ObservedProperties, true, slices.DeleteFunc(slices.Clone(unread), func(name string) bool {
+	t := Subject{Resource: r}.shape()
+	sent := r.ResolvedProperties()
+	baseline := maps.Clone(r.ObservedProperties)
+	maps.DeleteFunc(baseline, func(name string, read any) bool { return t.readTooEarly(name, nil, sent[name], read) })
+	r.SetBaseline(baseline, true, slices.DeleteFunc(slices.Clone(unread), func(name string) bool {
 		return slices.Contains(resourcetype.Of(r.ResourceType).InitiallyUnset, name)
 	}))
 }
@@ -105,7 +109,7 @@ func AfterUpdate(extended *schema.Type, before, after *state.Resource, drifted, 
 			put(baseline, name, u.baselineOf(name, was, now))
 		}
 	}
-	stillUnread = append(stillUnread, u.dropStale(baseline, live, drifted)...)
+	stillUnread = append(stillUnread, u.dropStale(baseline, live, drifted, unread)...)
 	after.SetBaseline(baseline, true, stillUnread)
 	forgetRemovedExtra(extended, after, live, unread)
 	forgetOverwritten(u.Subject, Subject{Resource: after}.Extended(extended))

@@ -143,7 +143,8 @@ func TestAnUpdateMovesTheBaselineOnlyForWhatItChanges(t *testing.T) {
 		"an accepted policy beside a new policy": {"IAM::Role", `"ManagedPolicyArns":["arn:a"]`, `"ManagedPolicyArns":["arn:a","arn:ok"]`, `"ManagedPolicyArns":["arn:b"]`,
 			"-", `"ManagedPolicyArns":["arn:b","arn:ok"]`, ""},
 	} {
-		before, live := created(t, c.typeName, c.sentBefore, c.observed), parsed(t, c.live)
+		before, live := created(t, c.typeName, c.sentBefore, "="), parsed(t, c.live)
+		before.SetBaseline(subject(t, c.typeName, c.sentBefore, c.observed).ObservedProperties, true, nil) // It may have accepted values.
 		after := &state.Resource{ResourceType: before.ResourceType, Properties: parsed(t, c.sent), ObservedProperties: live}
 		var drifted []string
 		if c.ahead != "-" {

@@ -2,8 +2,8 @@
 // that baseline. It does no I/O. Secrets are already redacted in the live models that it receives.
 //
 // The baseline is the model that was read after the resource was created. An update refreshes the baseline only for the properties that
-// the update changes, and `drift --accept` refreshes it for the rest. If the template sets a property that the baseline lacks, the
-// template's value is used as the baseline.
+// the update changes, and `drift --accept` refreshes it for the rest. A read that contradicts what was just sent stays out of it. If the
+// template sets a property that the baseline lacks, the template's value is used as the baseline.
 //
 // If both the baseline and the template lack a property, the property was either unset or not read. A baseline written by cdkd, an import
 // or an older release does not distinguish the two cases, so a live value for such a property is reported as not compared. If the baseline
@@ -90,6 +90,9 @@ const NotRead = "not read unless the template sets it"
 // provider tried to read it.
 const NotReturned = "not returned by AWS"
 
+// Withheld is the reason that is shown for a declared property whose value AWS has not given to this caller, or not at this time.
+const Withheld = "withheld by AWS"
+
 func (s Subject) shape() shape {
 	t, _ := schema.Lookup(s.ResourceType)
 	if s.extended != nil {
@@ -152,7 +155,7 @@ func (s Subject) compare(name string, live map[string]any) ([]Difference, Gap) {
 	case t.isTags(path) && (sent != nil || was != nil || s.knownUnset(name)):
 		return differences(nil, name, orEmpty(was), orEmpty(now)), Gap{}
 	case sent != nil, slices.Contains(resourcetype.Of(s.ResourceType).AccessLists, name):
-		return differences(nil, name, was, now), Gap{}
+		return s.withoutLateArrivals(name, sent, differences(nil, name, was, now)), Gap{}
 	case slices.Contains(t.CreateOnly, name):
 		return nil, Gap{}
 	case was == nil:
@@ -299,6 +302,9 @@ func restrictTo(sent, live any) any {
 
 // scaled reports whether auto scaling controls a property.
 func (s Subject) scaled(name string) bool {
+	if slices.Contains(resourcetype.Of(s.ResourceType).AdvancedByAWS, name) {
+		return s.Properties[name] == nil
+	}
 	if name == "WarmThroughput" && s.isTable() {
 		return true // DynamoDB raises this value as the table grows, and the value can't be lowered.
 	}

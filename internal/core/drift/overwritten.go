@@ -46,13 +46,25 @@ func (s Subject) Written(w Write) []string {
 			}
 		}
 	default:
-		names = append(names, resourcetype.Resent(s.ResourceType, w.Changed, w.Desired)...)
+		names = slices.Concat(names, resourcetype.Resent(s.ResourceType, w.Changed, w.Desired), s.linkedTo(w))
 	}
 	t := s.shape()
 	return slices.DeleteFunc(collections.SortUnique(names), func(name string) bool {
 		return t.ignored([]string{name}) || s.scaled(name) || resourcetype.GrowsByItself(s.ResourceType, name, s.Properties) ||
 			slices.Contains(t.CreateOnly, name) || slices.Contains(s.UnsettledProperties, name)
 	})
+}
+
+// linkedTo returns the properties that an SDK provider gives the template's value, or none, because they are linked to a changed one. It
+// leaves out those that a read only computes.
+func (s Subject) linkedTo(w Write) []string {
+	t := s.shape()
+	if !slices.ContainsFunc(w.Changed, func(name string) bool { return !t.isTags([]string{name}) }) {
+		return nil
+	}
+	replacing, _ := resourcetype.ReplacingOf(s.ResourceType)
+	linked := replacing.Following(func(name string) bool { return slices.Contains(w.Changed, name) }, w.Desired)
+	return slices.DeleteFunc(linked, func(name string) bool { return slices.Contains(strings.Fields(replacing.Derived), name) })
 }
 
 // AlsoReadFor returns those of AlsoRead that an update is about to set, and may then overwrite.
@@ -70,6 +82,31 @@ func (s Subject) Overwritten(w Write, live map[string]any) map[string]any {
 		outside[name] = s.withoutSurvivors(w, name, value)
 	}
 	return s.withoutDeclared(outside)
+}
+
+// Kept returns the paths of the drift that an update sends along with its own changes. Cloud Control does that for every type, and an SDK
+// provider if its API replaces a whole configuration.
+func (s Subject) Kept(w Write, live map[string]any) (paths []string) {
+	if _, replaces := resourcetype.ReplacingOf(s.ResourceType); w.Route != provider.RouteCloudControl && (w.Route != provider.RouteSDK || !replaces) {
+		return nil
+	}
+	t := s.shape()
+	changes := func(name string, value any) []string {
+		found := differences(nil, name, t.normalize([]string{name}, s.Properties[name]), t.normalize([]string{name}, value))
+		return collections.Map(found, func(d Difference) string { return d.Path })
+	}
+	found, _ := s.Compare(live)
+	overwritten := s.Overwritten(w, live)
+	for name, value := range s.Drifted(Properties(found), live) {
+		kept := changes(name, value)
+		if gone, isWritten := overwritten[name]; isWritten {
+			kept = slices.DeleteFunc(kept, func(path string) bool { return slices.Contains(changes(name, gone), path) })
+		}
+		if !t.isTags([]string{name}) {
+			paths = append(paths, kept...)
+		}
+	}
+	return collections.SortUnique(paths)
 }
 
 // Outside is like Overwritten, for an update that writes all of the given properties.
@@ -129,7 +166,9 @@ func (s Subject) withoutSurvivors(w Write, name string, value any) any {
 			return p != nil && p.Kind == schema.KindObject
 		})
 	case w.Route == provider.RouteSDK && slices.Contains(strings.Fields(replacing.Open), name):
-		linked := strings.Fields(strings.Join(replacing.Linked, " "))
+		was, _ := declared.(map[string]any)
+		is, _ := w.Desired[name].(map[string]any)
+		linked := replacing.Following(func(field string) bool { return text(was[field]) != text(is[field]) }, is)
 		return changedFields(path, value, declared, w.Desired[name], func(at []string) bool { return len(at) == 2 && !slices.Contains(linked, at[1]) })
 	}
 	return value

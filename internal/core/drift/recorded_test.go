@@ -16,9 +16,10 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// otherNumber has the records whose live value is another number than the declared one, as after `drift --accept`.
-var otherNumber = map[string]string{
+// otherSetting has the records that were taken after a change by hand. Their live value is another number or choice than the declared one.
+var otherSetting = map[string]string{
 	"AWS__DynamoDB__Table.HuntTable71D348F5":         "ProvisionedThroughput",
+	"AWS__Events__Rule.MatrixRuleF1E32BBB.drifted":   "State",
 	"AWS__Lambda__EventSourceMapping.QueueTrigger":   "BatchSize",
 	"AWS__Lambda__Function.MatrixFn0598BE1E.drifted": "MemorySize",
 	"AWS__Logs__LogGroup.MatrixLogsDDD521D9.drifted": "RetentionInDays",
@@ -43,7 +44,7 @@ func TestAnUpdateOfARecordedResourceOverwritesNothing(t *testing.T) {
 		AfterCreate(entry, nil)
 		w := Write{Changed: collections.UnionKeys(r.Declared, r.Live), Route: provider.RouteCloudControl}
 		for name, value := range (Subject{Resource: entry}).Overwritten(w, r.Live) {
-			if otherNumber[r.Record] == name {
+			if otherSetting[r.Record] == name {
 				continue
 			}
 			t.Errorf("%s: %s %s is declared as %.200s, and counts as changed to %.200s", r.Record, r.Type, name, text(r.Declared[name]), text(value))

@@ -7,23 +7,26 @@ import (
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 )
 
-// dropStale removes the changed properties from a new baseline if the read may date from before the update. A declared property is then
-// compared with the template. It returns the others, of which nothing is known now.
-func (u update) dropStale(baseline, live map[string]any, drifted []string) (unknown []string) {
+// dropStale removes the changed properties from a new baseline if the read may date from before the update, or has skipped them. A
+// declared property is then compared with the template. It returns the others, of which nothing is known now.
+func (u update) dropStale(baseline, live map[string]any, drifted, unread []string) (unknown []string) {
 	t := u.shape()
 	for _, name := range collections.UnionKeys(u.sentBefore, u.sent) {
 		path := []string{name}
 		was := t.normalize(path, u.sentBefore[name])
 		is := t.normalize(path, u.sent[name])
 		now := t.normalize(path, live[name])
-		if text(was) == text(is) || now == nil || redacted(now) || (is == nil && resourcetype.Of(u.ResourceType).Kept(name)) {
+		if text(was) == text(is) || redacted(now) || (is == nil && resourcetype.Of(u.ResourceType).Kept(name)) {
 			continue
 		}
+		_, returned := live[name]
+		outdated := slices.Contains(unread, name) || (returned && t.readTooEarly(name, u.sentBefore[name], u.sent[name], live[name]))
 		asBefore := t.same(name, u.ObservedProperties[name], live[name]) || (was != nil && covers(was, now))
 		applied := (is == nil || Alike(is, now)) && !hasRemoved(was, is, now)
 		merged := t.isTags(path) || slices.Contains(itemLists, name)
+		credible := now == nil || applied || (!asBefore && (merged || !slices.Contains(drifted, name)))
 		switch {
-		case applied, !asBefore && (merged || !slices.Contains(drifted, name)):
+		case credible && !outdated:
 		case t.isTags(path):
 			put(baseline, name, u.mergeTags(name, u.ObservedProperties[name], u.sent[name]))
 		case is == nil:

@@ -280,6 +280,8 @@ type Facts struct {
 	// SetIndirectly lists the properties that get a value when another resource, or AWS, starts to use the resource. An example is the
 	// InstanceId of an Elastic IP address.
 	SetIndirectly []string
+	// AdvancedByAWS lists the properties that AWS keeps changing unless the template sets them, such as the time of the next run.
+	AdvancedByAWS []string
 	// SetByObjectLock lists the properties that AWS sets when S3 Object Lock is enabled.
 	SetByObjectLock []string
 	// Scales is true if the resource changes the capacity of the resources that it depends on, as an Auto Scaling policy does.

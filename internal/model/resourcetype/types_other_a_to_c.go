@@ -45,7 +45,7 @@ var otherTypesAToC = []Facts{
 	},
 	{Type: "AWS::AutoScaling::LifecycleHook", Sets: Setter{"AutoScalingGroupName", []string{"LifecycleHookSpecificationList"}}},
 	{Type: "AWS::AutoScaling::ScalingPolicy", Scales: true},
-	{Type: "AWS::AutoScaling::ScheduledAction", Scales: true},
+	{Type: "AWS::AutoScaling::ScheduledAction", Scales: true, AdvancedByAWS: []string{"StartTime"}},
 	{Type: "AWS::AutoScalingPlans::ScalingPlan", HadIDAttribute: true},
 	{Type: "AWS::Backup::BackupSelection", RefIsAttribute: true},
 	{Type: "AWS::Backup::BackupVault", ARN: ARN{"BackupVaultArn", "backup", "backup-vault:{id}"}},

@@ -11,7 +11,8 @@ import (
 type Replacing struct {
 	// Open has the objects whose fields are settings of their own. Any other property is sent whole when it changes.
 	Open string
-	// Linked has the groups of properties that express one setting, so that AWS derives one from another.
+	// Linked has the groups of properties that express one setting, or that constrain each other. An update never mixes the live value of
+	// one with a changed value of another. The constraints are those of each service's API reference.
 	Linked []string
 	// Derived has the properties that a read computes or lacks, or that identify the resource. They are never sent back.
 	Derived string
@@ -19,33 +20,47 @@ type Replacing struct {
 
 var appSyncCode = Replacing{
 	Linked: []string{
-		"Code CodeS3Location", "RequestMappingTemplate RequestMappingTemplateS3Location", "ResponseMappingTemplate ResponseMappingTemplateS3Location",
-		"FunctionVersion Runtime", "Kind PipelineConfig",
+		"Runtime Code CodeS3Location", "Runtime RequestMappingTemplate RequestMappingTemplateS3Location",
+		"Runtime ResponseMappingTemplate ResponseMappingTemplateS3Location", "FunctionVersion Runtime", "Kind PipelineConfig", "Kind DataSourceName",
 	},
 }
 
+// Some constraints have no group, because a change of the one property would then discard a hotfix of the other that AWS usually accepts.
+// Those are the rules and the response bodies of a web ACL, and the value and the pattern of an SSM parameter.
 var replacing = map[string]Replacing{
-	"AWS::ApiGatewayV2::Integration":      {},
-	"AWS::ApiGatewayV2::Route":            {},
-	"AWS::AppSync::ApiKey":                {},
-	"AWS::AppSync::DataSource":            {},
+	"AWS::ApiGatewayV2::Integration": {Linked: []string{
+		"ConnectionType ConnectionId", "IntegrationType IntegrationSubtype IntegrationUri", "IntegrationType PayloadFormatVersion",
+	}},
+	"AWS::ApiGatewayV2::Route": {Linked: []string{"AuthorizationType AuthorizerId AuthorizationScopes"}},
+	"AWS::AppSync::ApiKey":     {},
+	"AWS::AppSync::DataSource": {Linked: []string{
+		"Type DynamoDBConfig ElasticsearchConfig EventBridgeConfig HttpConfig LambdaConfig OpenSearchServiceConfig RelationalDatabaseConfig",
+	}},
 	"AWS::AppSync::FunctionConfiguration": appSyncCode,
-	"AWS::AppSync::GraphQLApi":            {},
-	"AWS::AppSync::Resolver":              appSyncCode,
-	"AWS::CloudFront::Distribution":       {Open: "DistributionConfig", Linked: []string{"Aliases CNAMEs", "Origins CustomOrigin S3Origin"}, Derived: "CNAMEs ConnectionMode CustomOrigin S3Origin"},
-	"AWS::CloudFront::Function":           {Derived: "AutoPublish FunctionMetadata"},
-	"AWS::CloudWatch::Alarm":              {},
-	"AWS::Cognito::IdentityPool":          {},
-
+	"AWS::AppSync::GraphQLApi": {Linked: []string{
+		"AuthenticationType LambdaAuthorizerConfig OpenIDConnectConfig UserPoolConfig", "AuthenticationType AdditionalAuthenticationProviders",
+	}},
+	"AWS::AppSync::Resolver": appSyncCode,
+	"AWS::CloudFront::Distribution": {Open: "DistributionConfig", Derived: "CNAMEs ConnectionMode CustomOrigin S3Origin", Linked: []string{
+		"Aliases CNAMEs", "Aliases ViewerCertificate", "Origins CustomOrigin S3Origin", "Origins OriginGroups DefaultCacheBehavior CacheBehaviors",
+	}},
+	"AWS::CloudFront::Function": {Derived: "AutoPublish FunctionMetadata"},
+	"AWS::CloudWatch::Alarm": {Linked: []string{
+		"EvaluationPeriods DatapointsToAlarm", "ComparisonOperator Threshold ThresholdMetricId",
+		"Metrics Statistic ExtendedStatistic EvaluateLowSampleCountPercentile", "Metrics Namespace MetricName Dimensions Unit", "Metrics Period",
+		"Metrics ThresholdMetricId",
+	}},
+	"AWS::Cognito::IdentityPool":               {},
 	"AWS::Cognito::IdentityPoolRoleAttachment": {},
 	"AWS::Cognito::UserPool": {Open: "LambdaConfig Policies", Linked: []string{
 		"EmailVerificationMessage EmailVerificationSubject SmsVerificationMessage VerificationMessageTemplate", "PreTokenGeneration PreTokenGenerationConfig",
-		"EnabledMfas MfaConfiguration",
+		"EnabledMfas MfaConfiguration", "AutoVerifiedAttributes UserAttributeUpdateSettings",
 	}},
 	"AWS::Cognito::UserPoolClient": {Linked: []string{
 		"TokenValidityUnits AccessTokenValidity", "TokenValidityUnits IdTokenValidity", "TokenValidityUnits RefreshTokenValidity",
+		"CallbackURLs DefaultRedirectURI", "AllowedOAuthFlowsUserPoolClient AllowedOAuthFlows AllowedOAuthScopes", "ExplicitAuthFlows RefreshTokenRotation",
 	}},
-	"AWS::ECS::Cluster":              {},
+	"AWS::ECS::Cluster":              {Linked: []string{"CapacityProviders DefaultCapacityProviderStrategy"}},
 	"AWS::ElastiCache::SubnetGroup":  {},
 	"AWS::Events::EventBus":          {},
 	"AWS::Events::Rule":              {},
@@ -54,16 +69,32 @@ var replacing = map[string]Replacing{
 	"AWS::Lambda::EventInvokeConfig": {},
 	"AWS::Lambda::Url":               {},
 	"AWS::RDS::DBSubnetGroup":        {},
-	"AWS::Route53::RecordSet":        {Derived: "Name Type SetIdentifier HostedZoneId HostedZoneName"},
-	"AWS::SSM::Parameter":            {},
-	"AWS::Scheduler::Schedule":       {Derived: "GroupName"},
-	"AWS::WAFv2::WebACL":             {},
+	"AWS::Route53::RecordSet": {Derived: "Name Type SetIdentifier HostedZoneId HostedZoneName", Linked: []string{
+		"AliasTarget ResourceRecords", "AliasTarget TTL", "CidrRoutingConfig Failover GeoLocation GeoProximityLocation MultiValueAnswer Region Weight",
+	}},
+	"AWS::SSM::Parameter":      {},
+	"AWS::Scheduler::Schedule": {Derived: "GroupName", Linked: []string{"ScheduleExpression ScheduleExpressionTimezone", "StartDate EndDate"}},
+	"AWS::WAFv2::WebACL":       {},
 }
 
 // ReplacingOf reports whether an update of the type replaces a whole configuration.
 func ReplacingOf(typeName string) (Replacing, bool) {
 	r, found := replacing[typeName]
 	return r, found
+}
+
+// Following returns the linked properties that get the template's value, or none if it has none. That is so if a member of their group
+// changes, or is always the template's. desired is the object that has the group: all properties, or an open one.
+func (r Replacing) Following(changes func(name string) bool, desired map[string]any) (names []string) {
+	leads := func(name string) bool {
+		return changes(name) || (desired[name] != nil && slices.Contains(strings.Fields(r.Derived), name))
+	}
+	for _, group := range r.Linked {
+		if members := strings.Fields(group); slices.ContainsFunc(members, leads) {
+			names = append(names, members...)
+		}
+	}
+	return names
 }
 
 // Resend says that an SDK provider sends the template's value of some properties when others change, which undoes drift in them.

@@ -34,12 +34,18 @@ func (m *machine[C]) onLive(ctx context.Context, c *Call[C], f Facet[C]) (*Call[
 	if err != nil {
 		return nil, err
 	}
-	all := overlay{rules, c.Schema().IsWriteOnly}.object(nil, c.Previous, c.Properties, live.Properties)
+	o := overlay{rules, c.Schema().IsWriteOnly}
+	all := o.object(nil, c.Previous, c.Properties, live.Properties)
+	linked := o.linked(c.Previous, c.Properties)
 	merged := *c
 	merged.Properties = maps.Clone(c.Properties)
 	merged.Previous = collections.Merge(c.Previous)
 	for _, name := range f.Properties {
 		if all[name] == nil {
+			// An API may keep what a request omits, so a linked value that the template lacks is reset like a removed one.
+			if now := live.Properties[name]; slices.Contains(linked, name) && f.Defaults[name] != nil && !blank(now) {
+				merged.Previous[name] = now
+			}
 			continue
 		}
 		merged.Properties[name] = all[name]
@@ -58,10 +64,11 @@ type overlay struct {
 
 func (o overlay) object(path []string, was, is, live map[string]any) map[string]any {
 	out := collections.Merge(is)
+	linked := o.linked(was, is)
 	for name, now := range live {
 		at := append(slices.Clip(path), name)
 		switch {
-		case blank(now), listed(o.Derived, name), o.followsAnother(name, was, is):
+		case blank(now), listed(o.Derived, name), slices.Contains(linked, name):
 		case listed(o.Open, name):
 			if fields := o.object(at, Filled(was[name], nil), Filled(is[name], nil), Filled(now, nil)); len(fields) > 0 {
 				out[name] = fields
@@ -73,13 +80,9 @@ func (o overlay) object(path []string, was, is, live map[string]any) map[string]
 	return out
 }
 
-// followsAnother reports whether AWS derives a property from one that changes, or from one that is always the template's.
-func (o overlay) followsAnother(name string, was, is map[string]any) bool {
-	return slices.ContainsFunc(o.Linked, func(group string) bool {
-		return listed(group, name) && slices.ContainsFunc(strings.Fields(group), func(other string) bool {
-			return !Same("", "", was[other], is[other]) || (is[other] != nil && listed(o.Derived, other))
-		})
-	})
+// linked returns the properties that don't keep their live values, because they are linked to another one.
+func (o overlay) linked(was, is map[string]any) []string {
+	return o.Following(func(name string) bool { return !Same("", "", was[name], is[name]) }, is)
 }
 
 // hasDrifted reports whether the live value is to be sent. A field that is only missing is no reason, because a read may lack it.

@@ -20,16 +20,21 @@ func (e Executor) readBeforeUpdate(ctx context.Context, o Invocation, c *provide
 	if c.before == nil || c.before.ObservedProperties == nil || (!c.input.Overwrites && !drift.MayHaveSideEffects(c.before, c.input.Recordable())) {
 		return e.keepOverwritten(ctx, o, c, op, nil)
 	}
-	// A provider may read only the items that a request names, such as a role's inline policies. Those of the state exist now.
-	reading := c.req
-	reading.Properties = collections.Merge(c.req.Properties, c.req.Previous)
-	live, err := c.provider.Read(ctx, reading)
+	live, err := c.readCurrent(ctx)
 	if err != nil {
 		return e.keepOverwritten(ctx, o, c, op, nil)
 	}
 	op.Drifted = drift.Changed(c.req.Registered, c.before, live.Properties)
 	op.Former = formerValues(c.req, live)
 	return e.keepOverwritten(ctx, o, c, op, &live)
+}
+
+// readCurrent reads a resource that the call's update has not changed.
+func (c *providerCall) readCurrent(ctx context.Context) (provider.Snapshot, error) {
+	// A provider may read only the items that a request names, such as a role's inline policies. Those of the state exist now.
+	reading := c.req
+	reading.Properties = collections.Merge(c.req.Properties, c.req.Previous)
+	return c.provider.Read(ctx, reading)
 }
 
 // recordBaseline sets the drift baseline of a resource that was just created or updated.

@@ -250,7 +250,7 @@ func (e Executor) handleCallError(ctx context.Context, o Invocation, c *provider
 		op: op, route: c.route, before: c.before, creates: creates,
 		recorded: c.input.Recordable(), until: c.until, writes: c.input.Writes(),
 		byCloudControl: c.byCloudControl, replaceable: c.input.Replaceable, lockLost: o.lockLost,
-	}, err)
+	}, c.withKeptDrift(ctx, op, err))
 }
 
 // interrupted adds the operation's name to an error that interrupted a wait. It returns nil if err is nil.

@@ -3,6 +3,7 @@ package executor
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -12,6 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/internal/util/lazy"
+	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/provider"
@@ -30,30 +32,69 @@ func (e Executor) keepOverwritten(ctx context.Context, o Invocation, c *provider
 	if c.before == nil || c.req.Undoing || op.Overwritten != nil {
 		return op, nil
 	}
-	subject := drift.Subject{Resource: c.before, Unread: map[string]string{}}.Extended(c.input.Schema)
-	var now map[string]any
-	if live != nil && !c.req.Repeat { // In a repeated update, the live values may be the new ones already.
-		redactor := secrets.RedactorByPosition(c.before)
-		redacted := *c.before
-		redacted.ObservedProperties = redactor.Properties(redacted.ObservedProperties)
-		subject.Resource = &redacted
-		now = collections.Merge(redactor.Properties(live.Properties))
-		for _, name := range live.Unread {
-			subject.Unread[name] = drift.NotRead
-		}
-		for _, name := range cmp.Or(c.input.Revert, &runstore.Revert{}).Properties { // A revert is not rolled back.
-			now[name] = redacted.ObservedProperties[name]
-		}
+	if c.req.Repeat { // In a repeated update, the live values may be the new ones already.
+		live = nil
 	}
-	values := subject.Overwritten(c.write(), now)
-	if len(values) == 0 {
+	subject, now := c.observed(live)
+	values, absent := subject.ToRestore(c.write(), now)
+	if len(values)+len(absent) == 0 {
 		return op, nil
 	}
+	kept := e.Sealing.SealOverwritten(ctx, c.req, c.before.Properties, values)
+	kept.Absent = absent
 	var err error
-	if op.Overwritten, err = format.Marshal(e.Sealing.SealOverwritten(ctx, c.req, c.before.Properties, values)); err != nil {
+	if op.Overwritten, err = format.Marshal(kept); err != nil {
 		return op, fmt.Errorf("encoding the former values of %s: %w", op.LogicalID, err)
 	}
 	return e.putProgress(ctx, o, op)
+}
+
+// observed returns the resource of an update and its live properties, both redacted. The drift that the update reverts is left out, because
+// a revert is not rolled back. If live is nil, so are the properties.
+func (c *providerCall) observed(live *provider.Snapshot) (drift.Subject, map[string]any) {
+	subject := drift.Subject{Resource: c.before, Unread: map[string]string{}}.Extended(c.input.Schema)
+	if live == nil {
+		return subject, nil
+	}
+	redactor := secrets.RedactorByPosition(c.before)
+	redacted := *c.before
+	redacted.ObservedProperties = redactor.Properties(redacted.ObservedProperties)
+	subject.Resource = &redacted
+	now := collections.Merge(redactor.Properties(live.Properties))
+	for _, name := range live.Unread {
+		subject.Unread[name] = drift.NotRead
+	}
+	for _, name := range cmp.Or(c.input.Revert, &runstore.Revert{}).Properties {
+		now[name] = redacted.ObservedProperties[name]
+	}
+	return subject, now
+}
+
+// withKeptDrift adds to the error of a rejected update which drift the update has sent along, because that may be the cause. It reads the
+// resource again, but only if the read before the update has found drift.
+func (c *providerCall) withKeptDrift(ctx context.Context, op runlog.Op, err error) error {
+	perr, ok := errors.AsType[*provider.Error](err)
+	if !ok || len(op.Drifted) == 0 || c.before == nil || c.req.Undoing || c.input.Operation.Action != plan.ActionUpdate {
+		return err
+	}
+	// NotFound may be about something that a kept value names.
+	rejections := []provider.Kind{provider.KindInvalid, provider.KindFailed, provider.KindNotFound}
+	if perr.Call == "" || perr.Undecided || !slices.Contains(rejections, perr.Kind) {
+		return err
+	}
+	live, readErr := c.readCurrent(ctx)
+	if readErr != nil {
+		return err
+	}
+	subject, now := c.observed(&live)
+	kept := subject.Kept(c.write(), now)
+	if len(kept) == 0 {
+		return err
+	}
+	advised := *perr
+	advised.Message += " (the update has kept what was changed outside Slipway in " + texts.FirstFew(kept, 5) +
+		"; if that is the cause, put it into the app or pass --on-drift revert)"
+	return &advised
 }
 
 func (e Executor) putProgress(ctx context.Context, o Invocation, op runlog.Op) (runlog.Op, error) {
@@ -104,6 +145,10 @@ func (e Executor) restoreLive(ctx context.Context, c *providerCall, op runlog.Op
 		c.input.Substituted.Warning = "the rollback can't restore what was changed outside Slipway in " + strings.Join(lost, ", ") +
 			", so it has used the earlier template"
 	}
+	if len(kept.Absent) > 0 {
+		c.input.Substituted.Warning = texts.JoinNonEmpty("; ", c.input.Substituted.Warning,
+			"AWS did not return "+strings.Join(kept.Absent, ", ")+" before the update, so the rollback has used the earlier template")
+	}
 	c.req.Properties = drift.Overlay(c.req.Properties, values)
 	c.provider = secrets.RedactorByPosition(entry).Guard(c.provider, values)
 	return nil
@@ -117,7 +162,8 @@ func (c *providerCall) refusesLiveValues(err error) bool {
 
 // withoutLiveValues repeats a rollback with the earlier template, for example because a live value names something that is gone by now.
 func (e Executor) withoutLiveValues(ctx context.Context, o Invocation, c *providerCall, op runlog.Op) (_ runlog.Op, err error) {
-	lost := runstore.Overwritten{Lost: runstore.DecodeOverwritten(c.input.Restores.Overwritten).Properties()}
+	kept := runstore.DecodeOverwritten(c.input.Restores.Overwritten)
+	lost := runstore.Overwritten{Lost: kept.Properties(), Absent: kept.Absent}
 	if op.Overwritten, err = format.Marshal(lost); err != nil {
 		return op, fmt.Errorf("encoding the former values of %s: %w", op.LogicalID, err)
 	}

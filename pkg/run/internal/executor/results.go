@@ -18,6 +18,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/secrets"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/secret"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -135,6 +136,7 @@ func (e Executor) succeeded(ctx context.Context, op runlog.Op, input runstore.Op
 		}
 	}
 	op.Reason = cmp.Or(op.Reason, e.Sealing.RecordSent(ctx, input, after))
+	after.Attributes = workingstate.AttributesAfterWrite(after)
 	recordBaseline(after, before, input, op, p)
 	raw, err := format.Marshal(after)
 	if err != nil {

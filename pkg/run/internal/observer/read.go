@@ -74,6 +74,9 @@ func (s Stack) read(ctx context.Context, id string, r *state.Resource, also []st
 	unread := map[string]string{}
 	for _, name := range found.Unread {
 		unread[name] = drift.NotRead
+		if r.Properties[name] != nil {
+			unread[name] = drift.Withheld
+		}
 	}
 	if !oneByOne {
 		return found.Properties, unread, nil

@@ -19,6 +19,8 @@ type Overwritten struct {
 	Sealed []byte `json:"sealed,omitempty"`
 	// Lost names the properties whose former values can't be restored.
 	Lost []string `json:"lost,omitempty"`
+	// Absent names the declared properties that the read before the update lacked. The rollback uses the earlier template for them.
+	Absent []string `json:"absent,omitempty"`
 }
 
 // DecodeOverwritten returns the zero value if there is no document, or if it is damaged. The rollback then uses the earlier template.

@@ -16,6 +16,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/model/schemacache"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
@@ -94,6 +95,7 @@ func (c *driftCheck) step(ctx context.Context, st *Stack, r *revert, f *tasks.Fi
 		if len(progress.Attributes) > 0 {
 			updated.Attributes = collections.Merge(subject.Attributes)
 			maps.Copy(updated.Attributes, progress.Attributes)
+			updated.Attributes = workingstate.AttributesAfterWrite(&updated)
 		}
 		if !reflect.DeepEqual(&updated, subject.Resource) { // Leaving the state unchanged keeps saved plans valid.
 			subject.Resource = &updated

@@ -20,6 +20,7 @@
 //
 //   - state.go: State, Load and Save. unmatched.go handles a state that the sidecar does not describe.
 //   - apply.go, results.go: how one result changes the state, and which results have been applied.
+//   - attributes.go: the attributes that a write records.
 //   - merge.go, live.go: ApplyResults, conflicts with another tool, and the reads from AWS that resolve them.
 //   - edit.go, entries.go: renaming and removing resources, and helpers for entries.
 //   - leftovers.go, orphans.go, orphans_swap.go: resources that are no longer in use, and their adoption.
