@@ -218,7 +218,7 @@ func (c *change) execute(ctx context.Context) error {
 		if !c.flags.Yes || c.options.LockTimeout == 0 || c.checkSavedPlan != nil || c.flags.keepsStateful != "" {
 			sub.PlanRun = p.runID
 			// The live values are read again only if the user had time to change them.
-			sub.Options.SkipLiveReads = sub.Options.SkipLiveReads || (c.command != runlog.CommandRollback && !asked)
+			sub.Options.SkipLiveReads = sub.Options.SkipLiveReads || !asked
 		}
 		sub.Commit = <-commit
 		command.Submission = sub

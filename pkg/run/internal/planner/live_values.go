@@ -47,31 +47,49 @@ type liveUpdate struct {
 	write  drift.Write
 	// seen lacks the live values if the resource was not read.
 	seen observer.Observation
+	// attempted has the values that a failed update may have written, if this update rolls it back.
+	attempted map[string]any
 }
 
 // liveUpdates returns the updates of some stacks and their nested stacks that may overwrite something.
 func (planner Planner) liveUpdates(req request.Request, plans []*Stack) (updates []*liveUpdate) {
 	for i, root := range plans {
 		for _, p := range withNested([]*Stack{root}) {
+			rec := p.startingState()
 			var subjects map[string]drift.Subject
-			for at, c := range p.View.Changes {
-				if c.Action != diff.ActionUpdate || c.Imported != "" || workingstate.Entry(p.current, c.LogicalID) == nil {
+			for _, u := range p.updatesInPlace() {
+				c := p.View.Changes[u.change]
+				if c.Imported != "" || workingstate.Entry(rec, c.LogicalID) == nil {
 					continue
 				}
 				if subjects == nil {
-					subjects = observer.Subjects(p.current, p.file.Facts.Types)
+					subjects = observer.Subjects(rec, p.file.Facts.Types)
 				}
 				subject, found := subjects[c.LogicalID]
-				w := drift.Write{Changed: c.Properties(), Desired: p.wanted[c.LogicalID]}
 				if c.Resend != nil {
-					w.Changed = append(w.Changed, c.Resend.Sent...)
+					u.write.Changed = append(u.write.Changed, c.Resend.Sent...)
 				}
-				w.Route, _ = planner.route(req.Options, p.file.Facts.Types, p.current, c.LogicalID, c.Type, w.Desired) // A rule has refused a change without one.
-				if found && len(subject.Written(w))+len(c.Reverted) > 0 {
-					seen := observer.Observation{Finding: tasks.Finding{LogicalID: c.LogicalID}, Subject: subject}
-					updates = append(updates, &liveUpdate{plan: p, stack: req.Stacks[i], change: at, write: w, seen: seen})
+				u.write.Route, _ = planner.route(req.Options, p.file.Facts.Types, rec, c.LogicalID, c.Type, u.write.Desired) // A rule has refused a change without one.
+				if found && len(subject.Written(u.write))+len(c.Reverted) > 0 {
+					u.plan = p
+					u.stack = req.Stacks[i]
+					u.seen = observer.Observation{Finding: tasks.Finding{LogicalID: c.LogicalID}, Subject: subject}
+					updates = append(updates, u)
 				}
 			}
+		}
+	}
+	return updates
+}
+
+// updatesInPlace returns the plan's updates, each with its position and what it changes.
+func (p *Stack) updatesInPlace() (updates []*liveUpdate) {
+	if p.file.Replay != nil {
+		return p.replayedUpdates()
+	}
+	for at, c := range p.View.Changes {
+		if c.Action == diff.ActionUpdate && p.wanted != nil {
+			updates = append(updates, &liveUpdate{change: at, write: drift.Write{Changed: c.Properties(), Desired: p.wanted[c.LogicalID]}})
 		}
 	}
 	return updates
@@ -105,7 +123,7 @@ func (planner Planner) readUpdated(ctx context.Context, runID string, updates []
 	_ = readers.Wait() // The observations have the errors.
 }
 
-// judgeLive adds the live values to the final plans of a deploy, and tells the runs of the stacks about them.
+// judgeLive adds the live values to the final plans of a deploy or a rollback, and tells the runs of the stacks about them.
 func (d *deployment) judgeLive(ctx context.Context) error {
 	plans := d.plans[:deployedCount(d.req.Stacks)]
 	updates := d.liveUpdates(d.req, plans)
@@ -121,7 +139,7 @@ func (d *deployment) judgeLive(ctx context.Context) error {
 			d.readUpdated(ctx, d.req.RunID, unread)
 		}
 		d.updates = updates
-		if err := d.showLive(ctx, updates, d.references()); err != nil {
+		if err := d.showLive(ctx, updates, d.references); err != nil {
 			return err
 		}
 		for _, u := range updates {
@@ -195,11 +213,12 @@ func (planner Planner) judgeLiveAgain(ctx context.Context, req request.Request, 
 	if !req.Options.SkipLiveReads {
 		planner.readUpdated(ctx, req.RunID, updates)
 	}
-	return planner.showLive(ctx, updates, newReferences(req.Stacks, []*Stack{p}))
+	return planner.showLive(ctx, updates, func() *references { return newReferences(req.Stacks, []*Stack{p}) })
 }
 
-// showLive adds to the plans what their updates overwrite, and the risks of that.
-func (planner Planner) showLive(ctx context.Context, updates []*liveUpdate, g *references) error {
+// showLive adds to the plans what their updates overwrite, and the risks of that. A rollback has no template, and so no references
+// in which to search for switches.
+func (planner Planner) showLive(ctx context.Context, updates []*liveUpdate, g func() *references) error {
 	overwrites := map[*Stack]map[string]diff.Overwrite{}
 	for _, u := range updates {
 		u.plan.hasLiveValues = true
@@ -210,20 +229,30 @@ func (planner Planner) showLive(ctx context.Context, updates []*liveUpdate, g *r
 	if len(overwrites) == 0 {
 		return nil
 	}
-	if err := planner.markLiveSwitches(ctx, overwrites, g); err != nil {
-		return err
+	if updates[0].plan.file.Replay == nil {
+		if err := planner.markLiveSwitches(ctx, overwrites, g()); err != nil {
+			return err
+		}
 	}
 	for p, byID := range overwrites {
-		broadened, gained := diff.LiveAccess(byID, p.View.Changes, p.current, p.wanted, p.file.Dependencies, p.origins.label)
+		broadened, gained := p.liveAccess(byID, updates)
 		p.View.Broadened = append(p.View.Broadened, broadened...)
 		p.View.Access = append(gained, p.View.Access...)
-		for i, c := range p.View.Changes {
-			if o, found := byID[c.LogicalID]; found && c.Action == diff.ActionUpdate {
-				p.View.Changes[i] = o.Mark(c)
-			}
+	}
+	for _, u := range updates {
+		if o, found := overwrites[u.plan][u.seen.LogicalID]; found {
+			u.plan.View.Changes[u.change] = o.Mark(u.plan.View.Changes[u.change])
 		}
 	}
 	return nil
+}
+
+// liveAccess returns the IAM and security group changes of a plan that only the live values show.
+func (p *Stack) liveAccess(overwrites map[string]diff.Overwrite, updates []*liveUpdate) ([]diff.Broadening, []diff.AccessChange) {
+	if p.file.Replay != nil {
+		return p.replayedAccess(overwrites, updates)
+	}
+	return diff.LiveAccess(overwrites, p.View.Changes, p.current, p.wanted, p.file.Dependencies, p.origins.label)
 }
 
 // overwrite returns what the update overwrites, if anything.
@@ -231,6 +260,7 @@ func (u *liveUpdate) overwrite() (_ diff.Overwrite, found bool) {
 	s := u.seen.Subject
 	reverted := u.plan.View.Changes[u.change].Reverted
 	outside := s.Overwritten(u.write, u.seen.Live)
+	maps.DeleteFunc(outside, u.isAttempted)
 	live := maps.Clone(outside)
 	sent := map[string]any{}
 	for name, drifted := range s.Drifted(reverted, u.seen.Live) {
@@ -333,9 +363,25 @@ func (d *deployment) warnOfOverwritten() (diags diag.Diagnostics) {
 		}
 		effects := collections.Map(c.LiveLosses, func(l diff.Loss) string { return "it " + l.Summary })
 		diags = append(diags, u.warning("the update of "+c.LogicalID+" overwrites what was "+diff.ChangedOutside+": "+texts.FirstFew(paths, 5),
-			strings.Join(effects, "; "), "To keep such a value, put it into the app.")...)
+			strings.Join(effects, "; "), u.howToKeep())...)
 	}
 	return diags
+}
+
+func (u *liveUpdate) howToKeep() string {
+	switch {
+	case u.plan.file.Replay == nil:
+		return "To keep such a value, put it into the app."
+	case u.plan.parent == nil:
+		return "To keep such a value, pass --orphan " + u.seen.LogicalID + ", which leaves the resource as it is."
+	}
+	return "To keep such a value, put it into the app, and deploy that instead of the rollback."
+}
+
+// withheld returns the declared properties that the update writes, and whose live values AWS has withheld.
+func (u *liveUpdate) withheld() []string {
+	s := u.seen.Subject
+	return slices.DeleteFunc(s.Written(u.write), func(name string) bool { return s.Unread[name] != drift.Withheld })
 }
 
 // warnOfGone names the resources that a plan updates although they no longer exist. The warnings of a stack share one way out.
@@ -364,11 +410,15 @@ func (d *deployment) warnOfGone(ctx context.Context) (diags diag.Diagnostics, _ 
 func (d *deployment) warnOfUnreadValues() diag.Diagnostics {
 	var names, denied []string
 	for _, u := range d.updates {
+		c := u.plan.View.Changes[u.change]
+		resource := constructnames.Resource(u.plan.View.Stack, c.LogicalID, c.Origin)
+		if withheld := u.withheld(); len(withheld) > 0 {
+			names = append(names, resource+" ("+strings.Join(withheld, ", ")+")")
+		}
 		if !u.seen.Failed {
 			continue
 		}
-		c := u.plan.View.Changes[u.change]
-		names = append(names, constructnames.Resource(u.plan.View.Stack, c.LogicalID, c.Origin))
+		names = append(names, resource)
 		if action := awscall.DeniedAction(u.seen.Reason); action != "" {
 			denied = append(denied, action)
 		}

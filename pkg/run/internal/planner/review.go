@@ -24,7 +24,7 @@ func (d *deployment) review(ctx context.Context, ofFile diag.Diagnostics) error 
 			return err
 		}
 	}
-	if d.at.command == runlog.CommandDeploy && !d.diags.HasErrors() && d.readsLive {
+	if d.at.command != runlog.CommandDestroy && !d.diags.HasErrors() && d.readsLive {
 		if err := d.judgeLive(ctx); err != nil {
 			return err
 		}

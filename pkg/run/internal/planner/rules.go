@@ -147,11 +147,11 @@ var (
 		{code: codes.DriftFound, in: deploy | inDeployment | outermost, lenient: true, judge: pure((*deployment).checkNoDrift)},
 		{code: codes.DriftUnchecked, in: deploy | inDeployment | outermost, lenient: true, ifValid: true, judge: pure((*deployment).checkAllRead)},
 		{code: codes.NotAdmitted, in: deploy | inDeployment | outermost, lenient: true, ifValid: true, judge: pure((*deployment).checkMayRevert)},
-		{code: "stale_plan", in: deploy | inDeployment | outermost | carriedOut, ifValid: true, judge: (*deployment).checkLiveShown},
+		{code: "stale_plan", in: deploy | rollback | inDeployment | outermost | carriedOut, ifValid: true, judge: (*deployment).checkLiveShown},
 		{code: "drift_accepted_value", in: deploy | inDeployment | outermost, ifValid: true, judge: pure((*deployment).warnOfAcceptedValues)},
-		{code: "changed_outside", in: deploy | inDeployment | outermost, ifValid: true, judge: pure((*deployment).warnOfOverwritten)},
+		{code: "changed_outside", in: deploy | rollback | inDeployment | outermost, ifValid: true, judge: pure((*deployment).warnOfOverwritten)},
 		{code: "resource_gone", in: deploy | inDeployment | outermost, ifValid: true, judge: (*deployment).warnOfGone},
-		{code: "live_values_unread", in: deploy | inDeployment | outermost, ifValid: true, judge: pure((*deployment).warnOfUnreadValues)},
+		{code: "live_values_unread", in: deploy | rollback | inDeployment | outermost, ifValid: true, judge: pure((*deployment).warnOfUnreadValues)},
 	}
 	ofPlans = phase[*deployment]{
 		{code: "reader_not_written_again", in: deploy | rollback | inDeployment | outermost, judge: (*deployment).warnOfStaleReaders},

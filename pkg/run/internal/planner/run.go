@@ -42,7 +42,8 @@ func (planner Planner) Run(ctx context.Context, h runlog.Header, req request.Req
 			return File{}, nil, err
 		}
 	}
-	if at.command == runlog.CommandDeploy {
+	startedByUser := at.command == runlog.CommandRollback && p.file.Of == "" // An automatic rollback reads nothing more.
+	if at.command == runlog.CommandDeploy || startedByUser {
 		if err := planner.judgeLiveAgain(ctx, req, p); err != nil {
 			return File{}, nil, err
 		}

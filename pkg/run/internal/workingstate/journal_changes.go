@@ -15,8 +15,19 @@ import (
 // ReplayChanges converts a replay to the changes that a plan displays. They describe resources, not the journal's entries.
 func ReplayChanges(types schema.Registered, r plan.Replay, rec *state.Record) []diff.Change {
 	var out []diff.Change
-	eachChange(types, r, rec, func(c diff.Change, _, _ *state.Resource) { out = append(out, c) })
+	for _, step := range ReplaySteps(types, r, rec) {
+		out = append(out, step.Change)
+	}
 	return out
+}
+
+// ReplayStep is one change of a replay.
+type ReplayStep struct {
+	Change diff.Change
+	// From and To are the resource's entry before and after the change. Either may be nil.
+	From, To *state.Resource
+	// Undone is the change of a deploy that it reverts.
+	Undone plan.Undone
 }
 
 // ReplayAccess lists the IAM and security group changes of a replay: those that may allow more than before, and all gains and losses. A
@@ -28,25 +39,26 @@ func ReplayAccess(
 	if rec != nil {
 		maps.Copy(step.Resources, rec.Resources)
 	}
-	eachChange(types, r, rec, func(c diff.Change, from, to *state.Resource) {
-		if from != nil {
-			step.Resources[c.LogicalID] = from
+	for _, s := range ReplaySteps(types, r, rec) {
+		c := s.Change
+		if s.From != nil {
+			step.Resources[c.LogicalID] = s.From
 		}
 		desired := map[string]map[string]any{}
 		dependencies := map[string][]string{}
-		if to != nil {
-			dependencies[c.LogicalID] = to.Dependencies
-			c.Type = to.ResourceType
-			desired[c.LogicalID] = to.Properties
+		if s.To != nil {
+			dependencies[c.LogicalID] = s.To.Dependencies
+			c.Type = s.To.ResourceType
+			desired[c.LogicalID] = s.To.Properties
 		}
 		broadened = append(broadened, diff.Broadened([]diff.Change{c}, step, desired)...)
 		access = append(access, diff.AccessChanges([]diff.Change{c}, step, desired, dependencies, label)...)
-	})
+	}
 	return broadened, access
 }
 
-// eachChange calls visit for each change of a replay, with the resource's entry before and after it. Either may be nil.
-func eachChange(types schema.Registered, r plan.Replay, rec *state.Record, visit func(c diff.Change, from, to *state.Resource)) {
+// ReplaySteps returns the changes of a replay, in the order of ReplayChanges.
+func ReplaySteps(types schema.Registered, r plan.Replay, rec *state.Record) (steps []ReplayStep) {
 	reverted, _ := statesOf(r)
 	for _, op := range r.Plan.Operations {
 		if IsFollowUp(op.ID) {
@@ -86,8 +98,9 @@ func eachChange(types schema.Registered, r plan.Replay, rec *state.Record, visit
 		default:
 			c.Action = diff.ActionCreate
 		}
-		visit(c, current, undone.Before)
+		steps = append(steps, ReplayStep{Change: c, From: current, To: undone.Before, Undone: undone})
 	}
+	return steps
 }
 
 // Restored returns the state of each resource that a replay reverts, by logical ID. It is nil for a resource whose creation is reverted.
