@@ -74,6 +74,8 @@ type Resource struct {
 	// Live is the live resource of a CloudFormation stack, once Builder.Prepare has found it. LiveErr says why it can't be migrated.
 	Live    *provider.Snapshot
 	LiveErr error
+	// Redacted has the properties of Live without secrets.
+	Redacted map[string]any
 }
 
 // Family returns the draft and the drafts of all its nested stacks, parents first.

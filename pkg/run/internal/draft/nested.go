@@ -40,6 +40,7 @@ func (w *Builder) nested(ctx context.Context, d *Stack, want *Resource, recorded
 		return &r, nil
 	}
 	r.PhysicalID, d.Added[id] = nested.PhysicalID(d.StackRef, id), &r
+	r.SetConstructPath(d.PathOf(want))
 	if d.Applied {
 		d.hideOutputs(want, inner.secretOutputs)
 	}
@@ -69,6 +70,7 @@ func (w *Builder) pass(ctx context.Context, d *Stack, want *Resource, to *reques
 	to.TemplateKey = own.TemplateKey
 	to.Defaults = own.Defaults
 	to.Nested = own.Nested
+	to.Constructs = d.Requested.Constructs.In(want.LogicalID)
 	to.Passed = &request.Passed{Parent: d.Name, LogicalID: want.LogicalID}
 	to.Tags = nested.Tags(want.Record.Properties["Tags"])
 	to.Parameters = map[string]string{}

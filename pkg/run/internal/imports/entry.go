@@ -5,9 +5,11 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/core/drift"
 	"github.com/slipway-cdk/slipway/internal/model/customresource"
 	"github.com/slipway-cdk/slipway/internal/model/physical"
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/internal/util/lazy"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
@@ -24,6 +26,7 @@ func (q *Search) Entry(f *found) (*state.Resource, error) {
 	r := q.want.Record
 	r.PhysicalID, r.ProvisionedBy, r.Properties = f.PhysicalID, string(q.Route), maps.Clone(r.Properties)
 	r.SetResolved(q.plain)
+	r.SetConstructPath(q.draft.PathOf(q.want))
 	customresource.SetStackID(&r, q.draft.Facts.Pseudo.StackID)
 	if provider.IsCustom(r.ResourceType) && len(q.want.Read) > 0 && !q.draft.Applied {
 		r.UnsettledProperties = []string{"ServiceToken"}
@@ -50,6 +53,45 @@ func (q *Search) Entry(f *found) (*state.Resource, error) {
 	r.ObservedProperties, r.Attributes = q.masked(&r, f)
 	physical.RecordRef(&r, r.ObservedProperties)
 	return &r, nil
+}
+
+// LeaveDrift gives the entry of a resource that was deployed from the template the baseline that this deploy would have left. Whatever has
+// been changed since is then drift.
+func (q *Search) LeaveDrift(r *state.Resource, f *found) {
+	if f.Properties == nil {
+		return
+	}
+	s := q.subject(f)
+	s.Unread = map[string]string{}
+	for _, name := range f.Unread {
+		s.Unread[name] = drift.NotRead
+	}
+	q.setBaseline(r, f, s.AsDeployed(f.Properties))
+	drift.AfterCreate(r, slices.Concat(f.Unread, q.want.Unknown))
+}
+
+// setBaseline stores other properties than the live ones in an entry. They also replace the attributes that repeat a live property.
+func (q *Search) setBaseline(r *state.Resource, f *found, baseline map[string]any) {
+	attributes := maps.Clone(f.Attributes)
+	for name, live := range f.Properties {
+		if value, repeats := attributes[name]; !repeats || !jsonvalue.Equal(value, live) {
+			continue
+		}
+		attributes[name] = baseline[name]
+		if baseline[name] == nil {
+			delete(attributes, name)
+		}
+	}
+	r.ObservedProperties, r.Attributes = q.masked(r, &found{Properties: baseline, Attributes: attributes})
+}
+
+// ExtraKeys returns the paths of the keys that a live resource has in its free-form maps, and that the template lacks.
+func (q *Search) ExtraKeys(f *found) []string {
+	_, keys := q.subject(f).WithoutAdditions(f.Properties)
+	return slices.DeleteFunc(keys, func(path string) bool {
+		name, _, _ := strings.Cut(path, ".")
+		return slices.Contains(q.want.Unknown, name)
+	})
 }
 
 // imported returns the entry for a resource that was not created from the template, and the properties that the next deploy will send.

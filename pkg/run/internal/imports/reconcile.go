@@ -12,10 +12,10 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// compare compares the live properties with the template's. Both have their secrets in plaintext, and so does the result.
-func (q *Search) compare(f *found) drift.Comparison {
+// subject returns the resource as its template declares it, for a comparison with a live one. Both have their secrets in plaintext.
+func (q *Search) subject(f *found) drift.Subject {
 	declared := &state.Resource{ResourceType: q.Type.Name, PhysicalID: f.PhysicalID, ProvisionedBy: string(q.Route), Properties: q.Properties}
-	return drift.Subject{Resource: declared}.Extended(q.Type).CompareDeclared(f.Properties)
+	return drift.Subject{Resource: declared}.Extended(q.Type)
 }
 
 // reconcile changes an entry where the live resource differs from the template, so that the next deploy sends those properties. It returns
@@ -25,7 +25,7 @@ func (q *Search) reconcile(r *state.Resource, f *found) (differing []string) {
 	if f.Properties == nil {
 		return nil
 	}
-	c := q.compare(f)
+	c := q.subject(f).CompareDeclared(f.Properties)
 	overwritten := q.setExtraAside(r, f, c)
 	for _, name := range slices.Sorted(maps.Keys(q.Properties)) {
 		if !q.mayDiffer(c, name) {
@@ -61,10 +61,10 @@ func (q *Search) mayDiffer(c drift.Comparison, name string) bool {
 	return unresolved || c.Has(name, drift.Respelled, drift.Missing, drift.Different)
 }
 
-// setExtraAside takes the list items that only AWS has out of an entry's baseline, so that they are drift, and records their paths. It
-// returns the redacted live properties as an update would overwrite them.
+// setExtraAside takes the list items and the keys that only AWS has out of an entry's baseline, so that they are drift, and records the
+// paths of the lists. It returns the redacted live properties as an update would overwrite them.
 func (q *Search) setExtraAside(r *state.Resource, f *found, c drift.Comparison) (overwritten map[string]any) {
-	baseline := maps.Clone(f.Properties)
+	baseline, _ := q.subject(f).WithoutAdditions(f.Properties)
 	overwritten = maps.Clone(f.Properties)
 	var paths []string
 	for name, extra := range c.Extra {
@@ -72,13 +72,12 @@ func (q *Search) setExtraAside(r *state.Resource, f *found, c drift.Comparison) 
 			continue
 		}
 		paths = append(paths, extra.Paths...)
-		if !q.HasSecret(name) { // Otherwise the baseline has the template's value.
-			baseline[name] = extra.Rest
+		if !q.HasSecret(name) {
 			overwritten[name] = extra.Overwritten
 		}
 	}
 	drift.SetExtraPaths(r, collections.SortUnique(paths))
-	r.ObservedProperties, _ = q.masked(r, &found{Properties: baseline})
+	q.setBaseline(r, f, baseline)
 	overwritten, _ = q.masked(r, &found{Properties: overwritten})
 	return overwritten
 }

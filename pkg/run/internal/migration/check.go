@@ -185,6 +185,8 @@ func (c *checker) claim(ctx context.Context, d *draft.Stack, want *draft.Resourc
 		c.add(tasks.FoundBehavior, d, c.Session.TakeNotes())
 	}
 	if want.LiveErr == nil {
+		want.Redacted = r.ObservedProperties
+		c.searches[want].LeaveDrift(r, want.Live)
 		want.LiveErr = c.completeAttributes(ctx, d, want, r)
 	}
 	if want.LiveErr == nil {

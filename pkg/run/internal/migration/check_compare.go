@@ -111,6 +111,7 @@ func (c *checker) compareRef(d *draft.Stack, id string, used bool) {
 func (c *checker) compareProperties(d *draft.Stack, want *draft.Resource, dependents []*state.Resource) (notCompared []string) {
 	declared := *d.Added[want.LogicalID]
 	declared.Properties = declared.ResolvedProperties()
+	declared.ObservedProperties = want.Redacted
 	subject := drift.Subject{Resource: &declared, Dependents: dependents, Unread: map[string]string{}}.Extended(d.Schemas[want.Type])
 	for _, name := range want.Live.Unread {
 		subject.Unread[name] = drift.NotRead
@@ -145,6 +146,9 @@ func (c *checker) compareProperties(d *draft.Stack, want *draft.Resource, depend
 			}
 			c.differs(d, want.LogicalID, f)
 		}
+	}
+	for _, path := range c.searches[want].ExtraKeys(want.Live) { // The value is left out, because it may be a secret.
+		c.differs(d, want.LogicalID, tasks.CheckFinding{Kind: tasks.FoundProperty, Path: path, Summary: "only the live resource has this key"})
 	}
 	return notCompared
 }
