@@ -108,6 +108,8 @@ type Slot struct {
 	// Shared is true if several resources may declare the same setting, because they are interchangeable. Identical security group rules
 	// are an example.
 	Shared bool
+	// If says by a resource's properties whether it has the slot. Nil means that it always does.
+	If func(properties map[string]any) bool
 }
 
 // These are the values of Slot.Kind that several resource types share.

@@ -29,18 +29,25 @@ var customTypes = []Facts{
 	{
 		Type: bucketNotifications, Sets: Setter{"BucketName", []string{"NotificationConfiguration"}}, IdempotentHandler: true, RecreatedOnExport: true,
 		ConfiguresOnly: true,
+		Slots:          []Slot{{Kind: "notification configuration", On: "BucketName", Global: true, If: managesBucket}},
 	},
 	{Type: "Custom::VpcRestrictDefaultSG", RecreatedOnExport: true},
 }
 
 const bucketNotifications = "Custom::S3BucketNotifications"
 
+// managesBucket reports whether the CDK's handler for notifications writes the bucket's whole configuration, and clears it on a Delete.
+// For a bucket that the stack does not own, it adds its notifications to the existing ones.
+func managesBucket(properties map[string]any) bool {
+	managed, set := properties["Managed"]
+	return !set || strings.EqualFold(fmt.Sprint(managed), "true")
+}
+
 // SecondCreateIsHarmless reports whether the handler of a custom resource is known to change nothing when it gets another Create request.
 // The source is the code of the handlers in aws-cdk-lib 2.278.
 func SecondCreateIsHarmless(typeName string, properties map[string]any) bool {
-	// For a bucket that the stack does not own, the handler adds the notifications to the existing ones, and S3 rejects the overlap.
-	if managed, set := properties["Managed"]; typeName == bucketNotifications && set && !strings.EqualFold(fmt.Sprint(managed), "true") {
-		return false
+	if typeName == bucketNotifications && !managesBucket(properties) {
+		return false // S3 rejects notifications that overlap.
 	}
 	return Of(typeName).RecreatedOnExport
 }

@@ -55,6 +55,9 @@ func Occupies(typeName string) bool { return resourcetype.Of(typeName).Slots != 
 func Of(region, typeName string, properties map[string]any) []Slot {
 	var slots []Slot
 	for _, r := range resourcetype.Of(typeName).Slots {
+		if r.If != nil && !r.If(properties) {
+			continue
+		}
 		names := strings.Fields(r.On)
 		targets := []any{nil}
 		list := ""

@@ -26,6 +26,9 @@ func TestEveryRuleNamesPropertiesOfItsSchema(t *testing.T) {
 			t.Errorf("%s has no schema", typeName)
 			continue
 		}
+		if resourcetype.IsCustom(typeName) {
+			continue // Only its handler defines its properties.
+		}
 		for _, r := range list {
 			for name := range strings.FieldsSeq(r.On) {
 				if described.Properties[strings.TrimSuffix(name, "?")] == nil {

@@ -7,6 +7,8 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
 	"github.com/slipway-cdk/slipway/internal/model/addrs"
+	"github.com/slipway-cdk/slipway/internal/model/customresource"
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/internal/model/slot"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
@@ -165,6 +167,9 @@ func (d *decision) takeOver(id string, from holding, shared bool) {
 	} else {
 		entry := *from.Resource
 		entry.Dependencies = slices.DeleteFunc(slices.Clone(want.Dependencies), func(on string) bool { return workingstate.Entry(d.record, on) == nil })
+		if resourcetype.IsCustom(entry.ResourceType) && !d.has(from.SlotHolder) {
+			customresource.MarkMoved(&entry) // Each stack has its own copy of the handler.
+		}
 		e.Resource = &entry
 	}
 	if shared {

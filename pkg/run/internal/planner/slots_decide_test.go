@@ -101,3 +101,19 @@ func TestADeleteIsDroppedOnlyIfEverySlotHasAnOwnerThatStays(t *testing.T) {
 		t.Error("the policy would stay on queue b without an owner")
 	}
 }
+
+func TestOnlyTheNotificationsOfAManagedBucketAreASlot(t *testing.T) {
+	const notifications = "Custom::S3BucketNotifications"
+	for managed, takesOver := range map[any]bool{nil: true, true: true, "true": true, false: false, "false": false} {
+		properties := map[string]any{"BucketName": "files", "Managed": managed}
+		if managed == nil {
+			delete(properties, "Managed")
+		}
+		record := &state.Record{Resources: map[string]*state.Resource{"Old": {ResourceType: notifications, PhysicalID: "old", Properties: properties}}}
+		wanted := map[string]wantedSlot{"New": {Type: notifications, Properties: properties}}
+		got := newStackSlots(runlog.StackRef{Name: "App"}, record, wanted, []diff.Change{{LogicalID: "Old", Action: diff.ActionDelete}}).Decide(nil, nil)
+		if tookOver := len(got.Edits) == 1 && got.Edits[0].From == "Old"; tookOver != takesOver || len(got.Diags) > 0 {
+			t.Errorf("Managed is %v: the outcome is %+v, want a takeover to be %t", managed, got, takesOver)
+		}
+	}
+}
