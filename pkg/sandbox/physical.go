@@ -19,6 +19,8 @@ type directAPI struct {
 	// of is the list of properties that identify the resource's parent. They distinguish resources with the same ID: for example, many APIs
 	// can have a stage named "prod". If the list is empty, the ID is unique in the account and region.
 	of []string
+	// name is the property that the ID was made from, if an update can change it. The service then knows the resource by its new name.
+	name string
 	// attributes has the attributes that Cloud Control lacks or returns differently.
 	attributes []rule
 }
@@ -32,6 +34,10 @@ func (s *shape) parseDirectAPI(line string) error {
 	}
 	if s.directAPI == nil {
 		s.directAPI = &directAPI{}
+	}
+	if path == "name" {
+		s.directAPI.name = template
+		return nil
 	}
 	if path != "id" {
 		s.directAPI.attributes = append(s.directAPI.attributes, rule{path: path, template: template})
@@ -145,8 +151,15 @@ func (o *directAPI) belongs(model map[string]any, known []map[string]any) bool {
 		return true
 	}
 	var want []string
+	var names []any
 	for _, properties := range known {
 		want = append(want, o.owners(properties)...)
+		if name, isText := properties[o.name].(string); isText && !strings.Contains(name, "***") && !strings.Contains(name, "{{resolve:") {
+			names = append(names, name)
+		}
+	}
+	if len(names) > 0 && !slices.Contains(names, model[o.name]) {
+		return false
 	}
 	owners := o.owners(model)
 	return len(want) == 0 || len(owners) == 0 || slices.ContainsFunc(owners, func(v string) bool { return slices.Contains(want, v) })

@@ -107,6 +107,29 @@ func TestResourcesWithTheSameNameAreDistinguishedByParent(t *testing.T) {
 	}
 }
 
+func TestARenamedPolicyKeepsItsIDAndFreesItsName(t *testing.T) {
+	const typeName = "AWS::IAM::Policy"
+	policy := func(name string) map[string]any {
+		return map[string]any{"PolicyName": name, "PolicyDocument": map[string]any{"Version": "2012-10-17"}, "Roles": []any{"r"}}
+	}
+	b := newHarness(t, Options{})
+	d := b.direct()
+	id := b.viaDirect(typeName, "", policy("old"))
+	if e, err := d.Update(bg, typeName, id, policy("old"), policy("new"), ""); err != nil || b.currentStatus(e).OperationStatus != statusSuccess {
+		t.Fatalf("the rename: %+v, %v", e, err)
+	}
+	b.viaDirect(typeName, "", policy("old"))
+	if e, err := d.Delete(bg, typeName, id, policy("new"), ""); err != nil || b.currentStatus(e).OperationStatus != statusSuccess {
+		t.Fatalf("the delete of the renamed policy: %+v, %v", e, err)
+	}
+	if r, err := d.Get(bg, typeName, id, policy("old")); err != nil || r.Properties["PolicyName"] != "old" {
+		t.Errorf("the new policy with the old name is %+v, %v", r, err)
+	}
+	if _, err := d.Get(bg, typeName, id, policy("new")); codeOf(err) != codeNotFound {
+		t.Errorf("a read of the deleted policy returns %v", err)
+	}
+}
+
 func TestASecurityGroupRuleIsUnique(t *testing.T) {
 	b := newHarness(t, Options{})
 	group := b.viaDirect("AWS::EC2::SecurityGroup", "", map[string]any{"GroupDescription": "d"})
