@@ -6,12 +6,15 @@ import (
 	"slices"
 
 	"github.com/slipway-cdk/slipway/cli/internal/locate"
+	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/durable"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/flowcheck"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/isolated"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
+	"github.com/slipway-cdk/slipway/internal/model/moves"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/rollout"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
@@ -46,7 +49,7 @@ func (rc rolloutClient) checkRollout(ctx context.Context, o *spec.Order, asm *as
 
 // appProblems checks a rollout's steps and parameter values against the app's templates.
 func appProblems(ctx context.Context, p Plane, o *spec.Order, asm *assembly.Assembly, secrets spec.Secrets) []rollout.Data {
-	return slices.Concat(flowcheck.Parameters(o, asm, secrets.Parameters, previousValues(ctx, p)), flowcheck.Bakes(o, asm))
+	return slices.Concat(flowcheck.Parameters(o, asm, secrets.Parameters, previousValues(ctx, p)), flowcheck.Bakes(o, asm), flowcheck.SplitMoves(o, asm, dueMoves(ctx, p)))
 }
 
 // engineProblems validates a rollout by running its Starlark code. That code consists of the built-in interpreter of the steps, and of the
@@ -79,5 +82,21 @@ func previousValues(ctx context.Context, p Plane) flowcheck.Previous {
 			return plain || g.NoEcho[parameter] != ""
 		}
 		return has(&sidecar.Next) || sidecar.Previous != nil && has(sidecar.Previous)
+	}
+}
+
+// dueMoves returns a function that reports whether the state has the source of a move. If the function can't find out, as with a control
+// plane, it returns false, and the rollout's deploy decides.
+func dueMoves(ctx context.Context, p Plane) func(moves.Link) bool {
+	stored := map[runlog.StackRef][]moves.Resource{}
+	return func(l moves.Link) bool {
+		if p == nil {
+			return false
+		}
+		if _, known := stored[l.Source()]; !known {
+			stored[l.Source()], _, _ = stackgroup.Addresses(ctx, locate.StatesOf(p), l.Source())
+		}
+		source, found := moves.NewIndex(stored[l.Source()], l.StackPath).Find(l.From)
+		return found && source.Type == l.To.Type && l.IsConfirmedBy(source)
 	}
 }

@@ -262,6 +262,8 @@ func (e *Engine) adviceFor(w Work, h runlog.Header) (advice string, changesFlow 
 		return "", false
 	}
 	switch advice, changesFlow := stepAdvice(h.Diagnostics[i].Next); {
+	case h.Diagnostics[i].Code == "move_needs_stacks":
+		return ". Merge the steps that deploy the two stacks into one. " + spec.StartNew, true
 	case changesFlow:
 		return ". " + inPlace(advice, stackRefsOf(w.Targets), e.rolesToAdvise(w.Targets), e.Runs.Plane) + " " + spec.StartNew, true
 	case w.Options.AssetsOnly:

@@ -4,7 +4,7 @@
 //
 // schema.go applies the flow's JSON Schema. keys.go checks the keys of environments and services, and nearmiss.go decides which keys are
 // misspellings. places.go finds environments that share a stack. parameters.go checks parameter values against the templates. steps.go
-// finds the steps that use an environment.
+// finds the steps that use an environment, and moves.go those that split a move.
 package flowcheck
 
 import (
