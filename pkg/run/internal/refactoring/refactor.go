@@ -106,6 +106,7 @@ func (r *refactoring) run(ctx context.Context, in tasks.RefactorInput) (err erro
 		}
 	}
 	r.warnOfPairs()
+	r.warnOfNestedStacks()
 	if in.Write {
 		return r.reportEntries(ctx, report)
 	}
