@@ -1,6 +1,9 @@
 package command
 
-import "testing"
+import (
+	"strings"
+	"testing"
+)
 
 func TestAnEntryThatIsNotDueIsNamed(t *testing.T) {
 	w := newGroupWorld(t)
@@ -40,7 +43,12 @@ func TestAnEntryOfAnotherEnvironmentIsRefused(t *testing.T) {
 			w.moves(c.file...)
 			w.expect(1, deployAll, "stack Shop-dev, which is not in the app", `{ "from": "`+c.from+`", "to": "`+c.to+`" }`)
 			w.expect(0, "plan --all --force-stateful-recreation", "is not due")
-			w.moves(append(c.file, c.from, c.to)...)
+			lines := append(c.file, c.from, c.to)
+			if strings.HasSuffix(c.from, "/Orders") { // After a chain, each resource has a line of its own.
+				w.expect(1, deployAll, `{ "from": "Shop-prod/Cart/Alerts", "to": "Shop-prod/Basket/Alerts" }`)
+				lines = append(lines, "Shop-prod/Cart/Alerts", "Shop-prod/Basket/Alerts")
+			}
+			w.moves(lines...)
 			w.expect(0, "deploy --all --require-approval stateful", "!is not due")
 		})
 	}

@@ -18,7 +18,8 @@ func (c *change) statefulAtRisk(list []plan.StackView) []string {
 	return views.RisksOf(list).AtRisk(func(d diff.Change) bool {
 		// The plan does not say whether an updated resource is stateful. During the deploy, an update may turn out to need a replacement.
 		// The engine replaces a stateful resource in that case only if ForceStatefulRecreation is set, so only then is every update a risk.
-		return d.Stateful || len(d.Switches) > 0 || planrisk.DeleteRisk(d) != "" || (d.Action == diff.ActionUpdate && c.options.ForceStatefulRecreation)
+		mayBeReplaced := d.Action == diff.ActionUpdate && c.options.ForceStatefulRecreation
+		return d.Stateful || len(d.Switches) > 0 || planrisk.DeleteRisk(d) != "" || planrisk.LosesAddress(d) || mayBeReplaced
 	})
 }
 

@@ -57,7 +57,7 @@ type Change struct {
 	// Stateful is true if replacing or deleting the deployed resource loses data.
 	Stateful bool `json:"stateful,omitempty"`
 	// StatefulExempt is true if the approval level "stateful" does not count the removal or replacement of this resource. That applies to a
-	// nested stack whose own plan lists its resources, to a function's retained log group, and to a removed SSM parameter that still has the
+	// nested stack whose own plan lists its resources, to a function's retained log group, and to an SSM parameter that still has the
 	// template's value. It also applies to a private hosted zone, and to an AwsCustomResource without a Delete call. The planner sets it.
 	StatefulExempt bool `json:"statefulExempt,omitempty"`
 	// OnlyIfEmpty is true if the change deletes a bucket or repository that nothing empties first. The delete fails if it has contents.
@@ -66,6 +66,9 @@ type Change struct {
 	// Predecessor is set for a new stateful resource if a stack that has left the app has one with its logical ID and type. It names that
 	// resource as "Stack/Resource". The planner sets it.
 	Predecessor string `json:"predecessor,omitempty"`
+	// PairedWith is set if the deploy recreates a stateless resource that a recorded move should have kept. For the delete, it is the
+	// address of the new resource. If no plan has that delete, the create has the address of the deployed resource. The planner sets it.
+	PairedWith string `json:"pairedWith,omitempty"`
 	// Switches lists the values of the resource that named one stateful resource, and come to name another. A switch is left out if the
 	// same stack's plan removes or replaces the earlier resource. The planner sets it.
 	Switches []Switch `json:"switches,omitempty"`

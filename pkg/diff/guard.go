@@ -15,11 +15,11 @@ import (
 )
 
 // StatefulReplacements returns the replacements that lose data, because the old resource is stateful and is not retained by its
-// UpdateReplacePolicy. They need the user's consent.
+// UpdateReplacePolicy. They need the user's consent, unless they are StatefulExempt.
 func StatefulReplacements(changes []Change) []Change {
 	var out []Change
 	for _, c := range changes {
-		if c.Action == ActionReplace && c.Stateful && !c.Retain {
+		if c.Action == ActionReplace && c.Stateful && !c.Retain && !c.StatefulExempt {
 			out = append(out, c)
 		}
 	}

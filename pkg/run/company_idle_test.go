@@ -1,6 +1,7 @@
 package run_test
 
 import (
+	"encoding/json"
 	"maps"
 	"slices"
 	"strings"
@@ -25,6 +26,8 @@ type guardedApp struct {
 	parameters map[string]string
 	// others are further stacks of the app, which are not selected.
 	others []string
+	// metadata is that of the stack in the manifest, if it has any.
+	metadata object
 }
 
 func newGuardedApp() guardedApp {
@@ -47,7 +50,14 @@ func (c *company) requestApp(who string, a guardedApp) string {
 	for _, name := range slices.Sorted(slices.Values(append([]string{"web"}, a.others...))) {
 		stacks = append(stacks, testfiles.Stack{ID: name, Template: "web.json", Protected: name == "web" && a.protected})
 	}
-	asm := c.assemblyOf(map[string][]byte{"web.json": encoded(a.template), "manifest.json": []byte(testfiles.Manifest(stacks...))})
+	var manifest object
+	if err := json.Unmarshal([]byte(testfiles.Manifest(stacks...)), &manifest); err != nil {
+		c.Fatal(err)
+	}
+	if a.metadata != nil {
+		manifest["artifacts"].(object)["web"].(object)["metadata"] = a.metadata
+	}
+	asm := c.assemblyOf(map[string][]byte{"web.json": encoded(a.template), "manifest.json": encoded(manifest)})
 	caller := c.as(who)
 	caller.Sealer = c.engine.Vault.Sealer
 	sub := run.Submission{Command: runlog.CommandDeploy, Options: a.options, Parameters: map[string]map[string]string{"web": a.parameters}}
@@ -127,6 +137,25 @@ func TestOnlyADeployThatChangesNothingSkipsItsApproval(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestMissingPathsAreNoReasonForAnApproval(t *testing.T) {
+	inCompany(t, 1000, guardedBy(byOps), func(c *company) {
+		c.ssm["name"] = "first"
+		app := newGuardedApp()
+		c.succeeds(c.requestApp(admin, app))
+		app.metadata = object{"/web/B/Resource": []any{object{"type": "aws:cdk:logicalId", "data": "B"}}}
+		c.changesNothing(app)
+
+		app.template["Resources"].(object)["A"] = showing("other")
+		id := c.requestApp(ann, app)
+		c.waiting(id)
+		must(c.review(olivia, id, approval.Approve))(c)
+		c.succeeds(id)
+		if rec, _, err := c.engine.States.Load(c.Context(), "web", region); err != nil || rec.Resources["B"].ConstructPath() != "web/B/Resource" {
+			t.Errorf("an approved deploy has not filled in the path: %+v, %v", rec.Resources["B"], err)
+		}
+	})
 }
 
 func TestOnlyTheChangedStacksOfADeploymentNeedAnApproval(t *testing.T) {

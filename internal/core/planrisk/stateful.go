@@ -53,6 +53,9 @@ func DataRisks(v plan.StackView) (risks []DataRisk) {
 		case diff.ActionUpdate:
 			risk = around.ofUpdate(c)
 		}
+		if risk.Reason == "" {
+			risk = ofLostAddress(c)
+		}
 		if len(c.Switches) > 0 {
 			risk = withSwitches(risk, c)
 		}

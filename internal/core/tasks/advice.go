@@ -1,6 +1,8 @@
 package tasks
 
 import (
+	"maps"
+	"slices"
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/core/planrisk"
@@ -55,19 +57,33 @@ func WarningOfCDKStorage(stacks []runlog.StackRef, flags ...string) string {
 // AdviceForDeleted returns the way out for resources that the state has and AWS does not. For a store, it begins with a restore, because a
 // new one would be empty.
 func AdviceForDeleted(stack runlog.StackRef, deleted ...Finding) string {
-	var ids, storeIDs []string
+	return AdviceForDeletedBeforeMoves(stack, nil, deleted...)
+}
+
+// AdviceForDeletedBeforeMoves is AdviceForDeleted for a plan whose moves have not been applied yet. sources has the addresses at which the
+// state still has the resources that move, by their new logical IDs.
+func AdviceForDeletedBeforeMoves(stack runlog.StackRef, sources map[string]moves.Resource, deleted ...Finding) string {
+	ids := map[string][]string{}
+	var storeIDs []string
 	var stores []Finding
 	for _, f := range deleted {
-		ids = append(ids, f.LogicalID)
+		at, moving := sources[f.LogicalID]
+		if !moving {
+			at = moves.Resource{Stack: stack.Name, LogicalID: f.LogicalID}
+		}
+		ids[at.Stack] = append(ids[at.Stack], at.LogicalID)
 		if planrisk.IsStore(f.Type) {
 			stores = append(stores, f)
 			storeIDs = append(storeIDs, f.LogicalID)
 		}
 	}
+	remove := strings.Join(collections.Map(slices.Sorted(maps.Keys(ids)), func(name string) string {
+		return RemoveCommand(runlog.StackRef{Account: stack.Account, Region: stack.Region, Name: name}, ids[name]...)
+	}), " and ")
 	if len(stores) == 0 {
-		return "To recreate what was deleted, run " + RemoveCommand(stack, ids...) + " and deploy again."
+		return "To recreate what was deleted, run " + remove + " and deploy again."
 	}
-	return "Restore " + strings.Join(storeIDs, ", ") + " from a backup. Then run " + RemoveCommand(stack, ids...) + " and " + ImportCommand(stack, stores...) +
+	return "Restore " + strings.Join(storeIDs, ", ") + " from a backup. Then run " + remove + " and " + ImportCommand(stack, stores...) +
 		", and deploy again. If the restored resource has another name, import that one. To get an empty one instead, leave out the import."
 }
 

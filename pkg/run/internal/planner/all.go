@@ -24,6 +24,8 @@ type deployment struct {
 	destinations *destinationCheck
 	outsideUses  []outsideUse
 	predecessors []predecessor
+	nearMisses   []missedResources
+	older        olderCommit
 	diags        diag.Diagnostics
 
 	// declared has the stacks in the app's order. leaving is nil until it is known which of them stay with CloudFormation.

@@ -60,6 +60,7 @@ func (c *planning) checkApproved(ctx context.Context) (diag.Diagnostics, error) 
 	}
 	if why == "" {
 		p.file.IfItWrites = unapproved
+		p.file.Paths = nil
 		return nil, nil
 	}
 	if changed, err := c.CheckBases(ctx, req, unapproved.Views); err != nil || changed != nil {

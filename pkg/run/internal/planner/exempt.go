@@ -60,15 +60,25 @@ func (c *planning) exemptHarmlessDeletes() {
 	}
 }
 
-// exemptParameters marks the removed SSM parameters that still have the value which the template gave them. It reads them, because a
-// template often has only a placeholder, which somebody overwrites later. The state lacks a secret value, so that never matches.
+// exemptParameters marks the removed SSM parameters that still have the value which the template gave them.
 func (c *planning) exemptParameters(ctx context.Context) {
+	c.exemptUnedited(ctx, c.plan.current, c.plan.View.Changes, diff.ActionDelete)
+}
+
+// exemptReplacedParameters is exemptParameters for replacements, which are refused without it.
+func (c *comparison) exemptReplacedParameters(ctx context.Context) error {
+	c.exemptUnedited(ctx, c.working.Persisted, c.result.Changes, diff.ActionReplace)
+	return nil
+}
+
+// exemptUnedited marks the SSM parameters that have an action, and still have the value which the template gave them. It reads them, because
+// a template often has only a placeholder, which somebody overwrites later. The state lacks a secret value, so that never matches.
+func (c *planning) exemptUnedited(ctx context.Context, current *state.Record, changes []diff.Change, action diff.Action) {
 	const value = "Value"
-	changes := c.plan.View.Changes
 	var reads []*liveRead
 	for i, change := range changes {
-		r := workingstate.Entry(c.plan.current, change.LogicalID)
-		if r != nil && change.Action == diff.ActionDelete && change.Leftover == "" && resourcetype.Of(change.Type).ValueInTemplate {
+		r := workingstate.Entry(current, change.LogicalID)
+		if r != nil && change.Action == action && change.Leftover == "" && resourcetype.Of(r.ResourceType).ValueInTemplate {
 			reads = append(reads, &liveRead{change: i, resource: r, properties: []string{value}})
 		}
 	}

@@ -60,6 +60,8 @@ type File struct {
 	Slots []SlotEdit `json:"slots,omitempty"`
 	// Repairs correct the attributes in which an earlier release has redacted public text, by logical ID.
 	Repairs map[string]secrets.Repair `json:"repairs,omitempty"`
+	// Paths has the construct paths that the entries of the state lack, by logical ID. A deploy that succeeds records them.
+	Paths map[string]string `json:"paths,omitempty"`
 	// SlotsHeld are the logical IDs that a rollback only removes from the state, because their slots have other owners.
 	SlotsHeld []string `json:"slotsHeld,omitempty"`
 	// Signals are the resources for which instances call cfn-init or cfn-signal.

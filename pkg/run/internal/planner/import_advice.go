@@ -40,6 +40,27 @@ func (c *comparison) withAdviceForNewTypes(diags diag.Diagnostics) diag.Diagnost
 	return diags
 }
 
+// warnOfNewTypes advises the import for a change of type that is not refused, as when the old resource is retained.
+func (c *comparison) warnOfNewTypes() (diags diag.Diagnostics) {
+	for _, change := range c.result.Changes {
+		if change.OldType == "" {
+			continue
+		}
+		oldID, old := c.underOtherType(change.LogicalID)
+		refused := func(d diag.Diagnostic) bool {
+			return d.LogicalID == change.LogicalID && (d.Code == codes.ReplacementNameConflict || d.Code == codes.DataLoss)
+		}
+		if old == nil || slices.ContainsFunc(c.diags, refused) || slices.ContainsFunc(c.plan.lateErrors, refused) {
+			continue
+		}
+		diags = append(diags, diag.Diagnostic{
+			Severity: diag.Warning, LogicalID: change.LogicalID, Summary: "the new type of " + change.LogicalID + " replaces it with an empty resource",
+			Next: adviceForNewType(c.stack.StackRef, oldID, change.LogicalID, old.PhysicalID),
+		})
+	}
+	return diags
+}
+
 // underOtherType returns the deployed resource that one of the template describes under another type: that with its logical ID, or a
 // removed one with its custom name. The entry is nil if there is none.
 func (c *comparison) underOtherType(id string) (oldID string, _ *state.Resource) {

@@ -399,7 +399,7 @@ func (d *deployment) warnOfGone(ctx context.Context) (diags diag.Diagnostics, _ 
 		if advice[p] == "" {
 			reader := workingstate.LiveReader{Providers: d.Providers}
 			deleted := reader.WithDeletedNeighbours(u.stack.Acting(ctx, d.req.RunID), p.ref(), p.current.Resources, p.file.Facts.Types, known[p])
-			advice[p] = tasks.AdviceForDeleted(p.ref(), deleted...)
+			advice[p] = tasks.AdviceForDeletedBeforeMoves(p.ref(), d.Moves.sourcesOf(p.ref()), deleted...)
 		}
 		diags = append(diags, u.warning(u.seen.LogicalID+" no longer exists in AWS, so its update will fail", "", advice[p])...)
 	}

@@ -32,13 +32,13 @@ func (d *deployment) suggestMoves() (diags diag.Diagnostics) {
 	if !slices.ContainsFunc(all, func(p *Stack) bool { return len(p.removed) > 0 }) {
 		return nil
 	}
-	removed, added, logs := pairingCandidates(all, appmoves.StagesOf(d.req.Moves.App))
+	removed, added, quiet := pairingCandidates(all, appmoves.StagesOf(d.req.Moves.App))
 	matches, _ := appmoves.Pair(removed, added, nil)
 	slices.SortFunc(matches, func(a, b appmoves.Match) int { return cmp.Compare(a.Added, b.Added) })
 	var list []suggestion
 	var spans []moves.Span
 	for _, m := range matches {
-		if s := (suggestion{removed[m.Removed], added[m.Added], m.Evidence}); !logs[m.Removed] && s.deservesWarning() {
+		if s := (suggestion{removed[m.Removed], added[m.Added], m.Evidence}); !quiet[m.Removed] && s.deservesWarning() {
 			list = append(list, s)
 			spans = append(spans, moves.Span{From: s.from.Address, To: s.to.Address})
 		}
@@ -57,13 +57,16 @@ func (d *deployment) suggestMoves() (diags diag.Diagnostics) {
 	return diags
 }
 
-// pairingCandidates describes what the plans remove and add. logs has the indexes of the removed log groups of functions.
-func pairingCandidates(plans []*Stack, stages appmoves.Stages) (removed, added []appmoves.Candidate, logs map[int]bool) {
-	logs = map[int]bool{}
+// pairingCandidates describes what the plans remove and add. quiet has the indexes of the removed resources that get no suggestion:
+// the log groups of functions, and those that a recorded move pairs.
+func pairingCandidates(plans []*Stack, stages appmoves.Stages) (removed, added []appmoves.Candidate, quiet map[int]bool) {
+	quiet = map[int]bool{}
 	for _, p := range plans {
 		paths := map[string]string{}
+		reported := map[string]bool{}
 		for _, c := range p.View.Changes {
 			paths[c.LogicalID] = c.ConstructPath
+			reported[c.LogicalID] = c.PairedWith != ""
 		}
 		describe := func(r moveCandidate, entry *state.Resource) appmoves.Candidate {
 			return appmoves.Candidate{
@@ -73,7 +76,7 @@ func pairingCandidates(plans []*Stack, stages appmoves.Stages) (removed, added [
 		}
 		functionLogs := p.functionLogs()
 		for _, r := range p.removed {
-			logs[len(removed)] = resourcetype.IsLogGroup(r.typeName) && functionLogs[r.deployed.PhysicalID]
+			quiet[len(removed)] = reported[r.id] || (resourcetype.IsLogGroup(r.typeName) && functionLogs[r.deployed.PhysicalID])
 			removed = append(removed, describe(r, r.deployed))
 		}
 		for _, r := range p.added {
@@ -89,7 +92,7 @@ func pairingCandidates(plans []*Stack, stages appmoves.Stages) (removed, added [
 			list[i].Stage, list[i].AnyStage = stages.Of(runlog.StackRef{Account: c.Account, Region: c.Region, Name: c.Stack}, stackPath)
 		}
 	}
-	return removed, added, logs
+	return removed, added, quiet
 }
 
 // functionLogs returns the names of the log groups of the stack's deployed functions.
@@ -114,7 +117,8 @@ func (s suggestion) deservesWarning() bool {
 	case !moves.MovesByEntry(s.from.Resource) || !moves.MovesByEntry(s.to.Resource):
 		return false
 	case s.withinStack():
-		return s.from.Stateful && s.evidence <= appmoves.Likely
+		worthKeeping := s.from.Stateful || resourcetype.Address(s.from.Type) != "" || resourcetype.Of(s.from.Type).IsFunction
+		return worthKeeping && s.evidence <= appmoves.Likely
 	case s.from.Stateful:
 		return s.evidence <= appmoves.ByPath
 	}

@@ -75,8 +75,11 @@ func TestThePlanPointsOutRenamesAndMoves(t *testing.T) {
 		"a type that is not stateful": {"-S/A:role +S/B:role", ""},
 		"the only ones of a type":     {"-S/A:queue +S/B:slow", ""},
 		"equal candidates":            {"-S/A:queue +S/B:queue +S/C:queue", ""},
-		"a function's log group":      {"-S/A:function -S/A/Logs:logs +S/B:function +S/B/Logs:logs", ""},
-		"a shared provider":           {"-S/AWSCDKCfnUtilsProvider/Role:role +R/AWSCDKCfnUtilsProvider/Role:role", ""},
+		"a function, but not its log group": {
+			"-S/A:function -S/A/Logs:logs +S/B:function +S/B/Logs:logs",
+			"probable_rename: B looks like A under another logical ID: both are AWS::Lambda::Function with the same properties; B is created and A deleted",
+		},
+		"a shared provider": {"-S/AWSCDKCfnUtilsProvider/Role:role +R/AWSCDKCfnUtilsProvider/Role:role", ""},
 		"the auto-delete provider": {
 			"-S/Custom::S3AutoDeleteObjectsCustomResourceProvider/Role:role +R/Custom::S3AutoDeleteObjectsCustomResourceProvider/Role:role", "",
 		},

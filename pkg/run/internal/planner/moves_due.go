@@ -23,6 +23,17 @@ type MovePlan struct {
 	Refused diag.Diagnostics
 }
 
+// sourcesOf returns the present addresses of the resources that move into a stack or within it, by their new logical IDs.
+func (p MovePlan) sourcesOf(stack runlog.StackRef) map[string]moves.Resource {
+	sources := map[string]moves.Resource{}
+	for _, m := range p.Moves {
+		if m.Target() == stack {
+			sources[m.To.LogicalID] = m.From
+		}
+	}
+	return sources
+}
+
 // Move is a resource that gets a new address before any stack is deployed.
 type Move struct {
 	Account, Region string

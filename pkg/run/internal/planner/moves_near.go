@@ -9,6 +9,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
 	"github.com/slipway-cdk/slipway/internal/model/moves"
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/construct"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -45,6 +46,24 @@ func (d *deployment) appStacks() []moves.Stack {
 
 // statefulChanges returns the stateful resources that the plans drop, and those that they create empty.
 func (d *deployment) statefulChanges() (dropped, created []moves.Changed) {
+	return d.changed(func(p *Stack) (gone, added []moves.Resource) {
+		for _, risk := range planrisk.DataRisks(p.View) {
+			removed := risk.Action == diff.ActionDelete && risk.Leftover == "" && !resourcetype.IsStack(risk.Type)
+			if removed && risk.Stateful && !risk.StatefulExempt && !resourcetype.Of(risk.Type).ContentOnly {
+				gone = append(gone, p.resourceOf(risk.Change))
+			}
+		}
+		for _, c := range p.View.Changes {
+			if c.Action == diff.ActionCreate && !c.Adopted && c.Imported == "" && planrisk.IsStateful(c.Type) && !resourcetype.IsStack(c.Type) {
+				added = append(added, p.resourceOf(c))
+			}
+		}
+		return gone, added
+	})
+}
+
+// changed gives their places in the app to the dropped and created resources that choose returns for each plan.
+func (d *deployment) changed(choose func(*Stack) (gone, added []moves.Resource)) (dropped, created []moves.Changed) {
 	app := map[runlog.StackRef]moves.Stack{}
 	for _, s := range d.appStacks() {
 		app[s.StackRef] = s
@@ -52,17 +71,9 @@ func (d *deployment) statefulChanges() (dropped, created []moves.Changed) {
 	for _, root := range d.plans {
 		var gone, added []moves.Resource
 		for _, p := range withNested([]*Stack{root}) {
-			for _, risk := range planrisk.DataRisks(p.View) {
-				removed := risk.Action == diff.ActionDelete && risk.Leftover == "" && !resourcetype.IsStack(risk.Type)
-				if removed && risk.Stateful && !risk.StatefulExempt && !resourcetype.Of(risk.Type).ContentOnly {
-					gone = append(gone, p.resourceOf(risk.Change))
-				}
-			}
-			for _, c := range p.View.Changes {
-				if c.Action == diff.ActionCreate && !c.Adopted && c.Imported == "" && planrisk.IsStateful(c.Type) && !resourcetype.IsStack(c.Type) {
-					added = append(added, p.resourceOf(c))
-				}
-			}
+			ownGone, ownAdded := choose(p)
+			gone = append(gone, ownGone...)
+			added = append(added, ownAdded...)
 		}
 		locator := moves.NewLocator(added, gone)
 		in, inApp := app[root.ref()]
@@ -83,56 +94,68 @@ func (p *Stack) resourceOf(c diff.Change) moves.Resource {
 	return moves.Resource{Stack: p.View.Stack, LogicalID: c.LogicalID, Type: c.Type, Path: c.ConstructPath}
 }
 
-// checkNearMisses reports the entries that don't move a dropped resource. It reads the history only of a stack that has such an entry.
-func (d *deployment) checkNearMisses(ctx context.Context) (diags diag.Diagnostics, _ error) {
-	if !d.mayMiss() {
-		return nil, nil
-	}
-	dropped, created := d.statefulChanges()
-	if len(dropped) == 0 {
-		return nil, nil
+// missGroup identifies the resources that one entry misses in one stack for the same reason. They share a diagnostic.
+type missGroup struct {
+	stack      runlog.StackRef
+	entry, fix moves.Entry
+	cause      moves.Cause
+	resource   string
+}
+
+// findNearMisses finds the entries that don't move a dropped resource, and marks the stateless resources that are recreated for that
+// reason. It reads the history only of a stack that has such an entry.
+func (d *deployment) findNearMisses(ctx context.Context) error {
+	if d.at.command != runlog.CommandDeploy || !d.mayMiss() {
+		return nil
 	}
 	near := moves.NewNear(d.req.Moves.Entries, d.appStacks())
+	recreated := d.newRecreations()
+	stateful := near.Misses(d.statefulChanges())
 	stored := newStoredMoves(d.States)
-	// The resources that one entry misses in one stack for the same reason share a diagnostic.
-	type key struct {
-		stack      runlog.StackRef
-		entry, fix moves.Entry
-		cause      moves.Cause
-		resource   string
-	}
-	var order []key
-	groups := map[key][]moves.NearMiss{}
-	for _, misses := range near.Misses(dropped, created) {
+	groups := map[missGroup]int{}
+	for n, misses := range slices.Concat(stateful, recreated.misses(near, d)) {
 		h, err := stored.history(ctx, misses[0].Dropped.In.StackRef)
 		if err != nil && awscall.Code(err) != "AccessDenied" { // Without the history, no entry is known to have been applied.
-			return nil, err
+			return err
 		}
 		i := slices.IndexFunc(misses, func(m moves.NearMiss) bool { return !near.Applied(m, h.History) })
 		if i < 0 {
 			continue
 		}
 		m := misses[i]
-		k := key{stack: m.Dropped.In.StackRef, entry: m.Entry, fix: m.Fix, cause: m.Cause}
+		k := missGroup{stack: m.Dropped.In.StackRef, entry: m.Entry, fix: m.Fix, cause: m.Cause}
 		if m.Cause == moves.OtherType {
 			k.resource = m.Dropped.String()
 		}
-		if groups[k] == nil {
-			order = append(order, k)
+		if _, known := groups[k]; !known {
+			groups[k] = len(d.nearMisses)
+			d.nearMisses = append(d.nearMisses, missedResources{stateless: n >= len(stateful)})
 		}
-		groups[k] = append(groups[k], m)
+		group := &d.nearMisses[groups[k]]
+		if n >= len(stateful) {
+			recreated.mark(m.Dropped.In.StackRef, m.Dropped.Resource, m.Created.Resource)
+		}
+		group.misses = append(group.misses, m)
 	}
-	for _, k := range order {
-		diags = append(diags, d.describeMiss(groups[k]))
-	}
-	return diags, nil
+	return nil
+}
+
+// missedResources are the near misses of a missGroup, with those of stateful resources first.
+type missedResources struct {
+	misses []moves.NearMiss
+	// stateless is true if none of the resources is stateful.
+	stateless bool
+}
+
+func (d *deployment) checkNearMisses() diag.Diagnostics {
+	return collections.Map(d.nearMisses, d.describeMiss)
 }
 
 // describeMiss returns the diagnostic for the resources that an entry misses for one reason.
-func (d *deployment) describeMiss(misses []moves.NearMiss) diag.Diagnostic {
-	m := misses[0]
+func (d *deployment) describeMiss(group missedResources) diag.Diagnostic {
+	m := group.misses[0]
 	var names []string
-	for _, one := range misses {
+	for _, one := range group.misses {
 		names = append(names, one.Dropped.At.String())
 	}
 	found := diag.Diagnostic{
@@ -140,7 +163,11 @@ func (d *deployment) describeMiss(misses []moves.NearMiss) diag.Diagnostic {
 		Summary: "the deploy drops " + texts.FirstFew(names, maxNamedMoves) + ", because the entry " + m.Entry.String() + " is not due",
 		Next:    "If the resource should move, correct the entry in " + moves.FileName + ", or run `slipway refactor --write`.",
 	}
-	if m.Created != nil && m.Cause != moves.Boundary {
+	if group.stateless {
+		found.Summary = "the deploy recreates " + texts.FirstFew(names, maxNamedMoves) + ", because the entry " + m.Entry.String() + " is not due"
+	}
+	// Within one stack, the only boundary is a * that no longer applies to it.
+	if m.Created != nil && (m.Cause != moves.Boundary || (m.Entry.HasWildcard() && m.Created.In.StackRef == m.Dropped.In.StackRef)) {
 		found.Next = "To move the resource, add this line to " + moves.FileName + ": " + m.Fix.Line() + "."
 	}
 	switch m.Cause {
@@ -156,7 +183,7 @@ func (d *deployment) describeMiss(misses []moves.NearMiss) diag.Diagnostic {
 		found.Detail = "a move can't change the type from " + m.Dropped.Type + " to " + m.Created.Type
 		found.Next = d.adviseImport(m)
 	}
-	if m.Refuses() && !d.req.Options.ForceStatefulRecreation {
+	if m.Refuses() && !group.stateless && !d.req.Options.ForceStatefulRecreation {
 		found.Severity = diag.Error
 		found.Code = "move_missed"
 		found.Next += " To start with a new, empty resource, pass --force-stateful-recreation."

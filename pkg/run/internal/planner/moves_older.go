@@ -84,11 +84,29 @@ func (d *deployment) newOlderSearch() *olderSearch {
 	return s
 }
 
+// olderCommit is what findOlderCommit has found.
+type olderCommit struct {
+	search *olderSearch
+	back   []moveBack
+	// unread has a warning for each stack whose moves could not be read.
+	unread diag.Diagnostics
+}
+
 // checkOlderCommit refuses an older commit that would lose the use of a stateful resource, and warns of one that would only recreate
-// others. It reads the moves only of a stack that may get a new resource.
+// others.
 func (d *deployment) checkOlderCommit(ctx context.Context) (diag.Diagnostics, error) {
-	if Reverts(d.req) {
+	if d.older.search == nil {
 		return nil, nil
+	}
+	diags, err := d.older.search.describe(ctx, d.older.back)
+	return append(diags, d.older.unread...), err
+}
+
+// findOlderCommit finds the moves that the app is older than, and marks the stateless resources that are recreated for that reason. It
+// reads the moves only of a stack that may get a new resource.
+func (d *deployment) findOlderCommit(ctx context.Context) error {
+	if d.at.command != runlog.CommandDeploy || Reverts(d.req) {
+		return nil
 	}
 	search := d.newOlderSearch()
 	stacks := d.req.Stacks[:deployedCount(d.req.Stacks)]
@@ -109,10 +127,19 @@ func (d *deployment) checkOlderCommit(ctx context.Context) (diag.Diagnostics, er
 		})
 	}
 	if err := searching.Wait(); err != nil {
-		return nil, err
+		return err
 	}
-	diags, err := search.describe(ctx, slices.Concat(back...))
-	return append(diags, slices.Concat(unread...)...), err
+	d.older = olderCommit{search: search, back: slices.Concat(back...), unread: slices.Concat(unread...)}
+	if len(d.older.back) == 0 {
+		return nil
+	}
+	recreated := d.newRecreations()
+	for _, m := range d.older.back {
+		if !m.stateful && moves.MovesByEntry(m.To) && recreated.couldKeep(m.Target(), m.From, m.To) {
+			recreated.mark(m.Target(), m.From, m.To)
+		}
+	}
+	return nil
 }
 
 // mayCreate returns the resources of an outermost stack that its plan does not show to exist. A stack has no plan after an error.

@@ -33,6 +33,9 @@ func (d *deployment) review(ctx context.Context, ofFile diag.Diagnostics) error 
 		}
 	}
 	d.showMoves()
+	if err := d.findOlderCommit(ctx); err != nil {
+		return err
+	}
 	if err := slices.Concat(ofHistory, ofRequest).judge(ctx, d.at, d, &ofFile); err != nil {
 		return err
 	}
@@ -94,6 +97,7 @@ func (d *deployment) acrossStacks(ctx context.Context) error {
 	}
 	d.diags = append(d.diags, d.noticeLeft(ctx, req, plans)...)
 	d.markSuccessors(ctx)
+	d.runNestedForPaths()
 	return nil
 }
 
@@ -101,6 +105,9 @@ func (d *deployment) acrossStacks(ctx context.Context) error {
 func (d *deployment) reviewValid(ctx context.Context) (err error) {
 	d.findOutsideUses(ctx)
 	if err := d.findPredecessors(ctx); err != nil {
+		return err
+	}
+	if err := d.findNearMisses(ctx); err != nil {
 		return err
 	}
 	if err := d.judge(ctx, ofPlans, ofDestinations); err != nil {

@@ -70,6 +70,7 @@ var (
 	ofNeeds = phase[*comparison]{
 		{code: "secret_missing", in: deploy, judge: pure((*comparison).checkSecretsAreKnown)},
 		{code: codes.DataLoss, in: deploy, lenient: true, ifValid: true, judge: pure((*comparison).checkDataLoss)},
+		{code: "type_change", in: deploy | inDeployment, judge: pure((*comparison).warnOfNewTypes)},
 	}
 	ofImports = phase[*comparison]{
 		{code: "import_unread_property", in: deploy, judge: pure((*comparison).warnOfUnread)},
@@ -156,7 +157,7 @@ var (
 	ofPlans = phase[*deployment]{
 		{code: "reader_not_written_again", in: deploy | rollback | inDeployment | outermost, judge: (*deployment).warnOfStaleReaders},
 		{code: "resource_in_use", in: inDeployment | outermost, judge: (*deployment).warnOfOtherUsers},
-		{code: "move_not_due", in: deploy | inDeployment | outermost, lenient: true, judge: (*deployment).checkNearMisses},
+		{code: "move_not_due", in: deploy | inDeployment | outermost, lenient: true, judge: pure((*deployment).checkNearMisses)},
 		{code: "stack_has_predecessor", in: deploy | inDeployment | outermost, judge: pure((*deployment).warnOfPredecessors)},
 		{code: "probable_move", in: inDeployment | outermost, judge: pure((*deployment).suggestMoves)},
 		{code: codeHiddenChange, in: deploy | inDeployment | outermost | carriedOut, judge: (*deployment).warnOfHiddenChanges},

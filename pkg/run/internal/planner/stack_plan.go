@@ -159,6 +159,7 @@ func (c *planning) planDeploy(ctx context.Context, from *origins) error {
 	}
 	p.compared = true
 	from.template = compared.template
+	p.findMissingPaths(from)
 	return errors.Join(c.judge(ctx, ofDeletes), ofParameters.judge(ctx, c.at, compared, &c.notes), c.compareWithStored(ctx))
 }
 

@@ -33,6 +33,7 @@ func (c Closer) finishDeploy(ctx context.Context, h *runlog.Header, req request.
 	}
 	d.keepDroppedExports()
 	d.recordOutputs(ctx)
+	d.recordPaths()
 	if err := d.recordUses(); err != nil {
 		return err
 	}
@@ -128,6 +129,18 @@ func (d *finishedDeploy) recordOutputs(ctx context.Context) {
 	where := secret.Where{Account: d.header.Stack.Account, Region: d.header.Stack.Region}
 	if ws.Record.SetResolved(d.Sealing.Plain(ctx, d.header.Root, d.stack.Role, where, d.outputs)) {
 		ws.Changed = true
+	}
+}
+
+// recordPaths gives their construct paths to the entries that have none.
+func (d *finishedDeploy) recordPaths() {
+	for id, path := range d.file.Paths {
+		if r := d.ws.Record.Resources[id]; r != nil && r.ConstructPath() == "" {
+			entry := *r
+			entry.SetConstructPath(path)
+			d.ws.Record.Resources[id] = &entry
+			d.ws.Changed = true
+		}
 	}
 }
 
