@@ -1,10 +1,11 @@
 // Synthesizes the apps that are named, or all of them, into OUT/NAME/{first,changed,failing}, and prints the names of all apps.
-// Without OUT, it only prints the names.
+// Without OUT, it only prints the names. With --wrapped, the versions are first and wrapped, which has the first one inside a construct.
 // Loading the CDK takes longer than building an app, so one process builds them all.
 //
-//   cd examples/orders && NODE_PATH=node_modules node --import tsx ../everyday/synth.ts OUT [NAME…]
+//   cd examples/orders && NODE_PATH=node_modules node --import tsx ../everyday/synth.ts OUT [--wrapped] [NAME…]
 import { join } from "node:path";
 import { App, RemovalPolicies, Stack, aws_ssm as ssm } from "aws-cdk-lib";
+import { Construct } from "constructs";
 import { containers } from "./containers";
 import { data } from "./data";
 import { identity } from "./identity";
@@ -27,15 +28,17 @@ function failLast(stack: Stack): void {
   last.node.addDependency(...others);
 }
 
-const [out, ...chosen] = process.argv.slice(2);
+const [out, ...chosen] = process.argv.slice(2).filter((argument) => argument !== "--wrapped");
+const versions = process.argv.includes("--wrapped") ? ["first", "wrapped"] : ["first", "changed", "failing"];
 const wanted = chosen.length > 0 ? chosen : Object.keys(apps);
 for (const name of out ? wanted : []) {
-  for (const version of ["first", "changed", "failing"]) {
+  for (const version of versions) {
     const app = new App({ outdir: join(out, name, version), context, stackTraces: false, treeMetadata: false, autoSynth: false });
     const stack = new Stack(app, name, { env: { region: "us-east-1" } });
     let needsFailure = version === "failing";
-    apps[name](stack, {
-      changed: version !== "first",
+    // An app uses its stack only as a scope, so any construct will do.
+    apps[name](version === "wrapped" ? (new Construct(stack, "Wrapper") as Stack) : stack, {
+      changed: version === "changed" || version === "failing",
       failsItself: () => {
         needsFailure = false;
         return version === "failing";
