@@ -60,7 +60,7 @@ func (o Options) insideStrings(c change) []Entry {
 	return []Entry{e}
 }
 
-// insideDocuments compares two JSON strings by their structure.
+// insideDocuments compares two objects or lists, such as those in JSON strings, by their structure.
 func (o Options) insideDocuments(c change, old, is any) []Entry {
 	edits := jsondiff.Comparer{
 		// Numbers are compared as text, because a float64 can't tell large ones apart.

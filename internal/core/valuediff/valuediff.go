@@ -101,6 +101,9 @@ func Of(changes []diff.PropertyChange, o Options) []Entry {
 func (o Options) withLive(pc diff.PropertyChange) []Entry {
 	c := o.changeOf(pc)
 	if !pc.ChangedOutside {
+		if c.isEditedItem() {
+			return o.insideDocuments(c, c.old, c.new)
+		}
 		return o.entries(c)
 	}
 	var entries []Entry
@@ -132,6 +135,13 @@ type change struct {
 	// later is the text for a new value that is not known until the deploy. The field "new" then has the value's draft, if there is one.
 	later string
 	cause string
+}
+
+// isEditedItem reports whether a change has a whole item of a list although only its fields differ, as for a rule that is enabled.
+func (c change) isEditedItem() bool {
+	_, wasObject := c.old.(map[string]any)
+	_, isObject := c.new.(map[string]any)
+	return c.item && wasObject && isObject && c.later == "" && !jsonvalue.Equal(c.old, c.new)
 }
 
 func (o Options) changeOf(pc diff.PropertyChange) change {

@@ -42,6 +42,11 @@ func TestOf(t *testing.T) {
 			[]string{"A: 3 → 30", `B: (not set) → "b"`, `Tags[env].Value: "c" → (removed)`}},
 		{"the items of a list are one entry", changes{{Path: "L.0", Item: true, New: "a"}, {Path: "L.2", Item: true, Old: "b", New: "c"}},
 			[]string{"L: 2 items added, 1 removed", `+"a"`, `-"b"`, `+"c"`}},
+		{
+			"an item that the change has whole",
+			changes{{Path: "L.0", Label: "L[a]", Item: true, Old: map[string]any{"Id": "a", "Status": "Disabled"}, New: map[string]any{"Id": "a", "Status": "Enabled"}}},
+			[]string{`L[a].Status: "Disabled" → "Enabled"`},
+		},
 		{"JSON by structure", changes{{Path: "D", Old: `{"A":{"Next":"x","Path":null},"L":[1]}`, New: `{"L":[0,1], "A":{"Next":"y"}}`}},
 			[]string{`D.A.Next: "x" → "y"`, "D.A.Path: null → (removed)", "D.L: adds 0", "+0"}},
 		{"large numbers", changes{{Path: "D", Old: `[9007199254740992]`, New: `[9007199254740993]`}},
