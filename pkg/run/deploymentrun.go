@@ -126,6 +126,7 @@ func (e deploymentRun) prepareStacks(ctx context.Context, h runlog.Header, plann
 	}
 	file := planner.File{Version: runstore.Version, Limit: capacity, Plan: scheduler.PlanDeployment(order, h.Command, children, planned.Cleanups)}
 	planner.AwaitDestinations(ctx, file.Plan.Operations, planned.Request, planned.Plans, children)
+	scheduler.TakeTurns(file.Plan, order, planned.Turns)
 	sizes := sizesOf(file.Plan, sizeOfRun)
 	if stacklimit.BySize(order.Options) && len(order.Stacks) > 1 {
 		file.Sizes = sizes

@@ -25,6 +25,8 @@ type Deployment struct {
 	// the ID of its stack. A plan run has neither, and nor does a deployment with errors.
 	Order    []request.Stack
 	Cleanups map[string][]string
+	// Turns has the groups of stacks that write one setting, and so must run one after another. It is set together with Order.
+	Turns [][]runlog.StackRef
 	// Drift is the report of --on-drift, or nil. It has live values, so it is only for the caller.
 	Drift *tasks.DriftReport
 }
@@ -69,6 +71,7 @@ func (d *deployment) finish(ctx context.Context, asked request.Request) (*Deploy
 
 // orderRuns decides what each stack waits for, and which assets a deploy publishes.
 func (d *deployment) orderRuns(ctx context.Context, result *Deployment) (err error) {
+	result.Turns = d.turns(ctx)
 	others := OtherAccounts(d.req, d.plans)
 	if d.at.command != runlog.CommandDeploy {
 		result.Order, err = d.Exports.ReadersFirst(ctx, d.req.Stacks, others)
