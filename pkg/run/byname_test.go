@@ -94,3 +94,18 @@ func TestAResourceIsNotReplacedWhileItsExportIsImported(t *testing.T) {
 	w.succeeded(w.deployAll(named("one"), taker(object{"R": showing(importOf("out"))})))
 	w.failed(w.deployAll(named("two")), unbegun, says("export out would change"))
 }
+
+func TestTheARNOfASecretOrdersStacksAsItsNameDoes(t *testing.T) {
+	const secrets = "arn:aws:secretsmanager:" + region + ":" + account + ":secret:"
+	for arn, atOnce := range map[string]int{
+		secrets + "/p":        1,
+		secrets + "/p-a1B2c3": 1,
+		secrets + "/other":    2,
+		"arn:aws:secretsmanager:" + region + ":222222222222:secret:/p": 2,
+	} {
+		stacks := []appStack{writer("AWS::SecretsManager::Secret", nil), taker(object{"R": showing("{{resolve:secretsmanager:" + arn + ":SecretString:::}}")})}
+		m := secretWorld(t).submitApp(app{command: runlog.CommandDeploy, stacks: stacks})
+		m.until(func() bool { return len(m.items) > 0 })
+		equal(t, atOnce, len(m.items), arn+": %d stacks begin at once")
+	}
+}

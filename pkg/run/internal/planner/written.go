@@ -22,7 +22,7 @@ func writes(v *secrets.Places, rec *state.Record, result diff.Result) map[string
 			continue
 		}
 		if before := workingstate.Entry(rec, c.LogicalID); before != nil && c.Action != diff.ActionUpdate && !c.Retain {
-			// The physical ID of a secret is its ARN. That key is harmless, because no lookup uses an ARN.
+			// The physical ID of a secret is its complete ARN, so only a reference with that ARN finds this key.
 			out[resolver.NameOf(v.Stack.StackRef, before.ResourceType, before.PhysicalID)] = resolver.Written{By: v.Stack.ID(), Gone: true}
 		}
 		name, named := result.Desired[c.LogicalID]["Name"].(string)

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
+	"github.com/slipway-cdk/slipway/internal/util/lazy"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
@@ -122,12 +123,29 @@ func (e *EarlierStacks) ReferredTo(s request.Stack, desired map[string]map[strin
 		}
 		refs, _ := intrinsic.DynamicReferences(desired[id], "") // malformed references are rejected when they are resolved
 		for _, ref := range refs {
-			if w, ok := lookUp[Written](e, writtenEntry, NameOf(s.StackRef, resourcetype.Referenced(ref.Service), ref.Name)); ok {
-				by = append(by, w.By)
+			for _, key := range keysOf(s.StackRef, ref) {
+				if w, ok := lookUp[Written](e, writtenEntry, key); ok {
+					by = append(by, w.By)
+				}
 			}
 		}
 	}
 	return by
+}
+
+// secretARN matches the region, the account and the name in the ARN of a secret. A complete ARN ends with a hyphen and six random
+// characters. The partial one that the CDK writes for Secret.fromSecretNameV2 does not.
+var secretARN = lazy.Regexp(`^arn:[^:]+:secretsmanager:([^:]+):([^:]+):secret:((.+?)(?:-[A-Za-z0-9]{6})?)$`)
+
+// keysOf returns the results of NameOf for what a dynamic reference of a stack may mean.
+func keysOf(s runlog.StackRef, ref intrinsic.DynamicReference) []string {
+	typeName := resourcetype.Referenced(ref.Service)
+	keys := []string{NameOf(s, typeName, ref.Name)}
+	if m := secretARN().FindStringSubmatch(ref.Name); m != nil {
+		owner := runlog.StackRef{Region: m[1], Account: m[2]}
+		keys = append(keys, NameOf(owner, typeName, m[3]), NameOf(owner, typeName, m[4]))
+	}
+	return slices.Compact(keys)
 }
 
 // Add records what a planned stack will publish.
