@@ -138,13 +138,31 @@ func (e *evaluation) attribute(name, attr, path string) any {
 	}
 	v, ok := Attribute(e.scope, r, attr)
 	if !ok {
-		detail := "it is not recorded and can't be derived"
-		if s := e.suggest(attr, e.attributesOf(r)); s != "" && !slices.Contains(e.attributesOf(r), attr) {
-			detail += "; " + s
-		}
-		return e.failf(path, r.Type+" "+name+" has no attribute "+attr, "%s", detail)
+		return e.failOnAttribute(name, r, attr, path)
 	}
 	return v
+}
+
+// failOnAttribute reports that a resource lacks an attribute.
+func (e *evaluation) failOnAttribute(name string, r Resource, attr, path string) any {
+	detail := "it is not recorded and can't be derived"
+	next := ""
+	if template.IsCustomResource(r.Type) {
+		detail = "the last response of its handler lacked that field"
+		next = "Make the handler return the field for an Update too, and change a property of " + name + " so that it gets one. " +
+			"Or deploy with --recreate " + name + " --force-stateful-recreation. That sends the handler a Delete, which may remove what it manages, " +
+			"and then a Create."
+	}
+	if s := e.suggest(attr, e.attributesOf(r)); s != "" && !slices.Contains(e.attributesOf(r), attr) {
+		detail += "; " + s
+		next = "" // The name is probably mistyped.
+	}
+	reported := len(e.diags)
+	result := e.fail(path, r.Type+" "+name+" has no attribute "+attr, detail)
+	if len(e.diags) > reported {
+		e.diags[reported].Next = next
+	}
+	return result
 }
 
 // maxPredictionDepth limits the recursion of predictAttribute. Predicting one resource's attribute may require predicting another's, and so

@@ -91,6 +91,18 @@ func about(h runlog.Header, id string) bool {
 	return slices.ContainsFunc(h.Diagnostics, func(d diag.Diagnostic) bool { return d.LogicalID == id })
 }
 
+// advises checks that the advice of the diagnostics has all of these texts.
+func advises(parts ...string) so {
+	return func(_ *world, h runlog.Header) string {
+		for _, part := range parts {
+			if !slices.ContainsFunc(h.Diagnostics, func(d diag.Diagnostic) bool { return strings.Contains(d.Next, part) }) {
+				return fmt.Sprintf("no diagnostic advises %q", part)
+			}
+		}
+		return ""
+	}
+}
+
 // says: the diagnostics tell all of this.
 func says(parts ...string) so {
 	return func(_ *world, h runlog.Header) string {

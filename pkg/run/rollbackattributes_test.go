@@ -8,7 +8,9 @@ import (
 	"testing"
 
 	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
 // numberWrites gives an attribute of the resource Source a new value in each write.
@@ -108,4 +110,60 @@ func TestTheReadersOfALaunchTemplateKeepTheirVersionInARollback(t *testing.T) {
 		same(w, "the warnings", nil, outdated(h))
 		same(w, "the unchanged resources of the next deploy", 2, w.deploy(app("t3.micro", nil)).Counts.Unchanged)
 	}
+}
+
+// respondsOnlyToCreate makes the handler return data only for a Create, like an AwsCustomResource that has only onCreate.
+func respondsOnlyToCreate(w *world, noEcho bool, data, onUpdate object) {
+	w.cloud.around = func(_ context.Context, verb string, req provider.Request, do try) (provider.Progress, error) {
+		p, err := do()
+		switch {
+		case !provider.IsCustom(req.Type):
+		case verb == "create":
+			p.NoEcho = noEcho
+			p.Attributes = data
+		default:
+			p.Attributes = with(object{}, onUpdate)
+		}
+		return p, err
+	}
+}
+
+func lookedUp(version string) object {
+	return resources(object{"C": handled(firstHandler, version), "A": showing(att("C", "Address"))})
+}
+
+func TestARollbackKeepsTheAttributesThatAHandlerDoesNotReturnAgain(t *testing.T) {
+	for _, later := range []bool{false, true} {
+		w := newWorld(t, "later: ", later)
+		respondsOnlyToCreate(w, false, object{"Address": "a.example", "Serial": "1"}, object{"Serial": "2"})
+		w.succeeded(w.deploy(lookedUp("1")))
+		rollBack(w, lookedUp("2"), later)
+		same(w, "the attributes", object{"Address": "a.example", "Serial": "2"}, w.record("App").Resources["C"].Attributes)
+		w.cloud.forget()
+		w.succeeded(w.deploy(lookedUp("1")), calls())
+	}
+}
+
+func TestARollbackKeepsASecretAttributeSecret(t *testing.T) {
+	w := secretWorld(t)
+	respondsOnlyToCreate(w, true, object{"Address": firstPassword}, nil)
+	w.succeeded(w.deploy(lookedUp("1")))
+	rollBack(w, lookedUp("2"), false)
+	concealed(w)
+	w.cloud.forget()
+	next := lookedUp("1")
+	next["Resources"].(object)["B"] = showing(att("C", "Address"))
+	w.succeeded(w.deploy(next), calls("create B"))
+	w.has("B", "DisplayName", firstPassword)
+	concealed(w)
+}
+
+func TestTheErrorForALostAttributeNamesTheWayOut(t *testing.T) {
+	w := newWorld(t)
+	respondsOnlyToCreate(w, false, object{"Address": "a.example"}, nil)
+	w.succeeded(w.deploy(lookedUp("1")))
+	w.editUnderSidecar(func(rec *state.Record) { rec.Resources["C"].Attributes = object{} }) // as a rollback of release 0.7.0 leaves it
+	w.failed(w.deploy(lookedUp("1")), says("response of its handler lacked"), advises("--recreate C --force-stateful-recreation", "a Delete"))
+	w.cloud.forget()
+	w.succeeded(w.deploy(lookedUp("1"), func(o *run.Options) { o.Recreate = []string{"C"} }), calls("delete C", "create C"))
 }

@@ -26,6 +26,9 @@ import (
 
 // succeed returns the operation with the resource's new state entry. It moves secret attributes to the vault.
 func (e Executor) succeed(ctx context.Context, op runlog.Op, input runstore.OperationInput, route provider.Route, before *state.Resource, p provider.Progress) (runlog.Op, error) {
+	if err := e.keepEarlierAttributes(ctx, input, before, &p); err != nil {
+		return op, err
+	}
 	conceal := e.Sealing.ConcealAttributes
 	if input.Nested() && secrets.HasMask(p.Attributes) {
 		conceal = e.secretOutputs

@@ -120,6 +120,10 @@ type OperationInput struct {
 	Dispose bool `json:"dispose,omitempty"`
 	// Restored has the attributes that the reverted resource reports with their earlier values. See provider.RestoredAttribute.
 	Restored map[string]any `json:"restored,omitempty"`
+	// Earlier has the attributes that a custom resource had before the deploy that is rolled back. It keeps those that its handler's
+	// response lacks. EarlierSealed has the encrypted values of the secret ones, if they are still known.
+	Earlier       map[string]any `json:"earlier,omitempty"`
+	EarlierSealed string         `json:"earlierSealed,omitempty"`
 	// SparesStore is true if the operation must send no Delete, because the handler would empty a store that stays.
 	SparesStore bool `json:"sparesStore,omitempty"`
 	// Written is when this deployment last wrote a resource that the operation refers to, or a role, a key or a policy. It is zero if
@@ -244,6 +248,7 @@ func (in *OperationInput) Restore(was *state.Resource) {
 		in.Operation.Type = was.ResourceType
 		in.Operation.PhysicalID = was.PhysicalID
 		in.StackID = customresource.StackID(was)
+		in.Earlier = was.Attributes
 	}
 }
 

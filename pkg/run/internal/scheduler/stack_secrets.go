@@ -18,6 +18,7 @@ import (
 
 // restoreSecrets fills in the secrets of an operation that reverts another one.
 func (s *StackTurn) restoreSecrets(ctx context.Context, undone runlog.Op, in *runstore.OperationInput) error {
+	in.EarlierSealed = secrets.SealedAttributes(s.File.Masked, in.Operation.LogicalID)
 	prefix := in.Operation.LogicalID + "."
 	hasDigest := slices.ContainsFunc(slices.Collect(maps.Keys(s.File.Masked)), func(key string) bool { return strings.HasPrefix(key, prefix) })
 	if !hasDigest && plan.MaskedPath(in.Properties) == "" {
@@ -65,6 +66,7 @@ func (s *StackTurn) nestedUndoInput(ctx context.Context, entry plan.Undone, in *
 	in.Restore(entry.Before)
 	in.RestoreLive(entry.Before, entry.Overwritten)
 	in.Attempted = entry.Attempted
+	in.EarlierSealed = secrets.SealedAttributes(s.File.Masked, entry.LogicalID)
 	if plan.MaskedPath(entry.Before.Properties) == "" {
 		return nil
 	}

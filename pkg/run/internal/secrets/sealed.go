@@ -59,6 +59,22 @@ func (vault Vault) openAttributes(ctx context.Context, s runlog.StackRef, stored
 	return attributes, nil
 }
 
+// SealedAttributes returns the encrypted attributes of a resource among the digests of its stack, or "".
+func SealedAttributes(masked map[string]string, id string) string { return masked[id+"."+sealedPath] }
+
+// OpenEarlier returns the secret attributes that a custom resource had before the deploy that an operation rolls back. It returns none if
+// they can't be decrypted with this engine's key.
+func (vault Vault) OpenEarlier(ctx context.Context, in runstore.OperationInput) (map[string]any, error) {
+	if in.EarlierSealed == "" {
+		return nil, nil
+	}
+	attributes, err := vault.openAttributes(ctx, in.State().StackRef, in.EarlierSealed)
+	if err != nil && !errors.Is(err, secret.ErrSealed) && !errors.Is(err, secret.ErrKeyDenied) {
+		return nil, fmt.Errorf("decrypting the earlier attributes of %s: %w", in.Operation.LogicalID, err)
+	}
+	return attributes, nil
+}
+
 // OpenSealed decrypts the attributes that the sidecar has, and adds them to Available. It skips those that this engine's key can't
 // decrypt, so only a change that needs them is refused.
 func (pl *Places) OpenSealed(ctx context.Context) error {
@@ -155,7 +171,7 @@ func (pl *Places) RestoreAttributes(ctx context.Context, in *runstore.OperationI
 // Resealed returns the encrypted attributes of a resource that moves into this stack, as an entry of its digests. masked has the digests of
 // the stack that it comes from. The result is nil if there are no attributes, or if they can't be decrypted.
 func (pl *Places) Resealed(ctx context.Context, from runlog.StackRef, masked map[string]string, id string) (map[string]string, error) {
-	stored := masked[id+"."+sealedPath]
+	stored := SealedAttributes(masked, id)
 	if stored == "" {
 		return nil, nil
 	}
