@@ -131,6 +131,8 @@ var refinements = []refinement{
 			// EventBridge returns this error for a bus with rules, and for a short time after the last rule is deleted.
 			"EventBus can't be deleted since it has rules",
 			"Rule can't be deleted since it has targets", // The same holds for a rule and its targets.
+			// AppConfig returns a BadRequestException for a profile that still has hosted versions (aws/aws-cdk#26804).
+			"existing under it",
 		},
 	},
 	{

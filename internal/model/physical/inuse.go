@@ -47,3 +47,14 @@ func BlocksDelete(user, r *state.Resource) (blocks bool) {
 	})
 	return blocks
 }
+
+// MayBeNeeded reports whether Needs can be true for a resource of a type.
+func MayBeNeeded(typeName string) bool {
+	return typeName == resourcetype.Secret || MayBeBlocked(typeName)
+}
+
+// Needs reports whether r has to stay as long as user does. Either user blocks its delete, or r is a secret to which user has a dynamic
+// reference, such as the password of a database.
+func Needs(user, r *state.Resource) bool {
+	return BlocksDelete(user, r) || (r.ResourceType == resourcetype.Secret && Resolves(user.Properties, Names(r)))
+}

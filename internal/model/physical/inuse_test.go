@@ -29,3 +29,20 @@ func TestOnlyAUseThatAWSEnforcesBlocksADelete(t *testing.T) {
 		}
 	}
 }
+
+func TestASecretIsNeededByItsDynamicReferences(t *testing.T) {
+	const partial = "arn:aws:secretsmanager:eu-west-1:111111111111:secret:db"
+	secret := &state.Resource{ResourceType: "AWS::SecretsManager::Secret", PhysicalID: partial + "-a1B2c3", Properties: map[string]any{"Name": "db"}}
+	for password, want := range map[string]bool{
+		"{{resolve:secretsmanager:" + secret.PhysicalID + ":SecretString:password::}}": true,
+		"{{resolve:secretsmanager:" + partial + ":SecretString:password::}}":           true,
+		"{{resolve:secretsmanager:db}}":                                                true,
+		"{{resolve:secretsmanager:db-other}}":                                          false,
+		secret.PhysicalID:                                                              false,
+	} {
+		user := &state.Resource{ResourceType: "AWS::RDS::DBCluster", Properties: map[string]any{"MasterUserPassword": password}}
+		if got := Needs(user, secret); got != want {
+			t.Errorf("Needs with %s = %t, want %t", password, got, want)
+		}
+	}
+}

@@ -99,11 +99,11 @@ func policyOf(op runlog.Op) (p policy, ok bool) {
 		return policy{}, false
 	case op.Stage == StageNotUpdatable:
 		return policy{limit: unlimited, pause: doubling(0, 0)}, true
-	case inUse(op) && resourcetype.Of(op.Type).HoldsInterfaces:
+	case InUse(op) && resourcetype.Of(op.Type).HoldsInterfaces:
 		return interfacesPolicy, true
-	case inUse(op) && resourcetype.Of(op.Type).HoldsAddresses:
+	case InUse(op) && resourcetype.Of(op.Type).HoldsAddresses:
 		return addressesPolicy, true
-	case inUse(op):
+	case InUse(op):
 		return inUsePolicy, true
 	case op.Error.Kind == provider.KindAlreadyExists && op.Stage == StageDeleted:
 		return nameTakenPolicy, true
@@ -199,15 +199,15 @@ func cause(op runlog.Op) provider.Kind {
 	return op.Error.Kind
 }
 
-// inUse reports whether a delete has failed because the resource is still in use.
-func inUse(op runlog.Op) bool {
+// InUse reports whether a delete has failed because the resource is still in use.
+func InUse(op runlog.Op) bool {
 	return op.Action == string(plan.ActionDelete) && op.Error != nil && op.Error.Kind == provider.KindDependencyViolation
 }
 
 // Freed reports whether a delete failed because the resource was in use, and another delete in ops has succeeded in the same wave or later.
 // That delete may have removed the dependent resource, so the next attempt need not wait.
 func Freed(op runlog.Op, ops map[string]runlog.Op) bool {
-	if op.Status != runlog.OpFailed || !inUse(op) || op.Attempt >= maxFreed {
+	if op.Status != runlog.OpFailed || !InUse(op) || op.Attempt >= maxFreed {
 		return false
 	}
 	for id, other := range ops {

@@ -175,6 +175,14 @@ func (s *StackTurn) advance(ctx context.Context) (plan.Wave, error) {
 		}
 		for _, id := range next.Poll {
 			planned := s.byID[id]
+			kept, err := s.keepIfRefused(ctx, planned)
+			if err != nil {
+				return plan.Wave{}, err
+			}
+			if kept {
+				ended = true
+				continue
+			}
 			if _, err := s.pollInput(ctx, planned); err != nil {
 				if err := s.failUnresolvable(ctx, planned, err); err != nil {
 					return plan.Wave{}, err

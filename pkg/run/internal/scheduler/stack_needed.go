@@ -8,6 +8,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/nested"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/retry"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -16,14 +17,18 @@ import (
 // AWS refuses to delete some resources while a retained one uses them, such as the subnet group of a database. A rollback makes them
 // orphans too. It removes dependents first, so the subnet group is an orphan by the time that its subnets are due, and so on up to the VPC.
 // This is decided during the run, because a plan can't know what the rollbacks of nested stacks will leave.
+//
+// physical.Needs foresees the usual cases, which then cost no request. The others show when AWS refuses the delete.
 
-// keepIfNeeded ends a delete of a rollback without a request if an orphan blocks it, and reports whether it did. current may be nil.
+// keepIfNeeded ends a delete of a rollback without a further request if an orphan needs its resource, and reports whether it did. It is
+// called before each attempt. current may be nil.
 func (s *StackTurn) keepIfNeeded(ctx context.Context, planned plan.Operation, current *state.Resource) (bool, error) {
 	role := plan.RoleOf(planned.ID)
 	destroys := nested.DestroysInRollback(s.Request)
 	isStack := resourcetype.IsStack(planned.Type)
-	mayBeBlocked := planned.Action == plan.ActionDelete && current != nil && physical.MayBeBlocked(current.ResourceType)
-	if role.Old || (!role.Undo && !destroys) || (!isStack && !mayBeBlocked) {
+	refused := retry.InUse(s.Ops[planned.ID])
+	mayBeNeeded := planned.Action == plan.ActionDelete && current != nil && (refused || physical.MayBeNeeded(current.ResourceType))
+	if role.Old || (!role.Undo && !destroys) || (!isStack && !mayBeNeeded) {
 		return false, nil
 	}
 	if destroys {
@@ -36,12 +41,22 @@ func (s *StackTurn) keepIfNeeded(ctx context.Context, planned plan.Operation, cu
 		s.working.Urgent = s.working.Urgent || len(orphans) > 0 // The nested stack's run reads them from the state.
 		return false, nil
 	}
-	for _, o := range slices.Concat(orphans, s.relatedOrphans(ctx)) {
-		if physical.BlocksDelete(o.Resource, current) {
+	for i, o := range slices.Concat(orphans, s.relatedOrphans(ctx)) {
+		dependsOn := i < len(orphans) && slices.Contains(o.Resource.Dependencies, planned.LogicalID) // A logical ID is local to its stack.
+		explainsRefusal := refused && (dependsOn || physical.Mentions(o.Resource.Properties, physical.Names(current)))
+		if explainsRefusal || physical.Needs(o.Resource, current) {
 			return true, s.keepFor(ctx, planned, current, o.Resource)
 		}
 	}
 	return false, nil
+}
+
+// keepIfRefused is keepIfNeeded for an operation that has begun. It acts only between two attempts, if the resource was in use.
+func (s *StackTurn) keepIfRefused(ctx context.Context, planned plan.Operation) (bool, error) {
+	if op := s.Ops[planned.ID]; op.Status != runlog.OpFailed || !retry.InUse(op) {
+		return false, nil
+	}
+	return s.keepIfNeeded(ctx, planned, s.before(planned))
 }
 
 // keepFor records that a delete has left its resource in AWS for user. The reason becomes a warning of the result.
