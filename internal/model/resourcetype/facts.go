@@ -124,8 +124,8 @@ type Facts struct {
 	// Updates.
 
 	// Immutable lists the properties that Slipway can't change at all. The schema says that they are updated in place. However, the SDK
-	// provider (Slipway's own code for the type) can't update them, and Cloud Control doesn't support the type. A test in
-	// pkg/provider/services compares the list with the providers.
+	// provider (Slipway's own code for the type) can't update them, and Cloud Control doesn't support the type or can't either.
+	// A test in pkg/provider/services compares the list with the providers.
 	Immutable []string
 	// ReplacedOnChange lists the paths that require a replacement according to the documentation, although the registry says nothing or is
 	// less strict. The list is applied when a schema is built, so regenerate the embedded schemas after changing it.

@@ -22,6 +22,8 @@ var cognitoTypes = []Facts{
 		IDAttributes: []string{"UserPoolId"},
 		ARN:          ARN{"Arn", "cognito-idp", "userpool/{id}"},
 		Safeguards:   []Safeguard{protection("DeletionProtection", "INACTIVE", "ACTIVE")},
+		// UpdateUserPool has no parameter for the sign-in settings. A replacement would lose the users.
+		Immutable: []string{"AliasAttributes", "UsernameAttributes", "UsernameConfiguration"},
 		Removals: []Removal{
 			{Source: replaces("UpdateUserPool", "cognito-user-identity-pools/latest/APIReference"), Resets: values{
 				"MfaConfiguration": "OFF", "UserPoolAddOns": values{"AdvancedSecurityMode": "OFF"},

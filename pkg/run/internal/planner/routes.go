@@ -5,7 +5,9 @@ import (
 	"context"
 	"maps"
 	"slices"
+	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/core/planrisk"
 	"github.com/slipway-cdk/slipway/internal/model/ownstack"
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
@@ -157,11 +159,17 @@ func (c routedChange) checkImmutableProperties() (diags diag.Diagnostics) {
 		return nil
 	}
 	change := c.change
+	next := "Revert the change, or give the resource a new logical ID, which creates a new resource and deletes this one."
+	if planrisk.IsStateful(change.Type) {
+		next = "Revert the change. With a new logical ID you would get a new resource, without the data of this one."
+	}
+	refused := map[string]bool{}
 	for _, pc := range change.Changes {
-		if change.Action == diff.ActionUpdate && !change.Speculative && provider.Fixed(change.Type, pc.Path) {
+		property, _, _ := strings.Cut(pc.Path, ".")
+		if change.Action == diff.ActionUpdate && !change.Speculative && provider.Fixed(change.Type, property) && !refused[property] {
+			refused[property] = true
 			diags = append(diags, diag.Diagnostic{
-				Severity: diag.Error, Path: "Properties." + pc.Path, Summary: pc.Path + " of " + change.Type + " can't be updated",
-				Next: "Revert the change, or give the resource a new logical ID, which creates a new resource and deletes this one.",
+				Severity: diag.Error, Path: "Properties." + property, Summary: property + " of " + change.Type + " can't be updated", Next: next,
 			})
 		}
 	}
