@@ -27,7 +27,8 @@ func topicPolicy() direct.Kind[*sns.Client] {
 				return nil, err
 			}
 			text := out.Attributes["Policy"]
-			if policy, _ := direct.Parsed(text).(map[string]any); policy["Id"] == defaultPolicyID {
+			// A policy that began as a copy of the default one may have kept its ID.
+			if hasDefaultID(text) && !hasDefaultID(c.Known("PolicyDocument")) {
 				return nil, nil
 			}
 			return &text, nil
@@ -42,6 +43,12 @@ func putPolicy(ctx context.Context, c *call, arn, policy string) error {
 
 // defaultPolicyID is the ID of the policy that the service gives a new topic.
 const defaultPolicyID = "__default_policy_ID"
+
+// hasDefaultID reports whether a policy, which is an object or its JSON, has the ID of the default policy.
+func hasDefaultID(document any) bool {
+	policy, _ := direct.Parsed(document).(map[string]any)
+	return policy["Id"] == defaultPolicyID
+}
 
 // defaultPolicy returns the policy of a new topic. CloudFormation restores it when a topic policy is deleted.
 // https://docs.aws.amazon.com/sns/latest/dg/sns-access-policy-use-cases.html
