@@ -40,6 +40,8 @@ var byKind = map[provider.Kind]struct{ kind, why, advice string }{
 var (
 	expired  = regexp.MustCompile(`^(ExpiredToken|InvalidClientTokenId|UnrecognizedClient|InvalidCredentials|SignatureDoesNotMatch)`)
 	deniedBy = regexp.MustCompile(`service control policy|resource control policy|permissions boundary|session policy|resource-based policy|VPC endpoint policy`)
+	// blockedAsPublic matches the setting of S3 Block Public Access that a denial names. S3 does not always name it.
+	blockedAsPublic = regexp.MustCompile(`BlockPublic(Policy|Acls)`)
 )
 
 func (rd Reader) explain(r *timeline.Run, op *timeline.Op) finding {
@@ -67,7 +69,7 @@ func (rd Reader) explain(r *timeline.Run, op *timeline.Op) finding {
 	case provider.IsCustom(op.Type) && e.Kind == provider.KindFailed:
 		return finding{"handler", "its handler has failed", "Read the handler's log; --no-rollback keeps a log group that is new.", rd.handlerLog(r, op)}
 	case e.Kind == provider.KindAccessDenied, !known && awscall.DeniedAction(e.Message) != "":
-		return permission(e.Message)
+		return denial(*e)
 	case resourcetype.FixedLimitAdvice(op.Type, e.Message) != "":
 		return finding{kind: "quota", why: "a fixed limit is reached", advice: resourcetype.FixedLimitAdvice(op.Type, e.Message)}
 	case provider.OverQuota(&provider.Error{Kind: e.Kind, Code: e.Code, Message: e.Message}):
@@ -96,9 +98,26 @@ func withWayOut(f finding, r *timeline.Run, op *timeline.Op) finding {
 const kindPermission = "permission"
 
 // Denied reports whether an error says that the deploying role lacks a permission. A denial in the message of a custom resource's handler
-// does not count, because it concerns the handler's own role.
+// does not count, because it concerns the handler's own role. Nor does one by S3 Block Public Access.
 func Denied(e runlog.OpError) bool {
+	if blockedAsPublic.MatchString(e.Message) {
+		return false
+	}
 	return !expired.MatchString(e.Code) && (e.Kind == provider.KindAccessDenied || e.Source == "" && awscall.DeniedAction(e.Message) != "")
+}
+
+// denial explains a denied request. S3 Block Public Access denies a public bucket policy even to an administrator.
+func denial(e runlog.OpError) finding {
+	const publicAccess = "Grant access only to named principals. If the bucket must be public, relax its blockPublicAccess, and Block Public Access of the account."
+	if blockedAsPublic.MatchString(e.Message) {
+		return finding{kind: kindPermission, why: "S3 Block Public Access forbids public access to the bucket", advice: publicAccess}
+	}
+	f := permission(e.Message)
+	namesPolicy := deniedBy.MatchString(e.Message) || strings.Contains(e.Message, "identity-based policy")
+	if strings.Contains(e.Call+" "+e.Message, "PutBucketPolicy") && !namesPolicy {
+		f.advice = "If the policy is public, S3 Block Public Access may have denied it. " + publicAccess + " If it is not public: " + f.advice
+	}
+	return f
 }
 
 func permission(message string) finding {
