@@ -88,7 +88,8 @@ func CallerPolicy(s CallerScope) iampolicy.Document {
 		iampolicy.Allow("ListRuns", []string{"dynamodb:Query"}, table+"/index/"+dynamo.RunsIndex, table+"/index/"+dynamo.OpenIndex).
 			If("ForAllValues:StringEquals", "dynamodb:LeadingKeys", dynamo.RunsPartition),
 		// The name of a role is unique in its account, whatever its path is.
-		iampolicy.Allow(ReadOnlyRoleStatement, []string{"sts:AssumeRole", "sts:SetSourceIdentity"}, anyRole+ReadOnlyRole, anyRole+"*/"+ReadOnlyRole),
+		iampolicy.Allow(ReadOnlyRoleStatement, []string{"sts:AssumeRole", "sts:TagSession", "sts:SetSourceIdentity"},
+			anyRole+ReadOnlyRole, anyRole+"*/"+ReadOnlyRole),
 	}
 	if s.RolloutStateMachine != "" {
 		statements = append(statements, iampolicy.Allow("SendToRollouts", []string{"states:StartExecution"}, s.RolloutStateMachine))

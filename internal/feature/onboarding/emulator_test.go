@@ -21,6 +21,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/assetstore"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/emulators"
+	"github.com/slipway-cdk/slipway/pkg/iampolicy"
 	store "github.com/slipway-cdk/slipway/pkg/objectstore/s3"
 )
 
@@ -115,6 +116,34 @@ func TestAnAccountIsOnboardedChangedAndReverted(t *testing.T) {
 	destroy.Destroy = true
 	e.apply(destroy, "delete role, delete bucket, delete repository")
 	e.apply(destroy, "")
+}
+
+func TestTheReadOnlyRoleOfAnEarlierReleaseGetsSessionTagsWithAReader(t *testing.T) {
+	e := newEmulated(t)
+	const ann, bob = "arn:aws:iam::" + planeAccount + ":user/ann", "arn:aws:iam::" + planeAccount + ":user/bob"
+	c := roleClient{Client: iam.NewFromConfig(e.cfg), name: readonlyrole.Name}
+	only := e.bare
+	only.ReadOnlyOnly = true
+	only.ReadOnly.Readers = []string{ann}
+	e.apply(only, "create role")
+	for _, step := range []struct {
+		readers []string
+		steps   string
+		want    iampolicy.Document
+	}{
+		{nil, "keep role", readonlyrole.EarlierTrustPolicy([]string{ann})},
+		{[]string{ann}, "update role", readonlyrole.TrustPolicy([]string{ann})},
+		{[]string{bob}, "update role", readonlyrole.TrustPolicy([]string{ann, bob})},
+	} {
+		e.must(c.putTrust(t.Context(), readonlyrole.EarlierTrustPolicy([]string{ann})))
+		only.ReadOnly.Readers = step.readers
+		e.apply(only, step.steps)
+		have, err := c.read(t.Context())
+		e.must(err)
+		if !samePolicy(have.trustPolicy, step.want) {
+			t.Errorf("with the readers %q, the trust policy is %+v, want %+v", step.readers, have.trustPolicy, step.want)
+		}
+	}
 }
 
 func TestReadersAreAddedKeptAndRemoved(t *testing.T) {

@@ -162,8 +162,12 @@ func (c roleClient) changeOfReadOnlyRole(ctx context.Context, r Request, have *e
 		step.apply = func(ctx context.Context) error { return c.delete(ctx, have) }
 		return step, nil
 	}
-	newTrust := !slices.Equal(readers, trusted)
-	if newTrust && !slices.Contains(r.ReadOnly.Readers, None) && !samePolicy(have.trustPolicy, readonlyrole.TrustPolicy(trusted)) {
+	isEarlier := samePolicy(have.trustPolicy, readonlyrole.EarlierTrustPolicy(trusted))
+	isOurs := isEarlier || samePolicy(have.trustPolicy, readonlyrole.TrustPolicy(trusted))
+	// Only a command that names a reader writes the trust policy, so an upgrade needs no further permission.
+	allowsTags := isEarlier && len(r.ReadOnly.Readers) > 0
+	newTrust := allowsTags || !slices.Equal(readers, trusted)
+	if newTrust && !slices.Contains(r.ReadOnly.Readers, None) && !isOurs {
 		return step, problem("role_conflict", "the trust policy of role "+have.ARN+" was changed outside Slipway", "replacing it would discard that change",
 			"Edit the trust policy in IAM, or replace it by passing --reader none and then every reader.")
 	}
@@ -173,6 +177,9 @@ func (c roleClient) changeOfReadOnlyRole(ctx context.Context, r Request, have *e
 	want.Tags = maps.Clone(have.Tags)
 	maps.Copy(want.Tags, r.Tags)
 	step.Details = readOnlyDifferences(&have.Role, &want, trusted, readers)
+	if allowsTags {
+		step.Details = append(step.Details, "allows its readers sts:TagSession, for sessions with transitive tags")
+	}
 	if len(step.Details) == 0 {
 		return step, nil
 	}

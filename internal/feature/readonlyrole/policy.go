@@ -89,11 +89,19 @@ func LogPrefixes(policy iampolicy.Document) (prefixes []string) {
 	return prefixes
 }
 
-// TrustPolicy returns the role's trust policy. A session that has a source identity passes it on, which needs sts:SetSourceIdentity.
+// TrustPolicy returns the role's trust policy. A session that has a source identity passes it on, which needs sts:SetSourceIdentity. One
+// that has transitive tags, such as a session of EKS Pod Identity, needs sts:TagSession.
 func TrustPolicy(readers []string) iampolicy.Document {
-	return iampolicy.New(iampolicy.Statement{
-		Sid: "Readers", Effect: "Allow", Principal: map[string]any{"AWS": readers}, Action: []string{"sts:AssumeRole", "sts:SetSourceIdentity"},
-	})
+	return trust(readers, "sts:AssumeRole", "sts:TagSession", "sts:SetSourceIdentity")
+}
+
+// EarlierTrustPolicy returns the trust policy that release 0.7.0 gives the role.
+func EarlierTrustPolicy(readers []string) iampolicy.Document {
+	return trust(readers, "sts:AssumeRole", "sts:SetSourceIdentity")
+}
+
+func trust(readers []string, actions ...string) iampolicy.Document {
+	return iampolicy.New(iampolicy.Statement{Sid: "Readers", Effect: "Allow", Principal: map[string]any{"AWS": readers}, Action: actions})
 }
 
 // IsReader reports whether the role may trust a principal. That is the ARN of one role, user or role session, and never a whole account.

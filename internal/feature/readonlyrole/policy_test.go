@@ -102,3 +102,10 @@ func TestTheAdviceNamesAPrincipalThatIAMAccepts(t *testing.T) {
 		}
 	}
 }
+
+func TestAReaderMayPassOnItsTagsAndItsSourceIdentity(t *testing.T) {
+	got := TrustPolicy([]string{"arn:aws:iam::111122223333:role/ci"}).Statement[0].Action
+	if want := []string{"sts:AssumeRole", "sts:TagSession", "sts:SetSourceIdentity"}; !slices.Equal(got, want) {
+		t.Errorf("the role allows %q, want %q", got, want)
+	}
+}
