@@ -1,8 +1,9 @@
 // Synthesizes the apps that are named, or all of them, into OUT/NAME/{first,changed,failing}, and prints the names of all apps.
 // Without OUT, it only prints the names. With --wrapped, the versions are first and wrapped, which has the first one inside a construct.
+// With --retaining, the only version is the first one, with the CDK's default removal policies.
 // Loading the CDK takes longer than building an app, so one process builds them all.
 //
-//   cd examples/orders && NODE_PATH=node_modules node --import tsx ../everyday/synth.ts OUT [--wrapped] [NAME…]
+//   cd examples/orders && NODE_PATH=node_modules node --import tsx ../everyday/synth.ts OUT [--wrapped | --retaining] [NAME…]
 import { join } from "node:path";
 import { App, RemovalPolicies, Stack, aws_ssm as ssm } from "aws-cdk-lib";
 import { Construct } from "constructs";
@@ -28,8 +29,10 @@ function failLast(stack: Stack): void {
   last.node.addDependency(...others);
 }
 
-const [out, ...chosen] = process.argv.slice(2).filter((argument) => argument !== "--wrapped");
-const versions = process.argv.includes("--wrapped") ? ["first", "wrapped"] : ["first", "changed", "failing"];
+const [out, ...chosen] = process.argv.slice(2).filter((argument) => !argument.startsWith("--"));
+const retaining = process.argv.includes("--retaining");
+const usual = process.argv.includes("--wrapped") ? ["first", "wrapped"] : ["first", "changed", "failing"];
+const versions = retaining ? ["first"] : usual;
 const wanted = chosen.length > 0 ? chosen : Object.keys(apps);
 for (const name of out ? wanted : []) {
   for (const version of versions) {
@@ -47,7 +50,9 @@ for (const name of out ? wanted : []) {
     if (needsFailure) {
       failLast(stack);
     }
-    RemovalPolicies.of(app).destroy();
+    if (!retaining) {
+      RemovalPolicies.of(app).destroy();
+    }
     app.synth();
   }
 }

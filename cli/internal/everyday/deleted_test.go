@@ -27,7 +27,8 @@ import (
 )
 
 // TestTheAdviceLeadsOutOfADeletedResource deletes one resource without data by hand, and then deploys the app's everyday change. If that
-// deploy does not notice the loss, `drift` does. The advice must lead to an app that has all its resources.
+// deploy does not notice the loss, `drift` does. The advice must lead to an app that has all its resources. With SAMPLE=1, an app with an API
+// also loses a function, in a sandbox of its own.
 func TestTheAdviceLeadsOutOfADeletedResource(t *testing.T) {
 	chosen := slices.DeleteFunc(everydayapps.Choose(t, slices.Sorted(maps.Keys(readResults(t)))), func(name string) bool { return refusedBySandbox[name] != "" })
 	assemblies := must(filepath.Abs(cmp.Or(os.Getenv("SLIPWAY_TEST_ASSEMBLIES"), t.TempDir())))
@@ -44,9 +45,16 @@ func TestTheAdviceLeadsOutOfADeletedResource(t *testing.T) {
 			w := newWorkspace(t)
 			w.checkOut(filepath.Join(assemblies, "plain", name, "first"), nil)
 			w.succeed("slipway deploy --all --yes")
+			if !sample.Partial(t) && len(w.functionsOfAPI()) > 0 {
+				t.Run("a function of its API", func(t *testing.T) { repairAPI(t, name) })
+			}
 			w.checkOut(filepath.Join(assemblies, "plain", name, "changed"), nil)
 			var edit views.DiffDocument
-			w.decode(w.succeed("slipway diff --all --json"), &edit)
+			planned := w.succeed("slipway diff --all --json")
+			w.decode(planned, &edit)
+			if strings.Contains(planned.stdout+planned.stderr, oldDeployment) {
+				t.Errorf("the everyday change has the warning of an old deployment:\n%s%s", planned.stdout, planned.stderr)
+			}
 			w.getOutOfDeletion(name, edit)
 		})
 	}

@@ -1,6 +1,9 @@
 package planrisk
 
 import (
+	"slices"
+	"strings"
+
 	"github.com/slipway-cdk/slipway/internal/model/physical"
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/internal/model/restore"
@@ -33,6 +36,17 @@ func IsFunctionLog(stack map[string]*state.Resource, typeName, physicalID string
 		}
 	}
 	return false
+}
+
+// FollowsFunction reports whether a change replaces the log group of a function because that function gets another name. The function need
+// not be in the state, as after `slipway state rm`. isFunction reports whether a logical ID is a function of the template.
+func FollowsFunction(c diff.Change, isFunction func(logicalID string) bool) bool {
+	if c.Action != diff.ActionReplace || !resourcetype.IsLogGroup(c.Type) || !strings.HasPrefix(c.RetainedID, "/aws/lambda/") {
+		return false
+	}
+	return slices.ContainsFunc(c.Changes, func(pc diff.PropertyChange) bool {
+		return pc.Path == resourcetype.Of(c.Type).Name.Property && (isFunction(pc.Cause) || slices.ContainsFunc(pc.NewRefs, isFunction))
+	})
 }
 
 // RemovalRisksData reports whether the removal of an entry from its stack reaches the approval level "stateful". It knows only the state.

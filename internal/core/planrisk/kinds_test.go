@@ -3,6 +3,7 @@ package planrisk
 import (
 	"testing"
 
+	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
@@ -28,6 +29,26 @@ func TestWhichRemovalsOfEntriesRiskData(t *testing.T) {
 		risks := RemovalRisksData(map[string]*state.Resource{"Function": function, "Entry": &c.entry}, "Entry")
 		if store := IsStore(c.entry.ResourceType); risks != c.risks || store != c.store {
 			t.Errorf("%s: RemovalRisksData = %t and IsStore = %t, want %t and %t", name, risks, store, c.risks, c.store)
+		}
+	}
+}
+
+func TestALogGroupFollowsAFunctionThatHasLeftTheState(t *testing.T) {
+	for name, c := range map[string]struct {
+		retained, source string
+		want             bool
+	}{
+		"the function's log group":        {"/aws/lambda/old", "Fn", true},
+		"a log group that is deleted":     {"", "Fn", false},
+		"one that had another purpose":    {"audit", "Fn", false},
+		"one that follows something else": {"/aws/lambda/old", "Queue", false},
+	} {
+		change := diff.Change{
+			Type: "AWS::Logs::LogGroup", Action: diff.ActionReplace, RetainedID: c.retained,
+			Changes: []diff.PropertyChange{{Path: "LogGroupName", Unknown: true, NewRefs: []string{c.source}}},
+		}
+		if got := FollowsFunction(change, func(id string) bool { return id == "Fn" }); got != c.want {
+			t.Errorf("%s: got %t, want %t", name, got, c.want)
 		}
 	}
 }

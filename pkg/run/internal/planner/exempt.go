@@ -33,8 +33,12 @@ func asksIfStateful(s request.Stack) bool { return s.Approval != nil && s.Approv
 
 // exemptRetainedLogs marks the retained log groups of the stack's functions. The logs stay, and a function does not read them.
 func (p *Stack) exemptRetainedLogs() {
+	isFunction := func(id string) bool { return p.declared[id] != nil && resourcetype.Of(p.declared[id].Type).IsFunction }
 	for i, change := range p.View.Changes {
-		if change.OldType == "" && p.current != nil && planrisk.IsFunctionLog(p.current.Resources, change.Type, change.RetainedID) {
+		if change.OldType != "" || p.current == nil {
+			continue
+		}
+		if planrisk.IsFunctionLog(p.current.Resources, change.Type, change.RetainedID) || planrisk.FollowsFunction(change, isFunction) {
 			p.View.Changes[i].StatefulExempt = true
 		}
 	}
