@@ -144,8 +144,11 @@ func (m *migrationTest) write(path string, body []byte) {
 func (m *migrationTest) checkWrap(name string) {
 	m.version = "wrapped"
 	m.write(filepath.Join(m.dir, "cdk.json"), []byte(`{"app": "cdk.out"}`))
-	m.slipway("refactor --write --direct --app " + m.path("")).mustSucceed(m.t)
-	file := must(os.ReadFile(filepath.Join(m.dir, moves.FileName)))
+	o := m.slipway("refactor --write --direct --app " + m.path("")).mustSucceed(m.t)
+	file, err := os.ReadFile(filepath.Join(m.dir, moves.FileName))
+	if err != nil {
+		m.t.Fatalf("refactor has recorded no move: %v\n%s", err, o.summary())
+	}
 	m.write(m.path(moves.FileName), file)
 	got := notKept(decode[views.DiffDocument]([]byte(m.run("diff --json").mustSucceed(m.t).stdout)))
 	if refusedBySandbox[name] == "" {
