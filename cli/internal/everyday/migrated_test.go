@@ -125,7 +125,7 @@ func (m *migrationTest) checkOverwriting(stack string, changed map[string]hotfix
 	o := m.run("diff --json").mustSucceed(m.t)
 	document := decode[views.DiffDocument]([]byte(o.stdout))
 	for id, h := range changed {
-		shown := slices.ContainsFunc(document.Stacks[0].Changes, func(c diff.Change) bool {
+		shown := slices.ContainsFunc(document.Stacks[len(document.Stacks)-1].Changes, func(c diff.Change) bool {
 			return c.LogicalID == id && bytes.Contains(must(json.Marshal(c.Changes)), []byte(`"changedOutside"`))
 		})
 		if !shown || (h.stateful && !document.Stateful) || (h.broadening && !document.PermissionsBroadened) {
@@ -165,6 +165,10 @@ func (m *migrationTest) checkWrap(name string) {
 		if want := notKept(document); !slices.Equal(got, want) || !bytes.Equal(file, own) {
 			m.t.Errorf("after a migration, the wrap has the file\n%s\nand the changes %q. Otherwise it has\n%s\nand %q", file, got, own, want)
 		}
+	}
+	if reason, listed := notEdited[name]; listed {
+		m.t.Logf("the emulator can't apply the wrap: %s", reason)
+		return
 	}
 	m.run(deploy).mustSucceed(m.t)
 }

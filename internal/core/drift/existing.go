@@ -100,15 +100,16 @@ func (s shape) withoutExtraKeys(path []string, declared, live any) (rest any, ke
 	return spelledLike(live, kept), keys
 }
 
-// onlyUsersAdd reports whether a key of the object at a path can only come from a user: the object is a free-form map, or a part of a
-// policy's statement. AWS fills maps of settings with their defaults, and may name a statement.
+// onlyUsersAdd reports whether a key of the object at a path can only come from a user: the object is a free-form map, or the key is a
+// condition or a principal of a policy. AWS fills maps of settings with their defaults, and may add a Sid or a Resource to a statement.
 func (s shape) onlyUsersAdd(path []string, key string) bool {
 	p := s.At(path)
 	if p != nil && p.Of(schema.KindMap) != nil {
 		hasDefaults := settings().MatchString(path[len(path)-1]) || resourcetype.FillsMap(s.Name, path[0])
 		return !hasDefaults && !foreignTag().MatchString(key)
 	}
-	return (p == nil || p.Kind == schema.KindJSON) && slices.Contains(path, "Statement") && key != "Sid"
+	inStatement := (p == nil || p.Kind == schema.KindJSON) && slices.Contains(path, "Statement")
+	return inStatement && (key == "Condition" || slices.Contains(path, "Condition") || slices.Contains(path, "Principal"))
 }
 
 // AsDeployed returns the live properties as they were after the deploy of the template, as far as that can be known. They lack additions,

@@ -41,6 +41,9 @@ func TestChangesBeforeAMigrationStayDrift(t *testing.T) {
 		"a tag where the template has none": {
 			"SQS::Queue", ``, `"Tags":[{"Key":"team","Value":"a"},{"Key":"aws:x","Value":"b"}]`, `"Tags":[{"Key":"aws:x","Value":"b"}]`, []string{"Tags"},
 		},
+		"a field that AWS adds to a statement": {
+			"IAM::Role", trust(`"Action":"a"`), trust(`"Action":"a","Resource":"r"`), trust(`"Action":"a","Resource":"r"`), nil,
+		},
 		"a default":              {"S3::Bucket", rules(tmp), rules(liveTmp), rules(liveTmp), nil},
 		"another spelling":       {"SNS::Topic", `"DisplayName":"logs"`, `"DisplayName":"Logs/"`, `"DisplayName":"Logs/"`, nil},
 		"a create-only property": {"SNS::Topic", `"TopicName":"a"`, `"TopicName":"b"`, `"TopicName":"b"`, nil},
