@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/model/addrs"
 	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/internal/model/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -30,7 +31,7 @@ func (l Locker) Diagnostic(ctx context.Context, ref runlog.StackRef, result Resu
 		d.Detail = result.Held.Summary()
 	case result.Held != nil:
 		held := *result.Held
-		held.Stack = runlog.StackRef{Account: ref.Account, Region: held.Region, Name: held.Stack}.String()
+		held.Stack = addrs.InCommand(runlog.StackRef{Account: ref.Account, Region: held.Region, Name: held.Stack})
 		d.Detail = held.Error()
 	case result.Ahead > 0:
 		d.Summary = "it is not this run's turn on stack " + stack
