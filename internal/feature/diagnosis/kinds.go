@@ -100,7 +100,7 @@ const kindPermission = "permission"
 // Denied reports whether an error says that the deploying role lacks a permission. A denial in the message of a custom resource's handler
 // does not count, because it concerns the handler's own role. Nor does one by S3 Block Public Access.
 func Denied(e runlog.OpError) bool {
-	if blockedAsPublic.MatchString(e.Message) {
+	if certain, _ := deniedAsPublic(e); certain {
 		return false
 	}
 	return !expired.MatchString(e.Code) && (e.Kind == provider.KindAccessDenied || e.Source == "" && awscall.DeniedAction(e.Message) != "")
@@ -109,15 +109,21 @@ func Denied(e runlog.OpError) bool {
 // denial explains a denied request. S3 Block Public Access denies a public bucket policy even to an administrator.
 func denial(e runlog.OpError) finding {
 	const publicAccess = "Grant access only to named principals. If the bucket must be public, relax its blockPublicAccess, and Block Public Access of the account."
-	if blockedAsPublic.MatchString(e.Message) {
+	certain, possible := deniedAsPublic(e)
+	if certain {
 		return finding{kind: kindPermission, why: "S3 Block Public Access forbids public access to the bucket", advice: publicAccess}
 	}
 	f := permission(e.Message)
-	namesPolicy := deniedBy.MatchString(e.Message) || strings.Contains(e.Message, "identity-based policy")
-	if strings.Contains(e.Call+" "+e.Message, "PutBucketPolicy") && !namesPolicy {
+	if possible {
 		f.advice = "If the policy is public, S3 Block Public Access may have denied it. " + publicAccess + " If it is not public: " + f.advice
 	}
 	return f
+}
+
+// deniedAsPublic reports whether S3's message names Block Public Access, and whether it denies a bucket policy without naming another cause.
+func deniedAsPublic(e runlog.OpError) (certain, possible bool) {
+	namesPolicy := deniedBy.MatchString(e.Message) || strings.Contains(e.Message, "identity-based policy")
+	return blockedAsPublic.MatchString(e.Message), strings.Contains(e.Call+" "+e.Message, "PutBucketPolicy") && !namesPolicy
 }
 
 func permission(message string) finding {

@@ -49,12 +49,16 @@ func BlocksDelete(user, r *state.Resource) (blocks bool) {
 }
 
 // MayBeNeeded reports whether Needs can be true for a resource of a type.
-func MayBeNeeded(typeName string) bool {
-	return typeName == resourcetype.Secret || MayBeBlocked(typeName)
+func MayBeNeeded(typeName string) bool { return isSecret(typeName) || MayBeBlocked(typeName) }
+
+// isSecret reports whether a dynamic reference can read a value from a resource that the template could not give it again.
+func isSecret(typeName string) bool {
+	facts := resourcetype.Of(typeName)
+	return facts.ReadByName && !facts.ValueInTemplate
 }
 
 // Needs reports whether r has to stay as long as user does. Either user blocks its delete, or r is a secret to which user has a dynamic
 // reference, such as the password of a database.
 func Needs(user, r *state.Resource) bool {
-	return BlocksDelete(user, r) || (r.ResourceType == resourcetype.Secret && Resolves(user.Properties, Names(r)))
+	return BlocksDelete(user, r) || (isSecret(r.ResourceType) && Resolves(user.Properties, Names(r)))
 }

@@ -39,7 +39,8 @@ func (d *deployment) turns(ctx context.Context) (groups [][]runlog.StackRef) {
 		for _, p := range family {
 			p.addWrittenSettings(written[i])
 		}
-		if s := d.req.Stacks[i]; slices.ContainsFunc(family, (*Stack).isUndecided) {
+		if slices.ContainsFunc(family, (*Stack).isUndecided) {
+			s := d.req.Stacks[i]
 			undecided = append(undecided, i)
 			d.addDeclaredSettings(ctx, request.Nested{TemplateKey: s.TemplateKey, Nested: s.Nested}, written[i])
 		}
