@@ -144,6 +144,8 @@ func TestTheReadOnlyRoleOfAnEarlierReleaseGetsSessionTagsWithAReader(t *testing.
 			t.Errorf("with the readers %q, the trust policy is %+v, want %+v", step.readers, have.trustPolicy, step.want)
 		}
 	}
+	only.ReadOnly.Readers = []string{None}
+	e.apply(only, "delete role") // The account has only one such role, for all tests.
 }
 
 func TestReadersAreAddedKeptAndRemoved(t *testing.T) {
