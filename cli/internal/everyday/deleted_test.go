@@ -28,7 +28,7 @@ import (
 
 // TestTheAdviceLeadsOutOfADeletedResource deletes one resource without data by hand, and then deploys the app's everyday change. If that
 // deploy does not notice the loss, `drift` does. The advice must lead to an app that has all its resources. With SAMPLE=1, an app with an API
-// also loses a function, in a sandbox of its own.
+// also loses a function, in a sandbox of its own, and every app runs once more with twins of its stacks, which no advice may change.
 func TestTheAdviceLeadsOutOfADeletedResource(t *testing.T) {
 	chosen := slices.DeleteFunc(everydayapps.Choose(t, slices.Sorted(maps.Keys(readResults(t)))), func(name string) bool { return refusedBySandbox[name] != "" })
 	assemblies := must(filepath.Abs(cmp.Or(os.Getenv("SLIPWAY_TEST_ASSEMBLIES"), t.TempDir())))
@@ -55,6 +55,17 @@ func TestTheAdviceLeadsOutOfADeletedResource(t *testing.T) {
 			if strings.Contains(planned.stdout+planned.stderr, oldDeployment) {
 				t.Errorf("the everyday change has the warning of an old deployment:\n%s%s", planned.stdout, planned.stderr)
 			}
+			if !sample.Partial(t) {
+				t.Run("with twins", func(t *testing.T) {
+					twinned := w.fork(t)
+					twinned.checkOut(filepath.Join(assemblies, "plain", name, "first"), nil)
+					twinned.addTwins()
+					twinned.succeed("slipway deploy --all --yes")
+					twinned.checkOut(filepath.Join(assemblies, "plain", name, "changed"), nil)
+					twinned.addTwins()
+					twinned.getOutOfDeletion(name, edit)
+				})
+			}
 			w.getOutOfDeletion(name, edit)
 		})
 	}
@@ -70,7 +81,7 @@ func (w workspace) getOutOfDeletion(name string, edit views.DiffDocument) {
 	var given []string // the stores that the change itself gives up
 	var deleted advice.Deployed
 	w.inSandbox(func(plane *local.Plane) {
-		all := must(advice.Resources(w.t.Context(), plane))
+		all := slices.DeleteFunc(must(advice.Resources(w.t.Context(), plane)), func(r advice.Deployed) bool { return isTwin(r.Stack) })
 		for _, r := range all {
 			if action := actions[addressOf(r)]; action == diff.ActionDelete || action == diff.ActionReplace {
 				given = append(given, r.PhysicalID)
@@ -102,6 +113,10 @@ func (w workspace) getOutOfDeletion(name string, edit views.DiffDocument) {
 		Stores: func() (stores []string) {
 			w.inSandbox(func(plane *local.Plane) { stores = must(advice.Stores(w.t.Context(), plane)) })
 			return slices.DeleteFunc(stores, func(id string) bool { return slices.Contains(given, id) })
+		},
+		Twins: func() (states map[string]string) {
+			w.inSandbox(func(plane *local.Plane) { states = must(advice.States(w.t.Context(), plane, isTwin)) })
+			return states
 		},
 	}
 	noticedBy := "nothing, because the change removes or replaces it"
