@@ -215,9 +215,10 @@ func (l *lifecycleTest) crash() {
 			l.Errorf("the first handle leads to %+v, %v", p, err)
 		}
 	}
+	changed := l.c.Properties
 	if len(l.c.Change) > 0 {
 		name := slices.Sorted(maps.Keys(l.c.Change))[0]
-		changed := with(l.c.Properties, name, l.c.Change[name])
+		changed = with(l.c.Properties, name, l.c.Change[name])
 		update := l.change(r, l.c.Properties, changed)
 		if _, err := l.p.Update(context.Background(), update); err != nil {
 			l.Fatal(err)
@@ -225,7 +226,7 @@ func (l *lifecycleTest) crash() {
 		l.must(l.s.Open(l.T).Update, update)
 		l.expect(r, "after the repeated update", changed)
 	}
-	remove := l.removal(r, l.c.Properties)
+	remove := l.removal(r, changed)
 	if _, err := l.p.Delete(context.Background(), remove); err != nil {
 		l.Fatal(err)
 	}
@@ -270,7 +271,7 @@ func (l *lifecycleTest) busy() {
 		if _, err := l.p.Update(context.Background(), l.change(r, l.c.Properties, changed)); !provider.IsConflict(err) {
 			l.Errorf("an update during an update: %v", err)
 		}
-		if _, err := l.p.Delete(context.Background(), l.removal(r, l.c.Properties)); !provider.IsConflict(err) {
+		if _, err := l.p.Delete(context.Background(), l.removal(r, changed)); !provider.IsConflict(err) {
 			l.Errorf("a delete during an update: %v", err)
 		}
 	}
@@ -280,7 +281,7 @@ func (l *lifecycleTest) busy() {
 		}
 	}
 	l.expect(r, "after the first update", changed)
-	l.must(l.p.Delete, l.removal(r, l.c.Properties))
+	l.must(l.p.Delete, l.removal(r, changed))
 }
 
 // cancelledCall cancels a call before the service responds, and checks that the step can be retried.
