@@ -56,7 +56,9 @@ func TestStacksThatWriteTheNotificationsOfABucketTakeTurns(t *testing.T) {
 
 func TestStacksThatManageTheirBucketsRunSideBySide(t *testing.T) {
 	w := newWorld(t)
-	same(w, "the stacks at once", 2, w.atOnce(deploying(subscriber("A", "1", true), subscriber("B", "1", true))))
+	b := subscriber("B", "1", true)
+	b.template["Resources"].(object)["B"].(object)["Properties"].(object)["BucketName"] = "reports"
+	same(w, "the stacks at once", 2, w.atOnce(deploying(subscriber("A", "1", true), b)))
 }
 
 func TestAFailedStackStopsThoseThatWaitForTheirTurn(t *testing.T) {
