@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
@@ -18,7 +19,7 @@ func updateWarnings(c Change, route provider.Route, old, desired map[string]any)
 	var diags diag.Diagnostics
 	warn := func(property, summary, detail, next string) {
 		diags = append(diags, diag.Diagnostic{
-			Severity: diag.Warning, Code: "update_side_effect", LogicalID: c.LogicalID, Path: "Properties." + property,
+			Severity: diag.Warning, Code: codes.UpdateSideEffect, LogicalID: c.LogicalID, Path: "Properties." + property,
 			Summary: summary, Detail: detail, Next: next,
 		})
 	}
@@ -40,9 +41,6 @@ func updateWarnings(c Change, route provider.Route, old, desired map[string]any)
 		warn(reset[0], c.LogicalID+" resets "+strings.Join(values, ", "),
 			"such a setting is reset when it is removed from the template",
 			"To keep a setting, leave it in the template.")
-	}
-	if sent := resourcetype.Resent(c.Type, c.Properties(), desired); len(sent) > 0 && route != provider.RouteCloudControl {
-		warn(sent[0], "the update of "+c.LogicalID+" also sends its unchanged "+strings.Join(sent, ", "), "a value that was set outside the app is overwritten", "")
 	}
 	for _, loss := range c.Losses() {
 		warn(loss.Property, "the update of "+c.LogicalID+" "+loss.Summary, "this counts as a destructive change", "")

@@ -18,6 +18,7 @@ func TestThePlanWarnsOfWhatAnUpdateDoesNotShow(t *testing.T) {
 		{"a removed setting that had its default", "SQS::Queue", `"VisibilityTimeout":"30"`, ``, ""},
 		{"removed settings of a queue", "SQS::Queue", `"VisibilityTimeout":60,"DelaySeconds":5`, ``, "R resets DelaySeconds to 0, VisibilityTimeout to 30"},
 		{"a removed object", "Lambda::Function", `"TracingConfig":{"Mode":"Active"}`, ``, `R resets TracingConfig to {"Mode":"PassThrough"}`},
+		{"a policy that is sent again in full", "IAM::Policy", `"PolicyName":"a","Roles":["r"],"PolicyDocument":{}`, `"PolicyName":"b","Roles":["r"],"PolicyDocument":{}`, ""},
 		{"a removed tag", "SQS::Queue", `"Tags":[{"Key":"k","Value":"v"}]`, ``, ""},
 		{
 			"a nested setting", "KinesisFirehose::DeliveryStream", `"ExtendedS3DestinationConfiguration":{"BucketARN":"b","Prefix":"p"}`,

@@ -314,7 +314,7 @@ func (f *movesFile) note() diag.Diagnostic {
 		pairs = collections.Map(f.Moves, func(m tasks.Move) string { return m.From + " to " + m.To })
 	}
 	return diag.Diagnostic{
-		Severity: diag.Warning, Code: "resources_moved", Summary: "the deploy has moved " + texts.FirstFew(pairs, maxNotedMoves),
+		Severity: diag.Warning, Code: codes.ResourcesMoved, Summary: "the deploy has moved " + texts.FirstFew(pairs, maxNotedMoves),
 		Detail: "a rollback does not move them back",
 	}
 }

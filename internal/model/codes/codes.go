@@ -122,6 +122,13 @@ const NestedStackUsesIt = "nested_stack_uses_it"
 // OrphanRetained means that an orphan stays in AWS, and that the stack does not use it again.
 const OrphanRetained = "orphan_retained"
 
+// The codes of warnings that a plan may show itself.
+const (
+	ResourcesMoved   = "resources_moved"
+	ResourceRetained = "resource_retained"
+	UpdateSideEffect = "update_side_effect"
+)
+
 // LockNotReleased means that a run has its result, and that a stack is still locked.
 const LockNotReleased = "lock_not_released"
 

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/slipway-cdk/slipway/internal/core/planrisk"
+	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/plan"
@@ -56,7 +57,7 @@ func (c *comparison) skipTakenOver(ctx context.Context, owners *ownerSearch, ado
 		if obstacle != "" {
 			adoption.Skip(old.Resource)
 			adoption.Diags = append(adoption.Diags, diag.Diagnostic{
-				Severity: diag.Warning, Code: "resource_retained", LogicalID: old.LogicalID,
+				Severity: diag.Warning, Code: codes.ResourceRetained, LogicalID: old.LogicalID,
 				Summary: "the retained " + old.Resource.PhysicalID + " is not used again, and the deploy creates an empty resource", Detail: obstacle,
 			})
 		}
