@@ -35,6 +35,9 @@ func at(text []byte, offset int, reason string) *Error {
 	return &Error{Line: 1 + lines, Column: 1 + utf8.RuneCount(before[bytes.LastIndexAny(before, "\r\n")+1:]), Reason: reason}
 }
 
+// decoderDepth is the nesting depth above which encoding/json rejects its input.
+const decoderDepth = 10000
+
 // Explain adds the line and column to an error from encoding/json, and removes any quoted value.
 func Explain(text []byte, err error) error {
 	var syntax *json.SyntaxError
@@ -46,6 +49,8 @@ func Explain(text []byte, err error) error {
 		// The offset points just past the invalid character.
 		offset := max(int(syntax.Offset)-1, 0)
 		switch {
+		case strings.Contains(syntax.Error(), "exceeded max depth"):
+			return at(text, offset, fmt.Sprintf("it nests deeper than %d levels", decoderDepth))
 		case strings.Contains(syntax.Error(), "escape"):
 			return at(text, offset, `a backslash in a string begins an escape such as \n: write \\ for the backslash itself`)
 		case strings.Contains(syntax.Error(), "in string literal"):
