@@ -8,6 +8,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/core/planrisk"
 	"github.com/slipway-cdk/slipway/internal/model/addrs"
 	"github.com/slipway-cdk/slipway/internal/model/moves"
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -54,8 +55,8 @@ func WarningOfCDKStorage(stacks []runlog.StackRef, flags ...string) string {
 		" --exclusively --use-cdk-bootstrap-assets=false" + shellWords(flags) + "`"
 }
 
-// AdviceForDeleted returns the way out for resources that the state has and AWS does not. For a store, it begins with a restore, because a
-// new one would be empty.
+// AdviceForDeleted returns the way out for resources that the state has and AWS does not. For a store that can have backups, it begins
+// with a restore, because a new one would be empty.
 func AdviceForDeleted(stack runlog.StackRef, deleted ...Finding) string {
 	return AdviceForDeletedBeforeMoves(stack, nil, deleted...)
 }
@@ -72,7 +73,7 @@ func AdviceForDeletedBeforeMoves(stack runlog.StackRef, sources map[string]moves
 			at = moves.Resource{Stack: stack.Name, LogicalID: f.LogicalID}
 		}
 		ids[at.Stack] = append(ids[at.Stack], at.LogicalID)
-		if planrisk.IsStore(f.Type) {
+		if planrisk.IsStore(f.Type) && !resourcetype.Of(f.Type).NoBackups {
 			stores = append(stores, f)
 			storeIDs = append(storeIDs, f.LogicalID)
 		}

@@ -90,6 +90,8 @@ type Facts struct {
 	RestoredAttribute string
 	// GeneratedBy is the property whose change overwrites the resource's value with a random one. AWS keeps the earlier versions.
 	GeneratedBy string
+	// NoBackups is true for a stateful type whose content AWS can't back up or restore.
+	NoBackups bool
 	// Lingers is true if reads may still find the resource after its delete has succeeded.
 	Lingers bool
 	// OptionalLookup is the action of a lookup that a create can do without, because taking over an equal resource endangers no data.

@@ -36,6 +36,7 @@ var otherTypesGToR = []Facts{
 	{Type: "AWS::Kinesis::ResourcePolicy", Slots: []Slot{{On: "ResourceArn"}}},
 	{
 		Type:       "AWS::Kinesis::Stream",
+		NoBackups:  true,
 		Name:       NameRule{Property: "Name", MaxLen: 128},
 		SharesID:   true,
 		ARN:        ARN{"Arn", "kinesis", "stream/{id}"},

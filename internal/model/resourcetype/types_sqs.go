@@ -4,6 +4,7 @@ var sqsTypes = []Facts{
 	{
 		Type:       "AWS::SQS::Queue",
 		Lingers:    true,
+		NoBackups:  true,
 		Name:       NameRule{Property: "QueueName", MaxLen: 80, FifoProperty: "FifoQueue"},
 		Safeguards: []Safeguard{retention("MessageRetentionPeriod", "345600")},
 		Removals: []Removal{
