@@ -18,7 +18,7 @@ func requester(a *runlog.Audit) string {
 	if a == nil {
 		return "-"
 	}
-	return cmp.Or(a.Principal, a.Name, "-")
+	return cmp.Or(audit.Requester(a), a.Name, "-")
 }
 
 func principalAndName(principal, name string) string {
@@ -38,7 +38,7 @@ func printAudit(w io.Writer, a *runlog.Audit) {
 			_, _ = fmt.Fprintf(w, "  %-13s %s\n", label, Clean(value))
 		}
 	}
-	fact("requested by", principalAndName(audit.Requester(a), a.Name))
+	fact("requested by", principalAndName(audit.RequesterWithID(a), a.Name))
 	if u := a.Uploader; u != nil && u.Requester+u.SourceIP+u.RequestID != "" {
 		fact("uploaded by", fmt.Sprintf("%s from %s, S3 request %s", u.Requester, u.SourceIP, u.RequestID))
 	}

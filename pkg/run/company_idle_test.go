@@ -272,7 +272,7 @@ func TestTheSecondApproverLearnsOfTheFirst(t *testing.T) {
 		{"principals": ["AROADEV:*"], "stacks": ["*"], "options": ["noRollback"], "approval": {"by": ["AIDAADMIN"]}}]}`
 	inCompany(t, 1000, policy, func(c *company) {
 		id := c.request(ann, "web", two("one"), run.Submission{Command: runlog.CommandDeploy, Options: run.Options{NoRollback: true}})
-		equal(c, ann+", role developer", audit.Requester(c.waiting(id).Audit), "the requester is %v")
+		equal(c, "developer/ann, "+ann, audit.RequesterWithID(c.waiting(id).Audit), "the requester is %v")
 		must(c.review(olivia, id, approval.Approve))(c)
 		h := c.until(id, func(h runlog.Header) bool { return len(h.Audit.Reviews) > 0 })
 		if h.Waiting == nil || !strings.Contains(h.Waiting.Reason, "approved by "+olivia) {

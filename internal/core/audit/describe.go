@@ -98,16 +98,26 @@ func Archive(a *runlog.Audit) string {
 	return texts.JoinNonEmpty(", version ", a.Uploader.Key, a.Uploader.Version)
 }
 
-// Requester returns a record's principal, followed by the name of its role or user if that is known.
+// Requester returns a record's principal as people know it: "web-deploy/ann" for a session of a role, and "user/ann" for an IAM user. It
+// returns the principal's ID unless the control plane has verified the name of its role or user.
 func Requester(a *runlog.Audit) string {
 	_, resource, _ := strings.Cut(a.PrincipalARN[strings.LastIndexByte(a.PrincipalARN, ':')+1:], "/")
+	_, session, _ := strings.Cut(a.Principal, ":")
 	switch {
 	case resource == "":
 		return a.Principal
 	case strings.Contains(a.PrincipalARN, ":user/"):
-		return a.Principal + ", user " + path.Base(resource)
+		return "user/" + path.Base(resource)
 	case strings.Contains(a.PrincipalARN, ":assumed-role/"):
-		return a.Principal + ", role " + path.Dir(resource)
+		return texts.JoinNonEmpty("/", path.Dir(resource), session)
 	}
-	return a.Principal + ", role " + path.Base(resource)
+	return texts.JoinNonEmpty("/", path.Base(resource), session)
+}
+
+// RequesterWithID is like Requester, but adds the principal's ID to a name.
+func RequesterWithID(a *runlog.Audit) string {
+	if name := Requester(a); name != a.Principal {
+		return name + ", " + a.Principal
+	}
+	return a.Principal
 }

@@ -48,8 +48,9 @@ type heading struct {
 	Subject string          `json:"subject,omitempty"`
 	Rollout string          `json:"rollout,omitempty"`
 	Reviews []runlog.Review `json:"reviews,omitempty"`
-	// Requester is the principal that a control plane has verified, with the name of its role or user if that is known.
+	// Requester is the principal that a control plane has verified, as people know it. Principal is its ID.
 	Requester string `json:"requester,omitempty"`
+	Principal string `json:"principal,omitempty"`
 	// SourceURL is the address of the pull request or job that the requester has reported.
 	SourceURL string `json:"sourceUrl,omitempty"`
 	// Archive is the key and the version of the upload to an inbox that has started the run.
@@ -117,6 +118,7 @@ func headingOf(h *timeline.Run, root runlog.Header) heading {
 		out.Rollout = a.Rollout
 		out.Reviews = a.Reviews
 		out.Requester = audit.Requester(a)
+		out.Principal = a.Principal
 		out.SourceURL = a.SourceURL
 		out.Archive = audit.Archive(a)
 		if a.Name != "" && a.Principal != "" && strings.HasPrefix(h.Owner, a.Principal+":") {

@@ -53,7 +53,7 @@ func TestAnApproverGetsTheCountsTheRisksAndTheEarlierApprovals(t *testing.T) {
 	}
 	by := runlog.Audit{Principal: "AROAWEB:ann", PrincipalARN: "arn:aws:iam::111122223333:role/web-team", Stacks: []runlog.AuditedStack{{StackRef: idle}}}
 	w.RunEvents(t.Context(), []runlog.Event{w.event(runlog.ApprovalRequested, "", by)})
-	w.wantMessage(t, "Approval Requested", "deploy of web needs approval", "Requested by: AROAWEB:ann, role web-team\n", "Changes: 1 to create, 1 to delete\n",
+	w.wantMessage(t, "Approval Requested", "deploy of web needs approval", "Requested by: web-team/ann\n", "Changes: 1 to create, 1 to delete\n",
 		"Risks: data at risk (1), destructive changes (1), IAM and security group changes (2), warnings (1)\n", "Approved by: AROAOPS:olivia\n")
 }
 

@@ -39,6 +39,7 @@ export interface Heading {
   rollout?: string;
   reviews?: { approved: boolean; principal: string; name?: string; at: string; comment?: string }[];
   requester?: string;
+  principal?: string;
   sourceUrl?: string;
   archive?: string;
   until?: number;
@@ -254,6 +255,7 @@ export interface Permission {
   name: string;
   type: string;
   gains: boolean;
+  verb: string;
   who: string[];
   actions: string[];
   on?: string[];

@@ -3,7 +3,7 @@
 import { callerOf, outside } from "./cells.js";
 import { html, joined } from "./parts.js";
 
-/** @typedef {Pick<Heading, "owner" | "requester">} Requested */
+/** @typedef {Pick<Heading, "owner" | "requester" | "principal">} Requested */
 
 /** On a control plane, an owner is "NAME as PRINCIPAL". Elsewhere it is only the name. @param {Requested} of */
 function identity(of) {
@@ -11,19 +11,22 @@ function identity(of) {
   return { proven: of.requester ?? principal, claimed };
 }
 
-/** The requester in full. @param {Requested} of */
+/** The requester as people know them, with the name that the caller claims. @param {Requested} of */
 export function requesterOf(of) {
   const { proven, claimed } = identity(of);
   return joined(", who claims to be ", proven, claimed);
 }
 
-/** The cell of the column By. It begins with the name of the session or user, because a long text is cut at its end. @param {Requested} of */
+/** Like requesterOf, with the principal's ID after a name. @param {Requested} of */
+function withID(of) {
+  const { proven, claimed } = identity(of);
+  return joined(", who claims to be ", of.principal && of.principal !== proven ? `${proven} (${of.principal})` : proven, claimed);
+}
+
+/** The cell of the column By. A role's ID follows the session's name, because a long text is cut at its end. @param {Requested} of */
 export function by(of) {
-  const text = identity(of)
-    .proven.replace(/^AROA\w+:(\S+), (role .*)/, "$1 ($2)")
-    .replace(/^(AROA\w+):(\S+)$/, "$2 ($1)")
-    .replace(/^AIDA\w+, user (.*)/, "$1 (user)");
-  return text && html`<span class="name" title=${requesterOf(of)}>${text}</span>`;
+  const text = identity(of).proven.replace(/^(AROA\w+):(\S+)$/, "$2 ($1)");
+  return text && html`<span class="name" title=${withID(of)}>${text}</span>`;
 }
 
 /** The address of a pull request or job. Only an HTTPS address is a link. @param {string} [url] */
@@ -33,5 +36,5 @@ export const claimedSource = (url) =>
 
 /** The lines of a run's page that say where the run came from. @param {Heading} run */
 export const provenance = (run) =>
-  html`${run.requester && html`<p class="source">Requested by ${requesterOf(run)}</p>`}
+  html`${run.requester && html`<p class="source">Requested by ${withID(run)}</p>`}
     ${run.archive && html`<p class="source">Archive ${run.archive}</p>`}${claimedSource(run.sourceUrl)}`;

@@ -15,18 +15,18 @@ const audit = { principal, principalArn: "arn:aws:iam::111122223333:role/ci/Depl
 /** @param {string} name */
 const ref = (name) => ({ account: "111122223333", region: "eu-west-1", name });
 
-test("the column By begins with the proven session, and only its title has the name that the caller claims", async () => {
+test("the column By has the proven role and session, and only its title has the name that the caller claims", async () => {
   const fleet = new Fleet();
   fleet.deployed(ref("Named"), 5, {}, { owner }, audit);
   fleet.deployed(ref("Unnamed"), 6, {}, { owner }, { ...audit, principalArn: undefined });
   fleet.deployed(ref("Direct"), 7);
   await visit(browser, await plane.tell(fleet), async (page) => {
     await page.setViewportSize({ width: 1366, height: 768 });
-    const named = page.getByRole("main").getByText("olivia (role Deployer)", { exact: true });
+    const named = page.getByRole("main").getByText("Deployer/olivia", { exact: true });
     for (const list of ["Stacks", "Runs"]) {
       await page.getByRole("navigation").getByRole("link", { name: list }).click();
       await page.getByRole("heading", { name: list, level: 1 }).waitFor();
-      assert.equal(await named.getAttribute("title"), `${principal}, role Deployer, who claims to be ${audit.name}`);
+      assert.equal(await named.getAttribute("title"), `Deployer/olivia (${principal}), who claims to be ${audit.name}`);
       assert.ok(await named.evaluate((e) => e.scrollWidth <= e.clientWidth), "the name is cut");
       await page.getByText("olivia (AROAEXAMPLEWEBEXAMPLE)").waitFor();
       await page.getByText("ann@laptop").waitFor();
@@ -51,7 +51,7 @@ for (const { sourceUrl, links } of [
     const { root } = fleet.run(ref("Waiting"), 1, open, null, { ...audit, sourceUrl });
     await visit(browser, `${await plane.tell(fleet)}&run=${root}`, async (page) => {
       await page.getByText("This run needs an approval").waitFor();
-      await page.getByText(`Requested by ${principal}, role Deployer`).waitFor();
+      await page.getByText(`Requested by Deployer/olivia (${principal})`).waitFor();
       const claim = page.getByText("The caller claims that this comes from");
       assert.ok((await claim.innerText()).includes(sourceUrl));
       assert.deepEqual(await claim.locator("a").evaluateAll((all) => all.map((a) => a.getAttribute("href"))), links ? [sourceUrl] : []);
