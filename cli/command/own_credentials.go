@@ -54,7 +54,7 @@ func ownClients(ctx context.Context, g globalFlags, adjust func(aws.Config) aws.
 }
 
 // ownEvidence returns a function that fetches the AWS logs that explain a failure. It uses the user's own credentials, and loads them on
-// first use.
+// first use. It reads logs as `slipway logs` does.
 func ownEvidence(g globalFlags) diagnosis.Fetcher {
 	return func(ctx context.Context, lead diagnosis.Lead) []diagnosis.Evidence {
 		there := g
@@ -63,8 +63,10 @@ func ownEvidence(g globalFlags) diagnosis.Fetcher {
 		if err != nil {
 			return []diagnosis.Evidence{{Title: "the details of the failure", Problem: err.Error()}}
 		}
+		there.Region = cmp.Or(g.Region, lead.Stack.Region) // That is where the control plane is.
+		logs := withReadOnlyRole(logsOf(clients, lead.RunID, clock.Real{}), there, clock.Real{})
 		ctx = request.Stack{StackRef: lead.Stack}.Acting(ctx, lead.RunID)
-		return evidence.Fetch(ctx, clients.Config(lead.Stack.Account, lead.Stack.Region), lead)
+		return evidence.Fetch(ctx, clients.Config(lead.Stack.Account, lead.Stack.Region), logs, lead)
 	}
 }
 
@@ -78,8 +80,13 @@ func awsLogs(ctx context.Context, g globalFlags, region string, clk clock.Clock,
 			return nil, err
 		}
 	}
+	return withReadOnlyRole(first, g, clk), nil
+}
+
+// withReadOnlyRole returns readers that use the account's read-only role after a denial.
+func withReadOnlyRole(first logReaders, g globalFlags, clk clock.Clock) logReaders {
 	roles := &readonlyrole.Sessions{Config: func(ctx context.Context) (aws.Config, error) { return awsConfig(ctx, g) }, Path: planeRolePath(g)}
-	return cloudwatch.WithReadOnlyRole(first, roles, clk), nil
+	return cloudwatch.WithReadOnlyRole(first, roles, clk)
 }
 
 // planeRolePath returns a function that reads the IAM path of the control plane's roles. It returns "" if no control plane is found.
@@ -105,9 +112,13 @@ func ownLogs(ctx context.Context, g globalFlags, clk clock.Clock) (logReaders, e
 	if err != nil {
 		return nil, err
 	}
-	session := run.NewRunID(clk.Now()) // It only names the sessions of assumed roles.
+	return logsOf(clients, run.NewRunID(clk.Now()), clk), nil
+}
+
+// logsOf returns the readers of log groups that use some clients. session only names the sessions of assumed roles.
+func logsOf(clients *accounts.Accounts, session string, clk clock.Clock) logReaders {
 	return func(stack runlog.StackRef) functionlogs.Reader {
 		as := run.Acting{Stack: stack, RunID: session, Role: run.Role{ARN: clients.Roles[stack.Account]}}
 		return cloudwatch.Reader(clients.Config(stack.Account, stack.Region), as, clk)
-	}, nil
+	}
 }

@@ -44,7 +44,7 @@ func callECS(ctx context.Context, cfg aws.Config, operation string, in jsonapi.D
 
 // stoppedTask returns the stop reason and the logs of a task that an ECS service started during an operation. It uses the earliest stopped
 // task, because later tasks may have been stopped by the rollback.
-func stoppedTask(ctx context.Context, cfg aws.Config, lead diagnosis.Lead) []diagnosis.Evidence {
+func stoppedTask(ctx context.Context, cfg aws.Config, logs Logs, lead diagnosis.Lead) []diagnosis.Evidence {
 	title := "a stopped task of " + lead.Service
 	var listed struct{ TaskARNs []any }
 	in := jsonapi.Doc{"cluster": lead.Cluster, "serviceName": lead.Service, "desiredStatus": "STOPPED"}
@@ -76,12 +76,12 @@ func stoppedTask(ctx context.Context, cfg aws.Config, lead diagnosis.Lead) []dia
 		}
 		reason.Lines = append(reason.Lines, texts.JoinNonEmpty(": ", "container "+c.Name, exit, c.Reason))
 	}
-	return append([]diagnosis.Evidence{reason}, containerLogs(ctx, cfg, first)...)
+	return append([]diagnosis.Evidence{reason}, containerLogs(ctx, cfg, logs, lead, first)...)
 }
 
 // containerLogs returns the logs of the task's containers that ran with the awslogs driver. That driver's log stream names have the form
 // PREFIX/CONTAINER/TASK.
-func containerLogs(ctx context.Context, cfg aws.Config, t task) []diagnosis.Evidence {
+func containerLogs(ctx context.Context, cfg aws.Config, logs Logs, lead diagnosis.Lead, t task) []diagnosis.Evidence {
 	var out struct {
 		TaskDefinition struct {
 			ContainerDefinitions []struct {
@@ -98,9 +98,10 @@ func containerLogs(ctx context.Context, cfg aws.Config, t task) []diagnosis.Evid
 		options := definition.LogConfiguration.Options
 		ran := slices.ContainsFunc(t.Containers, func(c container) bool { return c.Name == definition.Name && c.ExitCode != nil })
 		if prefix := options["awslogs-stream-prefix"]; ran && prefix != "" {
-			there := cfg.Copy()
-			there.Region = cmp.Or(options["awslogs-region"], cfg.Region)
-			found = append(found, endOfStream(ctx, there, options["awslogs-group"], prefix+"/"+definition.Name+"/"+path.Base(t.TaskARN)))
+			there := lead.Stack
+			there.Region = cmp.Or(options["awslogs-region"], there.Region)
+			stream := prefix + "/" + definition.Name + "/" + path.Base(t.TaskARN)
+			found = append(found, endOfStream(ctx, logs(there), options["awslogs-group"], stream, time.Unix(int64(t.CreatedAt), 0), lead.To))
 		}
 	}
 	return found

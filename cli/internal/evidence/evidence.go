@@ -1,10 +1,12 @@
 // Package evidence fetches the details of a failure from AWS: the log of a handler, the stopped task of an ECS service, or a decoded
-// authorization message. Only the command line uses it, with the user's credentials, because logs can contain secrets.
+// authorization message. Only the command line uses it, with the user's credentials or the read-only role, because logs can
+// contain secrets.
 package evidence
 
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"strings"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
@@ -12,17 +14,22 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/aws/awscall"
 	"github.com/slipway-cdk/slipway/internal/feature/diagnosis"
+	"github.com/slipway-cdk/slipway/internal/feature/functionlogs"
 	"github.com/slipway-cdk/slipway/internal/util/texts"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
+
+// Logs returns the reader of the log groups in a stack's account and region.
+type Logs = func(runlog.StackRef) functionlogs.Reader
 
 // Fetch retrieves the details of a failure, such as a Lambda function's log. lead says where to look for them. cfg must be for the account
 // and region in lead.
-func Fetch(ctx context.Context, cfg aws.Config, lead diagnosis.Lead) []diagnosis.Evidence {
+func Fetch(ctx context.Context, cfg aws.Config, logs Logs, lead diagnosis.Lead) []diagnosis.Evidence {
 	switch {
 	case lead.Function != "":
-		return handlerLogs(ctx, cfg, lead)
+		return handlerLogs(ctx, cfg, logs(lead.Stack), lead)
 	case lead.Service != "":
-		return stoppedTask(ctx, cfg, lead)
+		return stoppedTask(ctx, cfg, logs, lead)
 	}
 	return []diagnosis.Evidence{decoded(ctx, cfg, lead.Encoded)}
 }
@@ -31,7 +38,7 @@ func Fetch(ctx context.Context, cfg aws.Config, lead diagnosis.Lead) []diagnosis
 func unavailable(title, action string, err error) diagnosis.Evidence {
 	e := diagnosis.Evidence{Title: title, Problem: err.Error()}
 	switch code := awscall.Code(err); {
-	case strings.HasPrefix(code, "AccessDenied"):
+	case strings.HasPrefix(code, "AccessDenied"), errors.Is(err, functionlogs.ErrDenied):
 		e.Problem = "your credentials lack " + action
 	case strings.HasSuffix(code, "NotFoundException"):
 		e.Problem = "it does not exist; if the rollback has deleted it, deploy again with --no-rollback"

@@ -13,6 +13,11 @@ import (
 	"github.com/aws/aws-sdk-go-v2/credentials"
 
 	"github.com/slipway-cdk/slipway/internal/feature/diagnosis"
+	"github.com/slipway-cdk/slipway/internal/feature/functionlogs"
+	"github.com/slipway-cdk/slipway/internal/feature/functionlogs/cloudwatch"
+	"github.com/slipway-cdk/slipway/pkg/clock"
+	"github.com/slipway-cdk/slipway/pkg/run/acting"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
 // canned maps request substrings to response bodies. A request that contains none of the substrings is denied.
@@ -38,18 +43,25 @@ func TestFetch(t *testing.T) {
 		responses canned
 		want      string
 	}{
-		"the logs of the Provider framework, without the secrets of the request": {diagnosis.Lead{Function: "framework"}, canned{
+		"the logs of the Provider framework, without the secrets of the request": {diagnosis.Lead{Function: "framework", To: time.Unix(1, 0)}, canned{
 			"/framework/configuration": `{"LoggingConfig": {"LogGroup": "own"}, "Environment": {"Variables": {"USER_ON_EVENT_FUNCTION_ARN": "arn:aws:lambda:r:1:function:user"}}}`,
 			`"own"`:                    `{"events": [{"message": "START RequestId: 1"}, {"message": "?X-Amz-Signature=abc 'ResourceProperties': {\n'Password': 'hush'}"}]}`,
 			"/aws/lambda/user":         `{"events": [{"message": "KeyError\rline 3"}]}`,
 		}, "[{the log own [?X-Amz-Signature=*** 'ResourceProperties': ***] } {the log /aws/lambda/user [KeyError line 3] }]"},
+		"the user's function after a rollback has deleted the Provider": {
+			diagnosis.Lead{Function: "framework", Related: "/aws/lambda/framework idle own", To: time.Unix(1, 0)}, canned{
+				"/aws/lambda/framework": `{"events": []}`,
+				`"idle"`:                `{"events": [{"message": "all is well"}]}`,
+				`"own"`:                 `{"events": [{"message": "[ERROR] KeyError"}]}`,
+			}, "[{the log own [[ERROR] KeyError] }]",
+		},
 		"a denied log": {diagnosis.Lead{Function: "f"}, nil, "[{the log /aws/lambda/f [] your credentials lack logs:FilterLogEvents}]"},
 		"a task that the operation has started": {diagnosis.Lead{Cluster: "c", Service: "s", From: time.Unix(100, 0), To: time.Unix(200, 0)}, canned{
 			"ListTasks": `{"taskArns": ["task/c/old", "task/c/new"]}`,
 			"DescribeTasks": `{"tasks": [{"taskArn": "task/c/old", "createdAt": 1}, {"taskArn": "task/c/new", "taskDefinitionArn": "d", "createdAt": 150.5,
 				"stoppedReason": "It exited.", "containers": [{"name": "web", "exitCode": 1}, {"name": "proxy", "exitCode": 0}]}]}`,
 			"DescribeTaskDefinition": `{"taskDefinition": {"containerDefinitions": [{"name": "web", "logConfiguration": {"options": {"awslogs-group": "g", "awslogs-stream-prefix": "p"}}}]}}`,
-			"p/web/new":              `{"events": [{"message": "no database"}]}`,
+			"FilterLogEvents":        `{"events": [{"logStreamName": "p/web/new", "message": "no database"}, {"logStreamName": "p/web/old", "message": "up"}]}`,
 		}, "[{the stopped task new [It exited. container web: exit code 1] } {the log g, stream p/web/new [no database] }]"},
 		"an authorization failure": {diagnosis.Lead{Encoded: "abc"}, canned{
 			"EncodedMessage=abc": `<R><DecodeAuthorizationMessageResult><DecodedMessage>{"explicitDeny": true, "matchedStatements": {"items": [{"statementId": "No"}]},
@@ -58,7 +70,10 @@ func TestFetch(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			cfg := aws.Config{Region: "eu-west-1", BaseEndpoint: new("http://127.0.0.1"), HTTPClient: test.responses, Credentials: credentials.NewStaticCredentialsProvider("a", "b", "")}
-			if got := fmt.Sprint(Fetch(t.Context(), cfg, test.lead)); got != test.want {
+			logs := func(runlog.StackRef) functionlogs.Reader {
+				return cloudwatch.Reader(cfg, acting.Acting{}, clock.Real{})
+			}
+			if got := fmt.Sprint(Fetch(t.Context(), cfg, logs, test.lead)); got != test.want {
 				t.Errorf("got  %s\nwant %s", got, test.want)
 			}
 		})

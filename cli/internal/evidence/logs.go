@@ -4,21 +4,23 @@ import (
 	"cmp"
 	"context"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
-	"github.com/aws/aws-sdk-go-v2/service/cloudwatchlogs"
 	"github.com/aws/aws-sdk-go-v2/service/lambda"
 
 	"github.com/slipway-cdk/slipway/internal/feature/diagnosis"
+	"github.com/slipway-cdk/slipway/internal/feature/functionlogs"
 	"github.com/slipway-cdk/slipway/internal/util/texts"
 )
 
 const (
 	shownLines = 20
 	lineLength = 500
-	maxPages   = 20
+	maxReads   = 20
+	readAction = "logs:FilterLogEvents"
 	// slack widens the time range of a log query. It allows for clock skew, and for lines that are logged after the handler's response.
 	slack = 5 * time.Second
 )
@@ -26,17 +28,34 @@ const (
 // userFunctions are the environment variables in which the CDK's Provider framework stores the ARNs of the user's handler functions.
 var userFunctions = []string{"USER_ON_EVENT_FUNCTION_ARN", "USER_IS_COMPLETE_FUNCTION_ARN"}
 
-// handlerLogs returns the last lines that a handler logged during an operation.
-func handlerLogs(ctx context.Context, cfg aws.Config, lead diagnosis.Lead) []diagnosis.Evidence {
+// handlerLogs returns what a handler has logged for the request that failed. It adds the logs of the user's functions behind that handler.
+func handlerLogs(ctx context.Context, cfg aws.Config, read functionlogs.Reader, lead diagnosis.Lead) []diagnosis.Evidence {
 	group, variables := logGroupOf(ctx, cfg, lead.Function)
-	found := []diagnosis.Evidence{logDuring(ctx, cfg, group, lead)}
+	groups := []string{group}
 	for _, name := range userFunctions {
 		if _, function, ok := strings.Cut(variables[name], ":function:"); ok {
 			function, _, _ = strings.Cut(function, ":")
-			if other, _ := logGroupOf(ctx, cfg, function); other != group {
-				found = append(found, logDuring(ctx, cfg, other, lead))
+			if other, _ := logGroupOf(ctx, cfg, function); !slices.Contains(groups, other) {
+				groups = append(groups, other)
 			}
 		}
+	}
+	var found []diagnosis.Evidence
+	for _, group := range groups {
+		e, _ := logOfFailure(ctx, read, group, lead)
+		found = append(found, e)
+	}
+	// A related function may have no part in the request, so its log is shown only if it has an error.
+	for group := range strings.FieldsSeq(lead.Related) {
+		if slices.Contains(groups, group) {
+			continue
+		}
+		if e, hasError := logOfFailure(ctx, read, group, lead); hasError {
+			found = append(found, e)
+		}
+	}
+	if slices.ContainsFunc(found, func(e diagnosis.Evidence) bool { return len(e.Lines) > 0 }) {
+		return slices.DeleteFunc(found, func(e diagnosis.Evidence) bool { return e.Problem == noLines })
 	}
 	return found
 }
@@ -58,40 +77,52 @@ func logGroupOf(ctx context.Context, cfg aws.Config, function string) (group str
 	return group, variables
 }
 
-func logDuring(ctx context.Context, cfg aws.Config, group string, lead diagnosis.Lead) diagnosis.Evidence {
+// logOfFailure returns the lines of the invocation that has failed, and reports whether they show an error.
+func logOfFailure(ctx context.Context, read functionlogs.Reader, group string, lead diagnosis.Lead) (_ diagnosis.Evidence, hasError bool) {
 	title := "the log " + group
-	pages := cloudwatchlogs.NewFilterLogEventsPaginator(cloudwatchlogs.NewFromConfig(cfg), &cloudwatchlogs.FilterLogEventsInput{
-		LogGroupName: &group, StartTime: new(lead.From.Add(-slack).UnixMilli()), EndTime: new(lead.To.Add(slack).UnixMilli()),
-	})
-	var lines []string
-	for n := 0; n < maxPages && pages.HasMorePages(); n++ {
-		page, err := pages.NextPage(ctx)
-		if err != nil {
-			return unavailable(title, "logs:FilterLogEvents", err)
-		}
-		for _, event := range page.Events {
-			lines = appendLines(lines, aws.ToString(event.Message))
-		}
+	events, complete, err := eventsBetween(ctx, read, group, lead.From, lead.To)
+	if err != nil {
+		return unavailable(title, readAction, err), false
 	}
-	if pages.HasMorePages() {
+	if !complete {
 		title = "a part of " + title
 	}
-	return logEvidence(title, lines)
+	failed := failedInvocation(events, lead)
+	return logEvidence(title, failed.excerpt()), failed.hasError()
 }
 
-func endOfStream(ctx context.Context, cfg aws.Config, group, stream string) diagnosis.Evidence {
+// endOfStream returns the last lines that a log stream has got in a period.
+func endOfStream(ctx context.Context, read functionlogs.Reader, group, stream string, from, to time.Time) diagnosis.Evidence {
 	title := "the log " + group + ", stream " + stream
-	out, err := cloudwatchlogs.NewFromConfig(cfg).GetLogEvents(ctx, &cloudwatchlogs.GetLogEventsInput{
-		LogGroupName: &group, LogStreamName: &stream, Limit: aws.Int32(shownLines), StartFromHead: new(false),
-	})
+	events, complete, err := eventsBetween(ctx, read, group, from, to)
 	if err != nil {
-		return unavailable(title, "logs:GetLogEvents", err)
+		return unavailable(title, readAction, err)
 	}
-	var lines []string
-	for _, event := range out.Events {
-		lines = appendLines(lines, aws.ToString(event.Message))
+	if !complete {
+		title = "a part of " + title
 	}
-	return logEvidence(title, lines)
+	lines := linesOf(slices.DeleteFunc(events, func(e functionlogs.Event) bool { return e.Stream != stream }))
+	return logEvidence(title, lines[max(len(lines)-shownLines, 0):])
+}
+
+// eventsBetween returns the events of a log group in a period, which it widens by slack. complete is false if there are too many.
+func eventsBetween(ctx context.Context, read functionlogs.Reader, group string, from, to time.Time) (events []functionlogs.Event, complete bool, err error) {
+	since := from.Add(-slack)
+	for range maxReads {
+		page, more, err := read(ctx, group, since)
+		if err != nil {
+			return nil, false, err
+		}
+		if end := slices.IndexFunc(page, func(e functionlogs.Event) bool { return e.Time.After(to.Add(slack)) }); end >= 0 {
+			return append(events, page[:end]...), true, nil
+		}
+		if !more {
+			return append(events, page...), true, nil
+		}
+		since = page[len(page)-1].Time // The next read returns the events of that time again.
+		events = append(events, slices.DeleteFunc(page, func(e functionlogs.Event) bool { return !e.Time.Before(since) })...)
+	}
+	return events, false, nil
 }
 
 var (
@@ -102,21 +133,25 @@ var (
 	routine    = regexp.MustCompile(`^(START|END) RequestId: |^INIT_START `)
 )
 
-// appendLines appends the lines of a message, and drops the oldest lines if there are too many.
-func appendLines(lines []string, message string) []string {
-	if routine.MatchString(message) {
-		return lines
+// linesOf returns the redacted lines of some events.
+func linesOf(events []functionlogs.Event) (lines []string) {
+	for _, e := range events {
+		if routine.MatchString(e.Message) {
+			continue
+		}
+		text := signature.ReplaceAllString(properties.ReplaceAllString(e.Message, "${1}***"), "${1}***")
+		for line := range strings.FieldsFuncSeq(text, func(r rune) bool { return r == '\n' || r == '\r' }) {
+			lines = append(lines, texts.Clip(strings.ReplaceAll(line, "\t", " "), lineLength))
+		}
 	}
-	message = signature.ReplaceAllString(properties.ReplaceAllString(message, "${1}***"), "${1}***")
-	for line := range strings.FieldsFuncSeq(message, func(r rune) bool { return r == '\n' || r == '\r' }) {
-		lines = append(lines, texts.Clip(strings.ReplaceAll(line, "\t", " "), lineLength))
-	}
-	return lines[max(len(lines)-shownLines, 0):]
+	return lines
 }
+
+const noLines = "it has no lines from that time; they can take some seconds to arrive, and a rollback may have deleted the log group"
 
 func logEvidence(title string, lines []string) diagnosis.Evidence {
 	if len(lines) == 0 {
-		return diagnosis.Evidence{Title: title, Problem: "it has no lines from that time; they can take some seconds to arrive"}
+		return diagnosis.Evidence{Title: title, Problem: noLines}
 	}
 	return diagnosis.Evidence{Title: title, Lines: lines}
 }

@@ -4,10 +4,13 @@ import (
 	"cmp"
 	"context"
 	"regexp"
+	"slices"
+	"strings"
 	"sync"
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/feature/timeline"
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -32,6 +35,11 @@ type Lead struct {
 	From, To time.Time
 	// Function is the name of a custom resource's handler.
 	Function string
+	// LogicalID is that of the custom resource.
+	LogicalID string
+	// Related has the log groups of the functions that the run has deployed for the custom resource, separated by spaces. They include the
+	// user's function behind a Provider or a Trigger, also if a rollback has deleted it.
+	Related string
 	// Cluster and Service identify an ECS service.
 	Cluster, Service string
 	// Encoded is the encoded message that EC2 returns with an authorization failure.
@@ -79,6 +87,8 @@ func leadOf(r *timeline.Run, op *timeline.Op) *Lead {
 	case function != nil:
 		lead.Stack.Account = function[1]
 		lead.Function = function[2]
+		lead.LogicalID = op.LogicalID
+		lead.Related = strings.Join(relatedLogs(r, op), " ")
 		if handler := frameworkLogs.FindStringSubmatch(e.Message + " " + op.Message); handler != nil {
 			lead.Function = handler[1]
 		}
@@ -89,6 +99,32 @@ func leadOf(r *timeline.Run, op *timeline.Op) *Lead {
 		return nil
 	}
 	return lead
+}
+
+// maxRelated limits the log groups that are searched in addition to that of the handler.
+const maxRelated = 6
+
+// relatedLogs returns the log groups of the functions that an operation has waited for, and the log groups that it has waited for itself.
+// The nearest come first.
+func relatedLogs(r *timeline.Run, op *timeline.Op) (groups []string) {
+	seen := map[string]bool{}
+	for next := slices.Clone(op.After); len(next) > 0 && len(groups) < maxRelated; next = next[1:] {
+		before := r.Op(next[0])
+		if before == nil || seen[before.ID] {
+			continue
+		}
+		seen[before.ID] = true
+		next = append(next, before.After...)
+		if before.PhysicalID == "" {
+			continue
+		}
+		for _, l := range resourcetype.Logs(before.Type, before.PhysicalID, nil) {
+			if l.Group != "" && !slices.Contains(groups, l.Group) {
+				groups = append(groups, l.Group)
+			}
+		}
+	}
+	return groups
 }
 
 // evidenceCommand returns an AWS CLI command that fetches the details that lead points to, such as a function's log. It is suggested so

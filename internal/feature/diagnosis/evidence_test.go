@@ -1,6 +1,8 @@
 package diagnosis
 
 import (
+	"context"
+	"slices"
 	"testing"
 
 	"github.com/slipway-cdk/slipway/internal/feature/timeline"
@@ -17,4 +19,34 @@ func TestTheLogOfAFailureInTheProviderFrameworkIsThatOfTheHandler(t *testing.T) 
 			t.Errorf("the error %q leads to the log of %s, want %s", message, got, want)
 		}
 	}
+}
+
+func TestALeadHasTheLogsOfTheFunctionsThatTheRunHasDeployed(t *testing.T) {
+	const function = "AWS::Lambda::Function"
+	planned := []runlog.PlannedOp{
+		{ID: "Logs", Type: "AWS::Logs::LogGroup"}, {ID: "User", Type: function, After: []string{"Logs"}}, {ID: "Other", Type: function},
+		{ID: "Framework", Type: function, After: []string{"User"}}, {ID: "Seed", Type: "Custom::Seed", After: []string{"Framework"}},
+	}
+	events := []runlog.Event{{ID: "0", Type: runlog.Planned, Outline: &runlog.Outline{Operations: planned}}}
+	for _, op := range planned {
+		events = append(events, runlog.Event{ID: runlog.EventID(1, op.ID, runlog.OpDone, 1), Type: runlog.OpDone, LogicalID: op.ID, ResourceType: op.Type, PhysicalID: "shop-" + op.ID})
+	}
+	r, err := timeline.Alone(t.Context(), fixedEvents{events: events}, runlog.Header{RunID: "r"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	want := []string{"/aws/lambda/shop-Framework", "/aws/lambda/shop-User", "shop-Logs"}
+	if got := relatedLogs(r, r.Op("Seed")); !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+// fixedEvents is a run log in which every run has the same events.
+type fixedEvents struct {
+	timeline.Log
+	events []runlog.Event
+}
+
+func (f fixedEvents) Events(context.Context, string, string) ([]runlog.Event, error) {
+	return f.events, nil
 }
