@@ -1,6 +1,7 @@
 package command
 
 import (
+	"context"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -82,11 +83,12 @@ func addAddressFlags(fs *pflag.FlagSet, a *cdkapp.Flags) {
 // forSelection returns flags that make the app bundle only the assets of the selected stacks. It does so for the watch command and for
 // --exclusively. If the command uses a control plane, all assets are still bundled, because the control plane reads the whole cloud
 // assembly.
-func forSelection(b *backend, patterns []string, a cdkapp.Flags, selection selectionFlags) cdkapp.Flags {
+func forSelection(ctx context.Context, b *backend, patterns []string, a cdkapp.Flags, selection selectionFlags) cdkapp.Flags {
 	narrow := len(patterns) > 0 && (selection.Exclusively || b.app.Watched())
 	if narrow && b.app.MayLeavePartial(a) && b.plane.Capabilities().Reports == nil && b.selector.Scope.Account == "" {
 		a.Needed = func(asm *assembly.Assembly) ([]*assembly.Stack, error) {
-			stacks, _, err := assembly.Select(asm, patterns, b.selector.WithDefaultEnvironment(assembly.SelectOptions{All: selection.All}))
+			expanded := b.selector.ExpandStages(ctx, asm, patterns)
+			stacks, _, err := assembly.Select(asm, expanded, b.selector.WithDefaultEnvironment(assembly.SelectOptions{All: selection.All}))
 			return stacks, err
 		}
 	}
@@ -95,12 +97,12 @@ func forSelection(b *backend, patterns []string, a cdkapp.Flags, selection selec
 
 // forDeploy returns the synthesis flags for the deploy and watch commands, which may skip parts of the synthesis. The plan and rehearse
 // commands skip nothing, because a later deploy uses their cloud assembly.
-func forDeploy(b *backend, patterns []string, a cdkapp.Flags, selection selectionFlags) cdkapp.Flags {
+func forDeploy(ctx context.Context, b *backend, patterns []string, a cdkapp.Flags, selection selectionFlags) cdkapp.Flags {
 	a.Meanwhile = b.plane.Capabilities().WarmUp
 	if b.app.Watched() {
 		a = a.WithoutFindings()
 	}
-	return forSelection(b, patterns, a, selection)
+	return forSelection(ctx, b, patterns, a, selection)
 }
 
 // firstStackName returns the name of the stack in a command's first argument, or "" if that is a pattern or is not a stack.

@@ -106,6 +106,9 @@ func (b *backend) desired(ctx context.Context, args []string, app cdkapp.Flags, 
 			return d, err
 		}
 	}
+	if !selection.oneStack {
+		args = b.selector.ExpandStages(ctx, d.asm, args)
+	}
 	opts := assembly.SelectOptions{All: selection.All, Exclusively: selection.Exclusively, OtherAccounts: selection.otherAccounts}
 	if d.stacks, err = b.selector.ChooseWithStages(ctx, d.asm, args, opts); err != nil {
 		return d, markIfOtherEnvironment(err, b.selector, args)

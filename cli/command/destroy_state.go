@@ -39,6 +39,9 @@ func stacksToDestroy(ctx context.Context, b *backend, args []string, f *destroyF
 	if err := b.awaitSetupChecks(ctx); err != nil {
 		return nil, nil, err
 	}
+	if withApp {
+		args = b.selector.ExpandStages(ctx, asm, args)
+	}
 	var patterns []string
 	var absent []*assembly.Stack
 	for _, arg := range args {

@@ -54,7 +54,7 @@ func runList(ctx context.Context, inv *invocation, f *listFlags, args []string) 
 	stacks := asm.Stacks
 	if len(args) > 0 || inv.global.Account != "" {
 		opts := assembly.SelectOptions{All: len(args) == 0, Exclusively: true, Account: inv.global.Account}
-		if stacks, _, err = b.selector.Select(asm, args, b.selector.WithDefaultEnvironment(opts)); err != nil {
+		if stacks, _, err = b.selector.Select(asm, b.selector.ExpandStages(ctx, asm, args), b.selector.WithDefaultEnvironment(opts)); err != nil {
 			return err
 		}
 	}

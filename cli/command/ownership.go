@@ -31,7 +31,7 @@ func (f *ownershipFlags) register(cmd *cobra.Command) {
 
 // oneStack synthesizes the app, and selects the stack whose resources change their owner. patterns is selectionFlags.patterns.
 func (f *ownershipFlags) oneStack(ctx context.Context, b *backend, args []string, patterns func(*assembly.Assembly) ([]string, error)) (desired, error) {
-	return b.desired(ctx, args, f.app, selectionFlags{Exclusively: true, patterns: patterns}, f.values)
+	return b.desired(ctx, args, f.app, selectionFlags{Exclusively: true, oneStack: true, patterns: patterns}, f.values)
 }
 
 // handOver migrates one stack from or to CloudFormation.

@@ -80,7 +80,7 @@ func runSynth(ctx context.Context, inv *invocation, f *synthFlags, args []string
 		}
 	}
 	opts := assembly.SelectOptions{All: len(args) == 0, Exclusively: true}
-	stacks, err := b.selector.ChooseStacks(ctx, asm, args, opts)
+	stacks, err := b.selector.ChooseStacks(ctx, asm, b.selector.ExpandStages(ctx, asm, args), opts)
 	if err != nil {
 		return err
 	}

@@ -83,7 +83,7 @@ func Select(asm *Assembly, patterns []string, opts SelectOptions) (selected, add
 				Code:     "no_stack_selected",
 				Summary:  "the app has several stacks, and none was named",
 				Detail:   listing(asm),
-				Next:     "Name one or more of them, or give --all.",
+				Next:     adviceToSelect(asm, eligible),
 			}}
 		}
 		named[eligible[0]] = true
@@ -138,6 +138,24 @@ func Select(asm *Assembly, patterns []string, opts SelectOptions) (selected, add
 		}
 	}
 	return selected, added, nil
+}
+
+// adviceToSelect says how to select among several stacks. If there are Stages, it advises one of them, because --all would include
+// production.
+func adviceToSelect(asm *Assembly, stacks []*Stack) string {
+	pipelines := asm.PipelineStages()
+	var stages []string
+	for _, s := range stacks {
+		isStackName := slices.ContainsFunc(asm.Stacks, func(other *Stack) bool { return other.Name == s.Stage() })
+		if s.Stage() != "" && !isStackName && !slices.Contains(pipelines, s.Stage()) {
+			stages = append(stages, s.Stage())
+		}
+	}
+	if len(stages) == 0 {
+		return "Name one or more of them, or give --all."
+	}
+	i := slices.IndexFunc(stages, func(stage string) bool { return !strings.Contains(strings.ToLower(stage), "prod") })
+	return "Name one or more of them, or a Stage such as " + stages[max(i, 0)] + "."
 }
 
 // exclusions separates the "!" patterns from the ordinary patterns. It returns the ordinary patterns and the excluded stacks. An exclusion

@@ -5,9 +5,46 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/model/addrs"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
+
+// ExpandStages replaces each name of a Stage with the glob for its stacks, also in an exclusion. A name stays if a stack of the app or a
+// deployed stack has it, or if that can't be ruled out.
+func (sel *Selector) ExpandStages(ctx context.Context, asm *assembly.Assembly, patterns []string) []string {
+	return collections.Map(patterns, func(pattern string) string {
+		name := strings.TrimPrefix(pattern, "!")
+		if isOnlyAStage(asm, name) && !sel.mayBeDeployed(ctx, addrs.Stack{Name: name}.DefaultName()) {
+			return pattern + "/**"
+		}
+		return pattern
+	})
+}
+
+// isOnlyAStage reports whether a name is the path of a Stage, and names no stack of the app.
+func isOnlyAStage(asm *assembly.Assembly, name string) bool {
+	inStage := func(s *assembly.Stack) bool { return s.Stage() != "" && strings.HasPrefix(s.Stage()+"/", name+"/") }
+	hasName := func(s *assembly.Stack) bool { return name == s.Name || name == s.DisplayName || name == s.ID }
+	return slices.ContainsFunc(asm.Stacks, inStage) && !slices.ContainsFunc(asm.Stacks, hasName)
+}
+
+// mayBeDeployed reports whether a stack with a name has state, or the lock of an interrupted first deploy. It is true after an error.
+func (sel *Selector) mayBeDeployed(ctx context.Context, name string) bool {
+	if sel.Plane == nil {
+		return false
+	}
+	deployed, err := sel.DeployedWithNames(ctx, []*assembly.Stack{{Name: name}})
+	if err != nil || len(deployed) > 0 {
+		return true
+	}
+	if sel.Plane.Capabilities().Reports != nil {
+		return false
+	}
+	locked, err := Scope{StateAccount: sel.Scope.StateAccount}.Locks(ctx, StatesOf(sel.Plane), name)
+	return err != nil || len(locked) > 0
+}
 
 // ChooseWithStages is like ChooseStacks, but also applies the rules for CDK Stages.
 //
