@@ -19,9 +19,11 @@ import (
 	"github.com/slipway-cdk/slipway/internal/core/option"
 	"github.com/slipway-cdk/slipway/internal/core/plancheck"
 	"github.com/slipway-cdk/slipway/internal/core/planrisk"
+	"github.com/slipway-cdk/slipway/internal/core/planview"
 	"github.com/slipway-cdk/slipway/internal/feature/rehearsal"
 	"github.com/slipway-cdk/slipway/internal/feature/resume"
 	"github.com/slipway-cdk/slipway/internal/model/addrs/planaddrs"
+	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
@@ -95,7 +97,10 @@ type change struct {
 	// ignoresDeleteRetained is true if the user has passed --delete-retained against real AWS. The flag has no effect there, except in a
 	// preview (a group of temporary stacks), so the command may print a warning.
 	ignoresDeleteRetained bool
-	// planWarnings are the warnings that were shown with the plan.
+	// printsPlan is true if the command prints its plan as text. shown then has the warnings that the plan makes needless.
+	printsPlan bool
+	shown      planview.Shown
+	// planWarnings are the warnings that were shown with the plan, or by it.
 	planWarnings diag.Diagnostics
 	// checkSavedPlan, if set, checks the new plan against a saved plan that was already reviewed. It returns an error if the two plans differ.
 	checkSavedPlan func([]plan.StackView) error
@@ -162,6 +167,7 @@ func (c *change) execute(ctx context.Context) error {
 	}
 	sub.SourceURL = pipeline.SourceURL(c.getenv)
 	c.executed = !c.flags.DryRun
+	c.printsPlan = !c.flags.JSON && (!c.streams.Quiet || !c.flags.Yes || c.flags.DryRun)
 	var p planned
 	submitted := c.needsNoPlanRun()
 	if submitted {
@@ -173,7 +179,7 @@ func (c *change) execute(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if p.views != nil && !c.flags.JSON && !(c.streams.Quiet && c.flags.Yes && !c.flags.DryRun) {
+	if p.views != nil && c.printsPlan {
 		c.streams.Plan(c.streams.Out, p.views, views.Summary)
 	}
 	if c.command == runlog.CommandDestroy && !views.CountPlan(p.views).Any() {
@@ -338,8 +344,7 @@ func (c *change) planOnce(ctx context.Context) (planned, error) {
 		return planned{runID: runID}, planFailureReason(header, c.stacks, c.parameters)
 	}
 	list, err := c.plane.PlanViews(ctx, runID)
-	c.streams.Names.AddPlans(list) // A warning may name a resource that has left the app.
-	found := c.showPlanWarnings(header)
+	found := c.showPlanWarnings(header, list)
 	if err != nil {
 		return planned{}, fmt.Errorf("reading the plan of run %s: %w", runID, err)
 	}
@@ -352,11 +357,20 @@ func (c *change) planOnce(ctx context.Context) (planned, error) {
 	return planned{runID: runID, views: list, warnings: found}, nil
 }
 
-// showPlanWarnings prints and returns the warnings of a run that has computed its plan.
-func (c *change) showPlanWarnings(h runlog.Header) diag.Diagnostics {
-	c.planWarnings = onlyWarnings(planDiagnostics(runlog.Header{Diagnostics: h.Diagnostics}))
-	found := withValues(slices.Clone(c.planWarnings), c.stacks, c.parameters)
-	c.streams.Diagnostics(found)
+// showPlanWarnings returns the warnings of a run that has computed its plans, and prints those that the printed plans won't show.
+func (c *change) showPlanWarnings(h runlog.Header, plans []plan.StackView) diag.Diagnostics {
+	c.streams.Names.AddPlans(plans) // A warning may name a resource that has left the app.
+	for _, v := range plans {
+		c.streams.Names.AddTemplate(v, templateOf(c.stacks, planaddrs.Stack(v)))
+	}
+	if c.printsPlan && !c.streams.Verbose {
+		c.shown = planview.ShownBy(plans)
+	}
+	all := onlyWarnings(planDiagnostics(runlog.Header{Diagnostics: h.Diagnostics}))
+	// The moves count as unseen, because a failed deploy has to say that they stay.
+	c.planWarnings = slices.DeleteFunc(slices.Clone(all), func(d diag.Diagnostic) bool { return d.Code == codes.ResourcesMoved && c.shown.Has(d) })
+	found := withValues(all, c.stacks, c.parameters)
+	c.streams.WarningsBeside(c.shown, found)
 	return found
 }
 

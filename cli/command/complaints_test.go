@@ -97,7 +97,7 @@ func TestComplaintASecurityRuleWithoutItsOwner(t *testing.T) {
 	p.piped(exitDone, "deploy --yes --app app")
 	p.write("line.template.json", fmt.Sprintf(groups, "Bastion", "Database")) // move the ingress rule to the other security group
 	_, errs := p.piped(exitFailed, "deploy --require-approval broadening --app app")
-	errs.has("+  0.0.0.0/0 gains ingress tcp 22 on ${Database}", "−  0.0.0.0/0 loses ingress tcp 22 on ${Bastion}", "approval is needed")
+	errs.has("+  0.0.0.0/0 gains ingress tcp 22 on Database", "−  0.0.0.0/0 loses ingress tcp 22 on Bastion", "approval is needed")
 }
 
 // withPassword is a project that was deployed with the NoEcho value old-hunter2.

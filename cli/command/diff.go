@@ -100,13 +100,14 @@ func runDiff(ctx context.Context, inv *invocation, f *diffFlags, args []string) 
 		return err
 	}
 	defer b.close(&err)
-	c, err := f.deployOf(ctx, b, args, forSelection(b, args, f.app, f.selection))
+	c, err := f.deployOf(ctx, b, args, forSelection(ctx, b, args, f.app, f.selection))
 	if err != nil {
 		return err
 	}
 	if err := chooseRoutes(&c.options.Options); err != nil {
 		return err
 	}
+	c.printsPlan = !f.JSON && !f.SecurityOnly
 	c.options.Lenient = true
 	c.options.StateAccount = b.selector.Scope.StateAccount
 	p, err := c.plan(ctx)

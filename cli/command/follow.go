@@ -13,8 +13,10 @@ import (
 	"github.com/slipway-cdk/slipway/cli/internal/locate"
 	"github.com/slipway-cdk/slipway/cli/internal/timeleft"
 	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/internal/core/planview"
 	"github.com/slipway-cdk/slipway/internal/feature/resume"
 	"github.com/slipway-cdk/slipway/internal/model/addrs/planaddrs"
+	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/internal/model/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -69,6 +71,7 @@ func (c *change) awaitEnd(ctx context.Context, command *resume.Command, runID st
 	going, _, _ := c.words()
 	pr := newProgress(c.backend, going+" "+subject(stacks), expectation(plans), plans...)
 	pr.warned.addPlanned(c.planWarnings)
+	pr.shown = c.shown
 	follower := pr.follower
 	if plane.Capabilities().Remembers {
 		follower.Every = 0
@@ -114,6 +117,8 @@ type progress struct {
 	view     views.ProgressView
 	// warned has the warnings that were already shown while following the run.
 	warned shownWarnings
+	// shown has the warnings that the printed plan has made needless, unless the run fails.
+	shown planview.Shown
 }
 
 func newProgress(b *backend, title string, expect views.Expectation, plans ...plan.StackView) *progress {
@@ -126,8 +131,17 @@ func newProgress(b *backend, title string, expect views.Expectation, plans ...pl
 	}
 	can := b.plane.Capabilities()
 	pr.follower = &views.Follower{Log: b.plane.Log(), Clock: cmp.Or(can.Clock, b.clock), Every: can.FollowEvery, Renderers: renderers, Activity: can.Activity}
-	pr.follower.Repeats = pr.warned.repeatedEvent
+	pr.follower.Repeats = pr.repeats
 	return pr
+}
+
+// repeats reports whether an event is a warning that the user has seen, also as a part of the plan. An event does not have all fields of its
+// warning, so only the moves are recognized in the plan.
+func (pr *progress) repeats(e runlog.Event) bool {
+	if e.Type == runlog.Warned && e.Code == codes.ResourcesMoved && pr.shown.Has(diag.Diagnostic{Severity: diag.Warning, Code: e.Code}) {
+		return true
+	}
+	return pr.warned.repeatedEvent(e)
 }
 
 // report prints the result of a run, and returns an exitError unless the run succeeded. The stopwatch measures how long the user has
@@ -146,7 +160,10 @@ func (pr *progress) report(ctx context.Context, root runlog.Header, outcomes []v
 	}
 	unreported := pr.warned.unseen(root, unreportedFailures(root, outcomes, reported))
 	pr.streams.Diagnostics(slices.DeleteFunc(unreported, func(d diag.Diagnostic) bool { return root.Cancelled() && d.Summary == root.Failure.Summary }))
-	pr.streams.Diagnostics(pr.warned.others(root, outcomes))
+	if root.Result != runlog.ResultSucceeded {
+		pr.shown = nil // The plan does not say which of its changes have happened.
+	}
+	pr.streams.WarningsBeside(pr.shown, pr.warned.others(root, outcomes))
 	unreleased := stackstate.UnreleasedLocks(root.Diagnostics)
 	for _, o := range outcomes {
 		if o.Header.RunID != root.RunID {

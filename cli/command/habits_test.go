@@ -22,7 +22,7 @@ func TestDeploysAreApprovedAsWithCDK(t *testing.T) {
 	}{
 		{`"Q":{"Type":"AWS::SQS::Queue"}`, []string{"deploy", "--require-approval", "broadening", "--ci", "--progress", "events"}, exitDone, "1 created"},
 		{role("a.amazonaws.com"), []string{"deploy", "--require-approval", "broadening"}, exitFailed, "approval is needed"},
-		{role("a.amazonaws.com"), []string{"diff", "--security-only", "--fail"}, exitFailed, "+  Service: a.amazonaws.com gains sts:AssumeRole on ${R}"},
+		{role("a.amazonaws.com"), []string{"diff", "--security-only", "--fail"}, exitFailed, "+  R is a new role for a.amazonaws.com"},
 		{role("a.amazonaws.com"), []string{"diff", "--json"}, exitDone, `"permissionsBroadened": true`},
 		{role("a.amazonaws.com"), []string{"deploy", "--no-execute"}, exitDone, "1 new permission"},
 		{role("a.amazonaws.com"), []string{"deploy", "--require-approval", "never", "--outputs-file", outputs}, exitDone, "1 created"},

@@ -238,7 +238,7 @@ func (l trial) wantSound(before inventory) {
 func (l trial) mustReplace(at string) bool {
 	r := l.inventory().entries[at]
 	for _, m := range regexp.MustCompile(`Warning: (.*) refers to a recreated resource.*\n.*has to be replaced`).FindAllStringSubmatch(*l.said, -1) {
-		if strings.HasSuffix(at, "."+m[1]) || strings.HasSuffix(strings.TrimSuffix(r.ConstructPath(), "/Resource"), "/"+m[1]) {
+		if strings.HasSuffix(at, "."+m[1]) || strings.HasSuffix("/"+strings.TrimSuffix(r.ConstructPath(), "/Resource"), "/"+m[1]) {
 			return true
 		}
 	}

@@ -4,6 +4,7 @@ package command
 
 import (
 	"html"
+	"path"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -13,8 +14,11 @@ import (
 	"github.com/slipway-cdk/slipway/cli/internal/pipeline"
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/core/planrisk"
+	"github.com/slipway-cdk/slipway/internal/core/planview"
+	"github.com/slipway-cdk/slipway/internal/model/addrs"
 	"github.com/slipway-cdk/slipway/internal/model/constructnames"
 	"github.com/slipway-cdk/slipway/internal/testsupport/outsidedata"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/plan"
@@ -73,28 +77,42 @@ func renderings(v plan.StackView) map[string]string {
 // missingFrom returns the risks of a plan that a text does not show, each as the words that one line should have. Every destructive change
 // needs a line of its own.
 func missingFrom(text string, v plan.StackView) (missing [][]string) {
-	lines := strings.Split(regexp.MustCompile(` +`).ReplaceAllString(text, " "), "\n")
+	text = sharedPrefix.ReplaceAllStringFunc(regexp.MustCompile(` +`).ReplaceAllString(text, " "), func(actions string) string {
+		m := sharedPrefix.FindStringSubmatch(actions)
+		return m[1] + strings.ReplaceAll(m[2], ", ", ", "+m[1])
+	})
+	lines := strings.Split(text, "\n")
 	risks := map[[2]string]string{}
 	for _, risk := range planrisk.DataRisks(v) {
-		risks[[2]string{risk.LogicalID, risk.Leftover}] = risk.Reason
+		risks[[2]string{risk.LogicalID, risk.Leftover}] = planview.Reason(risk, v.Account, constructnames.OfPlans(v))
 	}
-	lineWith := func(words []string) int {
-		i := slices.IndexFunc(lines, func(line string) bool {
-			return !slices.ContainsFunc(words, func(word string) bool { return !strings.Contains(line, word) })
-		})
-		if i < 0 {
-			missing = append(missing, words)
+	// lineWith looks for a line that has all words of one of the wordings.
+	lineWith := func(wordings ...[]string) int {
+		for _, words := range wordings {
+			i := slices.IndexFunc(lines, func(line string) bool {
+				return !slices.ContainsFunc(words, func(word string) bool { return !strings.Contains(line, word) })
+			})
+			if i >= 0 {
+				return i
+			}
 		}
-		return i
+		missing = append(missing, wordings[0])
+		return -1
 	}
 	for _, a := range planrisk.Access(v, constructnames.OfPlans(v)) {
-		lineWith(slices.Concat(a.Who, a.Actions, a.On, []string{a.If, map[bool]string{true: " gain", false: " lose"}[a.Gains]}))
+		for _, term := range append(slices.Clone(a.On), "")[:max(len(a.On), 1)] {
+			lineWith(wordingsOf(a, term, v)...)
+		}
 	}
 	for _, c := range v.Changes {
 		if c.Action != diff.ActionDelete && c.Action != diff.ActionReplace && !c.Destructive() {
 			continue
 		}
-		words := []string{" " + string(c.Action) + " " + c.Label(c.LogicalID) + " ", " " + c.Type}
+		action := string(c.Action)
+		if c.Action == diff.ActionDelete && c.Retain && c.HeldBy == "" {
+			action = "retain"
+		}
+		words := []string{" " + action + " " + addrs.InStack(v.Stack, c.LogicalID, c.ConstructPath) + " ", " " + c.Type}
 		if c.Action != diff.ActionUpdate {
 			words = append(words, risks[[2]string{c.LogicalID, c.Leftover}])
 		}
@@ -103,4 +121,37 @@ func missingFrom(text string, v plan.StackView) (missing [][]string) {
 		}
 	}
 	return missing
+}
+
+var (
+	sharedPrefix = regexp.MustCompile(`([\w-]+:)\{([\w*?, ]+)\}`)
+	// ofResource matches a reference to a resource, its ARN or a bucket's objects. The group is the resource's name.
+	ofResource = regexp.MustCompile(`^\$\{([^{}]+?)(?:\.\w*Arn)?\}(?:/\*)?$`)
+)
+
+// wordingsOf returns the ways in which a line may describe a change of access to one resource.
+func wordingsOf(a diff.AccessChange, on string, v plan.StackView) [][]string {
+	name := func(term string) string { return ofResource.ReplaceAllString(term, "$1") }
+	who := collections.Map(a.Who, name)
+	what := slices.Concat(who, a.Actions, strings.Fields(a.If), []string{name(on)})
+	switch {
+	case a.Note == "a new Deny":
+		return [][]string{append(what, " denied")}
+	case !a.Gains:
+		return [][]string{append(what, " lose")}
+	}
+	wordings := [][]string{append(what, " gain")}
+	for _, c := range v.Changes {
+		label := addrs.InStack(v.Stack, c.LogicalID, c.ConstructPath)
+		switch {
+		case c.Action == diff.ActionReplace && strings.HasPrefix(on, "${"+label):
+			wordings = append(wordings, slices.Concat(who, []string{" keep", label}))
+		case c.Action == diff.ActionCreate && c.LogicalID == a.LogicalID && a.If == "" && on == "":
+			wordings = append(wordings, append(collections.Map(a.Actions, path.Base), label, " new role"))
+		case c.Action == diff.ActionCreate && c.LogicalID == a.LogicalID && a.If == "" && slices.Equal(a.Actions, []string{"sts:AssumeRole"}):
+			services := collections.Map(a.Who, func(who string) string { return strings.TrimPrefix(who, "Service: ") })
+			wordings = append(wordings, append(services, label, " new role"))
+		}
+	}
+	return wordings
 }

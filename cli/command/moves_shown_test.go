@@ -24,7 +24,7 @@ func TestAMovedConstructReadsAsOneMove(t *testing.T) {
 	w.moves("Data/Shop", "Data/Store")
 	w.expect(0, "diff", "move Store 2 resources (moved from Data/Shop)", "!Store/Jobs", "2 to move")
 	w.expect(0, "diff --verbose", "move Store/Jobs", "(moved from Data/Shop/Jobs)")
-	w.expect(0, deployAll, "has moved Data/Shop to Data/Store (2 resources)", ": 2 moved", "!no changes", "!2 unchanged")
+	w.expect(0, deployAll, "(moved from Data/Shop)", "!has moved", ": 2 moved", "!no changes", "!2 unchanged")
 	w.expect(0, "runs list", "2 moved")
 
 	w.expect(0, "orphan Data StoreJobs --yes --app "+w.app, "forget Data/Store/Jobs AWS::SQS::Queue")

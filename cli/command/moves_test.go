@@ -43,7 +43,7 @@ func TestADeployAppliesTheMovesThatAreDue(t *testing.T) {
 	file := filepath.Join(w.dir, "plan.json")
 	w.expect(0, "plan --all --out "+file, "moved from Data.Orders")
 	w.expect(0, "state show Data", "Orders")
-	w.expect(0, "deploy --plan "+file, "has moved Data.Orders to Core.Sales", "1 moved", "!2 moved", "!no changes")
+	w.expect(0, "deploy --plan "+file, "moved from Data.Orders", "!has moved", "1 moved", "!2 moved", "!no changes")
 	w.expect(0, "runs list", "1 moved")
 	w.expect(0, "diff --all --fail")
 	w.wantLive(before...)

@@ -42,7 +42,7 @@ func (c *change) submitAndPlan(ctx context.Context, sub run.Submission) (planned
 	case list == nil:
 		return planned{}, planFailureReason(header, c.stacks, sub.Parameters)
 	default:
-		_ = c.showPlanWarnings(header)
+		_ = c.showPlanWarnings(header, list)
 		if c.reports.wanted {
 			c.reports.Plans = list
 		}

@@ -110,6 +110,7 @@ func runPlan(ctx context.Context, inv *invocation, f *planFlags, args []string) 
 	if err != nil {
 		return err
 	}
+	c.printsPlan = !inv.json
 	file, err := c.planFile(ctx)
 	if err != nil {
 		return err

@@ -59,7 +59,7 @@ func TestTheLastGoodCommitGetsARetainedTableBack(t *testing.T) {
 				}
 
 				w.synthReader(k, c.id, retainedTable(c.id, c.key))
-				w.expect(0, deployAll, table+" stays in AWS, and Slipway no longer manages it")
+				w.expect(0, deployAll, "stays in AWS: ", "("+table+")", "!still tracks")
 				w.expect(0, "diff --all --fail")
 				if !slices.Contains(w.liveOf(tableType), table) {
 					w.Fatal("the retained table is deleted")

@@ -27,7 +27,7 @@ func TestWhatTheLevelStatefulStopsAt(t *testing.T) {
 		"a new time to live":          {before: unprotectedTable("orders"), after: expiring, says: []string{"Table is updated, which turns on the time to live"}},
 		"a nested stack without data": {before: innerStack, inner: topic + "," + parameter},
 		"a nested stack with a table": {
-			before: innerStack, inner: unprotectedTable("orders"), says: []string{"Table is deleted with its data", "This deletes 1 stateful resource:"},
+			before: innerStack, inner: unprotectedTable("orders"), says: []string{"Table is deleted with its data", "Data at risk: "},
 		},
 		"a nested stack with a retained table": {
 			before: innerStack, inner: guardedTable("orders"), says: []string{"Table leaves the stack", "!deleted with its data"},

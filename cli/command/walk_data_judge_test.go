@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/core/planrisk"
 	"github.com/slipway-cdk/slipway/internal/model/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/local"
@@ -230,6 +231,11 @@ func (s shownPlan) announcesDangling(stack string, store *dataStore, justDeleted
 	own := slices.ContainsFunc(store.addresses, func(at shopResource) bool { return state.OutermostStack(at.stack) == stack })
 	destroyed := slices.ContainsFunc(s.plans, func(v plan.StackView) bool { return v.Stack == stack && (v.Command == "destroy" || v.Pruned) })
 	if destroyed || ((own || !justDeleted) && s.covers(stack)) {
+		return true
+	}
+	// The plan marks a risk below the stack's heading. Its last line names only the resources from which the risks follow.
+	marked := func(v plan.StackView) bool { return v.Stack == stack && len(planrisk.DataRisks(v)) > 0 }
+	if strings.Contains(s.text, "Data at risk: ") && slices.ContainsFunc(s.plans, marked) {
 		return true
 	}
 	for line := range strings.Lines(s.text) {

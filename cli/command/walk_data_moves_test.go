@@ -3,6 +3,7 @@ package command
 import (
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -198,7 +199,7 @@ func (m *movesWalk) deployIn(env *shopEnvironment, index int, failing string) bo
 			m.violated("the advice for an older commit has failed", "%v", err)
 		}
 	}
-	if strings.Contains(s.printed.String(), "the deploy has moved") {
+	if movedResources.MatchString(s.printed.String()) {
 		m.tally.add("a deploy has moved resources")
 	}
 	if s.code == exitDone {
@@ -234,3 +235,6 @@ func (m *movesWalk) checkKept(env *shopEnvironment, commit *shopVariant) {
 		}
 	}
 }
+
+// movedResources matches the result of a deploy that has moved resources, and the warning of one that has then failed.
+var movedResources = regexp.MustCompile(`the deploy has moved|: \d+ moved`)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/core/planrisk"
 	"github.com/slipway-cdk/slipway/internal/core/planview"
+	"github.com/slipway-cdk/slipway/internal/model/addrs"
 	"github.com/slipway-cdk/slipway/internal/model/addrs/planaddrs"
 	"github.com/slipway-cdk/slipway/internal/model/constructnames"
 	"github.com/slipway-cdk/slipway/internal/util/texts"
@@ -23,45 +24,23 @@ type Risks struct{ planrisk.Risks }
 // RisksOf finds the risks in the plans of all stacks.
 func RisksOf(list []plan.StackView) Risks { return Risks{planrisk.Of(list)} }
 
-// dataAtRisk returns the names of the stateful resources that will be deleted, and those of the other resources whose data is at risk.
-func (r Risks) dataAtRisk() (deleted, others []string) {
-	for _, risk := range r.Stateful {
-		name := Clean(constructnames.Resource(risk.Stack, risk.LogicalID, risk.Origin))
-		if risk.Deletes && risk.Action != diff.ActionUpdate {
-			deleted = append(deleted, name)
-		} else {
-			others = append(others, name)
-		}
-	}
-	return deleted, others
-}
-
-// namedLosses is the maximum number of resource names in a sentence of dataSummary. The limit hides nothing, because the printed plan
-// marks each of those resources.
+// namedLosses is the maximum number of resources that the end of a plan names. The limit hides nothing, because the printed plan marks
+// each of them.
 const namedLosses = 5
 
-// dataSummary ends a plan with the resources whose data is at risk, because the start of a long plan has scrolled off the screen.
-func (p planPrinter) dataSummary(list []plan.StackView) {
-	r := RisksOf(list)
-	named := func(names []string) string {
-		text := strings.Join(names[:min(len(names), namedLosses)], ", ")
-		if len(names) > namedLosses {
-			text += " and " + texts.Plural(len(names)-namedLosses, "other")
-		}
-		return text
+// dataAtRisk ends a plan with the resources whose data is at risk, because the start of a long plan has scrolled off the screen.
+func (p planPrinter) dataAtRisk(r Risks) {
+	if len(r.Stateful) == 0 {
+		return
 	}
-	deleted, others := r.dataAtRisk()
-	if len(deleted) > 0 {
-		p.line(p.red("This deletes " + texts.Plural(len(deleted), "stateful resource") + ": " + named(deleted) + "."))
-	}
-	if len(others) > 0 {
-		p.line(p.yellow("The app may lose data, or the use of it: " + named(others) + "."))
-	}
-	// A plan without a command is rebuilt from a past run. It may be incomplete, and does not say which resources are stateful.
-	rebuilt := slices.ContainsFunc(list, func(v plan.StackView) bool { return v.Command == "" })
-	if r.MayDestroy() && !r.MayLoseData() && !rebuilt {
-		p.line("No stateful resource is deleted or replaced.")
-	}
+	deletes := slices.ContainsFunc(r.Stateful, func(risk planrisk.DataRisk) bool { return risk.Deletes })
+	text := "Data at risk: " + texts.FirstFew(planview.AtRisk(r.Stateful), namedLosses) + "."
+	p.line(texts.JoinNonEmpty(" ", p.risk(text, deletes), p.refusal))
+}
+
+// reason returns why a resource's data is at risk. Its stack begins with the account if the plans span several.
+func (p planPrinter) reason(risk planrisk.DataRisk) string {
+	return planview.Reason(risk, addrs.ParseStack(risk.Stack).Account, p.names)
 }
 
 // Broadened returns the number of new permissions in the given plans.
@@ -72,11 +51,11 @@ func Broadened(list []plan.StackView) int { return RisksOf(list).Broadened }
 // Security prints only the IAM and security group changes of plans. It also lists the stacks that could not be compared.
 func (s *Streams) Security(to Stream, list []plan.StackView) {
 	p := s.planPrinter(to, Detail)
-	p.names.AddPlans(list)
 	among := planaddrs.Set(list)
 	var all []planview.Access
-	for _, v := range list {
-		access := planview.OfStack(v, planview.Options{Unfolded: p.verbose, Names: p.names}).Access
+	for _, view := range planview.Of(list, planview.Options{Unfolded: p.verbose, Names: p.names}) {
+		v := view.Plan
+		access := view.Access
 		all = append(all, access...)
 		if len(access) > 0 {
 			heading := p.bold("Stack " + p.title(v))
@@ -99,6 +78,9 @@ func (s *Streams) Security(to Stream, list []plan.StackView) {
 		total += ", and " + texts.Plural(len(r.NotCompared), "stack") + " not compared, which counts as broadening"
 	}
 	p.line(p.bold(total + "."))
+	if !slices.ContainsFunc(all, func(a planview.Access) bool { return a.Gains }) && slices.ContainsFunc(all, isKept) {
+		p.line("Access to a replacement counts as broadening, because it is granted for a new ARN.")
+	}
 }
 
 // Destructive prints one line for each destructive change, and one for each existing stack that could not be compared.
@@ -113,7 +95,7 @@ func (s *Streams) Destructive(to Stream, r Risks) {
 		impact := "will be deleted"
 		switch risk := reasons[[3]string{c.Stack, c.LogicalID, c.Leftover}]; {
 		case risk.Reason != "":
-			impact = p.risk(risk.Reason, risk.Deletes)
+			impact = p.risk(p.reason(risk), risk.Deletes)
 		case c.Action == diff.ActionUpdate, c.Action == diff.ActionReplace && c.Speculative:
 			impact = "may be replaced"
 		case c.Action == diff.ActionReplace:
@@ -140,31 +122,46 @@ func (p planPrinter) risk(text string, deletes bool) string {
 	return p.yellow(Clean(text))
 }
 
+func isKept(a planview.Access) bool { return a.Kind == planview.Kept }
+
 // accessCounts returns a text such as "2 new permissions, 1 removed".
 func accessCounts(list []planview.Access) string {
-	var gains, losses int
+	counts := map[planview.AccessKind]int{}
 	for _, a := range list {
-		if a.Gains {
-			gains += len(a.Resources)
-		} else {
-			losses += len(a.Resources)
-		}
+		counts[a.Kind] += len(a.Resources)
 	}
-	if losses == 0 {
-		return texts.Plural(gains, "new permission")
+	gains := counts[planview.Gained] + counts[planview.NewRole]
+	var parts []string
+	if gains > 0 || counts[planview.Lost]+counts[planview.Denied] == 0 {
+		parts = append(parts, texts.Plural(gains, "new permission"))
 	}
-	return fmt.Sprintf("%s, %d removed", texts.Plural(gains, "new permission"), losses)
+	if n := counts[planview.Lost]; n > 0 && gains > 0 {
+		parts = append(parts, fmt.Sprint(n, " removed"))
+	} else if n > 0 {
+		parts = append(parts, texts.Plural(n, "permission")+" removed")
+	}
+	if n := counts[planview.Denied]; n > 0 {
+		parts = append(parts, texts.Plural(n, "new restriction"))
+	}
+	return strings.Join(parts, ", ")
 }
 
-// access prints a stack's IAM and security group changes, as one sentence each.
+// access prints a stack's IAM and security group changes, as one sentence each. Only a gain gives their heading an alarm.
 func (p planPrinter) access(list []planview.Access) {
-	if len(list) > 0 {
-		p.line("  " + p.yellow("!") + " IAM and security group changes: " + accessCounts(list))
+	if len(list) == 0 {
+		return
 	}
+	alarm := ""
+	if slices.ContainsFunc(list, func(a planview.Access) bool { return a.Gains }) {
+		alarm = p.yellow("!") + " "
+	}
+	p.line("  " + alarm + "IAM and security group changes: " + accessCounts(list))
 	for _, a := range list {
 		mark := p.dim("− ")
 		if a.Gains {
 			mark = p.yellow("+ ")
+		} else if isKept(a) {
+			mark = p.dim("~ ")
 		}
 		text := a.Sentence()
 		if p.verbose {

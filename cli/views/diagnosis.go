@@ -55,9 +55,14 @@ func (s *Streams) diagnosedCause(head string, c diagnosis.Cause) {
 			s.Out.printWrapped(margin+strings.ReplaceAll(rest, "\n", "\n"+margin), 0)
 		}
 	}
-	part("construct", c.ConstructPath)
+	where := texts.JoinNonEmpty("/", c.Stack, c.LogicalID)
+	if s.Verbose {
+		part("construct", c.ConstructPath)
+	} else if c.ConstructPath != "" {
+		where = constructnames.Resource(c.Stack, c.LogicalID, c.Origin)
+	}
 	part("source", c.Source)
-	part("where", texts.JoinNonEmpty(" ", texts.JoinNonEmpty("/", c.Stack, c.LogicalID), c.Type, c.Property))
+	part("where", texts.JoinNonEmpty(" ", where, c.Type, c.Property))
 	part("account", c.Account)
 	if c.ServiceError != nil {
 		part("error", texts.JoinNonEmpty(": ", c.ServiceError.Code, c.ServiceError.Message))

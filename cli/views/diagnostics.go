@@ -5,9 +5,12 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"strings"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/core/planview"
+	"github.com/slipway-cdk/slipway/internal/model/constructnames"
 	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/construct"
@@ -22,6 +25,19 @@ func (s *Streams) Diagnostics(list diag.Diagnostics) {
 			s.diagnostic(d)
 		}
 		if s.Told != nil {
+			s.Told(d)
+		}
+	}
+}
+
+// WarningsBeside is like Diagnostics, but does not print the warnings that a printed plan shows. shown is nil if no plan is printed. If one
+// of those warnings means that a deploy would be refused, the next plan ends with that.
+func (s *Streams) WarningsBeside(shown planview.Shown, list diag.Diagnostics) {
+	s.refusal = shown.Refusal(list)
+	for _, d := range list {
+		if !shown.Has(d) {
+			s.Diagnostics(diag.Diagnostics{d})
+		} else if s.Told != nil {
 			s.Told(d)
 		}
 	}
@@ -54,15 +70,20 @@ func (s *Streams) diagnostic(d diag.Diagnostic) {
 		}
 	}
 	part("why", s.hint(d.Detail))
-	part("where", d.Where())
-	part("code", inApp(d.Origin))
+	if s.Verbose {
+		part("where", d.Where())
+		part("code", texts.JoinNonEmpty(", ", d.ConstructPath, lineOfCode(d.Origin)))
+	} else {
+		if where := constructnames.Where(d); d.ConstructPath == "" || !slices.Contains(strings.Fields(first), where) {
+			part("where", where)
+		}
+		part("code", lineOfCode(d.Origin))
+	}
 	part("next", s.hint(d.Next))
 }
 
-// inApp formats a construct's path and source location: "Shop/Jobs/Resource, lib/shop.ts:12".
-func inApp(o construct.Origin) string {
-	return Clean(texts.JoinNonEmpty(", ", o.ConstructPath, o.SourceIn(os.DirFS("."))))
-}
+// lineOfCode returns where the app creates a construct, such as "lib/shop.ts:12", or "" if that is not known.
+func lineOfCode(o construct.Origin) string { return Clean(o.SourceIn(os.DirFS("."))) }
 
 // Notice prints one line of information on Err.
 func (s *Streams) Notice(format string, args ...any) {

@@ -29,6 +29,8 @@ type Live struct {
 	p       *progress
 	title   string
 	spin    int
+	// nameWidth is the width of the column of names, or 0 if the plan is not known.
+	nameWidth int
 
 	pending []string // permanent lines that the next frame prints above the redrawn block
 	drawn   []string // the block that is on the terminal now
@@ -53,7 +55,8 @@ func NewLive(to Stream, title string, expect Expectation) *Live {
 // Events implements Renderer.
 func (l *Live) Events(list []runlog.Event) {
 	for _, e := range list {
-		if ln, ok := l.p.apply(e); ok {
+		// The command's result follows on the same screen, and says which stacks have succeeded.
+		if ln, ok := l.p.apply(e); ok && (!ln.endsStack || ln.tone != toneGood || l.p.verbose) {
 			l.pending = append(l.pending, l.finished(ln))
 		}
 	}
@@ -86,6 +89,10 @@ func (l *Live) Failures() []runlog.Event { return l.p.failures }
 // finished formats a line that is printed once and never redrawn, such as the result of an operation.
 func (l *Live) finished(ln line) string {
 	mark, paint := l.style(ln.tone)
+	if l.nameWidth > 0 && ln.kind != "" && ln.tone == toneGood {
+		ln.name = pad(ln.name, l.nameWidth)
+		ln.took = pad(ln.took, tookWidth)
+	}
 	parts := []string{paint(mark + " " + pad(ln.verb, verbWidth)), ln.name}
 	if ln.took != "" {
 		parts = append(parts, l.palette.dim(ln.took))
@@ -100,7 +107,7 @@ func (l *Live) finished(ln line) string {
 	if ln.logicalID != "" {
 		parts = append(parts, l.palette.dim(ln.logicalID))
 	}
-	return strings.Join(parts, "  ")
+	return strings.TrimRight(strings.Join(parts, "  "), " ")
 }
 
 func (l *Live) style(t tone) (mark string, paint func(string) string) {

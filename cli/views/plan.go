@@ -32,7 +32,11 @@ const namedUnchanged = 3
 
 // Plan prints plans in human-readable form and returns their total counts.
 func (s *Streams) Plan(to Stream, list []plan.StackView, style PlanStyle) PlanCounts {
-	return s.planPrinter(to, style).plan(list)
+	p := s.planPrinter(to, style)
+	p.refusal = s.refusal
+	s.refusal = ""
+	s.planned = widthsOf(list)
+	return p.plan(list)
 }
 
 type planPrinter struct {
@@ -42,6 +46,7 @@ type planPrinter struct {
 	style   PlanStyle
 	verbose bool
 	names   *constructnames.Index
+	refusal string
 }
 
 func (s *Streams) planPrinter(to Stream, style PlanStyle) planPrinter {
@@ -60,13 +65,19 @@ func (p planPrinter) plan(list []plan.StackView) PlanCounts {
 	if n := len(list) - len(shown); n > 0 {
 		p.line(texts.Plural(n, "stack") + " without changes" + p.dim(" (--verbose names them)"))
 	}
-	p.dataSummary(list)
+	risks := RisksOf(list)
+	// A plan without a command is rebuilt from a past run. It may be incomplete, and does not say which resources are stateful.
+	rebuilt := slices.ContainsFunc(list, func(v plan.StackView) bool { return v.Command == "" })
+	if risks.MayDestroy() && !risks.MayLoseData() && !rebuilt {
+		p.line("No stateful resource is deleted or replaced.")
+	}
 	counts := CountPlan(list)
 	label := "Plan: "
 	if p.style == Detail {
 		label = "Differences: "
 	}
 	p.line(p.bold(label + counts.String() + "."))
+	p.dataAtRisk(risks)
 	return counts
 }
 
@@ -148,7 +159,7 @@ func (p planPrinter) symbol(action string) (mark, word string) {
 		return p.cyan("± "), p.cyan("replace")
 	case "delete", "remove":
 		return p.red("− "), p.red("delete")
-	case "import", "move":
+	case "import", "move", "retain":
 		return p.dim("· "), p.cyan(action)
 	default:
 		return p.dim("· "), p.dim("record")
@@ -157,9 +168,6 @@ func (p planPrinter) symbol(action string) (mark, word string) {
 
 // outputs prints the changes to a stack's outputs.
 func (p planPrinter) outputs(s planview.Stack) {
-	if len(s.Outputs)+len(s.Generated) > 0 {
-		p.line("  Outputs")
-	}
 	for _, o := range s.Outputs {
 		p.output(o)
 	}
@@ -171,16 +179,16 @@ func (p planPrinter) outputs(s planview.Stack) {
 
 func (p planPrinter) output(o diff.OutputChange) {
 	mark, word := p.symbol(o.Kind)
-	name := Clean(o.Name)
+	name := "output " + Clean(o.Name)
 	if o.Export {
-		name += " (export)"
+		name = "export " + Clean(o.Name)
 	}
 	width := valueLimit
 	if p.verbose {
 		width = 0
 	}
 	before, text := planview.OutputValues(o, width)
-	if o.Kind != "add" {
+	if o.Kind != "add" && (before != "" || !o.Unknown) {
 		text = cmp.Or(before, "(not set)") + " → " + cmp.Or(text, "(removed)")
 	}
 	p.line(fmt.Sprintf("  %s %s  %s: %s", mark, pad(word, 7), name, Clean(text)))

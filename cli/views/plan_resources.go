@@ -69,6 +69,9 @@ func (p planPrinter) typeAndNotes(r planview.Resource) string {
 	for _, note := range r.Notes {
 		text += "  (" + note + ")"
 	}
+	if r.Risk != "" {
+		text = texts.JoinNonEmpty("  ", text, lineOfCode(r.Origin))
+	}
 	return p.dim(Clean(text))
 }
 

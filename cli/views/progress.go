@@ -284,7 +284,7 @@ func (p *progress) name(e runlog.Event) string {
 	case e.LogicalID == "":
 		return Clean(p.constructs.Stack(p.names.Label(stack)))
 	case p.oneStack && planned:
-		return Clean(e.Label(e.LogicalID))
+		return Clean(addrs.InStack(stack.Name, e.LogicalID, e.ConstructPath))
 	case e.ConstructPath == "" && (stack.Name == "" || p.run(e).deployment):
 		return Clean(e.LogicalID)
 	}
@@ -321,7 +321,7 @@ func (p *progress) opLine(e runlog.Event, t tone, verb string) line {
 }
 
 func (p *progress) finished(e runlog.Event) line {
-	l := line{at: e.Time, tone: toneGood, verb: runlog.Ending(e.Result, e.Failure), name: "stack " + p.stackName(e)}
+	l := line{at: e.Time, tone: toneGood, verb: runlog.Ending(e.Result, e.Failure), name: "stack " + p.stackName(e), endsStack: true}
 	switch e.Result {
 	case runlog.ResultFailed:
 		l.tone = toneBad
@@ -345,6 +345,9 @@ func (p *progress) finished(e runlog.Event) line {
 	}
 	if e.Failure != nil && e.Failure.Summary != "" {
 		l.detail = Clean(e.Failure.Summary)
+		if !p.verbose {
+			l.detail = Clean(p.constructs.Message(addrs.OfEvent(e), e.Failure.LogicalID, e.Origin, e.Failure.Summary))
+		}
 	}
 	return l
 }
@@ -398,6 +401,8 @@ type line struct {
 	detail string
 	// logicalID is set only in verbose mode, and only if it differs from the name.
 	logicalID string
+	// endsStack is true for the result of a stack.
+	endsStack bool
 }
 
 // present and past return an action's participles, such as "creating" and "created".

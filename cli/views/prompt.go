@@ -3,9 +3,12 @@ package views
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/core/planrisk"
 	"github.com/slipway-cdk/slipway/internal/util/texts"
+	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 )
 
@@ -21,7 +24,8 @@ func isYes(line string) bool { return strings.EqualFold(line, "y") || strings.Eq
 // Approve is like Ask, but the answer "d" prints the plans as Verbose does, and asks again. The prompt starts with the number of stateful
 // resources to be deleted, because the plan may have been redirected to a file or scrolled off the screen.
 func (s *Streams) Approve(ctx context.Context, question string, plans []plan.StackView) (bool, error) {
-	if lost, _ := RisksOf(plans).dataAtRisk(); len(lost) > 0 {
+	lost := slices.DeleteFunc(RisksOf(plans).Stateful, func(risk planrisk.DataRisk) bool { return !risk.Deletes || risk.Action == diff.ActionUpdate })
+	if len(lost) > 0 {
 		question = texts.Plural(len(lost), "stateful resource") + " will be deleted. " + question
 	}
 	line, err := s.ask(ctx, question+" [y/N] (d: details)", len(question))

@@ -89,7 +89,7 @@ func (s *Streams) steps(list []rehearsal.Step, withStack bool, among *addrs.Set)
 	for _, step := range list {
 		stack := runlog.StackRef{Account: step.Account, Name: step.Stack}
 		origin := s.Names.Origin(stack, step.LogicalID)
-		name := origin.Label(step.LogicalID)
+		name := s.Names.Label(stack, step.LogicalID)
 		action := string(step.Action)
 		if withStack {
 			name = constructnames.Resource(among.Label(stack), step.LogicalID, origin)

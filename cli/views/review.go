@@ -10,6 +10,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/core/approval"
 	"github.com/slipway-cdk/slipway/internal/core/audit"
+	"github.com/slipway-cdk/slipway/internal/core/planview"
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
 	"github.com/slipway-cdk/slipway/internal/model/addrs"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
@@ -67,7 +68,7 @@ func (s *Streams) Review(w Stream, h runlog.Header, asked approval.Request) erro
 	printAudit(w, withReviews(h.Audit, asked.Reviews))
 	_, _ = fmt.Fprintln(w)
 	s.Names.AddPlans(asked.Plans)
-	s.Diagnostics(asked.Warnings)
+	s.WarningsBeside(planview.ShownBy(asked.Plans), asked.Warnings)
 	switch {
 	case len(asked.Task.Body) == 0:
 		s.Plan(w, asked.Plans, Detail)

@@ -13,7 +13,6 @@ import (
 	"github.com/slipway-cdk/slipway/internal/model/addrs/planaddrs"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/internal/util/texts"
-	"github.com/slipway-cdk/slipway/pkg/construct"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
@@ -250,7 +249,7 @@ func (s *Streams) RunDetail(d RunDetailDocument) {
 		}
 		inDiff := slices.ContainsFunc(d.Plan, func(v plan.StackView) bool { return slices.Contains(r.stacks, planaddrs.Stack(v)) })
 		if !inDiff || r.Result != runlog.ResultSucceeded || s.Verbose {
-			s.operations(r.Operations, !inDiff)
+			s.operations(cmp.Or(r.Stacks...), r.Operations, !inDiff)
 		}
 	}
 	if len(d.Plan) > 0 {
@@ -263,7 +262,7 @@ func (s *Streams) RunDetail(d RunDetailDocument) {
 }
 
 // operations prints a table of a stack's operations. withProperties adds the names of the changed properties.
-func (s *Streams) operations(list []OperationDocument, withProperties bool) {
+func (s *Streams) operations(stack string, list []OperationDocument, withProperties bool) {
 	var rows [][]string
 	for _, o := range list {
 		took := ""
@@ -280,7 +279,7 @@ func (s *Streams) operations(list []OperationDocument, withProperties bool) {
 		if withProperties && o.Properties != nil {
 			detail = texts.JoinNonEmpty("; ", strings.Join(*o.Properties, ", "), detail)
 		}
-		name := construct.Origin{ConstructPath: o.ConstructPath}.Label(o.LogicalID)
+		name := addrs.InStack(stack, o.LogicalID, o.ConstructPath)
 		if s.Verbose && name != o.LogicalID {
 			name += " [" + o.LogicalID + "]"
 		}

@@ -10,7 +10,6 @@ import (
 	"github.com/slipway-cdk/slipway/internal/model/addrs"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/internal/util/texts"
-	"github.com/slipway-cdk/slipway/pkg/construct"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
@@ -75,7 +74,7 @@ func regionsOf(stacks []runlog.StackRef) []string {
 func changesOf(e RunEntry) string {
 	var parts []string
 	for _, r := range e.Resources {
-		name := construct.Origin{ConstructPath: r.ConstructPath}.Label(r.LogicalID)
+		name := addrs.InStack(cmp.Or(e.Stacks...), r.LogicalID, r.ConstructPath)
 		parts = append(parts, texts.JoinNonEmpty(": ", r.Action+" "+name, strings.Join(r.Properties, ", ")))
 	}
 	countsResources := !slices.Contains(tasks.ReadingCommands, e.Command) && !audit.PublishesOnly(e.Audit)

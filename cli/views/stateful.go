@@ -8,7 +8,7 @@ func (s *Streams) Stateful(to Stream, r Risks) {
 	line := func(name, reason string) { p.line(wrap("  "+p.bold(name)+" "+Clean(reason), p.width, 4)) }
 	p.line(p.bold("Data at risk"))
 	for _, risk := range r.Stateful {
-		line(Clean(constructnames.Resource(risk.Stack, risk.LogicalID, risk.Origin)), risk.Reason)
+		line(Clean(constructnames.Resource(risk.Stack, risk.LogicalID, risk.Origin)), p.reason(risk))
 	}
 	for _, stack := range r.Duplicates {
 		line(p.stackTitle(stack), "is created a second time, with empty resources, although CloudFormation manages it")

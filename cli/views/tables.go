@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/feature/stacklist"
+	"github.com/slipway-cdk/slipway/internal/model/addrs"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/internal/util/texts"
-	"github.com/slipway-cdk/slipway/pkg/construct"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
@@ -105,7 +105,7 @@ func (s *Streams) Record(e StateEntry, resources []RecordResource, outputs map[s
 		_, _ = fmt.Fprintf(s.Out, "State prefix: %s\n", Clean(e.StatePrefix))
 	}
 	if len(resources) > 0 {
-		s.recordTable(resources)
+		s.recordTable(e.Stack, resources)
 	}
 	if len(outputs) > 0 {
 		_, _ = fmt.Fprintln(s.Out, "Outputs")
@@ -115,7 +115,7 @@ func (s *Streams) Record(e StateEntry, resources []RecordResource, outputs map[s
 
 // recordTable prints the resources of a stack's state. On a terminal it names them as a plan does, and Verbose adds the logical IDs. In a
 // pipe the first column is the logical ID, by which scripts look up a resource.
-func (s *Streams) recordTable(resources []RecordResource) {
+func (s *Streams) recordTable(stack string, resources []RecordResource) {
 	header := []string{"logical id", "type", "physical id", "by"}
 	rows := collections.Map(resources, func(r RecordResource) []string {
 		return []string{r.LogicalID, r.Type, r.PhysicalID, cmp.Or(r.ProvisionedBy, "sdk")}
@@ -129,7 +129,7 @@ func (s *Streams) recordTable(resources []RecordResource) {
 		replaced = 0
 	}
 	for i, r := range resources {
-		rows[i] = slices.Replace(rows[i], 0, replaced, construct.Origin{ConstructPath: r.ConstructPath}.Label(r.LogicalID))
+		rows[i] = slices.Replace(rows[i], 0, replaced, addrs.InStack(stack, r.LogicalID, r.ConstructPath))
 	}
 	slices.SortStableFunc(rows, func(a, b []string) int { return cmp.Compare(a[0], b[0]) })
 	s.table(slices.Replace(header, 0, replaced, "construct"), rows, "type")

@@ -35,6 +35,10 @@ func (s *Streams) Progress(title string, expect Expectation, left func(time.Time
 		v.p.verbosity = m
 		v.p.constructs = &s.Names
 		v.p.oneStack = len(expect) == 1
+		v.nameWidth = s.planned.whole
+		if v.p.oneStack {
+			v.nameWidth = s.planned.inStack
+		}
 		return v
 	}
 	v := NewPlain(s.Err, title, expect)

@@ -100,6 +100,10 @@ type Streams struct {
 	unfiltered io.Writer
 	// answers is nil until the first question.
 	answers *answers
+	// refusal is the sentence with which the next plan ends, if a deploy would refuse that plan.
+	refusal string
+	// planned has the widths of the names in the latest plan, by which the progress aligns its columns.
+	planned nameWidths
 	// watch is nil unless the command is a watch.
 	watch *watchMemory
 	// Simulated is true if the command's result comes from the sandbox. saidSimulated is true if the latest result has said so.

@@ -11,6 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/core/planview"
 	"github.com/slipway-cdk/slipway/internal/model/addrs/planaddrs"
+	"github.com/slipway-cdk/slipway/internal/model/constructnames"
 	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
@@ -57,11 +58,19 @@ func (r *Report) markdown(room int, as style) string {
 	names := r.stacks()
 	constructs := r.constructs()
 	stackCell := func(ref runlog.StackRef) string { return code(constructs.Stack(names.Label(ref))) }
-	for _, d := range r.findings() {
+	findings := r.findings()
+	if r.Run.RunID == "" || r.Run.Result == runlog.ResultSucceeded {
+		shown := planview.ShownBy(r.Plans)
+		if refusal := shown.Refusal(findings); refusal != "" {
+			s.WriteString("**" + refusal + "**\n\n")
+		}
+		findings = shown.Others(findings)
+	}
+	for _, d := range findings {
 		if as.hidesValues() {
 			d.Detail = ""
 		}
-		problems = append(problems, row(code(string(d.Severity)), code(d.Where(), d.ConstructPath), code(d.Summary, d.Detail, d.Next)))
+		problems = append(problems, row(code(string(d.Severity)), code(constructnames.Where(d)), code(d.Summary, d.Detail, d.Next)))
 	}
 	for _, o := range r.Stacks {
 		h := o.Header

@@ -28,7 +28,7 @@ func Access(v plan.StackView, names *constructnames.Index) []diff.AccessChange {
 	}
 	for _, b := range v.Broadened {
 		if !described[b.LogicalID] {
-			gains = append(gains, wholeGain(b, names.Label(stack, b.LogicalID)))
+			gains = append(gains, wholeGain(b, names.Origin(stack, b.LogicalID).Label(b.LogicalID)))
 		}
 	}
 	return collections.Map(append(gains, losses...), func(c diff.AccessChange) diff.AccessChange {

@@ -175,6 +175,10 @@ func withSwitches(risk DataRisk, c diff.Change) DataRisk {
 			to = "the new, empty resource " + to
 			risk.Empty = true
 		}
+		if s.ToID == "" && s.From == s.To && !s.ChangedOutside { // The resource is replaced.
+			moves = append(moves, "to "+to)
+			continue
+		}
 		moves = append(moves, "from "+describe(s.From, s.FromID)+" to "+to)
 	}
 	reason := "switches " + strings.Join(moves, ", and ")

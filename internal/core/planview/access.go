@@ -5,17 +5,61 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
+	"github.com/slipway-cdk/slipway/internal/util/lazy"
 	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/diff"
+)
+
+// AccessKind says what a change does to access.
+type AccessKind int
+
+// These are the kinds of change. Kept and NewRole occur only in a folded view.
+const (
+	// Lost access was allowed before.
+	Lost AccessKind = iota
+	// Gained access was not.
+	Gained
+	// Denied access is the subject of a new Deny statement.
+	Denied
+	// Kept access is granted again for the replacement of a resource. Actions names those resources.
+	Kept
+	// NewRole is the trust of a new role in services, together with its managed policies. Actions has both.
+	NewRole
 )
 
 // Access says who gains or loses which actions on what. It may stand for several changes, and then has the logical ID and the type of the
 // first.
 type Access struct {
 	diff.AccessChange
+	Kind AccessKind
 	// Resources has, for each of those changes, the name of the resource with the policy or rule.
 	Resources []string
 }
+
+// newDeny is the note with which a plan stores a new Deny. Saved plans are compared by it, so it never changes.
+const newDeny = "a new Deny"
+
+func (d describer) access(c diff.AccessChange) Access {
+	a := Access{AccessChange: spelledOut(c), Resources: []string{d.name(c.LogicalID)}}
+	switch {
+	case c.Gains:
+		a.Kind = Gained
+	case c.Note == newDeny:
+		a.Kind = Denied
+		a.Note = ""
+	}
+	if resourcetype.Of(c.Type).Access.Form == resourcetype.FunctionPermission {
+		a.If = sourceAccount().ReplaceAllString(sourceARN().ReplaceAllString(a.If, "SourceArn: $0"), "${1}SourceAccount: $2")
+	}
+	return a
+}
+
+// A plan stores the conditions of a Lambda permission without their keys: first the ARN, and then the account.
+var (
+	sourceARN     = lazy.Regexp(`^(arn:|\$\{)`)
+	sourceAccount = lazy.Regexp(`(^|[^:] )(\d{12})\b`)
+)
 
 // spelledOut words the elements NotPrincipal, NotAction and NotResource, which a plan writes as "not: s3:*", so that they fit a sentence.
 func spelledOut(c diff.AccessChange) diff.AccessChange {
@@ -34,19 +78,24 @@ func spelledOut(c diff.AccessChange) diff.AccessChange {
 	return c
 }
 
-// Verb returns "gains" or "loses", or their plural.
-func (a Access) Verb() string {
-	verb := "lose"
-	if a.Gains {
-		verb = "gain"
-	}
-	if len(a.Who) > 1 {
-		return verb
-	}
-	return verb + "s"
+// verbs has the singular and the plural for each kind.
+var verbs = map[AccessKind][2]string{
+	Lost:    {"loses", "lose"},
+	Gained:  {"gains", "gain"},
+	Denied:  {"is denied", "are denied"},
+	Kept:    {"keeps its access to the replaced", "keep their access to the replaced"},
+	NewRole: {"is a new role for", "are new roles for"},
 }
 
-// Sentence returns a text such as "${Worker/Role} gains sqs:SendMessage on ${Jobs.Arn}".
+// Verb returns the words between Who and Actions, such as "gains".
+func (a Access) Verb() string {
+	if len(a.Who) > 1 {
+		return verbs[a.Kind][1]
+	}
+	return verbs[a.Kind][0]
+}
+
+// Sentence returns a text such as "Worker/Role gains sqs:SendMessage on Jobs".
 func (a Access) Sentence() string {
 	part := func(before, text, after string) string {
 		if text == "" {
@@ -78,7 +127,7 @@ func joinAccess(list []Access, terms func(*Access) *[]string) (joined []Access) 
 		rest := a
 		rest.Resources = nil
 		*terms(&rest) = nil
-		key := fmt.Sprintf("%t %t %q %q %q %q %q", a.Gains, len(*terms(&a)) == 0, rest.Who, a.Actions, rest.On, a.If, a.Note)
+		key := fmt.Sprintf("%d %t %q %q %q %q %q", a.Kind, len(*terms(&a)) == 0, rest.Who, a.Actions, rest.On, a.If, a.Note)
 		i, found := at[key]
 		if !found {
 			i = len(joined)

@@ -3,12 +3,14 @@ package planview
 import (
 	"fmt"
 	"maps"
+	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
 	"pgregory.net/rapid"
 
 	"github.com/slipway-cdk/slipway/internal/util/collections"
+	"github.com/slipway-cdk/slipway/pkg/construct"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 )
@@ -23,8 +25,8 @@ func TestAGrantOfSeveralRolesIsShownOnce(t *testing.T) {
 		)
 	}
 	want := []string{
-		"Service: lambda gains sts:AssumeRole on ${A}, ${B}", "${A}, ${B} gain policy Basic",
-		"${A} loses s3:GetObject on ${A}/*", "${B} loses s3:GetObject on ${B}/*",
+		"Service: lambda gains sts:AssumeRole on A, B", "A, B gain policy Basic",
+		"A loses s3:GetObject on the objects of A", "B loses s3:GetObject on the objects of B",
 	}
 	if d := cmp.Diff(want, collections.Map(OfStack(v, Options{}).Access, Access.Sentence)); d != "" {
 		t.Errorf("(-want +got):\n%s", d)
@@ -37,7 +39,7 @@ func TestAGrantOfSeveralRolesIsShownOnce(t *testing.T) {
 func TestANegatedElementIsSpelledOut(t *testing.T) {
 	v := plan.StackView{Access: []diff.AccessChange{{Who: []string{"${A}"}, Actions: []string{"not: s3:Get*, s3:List*"}, On: []string{"not: ${B}"}}}}
 	got := OfStack(v, Options{}).Access[0].Sentence()
-	if want := "${A} loses every action except (s3:Get*, s3:List*) on every resource except (${B})"; got != want {
+	if want := "A loses every action except (s3:Get*, s3:List*) on every resource except (${B})"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
 	if kept := v.Access[0].Actions[0]; kept != "not: s3:Get*, s3:List*" {
@@ -76,4 +78,67 @@ func TestFoldingNeitherLosesNorInventsAGrant(t *testing.T) {
 			t.Fatalf("%d of %d changes are counted (-want +got):\n%s", changes, len(v.Access), cmp.Diff(want, got))
 		}
 	})
+}
+
+func TestAccessIsWrittenOnceAndBriefly(t *testing.T) {
+	const oldARN, newARN = "arn:aws:sns:eu-west-1:111122223333:old", "${Shop/News.Arn}"
+	change := func(gains bool, who, on string, actions ...string) diff.AccessChange {
+		return diff.AccessChange{LogicalID: idOf("Role"), Gains: gains, Who: []string{who}, Actions: actions, On: strings.Fields(on)}
+	}
+	edit := func(c diff.AccessChange, typeName, condition, note string) diff.AccessChange {
+		c.Type = typeName
+		c.If = condition
+		c.Note = note
+		return c
+	}
+	gain := change(true, "${Role}", newARN, "sns:Publish")
+	loss := change(false, "${Role}", oldARN, "sns:Publish")
+	const gained, lost = "Role gains sns:Publish on Shop/News", "Role loses sns:Publish on Shop/News"
+	for name, c := range map[string]struct {
+		access []diff.AccessChange
+		want   []string
+	}{
+		"a replaced resource of another stack": {[]diff.AccessChange{gain, loss}, []string{"Role keeps its access to the replaced Shop/News"}},
+		"a first grant on a replaced resource": {[]diff.AccessChange{gain}, []string{gained}},
+		"another condition":                    {[]diff.AccessChange{gain, edit(loss, "", "x", "")}, []string{gained, lost + " if x"}},
+		"another holder": {
+			[]diff.AccessChange{gain, change(false, "${Other}", oldARN, "sns:Publish")}, []string{gained, "Other loses sns:Publish on Shop/News"},
+		},
+		"more actions": {
+			[]diff.AccessChange{change(true, "${Role}", newARN, "sns:Publish", "kms:Decrypt", "sns:Subscribe"), loss},
+			[]string{"Role gains sns:{Publish, Subscribe}, kms:Decrypt on Shop/News", lost},
+		},
+		"another old resource": {
+			[]diff.AccessChange{gain, change(false, "${Role}", oldARN+"er", "sns:Publish")}, []string{gained, "Role loses sns:Publish on " + oldARN + "er"},
+		},
+		"a new role": {
+			[]diff.AccessChange{
+				change(true, "Service: lambda.amazonaws.com", "${Role}", "sts:AssumeRole"),
+				change(true, "${Role}", "", "policy arn:aws:iam::aws:policy/service-role/Basic", "policy arn:aws:iam::111122223333:policy/Own"),
+			},
+			[]string{"Role is a new role for lambda.amazonaws.com, with AWS policy Basic, with policy arn:aws:iam::111122223333:policy/Own"},
+		},
+		"a new role that trusts an account": {
+			[]diff.AccessChange{change(true, "AWS: 444455556666", "${Role}", "sts:AssumeRole")}, []string{"AWS: 444455556666 gains sts:AssumeRole on Role"},
+		},
+		"a new Deny": {
+			[]diff.AccessChange{edit(change(false, "AWS: *", "${Files.Arn} ${Files.Arn}/*", "s3:*"), "", "", newDeny)},
+			[]string{"AWS: * is denied s3:* on Files and its objects"},
+		},
+		"a Lambda permission": {
+			[]diff.AccessChange{edit(change(true, "s3.amazonaws.com", "${Fn.Arn}", "lambda:InvokeFunction"), "AWS::Lambda::Permission", oldARN+" 111122223333", "")},
+			[]string{"s3.amazonaws.com gains lambda:InvokeFunction on Fn if SourceArn: " + oldARN + " SourceAccount: 111122223333"},
+		},
+	} {
+		views := Of([]plan.StackView{
+			{Stack: "Web", Access: c.access, Changes: []diff.Change{{LogicalID: idOf("Role"), Action: diff.ActionCreate, Origin: construct.NewOrigin("Web/Role/Resource", "")}}},
+			{
+				Stack: "Shop", Changes: []diff.Change{at("News", "replace", edited)},
+				Outputs: []diff.OutputChange{{Name: "ExportsOutputFnGetAtt" + idOf("News") + "Arn0A1B2C3D", Kind: "modify", Old: oldARN, Unknown: true}},
+			},
+		}, Options{})
+		if d := cmp.Diff(c.want, collections.Map(views[0].Access, Access.Sentence)); d != "" {
+			t.Errorf("%s (-want +got):\n%s", name, d)
+		}
+	}
 }

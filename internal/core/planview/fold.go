@@ -10,10 +10,11 @@ import (
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 )
 
-// fold moves each change that only follows from another one under the change at the start of its chain. Three kinds of change follow:
+// fold moves each change that only follows from another one under the change at the start of its chain. Four kinds of change follow:
 //
 //   - An update or a replacement whose properties change only through references follows the first resource that it refers to.
 //   - A new resource follows the new resource whose construct contains it, as a subnet follows its VPC.
+//   - An update of a policy that the changes of access describe follows the updated resource whose construct contains it.
 //   - A deletion follows the new resource of the same path and type. That is how the CDK renews a version or a deployment.
 //
 // A change that puts data at risk never follows. The list must be sorted by risk, and the followers then are too.
@@ -49,12 +50,16 @@ func fold(list []Resource) []Resource {
 func leadersOf(list []Resource) []int {
 	byID := map[string]int{}
 	created := map[string]int{}
+	updated := map[string]int{}
 	for i, r := range list {
 		if !r.leftover {
 			byID[r.LogicalID] = i
 		}
 		if r.Action == Create {
 			created[r.Name] = i
+		}
+		if r.Action == Update {
+			updated[r.Name] = i
 		}
 	}
 	leaders := make([]int, len(list))
@@ -65,12 +70,14 @@ func leadersOf(list []Resource) []int {
 		case r.Risk != "":
 		case r.cause != "":
 			leader, found = byID[r.cause]
-		case r.Action == Create && len(r.Notes) == 0:
-			for path := r.Name; !found && strings.Contains(path, "/"); {
-				path = path[:strings.LastIndexByte(path, '/')]
-				leader, found = created[path]
+			if !found && r.onlyChangesAccess() {
+				leader, found = enclosing(updated, r.Name)
 			}
-		case r.Action == Delete && !r.leftover:
+		case r.onlyChangesAccess():
+			leader, found = enclosing(updated, r.Name)
+		case r.Action == Create && len(r.Notes) == 0:
+			leader, found = enclosing(created, r.Name)
+		case (r.Action == Delete || r.Action == Retain) && !r.leftover:
 			leader, found = created[r.Name]
 			found = found && list[leader].Type == r.Type
 		}
@@ -80,6 +87,20 @@ func leadersOf(list []Resource) []int {
 		}
 	}
 	return leaders
+}
+
+// enclosing looks up the nearest construct around a path.
+func enclosing(byPath map[string]int, path string) (index int, found bool) {
+	for !found && strings.Contains(path, "/") {
+		path = path[:strings.LastIndexByte(path, '/')]
+		index, found = byPath[path]
+	}
+	return index, found
+}
+
+// onlyChangesAccess reports whether the stack's changes of access describe the whole of an update.
+func (r Resource) onlyChangesAccess() bool {
+	return r.Action == Update && len(r.Properties) > 0 && !slices.ContainsFunc(r.Properties, func(p Property) bool { return !p.InAccess })
 }
 
 // asFollower adds the note that says why the change follows.
@@ -92,7 +113,7 @@ func (r Resource) asFollower() Resource {
 			why += " or another property"
 		}
 		r.Notes = append([]string{why + " changes"}, slices.DeleteFunc(r.Notes, func(note string) bool { return note == speculative })...)
-	case r.Action == Delete:
+	case r.Action == Delete, r.Action == Retain:
 		r.Notes = append([]string{"the previous one"}, r.Notes...)
 	}
 	return r

@@ -12,15 +12,15 @@ import (
 type movedConstruct struct{ name, note string }
 
 // movedConstructOf returns the construct with which a resource moves, or the zero value.
-func movedConstructOf(c diff.Change) movedConstruct {
+func (d describer) movedConstructOf(c diff.Change) movedConstruct {
 	if c.MovedWith == nil {
 		return movedConstruct{}
 	}
 	name := c.MovedWith.To
-	note := "moved from " + c.MovedWith.From
+	note := "moved from " + d.Names.Moved(d.stack.Account, c.MovedWith.From)
 	if c.MovedFrom == "" {
 		name = c.MovedWith.From
-		note = "moved to " + c.MovedWith.To
+		note = "moved to " + d.Names.Moved(d.stack.Account, c.MovedWith.To)
 	}
 	if _, path, found := strings.Cut(name, "/"); found {
 		name = path

@@ -1,9 +1,11 @@
 package planview
 
 import (
+	"fmt"
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/core/valuediff"
+	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 )
 
@@ -16,19 +18,27 @@ type OutputCount struct {
 
 // outputs returns the changes of outputs to list, and counts the others. A generated output is only counted if it is new, or if it
 // connects a nested stack to its parent. Any other change of one affects other stacks, so it is listed after the app's own outputs.
+// The changed outputs whose new values are not known yet share one row.
 func (d describer) outputs(changes []diff.OutputChange) (listed []diff.OutputChange, counted []OutputCount) {
 	var generated []diff.OutputChange
+	var pending []string
+	pendingGenerated := map[string]bool{}
 	hidden := map[string]map[string]bool{"add": {}, "modify": {}, "remove": {}}
 	for _, o := range changes {
 		// The CDK names its generated exports "Stack:Output", so keep only the part after the colon.
 		name := o.Name[strings.LastIndexByte(o.Name, ':')+1:]
-		switch {
-		case !d.Names.GeneratedOutput(d.stack.Name, name):
+		isPending := o.Kind == "modify" && o.Unknown && !o.Withheld && !d.Unfolded && !d.FullValues
+		switch isGenerated := d.Names.GeneratedOutput(d.stack.Name, name); {
+		case !isGenerated && isPending && !o.Export:
+			pending = append(pending, o.Name)
+		case !isGenerated:
 			listed = append(listed, o)
 		case d.Unfolded:
 			generated = append(generated, o)
 		case o.Kind == "add" || d.nested && hidden[o.Kind] != nil:
 			hidden[o.Kind][name] = true
+		case isPending:
+			pendingGenerated[name] = true
 		default:
 			if value := d.Names.Output(d.stack, name); value != "" {
 				o.Name = "${" + value + "}"
@@ -40,6 +50,15 @@ func (d describer) outputs(changes []diff.OutputChange) (listed []diff.OutputCha
 		if n := len(hidden[kind]); n > 0 {
 			counted = append(counted, OutputCount{kind, n})
 		}
+	}
+	switch n := len(pendingGenerated); {
+	case n > 0 && len(pending) > 0:
+		pending = append(pending, "and "+texts.Plural(n, "generated one"))
+	case n > 0:
+		pending = []string{fmt.Sprint("(", n, " generated for other stacks)")}
+	}
+	if len(pending) > 0 {
+		listed = append(listed, diff.OutputChange{Name: strings.Join(pending, ", "), Kind: "modify", Unknown: true})
 	}
 	return append(listed, generated...), counted
 }

@@ -13,6 +13,8 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/core/plancheck"
 	"github.com/slipway-cdk/slipway/internal/core/planrisk"
+	"github.com/slipway-cdk/slipway/internal/model/addrs"
+	"github.com/slipway-cdk/slipway/internal/model/addrs/planaddrs"
 	"github.com/slipway-cdk/slipway/internal/model/constructnames"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/plan"
@@ -32,12 +34,23 @@ type Options struct {
 	Hide func(path, text string) bool
 	// Names has the constructs of the app, if the caller knows more of them than the plans change. The plans are added to it.
 	Names *constructnames.Index
+
+	// replaced has the whole paths of the resources that the plans replace.
+	replaced map[string]bool
 }
 
 // withPlans returns options whose Names have some plans.
 func (o Options) withPlans(list ...plan.StackView) Options {
 	o.Names = cmp.Or(o.Names, &constructnames.Index{})
 	o.Names.AddPlans(list)
+	o.replaced = map[string]bool{}
+	for _, v := range list {
+		for _, c := range v.Changes {
+			if c.Action == diff.ActionReplace {
+				o.replaced[o.Names.Whole(planaddrs.Stack(v), addrs.InStack(v.Stack, c.LogicalID, c.ConstructPath))] = true
+			}
+		}
+	}
 	return o
 }
 
@@ -77,7 +90,7 @@ func ofStack(v plan.StackView, o Options) Stack {
 	s.Outputs, s.Generated = d.outputs(plancheck.Outputs(v))
 	for _, change := range planrisk.Access(v, o.Names) {
 		d.changesAccess[change.LogicalID] = true
-		s.Access = append(s.Access, Access{spelledOut(change), []string{d.name(change.LogicalID)}})
+		s.Access = append(s.Access, d.access(change))
 	}
 	var resources []Resource
 	for _, c := range v.Changes {
@@ -87,7 +100,7 @@ func ofStack(v plan.StackView, o Options) Stack {
 	}
 	sortByRisk(resources)
 	if !o.Unfolded {
-		s.Access = foldAccess(s.Access)
+		s.Access = d.briefAccess(s.Access, resources)
 		resources = foldMoves(fold(resources))
 		sortByRisk(resources)
 	}
@@ -130,7 +143,7 @@ func (r Resource) ownRank() int {
 		return rankRisksData
 	case r.Action == Replace:
 		return rankReplace
-	case r.Action == Delete:
+	case r.Action == Delete, r.Action == Retain:
 		return rankDelete
 	case r.Destructive:
 		return rankUncertain

@@ -8,9 +8,11 @@ import (
 	"github.com/slipway-cdk/slipway/internal/core/plancheck"
 	"github.com/slipway-cdk/slipway/internal/core/planrisk"
 	"github.com/slipway-cdk/slipway/internal/core/valuediff"
+	"github.com/slipway-cdk/slipway/internal/model/addrs"
 	"github.com/slipway-cdk/slipway/internal/model/addrs/planaddrs"
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
+	"github.com/slipway-cdk/slipway/pkg/construct"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -18,12 +20,13 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
-// These are the words for what happens to a resource. Import, Move and Record change only the state.
+// These are the words for what happens to a resource. Retain, Import, Move and Record change only the state.
 const (
 	Create  = "create"
 	Update  = "update"
 	Replace = "replace"
 	Delete  = "delete"
+	Retain  = "retain"
 	Import  = "import"
 	Move    = "move"
 	Record  = "record"
@@ -40,6 +43,8 @@ type Resource struct {
 	Destructive bool
 	// Risk is a sentence that says how the app may lose data or the use of it. It is empty for most changes.
 	Risk string
+	// Origin has the line of code that creates the resource, if that is known.
+	Origin construct.Origin
 	// DeletesData is true if the data is, or may be, deleted from AWS.
 	DeletesData bool
 	// Notes qualify the action, such as "stays in AWS: DeletionPolicy".
@@ -63,6 +68,8 @@ type Property struct {
 	Effect string
 	// Because is set if the value changes only through what it refers to, such as "Orders is replaced".
 	Because string
+	// Follows is set together with Because, and names what the value refers to.
+	Follows string
 	// InAccess is true for a part of a policy whose change the stack's Access describes.
 	InAccess bool
 }
@@ -78,7 +85,7 @@ func (p Property) Title() string {
 // Brief describes the change in one line. It gives the cause in place of the values if there is one.
 func (p Property) Brief() string {
 	if p.Because != "" {
-		return "may change, because " + p.Because
+		return "follows " + p.Follows
 	}
 	return p.Summary
 }
@@ -149,8 +156,12 @@ func (d describer) withRenewals(c diff.Change) diff.Change {
 
 func (d describer) resource(c diff.Change) Resource {
 	r := Resource{
-		Name: c.Label(c.LogicalID), LogicalID: c.LogicalID, Type: c.Type, Action: string(c.Action), Destructive: c.Destructive(),
-		leftover: c.Leftover != "", changesAccess: d.changesAccess[c.LogicalID], movesWith: movedConstructOf(c),
+		Name: addrs.InStack(d.stack.Name, c.LogicalID, c.ConstructPath), LogicalID: c.LogicalID, Type: c.Type, Origin: c.Origin,
+		Action: string(c.Action), Destructive: c.Destructive(),
+		leftover: c.Leftover != "", changesAccess: d.changesAccess[c.LogicalID], movesWith: d.movedConstructOf(c),
+	}
+	if c.Action == diff.ActionDelete && c.Retain && c.HeldBy == "" {
+		r.Action = Retain
 	}
 	if c.Action == diff.ActionNone {
 		r.Action = Record
@@ -161,7 +172,7 @@ func (d describer) resource(c diff.Change) Resource {
 		}
 	}
 	if risk, ok := d.risks[[2]string{c.LogicalID, c.Leftover}]; ok {
-		r.Risk = "It " + risk.Reason + "."
+		r.Risk = "It " + Reason(risk, d.stack.Account, d.Names) + "."
 		r.DeletesData = risk.Deletes
 		if d.NoValues && (len(c.Losses()) > 0 || len(c.RebuiltIndexes) > 0) {
 			r.Risk = "Its update may delete data, or weakens its protection."
@@ -176,6 +187,8 @@ func (d describer) resource(c diff.Change) Resource {
 	if len(r.Properties) > 0 && !ownChange {
 		r.cause = r.Properties[0].Cause
 	}
+	// The properties that force a replacement come first.
+	slices.SortStableFunc(r.Properties, func(a, b Property) int { return cmp.Compare(min(len(b.Effect), 1), min(len(a.Effect), 1)) })
 	r.Notes = d.notes(c)
 	return r
 }
@@ -199,8 +212,8 @@ func (d describer) properties(c diff.Change) []Property {
 	var list []Property
 	for _, e := range d.entries(changes) {
 		p := Property{Entry: e, InAccess: d.changesAccess[c.LogicalID] && inPolicy(e) && !e.ChangedOutside}
-		if parameter, ok := strings.CutPrefix(e.Path, "Parameters."); ok && !d.Unfolded && d.Names.Passed(parameter) != "" {
-			p.Path = "Parameters.${" + d.Names.Passed(parameter) + "}"
+		if parameter, ok := strings.CutPrefix(e.Path, "Parameters."); ok && !d.Unfolded && d.Names.PassedIn(d.stack, parameter) != "" {
+			p.Path = "Parameters.${" + d.Names.PassedIn(d.stack, parameter) + "}"
 		}
 		if c.Action == diff.ActionCreate && e.New != "" {
 			p.Summary = e.New
@@ -209,7 +222,8 @@ func (d describer) properties(c diff.Change) []Property {
 			p.Effect = effects[e.Replacement]
 		}
 		if e.Cause != "" && replacesValue(e) {
-			p.Because = d.name(e.Cause) + " " + cmp.Or(causes[d.byID[e.Cause].Action], "changes")
+			p.Follows = d.name(e.Cause)
+			p.Because = p.Follows + " " + cmp.Or(causes[d.byID[e.Cause].Action], "changes")
 		}
 		list = append(list, p)
 	}
@@ -272,9 +286,9 @@ func (d describer) notes(c diff.Change) (notes []string) {
 	}
 	switch {
 	case c.MovedFrom != "":
-		add("moved from " + cmp.Or(c.MovedPath, c.MovedFrom))
+		add("moved from " + cmp.Or(d.Names.Moved(d.stack.Account, c.MovedPath), c.MovedFrom))
 	case c.MovedTo != "":
-		add("moved to " + cmp.Or(c.MovedPath, c.MovedTo))
+		add("moved to " + cmp.Or(d.Names.Moved(d.stack.Account, c.MovedPath), c.MovedTo))
 	case c.Imported != "":
 		add("imports the existing " + physical(c.Imported))
 	case c.Adopted:

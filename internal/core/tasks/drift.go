@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"github.com/slipway-cdk/slipway/internal/core/drift"
-	"github.com/slipway-cdk/slipway/pkg/construct"
+	"github.com/slipway-cdk/slipway/internal/model/addrs"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
@@ -50,7 +50,7 @@ type DriftStack struct {
 
 // Label returns a resource's name within the stack, as a plan shows it.
 func (s DriftStack) Label(logicalID string) string {
-	return construct.NewOrigin(s.ConstructPaths[logicalID], "").Label(logicalID)
+	return addrs.InStack(s.Stack, logicalID, s.ConstructPaths[logicalID])
 }
 
 // NotCompared lists the properties of one resource that a drift check could not compare with their expected values.

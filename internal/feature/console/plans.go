@@ -73,6 +73,8 @@ type permission struct {
 	Stack string `json:"stack"`
 	// Name lists the resources that have the policy or rule.
 	Name string `json:"name"`
+	// Verb has the words between Who and Actions.
+	Verb string `json:"verb"`
 	diff.AccessChange
 }
 
@@ -99,7 +101,11 @@ func byRisk(p spec.Plan) stepPlan {
 	for _, n := range notCompared {
 		out.Warnings = append(out.Warnings, "The changes of "+names.Title(n.Stack)+" are not known before the deploy: "+n.Why)
 	}
-	for _, w := range p.Warnings {
+	shown := planview.ShownBy(p.Stacks)
+	if refusal := shown.Refusal(p.Warnings); refusal != "" {
+		out.Warnings = append(out.Warnings, refusal)
+	}
+	for _, w := range shown.Others(p.Warnings) {
 		if w.Code == codes.NotCompared && len(notCompared) > 0 {
 			continue
 		}
@@ -117,7 +123,7 @@ func byRisk(p spec.Plan) stepPlan {
 			}
 		}
 		for _, a := range view.Access {
-			out.Permissions = append(out.Permissions, permission{stack, texts.FirstFew(collections.SortUnique(a.Resources), namedPolicies), a.AccessChange})
+			out.Permissions = append(out.Permissions, permission{stack, texts.FirstFew(collections.SortUnique(a.Resources), namedPolicies), a.Verb(), a.AccessChange})
 		}
 		for _, r := range view.Others {
 			out.Others = append(out.Others, resourceChange(stack, r))

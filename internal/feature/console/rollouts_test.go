@@ -94,12 +94,12 @@ func TestPlansPutTheRiskiestChangesFirst(t *testing.T) {
 					Properties: []difference{{Path: "Name", New: `"b"`, Effect: "forces replacement"}},
 				},
 				{
-					Stack: "Data", Name: "Bucket", LogicalID: "Bucket", Action: "delete", Destructive: true,
+					Stack: "Data", Name: "Bucket", LogicalID: "Bucket", Action: "retain", Destructive: true,
 					Data: "It leaves the stack and stays in AWS.", Notes: []string{"stays in AWS: DeletionPolicy"},
 				},
 				{Stack: "Web", Name: "Topic", LogicalID: "Topic", Action: "delete", Destructive: true},
 			},
-			Permissions: []permission{{"Web", "Role", diff.AccessChange{LogicalID: "Role1A", Gains: true, Who: []string{"${Role}"}, Actions: []string{"s3:*"}}}},
+			Permissions: []permission{{"Web", "Role", "gains", diff.AccessChange{LogicalID: "Role1A", Gains: true, Who: []string{"Role"}, Actions: []string{"s3:*"}}}},
 			Others: []change{
 				{
 					Stack: "Web", Name: "Role", LogicalID: "Role1A", Action: "update",

@@ -14,7 +14,6 @@ import (
 	"github.com/slipway-cdk/slipway/internal/model/constructnames"
 	"github.com/slipway-cdk/slipway/internal/model/stackstate"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
-	"github.com/slipway-cdk/slipway/pkg/construct"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -121,7 +120,7 @@ func (s *Server) state(ctx context.Context, r *http.Request) (any, error) {
 		}
 		for _, id := range slices.Sorted(maps.Keys(rec.Resources)) {
 			res := rec.Resources[id]
-			list = append(list, stateRow{stack, construct.NewOrigin(res.ConstructPath(), "").Label(id), res.ResourceType, res.PhysicalID})
+			list = append(list, stateRow{stack, addrs.InStack(run.Stack.Name, id, res.ConstructPath()), res.ResourceType, res.PhysicalID})
 		}
 	}
 	return list, nil

@@ -11,6 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/core/audit"
 	"github.com/slipway-cdk/slipway/internal/core/plancheck"
 	"github.com/slipway-cdk/slipway/internal/core/planrisk"
+	"github.com/slipway-cdk/slipway/internal/core/planview"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/internal/feature/schedule"
 	"github.com/slipway-cdk/slipway/internal/model/addrs"
@@ -82,7 +83,7 @@ func planLines(asked approval.Request, stacks []runlog.StackRef) []string {
 	add("copies of CloudFormation stacks", len(risks.Duplicates))
 	add("new stacks in the place of others", len(risks.Successors))
 	add("stacks not compared", len(risks.NotCompared))
-	add("warnings", len(asked.Warnings))
+	add("warnings", len(planview.ShownBy(plans).Others(asked.Warnings)))
 	return []string{"Changes: " + plancheck.Summary(plans), "Risks: " + cmp.Or(strings.Join(found, ", "), "none found")}
 }
 

@@ -9,10 +9,10 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/aws/arn"
 
+	"github.com/slipway-cdk/slipway/internal/model/addrs"
 	"github.com/slipway-cdk/slipway/internal/model/stackstate"
 	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/internal/util/lazy"
-	"github.com/slipway-cdk/slipway/pkg/construct"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -145,7 +145,7 @@ func (s *Stack) nameResources(orphans []state.Orphan, cleanup []state.OldHalf) {
 		take(old.LogicalID, old.Resource)
 	}
 	for i, r := range s.Resources {
-		if name := construct.NewOrigin(r.Path, "").Label(""); !taken[name] {
+		if name := addrs.InStack(s.Name, r.LogicalID, r.Path); r.Path != "" && !taken[name] {
 			s.Resources[i].Name = name
 		}
 	}

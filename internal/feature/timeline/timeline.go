@@ -104,11 +104,11 @@ func (c *Timeline) Stacks() *addrs.Set {
 
 // name returns the text to display for the resource or stack that the operation works on. If two stacks that are deployed together have the
 // same name, each is shown as "account/region/name".
-func (op *Op) name() string {
+func (op *Op) name(in runlog.StackRef) string {
 	if stack, ok := addrs.OfOperation(op.ID); ok {
 		return stack.String()
 	}
-	return op.Label(op.LogicalID)
+	return addrs.InStack(in.Name, op.LogicalID, op.ConstructPath)
 }
 
 func (c *Timeline) include(runID string) {
@@ -148,7 +148,7 @@ func (c *Timeline) add(r *Run, e runlog.Event) {
 		for _, planned := range e.Outline.Operations {
 			op := c.changed(r, planned.ID)
 			op.PlannedOp = planned
-			op.Name = op.name()
+			op.Name = op.name(r.Stack)
 		}
 	}
 	e.Outline = nil
@@ -181,7 +181,7 @@ func (op *Op) apply(e runlog.Event, status Status) {
 	op.Origin = cmp.Or(e.Origin, op.Origin)
 	op.PhysicalID = cmp.Or(e.PhysicalID, op.PhysicalID)
 	op.Child = cmp.Or(e.ChildRun, op.Child)
-	op.Name = op.name()
+	op.Name = op.name(addrs.OfEvent(e))
 	op.Status = status
 	if e.Type != runlog.OpStarted || e.Attempt > op.Attempt { // The start of an attempt sorts after its progress.
 		op.Message = e.Message

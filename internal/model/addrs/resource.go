@@ -35,7 +35,7 @@ func (r Resource) String() string { return r.Stack.Name + "/" + r.LogicalID }
 func Find(list []Resource, address string) (r Resource, ok bool, err error) {
 	found := byID(list, address)
 	if len(found) == 0 {
-		found = matching(list, address, func(r Resource, text string) bool { return r.hasPath(text, r.Path) })
+		found = matching(list, address, func(r Resource, text string) bool { return r.hasPath(text, r.stackPath(), r.Path) })
 	}
 	switch len(found) {
 	case 0:
@@ -53,22 +53,35 @@ func FindAll(list []Resource, address string) ([]Resource, error) {
 	} else if len(found) == 1 {
 		return found, nil
 	}
-	var constructs []string
-	found := matching(list, address, func(r Resource, text string) bool {
-		// Try the resource's path and each enclosing construct, stopping before the stack itself.
-		for path := r.Path; strings.Contains(path, "/") && path != r.StackPath; path = path[:strings.LastIndexByte(path, '/')] {
-			if r.hasPath(text, path) {
+	found, constructs := under(list, address, false)
+	if len(found) == 0 {
+		found, constructs = under(list, address, true)
+	}
+	slices.Sort(constructs)
+	if len(slices.Compact(constructs)) > 1 {
+		return nil, ambiguous(address, found)
+	}
+	return found, nil
+}
+
+// under returns the resources at or below the constructs that an address names, and the paths of those constructs. If orStack is true, the
+// address may also name a stack in a Stage, unless the list says where the stack's path ends.
+func under(list []Resource, address string, orStack bool) (found []Resource, constructs []string) {
+	found = matching(list, address, func(r Resource, text string) bool {
+		stackPath := r.stackPath()
+		end := stackPath
+		if orStack {
+			end = r.StackPath
+		}
+		for path := r.Path; strings.Contains(path, "/") && path != end; path = path[:strings.LastIndexByte(path, '/')] {
+			if r.hasPath(text, stackPath, path) {
 				constructs = append(constructs, short(path))
 				return true
 			}
 		}
 		return false
 	})
-	slices.Sort(constructs)
-	if len(slices.Compact(constructs)) > 1 {
-		return nil, ambiguous(address, found)
-	}
-	return found, nil
+	return found, constructs
 }
 
 func byID(list []Resource, address string) []Resource {
@@ -107,14 +120,14 @@ func matching(list []Resource, address string, fits func(r Resource, text string
 
 // hasPath reports whether text, which a user has typed, refers to the construct at path. Several spellings of a path are accepted. path is
 // the construct path of the resource or of a construct that encloses it.
-func (r Resource) hasPath(text, path string) bool {
+func (r Resource) hasPath(text, stackPath, path string) bool {
 	if path == "" {
 		return false
 	}
 	label := construct.Origin{ConstructPath: path}.Label("")
 	spellings := []string{path, short(path), label, r.Stack.Name + "/" + label}
-	if inStack, ok := strings.CutPrefix(short(path), r.StackPath+"/"); ok && r.StackPath != "" {
-		spellings = append(spellings, inStack)
+	if inStack, ok := strings.CutPrefix(short(path), stackPath+"/"); ok && stackPath != "" {
+		spellings = append(spellings, inStack, Outermost(r.Stack).Name+"/"+inStack)
 	}
 	return text != "" && slices.Contains(spellings, text)
 }

@@ -7,6 +7,8 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/construct"
 	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/diff"
+	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
@@ -106,8 +108,8 @@ func TestOnlyTheCDKsOutputsCountAsGenerated(t *testing.T) {
 
 func TestAMessageNamesConstructs(t *testing.T) {
 	for text, want := range map[string]string{
-		"JobsDF1CC2D4 (AWS::SQS::Queue) needs TopicBFC7AF6E.":         "Jobs (AWS::SQS::Queue) needs Auth/Topic.",
-		"JobsDF1CC2D4's JobsDF1CC2D4.Arn":                             "Jobs's Jobs.Arn",
+		"JobsDF1CC2D4 (AWS::SQS::Queue) needs TopicBFC7AF6E.":         "Web/Jobs (AWS::SQS::Queue) needs Web/Auth/Topic.",
+		"JobsDF1CC2D4's JobsDF1CC2D4.Arn":                             "Web/Jobs's Web/Jobs.Arn",
 		"stack Web~" + auth + " uses Web/JobsDF1CC2D4":                "stack Web~Auth uses Web/Jobs",
 		"the export Web:ExportsOutputRefJobsDF1CC2D40A1B2C3D is used": "the export ${Web/Jobs} is used",
 		// These stay: two IDs of one construct, an ID that is also a word, commands, values, physical names and an ambiguous ID.
@@ -133,10 +135,49 @@ func TestADiagnosticKeepsItsLocationAndItsAdvice(t *testing.T) {
 		Next: "Deploy with --recreate JobsDF1CC2D4.",
 	}
 	want := d
-	want.Summary = "Jobs is replaced"
-	want.Detail = "Auth/Topic changes"
+	want.Summary = "Web/Jobs is replaced"
+	want.Detail = "Web/Auth/Topic changes"
 	want.Origin = at("Web/Jobs/Resource")
 	if difference := cmp.Diff(want, app().Diagnostic(d)); difference != "" {
 		t.Errorf("(-want +got):\n%s", difference)
+	}
+}
+
+func TestWhatAPlanStoresReadsAsAWholePath(t *testing.T) {
+	x := app()
+	const dev, prod = "111111111111", "222222222222"
+	for _, c := range [][2]string{
+		{x.Moved(dev, "Data/Orders"), "Dev/Data/Orders"},
+		{x.Moved(prod, "Data"), "Prod/Data"},
+		{x.Moved(dev, "Gone/Orders"), "Gone/Orders"},
+		{x.Stored(prod, "Data/Data/Orders"), "Prod/Data/Orders"},
+		{x.Stored(dev, "Data/WithoutPath"), "Data/WithoutPath"},
+		{x.Stored(dev, "Web~"+auth+"/Auth/Topic"), "Web/Auth/Topic"},
+		{x.References(stack("Data"), "${Data/Orders.Arn}"), "${Orders.Arn}"},
+		{x.Message(stack("Data"), "OrdersA9B65338", construct.Origin{}, "create Data/Orders failed"), "create Dev/Data/Orders failed"},
+	} {
+		if c[0] != c[1] {
+			t.Errorf("got %s, want %s", c[0], c[1])
+		}
+	}
+}
+
+func TestOnlyAnImportedARNGetsTheNameOfItsResource(t *testing.T) {
+	const imported = `{"Fn::ImportValue": "Data:ExportsOutputFnGetAttOrdersA9B65338Arn4AEF841C"}`
+	v := plan.StackView{
+		Stack: "Web", Account: "111111111111", Region: "eu-west-1", Access: []diff.AccessChange{{LogicalID: "Policy", On: []string{"arn:first"}}},
+		Changes: []diff.Change{{LogicalID: "Policy", Changes: []diff.PropertyChange{{Path: "On", New: []any{"arn:first", "arn:second"}}}}},
+	}
+	for declared, want := range map[string]string{
+		imported + `, "arn:second"`:                               "${Dev/Data/Orders.Arn}/*",
+		`"arn:first", ` + imported:                                "arn:first/*",
+		imported + `, {"Ref": "AWS::NoValue"}, "arn:second"`:      "arn:first/*",
+		imported + `, {"Fn::If": ["C", "arn:second", "arn:two"]}`: "arn:first/*",
+	} {
+		x := app()
+		x.AddTemplate(v, []byte(`{"Resources": {"Policy": {"Properties": {"On": [`+declared+`]}}}}`))
+		if got := x.ARN("arn:first/*"); got != want {
+			t.Errorf("with the list %s, got %s, want %s", declared, got, want)
+		}
 	}
 }

@@ -5,14 +5,16 @@
 // The translation is only for display, so it is applied when a text is shown and never stored. A name whose construct is unknown or
 // ambiguous stays as it is.
 //
-// index.go finds the constructs of resources, stacks.go names nested stacks, references.go names values, and messages.go rewords
-// errors and warnings.
+// index.go finds the constructs of resources, stacks.go names stacks and whole paths, references.go names values, arns.go recognizes the
+// ARNs of other stacks' resources, and messages.go rewords errors and warnings.
 package constructnames
 
 import (
+	"cmp"
 	"strings"
 	"sync"
 
+	"github.com/slipway-cdk/slipway/internal/model/addrs"
 	"github.com/slipway-cdk/slipway/internal/model/addrs/planaddrs"
 	"github.com/slipway-cdk/slipway/internal/model/uniqueid"
 	"github.com/slipway-cdk/slipway/pkg/construct"
@@ -31,6 +33,10 @@ type Index struct {
 	byID, byHash unambiguous
 	// roots has the alphanumeric characters of the first name in a stack's paths, by the stack's name.
 	roots map[string]string
+	// stackPaths has the construct paths of outermost stacks, by name and by "account/name".
+	stackPaths unambiguous
+	// byARN has references such as "Dev/Data/Orders.Arn", by their values.
+	byARN unambiguous
 }
 
 // unambiguous maps keys to construct paths. A key that was added with different paths has none.
@@ -55,6 +61,9 @@ func (x *Index) AddPlans(plans []plan.StackView) {
 	for _, v := range plans {
 		for _, c := range v.Changes {
 			x.Add(planaddrs.Stack(v), c.LogicalID, c.Origin)
+		}
+		for _, o := range v.Outputs {
+			x.addARN(o.Old, x.Output(planaddrs.Stack(v), o.Name))
 		}
 	}
 }
@@ -87,6 +96,7 @@ func (x *Index) Add(stack runlog.StackRef, logicalID string, origin construct.Or
 		x.byID = unambiguous{}
 		x.byHash = unambiguous{}
 		x.roots = map[string]string{}
+		x.stackPaths = unambiguous{}
 	}
 	if x.stacks[stack.Name] == nil {
 		x.stacks[stack.Name] = map[runlog.StackRef]map[string]construct.Origin{}
@@ -99,6 +109,11 @@ func (x *Index) Add(stack runlog.StackRef, logicalID string, origin construct.Or
 	}
 	if namesakes[stack][logicalID].ConstructPath != path {
 		x.byID.add(logicalID, path)
+		if stackPath := addrs.StackPathOf(stack.Name, logicalID, path); stackPath != "" {
+			outermost := state.OutermostStack(stack.Name)
+			x.stackPaths.add(outermost, stackPath)
+			x.stackPaths.add(stack.Account+"/"+outermost, stackPath)
+		}
 		x.byHash.add(uniqueid.End(strings.Split(path, "/")), path)
 	}
 	namesakes[stack][logicalID] = origin
@@ -128,7 +143,7 @@ func (x *Index) Origin(stack runlog.StackRef, logicalID string) (found construct
 
 // Label returns a resource's name within its stack, as a plan shows it.
 func (x *Index) Label(stack runlog.StackRef, logicalID string) string {
-	return x.Origin(stack, logicalID).Label(logicalID)
+	return addrs.InStack(stack.Name, logicalID, x.Origin(stack, logicalID).ConstructPath)
 }
 
 // anywhere returns the origin of a resource of the given stack, or else that of the only resource with this logical ID.
@@ -152,4 +167,12 @@ func (x *Index) root(stack string) string {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	return x.roots[stack]
+}
+
+// stackPath returns the construct path of a stack's outermost stack, or "" if it is not known.
+func (x *Index) stackPath(stack runlog.StackRef) string {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	outermost := state.OutermostStack(stack.Name)
+	return cmp.Or(x.stackPaths[stack.Account+"/"+outermost], x.stackPaths[outermost])
 }

@@ -66,7 +66,7 @@ func (x *Index) Reference(reader runlog.StackRef, ref string) string {
 		return cmp.Or(x.Output(producer, parts[2]), "output "+parts[2]+" of stack "+parts[0])
 	}
 	id, _, _ := strings.Cut(ref, ".")
-	return cmp.Or(x.Passed(ref), x.Label(reader, id)+ref[len(id):])
+	return cmp.Or(x.PassedIn(reader, ref), x.Label(reader, id)+ref[len(id):])
 }
 
 // References writes the references in a text as the CDK does: "${OrdersData/Orders.Arn}".
@@ -76,8 +76,8 @@ func (x *Index) References(reader runlog.StackRef, text string) string {
 			return "${" + strings.Join(collections.Map(strings.Split(pattern.FindStringSubmatch(match)[1], ", "), name), ", ") + "}"
 		})
 	}
-	// The planner has already named the stack's own resources in braces.
-	text = each(text, braced(), func(ref string) string { return cmp.Or(x.Passed(ref), ref) })
+	// The planner has already put the labels of the stack's own resources in braces.
+	text = each(text, braced(), func(ref string) string { return x.inStack(reader, cmp.Or(x.Passed(ref), ref)) })
 	return each(text, unknownValue(), func(ref string) string { return x.Reference(reader, ref) })
 }
 
@@ -110,8 +110,13 @@ func (x *Index) export(reader runlog.StackRef, name string) string {
 	return x.Output(runlog.StackRef{Account: reader.Account, Region: reader.Region, Name: stack}, output)
 }
 
-// Passed names the value of a generated parameter of a nested stack, or of a reference such as "Nested.Outputs.Name" to a generated
+// PassedIn names the value of a generated parameter of a nested stack, or of a reference such as "Nested.Outputs.Name" to a generated
 // output. It returns "" for anything else.
+func (x *Index) PassedIn(stack runlog.StackRef, ref string) string {
+	return x.inStack(stack, x.Passed(ref))
+}
+
+// Passed is like PassedIn, but names the resource by the label of its origin.
 func (x *Index) Passed(ref string) string {
 	name, found := strings.CutPrefix(strings.TrimPrefix(ref, unknownParameter), parameterPrefix)
 	if !found {

@@ -1,12 +1,14 @@
 package constructnames
 
 import (
+	"cmp"
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/model/addrs"
 	"github.com/slipway-cdk/slipway/internal/model/uniqueid"
 	"github.com/slipway-cdk/slipway/pkg/construct"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
 // NestedID returns the logical ID of the NestedStack with a construct path below its parent, such as "Auth" or "Api/Auth".
@@ -42,12 +44,44 @@ func nestedPath(id string, origin construct.Origin) string {
 	return id
 }
 
-// Resource returns a resource's name with its stack, such as "Web/Jobs". The stack may begin with its account and region.
+// Resource returns the name that a resource has outside its stack's heading: its whole construct path, such as "Dev/Web/Jobs", or else its
+// stack and logical ID. The stack may begin with its account and region, and the name then does too.
 func Resource(stack, logicalID string, origin construct.Origin) string {
-	if path := fullPath(origin); path != "" && strings.Contains(stack, "~") { // The path already has the nested stack.
+	if path := fullPath(origin); path != "" {
 		return stack[:strings.LastIndexByte(stack, '/')+1] + path
 	}
 	return addrs.Title(stack) + "/" + origin.Label(logicalID)
+}
+
+// Moved returns the whole construct path for one end of a move, which a plan stores as "Stack/Path". account is that of the plan.
+func (x *Index) Moved(account, address string) string {
+	stack, _, _ := strings.Cut(address, "/")
+	return cmp.Or(x.stackPath(runlog.StackRef{Account: account, Name: stack}), stack) + address[len(stack):]
+}
+
+// Stored returns the whole construct path for a resource that a plan stores as "Stack/Label", as in a switch. A label is that of
+// construct.Origin, and lacks only the first name of the path.
+func (x *Index) Stored(account, address string) string {
+	stack, label, _ := strings.Cut(address, "/")
+	path := x.stackPath(runlog.StackRef{Account: account, Name: stack})
+	first, _, _ := strings.Cut(path, "/")
+	if whole := first + "/" + label; path != "" && label != "" && strings.HasPrefix(whole, path+"/") {
+		return whole
+	}
+	return address
+}
+
+// Whole returns the whole construct path for a resource's name within a stack.
+func (x *Index) Whole(stack runlog.StackRef, name string) string {
+	return cmp.Or(x.stackPath(stack), state.OutermostStack(stack.Name)) + "/" + name
+}
+
+// inStack converts the label of a construct.Origin to the name within its stack. They differ only for a stack in a Stage or another stack.
+func (x *Index) inStack(stack runlog.StackRef, label string) string {
+	if _, rest, found := strings.Cut(x.stackPath(stack), "/"); found {
+		return strings.TrimPrefix(label, rest+"/")
+	}
+	return label
 }
 
 // fullPath returns a construct's path from the app, without an ending such as "/Resource". It returns "" if that path is unknown.

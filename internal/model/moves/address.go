@@ -221,26 +221,7 @@ func (r Resource) SplitPath() (stackPath, below string, found bool) {
 
 // derivesFrom reports whether the CDK gives the resource's logical ID, and those of its nested stacks, to a path below the outermost stack.
 func (r Resource) derivesFrom(names []string) bool {
-	return derives(append(strings.Split(r.Stack, "~")[1:], r.LogicalID), names)
-}
-
-func derives(ids, names []string) bool {
-	if len(ids) == 1 {
-		return hasID(ids[0], names)
-	}
-	for i := range names[:len(names)-1] {
-		if hasID(ids[0], uniqueid.NestedStack(names[:i+1])) && derives(ids[1:], names[i+1:]) {
-			return true
-		}
-	}
-	return false
-}
-
-func hasID(id string, names []string) bool {
-	if len(uniqueid.Counted(names)) == 1 {
-		return id == uniqueid.End(names)
-	}
-	return strings.HasSuffix(id, uniqueid.End(names))
+	return uniqueid.Derives(append(strings.Split(r.Stack, "~")[1:], r.LogicalID), names)
 }
 
 func end(id string) string { return id[max(len(id)-uniqueid.HashLength, 0):] }

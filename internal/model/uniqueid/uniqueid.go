@@ -63,3 +63,24 @@ func NestedStack(names []string) []string {
 func HasHash(id string) bool {
 	return len(id) > HashLength && strings.Trim(id[len(id)-HashLength:], "0123456789ABCDEF") == ""
 }
+
+// Derives reports whether the CDK gives some logical IDs to a path below an outermost stack: those of the nested stacks on the way, and
+// then that of the resource.
+func Derives(ids, names []string) bool {
+	if len(ids) == 1 {
+		return hasID(ids[0], names)
+	}
+	for i := range names[:len(names)-1] {
+		if hasID(ids[0], NestedStack(names[:i+1])) && Derives(ids[1:], names[i+1:]) {
+			return true
+		}
+	}
+	return false
+}
+
+func hasID(id string, names []string) bool {
+	if len(Counted(names)) == 1 {
+		return id == End(names)
+	}
+	return strings.HasSuffix(id, End(names))
+}

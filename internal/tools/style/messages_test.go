@@ -22,6 +22,8 @@ var readOtherWords = []string{
 	"diagnosis.assetStorage", "diagnosis.deniedAsPublic", "diagnosis.permission", "eventual.Says", "input.Explain",
 	"input.explainParser", "lastresort.classify", "lastresort.needsReplacement", "lastresort.rejection", "macro.absent", "migration.failed",
 	"resourcetype.FixedLimitAdvice", "scheduler.Throttled", "scheduler.startErrorOf", "storage.DeniedByOrganization", "template.notYAML",
+	// the events of a user's log
+	"evidence.hasError", "evidence.invocationsOf", "evidence.linesOf", "evidence.rank",
 }
 
 // readNames lists the functions that look for something in our messages that a rewording keeps.
@@ -31,6 +33,9 @@ var readNames = []string{
 	// a name, an ARN or a value
 	"constructnames.References", "constructnames.reword", "diagnosis.leadOf", "durable.cause", "planner.causes", "secrets.maskWord", "views.warningText",
 	"secret.Text", "secret.replace", "texts.Covers",
+	"constructnames.Message", "constructnames.wholeForLabel",
+	// a value of a saved plan, which is never reworded
+	"planview.access",
 	// a rollout's reason, which is a code
 	"durable.afterFailure", "views.flowDiagnostic",
 	// the same message

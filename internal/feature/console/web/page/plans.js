@@ -47,8 +47,9 @@ export const change = (c) => entry(c, false);
 function permission(p) {
   const scope = Object.entries({ on: p.on?.join(", "), if: p.if }).filter(([, text]) => text);
   const actions = p.actions.join(", ");
-  const verb = (p.gains ? "gain" : "lose") + (p.who.length > 1 ? "" : "s");
-  return html`<li class="plain"><b class="action toned ${p.gains ? "warn" : "idle"}">${p.gains ? "+ access" : "− access"}</b>${" "}
+  const { verb } = p;
+  const sign = p.gains ? "+" : verb.startsWith("keep") ? "~" : "−";
+  return html`<li class="plain"><b class="action toned ${p.gains ? "warn" : "idle"}">${sign} access</b>${" "}
     <b>${p.who.join(", ")}</b> ${p.gains ? html`${verb} <ins class="warn">${actions}</ins>` : html`${verb} <code>${actions}</code>`}
     ${scope.map(([word, text]) => html` ${word} <code>${text}</code>`)}${" "}
     <small>(${joined("; ", p.note, `${p.name} in ${p.stack}`)})</small></li>`;

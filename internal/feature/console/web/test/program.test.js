@@ -150,7 +150,7 @@ test("the stacks of two accounts, and every tab of one by keys alone", async () 
 
     await page.getByRole("link", { name: "Stacks" }).click();
     await page.getByLabel("Needs attention").getByRole("link", { name: "ProdUs-Api" }).click();
-    assert.match(await panel.locator(".changes").innerText(), /modified\s+Api\/Checkout.*MemorySize\s+256\s+768/s);
+    assert.match(await panel.locator(".changes").innerText(), /modified\s+Checkout.*MemorySize\s+256\s+768/s);
     await screenshots(page, "drift");
     slipway((await panel.locator("kbd").innerText()).replace("slipway drift", "drift --revert --yes"));
     await panel.getByText("in sync").waitFor();
@@ -166,7 +166,7 @@ test("the stacks of two accounts, and every tab of one by keys alone", async () 
     await plan.waitFor();
     await screenshots(page, "runs");
     await plan.press("Enter");
-    assert.match(await page.getByRole("region", { name: "Plan for Dev-Api" }).innerText(), /create\s+Api\/Mail\/Outbox/);
+    assert.match(await page.getByRole("region", { name: "Plan for Dev-Api" }).innerText(), /create\s+Mail\/Outbox/);
     await examine(page, "plan");
     assert.doesNotMatch((await Promise.all(responses)).join(), /correct-horse/);
   });
