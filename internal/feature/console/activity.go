@@ -26,7 +26,7 @@ type activity struct {
 	// absent is the set of run IDs for which no run is stored. Such a run has expired, or was performed by cdkd (another tool that uses the
 	// same state format).
 	absent map[string]bool
-	// findings holds the results of finished drift checks. The key is the ID of the run that checked the stack.
+	// findings holds the results of finished drift checks, and of the runs that have changed a drifted stack since. The key is the run's ID.
 	findings map[string]findings
 	// abandoned holds the IDs of the unfinished runs whose process has died.
 	abandoned map[string]bool

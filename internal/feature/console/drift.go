@@ -7,8 +7,10 @@ import (
 	"slices"
 
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
@@ -25,7 +27,7 @@ type drift struct {
 	Problem string `json:"problem,omitempty"`
 }
 
-// findings is the result of one stack's drift check, read from its events.
+// findings is what the events of one stack's run say about drift. The run is a drift check, or a later run that has changed the stack.
 type findings struct {
 	// complete is false if the check did not finish, or if its events have expired.
 	complete bool
@@ -33,12 +35,18 @@ type findings struct {
 	drifted []runlog.Event
 	// skipped counts the resources that could not be read.
 	skipped int
+	// renewed has the logical IDs of the resources that the run has created, replaced or deleted.
+	renewed map[string]bool
 }
 
 func findingsOf(events []runlog.Event) (f findings) {
 	resolved := map[string]bool{}
 	drifted := map[string]bool{}
+	f.renewed = map[string]bool{}
 	for _, e := range events {
+		if e.Type == runlog.OpDone && renews(e) {
+			f.renewed[e.LogicalID] = true
+		}
 		f.complete = f.complete || e.Type == runlog.DriftChecked
 		resolved[e.LogicalID] = resolved[e.LogicalID] || e.Type == runlog.OpDone
 		drifted[e.LogicalID] = drifted[e.LogicalID] || e.Type == runlog.Drifted
@@ -54,6 +62,49 @@ func findingsOf(events []runlog.Event) (f findings) {
 	return f
 }
 
+// renews reports whether an operation creates, replaces or deletes a resource that is in use.
+func renews(e runlog.Event) bool {
+	actions := []plan.Action{plan.ActionCreate, plan.ActionReplace, plan.ActionDelete}
+	return slices.Contains(actions, plan.Action(e.Action)) && !plan.RoleOf(e.Subject()).Old
+}
+
+func isClosedChange(h runlog.Header) bool {
+	return h.Status == runlog.StatusClosed && purposeOf(h) == changing && !isClosedCheck(h)
+}
+
+// changesAfter returns the finished runs that have changed the stack of a drift check since that check.
+func (s *history) changesAfter(check runlog.Header) []runlog.Header {
+	return slices.DeleteFunc(slices.Concat(s.own, s.nested), func(h runlog.Header) bool {
+		return h.Stack != check.Stack || !isClosedChange(h) || newestFirst(h, check) >= 0
+	})
+}
+
+// unreadForDrift returns the runs whose events driftOf needs next: the last checks, and then the changes since those that have found drift.
+func (a *activity) unreadForDrift(s *history) []runlog.Header {
+	var needed []runlog.Header
+	for _, check := range s.lastCheck() {
+		needed = append(needed, check)
+		if len(a.findings[check.RunID].drifted) > 0 {
+			needed = append(needed, s.changesAfter(check)...)
+		}
+	}
+	return slices.DeleteFunc(needed, func(h runlog.Header) bool {
+		_, read := a.findings[h.RunID]
+		return read
+	})
+}
+
+// stillDrifted returns the findings of a check, without those whose resource a later run has created or deleted.
+func (a *activity) stillDrifted(s *history, check runlog.Header) []runlog.Event {
+	if len(a.findings[check.RunID].drifted) == 0 {
+		return nil
+	}
+	later := s.changesAfter(check)
+	return slices.DeleteFunc(slices.Clone(a.findings[check.RunID].drifted), func(e runlog.Event) bool {
+		return slices.ContainsFunc(later, func(h runlog.Header) bool { return a.findings[h.RunID].renewed[e.LogicalID] })
+	})
+}
+
 func isClosedCheck(h runlog.Header) bool {
 	return h.Status == runlog.StatusClosed && (h.Command == tasks.Drift || h.Command == tasks.DriftAccept || h.Command == tasks.DriftRevert)
 }
@@ -67,14 +118,9 @@ func (s *history) lastCheck() []runlog.Header {
 	return append([]runlog.Header{*own}, slices.DeleteFunc(slices.Clone(s.nested), func(h runlog.Header) bool { return h.Root != own.Root || !isClosedCheck(h) })...)
 }
 
-// readFindings loads the results of the given drift checks from their events. It skips checks that are already cached.
-func (a *activity) readFindings(ctx context.Context, checks []runlog.Header) error {
-	var ids []string
-	for _, h := range checks {
-		if _, read := a.findings[h.RunID]; !read {
-			ids = append(ids, h.RunID)
-		}
-	}
+// readFindings loads the findings of some runs from their events.
+func (a *activity) readFindings(ctx context.Context, runs []runlog.Header) error {
+	ids := collections.Map(runs, func(h runlog.Header) string { return h.RunID })
 	found, err := readEach(ids, func(id string) (findings, error) {
 		events, err := a.log.Events(ctx, id, "")
 		return findingsOf(events), err
@@ -105,7 +151,7 @@ func (a *activity) driftOf(ref runlog.StackRef, s *history) *drift {
 		if !read {
 			return nil
 		}
-		d.Count += len(f.drifted)
+		d.Count += len(a.stillDrifted(s, h))
 		if f.skipped > 0 || !f.complete || h.Result != runlog.ResultSucceeded && len(f.drifted) == 0 {
 			d.Status, d.Problem = "incomplete", cmp.Or(d.Problem, problemFor(h, h.Stack))
 		}

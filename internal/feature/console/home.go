@@ -217,11 +217,7 @@ func (s *Server) step(ctx context.Context, h *home) (more bool, err error) {
 				ids = append(ids, id)
 			}
 		}
-		for _, check := range runs.lastCheck() {
-			if _, read := h.findings[check.RunID]; !read {
-				checks = append(checks, check)
-			}
-		}
+		checks = append(checks, h.unreadForDrift(runs)...)
 	}
 	if len(ids)+len(checks) > 0 {
 		changes := h.changes

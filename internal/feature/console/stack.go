@@ -14,9 +14,9 @@ import (
 	"github.com/slipway-cdk/slipway/internal/aws/consolelink"
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
 	"github.com/slipway-cdk/slipway/internal/feature/stackview"
+	"github.com/slipway-cdk/slipway/internal/model/addrs"
 	"github.com/slipway-cdk/slipway/internal/model/partition"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
-	"github.com/slipway-cdk/slipway/pkg/construct"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
@@ -39,9 +39,9 @@ type watchedStack struct {
 	depth int
 	// older is true if the stack's history has more than depth runs.
 	older bool
-	// driftRun is the run ID of the drift check whose findings are cached in the drifted field.
-	driftRun string
-	drifted  []driftedResource
+	// driftAsOf is the ID of the newest finished run, a drift check or a later change, that the drifted field reflects.
+	driftAsOf string
+	drifted   []driftedResource
 }
 
 // stackPage is the response for the page of a stack.
@@ -155,19 +155,31 @@ func (s *Server) readEarlierDeploys(ctx context.Context, w *watchedStack, ref ru
 	// Avoid reading the stack's details a second time. The fetch above has raised w.changes, which would trigger that read, but the details
 	// already reflect the fetched runs.
 	w.changes = changes
-	checks := w.historyOf(ref).lastCheck()
-	if err != nil || len(checks) == 0 || checks[0].RunID == w.driftRun {
+	runs := w.historyOf(ref)
+	if err != nil || len(runs.lastCheck()) == 0 {
 		return err
+	}
+	matters := func(h runlog.Header) bool { return isClosedCheck(h) || isClosedChange(h) }
+	newest := first(runs.own, matters).RunID
+	if newest == w.driftAsOf {
+		return nil
 	}
 	nested, err := readEach(details.Nested[:min(len(details.Nested), maxNested)], func(name string) ([]runlog.Header, error) {
 		return w.list(ctx, runlog.Filter{Stack: runlog.StackRef{Account: ref.Account, Region: ref.Region, Name: name}, Limit: stackRunsPerPoll})
 	})
-	w.add(slices.DeleteFunc(slices.Concat(nested...), func(h runlog.Header) bool { return !isClosedCheck(h) })...)
-	checks = w.historyOf(ref).lastCheck()
-	if err := cmp.Or(err, w.readFindings(ctx, checks)); err != nil {
+	w.add(slices.DeleteFunc(slices.Concat(nested...), func(h runlog.Header) bool { return !matters(h) })...)
+	w.changes = changes
+	if err != nil {
 		return err
 	}
-	w.driftRun, w.drifted = checks[0].RunID, s.driftedResources(ctx, w.activity, checks)
+	runs = w.historyOf(ref)
+	for unread := w.unreadForDrift(runs); len(unread) > 0; unread = w.unreadForDrift(runs) {
+		if err := w.readFindings(ctx, unread); err != nil {
+			return err
+		}
+	}
+	w.driftAsOf = newest
+	w.drifted = s.driftedResources(ctx, w.activity, runs)
 	return nil
 }
 
@@ -177,7 +189,8 @@ func (w *watchedStack) historyOf(ref runlog.StackRef) *history {
 
 // driftedResources lists the resources in which a drift check found drift. The property values come from the check's full result, which a
 // control plane gives only to the caller who ran the check.
-func (s *Server) driftedResources(ctx context.Context, a *activity, checks []runlog.Header) (list []driftedResource) {
+func (s *Server) driftedResources(ctx context.Context, a *activity, runs *history) (list []driftedResource) {
+	checks := runs.lastCheck()
 	var report tasks.DriftReport
 	if s.can.TaskReport != nil {
 		if r, err := s.can.TaskReport(ctx, checks[0].Root); err == nil {
@@ -195,9 +208,11 @@ func (s *Server) driftedResources(ctx context.Context, a *activity, checks []run
 				}
 			}
 		}
-		for _, e := range a.findings[h.RunID].drifted {
+		for _, e := range a.stillDrifted(runs, h) {
 			res := driftedResource{Stack: h.Stack.Name, LogicalID: e.LogicalID, Type: e.ResourceType, Status: e.Action, Properties: driftDifferences(reported[e.LogicalID])}
-			res.Name = construct.NewOrigin(paths[e.LogicalID], "").Label("")
+			if path := paths[e.LogicalID]; path != "" {
+				res.Name = addrs.InStack(h.Stack.Name, e.LogicalID, path)
+			}
 			if len(res.Properties) == 0 && e.Message != "" {
 				res.Properties = collections.Map(strings.Split(e.Message, ", "), func(name string) difference { return difference{Path: name} })
 			}
