@@ -4,6 +4,7 @@ package command
 
 import (
 	"context"
+	"slices"
 
 	"github.com/aws/aws-sdk-go-v2/service/ssm"
 	"github.com/spf13/cobra"
@@ -103,7 +104,20 @@ func runDoctor(ctx context.Context, inv *invocation, f *doctorFlags) error {
 			return clients.Providers(clock.Real{}, nil)
 		},
 	})
+	if inv.global.Direct && !inv.json {
+		checks = withoutAbsentControlPlane(checks)
+	}
 	return printChecks(inv.streams, checks, inv.json)
+}
+
+// withoutAbsentControlPlane leaves out the warning that no control plane was found, because --direct needs none. The warnings about an
+// existing control plane follow a passed check of the same name, and stay.
+func withoutAbsentControlPlane(checks []doctor.Check) []doctor.Check {
+	i := slices.IndexFunc(checks, func(c doctor.Check) bool { return c.Name == "control plane" })
+	if i < 0 || checks[i].Verdict != doctor.Warning {
+		return checks
+	}
+	return slices.Delete(checks, i, i+1)
 }
 
 // printChecks prints the results of checks, and returns an error if any check failed.

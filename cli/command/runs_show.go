@@ -78,6 +78,9 @@ func runRunsShow(ctx context.Context, inv *invocation, args []string) (err error
 		return views.WriteJSON(inv.streams.Out, doc)
 	}
 	inv.streams.RunDetail(doc)
+	if h.Root != "" && h.Root != h.RunID {
+		inv.streams.Notice("This is one stack's part of run %s.", h.Root)
+	}
 	return nil
 }
 

@@ -149,6 +149,6 @@ func (s *Streams) DriftAdvice(r tasks.DriftReport) {
 		s.Notice("For modified resources, --revert restores the baseline and --accept keeps the changes.")
 	}
 	if recordable {
-		s.Notice("--accept records the properties that are not in the baseline, so that they are compared from then on.")
+		s.Notice("The properties that are not in the baseline may have been changed by hand. If their live values are right, --accept records them.")
 	}
 }

@@ -49,6 +49,7 @@ func (s *Streams) flowFailure(what string, d rollout.Data) {
 
 func (s *Streams) flowDiagnostic(code, what string, d rollout.Data) diag.Diagnostic {
 	problem := diag.Diagnostic{Severity: diag.Error, Code: code, Summary: what + ": " + d.Error, Path: d.Path()}
+	problem.Summary = strings.ReplaceAll(problem.Summary, " is a NoneType:", " is empty:") // That is Starlark's name for the type of null.
 	if reason := d.Reason; reason != "" {
 		// Shorten a built-in reason code by removing a prefix such as "com.slipway.reason.". A code from a driver (a plug-in that adds step
 		// types) has a different prefix. That prefix stays, because it shows which driver failed.

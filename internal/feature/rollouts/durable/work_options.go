@@ -71,6 +71,9 @@ func (w *Work) readLevel(value any) error {
 func readRunOption(name string, value any, into *run.Options) error {
 	one, err := json.Marshal(map[string]any{option.KeyOfStep(name): value})
 	if err != nil || input.DecodeKnown(one, into) != nil || min(into.Concurrency, into.Stacks, into.WaitForLock) < 0 || into.WaitForLock > run.MaxWaitForLock {
+		if text, isText := value.(string); isText {
+			value = fmt.Sprintf("the text %q", text)
+		}
 		return spec.Failf("step_invalid", "the option %s can't be %v", name, value)
 	}
 	return nil
