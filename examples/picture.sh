@@ -1,5 +1,5 @@
 #!/bin/sh
-# Prints the plan of a risky change to examples/orders as a terminal of 110 columns shows it, for the README's picture.
+# Prints the plan of a risky change to examples/orders as a terminal of 135 columns shows it, for the README's picture.
 # $1 is the directory of the slipway binary.
 set -eu
 sandbox=$(mktemp -d)
@@ -12,4 +12,4 @@ slipway deploy --all --yes --local >/dev/null 2>&1
 # CI=1 turns off the live display, which a terminal would have erased at the end.
 command='slipway diff OrdersService --exclusively --local -c queueName=orders'
 echo "\$ $command"
-script --quiet --return --command "stty cols 110; CI=1 $command" /dev/null </dev/null | tr -d '\r'
+script --quiet --return --command "stty cols 135; CI=1 $command" /dev/null </dev/null | tr -d '\r'

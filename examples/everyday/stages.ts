@@ -2,8 +2,20 @@
 //
 //   cd examples/orders && NODE_PATH=node_modules node --import tsx ../everyday/stages.ts OUT
 import { join } from "node:path";
-import { App, CfnOutput, CustomResource, Duration, RemovalPolicy, Stack, Stage } from "aws-cdk-lib";
-import { aws_apigateway as apigateway, aws_dynamodb as dynamodb, aws_lambda as lambda, aws_s3 as s3, aws_sqs as sqs } from "aws-cdk-lib";
+import {
+  App,
+  aws_apigateway as apigateway,
+  CfnOutput,
+  CustomResource,
+  Duration,
+  aws_dynamodb as dynamodb,
+  aws_lambda as lambda,
+  RemovalPolicy,
+  Stack,
+  Stage,
+  aws_s3 as s3,
+  aws_sqs as sqs,
+} from "aws-cdk-lib";
 
 const versions = ["first", "edited", "renamed", "failing"];
 
@@ -48,7 +60,13 @@ function addStacks(stage: Stage, has: (version: string) => boolean): void {
 }
 
 for (const [i, version] of versions.entries()) {
-  const app = new App({ outdir: join(process.argv[2], version), context, stackTraces: false, treeMetadata: false, autoSynth: false });
+  const app = new App({
+    outdir: join(process.argv[2], version),
+    context,
+    stackTraces: false,
+    treeMetadata: false,
+    autoSynth: false,
+  });
   for (const name of ["Dev", "Prod"]) {
     addStacks(new Stage(app, name), (other) => versions.indexOf(other) <= i);
   }

@@ -39,12 +39,14 @@ func TestEveryPrintedNameWorksAndEveryWarningNeedsAction(t *testing.T) {
 			tr.use(first, tr.dev)
 			deployed := tr.succeed("slipway deploy Dev --yes").stderr
 			tr.checkNames(deployed)
+			ofCDK := tr.succeed("slipway synth Dev --quiet").stderr // It has the warnings of the app's constructs.
 			wrapped, _ := tr.refactor(first, "wrapped")
 			tr.use(wrapped, tr.dev)
+			ofCDK += tr.succeed("slipway synth Dev --quiet").stderr
 			printed := deployed + tr.succeed("slipway deploy Dev --yes --force-stateful-recreation").stderr
 			printed += tr.succeed("slipway destroy Dev --yes --remove-protection").stderr
 			for _, warning := range collections.SortUnique(warningLine.FindAllString(printed, -1)) {
-				if !needsAction.MatchString(warning) {
+				if !needsAction.MatchString(warning) && !strings.Contains(ofCDK, warning) {
 					t.Errorf("the reader need not act on this: %s", warning)
 				}
 			}
