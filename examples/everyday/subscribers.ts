@@ -2,7 +2,7 @@
 //
 //   cd examples/orders && NODE_PATH=node_modules node --import tsx ../everyday/subscribers.ts OUT BUCKET
 import { join } from "node:path";
-import { App, NestedStack, Stack, aws_s3 as s3, aws_s3_notifications as notifications, aws_sqs as sqs } from "aws-cdk-lib";
+import { App, NestedStack, aws_s3_notifications as notifications, Stack, aws_s3 as s3, aws_sqs as sqs } from "aws-cdk-lib";
 
 /** The folders for which each stack is notified, by version. */
 const versions = { none: [], first: ["first"], added: ["first", "added"], changed: ["first", "changed"] };

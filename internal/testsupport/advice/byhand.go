@@ -61,7 +61,7 @@ func States(ctx context.Context, plane *local.Plane, chosen func(runlog.StackRef
 		if err != nil {
 			return nil, err
 		}
-		states[at.StackRef.String()] = string(body)
+		states[at.String()] = string(body)
 	}
 	return states, nil
 }

@@ -56,7 +56,7 @@ func (st *Stack) RequireImportable(ctx context.Context, entries map[string]*stat
 // requireIdleFor is RequireIdle for an edit that matters only to the rollback of those failed deploys for which conflicts is true.
 func (st *Stack) requireIdleFor(ctx context.Context, conflicts func(state.Segment) bool) error {
 	if h := st.Working.Persisted.Handover(); h != nil {
-		return h.Refusal(st.StackRef.String(), diag.Error)
+		return h.Refusal(st.String(), diag.Error)
 	}
 	moving, err := st.Files().Refactoring(ctx)
 	if err != nil {

@@ -102,7 +102,7 @@ func (st *Stack) check(ctx context.Context) error {
 	key := runstore.StackID(st.StackRef)
 	etag := st.Working.StateETag
 	if h := st.Working.Persisted.Handover(); h != nil && s.Request.Command == tasks.DriftRevert {
-		return h.Refusal(st.StackRef.String(), diag.Error) // The resources may belong to CloudFormation.
+		return h.Refusal(st.String(), diag.Error) // The resources may belong to CloudFormation.
 	}
 	if _, checked := s.file.Report.Seen[key]; checked {
 		return nil
