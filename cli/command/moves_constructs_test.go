@@ -229,7 +229,7 @@ func TestTheLogGroupOfARenamedFunctionNeedsNoAdvice(t *testing.T) {
 	w.expect(0, deployAll)
 	before := w.live()
 	synth("Handler", "new")
-	w.expect(0, "diff", "Handler looks like Worker", "!LogGroup looks like")
+	w.expect(0, "diff", "Shop/Handler looks like Shop/Worker", "!LogGroup looks like")
 	w.expect(0, "refactor --write", "!--move", "!all the same")
 	w.expect(0, deployKeepingData)
 	w.wantLive(before...)

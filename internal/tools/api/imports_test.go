@@ -19,7 +19,7 @@ const (
 
 	schemaImports = basics + ` internal/model/resourcetype pkg/schema github.com/agext/levenshtein github.com/klauspost/compress/... `
 
-	assemblyImports = schemaImports + templateImports + ` internal/model/addrs internal/model/outputrefs internal/model/partition
+	assemblyImports = schemaImports + templateImports + ` internal/model/addrs internal/model/outputrefs internal/model/partition internal/model/uniqueid
 		pkg/input pkg/provider pkg/runlog pkg/template github.com/bmatcuk/doublestar/v4 github.com/dustin/go-humanize github.com/tailscale/hujson `
 
 	templateImports = basics + ` internal/model/budget internal/model/resourcetype
