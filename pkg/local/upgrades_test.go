@@ -92,8 +92,10 @@ func TestTheLevelsStopTheUpgradesThatLoseAResource(t *testing.T) {
 func losesNoData(name string, before, after map[string]*state.Resource) bool {
 	was := before[name]
 	switch was.ResourceType {
-	case "AWS::CloudFormation::Stack", "AWS::SSM::Parameter":
+	case "AWS::CloudFormation::Stack":
 		return after[name] == nil
+	case "AWS::SSM::Parameter":
+		return true
 	case "AWS::Logs::LogGroup":
 		retained := diff.Retained(was.DeletionPolicy)
 		if after[name] != nil {

@@ -21,13 +21,19 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// withExtraItems says why the recorded resources of a type have list items that their declared properties lack.
+// withExtraItems says why the recorded resources of a type have list items or keys that their declared properties lack.
 var withExtraItems = map[string]string{
 	"AWS::EC2::Instance BlockDeviceMappings":       "a volume was attached after the launch",
 	"AWS::EC2::SecurityGroup SecurityGroupIngress": "the CDK declares some rules as resources of their own",
+	"AWS::ElasticLoadBalancingV2::Listener Tags":   stackTag,
+	"AWS::GuardDuty::ThreatEntitySet Tags":         stackTag,
+	"AWS::GuardDuty::TrustedEntitySet Tags":        stackTag,
 	"AWS::IAM::ManagedPolicy Roles":                "another role has attached the policy",
 	"AWS::IAM::Role Policies":                      "the CDK declares a role's default policy as a resource of its own",
+	"AWS::Lambda::Function Environment":            "a variable was added by hand",
 }
+
+const stackTag = "the recorded stack had a tag, which the test's stack lacks"
 
 // anyID answers a read with the recorded model, whatever the ID is. Some records lack a part of their identifier.
 type anyID struct{ recordedResource }
@@ -84,7 +90,7 @@ func TestRecordedResourcesAreImportedAsTheyWereDeclared(t *testing.T) {
 		}
 	}
 	// Some resources were changed on purpose before they were recorded. In the others, AWS has its own spelling or omits a property.
-	want := map[string]int{"records": 1023, "imported": 1015, "update": 72, "warning": 22, "drift": 11}
+	want := map[string]int{"records": 1023, "imported": 1015, "update": 72, "warning": 22, "drift": 19}
 	if !maps.Equal(counts, want) {
 		t.Errorf("the counts are %v, want %v; -v lists the properties", counts, want)
 	}

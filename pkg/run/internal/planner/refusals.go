@@ -79,7 +79,7 @@ func (c *planning) checkOwnership(ctx context.Context) (diag.Diagnostics, error)
 	s := c.stack
 	ws := c.working
 	if h := ws.Persisted.Handover(); h != nil {
-		return h.Refusal(s.StackRef.String(), diag.Error), nil
+		return h.Refusal(s.String(), diag.Error), nil
 	}
 	files := c.States.Of(s.State())
 	moving, err := files.Refactoring(ctx)
