@@ -337,6 +337,22 @@ func TestAWaitThatIsKeptNamesItsWayOut(t *testing.T) {
 	same(w, "the progress", []string{want}, w.waitedFor(h))
 }
 
+func TestAWaitForADeleteByCloudControlOffersNoForcedUnlock(t *testing.T) {
+	w := newWorld(t)
+	w.engine.Providers = &provider.Registry{CloudControl: w.cloud, Provisionable: func(string) bool { return true }}
+	w.succeeded(w.deploy(one("A", topic(object{}))))
+	w.cloud.script("delete A", script{takes: 15 * time.Minute})
+	m := w.submit(order{command: runlog.CommandDestroy})
+	m.until(m.atItem("A"))
+	w.cancel(m.runID)
+
+	h := w.finish(m)
+
+	want := "the run is stopping, but has to wait because Cloud Control has not finished the request, up to AWS's own time limit; " +
+		"Slipway can't give up a delete that Cloud Control has accepted"
+	same(w, "the progress", []string{want}, w.waitedFor(h))
+}
+
 func TestACancelledRunThatCouldNotStopAVersionKeepsItsJournal(t *testing.T) {
 	w := newWorld(t)
 	w.reports(func(p *provider.Progress, _ provider.Request, elapsed time.Duration) {

@@ -213,7 +213,7 @@ func stopped(op runlog.Op, why string) runlog.Op {
 	return op
 }
 
-// keptWait says why a stopping run keeps waiting for an operation, for how long, and how to give that up. It returns "" for any other wait.
+// keptWait says why a stopping run keeps waiting for an operation, for how long, and what gives that up. It returns "" for any other wait.
 func (c *providerCall) keptWait(o Invocation, op runlog.Op, progress provider.Progress) string {
 	if !isStopping(op) || o.lockLost || op.NotBefore.Sub(op.StoppingSince) <= stopGrace {
 		return ""
@@ -245,5 +245,8 @@ func (c *providerCall) keptWait(o Invocation, op runlog.Op, progress provider.Pr
 	}
 
 	wayOut := "`slipway force-unlock " + addrs.InCommand(addrs.Outermost(c.input.State().StackRef)) + "` gives it up"
+	if c.byCloudControl && op.Handle != nil && c.input.Operation.Action == plan.ActionDelete {
+		wayOut = "Slipway can't give up a delete that Cloud Control has accepted"
+	}
 	return "the run is stopping, but has to wait because " + reason + ", " + limit + "; " + wayOut
 }
