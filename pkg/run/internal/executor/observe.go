@@ -21,8 +21,13 @@ var observations = backoff.Policy{First: time.Second, Attempts: 6}
 // they send the remaining requests. A poll of Cloud Control's delete only reads, and a nested stack's run is recovered by itself.
 func (c *providerCall) changesExisting(op runlog.Op) bool {
 	creates := c.input.Creates() && !c.deleting
-	onlyReads := c.byCloudControl && op.Handle != nil && c.input.Operation.Action == plan.ActionDelete
+	onlyReads := c.pollsCloudControlDelete(op)
 	return !creates && !onlyReads && !c.input.Nested()
+}
+
+// pollsCloudControlDelete reports whether the call waits for a delete that Cloud Control has accepted.
+func (c *providerCall) pollsCloudControlDelete(op runlog.Op) bool {
+	return c.byCloudControl && op.Handle != nil && c.input.Operation.Action == plan.ActionDelete
 }
 
 // observe ends an update or a delete of a run that has lost its lock, without sending it again. A later run may have decided to keep the

@@ -245,7 +245,7 @@ func (c *providerCall) keptWait(o Invocation, op runlog.Op, progress provider.Pr
 	}
 
 	wayOut := "`slipway force-unlock " + addrs.InCommand(addrs.Outermost(c.input.State().StackRef)) + "` gives it up"
-	if c.byCloudControl && op.Handle != nil && c.input.Operation.Action == plan.ActionDelete {
+	if c.pollsCloudControlDelete(op) {
 		wayOut = "Slipway can't give up a delete that Cloud Control has accepted"
 	}
 	return "the run is stopping, but has to wait because " + reason + ", " + limit + "; " + wayOut
