@@ -16,7 +16,7 @@ import (
 // briefAccess folds the changes of access of a stack.
 func (d describer) briefAccess(list []Access) []Access {
 	list = collections.Map(d.withKept(list), d.withOwnKey)
-	list = foldAccess(d.withNewRoles(list))
+	list = d.withSharedSources(foldAccess(d.withNewRoles(list)))
 	for i, a := range list {
 		list[i].Who = collections.Map(a.Who, plainName)
 		list[i].On = plainResources(collections.Map(a.On, d.Names.ARN), a.Actions)

@@ -154,3 +154,23 @@ func TestAccessIsWrittenOnceAndBriefly(t *testing.T) {
 		}
 	}
 }
+
+func TestGrantsThatDifferOnlyInTheirSourceShareARow(t *testing.T) {
+	const own = "arn:aws:execute-api:eu-west-1:111122223333:${Api}/${Api/Stage}/"
+	const foreign = "arn:aws:execute-api:eu-west-1:444455556666:a1/prod/"
+	v := plan.StackView{Account: "111122223333"}
+	for _, source := range []string{own + "GET/users", "", foreign + "GET/a", foreign + "GET/b", own + "POST/users/*"} {
+		v.Access = append(v.Access, diff.AccessChange{
+			Type: "AWS::Lambda::Permission", Gains: true, Who: []string{"api"}, Actions: []string{"invoke"}, On: []string{"${Handler}"}, If: source,
+		})
+	}
+
+	const grant = "api gains invoke on Handler"
+	want := []string{
+		grant + " if SourceArn: " + own + "{GET/users, POST/users/*}", grant,
+		grant + " if SourceArn: " + foreign + "GET/a", grant + " if SourceArn: " + foreign + "GET/b",
+	}
+	if d := cmp.Diff(want, collections.Map(OfStack(v, Options{}).Access, Access.Sentence)); d != "" {
+		t.Errorf("(-want +got):\n%s", d)
+	}
+}

@@ -10,12 +10,13 @@ import (
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 )
 
-// fold moves each change that only follows from another one under the change at the start of its chain. Four kinds of change follow:
+// fold moves each change that only follows from another one under the change at the start of its chain. Five kinds of change follow:
 //
 //   - An update or a replacement whose properties change only through references follows the first resource that it refers to.
 //   - A new resource follows the new resource whose construct contains it, as a subnet follows its VPC.
 //   - An update of a policy that the changes of access describe follows the updated resource whose construct contains it.
 //   - A deletion follows the new resource of the same path and type. That is how the CDK renews a version or a deployment.
+//   - In a destroy, a deletion without a note follows the deleted resource whose construct contains it.
 //
 // A change that puts data at risk never follows. The list must be sorted by risk, and the followers then are too.
 func fold(list []Resource) []Resource {
@@ -51,12 +52,16 @@ func leadersOf(list []Resource) []int {
 	byID := map[string]int{}
 	created := map[string]int{}
 	updated := map[string]int{}
+	destroyed := map[string]int{}
 	for i, r := range list {
 		if !r.leftover {
 			byID[r.LogicalID] = i
 		}
 		if r.Action == Create {
 			created[r.Name] = i
+		}
+		if r.destroyed {
+			destroyed[r.Name] = i
 		}
 		if r.Action == Update {
 			updated[r.Name] = i
@@ -77,6 +82,8 @@ func leadersOf(list []Resource) []int {
 			leader, found = enclosing(updated, r.Name)
 		case r.Action == Create && len(r.Notes) == 0:
 			leader, found = enclosing(created, r.Name)
+		case r.destroyed && len(r.Notes) == 0:
+			leader, found = enclosing(destroyed, r.Name)
 		case (r.Action == Delete || r.Action == Retain) && !r.leftover:
 			leader, found = created[r.Name]
 			found = found && list[leader].Type == r.Type
@@ -113,7 +120,7 @@ func (r Resource) asFollower() Resource {
 			why += " or another property"
 		}
 		r.Notes = append([]string{why + " changes"}, slices.DeleteFunc(r.Notes, func(note string) bool { return note == speculative })...)
-	case r.Action == Delete, r.Action == Retain:
+	case r.Action == Delete && !r.destroyed, r.Action == Retain:
 		r.Notes = append([]string{"the previous one"}, r.Notes...)
 	}
 	return r
@@ -122,7 +129,7 @@ func (r Resource) asFollower() Resource {
 const (
 	// namedPaths is the number of properties that the note of a follower names.
 	namedPaths = 2
-	// namedFollowers is the number of creates, and that of updates, up to which they are listed instead of counted.
+	// namedFollowers is the number of followers of one action up to which they are listed instead of counted.
 	namedFollowers = 5
 )
 
@@ -133,14 +140,14 @@ type Count struct {
 	Text string
 }
 
-// Listed returns the followers that get a line each, and the counts of the others. Only creates and updates are ever counted. An update
-// is listed if it is destructive or changes access.
+// Listed returns the followers that get a line each, and the counts of the others. Only creates, updates and the deletions of a
+// destroy are ever counted. An update is listed if it is destructive or changes access.
 func (r Resource) Listed() (listed []Resource, counted []Count) {
 	minor := func(f Resource) bool {
-		return f.Action == Create || (f.Action == Update && !f.Destructive && !f.changesAccess)
+		return f.Action == Create || f.destroyed || (f.Action == Update && !f.Destructive && !f.changesAccess)
 	}
 	total := map[string]int{}
-	types := map[string]map[string]int{Create: {}, Update: {}}
+	types := map[string]map[string]int{Create: {}, Update: {}, Delete: {}}
 	for _, f := range r.Followers {
 		if minor(f) {
 			total[f.Action]++
@@ -148,7 +155,7 @@ func (r Resource) Listed() (listed []Resource, counted []Count) {
 		}
 	}
 	listed = slices.DeleteFunc(slices.Clone(r.Followers), func(f Resource) bool { return minor(f) && total[f.Action] > namedFollowers })
-	for _, action := range []string{Update, Create} {
+	for _, action := range []string{Delete, Update, Create} {
 		if total[action] <= namedFollowers {
 			continue
 		}

@@ -2,7 +2,7 @@
 // differ only in its layout.
 //
 // The view names each resource once, by its construct path. Risks come first. A change that only follows from another one is folded under
-// its cause. Folding leaves out values, but never a deletion, a replacement or a change of access.
+// its cause. Folding leaves out values, but never a risk to data, a change of access, or a deploy's deletion or replacement.
 //
 // All texts may quote the template, so the caller must escape them.
 package planview

@@ -210,3 +210,21 @@ func TestTheWaitForAnUnfinishedResourceHasNoRowsOfEqualValues(t *testing.T) {
 		t.Errorf("got the notes %q, want %q", r.Notes, want)
 	}
 }
+
+func TestOnlyADestroyFoldsTheDeletesThatHaveNoRisk(t *testing.T) {
+	v := plan.StackView{Stack: "Shop", Changes: []diff.Change{at("Api", diff.ActionDelete), with(at("Api/Cache", diff.ActionDelete), asTable)}}
+	for i := range namedFollowers + 1 {
+		v.Changes = append(v.Changes, at(fmt.Sprint("Api/Route", i), diff.ActionDelete))
+	}
+
+	v.Command = "deploy"
+	if lines := outline(OfStack(v, Options{})); len(lines) != len(v.Changes) {
+		t.Errorf("a deploy has folded its deletes: %q", lines)
+	}
+
+	v.Command = "destroy"
+	want := []string{"delete Api/Cache", "delete Api", "  delete 6 more: 6 SNS::Topic"}
+	if got := outline(OfStack(v, Options{})); !slices.Equal(got, want) {
+		t.Errorf("a destroy shows %q, want %q", got, want)
+	}
+}

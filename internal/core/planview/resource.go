@@ -60,6 +60,8 @@ type Resource struct {
 	leftover      bool
 	changesAccess bool
 	movesWith     movedConstruct
+	// destroyed is true for a resource in use that a destroy deletes.
+	destroyed bool
 }
 
 // Property is a changed property.
@@ -94,8 +96,8 @@ func (p Property) Brief() string {
 // describer words the changes of one stack.
 type describer struct {
 	Options
-	stack           runlog.StackRef
-	nested, preview bool
+	stack                    runlog.StackRef
+	nested, preview, destroy bool
 	// byID has the changes by logical ID. The change of a leftover is there only if its logical ID has no other.
 	byID          map[string]diff.Change
 	risks         map[[2]string]planrisk.DataRisk
@@ -108,7 +110,7 @@ func newDescriber(v plan.StackView, o Options) describer {
 	d := describer{
 		Options: o, stack: planaddrs.Stack(v), nested: v.Nested != nil, preview: v.Preview != "",
 		byID: make(map[string]diff.Change, len(v.Changes)), risks: map[[2]string]planrisk.DataRisk{}, changesAccess: map[string]bool{},
-		renewed: map[string]bool{},
+		renewed: map[string]bool{}, destroy: v.Command == string(runlog.CommandDestroy),
 	}
 	deleted := map[string]bool{}
 	for _, c := range v.Changes {
@@ -164,6 +166,7 @@ func (d describer) resource(c diff.Change) Resource {
 	if c.Action == diff.ActionDelete && c.Retain && c.HeldBy == "" {
 		r.Action = Retain
 	}
+	r.destroyed = d.destroy && r.Action == Delete && !r.leftover
 	if c.Action == diff.ActionNone {
 		r.Action = Record
 		if c.Imported != "" {
