@@ -45,6 +45,7 @@ func printAudit(w io.Writer, a *runlog.Audit) {
 	fact("archive", audit.Archive(a))
 	fact("source", audit.Claimed(a.SourceURL))
 	fact("rollout", a.Rollout)
+	fact("revert", audit.Revert(a))
 	for _, r := range a.Reviews {
 		label := "rejected by"
 		if r.Approved {

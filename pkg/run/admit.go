@@ -201,6 +201,9 @@ func (e *Engine) admitRequest(ctx context.Context, h runlog.Header, upload prove
 	if err == nil && req.InboxKey != "" && h.Status == runlog.StatusNew {
 		successor, err = e.admitToLine(ctx, req)
 	}
+	if err == nil && takesTurns(h, req) && h.Status == runlog.StatusNew {
+		err = e.joinLine(ctx, h, req)
+	}
 	recorded := h.Audit != nil || req.Audit == nil
 	h.Audit = cmp.Or(h.Audit, req.Audit)
 	if successor != "" {

@@ -1,9 +1,11 @@
 package run
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
@@ -80,10 +82,18 @@ func (e *Engine) storeCancellation(ctx context.Context, h runlog.Header, stop sc
 	if errors.Is(err, runlog.ErrNotFound) || isDamage(err) || format.IsRefused(err) {
 		return nil // The run has not begun, or its recovery reports the damage.
 	}
-	for _, op := range ops {
-		if op.ChildRun != "" && !op.Status.Ended() {
-			err = errors.Join(err, e.storeCancellation(ctx, runlog.Header{RunID: op.ChildRun, Kind: runlog.KindStack}, stop))
-		}
+	for _, child := range openChildren(ops) {
+		err = errors.Join(err, e.storeCancellation(ctx, runlog.Header{RunID: child, Kind: runlog.KindStack}, stop))
 	}
 	return err
+}
+
+// openChildren returns the runs that open operations have started, in the order of the operations' IDs.
+func openChildren(ops []runlog.Op) (runIDs []string) {
+	for _, op := range slices.SortedFunc(slices.Values(ops), func(a, b runlog.Op) int { return cmp.Compare(a.OpID, b.OpID) }) {
+		if op.ChildRun != "" && !op.Status.Ended() {
+			runIDs = append(runIDs, op.ChildRun)
+		}
+	}
+	return runIDs
 }

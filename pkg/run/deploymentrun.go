@@ -51,6 +51,11 @@ func (e deploymentRun) makePlan(ctx context.Context, h runlog.Header, req reques
 	if held, err := e.resumeAtGate(ctx, &h, req); held != nil || err != nil {
 		return *cmp.Or(held, &step.Step{}), err
 	}
+	earlier, held, err := e.awaitTurn(ctx, h, stored)
+	if held != nil || err != nil {
+		return *cmp.Or(held, &step.Step{}), err
+	}
+
 	// Plan every stack before any of them is changed. That way a destroy also finds damaged state first.
 	planned, due, err := e.plan(ctx, h, req, moved == nil)
 	if err != nil {
@@ -60,6 +65,10 @@ func (e deploymentRun) makePlan(ctx context.Context, h runlog.Header, req reques
 	if warnings.HasErrors() {
 		return e.refuse(ctx, h, append(warnings, moved.warnings()...))
 	}
+	if held, err := e.beginTurn(ctx, h, stored, earlier); held != nil || err != nil {
+		return *cmp.Or(held, &step.Step{}), err
+	}
+
 	h.Diagnostics = warnings // If the run has to wait, its requester finds them in the header.
 	var background errgroup.Group
 	e.showOwnPlans(ctx, &planned.Request, planned.Plans, warnings, &background)

@@ -16,9 +16,10 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// The gate holds a NEW deployment back until the runs before it have ended (gate_order.go), it has its approval (gate_approval.go), and it
-// has its capacity in the queue (gate_queue.go). wait.go says how it waits. Open calls resumeAtGate first, which is cheap. Then it plans, and
-// calls passGate with the plan. A run that has waited is planned again. A newer deploy ends the wait for an approval (gate_latest.go).
+// The gate holds a NEW deployment back until the runs before it have ended (gate_order.go, gate_merges.go), it has its approval
+// (gate_approval.go), and it has its capacity in the queue (gate_queue.go). wait.go says how it waits. Open calls resumeAtGate first,
+// which is cheap. Then it plans, and calls passGate with the plan. A run that has waited is planned again.
+// A newer deploy ends the wait for an approval (gate_latest.go).
 
 // resumeAtGate returns the step of a run that must keep waiting or that ends here. It returns nil if the run may be planned.
 func (e *Engine) resumeAtGate(ctx context.Context, h *runlog.Header, req request.Request) (*step.Step, error) {

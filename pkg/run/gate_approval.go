@@ -65,6 +65,9 @@ func (e *Engine) approvePlans(ctx context.Context, h *runlog.Header, req request
 		return e.refuseAtGate(ctx, *h, stale(diag.Errorf("the plan is stale",
 			"stack "+asked.Stacks[i].Name+" had nothing to do, and now needs an approval").WithCode(codes.StalePlan)))
 	}
+	if mayTakeTurns(*h) && approval.AwaitsFirstReview(stored, e.Clock.Now()) {
+		e.wakeFollowers(ctx, *h) // They may supersede it now.
+	}
 	return e.awaitApproval(ctx, h, req, stored)
 }
 

@@ -27,6 +27,16 @@ func competes(h runlog.Header, req request.Request) bool {
 	return ofCaller && h.Kind == runlog.KindDeployment && h.Command == runlog.CommandDeploy && !req.Options.AssetsOnly
 }
 
+// plannedDeploy describes a deploy by its stored request.
+func plannedDeploy(h runlog.Header, req request.Request) runstore.PlannedDeploy {
+	stacks := collections.Map(req.Stacks, func(s request.Stack) runlog.StackRef { return s.StackRef })
+	return runstore.NewPlannedDeploy(h, append(stacks, req.Skipped...))
+}
+
+func (e *Engine) updateLatest(ctx context.Context, req request.Request, change func(*runstore.LatestDeploys) error) error {
+	return runstore.UpdateLatestDeploys(ctx, e.Objects, e.Clock, req.Audit.Principal, req.Options.Group.Name, change)
+}
+
 // supersedeOutdated adds a planned deploy to the latest ones, and supersedes those that are then outdated. waiting is the deploy's stored
 // approval request, or nil if it needs no further approval. If the deploy itself is outdated, waiting is updated. It is idempotent.
 func (e *Engine) supersedeOutdated(ctx context.Context, h runlog.Header, req request.Request, waiting *approval.Request) error {
@@ -37,12 +47,11 @@ func (e *Engine) supersedeOutdated(ctx context.Context, h runlog.Header, req req
 	if err != nil {
 		return err
 	}
-	stacks := collections.Map(req.Stacks, func(s request.Stack) runlog.StackRef { return s.StackRef })
-	own := runstore.NewPlannedDeploy(h, append(stacks, req.Skipped...))
+	own := plannedDeploy(h, req)
 	if waiting != nil {
 		own.WaitsUntil = waiting.Expires
 	}
-	return runstore.UpdateLatestDeploys(ctx, e.Objects, e.Clock, req.Audit.Principal, req.Options.Group.Name, func(list *runstore.LatestDeploys) error {
+	return e.updateLatest(ctx, req, func(list *runstore.LatestDeploys) error {
 		// The runs are superseded before the list is stored without them, so that a crash loses none.
 		outdated, successor := list.Add(own, e.Clock.Now())
 		return parallel.Each(outdated, func(runID string) error {

@@ -138,6 +138,8 @@ func (e *Engine) awaitRun(ctx context.Context, h runlog.Header, req request.Requ
 	what := "an earlier upload to the same key"
 	if req.Audit != nil && req.Audit.Rollout != "" {
 		what = "an older rollout"
+	} else if takesTurns(h, req) {
+		what = "an earlier deploy by the same caller"
 	}
 	why := runlog.Waiting{For: runlog.ForRun, Run: runID, Place: place, Reason: "run " + runID + " of " + what + " has not ended"}
 	return e.waitAtGate(ctx, h, req, why, cmp.Or(time.Duration(seconds)*time.Second, maxGateCheck))

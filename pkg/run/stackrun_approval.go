@@ -47,7 +47,7 @@ func (e stackRun) requestOwnApproval(ctx context.Context, h runlog.Header, req r
 		return step.Step{}, err
 	}
 	held, err := e.awaitOwnApproval(ctx, h, req)
-	return *cmp.Or(held, &step.Step{RunID: h.RunID, Kind: step.Wait, Decision: h.Decision + 1, Seconds: 1}), err
+	return *cmp.Or(held, openAgain(h)), err
 }
 
 // awaitOwnApproval returns nil unless a stack's run has requested an approval and does not have it. It adds the reviews to those of the

@@ -144,12 +144,7 @@ func (e stackRun) mergeDead(ctx context.Context, h runlog.Header, file planner.F
 // stopNested passes the cancellation of a dead run on to its nested stacks, as its turns would. If the run has lost its lock, so have
 // they, and their executions may still be running.
 func (e stackRun) stopNested(ctx context.Context, h runlog.Header, ops map[string]runlog.Op) error {
-	var children []string
-	for _, id := range slices.Sorted(maps.Keys(ops)) {
-		if op := ops[id]; op.ChildRun != "" && !op.Status.Ended() {
-			children = append(children, op.ChildRun)
-		}
-	}
+	children := openChildren(slices.Collect(maps.Values(ops)))
 	if len(children) == 0 {
 		return nil
 	}

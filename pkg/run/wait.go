@@ -116,7 +116,9 @@ func (e *Engine) stillWaitsAtGate(ctx context.Context, h runlog.Header) (bool, e
 	case runlog.ForApproval:
 		asked, err := approval.Read(ctx, e.Objects, h.RunID)
 		return asked.Pending(e.Clock.Now()), err
-	case runlog.ForRun, runlog.ForLock:
+	case runlog.ForRun:
+		return e.stillAwaitsRun(ctx, h)
+	case runlog.ForLock:
 		ended, err := e.hasEnded(ctx, h.Waiting.Run)
 		return !ended, err
 	}
@@ -147,10 +149,10 @@ func (e *Engine) wakeAtGate(ctx context.Context, runID string) {
 	}
 }
 
-// wakeFollowers wakes the runs that wait for a run which has ended or released its locks.
+// wakeFollowers wakes the runs that wait for a run which has ended, released its locks or requested an approval.
 func (e *Engine) wakeFollowers(ctx context.Context, h runlog.Header) {
 	locks := h.Kind == runlog.KindStack || isTask(h.Command) && !taskKinds[h.Command].ReadOnly
-	ordered := h.Audit != nil && (h.Audit.Uploader != nil || h.Audit.Rollout != "")
+	ordered := h.Audit != nil && (h.Audit.Uploader != nil || h.Audit.Rollout != "" || mayTakeTurns(h))
 	if !e.mode().Distributed || !locks && !ordered {
 		return
 	}
@@ -185,10 +187,8 @@ func (e *Engine) wakeCancelled(ctx context.Context, runID string) error {
 		return nil
 	}
 	ops, err := e.Log.Ops(ctx, runID)
-	for _, op := range ops {
-		if op.ChildRun != "" && !op.Status.Ended() {
-			err = errors.Join(err, e.wakeCancelled(ctx, op.ChildRun))
-		}
+	for _, child := range openChildren(ops) {
+		err = errors.Join(err, e.wakeCancelled(ctx, child))
 	}
 	return err
 }

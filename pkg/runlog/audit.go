@@ -15,6 +15,8 @@ type Audit struct {
 	Uploader *Uploader `json:"uploader,omitempty"`
 	// Rollout is the ID of the rollout that started the run.
 	Rollout string `json:"rollout,omitempty"`
+	// Revert is set if that rollout returns the stacks to an earlier version. No submission can set it.
+	Revert *Revert `json:"revert,omitempty"`
 	// Stacks are the requested stacks.
 	Stacks []AuditedStack `json:"stacks,omitempty"`
 	// Options are the names of the options that were set.
@@ -27,6 +29,16 @@ type Audit struct {
 	SourceURL string `json:"sourceUrl,omitempty"`
 	// Reviews are the approvals that the run has received, and its rejection if there is one.
 	Reviews []Review `json:"reviews,omitempty"`
+}
+
+// Revert describes a deploy that returns to an earlier version.
+type Revert struct {
+	// Version is the ID of the rollout that has deployed that version.
+	Version string `json:"version"`
+	// Stage is the rollout stage whose failure has caused the revert. It is empty if the requester has asked for it.
+	Stage string `json:"stage,omitempty"`
+	// Alarm is the stage's error, if that is an alarm which has fired.
+	Alarm string `json:"alarm,omitempty"`
 }
 
 // AuditedStack is a requested stack and the ARN of the role that it is deployed with, if any.

@@ -12,8 +12,8 @@ const (
 
 // Waiting says what a run waits for.
 type Waiting struct {
-	// For is the kind of wait: "approval", "queue", "lock", or "run". The value "run" means waiting for an earlier upload or rollout. Release
-	// 0.3.0 does not set this field.
+	// For is the kind of wait: "approval", "queue", "lock", or "run". The value "run" means waiting for an earlier deploy, upload or rollout.
+	// Release 0.3.0 does not set this field.
 	For string `json:"for,omitempty"`
 	// Reason is a human-readable description of the wait.
 	Reason string `json:"reason,omitempty"`

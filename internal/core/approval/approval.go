@@ -88,6 +88,9 @@ func (r Request) Pending(now time.Time) bool {
 	return r.Successor == "" && r.Rejection() == nil && len(r.Unreviewed()) > 0 && now.Before(r.Expires)
 }
 
+// AwaitsFirstReview reports whether a newer deploy can still supersede the run.
+func AwaitsFirstReview(r Request, now time.Time) bool { return len(r.Reviews) == 0 && r.Pending(now) }
+
 // SplitWarnings separates the warnings of the plan from those which say that the plan has become stale.
 func (r Request) SplitWarnings() (ofPlan, stale diag.Diagnostics) {
 	for _, d := range r.Warnings {
@@ -146,7 +149,7 @@ func Update(ctx context.Context, objects objectstore.Store, clk clock.Clock, run
 // Supersede records a run's successor if the run still waits for its first review. In any case it returns the stored request.
 func Supersede(ctx context.Context, objects objectstore.Store, clk clock.Clock, runID, successor string) (Request, error) {
 	return update(ctx, objects, clk, runID, func(r *Request) (bool, error) {
-		if len(r.Reviews) > 0 || !r.Pending(clk.Now()) {
+		if !AwaitsFirstReview(*r, clk.Now()) {
 			return false, nil
 		}
 		r.Successor = successor

@@ -1,13 +1,16 @@
 package audit
 
 import (
+	"cmp"
 	"encoding/json"
+	"fmt"
 	"maps"
 	"path"
 	"slices"
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/internal/util/lazy"
 	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/plan"
@@ -19,6 +22,17 @@ const dryRunOption = "dryRun"
 
 // IsDryRun reports whether a record, which may be nil, is of a state command that only showed its changes.
 func IsDryRun(a *runlog.Audit) bool { return a != nil && slices.Contains(a.Options, dryRunOption) }
+
+// Stacks returns the requested stacks of a record, which may be nil.
+func Stacks(a *runlog.Audit) []runlog.StackRef {
+	if a == nil {
+		return nil
+	}
+	return collections.Map(a.Stacks, func(s runlog.AuditedStack) runlog.StackRef { return s.StackRef })
+}
+
+// WaitsForLock reports whether a record, which may be nil, is of a run with --wait-for-lock.
+func WaitsForLock(a *runlog.Audit) bool { return a != nil && slices.Contains(a.Options, "waitForLock") }
 
 // OptionNames returns the JSON names of the options that are set, sorted. It leaves out the values, which can be users' data.
 func OptionNames(o request.Options) []string {
@@ -88,6 +102,23 @@ func CommandName(command runlog.Command, a *runlog.Audit) string {
 		return "review"
 	}
 	return string(command)
+}
+
+// Revert returns a revert's version and cause, such as "to version 1, requested by web/ann". It returns "" for any other run.
+// The requester has chosen the stage and the alarm, so their texts are quoted.
+func Revert(a *runlog.Audit) string {
+	if a == nil || a.Revert == nil {
+		return ""
+	}
+
+	r := a.Revert
+	switch {
+	case r.Alarm != "":
+		return fmt.Sprintf("to version %s, because the stage %q has failed: %q", r.Version, r.Stage, r.Alarm)
+	case r.Stage != "":
+		return fmt.Sprintf("to version %s, because the stage %q has failed", r.Version, r.Stage)
+	}
+	return "to version " + r.Version + ", requested by " + cmp.Or(Requester(a), a.Name)
 }
 
 // Archive returns the key and the version of the archive that has started an inbox's run, or "" for any other run.

@@ -53,6 +53,8 @@ type heading struct {
 	Principal string `json:"principal,omitempty"`
 	// SourceURL is the address of the pull request or job that the requester has reported.
 	SourceURL string `json:"sourceUrl,omitempty"`
+	// Revert has the version and the cause, if the run is a rollout's revert.
+	Revert string `json:"revert,omitempty"`
 	// Archive is the key and the version of the upload to an inbox that has started the run.
 	Archive string `json:"archive,omitempty"`
 	// Until is when the run's approval request expires.
@@ -121,6 +123,7 @@ func headingOf(h *timeline.Run, root runlog.Header) heading {
 		out.Principal = a.Principal
 		out.SourceURL = a.SourceURL
 		out.Archive = audit.Archive(a)
+		out.Revert = audit.Revert(a)
 		if a.Name != "" && a.Principal != "" && strings.HasPrefix(h.Owner, a.Principal+":") {
 			// Show the owner in the same format as the per-stack runs of this deployment do.
 			out.Owner = a.Name + " as " + h.Owner

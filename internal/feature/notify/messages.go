@@ -165,7 +165,7 @@ func (n *Notifier) rolloutMessage(notice announce.Notice) message {
 func (n *Notifier) previewMessage(p schedule.Expiring) message {
 	lines := []string{"Preview " + p.Preview + " expires at " + p.Expires.UTC().Format(time.RFC3339) + ", and is then destroyed with its data.", ""}
 	return n.compose("preview "+p.Preview+" is about to expire", append(lines, stackLines(p.Stacks)...),
-		"To keep it, deploy it again from its app:", "slipway deploy --all --preview "+p.Preview)
+		"To keep it, deploy it again from its app:", "slipway deploy "+addrs.InCommand(p.Stacks[:min(len(p.Stacks), maxListed)]...)+" --preview "+p.Preview)
 }
 
 // inBrowser returns the line that says how a caller opens a run or a rollout in the console.
@@ -204,6 +204,9 @@ func (n *Notifier) compose(subject string, lines []string, purpose, command stri
 // titleOf returns a phrase such as "deploy of web and 2 more".
 func titleOf(e runlog.Event, stacks []runlog.StackRef) string {
 	command := audit.CommandName(e.Command, e.Audit)
+	if audit.Revert(e.Audit) != "" {
+		command = "revert"
+	}
 	switch len(stacks) {
 	case 0:
 		return command
@@ -234,6 +237,9 @@ func describe(e runlog.Event, stacks []runlog.StackRef) []string {
 	lines = append(lines, "Requested by: "+withName(audit.Requester(a), a.Name))
 	if a.Rollout != "" {
 		lines = append(lines, "Rollout: "+a.Rollout)
+	}
+	if a.Revert != nil {
+		lines = append(lines, "Revert: "+audit.Revert(a))
 	}
 	if a.Commit != "" {
 		lines = append(lines, "Commit: "+a.Commit)

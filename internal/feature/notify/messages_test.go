@@ -57,6 +57,21 @@ func TestAnApproverGetsTheCountsTheRisksAndTheEarlierApprovals(t *testing.T) {
 		"Risks: data at risk (1), destructive changes (1), IAM and security group changes (2), warnings (1)\n", "Approved by: AROAOPS:olivia\n")
 }
 
+func TestAMessageSaysThatADeployIsARevert(t *testing.T) {
+	for want, revert := range map[string]runlog.Revert{
+		`to version 4, requested by web-team/ann`:                            {Version: "4"},
+		`to version 4, because the stage "prod" has failed`:                  {Version: "4", Stage: "prod"},
+		`to version 4, because the stage "prod" has failed: "5xx\nApproved"`: {Version: "4", Stage: "prod", Alarm: "5xx\nApproved"},
+	} {
+		w := newWorld()
+		by := runlog.Audit{Principal: "AROAWEB:ann", PrincipalARN: "arn:aws:iam::111122223333:role/web-team", Revert: &revert}
+
+		w.RunEvents(t.Context(), []runlog.Event{w.event(runlog.ApprovalRequested, "", by)})
+
+		w.wantMessage(t, "Approval Requested", "revert of web needs approval", "Revert: "+want+"\n")
+	}
+}
+
 func TestAMessageNamesTheConsoleAndOnlyAnHTTPSSource(t *testing.T) {
 	for source, want := range map[string]string{
 		"https://git.example/pull/12": "Source: https://git.example/pull/12 (the caller's claim)\n",

@@ -426,7 +426,7 @@ var (
 	})
 	LatestDeploys = add(Entry{
 		Pattern:  "slipway/latest/{hash}.json",
-		Contents: "the latest deploys of a principal and group, which supersede earlier ones that wait for approval",
+		Contents: "the latest deploys of a principal and group, which wait for earlier ones or supersede them",
 	})
 	NewestUpload = add(Entry{
 		Pattern:  "slipway/inbox/{hash}.json",

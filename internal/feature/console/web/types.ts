@@ -42,6 +42,7 @@ export interface Heading {
   principal?: string;
   sourceUrl?: string;
   archive?: string;
+  revert?: string;
   until?: number;
   place?: number;
   waitReason?: string;

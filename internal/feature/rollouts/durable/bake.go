@@ -72,6 +72,9 @@ func (t *turn) bake(ctx context.Context, c builtinCall) error {
 	return nil
 }
 
+// alarmFired is the failure code for an alarm that has fired since the deploy.
+const alarmFired = "alarm_fired"
+
 // alarmWasFiring is the failure code for an alarm that was already firing before the deploy. Such a failure is not blamed on the deployed
 // version.
 const alarmWasFiring = "alarm_was_firing"
@@ -106,9 +109,9 @@ func (t *turn) watch(ctx context.Context, w Work, g watched, seen *reading) erro
 		case earlier:
 			t.warnOnce("the alarm %s in %s was firing before the deploy; the bake passes if it is OK at the end and has not fired again", name, where)
 		case a.State == spec.AlarmFiring:
-			return spec.Failf("alarm_fired", "%s", texts.JoinNonEmpty(": ", "the alarm "+name+" in "+where+" has fired", a.Reason))
+			return spec.Failf(alarmFired, "%s", texts.JoinNonEmpty(": ", "the alarm "+name+" in "+where+" has fired", a.Reason))
 		case a.Fired:
-			return spec.Failf("alarm_fired", "the alarm %s in %s has fired during the bake, and is %s now", name, where, a.State)
+			return spec.Failf(alarmFired, "the alarm %s in %s has fired during the bake, and is %s now", name, where, a.State)
 		}
 		if a.State == spec.AlarmFiring {
 			seen.stillFiring = append(seen.stillFiring, name+" in "+where)

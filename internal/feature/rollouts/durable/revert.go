@@ -128,6 +128,29 @@ func (e *Engine) returnWork(ctx context.Context, o *spec.Order, r spec.Return) (
 	return w, err
 }
 
+// maxCause limits the characters of each text that explains a revert.
+const maxCause = 400
+
+// auditOfRevert returns what approvers are told of a revert, or nil for other work. It has no error but an alarm's, because the record is
+// published and kept for good.
+func (t *turn) auditOfRevert(w Work) *runlog.Revert {
+	if !w.Returning {
+		return nil
+	}
+
+	revert := &runlog.Revert{Version: w.Version}
+	failure := t.summary.Failure
+	if t.order.Revert != nil || failure == nil {
+		return revert
+	}
+
+	revert.Stage = texts.Fit(failure.Stage, maxCause)
+	if strings.HasSuffix(failure.Reason, "."+alarmFired) {
+		revert.Alarm = texts.Fit(failure.Error, maxCause)
+	}
+	return revert
+}
+
 func returnKey(i int) string { return fmt.Sprint("revert/", i) }
 
 // revert advances a revert that is in progress. It returns the state machine's next step, or nil when the revert has ended. If one

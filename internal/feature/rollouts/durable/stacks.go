@@ -200,6 +200,7 @@ func (t *turn) request(ctx context.Context, w Work, runID string) (run.Request, 
 	}
 	if req.Audit != nil {
 		req.Audit.Rollout = t.order.ID
+		req.Audit.Revert = t.auditOfRevert(w)
 	}
 	return req, nil
 }

@@ -22,6 +22,8 @@ import (
 type LatestDeploys struct {
 	// Deploys are sorted from the latest submission to the earliest.
 	Deploys []PlannedDeploy `json:"deploys"`
+	// Line has the admitted deploys that wait for earlier ones, from the first to the last. Some may have ended.
+	Line []ListedDeploy `json:"line,omitempty"`
 }
 
 // PlannedDeploy is one deploy in LatestDeploys.
@@ -50,12 +52,14 @@ func latestFirst(a, b PlannedDeploy) int {
 	return cmp.Or(cmp.Compare(b.Submitted, a.Submitted), cmp.Compare(b.RunID, a.RunID))
 }
 
+func (d PlannedDeploy) has(stack string) bool {
+	_, found := slices.BinarySearch(d.Stacks, stack)
+	return found
+}
+
 // covers reports whether d was submitted after another deploy, and has all of its stacks.
 func (d PlannedDeploy) covers(other PlannedDeploy) bool {
-	lacks := func(stack string) bool {
-		_, found := slices.BinarySearch(d.Stacks, stack)
-		return !found
-	}
+	lacks := func(stack string) bool { return !d.has(stack) }
 	return latestFirst(d, other) < 0 && !slices.ContainsFunc(other.Stacks, lacks)
 }
 

@@ -30,7 +30,7 @@ const order = [
 
 /** @param {Heading} run @returns {Item} */
 function ofRun(run) {
-  const by = `Requested by ${requesterOf(run)}.`;
+  const by = `Requested by ${requesterOf(run)}.${run.revert ? ` This is a revert ${run.revert}.` : ""}`;
   const waits = run.until
     ? `It expires ${moment(run.until)}.`
     : run.place

@@ -37,4 +37,5 @@ export const claimedSource = (url) =>
 /** The lines of a run's page that say where the run came from. @param {Heading} run */
 export const provenance = (run) =>
   html`${run.requester && html`<p class="source">Requested by ${withID(run)}</p>`}
+    ${run.revert && html`<p class="source"><strong>This is a revert</strong> ${run.revert}</p>`}
     ${run.archive && html`<p class="source">Archive ${run.archive}</p>`}${claimedSource(run.sourceUrl)}`;

@@ -60,6 +60,24 @@ for (const { sourceUrl, links } of [
   });
 }
 
+test("an approver sees that a deploy is a revert, with its version and its alarm as text", async () => {
+  const fleet = new Fleet();
+  const waiting = { for: "approval", approvalUntil: new Date(Date.now() + 3_600_000) };
+  const open = { owner, status: "NEW", result: undefined, finishedAt: undefined, waiting };
+  const revert = { version: "261226040701878845", stage: "production", alarm: "the alarm <b>errors</b> has fired" };
+  const { root } = fleet.run(ref("Waiting"), 1, open, null, { ...audit, revert });
+  const sentence = `This is a revert to version ${revert.version}, because the stage "production" has failed: "${revert.alarm}"`;
+  await visit(browser, `${await plane.tell(fleet)}&run=${root}`, async (page) => {
+    await page.getByText("This run needs an approval").waitFor();
+    await page.getByText(sentence).waitFor();
+    await accessible(page);
+
+    await page.getByRole("navigation").getByRole("link", { name: "Stacks" }).click();
+    await page.getByRole("heading", { name: "Stacks", level: 1 }).waitFor();
+    await page.getByText(sentence).waitFor();
+  });
+});
+
 test("the run of an inbox names its archive", async () => {
   const fleet = new Fleet();
   const uploader = { key: "inbox/orders/app.zip", version: "3HL4kq" };
