@@ -44,7 +44,7 @@ func (g *globalFlags) roleARNs() []string {
 }
 
 func (g *globalFlags) checkRoles() error {
-	if g.RoleARN != "" && !g.Direct {
+	if g.RoleARN != "" && !g.Direct && !g.withoutMode {
 		return usage("--role-arn needs --direct", "A control plane's policy chooses the roles, and the simulated AWS has none.")
 	}
 	seen := map[string]bool{}

@@ -17,6 +17,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/aws/descriptor"
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeaws"
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeplane"
 	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
@@ -224,14 +225,16 @@ func TestARunUnderAProfileIsRecoveredOnlyWithCredentialsForItsAccount(t *testing
 
 // installPlane starts a control plane that deploys to its own account, and under a role to the staging account. Its functions send their
 // requests through transport.
-func (o *organization) installPlane(transport http.RoundTripper) {
+func (o *organization) installPlane(transport http.RoundTripper) { o.installPlaneOf(0, transport) }
+
+func (o *organization) installPlaneOf(protocol int, transport http.RoundTripper) {
 	plane, err := fakeplane.New(o.cloud, fakeplane.Config(transport), o.TempDir())
 	if err != nil {
 		o.Fatal(err)
 	}
 	o.Cleanup(func() { _ = plane.Close() })
 	descriptor, _ := json.Marshal(controlplane.Descriptor{
-		Version: controlplane.DescriptorVersion, Release: "test", Account: fakeaws.Account, Region: fakeaws.Region,
+		Version: controlplane.DescriptorVersion, Protocol: protocol, Release: "test", Account: fakeaws.Account, Region: fakeaws.Region,
 		StateMachine: fakeplane.RunMachine, Table: fakeplane.Table, StateBucket: fakeplane.StateBucket, StateBucketRegion: fakeaws.Region,
 		UploadsBucket: fakeplane.UploadsBucket, Janitor: "arn:aws:lambda:us-east-1:123456789012:function:slipway-janitor",
 	})
@@ -336,4 +339,39 @@ func TestInstallingRefusesTheCredentialsOfAnotherAccount(t *testing.T) {
 	o.run(exitFailed, "bootstrap --bucket-only --yes --account "+staging).has("bootstrap can't work in account "+staging, fakeaws.Account)
 	o.run(exitFailed, "doctor --region eu-west-1 --plane-region us-east-1").has("--region and --plane-region differ")
 	o.run(exitFailed, "state list --plane-region Ireland").has("not a valid region")
+}
+
+func TestSynthAndListNeedNoCredentials(t *testing.T) {
+	o := newOrganization(t, "")
+	o.write("cdk.json", `{"app": "echo account=$CDK_DEFAULT_ACCOUNT; cp -R app/. $CDK_OUTDIR", "context": {"slipway": {"mode": "direct"}}}`)
+
+	for _, line := range []string{"synth", "list"} {
+		o.run(exitDone, line).has("account=" + fakeaws.Account)
+
+		cmd := o.command(line)
+		cmd.Env = append(cmd.Env, "AWS_ACCESS_KEY_ID=", "AWS_SECRET_ACCESS_KEY=", "AWS_REGION=")
+		out, err := cmd.CombinedOutput()
+		if err != nil {
+			t.Errorf("%s has failed: %v", line, err)
+		}
+		printed{t, string(out)}.has("no AWS credentials work")
+	}
+}
+
+func TestACallerFindsAStackOnlyToReadIt(t *testing.T) {
+	o := newOrganization(t, "")
+	o.installPlaneOf(descriptor.Protocol, o.cloud)
+	deployTo := func(account, region string) {
+		o.run(exitDone, "deploy --yes --account "+account+" --region "+region+" --plane-region "+fakeaws.Region)
+	}
+	inEurope := staging + "/eu-west-1/web"
+
+	deployTo(staging, "eu-west-1")
+	o.run(exitDone, "drift web").has("Found stack web in account "+staging+" in eu-west-1", "1 in sync")
+	o.run(exitDone, "drift w*").has("Found stack web", "1 in sync")
+	o.run(exitFailed, "state rm web --yes").has("Name it by its address: "+inEurope, "Your rules allow it in these accounts: "+staging)
+
+	deployTo(staging, fakeaws.Region)
+	o.run(exitFailed, "drift web").has("is in several regions", inEurope)
+	o.run(exitDone, "drift web --account "+staging).has(fakeaws.Region + "): 1 in sync")
 }

@@ -6,7 +6,12 @@ import (
 
 	"github.com/slipway-cdk/slipway/cli/internal/locate"
 	"github.com/slipway-cdk/slipway/internal/core/plancheck"
+	"github.com/slipway-cdk/slipway/internal/core/planrisk"
+	"github.com/slipway-cdk/slipway/internal/model/addrs"
+	"github.com/slipway-cdk/slipway/internal/model/addrs/planaddrs"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
 // The levels that --require-approval and diff --fail-on take.
@@ -29,17 +34,28 @@ func checkLevel(flag, level string) error {
 }
 
 // duplicatesToApprove returns the stacks of CloudFormation that a deploy would copy, if a person is there to be asked.
-func (c *change) duplicatesToApprove(list []plan.StackView) (names []string) {
+func (c *change) duplicatesToApprove(list []plan.StackView) (stacks []runlog.StackRef) {
 	attended := c.streams.InTerminal && (!c.flags.Yes || c.flags.keepsStateful == "watch")
 	for _, v := range list {
 		if v.Duplicate && attended {
-			names = append(names, v.Stack)
+			stacks = append(stacks, planaddrs.Stack(v))
 		}
 	}
-	return names
+	return stacks
 }
 
-func (c *change) approveDuplicates(ctx context.Context, p planned, names []string) error {
-	c.streams.Notice("This creates a second copy of %s, which CloudFormation manages. `slipway migrate` takes over the original instead.", locate.Abridged(names))
+func (c *change) approveDuplicates(ctx context.Context, p planned, stacks []runlog.StackRef) error {
+	names := collections.Map(stacks, func(s runlog.StackRef) string { return s.Name })
+	c.streams.Notice("This creates a second copy of %s, which CloudFormation manages. %s takes over the original instead.",
+		locate.Abridged(names), "`slipway migrate "+addrs.InCommand(stacks...)+"`")
 	return c.approve(ctx, p)
+}
+
+// wouldPassAsStateful reports whether a deploy has the default approval level, and would need no approval at the level stateful.
+func (c *change) wouldPassAsStateful(list []plan.StackView) bool {
+	level := c.cmd.Flag("require-approval")
+	if level == nil || level.Changed || c.settings.requireApproval != "" || c.checkSavedPlan != nil {
+		return false
+	}
+	return !plancheck.Reaches(approveStateful, list) && !planrisk.RevertsDrift(list)
 }

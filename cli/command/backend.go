@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 
+	"github.com/spf13/cobra"
+
 	"github.com/slipway-cdk/slipway/cli/internal/locate"
 	"github.com/slipway-cdk/slipway/internal/feature/resume"
 )
@@ -11,7 +13,7 @@ import (
 // backend is a command's open Plane, with the means to find stacks in it. A command that gets one from a connect method has to close it.
 type backend struct {
 	*invocation
-	// plane is nil only after connectIfChosen.
+	// plane is nil only after connectIfChosen or connectForApp.
 	plane Plane
 	// selector chooses among the app's stacks. It has the command's scope, and the default account and region of stacks.
 	selector *locate.Selector
@@ -22,8 +24,30 @@ type backend struct {
 func newBackend(inv *invocation, plane Plane) *backend {
 	b := &backend{invocation: inv, plane: plane}
 	b.selector = &locate.Selector{Streams: inv.streams, Plane: plane, Scope: scopeOf(inv.cmd, inv.global)}
-	b.addresses = &locate.Addresses{Selector: b.selector, App: inv.app, AppFlags: inv.addressFlags, Pull: b.pull}
+	b.addresses = &locate.Addresses{Selector: b.selector, App: inv.app, AppFlags: inv.addressFlags, Pull: b.pull, Purpose: purposeOf(inv.cmd)}
 	return b
+}
+
+// purposeOf returns what a command does with a deployed stack that it names.
+func purposeOf(cmd *cobra.Command) locate.Purpose {
+	switch given := cmd.Flags().Changed; commandName(cmd) {
+	case "outputs", "logs", "state pull", "state browse":
+		return locate.ToRead
+	case "state versions":
+		return locate.ToReadHistory
+	case "events":
+		if given("cdkd") {
+			return locate.ToReadHistory
+		}
+	case "drift":
+		if given("accept") || given("revert") {
+			return locate.ToChange
+		}
+		return locate.ToRead
+	case "rollback", "events prune", "state mv", "state rm", "state push", "state restore":
+		return locate.ToChange
+	}
+	return locate.ToFindRuns
 }
 
 // connect opens the Plane of the mode that the flags select.
@@ -62,6 +86,14 @@ func (inv *invocation) connectIfChosen(ctx context.Context) (*backend, error) {
 		return newBackend(inv, nil), nil
 	}
 	return inv.connect(ctx)
+}
+
+// connectForApp is for commands that only run the app, and so must work without credentials. It opens only the sandbox.
+func (inv *invocation) connectForApp(ctx context.Context) (*backend, error) {
+	if inv.global.Local {
+		return inv.connect(ctx)
+	}
+	return newBackend(inv, nil), nil
 }
 
 // connectToStack is like connect, for a command that works on one deployed stack. It converts address (a stack's name or construct path) to

@@ -16,6 +16,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/aws/descriptor"
+	"github.com/slipway-cdk/slipway/internal/feature/executionrole"
 	"github.com/slipway-cdk/slipway/internal/feature/onboarding"
 	"github.com/slipway-cdk/slipway/internal/feature/storage"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
@@ -50,12 +51,14 @@ type bootstrapFlags struct {
 	ReadOnly onboarding.ReadOnly
 	// tags is the parsed form of the Tags field.
 	tags map[string]string
+	// unattended is true if a script's plain bootstrap sets up --direct, which needs no --yes.
+	unattended bool
 }
 
 func newBootstrap(inv *invocation) *cobra.Command {
 	f := &bootstrapFlags{}
 	cmd := &cobra.Command{
-		Use:   "bootstrap",
+		Use:   "bootstrap [aws://ACCOUNT/REGION]",
 		Short: "Set up an account for --direct, or install the control plane",
 		Long: `Bootstrap sets up your account for --direct, or installs a control plane in it. It needs neither CloudFormation nor
 cdk bootstrap. At a terminal, a bootstrap without flags asks which of the two you want, unless there is a control plane
@@ -63,6 +66,7 @@ to upgrade. It lists what it will create before it creates anything.
 
 For --direct, pass --bucket-only --assets. That creates the state bucket, and a bucket and a repository for assets.
 You can leave out --assets if the account has the asset storage of cdk bootstrap.
+In a script with the mode direct and no control plane, a plain bootstrap does that unless the state bucket exists.
 
 For a control plane, bootstrap creates the state bucket and a bucket for the functions, and then deploys the control
 plane's own stack with --direct. Run it again to upgrade, or to complete an interrupted installation. It refuses to
@@ -105,7 +109,7 @@ roles first.`,
 
   # Try it in the simulated AWS
   slipway bootstrap --local --no-execution-role --yes`,
-		Args:        noArguments,
+		Args:        applyEnvironmentArgument,
 		Annotations: map[string]string{jsonShape: jsonResult},
 		RunE:        func(cmd *cobra.Command, _ []string) error { return runBootstrap(cmd.Context(), inv, f) },
 	}
@@ -154,6 +158,9 @@ func runBootstrap(ctx context.Context, inv *invocation, f *bootstrapFlags) error
 	}
 	if inv.global.Local {
 		return bootstrapLocal(ctx, inv, f)
+	}
+	if standsInForCDK(ctx, inv, f) {
+		return bootstrapUnattended(ctx, inv, f)
 	}
 	if err := offerStorageOnly(ctx, inv.streams, *inv.global, f); err != nil {
 		return err
@@ -264,6 +271,11 @@ func bootstrapAWS(ctx context.Context, inv *invocation, f *bootstrapFlags) (err 
 	inv.streams.Diagnostics(in.bucket.Warnings)
 	if f.Destroy && absent {
 		return diag.Errorf("there is nothing to remove", "account "+account+" has no state bucket").WithCode("state_bucket_missing")
+	}
+	if (f.BucketOnly || absent) && !f.unattended {
+		if served, _ := executionrole.ServedBy(ctx, cfg, g.Plane); served != nil { // The bootstrap goes on if the role can't be read.
+			inv.streams.Diagnostics(diag.Diagnostics{served.Diagnostic(diag.Warning)})
+		}
 	}
 	in.newBucket = absent
 	in.prefix = choice.Prefix

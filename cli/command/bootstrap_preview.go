@@ -40,7 +40,7 @@ func (in *installation) preview(ctx context.Context, cfg aws.Config, objects obj
 	// A script needs --yes only for the state bucket, as in earlier releases.
 	inScript := !in.streams.InTerminal || in.f.change.JSON
 	needsConsent := in.newBucket || (len(intent.Storage) > 0 && !inScript)
-	if !needsConsent || in.f.change.Yes || in.f.change.DryRun {
+	if !needsConsent || in.f.change.Yes || in.f.change.DryRun || in.f.unattended {
 		return nil
 	}
 	if !in.streams.InTerminal {

@@ -76,6 +76,11 @@ func (f *changeFlags) check(streams *views.Streams, given option.Given) error {
 	case f.Detach && f.cdkCompat.OutputsFile != "":
 		return usage("--outputs-file can't be written if the command returns before the run ends", "Leave out --detach.")
 	}
+
+	if given.Concurrency < defaultConcurrency {
+		streams.Notice("--concurrency %d lowers the limit on a stack's operations from %d. Unlike in cdk, it is not the number of stacks.",
+			given.Concurrency, defaultConcurrency)
+	}
 	return f.cdkCompat.check(streams)
 }
 
@@ -102,6 +107,8 @@ type change struct {
 	shown      planview.Shown
 	// planWarnings are the warnings that were shown with the plan, or by it.
 	planWarnings diag.Diagnostics
+	// waitsShown are the reasons of the waits that were printed before the plan.
+	waitsShown []string
 	// checkSavedPlan, if set, checks the new plan against a saved plan that was already reviewed. It returns an error if the two plans differ.
 	checkSavedPlan func([]plan.StackView) error
 	// watch is nil unless the change is a deploy of the watch command.
@@ -285,6 +292,9 @@ func (c *change) approve(ctx context.Context, p planned) error {
 			Summary:  "approval is needed, but Slipway can't prompt for it",
 			Detail:   fmt.Sprintf("standard input is not a terminal, and the plan %s: %s", reason, counts),
 			Next:     "Review the plan above, then repeat the command with --yes.",
+		}
+		if c.wouldPassAsStateful(p.views) {
+			d.Next = "In a pipeline, pass --require-approval stateful, which stops only if data is at risk. --yes would approve that too."
 		}
 		if !c.flags.JSON {
 			return diag.Diagnostics{d}

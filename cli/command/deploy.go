@@ -28,7 +28,8 @@ func newDeploy(inv *invocation) *cobra.Command {
 use "slipway diff". To deploy whenever a file changes, use "slipway watch".
 
 STACK is a stack name, a construct path ("Prod/Web") or a glob over either ("Prod/*"). The stacks that it depends on
-are deployed too. An app with a single stack needs no name. "!Name" excludes a stack. Unlike in cdk, --all and
+are deployed too. An app with a single stack needs no name. The name of a Stage, such as Dev, selects its stacks,
+and "!Name" excludes a stack or a Stage. Unlike in cdk, --all and
 "*" include the stacks of Stages. They leave out only the Stages of pipelines, and "**" includes those too.`,
 		Example: `  # Deploy the only stack of the app
   slipway deploy --local

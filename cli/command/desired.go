@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/slipway-cdk/slipway/cli/internal/cdkapp"
+	"github.com/slipway-cdk/slipway/cli/internal/locate"
 	"github.com/slipway-cdk/slipway/internal/core/option"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/diff"
@@ -108,6 +109,10 @@ func (b *backend) desired(ctx context.Context, args []string, app cdkapp.Flags, 
 	}
 	if !selection.oneStack {
 		args = b.selector.ExpandStages(ctx, d.asm, args)
+	} else if len(args) > 0 {
+		if err = locate.RefuseStage(d.asm.Stacks, args[0]); err != nil {
+			return d, err
+		}
 	}
 	opts := assembly.SelectOptions{All: selection.All, Exclusively: selection.Exclusively, OtherAccounts: selection.otherAccounts}
 	if d.stacks, err = b.selector.ChooseWithStages(ctx, d.asm, args, opts); err != nil {

@@ -112,6 +112,9 @@ func (c *change) noticePendingApproval(ctx context.Context, runID string) bool {
 		switch {
 		case err == nil && h.Status != runlog.StatusNew:
 			return false
+		case err == nil && h.Waiting.Kind() == runlog.ForRun:
+			c.noticeEarlierRun(h)
+			return false
 		case err == nil && h.Waiting.Kind() == runlog.ForApproval:
 			c.streams.Notice("Run %s needs an approval. An approver can run `slipway runs approve %s`.", runID, runID)
 			return true

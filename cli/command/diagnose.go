@@ -11,6 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/cli/internal/locate"
 	"github.com/slipway-cdk/slipway/cli/internal/suggest"
 	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/internal/core/audit"
 	"github.com/slipway-cdk/slipway/internal/feature/diagnosis"
 	"github.com/slipway-cdk/slipway/internal/feature/timeline"
 	"github.com/slipway-cdk/slipway/internal/model/addrs"
@@ -154,7 +155,7 @@ func runToDiagnose(ctx context.Context, b *backend, args []string) (string, erro
 		return b.selector.Scope.LatestToDiagnose(ctx, b.plane.Log(), b.plane.Capabilities().Principal, caller(b.getenv))
 	}
 	return byRunOrStack(ctx, b, args[0], func(s locate.Scope, word string) (string, error) {
-		return s.RunToDiagnose(ctx, b.plane.Log(), word)
+		return s.RunToDiagnose(ctx, locate.WithUnbegun(b.plane, b.plane.Log()), word)
 	})
 }
 
@@ -162,7 +163,7 @@ func runToDiagnose(ctx context.Context, b *backend, args []string) (string, erro
 func (pr *progress) showEvidence(ctx context.Context, root runlog.Header, failures []runlog.Event) {
 	denied := func(e runlog.Event) bool { return e.Error != nil && diagnosis.Denied(*e.Error) }
 	if i := slices.IndexFunc(failures, denied); i >= 0 && root.Command == runlog.CommandDeploy {
-		command := "`slipway rehearse --all`"
+		command := "`slipway rehearse " + addrs.InCommand(audit.Stacks(root.Audit)...) + "`"
 		if failures[i].Stack != "" {
 			command = "`slipway rehearse " + addrs.InCommand(addrs.Outermost(addrs.OfEvent(failures[i]))) + "`"
 		}

@@ -159,7 +159,7 @@ func unnamedStacks(ctx context.Context, b *backend, f driftFlags) ([]*assembly.S
 	case len(stacks) == 0:
 		return nil, refusal("stack_not_deployed", "no stack has been deployed here"+b.selector.Scope.String(), "Deploy one first.")
 	case len(stacks) > 1 && !f.All:
-		return nil, refusal("ambiguous_stack", fmt.Sprintf("%d stacks have been deployed here", len(stacks)), "Name the stacks, or pass --all.")
+		return nil, refusal("ambiguous_stack", fmt.Sprintf("%d stacks have been deployed here", len(stacks)), "Name the stacks or their Stage. `slipway state list` shows them.")
 	}
 	return stacks, nil
 }

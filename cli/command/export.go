@@ -18,18 +18,19 @@ type exportFlags struct {
 func newExport(inv *invocation) *cobra.Command {
 	f := &exportFlags{}
 	cmd := &cobra.Command{
-		Use:   "export [STACK]",
-		Short: "Migrate a stack to CloudFormation",
+		Use:   "export [STACK…]",
+		Short: "Migrate stacks to CloudFormation",
 		Long: `Export imports the resources of a stack into CloudFormation, nested stacks first, and then removes Slipway's state.
 After that you deploy the stack with cdk deploy. The app must match the deployed version, and you must pass the values
 of NoEcho parameters. For the other direction, use "slipway migrate".
 
+STACK is a stack, a Stage, a glob or an exclusion such as '!Prod'. The command orders the stacks, and adds none.
+
 CloudFormation can't import the policies of roles, queues and topics. It creates them again, and no permission is
 missing meanwhile. Other resources that it can't import, such as DNS records, are refused before any change.
 A failed import is rolled back. If the command is interrupted, run it again.`,
-		Example: `  slipway export --all --dry-run
+		Example: `  slipway export Dev --dry-run
   slipway export Data --parameters-file values.json --yes`,
-		Args: argumentsBetween(0, 1),
 		RunE: func(cmd *cobra.Command, args []string) error { return runExport(cmd.Context(), inv, f, args) },
 	}
 	handoverAllFlag(cmd, &f.handover)
@@ -43,14 +44,11 @@ A failed import is rolled back. If the command is interrupted, run it again.`,
 }
 
 func runExport(ctx context.Context, inv *invocation, f *exportFlags, args []string) error {
-	if f.handover.All {
-		return handOverAll(ctx, inv, args, f.ownershipFlags, tasks.Export, f.handover)
-	}
 	question := "Migrate these to CloudFormation?"
 	outcome := "CloudFormation now manages the stack, and Slipway's state of it is deleted."
 	if f.handover.Abort {
 		question = "Keep these with Slipway?"
 		outcome = ""
 	}
-	return handOver(ctx, inv, &f.ownershipFlags, args, taskCall{command: tasks.Export, input: f.handover, outcome: outcome}, question)
+	return handOver(ctx, inv, f.ownershipFlags, args, taskCall{command: tasks.Export, input: f.handover, outcome: outcome}, question)
 }

@@ -56,6 +56,8 @@ type globalFlags struct {
 	deploys bool
 	// readOnly is true for a command that must write nothing to the state bucket of --direct.
 	readOnly bool
+	// withoutMode is true for a command that always calls AWS with the user's own credentials.
+	withoutMode bool
 	// login caches the command's credentials. It may be nil.
 	login *login
 	// assembly is the command's lock on its cloud assembly, which a detached run inherits. It may be nil.
@@ -226,7 +228,7 @@ func refusal(code, summary, next string) error {
 // noArguments returns an error if the command has positional arguments.
 func noArguments(cmd *cobra.Command, args []string) error {
 	if len(args) > 0 {
-		return usage(fmt.Sprintf("slipway %s takes no arguments, but got %q", cmd.Name(), args[0]), "`"+cmd.CommandPath()+" --help` shows its flags.")
+		return usage(fmt.Sprintf("%s takes no arguments, but got %q", cmd.CommandPath(), args[0]), "`"+cmd.CommandPath()+" --help` shows its flags.")
 	}
 	return nil
 }

@@ -72,6 +72,7 @@ func (c *change) awaitEnd(ctx context.Context, command *resume.Command, runID st
 	pr := newProgress(c.backend, going+" "+subject(stacks), expectation(plans), plans...)
 	pr.warned.addPlanned(c.planWarnings)
 	pr.shown = c.shown
+	pr.waitsShown = c.waitsShown
 	follower := pr.follower
 	if plane.Capabilities().Remembers {
 		follower.Every = 0
@@ -119,6 +120,8 @@ type progress struct {
 	warned shownWarnings
 	// shown has the warnings that the printed plan has made needless, unless the run fails.
 	shown planview.Shown
+	// waitsShown are the reasons of the waits that were printed before the plan.
+	waitsShown []string
 }
 
 func newProgress(b *backend, title string, expect views.Expectation, plans ...plan.StackView) *progress {
@@ -135,9 +138,12 @@ func newProgress(b *backend, title string, expect views.Expectation, plans ...pl
 	return pr
 }
 
-// repeats reports whether an event is a warning that the user has seen, also as a part of the plan. An event does not have all fields of its
-// warning, so only the moves are recognized in the plan.
+// repeats reports whether an event is a wait or warning that the user has seen, also as a part of the plan. An event does not have all
+// fields of its warning, so only the moves are recognized in the plan.
 func (pr *progress) repeats(e runlog.Event) bool {
+	if e.Type == runlog.Queued && slices.Contains(pr.waitsShown, e.Message) {
+		return true
+	}
 	if e.Type == runlog.Warned && e.Code == codes.ResourcesMoved && pr.shown.Has(diag.Diagnostic{Severity: diag.Warning, Code: e.Code}) {
 		return true
 	}
@@ -160,7 +166,8 @@ func (pr *progress) report(ctx context.Context, root runlog.Header, outcomes []v
 	}
 	unreported := pr.warned.unseen(root, unreportedFailures(root, outcomes, reported))
 	pr.streams.Diagnostics(slices.DeleteFunc(unreported, func(d diag.Diagnostic) bool { return root.Cancelled() && d.Summary == root.Failure.Summary }))
-	if root.Result != runlog.ResultSucceeded {
+	partialDestroy := root.Command == runlog.CommandDestroy && root.Result == runlog.ResultPartial // Its warnings name what is left undone.
+	if root.Result != runlog.ResultSucceeded && !partialDestroy {
 		pr.shown = nil // The plan does not say which of its changes have happened.
 	}
 	pr.streams.WarningsBeside(pr.shown, withoutRepeatedAdvice(root, pr.warned.others(root, outcomes)))

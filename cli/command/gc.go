@@ -1,19 +1,21 @@
 package command
 
 import (
-	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/slipway-cdk/slipway/cli/internal/locate"
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/core/assettrust"
 	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/unused"
 )
 
@@ -90,14 +92,30 @@ type gcFlags struct {
 	JSON      bool
 }
 
+const notInOnboardedAccounts = "Slipway does not clean onboarded accounts, because it can't know who else uses their asset storage"
+
+// noticeOtherAccounts names the accounts that have stacks in the state bucket, and whose assets stay.
+func noticeOtherAccounts(ctx context.Context, b *backend, own string) {
+	deployed, _ := locate.Scope{}.Deployed(ctx, locate.StatesOf(b.plane), "") // The result does not depend on this notice.
+	others := collections.SortUnique(collections.Map(deployed, func(at runlog.StateAddress) string { return at.Account }))
+	others = slices.DeleteFunc(others, func(account string) bool { return account == own })
+	if len(others) > 0 {
+		b.streams.Notice("%s. The assets of these accounts stay: %s.", notInOnboardedAccounts, locate.Abridged(others))
+	}
+}
+
 // collect finds unused assets, old runs or expired previews (groups of temporary stacks). It deletes them only if --delete is given.
 func collect(ctx context.Context, b *backend, f gcFlags) error {
 	if f.Previews {
 		return collectPreviews(ctx, b, f)
 	}
 	own, region, err := b.plane.Identity(ctx)
-	if err := cmp.Or(err, onlyOwnAccount("gc", b.selector.Scope.Account, own)); err != nil {
+	if err != nil {
 		return err
+	}
+	if elsewhere := diag.From(onlyOwnAccount("gc", b.selector.Scope.Account, own)); len(elsewhere) > 0 {
+		elsewhere[0].Next = "Leave out --account and " + locate.AccountVariable + ". " + notInOnboardedAccounts + "."
+		return elsewhere
 	}
 	if f.Runs {
 		return collectRuns(ctx, b, f)
@@ -123,6 +141,7 @@ func collect(ctx context.Context, b *backend, f gcFlags) error {
 	if err != nil {
 		return err
 	}
+	noticeOtherAccounts(ctx, b, own)
 	doc := views.NewUnused(found)
 	if f.Delete && len(found.Unused) > 0 {
 		if err := approveDeletion(ctx, b.streams, f, doc); err != nil {

@@ -8,7 +8,6 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/slipway-cdk/slipway/cli/internal/locate"
-	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
 	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/internal/model/stacklinks"
@@ -19,25 +18,41 @@ import (
 
 func handoverAllFlag(cmd *cobra.Command, in *tasks.HandoverInput) {
 	grouped(cmd.Flags(), groupSelection, func(fs *pflag.FlagSet) {
-		fs.BoolVar(&in.All, "all", false, "all stacks of the app, in the right order")
+		fs.BoolVar(&in.All, "all", false, "all stacks of the app, including those of every Stage")
 	})
 }
 
-// handOverAll migrates or exports a whole app, one stack at a time. It checks all stacks before it changes one. The run of a stack that was
-// handed over earlier changes nothing, so the command can be repeated.
-func handOverAll(ctx context.Context, inv *invocation, args []string, f ownershipFlags, command runlog.Command, in tasks.HandoverInput) (err error) {
-	if len(args) > 0 || in.Abort || in.Name != "" {
-		return usage("--all excludes the name of a stack, --abort and --cfn-stack-name", "Use those for one stack at a time.")
+// handOver migrates or exports the selected stacks, and never their dependencies. t and question are those for a single stack.
+func handOver(ctx context.Context, inv *invocation, f ownershipFlags, args []string, t taskCall, question string) (err error) {
+	in := t.input.(tasks.HandoverInput)
+	forOne := in.Abort || in.Name != ""
+	notForSeveral := usage("--abort and --cfn-stack-name are for one stack at a time", "Name only that stack.")
+	if forOne && in.All {
+		return notForSeveral
 	}
+
 	b, err := inv.connect(ctx)
 	if err != nil {
 		return err
 	}
 	defer b.close(&err)
-	d, err := b.desired(ctx, nil, f.app, selectionFlags{All: true}, f.values)
-	if err != nil {
+
+	d, err := b.desired(ctx, args, f.app, selectionFlags{All: in.All, Exclusively: true, oneStack: forOne}, f.values)
+	switch {
+	case err != nil:
 		return err
+	case len(d.stacks) == 1 && !in.All:
+		return changeState(ctx, b, t.on(d), f.task, question, d.printEdits)
+	case forOne:
+		return notForSeveral
 	}
+	in.All = true
+	return handOverSeveral(ctx, b, d, f, t.command, in)
+}
+
+// handOverSeveral hands over one stack at a time. It checks all stacks before it changes one. The run of a stack that was handed over
+// earlier changes nothing, so the command can be repeated.
+func handOverSeveral(ctx context.Context, b *backend, d desired, f ownershipFlags, command runlog.Command, in tasks.HandoverInput) error {
 	d.stacks = stacklinks.SourcesFirst(b.selector.WithoutEmpty(d.stacks), func(s *assembly.Stack) runlog.StackRef { return locate.TargetOf(s, b.selector.Home) })
 	h := appHandover{backend: b, in: in, call: taskCall{command: command, changes: !f.task.DryRun}.on(d), manager: "CloudFormation"}
 	h.call.options.WaitForLock = int(f.task.given.LockTimeout.Seconds())
@@ -52,33 +67,36 @@ func handOverAll(ctx context.Context, inv *invocation, args []string, f ownershi
 		return err
 	}
 	if out.stops() {
-		inv.streams.Notice("Nothing was changed.")
-		return out.end(inv.streams, f.task.JSON)
+		b.streams.Notice("Nothing was changed.")
+		return out.end(b.streams, f.task.JSON)
 	}
 	if command == tasks.Migrate && len(d.stacks) > 0 && out.absent() == len(d.stacks) {
 		return diag.Diagnostics{{
-			Severity: diag.Error, Code: codes.StackNotFound, Summary: "neither CloudFormation nor Slipway has any stack of the app",
+			Severity: diag.Error, Code: codes.StackNotFound, Summary: "neither CloudFormation nor Slipway has any of the selected stacks",
 			Next: "Check --region and --profile.",
 		}}
 	}
-	w := inv.streams.Out
+	w := b.streams.Out
 	if f.task.JSON {
-		w = inv.streams.Err
+		w = b.streams.Err
 	}
-	if !views.Edits(w, *out.Report) || f.task.DryRun {
-		inv.streams.Notice("Nothing was changed.")
-		return out.end(inv.streams, f.task.JSON)
+	if !d.printEdits(w, *out.Report) || f.task.DryRun {
+		b.streams.Notice("Nothing was changed.")
+		return out.end(b.streams, f.task.JSON)
 	}
-	if !f.task.Yes {
-		inv.streams.Diagnostics(out.Header.Diagnostics)
-		if err := confirm(ctx, inv.streams, question); err != nil {
+	if f.task.Yes {
+		// Only the dry runs know which consumers are selected.
+		b.streams.Diagnostics(slices.DeleteFunc(out.Header.Diagnostics, func(d diag.Diagnostic) bool { return d.Code != codes.ExportInUse }))
+	} else {
+		b.streams.Diagnostics(out.Header.Diagnostics)
+		if err := confirm(ctx, b.streams, question); err != nil {
 			return err
 		}
 	}
 	if out, err = h.execute(ctx, due); err != nil {
 		return err
 	}
-	return out.end(inv.streams, f.task.JSON)
+	return out.end(b.streams, f.task.JSON)
 }
 
 // appHandover is the migration or export of several stacks. manager is the tool that gets them.

@@ -3,6 +3,7 @@ package command
 import (
 	"cmp"
 	"context"
+	"io"
 	"maps"
 	"slices"
 
@@ -63,7 +64,7 @@ func runImport(ctx context.Context, inv *invocation, f *importFlags, args []stri
 		return err
 	}
 	if f.Migrate {
-		return handOver(ctx, inv, &f.ownershipFlags, args, t, question)
+		return handOver(ctx, inv, f.ownershipFlags, args, t, question)
 	}
 	b, err := inv.connect(ctx)
 	if err != nil {
@@ -78,7 +79,7 @@ func runImport(ctx context.Context, inv *invocation, f *importFlags, args []stri
 	if err := resolveImports(b.selector.DeclaredResources(d.asm, d.stacks), in.Resources); err != nil {
 		return err
 	}
-	return changeState(ctx, b, t.on(d), f.task, question, views.Imports)
+	return changeState(ctx, b, t.on(d), f.task, question, func(w io.Writer, r tasks.EditReport) bool { return views.Imports(w, d.named(r)) })
 }
 
 func (f *importFlags) call(ctx context.Context) (t taskCall, question string, err error) {

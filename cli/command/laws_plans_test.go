@@ -83,6 +83,10 @@ func missingFrom(text string, v plan.StackView, grants templateGrants) (missing 
 		m := sharedPrefix.FindStringSubmatch(actions)
 		return m[1] + strings.ReplaceAll(m[2], ", ", ", "+m[1])
 	})
+	text = sharedSource.ReplaceAllStringFunc(text, func(sources string) string {
+		m := sharedSource.FindStringSubmatch(sources)
+		return "SourceArn: " + m[1] + strings.ReplaceAll(m[2], ", ", ", "+m[1])
+	})
 	lines := strings.Split(text, "\n")
 	risks := map[[2]string]string{}
 	for _, risk := range planrisk.DataRisks(v) {
@@ -127,6 +131,7 @@ func missingFrom(text string, v plan.StackView, grants templateGrants) (missing 
 
 var (
 	sharedPrefix = regexp.MustCompile(`([\w-]+:)\{([\w*?, ]+)\}`)
+	sharedSource = regexp.MustCompile(`SourceArn: (\S*?[:/])\{((?:[^\s,]+, )+[^\s,]+)\}`)
 	// ofResource matches a reference to a resource, its ARN or a bucket's objects. The group is the resource's name.
 	ofResource = regexp.MustCompile(`^\$\{([^{}]+?)(?:\.\w*Arn)?\}(?:/\*)?$`)
 )
@@ -161,4 +166,23 @@ func wordingsOf(a diff.AccessChange, on string, v plan.StackView, grants templat
 		}
 	}
 	return wordings
+}
+
+func TestTheLawOfFoldingNoticesAHiddenSource(t *testing.T) {
+	v := plan.StackView{Stack: "Shop", Account: "111122223333"}
+	for _, route := range []string{"GET/users", "POST/teams", "GET/files"} {
+		v.Access = append(v.Access, diff.AccessChange{
+			Type: "AWS::Lambda::Permission", Gains: true, Who: []string{"api"}, Actions: []string{"invoke"}, On: []string{"${Handler}"},
+			If: "arn:aws:execute-api:eu-west-1:111122223333:a1/prod/" + route,
+		})
+	}
+
+	for name, text := range renderings(v) {
+		if missing := missingFrom(text, v, templateGrants{}); len(missing) > 0 {
+			t.Errorf("the %s lacks %q:\n%s", name, missing, text)
+		}
+		if missing := missingFrom(strings.Replace(text, " POST/teams,", "", 1), v, templateGrants{}); len(missing) != 1 {
+			t.Errorf("without one source, the law misses %q in the %s", missing, name)
+		}
+	}
 }

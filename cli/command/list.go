@@ -41,7 +41,7 @@ func newList(inv *invocation) *cobra.Command {
 }
 
 func runList(ctx context.Context, inv *invocation, f *listFlags, args []string) (err error) {
-	b, err := inv.connectIfChosen(ctx)
+	b, err := inv.connectForApp(ctx)
 	if err != nil {
 		return err
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
 	"github.com/slipway-cdk/slipway/internal/feature/diagnosis"
 	"github.com/slipway-cdk/slipway/pkg/clock"
+	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/lookup"
 	"github.com/slipway-cdk/slipway/pkg/synth"
 )
@@ -31,8 +32,8 @@ func setLookups(_ *views.Streams, opts *synth.Options, _ Plane, _ globalFlags) {
 	opts.Lookup = lookup.Local()
 }
 
-func checkStacks(context.Context, *views.Streams, globalFlags, []string) ([]tasks.CheckedStack, error) {
-	return nil, localOnly()
+func checkStacks(context.Context, *views.Streams, globalFlags, []string) ([]tasks.CheckedStack, diag.Diagnostics, error) {
+	return nil, nil, localOnly()
 }
 
 func chooseMode(_ context.Context, _ *invocation, err error) (string, error) { return "", err }

@@ -10,6 +10,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 
 	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/lookup"
 	"github.com/slipway-cdk/slipway/pkg/lookup/cloud"
 	"github.com/slipway-cdk/slipway/pkg/sandbox"
@@ -39,7 +40,16 @@ func setLookups(streams *views.Streams, opts *synth.Options, plane Plane, g glob
 	})
 	opts.Lookup = from
 	if plane == nil {
-		opts.Identify = func(ctx context.Context) (account, region string) { return identity(ctx, config, from) }
+		opts.Identify = func(ctx context.Context) (account, region string) {
+			account, region = identity(ctx, config, from)
+			if account == "" && opts.Account == "" {
+				streams.Diagnostics(diag.Diagnostics{{
+					Severity: diag.Warning, Code: "credentials_unavailable", Summary: "the app runs without a default account, because no AWS credentials work",
+					Next: "If it needs CDK_DEFAULT_ACCOUNT, sign in or pass --account.",
+				}})
+			}
+			return account, region
+		}
 	}
 }
 

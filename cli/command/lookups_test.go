@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/slipway-cdk/slipway/cli/views"
@@ -66,10 +67,14 @@ func TestWithoutAPlaneTheAccountIsThatOfTheCredentials(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			setAWSEnv(t, c.variables)
 			var opts synth.Options
-			setLookups(&views.Streams{}, &opts, nil, globalFlags{})
+			var stderr strings.Builder
+			setLookups(&views.Streams{Err: views.Stream{Writer: &stderr}}, &opts, nil, globalFlags{})
 			account, region := opts.Identify(t.Context())
 			if account != c.account || region != "eu-west-1" {
 				t.Errorf("account %q, region %q", account, region)
+			}
+			if warned := strings.Contains(stderr.String(), "no AWS credentials work"); warned != (c.account == "") {
+				t.Errorf("standard error has %q", stderr.String())
 			}
 		})
 	}

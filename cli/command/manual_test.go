@@ -238,7 +238,7 @@ func manualPages(t *testing.T) []string {
 }
 
 // placeholder matches the placeholders in a quoted message, such as STACK.
-var placeholder = regexp.MustCompile(`\b(STACK|LOGICALID|OTHER|TYPE|ID|NAME|PROPERTY|MACRO|ACCOUNT|DIRECTORY)\b`)
+var placeholder = regexp.MustCompile(`\b(STACK|LOGICALID|RESOURCE|OTHER|TYPE|ID|NAME|PROPERTY|MACRO|ACCOUNT|DIRECTORY)\b`)
 
 func TestInRepoTheManualQuotesCurrentMessages(t *testing.T) {
 	page, err := os.ReadFile("../../docs/reference/errors.md")

@@ -31,16 +31,19 @@ func newMigrate(inv *invocation) *cobra.Command {
 the CloudFormation stack. It needs the app, and the values of NoEcho parameters. It reports what --check finds, and
 refuses a stack that is blocked. If it is interrupted, run it again. The opposite is "slipway export".
 
+STACK is a stack, a Stage, a glob or an exclusion such as '!Prod'. The command orders the stacks, and adds none.
+
 With --use-cdk-bootstrap-assets, the stack keeps its assets in the storage of cdk bootstrap, until a deploy with
 --use-cdk-bootstrap-assets=false moves them. Without the flag, the first deploy moves them, and migrate lists what
 that will restart, replace or run again.
 
---check only reads, with your own credentials, and needs no app and no bootstrap. It compares the IDs, outputs and
-properties that Slipway resolves with those in AWS, and lists what a migration would refuse or change. STACK is then a
-CloudFormation stack or a glob; the default is every stack in the region. It exits with 1 unless all are ready.`,
+--check only reads, and needs no app, no mode and no bootstrap. It uses your credentials or --role-arn, and the CDK's
+lookup role if you are denied. It compares the IDs, outputs and properties that Slipway resolves with those in AWS, and
+lists what a migration would refuse or change. STACK is then a CloudFormation stack or a glob, with ACCOUNT/REGION/ if
+needed; the default is every stack in the region. It exits with 1 unless all are ready.`,
 		Example: `  slipway migrate --check
   slipway migrate --check Data --share report.json
-  slipway migrate --all --use-cdk-bootstrap-assets --direct`,
+  slipway migrate Dev --use-cdk-bootstrap-assets --direct`,
 		RunE: func(cmd *cobra.Command, args []string) error { return runMigrate(cmd.Context(), inv, f, args) },
 	}
 	grouped(cmd.Flags(), groupRun, func(fs *pflag.FlagSet) {
@@ -68,14 +71,8 @@ func runMigrate(ctx context.Context, inv *invocation, f *migrateFlags, args []st
 	if f.Share != "" {
 		return usage("--share belongs to --check", "Add that flag.")
 	}
-	if f.handover.All {
-		return handOverAll(ctx, inv, args, f.ownershipFlags, tasks.Migrate, f.handover)
-	}
-	if len(args) > 1 {
-		return usage("migrate works on one stack at a time", "Name one, or use --all or --check.")
-	}
 	t, question := migration(f.handover)
-	return handOver(ctx, inv, &f.ownershipFlags, args, t, question)
+	return handOver(ctx, inv, f.ownershipFlags, args, t, question)
 }
 
 // migration returns the request to migrate a stack from CloudFormation to Slipway, and the question that the user must confirm first.
@@ -88,20 +85,17 @@ func migration(in tasks.HandoverInput) (_ taskCall, question string) {
 }
 
 func checkMigration(ctx context.Context, inv *invocation, patterns []string, share string) error {
-	checked, err := checkStacks(ctx, inv.streams, *inv.global, patterns)
+	checked, served, err := checkStacks(ctx, inv.streams, *inv.global, patterns)
 	if err != nil {
 		return err
 	}
 	doc := views.MigrationCheckDocument{Release: build.Number, Stacks: checked}
 	if !inv.json {
-		direct := adviseDirect(ctx, inv)
-		inv.streams.MigrationCheck(checked)
-		if direct && slices.ContainsFunc(checked, func(s tasks.CheckedStack) bool { return s.Verdict == tasks.VerdictReady }) {
-			inv.streams.Notice("If you have not used Slipway in this account and region, first run `slipway bootstrap --bucket-only --assets`.")
-		}
+		printMigrationCheck(ctx, inv, checked, len(served) > 0)
 	} else if err := views.WriteJSON(inv.streams.Out, doc); err != nil {
 		return err
 	}
+	inv.streams.Diagnostics(served)
 	if share != "" {
 		doc.Stacks = collections.Map(checked, tasks.CheckedStack.Shareable)
 		if err := saveJSON(share, doc); err != nil {
@@ -114,4 +108,19 @@ func checkMigration(ctx context.Context, inv *invocation, patterns []string, sha
 		return exitError{exitFailed}
 	}
 	return nil
+}
+
+// printMigrationCheck prints the result with advice for the mode in which the stacks have to be migrated.
+func printMigrationCheck(ctx context.Context, inv *invocation, checked []tasks.CheckedStack, served bool) {
+	if served {
+		inv.mode = inv.mode.Without("direct", "profile", "role-arn", "region", "state-bucket", "state-prefix")
+	} else if !inv.global.Direct {
+		inv.mode = inv.mode.Without("role-arn")
+	}
+
+	direct := !served && adviseDirect(ctx, inv)
+	inv.streams.MigrationCheck(checked)
+	if direct && slices.ContainsFunc(checked, func(s tasks.CheckedStack) bool { return s.Verdict == tasks.VerdictReady }) {
+		inv.streams.Notice("If you have not used Slipway in this account and region, first run `slipway bootstrap --bucket-only --assets`.")
+	}
 }

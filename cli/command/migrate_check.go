@@ -19,9 +19,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/cloudformation/types"
 	"github.com/aws/smithy-go/middleware"
 
-	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/aws/awscall"
-	"github.com/slipway-cdk/slipway/internal/aws/cfn"
 	"github.com/slipway-cdk/slipway/internal/aws/cfn/client"
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
 	"github.com/slipway-cdk/slipway/internal/feature/accounts"
@@ -35,17 +33,15 @@ import (
 	objects "github.com/slipway-cdk/slipway/pkg/objectstore/local"
 	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
-	"github.com/slipway-cdk/slipway/pkg/runlog"
 	logs "github.com/slipway-cdk/slipway/pkg/runlog/local"
 	"github.com/slipway-cdk/slipway/pkg/secret"
 	"github.com/slipway-cdk/slipway/pkg/state"
-	"github.com/slipway-cdk/slipway/pkg/synth"
 )
 
 // This file runs `slipway migrate --check`. It builds an engine that needs no state bucket, and whose AWS clients can only read.
 
-// runChecks checks whether CloudFormation stacks can be migrated to Slipway. It checks the stacks that match the patterns, or all stacks if there
-// are no patterns. The argument "in" supplies the account, region and role. The clients must use configurations that onlyReads returned.
+// runChecks checks whether CloudFormation stacks can be migrated to Slipway. It checks the stacks that match the patterns.
+// The argument "in" supplies the account, region and role. The clients must use configurations that onlyReads returned.
 // It calls begin before it checks each stack.
 func runChecks(ctx context.Context, clients *accounts.Accounts, in request.Stack, patterns []string, begin func(stack string)) (_ []tasks.CheckedStack, err error) {
 	dir, err := os.MkdirTemp("", "slipway-check-")
@@ -111,17 +107,14 @@ func onlyReads(cfg aws.Config) aws.Config {
 
 // stacksToCheck returns the sorted names of the stacks that match the patterns. It lists the account's stacks only if a pattern is a glob.
 func stacksToCheck(ctx context.Context, cfg aws.Config, patterns []string) ([]string, error) {
-	if len(patterns) == 0 {
-		patterns = []string{"*"}
-	}
 	list := sync.OnceValues(func() ([]types.Stack, error) {
 		pages := cloudformation.NewDescribeStacksPaginator(cloudformation.NewFromConfig(cfg), &cloudformation.DescribeStacksInput{})
 		return awscall.All(ctx, pages, func(page *cloudformation.DescribeStacksOutput) []types.Stack { return page.Stacks })
 	})
 	var names []string
 	for _, pattern := range patterns {
-		if !strings.ContainsAny(pattern, "*?[") {
-			names = append(names, cfn.Name(pattern))
+		if !isStackGlob(pattern) {
+			names = append(names, pattern)
 			continue
 		}
 		all, err := list()
@@ -150,18 +143,4 @@ func migratable(s types.Stack) bool {
 	managed := name == "CDKToolkit" || strings.HasPrefix(name, "StackSet-") || strings.HasPrefix(name, ownstack.Prefix)
 	receiver := slices.ContainsFunc(s.Tags, func(t types.Tag) bool { return aws.ToString(t.Key) == signals.ReceiverTag })
 	return !managed && !receiver && s.ParentId == nil && s.StackStatus != types.StackStatusDeleteComplete
-}
-
-// checkStacks runs migrate --check.
-func checkStacks(ctx context.Context, streams *views.Streams, g globalFlags, patterns []string) ([]tasks.CheckedStack, error) {
-	clients, err := ownClients(ctx, g, onlyReads)
-	if err != nil {
-		return nil, err
-	}
-	in := request.Stack{StackRef: runlog.StackRef{Name: "check", Account: cmp.Or(g.Account, synth.RoleAccount(g.RoleARN), clients.Own), Region: clients.Base.Region}}
-	in.CDKStorage = g.CDKStorage
-	if role := clients.Roles[in.Account]; role != "" {
-		in.Role = &run.Role{ARN: role}
-	}
-	return runChecks(ctx, clients, in, patterns, func(stack string) { streams.Working("Checking " + stack) })
 }

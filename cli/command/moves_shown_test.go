@@ -2,7 +2,10 @@ package command
 
 import (
 	"fmt"
+	"strings"
 	"testing"
+
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 )
 
 // queuesIn returns the template of the stack Data, with two named queues in a construct.
@@ -29,4 +32,23 @@ func TestAMovedConstructReadsAsOneMove(t *testing.T) {
 
 	w.expect(0, "orphan Data StoreJobs --yes --app "+w.app, "forget Data/Store/Jobs AWS::SQS::Queue")
 	w.expect(0, "import Data --yes", "import Data/Store/Jobs AWS::SQS::Queue")
+}
+
+func TestARenameShowsNoDeleteOfAGeneratedOutput(t *testing.T) {
+	w := newGroupWorld(t)
+	synth := func(id string, attributes ...string) {
+		outputs := collections.Map(attributes, func(name string) string {
+			return fmt.Sprintf(`"PublishOutputFnGetAtt%s%s0123ABCD": {"Value": {"Fn::GetAtt": [%[1]q, %[2]q]}}`, id, name)
+		})
+		w.synth("Data", `{"Resources": {"`+id+`": {"Type": "AWS::SQS::Queue"}}, "Outputs": {`+strings.Join(outputs, ",")+`}}`)
+	}
+	synth("Jobs", "Arn", "QueueName")
+	w.expect(exitDone, "deploy --all --yes")
+	w.moves("Data.Jobs", "Data.Tasks")
+
+	synth("Tasks", "Arn", "QueueName")
+	w.expect(exitDone, "diff", "1 to move", "!output")
+
+	synth("Tasks", "Arn")
+	w.expect(exitDone, "diff", "delete output PublishOutputFnGetAttJobsQueueName", "!JobsArn")
 }

@@ -19,6 +19,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/feature/onboarding"
 	"github.com/slipway-cdk/slipway/internal/model/partition"
 	"github.com/slipway-cdk/slipway/pkg/admission"
+	"github.com/slipway-cdk/slipway/pkg/assetstore"
 	"github.com/slipway-cdk/slipway/pkg/bootstrap"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/direct"
@@ -220,6 +221,7 @@ func onboardAccount(ctx context.Context, inv *invocation, cfg aws.Config, f *onb
 	doc := onboardDocument(f.Account, plan)
 	doc.DryRun = f.DryRun
 	inv.streams.OnboardPlan(doc)
+	noticeOfCDKNames(inv.streams, plan, f.Request)
 	inv.streams.Diagnostics(plan.Unchecked)
 	if role := plan.Role; role != nil {
 		doc.RoleARN = role.ARN
@@ -250,6 +252,17 @@ func onboardAccount(ctx context.Context, inv *invocation, cfg aws.Config, f *onb
 		return views.WriteJSON(inv.streams.Out, doc)
 	}
 	return printOnboarded(inv.streams, doc, plan.Role)
+}
+
+// noticeOfCDKNames says what follows if a plan creates storage under the names of cdk bootstrap.
+func noticeOfCDKNames(streams *views.Streams, plan *onboarding.Plan, r onboarding.Request) {
+	takesName := func(s onboarding.Step) bool {
+		return s.Action == onboarding.Create && s.Name == assetstore.CDKNames(r.Qualifier, r.Account, s.Region).Bucket
+	}
+	if r.OwnStorage && slices.ContainsFunc(plan.Steps, takesName) {
+		streams.Notice("This takes the names of the storage of cdk bootstrap, so a later cdk bootstrap needs another --qualifier here. " +
+			"To avoid that, run cdk bootstrap first.")
+	}
 }
 
 // onboardDocument returns the document that lists the steps of a plan.

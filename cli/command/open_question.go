@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"net/http"
 	"slices"
 
@@ -66,8 +67,8 @@ func chooseMode(ctx context.Context, inv *invocation, notFound error) (flag stri
 		return "--plane=" + inv.global.Plane, runSetUp(ctx, inv, account, "--plane="+inv.global.Plane)
 	}
 	missing, err := missingSetUp(ctx, inv, cfg, account)
-	if err == nil && len(missing) > 0 {
-		err = runSetUp(ctx, inv, account, missing...)
+	if missing.bucket || missing.assets {
+		err = runSetUp(ctx, inv, account, "--bucket-only", fmt.Sprint("--assets=", missing.assets))
 	}
 	if err != nil {
 		return "", err
@@ -75,29 +76,27 @@ func chooseMode(ctx context.Context, inv *invocation, notFound error) (flag stri
 	return "--direct=true", offerToSaveDirect(ctx, inv)
 }
 
-// missingSetUp returns the flags with which bootstrap creates what --direct lacks in an account, or nil if nothing is known to be missing.
-// The storage of cdk bootstrap is enough for assets.
-func missingSetUp(ctx context.Context, inv *invocation, cfg aws.Config, account string) ([]string, error) {
+// setUp has the parts of an account's set-up for --direct.
+type setUp struct{ bucket, assets bool }
+
+// missingSetUp returns what --direct is known to lack in an account. The storage of cdk bootstrap is enough for assets.
+func missingSetUp(ctx context.Context, inv *invocation, cfg aws.Config, account string) (missing setUp, _ error) {
 	choice, err := stateBucketChoice(*inv.global)
 	if err != nil {
-		return nil, err
+		return missing, err
 	}
 	appContext, err := projectContext()
 	if err != nil {
-		return nil, err
+		return missing, err
 	}
-	ownStorage := !usesCDKStorage(*inv.global, appContext)
+
 	bucket, err := statebucket.Resolve(ctx, cfg, account, cfg.Region, choice)
-	absent := errors.Is(err, statebucket.ErrNone)
-	switch {
-	case err != nil && !absent:
-		return nil, err
-	case ownStorage && (absent || lacksAssetStorage(ctx, inv, cfg, bucket)):
-		return []string{"--bucket-only", "--assets"}, nil
-	case absent:
-		return []string{"--bucket-only"}, nil
+	missing.bucket = errors.Is(err, statebucket.ErrNone)
+	if err != nil && !missing.bucket {
+		return missing, err
 	}
-	return nil, nil
+	missing.assets = !usesCDKStorage(*inv.global, appContext) && (missing.bucket || lacksAssetStorage(ctx, inv, cfg, bucket))
+	return missing, nil
 }
 
 // lacksAssetStorage reports whether AWS confirms that the region has neither Slipway's asset storage nor that of cdk bootstrap.
@@ -182,13 +181,18 @@ func chooseWhatToBootstrap(ctx context.Context, inv *invocation, f *bootstrapFla
 
 // hasNoControlPlane reports whether AWS confirms that the control plane does not exist.
 func hasNoControlPlane(ctx context.Context, g globalFlags) bool {
+	return errors.Is(findControlPlane(ctx, g), descriptor.ErrNoPlane)
+}
+
+// findControlPlane returns nil if the control plane's descriptor can be read.
+func findControlPlane(ctx context.Context, g globalFlags) error {
 	cfg, err := awsConfig(ctx, g)
 	if err != nil {
-		return false
+		return err
 	}
 	cfg.Region = cmp.Or(g.PlaneRegion, cfg.Region)
 	_, err = descriptor.Read(ctx, ssm.NewFromConfig(cfg), g.Plane)
-	return errors.Is(err, descriptor.ErrNoPlane)
+	return err
 }
 
 // adviseDirect is for a command that needs no mode, but suggests commands that do. If those would find no control plane, it adds --direct

@@ -12,7 +12,10 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/slipway-cdk/slipway/internal/aws/awscall"
 	"github.com/slipway-cdk/slipway/internal/aws/descriptor"
+	"github.com/slipway-cdk/slipway/internal/feature/executionrole"
+	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/direct"
 	"github.com/slipway-cdk/slipway/pkg/image"
@@ -36,7 +39,16 @@ func openRemote(ctx context.Context, g globalFlags) (Plane, error) {
 	p, err := remote.Open(ctx, cfg, g.Plane)
 	switch {
 	case errors.Is(err, descriptor.ErrNoPlane):
-		return nil, noControlPlane(errPlaneAbsent, "there is no control plane "+g.Plane+" in this account in "+cfg.Region+" (--plane-region names another region)")
+		absent := noControlPlane(errPlaneAbsent, "there is no control plane "+g.Plane+" in this account in "+cfg.Region+" (--plane-region names another region)")
+		if served, _ := executionrole.ServedBy(ctx, cfg, g.Plane); served != nil { // The usual advice stays if the role can't be read.
+			return nil, served.Explain(diag.From(absent)[0])
+		}
+		return nil, absent
+	case awscall.Denied(err) && g.PlaneRegion == "": // The caller policy allows the lookup only in the control plane's region.
+		return nil, diag.Diagnostics{{
+			Severity: diag.Error, Code: codes.AccessDenied, Summary: "you may not look for the control plane " + g.Plane + " in " + cfg.Region, Detail: err.Error(),
+			Next: "If it is in another region, name that with --plane-region. Otherwise ask its administrator for the caller policy.",
+		}}
 	case err != nil:
 		return nil, fmt.Errorf("looking for the control plane %s: %w", g.Plane, err)
 	}

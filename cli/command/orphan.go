@@ -9,7 +9,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
 	"github.com/slipway-cdk/slipway/internal/model/addrs"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
@@ -61,7 +60,7 @@ func runOrphan(ctx context.Context, inv *invocation, f *ownershipFlags, args []s
 	if in.Resources, err = resolveOrphans(ctx, b, d, resources); err != nil {
 		return err
 	}
-	return changeState(ctx, b, taskCall{command: tasks.Orphan, input: in}.on(d), f.task, "Remove these from the stack? They stay in AWS.", views.Edits)
+	return changeState(ctx, b, taskCall{command: tasks.Orphan, input: in}.on(d), f.task, "Remove these from the stack? They stay in AWS.", d.printEdits)
 }
 
 // splitOrphanArguments returns the pattern of the stack, and the addresses of the resources. If the first argument is not a stack, it takes

@@ -2,13 +2,18 @@ package command
 
 import (
 	"context"
+	"io"
+	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"github.com/slipway-cdk/slipway/cli/internal/cdkapp"
+	"github.com/slipway-cdk/slipway/cli/internal/locate"
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/input"
@@ -34,19 +39,35 @@ func (f *ownershipFlags) oneStack(ctx context.Context, b *backend, args []string
 	return b.desired(ctx, args, f.app, selectionFlags{Exclusively: true, oneStack: true, patterns: patterns}, f.values)
 }
 
-// handOver migrates one stack from or to CloudFormation.
-func handOver(ctx context.Context, inv *invocation, f *ownershipFlags, args []string, t taskCall, question string) (err error) {
-	b, err := inv.connect(ctx)
-	if err != nil {
-		return err
+// named returns a report whose paths begin with the construct paths of their stacks, as a plan prints them. The JSON keeps STACK/PATH.
+func (d desired) named(r tasks.EditReport) tasks.EditReport {
+	paths := map[string][]*assembly.Stack{}
+	for _, s := range d.stacks {
+		paths[s.Name] = append(paths[s.Name], s)
 	}
-	defer b.close(&err)
-	d, err := f.oneStack(ctx, b, args, nil)
-	if err != nil {
-		return err
+	whole := func(account, address string) string {
+		name, _, _ := strings.Cut(address, "/")
+		found := slices.DeleteFunc(slices.Clone(paths[name]), func(s *assembly.Stack) bool { return !(locate.Scope{Account: account}).Has(locate.RefOf(s)) })
+		if len(found) != 1 {
+			return address
+		}
+		return found[0].DisplayName + address[len(name):]
 	}
-	return changeState(ctx, b, t.on(d), f.task, question, views.Edits)
+
+	r.Edits = collections.Map(r.Edits, func(e tasks.Edit) tasks.Edit {
+		e.Path = whole(e.Account, e.Path)
+		e.ToPath = whole(e.Account, e.ToPath)
+		return e
+	})
+	r.Remaining = collections.Map(r.Remaining, func(left tasks.Remaining) tasks.Remaining {
+		left.Path = whole(left.Account, left.Path)
+		return left
+	})
+	return r
 }
+
+// printEdits is views.Edits with the names of the app's constructs.
+func (d desired) printEdits(w io.Writer, r tasks.EditReport) bool { return views.Edits(w, d.named(r)) }
 
 // on returns the call for the selected stacks of an app.
 func (t taskCall) on(d desired) taskCall {

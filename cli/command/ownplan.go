@@ -3,6 +3,7 @@ package command
 import (
 	"context"
 	"slices"
+	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/run"
@@ -31,6 +32,10 @@ func (c *change) submitAndPlan(ctx context.Context, sub run.Submission) (planned
 		return planned{}, err
 	}
 	c.requests.Save(runID)
+	if c.options.WaitForLock > 0 && c.awaitTurn(ctx, runID) {
+		return planned{runID: runID}, nil
+	}
+
 	header, list, err := c.plane.Capabilities().OwnPlan(ctx, runID)
 	if err == nil {
 		c.showDriftOf(ctx, runID)
@@ -48,4 +53,33 @@ func (c *change) submitAndPlan(ctx context.Context, sub run.Submission) (planned
 		}
 	}
 	return planned{runID: runID, views: list}, nil
+}
+
+// turnPoll is the longest pause between two reads of a deploy that waits for an earlier one.
+const turnPoll = 2 * time.Second
+
+// awaitTurn names the earlier deploys that a run waits for, until it is planned. With --detach it returns true at the first of them.
+// It leaves errors to the next read of the run.
+func (c *change) awaitTurn(ctx context.Context, runID string) (detached bool) {
+	for began := c.clock.Now(); ; {
+		h, err := c.plane.Log().Header(ctx, runID)
+		inLine := h.Waiting.Kind() == runlog.ForRun
+		switch {
+		case err != nil || h.Status != runlog.StatusNew || (h.Waiting != nil && !inLine):
+			return false
+		case inLine && c.flags.Detach:
+			return true
+		case inLine && !slices.Contains(c.waitsShown, h.Waiting.Reason):
+			c.waitsShown = append(c.waitsShown, h.Waiting.Reason)
+			c.noticeEarlierRun(h)
+		}
+
+		if c.clock.Sleep(ctx, min(max(c.clock.Now().Sub(began)/20, approvalPoll/5), turnPoll)) != nil {
+			return false
+		}
+	}
+}
+
+func (c *change) noticeEarlierRun(h runlog.Header) {
+	c.streams.Notice("Run %s waits, because %s. It is planned afterwards, and may then need an approval.", h.RunID, h.Waiting.Reason)
 }

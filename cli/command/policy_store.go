@@ -15,6 +15,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/sts"
 
 	"github.com/slipway-cdk/slipway/internal/aws/descriptor"
+	"github.com/slipway-cdk/slipway/internal/feature/executionrole"
 	"github.com/slipway-cdk/slipway/internal/feature/policyfile"
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/admission"
@@ -110,7 +111,7 @@ func remotePolicy(ctx context.Context, inv *invocation) (*storedPolicy, error) {
 			bucket, err = statebucket.Resolve(ctx, cfg, account, cfg.Region, choice)
 		}
 		if err != nil {
-			return nil, err
+			return nil, executionrole.ExplainMissingBucket(ctx, cfg, inv.global.Plane, err)
 		}
 		if !inv.global.Direct && inv.global.StateBucket == "" {
 			inv.streams.Notice("There is no control plane %s in %s, so the policy in bucket %s is used.", inv.global.Plane, cfg.Region, bucket.Name)

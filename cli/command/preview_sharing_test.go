@@ -22,7 +22,7 @@ func TestAPreviewThatDeletesOutsideItselfPutsDataAtRisk(t *testing.T) {
 					"Properties": {"FunctionName": {"Ref": "Worker"}, "EventSourceArn": `+source+`}}}}`)
 			w.expect(0, "deploy Data --yes")
 			w.expect(0, "diff Web --fail-on stateful", "!outside the preview")
-			w.expect(1, unasked, "Data at risk Web/Poller "+deletes, "!with its data")
+			w.expect(1, unasked, "Changes of the level stateful Web/Poller "+deletes, "!with its data")
 			w.expect(0, "deploy Web --exclusively --preview pr-1 --yes", deletes)
 			w.expect(0, unasked, "the preview "+deletes)
 		})

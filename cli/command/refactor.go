@@ -14,7 +14,6 @@ import (
 
 	"github.com/slipway-cdk/slipway/cli/internal/locate"
 	"github.com/slipway-cdk/slipway/cli/internal/suggest"
-	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/core/appmoves"
 	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
@@ -114,7 +113,7 @@ func runRefactor(ctx context.Context, inv *invocation, f *refactorFlags, args []
 	var report tasks.EditReport
 	if f.Write {
 		report, err = writeMoves(ctx, b, d, in, f.task, w)
-		printRemaining(w, report, b.streams.CompleteCommands)
+		printRemaining(w, d.named(report), b.streams.CompleteCommands)
 		return err
 	}
 	err = changeState(ctx, b, taskCall{command: tasks.Refactor, input: in}.on(d), f.task, "Move these?", func(w io.Writer, r tasks.EditReport) bool {
@@ -123,10 +122,10 @@ func runRefactor(ctx context.Context, inv *invocation, f *refactorFlags, args []
 			_, _ = fmt.Fprintln(w, "There is nothing to change, because no pair of resources is certain.")
 			return false
 		}
-		return views.Edits(w, r)
+		return d.printEdits(w, r)
 	})
 	moved = err == nil && !f.task.DryRun
-	printRemaining(w, report, b.streams.CompleteCommands)
+	printRemaining(w, d.named(report), b.streams.CompleteCommands)
 	return err
 }
 

@@ -70,11 +70,18 @@ func (rc rolloutClient) followRollout(ctx context.Context, r *views.RolloutDocum
 		}
 		rc.streams.RolloutProgress(r, shown)
 		if err == nil && !busy && (r.Over() || untilApproval && r.Approval != nil) {
+			r.RunWait = nil
 			break
 		}
 		if now := rc.clock.Now(); err == nil && now.Sub(checked) >= runWaitInterval {
 			checked = now
-			err = rc.showNewRunWait(ctx, r)
+			before := r.RunWait
+			err = noteRunWait(ctx, rc.plane, r)
+			if !untilApproval || r.RunWait == nil || r.RunWait.For != runlog.ForApproval {
+				rc.showNewRunWait(r, before)
+			} else if before != nil && *before == *r.RunWait { // The header of a run that was just approved may lag behind.
+				break
+			}
 			rc.showSlowOperations(ctx, r, &slow)
 		}
 		if err == nil {
@@ -85,7 +92,6 @@ func (rc rolloutClient) followRollout(ctx context.Context, r *views.RolloutDocum
 			return err
 		}
 	}
-	r.RunWait = nil
 	rc.offerPlans(ctx, r)
 	switch err := rc.streams.RolloutResult(r, rc.json); {
 	case err != nil || !r.Over() && r.Failure == nil:
@@ -100,13 +106,10 @@ func (rc rolloutClient) followRollout(ctx context.Context, r *views.RolloutDocum
 const runWaitInterval = 3 * time.Second
 
 // showNewRunWait prints what a rollout's current run waits for, unless it has printed that before.
-func (rc rolloutClient) showNewRunWait(ctx context.Context, r *views.RolloutDocument) error {
-	before := r.RunWait
-	err := noteRunWait(ctx, rc.plane, r)
+func (rc rolloutClient) showNewRunWait(r *views.RolloutDocument, before *eventlog.RunWait) {
 	if r.RunWait != nil && (before == nil || *before != *r.RunWait) {
 		rc.streams.Notice("%s", r.RunWait.Sentence())
 	}
-	return err
 }
 
 // slowOperation is the age at which the open operations of a followed rollout are shown, and the interval at which they are read.

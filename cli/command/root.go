@@ -19,7 +19,7 @@ func newRoot(inv *invocation) *cobra.Command {
 dependencies are ready, and shows every step.
 
 Every command accepts a stack by its name (Dev-Data) or its construct path (Dev/Data), and a resource by its logical ID
-or its construct path. Durations are written as 30d, 12h, 10m or 45s.
+or its construct path. A Stage's name (Dev) selects its stacks. Durations are written as 30d, 12h, 10m or 45s.
 
 Commands use the control plane in your account, unless you pass --local or --direct. To choose the mode for a project,
 put it into cdk.json:
@@ -44,10 +44,11 @@ put it into cdk.json:
 			root.AddCommand(c)
 		}
 	}
-	group("Inspect and plan", newSynth(inv), newList(inv), newDiff(inv), newPlan(inv), newShow(inv), newRehearse(inv))
-	group("Deploy and delete", newDeploy(inv), newWatch(inv), newRollout(inv), newPublishAssets(inv), newRollback(inv), newDestroy(inv))
+	group("Daily work", newDeploy(inv), newDiff(inv), newWatch(inv), newLogs(inv), newOutputs(inv), newDestroy(inv))
+	group("Inspect and plan", newSynth(inv), newList(inv), newPlan(inv), newShow(inv), newRehearse(inv))
+	group("Release and roll back", newRollout(inv), newPublishAssets(inv), newRollback(inv))
 	group("Manage runs and rollouts", newRuns(inv), newEvents(inv), newDiagnose(inv), newConsole(inv), newCancel(inv, "cancel"))
-	group("Manage deployed stacks", newOutputs(inv), newLogs(inv), newDrift(inv), newState(inv),
+	group("Manage deployed stacks", newDrift(inv), newState(inv),
 		newImport(inv), newOrphan(inv), newRefactor(inv), newMigrate(inv), newExport(inv))
 	group("Clean up and repair", newGC(inv), newScrub(inv), newForceUnlock(inv))
 	group("Set up", newBootstrap(inv), newOnboard(inv), newPolicy(inv), newDoctor(inv), newSandbox(inv))

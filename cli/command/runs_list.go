@@ -81,6 +81,9 @@ func runRunsList(ctx context.Context, inv *invocation, f *runsListFlags, args []
 		list = auditedRuns
 	}
 	entries, err := list(ctx, b, f, stack)
+	if err == nil && f.resource != "" && f.Stack == "" && len(entries) == 0 {
+		err = b.addresses.RefuseStage(ctx, f.resource)
+	}
 	if err != nil {
 		return err
 	}
@@ -138,10 +141,11 @@ func loggedRuns(ctx context.Context, b *backend, f *runsListFlags, stack runlog.
 	if stack.Name != "" {
 		b.findDirectRuns(ctx, history, stack)
 	}
-	all, err := recentRuns(ctx, history, stack, f.Limit)
+	all, err := recentRuns(ctx, locate.WithUnbegun(b.plane, history), stack, f.Limit)
 	if err != nil {
 		return nil, err
 	}
+	all = slices.CompactFunc(all, func(a, b runlog.Header) bool { return a.RunID == b.RunID }) // A request may have the stack in several places.
 	children := map[string][]runlog.Header{}
 	for _, h := range all {
 		if h.Kind == runlog.KindStack {

@@ -54,7 +54,7 @@ func runRunsShow(ctx context.Context, inv *invocation, args []string) (err error
 			searched[word] = true
 			b.findDirectRuns(ctx, history, runlog.StackRef{Account: s.Account, Name: word}, word)
 		}
-		return s.ResolveRun(ctx, history, word)
+		return s.ResolveRun(ctx, locate.WithUnbegun(b.plane, history), word)
 	})
 	if errors.Is(err, locate.ErrNoRun) {
 		h, err = expiredRun(ctx, b, args[0], err)

@@ -25,6 +25,7 @@ import (
 // SIMULATED is set.
 func TestMain(m *testing.M) {
 	isolated.Serve()
+	_ = os.Setenv("AWS_EC2_METADATA_DISABLED", "true") // synth and list look for credentials even if a test supplies the Plane.
 	if os.Getenv(processTest) != "" {
 		os.Exit(Main()) // Another test has started this binary to act as the slipway command.
 	}

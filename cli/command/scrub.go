@@ -8,7 +8,6 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/slipway-cdk/slipway/cli/internal/cdkapp"
-	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
 	"github.com/slipway-cdk/slipway/pkg/run"
 )
@@ -62,7 +61,7 @@ func runScrub(ctx context.Context, inv *invocation, f *scrubFlags, args []string
 	t := taskCall{command: tasks.Scrub, asm: d.asm, stacks: b.selector.WithoutEmpty(d.stacks), parameters: d.parameters, options: run.Options{Tags: d.tags}}
 	found := false
 	err = changeState(ctx, b, t, f.taskFlags, "Replace these secrets?", func(w io.Writer, r tasks.EditReport) bool {
-		found = views.Edits(w, r)
+		found = d.printEdits(w, r)
 		return found
 	})
 	if err == nil && found && f.Fail {

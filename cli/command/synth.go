@@ -37,8 +37,9 @@ func newSynth(inv *invocation) *cobra.Command {
 		Use:     "synth [STACK…]",
 		Aliases: []string{"synthesize"},
 		Short:   "Run the app and write its cloud assembly",
-		Long: `Synth runs the app, performs its context lookups, and writes the cloud assembly. With one STACK it prints that stack's
-template. Other commands synthesize by themselves, so use synth to read a template or to build an assembly once.`,
+		Long: `Synth runs the app, performs its context lookups, and writes the cloud assembly. It prints the template of one
+STACK, or of the app's only stack. It needs credentials only for lookups. Other commands synthesize by themselves, so
+use synth to read a template or to build an assembly once.`,
 		Example: `  # Write cdk.out and list its stacks
   slipway synth
 
@@ -65,7 +66,7 @@ template. Other commands synthesize by themselves, so use synth to read a templa
 
 func runSynth(ctx context.Context, inv *invocation, f *synthFlags, args []string) (err error) {
 	f.app.LeavesAssembly = true
-	b, err := inv.connectIfChosen(ctx)
+	b, err := inv.connectForApp(ctx)
 	if err != nil {
 		return err
 	}
@@ -97,7 +98,7 @@ func runSynth(ctx context.Context, inv *invocation, f *synthFlags, args []string
 		return views.WriteJSON(inv.streams.Out, synthDocument{asm.Dir, stackEntries(stacks)})
 	case f.Quiet:
 		return nil
-	case len(args) == 1 && len(stacks) == 1:
+	case len(stacks) == 1 && (len(args) == 1 || len(asm.Stacks) == 1):
 		return views.WriteStored(inv.streams.Out, stacks[0].Template)
 	}
 	inv.streams.StackTable(stackEntries(stacks))

@@ -1,11 +1,14 @@
 package command
 
 import (
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/slipway-cdk/slipway/internal/feature/policyfile"
+	"github.com/slipway-cdk/slipway/internal/testsupport/guidetest"
+	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 	"github.com/slipway-cdk/slipway/pkg/admission"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
@@ -52,6 +55,39 @@ func TestWhatTheExampleForTeamsAllowsOnAPermanentStack(t *testing.T) {
 			if got := strings.Join(allowed, " "); got != want {
 				t.Errorf("%s may run %q on %s in %s, want %q", c.role, got, c.stack, account, want)
 			}
+		}
+	}
+}
+
+func TestTheDefaultTeamsHaveTheRulesOfRelease080(t *testing.T) {
+	target := policyfile.Target{Account: teamsControlAccount, Strict: true}
+	released, _ := policyfile.Check(withRoleIDs(t, guidetest.Page(t, "pkg/emulators/endtoend/testdata/teams-0.8.0/policy.json")), target)
+	current, _ := policyfile.Check(teamsPolicy(t), target)
+
+	if len(released.Rules) == 0 {
+		t.Fatal("the released policy has no rules")
+	}
+	if !reflect.DeepEqual(released.Rules, current.Rules) {
+		t.Errorf("the rules are %+v, want %+v", current.Rules, released.Rules)
+	}
+}
+
+func TestTheExampleForTeamsChecksItsTeams(t *testing.T) {
+	for line, want := range map[string]string{
+		"shop Dev-Shop,Prod-Shop": `"stacks": ["Dev-Shop*", "Prod-Shop*"]`,
+		"shop Shop,web":           "The prefix web of shop overlaps another team's prefix web-.",
+		"shop web-shop":           "The prefix web-shop of shop overlaps",
+		"shop Shop,":              "is not NAME PREFIX",
+		"shop *":                  "is not NAME PREFIX",
+		"web Shop":                "The name web is taken",
+		"platform Shop":           "The name platform is taken",
+	} {
+		out, err := testfiles.TeamsPolicy(t, "orders Orders", line)
+		if !strings.Contains(out, want) {
+			t.Errorf("%s: the output lacks %q:\n%s", line, want, out)
+		}
+		if valid := strings.HasPrefix(want, `"stacks"`); valid != (err == nil) {
+			t.Errorf("%s: the script has ended with %v", line, err)
 		}
 	}
 }

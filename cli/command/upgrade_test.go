@@ -63,7 +63,8 @@ func TestUpgradeWithDirect(t *testing.T) {
 	afterUpgrade(t, releases.Direct, func(u *upgrade) {
 		u.lastAccountIsRecognized()
 		if u.since("0.4.0") {
-			u.lookupIsNotRepeated("synth")
+			setAWSEnv(u.T, nil)
+			u.lookupIsNotRepeated("synth --account " + fakeaws.Account + " --region " + fakeaws.Region)
 		}
 		u.historyIsReadable()
 		u.interruptedRunIsRecovered()

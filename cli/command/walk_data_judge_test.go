@@ -237,7 +237,7 @@ func (s shownPlan) announcesDangling(stack string, store *dataStore, justDeleted
 		return true
 	}
 	for line := range strings.Lines(s.text) {
-		heading := strings.HasPrefix(line, "Stack "+stack+" ") || strings.HasPrefix(line, "Including ") || line == "Data at risk\n"
+		heading := strings.HasPrefix(line, "Stack "+stack+" ") || strings.HasPrefix(line, "Including ") || line == "Changes of the level stateful\n"
 		if !heading && slices.ContainsFunc(wordsOf(line), func(word string) bool { return strings.FieldsFunc(word, isAddressSeparator)[0] == stack }) {
 			return true
 		}

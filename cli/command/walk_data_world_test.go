@@ -157,7 +157,7 @@ func (w *dataWorld) execute(approve bool, args ...string) *dataSession {
 	}
 	s.code = execute(w.Context(), env, append(slices.Clone(args), "--local"))
 	s.shown.hasLevel = slices.Contains(args, approveStateful)
-	_, s.shown.risks, _ = strings.Cut(s.shown.text, "Data at risk\n")
+	_, s.shown.risks, _ = strings.Cut(s.shown.text, "Changes of the level stateful\n")
 	w.note("$ slipway %s: exit code %d", strings.Join(args, " "), s.code)
 	for _, fault := range s.faults {
 		w.note("  %s", fault)

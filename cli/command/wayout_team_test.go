@@ -13,8 +13,8 @@ import (
 	"github.com/slipway-cdk/slipway/internal/aws/descriptor"
 	"github.com/slipway-cdk/slipway/internal/core/approval"
 	"github.com/slipway-cdk/slipway/internal/feature/policyfile"
-	"github.com/slipway-cdk/slipway/internal/testsupport/guidetest"
 	"github.com/slipway-cdk/slipway/internal/testsupport/sample"
+	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 	"github.com/slipway-cdk/slipway/pkg/admission"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/local"
@@ -91,11 +91,19 @@ func (w *groupWorld) becomeCaller() {
 
 // teamsPolicy returns the example's admission policy as `policy put` stores it.
 func teamsPolicy(t *testing.T) []byte {
+	text, err := testfiles.TeamsPolicy(t)
+	if err != nil {
+		t.Fatalf("%v: %s", err, text)
+	}
+	return withRoleIDs(t, text)
+}
+
+func withRoleIDs(t *testing.T, policy string) []byte {
 	roles := policyfile.Directory{
 		Account: teamsControlAccount,
 		Lookup:  func(_ context.Context, _, name string) (string, error) { return teamsRoleID(name), nil },
 	}
-	body, err := roles.Resolve(t.Context(), []byte(guidetest.Page(t, "examples/teams/policy.json")))
+	body, err := roles.Resolve(t.Context(), []byte(policy))
 	if err != nil {
 		t.Fatal(err)
 	}

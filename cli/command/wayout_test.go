@@ -43,10 +43,13 @@ func (agreeing) Read(into []byte) (int, error) { return copy(into, "yes\n"), io.
 
 // typeIn runs a command at a terminal, and adds nothing to it.
 func (w groupWorld) typeIn(args ...string) advice.Outcome {
+	ctx, interrupt := context.WithCancelCause(w.Context())
+	defer interrupt(nil)
+
 	var out bytes.Buffer
 	var errs bytes.Buffer
 	env := &environment{
-		streams: &views.Streams{Out: views.Stream{Writer: &out}, Err: views.Stream{Writer: &errs}, In: agreeing{}, InTerminal: true},
+		streams: &views.Streams{Out: views.Stream{Writer: &out}, Err: views.Stream{Writer: endingWatch{&errs, interrupt}}, In: agreeing{}, InTerminal: true},
 		getenv:  func(string) string { return "" }, clock: clock.Real{},
 		open: func(ctx context.Context, g globalFlags) (Plane, error) {
 			if g.Direct || g.Local != (w.teamEnvironment() == "") {
@@ -55,8 +58,21 @@ func (w groupWorld) typeIn(args ...string) advice.Outcome {
 			return w.open(ctx, g)
 		},
 	}
-	code := execute(w.Context(), env, args)
+	code := execute(ctx, env, args)
 	return advice.Outcome{Code: code, Text: out.String() + errs.String()}
+}
+
+// endingWatch interrupts a watch after its first deploy.
+type endingWatch struct {
+	io.Writer
+	interrupt context.CancelCauseFunc
+}
+
+func (e endingWatch) Write(text []byte) (int, error) {
+	if bytes.Contains(text, []byte("Waiting for a change")) {
+		e.interrupt(errInterrupted)
+	}
+	return e.Writer.Write(text)
 }
 
 // user returns somebody who deploys the app with a command.

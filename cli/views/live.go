@@ -8,6 +8,7 @@ import (
 
 	"github.com/charmbracelet/x/ansi"
 
+	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
@@ -55,8 +56,11 @@ func NewLive(to Stream, title string, expect Expectation) *Live {
 // Events implements Renderer.
 func (l *Live) Events(list []runlog.Event) {
 	for _, e := range list {
-		// The command's result follows on the same screen, and says which stacks have succeeded.
-		if ln, ok := l.p.apply(e); ok && (!ln.endsStack || ln.tone != toneGood || l.p.verbose) {
+		ln, ok := l.p.apply(e)
+
+		// The command's result follows on the same screen. It says which stacks have succeeded, and counts what a cancellation has skipped.
+		inResult := (ln.endsStack && ln.tone == toneGood) || (e.Type == runlog.OpSkip && e.Code == codes.Cancelled)
+		if ok && (!inResult || l.p.verbose) {
 			l.pending = append(l.pending, l.finished(ln))
 		}
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/mattn/go-runewidth"
 
+	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/internal/testsupport/golden"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
@@ -208,5 +209,18 @@ func TestLiveIgnoresAStartThatComesAfterTheEnd(t *testing.T) {
 	})
 	if n := len(l.p.activeOps()); n != 0 {
 		t.Errorf("%d operations in flight, want none", n)
+	}
+}
+
+func TestLiveHasNoLineForWhatACancellationSkips(t *testing.T) {
+	for code, want := range map[string]bool{codes.Cancelled: false, "": true} {
+		v := newTerminal(t, 80, 10)
+		l := NewLive(v.stream(), "Deploying shop", Expectation{"shop": 1})
+
+		l.Events([]runlog.Event{{Type: runlog.OpSkip, RunID: "run", Stack: "shop", LogicalID: "Route", Action: "create", Code: code}})
+		l.Finish()
+		if strings.Contains(v.text(), "Route") != want {
+			t.Errorf("for the code %q, the screen has:\n%s", code, v.text())
+		}
 	}
 }

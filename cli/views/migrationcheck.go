@@ -1,6 +1,7 @@
 package views
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -22,18 +23,23 @@ func (s *Streams) MigrationCheck(checked []tasks.CheckedStack) {
 	for _, stack := range checked {
 		s.Text("Stack %s", stack.Stack)
 		var rows [][]string
+		names := map[string]string{}
 		for _, r := range stack.Resources {
+			if !s.Verbose {
+				names[r.Resource] = r.Name
+			}
 			skipped := strings.Join(r.NotCompared, ", ")
 			if !r.Read && r.Route != "nested" {
 				skipped = "all"
 			}
-			rows = append(rows, []string{r.Resource, r.Type, r.Route, skipped})
+			rows = append(rows, []string{cmp.Or(names[r.Resource], r.Resource), r.Type, r.Route, skipped})
 		}
 		if len(rows) > 0 {
 			s.table([]string{"resource", "type", "route", "not compared"}, rows)
 		}
 		s.Text("Compared %s, %s and %s.", texts.Plural(stack.Compared.Refs, "physical ID"), texts.Plural(stack.Compared.Outputs, "output"), texts.Plural(stack.Compared.Properties, "property value"))
 		for _, f := range stack.Findings {
+			f.Resource = cmp.Or(names[f.Resource], f.Resource)
 			s.checkFinding(f)
 		}
 		fmt.Fprintln(s.Out)

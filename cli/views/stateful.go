@@ -6,7 +6,7 @@ import "github.com/slipway-cdk/slipway/internal/model/constructnames"
 func (s *Streams) Stateful(to Stream, r Risks) {
 	p := s.planPrinter(to, Summary)
 	line := func(name, reason string) { p.line(wrap("  "+p.bold(name)+" "+Clean(reason), p.width, 4)) }
-	p.line(p.bold("Data at risk"))
+	p.line(p.bold("Changes of the level stateful"))
 	for _, risk := range r.Stateful {
 		line(Clean(constructnames.Resource(risk.Stack, risk.LogicalID, risk.Origin)), p.reason(risk))
 	}

@@ -14,6 +14,7 @@ on:
     types: [opened, reopened, synchronize, closed]
   push:
     branches: [main]
+  workflow_dispatch:
 
 permissions: {contents: read, id-token: write}
 
@@ -56,12 +57,23 @@ jobs:
 
   # This job keeps its concurrency group until it has submitted the deploy to production, so that merges arrive there in order.
   deploy:
-    if: github.event_name == 'push'
+    if: github.event_name != 'pull_request'
     concurrency: deploy
     outputs:
       run: ${{ steps.production.outputs.run }}
     runs-on: ubuntu-latest
     steps:
+      # GitHub keeps no order within a concurrency group, and somebody may repeat an old job. An older commit must not follow a newer one.
+      - id: head
+        env:
+          GH_TOKEN: ${{ github.token }}
+        run: |
+          head=$(gh api "repos/$GITHUB_REPOSITORY/git/ref/heads/$GITHUB_REF_NAME" --jq .object.sha)
+          if [ "$head" != "$GITHUB_SHA" ]; then
+            echo "::error::Nothing was deployed, because the branch has a newer commit."
+            echo "::error::Unless that is being deployed, choose 'Run workflow' on the branch."
+            exit 1
+          fi
       - uses: actions/checkout@v5
         with: {persist-credentials: false}
       - run: npm ci
@@ -96,4 +108,8 @@ jobs:
           role-duration-seconds: 21600
       # The job does not fail if the deploy is superseded.
       - id: watch
-        run: node_modules/.bin/slipway runs watch "$RUN" --json >result.json || jq -e '.error.code == "superseded"' result.json
+        run: |
+          node_modules/.bin/slipway runs watch "$RUN" --json >result.json || jq -e '.error.code == "superseded"' result.json || {
+            echo "::error::To deploy again, choose 'Re-run all jobs'. This job only watches."
+            exit 1
+          }

@@ -12,6 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
 	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/internal/model/layout"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/internal/util/lazy"
 	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -136,11 +137,46 @@ func (p Policy) Decide(a Ask) (*run.Role, *diag.Diagnostic) {
 func (p Policy) ruleFor(a Ask) (Rule, *diag.Diagnostic) {
 	rules := slices.Clone(p.Rules)
 	for _, c := range a.conditions() {
-		if rules = slices.DeleteFunc(rules, func(r Rule) bool { return !c.holds(r) }); len(rules) == 0 {
-			return Rule{}, denied(a, c.denialMessage)
+		if !slices.ContainsFunc(rules, c.holds) {
+			no := denied(a, c.denialMessage)
+			adviseAccounts(no, a, rules)
+			return Rule{}, no
 		}
+		rules = slices.DeleteFunc(rules, func(r Rule) bool { return !c.holds(r) })
 	}
 	return rules[0], nil
+}
+
+// maxAdvisedAccounts limits how many accounts a refusal names.
+const maxAdvisedAccounts = 10
+
+// adviseAccounts adds the accounts to a refusal in which the caller may run the command on the stack, unless the request is for one of them.
+func adviseAccounts(no *diag.Diagnostic, a Ask, rules []Rule) {
+	var accounts []string
+	for _, r := range rules {
+		switch {
+		case !r.matchesCaller(a.Who) || !matches(r.Stacks, a.Stack.Name) || !r.allowsCommand(a):
+		case r.allowsAccount(a):
+			return
+		case len(r.Accounts) == 0:
+			accounts = append(accounts, a.Own)
+		default:
+			accounts = append(accounts, r.Accounts...)
+		}
+	}
+	if len(accounts) == 0 {
+		return
+	}
+
+	allowed := "Your rules allow it in these accounts: " + texts.FirstFew(collections.SortUnique(accounts), maxAdvisedAccounts) + ". "
+	switch {
+	case a.Stack.Account != a.Own:
+		no.Next = allowed + no.Next
+	case a.Who.Inbox != "":
+		no.Next = allowed + "Name one in the stack's env, or name its execution role in slipway.json."
+	default:
+		no.Next = allowed + "Name one with --account, or in the stack's env."
+	}
 }
 
 // covers reports whether any rule of the policy matches both the caller and the stack (its name, account and region). It ignores which

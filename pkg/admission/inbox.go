@@ -11,6 +11,8 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/core/appsettings"
 	"github.com/slipway-cdk/slipway/internal/core/audit"
+	"github.com/slipway-cdk/slipway/internal/model/stages"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/internal/util/userfile"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -58,7 +60,8 @@ func (a *uploadAdmission) inbox(ctx context.Context) (run.Request, error) {
 		return run.Request{}, rejection("invalid_submission", upload.OptionsFile+" in the upload can't be read", "its commit is not a valid git commit",
 			"Use the output of `git rev-parse HEAD`.")
 	}
-	stacks, _, err := assembly.Select(asm, o.Stacks, assembly.SelectOptions{All: len(o.Stacks) == 0, Exclusively: o.Exclusively})
+	patterns := collections.Map(o.Stacks, func(pattern string) string { return stages.Expand(asm.Stacks, pattern) })
+	stacks, _, err := assembly.Select(asm, patterns, assembly.SelectOptions{All: len(o.Stacks) == 0, Exclusively: o.Exclusively})
 	if err != nil {
 		return run.Request{}, err
 	}

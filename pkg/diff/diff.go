@@ -213,4 +213,6 @@ type OutputChange struct {
 	Unknown bool `json:"unknown,omitempty"`
 	// Withheld is true if the old value is not shown because it may be a secret.
 	Withheld bool `json:"withheld,omitempty"`
+	// Renamed is true for a removed output that the CDK has generated for a moved resource, and now generates under another name.
+	Renamed bool `json:"renamed,omitempty"`
 }

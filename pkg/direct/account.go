@@ -12,6 +12,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/sts"
 
+	"github.com/slipway-cdk/slipway/internal/feature/executionrole"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
@@ -106,7 +107,7 @@ func bucketOf(ctx context.Context, account string, opts Options) *statebucket.St
 	return statebucket.NewStore(ctx, func(ctx context.Context) (objectstore.Store, statebucket.Found, error) {
 		found, err := statebucket.Resolve(ctx, cfg, account, cfg.Region, opts.Bucket)
 		if err != nil {
-			return nil, found, err
+			return nil, found, executionrole.ExplainMissingBucket(ctx, cfg, opts.ControlPlane, err)
 		}
 		return &s3.Store{Client: s3.NewClient(cfg, found.Region), Bucket: found.Name, Owner: found.Owner, Clock: clock.Real{}}, found, nil
 	})

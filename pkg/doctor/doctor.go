@@ -25,6 +25,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/aws/descriptor"
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
 	"github.com/slipway-cdk/slipway/internal/feature/delivery"
+	"github.com/slipway-cdk/slipway/internal/feature/executionrole"
 	"github.com/slipway-cdk/slipway/pkg/bootstrap"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -144,7 +145,7 @@ func (x *checkRun) stateBucket(ctx context.Context) (statebucket.Found, bool) {
 	const name = "state bucket"
 	found, err := statebucket.Resolve(ctx, x.Config, x.account, x.Config.Region, x.Bucket)
 	if err != nil {
-		d := diag.From(err)[0]
+		d := diag.From(executionrole.ExplainMissingBucket(ctx, x.Config, x.Plane, err))[0]
 		detail := d.Summary
 		if d.Detail != "" {
 			detail += ": " + d.Detail

@@ -1,7 +1,12 @@
 package remote_test
 
 import (
+	"archive/zip"
+	"bytes"
 	"context"
+	"errors"
+	"os"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -10,6 +15,8 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/sfn/types"
 
 	"github.com/slipway-cdk/slipway/internal/core/inboxnotice"
+	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -111,6 +118,48 @@ func TestAPlainArchiveInAnInboxIsDeployedOnceDespiteDuplicateEvents(t *testing.T
 	if err != nil || rec.Outputs["Name"] != "three" {
 		t.Errorf("the outputs are %v, %v", rec.Outputs, err)
 	}
+}
+
+func TestAnInboxSelectsAndExcludesAStageByItsName(t *testing.T) {
+	for selection, want := range map[string][]string{
+		`["Dev"]`:         {"Dev-Api", "Dev-Data"},
+		`["**", "!Prod"]`: {"Dev-Api", "Dev-Data"},
+		`["Prod/Api"]`:    {"Prod-Api"},
+	} {
+		t.Run(selection, func(t *testing.T) {
+			w := newWorld(t)
+			w.policy(`{"version": 1, "rules": [{"inboxes": ["web"], "stacks": ["*"], "commands": ["deploy"]}]}`)
+			x := inboxExecution(w, "web", "app.zip", stagedArchive(t, selection))
+
+			w.startUpload(x)
+
+			h := w.header(x.RunID)
+			if h.Result != runlog.ResultSucceeded {
+				t.Fatalf("it ended as %s: %v", h.Result, h.Diagnostics)
+			}
+			got := collections.Map(h.Audit.Stacks, func(s runlog.AuditedStack) string { return s.Name })
+			slices.Sort(got)
+			if !slices.Equal(got, want) {
+				t.Errorf("it has deployed %v, want %v", got, want)
+			}
+		})
+	}
+}
+
+// stagedArchive returns an archive with the Stages Dev and Prod, whose options select some stacks.
+func stagedArchive(t *testing.T, selection string) []byte {
+	const template = `{"Resources": {"Jobs": {"Type": "AWS::SQS::Queue"}}}`
+	dir := testfiles.Dir(t, map[string]string{"slipway.json": `{"version": 1, "options": {}, "stacks": ` + selection + `}`})
+	stacks := []testfiles.Stack{{ID: "Api"}, {ID: "Data"}}
+	testfiles.WriteStages(t, dir, map[string][]testfiles.Stack{"Dev": stacks, "Prod": stacks},
+		map[string]string{"Dev-Api": template, "Dev-Data": template, "Prod-Api": template, "Prod-Data": template})
+
+	var body bytes.Buffer
+	archive := zip.NewWriter(&body)
+	if err := errors.Join(archive.AddFS(os.DirFS(dir)), archive.Close()); err != nil {
+		t.Fatal(err)
+	}
+	return body.Bytes()
 }
 
 func TestBadArchivesInAnInboxFailWithAReason(t *testing.T) {

@@ -37,7 +37,7 @@ const (
 	Guard
 	// NeverFollowed is for a variable that would select or change more than the command line says, or skip a question.
 	NeverFollowed
-	// ReadElsewhere is for a variable that the app or package synth reads.
+	// ReadElsewhere is for a variable that the app, package synth or another command reads.
 	ReadElsewhere
 )
 

@@ -153,6 +153,13 @@ var options = []Option{
 	{names: "staging", commands: "synth", becomes: ifOff(refused("Slipway reads only assets that are in the cloud assembly. For the SAM CLI, use `cdk synth --no-staging`."))},
 	{names: "watch", commands: "synth", becomes: ifOn(refused("Use `cdk synth --watch`, or `slipway watch --dry-run` to see the plan after each change."))},
 
+	// Scripts pass these options to commands that don't have them, and cdk only warns. None of them approves anything.
+	{names: "all", commands: "list synth", becomes: noEffect, Variable: ReadElsewhere},
+	{names: "require-approval", commands: "bootstrap destroy diff list synth", TakesValue: true, becomes: noEffect, Variable: ReadElsewhere},
+
+	// Slipway's bootstrap does not run the app.
+	{names: "app a", commands: "bootstrap", TakesValue: true, becomes: noEffect, Variable: ReadElsewhere},
+	{names: "context c", commands: "bootstrap", TakesValue: true, becomes: noEffect, Variable: ReadElsewhere},
 	{names: "toolkit-bucket-name bootstrap-bucket-name", commands: "bootstrap", TakesValue: true, becomes: noToolkit},
 	{names: "toolkit-stack-name", commands: "bootstrap", TakesValue: true, becomes: noToolkit},
 }

@@ -18,6 +18,12 @@ type Addresses struct {
 	// Pull reads the state file of a stack.
 	Pull func(ctx context.Context, within Scope, stack string) ([]byte, error)
 
+	// Purpose decides where a caller of a control plane finds a stack.
+	Purpose Purpose
+
+	// listed caches the stacks that the caller may see, and announced has those whose place was printed.
+	listed    *[]runlog.StackRef
+	announced []runlog.StackRef
 	// addressed caches the CDK app's stacks and resources, after the app was run to look up a name or a construct path.
 	addressed *addressedApp
 }

@@ -100,7 +100,7 @@ func (book *Addresses) AppPlaces(ctx context.Context) ([]Place, error) {
 	if len(places) == 0 {
 		return nil, refusal("stack_not_found", "the app has no stacks"+book.Scope.String(), next)
 	}
-	return places, nil
+	return book.searchDeclared(ctx, places)
 }
 
 // ScopeOf returns the scope in which to look for the stack of a place.
@@ -190,7 +190,7 @@ func (book *Addresses) resolve(ctx context.Context, q Query, a parsedAddress) ([
 		return nil, err
 	}
 	if len(places) > 0 {
-		return places, nil
+		return book.searchDeclared(ctx, places)
 	}
 	if inPreview || (a.isGlob() && q.Several && !q.constructs()) {
 		return nil, book.noMatch(a, app.stacks)
@@ -210,6 +210,9 @@ func (book *Addresses) resolve(ctx context.Context, q Query, a parsedAddress) ([
 func (book *Addresses) byName(ctx context.Context, a parsedAddress, ref runlog.StackRef, whole bool) ([]Place, error) {
 	within, err := book.Scope.Narrowed(a.text, runlog.StackRef{Account: cmp.Or(ref.Account, a.Account), Region: cmp.Or(ref.Region, a.Region)})
 	if err != nil {
+		return nil, err
+	}
+	if within, err = book.search(ctx, within, ref.Name); err != nil {
 		return nil, err
 	}
 	ref = runlog.StackRef{Account: within.Account, Region: within.Region, Name: book.nestedName(ctx, ref.Name, a.inner)}
@@ -236,6 +239,9 @@ func (book *Addresses) stacksInApp(ctx context.Context, q Query, a parsedAddress
 		return book.byName(ctx, a, atPath[0], true)
 	case isName:
 		return book.byName(ctx, a, runlog.StackRef{Name: a.Name}, true)
+	}
+	if isStage := RefuseStage(stacks, a.Name); isStage != nil && !q.Several && !IsKnownStack(ctx, book.Plane, a.DefaultName()) {
+		return nil, isStage
 	}
 	places := book.choose(ctx, a, stacks, func(p Place) bool { return a.globMatches(p) || (q.Several && a.isAbove(p)) })
 	if len(places) > 0 && a.IsPath() && !a.isGlob() && !book.AppFlags.Preview.Preview && IsKnownStack(ctx, book.Plane, a.DefaultName()) {

@@ -40,12 +40,7 @@ func (s Scope) ResolveRun(ctx context.Context, log runlog.Store, word string) (r
 		if names := addrs.OfRuns(of); names.SeveralAccounts() {
 			return h, Unambiguous(word, names.Named(word))
 		}
-		for _, h := range of {
-			if h.Status != runlog.StatusClosed && h.Status != runlog.StatusNew {
-				return h, nil
-			}
-		}
-		return of[0], nil
+		return currentRun(ctx, log, word, of)
 	}
 	all, err := log.ListRuns(ctx, runlog.Filter{Limit: ListedRuns})
 	if err != nil {

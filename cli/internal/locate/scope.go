@@ -180,11 +180,11 @@ func (s Scope) Guess(ctx context.Context, plane Plane, name string) (runlog.Stac
 		return ref, nil
 	}
 	if len(known) > 1 {
-		return ref, Unambiguous(name, known)
+		return ref, withAddresses(Unambiguous(name, known), known)
 	}
 	return ref, diag.Diagnostics{{
 		Severity: diag.Error, Code: "ambiguous_stack", Summary: fmt.Sprintf("stack %q was deployed in account %s", name, known[0].Account),
-		Detail: "without --account the command would work in the control plane's account, " + own, Next: "Say which account with --account.",
+		Detail: "without --account the command would work in the control plane's account, " + own, Next: addressAdvice(known),
 	}}
 }
 

@@ -6,7 +6,9 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/model/addrs"
+	"github.com/slipway-cdk/slipway/internal/model/stages"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
+	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
@@ -16,18 +18,28 @@ import (
 func (sel *Selector) ExpandStages(ctx context.Context, asm *assembly.Assembly, patterns []string) []string {
 	return collections.Map(patterns, func(pattern string) string {
 		name := strings.TrimPrefix(pattern, "!")
-		if isOnlyAStage(asm, name) && !sel.mayBeDeployed(ctx, addrs.Stack{Name: name}.DefaultName()) {
-			return pattern + "/**"
+		if glob := stages.Expand(asm.Stacks, pattern); glob != pattern && !sel.mayBeDeployed(ctx, addrs.Stack{Name: name}.DefaultName()) {
+			return glob
 		}
 		return pattern
 	})
 }
 
-// isOnlyAStage reports whether a name is the path of a Stage, and names no stack of the app.
-func isOnlyAStage(asm *assembly.Assembly, name string) bool {
-	inStage := func(s *assembly.Stack) bool { return s.Stage() != "" && strings.HasPrefix(s.Stage()+"/", name+"/") }
-	hasName := func(s *assembly.Stack) bool { return name == s.Name || name == s.DisplayName || name == s.ID }
-	return slices.ContainsFunc(asm.Stacks, inStage) && !slices.ContainsFunc(asm.Stacks, hasName)
+// RefuseStage returns the error of a command for one stack, if its argument is a Stage of the app.
+func RefuseStage(app []*assembly.Stack, name string) error {
+	inside := stages.Stacks(app, name)
+	if len(inside) == 0 {
+		return nil
+	}
+
+	paths := collections.Map(inside, func(s *assembly.Stack) string { return texts.ForShell(s.DisplayName) })
+	return refusal("ambiguous_stack", name+" is a Stage, and this command takes one stack", "Name one of its stacks: "+Abridged(paths)+".")
+}
+
+// RefuseStage is like the function of that name, and runs the app if there is one.
+func (book *Addresses) RefuseStage(ctx context.Context, name string) error {
+	app, _ := book.AppForAddresses(ctx, false) // Without an app, no name is known to be a Stage.
+	return RefuseStage(app.stacks, name)
 }
 
 // mayBeDeployed reports whether a stack with a name has state, or the lock of an interrupted first deploy. It is true after an error.
@@ -103,11 +115,11 @@ func impliedStacks(asm *assembly.Assembly, patterns []string, opts assembly.Sele
 }
 
 // stagesOf returns the Stages in which at least one stack satisfies the predicate.
-func stagesOf(stacks []*assembly.Stack, meets func(*assembly.Stack) bool) (stages []string) {
+func stagesOf(stacks []*assembly.Stack, meets func(*assembly.Stack) bool) (paths []string) {
 	for _, s := range stacks {
-		if meets(s) && !slices.Contains(stages, s.Stage()) {
-			stages = append(stages, s.Stage())
+		if meets(s) && !slices.Contains(paths, s.Stage()) {
+			paths = append(paths, s.Stage())
 		}
 	}
-	return stages
+	return paths
 }

@@ -68,6 +68,11 @@ func (flags Mode) With(name, text string) Mode {
 	return append(flags, modeFlag{name: name, text: text})
 }
 
+// Without removes the flags with some names.
+func (flags Mode) Without(names ...string) Mode {
+	return slices.DeleteFunc(slices.Clone(flags), func(f modeFlag) bool { return slices.Contains(names, f.name) })
+}
+
 // WithPlaneIn adds --plane-region for the commands that name another region, because --region alone also selects the control plane. The
 // advice of releases up to 0.7.0 names regions in that way.
 func (flags Mode) WithPlaneIn(region string) Mode {

@@ -124,9 +124,10 @@ func Changed(c diff.Change) bool { return c.Action != diff.ActionNone || c.Recor
 func Moves(c diff.Change) bool { return c.MovedFrom != "" || c.MovedTo != "" }
 
 // Outputs returns the outputs of a stack that change. An output whose new value is unknown keeps its value unless a resource changes.
+// A generated output that a move only renames does not count.
 func Outputs(v plan.StackView) []diff.OutputChange {
 	if slices.ContainsFunc(v.Changes, Changed) {
-		return v.Outputs
+		return slices.DeleteFunc(slices.Clone(v.Outputs), func(o diff.OutputChange) bool { return o.Renamed })
 	}
 	return slices.DeleteFunc(slices.Clone(v.Outputs), func(o diff.OutputChange) bool { return o.Kind == "modify" && o.Unknown })
 }

@@ -43,7 +43,9 @@ type Compared struct {
 type CheckedResource struct {
 	// Resource is the logical ID. For a resource in a nested stack, it has the form "NESTED/ID".
 	Resource string `json:"resource,omitempty"`
-	Type     string `json:"type"`
+	// Name is the construct path within the stack, if the template has one.
+	Name string `json:"name,omitempty"`
+	Type string `json:"type"`
 	// Route says how Slipway would provision the resource: "sdk", "cc-api" (Cloud Control), "handler" (a custom resource), "nested" or "none".
 	Route string `json:"route"`
 	// Read is true if the check was able to read the resource's live properties from AWS.

@@ -44,6 +44,8 @@ type Accounts struct {
 	// Roles maps the IDs of other accounts to the ARNs of roles to assume there. It is set only with --direct, and is used for a stack that
 	// was given no role.
 	Roles map[string]string
+	// TagsOptional makes Accounts assume a role without session tags if it is denied with them.
+	TagsOptional bool
 	// Clock is used to wait between attempts to assume a newly created role. The default is clock.Real.
 	Clock clock.Clock
 

@@ -221,6 +221,21 @@ func newSessions(cfg aws.Config, clk clock.Clock) *sessions {
 	return &sessions{client: roleAssumer{sts.NewFromConfig(cfg)}, clock: clk}
 }
 
+// optionalTags repeats a denied request without its session tags, which need sts:TagSession.
+type optionalTags struct{ client stscreds.AssumeRoleAPIClient }
+
+// AssumeRole implements stscreds.AssumeRoleAPIClient.
+func (o optionalTags) AssumeRole(ctx context.Context, in *sts.AssumeRoleInput, opts ...func(*sts.Options)) (*sts.AssumeRoleOutput, error) {
+	out, err := o.client.AssumeRole(ctx, in, opts...)
+	if !isDenied(err) {
+		return out, err
+	}
+
+	untagged := *in
+	untagged.Tags = nil
+	return o.client.AssumeRole(ctx, &untagged, opts...)
+}
+
 // Check implements run.Roles. It tries to get credentials for the stack that ctx names. It returns a diagnostic if the stack's IAM role or
 // AWS profile can't be used.
 func (a *Accounts) Check(ctx context.Context, account string) (*diag.Diagnostic, error) {
@@ -268,6 +283,9 @@ func (a *Accounts) credentials(ctx context.Context, account string) (aws.Credent
 		}
 		a.roles = newSessions(a.Base, clk)
 		a.roles.direct = a.Direct
+		if a.TagsOptional {
+			a.roles.client = optionalTags{a.roles.client}
+		}
 	})
 	return a.roles.retrieve(ctx, acting)
 }

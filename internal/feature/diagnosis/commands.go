@@ -5,7 +5,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/core/audit"
 	"github.com/slipway-cdk/slipway/internal/model/addrs"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
@@ -55,13 +57,14 @@ func (rd Reader) onApp(command string, h runlog.Header, flags ...string) string 
 		}
 		return rd.slipway(slices.Concat([]string{command}, withoutStack, flags)...)
 	}
+	requested := collections.Map(audit.Stacks(h.Audit), func(s runlog.StackRef) string { return addrs.InCommand(s) })
 	if rd.WithRequest == nil {
-		return line("--all")
+		return line(requested...)
 	}
 	if completed, known := rd.WithRequest(h.Root, line()); known {
 		return completed
 	}
-	return line("--all") + "  # add the app, context and parameters of the run"
+	return line(requested...) + "  # add the app, context and parameters of the run"
 }
 
 // onStack builds the command line for a Slipway command on one stack, such as rollback.

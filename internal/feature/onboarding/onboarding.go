@@ -19,6 +19,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/aws/arn"
 
+	"github.com/slipway-cdk/slipway/internal/feature/executionrole"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/internal/util/lazy"
 	"github.com/slipway-cdk/slipway/pkg/assetstore"
@@ -91,7 +92,7 @@ type Request struct {
 func DefaultRoleName(plane string) string { return RoleNamePrefix + plane }
 
 // RoleNamePrefix is the required prefix of an execution role's name, unless the control plane's ExecutionRoleNames parameter was changed.
-const RoleNamePrefix = "slipway-execution-"
+const RoleNamePrefix = executionrole.NamePrefix
 
 var (
 	accountID  = lazy.Regexp(`^[0-9]{12}$`)

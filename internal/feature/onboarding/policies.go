@@ -37,7 +37,7 @@ type Trust struct {
 // These are the Sids of the trust policy's statements. When `slipway onboard` runs again, it finds the statements by their Sids to read the
 // role's current settings.
 const (
-	sidPlane      = "ControlPlane"
+	sidPlane      = executionrole.PlaneSid
 	sidIdentity   = "ControlPlaneSourceIdentity"
 	sidPrincipals = "Direct"
 )

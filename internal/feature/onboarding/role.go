@@ -6,7 +6,6 @@ import (
 	"crypto/rand"
 	"fmt"
 	"maps"
-	"net/url"
 	"path"
 	"slices"
 	"strings"
@@ -298,7 +297,7 @@ func (c roleClient) read(ctx context.Context) (*existingRole, error) {
 	if !have.ours {
 		return have, nil
 	}
-	if have.trustPolicy, err = parsePolicy(got.Role.AssumeRolePolicyDocument); err != nil {
+	if have.trustPolicy, err = executionrole.ParsePolicy(got.Role.AssumeRolePolicyDocument); err != nil {
 		return nil, fmt.Errorf("its trust policy: %w", err)
 	}
 	have.Trust = trustOf(have.trustPolicy)
@@ -318,18 +317,9 @@ func (c roleClient) read(ctx context.Context) (*existingRole, error) {
 		return have, nil
 	}
 	if err == nil {
-		have.Base, err = parsePolicy(inline.PolicyDocument)
+		have.Base, err = executionrole.ParsePolicy(inline.PolicyDocument)
 	}
 	return have, err
-}
-
-// parsePolicy parses a policy as IAM returns it, which is URL-encoded.
-func parsePolicy(text *string) (iampolicy.Document, error) {
-	plain, err := url.PathUnescape(aws.ToString(text))
-	if err != nil {
-		return iampolicy.Document{}, err
-	}
-	return iampolicy.Parse([]byte(plain))
 }
 
 // create creates the role with its boundary and its tag in one request, so it never exists without them.

@@ -58,8 +58,8 @@ func FindAll(list []Resource, address string) ([]Resource, error) {
 		found, constructs = under(list, address, true)
 	}
 	slices.Sort(constructs)
-	if len(slices.Compact(constructs)) > 1 {
-		return nil, ambiguous(address, found)
+	if constructs = slices.Compact(constructs); len(constructs) > 1 {
+		return nil, ambiguousAmong(address, constructs)
 	}
 	return found, nil
 }
@@ -148,6 +148,10 @@ func ambiguous(address string, found []Resource) error {
 		names = append(names, stacks.Label(r.Stack)+"/"+r.LogicalID)
 	}
 	slices.Sort(names)
+	return ambiguousAmong(address, names)
+}
+
+func ambiguousAmong(address string, names []string) error {
 	return diag.Diagnostics{{
 		Severity: diag.Error, Code: "ambiguous_resource", Summary: address + " matches several resources", Detail: strings.Join(names, ", "),
 		Next: "Use one of these addresses.",

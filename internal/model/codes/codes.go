@@ -21,6 +21,8 @@ const (
 	UnexpectedState = "unexpected_state"
 	// OutsideValueChanged means that a value from outside the stack, such as an export, has changed since the plan was approved.
 	OutsideValueChanged = "outside_value_changed"
+	// ExportInUse means that another stack uses an export or an output that a command would take away.
+	ExportInUse = "export_in_use"
 	// AssetOmitted means that an asset is neither published nor uploaded.
 	AssetOmitted = "asset_omitted"
 	// AssetStorageMissing means that an asset's bucket or repository does not exist. The advice says how to create it.

@@ -81,6 +81,17 @@ func (x *Index) References(reader runlog.StackRef, text string) string {
 	return each(text, unknownValue(), func(ref string) string { return x.Reference(reader, ref) })
 }
 
+// IsRenamedOutput reports whether the CDK has generated two outputs for the same value of a resource, under its old and its new logical ID.
+func IsRenamedOutput(oldName, oldID, newName, newID string) bool {
+	before := sharedOutput().FindStringSubmatch(oldName)
+	after := sharedOutput().FindStringSubmatch(newName)
+	if before == nil || after == nil || before[1] != after[1] {
+		return false
+	}
+	attribute, ofResource := strings.CutPrefix(before[2], oldID)
+	return ofResource && after[2] == newID+attribute
+}
+
 // Output names the value of an output that the CDK has generated for other stacks. It returns "" for any other output.
 func (x *Index) Output(producer runlog.StackRef, name string) string {
 	return x.output(name, func(id string) construct.Origin { return x.Origin(producer, id) })

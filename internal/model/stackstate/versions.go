@@ -6,8 +6,10 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/model/addrs"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
@@ -43,8 +45,9 @@ type Snapshot struct {
 func (f Files) History(ctx context.Context) (*History, error) {
 	h := &History{files: f, bucket: objectstore.VersionsOf(f.store.Objects), read: map[string]*state.Sidecar{}}
 	if h.bucket == nil {
+		stack := runlog.StackRef{Account: f.Account, Region: f.Region, Name: f.Name}
 		return nil, h.errorDiagnostics("earlier versions of the state are not kept here", "they come from the versioning of an S3 bucket, and --local has no bucket",
-			"Back up the state with `slipway state pull STACK`, and restore it with `slipway state push STACK FILE`.")
+			"To back up the state, save what `slipway state pull "+addrs.InCommand(stack)+"` prints. `slipway state push --help` says how to restore it.")
 	}
 	var err error
 	if h.States, err = h.bucket.Versions(ctx, f.StateKey()); err != nil {

@@ -95,7 +95,6 @@ var SandboxPages = []string{
 	"docs/reference/levels.md",
 	"docs/reference/parameters.md",
 	"docs/reference/plan-policies.md",
-	"docs/reference/replacement.md",
 	"docs/reference/resource-types.md",
 	"docs/reference/rollout-drivers.md",
 	"docs/reference/rollout-policies.md",

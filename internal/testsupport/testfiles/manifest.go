@@ -3,7 +3,13 @@ package testfiles
 import (
 	"cmp"
 	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
 	"strings"
+	"testing"
+
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 )
 
 // Stack is a stack in the manifest of a cloud assembly. Only ID is required.
@@ -68,4 +74,25 @@ func Manifest(stacks ...Stack) string {
 		})
 	}
 	return `{"version":"48.0.0","artifacts":{` + strings.Join(fields, ",") + `}}`
+}
+
+// WriteStages writes a cloud assembly with Stages. The ID of a stack is that within its Stage. templates is keyed by STAGE-ID, which becomes
+// the stack's name.
+func WriteStages(t testing.TB, dir string, stages map[string][]Stack, templates map[string]string) {
+	t.Helper()
+	var fields []string
+	for _, stage := range slices.Sorted(maps.Keys(stages)) {
+		stacks := slices.Clone(stages[stage])
+		for i, s := range stacks {
+			s.DisplayName = stage + "/" + s.ID
+			s.ID = stage + "-" + s.ID
+			s.DependsOn = collections.Map(s.DependsOn, func(id string) string { return stage + "-" + id })
+			Write(t, dir, stage+"/"+s.ID+".json", templates[s.ID])
+			stacks[i] = s
+		}
+
+		Write(t, dir, stage+"/manifest.json", Manifest(stacks...))
+		fields = append(fields, fmt.Sprintf(`%q: {"type": "cdk:cloud-assembly", "properties": {"directoryName": %[1]q, "displayName": %[1]q}}`, stage))
+	}
+	Write(t, dir, "manifest.json", `{"version":"48.0.0","artifacts":{`+strings.Join(fields, ",")+`}}`)
 }

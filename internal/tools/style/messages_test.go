@@ -37,9 +37,9 @@ var readNames = []string{
 	// a value of a saved plan, which is never reworded
 	"planview.access",
 	// a rollout's reason, which is a code
-	"durable.afterFailure", "views.flowDiagnostic",
+	"durable.afterFailure", "durable.auditOfRevert", "views.flowDiagnostic",
 	// the same message
-	"durable.reportWarnings", "executor.reportWait",
+	"command.awaitTurn", "command.repeats", "durable.reportWarnings", "executor.reportWait",
 }
 
 // readStarlark lists the functions that keep a mistake in a flow from being shown twice. They recognize it by the words of the Starlark

@@ -18,6 +18,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/aws/awscall"
 	"github.com/slipway-cdk/slipway/internal/aws/descriptor"
+	"github.com/slipway-cdk/slipway/internal/testsupport/sample"
 	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 	"github.com/slipway-cdk/slipway/pkg/admission"
 	store "github.com/slipway-cdk/slipway/pkg/objectstore/s3"
@@ -32,11 +33,7 @@ var teamsGuides = []string{
 // The unchanged script of examples/teams sets up three new accounts. The bridge enforces the IAM policies of the callers, the functions and
 // the execution roles.
 func TestCallersDoAWholeDaysWork(t *testing.T) {
-	skipWithoutFunctions(t)
-	c := &company{newReader(t)}
-	c.must(os.CopyFS(filepath.Join(c.Dir, "slipway/examples/teams"), os.DirFS(filepath.Join(testfiles.Root(t), "examples/teams"))))
-	// The script's bootstrap finds the emulator's control plane there, and so builds none.
-	c.must(os.Symlink(filepath.Join(c.Dir, "infra"), filepath.Join(c.Dir, "slipway/examples/teams/infra")))
+	c := newCompany(t)
 	c.Directives["job"] = c.actAsJob
 	c.Directives["approve"] = func(string) { c.Run("slipway runs approve --yes --profile slipway-approvers " + c.onlyWaitingRun()) }
 
@@ -49,10 +46,27 @@ func TestCallersDoAWholeDaysWork(t *testing.T) {
 	c.confinesAPullRequest()
 	c.deploysTheNewestOfThreeMerges()
 	c.workday()
+
+	c.replacesTheTeams()
+	c.migratesAStage()
+	c.findsStacksAndRuns()
+	if !sample.Partial(t) {
+		c.revertsWithAnApproval()
+		c.deploysInAnEmergency()
+	}
 }
 
 // company is the set-up of examples/teams, and its administrator.
 type company struct{ *reader }
+
+func newCompany(t *testing.T) *company {
+	skipWithoutFunctions(t)
+	c := &company{newReader(t)}
+	c.must(os.CopyFS(filepath.Join(c.Dir, "slipway/examples/teams"), os.DirFS(filepath.Join(testfiles.Root(t), "examples/teams"))))
+	// The script's bootstrap finds the emulator's control plane there, and so builds none.
+	c.must(os.Symlink(filepath.Join(c.Dir, "infra"), filepath.Join(c.Dir, "slipway/examples/teams/infra")))
+	return c
+}
 
 func (c *company) roleARN(name string) string { return "arn:aws:iam::" + c.own + ":role/" + name }
 
@@ -110,6 +124,13 @@ func (c *company) actAsJob(role string) {
 
 // runJob runs the Slipway commands of a job of the example's workflow, under the job's role. The app is one parameter with a value.
 func (c *company) runJob(name, value string, variables ...string) {
+	if !c.tryJob(name, value, variables...) {
+		c.t.Fatalf("the job %s has failed:\n%s", name, c.Output)
+	}
+}
+
+// tryJob is like runJob, and reports whether the job has passed. Its commit is the head of its branch, unless GITHUB_SHA is given.
+func (c *company) tryJob(name, value string, variables ...string) bool {
 	var workflow struct {
 		Env  map[string]string
 		Jobs map[string]struct {
@@ -125,16 +146,21 @@ func (c *company) runJob(name, value string, variables ...string) {
 		variables = append(variables, key+"="+value)
 	}
 	defer c.actAsJob("none")
+	c.Install("gh", "sh", "-c", "echo head")
+	c.Env = slices.Concat(c.Env, []string{"GITHUB_SHA=head"}, variables)
 	for _, step := range workflow.Jobs[name].Steps {
 		if _, suffix, assumes := strings.Cut(step.With["role-to-assume"], "${{ env.TEAM }}"); assumes {
 			c.actAsJob(workflow.Env["TEAM"] + suffix)
 			c.Env = slices.Concat(c.Env, variables, []string{"SLIPWAY_APP=web-setting.yaml"})
 		}
-		if strings.Contains(step.Run, "slipway") {
+		if step.Run != "" && step.Run != "npm ci" {
 			c.Save("step.sh", step.Run)
-			c.Run("sh -e step.sh")
+			if c.Try("sh -e step.sh") != 0 {
+				return false
+			}
 		}
 	}
+	return true
 }
 
 // confinesAPullRequest runs a pull request's jobs, and checks what its preview's role can't read.
@@ -189,6 +215,11 @@ func (c *company) deploysTheNewestOfThreeMerges() {
 	for _, commit := range []string{"first", "second", "third"} {
 		c.runJob("deploy", commit, "GITHUB_OUTPUT=outputs")
 	}
+	if c.tryJob("deploy", "first", "GITHUB_OUTPUT=outputs", "GITHUB_SHA=first") {
+		c.t.Error("the repeated job of an old commit has passed")
+	}
+	c.printed("Run workflow")
+
 	runs := strings.Fields(strings.ReplaceAll(c.read(filepath.Join(c.Dir, "outputs")), "run=", ""))
 	if waiting := c.onlyWaitingRun(); waiting != runs[2] {
 		c.t.Fatalf("run %s waits, want the last of %q", waiting, runs)

@@ -56,6 +56,14 @@ def list_versions(bucket: str, query: str) -> None:
     print(json.dumps(jmespath.search(query, client("s3").list_object_versions(Bucket=bucket))))
 
 
+def create_provider(url: str, audience: str) -> None:
+    iam = client("iam")
+    try:
+        iam.create_open_id_connect_provider(Url=url, ClientIDList=[audience])
+    except iam.exceptions.ClientError as error:
+        sys.exit(f"An error occurred ({error.response['Error']['Code']})")
+
+
 def configure(profile: str, key: str, value: str) -> None:
     path, config = Path.home() / ".aws" / "config", configparser.ConfigParser()
     config.read(path)
@@ -72,6 +80,9 @@ match sys.argv[1:]:
         print(client("sts").get_caller_identity()["Account"])
     case ["aws", "iam", "create-policy", "--policy-name", name, "--policy-document", document]:
         client("iam").create_policy(PolicyName=name, PolicyDocument=Path(document.removeprefix("file://")).read_text())
+    case ["aws", "iam", "create-open-id-connect-provider", "--url", url, "--client-id-list", audience, "--profile", profile]:
+        os.environ["AWS_PROFILE"] = os.environ.get("PROFILE_FOR_PROVIDER", profile)
+        create_provider(url, audience)
     case ["aws", "s3", "cp", source, url] if url.startswith("s3://"):
         bucket, key = url.removeprefix("s3://").split("/", 1)
         client("s3").put_object(Bucket=bucket, Key=key, Body=Path(source).read_bytes())

@@ -9,6 +9,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
 	"github.com/slipway-cdk/slipway/internal/model/addrs"
+	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/internal/model/moves"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/draft"
@@ -138,7 +139,7 @@ func (o *orphaner) stack(ctx context.Context, st *statecmd.Stack, source request
 	}
 	importers, _, err := st.Files().FindImporters(ctx, nil)
 	if len(importers) > 0 {
-		return st.Refusal("export_in_use", "", "stack "+importers[0].Stack+" imports "+importers[0].ExportName, "Deploy that stack without the import first.")
+		return st.Refusal(codes.ExportInUse, "", "stack "+importers[0].Stack+" imports "+importers[0].ExportName, "Deploy that stack without the import first.")
 	}
 	return err
 }

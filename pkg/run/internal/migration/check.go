@@ -9,6 +9,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/aws/cfn"
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
+	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
@@ -29,7 +30,8 @@ func Check(ctx context.Context, s *statecmd.Session) tasks.CheckedStack {
 	switch {
 	case err != nil:
 	case old == nil:
-		err = st.Refusal("stack_not_found", "", "CloudFormation has no stack "+st.Name+" in "+st.Region, "Check the name, --region and --profile.")
+		err = st.Refusal("stack_not_found", "", "CloudFormation has no stack "+st.Name+" in "+st.Region,
+			"Check the name, --region and --profile. If it is a Stage, pass "+texts.ForShell(st.Name+"-*")+".")
 	case old.Parent != "":
 		err = st.Refusal("stack_is_nested", "", old.Name+" is nested in "+cfn.Name(old.Parent), "Check the outermost stack.")
 	case hasReceiverTag(old):
@@ -62,6 +64,8 @@ type checker struct {
 	seen   map[diag.Diagnostic]bool
 	// blockers, warnings and notes have the findings as the migration reports them.
 	blockers, warnings, notes diag.Diagnostics
+	// differences has the kind of each warning about two values.
+	differences map[diag.Diagnostic]string
 	// transient is the first error that a retry may resolve.
 	transient error
 }
@@ -72,9 +76,10 @@ func newChecker(s *statecmd.Session, st *statecmd.Stack) *checker {
 		report:   tasks.NewCheckedStack(st.StackRef),
 		seen:     map[diag.Diagnostic]bool{},
 
-		recovered: map[address]recoveredAttribute{},
-		live:      map[address]*provider.Snapshot{},
-		searches:  map[*draft.Resource]*imports.Search{},
+		differences: map[diag.Diagnostic]string{},
+		recovered:   map[address]recoveredAttribute{},
+		live:        map[address]*provider.Snapshot{},
+		searches:    map[*draft.Resource]*imports.Search{},
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/core/drift"
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
+	"github.com/slipway-cdk/slipway/internal/model/addrs"
 	"github.com/slipway-cdk/slipway/internal/model/physical"
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
@@ -62,6 +63,9 @@ func (c *checker) compareResources(d *draft.Stack, attached map[string][]*state.
 			continue
 		}
 		listed := tasks.CheckedResource{Resource: planner.ResourceAddress(d.Name, id), Type: want.Type, Route: "none"}
+		if path := d.PathOf(want); path != "" {
+			listed.Name = addrs.InStack(d.Name, id, path)
+		}
 		switch {
 		case resourcetype.IsStack(want.Type):
 			listed.Route = "nested"

@@ -14,6 +14,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run/internal/draft"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/planner"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
 // review adds the findings that need the finished draft of a stack and its nested stacks. The check and the migration both call it, so
@@ -118,7 +119,9 @@ func (c *checker) differs(d *draft.Stack, id string, f tasks.CheckFinding) {
 	}
 	p := diag.Diagnostic{Code: "migration_differs", Stack: d.Name, LogicalID: id, Path: f.Path, Summary: f.Summary}
 	if f.Slipway != nil || f.Actual != nil {
-		p.Next = "`slipway migrate --check " + addrs.InCommand(addrs.Outermost(d.StackRef)) + "` shows both values."
+		old := addrs.Outermost(d.StackRef)
+		old.Name = c.stacks[old.Name].Name
+		p.Next = "`slipway migrate --check " + addrs.InCommand(old) + "` shows both values."
 	}
 	c.record(f, p)
 }
@@ -139,15 +142,30 @@ func (c *checker) record(f tasks.CheckFinding, p diag.Diagnostic) {
 		c.notes = append(c.notes, p)
 	default:
 		c.warnings = append(c.warnings, p)
+		if f.Slipway != nil || f.Actual != nil {
+			c.differences[p] = f.Kind
+		}
 	}
 }
 
 // announce reports the findings to the caller of a migration, and returns an error if the verdict is "blocked". The notes come last,
 // because a run keeps a limited number of warnings.
-func (c *checker) announce() error {
+func (c *checker) announce(stack runlog.StackRef) error {
 	if c.transient != nil {
 		return c.transient
 	}
+
+	// The check needs the CloudFormation stack, which is about to be deleted.
+	for i, p := range c.warnings {
+		switch kind := c.differences[p]; {
+		case kind == "" || c.Session.DryRun || len(c.blockers) > 0:
+		case kind == tasks.FoundProperty:
+			c.warnings[i].Next = "After the migration, `slipway drift " + addrs.InCommand(stack) + "` shows both values."
+		default:
+			c.warnings[i].Next = ""
+		}
+	}
+
 	c.Session.Note(slices.Concat(c.warnings, c.notes)...)
 	return c.blockers.Err()
 }

@@ -69,7 +69,7 @@ func (h *handover) buildState(ctx context.Context) (family []*statecmd.Stack, er
 	from.gone = h.in.After
 	root, err := from.examine(ctx, h.root, old)
 	from.failed(nil, "", err)
-	if err := from.announce(); err != nil {
+	if err := from.announce(h.root.StackRef); err != nil {
 		return nil, err
 	}
 	for _, d := range root.Family() {
@@ -200,7 +200,7 @@ func (from deployed) exportsInUse(ctx context.Context, d *draft.Stack) (diag.Dia
 			gone := slices.ContainsFunc(from.gone, func(name string) bool { return strings.HasPrefix(importer+"-", name+"-") })
 			if !seen[importer] && !gone {
 				seen[importer] = true
-				inUse = append(inUse, d.Refusal("export_in_use", "", "CloudFormation's stack "+importer+" imports "+export,
+				inUse = append(inUse, d.Refusal(codes.ExportInUse, "", "CloudFormation's stack "+importer+" imports "+export,
 					"Migrate "+importer+" first. CloudFormation can't delete a stack while its exports are in use.")...)
 			}
 		}

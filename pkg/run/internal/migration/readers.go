@@ -5,6 +5,8 @@ import (
 	"slices"
 
 	"github.com/slipway-cdk/slipway/internal/aws/cfn"
+	"github.com/slipway-cdk/slipway/internal/model/addrs"
+	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/internal/model/outputrefs"
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -25,9 +27,9 @@ func (h *handover) checkReaders(ctx context.Context, old *cfn.Stack) error {
 			continue
 		}
 		if link.Reader.Account != source.Account {
-			if !h.in.All {
+			if !h.in.All || h.DryRun { // Among several stacks, only the dry run knows which come first.
 				h.Note(diag.Diagnostic{
-					Severity: diag.Warning, Code: "export_in_use", Stack: h.root.Name,
+					Severity: diag.Warning, Code: codes.ExportInUse, Stack: h.root.Name,
 					Summary: "stack " + name + " in account " + link.Reader.Account + " depends on this stack",
 					Next:    "Migrate it first, if CloudFormation still manages it.",
 				})
@@ -40,8 +42,8 @@ func (h *handover) checkReaders(ctx context.Context, old *cfn.Stack) error {
 			return err
 		}
 		if slices.Contains(sources, source) {
-			return h.root.Refusal("export_in_use", "", "CloudFormation's stack "+name+" reads an output of "+old.Name,
-				"Migrate "+name+" first, or the whole app with --all.")
+			return h.root.Refusal(codes.ExportInUse, "", "CloudFormation's stack "+name+" reads an output of "+old.Name,
+				"Migrate "+name+" first, or both with `slipway migrate "+addrs.InCommand(link.Reader, h.root.StackRef)+"`.")
 		}
 	}
 	return nil

@@ -10,9 +10,11 @@ import (
 	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
 	"github.com/slipway-cdk/slipway/internal/model/addrs"
 	"github.com/slipway-cdk/slipway/internal/model/codes"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
 // twin is what CloudFormation has of a stack that a deploy would create. The deploy would create a second copy of every resource.
@@ -126,7 +128,7 @@ func (c *planning) checkDuplicate() diag.Diagnostics {
 		return diag.Diagnostics{{
 			Severity: diag.Warning, Summary: "CloudFormation already has a stack named " + s.Name + " in this account and region",
 			Detail: "Slipway has no state for it, so this deploy creates a second copy of its resources",
-			Next:   "To take over the existing resources instead, run `" + migration(s, s.Name) + "`.",
+			Next:   "To take over the existing resources instead, run `slipway migrate " + addrs.InCommand(withConsumers(c.req, s.StackRef)...) + "`.",
 		}}
 	}
 	return nil
@@ -157,4 +159,25 @@ func migration(s request.Stack, name string) string {
 		command += " --cfn-stack-name " + name
 	}
 	return command
+}
+
+// withConsumers returns a stack and the selected stacks that depend on it, which a migration has to take over first.
+func withConsumers(req request.Request, stack runlog.StackRef) []runlog.StackRef {
+	readers := map[runlog.StackRef][]runlog.StackRef{}
+	for _, link := range req.Links {
+		readers[link.Source] = append(readers[link.Source], link.Reader)
+	}
+	others := collections.Set(collections.Map(req.Stacks, func(s request.Stack) runlog.StackRef { return s.StackRef }))
+	delete(others, stack)
+
+	found := []runlog.StackRef{stack}
+	for i := 0; i < len(found); i++ {
+		for _, reader := range readers[found[i]] {
+			if others[reader] {
+				delete(others, reader)
+				found = append(found, reader)
+			}
+		}
+	}
+	return found
 }

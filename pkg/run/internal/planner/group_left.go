@@ -36,7 +36,7 @@ func (planner Planner) noticeLeft(ctx context.Context, req request.Request, plan
 		case !found[i].Exists || found[i].App.TakenFrom(names):
 			forget[ref] = err == nil
 		case !pruned[ref]:
-			notes = append(notes, leftNote(ref, found[i].Member.Name, req.Options.Group, stackgroup.ReadData(ctx, planner.States, ref)))
+			notes = append(notes, leftNote(ref, found[i].Member.Name, req, stackgroup.ReadData(ctx, planner.States, ref)))
 		}
 	}
 	for i, p := range plans {
@@ -49,11 +49,12 @@ func (planner Planner) noticeLeft(ctx context.Context, req request.Request, plan
 	return notes
 }
 
-func leftNote(ref runlog.StackRef, group string, requested stackgroup.Spec, data stackgroup.Data) diag.Diagnostic {
+func leftNote(ref runlog.StackRef, group string, req request.Request, data stackgroup.Data) diag.Diagnostic {
 	// Without --from-state, the address could select a stack of the app whose construct ID is the name of the one that has left.
 	command := "run `slipway destroy " + addrs.InCommand(ref) + " --from-state`."
-	if group != "" && group == requested.Name && !requested.Prune {
-		command = "deploy with --all --prune, or " + command
+	wholeApp := len(req.Stacks)+len(req.Skipped) >= len(req.App) // --prune needs it, and the advice must not add a Stage.
+	if requested := req.Options.Group; wholeApp && group != "" && group == requested.Name && !requested.Prune {
+		command = "deploy with --prune, or " + command
 	}
 	next := "If you no longer need it, " + command
 	if data.Possible() {

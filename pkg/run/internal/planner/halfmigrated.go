@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/model/addrs"
 	"github.com/slipway-cdk/slipway/internal/model/stacklinks"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -81,7 +82,7 @@ func (d *deployment) checkOmitted() diag.Diagnostics {
 	found := diag.Diagnostic{
 		Severity: diag.Warning, Summary: "these stacks are left out, because CloudFormation manages them: " + names,
 		Detail: "a second copy would be connected to the stacks that are in use, so their outputs are read from CloudFormation",
-		Next:   "Deploy them with `cdk deploy --exclusively`, or take them over with `slipway migrate --all`.",
+		Next:   "Deploy them with `cdk deploy --exclusively`, or take them over with `slipway migrate " + addrs.InCommand(d.leaving.stacks...) + "`.",
 	}
 	if d.leaving.impossible {
 		found.Severity = diag.Error

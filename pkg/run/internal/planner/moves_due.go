@@ -2,8 +2,11 @@ package planner
 
 import (
 	"context"
+	"maps"
 	"slices"
+	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/model/constructnames"
 	"github.com/slipway-cdk/slipway/internal/model/moves"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/construct"
@@ -110,11 +113,32 @@ func (d *deployment) showMoves() {
 			p.View.Changes[at].MovedWith = movesWith[i]
 			p.moved = append(p.moved, m)
 		}
+		m.markRenamedOutputs(plans[m.Source()], plans[m.Target()])
 		if p := plans[m.Source()]; p != nil && m.Source() != m.Target() {
 			c := m.departure()
 			c.MovedWith = movesWith[i]
 			p.View.Changes = append(p.View.Changes, c)
 			p.moved = append(p.moved, m)
+		}
+	}
+}
+
+// markRenamedOutputs marks the generated outputs and exports that a stack loses only because their names have the old logical ID.
+func (m Move) markRenamedOutputs(source, target *Stack) {
+	if source == nil || target == nil {
+		return
+	}
+
+	for i, o := range source.View.Outputs {
+		if o.Kind != "remove" || !strings.Contains(o.Name, m.From.LogicalID) {
+			continue
+		}
+		old := o.Name[strings.LastIndexByte(o.Name, ':')+1:] // The CDK names an export "Stack:Output".
+		succeeds := func(name string) bool {
+			return constructnames.IsRenamedOutput(old, m.From.LogicalID, name, m.To.LogicalID)
+		}
+		if slices.ContainsFunc(slices.AppendSeq(slices.Clone(target.Outputs.Unknown), maps.Keys(target.Outputs.Values)), succeeds) {
+			source.View.Outputs[i].Renamed = true
 		}
 	}
 }

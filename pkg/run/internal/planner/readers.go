@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
+	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
@@ -72,7 +73,7 @@ func (p readStack) warnOfUndecided() diag.Diagnostics {
 
 func undecidedReader(producer runlog.StackRef, r resolver.Reader) diag.Diagnostic {
 	d := diag.Diagnostic{
-		Severity: diag.Warning, Code: "export_in_use", Stack: producer.Name, Path: "Outputs", Summary: "the value of the export " + r.Name + " may change, and it is imported",
+		Severity: diag.Warning, Code: codes.ExportInUse, Stack: producer.Name, Path: "Outputs", Summary: "the value of the export " + r.Name + " may change, and it is imported",
 		Detail: "stack " + r.Label(producer) + " would keep the old value, and the resources behind it would not be deleted yet",
 		Next:   "Deploy that stack together with this one.",
 	}

@@ -136,12 +136,12 @@ var (
 	}
 	// This phase is judged for each stack and nested stack, with the readers of its family. A stack's own run judges it too.
 	ofReaders = phase[readStack]{
-		{code: "export_in_use", in: deploy | inDeployment | outermost, judge: pure(readStack.warnOfUndecided)},
+		{code: codes.ExportInUse, in: deploy | inDeployment | outermost, judge: pure(readStack.warnOfUndecided)},
 		{code: "output_in_use", in: deploy, judge: pure(readStack.warnOfEarlyDeletes)},
 	}
 	ofApp = phase[*deployment]{
 		{code: "group_refused", in: deploy | inDeployment | outermost, lenient: true, judge: (*deployment).checkGroup},
-		{code: "export_in_use", in: deploy | inDeployment | outermost, judge: (*deployment).checkPrunedExports},
+		{code: codes.ExportInUse, in: deploy | inDeployment | outermost, judge: (*deployment).checkPrunedExports},
 		{code: "prune_refused", in: deploy | inDeployment | outermost, lenient: true, judge: (*deployment).checkPruned},
 	}
 	// This phase is judged before the moves are shown, which changes the positions of the changes.
@@ -195,7 +195,7 @@ var (
 	}
 	// A plan run judges this phase also after errors, to report all that is in the way at once.
 	ofDestroyed = phase[*deployment]{
-		{code: "export_in_use", in: destroy | inDeployment | outermost, judge: (*deployment).checkReadersOfDestroyed},
+		{code: codes.ExportInUse, in: destroy | inDeployment | outermost, judge: (*deployment).checkReadersOfDestroyed},
 	}
 )
 
@@ -203,7 +203,7 @@ var (
 var (
 	// The deployment checked this before any lock was taken. It may have relied on an importing stack being destroyed first.
 	underLock = phase[*planning]{
-		{code: "export_in_use", in: destroy | ownRun, judge: (*planning).checkImporters},
+		{code: codes.ExportInUse, in: destroy | ownRun, judge: (*planning).checkImporters},
 		{code: "asset_untrusted", in: deploy | ownRun | outermost, judge: (*planning).checkPublishersAgain},
 	}
 	// The run that destroys or rolls back a nested stack is either part of an automatic rollback, or it is determined by the state and the

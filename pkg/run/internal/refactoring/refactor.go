@@ -105,11 +105,11 @@ func (r *refactoring) run(ctx context.Context, in tasks.RefactorInput) (err erro
 			return err
 		}
 	}
-	r.warnOfPairs()
 	r.warnOfNestedStacks()
 	if in.Write {
 		return r.reportEntries(ctx, report)
 	}
+	r.warnOfPairs()
 	if err := s.LockOwners(ctx); err != nil {
 		return err
 	}

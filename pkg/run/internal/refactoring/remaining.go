@@ -7,8 +7,10 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/core/planrisk"
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
+	"github.com/slipway-cdk/slipway/internal/model/addrs"
 	"github.com/slipway-cdk/slipway/internal/model/moves"
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/draft"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/statecmd"
@@ -24,10 +26,10 @@ type remainder struct {
 
 func (r *refactoring) wanted(p location) *draft.Resource { return r.drafts[p.stack].Wanted[p.id] }
 
-// remainder must be called before the moves are applied.
-func (r *refactoring) remainder() remainder {
+// remainder must be called before the moves are applied. further are the moves that a deploy adds to them.
+func (r *refactoring) remainder(further ...move) remainder {
 	moved := map[location]bool{}
-	for _, m := range r.moves {
+	for _, m := range slices.Concat(r.moves, further) {
 		moved[m.from] = true
 		moved[m.to] = true
 	}
@@ -56,8 +58,8 @@ func (r *refactoring) holdsData(p location) bool {
 }
 
 // warnOfPairs names the pairs that are left to the user, those on weak evidence, and those that a deploy would replace all the same.
-func (r *refactoring) warnOfPairs() {
-	moved := map[location]bool{}
+func (r *refactoring) warnOfPairs(further ...move) {
+	moved := collections.Set(collections.Map(further, func(m move) location { return m.to }))
 	for _, m := range r.moves {
 		moved[m.to] = true
 		r.warnOfReplacement(m)
@@ -68,13 +70,13 @@ func (r *refactoring) warnOfPairs() {
 	}
 	for _, m := range r.advised {
 		if !moved[m.to] && moves.MovesByEntry(r.declared(m.to)) && !r.onlyOfType[m] {
-			r.warn("ambiguous_resource", m.to, "it is not certain which resource "+m.to.id+" was, so it is left out",
-				"If it was "+m.from.id+", pass --move "+r.address(m.from)+"="+r.address(m.to)+".")
+			r.warn("ambiguous_resource", m.to, "it is not certain which resource "+inPlan(r.declared(m.to))+" was, so it is left out",
+				"If it was "+inPlan(m.from.deployed())+", pass --move "+r.address(m.from)+"="+r.address(m.to)+".")
 		}
 	}
 	for _, to := range r.ambiguous {
 		if !moved[to] && moves.MovesByEntry(r.declared(to)) {
-			r.warn("ambiguous_resource", to, "it is not certain which resource "+to.id+" was, so it is left out",
+			r.warn("ambiguous_resource", to, "it is not certain which resource "+inPlan(r.declared(to))+" was, so it is left out",
 				"Several resources are alike. Name the right one with --move OLD="+r.address(to)+".")
 		}
 	}
@@ -82,6 +84,9 @@ func (r *refactoring) warnOfPairs() {
 
 func (r *refactoring) nameOf(p location) string    { return r.newAddress(p).String() }
 func (r *refactoring) nameOfOld(p location) string { return r.oldAddress(p).String() }
+
+// inPlan returns the name that a plan gives to a resource below its stack's heading.
+func inPlan(r moves.Resource) string { return addrs.InStack(r.Stack, r.LogicalID, r.Path) }
 
 // warnOfReplacement names the create-only properties that differ, with the values that keep the resource. The CDK derives some from the path.
 func (r *refactoring) warnOfReplacement(m move) {
@@ -101,7 +106,7 @@ func (r *refactoring) warnOfReplacement(m move) {
 			pins = append(pins, "set "+c.Path+" to "+string(value))
 		}
 	}
-	r.warn("replacement_pending", m.to, "the next deploy would replace "+m.to.id+" all the same",
+	r.warn("replacement_pending", m.to, "the next deploy would replace "+inPlan(r.declared(m.to))+" all the same",
 		"To keep it, "+strings.Join(pins, " and ")+" in the app. That is its value in this environment.")
 }
 

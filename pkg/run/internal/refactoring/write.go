@@ -51,6 +51,9 @@ func (r *refactoring) reportEntries(ctx context.Context, report tasks.EditReport
 		report.Edits = append(report.Edits, m.edit())
 	}
 	report.Entries = w.describe()
+	further := w.furtherMoves()
+	report.Remaining = r.describe(r.remainder(further...))
+	r.warnOfPairs(further...)
 	r.session.Report = report
 	return nil
 }
@@ -248,6 +251,19 @@ func (w *entryWriter) reachesTooFar(wild moves.Entry) bool {
 		from, to, deployed := sources(l)
 		return deployed && from.recorded().ResourceType == l.To.Type && !found[move{from, to}] && (!l.Expanded || from.risksData() || (l.Reused == "" && to.recorded() == nil))
 	})
+}
+
+// furtherMoves returns what a deploy will move by the added entries. That includes resources which the refactor could not pair, because
+// their environment lacks a change of their properties.
+func (w *entryWriter) furtherMoves() (further []move) {
+	sources := w.sourceFinder()
+	for _, l := range w.resolve(slices.Concat(w.session.Request.Moves.Entries, w.added)).Links() {
+		from, to, deployed := sources(l)
+		if deployed && l.Reused == "" && to.recorded() == nil && from.recorded().ResourceType == l.To.Type {
+			further = append(further, move{from, to})
+		}
+	}
+	return further
 }
 
 // describe returns what each added entry does here.

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
+	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/internal/model/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
@@ -59,7 +60,7 @@ func (g ExportGuard) Guard(ctx context.Context, req request.Request, s request.S
 	diags := warnUnread(s, unread)
 	for _, name := range slices.Sorted(maps.Keys(users)) {
 		d := diag.Diagnostic{
-			Severity: severity, Code: "export_in_use", Path: "Outputs",
+			Severity: severity, Code: codes.ExportInUse, Path: "Outputs",
 			Summary: "the export " + name + " would go, and it is imported",
 			Detail:  "by " + strings.Join(users[name], ", "),
 			Next:    "Deploy those stacks without the import first, or together with this one.",
@@ -247,7 +248,7 @@ func (g ExportGuard) GuardRemoval(ctx context.Context, removed, deployment []req
 				stacks[r.Label(s.StackRef)] = r.Stack
 			default:
 				diags = append(diags, diag.Diagnostic{
-					Severity: diag.Error, Code: "export_in_use", Stack: s.Name,
+					Severity: diag.Error, Code: codes.ExportInUse, Stack: s.Name,
 					Summary: fmt.Sprintf("stack %s (%s) still imports %s from %s", r.Stack.Name, r.Stack.Region, r.Name, s.Name),
 					Next:    g.dataOf(ctx, r.Stack) + " Destroy that stack first, or take the import out of it and deploy it.",
 				})

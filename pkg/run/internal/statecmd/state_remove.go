@@ -9,6 +9,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
 	"github.com/slipway-cdk/slipway/internal/model/addrs"
+	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -141,7 +142,7 @@ func requireUnimported(ctx context.Context, s *Session, st *Stack, exports []str
 	importers, _, err := st.Files().FindImporters(ctx, exports)
 	for _, i := range importers {
 		if !slices.ContainsFunc(removed, func(other *Stack) bool { return other.Account == st.Account && other.Name == i.Stack }) {
-			return st.Refusal("export_in_use", "", "stack "+i.Stack+" still imports "+i.ExportName,
+			return st.Refusal(codes.ExportInUse, "", "stack "+i.Stack+" still imports "+i.ExportName,
 				"Deploy that stack without the import first, or pass --force.")
 		}
 	}
