@@ -87,6 +87,7 @@ jobs:
           - sim SEEDS=20000
           - sim-divisions
           - sim-incidents
+          - sim-merges
           - walks
           - sim-mutants
           - mutants
@@ -107,6 +108,22 @@ jobs:
           path: |
             **/testdata/fuzz
             **/testdata/rapid
+
+  # The README's two commands, with the oldest versions that it names and with the tools of macOS.
+  readme:
+    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
+    runs-on: macos-latest
+    timeout-minutes: 90
+    strategy:
+      fail-fast: false
+      matrix:
+        target: [demo-plane, test]
+    steps:
+      - uses: actions/checkout@v5
+      - uses: ./.github/actions/setup
+        with:
+          node-version: "20"
+      - run: /usr/bin/make ${{ matrix.target }}
 
   images:
     if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
@@ -159,14 +176,14 @@ jobs:
     environment: npm
     permissions:
       contents: read
-      id-token: write # for the packages' provenance
+      id-token: write # for trusted publishing and the packages' provenance
     steps:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
       - uses: actions/setup-node@v5
         with:
-          node-version: 22
+          node-version: 24 # Trusted publishing needs npm 11.5.1.
           registry-url: https://registry.npmjs.org
       - uses: actions/download-artifact@v5
         with:
@@ -174,5 +191,4 @@ jobs:
           path: dist/npm
       - run: cli/packaging/npm/publish.sh dist/npm "${GITHUB_REF_NAME#v}"
         env:
-          NODE_AUTH_TOKEN: ${{ secrets.NPM_TOKEN }}
           NPM_CONFIG_PROVENANCE: "true"

@@ -4,6 +4,9 @@ inputs:
   go-cache:
     description: Whether to use the Go cache that the jobs share. A job that saves its own turns this off.
     default: "true"
+  node-version:
+    description: The version of Node.js
+    default: "22"
 runs:
   using: composite
   steps:
@@ -16,7 +19,7 @@ runs:
       shell: bash
     - uses: actions/setup-node@v5
       with:
-        node-version: 22
+        node-version: ${{ inputs.node-version }}
     - uses: actions/setup-python@v6
       with:
         python-version: "3.11"

@@ -36,9 +36,12 @@ function missing(name) {
   Install again with --include=optional, and don't copy node_modules from another platform.`;
   }
   const platforms = Object.keys(manifest.optionalDependencies).flatMap((other) => other.split("/cli-").slice(1));
+  const targets = [...platforms, `${process.platform}-${process.arch}`].map((platform) =>
+    platform.replace("win32", "windows").replace("x64", "amd64").replace("-", "_"),
+  );
   return `this package has no program for ${process.platform}-${process.arch}
   It was built for ${platforms.join(", ")}.
-  Build Slipway from its source on this machine.`;
+  Run \`make npm TARGETS=${targets.join(",")}\` in a clone of Slipway, and install all of its files again.`;
 }
 
 /** Returns the ID of the process that the user's shell has started for this command, which is npx or the launcher. */
