@@ -5,6 +5,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 )
 
 // Other tests check the example file. A reader copies it from the manual, so the copy must not differ.
@@ -18,7 +20,11 @@ func TestTheManualShowsTheDeployWorkflowUnchanged(t *testing.T) {
 
 func TestTheGuidesForTeamsQuoteTheExamplePolicy(t *testing.T) {
 	words := func(text string) string { return strings.Join(strings.Fields(text), " ") }
-	policy := words(read(t, filepath.Join(root, "examples/teams/policy.json")))
+	policy, err := testfiles.TeamsPolicy(t)
+	if err != nil {
+		t.Fatalf("%v: %s", err, policy)
+	}
+	policy = words(policy)
 	rule := regexp.MustCompile("```json\n([^`]*\"principals\"[^`]*)```")
 	for _, page := range []string{"access.md", "approvals.md", "pipelines.md", "inboxes.md"} {
 		shown := rule.FindAllStringSubmatch(read(t, filepath.Join(root, "docs/control-plane", page)), -1)
