@@ -195,7 +195,7 @@ func TestAStackThatCannotBeMigratedIsLeftUnchanged(t *testing.T) {
 	at := func(action string) func(string) bool { return func(request string) bool { return request == action } }
 	w.write("plain", 1, 1, nil)
 	w.wantFailure(migrate, "CloudFormation has no stack App")
-	w.wantFailure("migrate --all --yes", "neither CloudFormation nor Slipway has any stack")
+	w.wantFailure("migrate --all --yes", "neither CloudFormation nor Slipway has any of the selected stacks")
 	w.wantFailure(export, "no state of stack")
 	w.wantFailure(migrate+" --abort", "no unfinished import")
 	w.create("App", must(os.ReadFile(w.file("App.json"))))
