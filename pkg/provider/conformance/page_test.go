@@ -63,7 +63,7 @@ func link(text, url string) string {
 func writeTypes(b *strings.Builder, coverage []direct.Coverage) {
 	prose(b, fmt.Sprintf(`# Resource types
 
-Look up here how Slipway deploys a resource type, and how to choose another provider for it. ´slipway state show´ has each resource's provider under ´BY´.
+Slipway deploys each resource type with a provider, and you can choose another one. ´slipway state show´ has each resource's provider under ´BY´.
 
 | Provider | How it works | Slipway uses it for |
 |---|---|---|
