@@ -1,10 +1,12 @@
 package run_test
 
 import (
+	"context"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
@@ -60,4 +62,34 @@ func TestANestedStackThatAnAbortedDestroyHasDeletedLeavesItsParent(t *testing.T)
 	if rec := w.record("App"); rec != nil && rec.Resources["Kid"] != nil {
 		t.Errorf("the parent still lists the nested stack: %+v", rec.Resources["Kid"])
 	}
+}
+
+// busyCloudControl rejects the first request of a delete, because an earlier operation is still running. The next poll sends it again.
+type busyCloudControl struct{ *cloud }
+
+func (busyCloudControl) Delete(context.Context, provider.Request) (provider.Progress, error) {
+	unsent := &provider.Handle{Version: 1, Provider: "test", Data: []byte(`{}`)}
+	return provider.Progress{Handle: unsent, RetryAfter: time.Hour}, nil
+}
+
+func (b busyCloudControl) Poll(ctx context.Context, req provider.Request, _ provider.Handle) (provider.Progress, error) {
+	return b.cloud.Delete(ctx, req)
+}
+
+func TestARecoveryWithoutItsLockSendsNoDeleteThatCloudControlHasRejected(t *testing.T) {
+	w := newWorld(t)
+	w.engine.Providers = &provider.Registry{CloudControl: busyCloudControl{w.cloud}, Provisionable: func(string) bool { return true }}
+	w.succeeded(w.deploy(one("A", topic(object{}))))
+
+	m := w.submit(order{command: runlog.CommandDestroy})
+	m.until(m.atItem("A"))
+	m.step()
+	m.stop()
+	w.unlock("App")
+	w.clk.Advance(time.Hour)
+
+	w.settle(w.engine, m.runID)
+
+	equal(t, 0, len(w.cloud.steps("delete")), "the recovery has sent %d deletes")
+	w.failed(w.header(m.runID), recorded("A"), lives(1))
 }

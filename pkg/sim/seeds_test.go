@@ -18,6 +18,7 @@ import (
 type savedSeeds map[uint64]string
 
 var bugSeeds = savedSeeds{
+	256:        "pkg/run.TestARecoveryWithoutItsLockSendsNoDeleteThatCloudControlHasRejected",
 	266:        "pkg/objectstore/behind.TestAPrivateWriteFailsOnlyForAConflictOfItsOwnRun",
 	565:        "pkg/objectstore/behind.TestAStateIsDeletedOnlyAfterTheRunLogIsStored",
 	1193:       "pkg/run/internal/runstore.TestAnExportOutlastsItsStepButNotItsDeadline",

@@ -25,9 +25,10 @@ func (c *providerCall) changesExisting(op runlog.Op) bool {
 	return !creates && !onlyReads && !c.input.Nested()
 }
 
-// pollsCloudControlDelete reports whether the call waits for a delete that Cloud Control has accepted.
+// pollsCloudControlDelete reports whether the call waits for a delete that Cloud Control has accepted. A delete that waits for an
+// earlier request has a handle too, but its poll sends the delete.
 func (c *providerCall) pollsCloudControlDelete(op runlog.Op) bool {
-	return c.byCloudControl && op.Handle != nil && c.input.Operation.Action == plan.ActionDelete
+	return c.byCloudControl && op.Handle != nil && op.Handle.Passive && c.input.Operation.Action == plan.ActionDelete
 }
 
 // observe ends an update or a delete of a run that has lost its lock, without sending it again. A later run may have decided to keep the
