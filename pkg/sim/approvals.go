@@ -36,9 +36,13 @@ type approvals struct {
 	given map[string]bool
 }
 
-// review simulates a reviewer who responds to a new approval request after a delay. Once fault injection has stopped, every request is
-// approved.
+// review simulates a reviewer who responds to a new approval request after a delay. Once fault injection has stopped, every request but
+// the bystander's is approved.
 func (w *world) review(runID string) {
+	if h, err := w.log.Header(context.Background(), runID); err == nil && h.Audit != nil && h.Audit.Principal == bystander {
+		return
+	}
+
 	reviewer := approver
 	verdict := approval.Approve
 	if !w.s.faults.off {

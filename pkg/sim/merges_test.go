@@ -14,21 +14,26 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-const mergesInOrder = "merges deploy in their order"
+const (
+	mergesInOrder      = "merges deploy in their order"
+	mergesIgnoreOthers = "a merge neither waits for nor supersedes another caller's deploy"
+)
 
 // The situations that the merges must cover.
 const (
 	mergeWaits      = "a merge waits for the deploy before it"
 	mergeSuperseded = "a merge is superseded"
 	mergeReverts    = "a merge has fewer stacks than the one before it"
+	mergePasses     = "a merge succeeds while another caller's earlier deploy is open"
 )
 
 func TestMerges(t *testing.T) {
-	playScenarios(t, 30, mergeWaits, mergeSuperseded, mergeReverts, approvedChange)
+	playScenarios(t, 30, mergeWaits, mergeSuperseded, mergeReverts, mergePasses, approvedChange)
 }
 
 // withMerges plays three merges that arrive at random moments of each other's deploys. Each deploys an app, and may first deploy a stack
-// that the app depends on. In half of the histories there are faults, so that a deploy may fail.
+// that the app depends on. In half of the histories there are faults, so that a deploy may fail. Before one of the merges, another
+// caller deploys the same stacks. That deploy waits for its approval, so it holds no lock and no capacity.
 func withMerges(w *world) func() {
 	if w.local {
 		w.local = false
@@ -56,36 +61,49 @@ func withMerges(w *world) func() {
 	return func() {
 		faulty := !w.s.faults.off
 		var merges []string
+		var foreign string
+		foreignBefore := w.rng.IntN(3)
 		for version := range 3 {
 			marker.text = version
+			if version == foreignBefore {
+				foreign = w.deployDetached(bystander, w.stacks)
+			}
+
 			merges = append(merges, w.merge(app))
 			w.pause(time.Duration(w.rng.IntN(1<<w.rng.IntN(16))) * time.Millisecond)
 		}
 
 		w.quiesce()
 		w.recover()
+		w.checkForeignDeploy(foreign, merges[foreignBefore])
 		w.checkMerges(app, merges, faulty)
 		w.converge()
 	}
 }
 
-// merge submits a deploy, and returns when the control plane has admitted it, as `deploy --detach` does. It returns "" if that takes too long.
+// merge changes the app's stacks, and deploys them with deployDetached.
 func (w *world) merge(app *stack) string {
-	w.commands++
-	o := order{command: runlog.CommandDeploy, stacks: w.stacks}
-	o.options = run.Options{WaitForLock: run.MaxWaitForLock, ForceStatefulRecreation: true}
+	stacks := w.stacks
 	if w.rng.IntN(3) == 0 {
 		if len(app.dependsOn) > 0 {
 			w.recordSituation(mergeReverts)
 		}
-		o.stacks = []*stack{app}
+		stacks = []*stack{app}
 		app.dependsOn = nil
 	} else {
 		w.stacks[0].resources[0].text++
 		app.dependsOn = []string{w.stacks[0].name}
 	}
 
-	runID := w.submit(o)
+	return w.deployDetached(requester, stacks)
+}
+
+// deployDetached submits a deploy, and returns when the control plane has admitted it. It returns "" if that takes too long.
+func (w *world) deployDetached(caller string, stacks []*stack) string {
+	w.commands++
+	options := run.Options{WaitForLock: run.MaxWaitForLock, ForceStatefulRecreation: true}
+	runID := w.submit(order{command: runlog.CommandDeploy, stacks: stacks, options: options, caller: caller})
+
 	for pause := 10 * time.Millisecond; pause < time.Minute; pause *= 2 {
 		if h, err := w.log.Header(context.Background(), runID); err == nil && h.Audit != nil {
 			return runID
@@ -128,5 +146,26 @@ func (w *world) checkMerges(app *stack, merges []string, faulty bool) {
 		case !succeeded && !faulty:
 			w.violate(mergesInOrder, "merge %d is %s: %s", version, h.Result, failureOf(h))
 		}
+	}
+}
+
+// checkForeignDeploy checks that the merges have ignored another caller's deploy. next is the first merge after it.
+func (w *world) checkForeignDeploy(runID, next string) {
+	if runID == "" {
+		return
+	}
+
+	ctx := context.Background()
+	if followers := must(w.objects.List(ctx, layout.Follower.Prefix(runID))); len(followers) > 0 {
+		w.violate(mergesIgnoreOthers, "%d merges have waited for run %s", len(followers), runID)
+	}
+
+	foreign := must(w.log.Header(ctx, runID))
+	if foreign.Failure.HasCode(codes.Superseded) {
+		w.violate(mergesIgnoreOthers, "run %s is superseded", runID)
+	}
+
+	if h, err := w.log.Header(ctx, next); err == nil && h.Result == runlog.ResultSucceeded && h.FinishedAt.Before(foreign.FinishedAt) {
+		w.recordSituation(mergePasses)
 	}
 }

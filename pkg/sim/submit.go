@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"testing/fstest"
@@ -24,6 +25,8 @@ type order struct {
 	planRun string
 	// shown is that plan, as it was shown to the user.
 	shown *shownPlan
+	// caller is the principal who submits the command to a control plane. It is the requester if it is empty.
+	caller string
 }
 
 // newRunID returns the ID of the next run, and the timestamp in that ID. Timestamps are unique, so deploymentOf can use them to identify a
@@ -52,7 +55,8 @@ func (w *world) submit(o order) string {
 	case w.choosesInbox(id, o):
 		w.uploadToInbox(id, at, o)
 	default:
-		w.upload(p, requester, w.submissionOf(id, o))
+		caller := cmp.Or(o.caller, requester)
+		w.upload(p, caller, w.submissionOf(caller, id, o))
 	}
 	return id
 }

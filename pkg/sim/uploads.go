@@ -20,6 +20,8 @@ const (
 	uploadsBucket = "uploads"
 	requester     = "AROADEVELOPERS:ann"
 	approver      = "AROAOPERATORS:olivia"
+	// bystander is another session of the requester's role. Its runs always need an approval, and nobody reviews them.
+	bystander = "AROADEVELOPERS:bob"
 )
 
 // putPolicy stores an admission policy that allows everything. If the simulation uses approvals, the policy requires an approval first.
@@ -29,16 +31,21 @@ func (w *world) putPolicy() {
 		Principals: []string{requester}, Inboxes: all, Stacks: all, Accounts: all, Options: all,
 		Commands: []string{"deploy", "destroy", "rollback"},
 	}
+	unreviewed := rule
+	unreviewed.Principals = []string{bystander}
+	unreviewed.Inboxes = nil
+	unreviewed.Approval = &admission.Approval{By: all, Expires: approvalTimeout.String()}
 	if w.approvals.required {
-		rule.Approval = &admission.Approval{By: all, Expires: approvalTimeout.String()}
+		rule.Approval = unreviewed.Approval
 	}
-	policy := encodeJSON(admission.Policy{Version: 1, Rules: []admission.Rule{rule}})
+
+	policy := encodeJSON(admission.Policy{Version: 1, Rules: []admission.Rule{rule, unreviewed}})
 	must(w.objects.Put(context.Background(), admission.PolicyKey, []byte(policy), objectstore.Condition{}))
 }
 
 // submissionOf builds the request that a user would upload in order to run a command, such as a deploy. If the command needs a cloud
 // assembly, submissionOf first uploads that assembly.
-func (w *world) submissionOf(id string, o order) admission.Submission {
+func (w *world) submissionOf(caller, id string, o order) admission.Submission {
 	sub := admission.NewSubmission(id, o.command)
 	sub.Of = o.of
 	sub.Options = o.options
@@ -54,9 +61,9 @@ func (w *world) submissionOf(id string, o order) admission.Submission {
 	}
 	files := w.synthesize(o.stacks)
 	sub.Assembly = files.addIndex()
-	w.uploads.Store(admission.ArchiveKey(requester, sub.Assembly), files.archive())
+	w.uploads.Store(admission.ArchiveKey(caller, sub.Assembly), files.archive())
 	if values := w.parameters(o); len(values) > 0 {
-		sub.Sealed = seal([]byte(encodeJSON(values)), admission.SubmissionKey(requester, id))
+		sub.Sealed = seal([]byte(encodeJSON(values)), admission.SubmissionKey(caller, id))
 	}
 	return sub
 }
