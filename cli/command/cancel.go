@@ -29,8 +29,9 @@ leaves the resources that are not stable yet as unfinished. Nothing is rolled ba
 "slipway rollback" to revert. A cancelled rollout reports its step and stage as failed.
 
 The run still waits for deletes, for the handlers of custom resources, and for requests to Cloud Control or
-CloudFormation. "slipway runs watch" shows those waits and the result, and "slipway force-unlock" gives them up.
-The command returns at once, unless it has to recover a run whose process has ended.
+CloudFormation. "slipway runs watch" shows those waits and the result, and "slipway force-unlock" gives them up,
+except for a delete that Cloud Control has accepted. The command returns at once, unless it has to recover a run
+whose process has ended.
 
 RUN is a run ID, a prefix or suffix of one, or a stack, which means its current run. Cancelling a deployment
 cancels the runs of all its stacks. Cancelling a stack's run does not stop the other stacks of its deployment, so
@@ -105,9 +106,17 @@ func (b *backend) nameKeptWaits(ctx context.Context, runID string) {
 		who = "an administrator"
 	}
 	for _, unlock := range slices.Sorted(maps.Keys(byStack)) {
-		b.streams.Notice("The run may have to wait for %s. If that does not end, %s can give it up with %s.",
-			waits.Describe(byStack[unlock], waits.Wait.Name), who, unlock)
+		b.streams.Notice("%s", keptWaitsNotice(byStack[unlock], who, unlock))
 	}
+}
+
+func keptWaitsNotice(kept []waits.Wait, who, unlock string) string {
+	wayOut := who + " can give it up with " + unlock
+	if slices.ContainsFunc(kept, func(w waits.Wait) bool { return w.Action == string(plan.ActionDelete) }) {
+		wayOut += ", except for a delete that Cloud Control has accepted"
+	}
+
+	return "The run may have to wait for " + waits.Describe(kept, waits.Wait.Name) + ". If that does not end, " + wayOut + "."
 }
 
 // recoverIfNoRun closes the interrupted runs that have changed no stack, if err says that the stack has no run. A deployment starts a run for

@@ -95,6 +95,16 @@ func TestStoppingByForceNamesWhatAnOperationLeaves(t *testing.T) {
 	}
 }
 
+func TestStoppingDoesNotPromiseToGiveUpADeleteByCloudControl(t *testing.T) {
+	const exception = "except for a delete that Cloud Control has accepted"
+	notice := func(action string) printed {
+		return printed{t, keptWaitsNotice([]waits.Wait{{Op: runlog.Op{Action: action}}}, "you", "`slipway force-unlock Shop`")}
+	}
+
+	notice("delete").has(exception)
+	notice("create").lacks(exception)
+}
+
 func TestStoppingARollout(t *testing.T) {
 	inEachIncident(t, pendingStream, func(in hangingShop) {
 		testfiles.Write(in, ".", "flow.yaml", `steps: [{type: deploy, environment: staging}]`)
