@@ -160,7 +160,8 @@ func runBootstrap(ctx context.Context, inv *invocation, f *bootstrapFlags) error
 		return bootstrapLocal(ctx, inv, f)
 	}
 	if standsInForCDK(ctx, inv, f) {
-		return bootstrapUnattended(ctx, inv, f)
+		f.unattended = true
+		return bootstrapAWS(ctx, inv, f)
 	}
 	if err := offerStorageOnly(ctx, inv.streams, *inv.global, f); err != nil {
 		return err
@@ -238,9 +239,8 @@ func bootstrapLocal(ctx context.Context, inv *invocation, f *bootstrapFlags) (er
 }
 
 // bootstrapAWS creates the buckets and deploys the control plane to AWS.
-func bootstrapAWS(ctx context.Context, inv *invocation, f *bootstrapFlags) (err error) {
-	g := *inv.global
-	cfg, err := awsConfig(ctx, g)
+func bootstrapAWS(ctx context.Context, inv *invocation, f *bootstrapFlags) error {
+	cfg, err := awsConfig(ctx, *inv.global)
 	if err != nil {
 		return err
 	}
@@ -248,6 +248,18 @@ func bootstrapAWS(ctx context.Context, inv *invocation, f *bootstrapFlags) (err 
 	if err != nil {
 		return err
 	}
+
+	if f.unattended {
+		if needed, err := chooseUnattended(ctx, inv, f, cfg, account); err != nil || !needed {
+			return err
+		}
+	}
+	return bootstrapAccount(ctx, inv, f, cfg, account)
+}
+
+// bootstrapAccount sets up what the flags ask for in the account of the credentials.
+func bootstrapAccount(ctx context.Context, inv *invocation, f *bootstrapFlags, cfg aws.Config, account string) (err error) {
+	g := *inv.global
 	in := &installation{streams: inv.streams, clock: inv.clock, f: f}
 	if !f.BucketOnly {
 		if in, err = newInstallation(inv, f); err != nil {

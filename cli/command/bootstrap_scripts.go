@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/spf13/cobra"
 
 	"github.com/slipway-cdk/slipway/internal/aws/awscall"
@@ -15,7 +16,6 @@ import (
 	"github.com/slipway-cdk/slipway/internal/feature/executionrole"
 	"github.com/slipway-cdk/slipway/internal/util/lazy"
 	"github.com/slipway-cdk/slipway/pkg/diag"
-	"github.com/slipway-cdk/slipway/pkg/direct"
 )
 
 // This file lets a script keep its line `cdk bootstrap`, which many run before every deploy.
@@ -58,21 +58,12 @@ func standsInForCDK(ctx context.Context, inv *invocation, f *bootstrapFlags) boo
 	return errors.Is(err, descriptor.ErrNoPlane) || awscall.Denied(err)
 }
 
-// bootstrapUnattended creates the state bucket and the asset storage of a new account. It leaves an existing state bucket's storage as it
-// is, because new storage would move the assets of every stack at its next deploy.
-func bootstrapUnattended(ctx context.Context, inv *invocation, f *bootstrapFlags) error {
-	g := *inv.global
-	cfg, err := awsConfig(ctx, g)
-	if err != nil {
-		return err
-	}
-	account, err := direct.Account(ctx, cfg)
-	if err != nil {
-		return err
-	}
+// chooseUnattended sets the flags that create the state bucket and the asset storage of a new account. It returns false if there is nothing
+// to create. An existing state bucket keeps its storage, because new storage would move the assets of every stack at its next deploy.
+func chooseUnattended(ctx context.Context, inv *invocation, f *bootstrapFlags, cfg aws.Config, account string) (bool, error) {
 	missing, err := missingSetUp(ctx, inv, cfg, account)
 	if err != nil {
-		return err
+		return false, err
 	}
 
 	if !missing.bucket {
@@ -80,23 +71,22 @@ func bootstrapUnattended(ctx context.Context, inv *invocation, f *bootstrapFlags
 		if missing.assets || f.Assets {
 			inv.streams.Notice("To create asset storage in %s, run `slipway bootstrap --bucket-only --assets`.", cfg.Region)
 		}
-		return nil
+		return false, nil
 	}
 
-	switch served, err := executionrole.ServedBy(ctx, cfg, g.Plane); {
+	switch served, err := executionrole.ServedBy(ctx, cfg, inv.global.Plane); {
 	case err != nil:
-		return diag.Diagnostics{{
+		return false, diag.Diagnostics{{
 			Severity: diag.Error, Code: "approval_needed", Summary: "it is not known whether a control plane deploys to account " + account,
 			Detail: err.Error(), Next: "Allow iam:GetRole. If none does, you can also run `slipway bootstrap --bucket-only --assets --yes` once.",
 		}}
 	case served != nil:
 		inv.streams.Diagnostics(diag.Diagnostics{served.Diagnostic(diag.Warning)})
 		inv.streams.Notice("Nothing was created.")
-		return nil
+		return false, nil
 	}
 
 	f.BucketOnly = true
 	f.Assets = f.Assets || missing.assets
-	f.unattended = true
-	return bootstrapAWS(ctx, inv, f)
+	return true, nil
 }
