@@ -251,6 +251,8 @@ func (e *Executor) local(arn string) *run {
 
 // Wake ends an execution's current Wait state early. If the execution is not waiting, its next Wait state ends early instead. Step
 // Functions has no equivalent. Wake has no effect on an execution that another process runs.
+//
+// If the execution waits for one that it has started, Wake also wakes that one.
 func (e *Executor) Wake(arn string) {
 	e.setup()
 	if r := e.local(arn); r != nil {
@@ -258,6 +260,7 @@ func (e *Executor) Wake(arn string) {
 		case r.woken <- struct{}{}:
 		default: // the channel is full, because an earlier Wake has not been consumed yet
 		}
+		r.passWakeOn()
 	}
 }
 

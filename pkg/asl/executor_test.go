@@ -207,6 +207,30 @@ func TestWakeEndsAWaitState(t *testing.T) {
 	})
 }
 
+func TestWakeReachesTheExecutionThatAnExecutionWaitsFor(t *testing.T) {
+	for name, pause := range map[string]time.Duration{"while it starts": 0, "while it waits": time.Second} {
+		synctest.Test(t, func(t *testing.T) {
+			e := newExecutor(t, nil, map[string]*asl.Machine{
+				machineARN: mustLoad(t, startingChild("startExecution.sync:2", `,"Name":"c"`)),
+				childARN:   mustLoad(t, `{"StartAt":"A","States":{"A":{"Type":"Wait","Seconds":60,"End":true}}}`),
+			})
+			e.Clock = clock.Real{}
+			began := time.Now()
+			x := begin(t, e, machineARN, "x", `{}`)
+			time.Sleep(pause)
+
+			e.Wake(x.ARN)
+
+			if _, err := e.Wait(t.Context(), x.ARN); err != nil {
+				t.Fatal(err)
+			}
+			if took := time.Since(began); took != pause {
+				t.Errorf("%s: the execution has ended after %v, want %v", name, took, pause)
+			}
+		})
+	}
+}
+
 func TestStoppingAnExecutionStopsTheOneItWaitsFor(t *testing.T) {
 	g := newGate()
 	e := newExecutor(t, functions{"f": g.invoke}, map[string]*asl.Machine{machineARN: mustLoad(t, startingChild("startExecution.sync:2", `,"Name":"c"`)), childARN: mustLoad(t, invoking())})

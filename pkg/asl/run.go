@@ -26,6 +26,8 @@ type run struct {
 
 	// woken receives a signal from Executor.Wake. The signal ends the execution's current Wait state at once, or else its next one.
 	woken chan struct{}
+	// awaited is the ARN of the last execution that this one has started and waited for.
+	awaited atomic.Pointer[string]
 
 	// ended is set once the execution's outcome is stored. The "done" channel is closed later, after the Executor.Ended callback has run.
 	ended atomic.Bool
@@ -54,6 +56,13 @@ func newRun(e *Executor, m *Machine, a arn, record Execution, input doc) *run {
 }
 
 func (r *run) stop(s *stopped) { r.cancel(s) }
+
+// passWakeOn wakes the execution that this one waits for, if this one has a pending signal.
+func (r *run) passWakeOn() {
+	if child := r.awaited.Load(); child != nil && len(r.woken) > 0 {
+		r.e.Wake(*child)
+	}
+}
 
 // drive runs the execution to completion and stores the outcome.
 func (r *run) drive() {

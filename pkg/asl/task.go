@@ -152,6 +152,9 @@ func (v *visit) startExecutionSync(of TaskDetails, arguments map[string]any) (an
 	if err != nil {
 		return nil, err
 	}
+	v.run.awaited.Store(&child.ARN)
+	v.run.passWakeOn()
+
 	submitted, err := newDoc(v.started(child))
 	if err != nil {
 		return nil, err
