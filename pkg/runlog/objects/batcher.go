@@ -27,6 +27,11 @@ const gatherStep = 2 * time.Millisecond
 // response. The function may be called again with a different doc.
 type change func(doc *runDocument) (done bool, err error)
 
+// outdatedError is the rejection of a change whose caller has seen a later header than the one in doc.
+type outdatedError struct{ error }
+
+func (e outdatedError) Unwrap() error { return e.error }
+
 // batcher combines this process's concurrent changes to one run into a single write of run.json. One of the waiting callers performs the
 // write for all of them.
 type batcher struct {
@@ -149,10 +154,26 @@ func (d *batcher) applyInBackground(ctx context.Context, c change) (ours bool, e
 	if !ok {
 		return false, nil
 	}
-	return a.Amend(ctx, runKey(d.runID), func() error {
-		_, err := c(&d.doc)
-		return err
-	}, func() ([]byte, error) { return documents.Encode(d.doc) })
+
+	amend := func(c change) (bool, error) {
+		return a.Amend(ctx, runKey(d.runID), func() error {
+			_, err := c(&d.doc)
+			return err
+		}, func() ([]byte, error) { return documents.Encode(d.doc) })
+	}
+	ours, err = amend(c)
+	if _, outdated := errors.AsType[outdatedError](err); !outdated {
+		return ours, err
+	}
+
+	// Another process must have written to the run. The store only learns that from a write that fails, so write the copy as it is.
+	if ours, err = amend(func(*runDocument) (bool, error) { return false, nil }); !ours || err != nil {
+		return ours, err
+	}
+	if err := a.Flush(ctx); err != nil && !errors.Is(err, a.Failure(d.runID)) {
+		return true, err
+	}
+	return amend(c)
 }
 
 // submitAndFlush is like submit, but also waits for the store's background writes, so that other processes see the change before the caller

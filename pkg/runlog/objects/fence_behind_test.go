@@ -49,3 +49,41 @@ func TestAFenceRejectsEveryIntentOfAWave(t *testing.T) {
 		wave.Wait()
 	})
 }
+
+// force-unlock fences a run from another process. The run's own process may recover it before it has tried any other write.
+func TestAProcessCanRecoverItsOwnRunThatAnotherHasFenced(t *testing.T) {
+	for name, write := range map[string]func(*objects.Store, runlog.Header) error{
+		"an operation": func(log *objects.Store, h runlog.Header) error {
+			_, err := log.PutOp(t.Context(), h.RunID, h.Status, runlog.Op{OpID: "op", Epoch: h.Epoch, Lease: runlog.Lease{Holder: "me"}})
+			return err
+		},
+		"the header": func(log *objects.Store, h runlog.Header) error {
+			_, err := log.UpdateHeader(t.Context(), h)
+			return err
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			bucket := &memory.Objects{}
+			far := behind.New(bucket, clock.Real{}, objects.Kind)
+			log := &objects.Store{Objects: far}
+			h, err := log.CreateRun(t.Context(), runlog.Header{RunID: "r", Status: runlog.StatusOpen, Epoch: 1, CreatedAt: time.Now()})
+			if err != nil {
+				t.Fatal(err)
+			}
+			if err := far.Wait(t.Context()); err != nil {
+				t.Fatal(err)
+			}
+
+			h.Status = runlog.StatusSettling
+			h.Epoch++
+			fenced, err := (&objects.Store{Objects: bucket}).UpdateHeader(t.Context(), h)
+			if err != nil {
+				t.Fatal(err)
+			}
+
+			if err := write(log, fenced); err != nil {
+				t.Errorf("the recovery's write fails: %v", err)
+			}
+		})
+	}
+}

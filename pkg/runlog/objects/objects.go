@@ -200,6 +200,8 @@ func (s *Store) UpdateHeader(ctx context.Context, h runlog.Header) (runlog.Heade
 		switch {
 		case doc.HeaderMark == mark:
 			return true, nil
+		case doc.HeaderVersion < read:
+			return false, outdatedError{runlog.ErrConflict}
 		case doc.HeaderVersion != read:
 			return false, runlog.ErrConflict
 		}

@@ -57,6 +57,8 @@ func (s *Store) putOp(ctx context.Context, runID string, in runlog.Status, op ru
 		switch {
 		case entry.Mark == mark:
 			return true, nil
+		case doc.Header.Epoch < op.Epoch:
+			return false, outdatedError{runlog.ErrFenced}
 		case doc.Header.Status != in || doc.Header.Epoch != op.Epoch:
 			return false, runlog.ErrFenced
 		case entry.Version != read:
