@@ -22,7 +22,10 @@ const (
 
 func TestDivisionsWithoutFaults(t *testing.T) {
 	playScenarios(t, 15, ShownDelete)
-	savedSeeds{1798700043: "pkg/diff.TestAnAttributeIsCertainToChangeOnlyIfItsPropertyIsExpectedToChange"}.replay(t)
+	savedSeeds{
+		1800476:    "pkg/run.TestAnErrorIsFinalIfNoDependencyIsNew",
+		1798700043: "pkg/diff.TestAnAttributeIsCertainToChangeOnlyIfItsPropertyIsExpectedToChange",
+	}.replay(t)
 }
 
 func TestDivisionsWithFaults(t *testing.T) {
@@ -192,6 +195,9 @@ func (d *divided) submitAny(stacks []*stack, command runlog.Command) {
 }
 
 func (d *divided) deployAll() {
+	// A deploy waits for the eventual consistency of its own writes, but not for that of the previous deploy's. See the known bugs.
+	d.pause(2 * time.Minute)
+
 	d.write("")
 	o := order{command: runlog.CommandDeploy, stacks: d.app}
 	d.showPlan(&o)

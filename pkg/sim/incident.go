@@ -249,12 +249,19 @@ func (in *incident) repairByHand() {
 // cancelAll cancels the open runs, and waits for them. It repeats the requests, because a fault may lose one.
 func (in *incident) cancelAll() {
 	for i := 0; i < 6 && len(in.open) > 0; i++ {
-		in.expectStop(stoppedByCancel)
+		requested := in.s.time()
+		accepted := true
 		open := in.open
 		for _, h := range open {
 			if !slices.ContainsFunc(open, func(other runlog.Header) bool { return other.RunID == h.Parent }) {
 				in.s.note("somebody", "cancel", h.RunID)
-				in.cancelRun(h.RunID)
+				accepted = in.cancelRun(h.RunID) && accepted
+			}
+		}
+
+		if accepted {
+			for _, h := range open {
+				in.stops.expect(h.RunID, stoppedByCancel, requested)
 			}
 		}
 		in.pause(30 * time.Second)

@@ -7,7 +7,12 @@ func TestIncidents(t *testing.T) {
 		createHangs, updateHangs, revertHangs, nestedHangs, rollingHangs, takeoverHangs, updateBlocked, waitSkipped,
 		stoppedByCancel, stoppedByRollout, stoppedByCommand, stoppedByUnlock, stoppedByFailure,
 	)
-	savedSeeds{86: "retry-waits-for-slice.patch"}.replay(t)
+	savedSeeds{
+		86:      "retry-waits-for-slice.patch",
+		1800282: "recovery-awaits-unscheduled.patch",
+		1800497: "pkg/asl.TestWakeReachesTheExecutionThatAnExecutionWaitsFor",
+		1800722: "pkg/runlog/objects.TestAProcessCanRecoverItsOwnRunThatAnotherHasFenced",
+	}.replay(t)
 }
 
 func TestIncidentsAreDeterministic(t *testing.T) { playTwice(t) }

@@ -176,8 +176,9 @@ func (in *incident) excuses(h runlog.Header) (disturbed, kept time.Time) {
 		return in.s.now, kept
 	}
 
+	endsWithDeployment := h.Kind == runlog.KindDeployment || in.wasNeverScheduled(h)
 	for _, part := range in.open {
-		related := h.Kind == runlog.KindDeployment || family(part.Root, part.Stack.Name) == family(h.Root, h.Stack.Name)
+		related := endsWithDeployment || family(part.Root, part.Stack.Name) == family(h.Root, h.Stack.Name)
 		if part.Root != h.Root || !related {
 			continue
 		}
@@ -197,6 +198,16 @@ func (in *incident) excuses(h runlog.Header) (disturbed, kept time.Time) {
 		}
 	}
 	return disturbed, kept
+}
+
+// wasNeverScheduled reports whether a deployment has not reached the run of one of its stacks. That run has no lock and changes nothing.
+func (in *incident) wasNeverScheduled(h runlog.Header) bool {
+	if h.Status != runlog.StatusNew || h.Parent != h.Root {
+		return false
+	}
+
+	ops := must(in.log.Ops(context.Background(), h.Root))
+	return !slices.ContainsFunc(ops, func(op runlog.Op) bool { return op.ChildRun == h.RunID })
 }
 
 // isInvoked reports whether the holder of a lease is an invocation that is still running.

@@ -69,17 +69,21 @@ func (w *world) commandLine(name string) *process {
 	return p
 }
 
-// run executes the callback in the process. It returns when the callback returns or the process dies.
-func (p *process) run(do func() error) {
+// run executes the callback in the process. It returns when the callback returns or the process dies, and reports whether the
+// callback has succeeded.
+func (p *process) run(do func() error) (succeeded bool) {
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
 		defer p.ignorePanicIfDead()
 		if err := do(); err != nil {
 			p.s.note(p.name, "gives up", err.Error())
+			return
 		}
+		succeeded = true
 	}()
 	<-done
+	return succeeded
 }
 
 // submitInProcess stores a request and starts its execution, as --local and --direct do.
@@ -114,18 +118,17 @@ func (w *world) cancel(runID string) {
 	w.cancelRun(runID)
 }
 
-// cancelRun requests the cancellation of exactly the given run.
-func (w *world) cancelRun(runID string) {
+// cancelRun requests the cancellation of exactly the given run, and reports whether the command has succeeded.
+func (w *world) cancelRun(runID string) bool {
 	p := w.process("canceller of " + runID)
 	p.noFaults = true
 	if !w.executionHost.local {
 		id, _ := w.newRunID()
 		sub := admission.NewSubmission(id, runlog.CommandCancel)
 		sub.Run = runID
-		w.upload(p, requester, sub)
-		return
+		return w.upload(p, requester, sub)
 	}
-	p.run(func() error { return w.separateEngine(p).Cancel(context.Background(), runID, "somebody") })
+	return p.run(func() error { return w.separateEngine(p).Cancel(context.Background(), runID, "somebody") })
 }
 
 // separateEngine returns the engine of a command line that shares no cache with the process that executes the runs.

@@ -69,11 +69,11 @@ func (w *world) submissionOf(caller, id string, o order) admission.Submission {
 }
 
 // upload stores a user's request (a submission) in the fake uploads bucket. It then starts the Step Functions execution that processes the
-// request.
-func (w *world) upload(p *process, caller string, sub admission.Submission) {
+// request, and reports whether that has started.
+func (w *world) upload(p *process, caller string, sub admission.Submission) bool {
 	x := execution.Upload{RunID: sub.RunID, Command: sub.Command, Upload: run.UploadRef{Key: admission.SubmissionKey(caller, sub.RunID)}}
 	w.uploads.Store(x.Upload.Key, must(sub.Encode()))
-	p.run(func() error {
+	return p.run(func() error {
 		return stepFunctions{w.executionHost, p}.Start(context.Background(), x.Name(), must(x.Input()))
 	})
 }
