@@ -350,11 +350,15 @@ func (x executionStore) Create(ctx context.Context, e asl.Execution, first []asl
 		return asl.Execution{}, false, errStore
 	}
 	if !off && !x.pl.p.noFaults && e.Machine == runMachine && hashed(x.pl.w.seed, "refusing")%refusing == 0 && hashed(x.pl.w.seed, "refuses", e.Name)%4 == 0 {
+		x.pl.w.startRefused.Store(true)
 		return asl.Execution{}, false, errStore // this injected failure depends only on the seed and the execution's name, so retries fail too
 	}
 	x.pl.w.noteStart(e, false)
 	return x.MemoryStore.Create(ctx, e, first)
 }
+
+// hadFault reports whether any fault has been injected. The scheduler does not count an execution that can never be started.
+func (w *world) hadFault() bool { return w.s.faults.n > 0 || w.startRefused.Load() }
 
 func (w *world) noteStart(x asl.Execution, failed bool) {
 	w.s.mu.Lock()

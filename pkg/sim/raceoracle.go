@@ -204,8 +204,8 @@ func (w *world) noteCleanup(deleted *liveResource) {
 }
 
 // changedBy looks in r.writes, from the index from on, for a deploy that changed the stack and whose requester satisfies matches. It
-// returns that requester (a rollout or a user's direct deploy), or nil. It ignores a deploy that rolled everything back, or that only
-// deleted resources that an earlier deploy had replaced. It also ignores the deploy that made the last write.
+// returns that requester (a rollout or a user's direct deploy), or nil. It ignores a deploy that rolled everything back, or that has since
+// only deleted resources that were already replaced. It also ignores the deploy that made the last write.
 func (r *race) changedBy(from int, matches func(*racer) bool) *racer {
 	first := 0
 	for next, write := range r.writes {
@@ -213,7 +213,7 @@ func (r *race) changedBy(from int, matches func(*racer) bool) *racer {
 			continue
 		}
 		by := r.deployments[r.writes[first].runID].by
-		changes := slices.ContainsFunc(r.writes[first:next], func(w cloudWrite) bool { return !w.cleanup })
+		changes := slices.ContainsFunc(r.writes[min(max(first, from), next):next], func(w cloudWrite) bool { return !w.cleanup })
 		if changes && next > from && matches(by) && write.before != r.writes[first].before && write.before != r.writes[max(first, from)].before {
 			return by
 		}
@@ -284,7 +284,7 @@ func (w *world) checkFailureEvent(r *racer, e eventlog.Event) {
 		switch {
 		case reason == "stale":
 			w.checkStaleRollout(r, e)
-		case reason == "function_failed" && r.failing, reason == "run_failed" && (spoiled || w.s.faults.n > 0):
+		case reason == "function_failed" && r.failing, reason == "run_failed" && (spoiled || w.hadFault()):
 		case (reason == "run_failed" || reason == "plan_refused") && strings.Contains(e.Data.Error, "can't change from Custom::"):
 			// The versions are generated independently, so one may give another type to a custom resource of the other. That is refused.
 		default:

@@ -199,7 +199,7 @@ func (w *world) checkRollout() {
 		w.violate("a rollout succeeds once or describes its failure", "it is %s after %s", s.Status, got)
 	case !slices.Equal(w.rolloutScenario.receiver.Events, reported):
 		w.violate("the receiver has every event once, in order", "it has %v of %v", w.rolloutScenario.receiver.Events, reported)
-	case s.Failure != nil && (end != "run_failed" && end != "outcome_unknown" || w.s.faults.n == 0) && !w.rolloutScenario.interrupted && !overtaken:
+	case s.Failure != nil && (end != "run_failed" && end != "outcome_unknown" || !w.hadFault()) && !w.rolloutScenario.interrupted && !overtaken:
 		w.violate("a rollout fails for its work alone", "%+v", s.Failure)
 	}
 	w.s.met["rollout ends with "+end] = true

@@ -22,6 +22,7 @@ func TestRaces(t *testing.T) {
 		"stale: the newer rollout", "stale: after this rollout began", "stale: after the plan", "a run waits for that of an older rollout",
 		"a failed stage is reverted", "a retry fails: stale", "a retry with --allow-stale overwrites newer work",
 	)
+	savedSeeds{1800002: "rollout-ignores-change-since-plan.patch", 1800058: "rollout-binds-wrong-plan.patch"}.replay(t)
 }
 
 func TestRacesAreDeterministic(t *testing.T) { playTwice(t) }

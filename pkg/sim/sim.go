@@ -7,6 +7,7 @@ import (
 	"maps"
 	"math/rand/v2"
 	"slices"
+	"sync/atomic"
 	"testing/synctest"
 	"time"
 
@@ -128,9 +129,11 @@ type world struct {
 	manualRollback bool
 	local          bool
 	// history is the engine's limit on the number of events in the history of a Step Functions execution.
-	history            int
-	published          map[string]bool
-	creates            map[string]int
+	history   int
+	published map[string]bool
+	creates   map[string]int
+	// startRefused is true once a fault has rejected an execution for good.
+	startRefused       atomic.Bool
 	executionHostCount int
 	ids                int
 	instances          int
