@@ -21,3 +21,15 @@ func TestTheLinesOfScriptsForCDK(t *testing.T) {
 	w.synth("Shop", `{"Resources": {"News": {"Type": "AWS::SNS::Topic"}}}`)
 	w.expect(exitFailed, "deploy", "approval is needed", "!pass --require-approval stateful")
 }
+
+func TestDriftWithoutANameChecksTheStacksOfTheApp(t *testing.T) {
+	w := newStagedWorld(t)
+	w.expect(exitDone, "destroy Prod/Api --yes --app "+w.app)
+	w.synth("Other", `{"Resources": {"Jobs": {"Type": "AWS::SQS::Queue"}}}`)
+	w.expect(exitDone, "deploy Other --yes")
+	w.synthStages("Jobs", 30)
+
+	w.expect(exitDone, "drift --fail", "Dev-Api", "Dev-Data", "Prod-Data", "this app does not deploy: "+atHome+"Other")
+	w.expect(exitFailed, "drift --revert --yes", "Name the stacks or their Stage")
+	w.expect(exitFailed, "drift --revert --yes --app "+w.app, "none was named")
+}

@@ -40,7 +40,8 @@ To see what changed in the app instead, use "slipway diff".
 --accept makes the live values the baseline, and adds the properties that the baseline lacks. The next deploy
 finds no change. --revert updates the resources to their baselines. It never creates or replaces a resource.
 
-STACK can also be a Stage ("Prod") or a glob ("Prod/*"). --preview without a STACK checks the preview's own stacks.
+STACK can also be a Stage ("Prod") or a glob ("Prod/*"). Without a STACK, the command checks the app's stacks, or those
+of --preview. --accept and --revert need a STACK or --all if there are several.
 
 --all checks every stack that has state. With a control plane, and with --accept or --revert beside a cdk.json, it
 takes only the stacks of the app. If an account has no credentials, its stacks are reported and the others are checked.
@@ -86,8 +87,8 @@ func runDrift(ctx context.Context, inv *invocation, f *driftFlags, args []string
 	return checkDrift(ctx, b, stacks, mayBeAbsent, *f)
 }
 
-// driftStacks returns the selected stacks. mayBeAbsent is true if a glob, a Stage or a preview has selected some. The run then leaves out
-// those that are not deployed, which the caller of a control plane can't know.
+// driftStacks returns the selected stacks. mayBeAbsent is true if the app, a glob, a Stage or a preview has selected some. The run then
+// leaves out those that are not deployed, which the caller of a control plane can't know.
 func driftStacks(ctx context.Context, b *backend, f driftFlags, args []string) (stacks []*assembly.Stack, mayBeAbsent bool, err error) {
 	switch {
 	case len(args) == 0 && f.app.Preview.Preview:
@@ -95,7 +96,7 @@ func driftStacks(ctx context.Context, b *backend, f driftFlags, args []string) (
 		return stacks, true, err
 	case len(args) == 0:
 		stacks, err = unnamedStacks(ctx, b, f)
-		return stacks, false, err
+		return stacks, !f.All && len(stacks) > 1, err
 	}
 	places, err := b.addresses.Places(ctx, locate.Query{Several: true}, args...)
 	if err != nil {
@@ -126,16 +127,19 @@ func (f driftFlags) check(args []string) error {
 	return nil
 }
 
-// unnamedStacks selects stacks when the command line has no stack names. It returns all stacks with --all, and otherwise expects exactly
-// one stack. The stacks normally come from the state. With --app or a control plane, they come from the app.
+// unnamedStacks selects stacks when the command line has no stack names. A check takes the app's stacks, as in cdk. A change expects
+// exactly one stack, unless it has --all. The stacks normally come from the state. With --app or a control plane, they come from the app.
 func unnamedStacks(ctx context.Context, b *backend, f driftFlags) ([]*assembly.Stack, error) {
+	changes := f.Accept || f.Revert
+	several := f.All || !changes
 	if b.plane.Capabilities().Reports != nil || f.app.App != "" {
 		asm, err := b.app.Synthesize(ctx, b.plane, f.app)
 		if err != nil {
 			return nil, err
 		}
-		return b.selector.ChooseStacks(ctx, asm, nil, assembly.SelectOptions{All: f.All})
+		return b.selector.ChooseStacks(ctx, asm, nil, assembly.SelectOptions{All: several})
 	}
+
 	states := locate.StatesOf(b.plane)
 	refs, err := b.selector.Scope.Deployed(ctx, states, "")
 	if err != nil {
@@ -147,7 +151,9 @@ func unnamedStacks(ctx context.Context, b *backend, f driftFlags) ([]*assembly.S
 			stacks = append(stacks, locate.StackAt(ref.StackRef))
 		}
 	}
-	if len(stacks) > 0 && (f.Accept || f.Revert) {
+
+	onlyOfApp := changes || (len(stacks) > 1 && !f.All)
+	if len(stacks) > 0 && onlyOfApp {
 		if stacks, err = b.addresses.FilterOfApp(ctx).Choose(stacks); err != nil {
 			return nil, err
 		}
@@ -155,10 +161,11 @@ func unnamedStacks(ctx context.Context, b *backend, f driftFlags) ([]*assembly.S
 			return nil, refusal("stack_not_deployed", "no stack of this app has been deployed here"+b.selector.Scope.String(), "Name the stacks.")
 		}
 	}
+
 	switch {
 	case len(stacks) == 0:
 		return nil, refusal("stack_not_deployed", "no stack has been deployed here"+b.selector.Scope.String(), "Deploy one first.")
-	case len(stacks) > 1 && !f.All:
+	case len(stacks) > 1 && !several:
 		return nil, refusal("ambiguous_stack", fmt.Sprintf("%d stacks have been deployed here", len(stacks)), "Name the stacks or their Stage. `slipway state list` shows them.")
 	}
 	return stacks, nil

@@ -60,6 +60,7 @@ func TestGlobsAndStagesSelectDeployedStacks(t *testing.T) {
 			k.expectRun(command+" Prod --app @", exitDone, "Prod-Api", "not deployed: Prod-Web")
 			k.expectRun(command+" Test/* --app @", exitFailed, "none of the selected stacks is deployed")
 		}
+		k.expectRun("drift --app @", exitDone, "Tools (", "Dev-Web (", "Prod-Api (", "Leaving out the stacks that are not deployed")
 		if text := k.expectRun("drift Dev Dev-Api --app @", exitDone); strings.Count(text, "Dev-Api (") != 1 {
 			k.Errorf("a stack that is selected twice is not checked once:\n%s", text)
 		}

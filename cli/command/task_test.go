@@ -107,7 +107,7 @@ func TestBadInputChangesNoState(t *testing.T) {
 		"resources":{"Theirs":{"physicalId":"theirs","resourceType":"AWS::Athena::WorkGroup","properties":{}}}}`)
 	before := k.expectRun("state pull App", exitDone)
 	for command, says := range map[string]string{
-		"drift":                                  "2 stacks have been deployed",
+		"drift --accept -y":                      "2 stacks have been deployed",
 		"drift Nope":                             `stack "Nope" has no state`,
 		"drift App --all":                        "exclude each other",
 		"drift App --accept --revert":            "exclude each other",
