@@ -23,6 +23,7 @@ var bugSeeds = savedSeeds{
 	565:        "pkg/objectstore/behind.TestAStateIsDeletedOnlyAfterTheRunLogIsStored",
 	1193:       "pkg/run/internal/runstore.TestAnExportOutlastsItsStepButNotItsDeadline",
 	1584:       "pkg/run.TestASecretIsSentAgainAfterItsUpdateHasFailed",
+	2300252:    "internal/model/stackstate.TestAMoveDeletesNoEventsWhoseCopyIsNotStored",
 	7310430:    "pkg/run.TestARecoveryWithoutItsLockRecordsAHandlersReplacement",
 	7311600:    "pkg/run.TestANestedStackThatAnAbortedDestroyHasDeletedLeavesItsParent",
 	1798382814: "pkg/run/internal/runstore.TestTheInputOfALinkNeedsTheEntryOfEveryOperationBeforeIt",

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/model/layout"
+	"github.com/slipway-cdk/slipway/internal/util/storecall"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -250,7 +251,8 @@ func (m move) copyFile(ctx context.Context, f movedFile) error {
 	if _, err := to.Attach(ctx, m.Owner); err != nil {
 		return err
 	}
-	_, err = to.store.Objects.Put(ctx, f.to, f.Body, objectstore.Condition{IfNoneMatch: absent, IfMatch: current.ETag})
+	// The original is deleted next, so the copy must not be left to a background write.
+	_, err = to.store.Objects.Put(storecall.Durable(ctx), f.to, f.Body, objectstore.Condition{IfNoneMatch: absent, IfMatch: current.ETag})
 	return err
 }
 

@@ -187,7 +187,7 @@ func (s *Store) Unwrap() objectstore.Store { return s.Store }
 // Put implements objectstore.Store.
 func (s *Store) Put(ctx context.Context, key string, body []byte, cond objectstore.Condition) (string, error) {
 	kind, run := s.kind(key)
-	if s.waits(kind, run, key, cond) {
+	if s.waits(kind, run, key, cond) || storecall.IsDurable(ctx) {
 		return s.putNow(ctx, kind, run, key, body, cond)
 	}
 	s.mu.Lock()
