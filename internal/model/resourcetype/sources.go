@@ -109,6 +109,11 @@ func compared(file string, line int) Source {
 	return Source{Peer, "cdkd's comparison with CloudFormation", url, true}
 }
 
+// comparedAt is like compared, for any file of cdkd at a commit. The path is relative to the root of the repository.
+func comparedAt(commit, path string) Source {
+	return Source{Peer, "cdkd's comparison with CloudFormation", github + "go-to-k/cdkd/blob/" + commit + "/" + path, true}
+}
+
 // reported returns a Source for an issue or pull request in which a user describes CloudFormation's behavior.
 func reported(thread string) Source {
 	return Source{Peer, "a report about CloudFormation", github + thread, true}

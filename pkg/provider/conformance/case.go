@@ -98,6 +98,9 @@ type Difference struct {
 	// runs again without them. An empty list means that the emulator can't pass the check at all.
 	Properties []string `json:"properties"`
 	Because    string   `json:"because"`
+	// Source links to a record which shows that AWS behaves differently. It is required if the emulator keeps an old value and the other
+	// emulator does not make the check, because AWS may keep that value too.
+	Source string `json:"source,omitempty"`
 }
 
 // less returns a copy of the test case without the named properties. It is used to leave out the properties that an emulator gets wrong.
