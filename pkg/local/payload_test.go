@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/testsupport/sample"
 	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 	"github.com/slipway-cdk/slipway/pkg/asl"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
@@ -27,6 +28,7 @@ const (
 // TestThreeThousandResourcesKeepPayloadsAndHistoriesSmall deploys resources that have no dependencies, so that all of them can start at
 // once. It checks the size of the input and output of every Step Functions state.
 func TestThreeThousandResourcesKeepPayloadsAndHistoriesSmall(t *testing.T) {
+	sample.Slow(t)
 	const n = 3000
 	ctx, cancel := context.WithTimeout(context.Background(), 15*time.Minute)
 	defer cancel()

@@ -22,6 +22,7 @@ const everybody = `{"version": 1, "rules": [{"principals": ["*"], "inboxes": ["*
 
 // The backlog comes from ten teams, one of which also makes the small deploy.
 func TestABacklogIsWorkedOffAndASmallDeployDoesNotWaitForIt(t *testing.T) {
+	sample.Slow(t)
 	const stacks, inboxUploads = 4, 5
 	deployments, drifting := max(sample.Count(t, 50), 10), sample.Count(t, 20)
 	for _, concurrency := range []int{10, 1000} {

@@ -24,6 +24,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/testsupport/functionroles"
 	"github.com/slipway-cdk/slipway/internal/testsupport/intercept"
 	"github.com/slipway-cdk/slipway/internal/testsupport/pagedlist"
+	"github.com/slipway-cdk/slipway/internal/testsupport/sample"
 	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
@@ -195,6 +196,7 @@ func (m *meteredCompany) day(stacks int, version string) (checks []string, delet
 
 // The first day leaves the runs that the second one collects. `make bench-company` runs this test with 200 accounts.
 func TestADayOfACompany(t *testing.T) {
+	sample.Slow(t)
 	totals := map[string][]float64{}
 	for _, accounts := range []int{max(*companyAccounts/10, 1), *companyAccounts} {
 		inCompany(t, 1000, everybody, func(c *company) {

@@ -32,6 +32,7 @@ func topics(w *world, prefix string, n int, takes time.Duration) object {
 }
 
 func TestLongThrottlingDelaysADeployAndDoesNotFailIt(t *testing.T) {
+	sample.Slow(t)
 	phases := map[string][]string{
 		"opening": {`"action":"open"`}, "publishing": {"publisher "}, "provisioning": {"provisioner ", `"op":"B"`},
 		"planning": {`"action":"next"`, `"decision":3`}, "waiting": {`"action":"await"`}, "closing": {`"execution":"Last-`, `"action":"next"`},

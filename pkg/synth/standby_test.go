@@ -15,6 +15,8 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/slipway-cdk/slipway/internal/testsupport/sample"
 )
 
 // standbyFiles is a workspace with a Node.js app. Its stand-in for aws-cdk-lib knows whether it was loaded before the app began. If so, it
@@ -67,6 +69,7 @@ type appResult struct {
 }
 
 func newWatchedApp(t *testing.T, command string) *watchedApp {
+	sample.Slow(t) // The tests start Node.js or Python many times.
 	if _, err := exec.LookPath("node"); err != nil {
 		t.Skip("Node.js is not installed")
 	}

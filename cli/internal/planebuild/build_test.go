@@ -20,6 +20,7 @@ import (
 	"golang.org/x/mod/zip"
 
 	"github.com/slipway-cdk/slipway/internal/feature/planepack"
+	"github.com/slipway-cdk/slipway/internal/testsupport/sample"
 	"github.com/slipway-cdk/slipway/internal/util/version"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -47,6 +48,7 @@ type world struct {
 }
 
 func newWorld(t *testing.T) *world {
+	sample.Slow(t) // The tests run the Go compiler.
 	w := &world{T: t, clone: t.TempDir(), proxy: t.TempDir()}
 	for name, value := range map[string]string{
 		"GOPROXY": "file://" + w.proxy, "GONOPROXY": "none", "GOSUMDB": "off", "GOMODCACHE": filepath.Join(t.TempDir(), "modules"),

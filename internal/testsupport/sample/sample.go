@@ -18,6 +18,7 @@ import (
 const (
 	strideVariable = "SLIPWAY_TEST_SAMPLE"
 	seedVariable   = "SLIPWAY_TEST_SEED"
+	quickVariable  = "SLIPWAY_TEST_QUICK"
 )
 
 // Has reports whether a test with n cases should run case i. If n is positive, at least one case is selected.
@@ -66,6 +67,15 @@ func Fewer(t testing.TB, n int) int {
 func Partial(t testing.TB) bool {
 	t.Helper()
 	return number(t, strideVariable) > 1
+}
+
+// Slow skips a slow test in a plain `make test`, which sets SLIPWAY_TEST_QUICK=1. The test still runs with SAMPLE=1, with PACKAGES, and
+// under the race detector.
+func Slow(t testing.TB) {
+	t.Helper()
+	if number(t, quickVariable) > 0 {
+		t.Skip("this test is slow; `make test` runs it with SAMPLE=1, or if PACKAGES names its package")
+	}
 }
 
 // Seed returns the random seed for the tests. It comes from SLIPWAY_TEST_SEED, and is 0 by default.

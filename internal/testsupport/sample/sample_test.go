@@ -36,3 +36,20 @@ func TestAShortSweepKeepsOneCase(t *testing.T) {
 		t.Errorf("it takes %v", got)
 	}
 }
+
+func TestOnlyAQuickRunSkipsASlowTest(t *testing.T) {
+	t.Setenv(strideVariable, "5")
+	for quick, want := range map[string]bool{"": true, "1": false} {
+		t.Setenv(quickVariable, quick)
+
+		ran := false
+		t.Run("quick="+quick, func(t *testing.T) {
+			Slow(t)
+			ran = true
+		})
+
+		if ran != want {
+			t.Errorf("with %s=%q, the slow test ran: %t", quickVariable, quick, ran)
+		}
+	}
+}
