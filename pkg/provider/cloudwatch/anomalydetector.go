@@ -135,7 +135,10 @@ func readDetector(ctx context.Context, c *call) (direct.Live, error) {
 // watches reports whether a live anomaly detector monitors the given metric.
 func watches(c *call, live, metric map[string]any) bool {
 	if metric[metricMath] != nil {
-		return direct.Covers(c.Type, metricMath, live[metricMath], metric[metricMath])
+		// DescribeAnomalyDetectors never returns the label of a query.
+		// https://github.com/go-to-k/cdk-real-drift/blob/c00ed982/src/schema/schema-strip.ts#L230
+		unlabeled := direct.Rewrite(metric, metricMath+"/MetricDataQueries/*/Label", func(any) any { return nil })
+		return direct.Covers(c.Type, metricMath, live[metricMath], unlabeled[metricMath])
 	}
 	own := c.Account + ":" // CloudWatch may include the account ID even if the template omits it.
 	return strings.TrimPrefix(detectorID(live), own) == strings.TrimPrefix(detectorID(metric), own)
