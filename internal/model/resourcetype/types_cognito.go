@@ -25,10 +25,13 @@ var cognitoTypes = []Facts{
 		// UpdateUserPool has no parameter for the sign-in settings. A replacement would lose the users.
 		Immutable: []string{"AliasAttributes", "UsernameAttributes", "UsernameConfiguration"},
 		Removals: []Removal{
-			{Source: replaces("UpdateUserPool", "cognito-user-identity-pools/latest/APIReference"), Resets: values{
-				"MfaConfiguration": "OFF", "UserPoolAddOns": values{"AdvancedSecurityMode": "OFF"},
-			}},
-			{Source: unknown, Kept: "DeletionProtection UserPoolTier"},
+			{Source: replaces("UpdateUserPool", cognito), Resets: values{"UserPoolAddOns": values{"AdvancedSecurityMode": "OFF"}}},
+			{
+				Source: comparedAt("d91925fa", "src/provisioning/providers/cognito/mfa-apply.ts"),
+				Kept: "AccountRecoverySetting DeletionProtection IssuerConfiguration Policies SmsConfiguration UserPoolTier " +
+					under("Policies", "PasswordPolicy SignInPolicy"),
+				Resets: values{"MfaConfiguration": "OFF"},
+			},
 		},
 		NotReadBack: []Unverified{{
 			"EmailVerificationMessage EmailVerificationSubject SmsVerificationMessage UnusedAccountValidityDays VerificationMessageTemplate", ignored,
@@ -41,9 +44,16 @@ var cognitoTypes = []Facts{
 	{
 		Type:            "AWS::Cognito::UserPoolClient",
 		SecretAttribute: "ClientSecret",
-		Removals: []Removal{{
-			Source: replaces("UpdateUserPoolClient", cognito), Resets: values{"EnableTokenRevocation": true, "RefreshTokenValidity": Described("30 days")},
-		}},
+		Removals: []Removal{
+			// CloudFormation's handler keeps all three settings, so only the SDK provider makes these resets.
+			{Source: documentedDefault("cognito-userpoolclient"), Resets: values{
+				"EnableTokenRevocation": true, "RefreshTokenValidity": Described("30 days"),
+			}},
+			{
+				Source: Source{Peer, "a test of Cloud Control", github + "go-to-k/cdk-real-drift/blob/c00ed982/src/revert/plan.ts#L338", true},
+				Kept:   "AuthSessionValidity",
+			},
+		},
 		ComparedWith: []Source{
 			recorded("4df2823b", "cognito-idp/update_user_pool_client_reflects_changes").about("the request of an update"),
 		},

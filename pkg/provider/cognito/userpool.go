@@ -6,13 +6,17 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/aws/awscall"
 	"github.com/slipway-cdk/slipway/internal/aws/jsonapi"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 	"github.com/slipway-cdk/slipway/pkg/provider/internal/mapped"
 )
 
 // factors lists the properties that configure MFA factors. Only SetUserPoolMfaConfig accepts them.
-const factors = "EnabledMfas EmailAuthenticationMessage EmailAuthenticationSubject WebAuthnFactorConfiguration WebAuthnRelyingPartyID WebAuthnUserVerification"
+const factors = "EnabledMfas EmailAuthenticationMessage EmailAuthenticationSubject " + passkeySettings
+
+const passkeySettings = "WebAuthnFactorConfiguration WebAuthnRelyingPartyID WebAuthnUserVerification"
 
 type pool struct{ *mapped.Resource }
 
@@ -35,20 +39,14 @@ func userPool() mapped.Kind {
 	r.Reading = r.reading
 	return r.Kind(
 		mapped.Facet{Properties: []string{"Schema"}, Created: true, Put: r.addAttributes},
-		// An MFA factor must be disabled before its configuration is removed, and enabled after its configuration is added.
-		mapped.After("EnabledMfas MfaConfiguration", func(ctx context.Context, c *call) error {
-			if len(direct.Without(enabled(c.Properties), enabled(c.Previous))) > 0 && !c.Removed("SmsConfiguration") || len(enabled(c.Previous)) == 0 {
-				return nil
-			}
-			return r.putFactors(ctx, c)
-		}),
-		r.Update("UpdateUserPool", "AccountRecoverySetting AdminCreateUserConfig AutoVerifiedAttributes DeletionProtection DeviceConfiguration "+
+		mapped.Facet{Properties: strings.Fields("EnabledMfas MfaConfiguration " + passkeySettings), Due: mayRelaxMFA, Put: r.relaxMFA},
+		despiteSMSRole(r.Update("UpdateUserPool", "AccountRecoverySetting AdminCreateUserConfig AutoVerifiedAttributes DeletionProtection DeviceConfiguration "+
 			"EmailConfiguration EmailVerificationMessage EmailVerificationSubject LambdaConfig Policies SmsAuthenticationMessage SmsConfiguration "+
 			"SmsVerificationMessage UserAttributeUpdateSettings UserPoolAddOns UserPoolName UserPoolTier VerificationMessageTemplate",
 			doc{
 				"LambdaConfig": doc{}, "AutoVerifiedAttributes": []any{},
 				"UserPoolAddOns": doc{"AdvancedSecurityMode": "OFF"}, "UserAttributeUpdateSettings": doc{"AttributesRequireVerificationBeforeUpdate": []any{}},
-			}),
+			})),
 		mapped.After(factors+" MfaConfiguration", r.putFactors),
 	)
 }
@@ -74,9 +72,75 @@ func (r pool) sending(ctx context.Context, c *call, in doc) error {
 				in[name] = live[name]
 			}
 		}
+		// An omitted customer managed key would be replaced with the key that AWS owns.
+		// https://github.com/go-to-k/cdkd/blob/d91925fa/src/provisioning/providers/cognito/shared.ts
+		if mapped.Text(live, "KeyConfiguration/KeyType") == "CUSTOMER_MANAGED_KEY" {
+			in["KeyConfiguration"] = live["KeyConfiguration"]
+		}
 		in["UserPoolTags"], err = r.TagsOf(ctx, c, live)
 	}
 	return err
+}
+
+// despiteSMSRole repeats an UpdateUserPool without the unchanged SmsConfiguration if Cognito rejects its role. A pool keeps that property
+// when it is removed from the template, but the role is usually deleted with it. The request leaves an omitted SmsConfiguration as it is.
+// https://github.com/go-to-k/cdkd/blob/d91925fa/src/provisioning/providers/cognito/shared.ts
+func despiteSMSRole(f mapped.Facet) mapped.Facet {
+	put := f.Put
+	f.Put = func(ctx context.Context, c *call) error {
+		err := put(ctx, c)
+		if !strings.HasPrefix(awscall.Code(err), "InvalidSmsRole") || c.Changed("SmsConfiguration") {
+			return err
+		}
+
+		without := *c
+		without.Properties = collections.Omit(c.Properties, "SmsConfiguration")
+		return put(ctx, &without)
+	}
+	return f
+}
+
+func firstFactors(p doc) []string {
+	return direct.Texts(jsonapi.At(p, "Policies/SignInPolicy/AllowedFirstAuthFactors"))
+}
+
+// excludes reports whether the MFA settings in p rule out one of the given first factors. Required MFA allows no one-time password, and a
+// passkey only if that counts as two factors. UpdateUserPool and SetUserPoolMfaConfig both reject a change that leads to such a pool.
+// https://github.com/go-to-k/cdkd/blob/9498cadb/src/provisioning/providers/cognito/mfa-preflight.ts
+func excludes(p doc, first []string) bool {
+	allowed := []string{"PASSWORD"}
+	if mapped.Text(p, "WebAuthnFactorConfiguration") == "MULTI_FACTOR_WITH_USER_VERIFICATION" {
+		allowed = append(allowed, "WEB_AUTHN")
+	}
+	return mapped.Text(p, "MfaConfiguration") == "ON" && len(direct.Without(first, allowed)) > 0
+}
+
+// mayRelaxMFA reports whether an update may have to change the MFA settings before it calls UpdateUserPool. A factor must be disabled
+// before its configuration is removed, and enabled after its configuration is added.
+func mayRelaxMFA(c *call) bool {
+	was := enabled(c.Previous)
+	switch {
+	case len(was) == 0:
+		return false
+	case excludes(c.Previous, firstFactors(c.Properties)):
+		return true
+	case !c.Changed("EnabledMfas") && !c.Changed("MfaConfiguration"):
+		return false
+	}
+
+	addsFactor := len(direct.Without(enabled(c.Properties), was)) > 0
+	return !addsFactor || c.Removed("SmsConfiguration")
+}
+
+// relaxMFA changes the MFA settings before UpdateUserPool, unless that call first has to remove a first factor that they rule out.
+func (r pool) relaxMFA(ctx context.Context, c *call) error {
+	if c.Text("MfaConfiguration") == "ON" && c.Changed("Policies") {
+		live, err := r.Describe(ctx, c)
+		if err != nil || excludes(c.Properties, firstFactors(live)) {
+			return err
+		}
+	}
+	return r.putFactors(ctx, c)
 }
 
 // enabled returns the enabled MFA factors. If a template turns MFA on without naming a factor, the factor is SMS.
@@ -108,7 +172,8 @@ func (r pool) putFactors(ctx context.Context, c *call) error {
 			return direct.Invalid("EnabledMfas can have SMS_MFA, SOFTWARE_TOKEN_MFA and EMAIL_OTP")
 		}
 	}
-	if c.Has("EmailAuthenticationMessage") || c.Has("EmailAuthenticationSubject") {
+	// Cognito rejects OFF together with the settings of any factor.
+	if in["MfaConfiguration"] != "OFF" && (c.Has("EmailAuthenticationMessage") || c.Has("EmailAuthenticationSubject")) {
 		in["EmailMfaConfiguration"] = doc{"Message": p["EmailAuthenticationMessage"], "Subject": p["EmailAuthenticationSubject"]}
 	}
 	if passkeys := r.Renames.Apply(doc{
