@@ -28,15 +28,19 @@ var otherTypesAToC = []Facts{
 		StabilizesLate: everyWrite,
 		Safeguards:     []Safeguard{protection("DeletionProtection", "none", "prevent-force-deletion", "prevent-all-deletion")},
 		Removals: []Removal{
-			{Source: documentedDefault("autoscaling-autoscalinggroup"), Resets: values{
-				"Cooldown": 300, "DesiredCapacityType": "units", "HealthCheckGracePeriod": 0, "HealthCheckType": "EC2", "MaxInstanceLifetime": 0,
-			}},
-			{Source: documentedAsKept("autoscaling-autoscalinggroup"), Kept: "DefaultInstanceWarmup"},
-			{Source: removal, Resets: values{
-				"InstanceMaintenancePolicy": values{"MinHealthyPercentage": -1, "MaxHealthyPercentage": -1}, "TerminationPolicies": []any{"Default"},
-			}},
-			{Source: unknown, Kept: "AvailabilityZoneDistribution CapacityRebalance DeletionProtection NewInstancesProtectedFromScaleIn ServiceLinkedRoleARN " +
-				"MixedInstancesPolicy.InstancesDistribution " + under("MixedInstancesPolicy.InstancesDistribution",
+			{
+				Source: comparedAt("d3546003", "src/provisioning/providers/asg/update.ts"),
+				Kept: "CapacityRebalance DefaultInstanceWarmup DeletionProtection HealthCheckGracePeriod HealthCheckType " +
+					"InstanceLifecyclePolicy NewInstancesProtectedFromScaleIn ServiceLinkedRoleARN VPCZoneIdentifier",
+				Resets: values{
+					"AvailabilityZoneDistribution": values{"CapacityDistributionStrategy": "balanced-best-effort"},
+					"InstanceMaintenancePolicy":    values{"MinHealthyPercentage": -1, "MaxHealthyPercentage": -1},
+					"MaxInstanceLifetime":          0,
+				},
+			},
+			{Source: documentedDefault("autoscaling-autoscalinggroup"), Resets: values{"Cooldown": 300, "DesiredCapacityType": "units"}},
+			{Source: removal, Resets: values{"TerminationPolicies": []any{"Default"}}},
+			{Source: unknown, Kept: "MixedInstancesPolicy.InstancesDistribution " + under("MixedInstancesPolicy.InstancesDistribution",
 				"OnDemandAllocationStrategy OnDemandBaseCapacity OnDemandPercentageAboveBaseCapacity SpotAllocationStrategy SpotInstancePools SpotMaxPrice")},
 		},
 		NotReadBack:    []Unverified{{"DesiredCapacity MaxSize MinSize", scaled}},
@@ -87,7 +91,12 @@ var otherTypesAToC = []Facts{
 		ARN:  ARN{"Arn", "codebuild", "project/{id}"},
 		Removals: []Removal{
 			{Source: compared("codebuild", 458), Kept: "AutoRetryLimit Cache ConcurrentBuildLimit Description LogsConfig QueuedTimeoutInMinutes TimeoutInMinutes"},
-			{Source: removal, Resets: values{"BadgeEnabled": false, "EncryptionKey": "alias/aws/s3", "Visibility": "PRIVATE"}},
+			{
+				Source: comparedAt("1aa2de78", "src/provisioning/providers/codebuild/update.ts"),
+				Kept:   "Triggers.PullRequestBuildPolicy",
+				Resets: values{"EncryptionKey": "alias/aws/s3", "Visibility": "PRIVATE"},
+			},
+			{Source: removal, Resets: values{"BadgeEnabled": false}},
 		},
 		ComparedWith: []Source{
 			recorded("4df2823b", "codebuild/create_project_invalid_role_rejected").about(roleError),

@@ -11,6 +11,8 @@ import (
 
 type targetCalls struct{ *mapped.Resource }
 
+var targetSettings = []string{"MaxCapacity", "MinCapacity", "RoleARN", "SuspendedState"}
+
 // target returns the provider for scalable targets. It does not tag a target as created by Slipway, because the tagging calls need the
 // target's ARN, and getting the ARN takes an extra request.
 func target() mapped.Kind {
@@ -32,7 +34,7 @@ func target() mapped.Kind {
 	}}
 	r.Reading = r.reading
 	k := r.Kind(
-		mustExist(r.Resource, r.Patch(r.Create, "MaxCapacity MinCapacity RoleARN SuspendedState", nil)),
+		mapped.Facet{Properties: targetSettings, Created: true, Put: r.putSettings},
 		mapped.After("ScheduledActions", r.putActions),
 		direct.Tags("Tags",
 			func(ctx context.Context, c *mapped.Call, tags map[string]string) error {
@@ -52,6 +54,22 @@ func target() mapped.Kind {
 		return found, err
 	}
 	return k
+}
+
+// putSettings sends the changed settings, so that a limit that a scheduled action has set stays. If that limit is on the wrong side of
+// the changed one, the service would reject the request, so both limits get the template's values.
+// https://github.com/aws/aws-emulator-evaluation-suite/blob/4df2823b/behavioral/application-autoscaling/check_min_only_register_above_the_stored_max_rejected.py
+func (r targetCalls) putSettings(ctx context.Context, c *mapped.Call) error {
+	live, err := r.Describe(ctx, c) // RegisterScalableTarget would recreate a deleted target.
+	if err != nil {
+		return err
+	}
+
+	in := c.Changes(targetSettings...)
+	if after := direct.Filled(in, live); mapped.Int(after, "MinCapacity") > mapped.Int(after, "MaxCapacity") {
+		in = direct.Filled(in, c.Given("MaxCapacity", "MinCapacity"))
+	}
+	return r.Do(ctx, c, r.Create, in)
 }
 
 func (r targetCalls) byARN(ctx context.Context, c *mapped.Call, operation string, in mapped.Doc) error {
