@@ -18,6 +18,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/provider/internal/readback"
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
@@ -59,7 +60,7 @@ func (p *Provider) finish(ctx context.Context, req provider.Request, ev *types.P
 	done, err := p.readBack(ctx, req, h.Identifier)
 	switch updated := ev.Operation == types.OperationUpdate; {
 	case err == nil && updated:
-		done.Warning = notReverted(req)
+		done.Warning = cmp.Or(notReverted(req), notApplied(req, done.Observed))
 		return done, nil
 	case err == nil, ctx.Err() != nil:
 		return done, err
@@ -83,6 +84,21 @@ func (p *Provider) finish(ctx context.Context, req provider.Request, ev *types.P
 		}
 	}
 	return done, err
+}
+
+// notApplied returns a warning if the read after an update has previous values. A handler can report a success and change nothing
+// (https://github.com/go-to-k/cdkd/blob/b7866473/src/provisioning/cloud-control/unapplied-update.ts). A rollback is not checked, because AWS
+// can't revert some settings.
+func notApplied(req provider.Request, live map[string]any) string {
+	if req.Undoing {
+		return ""
+	}
+
+	stale := slices.Concat(readback.Unchanged(req, live), readback.Unremoved(req, nil, live))
+	if len(stale) == 0 {
+		return ""
+	}
+	return readback.Warning(collections.SortUnique(stale))
 }
 
 // resultWithoutRead builds the result of an operation whose resource can't be read. The result has no live properties for later drift

@@ -236,7 +236,8 @@ var laws = []struct {
 }{
 	{onlyWhatChanged, "An update of one property leaves the others as they are in AWS, even if they have drifted."},
 	{levelsReached, "A plan that overwrites drift or an accepted value reaches the levels that it would reach had a deploy made that change."},
-	{changesApplied, "An update is read back. It fails with `" + direct.CodeNotApplied + "` if a changed property still has its previous value after five minutes."},
+	{changesApplied, "An update is read back. It fails with `" + direct.CodeNotApplied + "` if a changed property still has its previous value after five minutes. " +
+		"It [warns](#what-only-warns) if a removed one does."},
 	{foreignUntouched, "A create never adopts or changes a resource that existed before. A delete does not detach what others have attached."},
 	{noHiddenDestruction, "An update deletes or disables only what the plan shows. A lower retention is a [destructive change](../reference/levels.md#destructive-changes)."},
 	{grantBeforeRevoke, "Access that both templates allow does not lapse between two calls."},
@@ -294,9 +295,26 @@ func writeLaws(b *strings.Builder, coverage []direct.Coverage, cases []Case) err
 	fmt.Fprintf(b, "\nTypes that neither emulator can create and delete, so that no law is checked: %s.\n", cmp.Or(strings.Join(notCreated, ", "), "none"))
 	fmt.Fprintf(b, "Types that neither emulator can update, so that only their create and delete are checked: %s.\n", cmp.Or(strings.Join(notUpdated, ", "), "none"))
 	prose(b, `
+## What only warns
+
+The read at the end of an update also checks removals, and the updates of Cloud Control. Both use the comparison in
+´pkg/provider/internal/readback´. They make no further request, so they may see an old value, and only warn. The warning names the
+properties and quotes no value.
+
+A removed value causes no warning if it is listed as kept, or if it may be the default:
+
+| Removed value | It causes a warning if the read still has it, and |
+|---|---|
+| a setting whose reset value is [listed](../../pkg/provider/conformance/testdata/evidence.md) | it differs from that value |
+| a property that the SDK provider empties, or that a new resource lacks | it is not empty, zero or turned off |
+| any other property, field or list item | it has a tag, a description or an ARN that AWS would not choose |
+
+A property or field is skipped if the update adds another one beside it, because the two may be ways to write one setting.
+´TestNoCaseExpectsARemovedValueToStay´ applies the same comparison to the values that the cases expect after a removal.
+
 ## What is not read back
 
-The read-back must never fail a correct update. It therefore skips rollbacks, deploys with ´--no-wait´, added and removed properties,
+The read-back must never fail a correct update. It therefore skips rollbacks, SDK providers with ´--no-wait´, added properties,
 write-only properties, and changes that AWS may normalize, such as a name for an ARN. It also skips these settings:
 
 | Type | Settings | Reason |

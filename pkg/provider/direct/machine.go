@@ -267,7 +267,7 @@ func (m *machine[C]) step(ctx context.Context, c *Call[C], pos *position) (live 
 		if live, err = m.read(ctx, c); err != nil {
 			return live, 0, err
 		}
-		if wait, err = readBack(c, live); err != nil {
+		if wait, err = m.readBack(c, live); err != nil {
 			return live, 0, err
 		}
 		pos.Phase = phaseDone

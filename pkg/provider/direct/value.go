@@ -9,6 +9,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/model/partition"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/format"
+	"github.com/slipway-cdk/slipway/pkg/provider/internal/readback"
 )
 
 // Text converts a scalar to a string and a document to JSON. It returns "" for nil.
@@ -75,17 +76,7 @@ func ParseDocument(text *string) any {
 }
 
 // Parsed parses a string that contains a JSON object or array. It returns any other value unchanged.
-func Parsed(v any) any {
-	text, ok := v.(string)
-	if !ok || !strings.HasPrefix(strings.TrimSpace(text), "{") && !strings.HasPrefix(strings.TrimSpace(text), "[") {
-		return v
-	}
-	var out any
-	if format.Unmarshal([]byte(text), &out) != nil {
-		return v
-	}
-	return out
-}
+func Parsed(v any) any { return readback.Parsed(v) }
 
 // Without returns the items of list that are not in other.
 func Without(list, other []string) []string {
