@@ -112,6 +112,16 @@ func (h handler) complete(model map[string]any) error {
 	return nil
 }
 
+// keepOmitted copies the properties that a patch has left alone from the stored model to the patched one, if the type's handler keeps their
+// write-only parts. read has the properties that the patch was applied to.
+func keepOmitted(typeName string, stored, read, patched map[string]any) {
+	for _, name := range keptIfOmitted[typeName] {
+		if stored[name] != nil && jsonvalue.Equal(read[name], patched[name]) {
+			patched[name] = format.Clone(stored[name])
+		}
+	}
+}
+
 // updateFailure returns the update handler's error for a change from the live model to the patched model. The `refused` result is false if
 // the handler accepts the change.
 func (h handler) updateFailure(t *schema.Type, before, after map[string]any) (f failure, refused bool) {

@@ -2,6 +2,8 @@ package sandbox
 
 import (
 	"encoding/json"
+	"fmt"
+	"strconv"
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
@@ -12,6 +14,7 @@ const (
 	updateMeasurements = "https://github.com/go-to-k/cdkd/blob/e94d57cc/docs/_generated/cc-update-measurements.md"
 	rejectedPatches    = "https://github.com/go-to-k/cdk-real-drift/blob/c00ed982/src/revert/plan.ts"
 	rejectedUpdates    = "https://github.com/go-to-k/cdk-real-drift/blob/c00ed982/src/revert/writers.ts"
+	resentValues       = "https://github.com/go-to-k/cdkd/blob/HEAD/src/provisioning/write-only-properties.ts"
 	handlerSources     = "https://github.com/aws-cloudformation/aws-cloudformation-resource-providers-"
 
 	viewerCertificate = "DistributionConfig/ViewerCertificate"
@@ -25,6 +28,13 @@ const (
 // AWS sometimes adds a default value that the type's own schema forbids, which makes later updates fail. An entry need not list that
 // failure under `rejections`, because the sandbox validates the properties against the schema after every patch.
 var handlers = map[string]handler{
+	"AWS::Batch::ComputeEnvironment": {
+		source: resentValues,
+		rejections: []rejection{{
+			hasValue("ComputeResources/Type", `"FARGATE"`).and(hasAll("UpdatePolicy")),
+			"parameters can't be updated for Fargate compute environment",
+		}},
+	},
 	"AWS::Bedrock::Flow": {
 		source: updateMeasurements,
 		adds:   []addition{{"Definition", `{"Nodes":[]}`, nil}},
@@ -145,6 +155,14 @@ var handlers = map[string]handler{
 		},
 	},
 	"AWS::RDS::DBProxyTargetGroup": {source: handlerSources + "rds/issues/475", readError: noProxyName, deleteError: noProxyName},
+	"AWS::SecretsManager::RotationSchedule": {
+		source:  "https://github.com/go-to-k/cdkd/blob/2dec40a6/docs/design/6854-d-drift-cc-normalization-rules.md",
+		derives: computeRotationDays,
+		rejections: []rejection{{
+			hasAll("RotationRules/AutomaticallyAfterDays", "RotationRules/ScheduleExpression"),
+			"You cannot specify both rotation frequency and schedule expression together.",
+		}},
+	},
 	"AWS::SSM::Document": {
 		source: handlerSources + "ssm",
 		replaces: func(t *schema.Type, before, after map[string]any) bool {
@@ -162,6 +180,39 @@ var handlers = map[string]handler{
 		rejections: []rejection{{hasValue("Match/HttpMatch/HeaderMatches", `[]`), "match.httpMatch.headerMatches must have at least 1 item"}},
 	},
 	"AWS::WAFv2::WebACL": {source: rejectedUpdates, adds: []addition{{"Description", `""`, nil}}},
+}
+
+// keptIfOmitted lists, by type, the properties whose write-only parts survive an update that lacks them. Its source is resentValues.
+var keptIfOmitted = map[string][]string{
+	"AWS::AmazonMQ::Broker":                           {"Configuration", "EngineVersion", "Users"},
+	"AWS::AppFabric::AppAuthorization":                {"Credential"},
+	"AWS::Batch::ComputeEnvironment":                  {"ReplaceComputeEnvironment", "UpdatePolicy"},
+	"AWS::BedrockAgentCore::ApiKeyCredentialProvider": {"ApiKey"},
+	"AWS::BedrockAgentCore::OAuth2CredentialProvider": {"Oauth2ProviderConfigInput"},
+	"AWS::CloudFront::KeyValueStore":                  {"ImportSource"},
+	"AWS::Connect::User":                              {"Password"},
+	"AWS::DataSync::LocationAzureBlob":                {"AzureBlobSasConfiguration"},
+	"AWS::DMS::Endpoint":                              {"Password"},
+	"AWS::DocDBElastic::Cluster":                      {"AdminUserPassword"},
+	"AWS::EC2::VPNConnection":                         {"VpnTunnelOptionsSpecifications"},
+	"AWS::ElastiCache::ReplicationGroup":              {"AuthToken"},
+	"AWS::ElastiCache::User":                          {"Passwords"},
+	"AWS::ElasticBeanstalk::Environment":              {"OptionSettings"},
+	"AWS::FSx::StorageVirtualMachine":                 {"SvmAdminPassword"},
+	"AWS::KinesisAnalyticsV2::Application":            {"ApplicationConfiguration", "RunConfiguration"},
+	"AWS::MemoryDB::User":                             {"AuthenticationMode"},
+	"AWS::Redshift::Cluster":                          {"MasterUserPassword"},
+	"AWS::RedshiftServerless::Namespace":              {"AdminUserPassword"},
+	"AWS::Route53Resolver::FirewallDomainList":        {"Domains"},
+}
+
+// computeRotationDays adds the number of days to a rotation schedule whose expression has the form "rate(30 days)".
+func computeRotationDays(model map[string]any) {
+	rules, _ := model["RotationRules"].(map[string]any)
+	var days int
+	if _, err := fmt.Sscanf(getString(rules, "ScheduleExpression"), "rate(%d days)", &days); err == nil {
+		rules["AutomaticallyAfterDays"] = json.Number(strconv.Itoa(days))
+	}
 }
 
 func isNumber(v any) bool {

@@ -18,6 +18,7 @@ const versionARN = "arn:aws:states:us-east-1:123456789012:stateMachine:m:1"
 // properties for the create, which are merged into the smallest valid properties of the type. `change` has the properties that the update
 // changes.
 var knownRejections = []struct{ typeName, declared, change string }{
+	{"AWS::Batch::ComputeEnvironment", `{"ComputeResources":{"Type":"FARGATE","MaxvCpus":4,"Subnets":[]},"UpdatePolicy":{}}`, `{"State":"DISABLED"}`},
 	{"AWS::Bedrock::Flow", `{"DefinitionString":"{}"}`, `{"Description":"d"}`},
 	{"AWS::CloudFormation::StackSet", `{"TemplateURL":"https://example.com/t"}`, `{"Description":"d"}`},
 	{"AWS::CloudFront::Distribution", `{}`, `{"Tags":[{"Key":"a","Value":"b"}]}`},
@@ -41,6 +42,7 @@ var knownRejections = []struct{ typeName, declared, change string }{
 	{"AWS::OpenSearchService::Domain", `{}`, `{"EBSOptions/VolumeSize":11}`},
 	{"AWS::Pipes::Pipe", `{"SourceParameters/DynamoDBStreamParameters/StartingPosition":"LATEST"}`, `{"Description":"d"}`},
 	{"AWS::RDS::DBInstance", `{"DBSnapshotIdentifier":"s"}`, `{"DBInstanceClass":"db.t3.small"}`},
+	{"AWS::SecretsManager::RotationSchedule", `{"RotationRules":{"ScheduleExpression":"rate(30 days)"}}`, `{"RotationLambdaARN":"f"}`},
 	{"AWS::SSM::Document", `{"Attachments":[{"Key":"SourceUrl"}]}`, `{"Tags":[{"Key":"a","Value":"b"}]}`},
 	{"AWS::StepFunctions::StateMachineAlias", `{"DeploymentPreference":{"Type":"ALL_AT_ONCE","StateMachineVersionArn":"` + versionARN + `"}}`, `{"Description":"d"}`},
 	{"AWS::VpcLattice::Rule", `{}`, `{"Priority":7}`},

@@ -44,6 +44,7 @@ var adjustments = map[string]string{
 	"AWS::ImageBuilder::InfrastructureConfiguration": `{"ResourceTags/other":"value"}`,
 	"AWS::OpenSearchService::Domain":                 `{"AIMLOptions":null}`,
 	"AWS::SageMaker::Domain":                         `{"DomainSettings/RStudioServerProDomainSettings/DefaultResourceSpec/InstanceType":"system"}`,
+	"AWS::SecretsManager::RotationSchedule":          `{"RotationRules/AutomaticallyAfterDays":null}`,
 	"AWS::StepFunctions::StateMachineAlias":          `{"RoutingConfiguration":null}`,
 }
 

@@ -223,6 +223,7 @@ func (o *operation) update() error {
 		if f, refused := o.handler().updateFailure(o.t, before, desired); refused {
 			return o.recordFailure(o.identifier, f)
 		}
+		keepOmitted(o.typeName, row.model, before, desired)
 	}
 	filled := renew(o.t, before, desired, row.filled)
 	for _, path := range o.t.CreateOnly {

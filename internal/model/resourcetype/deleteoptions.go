@@ -49,6 +49,8 @@ var (
 	finalSnapshot    = DeleteOption{Property: "FinalSnapshotName", Without: "no final snapshot is taken", LosesData: true, Snapshot: true}
 	automatedBackups = DeleteOption{Property: "DeleteAutomatedBackups", Default: "true", Without: "the automated backups are deleted", LosesData: true, Backups: true}
 	pendingWindow    = DeleteOption{Property: "PendingWindowInDays", Default: "30", Without: "the key is deleted after 30 days"}
+	// https://github.com/go-to-k/cdkd/tree/6b139625/tests/integration/appconfig-environment-delete-protection
+	protectionCheck = DeleteOption{Property: "DeletionProtectionCheck", Default: "ACCOUNT_DEFAULT", Without: "the account's deletion protection applies"}
 )
 
 func deleteSwitch(property, without string) []DeleteOption {
@@ -57,6 +59,8 @@ func deleteSwitch(property, without string) []DeleteOption {
 
 // deleteOptions lists, by type, the write-only properties in the registry schemas that affect how a resource is deleted.
 var deleteOptions = map[string][]DeleteOption{
+	"AWS::AppConfig::ConfigurationProfile":   {protectionCheck},
+	"AWS::AppConfig::Environment":            {protectionCheck},
 	"AWS::Athena::WorkGroup":                 deleteSwitch("RecursiveDeleteOption", "the delete fails if the workgroup has queries"),
 	"AWS::Bedrock::Agent":                    deleteSwitch("SkipResourceInUseCheckOnDelete", "the delete fails if the agent is in use"),
 	"AWS::Bedrock::AutomatedReasoningPolicy": deleteSwitch("ForceDelete", "the delete fails if the policy has versions or tests"),

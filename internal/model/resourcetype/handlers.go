@@ -20,9 +20,17 @@ type HandlerRules struct {
 	Unpatchable []string
 	// Refused lists the values that the read handler returns and the update handler refuses.
 	Refused []RefusedValue
-	// Resets maps the path of a write-only property to the value that clears it. That value is sent when the property is removed from the
-	// template. Any other write-only property keeps its value when it is removed.
+	// Computed is a field that the read handler computes from another one. The update handler rejects the two together, and a change of the
+	// computed field is not drift.
+	Computed ComputedField
+	// Resets maps the path of a property that a patch can't remove to the value that clears it. That value is sent when the property is
+	// removed from the template. Any other write-only property keeps its value when it is removed.
 	Resets map[string]any
+	// KeptIfOmitted has the write-only properties that keep their values if a patch omits them, and that the handler rejects or applies
+	// again if it gets them unchanged. Each maps to a space-separated list of the properties that may need it, and is sent along with those.
+	KeptIfOmitted map[string]string
+	// RefusesKept reports whether the handler rejects the properties of KeptIfOmitted even along with those others. It may be nil.
+	RefusesKept func(desired map[string]any) bool
 	// ComparesWriteOnly reports whether the update handler would mistake an unchanged value for a change. This can happen with properties that
 	// are both write-only and conditionally create-only, because Cloud Control can't read their current values. If the function returns true,
 	// unchanged values of these properties are not resent. The function may be nil.
@@ -39,6 +47,9 @@ type RefusedValue struct {
 	// If is a predicate that reports whether the update handler rejects the live value, given the desired properties of the resource.
 	If func(live any, desired map[string]any) bool
 }
+
+// ComputedField says that a read computes Field from the field From. Both are fields of the top-level property In.
+type ComputedField struct{ In, Field, From string }
 
 // HandlersOf returns the rules for the handlers of a type, or the zero value if they need none.
 func HandlersOf(typeName string) HandlerRules { return handlerRules[typeName] }
@@ -77,7 +88,18 @@ func volumeTypeIs(types ...any) func(any, map[string]any) bool {
 	return func(_ any, desired map[string]any) bool { return slices.Contains(types, desired["VolumeType"]) }
 }
 
+func runsOnFargate(desired map[string]any) bool {
+	kind, _ := jsonvalue.Field(desired, "ComputeResources", "Type")
+	return kind == "FARGATE" || kind == "FARGATE_SPOT"
+}
+
+// keeping returns the rules of a handler that only needs HandlerRules.KeptIfOmitted, for one property.
+func keeping(property, neededBy string) HandlerRules {
+	return HandlerRules{Source: resentValues, KeptIfOmitted: map[string]string{property: neededBy}}
+}
+
 const (
+	resentValues       = "https://github.com/go-to-k/cdkd/blob/HEAD/src/provisioning/write-only-properties.ts"
 	updateMeasurements = "https://github.com/go-to-k/cdkd/blob/e94d57cc/docs/_generated/cc-update-measurements.md"
 	rejectedPatchesURL = "https://github.com/go-to-k/cdk-real-drift/blob/c00ed982/src/revert/plan.ts"
 	rejectedUpdatesURL = "https://github.com/go-to-k/cdk-real-drift/blob/c00ed982/src/revert/writers.ts"
@@ -87,12 +109,26 @@ const (
 // handlerRules holds the rules by resource type. Empty values that the type's schema forbids need no rule, because every update patch
 // removes them anyway.
 var handlerRules = map[string]HandlerRules{
+	// The handler reboots the broker if it gets one of these.
+	"AWS::AmazonMQ::Broker": {Source: resentValues, KeptIfOmitted: map[string]string{"Configuration": "", "EngineVersion": "", "Users": ""}},
 	// The live model has Name and ProtocolType. The handler rejects them beside an OpenAPI document, and no patch can remove them.
-	"AWS::ApiGatewayV2::Api": {Source: "https://github.com/go-to-k/cdkd/issues/5260", Unpatchable: []string{"Body", "BodyS3Location"}},
+	"AWS::ApiGatewayV2::Api":           {Source: "https://github.com/go-to-k/cdkd/issues/5260", Unpatchable: []string{"Body", "BodyS3Location"}},
+	"AWS::AppFabric::AppAuthorization": keeping("Credential", ""),
+	"AWS::Athena::WorkGroup": {
+		Source: "https://github.com/go-to-k/cdkd/blob/HEAD/src/provisioning/cc-nested-create-only-patch.ts",
+		Resets: values{"WorkGroupConfiguration/EngineVersion/SelectedEngineVersion": "AUTO"},
+	},
+	"AWS::Batch::ComputeEnvironment": {
+		Source:        resentValues,
+		KeptIfOmitted: map[string]string{"ReplaceComputeEnvironment": "ComputeResources", "UpdatePolicy": "ComputeResources"},
+		RefusesKept:   runsOnFargate,
+	},
 	"AWS::Bedrock::Flow": {
 		Source:  updateMeasurements,
 		Refused: []RefusedValue{{"Definition", alongWith("DefinitionString", "DefinitionS3Location")}},
 	},
+	"AWS::BedrockAgentCore::ApiKeyCredentialProvider": keeping("ApiKey", "ApiKeySecretConfig ApiKeySecretSource"),
+	"AWS::BedrockAgentCore::OAuth2CredentialProvider": keeping("Oauth2ProviderConfigInput", ""),
 	"AWS::CloudFormation::StackSet": {
 		Source:  handlerSources + "cloudformation",
 		Refused: []RefusedValue{{"TemplateBody", alongWith("TemplateURL")}},
@@ -105,9 +141,17 @@ var handlerRules = map[string]HandlerRules{
 		Source:  rejectedUpdatesURL,
 		Refused: []RefusedValue{{"DistributionConfig/ViewerCertificate", defaultCertificate}},
 	},
-	"AWS::Config::ConfigRule": {Source: rejectedUpdatesURL, TextValues: "InputParameters"},
-	"AWS::Connect::User":      {Source: updateMeasurements, Refused: []RefusedValue{{"VoiceEnhancementConfigs", lacksEnhancementMode}}},
-	"AWS::DataSync::Task":     {Source: updateMeasurements, Refused: []RefusedValue{{"Schedule", turnedOff}}},
+	"AWS::CloudFront::KeyValueStore": keeping("ImportSource", ""),
+	"AWS::Config::ConfigRule":        {Source: rejectedUpdatesURL, TextValues: "InputParameters"},
+	"AWS::Connect::User": {
+		Source:        updateMeasurements,
+		Refused:       []RefusedValue{{"VoiceEnhancementConfigs", lacksEnhancementMode}},
+		KeptIfOmitted: map[string]string{"Password": ""}, // The source is resentValues.
+	},
+	"AWS::DataSync::LocationAzureBlob": keeping("AzureBlobSasConfiguration", "AzureBlobAuthenticationType CmkSecretConfig CustomSecretConfig"),
+	"AWS::DataSync::Task":              {Source: updateMeasurements, Refused: []RefusedValue{{"Schedule", turnedOff}}},
+	"AWS::DMS::Endpoint":               keeping("Password", ""),
+	"AWS::DocDBElastic::Cluster":       keeping("AdminUserPassword", ""),
 	"AWS::EC2::Volume": {
 		Source: rejectedPatchesURL,
 		Refused: []RefusedValue{
@@ -115,11 +159,16 @@ var handlerRules = map[string]HandlerRules{
 			{"Throughput", volumeTypeIs("gp2", "io1", "io2", "sc1", "st1", "standard")},
 		},
 	},
+	"AWS::EC2::VPNConnection": keeping("VpnTunnelOptionsSpecifications", ""),
 	"AWS::EKS::Addon": {
 		Source: "https://docs.aws.amazon.com/eks/latest/APIReference/API_UpdateAddon.html",
 		Resets: values{"PodIdentityAssociations": []any{}},
 	},
+	"AWS::ElastiCache::ReplicationGroup":        keeping("AuthToken", ""),
+	"AWS::ElastiCache::User":                    keeping("Passwords", "AuthenticationMode NoPasswordRequired"),
+	"AWS::ElasticBeanstalk::Environment":        keeping("OptionSettings", "PlatformArn TemplateName"),
 	"AWS::ElasticLoadBalancingV2::ListenerRule": {Source: updateMeasurements, Refused: []RefusedValue{{"Conditions", anyValue}}},
+	"AWS::FSx::StorageVirtualMachine":           keeping("SvmAdminPassword", ""),
 	"AWS::Glue::Job": {
 		Source: rejectedUpdatesURL,
 		Refused: []RefusedValue{
@@ -131,14 +180,35 @@ var handlerRules = map[string]HandlerRules{
 	"AWS::GuardDuty::Detector":                       {Source: updateMeasurements, Refused: []RefusedValue{{"DataSources", anyValue}, {"Features", anyValue}}},
 	"AWS::ImageBuilder::DistributionConfiguration":   {Source: rejectedPatchesURL, Refused: []RefusedValue{{"Distributions", anyValue}}},
 	"AWS::ImageBuilder::InfrastructureConfiguration": {Source: updateMeasurements, Refused: []RefusedValue{{"ResourceTags", turnedOff}}},
-	"AWS::Lambda::EventSourceMapping":                {Source: rejectedPatchesURL, Refused: []RefusedValue{{"DestinationConfig/OnFailure", turnedOff}}},
+	// The handler restarts a running application if it gets these.
+	"AWS::KinesisAnalyticsV2::Application": {
+		Source: resentValues,
+		KeptIfOmitted: map[string]string{
+			"ApplicationConfiguration": "RunConfiguration RuntimeEnvironment ServiceExecutionRole",
+			"RunConfiguration":         "ApplicationConfiguration RuntimeEnvironment ServiceExecutionRole",
+		},
+	},
+	"AWS::Lambda::EventSourceMapping": {Source: rejectedPatchesURL, Refused: []RefusedValue{{"DestinationConfig/OnFailure", turnedOff}}},
+	// A delivery to a log group is read with empty settings of S3, which only a delivery to a bucket accepts.
+	"AWS::Logs::Delivery": {
+		Source:  "https://github.com/go-to-k/cdkd/tree/1421f4ea/tests/integration/cc-to-sdk-reroute-common-types-12",
+		Refused: []RefusedValue{{"S3EnableHiveCompatiblePath", turnedOff}, {"S3SuffixPath", turnedOff}},
+	},
+	"AWS::MemoryDB::User": keeping("AuthenticationMode", ""),
 	"AWS::OpenSearchService::Domain": {
 		Source:  updateMeasurements,
 		Refused: []RefusedValue{{"AdvancedOptions/override_main_response_version", turnedOff}, {"AIMLOptions", turnedOff}},
 	},
 	// The handler's ImmutabilityHelper mistakes the unchanged source of a restored database or read replica for a new source.
-	"AWS::RDS::DBInstance":         {Source: handlerSources + "rds", ComparesWriteOnly: func(map[string]any) bool { return true }},
-	"AWS::RDS::DBProxyTargetGroup": {Source: handlerSources + "rds/issues/475", NeedsSDK: true},
+	"AWS::RDS::DBInstance":                     {Source: handlerSources + "rds", ComparesWriteOnly: func(map[string]any) bool { return true }},
+	"AWS::RDS::DBProxyTargetGroup":             {Source: handlerSources + "rds/issues/475", NeedsSDK: true},
+	"AWS::Redshift::Cluster":                   keeping("MasterUserPassword", "ManageMasterPassword"),
+	"AWS::RedshiftServerless::Namespace":       keeping("AdminUserPassword", "AdminUsername ManageAdminPassword"),
+	"AWS::Route53Resolver::FirewallDomainList": keeping("Domains", "DomainFileUrl"),
+	"AWS::SecretsManager::RotationSchedule": {
+		Source:   "https://github.com/go-to-k/cdkd/blob/2dec40a6/docs/design/6854-d-drift-cc-normalization-rules.md",
+		Computed: ComputedField{In: "RotationRules", Field: "AutomaticallyAfterDays", From: "ScheduleExpression"},
+	},
 	"AWS::SSM::Document": {
 		Source: handlerSources + "ssm",
 		ComparesWriteOnly: func(desired map[string]any) bool {

@@ -29,7 +29,7 @@ type PatchOperation struct {
 //     free-form JSON, such as policies, are replaced as a whole.
 //   - Create-only and read-only paths are never sent.
 //   - Write-only values are sent again with every change, because a handler treats a value that is missing from its model as removed.
-//     A write-only value that was removed from the template is reset if resourcetype.HandlerRules has a rule for that.
+//     resourcetype.HandlerRules lists the exceptions, and the values that are reset when they are removed from the template.
 //   - Tags that the template has never had are kept, and so are those that begin with "aws:".
 //   - Values that AWS returns but does not accept are removed from the model.
 //
@@ -42,7 +42,8 @@ func Patch(t *schema.Type, previous, desired, live map[string]any) []PatchOperat
 	if live == nil {
 		live, _ = livemodel.Without(previous, nil, t.IsWriteOnly).(map[string]any)
 	}
-	p := &patcher{t: t, rules: resourcetype.HandlersOf(t.Name), desired: desired, model: collections.Merge(format.Clone(live))}
+	p := &patcher{t: t, rules: resourcetype.HandlersOf(t.Name), previous: previous, desired: desired}
+	p.model = collections.Merge(format.Clone(live))
 	for _, name := range collections.UnionKeys(previous, desired) {
 		p.property(name, previous[name], desired[name], live[name])
 	}
@@ -56,9 +57,10 @@ func Patch(t *schema.Type, previous, desired, live map[string]any) []PatchOperat
 
 // patcher collects the operations of a patch.
 type patcher struct {
-	t       *schema.Type
-	rules   resourcetype.HandlerRules
-	desired map[string]any
+	t        *schema.Type
+	rules    resourcetype.HandlerRules
+	previous map[string]any
+	desired  map[string]any
 	// model has the resource's live properties, with the patch operations that were collected so far applied to them.
 	model      map[string]any
 	operations []PatchOperation
@@ -69,10 +71,30 @@ type patcher struct {
 func (p *patcher) property(name string, was, is, live any) {
 	at := []string{name}
 	edited := !jsonvalue.Equal(was, is)
+	if !edited && p.omitted(name) {
+		return
+	}
 	if edited && !p.immutable(at) && p.tags(name, was, is, live) {
 		return
 	}
 	p.value(at, was, is, live, edited)
+}
+
+// omitted reports whether an unchanged property stays out of the patch although it has write-only parts.
+func (p *patcher) omitted(name string) bool {
+	neededBy, kept := p.rules.KeptIfOmitted[name]
+	if !kept {
+		return false
+	}
+	if p.rules.RefusesKept != nil && p.rules.RefusesKept(p.desired) {
+		return true
+	}
+
+	return !slices.ContainsFunc(strings.Fields(neededBy), func(other string) bool {
+		_, alsoKept := p.rules.KeptIfOmitted[other]
+		isResent := !alsoKept && p.resent([]string{other}, p.desired[other])
+		return isResent || !jsonvalue.Equal(p.previous[other], p.desired[other])
+	})
 }
 
 // value adds the patch operations for one path. "was", "is" and "live" are its previous, desired and live values. "edited" is true if the

@@ -17,6 +17,12 @@ func (p *patcher) dropRejected(live map[string]any) {
 			p.asDeclared(at)
 		}
 	}
+
+	if computed := p.rules.Computed; computed.From != "" {
+		if object, _ := p.model[computed.In].(map[string]any); object[computed.Field] != nil && object[computed.From] != nil {
+			p.remove([]string{computed.In, computed.Field}, object[computed.Field])
+		}
+	}
 }
 
 // satisfySchema repairs a model that violates the type's own schema, because Cloud Control validates the whole patched model. Read handlers
