@@ -20,7 +20,7 @@ import (
 
 // refIsNotThePhysicalID lists the types whose documented Ref value differs from the physical ID in the recorded test data. For these types,
 // Slipway follows CloudFormation's template reference. The recordings don't show what Ref really returned, and changing Slipway's value
-// would change stacks that are already deployed.
+// would change stacks that are already deployed. Where Ref was measured, physical.RecordRef gives new resources that value.
 var refIsNotThePhysicalID = []string{
 	"AWS::Backup::BackupSelection",
 	"AWS::Cognito::UserPoolRiskConfigurationAttachment",

@@ -2,6 +2,7 @@ package resourcetype
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/util/lazy"
@@ -83,4 +84,59 @@ func s3TableRef(r Deployed) (string, bool) {
 		return r.PhysicalID[i+1:], true
 	}
 	return cmp.Or(r.Recorded("TableName", "Name"), r.PhysicalID), true
+}
+
+// refIsIdentifier lists the types whose Ref is their whole Cloud Control identifier, although AWS documents a part of it or another form.
+// The sources are https://github.com/go-to-k/cdkd/blob/8c2d2ced/docs/_generated/ref-segment-coverage.md and, for S3 Tables and the
+// other case of MeasuredRef, https://github.com/go-to-k/cdkd/blob/HEAD/src/deployment/intrinsic-resolver/ref-values/type-refs.ts.
+var refIsIdentifier = []string{
+	"AWS::Athena::PreparedStatement",
+	"AWS::Bedrock::AutomatedReasoningPolicyVersion",
+	"AWS::CleanRooms::AnalysisTemplate",
+	"AWS::CleanRooms::PrivacyBudgetTemplate",
+	"AWS::Cognito::ManagedLoginBranding",
+	"AWS::DataZone::PolicyGrant",
+	"AWS::Deadline::Limit",
+	"AWS::DevOpsAgent::Association",
+	"AWS::DevOpsAgent::Trigger",
+	"AWS::EC2::TransitGatewayMulticastDomainAssociation",
+	"AWS::EKS::AccessEntry",
+	"AWS::EKS::FargateProfile",
+	"AWS::EKS::IdentityProviderConfig",
+	"AWS::ElasticLoadBalancingV2::TrustStoreRevocation",
+	"AWS::Glue::IntegrationResourceProperty",
+	"AWS::Glue::Partition",
+	"AWS::GroundStation::MissionProfile",
+	"AWS::GuardDuty::ThreatEntitySet",
+	"AWS::GuardDuty::TrustedEntitySet",
+	"AWS::IAM::GroupPolicy",
+	"AWS::IAM::RolePolicy",
+	"AWS::IAM::UserPolicy",
+	"AWS::MediaPackageV2::ChannelPolicy",
+	"AWS::MediaPackageV2::OriginEndpointPolicy",
+	"AWS::Notifications::ChannelAssociation",
+	"AWS::Notifications::ManagedNotificationAccountContactAssociation",
+	"AWS::Notifications::ManagedNotificationAdditionalChannelAssociation",
+	"AWS::OpenSearchServerless::AccessPolicy",
+	"AWS::OpenSearchServerless::SecurityPolicy",
+	"AWS::S3Tables::Namespace",
+	"AWS::S3Tables::Table",
+	"AWS::VerifiedPermissions::IdentitySource",
+	"AWS::VerifiedPermissions::Policy",
+	"AWS::Wisdom::AssistantAssociation",
+}
+
+// MeasuredRef returns the Ref that CloudFormation gives a resource, if the type's documentation says otherwise. It returns "" for any other
+// type. Only new resources get this value: see physical.RecordRef.
+func MeasuredRef(typeName, physicalID string) string {
+	switch {
+	case typeName == "AWS::EC2::TransitGatewayRouteTablePropagation":
+		if table, attachment, isIdentifier := strings.Cut(physicalID, "|"); isIdentifier {
+			return attachment + "_" + table
+		}
+		return physicalID
+	case slices.Contains(refIsIdentifier, typeName):
+		return physicalID
+	}
+	return ""
 }
