@@ -79,7 +79,7 @@ func (r response) complete(requestType string) error {
 
 // progress converts a handler's response to the result of the create, update or delete. A FAILED response becomes an error.
 func (r response) progress(req provider.Request, requestType string) (provider.Progress, error) {
-	if r.Status == statusFailed {
+	if r.Status == statusFailed && !r.foundNothingToEmpty(req, requestType) {
 		reason := cmp.Or(r.Reason, "the handler gives no reason; see its log")
 		failure := &provider.Error{Kind: provider.KindFailed, Code: provider.CodeHandlerFailed, Message: reason}
 		if resourcetype.Of(req.Type).IdempotentHandler && strings.Contains(reason, "Rate exceeded") {
@@ -99,4 +99,12 @@ func (r response) progress(req provider.Request, requestType string) (provider.P
 		data = map[string]any{}
 	}
 	return provider.Progress{Done: true, PhysicalID: r.PhysicalResourceID, Attributes: data, NoEcho: r.NoEcho}, nil
+}
+
+// foundNothingToEmpty reports whether the CDK's handler that empties a tagged bucket has failed because the bucket has no tags at all. The
+// handler then has nothing to do. Under CloudFormation, a bucket always has tags
+// (https://github.com/go-to-k/cdkd/blob/60ce0958/src/provisioning/providers/custom-resource/s3-auto-delete-untagged.ts).
+func (r response) foundNothingToEmpty(req provider.Request, requestType string) bool {
+	untagged := strings.Contains(r.Reason, "NoSuchTagSet")
+	return requestType == requestDelete && untagged && resourcetype.Of(req.Type).EmptiesIfTagged != ""
 }
