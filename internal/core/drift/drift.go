@@ -152,7 +152,7 @@ func (s Subject) compare(name string, live map[string]any) ([]Difference, Gap) {
 		return nil, Gap{Reason: s.Unread[name], Routine: s.Unread[name] == NotRead}
 	case s.Unread[name] != "":
 		return differences(nil, name, sent, restrictTo(sent, now)), Gap{Reason: s.Unread[name], Routine: s.Unread[name] == NotRead}
-	case s.asSent(name, own), sent != nil && off(sent) && !observed && !returned:
+	case s.asSent(name, own), sent != nil && off(sent) && !observed && !returned, t.onlyResolvesPrincipals(path, sent, was, now):
 		return nil, Gap{}
 	case sent != nil && !observed && !returned:
 		return nil, Gap{Reason: NotReturned, NotReturned: true}

@@ -94,7 +94,11 @@ func (s shape) normalize(path []string, v any) any {
 
 func (s shape) normalizeObject(path []string, v map[string]any) any {
 	out := map[string]any{}
+	computed := resourcetype.HandlersOf(s.Name).Computed
 	for name, field := range v {
+		if name == computed.Field && v[computed.From] != nil && slices.Equal(path, []string{computed.In}) {
+			continue
+		}
 		if s.isReplica(path) && off(field) {
 			// Skip the disabled features of a global table replica, so that they don't show as drift. If the template omits a feature, a
 			// drift check reads the feature's status, but the values that were recorded after the deploy lack it.
@@ -112,9 +116,11 @@ func (s shape) normalizeObject(path []string, v map[string]any) any {
 
 func (s shape) normalizeList(path []string, v []any) any {
 	policy := slices.Contains(path, "Statement") && (s.At(path) == nil || s.At(path).Kind == schema.KindJSON)
-	out := make([]any, len(v))
-	for i, item := range v {
-		out[i] = s.normalize(below(path, "*"), item)
+	out := make([]any, 0, len(v))
+	for _, item := range v {
+		if !resourcetype.ComesAndGoes(s.Name, path[0], item) {
+			out = append(out, s.normalize(below(path, "*"), item))
+		}
 	}
 	switch {
 	case len(out) == 0:

@@ -51,3 +51,10 @@ func NeverReturned(typeName, property string) bool {
 	}
 	return slices.Contains(strings.Fields(names[typeName]), property)
 }
+
+// ComesAndGoes reports whether AWS returns an item of a list property in some reads and not in others, although nothing has changed
+// (https://github.com/go-to-k/cdkd/blob/11e38d61/docs/design/6854-b-db-compute-normalization-rules.md).
+func ComesAndGoes(typeName, property string, item any) bool {
+	attribute, _ := item.(map[string]any)
+	return attribute["Key"] == "ddos_protection.syn_cookie.mode" && attribute["Value"] == "reactive" && IsAttributeList(typeName, property)
+}
