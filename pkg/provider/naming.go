@@ -139,14 +139,17 @@ func withName(req Request) Request {
 	if props == nil {
 		props = map[string]any{}
 	}
-	if req.NameEnd != "" {
+	switch {
+	case req.NameEnd == "":
+		props[rule.Property] = GeneratedName(rule, req.Stack, req.LogicalID, req.NameSuffix, props)
+	case req.TwoPartName && resourcetype.HasTwoPartName(req.Type):
+		props[rule.Property] = StableName(rule, "", resourcetype.FirstPartOfName(req.Stack, req.LogicalID), req.NameEnd, props)
+	default:
 		stack := req.Stack
 		if req.BalancedName {
 			stack = resourcetype.StackInName(rule, stack, req.LogicalID, req.NameEnd)
 		}
 		props[rule.Property] = StableName(rule, stack, req.LogicalID, req.NameEnd, props)
-	} else {
-		props[rule.Property] = GeneratedName(rule, req.Stack, req.LogicalID, req.NameSuffix, props)
 	}
 	req.Properties = props
 	return req

@@ -99,6 +99,8 @@ type Request struct {
 	NameEnd string
 	// BalancedName is true if a generated name shortens the stack's name where it would otherwise lose the logical ID.
 	BalancedName bool
+	// TwoPartName is true if the generated name of a secret has no hyphen but the one before NameEnd, which the CDK's secretName relies on.
+	TwoPartName bool
 	// Yielding has the physical IDs of the stack's resources of this type that give up something unique in the same run, such as a priority.
 	Yielding []string
 	// WantAttributes lists the attributes of this resource that the template references.

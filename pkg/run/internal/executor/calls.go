@@ -342,7 +342,7 @@ func requestOf(in runstore.OperationInput, op runlog.Op) (provider.Request, *sta
 		Stack:      in.Stack, Region: in.Region, Account: in.Account,
 		LogicalID: op.LogicalID, Type: op.Type,
 		Properties: in.Properties, Token: op.Token, Attempt: op.Attempt, NameSuffix: in.NameSuffix, NameEnd: in.NameEnd,
-		BalancedName: in.BalancedName, Yielding: in.Yielding,
+		BalancedName: in.BalancedName, TwoPartName: in.TwoPartName, Yielding: in.Yielding,
 		WantAttributes: in.WantAttributes, Wait: in.Wait, Repeat: in.Repeats,
 		UpdatePolicy: in.UpdatePolicy, CreationPolicy: in.CreationPolicy, Signals: in.Signals,
 		Undoing: in.Operation.Phase == plan.PhaseRollback, Preview: in.Preview,

@@ -66,6 +66,7 @@ var (
 		{code: "execution_role_unused", in: deploy, judge: pure((*comparison).warnOfExecutionRole)},
 		{code: "secret_in_state", in: deploy, judge: pure((*comparison).warnOfClearText)},
 		{code: "secret_read_back", in: deploy, judge: pure((*comparison).checkSSMValueReads)},
+		{code: "secret_name_split", in: deploy, judge: pure((*comparison).warnOfSplitNames)},
 		{code: "ssm_value_unread", in: deploy, judge: pure((*comparison).warnOfUnreadSSM)},
 	}
 	ofNeeds = phase[*comparison]{

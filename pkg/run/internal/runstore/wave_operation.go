@@ -107,8 +107,9 @@ type OperationInput struct {
 	// WantAttributes names the attributes that the template reads of this resource.
 	WantAttributes []string `json:"wantAttributes,omitempty"`
 	NameSuffix     string   `json:"nameSuffix,omitempty"`
-	// BalancedName and Yielding are those of provider.Request.
+	// BalancedName, TwoPartName and Yielding are those of provider.Request.
 	BalancedName bool     `json:"balancedName,omitempty"`
+	TwoPartName  bool     `json:"twoPartName,omitempty"`
 	Yielding     []string `json:"yielding,omitempty"`
 	// NameEnd is the end of a new resource's generated name, and NameGeneration counts the resource's generated names.
 	NameEnd        string `json:"nameEnd,omitempty"`

@@ -11,6 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
 	"github.com/slipway-cdk/slipway/internal/model/ownstack"
 	"github.com/slipway-cdk/slipway/internal/model/physical"
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/internal/model/schemacache"
 	"github.com/slipway-cdk/slipway/internal/model/unfinished"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -124,6 +125,7 @@ func (s *StackTurn) resolve(ctx context.Context, planned plan.Operation, link bo
 	in.SparesStore = s.sparesStore(planned, before)
 	in.Yielding = s.yielding(planned)
 	in.BalancedName = s.File.Identity.BalancedNames
+	in.TwoPartName = resourcetype.HasTwoPartName(planned.Type) && s.File.Identity.NamesInTwoParts(s.working)
 	in.StackID = s.handlerStackID(planned, before)
 	in.OwnStack = planner.PrefersOwnStack(s.Request.Options, planned.LogicalID, planned.Type, before)
 	in.CloudControl = planner.PrefersCloudControl(s.Request.Options, planned.LogicalID, planned.Type)

@@ -40,6 +40,9 @@ type Identity struct {
 	Ends bool `json:"ends,omitempty"`
 	// BalancedNames is true below a root stack that release 0.5.0 or a later one has created. Users' policies depend on the names of the others.
 	BalancedNames bool `json:"balancedNames,omitempty"`
+	// TwoPartNames is true if the generated names of the stack's secrets have one hyphen. Identify sets it only for a new stack, and
+	// NamesInTwoParts also asks the sidecar.
+	TwoPartNames bool `json:"twoPartNames,omitempty"`
 }
 
 // Begin prepares a working state for a run. A state that has never been saved gets the identity that the plan was made with.
@@ -54,6 +57,9 @@ func (id Identity) Begin(ws *State) {
 	}
 	if id.BalancedNames {
 		ws.Sidecar.Extra = collections.Merge(ws.Sidecar.Extra, map[string]json.RawMessage{balancedNamesKey: json.RawMessage("true")})
+	}
+	if id.TwoPartNames {
+		ws.Sidecar.Extra = collections.Merge(ws.Sidecar.Extra, map[string]json.RawMessage{twoPartNamesKey: json.RawMessage("true")})
 	}
 	ws.Record.Version = id.Version
 	ws.Record.StackInstanceID = id.Instance
@@ -94,6 +100,10 @@ func (f IdentityFinder) Identify(ctx context.Context, ref runlog.StateAddress, r
 	if !state.HasInstance(id.Version) {
 		return id, nil
 	}
+	var err error
+	if id.TwoPartNames, err = f.getsTwoPartNames(ctx, ref); err != nil {
+		return id, err
+	}
 	claim, err := f.States.Of(ref).LoadInstance(ctx)
 	switch {
 	case err == nil:
@@ -113,7 +123,14 @@ func (f IdentityFinder) Identify(ctx context.Context, ref runlog.StateAddress, r
 	return id, nil
 }
 
-const balancedNamesKey = "balancedNames"
+// These keys of the sidecar record the rules for a stack's generated names.
+const (
+	balancedNamesKey = "balancedNames"
+	twoPartNamesKey  = "twoPartNames"
+)
+
+// controlPlanePrefix begins the name of every control plane's stack.
+const controlPlanePrefix = "SlipwayControlPlane"
 
 // HasBalancedNames returns Identity.BalancedNames. The policies of a control plane name its own resources by the earlier rule.
 func (f IdentityFinder) HasBalancedNames(ctx context.Context, at runlog.StateAddress, ws *State) (bool, error) {
@@ -125,10 +142,35 @@ func (f IdentityFinder) HasBalancedNames(ctx context.Context, at runlog.StateAdd
 			return false, err
 		}
 	}
-	return ws.BalancedNames() || (ws.Persisted == nil && !strings.HasPrefix(root, "SlipwayControlPlane")), nil
+	return ws.BalancedNames() || (ws.Persisted == nil && !strings.HasPrefix(root, controlPlanePrefix)), nil
 }
 
 // BalancedNames reports what the stack's sidecar has recorded.
 func (ws *State) BalancedNames() bool {
 	return ws.Sidecar != nil && ws.Sidecar.Extra[balancedNamesKey] != nil
+}
+
+// getsTwoPartNames returns Identity.TwoPartNames for a new stack with an instance ID. A nested stack follows its root stack, because users'
+// policies may allow only the earlier form of a secret's name below an existing one.
+func (f IdentityFinder) getsTwoPartNames(ctx context.Context, at runlog.StateAddress) (bool, error) {
+	if root := state.OutermostStack(at.Name); root != at.Name {
+		at.Name = root
+		ws, err := Load(ctx, f.States.Of(at))
+		if err != nil {
+			return false, err
+		}
+		if ws.Persisted != nil {
+			return ws.twoPartNames(), nil
+		}
+	}
+	return !strings.HasPrefix(at.Name, controlPlanePrefix), nil
+}
+
+// NamesInTwoParts reports whether the stack's new secrets get generated names with one hyphen (see resourcetype.HasTwoPartName).
+func (id Identity) NamesInTwoParts(ws *State) bool {
+	return id.TwoPartNames || (id.Instance != "" && ws.twoPartNames())
+}
+
+func (ws *State) twoPartNames() bool {
+	return ws.Sidecar != nil && ws.Sidecar.Extra[twoPartNamesKey] != nil
 }

@@ -32,6 +32,8 @@ type Stack struct {
 	Zones, Imports, Macros, PrivateTypes, Signals bool
 	// Preview is true if its destroy also deletes the log groups that its functions have created.
 	Preview bool
+	// TwoPartNames is true if its new secrets get generated names with one hyphen.
+	TwoPartNames bool
 	// Templates are the URLs of nested templates that are not in the app.
 	Templates []string
 }

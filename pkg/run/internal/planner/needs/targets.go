@@ -60,6 +60,9 @@ func (c *collector) own(r Resource) []target {
 		name = literal(nameIn(r.Type, r.PhysicalID))
 	case custom == nil && rule.Property != "" && r.Properties[rule.Unless] == nil:
 		name = generatedPrefix(rule, c.Name, r) + "*"
+		if resourcetype.HasTwoPartName(r.Type) {
+			return c.ofEitherForm(r, name)
+		}
 	}
 	if rule.Lower {
 		name = strings.ToLower(name)
@@ -69,6 +72,19 @@ func (c *collector) own(r Resource) []target {
 		folder = literal(physical.Text(r.Properties["Path"]))
 	}
 	return c.format(r.Type, folder, name)
+}
+
+// ofEitherForm returns the targets of a resource whose generated name has two parts in newer stacks, and matches earlier in the others. A plan
+// needs only its stack's form. A complete policy has both, because it may be used for several instances of the stack, or for a recreated one.
+func (c *collector) ofEitherForm(r Resource, earlier string) []target {
+	var targets []target
+	if c.wholeLife || !c.TwoPartNames {
+		targets = c.format(r.Type, "/", earlier)
+	}
+	if c.wholeLife || c.TwoPartNames {
+		targets = append(targets, c.format(r.Type, "/", resourcetype.FirstPartOfName(c.Name, r.LogicalID)+"*")...)
+	}
+	return targets
 }
 
 // generatedPrefix returns what all generated names of a resource begin with, in every instance of its stack and after every replacement.
