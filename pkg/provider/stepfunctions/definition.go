@@ -2,6 +2,7 @@ package stepfunctions
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"io"
 	"maps"
@@ -11,8 +12,10 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 
+	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
+	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
 // definitionProperties lists the three alternative sources of a definition, followed by its substitutions.
@@ -35,10 +38,28 @@ func definition(ctx context.Context, c *call, properties map[string]any) (string
 	}
 	if location, ok := properties["DefinitionS3Location"].(map[string]any); ok {
 		text, err := object(ctx, c, location)
-		return substituted(text, properties["DefinitionSubstitutions"]), err
+		if err != nil {
+			return "", err
+		}
+		return asJSON(substituted(text, properties["DefinitionSubstitutions"]))
 	}
 	text, err := inline(properties)
 	return text, err
+}
+
+// asJSON converts a definition from S3 to JSON if it is YAML. Step Functions accepts only JSON, and CloudFormation's handler converts the
+// text after it has applied the substitutions (DefinitionProcessor.parseJsonOrYaml).
+// https://github.com/aws-cloudformation/aws-cloudformation-resource-providers-stepfunctions/tree/HEAD/statemachine
+func asJSON(text string) (string, error) {
+	if json.Valid([]byte(text)) {
+		return text, nil
+	}
+
+	converted, err := template.FromYAML([]byte(text))
+	if err != nil {
+		return "", direct.Invalid("the object at DefinitionS3Location is neither JSON nor YAML: " + diag.From(err)[0].Detail)
+	}
+	return string(converted), nil
 }
 
 // inline returns a definition that is inline in the template, or "" if it is in S3.
