@@ -156,7 +156,8 @@ func replicas(v any) map[string]string {
 }
 
 // putReplicas adds and removes a secret's replicas. It first reads which replicas exist, because Secrets Manager rejects adding an existing
-// replica or removing a missing one.
+// replica or removing a missing one. Like CloudFormation, it changes a replica's key in place, by replicating to its region again.
+// https://github.com/go-to-k/cdkd/blob/6394f028/src/provisioning/providers/secretsmanager-secret/update.ts
 func putReplicas(ctx context.Context, c *call) error {
 	before := replicas(c.Previous["ReplicaRegions"])
 	now := replicas(c.Properties["ReplicaRegions"])
@@ -177,8 +178,6 @@ func putReplicas(ctx context.Context, c *call) error {
 			if !known || was == key || *live == key || key == "" && *live == standardKey {
 				continue
 			}
-			// A replica's KMS key can't be changed, so remove the replica and add it again.
-			gone = append(gone, region)
 		}
 		r := types.ReplicaRegionType{Region: &region}
 		if key != "" {
