@@ -13,6 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/aws/awscall"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
+	"github.com/slipway-cdk/slipway/pkg/provider/internal/apierror"
 )
 
 // immutableDefaults lists the immutable properties of a key, with their defaults.
@@ -27,7 +28,9 @@ func key() direct.Kind[*kms.Client] {
 		Type: "AWS::KMS::Key", Identity: direct.ByMark, Window: time.Minute,
 		Create: createKey, Find: findKey, Stable: stableKey, Read: readKey, Delete: deleteKey,
 		// Enabled appears twice in this list, because the rotation of a disabled key can't be changed. A key is enabled before its rotation
-		// is changed, and disabled after that.
+		// is changed, and disabled after that. The policy appears twice too. CloudFormation puts it after those calls, which a new policy may
+		// deny, so a rollback has to put the earlier policy before them.
+		// https://github.com/go-to-k/cdkd/blob/3d76e49d/src/provisioning/providers/kms/key-update.ts
 		Facets: []direct.Facet[*kms.Client]{
 			{
 				Properties: []string{"KeySpec", "KeyUsage", "MultiRegion", "Origin"}, Created: true, Defaults: immutableDefaults,
@@ -44,10 +47,14 @@ func key() direct.Kind[*kms.Client] {
 				_, err := c.Client.UpdateKeyDescription(ctx, &kms.UpdateKeyDescriptionInput{KeyId: &c.PhysicalID, Description: aws.String(c.Text("Description"))})
 				return err
 			})},
-			{Properties: []string{"KeyPolicy", "BypassPolicyLockoutSafetyCheck"}, Created: true, Put: withDeletionCheck(putPolicy)},
+			policyFacet(true),
 			{Properties: []string{"Enabled"}, Defaults: map[string]any{"Enabled": true}, Put: withDeletionCheck(enable)},
 			{Properties: []string{"EnableKeyRotation", "RotationPeriodInDays"}, Put: withDeletionCheck(putRotation)},
-			{Properties: []string{"Enabled"}, Defaults: map[string]any{"Enabled": true}, Put: withDeletionCheck(disable)},
+			{
+				Properties: []string{"Enabled", "EnableKeyRotation", "RotationPeriodInDays"}, Defaults: map[string]any{"Enabled": true},
+				Put: withDeletionCheck(disable),
+			},
+			policyFacet(false),
 			// PendingWindowInDays needs no API call. It is stored in the state and used when the key is deleted.
 			{Properties: []string{"PendingWindowInDays"}, Created: true, Put: func(context.Context, *call) error { return nil }},
 			direct.Tags("Tags",
@@ -189,11 +196,16 @@ func defaultPolicy(c *call) map[string]any {
 	}
 }
 
-func putPolicy(ctx context.Context, c *call) error {
-	if !c.Changed("KeyPolicy") {
-		// Only BypassPolicyLockoutSafetyCheck has changed. It needs no call, because it only affects the next change of the policy.
-		return nil
+// policyFacet returns the facet that changes the policy, either in a rollback or in any other update. A change of
+// BypassPolicyLockoutSafetyCheck alone needs no call, because it only affects the next change of the policy.
+func policyFacet(inRollback bool) direct.Facet[*kms.Client] {
+	return direct.Facet[*kms.Client]{
+		Properties: []string{"KeyPolicy", "BypassPolicyLockoutSafetyCheck"}, Created: true, Put: withDeletionCheck(putPolicy),
+		Due: func(c *call) bool { return !c.Creating() && c.Undoing == inRollback && c.Changed("KeyPolicy") },
 	}
+}
+
+func putPolicy(ctx context.Context, c *call) error {
 	var given any = defaultPolicy(c)
 	if c.Has("KeyPolicy") {
 		given = c.Properties["KeyPolicy"]
@@ -228,7 +240,7 @@ func disable(ctx context.Context, c *call) error {
 	return err
 }
 
-// putRotation configures the key's rotation. It enables a disabled key temporarily to do so.
+// putRotation configures the key's rotation. It enables a disabled key to do so, and the next facet disables it again.
 func putRotation(ctx context.Context, c *call) error {
 	rotates := c.Text("EnableKeyRotation") == "true"
 	if !rotates && direct.Text(c.Previous["EnableKeyRotation"]) != "true" {
@@ -256,10 +268,12 @@ func putRotation(ctx context.Context, c *call) error {
 	if _, err := c.Client.EnableKey(ctx, &kms.EnableKeyInput{KeyId: &c.PhysicalID}); err != nil {
 		return err
 	}
-	if err := set(); err != nil {
-		return err
+	if err = set(); awscall.Code(err) == "DisabledException" {
+		// KMS may take a minute to see the key as enabled, which CloudFormation's handler waits for (KeyHandlerHelper.enableKeyIfNecessary).
+		// https://github.com/aws-cloudformation/aws-cloudformation-resource-providers-kms/tree/HEAD/common
+		return apierror.Classify(err, map[string]provider.Kind{"DisabledException": provider.KindPropagation})
 	}
-	return disable(ctx, c)
+	return err
 }
 
 func readKey(ctx context.Context, c *call) (direct.Live, error) {
