@@ -64,12 +64,21 @@ func (r stream) stable(ctx context.Context, c *call) (direct.Level, error) {
 	switch state, keyed := mapped.Text(s, "DeliveryStreamStatus"), mapped.Text(s, encrypted+"/Status"); {
 	case strings.HasSuffix(state, "_FAILED"):
 		return direct.NotYet, mapped.Failed(state, mapped.Text(s, "FailureDescription/Details"))
-	case strings.HasSuffix(keyed, "_FAILED") && (c.Changed(encryption) || c.Unfinished != nil):
+	case keyed == failedStatus(c) && (c.Changed(encryption) || c.Unfinished != nil):
 		return direct.NotYet, mapped.Failed(keyed, mapped.Text(s, encrypted+"/FailureDescription/Details"))
 	case state != "ACTIVE" || strings.HasSuffix(keyed, "ING"):
 		return direct.Usable, err
 	}
 	return direct.Settled, nil
+}
+
+// failedStatus returns the status of the encryption that means that the stream has not reached the desired setting. The opposite failure
+// has left the stream with that setting, as in the rollback of a failed start.
+func failedStatus(c *call) string {
+	if c.Has(encryption) {
+		return "ENABLING_FAILED"
+	}
+	return "DISABLING_FAILED"
 }
 
 func (r stream) gone(ctx context.Context, c *call) (bool, error) {
@@ -80,12 +89,14 @@ func (r stream) gone(ctx context.Context, c *call) (bool, error) {
 	return false, err
 }
 
+// putEncryption starts or stops the encryption. After a failed start, Firehose rejects a stop because the encryption is already disabled.
+// https://github.com/go-to-k/cdkd/blob/aa69c108/src/provisioning/providers/firehose/encryption.ts
 func (r stream) putEncryption(ctx context.Context, c *call) error {
 	s, err := r.Describe(ctx, c)
 	switch state := cmp.Or(mapped.Text(s, encrypted+"/Status"), "DISABLED"); {
 	case err != nil:
 		return err
-	case !c.Has(encryption) && state != "DISABLED" && state != "DISABLING":
+	case !c.Has(encryption) && state != "DISABLED" && state != "DISABLING" && state != "ENABLING_FAILED":
 		return r.Do(ctx, c, "StopDeliveryStreamEncryption", nil)
 	case c.Has(encryption) && (state != "ENABLED" && state != "ENABLING" || !direct.Covers(c.Type, encryption, s[encrypted], c.Properties[encryption])):
 		return r.Do(ctx, c, "StartDeliveryStreamEncryption", r.Input(c, encryption))
@@ -108,7 +119,20 @@ func (r stream) putDestination(ctx context.Context, c *call) error {
 			in[strings.TrimSuffix(name, "Configuration")+"Update"] = update(mapped.Object(failed, name), mapped.Object(c.Properties, name))
 		}
 	}
+	keepPartitioning(in, s)
 	return r.Do(ctx, c, "UpdateDestination", in)
+}
+
+// keepPartitioning adds the stream's dynamic partitioning to an update that lacks it. Firehose does not merge that setting: it takes the
+// omission as a request to disable it, and rejects that.
+// https://github.com/go-to-k/cdkd/blob/d3546003/src/provisioning/providers/firehose/s3-destination.ts
+func keepPartitioning(in, described doc) {
+	const partitioning = "DynamicPartitioningConfiguration"
+	live := mapped.Object(described, "Destinations/0/ExtendedS3DestinationDescription/"+partitioning)
+
+	if destination, ok := in["ExtendedS3DestinationUpdate"].(doc); ok && mapped.True(live, "Enabled") {
+		mapped.Default(destination, partitioning, live)
+	}
 }
 
 // update converts the desired destination settings (now) to the form that UpdateDestination takes. Firehose merges the request into the
