@@ -60,11 +60,14 @@ var replacing = map[string]Replacing{
 		"TokenValidityUnits AccessTokenValidity", "TokenValidityUnits IdTokenValidity", "TokenValidityUnits RefreshTokenValidity",
 		"CallbackURLs DefaultRedirectURI", "AllowedOAuthFlowsUserPoolClient AllowedOAuthFlows AllowedOAuthScopes", "ExplicitAuthFlows RefreshTokenRotation",
 	}},
-	"AWS::ECS::Cluster":              {Linked: []string{"CapacityProviders DefaultCapacityProviderStrategy"}},
-	"AWS::ElastiCache::SubnetGroup":  {},
-	"AWS::Events::EventBus":          {},
-	"AWS::Events::Rule":              {},
-	"AWS::Glue::Job":                 {Linked: []string{"WorkerType MaxCapacity AllocatedCapacity", "NumberOfWorkers MaxCapacity AllocatedCapacity"}, Derived: "AllocatedCapacity MaxCapacity"},
+	"AWS::ECS::Cluster":             {Linked: []string{"CapacityProviders DefaultCapacityProviderStrategy"}},
+	"AWS::ElastiCache::SubnetGroup": {},
+	"AWS::Events::EventBus":         {},
+	"AWS::Events::Rule":             {},
+	"AWS::Glue::Job":                {Linked: []string{"WorkerType MaxCapacity AllocatedCapacity", "NumberOfWorkers MaxCapacity AllocatedCapacity"}, Derived: "AllocatedCapacity MaxCapacity"},
+	// UpdateTable erases what a crawler or an Iceberg engine has written, such as the columns and the parameter metadata_location.
+	// https://github.com/go-to-k/cdkd/blob/54ba38fa/src/provisioning/providers/glue/table-write.ts
+	"AWS::Glue::Table":               {Open: "TableInput Parameters StorageDescriptor", Derived: "Retention ViewDefinition"},
 	"AWS::Lambda::Alias":             {Linked: []string{"FunctionVersion RoutingConfig"}},
 	"AWS::Lambda::EventInvokeConfig": {},
 	"AWS::Lambda::Url":               {},
@@ -72,7 +75,9 @@ var replacing = map[string]Replacing{
 	"AWS::Route53::RecordSet": {Derived: "Name Type SetIdentifier HostedZoneId HostedZoneName", Linked: []string{
 		"AliasTarget ResourceRecords", "AliasTarget TTL", "CidrRoutingConfig Failover GeoLocation GeoProximityLocation MultiValueAnswer Region Weight",
 	}},
-	"AWS::SSM::Parameter":      {},
+	// A read returns the tier that Intelligent-Tiering has chosen for the current value, which may be too small for the next one.
+	// https://github.com/go-to-k/cdk-real-drift/blob/c00ed982/src/normalize/noise.ts#L6188
+	"AWS::SSM::Parameter":      {Derived: "Tier"},
 	"AWS::Scheduler::Schedule": {Derived: "GroupName", Linked: []string{"ScheduleExpression ScheduleExpressionTimezone", "StartDate EndDate"}},
 	"AWS::WAFv2::WebACL":       {},
 }

@@ -70,6 +70,14 @@ func putParameter(ctx context.Context, c *call) error {
 		return err
 	}
 	_, err := c.Client.PutParameter(ctx, &in)
+
+	// The parameter may be an advanced one although no template says so, for example through Intelligent-Tiering. It then stays one, unless
+	// this deploy asks for another tier.
+	// https://github.com/go-to-k/cdk-real-drift/blob/c00ed982/src/revert/plan.ts#L1554
+	if direct.Says(err, "downgrade a parameter from the advanced-parameter tier") && (c.Undoing || !c.Changed("Tier")) {
+		in.Tier = types.ParameterTierAdvanced
+		_, err = c.Client.PutParameter(ctx, &in)
+	}
 	return err
 }
 
