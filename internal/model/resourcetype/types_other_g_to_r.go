@@ -1,5 +1,22 @@
 package resourcetype
 
+import "strings"
+
+// probedRemoval returns a Source for a line of cdk-real-drift that records what CloudFormation's handler did, through Cloud Control, with a
+// removed property.
+func probedRemoval(line string) Source {
+	return Source{Peer, "cdk-real-drift's probe of AWS's handler", github + "go-to-k/cdk-real-drift/blob/c00ed982/src/revert/plan.ts#L" + line, true}
+}
+
+// dataLocationID converts CloudFormation's physical ID of a Lake Formation location, which has a prefix, to the ARN of the location.
+// https://github.com/go-to-k/cdk-real-drift/blob/c00ed982/src/read/overrides.ts
+func dataLocationID(_ Declared, ref string) string {
+	if arn, found := strings.CutPrefix(ref, "LakeFormation-"); found {
+		return arn
+	}
+	return ""
+}
+
 var otherTypesGToR = []Facts{
 	{
 		Type:     "AWS::Glue::Database",
@@ -42,8 +59,8 @@ var otherTypesGToR = []Facts{
 		ARN:        ARN{"Arn", "kinesis", "stream/{id}"},
 		Safeguards: []Safeguard{retention("RetentionPeriodHours", "24")},
 		Removals: []Removal{
-			{Source: schemaDefault, Resets: values{"StreamModeDetails": values{"StreamMode": "PROVISIONED"}}},
-			{Source: unknown, Kept: "RetentionPeriodHours"},
+			{Source: probedRemoval("308"), Resets: values{"StreamModeDetails": values{"StreamMode": "PROVISIONED"}}},
+			{Source: probedRemoval("582"), Kept: "RetentionPeriodHours"},
 		},
 		ComparedWith: []Source{
 			recorded("4df2823b", "kinesis/deep_kinesis_resharding_update_shard_count_below_half_rejected").
@@ -59,10 +76,15 @@ var otherTypesGToR = []Facts{
 			{Source: handler("kinesisfirehose", "deliverystream"), Kept: under(`ExtendedS3DestinationConfiguration S3DestinationConfiguration
 			ExtendedS3DestinationConfiguration.S3BackupConfiguration HttpEndpointDestinationConfiguration.S3Configuration`,
 				"BufferingHints CloudWatchLoggingOptions CompressionFormat EncryptionConfiguration ErrorOutputPrefix Prefix") + " " +
-				under("ExtendedS3DestinationConfiguration", "DataFormatConversionConfiguration ProcessingConfiguration S3BackupMode")},
-			{Source: unknown, Kept: under("ExtendedS3DestinationConfiguration", "CustomTimeZone DynamicPartitioningConfiguration FileExtension") + " " +
+				under("ExtendedS3DestinationConfiguration", "DataFormatConversionConfiguration ProcessingConfiguration S3BackupMode") + " " +
 				under("HttpEndpointDestinationConfiguration", `BufferingHints CloudWatchLoggingOptions ProcessingConfiguration RequestConfiguration
-				RetryOptions S3BackupMode SecretsManagerConfiguration`)},
+				RetryOptions S3BackupMode`)},
+			{
+				Source: comparedAt("d3546003", "src/provisioning/providers/firehose/s3-destination.ts"),
+				Kept:   under("ExtendedS3DestinationConfiguration", "CustomTimeZone FileExtension"),
+			},
+			{Source: unknown, Kept: `ExtendedS3DestinationConfiguration.DynamicPartitioningConfiguration
+			HttpEndpointDestinationConfiguration.SecretsManagerConfiguration`},
 		},
 		ComparedWith: []Source{
 			recorded("4df2823b", "firehose/processing_configuration_parameter_normalization_and_update_replaces_block").
@@ -90,6 +112,7 @@ var otherTypesGToR = []Facts{
 	{
 		Type:      "AWS::LakeFormation::Resource",
 		Immutable: []string{"UseServiceLinkedRole"},
+		Identity:  Identity{FromRef: dataLocationID},
 		Removals:  []Removal{{Source: unknown, Kept: "HybridAccessEnabled RoleArn WithFederation"}},
 	},
 	{Type: "AWS::Lex::ResourcePolicy", Slots: []Slot{{On: "ResourceArn"}}},
@@ -110,7 +133,7 @@ var otherTypesGToR = []Facts{
 		SharesID: true,
 		Removals: []Removal{
 			{Source: removal, Resets: values{"LogConfiguration": values{"Level": "OFF"}}},
-			{Source: unknown, Kept: "DesiredState"},
+			{Source: probedRemoval("608"), Resets: values{"DesiredState": "RUNNING"}},
 		},
 		ComparedWith: []Source{
 			recorded("4df2823b", "pipes/create_pipe_unassumable_role_rejected").about("a create fails after the request is accepted"),

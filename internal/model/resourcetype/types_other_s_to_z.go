@@ -97,6 +97,12 @@ var otherTypesSToZ = []Facts{
 	{
 		Type:   "AWS::WAFv2::WebACL",
 		Unsent: []string{"AssociationConfig.ChallengeJavascriptSdkInjection", "MonetizationConfig.ConnectedAccountConfigs"},
+		Removals: []Removal{{
+			Source: Source{
+				Documentation, "UpdateWebACL keeps an omitted ApplicationConfig", "https://docs.aws.amazon.com/waf/latest/APIReference/API_UpdateWebACL.html", true,
+			},
+			Kept: "ApplicationConfig",
+		}},
 		ComparedWith: []Source{
 			recorded("4df2823b", "wafv2/webacl_delete_blocked_while_associated_to_resource").about(notFoundError),
 		},

@@ -43,7 +43,9 @@ func kind() mapped.Kind {
 		Sending: sending,
 		Reading: reading,
 	}}
-	update := p.Patch("UpdatePipe", settings, doc{"Description": "", "Enrichment": "", "KmsKeyIdentifier": "", "LogConfiguration": doc{"Level": "OFF"}})
+	update := p.Patch("UpdatePipe", settings, doc{
+		"Description": "", "DesiredState": "RUNNING", "Enrichment": "", "KmsKeyIdentifier": "", "LogConfiguration": doc{"Level": "OFF"},
+	})
 	update.Put = whenIdle(update.Put)
 	k := p.Kind(update)
 	k.Stable = p.stable
