@@ -110,6 +110,12 @@ func AfterUpdate(extended *schema.Type, before, after *state.Resource, drifted, 
 		}
 	}
 	stillUnread = append(stillUnread, u.dropStale(baseline, live, drifted, unread)...)
+
+	// S3 can't turn Object Lock off, and the read after an update may skip it. Once the template lacks it, only the baseline knows it.
+	if resourcetype.Of(u.ResourceType).SetByObjectLock != nil && enablesObjectLock(u.sentBefore) && !enablesObjectLock(u.sent) {
+		baseline["ObjectLockEnabled"] = true
+	}
+
 	after.SetBaseline(baseline, true, stillUnread)
 	forgetRemovedExtra(extended, after, live, unread)
 	forgetOverwritten(u.Subject, Subject{Resource: after}.Extended(extended))

@@ -29,7 +29,7 @@ func (s Subject) setBy(name string) string {
 // property. It accepts any plausible guess, because "" makes the property count as drift, and reverting the drift would remove it.
 func (s Subject) mayBeAddedBy(name string) string {
 	facts := resourcetype.Of(s.ResourceType)
-	objectLock := text(s.Declared()["ObjectLockEnabled"]) == text(true) || s.Declared()["ObjectLockConfiguration"] != nil
+	objectLock := enablesObjectLock(s.Declared()) || enablesObjectLock(s.ObservedProperties)
 	if slices.Contains(facts.SetIndirectly, name) || objectLock && slices.Contains(facts.SetByObjectLock, name) {
 		return "AWS"
 	}
@@ -46,6 +46,11 @@ func (s Subject) mayBeAddedBy(name string) string {
 		}
 	}
 	return ""
+}
+
+// enablesObjectLock reports whether the properties of a bucket turn on Object Lock.
+func enablesObjectLock(properties map[string]any) bool {
+	return text(properties["ObjectLockEnabled"]) == text(true) || properties["ObjectLockConfiguration"] != nil
 }
 
 // inputOf returns the properties of the custom resource r as JSON, if they mention the physical ID of the resource that is being checked

@@ -19,9 +19,11 @@ var s3Types = []Facts{
 				"BucketEncryption": Described("SSE-S3"), "OwnershipControls": Described("none, which enables ACLs"),
 				"VersioningConfiguration": values{"Status": "Suspended"},
 			}},
+			{Source: comparedAt("d27b555b", "src/provisioning/providers/s3-bucket/update-delete.ts"), Kept: "ObjectLockEnabled"},
 			{Source: unknown, Kept: "AccelerateConfiguration"},
 			{Source: removal, Resets: values{"AccessControl": "Private", "ObjectLockConfiguration": values{"ObjectLockEnabled": "Enabled"}}},
 		},
+		NotReadBack:  []Unverified{{"ObjectLockEnabled", "S3 can't turn it off"}},
 		InitiallySet: []string{"BucketEncryption", "OwnershipControls", "PublicAccessBlockConfiguration"},
 		InitiallyUnset: []string{
 			"AccelerateConfiguration", "CorsConfiguration", "InventoryConfigurations", "LifecycleConfiguration", "LoggingConfiguration",

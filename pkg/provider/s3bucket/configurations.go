@@ -93,7 +93,7 @@ func facets() []direct.Facet[*s3.Client] {
 		{Properties: []string{"OwnershipControls", "PublicAccessBlockConfiguration", "AccessControl"}, Put: busy(putAccess)},
 		{Properties: []string{"ReplicationConfiguration"}, Put: busy(direct.PutOrRemove("ReplicationConfiguration", nothing, end))},
 		{
-			Properties: []string{"VersioningConfiguration"}, Put: busy(put((*s3.Client).PutBucketVersioning, "VersioningConfiguration")),
+			Properties: []string{"VersioningConfiguration"}, Put: busy(putVersioning),
 			// Once enabled, versioning can only be suspended.
 			Defaults: map[string]any{"VersioningConfiguration": map[string]any{"Status": "Suspended"}},
 		},
@@ -217,15 +217,31 @@ func putACL(ctx context.Context, c *call, list types.BucketCannedACL) error {
 	return err
 }
 
+// putVersioning sets the versioning. A rollback can't turn Object Lock off, so it also leaves the versioning that Object Lock requires.
+// https://github.com/localstack/localstack/blob/8b9a79f0/tests/aws/services/s3/test_s3_api.py#L2325
+func putVersioning(ctx context.Context, c *call) error {
+	err := put((*s3.Client).PutBucketVersioning, "VersioningConfiguration")(ctx, c)
+	if c.Undoing && direct.Says(err, "Object Lock configuration is present") {
+		c.Warn("the bucket's versioning stays enabled, because its Object Lock can't be turned off")
+		return nil
+	}
+	return err
+}
+
 // putLock configures Object Lock. Once enabled, it can't be disabled, and only its rule can be removed.
 // https://docs.aws.amazon.com/AmazonS3/latest/userguide/object-lock-configure.html
 func putLock(ctx context.Context, c *call) error {
 	if c.Previous == nil && !c.Has("ObjectLockConfiguration") {
 		return nil // The CreateBucket request has already enabled Object Lock.
 	}
-	if !c.Undoing && direct.Text(c.Previous["ObjectLockEnabled"]) == "true" && c.Text("ObjectLockEnabled") != "true" {
-		return &provider.Error{Kind: provider.KindImmutable, Code: "NotUpdatable", Message: "the object lock of a bucket can't be taken away"}
+
+	if direct.Text(c.Previous["ObjectLockEnabled"]) == "true" && c.Text("ObjectLockEnabled") == "false" && !c.Undoing {
+		c.Warn("the bucket's Object Lock stays enabled, because S3 can't turn it off")
 	}
+	if c.Text("ObjectLockEnabled") != "true" && c.Known("ObjectLockConfiguration") == nil {
+		return nil // There is no rule to remove, and every request would enable Object Lock.
+	}
+
 	// If the update failed before it enabled Object Lock, the rollback must not enable it.
 	if c.Undoing && !c.Has("ObjectLockConfiguration") {
 		_, err := c.Client.GetObjectLockConfiguration(ctx, &s3.GetObjectLockConfigurationInput{Bucket: &c.PhysicalID})

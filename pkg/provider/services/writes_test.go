@@ -69,7 +69,7 @@ func TestARollbackDoesNotRevertAOneWayChange(t *testing.T) {
 }
 
 func TestARollbackNeitherRemovesNorEnablesAnObjectLock(t *testing.T) {
-	req := rollingBack("AWS::S3::Bucket", "bucket", `{"ObjectLockEnabled":true}`, `{}`)
+	req := rollingBack("AWS::S3::Bucket", "bucket", bucketWithRetention, bucketPlain)
 	stop := "<Error><Code>ValidationError</Code><Message>stop: not supported</Message></Error>"
 	runScript(t, req, "stop", exchange{"GetObjectLockConfiguration", "", "<R></R>"}, exchange{"PutObjectLockConfiguration", "Enabled !Rule", stop})
 	unlocked := exchange{"GetObjectLockConfiguration", "", "<Error><Code>ObjectLockConfigurationNotFoundError</Code></Error>"}
