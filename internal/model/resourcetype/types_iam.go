@@ -61,10 +61,12 @@ var iamTypes = []Facts{
 		CopiedOnExport:    true,
 	},
 	{
-		Type:             "AWS::IAM::Role",
-		Name:             NameRule{Property: "RoleName", MaxLen: 64},
-		IAMResource:      "role",
-		Removals:         []Removal{{Source: documentedDefault("iam-role"), Resets: values{"MaxSessionDuration": 3600}}},
+		Type:        "AWS::IAM::Role",
+		Name:        NameRule{Property: "RoleName", MaxLen: 64},
+		IAMResource: "role",
+		Removals: []Removal{
+			{Source: comparedAt("HEAD", "src/provisioning/providers/iam-role-provider.ts"), Kept: "MaxSessionDuration"},
+		},
 		Quota:            1000,
 		InlineSlots:      []InlineSlot{{"Policies", "AWS::IAM::RolePolicy", "RoleName"}},
 		InitiallyUnset:   []string{"ManagedPolicyArns", "Policies"},
