@@ -21,8 +21,13 @@ var snsTypes = []Facts{
 		ARN:          ARN{"TopicArn", "sns", "{id}"},
 		Safeguards:   []Safeguard{retention("ArchivePolicy.MessageRetentionPeriod", "0")},
 		Removals: []Removal{
-			{Source: handler("sns", "aws-sns-topic"), Resets: values{"ContentBasedDeduplication": false, "SignatureVersion": "1", "TracingConfig": "PassThrough"}},
-			{Source: unknown, Kept: "FifoThroughputScope MaximumMessageSize"},
+			{Source: handler("sns", "aws-sns-topic"), Resets: values{"ContentBasedDeduplication": false, "TracingConfig": "PassThrough"}},
+			{
+				Source: comparedAt("953f7d25", "src/provisioning/providers/sns-topic/update.ts").ofAPIOnly().
+					about("CloudFormation fails at either removal"),
+				Kept: "FifoThroughputScope", Resets: values{"SignatureVersion": "1"},
+			},
+			{Source: unknown, Kept: "MaximumMessageSize"},
 		},
 		NotReadBack: []Unverified{{"Subscription", "SNS may list an endpoint in another form, or not before it is confirmed"}},
 		ComparedWith: []Source{
