@@ -15,7 +15,9 @@ var (
 		`|ConcurrentExecutions? below its minimum value` +
 		// DynamoDB: https://github.com/aws-controllers-k8s/dynamodb-controller, docs/api-quirks, DDB-TABLE-171, and
 		// https://github.com/hashicorp/terraform-provider-aws/pull/2274
-		`|exceeds per-table limit|is above the per |exceeds TableMax|limit to be exceeded|decreases are limited|there is a limit of \d+ tables`)
+		`|exceeds per-table limit|is above the per |exceeds TableMax|limit to be exceeded|decreases are limited|there is a limit of \d+ tables` +
+		// DynamoDB allows only a few changes of a table's encryption in a day, and of its class in a month (DDB-TABLE-141 and 294).
+		`|changes are limited|TableClass are limited`)
 
 	rateCode    = lazy.Regexp(`TooManyRequests|TooManyUpdates|RequestLimit|RateExceeded|RateLimit|ThroughputExceeded|^Concurrent`)
 	rateMessage = lazy.Regexp(`(?i)rate (limit )?exceeded|request limit exceeded|(number of|too many) requests|simultaneous|concurrently` +

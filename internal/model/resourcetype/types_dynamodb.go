@@ -40,7 +40,13 @@ var dynamodbTypes = []Facts{
 		},
 		Removals: []Removal{
 			{Source: compared("dynamodb-table", 1355), Resets: values{"BillingMode": "PROVISIONED"}},
-			{Source: unknown, Kept: "DeletionProtectionEnabled PointInTimeRecoverySpecification TableClass WarmThroughput"},
+			{
+				Source: comparedAt("8416f848", "src/provisioning/providers/dynamodb-table/update-settings.ts").ofAPIOnly().
+					about("CloudFormation turns it off, but keeping it is safer"),
+				Kept: "DeletionProtectionEnabled",
+			},
+			{Source: ackController, Kept: "WarmThroughput"},
+			{Source: unknown, Kept: "PointInTimeRecoverySpecification TableClass"},
 		},
 		NotReadBack: tableNotReadBack,
 		ComparedWith: []Source{

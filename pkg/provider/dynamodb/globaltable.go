@@ -36,13 +36,14 @@ func globalTable() direct.Kind[*dynamodb.Client] {
 	mutable := slices.Concat(sharedProperties, []string{"Replicas", writes})
 	k := direct.Kind[*dynamodb.Client]{
 		Type: "AWS::DynamoDB::GlobalTable", Identity: direct.ByName, CreateOnly: one.CreateOnly, Deadline: 12 * time.Hour, WritableAt: writableAt,
+		CheckUpdate: func(c *call) error { return cmp.Or(one.CheckUpdate(c), checkReplicaKeys(c), checkReplicaClasses(c)) },
 		Create: func(ctx context.Context, c *call) (string, error) {
 			if err := checkReplicas(c); err != nil {
 				return "", err
 			}
 			return createTable(ctx, tableIn(c, c.Region))
 		},
-		Find: findTable, Stable: stableTable, Read: readGlobal, Prepare: dropReplicas, Delete: one.Delete, Gone: one.Gone, CheckUpdate: func(c *call) error { return cmp.Or(one.CheckUpdate(c), checkReplicaKeys(c)) },
+		Find: findTable, Stable: stableTable, Read: readGlobal, Prepare: dropReplicas, Delete: one.Delete, Gone: one.Gone,
 		Facets: []direct.Facet[*dynamodb.Client]{{Properties: mutable, Created: true, Put: func(_ context.Context, c *call) error { return checkReplicas(c) }}},
 		Unhandled: direct.Because(map[string]string{
 			"provisioned capacity is scaled by another service": "ReadProvisionedThroughputSettings WriteProvisionedThroughputSettings",
@@ -87,12 +88,44 @@ func putChanged(ctx context.Context, t *call, f direct.Facet[*dynamodb.Client]) 
 	return f.Put(ctx, t)
 }
 
-// checkReplicaKeys delegates the update to Cloud Control if an existing replica's KMS key changes. DynamoDB rejects that change in
-// ReplicaUpdates. https://github.com/aws-controllers-k8s/dynamodb-controller, docs/api-quirks, DDB-TABLE-309
+// remainingRegions returns the regions, except the stack's own, that have a replica both before and after an update.
+func remainingRegions(c *call) []string {
+	return slices.DeleteFunc(otherRegions(c, c.Properties), func(region string) bool { return replicaIn(c.Previous, region) == nil })
+}
+
+// checkReplicaKeys delegates the update to Cloud Control if a KMS key changes while the table is replicated. DynamoDB rejects the key of a
+// single replica in ReplicaUpdates, and the key of the stack's own region in SSESpecification.
+// https://github.com/aws-controllers-k8s/dynamodb-controller, docs/api-quirks, DDB-TABLE-309
+// https://github.com/go-to-k/cdkd/blob/6577f84d/src/provisioning/providers/dynamodb-globaltable/update-table.ts
 func checkReplicaKeys(c *call) error {
-	for _, region := range otherRegions(c, c.Properties) {
-		if before := replicaIn(c.Previous, region); before != nil && overrides(before, replicaIn(c.Properties, region))["KMSMasterKeyId"] != nil {
+	others := remainingRegions(c)
+	if len(others) == 0 {
+		return nil
+	}
+
+	for _, region := range append(others, c.Region) {
+		if overrides(replicaIn(c.Previous, region), replicaIn(c.Properties, region))["KMSMasterKeyId"] != nil {
 			return direct.HandOver("the key of the replica in " + region + " can be changed through Cloud Control only")
+		}
+	}
+	return nil
+}
+
+// checkReplicaClasses delegates the update to Cloud Control if the table in the stack's region gets a class that another replica must not
+// get. DynamoDB applies that change to every replica, and allows each only two changes in 30 days.
+// https://github.com/aws-controllers-k8s/dynamodb-controller/blob/8ebf2a64/docs/api-quirks/details/DDB-TABLE-294.md
+func checkReplicaClasses(c *call) error {
+	classIn := func(global map[string]any, region string) string {
+		return cmp.Or(direct.Text(replicaIn(global, region)["TableClass"]), "STANDARD")
+	}
+	class := classIn(c.Properties, c.Region)
+	if class == classIn(c.Previous, c.Region) {
+		return nil
+	}
+
+	for _, region := range remainingRegions(c) {
+		if classIn(c.Properties, region) != class {
+			return direct.HandOver("the replicas in " + c.Region + " and " + region + " can get different classes through Cloud Control only")
 		}
 	}
 	return nil
@@ -197,7 +230,6 @@ func readGlobal(ctx context.Context, c *call) (direct.Live, error) {
 		p["Tags"] = direct.TagModel(tags)
 		for _, part := range append(jsonvalue.Objects(p["GlobalSecondaryIndexes"]), p) {
 			limits := object(part["OnDemandThroughput"])
-			maps.DeleteFunc(limits, func(_ string, v any) bool { return direct.Text(v) == "-1" })
 			part[reads] = limits
 			part[writes] = limits
 		}

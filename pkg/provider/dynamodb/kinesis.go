@@ -79,6 +79,11 @@ func putKinesis(ctx context.Context, c *call) error {
 			TableName: &c.PhysicalID, StreamArn: &is,
 			UpdateKinesisStreamingConfiguration: &types.UpdateKinesisStreamingConfiguration{ApproximateCreationDateTimePrecision: precision},
 		})
+		// A destination that was enabled without a precision is read without one, although it has the default.
+		// https://github.com/go-to-k/cdkd/blob/8416f848/src/provisioning/providers/dynamodb-table/kinesis.ts
+		if direct.Says(err, "already set to the desired value") {
+			return nil
+		}
 	}
 	return err
 }

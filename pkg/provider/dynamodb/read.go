@@ -65,17 +65,13 @@ func tableModel(c *call, t *types.TableDescription) map[string]any {
 	if !provisioned {
 		shown.ProvisionedThroughput = nil
 	}
-	if sameMaximum(nil, t.OnDemandThroughput) {
-		shown.OnDemandThroughput = nil
-	}
+	shown.OnDemandThroughput = limitsOf(t.OnDemandThroughput)
 	shown.GlobalSecondaryIndexes = nil
 	for _, i := range reportedIndexes(c, t) {
 		if !provisioned {
 			i.ProvisionedThroughput = nil
 		}
-		if sameMaximum(nil, i.OnDemandThroughput) {
-			i.OnDemandThroughput = nil
-		}
+		i.OnDemandThroughput = limitsOf(i.OnDemandThroughput)
 		shown.GlobalSecondaryIndexes = append(shown.GlobalSecondaryIndexes, i)
 	}
 	shown.StreamSpecification = nil

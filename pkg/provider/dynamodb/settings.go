@@ -2,6 +2,7 @@ package dynamodb
 
 import (
 	"context"
+	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
@@ -14,8 +15,8 @@ import (
 )
 
 // checkTimeToLive rejects a change of the TTL attribute while the TTL stays enabled. The change would take one request to disable the TTL
-// and another to enable it. DynamoDB rejects the second request for half an hour or more, so neither the update nor its rollback could
-// enable the TTL again. https://docs.aws.amazon.com/amazondynamodb/latest/APIReference/API_UpdateTimeToLive.html
+// and another to enable it. DynamoDB rejects the second request for half an hour or more, and no item would expire
+// meanwhile. https://docs.aws.amazon.com/amazondynamodb/latest/APIReference/API_UpdateTimeToLive.html
 func checkTimeToLive(c *call) error {
 	if was, is := expiresBy(c.Previous), expiresBy(c.Properties); was != "" && is != "" && was != is {
 		return direct.Invalid("the TTL attribute can't be changed while the TTL is enabled: deploy with the TTL disabled, wait an hour, " +
@@ -42,6 +43,11 @@ func putTimeToLive(ctx context.Context, c *call) error {
 	return nil
 }
 
+// ttlCooldown is how long DynamoDB may reject a change of the TTL after the previous one. AWS documents an hour, and 31 minutes were
+// measured. CloudFormation repeats the request until it is accepted.
+// https://github.com/aws-controllers-k8s/dynamodb-controller/blob/15f1f14a/docs/api-quirks/table-subresources.md, DDB-TABLE-143
+const ttlCooldown = time.Hour
+
 // setTimeToLive enables or disables the TTL. DynamoDB rejects a request that changes nothing, so after an error it checks whether the TTL
 // is already as desired.
 func setTimeToLive(ctx context.Context, c *call, attribute string, enabled bool) error {
@@ -51,6 +57,13 @@ func setTimeToLive(ctx context.Context, c *call, attribute string, enabled bool)
 	if awscall.Code(err) != "ValidationException" {
 		return err
 	}
+
+	if direct.Says(err, "modified multiple times") && c.Since("TTL rejected") <= ttlCooldown {
+		c.Prolong()
+		c.Waiting("DynamoDB rejects a change of the TTL for up to an hour after the previous one")
+		return direct.ErrBusy
+	}
+
 	live, liveErr := timeToLive(ctx, c)
 	if liveErr != nil {
 		return liveErr

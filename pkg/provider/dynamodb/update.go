@@ -38,6 +38,7 @@ func putTable(ctx context.Context, c *call) error {
 		}
 		pending = append(pending, due...)
 	}
+	pending = slices.DeleteFunc(pending, func(in *dynamodb.UpdateTableInput) bool { return c.Noted(warmNote(in)) != "" })
 	if len(pending) == 0 {
 		return nil
 	}
@@ -50,10 +51,32 @@ func putTable(ctx context.Context, c *call) error {
 	if awscall.Code(err) == "ValidationException" && in.SSESpecification != nil && direct.Says(err, "already encrypted") {
 		err = nil
 	}
-	if err == nil && len(pending) > 1 {
+	if err != nil {
+		return err
+	}
+
+	if note := warmNote(in); note != "" {
+		c.Note(note, "sent")
+	}
+	if len(pending) > 1 {
 		return direct.ErrAgain
 	}
-	return err
+	return nil
+}
+
+// warmNote returns the key of the note which says that a request for more warm throughput was sent, or "" for any other request. The table
+// stays active and shows its old value for about ten minutes, so the request would look necessary again and hold up those that follow.
+// https://github.com/aws-controllers-k8s/dynamodb-controller/blob/15f1f14a/docs/api-quirks/table-throughput-billing.md, DDB-TABLE-179
+func warmNote(in *dynamodb.UpdateTableInput) string {
+	if in.WarmThroughput != nil {
+		return "warm throughput"
+	}
+	for _, change := range in.GlobalSecondaryIndexUpdates {
+		if change.Update != nil && change.Update.WarmThroughput != nil {
+			return "warm throughput of " + aws.ToString(change.Update.IndexName)
+		}
+	}
+	return ""
 }
 
 // index is a global secondary index as declared in the template.
@@ -214,6 +237,23 @@ func maximumOf(t *types.OnDemandThroughput) *types.OnDemandThroughput {
 	return &types.OnDemandThroughput{MaxReadRequestUnits: aws.Int64(orUnlimited(t.MaxReadRequestUnits)), MaxWriteRequestUnits: aws.Int64(orUnlimited(t.MaxWriteRequestUnits))}
 }
 
+// limitsOf returns the on-demand throughput t without the maximums that are -1, or nil if none remains. DescribeTable shows a removed
+// maximum as -1 for about a second, and omits it from then on.
+// https://github.com/aws-controllers-k8s/dynamodb-controller/blob/15f1f14a/docs/api-quirks/table-throughput-billing.md, DDB-TABLE-178
+func limitsOf(t *types.OnDemandThroughput) *types.OnDemandThroughput {
+	if sameMaximum(nil, t) {
+		return nil
+	}
+
+	limit := func(n *int64) *int64 {
+		if orUnlimited(n) == unlimited {
+			return nil
+		}
+		return n
+	}
+	return &types.OnDemandThroughput{MaxReadRequestUnits: limit(t.MaxReadRequestUnits), MaxWriteRequestUnits: limit(t.MaxWriteRequestUnits)}
+}
+
 func sameThroughput(want *types.ProvisionedThroughput, live *types.ProvisionedThroughputDescription) bool {
 	return want == nil || live != nil && aws.ToInt64(want.ReadCapacityUnits) == aws.ToInt64(live.ReadCapacityUnits) && aws.ToInt64(want.WriteCapacityUnits) == aws.ToInt64(live.WriteCapacityUnits)
 }
@@ -244,7 +284,8 @@ func billingMode(live *types.TableDescription) types.BillingMode {
 }
 
 // changeBilling sets the mode and the throughput of the table and its indexes in one call, since a switch to provisioned
-// capacity requires all of them.
+// capacity requires all of them. Only the table's on-demand maximum can't share a call with those of its indexes.
+// https://github.com/aws-controllers-k8s/dynamodb-controller/blob/4534c4f1/docs/api-quirks/details/DDB-TABLE-433.md
 func changeBilling(c *call, live *types.TableDescription) ([]*dynamodb.UpdateTableInput, error) {
 	mode := cmp.Or(types.BillingMode(c.Text("BillingMode")), types.BillingModeProvisioned)
 	provisioned := mode == types.BillingModeProvisioned
@@ -295,6 +336,12 @@ func changeBilling(c *call, live *types.TableDescription) ([]*dynamodb.UpdateTab
 	}
 	if !due {
 		return nil, nil
+	}
+
+	if in.OnDemandThroughput != nil && len(in.GlobalSecondaryIndexUpdates) > 0 {
+		ofIndexes := dynamodb.UpdateTableInput{GlobalSecondaryIndexUpdates: in.GlobalSecondaryIndexUpdates}
+		in.GlobalSecondaryIndexUpdates = nil
+		return []*dynamodb.UpdateTableInput{&in, &ofIndexes}, nil
 	}
 	return []*dynamodb.UpdateTableInput{&in}, nil
 }
