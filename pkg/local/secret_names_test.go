@@ -1,15 +1,18 @@
 package local
 
 import (
+	"encoding/json"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 
+	"github.com/slipway-cdk/slipway/internal/core/tasks"
 	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/run"
+	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
@@ -175,4 +178,26 @@ func TestANestedStackNamesItsSecretsAsItsRootStackDoes(t *testing.T) {
 			s.wantName("Shop~Inner", "Key", prefix)
 		})
 	}
+}
+
+func TestAStackThatAnImportCreatesIsANewStack(t *testing.T) {
+	s := newNamedSecrets(t, "Shop")
+	queue := resource("AWS::SQS::Queue", object{"QueueName": "orders"})
+	app := s.app(object{"Resources": object{"Queue": queue}})
+	task := func(command runlog.Command, input any) {
+		t.Helper()
+		options := run.Options{Task: &request.Task{Input: must(json.Marshal(input))(t), Templates: command == tasks.Import}}
+		if h := submit(t, s.plane, app, run.Submission{Command: command, Options: options}); h.Result != runlog.ResultSucceeded {
+			t.Fatal(describeRun(t, s.plane, h))
+		}
+	}
+	s.deploy(app)
+	task(tasks.StateRemove, tasks.RemoveInput{Stack: s.stack})
+	task(tasks.Import, tasks.ImportInput{Resources: map[string]tasks.Selector{"Queue": {Name: "orders"}}})
+
+	template := secretsAndTheirNames("Key")
+	template["Resources"].(object)["Queue"] = queue
+	s.deploy(s.app(template))
+
+	s.wantName(s.stack, "Key", "ShopKey-")
 }

@@ -33,6 +33,8 @@ type change struct {
 	Claimed    bool             `json:"claimed,omitempty"`
 	// Preview is set if the change moves resources among the stacks of a preview.
 	Preview *stackgroup.Member `json:"preview,omitempty"`
+	// TwoPartNames is true if the stack's sidecar is to have that mark, which a new stack gets.
+	TwoPartNames bool `json:"twoPartNames,omitempty"`
 }
 
 // Checkpoint atomically saves the changed stacks, the memo, the report and the events. It fails if another process has ended the run, or if
@@ -103,6 +105,7 @@ func (s *Session) changes() ([]change, error) {
 		}
 		c := change{Stack: st.State(), From: l.StateETag, Generation: st.Generation, Cleanup: l.Cleanup, Retained: l.Sidecar.Retained, Claimed: l.Claimed}
 		c.Generation.Masked = l.Masked
+		c.TwoPartNames = l.HasTwoPartNames()
 		if s.Request.Options.Group.Preview || (s.Request.Command == tasks.Refactor && l.Group.Preview) {
 			c.Preview = &l.Group
 		}
@@ -212,6 +215,9 @@ func (s *Session) saveChange(ctx context.Context, c change, l *workingstate.Stat
 	l.Changed = true
 	if c.Preview != nil {
 		l.SetMember(*c.Preview)
+	}
+	if c.TwoPartNames {
+		l.MarkTwoPartNames()
 	}
 	_, err := l.Save(ctx, files, s.Clock.Now(), s.header.RunID, c.Generation)
 	return err

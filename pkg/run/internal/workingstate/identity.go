@@ -59,7 +59,7 @@ func (id Identity) Begin(ws *State) {
 		ws.Sidecar.Extra = collections.Merge(ws.Sidecar.Extra, map[string]json.RawMessage{balancedNamesKey: json.RawMessage("true")})
 	}
 	if id.TwoPartNames {
-		ws.Sidecar.Extra = collections.Merge(ws.Sidecar.Extra, map[string]json.RawMessage{twoPartNamesKey: json.RawMessage("true")})
+		ws.MarkTwoPartNames()
 	}
 	ws.Record.Version = id.Version
 	ws.Record.StackInstanceID = id.Instance
@@ -160,7 +160,7 @@ func (f IdentityFinder) getsTwoPartNames(ctx context.Context, at runlog.StateAdd
 			return false, err
 		}
 		if ws.Persisted != nil {
-			return ws.twoPartNames(), nil
+			return ws.HasTwoPartNames(), nil
 		}
 	}
 	return !strings.HasPrefix(at.Name, controlPlanePrefix), nil
@@ -168,9 +168,15 @@ func (f IdentityFinder) getsTwoPartNames(ctx context.Context, at runlog.StateAdd
 
 // NamesInTwoParts reports whether the stack's new secrets get generated names with one hyphen (see resourcetype.HasTwoPartName).
 func (id Identity) NamesInTwoParts(ws *State) bool {
-	return id.TwoPartNames || (id.Instance != "" && ws.twoPartNames())
+	return id.TwoPartNames || (id.Instance != "" && ws.HasTwoPartNames())
 }
 
-func (ws *State) twoPartNames() bool {
+// HasTwoPartNames reports what the stack's sidecar has recorded.
+func (ws *State) HasTwoPartNames() bool {
 	return ws.Sidecar != nil && ws.Sidecar.Extra[twoPartNamesKey] != nil
+}
+
+// MarkTwoPartNames records in the sidecar that the stack's new secrets get generated names with one hyphen.
+func (ws *State) MarkTwoPartNames() {
+	ws.Sidecar.Extra = collections.Merge(ws.Sidecar.Extra, map[string]json.RawMessage{twoPartNamesKey: json.RawMessage("true")})
 }
