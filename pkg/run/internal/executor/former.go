@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/provider"
@@ -15,8 +16,8 @@ import (
 // formerValues returns the live values of the properties that an update is about to add, as a JSON object, or nil if there are none.
 // The previous template says nothing about them, so a rollback could otherwise only guess.
 //
-// It keeps numbers, booleans and the settings that are provider.KeptWhenRemoved. Other values may be large or secret, and a rollback
-// removes them.
+// It keeps numbers, booleans and the settings that a removal keeps or resets (resourcetype.Removal). Other values may be large or secret,
+// and a rollback removes them.
 func formerValues(req provider.Request, live provider.Snapshot) json.RawMessage {
 	if req.Repeat || req.Undoing {
 		return nil // In a repeated update, the live values may be the new ones already.
@@ -30,13 +31,15 @@ func formerValues(req provider.Request, live provider.Snapshot) json.RawMessage 
 	}
 	for name, added := range req.Properties {
 		if req.Previous[name] == nil && !slices.Contains(live.Unread, name) {
-			keep(name, live.Properties[name], provider.KeptWhenRemoved(req.Type, name, added))
+			isSetting := provider.KeptWhenRemoved(req.Type, name, added) || resourcetype.Of(req.Type).Reset(name) != nil
+			keep(name, live.Properties[name], isSetting)
 		}
 	}
-	// These are the settings inside properties that a rollback would remove from the template, and that would keep their new values.
+	// These are the settings inside properties that a rollback would remove from the template, and that would then keep their new
+	// values or be reset.
 	for _, setting := range provider.RemovedSettings(req.Type, provider.RouteSDK, req.Properties, req.Previous) {
 		value, _ := jsonvalue.Field(live.Properties, strings.Split(setting.Path, ".")...)
-		if value != nil && setting.Value == nil && strings.Contains(setting.Path, ".") {
+		if value != nil && strings.Contains(setting.Path, ".") {
 			keep(setting.Path, value, true)
 		}
 	}
