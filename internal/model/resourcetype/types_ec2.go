@@ -1,5 +1,11 @@
 package resourcetype
 
+// These sources have measured what CloudFormation does with several settings that are removed from a template.
+var (
+	instanceUpdates = comparedAt("3f63aeba", "src/provisioning/providers/ec2/instance-update.ts")
+	ignoredRemovals = reported("go-to-k/cdk-real-drift/blob/c00ed982/src/revert/plan.ts")
+)
+
 var ec2Types = []Facts{
 	{
 		Type: "AWS::EC2::ClientVpnEndpoint",
@@ -10,14 +16,14 @@ var ec2Types = []Facts{
 	{Type: "AWS::EC2::ClientVpnTargetNetworkAssociation", HadIDAttribute: true},
 	{Type: "AWS::EC2::EgressOnlyInternetGateway", Quota: 5},
 	{
-		Type:            "AWS::EC2::EIP",
-		IDAttributes:    []string{"PublicIp"},
-		Removals:        []Removal{{Source: unknown, Kept: "Domain"}},
-		Quota:           5,
-		SetIndirectly:   []string{"InstanceId"},
-		Attribute:       addressAttribute,
-		Identity:        Identity{Contains: "|"},
-		ReplacedByValue: []ValueRule{{"Domain", UnlessVPC}},
+		Type:          "AWS::EC2::EIP",
+		IDAttributes:  []string{"PublicIp"},
+		Removals:      []Removal{{Source: comparedAt("35bc8295", "src/provisioning/providers/ec2/igw-eip.ts"), Kept: "Domain"}},
+		NotReadBack:   []Unverified{{"Domain", ignored}},
+		Quota:         5,
+		SetIndirectly: []string{"InstanceId"},
+		Attribute:     addressAttribute,
+		Identity:      Identity{Contains: "|"},
 	},
 	{Type: "AWS::EC2::EIPAssociation", Sets: Setter{"EIP", []string{"InstanceId"}}},
 	{Type: "AWS::EC2::GatewayRouteTableAssociation", Slots: []Slot{{On: "GatewayId"}}},
@@ -29,11 +35,16 @@ var ec2Types = []Facts{
 			"AWS::EC2::EIP": {"PublicDnsName", "PublicIp"}, "AWS::EC2::EIPAssociation": {"PublicDnsName", "PublicIp"},
 		},
 		Safeguards: []Safeguard{protection("DisableApiTermination", "false", "true")},
-		Removals: []Removal{{
-			Source: unknown,
-			Kept: "CreditSpecification DisableApiTermination EbsOptimized InstanceInitiatedShutdownBehavior MetadataOptions Monitoring SourceDestCheck " +
-				under("MetadataOptions", "HttpEndpoint HttpProtocolIpv6 HttpPutResponseHopLimit HttpTokens InstanceMetadataTags"),
-		}},
+		Removals: []Removal{
+			{Source: instanceUpdates, Kept: "CreditSpecification MetadataOptions", Resets: values{"Monitoring": false, "SourceDestCheck": true}},
+			// CloudFormation fails an update that removes one of these settings, so they keep their values there too.
+			{Source: instanceUpdates.ofAPIOnly(), Kept: "DisableApiTermination InstanceInitiatedShutdownBehavior InstanceType"},
+			{Source: comparedAt("101e91e1", "src/provisioning/providers/ec2/instance-ebs-optimized.ts").ofAPIOnly(), Kept: "EbsOptimized"},
+			{
+				Source: unknown,
+				Kept:   under("MetadataOptions", "HttpEndpoint HttpProtocolIpv6 HttpPutResponseHopLimit HttpTokens InstanceMetadataTags"),
+			},
+		},
 		ComparedWith: []Source{
 			recorded("4df2823b", "ec2/terminate_instance_with_disable_api_termination_fails").about(protectedError),
 		},
@@ -159,7 +170,8 @@ var ec2Types = []Facts{
 		Removals: []Removal{
 			// EC2 can't remove an IPv6 block from a subnet while these settings use the block.
 			{Source: removal, Resets: values{"AssignIpv6AddressOnCreation": false, "EnableDns64": false}},
-			{Source: unknown, Kept: "MapPublicIpOnLaunch PrivateDnsNameOptionsOnLaunch"},
+			{Source: ignoredRemovals, Kept: "PrivateDnsNameOptionsOnLaunch"},
+			{Source: unknown, Kept: "MapPublicIpOnLaunch"},
 		},
 		DeletedAfter:       []string{"AWS::EC2::SubnetRouteTableAssociation", "AWS::Lambda::Function"},
 		HoldsInterfaces:    true,
@@ -180,7 +192,7 @@ var ec2Types = []Facts{
 		// This is the maximum length of a tag value. The name goes into a tag, because EC2 generates snapshot IDs itself.
 		SnapshotNameLen: 255,
 		RestoreSources:  []string{"SnapshotId"},
-		Removals:        []Removal{{Source: unknown, Kept: "MultiAttachEnabled VolumeType"}},
+		Removals:        []Removal{{Source: ignoredRemovals, Kept: "VolumeType"}, {Source: unknown, Kept: "MultiAttachEnabled"}},
 		ComparedWith: []Source{
 			recorded("4df2823b", "ec2/volume_delete_while_attached_fails").about(inUseError),
 		},
@@ -195,7 +207,10 @@ var ec2Types = []Facts{
 		Type:                "AWS::EC2::VPC",
 		IDAttributes:        []string{"VpcId"},
 		AttributesChangedBy: map[string][]string{"AWS::EC2::VPCCidrBlock": {"CidrBlockAssociations", "Ipv6CidrBlocks"}},
-		Removals:            []Removal{{Source: unknown, Kept: "EnableDnsHostnames EnableDnsSupport InstanceTenancy"}},
+		Removals: []Removal{{
+			Source: comparedAt("2ee3c0dc", "src/provisioning/providers/ec2/vpc.ts"),
+			Resets: values{"EnableDnsHostnames": false, "EnableDnsSupport": true, "InstanceTenancy": "default"},
+		}},
 		DeletedAfter: []string{
 			"AWS::EC2::Subnet", "AWS::EC2::SecurityGroup", "AWS::EC2::InternetGateway", "AWS::EC2::EgressOnlyInternetGateway",
 			"AWS::EC2::VPCGatewayAttachment", "AWS::EC2::RouteTable",

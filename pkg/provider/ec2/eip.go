@@ -33,15 +33,9 @@ func elasticIP() direct.Kind[*ec2.Client] {
 		Find: addresses().find,
 		Facets: []direct.Facet[*ec2.Client]{
 			{
-				// Every Elastic IP address now has the Domain "vpc".
-				// https://docs.aws.amazon.com/AWSEC2/latest/APIReference/API_AllocateAddress.html
-				Properties: []string{"Domain"}, Created: true, Defaults: map[string]any{"Domain": "vpc"},
-				Put: func(_ context.Context, c *call) error {
-					if c.Text("Domain") == "vpc" && (c.Previous["Domain"] == nil || direct.Text(c.Previous["Domain"]) == "vpc") {
-						return nil
-					}
-					return &provider.Error{Kind: provider.KindImmutable, Code: "NotUpdatable", Message: "the domain of an address can't be changed"}
-				},
+				// Every Elastic IP address now has the Domain "vpc", and CloudFormation ignores a change of it.
+				// https://github.com/go-to-k/cdkd/blob/35bc8295/src/provisioning/providers/ec2/igw-eip.ts
+				Properties: []string{"Domain"}, Created: true, Put: func(context.Context, *call) error { return nil },
 			},
 			{Properties: []string{"InstanceId"}, Put: associateAddress},
 			tagsOf(allocation),

@@ -148,7 +148,14 @@ func (r rule) permission() types.IpPermission {
 
 // described returns the input for ModifySecurityGroupRules that changes a live rule's description. The call requires the unchanged fields too,
 // and "" clears the description.
+//
+// A rule for all protocols is sent without the ports that EC2 lists for it. EC2 is known to reject other ports for such a rule
+// (https://github.com/aws-ia/terraform-aws-genai-document-ingestion-rag/pull/36).
 func (r rule) described(description string) types.SecurityGroupRuleUpdate {
+	if r.protocol == "-1" {
+		r.from, r.to = nil, nil
+	}
+
 	text := func(s string) *string {
 		if s == "" {
 			return nil

@@ -40,18 +40,18 @@ func ipv6State(a types.SubnetIpv6CidrBlockAssociation) types.SubnetCidrBlockStat
 	return a.Ipv6CidrBlockState.State
 }
 
-// ipv6Association returns the subnet's association with a block, or nil if it has none.
-func ipv6Association(ctx context.Context, c *call, block any) (*types.SubnetIpv6CidrBlockAssociation, error) {
+// ipv6Association returns the subnet and its association with a block, which is nil if it has none.
+func ipv6Association(ctx context.Context, c *call, block any) (*types.Subnet, *types.SubnetIpv6CidrBlockAssociation, error) {
 	s, err := subnets().get(ctx, c, c.PhysicalID)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	for _, a := range ipv6Associations(s) {
 		if canonical(aws.ToString(a.Ipv6CidrBlock)) == canonical(direct.Text(block)) {
-			return &a, nil
+			return s, &a, nil
 		}
 	}
-	return nil, nil
+	return s, nil, nil
 }
 
 // associateIPv6Block adds the block and waits for it, because the subnet's IPv6 attributes need it.
@@ -59,7 +59,7 @@ func associateIPv6Block(ctx context.Context, c *call) error {
 	if !c.Has(ipv6Block) {
 		return nil
 	}
-	switch a, err := ipv6Association(ctx, c, c.Properties[ipv6Block]); {
+	switch _, a, err := ipv6Association(ctx, c, c.Properties[ipv6Block]); {
 	case err != nil:
 		return err
 	case a != nil && !slices.Contains(ipv6InTransition, ipv6State(*a)):
@@ -79,15 +79,32 @@ func disassociateIPv6Block(ctx context.Context, c *call) error {
 	if !c.Removed(ipv6Block) {
 		return nil
 	}
-	a, err := ipv6Association(ctx, c, c.Previous[ipv6Block])
+	s, a, err := ipv6Association(ctx, c, c.Previous[ipv6Block])
 	if err != nil || a == nil {
 		return err
 	}
 	if ipv6State(*a) != types.SubnetCidrBlockStateCodeDisassociating && c.Noted(ipv6Block) == "" {
+		if err := turnOffAAAARecords(ctx, c, s); err != nil {
+			return err
+		}
 		if _, err := c.Client.DisassociateSubnetCidrBlock(ctx, &ec2.DisassociateSubnetCidrBlockInput{AssociationId: a.AssociationId}); err != nil {
 			return err
 		}
 		c.Note(ipv6Block, "sent")
 	}
 	return direct.ErrWait
+}
+
+// turnOffAAAARecords turns off the AAAA records for new instances, unless the template still asks for them. The option keeps its value when
+// PrivateDnsNameOptionsOnLaunch is removed, but EC2 does not disassociate an IPv6 block while it is on
+// (https://github.com/go-to-k/cdkd/blob/b2d099a7/src/provisioning/providers/ec2/subnet-support.ts).
+func turnOffAAAARecords(ctx context.Context, c *call, s *types.Subnet) error {
+	const option = "PrivateDnsNameOptionsOnLaunch/EnableResourceNameDnsAAAARecord"
+	if direct.Dig(direct.Tree(s), option) != true || direct.Text(direct.Dig(c.Properties, option)) == "true" {
+		return nil
+	}
+
+	return direct.Err(c.Client.ModifySubnetAttribute(ctx, &ec2.ModifySubnetAttributeInput{
+		SubnetId: &c.PhysicalID, EnableResourceNameDnsAAAARecordOnLaunch: &types.AttributeBooleanValue{Value: new(false)},
+	}))
 }

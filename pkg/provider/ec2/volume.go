@@ -11,6 +11,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/ec2"
 	"github.com/aws/aws-sdk-go-v2/service/ec2/types"
 
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
@@ -91,6 +92,7 @@ func putVolume(ctx context.Context, c *call) error {
 			// The volume type changes, so send Iops and Throughput even if they are unchanged. Otherwise EC2 would reset them to the new
 			// type's defaults.
 			maps.Copy(values, c.Given("Iops", "Throughput"))
+			omitUnsupported(c, values)
 		}
 		if _, err := direct.Submit(ctx, c.Client.ModifyVolume, &ec2.ModifyVolumeInput{VolumeId: &c.PhysicalID}, values, nil); err != nil {
 			return err
@@ -116,6 +118,16 @@ func putVolume(ctx context.Context, c *call) error {
 		}
 	}
 	return nil
+}
+
+// omitUnsupported removes the settings that EC2 rejects for the volume's new type. A revert of drift can have them, because EC2 also returns
+// the Iops of a gp2 volume.
+func omitUnsupported(c *call, values map[string]any) {
+	for _, refused := range resourcetype.HandlersOf(c.Type).Refused {
+		if refused.If(values[refused.Path], c.Properties) {
+			delete(values, refused.Path)
+		}
+	}
 }
 
 // earlierModification waits for a modification that another operation has requested. If that fails, the volume keeps its old settings.

@@ -101,10 +101,14 @@ func readVPC(ctx context.Context, c *call) (direct.Live, error) {
 	attributes := map[string]any{"VpcId": c.PhysicalID, "CidrBlock": aws.ToString(v.CidrBlock)}
 	var associations, ipv6 []string
 	for _, a := range v.CidrBlockAssociationSet {
-		associations = append(associations, aws.ToString(a.AssociationId))
+		if !isFormerBlock(a.CidrBlockState) {
+			associations = append(associations, aws.ToString(a.AssociationId))
+		}
 	}
 	for _, a := range v.Ipv6CidrBlockAssociationSet {
-		ipv6 = append(ipv6, aws.ToString(a.Ipv6CidrBlock))
+		if !isFormerBlock(a.Ipv6CidrBlockState) {
+			ipv6 = append(ipv6, aws.ToString(a.Ipv6CidrBlock))
+		}
 	}
 	attributes["CidrBlockAssociations"] = direct.Models(associations)
 	attributes["Ipv6CidrBlocks"] = direct.Models(ipv6)
@@ -123,4 +127,10 @@ func readVPC(ctx context.Context, c *call) (direct.Live, error) {
 		attributes["DefaultNetworkAcl"] = aws.ToString(lists.NetworkAcls[0].NetworkAclId)
 	}
 	return direct.Live{Properties: properties, Attributes: attributes}, nil
+}
+
+// isFormerBlock reports whether a VPC no longer has a CIDR block that EC2 still lists for it.
+// https://docs.aws.amazon.com/AWSEC2/latest/APIReference/API_VpcCidrBlockState.html
+func isFormerBlock(block *types.VpcCidrBlockState) bool {
+	return block != nil && (block.State == types.VpcCidrBlockStateCodeDisassociated || block.State == types.VpcCidrBlockStateCodeFailed)
 }
