@@ -24,6 +24,10 @@ var attributeDefaults = map[string]string{
 	"routing.http2.enabled":                   "true",
 	"secondary_ips.auto_assigned.per_subnet":  "0",
 
+	// A load balancer returns this attribute only some of the time
+	// (https://github.com/go-to-k/cdkd/blob/ee7e809d/src/provisioning/providers/elbv2/read-state.ts).
+	"ddos_protection.syn_cookie.mode": "reactive",
+
 	"deregistration_delay.timeout_seconds":        "300",
 	"load_balancing.algorithm.anomaly_mitigation": "off",
 	"load_balancing.algorithm.type":               "round_robin",

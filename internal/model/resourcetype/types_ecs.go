@@ -5,6 +5,9 @@ import (
 	"strings"
 )
 
+// serviceUpdates has measured what CloudFormation does with the settings that are removed from a service.
+var serviceUpdates = comparedAt("9ae54b07", "src/provisioning/providers/ecs/service-update.ts")
+
 var ecsTypes = []Facts{
 	{
 		Type: "AWS::ECS::Cluster",
@@ -35,10 +38,18 @@ var ecsTypes = []Facts{
 				"DeploymentConfiguration.MinimumHealthyPercent"},
 			{Source: unknown, Kept: `DeploymentConfiguration.Alarms DeploymentConfiguration.BakeTimeInMinutes DeploymentConfiguration.MaximumPercent
 			DeploymentConfiguration.Strategy`},
-			{Source: schemaDefault, Resets: values{"PlatformVersion": "LATEST"}},
-			{Source: documentedDefault("ecs-service"), Resets: values{"HealthCheckGracePeriodSeconds": 0, "PropagateTags": "NONE"}},
+			{Source: serviceUpdates, Kept: "AvailabilityZoneRebalancing EnableECSManagedTags", Resets: values{
+				"DeploymentConfiguration.DeploymentCircuitBreaker.ResetOnHealthyTask":     true,
+				"DeploymentConfiguration.DeploymentCircuitBreaker.ThresholdConfiguration": values{"Type": "BOUNDED_PERCENT", "Value": 50},
+				"Monitoring": values{"MetricConfigurations": []any{}},
+			}},
+			// CloudFormation keeps these three values. The SDK provider follows the template.
+			{
+				Source: documentedDefault("ecs-service"),
+				Resets: values{"HealthCheckGracePeriodSeconds": 0, "PlatformVersion": "LATEST", "PropagateTags": "NONE"},
+			},
 			{Source: removal, Resets: values{"EnableExecuteCommand": false, "ServiceConnectConfiguration": values{"Enabled": false}}},
-			{Source: unknown, Kept: "AvailabilityZoneRebalancing DeploymentController EnableECSManagedTags"},
+			{Source: unknown, Kept: "DeploymentController"},
 		},
 		NotReadBack: []Unverified{{"DesiredCount", scaled}},
 		ComparedWith: []Source{

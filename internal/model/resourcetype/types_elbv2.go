@@ -1,16 +1,15 @@
 package resourcetype
 
+// keptByBalancers has measured that CloudFormation keeps removed attributes, and the removed settings of a listener.
+var keptByBalancers = comparedAt("a9d53ec6", "src/provisioning/providers/elbv2/shared.ts")
+
 var elbv2Types = []Facts{
 	{
 		Type:         "AWS::ElasticLoadBalancingV2::Listener",
 		UniqueBy:     []string{"Port", "LoadBalancerArn"},
 		IDAttributes: []string{"ListenerArn"},
-		Removals: []Removal{
-			{Source: compared("elbv2", 1358), Kept: "SslPolicy"},
-			{Source: documentedAsKept("elasticloadbalancingv2-listener"), Kept: "ListenerAttributes"},
-			{Source: unknown, Kept: "AlpnPolicy MutualAuthentication"},
-		},
-		NotReadBack: []Unverified{{"Order", ignored}},
+		Removals:     []Removal{{Source: keptByBalancers, Kept: "AlpnPolicy ListenerAttributes MutualAuthentication SslPolicy"}},
+		NotReadBack:  []Unverified{{"Order", ignored}},
 		ComparedWith: []Source{
 			recorded("abd08117", "cloudformation__elbv2/cfn_elbv2_gateway_load_balancer_geneve_target_group_lifecycle").about(notFoundError),
 		},
@@ -28,7 +27,11 @@ var elbv2Types = []Facts{
 		Removals: []Removal{
 			{Source: reported(roadmap + "554"), Kept: "LoadBalancerAttributes"},
 			{Source: removal, Resets: values{"EnforceSecurityGroupInboundRulesOnPrivateLinkTraffic": "on"}},
-			{Source: unknown, Kept: "EnablePrefixForIpv6SourceNat IpAddressType"},
+			{
+				Source: comparedAt("096acec1", "src/provisioning/providers/elbv2/load-balancer-update.ts"),
+				Resets: values{"IpAddressType": "ipv4"},
+			},
+			{Source: unknown, Kept: "EnablePrefixForIpv6SourceNat"},
 		},
 		ComparedWith: []Source{
 			recorded("abd08117", "cloudformation__elbv2/cfn_elbv2_gateway_load_balancer_geneve_target_group_lifecycle").about(notFoundError),
@@ -46,11 +49,11 @@ var elbv2Types = []Facts{
 		},
 		Removals: []Removal{
 			{
-				Source: compared("elbv2", 1358), Resets: values{"HealthCheckPort": Described("traffic-port (80 with GENEVE)")},
+				Source: comparedAt("a9d53ec6", "src/provisioning/providers/elbv2/target-group.ts"),
+				Resets: values{"HealthCheckPort": "traffic-port"},
 				Kept: `HealthCheckEnabled HealthCheckIntervalSeconds HealthCheckPath HealthCheckProtocol HealthCheckTimeoutSeconds
-				HealthyThresholdCount UnhealthyThresholdCount`,
+				HealthyThresholdCount Matcher UnhealthyThresholdCount`,
 			},
-			{Source: unknown, Kept: "Matcher"},
 			{Source: reported("aws/aws-cdk/pull/17111"), Kept: "TargetGroupAttributes"},
 		},
 		ComparedWith: []Source{

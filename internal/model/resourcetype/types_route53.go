@@ -12,6 +12,7 @@ var route53Types = []Facts{
 			recorded("4df2823b", "route53/overly_permissive_hosted_zone_caller_reference_replay").about("the error for a repeated caller reference"),
 			compared("route53", 1583).about("removed tags"),
 		},
+		Removals:         []Removal{{Source: comparedAt("adf20cba", "src/provisioning/providers/route53/shared.ts"), Kept: "VPCs"}},
 		JoinedAttributes: []string{"NameServers"},
 		Console:          ConsolePage{Path: "route53/v2/hostedzones#ListRecordSets/{id}"},
 	},

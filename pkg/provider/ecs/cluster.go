@@ -14,7 +14,7 @@ func cluster() mapped.Kind {
 		Type: "AWS::ECS::Cluster", Fixed: "ClusterName", Create: "CreateCluster", Get: "DescribeClusters", At: "clusters/0", Delete: "DeleteCluster",
 		ID: "{ClusterName}", Key: mapped.Templates{"cluster": "{id}", "resourceArn": "{arn:ecs}:cluster/{id}"},
 		KeyOf: func(id string) mapped.Doc {
-			return mapped.Doc{"clusters": []any{id}, "include": []any{"CONFIGURATIONS", "SETTINGS", "TAGS"}}
+			return mapped.Doc{"clusters": []any{id}, "include": []any{"ATTACHMENTS", "CONFIGURATIONS", "SETTINGS", "TAGS"}}
 		},
 		Attributes: mapped.Templates{"Arn": "{.clusterArn}"}, Renames: direct.Renames{"ClusterSettings": "settings"}, Tags: tagging,
 	}
@@ -45,7 +45,7 @@ func cluster() mapped.Kind {
 		described, err := r.Describe(ctx, c)
 		switch mapped.Text(described, "status") {
 		case "ACTIVE":
-			return direct.Settled, nil
+			return attachmentsLevel(c, described)
 		case "FAILED":
 			return direct.NotYet, direct.Broken("the resources that the cluster's capacity providers need could not be created")
 		}
@@ -53,4 +53,21 @@ func cluster() mapped.Kind {
 	}
 	k.Gone = direct.UntilNotFound(r.Read)
 	return k
+}
+
+// attachmentsLevel waits for the resources that ECS sets up for an active cluster, such as the namespace of Service Connect. CloudFormation
+// waits for them too (https://github.com/go-to-k/cdkd/blob/24722778/src/provisioning/providers/ecs/cluster-attachments.ts).
+//
+// A failure counts only if this operation has seen the attachments change, because the cluster goes on reporting an earlier one.
+func attachmentsLevel(c *mapped.Call, described mapped.Doc) (direct.Level, error) {
+	const attaching = "attaching"
+
+	switch status := mapped.Text(described, "attachmentsStatus"); {
+	case status == "UPDATE_IN_PROGRESS":
+		c.Note(attaching, "yes")
+		return direct.NotYet, nil
+	case status == "UPDATE_FAILED" && c.Noted(attaching) != "":
+		return direct.NotYet, direct.Broken("ECS could not set up the cluster's capacity providers or its Service Connect namespace")
+	}
+	return direct.Settled, nil
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 	"github.com/slipway-cdk/slipway/pkg/provider/internal/mapped"
@@ -22,7 +23,8 @@ var serviceSettings = strings.Fields(`AvailabilityZoneRebalancing CapacityProvid
 // https://docs.aws.amazon.com/AmazonECS/latest/APIReference/API_UpdateService.html
 var serviceDefaults = mapped.Doc{
 	"CapacityProviderStrategy": []any{}, "DeploymentConfiguration": mapped.Doc{}, "DeploymentController": mapped.Doc{"Type": "ECS"},
-	"EnableECSManagedTags": false, "EnableExecuteCommand": false, "HealthCheckGracePeriodSeconds": 0, "LoadBalancers": []any{}, "Monitoring": mapped.Doc{},
+	"EnableECSManagedTags": false, "EnableExecuteCommand": false, "HealthCheckGracePeriodSeconds": 0, "LoadBalancers": []any{},
+	"Monitoring":           mapped.Doc{"MetricConfigurations": []any{}},
 	"PlacementConstraints": []any{}, "PlacementStrategies": []any{}, "PlatformVersion": "LATEST", "PropagateTags": "NONE",
 	"ServiceConnectConfiguration": mapped.Doc{"Enabled": false}, "ServiceRegistries": []any{}, "VolumeConfigurations": []any{}, "VpcLatticeConfigurations": []any{},
 }
@@ -118,8 +120,8 @@ func (r serviceCalls) put(ctx context.Context, c *mapped.Call) error {
 }
 
 // deploymentConfiguration returns the configuration to send. A field that is removed from the template keeps its current value, in ECS and
-// in CloudFormation (see resourcetype.Facts). This function makes two exceptions. It clears LifecycleHooks if that field is removed. In a
-// rollback, it resets every field that the failed update added.
+// in CloudFormation (see resourcetype.Facts). This function makes three exceptions. It clears LifecycleHooks if that field is removed, and
+// it resets the removed options of the circuit breaker. In a rollback, it resets every field that the failed update added.
 func deploymentConfiguration(c *mapped.Call) mapped.Doc {
 	off := mapped.Doc{
 		"Alarms": mapped.Doc{"AlarmNames": []any{}, "Enable": false, "Rollback": false}, "DeploymentCircuitBreaker": mapped.Doc{"Enable": false, "Rollback": false},
@@ -132,7 +134,21 @@ func deploymentConfiguration(c *mapped.Call) mapped.Doc {
 	maps.DeleteFunc(off, func(name string, _ any) bool {
 		return direct.Dig(c.Previous, "DeploymentConfiguration/"+name) == nil || !c.Undoing && name != "LifecycleHooks"
 	})
-	return direct.Filled(c.Properties["DeploymentConfiguration"], off)
+	return direct.Rewrite(direct.Filled(c.Properties["DeploymentConfiguration"], off), "DeploymentCircuitBreaker", func(breaker any) any {
+		return direct.Filled(breaker, breakerResets(c))
+	})
+}
+
+// breakerResets returns the reset values of the circuit breaker's options that the previous template had. UpdateService keeps an option
+// that it is not sent.
+func breakerResets(c *mapped.Call) mapped.Doc {
+	resets := mapped.Doc{}
+	for name := range mapped.Object(c.Previous, "DeploymentConfiguration/DeploymentCircuitBreaker") {
+		if value := resourcetype.Of(c.Type).Reset("DeploymentConfiguration.DeploymentCircuitBreaker." + name); value != nil {
+			resets[name] = value
+		}
+	}
+	return resets
 }
 
 func deploymentWith(service any, field, value string) mapped.Doc {

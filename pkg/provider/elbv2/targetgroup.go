@@ -36,13 +36,10 @@ func targetGroup() kind {
 			return found(ctx, c, out.TargetGroups[0].TargetGroupArn)
 		},
 		Facets: []facet{
-			{Properties: healthCheck, Created: true, Put: func(ctx context.Context, c *call) error {
-				values := c.Given(healthCheck...)
-				if c.Removed("HealthCheckPort") {
-					values["HealthCheckPort"] = defaultHealthCheckPort(c)
-				}
-				return direct.Err(direct.Submit(ctx, c.Client.ModifyTargetGroup, &elb.ModifyTargetGroupInput{TargetGroupArn: &c.PhysicalID}, values, nil))
-			}},
+			{
+				Properties: healthCheck, Created: true, Defaults: map[string]any{"HealthCheckPort": "traffic-port"},
+				Put: direct.PutByID((*elb.Client).ModifyTargetGroup, "TargetGroupArn", nil, healthCheck...),
+			},
 			attributes("TargetGroupAttributes", func(ctx context.Context, c *call, values map[string]any) error {
 				return direct.Err(direct.Submit(ctx, c.Client.ModifyTargetGroupAttributes, &elb.ModifyTargetGroupAttributesInput{TargetGroupArn: &c.PhysicalID}, values, nil))
 			}),
@@ -53,19 +50,13 @@ func targetGroup() kind {
 	}
 }
 
-// defaultHealthCheckPort returns the default of HealthCheckPort. The port is the only health check setting that CloudFormation resets when
-// it is removed from the template. https://docs.aws.amazon.com/elasticloadbalancing/latest/APIReference/API_CreateTargetGroup.html
-func defaultHealthCheckPort(c *call) string {
-	if c.Text("Protocol") == "GENEVE" {
-		return "80"
-	}
-	return "traffic-port"
-}
-
-// putTargets deregisters the old targets first, because a Lambda target group can have only one target.
+// putTargets deregisters the old targets first, because a Lambda target group can have only one target. A target that gets
+// another QuicServerId must be deregistered too, or RegisterTargets rejects it
+// (https://github.com/go-to-k/cdkd/blob/a9d53ec6/src/provisioning/providers/elbv2/target-group.ts).
 func putTargets(ctx context.Context, c *call) error {
 	key := func(target any) string {
-		return direct.Text(direct.Dig(target, "Id")) + " " + cmp.Or(direct.Text(direct.Dig(target, "Port")), c.Text("Port"))
+		field := func(name string) string { return direct.Text(direct.Dig(target, name)) }
+		return field("Id") + " " + cmp.Or(field("Port"), c.Text("Port")) + " " + field("QuicServerId")
 	}
 	want, _ := c.Properties["Targets"].([]any)
 	had, _ := c.Previous["Targets"].([]any)

@@ -76,8 +76,13 @@ func hostedZone() kind {
 
 const maxTagsPerCall = 10
 
-// putVPCs associates new VPCs before it disassociates old ones, because a private zone must always have at least one VPC.
+// putVPCs associates new VPCs before it disassociates old ones, because a private zone must always have at least one VPC. For the same
+// reason, an empty list leaves the associations as they are, as in CloudFormation.
 func putVPCs(ctx context.Context, c *call) error {
+	if direct.Dig(c.Properties, "VPCs/0") == nil {
+		return nil
+	}
+
 	var want, had struct{ VPCs []types.VPC }
 	zone, err := c.Client.GetHostedZone(ctx, &route53.GetHostedZoneInput{Id: &c.PhysicalID})
 	if err = cmp.Or(err, direct.Into(c.Properties, &want, nil, "VPCs"), direct.Into(c.Previous, &had, nil, "VPCs")); err != nil {
