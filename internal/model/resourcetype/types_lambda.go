@@ -36,7 +36,10 @@ var lambdaTypes = []Facts{
 			{Source: documentedDefault("lambda-eventsourcemapping"), Resets: values{
 				"MaximumBatchingWindowInSeconds": 0, "MaximumRecordAgeInSeconds": -1, "MaximumRetryAttempts": -1, "ParallelizationFactor": 1,
 			}},
-			{Source: unknown, Kept: "BatchSize BisectBatchOnFunctionError Enabled TumblingWindowInSeconds"},
+			{Source: comparedAt("1dd545fa", "src/provisioning/providers/lambda-eventsource/update.ts"), Resets: values{
+				"BatchSize": Described("10 for a queue, otherwise 100"), "BisectBatchOnFunctionError": false, "Enabled": true,
+			}},
+			{Source: unknown, Kept: "TumblingWindowInSeconds"},
 		},
 		Network: Network{CreatedWithoutRoutes: true},
 	},

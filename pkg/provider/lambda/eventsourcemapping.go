@@ -1,6 +1,7 @@
 package lambda
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -10,6 +11,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/lambda/types"
 
 	"github.com/slipway-cdk/slipway/internal/aws/awscall"
+	"github.com/slipway-cdk/slipway/internal/aws/jsonapi"
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
@@ -22,11 +24,10 @@ var (
 		"MaximumBatchingWindowInSeconds", "MaximumRecordAgeInSeconds", "MaximumRetryAttempts", "MetricsConfig", "ParallelizationFactor",
 		"ScalingConfig", "TumblingWindowInSeconds",
 	}
-	// mappingDefaults has the value to send when a property is removed from the template. BatchSize is not listed, because its default
-	// depends on the event source.
+	// mappingDefaults has the value to send when a property is removed from the template. putMapping handles BatchSize and
+	// DestinationConfig.
 	mappingDefaults = map[string]any{
 		"BisectBatchOnFunctionError":     false,
-		"DestinationConfig":              map[string]any{"OnFailure": map[string]any{}},
 		"Enabled":                        true,
 		"FilterCriteria":                 map[string]any{},
 		"FunctionResponseTypes":          []any{},
@@ -139,17 +140,47 @@ func mappingLevel(ctx context.Context, c *call) (direct.Level, error) {
 func putMapping(ctx context.Context, c *call) error {
 	names := slices.DeleteFunc(slices.Clone(mapping), func(name string) bool { return !c.Changed(name) })
 	if c.Removed("BatchSize") {
-		c.Properties["BatchSize"] = 100
-		if strings.Contains(c.Text("EventSourceArn"), ":sqs:") {
-			c.Properties["BatchSize"] = 10
-		}
+		c.Properties["BatchSize"] = cmp.Or(c.Former["BatchSize"], defaultBatchSize(c))
 	}
+
+	// Only an empty Destination clears the destination. Lambda ignores an empty DestinationConfig, and rejects an empty OnFailure
+	// (https://github.com/go-to-k/cdkd/blob/1dd545fa/src/provisioning/providers/lambda-eventsource/update.ts).
+	if jsonapi.At(c.Properties, "DestinationConfig/OnFailure/Destination") == nil {
+		c.Properties["DestinationConfig"] = map[string]any{"OnFailure": map[string]any{"Destination": ""}}
+	}
+
 	in := lambda.UpdateEventSourceMappingInput{UUID: &c.PhysicalID}
 	if err := direct.Into(c.Properties, &in, nil, names...); err != nil {
 		return err
 	}
 	_, err := c.Client.UpdateEventSourceMapping(ctx, &in)
 	return err
+}
+
+func defaultBatchSize(c *call) any {
+	if strings.Contains(c.Text("EventSourceArn"), ":sqs:") {
+		return 10
+	}
+	return 100
+}
+
+// mappingEnabled derives the property Enabled from a mapping's state. The states Creating and Updating do not show it, and a deploy usually
+// reads the mapping in one of them (https://github.com/go-to-k/cdkd/blob/ac27c53b/src/provisioning/providers/lambda-eventsource/settle-wait.ts).
+// The mapping then counts as disabled if it was created that way, or if the update has left it that way.
+func mappingEnabled(c *call, state string) bool {
+	disables := func(v any) bool { return strings.EqualFold(direct.Text(v), "false") }
+
+	switch strings.ToLower(state) {
+	case "disabled", "disabling":
+		return false
+	case "creating":
+		return !disables(c.Known("Enabled"))
+	case "updating":
+		isDriftCheck := len(c.Properties) == 0
+		staysDisabled := isDriftCheck || disables(c.Properties["Enabled"])
+		return !disables(c.Previous["Enabled"]) || !staysDisabled
+	}
+	return true
 }
 
 func readMapping(ctx context.Context, c *call) (direct.Live, error) {
@@ -168,7 +199,7 @@ func readMapping(ctx context.Context, c *call) (direct.Live, error) {
 	delete(properties, "StartingPositionTimestamp") // The SDK returns a time.Time, but templates use Unix seconds.
 	skipWithheld(c, properties, "FilterCriteria", out.FilterCriteriaError != nil)
 	properties["FunctionName"] = functionName(c, "FunctionName", aws.ToString(out.FunctionArn))
-	properties["Enabled"] = !slices.Contains([]string{"disabled", "disabling"}, strings.ToLower(aws.ToString(out.State)))
+	properties["Enabled"] = mappingEnabled(c, aws.ToString(out.State))
 	properties["Tags"] = direct.TagModel(tags.Tags)
 	return direct.Live{
 		Properties: properties,

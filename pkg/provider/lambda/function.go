@@ -51,13 +51,24 @@ func function() direct.Kind[*client] {
 		Create:     createFunction, Find: findFunction, Stable: functionLevel,
 		Facets: []direct.Facet[*client]{
 			{Properties: configuration, Created: true, Defaults: configurationDefaults, Put: putConfiguration, Settle: true},
+			// Lambda checks new code against the signing configuration that the function has at that moment. A configuration is therefore
+			// removed before the code changes, and added afterwards (https://docs.aws.amazon.com/lambda/latest/api/API_UpdateFunctionCode.html).
+			{
+				Properties: []string{"CodeSigningConfigArn"}, Created: true,
+				Due: func(c *call) bool { return c.Removed("CodeSigningConfigArn") },
+				Put: direct.CallByID((*client).DeleteFunctionCodeSigningConfig, "FunctionName"),
+			},
 			{
 				Properties: []string{"Code", "Architectures", "Runtime"}, Created: true,
 				Defaults: map[string]any{"Architectures": []any{"x86_64"}}, Put: putCode, Settle: true,
 			},
-			{Properties: []string{"CodeSigningConfigArn"}, Created: true, Put: direct.PutOrRemove("CodeSigningConfigArn",
-				direct.PutByID((*client).PutFunctionCodeSigningConfig, "FunctionName", nil, "CodeSigningConfigArn"),
-				direct.CallByID((*client).DeleteFunctionCodeSigningConfig, "FunctionName"))},
+			{
+				Properties: []string{"CodeSigningConfigArn"}, Created: true,
+				Due: func(c *call) bool {
+					return !c.Creating() && c.Has("CodeSigningConfigArn") && c.Changed("CodeSigningConfigArn")
+				},
+				Put: direct.PutByID((*client).PutFunctionCodeSigningConfig, "FunctionName", nil, "CodeSigningConfigArn"),
+			},
 			{Properties: []string{"ReservedConcurrentExecutions"}, Put: direct.PutOrRemove("ReservedConcurrentExecutions",
 				direct.PutByID((*client).PutFunctionConcurrency, "FunctionName", nil, "ReservedConcurrentExecutions"),
 				direct.CallByID((*client).DeleteFunctionConcurrency, "FunctionName"))},

@@ -81,7 +81,7 @@ func functionOf(ref string) (name, qualifier string) {
 func functionName(c *call, property, arn string) string {
 	name, qualifier := functionOf(arn)
 	known := direct.Text(c.Known(property))
-	if n, q := functionOf(known); n == name && (q == qualifier || q == "") {
+	if n, q := functionOf(known); n == name && q == qualifier {
 		return known
 	}
 	if qualifier != "" {
