@@ -15,7 +15,10 @@ var apigatewayTypes = []Facts{
 	{
 		Type:     "AWS::ApiGateway::Authorizer",
 		UniqueBy: []string{"Name", "RestApiId"},
-		Removals: []Removal{{Source: unknown, Kept: "AuthorizerResultTtlInSeconds"}},
+		Removals: []Removal{
+			{Source: comparedAt("083234db", "src/provisioning/providers/apigateway/authorizer.ts"), Kept: "AuthorizerUri"},
+			{Source: unknown, Kept: "AuthorizerResultTtlInSeconds"},
+		},
 	},
 	{Type: "AWS::ApiGateway::BasePathMapping", Ref: basePathMappingRef},
 	{
@@ -57,8 +60,14 @@ var apigatewayTypes = []Facts{
 		Type:         "AWS::ApiGateway::RestApi",
 		SharesID:     true,
 		IDAttributes: []string{"RestApiId"},
-		Removals: []Removal{{Source: unknown, Kept: "ApiKeySourceType DisableExecuteApiEndpoint Name SecurityPolicy " +
-			"EndpointConfiguration " + under("EndpointConfiguration", "IpAddressType Types")}},
+		Removals: []Removal{
+			{
+				Source: comparedAt("69bf8f69", "src/provisioning/providers/apigateway/rest-api.ts"),
+				Kept:   "ApiKeySourceType DisableExecuteApiEndpoint",
+				Resets: values{"EndpointConfiguration": Described("EDGE, unless the API is private")},
+			},
+			{Source: unknown, Kept: "Name SecurityPolicy " + under("EndpointConfiguration", "IpAddressType Types")},
+		},
 		NotReadBack: []Unverified{{"EndpointAccessMode EndpointConfiguration SecurityPolicy", background}},
 		ComparedWith: []Source{
 			recorded("4df2823b", "apigateway/delete_rest_api_twice_not_found").about(notFoundError),
@@ -100,7 +109,11 @@ var apigatewayTypes = []Facts{
 		Type:         "AWS::ApiGatewayV2::Api",
 		IDAttributes: []string{"ApiId"},
 		Removals: []Removal{
-			{Source: unknown, Kept: "ApiKeySelectionExpression DisableExecuteApiEndpoint DisableSchemaValidation IpAddressType RouteSelectionExpression"},
+			{
+				Source: comparedAt("096acec1", "src/provisioning/providers/apigatewayv2/api.ts"),
+				Kept:   "ApiKeySelectionExpression DisableExecuteApiEndpoint IpAddressType RouteSelectionExpression",
+			},
+			{Source: unknown, Kept: "DisableSchemaValidation"},
 		},
 		NotReadBack: []Unverified{{"DisableSchemaValidation", ignored}},
 		Attribute:   apiAttribute,
@@ -112,7 +125,10 @@ var apigatewayTypes = []Facts{
 		Type: "AWS::ApiGatewayV2::Integration",
 		Removals: []Removal{
 			{Source: removal, Resets: values{"ConnectionType": "INTERNET"}},
-			{Source: unknown, Kept: "ContentHandlingStrategy PassthroughBehavior PayloadFormatVersion TimeoutInMillis"},
+			{
+				Source: comparedAt("984ce09e", "src/provisioning/providers/apigatewayv2/integration.ts"),
+				Kept:   "ContentHandlingStrategy PassthroughBehavior PayloadFormatVersion TimeoutInMillis",
+			},
 		},
 	},
 	{
@@ -120,7 +136,7 @@ var apigatewayTypes = []Facts{
 		UniqueBy: []string{"RouteKey", "ApiId"},
 		Removals: []Removal{
 			{Source: reported(roadmap + "2184"), Kept: "AuthorizationType"},
-			{Source: unknown, Kept: "ApiKeyRequired"},
+			{Source: comparedAt("94b1afa0", "src/provisioning/providers/apigatewayv2/route.ts"), Kept: "ApiKeyRequired"},
 		},
 	},
 	{
@@ -128,9 +144,14 @@ var apigatewayTypes = []Facts{
 		IDFrom:  []string{"StageName"},
 		IDScope: "ApiId",
 		Removals: []Removal{
-			{Source: documentedDefault("apigatewayv2-stage"), Resets: values{"AutoDeploy": false}},
-			{Source: unknown, Kept: "Description DefaultRouteSettings " +
-				under("DefaultRouteSettings", "DataTraceEnabled DetailedMetricsEnabled LoggingLevel ThrottlingBurstLimit ThrottlingRateLimit")},
+			{
+				Source: comparedAt("984ce09e", "src/provisioning/providers/apigatewayv2/stage.ts"),
+				Kept:   "DefaultRouteSettings Description", Resets: values{"AutoDeploy": false},
+			},
+			{
+				Source: unknown,
+				Kept:   under("DefaultRouteSettings", "DataTraceEnabled DetailedMetricsEnabled LoggingLevel ThrottlingBurstLimit ThrottlingRateLimit"),
+			},
 		},
 		NotReadBack: []Unverified{{"DataTraceEnabled DeploymentId LoggingLevel", ignored}},
 	},

@@ -57,10 +57,12 @@ func authorizer() mapped.Kind {
 		ID: "{.id}", Key: mapped.Templates{"restApiId": "{RestApiId}", "authorizerId": "{1,id}", "limit": page},
 		Attributes: mapped.Templates{"AuthorizerId": "{.id}"},
 	}
-	const texts = "AuthType AuthorizerCredentials AuthorizerUri IdentitySource IdentityValidationExpression Name Type"
-	k := r.Kind(patched(r, "UpdateAuthorizer", texts+" AuthorizerResultTtlInSeconds ProviderARNs", func(p doc) (fs fields) {
-		fs.scalars("", p, texts+" AuthorizerResultTtlInSeconds=300")
+	const texts = "AuthType AuthorizerCredentials IdentitySource IdentityValidationExpression Name Type"
+	k := r.Kind(patched(r, "UpdateAuthorizer", texts+" AuthorizerResultTtlInSeconds AuthorizerUri ProviderARNs", func(p doc) (fs fields) {
+		// API Gateway applies the operations in order, and rejects one that leaves a Cognito authorizer without a user pool. The pools are
+		// therefore added before the type changes (https://github.com/go-to-k/cdkd/blob/083234db/src/provisioning/providers/apigateway/authorizer.ts).
 		fs.members("/providerARNs", p["ProviderARNs"])
+		fs.scalars("", p, "AuthorizerUri=kept "+texts+" AuthorizerResultTtlInSeconds=300")
 		return fs
 	}))
 	k.LookFirst = true // Check the name before the create, because the service has no specific error code for a name conflict.

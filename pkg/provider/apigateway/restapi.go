@@ -1,6 +1,7 @@
 package apigateway
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"strings"
@@ -39,6 +40,14 @@ func restAPI() mapped.Kind {
 	}
 	settings := patched(r, "UpdateRestApi", "ApiKeySourceType BinaryMediaTypes Description DisableExecuteApiEndpoint EndpointAccessMode "+
 		"EndpointConfiguration MinimumCompressionSize Name Policy SecurityPolicy", apiFields)
+	patchSettings := settings.Put
+	settings.Put = func(ctx context.Context, c *call) error {
+		if c.Removed("EndpointConfiguration") {
+			c.Properties["EndpointConfiguration"] = endpointAfterRemoval(c)
+		}
+		return patchSettings(ctx, c)
+	}
+
 	const definition = "Body BodyS3Location FailOnWarnings Mode Parameters"
 	return r.Kind(settings,
 		mapped.After(definition, func(ctx context.Context, c *call) error { return define(ctx, r, c) }),
@@ -48,6 +57,18 @@ func restAPI() mapped.Kind {
 			return settings.Put(ctx, c)
 		}),
 	)
+}
+
+// endpointAfterRemoval returns the EndpointConfiguration of an API whose template no longer has one. The API gets the type with which it
+// would be created. A private API stays as it is, because any other type would open it to the internet.
+func endpointAfterRemoval(c *call) any {
+	if former := c.Former["EndpointConfiguration"]; former != nil {
+		return former
+	}
+	if mapped.Text(c.Previous, "EndpointConfiguration/Types/0") == "PRIVATE" {
+		return c.Previous["EndpointConfiguration"]
+	}
+	return doc{"Types": []any{cmp.Or(mapped.Text(c.Properties, "Parameters/endpointConfigurationTypes"), "EDGE")}}
 }
 
 func define(ctx context.Context, r *mapped.Resource, c *call) (err error) {

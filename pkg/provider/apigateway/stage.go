@@ -17,7 +17,14 @@ func stage() mapped.Kind {
 		Key:     mapped.Templates{"restApiId": "{RestApiId}", "stageName": "{1,id}", "resourceArn": arn + "/restapis/{RestApiId}/stages/{1,id}"},
 		Renames: direct.Renames{"AccessLogSetting": "accessLogSettings", "CanarySetting": "canarySettings"},
 		Tags:    mapped.Tagging{At: "tags", Add: "TagResource", Remove: "UntagResource"},
-		Reading: func(_ context.Context, _ *call, s doc) error {
+		Reading: func(_ context.Context, c *call, s doc) error {
+			// Report the log group in the template's spelling.
+			declared := mapped.Text(c.Known("AccessLogSetting"), "DestinationArn")
+			if logs := mapped.Object(s, "accessLogSettings"); declared != "" && logDestination(declared) == logs["destinationArn"] {
+				logs["destinationArn"] = declared
+				s["accessLogSettings"] = logs
+			}
+
 			settings := mapped.Object(s, "methodSettings")
 			for key, v := range settings {
 				setting := mapped.Object(v, "")
@@ -59,10 +66,20 @@ func stageFields(p doc) (fs fields) {
 	return fs
 }
 
+// logDestination removes the suffix of a log group's Arn attribute, as CloudFormation does. UpdateStage rejects that suffix
+// (https://github.com/go-to-k/cdkd/blob/8ee42359/src/provisioning/providers/apigateway-provider.ts#L2567).
+func logDestination(arn string) string { return strings.TrimSuffix(arn, ":*") }
+
 // laterStageFields returns the fields that CreateStage does not accept.
 func laterStageFields(p doc) (fs fields) {
 	fs.scalars("", p, "ClientCertificateId")
-	fs.scalars("/accessLogSettings", p["AccessLogSetting"], "DestinationArn Format")
+
+	logs := mapped.Object(p, "AccessLogSetting")
+	if arn := mapped.Text(logs, "DestinationArn"); arn != "" {
+		logs["DestinationArn"] = logDestination(arn)
+	}
+	fs.scalars("/accessLogSettings", logs, "DestinationArn Format")
+
 	for _, setting := range mapped.List(p, "MethodSettings") {
 		// Templates already escape the slashes in a resource path as "~1". Only the root path "/" still has to be escaped.
 		path := cmp.Or(strings.TrimPrefix(cmp.Or(mapped.Text(setting, "ResourcePath"), "*"), "/"), "~1")

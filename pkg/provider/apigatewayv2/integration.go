@@ -9,14 +9,13 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/apigatewayv2"
 	"github.com/aws/aws-sdk-go-v2/service/apigatewayv2/types"
 
-	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
 // integrationDefaults has the value to send for each property of an integration when the property is removed from the template.
 // https://docs.aws.amazon.com/apigatewayv2/latest/api-reference/apis-apiid-integrations.html
 var integrationDefaults = map[string]any{
-	"ConnectionId": "", "ConnectionType": "INTERNET", "CredentialsArn": "", "Description": "", "IntegrationMethod": "", "IntegrationSubtype": "",
+	"ConnectionId": "", "ConnectionType": "INTERNET", "CredentialsArn": "", "Description": "", "IntegrationMethod": "",
 	"IntegrationUri": "", "PassthroughBehavior": "WHEN_NO_MATCH", "PayloadFormatVersion": "1.0", "TemplateSelectionExpression": "",
 	"TlsConfig": map[string]any{"ServerNameToVerify": ""},
 }
@@ -58,10 +57,9 @@ func integration() direct.Kind[*apigatewayv2.Client] {
 			Properties: append(append([]string{}, integrationProperties...), integrationMaps...), Created: true,
 			Defaults: integrationDefaults, Put: putIntegration,
 		}, direct.Whole("Description", maxDescription, func(ctx context.Context, c *call) error {
-			_, err := c.Client.UpdateIntegration(ctx, &apigatewayv2.UpdateIntegrationInput{
-				ApiId: apiID(c), IntegrationId: partID(c), Description: aws.String(c.Text("Description")),
-			})
-			return err
+			in := integrationUpdate(c)
+			in.Description = aws.String(c.Text("Description"))
+			return direct.Err(c.Client.UpdateIntegration(ctx, &in))
 		})},
 		Read: func(ctx context.Context, c *call) (direct.Live, error) {
 			out, err := c.Client.GetIntegration(ctx, &apigatewayv2.GetIntegrationInput{ApiId: apiID(c), IntegrationId: partID(c)})
@@ -109,10 +107,24 @@ func findIntegration(ctx context.Context, c *call) (direct.Found, error) {
 	}
 }
 
-func putIntegration(ctx context.Context, c *call) error {
-	if c.Removed("ContentHandlingStrategy") {
-		return &provider.Error{Kind: provider.KindImmutable, Code: "NotUpdatable", Message: "ContentHandlingStrategy can't be taken away"}
+// integrationUpdate returns the fields that every UpdateIntegration request needs. API Gateway validates a service integration against the
+// request alone. Without the subtype it expects a URI, and with the subtype it expects the operation's required parameters
+// (https://github.com/go-to-k/cdkd/blob/984ce09e/src/provisioning/providers/apigatewayv2/integration.ts).
+func integrationUpdate(c *call) apigatewayv2.UpdateIntegrationInput {
+	in := apigatewayv2.UpdateIntegrationInput{ApiId: apiID(c), IntegrationId: partID(c)}
+	if subtype := c.Text("IntegrationSubtype"); subtype != "" {
+		in.IntegrationSubtype = &subtype
+		in.RequestParameters = emptied(nil, c.Properties["RequestParameters"])
 	}
+	return in
+}
+
+func putIntegration(ctx context.Context, c *call) error {
+	// Only a rollback gets here without the strategy, because a removal keeps it.
+	if c.Removed("ContentHandlingStrategy") {
+		c.Warn("the integration keeps its ContentHandlingStrategy, because API Gateway has no value that removes it")
+	}
+
 	properties := changed(c, integrationProperties)
 	properties["IntegrationType"] = c.Properties["IntegrationType"] // Always send the type, because the service validates the other fields against it.
 	if c.Removed("TimeoutInMillis") {
@@ -127,7 +139,7 @@ func putIntegration(ctx context.Context, c *call) error {
 			properties["TimeoutInMillis"] = 29000
 		}
 	}
-	in := apigatewayv2.UpdateIntegrationInput{ApiId: apiID(c), IntegrationId: partID(c)}
+	in := integrationUpdate(c)
 	if err := direct.Into(properties, &in, nil); err != nil {
 		return err
 	}

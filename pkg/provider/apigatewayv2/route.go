@@ -77,7 +77,11 @@ func routeModel(c *call, live any) map[string]any {
 	}
 	for _, name := range []string{"RequestModels", "RequestParameters"} {
 		if m, ok := properties[name].(map[string]any); ok {
-			properties[name] = without(m)
+			m = without(m)
+			properties[name] = m
+			if len(m) == 0 {
+				delete(properties, name)
+			}
 		}
 	}
 	return properties
@@ -123,7 +127,9 @@ func putRoute(ctx context.Context, c *call) error {
 		return err
 	}
 	if c.Changed("RequestModels") {
-		in.RequestModels = emptied(nil, c.Properties["RequestModels"])
+		// UpdateRoute merges the models, and only an empty value removes one
+		// (https://github.com/go-to-k/cdkd/blob/8ee42359/src/provisioning/providers/apigatewayv2-provider.ts#L2520).
+		in.RequestModels = emptied(c.Previous["RequestModels"], c.Properties["RequestModels"])
 	}
 	_, err := c.Client.UpdateRoute(ctx, &in)
 	return err
