@@ -7,6 +7,7 @@ import (
 	"context"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/aws/awscall"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 	"github.com/slipway-cdk/slipway/pkg/provider/internal/mapped"
@@ -49,7 +50,10 @@ func api() mapped.Kind {
 		immutable("ApiType", "GRAPHQL"), immutable("Visibility", "GLOBAL"),
 		r.Update("UpdateGraphqlApi", "AdditionalAuthenticationProviders AuthenticationType EnhancedMetricsConfig IntrospectionConfig LambdaAuthorizerConfig "+
 			"LogConfig MergedApiExecutionRoleArn Name OpenIDConnectConfig OwnerContact QueryDepthLimit ResolverCountLimit UserPoolConfig XrayEnabled",
-			doc{"AdditionalAuthenticationProviders": []any{}, "IntrospectionConfig": "ENABLED", "QueryDepthLimit": 0, "ResolverCountLimit": 0, "XrayEnabled": false}),
+			doc{
+				"AdditionalAuthenticationProviders": []any{}, "IntrospectionConfig": "ENABLED", "QueryDepthLimit": 0, "ResolverCountLimit": 0, "XrayEnabled": false,
+				"OwnerContact": "", // https://github.com/go-to-k/cdkd/blob/8ee42359/tests/integration/appsync/verify.sh#L485
+			}),
 		mapped.Facet{Properties: []string{variables}, Defaults: doc{variables: doc{}}, Put: r.Step("PutGraphqlApiEnvironmentVariables", variables)},
 	)
 }
@@ -96,6 +100,19 @@ func apiKey() mapped.Kind {
 		Attributes: mapped.Templates{"ApiKey": "{1}", "ApiKeyId": "{1}", "Arn": "{arn:appsync}:apis/{0}/apikeys/{1}"},
 	}
 	update := r.Update("UpdateApiKey", "Description Expires", doc{"Description": ""})
+	put := update.Put
+	update.Put = func(ctx context.Context, c *call) error {
+		err := put(ctx, c)
+		if !c.Undoing || awscall.Code(err) != "ApiKeyValidityOutOfBoundsException" {
+			return err
+		}
+
+		// A key must stay valid for at least a day, so the renewal of a key that was about to expire can't be reverted
+		// (https://github.com/aws/aws-emulator-evaluation-suite/blob/4df2823b/behavioral/appsync/check_op_contract_update_api_key.py).
+		c.Warn("the API key keeps its new expiry, because AppSync no longer accepts the earlier one")
+		c.Properties["Expires"] = c.Previous["Expires"]
+		return put(ctx, c)
+	}
 	return r.Kind(update, r.Whole(update))
 }
 
