@@ -34,7 +34,7 @@ var lookalikes = map[string][]string{
 	"pkg/assembly/manifest.go":                  {"manifest.json"},
 	"pkg/bootstrap/assembly.go":                 {"manifest.json"},
 	"internal/model/resourcetype/types_logs.go": {"/cdkd/"}, // This string is part of log group names.
-	"internal/model/resourcetype/sources.go":    {"go-to-k/cdkd/blob/8ee42359/src/provisioning/providers/"},
+	"internal/model/resourcetype/sources.go":    {"go-to-k/cdkd/blob/"},
 	"internal/feature/readonlyrole/policy.go":   {":ssm:*:*:parameter/slipway/*"}, // This string matches the names of SSM parameters.
 	"pkg/direct/keys.go":                        {"/slipway/direct/"},             // This string is part of an SSM parameter's name.
 	"pkg/image/contents.go":                     {"index.json", "manifest.json"},  // These files belong to an image archive.

@@ -105,8 +105,7 @@ func recordedStack(test string) Source {
 // compared returns a Source for a comment in a resource provider of cdkd (another tool that deploys CDK apps). The comment must describe a
 // comparison with CloudFormation, because cdkd's own behavior is not evidence of CloudFormation's.
 func compared(file string, line int) Source {
-	url := github + "go-to-k/cdkd/blob/8ee42359/src/provisioning/providers/" + file + "-provider.ts#L" + strconv.Itoa(line)
-	return Source{Peer, "cdkd's comparison with CloudFormation", url, true}
+	return comparedAt("8ee42359", "src/provisioning/providers/"+file+"-provider.ts#L"+strconv.Itoa(line))
 }
 
 // comparedAt is like compared, for any file of cdkd at a commit. The path is relative to the root of the repository.
