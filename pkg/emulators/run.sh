@@ -9,7 +9,7 @@
 #   CDKD         cdkd's program, for the interoperability tests; without it they are skipped
 #   GO_TEST_ARGS more arguments for go test, for example -v or -race
 #
-# A request that violates a pattern or a bound of its API model fails the run: see bridge/constraints.py.
+# A request that violates its API model, or that AWS is recorded to reject, fails the run: see bridge/constraints.py.
 # What each emulator cannot do is probed by the suites and printed as a table at the end.
 set -eu
 
@@ -63,7 +63,7 @@ for name in "$@"; do
 		stop
 		failed="$failed $name"
 		if [ -s "$SLIPWAY_TEST_VIOLATIONS" ]; then
-			echo "these requests to $name violate the API models; docs/maintainers/testing.md#api-constraints says what to do:" >&2
+			echo "these requests to $name violate the API models or are recorded as rejected; docs/maintainers/testing.md#api-constraints says what to do:" >&2
 			sort -u "$SLIPWAY_TEST_VIOLATIONS" >&2
 		fi
 		keep_logs "$name"

@@ -1,4 +1,5 @@
-"""Checks every request that reaches an emulator against the patterns and bounds of its operation in botocore's API model.
+"""Checks every request that reaches an emulator against the patterns and bounds of its operation in botocore's API model, and
+against the table of recorded rejections.
 
 The emulators accept many values that AWS rejects. A violation does not change the response. It is appended to the file that
 SLIPWAY_TEST_VIOLATIONS names, and the suite that has started the emulator fails if that file is not empty.
@@ -15,6 +16,7 @@ from typing import Any
 
 import exemptions
 import regex
+import rejections
 from moto.core.parse import PROTOCOL_PARSERS
 from moto.core.request import Request, determine_request_protocol
 from moto.core.routing import PROTOCOL_ROUTERS
@@ -118,7 +120,10 @@ def check(signing_name: str, environ: Environ, body: bytes) -> list[str]:
             return []
         parts = {"values": request.values, "headers": request.headers, "body": body, "url_params": labels}
         parsed = PROTOCOL_PARSERS[protocol](operation).parse(parts)
-        return list(violations(service, operation.input_shape, parsed, f"{service} {operation.name}", False))
+        return [
+            *violations(service, operation.input_shape, parsed, f"{service} {operation.name}", False),
+            *rejections.errors(service, operation.name, parsed),
+        ]
     return [f"{signing_name}: no API model has the operation of {request.method} {request.path}"]
 
 

@@ -1,4 +1,7 @@
-"""Shows that a running emulator reports the requests that violate the API model. run.sh runs it before the suites."""
+"""Shows that a running emulator reports the requests that violate the API model, or that AWS is recorded to reject.
+
+run.sh runs it before the suites.
+"""
 
 import http.client
 import json
@@ -6,6 +9,10 @@ import os
 import unittest
 from pathlib import Path
 from urllib.parse import urlencode, urlsplit
+
+import botocore.serialize
+import botocore.session
+import rejections
 
 FORM = {"Content-Type": "application/x-www-form-urlencoded"}
 
@@ -40,6 +47,25 @@ def assume_role(stack: str, seconds: int = 900) -> str:
 def call(service: str, target: str, fields: dict[str, object]) -> str:
     headers = {"Content-Type": "application/x-amz-json-1.1", "X-Amz-Target": target}
     return send(service, "POST", "/", headers, json.dumps(fields))
+
+
+def send_example(row: rejections.Rejection) -> str:
+    """Sends the example of a rejection as an SDK would."""
+    model = botocore.session.get_session().get_service_model(row.service)
+    request = botocore.serialize.create_serializer(model.protocol).serialize_to_request(row.example, model.operation_model(row.operation))
+
+    path, body = request["url_path"], request["body"]
+    if request["query_string"]:
+        path += "?" + urlencode(request["query_string"])
+    text = urlencode(body) if isinstance(body, dict) else body.decode()
+    return send(model.signing_name, request["method"], path, request["headers"], text)
+
+
+class Rejections(unittest.TestCase):
+    def test_each_row_reports_its_example(self) -> None:
+        for row in rejections.REJECTIONS:
+            with self.subTest(row.operation, error=row.error):
+                self.assertEqual(send_example(row), f'{row.service} {row.operation}: AWS responds with "{row.error}" ({row.source})\n')
 
 
 class Constraints(unittest.TestCase):
