@@ -86,7 +86,8 @@ func (u *upgrade) uploadsAreReadable() {
 // openRunsFinish checks that the current control plane code finishes the Step Functions executions that the old release started. They are a
 // deploy, a second deploy that is waiting for the lock, and a migration from CloudFormation. Since 0.5.0, there are also a
 // deployment with an unchanged stack, and a deploy that has not been admitted yet. Since 0.6.0, a deploy has stored its moves, and has not applied them.
-// Since 0.8.0, one more deploy and the rollback of a failed one wait for handlers.
+// Since 0.8.0, one more deploy and the rollback of a failed one wait for handlers. Since 0.9.0, a deploy waits for its caller's
+// earlier ones, and another for an unfinished stream.
 func (u *upgrade) openRunsFinish() {
 	open, err := u.plane.Engine.Log.ListRuns(u.Context(), runlog.Filter{Open: true})
 	u.check(err)
@@ -105,6 +106,9 @@ func (u *upgrade) openRunsFinish() {
 	if u.since("0.8.0") {
 		want += 4
 	}
+	if u.since("0.9.0") {
+		want += 2
+	}
 	if len(open) != want {
 		u.Fatalf("%d runs are open, want %d: %+v", len(open), want, open)
 	}
@@ -117,7 +121,14 @@ func (u *upgrade) openRunsFinish() {
 			u.refused("runs watch "+h.RunID, "rolling back reverting")
 			continue
 		}
+		if u.since("0.9.0") && u.queuedForLock(h) {
+			u.refused("runs watch "+h.RunID, "has changed since its plan was shown")
+			continue
+		}
 		u.run("runs watch " + h.RunID)
+	}
+	if u.since("0.9.0") {
+		u.waitingUpdateWasSent()
 	}
 	// The stack needs a password, which the test does not pass again. It must come from the encrypted copy that the old release stored.
 	u.interruptedStackIsComplete()

@@ -37,6 +37,11 @@ const (
 func TestUpgradeWithLocal(t *testing.T) {
 	afterUpgrade(t, releases.Local, func(u *upgrade) {
 		u.historyIsReadable()
+		if u.since("0.9.0") {
+			u.unsentUpdateIsSent()
+			u.unfinishedUpdateIsTakenOver()
+			u.riskyPlanDeploys()
+		}
 		u.interruptedRunIsRecovered()
 		u.sharedSteps()
 		u.waitingRolloutFinishes()

@@ -49,6 +49,7 @@ var releases = []Release{
 	{"0.6.0", engine040, stacks040},
 	{"0.7.0", engine040, stacks040},
 	{"0.8.0", engine040, stacks040},
+	{"0.9.0", engine040, stacks040},
 	current,
 }
 

@@ -111,6 +111,29 @@ var samples = map[string][]string{
 	"Deploy that has superseded a run":                          {run + `approval.json "successor"`},
 	"Latest deploys of a principal and group":                   {`s3:slipway/latest/.*.json`, `s3:slipway/latest/.*.json "waitsUntil"`},
 
+	"Mark of an unfinished resource, and a group's update policy": {
+		`s3:cdkd/.*/state.json "slipwayUnfinished"`, `sqlite:cdkd/unfinished/.*/state.json "slipwayUpdatePolicy"`,
+	},
+	"Properties of a plan's risks, and its SSM values": {
+		riskyPlan + ` "broadens"`, riskyPlan + ` "fromSsm"`, riskyPlan + ` "property":"Description"`, localRun + `view.json "ssmValues"`,
+	},
+	"Losses of whole properties, lost guards and kept access": {
+		riskyPlan + ` "losses"`, riskyPlan + ` "judged"`, riskyPlan + ` "setting"`, riskyPlan + ` "kept"`,
+	},
+	"Switch to a resource that a deploy restores": {riskyPlan + ` "restored"`},
+	"Generated output of a moved resource":        {run + `view.json "renamed":true`},
+	"Routine gaps of a drift report":              {uploads + `reports/.* "routine"`},
+	"Deploy whose plan nobody has reviewed":       {uploads + `submissions/.* "unreviewed"`, run + `request.json "unreviewed"`},
+	"Failure that stops a stack":                  {run + `failed\..*\.json`},
+	"Line of a caller's deploys":                  {`s3:slipway/latest/.*.json "line"`},
+	"Revert in an audit record":                   {audit + ` "revert":{`, header + ` "revert":{`},
+	"Stopping runs": {
+		localRun + `cancel.json "implied"`, run + `waves/\d+.json "noRollback"`, run + `waves/\d+.json "stopping"`,
+		localRun + `waves/\d+.json "takesOver"`, localRun + `waves/\d+.json "staysUnfinished"`, localRun + `waves/\d+.json "unsettled"`,
+		header + ` "unfinished":[`, operation + ` "unfinished"`, operation + ` "stoppingSince"`, operation + ` "onlyReads"`,
+	},
+	"Waits for an unfinished resource, and stopped updates": {operation + ` "phase":"writable"`, `sqlite:operation/.* "unsent":"UPDATE"`},
+
 	"Passes of a rollback":                                            {run + `rollback.json "pass"`},
 	"Asset bucket of a storage with custom names":                     {run + `request.json "storageBucket"`},
 	"Version of an app's CDK that is newer than the embedded schemas": {localRun + `request.json "newerCdk"`},
@@ -238,6 +261,7 @@ const (
 	header    = `dynamodb:run#.*/header`
 	operation = `dynamodb:ops#.*`
 	localRun  = `sqlite:slipway/runs/[^/]*/`
+	riskyPlan = `file:project/apps/risky.json`
 )
 
 // notFormats matches the names of stored items that are not one of Slipway's formats. They need no row in the tables of
@@ -249,6 +273,8 @@ var notFormats = regexp.MustCompile(`^(` + strings.Join([]string{
 	`s3:(page.html|moved.html|stored.html|kept.html|retained.html|fetched.json)`, `file:project/.slipway/assets/assets/.*`,
 	// Human-readable logs, and empty lock files.
 	`file:(project/.slipway|cache/slipway)/(logs/.*|processes/.*|folder.lock|.gitignore)`,
+	// A script that each program writes for itself, under the hash of its content.
+	`file:cache/slipway/validator-[0-9a-f]+.cjs`,
 	// These files belong to the test setup, such as the saved contents of the fake AWS.
 	`file:(written|aws.json|sandbox/.*|registry/.*)`,
 }, "|") + `)$`)
@@ -464,8 +490,14 @@ func readSandboxObjects(t *testing.T, file string, add func(name string, body []
 	rows, err := db.QueryContext(t.Context(), `SELECT key, body FROM objects
 		WHERE CAST(key AS TEXT) LIKE 'slipway/sandbox/%' OR CAST(key AS TEXT) LIKE 'cdkd/own-stack/%/state.json'
 			OR CAST(key AS TEXT) LIKE 'slipway/runs/%/request.json' AND CAST(body AS TEXT) LIKE '%"newerCdk"%'
+			OR CAST(key AS TEXT) LIKE 'cdkd/unfinished/%/state.json'
+			OR CAST(key AS TEXT) LIKE 'slipway/runs/%/view.json' AND CAST(body AS TEXT) LIKE '%"ssmValues"%'
+			OR CAST(key AS TEXT) LIKE 'slipway/runs/%/cancel.json' AND CAST(body AS TEXT) LIKE '%"implied"%'
+			OR CAST(key AS TEXT) LIKE 'slipway/runs/%/waves/%' AND
+				(CAST(body AS TEXT) LIKE '%"takesOver"%' OR CAST(body AS TEXT) LIKE '%"staysUnfinished"%')
 		UNION ALL SELECT 'header/' || run_id, body FROM runs WHERE CAST(body AS TEXT) LIKE '%"unstable"%'
-		UNION ALL SELECT 'operation/' || run_id, body FROM ops WHERE CAST(body AS TEXT) LIKE '%"unstable"%'`)
+		UNION ALL SELECT 'operation/' || run_id, body FROM ops
+			WHERE CAST(body AS TEXT) LIKE '%"unstable"%' OR CAST(body AS TEXT) LIKE '%"unsent":"UPDATE"%'`)
 	check(t, err)
 	for rows.Next() {
 		var key, body []byte

@@ -45,6 +45,7 @@ func useControlPlane(u *user) {
 	u.deployThroughCloudControl()
 	a.leaveLiveValues(ctx, u)
 	a.findDrift(ctx, u)
+	u.renameGeneratedOutput()
 	a.uploadFunctionCode(ctx, u)
 	u.run("deploy leader follower --yes")
 	a.deploySealed(u)
@@ -64,21 +65,24 @@ func useControlPlane(u *user) {
 	a.requestApprovals(ctx, u, plane.Engine.Log)
 	a.beginRollback(u)
 	a.beginRecordingPaths(u)
+	a.awaitUnfinishedStream(ctx, u, plane.Engine.Log)
 
 	// This deployment waits for the handler of its first stack. Its second stack is unchanged.
 	u.detach("deploy leader follower --yes --parameters leader:Size=large")
 	a.awaitStored(`RequestType: Update,[^}]*LogicalResourceId: Leader`)
 
-	// Leave three more runs unfinished: a deploy, a second deploy that waits for the first deploy's lock, and a migration. A third deploy is
-	// cancelled.
+	// Leave four more runs unfinished: a deploy, one that waits for its lock, one that waits for the caller's earlier deploys, and a
+	// migration. Another deploy is cancelled. Only a deploy without --yes queues for the lock of the same caller's run.
+	const queued = "deploy interrupted --require-approval destructive --wait-for-lock 2h" + withPassword
 	u.run(deployInterrupted + " --detach")
 	a.awaitSlowResources()
-	cancelled := u.detach(deployInterrupted + " --wait-for-lock 2h")
+	cancelled := u.detach(queued)
 	a.awaitStored(`/queue/`)
 	u.run("cancel " + cancelled)
 	await("the cancelled run to close", func() bool { return must(plane.Engine.Log.Header(ctx, cancelled)).Status == runlog.StatusClosed })
-	u.run(deployInterrupted + " --detach --wait-for-lock 2h")
+	u.detach(queued)
 	a.awaitStored(`/queue/`)
+	a.awaitStored(u.detach(deployInterrupted+" --wait-for-lock 2h") + `/parked.json`)
 	a.createInCloudFormation(ctx, "migrating")
 	u.kill("import migrating --migrate-from-cloudformation --yes", func() { await("the deletion in CloudFormation", a.deleting.Load) })
 	a.awaitStored(`waiting:the handler has not responded`)

@@ -140,9 +140,12 @@ func useLocal(u *user) {
 	u.deployService()
 	u.run("deploy packaged --yes --build")
 	u.run("deploy own-stack --yes --cloudformation AWS::AppConfig::Application")
+	u.saveRiskyPlan()
+	u.leaveUnfinished()
 	u.run("sandbox set-alarm errors ALARM --after-deploy --region eu-west-1 --account " + releases.StagingAccount)
 
-	// This must be the last command, because any later command would recover the interrupted run.
+	// These must be the last commands, because any later command would recover the interrupted runs.
+	waiting := u.awaitUnfinishedDatabase()
 	u.kill(deployInterrupted+" --sandbox-speed 1 --json-into interrupted.jsonl", func() {
 		await("the second resource", func() bool {
 			events, _ := os.ReadFile(u.path("project/interrupted.jsonl")) // Ignore the error, because the command may not have created the file yet.
@@ -155,5 +158,6 @@ func useLocal(u *user) {
 		})
 		time.Sleep(3 * time.Second) // Give the run time to start creating the database.
 	})
+	stop(waiting, os.Kill)
 	u.finish()
 }
