@@ -46,9 +46,9 @@ func findArchives(dir string) (archives, error) {
 // functionSpec has a function's names and resource limits.
 type functionSpec struct {
 	id, name, description string
-	memory                float64 // MB; 1,769 equals one vCPU (https://docs.aws.amazon.com/lambda/latest/dg/configuration-memory.html)
-	timeout               float64 // seconds; Lambda's maximum is 900
-	disk                  float64 // MB of ephemeral storage; 0 means the default of 512
+	memory                *float64 // MB
+	timeout               float64  // seconds; Lambda's maximum is 900
+	disk                  float64  // MB of ephemeral storage; 0 means the default of 512
 }
 
 func newFunctions(s settings, storage stores, undelivered awssqs.CfnQueue, found archives) functions {
@@ -62,14 +62,14 @@ func newFunctions(s settings, storage stores, undelivered awssqs.CfnQueue, found
 	withAll := func(more ...statement) []statement { return append(recovery[:len(recovery):len(recovery)], more...) }
 	fns := functions{
 		planner: newFunction(s, storage, found, functionSpec{
-			id: "Planner", name: "planner", description: "Admits uploads, and opens, schedules and closes runs", memory: 1769,
+			id: "Planner", name: "planner", description: "Admits uploads, and opens, schedules and closes runs", memory: s.memory,
 			// The timeout is 600 seconds, because the planner may have to plan thousands of resources, or spend four minutes recovering an
 			// interrupted run.
 			timeout: 600,
 		}, []condition{s.stateKeyUse(), s.tableKeyUse(), s.uploadsKeyUse("kms:Decrypt", "kms:GenerateDataKey"), s.topicUse()},
 			withAll(slices.Concat(planFacts(), findAssetStorage(), listRuns(storage, dynamo.OpenIndex, dynamo.RunsIndex))...)...),
 		provisioner: newFunction(s, storage, found, functionSpec{
-			id: "Provisioner", name: "provisioner", description: "Performs one operation on one resource", memory: 512,
+			id: "Provisioner", name: "provisioner", description: "Performs one operation on one resource", memory: jsii.Number(512),
 			// The timeout is 360 seconds. A batch of operations that start together lasts at most five minutes, and its last AWS call may
 			// end up to 30 seconds later.
 			timeout: 360,
@@ -79,7 +79,7 @@ func newFunctions(s settings, storage stores, undelivered awssqs.CfnQueue, found
 			secretsKeyUse(storage, "kms:GenerateDataKey", "kms:Decrypt"),
 			runLogAccess(storage, writeRunLog), cloudControl(), s.assumeExecutionRoles()),
 		publisher: newFunction(s, storage, found, functionSpec{
-			id: "Publisher", name: "publisher", description: "Publishes one asset", memory: 1024,
+			id: "Publisher", name: "publisher", description: "Publishes one asset", memory: s.publisherMemory,
 			// The publisher gets Lambda's maximum of 10,240 MB of ephemeral storage, because it builds each asset on disk and an asset can
 			// be gigabytes in size.
 			timeout: maxTimeout, disk: 10_240,
@@ -89,13 +89,13 @@ func newFunctions(s settings, storage stores, undelivered awssqs.CfnQueue, found
 				s.assumeExecutionRoles(),
 			}, append(assetBuckets(), imageRepositories()...)...)...),
 		janitor: newFunction(s, storage, found, functionSpec{
-			id: "Janitor", name: "janitor", description: "Recovers runs whose execution was interrupted", memory: 1769,
+			id: "Janitor", name: "janitor", description: "Recovers runs whose execution was interrupted", memory: s.memory,
 			// The janitor needs the longest timeout. It recovers operations in batches of twenty, and each batch may take four minutes.
 			timeout: maxTimeout,
 		}, []condition{s.stateKeyUse(), s.tableKeyUse(), s.uploadsKeyUse("kms:GenerateDataKey"), s.topicUse()},
 			withAll(append(listRuns(storage, dynamo.OpenIndex, dynamo.RunsIndex), s.startRuns(), sendDeadLetters(undelivered))...)...),
 		trigger: newFunction(s, storage, found, functionSpec{
-			id: "Trigger", name: "trigger", description: "Starts a deployment for each assembly that is uploaded to an inbox", memory: 256,
+			id: "Trigger", name: "trigger", description: "Starts a deployment for each assembly that is uploaded to an inbox", memory: jsii.Number(256),
 			// A timeout of 60 seconds is enough. The trigger function makes only three AWS calls, and is invoked again if one of them
 			// fails.
 			timeout: 60,
@@ -136,7 +136,7 @@ func newFunction(s settings, storage stores, found archives, of functionSpec, un
 		FunctionName: s.name(of.name), Description: jsii.String(of.description),
 		Runtime: jsii.String("provided.al2023"), Architectures: jsii.Strings(string(found.architecture)), Handler: jsii.String("bootstrap"),
 		Code: &awslambda.CfnFunction_CodeProperty{S3Bucket: code.S3BucketName(), S3Key: code.S3ObjectKey()},
-		Role: role.AttrArn(), MemorySize: jsii.Number(of.memory), Timeout: jsii.Number(of.timeout),
+		Role: role.AttrArn(), MemorySize: of.memory, Timeout: jsii.Number(of.timeout),
 		Environment: &awslambda.CfnFunction_EnvironmentProperty{Variables: map[string]any{
 			controlplane.PlaneNameVariable:          s.prefix,
 			controlplane.EventBusVariable:           s.eventBus,

@@ -25,6 +25,8 @@ type parameters struct {
 	assetStorage                   *string
 	accountConcurrency, limit      *string
 	uploadDays                     *float64
+	// memory is that of the functions that plan or recover runs, in MB. publisherMemory is lower by default, and otherwise the same.
+	memory, publisherMemory *float64
 
 	boundary    *string
 	hasBoundary awscdk.CfnCondition
@@ -119,6 +121,11 @@ func newParameters(scope constructs.Construct) parameters {
 	hasPath := condition("HasRolePath", awscdk.Fn_ConditionNot(awscdk.Fn_ConditionEquals(path, jsii.String("/"))))
 	p.rolePathText = path
 	p.rolePath = awscdk.Token_AsString(when(hasPath, path), nil)
+	// 1,769 MB equal one vCPU (https://docs.aws.amazon.com/lambda/latest/dg/configuration-memory.html). A new account may allow only 512.
+	memory := number(descriptor.MemoryParameter, "The memory of the functions that plan, publish, recover and roll out, in MB.", 1769, 512, 10_240)
+	p.memory = memory.ValueAsNumber()
+	hasDefaultMemory := condition("HasDefaultMemory", awscdk.Fn_ConditionEquals(memory.ValueAsString(), jsii.String("1769")))
+	p.publisherMemory = awscdk.Token_AsNumber(awscdk.Fn_ConditionIf(hasDefaultMemory.LogicalId(), 1024, p.memory))
 	p.hasAlarmTopic = condition("HasAlarmTopic", given(p.alarmTopic))
 	p.hasNotificationTopic = condition("HasNotificationTopic", given(p.notificationTopic))
 	p.hasStateKey = condition("HasStateBucketKey", given(p.stateKey))

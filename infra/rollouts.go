@@ -23,10 +23,10 @@ func (p parameters) rolloutExecutionsARN() string {
 // function requests deploys and reads state, but it can't itself change a stack or the admission policy (who may deploy which stack).
 func newRolloutFunction(s settings, storage stores, undelivered awssqs.CfnQueue, found archives) function {
 	fn := newFunction(s, storage, found, functionSpec{
-		// This Lambda function runs the script that defines a rollout (a sequence of deploys) in a child process. The memory size (1769 MB)
+		// This Lambda function runs the script that defines a rollout (a sequence of deploys) in a child process. The default memory size
 		// allows for that process, which may use almost 1 GB before it is killed. In one invocation, the script may start new calls for
 		// three minutes. The timeout leaves five more minutes for the last call to finish.
-		id: "Rollout", name: "rollout", description: "Admits rollouts and decisions, and advances rollouts by replay", memory: 1769, timeout: maxTimeout,
+		id: "Rollout", name: "rollout", description: "Admits rollouts and decisions, and advances rollouts by replay", memory: s.memory, timeout: maxTimeout,
 	}, []condition{s.stateKeyUse(), s.tableKeyUse(), s.uploadsKeyUse("kms:Decrypt", "kms:GenerateDataKey"), s.topicUse()},
 		runLogAccess(storage, []string{"dynamodb:GetItem", "dynamodb:PutItem", "dynamodb:Query"}), secretsKeyUse(storage, "kms:GenerateDataKey", "kms:Decrypt"),
 		s.assumeExecutionRoles(), s.notify(), sendDeadLetters(undelivered),

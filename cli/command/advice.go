@@ -8,6 +8,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/cli/internal/locate"
 	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/internal/feature/diagnosis"
 	"github.com/slipway-cdk/slipway/internal/model/addrs"
 	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
@@ -82,4 +83,17 @@ func homeOf(ctx context.Context, plane Plane, g *globalFlags) (home locate.Home,
 		home.PlaneRegion = cmp.Or(g.PlaneRegion, home.Region)
 	}
 	return home, err
+}
+
+// adviseOnMemory says once what to do if the account allows a function less memory than a stack asks for.
+func adviseOnMemory(streams *views.Streams, failures []runlog.Event) {
+	for _, e := range failures {
+		if e.Error == nil {
+			continue
+		}
+		if advice := diagnosis.MemoryAdvice(e.Stack, e.Error.Message); advice != "" {
+			streams.Notice("%s", advice)
+			return
+		}
+	}
 }

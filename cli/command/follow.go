@@ -159,6 +159,7 @@ func (pr *progress) report(ctx context.Context, root runlog.Header, outcomes []v
 	pr.reports.Waited = waited
 	pr.streams.FailuresAmong(pr.view.Failures(), views.StacksOf(outcomes))
 	adviseOnGuardrails(pr.streams, pr.view.Failures())
+	adviseOnMemory(pr.streams, pr.view.Failures())
 	pr.showEvidence(ctx, root, pr.view.Failures())
 	reported := map[string]bool{}
 	for _, e := range pr.view.Failures() {

@@ -155,7 +155,7 @@ func TestAPermanentErrorEndsTheRunImmediately(t *testing.T) {
 
 func TestAPlannerThatDiesIsInvokedTwiceMore(t *testing.T) {
 	for _, action := range []string{"open", "next", "close"} {
-		for _, name := range []string{"Runtime.ExitError", "Sandbox.Timedout", "Lambda.Unknown"} {
+		for _, name := range []string{"Runtime.ExitError", "Runtime.OutOfMemory", "Sandbox.Timedout", "Lambda.Unknown"} {
 			for until, survives := range map[time.Duration]bool{2 * time.Second: true, time.Hour: false} {
 				p := &planner{action: action, name: name, until: until, responses: map[string][]string{
 					"open": {next}, "next": {done}, "close": {`{"result":"SUCCEEDED"}`},

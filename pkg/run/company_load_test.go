@@ -173,5 +173,6 @@ func TestARunThatDiedShowsTheCause(t *testing.T) {
 		})
 		root := c.outcome(c.requestDeploy(ann, "web", resources(object{"A": topic(object{})})))
 		c.fails(c.children(root.RunID)["web"].RunID, "its execution ended with Runtime.ExitError: signal: killed")
+		c.fails(c.children(root.RunID)["web"].RunID, "raise the control plane's parameter FunctionMemory")
 	})
 }

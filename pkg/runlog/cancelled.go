@@ -1,6 +1,8 @@
 package runlog
 
 import (
+	"strings"
+
 	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
@@ -48,5 +50,12 @@ func (h Header) Interruption() string {
 	if h.Cause == "" {
 		return "its execution ended before its work did"
 	}
-	return "its execution ended with " + h.Cause
+
+	// Lambda reports a lack of memory as Runtime.OutOfMemory (https://github.com/nasa-gcn/gcn.nasa.gov/pull/3628), or only as a killed
+	// process (https://github.com/awslabs/amazon-s3-find-and-forget/pull/283).
+	phrase := "its execution ended with " + h.Cause
+	if strings.HasPrefix(h.Cause, "Runtime.OutOfMemory") || strings.HasSuffix(h.Cause, "signal: killed") {
+		phrase += ", so a function has probably run out of memory (deploy fewer stacks at once, or raise the control plane's parameter FunctionMemory)"
+	}
+	return phrase
 }

@@ -9,6 +9,9 @@ const (
 	RoleStack  = "SlipwayExecutionRole"
 )
 
+// MemoryParameter is the parameter of PlaneStack that sets the memory of its larger functions, in MB.
+const MemoryParameter = "FunctionMemory"
+
 // IsOwnStack reports whether a stack is one that `slipway bootstrap` deploys: a control plane or its execution role.
 func IsOwnStack(stack string) bool {
 	base, _, _ := strings.Cut(stack, "-")

@@ -72,6 +72,8 @@ func (rd Reader) explain(r *timeline.Run, op *timeline.Op) finding {
 		return denial(*e)
 	case resourcetype.FixedLimitAdvice(op.Type, e.Message) != "":
 		return finding{kind: "quota", why: "a fixed limit is reached", advice: resourcetype.FixedLimitAdvice(op.Type, e.Message)}
+	case MemoryAdvice(r.Stack.Name, e.Message) != "":
+		return finding{kind: "quota", why: "the account allows a function less memory", advice: MemoryAdvice(r.Stack.Name, e.Message)}
 	case provider.OverQuota(&provider.Error{Kind: e.Kind, Code: e.Code, Message: e.Message}):
 		return finding{"quota", "a quota of the account is used up", "Delete unused resources, or request an increase in Service Quotas.", rd.quotas(region, op.Type)}
 	case e.Kind == provider.KindNotFound && op.Action == string(plan.ActionUpdate):

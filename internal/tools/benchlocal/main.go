@@ -1,7 +1,8 @@
 // Command benchlocal measures how long the CLI takes to start, and to deploy, redeploy and destroy a stack of 200 resources in a sandbox
 // without latency. Each measurement runs the CLI as a separate process. The command prints the median and the slowest round, and the
 // project's goal if there is one. It then runs the Go benchmarks of the packages given as arguments. With -growth, it instead measures how
-// the cost of a deploy grows with the size of the stack, and with -stacks how it grows with the number of stacks.
+// the cost of a deploy grows with the size of the stack, and with -stacks how it grows with the number of stacks. With -memory, it
+// measures how large an app fits into the smallest planner.
 //
 // The command exits with status 1 if memory use, allocations or a ratio of processor times has regressed. Such a ratio is reliable even on
 // a busy machine. `make bench` and `make bench-growth` run this command.
@@ -27,6 +28,7 @@ func main() {
 	rounds := flag.Int("rounds", 5, "rounds of the deploy; the start is measured four times as often")
 	growth := flag.Bool("growth", false, "measure how the cost of a deploy grows with its stack")
 	stacks := flag.Bool("stacks", false, "measure how the cost of a deploy grows with the number of its stacks")
+	memory := flag.Bool("memory", false, "measure how large an app fits into a function with 512 MB")
 	reference := flag.Bool("reference", false, "only do the fixed work that processor times are compared with")
 	flag.Parse()
 	if *reference {
@@ -40,6 +42,9 @@ func main() {
 		}
 		if *growth {
 			return grow(bin, work, *rounds)
+		}
+		if *memory {
+			return fitMemory(bin, work)
 		}
 		if *stacks {
 			return growStacks(bin, work, *rounds)

@@ -18,7 +18,7 @@ var speakToAWS = []string{"internal/aws", "pkg/provider"}
 
 // readOtherWords lists the other functions that test the words of AWS or of a library.
 var readOtherWords = []string{
-	"accounts.CloudFormationOutputs", "accounts.configForRole", "command.deniedByOrganization", "diagnosis.HasLead",
+	"accounts.CloudFormationOutputs", "accounts.configForRole", "command.deniedByOrganization", "diagnosis.HasLead", "diagnosis.MemoryAdvice",
 	"diagnosis.assetStorage", "diagnosis.deniedAsPublic", "diagnosis.permission", "eventual.Says", "input.Explain",
 	"input.explainParser", "lastresort.classify", "lastresort.needsReplacement", "lastresort.rejection", "macro.absent", "migration.failed",
 	"resourcetype.FixedLimitAdvice", "scheduler.Throttled", "scheduler.startErrorOf", "storage.DeniedByOrganization", "template.notYAML",

@@ -15,7 +15,7 @@ const maxCrashes = 10
 // crashErrors are the errors with which Lambda reports that a function's process has died or timed out. The state machine that executes a
 // run retries the planner function only twice after these errors. The rollout then retries with a new run. An execution that a user has
 // stopped does not count as a crash, and makes the rollout's step fail.
-var crashErrors = []string{"Runtime.ExitError", "Sandbox.Timedout", "Lambda.Unknown"}
+var crashErrors = []string{"Runtime.ExitError", "Runtime.OutOfMemory", "Sandbox.Timedout", "Lambda.Unknown"}
 
 // crashed reports whether a Lambda function crash is the only reason that a run failed. The crash may have happened in the run itself or
 // in the child run of a stack.
