@@ -104,7 +104,7 @@ var schemaSafeguards = sync.OnceValue(func() map[string][]Safeguard {
 		"OpenSearchServerless::Collection": {protection("DeletionProtection", "DISABLED", "ENABLED")},
 		"OpsWorksCM::Server":               {retention("BackupRetentionCount", "1")},
 		"QLDB::Ledger":                     {protection("DeletionProtection", "true", "true")},
-		"RDS::DBInstance":                  {retention("AutomaticBackupReplicationRetentionPeriod", "0")},
+		"RDS::DBInstance":                  {retention("AutomaticBackupReplicationRetentionPeriod", unknownDefault)},
 		"RDS::GlobalCluster":               {protected},
 		"Rbin::Rule":                       {retention("RetentionPeriod.RetentionPeriodValue", unknownDefault)},
 		"Redshift::Cluster": {
