@@ -8,10 +8,11 @@ var elasticacheTypes = []Facts{
 		SnapshotNameLen: 50,
 		RestoreSources:  []string{"SnapshotName"},
 		Safeguards:      []Safeguard{retention("SnapshotRetentionLimit", "0")},
-		Removals: []Removal{
-			{Source: documentedDefault("elasticache-cachecluster"), Resets: values{"SnapshotRetentionLimit": 0}},
-			{Source: unknown, Kept: "AutoMinorVersionUpgrade EngineVersion PreferredMaintenanceWindow SnapshotWindow"},
-		},
+		Removals: []Removal{{
+			Source: comparedAt("1aa2de78", "src/provisioning/providers/elasticache/shared.ts"),
+			Kept: `AutoMinorVersionUpgrade CacheParameterGroupName EngineVersion IpDiscovery PreferredMaintenanceWindow SnapshotRetentionLimit
+			SnapshotWindow TransitEncryptionEnabled VpcSecurityGroupIds`,
+		}},
 		NotReadBack: cacheNotReadBack,
 		ComparedWith: []Source{
 			recorded("4df2823b", "elasticache/cache_cluster_not_found_semantics").about(notFoundError),
@@ -25,10 +26,12 @@ var elasticacheTypes = []Facts{
 		SnapshotNameLen: 50,
 		RestoreSources:  []string{"SnapshotName"},
 		Safeguards:      []Safeguard{retention("SnapshotRetentionLimit", "0")},
-		Removals: []Removal{
-			{Source: schemaDefault, Resets: values{"AutomaticFailoverEnabled": false, "SnapshotRetentionLimit": 0}},
-			{Source: unknown, Kept: "AutoMinorVersionUpgrade EngineVersion MultiAZEnabled PreferredMaintenanceWindow SnapshotWindow"},
-		},
+		// The schema's defaults turn the backups and the failover off. No record shows that CloudFormation applies them in an update.
+		Removals: []Removal{{
+			Source: unknown,
+			Kept: `AutoMinorVersionUpgrade AutomaticFailoverEnabled EngineVersion MultiAZEnabled PreferredMaintenanceWindow
+			SnapshotRetentionLimit SnapshotWindow`,
+		}},
 		NotReadBack: cacheNotReadBack,
 		ComparedWith: []Source{
 			recorded("4df2823b", "elasticache/delete_replication_group_snapshotting_state_blocked").about(notFoundError),

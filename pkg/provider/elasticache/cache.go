@@ -34,8 +34,8 @@ type cache struct {
 // sharedSettings lists the properties that are updated in the same way for cache clusters and replication groups.
 var sharedSettings = strings.Fields("AutoMinorVersionUpgrade NotificationTopicArn PreferredMaintenanceWindow SnapshotRetentionLimit SnapshotWindow")
 
-// defaults has the values to send for properties that are removed from the template. The engine version and the maintenance and snapshot
-// windows have no default, and keep their values.
+// defaults has the values with which a rollback reverts an update that added these properties, if their earlier values were not read. The
+// properties keep their values when they are removed from the template (provider.KeptWhenRemoved).
 var defaults = map[string]any{"AutoMinorVersionUpgrade": true, "AutomaticFailoverEnabled": false, "MultiAZEnabled": false, "SnapshotRetentionLimit": 0}
 
 const available = "available"
@@ -132,8 +132,8 @@ func keepUpgrade(c *call, values map[string]any) {
 	}
 }
 
-// declineRemoved delegates the update to Cloud Control if the parameter group or the security groups were removed from the template. The
-// cache must then return to the default groups, which Cloud Control looks up.
+// declineRemoved delegates the update to Cloud Control if it leaves the cache without a parameter group or security groups, because the
+// provider does not know the default groups. A cache cluster keeps the groups that are removed from its template, so that is no such update.
 func (k cache) declineRemoved(_ context.Context, c *call) error {
 	if c.Removed("CacheParameterGroupName") || c.Emptied(k.groups) {
 		return direct.HandOver("the groups of a cache can't be taken away: name the default ones")

@@ -1,5 +1,6 @@
 // Package elasticache provisions cache clusters, replication groups and their subnet groups through the API of Amazon ElastiCache.
-// Cloud Control handles resharding and other changes to a group that take several steps.
+// Cloud Control handles the changes to a group that take several steps. The exception is online resharding: it needs an UpdatePolicy, which
+// Cloud Control can't be given, so a CloudFormation stack of its own makes that change.
 package elasticache
 
 import (
