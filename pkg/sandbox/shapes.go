@@ -444,11 +444,7 @@ func (m *generator) builtin(name string) (string, bool) {
 		}
 		return "IGW", true
 	case "dbport":
-		// A provisioned Aurora PostgreSQL cluster gets MySQL's port, 3306, because that is what CloudFormation's resource handler does. See
-		// pkg/provider/rds/cluster.go.
-		engine := getString(m.model, "Engine")
-		provisionedAurora := engine == "aurora-postgresql" && getString(m.model, "EngineMode") != "serverless"
-		if strings.Contains(engine, "postgres") && !provisionedAurora {
+		if strings.Contains(getString(m.model, "Engine"), "postgres") {
 			return "5432", true
 		}
 		return "3306", true

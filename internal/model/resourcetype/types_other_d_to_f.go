@@ -1,5 +1,7 @@
 package resourcetype
 
+var docDBRemovals = comparedAt("a50dc096", "src/provisioning/providers/docdb/shared.ts")
+
 var otherTypesDToF = []Facts{
 	{Type: "AWS::DataSync::LocationS3", UpdatedInPlace: []string{"S3StorageClass", "Subdirectory"}},
 	{Type: "AWS::DataZone::PolicyGrant", Access: Access{Grants: "DataZone policy", Grantee: "Principal"}},
@@ -30,10 +32,17 @@ var otherTypesDToF = []Facts{
 		RestoreSources:  []string{"SnapshotIdentifier", "SourceDBClusterIdentifier"},
 		Safeguards:      []Safeguard{retention("BackupRetentionPeriod", "1"), protection("DeletionProtection", "false", "true")},
 		Immutable:       []string{"GlobalClusterIdentifier", "RestoreToTime", "RestoreType", "UseLatestRestorableTime"},
-		Removals: []Removal{{Source: unknown, Kept: `BackupRetentionPeriod CopyTagsToSnapshot DBClusterParameterGroupName DeletionProtection
-			EngineVersion ManageMasterUserPassword
-		MasterUserSecretKmsKeyId NetworkType Port PreferredBackupWindow PreferredMaintenanceWindow ServerlessV2ScalingConfiguration StorageType
-		VpcSecurityGroupIds`}},
+		Removals: []Removal{
+			{
+				Source: docDBRemovals,
+				Kept: `BackupRetentionPeriod CopyTagsToSnapshot DBClusterParameterGroupName DeletionProtection EngineVersion
+				MasterUserSecretKmsKeyId PreferredBackupWindow PreferredMaintenanceWindow ServerlessV2ScalingConfiguration StorageType
+				VpcSecurityGroupIds`,
+				Resets: values{"Port": 27017},
+			},
+			{Source: unknown, Kept: "ManageMasterUserPassword NetworkType"},
+		},
+		NotReadBack:    []Unverified{{"StorageType", "DocumentDB may report the previous type for more than five minutes"}},
 		Attribute:      docDBClusterAttribute,
 		UpdatedInPlace: []string{"EngineVersion"},
 	},
@@ -41,8 +50,10 @@ var otherTypesDToF = []Facts{
 		Type: "AWS::DocDB::DBInstance",
 		Name: NameRule{Property: "DBInstanceIdentifier", MaxLen: 63, Lower: true, Letter: true},
 		Removals: []Removal{
-			{Source: unknown, Kept: "AutoMinorVersionUpgrade CACertificateIdentifier EnablePerformanceInsights PreferredMaintenanceWindow"},
+			{Source: docDBRemovals, Kept: "CACertificateIdentifier EnablePerformanceInsights PreferredMaintenanceWindow"},
+			{Source: unknown, Kept: "AutoMinorVersionUpgrade"},
 		},
+		NotReadBack:    []Unverified{{"CACertificateIdentifier", "a new certificate may stay pending until the next restart"}},
 		HadIDAttribute: true,
 	},
 	{Type: "AWS::ECR::RegistryPolicy", Slots: []Slot{{}}},
@@ -75,9 +86,11 @@ var otherTypesDToF = []Facts{
 		ARN:          ARN{"Arn", "elasticfilesystem", "file-system/{id}"},
 		Safeguards:   []Safeguard{protection("BackupPolicy.Status", "DISABLED", "ENABLED")},
 		Removals: []Removal{
-			// When ThroughputMode is removed from the template, it is reset if it was "provisioned". Otherwise it keeps its value.
+			// A removed ThroughputMode is reset if it was "provisioned" and ProvisionedThroughputInMibps is removed too. Otherwise it keeps its
+			// value.
 			{Source: compared("efs", 224), Kept: "ThroughputMode", Resets: values{"ThroughputMode": "bursting"}},
-			{Source: unknown, Kept: "BackupPolicy"},
+			// CloudFormation turns the backups off. The SDK provider keeps them, which is safer.
+			{Source: comparedAt("8bc09e9d", "src/provisioning/providers/efs/file-system.ts").ofAPIOnly(), Kept: "BackupPolicy"},
 		},
 		ComparedWith: []Source{
 			recorded("4df2823b", "efs/delete_file_system_in_use_rejected").about(inUseError),
@@ -115,6 +128,10 @@ var otherTypesDToF = []Facts{
 		Quota:            100,
 		InitiallyUnset:   []string{"Policy"},
 		AllSettersListed: true,
+		Removals: []Removal{{
+			Source: comparedAt("HEAD", "src/provisioning/providers/eventbridge-bus-provider.ts"),
+			Resets: values{"LogConfig": values{"IncludeDetail": "NONE", "Level": "OFF"}},
+		}},
 	},
 	{
 		Type:   "AWS::Events::EventBusPolicy",
@@ -135,6 +152,14 @@ var otherTypesDToF = []Facts{
 	{
 		Type:       "AWS::FSx::FileSystem",
 		Safeguards: []Safeguard{retention("LustreConfiguration.AutomaticBackupRetentionDays", "0")},
-		Removals:   []Removal{{Source: unknown, Kept: "FileSystemTypeVersion LustreConfiguration NetworkType StorageCapacity StorageType"}},
+		Removals: []Removal{
+			{
+				Source: comparedAt("8661923d", "src/provisioning/providers/fsx-filesystem/shared.ts"),
+				Kept: "FileSystemTypeVersion StorageCapacity StorageType " + under("LustreConfiguration", `AutoImportPolicy
+				AutomaticBackupRetentionDays DailyAutomaticBackupStartTime DataCompressionType DataReadCacheConfiguration MetadataConfiguration
+				PerUnitStorageThroughput ThroughputCapacity WeeklyMaintenanceStartTime`),
+			},
+			{Source: unknown, Kept: "LustreConfiguration LustreConfiguration.LogConfiguration NetworkType"},
+		},
 	},
 }

@@ -11,19 +11,28 @@ var rdsTypes = []Facts{
 		Safeguards:      databaseSafeguards(retention("BacktrackWindow", "0")),
 		// CloudFormation's handler sends no value for the settings in Kept when they are removed from the template. See
 		// modifyDbClusterRequest and modifyDbInstanceRequest in its class Translator.
-		Removals: []Removal{{
-			Source: handler("rds", "aws-rds-dbcluster"),
-			Kept: `AutoMinorVersionUpgrade BacktrackWindow CopyTagsToSnapshot DatabaseInsightsMode DeletionProtection EnableIAMDatabaseAuthentication
-			MonitoringInterval NetworkType PerformanceInsightsEnabled PreferredBackupWindow PreferredMaintenanceWindow`,
-			Resets: values{
-				"BackupRetentionPeriod": 1, "EnableLocalWriteForwarding": false, "ManageMasterUserPassword": false,
-				"ServerlessV2ScalingConfiguration.SecondsUntilAutoPause": 300,
+		Removals: []Removal{
+			{
+				Source: handler("rds", "aws-rds-dbcluster"),
+				Kept: `AllocatedStorage AutoMinorVersionUpgrade BacktrackWindow CopyTagsToSnapshot DBClusterInstanceClass DatabaseInsightsMode
+				DeletionProtection EnableIAMDatabaseAuthentication EngineVersion Iops MasterUserSecret MonitoringInterval MonitoringRoleArn
+				NetworkType PerformanceInsightsEnabled PerformanceInsightsKmsKeyId PerformanceInsightsRetentionPeriod PreferredBackupWindow
+				PreferredMaintenanceWindow ServerlessV2ScalingConfiguration`,
+				Resets: values{
+					"BackupRetentionPeriod": 1, "EnableLocalWriteForwarding": false, "ManageMasterUserPassword": false,
+					"ServerlessV2ScalingConfiguration.SecondsUntilAutoPause": 300,
+				},
 			},
-		}, {Source: removal, Resets: values{"DBClusterParameterGroupName": Described("the default parameter group")}}},
+			{
+				Source: comparedAt("7203e6b3", "src/provisioning/providers/rds/cluster-members.ts"),
+				Resets: values{"Port": Described("the default port of its engine")},
+			},
+			{Source: removal, Resets: values{"DBClusterParameterGroupName": Described("the default parameter group")}},
+		},
 		NotReadBack: databaseNotReadBack,
 		ComparedWith: []Source{
 			recorded("4df2823b", "rds/cluster_deletion_protection_delete_rejected").about(protectedError),
-			handler("rds", "aws-rds-dbcluster").about("the default port"),
+			comparedAt("8cd0563a", "src/provisioning/providers/rds/waits.ts").about("the wait for a new port"),
 		},
 		UnusableEarly:     true,
 		Quota:             40,
@@ -38,7 +47,7 @@ var rdsTypes = []Facts{
 		NotReadBack:     []Unverified{{"Parameters", "RDS normalizes values, as ON to 1"}},
 		ComparedWith: []Source{
 			recorded("4df2823b", "rds/cluster_parameter_group_reset_with_pending_change_rejected").about(notFoundError),
-			handler("rds", "aws-rds-dbclusterparametergroup").about("which parameters are sent together"),
+			handler("rds", "aws-rds-dbclusterparametergroup").about("which parameters are sent together, and in which order"),
 		},
 		ParametersNeedReboot: true,
 	},
@@ -51,16 +60,21 @@ var rdsTypes = []Facts{
 		RestoreSources:  []string{"DBSnapshotIdentifier", "DBClusterSnapshotIdentifier", "SourceDBInstanceIdentifier", "SourceDbiResourceId"},
 		Safeguards:      databaseSafeguards(),
 		UpdatedInPlace:  []string{"Port", "StorageType"},
-		Removals: []Removal{{
-			Source: handler("rds", "aws-rds-dbinstance"),
-			Kept: `AutoMinorVersionUpgrade BackupRetentionPeriod CopyTagsToSnapshot DatabaseInsightsMode DeletionProtection
-			EnableIAMDatabaseAuthentication EnablePerformanceInsights MonitoringInterval MultiAZ NetworkType PreferredBackupWindow
-			PreferredMaintenanceWindow PromotionTier PubliclyAccessible`,
-			Resets: values{
-				"DBParameterGroupName": Described("the default parameter group"), "ManageMasterUserPassword": false,
-				"MaxAllocatedStorage": Described("the allocated storage"),
+		Removals: []Removal{
+			{
+				Source: handler("rds", "aws-rds-dbinstance"),
+				Kept: `AllocatedStorage AutoMinorVersionUpgrade BackupRetentionPeriod CACertificateIdentifier CopyTagsToSnapshot DBInstanceClass
+				DatabaseInsightsMode DeletionProtection EnableIAMDatabaseAuthentication EnablePerformanceInsights EngineVersion Iops LicenseModel
+				MasterUserSecret MonitoringInterval MonitoringRoleArn MultiAZ NetworkType PerformanceInsightsRetentionPeriod Port
+				PreferredBackupWindow PreferredMaintenanceWindow PromotionTier PubliclyAccessible StorageThroughput StorageType`,
+				Resets: values{"ManageMasterUserPassword": false, "MaxAllocatedStorage": Described("the allocated storage")},
 			},
-		}},
+			{Source: removal, Resets: values{"DBParameterGroupName": Described("the default parameter group")}},
+		},
+		ComparedWith: []Source{
+			handler("rds", "aws-rds-dbinstance").about("the size in a change of the storage, and the wait for a new certificate"),
+			comparedAt("b1ada615", "src/provisioning/providers/rds/read-state.ts").ofAPIOnly().about("what a member of a cluster returns"),
+		},
 		NotReadBack:       databaseNotReadBack,
 		UnusableEarly:     true,
 		Quota:             40,
@@ -77,7 +91,7 @@ var rdsTypes = []Facts{
 		Name:            NameRule{Property: "DBParameterGroupName", MaxLen: 255, Lower: true, Letter: true},
 		NotReadBack:     []Unverified{{"Parameters", "RDS normalizes values, as ON to 1"}},
 		ComparedWith: []Source{
-			handler("rds", "aws-rds-dbparametergroup").about("which parameters are sent together"),
+			handler("rds", "aws-rds-dbparametergroup").about("which parameters are sent together, and in which order"),
 		},
 		ParametersNeedReboot: true,
 	},

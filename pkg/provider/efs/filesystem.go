@@ -37,13 +37,16 @@ func fileSystem() mapped.Kind {
 	}
 	throughput := []string{"ProvisionedThroughputInMibps", "ThroughputMode"}
 	k := withLifecycle(r, direct.NotYet,
-		mapped.Facet{Properties: throughput, Created: true, Settle: true, Defaults: mapped.Doc{"ThroughputMode": "bursting"}, Put: func(ctx context.Context, c *mapped.Call) error {
+		mapped.Facet{Properties: throughput, Created: true, Settle: true, Put: func(ctx context.Context, c *mapped.Call) error {
+			in := c.Given(throughput...)
+			in["ThroughputMode"] = throughputMode(c)
+
 			// Read the live settings first, because the service rejects an update that changes nothing.
 			live, err := r.Describe(ctx, c)
-			if err != nil || provisioned(live) == provisioned(c.Properties) && live["ThroughputMode"] == c.Text("ThroughputMode") {
+			if err != nil || provisioned(live) == provisioned(in) && live["ThroughputMode"] == in["ThroughputMode"] {
 				return err
 			}
-			return r.Do(ctx, c, "UpdateFileSystem", c.Given(throughput...))
+			return r.Do(ctx, c, "UpdateFileSystem", in)
 		}},
 		mapped.Facet{Properties: []string{"LifecyclePolicies"}, Defaults: mapped.Doc{"LifecyclePolicies": []any{}}, Put: r.Step("PutLifecycleConfiguration", "LifecyclePolicies")},
 		mapped.Facet{Properties: []string{"BackupPolicy"}, Defaults: mapped.Doc{"BackupPolicy": mapped.Doc{"Status": "DISABLED"}}, Put: r.Step("PutBackupPolicy", "BackupPolicy")},
@@ -67,6 +70,19 @@ func fileSystem() mapped.Kind {
 		return unlessDeleting(own, direct.Found{ID: mapped.Text(own, "FileSystemId")})
 	}
 	return k
+}
+
+// throughputMode returns the mode that an update of the throughput sets. If the template has no mode, CloudFormation keeps a provisioned
+// throughput for as long as the template has its amount, and otherwise returns to bursting.
+// https://github.com/go-to-k/cdkd/blob/8bc09e9d/src/provisioning/providers/efs/file-system.ts
+func throughputMode(c *mapped.Call) string {
+	switch {
+	case c.Has("ThroughputMode"):
+		return c.Text("ThroughputMode")
+	case c.Has("ProvisionedThroughputInMibps"):
+		return "provisioned"
+	}
+	return "bursting"
 }
 
 // provisioned returns a file system's provisioned throughput in MiB/s, or 0 in the other throughput modes.

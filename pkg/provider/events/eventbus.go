@@ -14,6 +14,15 @@ import (
 // https://docs.aws.amazon.com/eventbridge/latest/APIReference/API_UpdateEventBus.html
 var busProperties = []string{"DeadLetterConfig", "Description", "KmsKeyIdentifier", "LogConfig"}
 
+// clearedBus has the values that clear those properties, because UpdateEventBus keeps a field that the request omits. CloudFormation clears
+// all four when they are removed from the template. The type's Removals in package resourcetype name the source.
+var clearedBus = map[string]any{
+	"DeadLetterConfig": map[string]any{"Arn": ""},
+	"Description":      "",
+	"KmsKeyIdentifier": "",
+	"LogConfig":        map[string]any{"IncludeDetail": "NONE", "Level": "OFF"},
+}
+
 func eventBus() direct.Kind[*eventbridge.Client] {
 	return direct.Kind[*eventbridge.Client]{
 		Type: "AWS::Events::EventBus", Identity: direct.ByName,
@@ -29,7 +38,7 @@ func eventBus() direct.Kind[*eventbridge.Client] {
 		},
 		Facets: []direct.Facet[*eventbridge.Client]{
 			{
-				Properties: busProperties, Created: true,
+				Properties: busProperties, Created: true, Defaults: clearedBus,
 				Put: direct.PutByID((*eventbridge.Client).UpdateEventBus, "Name", nil, busProperties...),
 			},
 			{Properties: []string{"Policy"}, Put: putPolicy},

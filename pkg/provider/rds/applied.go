@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/rds/types"
 
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
@@ -46,4 +47,48 @@ func satisfies(live, want string) bool {
 		return liveSize >= wantSize
 	}
 	return strings.EqualFold(live, want)
+}
+
+// requestedPort is the key under which an operation saves the port that it has requested for a cluster, with Call.Note.
+const requestedPort = "port"
+
+// portTimeout is how long an available cluster may keep its old port after RDS has accepted another one.
+const portTimeout = 5 * time.Minute
+
+// requestPort saves the port in the input of a cluster's modify call for portApplied. It removes a port that the cluster already has.
+func requestPort(c *call, values map[string]any, db *types.DBCluster) {
+	switch port := direct.Text(values["Port"]); port {
+	case "":
+	case direct.Text(aws.ToInt32(db.Port)):
+		delete(values, "Port")
+	default:
+		c.Note(requestedPort, port)
+	}
+}
+
+// portApplied checks that an available cluster has the requested port, which other resources get from its attributes. A cluster is still
+// available before the change begins, and never lists the port as pending.
+func portApplied(c *call, db *types.DBCluster) (direct.Level, error) {
+	port := c.Noted(requestedPort)
+	switch {
+	case port == "" || port == direct.Text(aws.ToInt32(db.Port)):
+		return direct.Settled, nil
+	case c.Since(idle) < portTimeout:
+		return direct.Usable, nil
+	}
+	return direct.NotYet, direct.Broken("RDS accepted the change of Port but did not apply it: the events of the cluster in RDS say why")
+}
+
+// awaitedChanges returns the pending changes of an instance that RDS applies by itself. A new certificate stays pending until the instance
+// restarts, so CloudFormation's handler does not wait for one without CertificateRotationRestart (see isCaCertificateChangesApplied in
+// its source). By default, RDS restarts the instance for the request that changes the certificate.
+func awaitedChanges(c *call, db *types.DBInstance) map[string]any {
+	pending := direct.Tree(db.PendingModifiedValues)
+
+	restart := c.Text("CertificateRotationRestart")
+	restartsByDefault := restart == "" && c.Changed("CACertificateIdentifier")
+	if restart != "true" && !restartsByDefault {
+		delete(pending, "CACertificateIdentifier")
+	}
+	return pending
 }

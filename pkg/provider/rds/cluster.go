@@ -33,11 +33,6 @@ func cluster() kind {
 		}),
 		Create: func(ctx context.Context, c *call) (string, error) {
 			values := flattenSecretKey(tagged(c, slices.Concat(fixed, clusterSettings)...))
-			if !c.Has("Port") && c.Text("Engine") == "aurora-postgresql" && c.Text("EngineMode") != "serverless" {
-				// CloudFormation's RDS resource handler uses port 3306 here (see ModelAdapter in its source), although the RDS default for
-				// PostgreSQL is 5432. Use the same port as CloudFormation.
-				values["Port"] = 3306
-			}
 			_, err := direct.Submit(ctx, c.Client.CreateDBCluster, &rds.CreateDBClusterInput{}, values, clusterNames)
 			return nameOf(c, "DBClusterIdentifier"), err
 		},
@@ -47,7 +42,12 @@ func cluster() kind {
 			if err != nil {
 				return direct.NotYet, err
 			}
-			return level(c, db.Status, db.EngineVersion, db.PendingModifiedValues)
+
+			reached, err := level(c, db.Status, db.EngineVersion, db.PendingModifiedValues)
+			if err != nil || reached < direct.Settled {
+				return reached, err
+			}
+			return portApplied(c, db)
 		},
 		Facets: []facet{
 			{
@@ -81,6 +81,7 @@ func putCluster(ctx context.Context, c *call) error {
 		return cmp.Or(err, direct.ErrBusy)
 	}
 	values := modification(c, clusterSettings, db.EnabledCloudwatchLogsExports, db.AllocatedStorage)
+	keepPassword(c, values, db.MasterUserSecret != nil)
 	if c.Removed("DBClusterParameterGroupName") {
 		if values["DBClusterParameterGroupName"], err = defaultGroup(ctx, c, db.Engine, db.EngineVersion); err != nil {
 			return err
@@ -90,7 +91,17 @@ func putCluster(ctx context.Context, c *call) error {
 	if c.Removed("StorageType") && strings.HasPrefix(c.Text("Engine"), "aurora") {
 		values["StorageType"] = "aurora"
 	}
+	// CloudFormation's handler does not send this either if write forwarding was never on. Not every engine version has the feature.
+	if direct.Text(values["EnableLocalWriteForwarding"]) == "false" && !forwardsWrites(db) {
+		delete(values, "EnableLocalWriteForwarding")
+	}
+
 	engine := aws.ToString(db.Engine)
+	if c.Removed("Port") {
+		values["Port"] = cmp.Or(c.Former["Port"], any(defaultPort(engine)))
+	}
+	requestPort(c, values, db)
+
 	if live := aws.ToString(db.EngineVersion); upgrades(c, values, live, db.PendingModifiedValues) {
 		values["AllowMajorVersionUpgrade"] = true
 		if major(engine, live) != major(engine, c.Text("EngineVersion")) { // RDS rejects DBInstanceParameterGroupName in a minor upgrade.
@@ -102,6 +113,19 @@ func putCluster(ctx context.Context, c *call) error {
 	}
 	c.Note(modified, "yes")
 	return direct.Err(direct.Submit(ctx, c.Client.ModifyDBCluster, &rds.ModifyDBClusterInput{DBClusterIdentifier: &c.PhysicalID, ApplyImmediately: new(true)}, values, clusterNames))
+}
+
+// defaultPort returns the port that RDS gives a cluster of an engine. AWS's published handler has 3306 for Aurora PostgreSQL too, but later
+// records of CloudFormation show 5432, both for a new cluster and for a removed Port.
+func defaultPort(engine string) int {
+	if strings.Contains(engine, "postgres") {
+		return 5432
+	}
+	return 3306
+}
+
+func forwardsWrites(db *types.DBCluster) bool {
+	return db.LocalWriteForwardingStatus != "" && !strings.HasPrefix(string(db.LocalWriteForwardingStatus), "disabl")
 }
 
 // withAutoPause sets a missing SecondsUntilAutoPause to 300 if the cluster can pause, which means that MinCapacity is 0. RDS would
@@ -140,6 +164,16 @@ func readCluster(ctx context.Context, c *call) (direct.Live, error) {
 	if err != nil {
 		return direct.Live{}, err
 	}
-	forwards := db.LocalWriteForwardingStatus != "" && !strings.HasPrefix(string(db.LocalWriteForwardingStatus), "disabl")
-	return clusterView.Of(c.Type, db, map[string]any{"ManageMasterUserPassword": db.MasterUserSecret != nil, "EnableLocalWriteForwarding": forwards}), nil
+
+	fillStandardStorage(c, db, "aurora")
+	derived := map[string]any{"ManageMasterUserPassword": db.MasterUserSecret != nil, "EnableLocalWriteForwarding": forwardsWrites(db)}
+	return clusterView.Of(c.Type, db, derived), nil
+}
+
+// fillStandardStorage sets the storage type that DescribeDBClusters omits, if the template spells it out.
+// https://github.com/go-to-k/cdkd/blob/b1ada615/src/provisioning/providers/rds/read-state.ts
+func fillStandardStorage(c *call, db *types.DBCluster, standard string) {
+	if db.StorageType == nil && direct.Text(c.Known("StorageType")) == standard {
+		db.StorageType = &standard
+	}
 }

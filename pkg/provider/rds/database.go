@@ -59,7 +59,8 @@ func modification(c *call, settings, logs []string, storage *int32) map[string]a
 		}
 	}
 	// Storage autoscaling may have increased the size, and storage can't shrink.
-	if size, err := strconv.Atoi(direct.Text(values["AllocatedStorage"])); err == nil && size < int(aws.ToInt32(storage)) && (c.Undoing || c.Has("MaxAllocatedStorage")) {
+	mayHaveGrown := c.Undoing || c.Has("MaxAllocatedStorage") || !c.Changed("AllocatedStorage")
+	if size, err := strconv.Atoi(direct.Text(values["AllocatedStorage"])); err == nil && size < int(aws.ToInt32(storage)) && mayHaveGrown {
 		values["AllocatedStorage"] = *storage
 	}
 	delete(values, "EnableCloudwatchLogsExports")
@@ -67,6 +68,17 @@ func modification(c *call, settings, logs []string, storage *int32) map[string]a
 		values["CloudwatchLogsExportConfiguration"] = map[string]any{"EnableLogTypes": direct.Models(add), "DisableLogTypes": direct.Models(drop)}
 	}
 	return direct.Filled(flattenSecretKey(values), nil)
+}
+
+// keepPassword removes a needless ManageMasterUserPassword of false from the input of a modify call, because RDS rejects it without a new
+// password. It is needless if Secrets Manager does not manage the password. A rollback also does without it if its template has no
+// password, as that of a restored cluster may.
+// https://github.com/go-to-k/cdkd/blob/8cd0563a/src/provisioning/providers/rds/master-credentials.ts
+func keepPassword(c *call, values map[string]any, managed bool) {
+	irreversible := c.Undoing && !c.Has("MasterUserPassword")
+	if direct.Text(values["ManageMasterUserPassword"]) == "false" && (!managed || irreversible) {
+		delete(values, "ManageMasterUserPassword")
+	}
 }
 
 // defaultGroup returns the name of the default parameter group for an engine version.

@@ -16,6 +16,8 @@ import (
 // Amazon DocumentDB is managed through the endpoint and the actions of RDS, with the engine "docdb", so it needs no client of its own.
 const docDBEngine = "docdb"
 
+const docDBStandardStorage = "standard"
+
 var (
 	// docDBRestored lists the cluster settings that can be sent in a request to restore a cluster from a backup.
 	docDBRestored = strings.Fields("DeletionProtection EnableCloudwatchLogsExports NetworkType Port ServerlessV2ScalingConfiguration StorageType VpcSecurityGroupIds")
@@ -42,7 +44,11 @@ func docDBCluster() kind {
 		Find: findBy("DBClusterIdentifier", readDocDBCluster), Stable: aurora.Stable, Read: readDocDBCluster,
 		Facets: []facet{
 			{Properties: []string{"EngineVersion"}, Created: true, Put: upgradeDocDBCluster},
-			{Properties: append([]string{"RotateMasterUserPassword"}, docDBSettings...), Created: true, AfterCreate: true, Put: putDocDBCluster},
+			{
+				Properties: append([]string{"RotateMasterUserPassword"}, docDBSettings...), Created: true, AfterCreate: true, Put: putDocDBCluster,
+				// A removed StorageType is kept. Its default is for a rollback, because the read before the update lacked the standard type.
+				Defaults: map[string]any{"Port": 27017, "StorageType": docDBStandardStorage},
+			},
 			tags("cluster"),
 		},
 		Snapshots: true, Delete: aurora.Delete, Gone: aurora.Gone,
@@ -131,6 +137,8 @@ func putDocDBCluster(ctx context.Context, c *call) error {
 	if values["MasterUserPassword"] != nil && !c.Has("ManageMasterUserPassword") && db.MasterUserSecret != nil {
 		values["ManageMasterUserPassword"] = false
 	}
+	keepPassword(c, values, db.MasterUserSecret != nil)
+	requestPort(c, values, db)
 	delete(values, "EnableCloudwatchLogsExports")
 	if add, drop := c.Members("EnableCloudwatchLogsExports", db.EnabledCloudwatchLogsExports); !c.Creating() && c.Changed("EnableCloudwatchLogsExports") && len(add)+len(drop) > 0 {
 		values["CloudwatchLogsExportConfiguration"] = map[string]any{"EnableLogTypes": direct.Models(add), "DisableLogTypes": direct.Models(drop)}
@@ -147,6 +155,7 @@ func readDocDBCluster(ctx context.Context, c *call) (direct.Live, error) {
 	if err != nil {
 		return direct.Live{}, err
 	}
+	fillStandardStorage(c, db, docDBStandardStorage)
 	live := direct.View{
 		Properties: map[string]string{
 			"DBClusterParameterGroupName": "DBClusterParameterGroup", "DBSubnetGroupName": "DBSubnetGroup", "EnableCloudwatchLogsExports": "EnabledCloudwatchLogsExports",

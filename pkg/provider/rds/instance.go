@@ -43,7 +43,7 @@ func instance() kind {
 			if err != nil {
 				return direct.NotYet, err
 			}
-			reached, err := level(c, db.DBInstanceStatus, db.EngineVersion, db.PendingModifiedValues)
+			reached, err := level(c, db.DBInstanceStatus, db.EngineVersion, awaitedChanges(c, db))
 			if err != nil || reached < direct.Settled {
 				return reached, err
 			}
@@ -82,6 +82,7 @@ func putInstance(ctx context.Context, c *call) error {
 		return cmp.Or(err, direct.ErrBusy)
 	}
 	values := modification(c, instanceSettings, db.EnabledCloudwatchLogsExports, db.AllocatedStorage)
+	keepPassword(c, values, db.MasterUserSecret != nil)
 	if c.Removed("MaxAllocatedStorage") {
 		values["MaxAllocatedStorage"] = cmp.Or(values["AllocatedStorage"], any(aws.ToInt32(db.AllocatedStorage))) // A maximum equal to the allocated size turns autoscaling off.
 	}
@@ -111,7 +112,7 @@ func rebootForParameters(ctx context.Context, c *call) error {
 	}
 	status := direct.Dig(direct.Tree(db), "DBParameterGroups/0/ParameterApplyStatus")
 	applying := status == "applying" && !busy(db.DBInstanceStatus) && c.Since("applying") < 5*time.Minute
-	if reached, err := level(c, db.DBInstanceStatus, db.EngineVersion, db.PendingModifiedValues); err != nil || reached < direct.Settled || applying {
+	if reached, err := level(c, db.DBInstanceStatus, db.EngineVersion, awaitedChanges(c, db)); err != nil || reached < direct.Settled || applying {
 		return cmp.Or(err, direct.ErrWait)
 	}
 	if status != "pending-reboot" {
@@ -158,5 +159,26 @@ func readInstance(ctx context.Context, c *call) (direct.Live, error) {
 			view.Attributes[name] = strings.ReplaceAll(name, ".", "/")
 		}
 	}
-	return view.Of(c.Type, db, map[string]any{"ManageMasterUserPassword": db.MasterUserSecret != nil}), nil
+
+	live := view.Of(c.Type, db, map[string]any{"ManageMasterUserPassword": db.MasterUserSecret != nil})
+	for _, name := range changedElsewhere(db) {
+		if !c.Asks(name) {
+			delete(live.Properties, name)
+		}
+	}
+	return live, nil
+}
+
+// changedElsewhere returns the properties that change although nobody modifies the instance. They are read only if the template sets them,
+// because they would otherwise look like drift. A member of a cluster reports the settings of its cluster, and a Multi-AZ instance moves
+// to the zone of its standby in each failover.
+func changedElsewhere(db *types.DBInstance) []string {
+	switch {
+	case aws.ToString(db.DBClusterIdentifier) != "":
+		return strings.Fields(`BackupRetentionPeriod DatabaseInsightsMode EnableCloudwatchLogsExports EnableIAMDatabaseAuthentication
+			EngineLifecycleSupport EngineVersion NetworkType OptionGroupName Port PreferredBackupWindow StorageType VPCSecurityGroups`)
+	case aws.ToBool(db.MultiAZ):
+		return []string{"AvailabilityZone"}
+	}
+	return nil
 }

@@ -125,8 +125,9 @@ func (g groupCalls) put(ctx context.Context, c *call) error {
 			}
 		}
 	}
-	send(set, g.modify)
+	// The resets come first, as in CloudFormation's handlers. A removed parameter may not fit the new value of one that it depends on.
 	send(gone, g.reset)
+	send(set, g.modify)
 	if awscall.Code(err) == "InvalidDBParameterGroupState" {
 		return direct.ErrWait // The previous change is still being applied.
 	}
@@ -168,6 +169,34 @@ func (g groupCalls) read(ctx context.Context, c *call) (direct.Live, error) {
 		return direct.Live{}, err
 	}
 	parameters := direct.TagMap(own, func(p types.Parameter) (k, v *string) { return p.ParameterName, p.ParameterValue })
+	if err := g.addDeclaredDefaults(ctx, c, parameters); err != nil {
+		return direct.Live{}, err
+	}
 	arn := direct.Text(direct.Dig(group, strings.TrimSuffix(g.name, "Name")+"Arn"))
 	return withTags(ctx, c, &arn, direct.View{Renames: familyName, Attributes: g.attributes}.Of(c.Type, group, map[string]any{"Parameters": parameters}))
+}
+
+// addDeclaredDefaults adds to the user's parameters those that the template sets to their default values. Neither put nor CloudFormation
+// sends such a parameter, so RDS does not list it as the user's.
+func (g groupCalls) addDeclaredDefaults(ctx context.Context, c *call, parameters map[string]string) error {
+	missing := direct.Filled(direct.Parsed(c.Known("Parameters")), nil)
+	for name := range parameters {
+		delete(missing, name)
+	}
+	if len(missing) == 0 {
+		return nil
+	}
+
+	all, err := g.list(ctx, c, nil)
+	if err != nil {
+		return err
+	}
+
+	for _, p := range all {
+		name := aws.ToString(p.ParameterName)
+		if missing[name] != nil && direct.Text(missing[name]) == aws.ToString(p.ParameterValue) {
+			parameters[name] = aws.ToString(p.ParameterValue)
+		}
+	}
+	return nil
 }

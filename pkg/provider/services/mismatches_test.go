@@ -79,8 +79,6 @@ func TestRemovedLoggingOfATopicHasARateOfZero(t *testing.T) {
 func TestAClusterGetsTheDefaultsOfItsHandler(t *testing.T) {
 	const cluster = "AWS::RDS::DBCluster"
 	stop := xmlError("ValidationError")
-	runScript(t, provider.Request{Type: cluster, Properties: directtest.Object(`{"DBClusterIdentifier": "c", "Engine": "aurora-postgresql"}`)}, "ValidationError",
-		exchange{"CreateDBCluster", "Port=3306", stop})
 	runScript(t, updating(cluster, "c", `{"ServerlessV2ScalingConfiguration": {"MinCapacity": 0, "SecondsUntilAutoPause": 900}}`,
 		`{"ServerlessV2ScalingConfiguration": {"MinCapacity": 0}}`), "ValidationError",
 		exchange{"DescribeDBClusters", "", "<DBClusters><DBCluster><Status>available</Status></DBCluster></DBClusters>"},
