@@ -39,7 +39,12 @@ func fileSystem() mapped.Kind {
 	k := withLifecycle(r, direct.NotYet,
 		mapped.Facet{Properties: throughput, Created: true, Settle: true, Put: func(ctx context.Context, c *mapped.Call) error {
 			in := c.Given(throughput...)
-			in["ThroughputMode"] = throughputMode(c)
+			for _, name := range throughput {
+				if c.Removed(name) && c.Former[name] != nil {
+					in[name] = c.Former[name] // A rollback restores what it read before the update.
+				}
+			}
+			in["ThroughputMode"] = throughputMode(in)
 
 			// Read the live settings first, because the service rejects an update that changes nothing.
 			live, err := r.Describe(ctx, c)
@@ -75,11 +80,11 @@ func fileSystem() mapped.Kind {
 // throughputMode returns the mode that an update of the throughput sets. If the template has no mode, CloudFormation keeps a provisioned
 // throughput for as long as the template has its amount, and otherwise returns to bursting.
 // https://github.com/go-to-k/cdkd/blob/8bc09e9d/src/provisioning/providers/efs/file-system.ts
-func throughputMode(c *mapped.Call) string {
+func throughputMode(in mapped.Doc) string {
 	switch {
-	case c.Has("ThroughputMode"):
-		return c.Text("ThroughputMode")
-	case c.Has("ProvisionedThroughputInMibps"):
+	case in["ThroughputMode"] != nil:
+		return direct.Text(in["ThroughputMode"])
+	case in["ProvisionedThroughputInMibps"] != nil:
 		return "provisioned"
 	}
 	return "bursting"

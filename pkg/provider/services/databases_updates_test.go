@@ -299,6 +299,14 @@ func TestAFileSystemWithoutAThroughputMode(t *testing.T) {
 			t.Errorf("the update sends %q, want no write", writes)
 		}
 	})
+	t.Run("gets its former mode in a rollback", func(t *testing.T) {
+		req := rollingBack("AWS::EFS::FileSystem", "f", from, `{}`)
+		req.Former = map[string]any{"ThroughputMode": "elastic"}
+
+		runScript(t, req, "stop",
+			exchange{"DescribeFileSystems", "", described},
+			exchange{"UpdateFileSystem", `"ThroughputMode":"elastic" !Provisioned`, jsonError("BadRequest stop")})
+	})
 	t.Run("otherwise returns to bursting", func(t *testing.T) {
 		runScript(t, updating("AWS::EFS::FileSystem", "f", from, `{}`), "stop",
 			exchange{"DescribeFileSystems", "", described},
