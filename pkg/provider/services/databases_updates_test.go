@@ -70,7 +70,7 @@ func TestAClusterWithoutAPortReturnsToTheDefault(t *testing.T) {
 
 func TestAClusterIsNotModifiedForWhatItAlreadyHas(t *testing.T) {
 	for name, c := range map[string]struct{ from, to string }{
-		"a password that was never managed":    {`{"ManageMasterUserPassword": false}`, `{}`},
+		"a password that was never managed":    {`{}`, `{"ManageMasterUserPassword": false}`},
 		"a removed port that is the default":   {`{"Port": 5432}`, `{}`},
 		"write forwarding that was never on":   {`{}`, `{"EnableLocalWriteForwarding": false}`},
 		"removed write forwarding that is off": {`{"EnableLocalWriteForwarding": false}`, `{}`},
