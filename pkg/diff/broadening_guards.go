@@ -51,11 +51,11 @@ func lostGuards(c Change, had, desired map[string]any) (lost []remainder) {
 func changedPaths(c Change, g resourcetype.Guard, before, after any) (changed []string) {
 	for _, path := range g.Paths {
 		whole := strings.TrimPrefix(g.Each+"."+path, ".")
-		now := settingAt(after, path)
+		now := guardValues(g, after, path)
 
 		// Equal texts may stand for different values, if they are masks or if one is absent from a property that is new.
 		losesDefault := g.OnByDefault && guardState(g, before) == guardOn
-		differs := losesDefault || !slices.Equal(settingAt(before, path), now)
+		differs := losesDefault || !slices.Equal(guardValues(g, before, path), now)
 		newSecret := slices.Contains(now, Mask) && changesSecret(c)
 		if differs || newSecret {
 			changed = append(changed, whole)
@@ -103,7 +103,7 @@ func guardState(g resourcetype.Guard, part any) int {
 	}
 	var values []string
 	for _, path := range g.Paths {
-		values = append(values, settingAt(part, path)...)
+		values = append(values, guardValues(g, part, path)...)
 	}
 
 	// The ID of a new web ACL or key group is not known yet, but it is there.
@@ -120,6 +120,16 @@ func guardState(g resourcetype.Guard, part any) int {
 		return guardOn
 	}
 	return guardOff
+}
+
+// guardValues is like settingAt, but gives an absent setting the guard's default if its parent exists.
+func guardValues(g resourcetype.Guard, part any, path string) []string {
+	values := settingAt(part, path)
+	keys := strings.Split(path, ".")
+	if parent, _ := jsonvalue.Field(part, keys[:len(keys)-1]...); parent != nil && slices.Equal(values, []string{""}) {
+		return []string{g.Default}
+	}
+	return values
 }
 
 func hasAny(values, wanted []string) bool {

@@ -19,6 +19,8 @@ type Guard struct {
 	Moot ValuesAt
 	// OnByDefault is true if AWS turns the guard on when the whole top-level property is absent.
 	OnByDefault bool
+	// Default is the value of a setting that is absent from an object that the template has.
+	Default string
 	// Each is set if several parts of the resource have the guard. It is their path, and Paths begin there. Key is the field that identifies
 	// a part in a list.
 	Each, Key string
@@ -146,12 +148,14 @@ func GuardsOf(typeName string) []Guard {
 func distributionGuards() []Guard {
 	const config, signers = "DistributionConfig.", "TrustedKeyGroups.* TrustedSigners.*"
 	originAccess := guardIfSet("unsigned requests to its origin", "OriginAccessControlId S3OriginConfig.OriginAccessIdentity")
+	clientCertificate := guardIf(withoutCertificate, config+"ViewerMtlsConfig.Mode", "required")
+	clientCertificate.Default = "required" // The registry schema has this default.
 	return []Guard{
 		guardIfSet(WithoutFirewall, config+"WebACLId"), // CloudFront.6
 		guardIfSet(withoutSignature, under(config+"DefaultCacheBehavior", signers)),
 		guardIfSet(withoutSignature, signers).inEach(config+"CacheBehaviors.*", "PathPattern"),
 		originAccess.inEach(config+"Origins.*", "DomainName"), // CloudFront.13
-		guardIf(withoutCertificate, config+"ViewerMtlsConfig.Mode", "required"),
+		clientCertificate,
 		guardUnless("requests from every country", config+"Restrictions.GeoRestriction.RestrictionType", "none", ""),
 	}
 }
