@@ -94,6 +94,24 @@ def keep_tags_of_new_streams() -> None:
     responses.create_stream = create_with_tags
 
 
+def accept_rules_for_all_protocols_without_ports() -> None:
+    """moto's ModifySecurityGroupRules demands ports for every protocol. EC2's own error advises "all protocols and no port range".
+
+    https://github.com/aws-ia/terraform-aws-genai-document-ingestion-rag/pull/36
+    """
+    backend = importlib.import_module("moto.ec2.models.security_groups").SecurityGroupBackend
+    modify = backend.modify_security_group_rules
+
+    def modify_with_ports(self, group_id, rules):
+        for rule in rules.values():
+            if rule.get("IpProtocol") == "-1":
+                rule.setdefault("FromPort", -1)
+                rule.setdefault("ToPort", -1)
+        return modify(self, group_id, rules)
+
+    backend.modify_security_group_rules = modify_with_ports
+
+
 def remember_lookups() -> None:
     """For each request, moto lists its own directory and inspects the class of the response. Neither changes while it runs."""
     dispatcher = importlib.import_module("moto.moto_server.werkzeug_app").DomainDispatcherApplication
@@ -133,6 +151,7 @@ def main():
     gc.set_threshold(100_000, 20, 100)
     remember_lookups()
     keep_tags_of_new_streams()
+    accept_rules_for_all_protocols_without_ports()
     integration = service()
     parameters_before = integration._normalise_parameters
 
