@@ -22,11 +22,6 @@ func specialCaseReplacement(t *schema.Type, path []string, old, desired map[stri
 		return retypedAttribute(old[name], desired[name]), true
 	case resourcetype.IfChanged:
 		return schema.ReplaceAlways, true
-	case resourcetype.UnlessVPC:
-		if onlyVPC(old[name]) && onlyVPC(desired[name]) {
-			return schema.ReplaceMaybe, true
-		}
-		return schema.ReplaceAlways, true
 	case resourcetype.UnlessEnabled:
 		if on, ok := jsonvalue.FormatScalar(desired[name]); ok && strings.EqualFold(on, "true") {
 			return schema.ReplaceNever, true
@@ -46,11 +41,6 @@ func specialCaseReplacement(t *schema.Type, path []string, old, desired map[stri
 		return schema.ReplaceNever, true
 	}
 	return "", false
-}
-
-func onlyVPC(domain any) bool {
-	name, stated := jsonvalue.FormatScalar(domain)
-	return domain == nil || stated && name == "vpc"
 }
 
 // retypedAttribute compares the old and new AttributeDefinitions of a DynamoDB table. It returns ReplaceAlways if an existing attribute

@@ -24,9 +24,6 @@ const (
 	// IfChanged replaces the resource on any change. "A local secondary index can only be created when its parent table is created"
 	// (https://docs.aws.amazon.com/AWSCloudFormation/latest/TemplateReference/aws-properties-dynamodb-table-localsecondaryindex.html).
 	IfChanged
-	// UnlessVPC replaces the resource unless the value is "vpc". That is the only possible domain of an Elastic IP address, so specifying it
-	// changes nothing. A replacement would lose the address (https://docs.aws.amazon.com/AWSEC2/latest/APIReference/API_AllocateAddress.html).
-	UnlessVPC
 	// UnlessEnabled replaces the resource unless the value changes to true. Object Lock can be enabled on an existing bucket, but never
 	// disabled (https://docs.aws.amazon.com/AmazonS3/latest/userguide/object-lock-configure.html).
 	UnlessEnabled
