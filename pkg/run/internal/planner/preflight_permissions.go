@@ -32,6 +32,7 @@ func (planner Planner) checkPermissions(ctx context.Context, req request.Request
 		Name: p.View.Stack, Account: p.View.Account, Region: p.View.Region, Resources: planner.resourcesOf(req.Options, p),
 		Zones: len(facts.Zones) > 0, Imports: len(facts.Imports) > 0, Macros: p.Binding.Macros != "", PrivateTypes: len(facts.Types) > 0,
 		Signals: len(p.file.Signals) > 0, Parameters: facts.WrittenSSM(), Preview: req.Options.Group.Preview,
+		TwoPartNames: p.file.Identity.TwoPartNames,
 	}
 	for _, key := range slices.Sorted(maps.Keys(facts.Outside)) {
 		if restore.IsSSMKey(key) {

@@ -130,6 +130,7 @@ func (c *planning) identify(ctx context.Context) error {
 	if err == nil {
 		identity.BalancedNames, err = c.Identities.HasBalancedNames(ctx, s.State(), c.working)
 	}
+	identity.TwoPartNames = identity.NamesInTwoParts(c.working)
 	if c.at.nested {
 		identity.Parent = s.Passed.Parent
 		identity.LogicalID = s.Passed.LogicalID
