@@ -202,7 +202,7 @@ func (c Change) valuesOf(s resourcetype.Safeguard) (was, is []string) {
 	for _, pc := range c.Changes {
 		rest, matches := below(pattern, strings.Split(pc.Path, "."))
 		gone := pc.New == nil && !pc.Unknown
-		if !matches || (pc.Path == pattern[0] && gone && provider.KeptWhenRemoved(c.Type, pc.Path, pc.Old)) {
+		if !matches || (gone && provider.KeptWhenRemoved(c.Type, pc.Path, pc.Old)) {
 			continue
 		}
 		before := valuesAt(pc.Old, rest)

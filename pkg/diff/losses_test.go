@@ -34,6 +34,18 @@ func TestAnUpdateThatLosesDataOrASafeguardIsDestructive(t *testing.T) {
 	const recovered = `{"Region":"eu-west-1","PointInTimeRecoverySpecification":{"PointInTimeRecoveryEnabled":true}}`
 	for _, c := range []struct{ name, typeName, from, to, want string }{
 		{"a lower retention", "Logs::LogGroup", `"RetentionInDays":30`, `"RetentionInDays":7`, "lowers RetentionInDays from 30 to 7"},
+		{
+			"a retention inside a property that is kept", "FSx::FileSystem",
+			`"LustreConfiguration":{"DataCompressionType":"LZ4","AutomaticBackupRetentionDays":3}`,
+			`"LustreConfiguration":{"DataCompressionType":"LZ4"}`, "",
+		},
+		{"a cache's retention that is kept", "ElastiCache::CacheCluster", `"SnapshotRetentionLimit":7`, ``, ""},
+		{"a replication group's retention that is kept", "ElastiCache::ReplicationGroup", `"SnapshotRetentionLimit":7`, ``, ""},
+		{"a retention of metrics that is kept", "RDS::DBInstance", `"PerformanceInsightsRetentionPeriod":731`, ``, ""},
+		{
+			"a first retention of replicated backups, which had the database's", "RDS::DBInstance",
+			``, `"AutomaticBackupReplicationRetentionPeriod":1`, "may lower AutomaticBackupReplicationRetentionPeriod",
+		},
 		{"a higher retention", "Logs::LogGroup", `"RetentionInDays":7`, `"RetentionInDays":30`, ""},
 		{"a first retention", "Logs::LogGroup", ``, `"RetentionInDays":7`, "lowers RetentionInDays from unlimited to 7"},
 		{"no more retention", "Logs::LogGroup", `"RetentionInDays":7`, ``, ""},
