@@ -12,6 +12,9 @@ EXEMPT = {
     # AWS accepts these values, although its model does not.
     # The pattern describes a domain prefix, but the same field takes a custom domain name.
     ("cognito-idp", "DomainType"): r"([a-z0-9-]+\.)+[a-z]+",
+    # An empty ARN removes the dead-letter queue of an event bus.
+    # https://github.com/go-to-k/cdkd/blob/HEAD/src/provisioning/providers/eventbridge-bus-provider.ts
+    ("events", "ResourceArn"): r"",
     # A probe sends exactly this input, to find out whether the emulator enforces the size limit.
     ("stepfunctions", "SensitiveData"): r'"x{262144}"',
 }
