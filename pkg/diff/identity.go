@@ -79,7 +79,7 @@ func identity(t *schema.Type) []string {
 		}
 	}
 	if whole {
-		slices.SortStableFunc(key, func(a, b string) int { return nameRank(a) - nameRank(b) })
+		slices.SortStableFunc(key, func(a, b string) int { return nameRank(t, a) - nameRank(t, b) })
 		return key
 	}
 	name := nameProperty(t)
@@ -118,12 +118,24 @@ func nameProperty(t *schema.Type) string {
 	return ""
 }
 
-// nameRank returns a sort key that puts a resource's name property before its other identifying properties.
-func nameRank(property string) int {
-	if strings.HasSuffix(property, "Name") {
+// nameRank returns a sort key that puts a resource's name property before its other identifying properties. A name that the template
+// may omit comes before the name of a parent. AWS then generates it, so the parent alone identifies nothing.
+func nameRank(t *schema.Type, property string) int {
+	switch {
+	case !slices.Contains(t.Required, property) && namesType(t, property):
 		return 0
+	case strings.HasSuffix(property, "Name"):
+		return 1
 	}
-	return 1
+	return 2
+}
+
+// namesType reports whether a property is the name or the ID of the resource itself, as FilterName is for a MetricFilter.
+func namesType(t *schema.Type, property string) bool {
+	return slices.ContainsFunc([]string{"name", "id"}, func(suffix string) bool {
+		noun, found := strings.CutSuffix(strings.ToLower(property), suffix)
+		return found && strings.HasSuffix(strings.ToLower(t.Name), noun)
+	})
 }
 
 func identifies(t *schema.Type, names ...string) bool {
