@@ -3,7 +3,8 @@ package resourcetype
 // writableWhileUnstable has the types that accept an update or a delete before their last change is stable, with the source of that fact.
 // It must have each such type whose stability depends on the user's code or DNS, or the fix would wait for the fault that it fixes.
 //
-// A Lambda function is not listed. Lambda rejects its updates while one is in progress, which ends without running the code.
+// A Lambda function is not listed. Lambda rejects its updates while one is in progress, which ends without running the code. Nor is a version,
+// because calls on a pending one fail (https://docs.aws.amazon.com/lambda/latest/dg/functions-states.html).
 var writableWhileUnstable = map[string]string{
 	// The sizes and the launch settings can be changed during a scaling activity.
 	"AWS::AutoScaling::AutoScalingGroup": "https://docs.aws.amazon.com/autoscaling/ec2/APIReference/API_UpdateAutoScalingGroup.html",
@@ -15,8 +16,6 @@ var writableWhileUnstable = map[string]string{
 	"AWS::ECS::Service": "https://docs.aws.amazon.com/AmazonECS/latest/APIReference/API_Deployment.html",
 	// Only another concurrency is rejected during an allocation, and the provider waits for that by itself.
 	"AWS::Lambda::Alias": "https://github.com/hashicorp/terraform-provider-aws/pull/48116",
-	// Only an alias prevents the delete of a version.
-	"AWS::Lambda::Version": "https://docs.aws.amazon.com/lambda/latest/api/API_DeleteFunction.html",
 	// The calls depend on the status of the proxy, and not on the health of its targets.
 	"AWS::RDS::DBProxyTargetGroup": "https://docs.aws.amazon.com/AmazonRDS/latest/APIReference/API_DeregisterDBProxyTargets.html",
 }
