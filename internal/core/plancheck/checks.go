@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/slipway-cdk/slipway/internal/core/planrisk"
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 )
 
@@ -107,13 +108,32 @@ func sameActions(p pair) *Difference {
 		}
 	}
 	for _, c := range p.was.View.Changes {
-		if len(c.Reverted) > 0 && cmp.Or(actions[key(c)][1], diff.ActionNone) == diff.ActionNone {
-			delete(actions, key(c)) // Somebody else has reverted the drift.
+		// Somebody else has reverted the drift, or a later release knows that the values which the resource refers to stay.
+		if (len(c.Reverted) > 0 || c.Speculative) && cmp.Or(actions[key(c)][1], diff.ActionNone) == diff.ActionNone {
+			delete(actions, key(c))
 		}
 	}
 	for _, c := range slices.Concat(p.now.View.Changes, p.was.View.Changes) {
 		if both := actions[key(c)]; both[0] != both[1] {
 			return &Difference{Kind: OtherAction, LogicalID: c.LogicalID, Approved: cmp.Or(both[0], diff.ActionNone), Now: cmp.Or(both[1], diff.ActionNone)}
+		}
+	}
+	return nil
+}
+
+// noFurtherReplacement finds an update that may replace its resource, although the approved plan has a plain update. An earlier release
+// may have written that plan. The handler of a custom resource can always return another one.
+func noFurtherReplacement(p pair) *Difference {
+	plain := map[string]bool{}
+	for _, c := range p.was.View.Changes {
+		if c.Action == diff.ActionUpdate && !c.MayReplace {
+			plain[c.LogicalID] = true
+		}
+	}
+
+	for _, c := range p.now.View.Changes {
+		if c.MayReplace && plain[c.LogicalID] && !resourcetype.IsCustom(c.Type) {
+			return &Difference{Kind: UnshownRisk, LogicalID: c.LogicalID, Risk: "may be replaced"}
 		}
 	}
 	return nil
