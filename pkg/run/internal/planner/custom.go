@@ -15,7 +15,8 @@ import (
 )
 
 // checkCustomResources refuses the changes of a custom resource's identity, as CloudFormation does. A replacement would send a Delete for
-// something that stays in the template, and the CDK's handlers then empty a bucket, for example.
+// something that stays in the template, and the CDK's handlers then empty a bucket, for example. It also refuses a new custom
+// resource whose handler would delete a resource of the stack.
 func (c *comparison) checkCustomResources() (diags diag.Diagnostics) {
 	for _, change := range c.result.Changes {
 		was := workingstate.Entry(c.working.Persisted, change.LogicalID)
@@ -24,9 +25,34 @@ func (c *comparison) checkCustomResources() (diags diag.Diagnostics) {
 			if !change.Retain {
 				diags = append(diags, refuseTypeChange(change)...)
 			}
+		case resourcetype.Of(change.Type).FreesName && adds(change):
+			diags = append(diags, c.checkFreedName(change.LogicalID)...)
 		case change.Action != diff.ActionUpdate || !provider.IsCustom(change.Type) || !c.changesHandler(change, was):
 		case !c.req.Options.AllowHandlerChange && !customresource.HasMoved(was):
 			diags = append(diags, RefuseHandlerChange(change.LogicalID, was, change.Type)...)
+		}
+	}
+	return diags
+}
+
+// checkFreedName refuses a custom resource whose Create would delete a deployed resource that stays in the stack. Nothing would recreate it.
+func (c *comparison) checkFreedName(freeing string) (diags diag.Diagnostics) {
+	for _, id := range c.template.Order {
+		was := workingstate.Entry(c.working.Persisted, id)
+		if was == nil || !resourcetype.DeletesAtCreate(c.result.Desired[freeing], was.ResourceType, was.Properties) {
+			continue
+		}
+
+		leaves := slices.ContainsFunc(c.result.Changes, func(change diff.Change) bool {
+			return change.LogicalID == id && (change.Action == diff.ActionDelete || change.Action == diff.ActionReplace)
+		})
+		if !leaves {
+			diags = append(diags, diag.Diagnostic{
+				Severity: diag.Error, Code: "name_freed", LogicalID: id,
+				Summary: "deleteExisting would delete " + id + ", which this stack has already deployed",
+				Detail:  "the handler of " + freeing + " deletes the record with that name, and the deploy would not create it again",
+				Next:    "Remove deleteExisting from the record in the app.",
+			})
 		}
 	}
 	return diags
