@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/model/codes"
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/schema"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -23,10 +24,18 @@ func (d *differ) mayForceReplacement(c Change) int {
 		return -1
 	}
 	desired := d.result.Desired[c.LogicalID]
+	edit := d.editOf(c)
 	return slices.IndexFunc(c.Changes, func(pc PropertyChange) bool {
-		if pc.Replacement != schema.ReplaceMaybe || !d.mayDiffer(c.LogicalID, pc) {
+		if !d.mayDiffer(c.LogicalID, pc) {
 			return false
 		}
+		if outcome := edit.Outcome(pc.Property()); outcome != 0 {
+			return outcome.MayReplace()
+		}
+		if pc.Replacement != schema.ReplaceMaybe {
+			return false
+		}
+
 		t := UnderUpdatePolicy(d.in.lookup(c.Type), d.in.Template.Resources[c.LogicalID], d.resolver)
 		if t == nil {
 			return false
@@ -38,6 +47,18 @@ func (d *differ) mayForceReplacement(c Change) int {
 		}
 		return d.in.ServiceDecides(c.LogicalID, desired)
 	})
+}
+
+// editOf describes an update for package resourcetype. A policy that can't be resolved is left out, and the plan reports the error.
+func (d *differ) editOf(c Change) resourcetype.Edit {
+	edit := resourcetype.Edit{Type: c.Type, After: d.result.Desired[c.LogicalID]}
+	if was := d.in.recorded(c.LogicalID); was != nil {
+		edit.Before = was.Properties
+	}
+	if resourcetype.HasShards(c.Type) {
+		edit.UpdatePolicy, _ = d.resolver.Resolve(d.in.Template.Resources[c.LogicalID].UpdatePolicy, "UpdatePolicy")
+	}
+	return edit
 }
 
 // conditional handles an update that may turn out to need a replacement. It decides whether such a replacement is allowed. The user must
@@ -65,6 +86,7 @@ func (d *differ) conditional(change *Change, was *state.Resource, desired map[st
 		warning.Next = "To allow it, change " + name + ". Unless the old resource is retained, --replace can delete it first."
 	default:
 		change.MayReplace = true
+		change.Changes[i].Replacement = schema.ReplaceMaybe // The schema may not know that.
 		change.Stateful = stateful(t, change.Type)
 		change.DeleteFirst = t.DeleteBeforeCreate || name != "" || (!retained && excludes(change.Type, was.Properties, desired))
 		return

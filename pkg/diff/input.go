@@ -50,7 +50,7 @@ type Input struct {
 	Recreate map[string]string
 	// ServiceDecides is called if a property changes that the schema marks as conditionally create-only. Only the AWS service knows whether
 	// such a change needs a replacement. ServiceDecides reports whether the deploy would try an update first, and let the service decide.
-	// It may be nil.
+	// It is not called for the changes whose outcome is the same on every route. If it is nil, no update becomes a replacement.
 	ServiceDecides func(logicalID string, desired map[string]any) bool
 	// ReplaceStateful allows replacing a resource that stores data, if AWS rejects its update during the deploy and demands a replacement
 	// (see ServiceDecides).

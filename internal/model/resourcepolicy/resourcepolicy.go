@@ -59,6 +59,7 @@ func Split(typeName string, policy map[string]any) (follow map[string]any, ignor
 			follow[name] = policy[name]
 		case name == "AutoScalingReplacingUpdate": // The planner applies this field, by calling Replaces.
 		case name == VersionUpgrade && VersionProperty(typeName) != "": // The planner applies this field, by calling Upgrades.
+		case name == resourcetype.OnlineResharding && resourcetype.HasShards(typeName): // CloudFormation makes the changes to which it applies.
 		// This policy only prevents an update from resetting unchanged group sizes. Slipway never sends unchanged sizes.
 		case name == "AutoScalingScheduledAction":
 		case fmt.Sprint(policy[name]) != "false":

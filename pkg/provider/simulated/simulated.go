@@ -84,6 +84,10 @@ func (d *Direct) Update(ctx context.Context, req provider.Request) (provider.Pro
 }
 
 func (d *Direct) update(ctx context.Context, req provider.Request) (provider.Progress, error) {
+	if err := checkInPlace(req); err != nil {
+		return provider.Progress{}, err
+	}
+
 	ev, err := inTurn(ctx, func() (sandbox.ProgressEvent, error) {
 		return d.clientFor(req).Update(ctx, req.Type, req.PhysicalID, cloudcontrol.Coerce(req.Type, req.Previous), cloudcontrol.Coerce(req.Type, req.Properties), req.Token)
 	})

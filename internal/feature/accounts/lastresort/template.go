@@ -93,6 +93,7 @@ func (o *operation) desired(properties object) (cfn.Change, error) {
 func (o *operation) imported(properties object) (cfn.Change, error) {
 	change, err := o.change(properties, o.req.OwnStack.Previous, nil)
 	change.Imports = []cfn.Import{{LogicalID: logicalID, Type: o.req.Type, Identifier: o.req.OwnStack.Identifier}}
+	change.New = true
 	return change, err
 }
 

@@ -42,6 +42,8 @@ func (c routedChange) checkOwnStack() diag.Diagnostics {
 		note.Detail = "it was deployed in that way before"
 	case c.req.Options.CloudFormation.Match(change.Type):
 		note.Detail = "that route is chosen for " + change.Type
+	case c.reshards(change):
+		note.Detail = "only CloudFormation follows the UpdatePolicy " + resourcetype.OnlineResharding
 	case resourcetype.Unpatchable(change.Type, c.result.Desired[change.LogicalID]):
 		if change.Action != diff.ActionUpdate {
 			return nil // Cloud Control can create the replacement.
@@ -127,7 +129,8 @@ func (c *comparison) withMissingOutputs(again map[string]bool) map[string]bool {
 // properties, so an entry that leaves that route counts as one of an SDK provider.
 func (c *comparison) entryAsWritten(change diff.Change) *state.Resource {
 	r := workingstate.Entry(c.working.Persisted, change.LogicalID)
-	leaves := resourcetype.LeavesCloudControl(change.Type) || resourcetype.Unpatchable(change.Type, c.result.Desired[change.LogicalID])
+	leaves := resourcetype.LeavesCloudControl(change.Type) || resourcetype.Unpatchable(change.Type, c.result.Desired[change.LogicalID]) ||
+		c.reshards(change)
 	if r == nil || !PrefersOwnStack(c.req.Options, change.LogicalID, change.Type, r) && !leaves {
 		return r
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/planner/needs"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
@@ -79,6 +80,9 @@ func (planner Planner) resourcesOf(o request.Options, p *Stack) []needs.Resource
 		if properties, wanted := p.unresolved[id]; wanted {
 			declared := p.input.Template.Resources[id]
 			route, _ := planner.route(o, p.file.Facts.Types, p.current, id, declared.Type, properties)
+			if actions[id] == diff.ActionUpdate && editOf(p.input, id, properties).ReshardsOnline() {
+				route = provider.RouteCloudFormation
+			}
 			all = append(all, needs.Resource{
 				LogicalID: id, Type: declared.Type, Route: route, Properties: properties, Dependencies: p.file.Dependencies[id], Action: actions[id],
 				Shifted: declared.UpdatePolicy != nil, Refreshed: resourcepolicy.MayRefresh(declared.UpdatePolicy),

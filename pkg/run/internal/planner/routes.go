@@ -138,6 +138,9 @@ func (c *comparison) judgeEachChange(ctx context.Context) error {
 		}
 		routed := routedChange{comparison: c, change: change}
 		routed.via, routed.unrouted = c.route(c.req.Options, c.facts.Types, c.working.Persisted, change.LogicalID, change.Type, c.result.Desired[change.LogicalID])
+		if c.reshards(change) {
+			_, routed.via, routed.unrouted = c.Providers.For(change.Type, provider.RouteCloudFormation, nil)
+		}
 		var found diag.Diagnostics
 		if err := ofEachChange.judge(ctx, c.at, routed, &found); err != nil {
 			return err
@@ -159,6 +162,7 @@ func (c routedChange) checkImmutableProperties() (diags diag.Diagnostics) {
 		return nil
 	}
 	change := c.change
+	edit := editOf(c.in, change.LogicalID, c.result.Desired[change.LogicalID])
 	next := "Revert the change, or give the resource a new logical ID, which creates a new resource and deletes this one."
 	if planrisk.IsStateful(change.Type) {
 		next = "Revert the change. With a new logical ID you would get a new resource, without the data of this one."
@@ -166,7 +170,8 @@ func (c routedChange) checkImmutableProperties() (diags diag.Diagnostics) {
 	refused := map[string]bool{}
 	for _, pc := range change.Changes {
 		property, _, _ := strings.Cut(pc.Path, ".")
-		if change.Action == diff.ActionUpdate && !change.Speculative && provider.Fixed(change.Type, property) && !refused[property] {
+		fixed := provider.Fixed(change.Type, property) || edit.Outcome(property) == resourcetype.AlwaysFails
+		if change.Action == diff.ActionUpdate && !change.Speculative && fixed && !refused[property] {
 			refused[property] = true
 			diags = append(diags, diag.Diagnostic{
 				Severity: diag.Error, Path: "Properties." + property, Summary: property + " of " + change.Type + " can't be updated", Next: next,
