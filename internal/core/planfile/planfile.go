@@ -117,7 +117,7 @@ func (f File) CheckFresh(now []plan.StackView) error {
 	for i, d := range found {
 		switch {
 		case i > 0 && d.Kind == plancheck.DroppedStack:
-		case i > 0 && d.Kind == plancheck.OtherAction && d.Stack == found[i-1].Stack:
+		case i > 0 && d.Kind == plancheck.OtherAction && d.Stack == found[i-1].Stack && found[i-1].LogicalID == "":
 			diags[len(diags)-1].LogicalID = d.LogicalID // The input that has changed is the cause of the other action.
 		case i > 0 && d.Stack == found[i-1].Stack:
 		default:
