@@ -103,9 +103,8 @@ var outcomeRules = map[string][]outcomeRule{
 			"aurora>aurora-mysql", "oracle-se>oracle-se2", "oracle-se1>oracle-se2", "oracle-ee>oracle-ee-cdb", "oracle-se2>oracle-se2-cdb")},
 		{"PerformanceInsightsKMSKeyId", byPresence(0, NeedsReplacement, 0)}, // #7038
 	},
-	"AWS::Route53::RecordSetGroup": {{"RecordSets", recordZoneOutcome}},            // #6530
-	"AWS::S3::Bucket":              {{"ObjectLockEnabled", always(KeepsResource)}}, // #5395
-	"AWS::SNS::Subscription":       {{"Region", always(KeepsResource)}},            // #7048
+	"AWS::Route53::RecordSetGroup": {{"RecordSets", recordZoneOutcome}}, // #6530
+	"AWS::SNS::Subscription":       {{"Region", always(KeepsResource)}}, // #7048
 }
 
 func always(o Outcome) func(Edit, string) Outcome {
