@@ -152,6 +152,8 @@ var otherTypesDToF = []Facts{
 	{
 		Type:       "AWS::FSx::FileSystem",
 		Safeguards: []Safeguard{retention("LustreConfiguration.AutomaticBackupRetentionDays", "0")},
+		// cdkd has measured this: https://github.com/go-to-k/cdkd/blob/4443b715/src/analyzer/replacement-rules/evidence-fsx.ts
+		UpdatedInPlace: []string{"LustreConfiguration/PerUnitStorageThroughput"},
 		Removals: []Removal{
 			{
 				Source: comparedAt("8661923d", "src/provisioning/providers/fsx-filesystem/shared.ts"),

@@ -12,6 +12,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/rds"
 	"github.com/aws/aws-sdk-go-v2/service/rds/types"
 
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
@@ -22,7 +23,7 @@ func instance() kind {
 	fixed := strings.Fields(`AvailabilityZone BackupTarget CharacterSetName DBClusterIdentifier DBInstanceIdentifier DBName DBSubnetGroupName Engine
 		EngineLifecycleSupport KmsKeyId MasterUsername NcharCharacterSetName OptionGroupName StorageEncrypted Timezone`)
 	return kind{
-		Type: "AWS::RDS::DBInstance", Identity: direct.ByName, CreateOnly: fixed, Deadline: deadline,
+		Type: "AWS::RDS::DBInstance", Identity: direct.ByName, CreateOnly: fixed, CheckUpdate: checkInsightsKey, Deadline: deadline,
 		Unhandled: direct.Because(map[string]string{
 			"a restore or a replica": `DBClusterSnapshotIdentifier DBSnapshotIdentifier ReplicaMode RestoreTime SourceDBClusterIdentifier
 				SourceDBInstanceAutomatedBackupsArn SourceDBInstanceIdentifier SourceDbiResourceId SourceRegion UseLatestRestorableTime`,
@@ -63,6 +64,16 @@ func instance() kind {
 		},
 		Read: readInstance, Snapshots: true, Delete: deleteInstance, Gone: direct.UntilNotFound(getInstance),
 	}
+}
+
+// checkInsightsKey passes the change of one key to another on to CloudFormation's handler, which asks for a replacement.
+func checkInsightsKey(c *call) error {
+	const key = "PerformanceInsightsKMSKeyId"
+	edit := resourcetype.Edit{Type: c.Type, Before: c.Previous, After: c.Properties}
+	if edit.Outcome(key).MayReplace() && !c.Undoing {
+		return direct.HandOver(key + " can't be changed in place")
+	}
+	return nil
 }
 
 func getInstance(ctx context.Context, c *call) (*types.DBInstance, error) {

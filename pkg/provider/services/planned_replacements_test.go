@@ -136,6 +136,11 @@ func TestThePlanAgreesWithTheRecordedReplacements(t *testing.T) {
 	}
 }
 
+func TestAnotherKeyOfPerformanceInsightsIsLeftToTheHandler(t *testing.T) {
+	req := updating("AWS::RDS::DBInstance", "d", `{"PerformanceInsightsKMSKeyId": "a"}`, `{"PerformanceInsightsKMSKeyId": "b"}`)
+	runScript(t, req, provider.KindImmutable)
+}
+
 type plannedAs string
 
 const (
