@@ -112,6 +112,9 @@ func sameActions(p pair) *Difference {
 		if (len(c.Reverted) > 0 || c.Speculative) && cmp.Or(actions[key(c)][1], diff.ActionNone) == diff.ActionNone {
 			delete(actions, key(c))
 		}
+		if actions[key(c)] == [2]diff.Action{diff.ActionReplace, diff.ActionUpdate} {
+			delete(actions, key(c)) // A later release knows that the change can be made in place.
+		}
 	}
 	for _, c := range slices.Concat(p.now.View.Changes, p.was.View.Changes) {
 		if both := actions[key(c)]; both[0] != both[1] {

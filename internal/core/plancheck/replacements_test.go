@@ -12,6 +12,8 @@ func TestASavedPlanMustHaveAnnouncedAPossibleReplacement(t *testing.T) {
 	plain := diff.Change{LogicalID: "Box", Type: "AWS::EC2::Instance", Action: diff.ActionUpdate}
 	conditional := plain
 	conditional.MayReplace = true
+	replacement := plain
+	replacement.Action = diff.ActionReplace
 	reader := diff.Change{LogicalID: "Reader", Type: "AWS::SNS::Topic", Action: diff.ActionUpdate, Speculative: true}
 	stacks := func(changes []diff.Change) []Stack {
 		return Stacks([]plan.StackView{{Stack: "Web", Outline: &plan.Outline{}, Changes: changes}})
@@ -24,6 +26,8 @@ func TestASavedPlanMustHaveAnnouncedAPossibleReplacement(t *testing.T) {
 		"both plans announce it":                   {[]diff.Change{conditional, reader}, []diff.Change{conditional, reader}, false},
 		"only the new plan announces it":           {[]diff.Change{plain}, []diff.Change{conditional}, true},
 		"the new plan knows that it is not needed": {[]diff.Change{conditional, reader}, []diff.Change{plain}, false},
+		"the new plan knows that an update does":   {[]diff.Change{replacement, reader}, []diff.Change{plain}, false},
+		"only the new plan replaces the resource":  {[]diff.Change{plain}, []diff.Change{replacement}, true},
 	} {
 		if found := Beyond(Approval{Stacks: stacks(c.saved)}, stacks(c.now), Saved); (len(found) > 0) != c.refused {
 			t.Errorf("%s: the differences are %v", name, found)

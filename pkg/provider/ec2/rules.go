@@ -153,7 +153,8 @@ func (r rule) permission() types.IpPermission {
 // (https://github.com/aws-ia/terraform-aws-genai-document-ingestion-rag/pull/36).
 func (r rule) described(description string) types.SecurityGroupRuleUpdate {
 	if r.protocol == "-1" {
-		r.from, r.to = nil, nil
+		r.from = nil
+		r.to = nil
 	}
 
 	text := func(s string) *string {
