@@ -25,7 +25,7 @@ var snsTypes = []Facts{
 			{
 				Source: comparedAt("953f7d25", "src/provisioning/providers/sns-topic/update.ts").ofAPIOnly().
 					about("CloudFormation fails at either removal"),
-				Kept: "FifoThroughputScope", Resets: values{"SignatureVersion": "1"},
+				Kept: "FifoThroughputScope SignatureVersion",
 			},
 			{Source: unknown, Kept: "MaximumMessageSize"},
 		},
