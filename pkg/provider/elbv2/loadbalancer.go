@@ -3,6 +3,7 @@ package elbv2
 import (
 	"cmp"
 	"context"
+	"slices"
 	"strings"
 
 	elb "github.com/aws/aws-sdk-go-v2/service/elasticloadbalancingv2"
@@ -56,9 +57,7 @@ func loadBalancer() kind {
 			},
 			{Properties: []string{"SecurityGroups"}, Created: true, Defaults: map[string]any{"SecurityGroups": []any{}}, Put: putGroups},
 			{Properties: []string{privateLink}, Defaults: map[string]any{privateLink: "on"}, Put: putGroups},
-			attributes("LoadBalancerAttributes", func(ctx context.Context, c *call, values map[string]any) error {
-				return direct.Err(direct.Submit(ctx, c.Client.ModifyLoadBalancerAttributes, &elb.ModifyLoadBalancerAttributesInput{LoadBalancerArn: &c.PhysicalID}, values, nil))
-			}),
+			attributes("LoadBalancerAttributes", putBalancerAttributes),
 			tags(),
 		},
 		Read: readLoadBalancer, Delete: direct.CallByID((*elb.Client).DeleteLoadBalancer, id),
@@ -112,4 +111,21 @@ func readLoadBalancer(ctx context.Context, c *call) (direct.Live, error) {
 	}
 	readAttributes(c, live, "LoadBalancerAttributes", out)
 	return withTags(ctx, c, live)
+}
+
+// maxBalancerAttributes is the number of attributes that ModifyLoadBalancerAttributes accepts in one request.
+// https://github.com/hashicorp/terraform-provider-aws/issues/46461
+const maxBalancerAttributes = 20
+
+// putBalancerAttributes sends a load balancer's attributes in as many requests as they need. The list is sorted by key, so the first
+// request has all the attributes of the logs, which depend on each other.
+func putBalancerAttributes(ctx context.Context, c *call, values map[string]any) error {
+	all, _ := values["Attributes"].([]any)
+	for some := range slices.Chunk(all, maxBalancerAttributes) {
+		in := elb.ModifyLoadBalancerAttributesInput{LoadBalancerArn: &c.PhysicalID}
+		if _, err := direct.Submit(ctx, c.Client.ModifyLoadBalancerAttributes, &in, map[string]any{"Attributes": some}, nil); err != nil {
+			return err
+		}
+	}
+	return nil
 }
