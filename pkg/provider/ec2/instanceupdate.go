@@ -19,6 +19,9 @@ import (
 // started is the key under which the provider remembers, between polls, that this operation has restarted the instance (see Call.Note).
 const started = "started"
 
+// stopRequested is the key under which the provider remembers that this operation has stopped the instance.
+const stopRequested = "stop requested"
+
 // whileStopped lists the properties that can be changed only while the instance is stopped.
 var whileStopped = []string{"EbsOptimized", "InstanceType", "UserData"}
 
@@ -68,7 +71,7 @@ func putInstanceAttribute(ctx context.Context, c *call, name string) error {
 
 // putWhileStopped updates the properties that can change only while the instance is stopped. If any of them differs, it stops the instance,
 // makes the changes and restarts the instance. It decides from the instance's live state, so a rollback restarts an instance that a failed
-// update left stopped.
+// update left stopped. An instance that its owner has stopped is changed and stays stopped.
 func putWhileStopped(ctx context.Context, c *call) error {
 	i, err := getInstance(ctx, c)
 	if err != nil {
@@ -88,6 +91,7 @@ func putWhileStopped(ctx context.Context, c *call) error {
 	case len(differing) == 0 && (state == types.InstanceStateNameRunning || state == types.InstanceStateNamePending):
 		return nil
 	case state == types.InstanceStateNameRunning:
+		c.Note(stopRequested, "yes")
 		return cmp.Or(direct.Err(c.Client.StopInstances(ctx, &ec2.StopInstancesInput{InstanceIds: ids})), direct.ErrWait)
 	case state != types.InstanceStateNameStopped:
 		return direct.ErrWait
@@ -97,6 +101,14 @@ func putWhileStopped(ctx context.Context, c *call) error {
 			return err
 		}
 	}
+
+	// A retry and a rollback don't know who has stopped the instance. They start it, because a wrong guess would otherwise cause an outage.
+	mayHaveStoppedIt := c.Noted(stopRequested) != "" || c.Repeat || c.Attempt > 1 || c.Undoing
+	if len(differing) > 0 && !mayHaveStoppedIt {
+		c.Warn("the instance was stopped before this update, and it stays stopped")
+		return nil
+	}
+
 	c.Note(started, "yes")
 	return direct.Err(c.Client.StartInstances(ctx, &ec2.StartInstancesInput{InstanceIds: ids}))
 }
