@@ -12,11 +12,11 @@ func TestTheFormerValuesOfAddedPropertiesAreRecorded(t *testing.T) {
 		Type: "AWS::RDS::DBInstance", Previous: map[string]any{"Iops": 1000},
 		Properties: map[string]any{
 			"Iops": 2000, "BackupRetentionPeriod": 7, "NetworkType": "DUAL", "PromotionTier": 2, "Port": 1,
-			"LicenseModel": "text", "MultiAZ": true, "DatabaseInsightsMode": "advanced",
+			"Domain": "text", "MultiAZ": true, "DatabaseInsightsMode": "advanced",
 		},
 	}
 	live := provider.Snapshot{Unread: []string{"MultiAZ"}, Properties: map[string]any{
-		"Iops": 1000, "BackupRetentionPeriod": 35, "NetworkType": "IPV4", "Port": 5432, "LicenseModel": "other text", "DatabaseInsightsMode": secret.Mask,
+		"Iops": 1000, "BackupRetentionPeriod": 35, "NetworkType": "IPV4", "Port": 5432, "Domain": "other text", "DatabaseInsightsMode": secret.Mask,
 	}}
 	const want = `{"BackupRetentionPeriod":35,"NetworkType":"IPV4","Port":5432,"PromotionTier":null}`
 	if got := string(formerValues(req, live)); got != want {

@@ -7,6 +7,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
 // Reading returns a session that belongs to no task, for code that only reads. It takes no locks and is never saved.
@@ -17,7 +18,8 @@ func Reading(p planner.Planner, clk clock.Clock, req request.Request) *Session {
 
 // Blank returns a stack with an empty state, without reading the stored one.
 func (s *Session) Blank(stack request.Stack) *Stack {
-	return &Stack{Stack: stack, session: s, Working: &workingstate.State{Record: workingstate.CopyRecord(nil, stack.StackRef)}}
+	empty := &workingstate.State{Record: workingstate.CopyRecord(nil, stack.StackRef), Sidecar: &state.Sidecar{}}
+	return &Stack{Stack: stack, session: s, Working: empty}
 }
 
 // TakeNotes returns and removes the problems that Note has collected.
