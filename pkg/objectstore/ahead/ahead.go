@@ -68,7 +68,7 @@ func listingKey(prefix string) string { return "\x01" + prefix }
 
 func start(ctx context.Context, store objectstore.Store, keys []string, named func(string) string, read func(objectstore.Store, string, *prefetch)) context.Context {
 	s, ok := store.(Store)
-	if !ok {
+	if !ok || ctx.Err() != nil { // After the context has ended, a prefetch would only race with its caller to the same error.
 		return ctx
 	}
 	q := &prefetches{before: prefetchesOf(ctx), of: make(map[string]*prefetch, len(keys))}

@@ -155,3 +155,19 @@ func TestSharedReadsAreRepeatedOnlyIfTheyMayBeWrong(t *testing.T) {
 	failure = nil
 	check(ctx, "after the outage", "1", nil, 5)
 }
+
+func TestAnEndedContextStartsNoPrefetch(t *testing.T) {
+	var reads atomic.Int32
+	s := ahead.Store{Store: intercept.Objects(func(intercept.Call, func(objectstore.Store) error) error {
+		reads.Add(1)
+		return context.Canceled
+	})}
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+
+	ahead.Wait(ahead.Read(ctx, s, "a"))
+
+	if reads.Load() != 0 {
+		t.Errorf("the store was read %d times", reads.Load())
+	}
+}
