@@ -107,12 +107,16 @@ func TestMetadataIsPrefetchedWithoutTheBody(t *testing.T) {
 }
 
 func TestACancelledPrefetchIsReadAgain(t *testing.T) {
-	s := ahead.Store{Store: &memory.Objects{}}
-	if _, err := s.Put(t.Context(), "a", []byte("A"), objectstore.Condition{}); err != nil {
+	stored := &memory.Objects{}
+	if _, err := stored.Put(t.Context(), "a", []byte("A"), objectstore.Condition{}); err != nil {
 		t.Fatal(err)
 	}
 	step, end := context.WithCancel(t.Context())
-	end()
+	s := ahead.Store{Store: intercept.Objects(func(_ intercept.Call, do func(objectstore.Store) error) error {
+		end() // The step ends during its prefetch.
+		return do(stored)
+	})}
+
 	step = ahead.Read(step, s, "a")
 	ahead.Wait(step)
 	if o, err := s.Get(context.WithoutCancel(step), "a"); err != nil || string(o.Body) != "A" {
