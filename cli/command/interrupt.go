@@ -16,6 +16,11 @@ import (
 // errInterrupted is the context's cancellation cause when the user presses Ctrl-C.
 var errInterrupted = errors.New("interrupted")
 
+// signalEcho is how long after a signal its copies may still arrive. The terminal sends Ctrl-C to every process of the job, and npm and
+// the launcher each pass theirs on. timeout signals the command, and then its process group. A process can't tell those copies from a
+// second Ctrl-C.
+const signalEcho = time.Second
+
 // interrupts notifies a command of a second Ctrl-C. The first one cancels the command's context.
 type interrupts struct {
 	// again is closed on the second Ctrl-C.
@@ -26,15 +31,15 @@ type interrupts struct {
 
 // interruptible returns a context that is cancelled by the first Ctrl-C or SIGTERM. The command can then stop its work, or tell the user
 // which work continues. A second signal makes the command return at once, and a third exits the process unconditionally. Signals that
-// follow another within the duration echo don't count.
-func interruptible(ctx context.Context, echo time.Duration) (context.Context, *interrupts, func()) {
+// follow another within signalEcho don't count.
+func interruptible(ctx context.Context) (context.Context, *interrupts, func()) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	in := &interrupts{again: make(chan struct{})}
 	signals := make(chan os.Signal, 3)
 	signal.Notify(signals, os.Interrupt, syscall.SIGTERM)
 	// A closed pipe must not end a deploy. SIGPIPE is caught instead of ignored, because child processes would inherit an ignored signal.
 	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE)
-	next := withoutEchoes(signals, echo, time.Now)
+	next := withoutEchoes(signals, time.Now)
 	go func() {
 		next()
 		cancel(errInterrupted)
@@ -49,12 +54,13 @@ func interruptible(ctx context.Context, echo time.Duration) (context.Context, *i
 	return ctx, in, func() { signal.Stop(signals) }
 }
 
-// withoutEchoes returns a function that waits for the next signal. It skips the signals that arrive within echo of the last one that counted.
-func withoutEchoes(signals <-chan os.Signal, echo time.Duration, now func() time.Time) (next func()) {
+// withoutEchoes returns a function that waits for the next signal. It skips those that arrive within signalEcho of the last one that
+// counted.
+func withoutEchoes(signals <-chan os.Signal, now func() time.Time) (next func()) {
 	var last time.Time
 	return func() {
 		for range signals {
-			if at := now(); at.Sub(last) >= echo {
+			if at := now(); at.Sub(last) >= signalEcho {
 				last = at
 				return
 			}

@@ -4,12 +4,7 @@ import (
 	"cmp"
 	"os"
 	"strconv"
-	"time"
 )
-
-// npmEcho is how long after a signal its copies may still arrive. The terminal sends Ctrl-C to every process of the job, and npm and the
-// launcher each pass theirs on. A process can't tell those copies from a second Ctrl-C.
-const npmEcho = time.Second
 
 // launch describes how this process was started. The npm package starts it through the launcher in cli/packaging/npm.
 type launch struct {
@@ -17,8 +12,6 @@ type launch struct {
 	pid int
 	// assembly is the directory of the control plane's assembly in its npm package, or empty.
 	assembly string
-	// echo is how long further signals count as copies of the last one.
-	echo time.Duration
 }
 
 // readLaunch takes the launcher's variables out of the environment, because they don't describe the processes that this one starts.
@@ -28,9 +21,5 @@ func readLaunch() launch {
 		return os.Getenv(name)
 	}
 	pid, _ := strconv.Atoi(take("SLIPWAY_LAUNCHER_PID"))
-	l := launch{pid: cmp.Or(pid, os.Getpid()), assembly: take("SLIPWAY_LAUNCHER_ASSEMBLY")}
-	if pid != 0 {
-		l.echo = npmEcho
-	}
-	return l
+	return launch{pid: cmp.Or(pid, os.Getpid()), assembly: take("SLIPWAY_LAUNCHER_ASSEMBLY")}
 }

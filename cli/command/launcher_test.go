@@ -10,28 +10,28 @@ import (
 func TestTheCopiesOfOneCtrlCCountOnce(t *testing.T) {
 	const ms = time.Millisecond
 	arrivals := []time.Duration{0, 2 * ms, 300 * ms, 1200 * ms, 1201 * ms, 5000 * ms}
-	for echo, want := range map[time.Duration][]time.Duration{0: arrivals, npmEcho: {0, 1200 * ms, 5000 * ms}} {
-		signals := make(chan os.Signal, len(arrivals))
-		for range arrivals {
-			signals <- os.Interrupt
-		}
-		latest := func() time.Duration { return arrivals[len(arrivals)-len(signals)-1] }
-		next := withoutEchoes(signals, echo, func() time.Time { return time.Unix(0, 0).Add(latest()) })
-		var counted []time.Duration
-		for len(signals) > 0 {
-			next()
-			counted = append(counted, latest())
-		}
-		if !slices.Equal(counted, want) {
-			t.Errorf("with an echo of %s the signals at %v count, want %v", echo, counted, want)
-		}
+	signals := make(chan os.Signal, len(arrivals))
+	for range arrivals {
+		signals <- os.Interrupt
+	}
+
+	latest := func() time.Duration { return arrivals[len(arrivals)-len(signals)-1] }
+	next := withoutEchoes(signals, func() time.Time { return time.Unix(0, 0).Add(latest()) })
+	var counted []time.Duration
+	for len(signals) > 0 {
+		next()
+		counted = append(counted, latest())
+	}
+
+	if want := []time.Duration{0, 1200 * ms, 5000 * ms}; !slices.Equal(counted, want) {
+		t.Errorf("the signals at %v count, want %v", counted, want)
 	}
 }
 
 func TestTheLaunchersVariablesAreNotPassedOn(t *testing.T) {
 	t.Setenv("SLIPWAY_LAUNCHER_PID", "42")
 	t.Setenv("SLIPWAY_LAUNCHER_ASSEMBLY", "plane")
-	for _, want := range []launch{{pid: 42, assembly: "plane", echo: npmEcho}, {pid: os.Getpid()}} {
+	for _, want := range []launch{{pid: 42, assembly: "plane"}, {pid: os.Getpid()}} {
 		if got := readLaunch(); got != want {
 			t.Errorf("got %+v, want %+v", got, want)
 		}

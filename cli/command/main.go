@@ -40,7 +40,7 @@ func Main() int {
 	isolated.Serve()
 	saveMemory()
 	started := readLaunch()
-	ctx, interrupts, stop := interruptible(context.Background(), started.echo)
+	ctx, interrupts, stop := interruptible(context.Background())
 	defer stop()
 	env := &environment{
 		streams:          views.NewStreams(os.Stdin, os.Stdout, os.Stderr, os.Getenv),

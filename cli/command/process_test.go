@@ -16,6 +16,7 @@ import (
 	"sync"
 	"syscall"
 	"testing"
+	"time"
 
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
@@ -218,6 +219,7 @@ func TestCtrlCTwiceExitsAndTheNextDeployRecovers(t *testing.T) {
 	x.until("creating line/B") // Wait until a create is in progress. Otherwise the first Ctrl-C would end the run at once.
 	x.interrupt()
 	x.until("Press Ctrl-C again")
+	time.Sleep(signalEcho) // The process has its own clock, and takes an earlier signal for a copy of the first.
 	x.interrupt()
 	x.end(exitInterrupted)
 	if text := x.stderr.String(); !strings.Contains(text, "no longer waiting for run") {

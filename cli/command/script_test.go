@@ -68,7 +68,7 @@ func scriptCommand(args []string, in, out, errs *os.File) int {
 			return f, err
 		},
 	}
-	ctx, interrupts, stop := interruptible(context.Background(), 0)
+	ctx, interrupts, stop := interruptible(context.Background())
 	env.interrupts = interrupts
 	var stdout bytes.Buffer
 	env.streams.Out.Writer = io.MultiWriter(env.streams.Out.Writer, &stdout)
