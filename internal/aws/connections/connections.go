@@ -1,5 +1,6 @@
-// Package connections has the HTTP client for all requests to AWS. It shares connections, gives up a request that makes no progress, and
-// corrects signatures if this machine's clock is wrong. The proxy and the CA bundle are those of the AWS configuration.
+// Package connections has the HTTP client for all requests to AWS. It shares connections, gives up a request that makes no progress,
+// reports one that got no connection, and corrects signatures if this machine's clock is wrong. The proxy and the CA bundle are those of
+// the AWS configuration.
 package connections
 
 import (

@@ -42,17 +42,18 @@ func (c *client) Do(r *http.Request) (*http.Response, error) {
 	}
 	w.ctx, w.cancel = context.WithCancelCause(r.Context())
 	w.timer = time.AfterFunc(w.limit, func() { w.cancel(stalledError{}) })
-	r = r.WithContext(w.ctx)
+	var conn connection
+	watched := r.WithContext(conn.trace(w.ctx))
 	if r.Body != nil && r.Body != http.NoBody {
-		r.Body = &upload{ReadCloser: r.Body, watchdog: w}
+		watched.Body = &upload{ReadCloser: r.Body, watchdog: w}
 	}
 	sent := time.Now()
-	response, err := c.next.Do(r)
+	response, err := c.next.Do(watched)
 	w.returned.Store(true)
 	w.timer.Stop()
-	if err != nil {
+	if err = conn.result(r, w.explain(err)); err != nil {
 		defer w.cancel(nil)
-		return response, w.explain(err)
+		return response, err
 	}
 	c.measureOffset(sent, response.Header)
 	if response.Body == nil {

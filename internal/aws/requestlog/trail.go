@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 	"sync"
+	"sync/atomic"
 
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
@@ -17,6 +18,7 @@ type Trail struct {
 	mu       sync.Mutex
 	requests []runlog.Request
 	ended    bool
+	written  atomic.Bool
 }
 
 // Continue returns a Trail that begins with the requests that an earlier invocation has stored.

@@ -61,9 +61,15 @@ func (rd Reader) explain(r *timeline.Run, op *timeline.Op) finding {
 		return finding{kind: "in-use", why: "it is not empty", advice: "Save the contents that you need, and empty it."}
 	case e.Code == "NotInvoked":
 		return finding{"plane", "Slipway's own function did not run", "Examine the control plane.", []string{rd.slipway("doctor")}}
+	case e.Code == awscall.NotConnected:
+		return finding{kind: "unavailable", why: "the service's endpoint can't be reached", advice: "Let the network or the proxy allow the host that the error names, " +
+			"or add a VPC endpoint for it. Check that the region has the service. If a proxy has its own CA, set AWS_CA_BUNDLE."}
+	case e.Code == awscall.NoResponse:
+		return finding{kind: "unavailable", why: "the service has not responded, so the request may have had its effect", advice: byKind[provider.KindUnavailable].advice}
 	case provider.IsCustom(op.Type) && e.Kind == provider.KindTimeout:
 		return finding{"handler-silent", "its handler never responded",
-			"Read the handler's log. It must send a response on every code path, and in a VPC it needs a route to S3.", rd.handlerLog(r, op)}
+			"Read the handler's log. It must send a response on every code path, and in a VPC it needs a route to S3. " +
+				"A policy with aws:SourceIp or aws:SourceVpce, or that of an S3 endpoint, can block the response.", rd.handlerLog(r, op)}
 	case provider.IsCustom(op.Type) && e.Kind == provider.KindFailed && op.Action == string(plan.ActionDelete):
 		return finding{"handler", "its handler has failed", "Read the handler's log.", rd.handlerLog(r, op)}
 	case provider.IsCustom(op.Type) && e.Kind == provider.KindFailed:

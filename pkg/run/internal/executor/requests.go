@@ -9,7 +9,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// traced adds the requests of a provider to a trail. The executor's own writes to the run log stay out of it.
+// traced adds the requests of a provider to a trail, which also shows whether the provider has sent anything. The executor's own writes
+// to the run log stay out of it.
 type traced struct {
 	provider.Provider
 	trail *requestlog.Trail
@@ -17,22 +18,26 @@ type traced struct {
 
 // Create implements provider.Provider.
 func (t traced) Create(ctx context.Context, req provider.Request) (provider.Progress, error) {
-	return t.Provider.Create(t.trail.In(ctx), req)
+	progress, err := t.Provider.Create(t.trail.In(ctx), req)
+	return t.unlessUnconnected(req, progress, err)
 }
 
 // Update implements provider.Provider.
 func (t traced) Update(ctx context.Context, req provider.Request) (provider.Progress, error) {
-	return t.Provider.Update(t.trail.In(ctx), req)
+	progress, err := t.Provider.Update(t.trail.In(ctx), req)
+	return t.unlessUnconnected(req, progress, err)
 }
 
 // Delete implements provider.Provider.
 func (t traced) Delete(ctx context.Context, req provider.Request) (provider.Progress, error) {
-	return t.Provider.Delete(t.trail.In(ctx), req)
+	progress, err := t.Provider.Delete(t.trail.In(ctx), req)
+	return t.unlessUnconnected(req, progress, err)
 }
 
 // Poll implements provider.Provider.
 func (t traced) Poll(ctx context.Context, req provider.Request, h provider.Handle) (provider.Progress, error) {
-	return t.Provider.Poll(t.trail.In(ctx), req, h)
+	progress, err := t.Provider.Poll(t.trail.In(ctx), req, h)
+	return t.unlessUnconnected(req, progress, err)
 }
 
 // Read implements provider.Provider.
