@@ -7,7 +7,9 @@ import (
 	"slices"
 	"time"
 
+	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/planner"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/scheduler"
@@ -127,8 +129,11 @@ func (e stackRun) mergeDead(ctx context.Context, h runlog.Header, file planner.F
 		}
 	}
 	for _, id := range slices.Sorted(maps.Keys(ops)) {
-		if op := ops[id]; runstore.NotRepeated(op) {
+		switch op := ops[id]; {
+		case runstore.NotRepeated(op):
 			h.Diagnostics = append(h.Diagnostics, unknownOutcome(h, op.LogicalID, op.Reason, mayBeLeft(op)))
+		case createdWithoutResponse(op):
+			h.Diagnostics = append(h.Diagnostics, unknownCreate(h, op))
 		}
 	}
 	if err := scheduler.ReportStale(&h, file, ops, l, nil); err != nil {
@@ -163,6 +168,26 @@ func (e stackRun) stopNested(ctx context.Context, h runlog.Header, ops map[strin
 		}
 	}
 	return nil
+}
+
+// createdWithoutResponse reports whether a create has timed out before it learned its resource's ID. A create that has timed out while it
+// waited for stability has removed its resource, or has recorded it.
+func createdWithoutResponse(op runlog.Op) bool {
+	creates := op.Action == string(plan.ActionCreate) || op.Action == string(plan.ActionReplace)
+	timedOut := op.Status == runlog.OpFailed && op.Error != nil && op.Error.Kind == provider.KindTimeout
+	if !creates || !timedOut || op.NoEffect || op.After != nil {
+		return false
+	}
+	return op.Doubts > 0 || provider.IsCustom(op.Type)
+}
+
+// unknownCreate returns the warning for such a create.
+func unknownCreate(h runlog.Header, op runlog.Op) diag.Diagnostic {
+	d := unknownOutcome(h, op.LogicalID, "the outcome of its create is unknown, because there was no response", mayBeLeft(op))
+	if provider.IsCustom(op.Type) {
+		d.Next = "Read the handler's log. The handler gets no Delete for this request, so remove what it has created by hand."
+	}
+	return d
 }
 
 // mayBeLeft says what an operation with an unknown outcome may have left in the account, or returns "".
