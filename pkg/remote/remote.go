@@ -25,6 +25,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/aws/descriptor"
 	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
+	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/pkg/admission"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/clock"
@@ -373,9 +374,9 @@ func (p *Plane) admit(ctx context.Context, s admission.Submission, subject strin
 		return fmt.Errorf("encoding the input of run %s: %w", s.RunID, err)
 	}
 	late := diag.Diagnostics{{
-		Severity: diag.Error, Code: "control_plane_unresponsive", Summary: "the control plane has not started the run",
+		Severity: diag.Error, Code: codes.Unresponsive, Summary: "the control plane has not started the run",
 		Detail: "run " + s.RunID + " was submitted, and has not been admitted",
-		Next:   "Run `slipway doctor`. The run may still begin: `slipway cancel " + s.RunID + "` ends it then.",
+		Next:   "Ask an administrator to run `slipway doctor`. The run may still begin: `slipway cancel " + s.RunID + "` ends it then.",
 	}}
 	if link := p.Link(s.RunID, s.Command); link != "" {
 		late[0].Next += " An administrator can look at its execution: " + link

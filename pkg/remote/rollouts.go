@@ -14,6 +14,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/eventlog"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/versions"
+	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/pkg/admission"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -198,11 +199,11 @@ func (r rollouts) sendAs(ctx context.Context, id string, m spec.Message, secrets
 	}
 	input, _ := format.Marshal(map[string]string{"upload": key}) // encoding strings can't fail
 	late := diag.Diagnostics{{
-		Severity: diag.Error, Code: "control_plane_unresponsive", Summary: "the control plane has not responded", Detail: "its execution is message-" + id,
-		Next: "Run `slipway doctor`. The request may still succeed: `slipway runs show " + m.Rollout + "` shows whether it has.",
+		Severity: diag.Error, Code: codes.Unresponsive, Summary: "the control plane has not responded", Detail: "its execution is message-" + id,
+		Next: "Ask an administrator to run `slipway doctor`. The request may still succeed: `slipway runs show " + m.Rollout + "` shows whether it has.",
 	}}
 	if m.Query != "" {
-		late[0].Next = "Run `slipway doctor`."
+		late[0].Next = "Ask an administrator to run `slipway doctor`."
 	}
 	var receipt *eventlog.Receipt
 	err = p.start(ctx, p.StartRollout, "message-"+id, input, late, func(ctx context.Context) (_ bool, err error) {

@@ -9,6 +9,8 @@ import (
 )
 
 const (
+	// slowAdmission is how long a command waits for the control plane before it says so, and lets a cancellation end the wait.
+	slowAdmission = 15 * time.Second
 	// admissionTimeout is the longest time that a control plane normally takes to check and accept an uploaded request.
 	admissionTimeout = 3 * time.Minute
 	// maxThrottledWait is how long the command line waits for a control plane that is throttled.
@@ -30,23 +32,32 @@ func (p *Plane) pause(ctx context.Context, polled time.Time, interval time.Durat
 }
 
 // start starts the Step Functions execution that checks and accepts an uploaded request. It waits until the `done` callback reports that
-// the control plane has processed the request. If that does not happen in time, it returns the error passed as `late`.
+// the control plane has processed the request. If that does not happen in time, or if ctx is cancelled and slowAdmission has passed, it
+// returns the error passed as `late`.
 func (p *Plane) start(ctx context.Context, machine Starter, name string, input []byte, late error, done func(context.Context) (bool, error)) error {
-	// Ignore cancellation here. Once the request is sent, the run may exist, and an interrupted caller needs the run's ID to cancel it.
+	// Ignore cancellation at first. Once the request is sent, the run may exist, and an interrupted caller needs the run's ID to cancel it.
 	steady := context.WithoutCancel(ctx)
 	if err := p.retryThrottled(ctx, func() error { return machine.StartExecution(steady, name, input) }); err != nil {
 		return err
 	}
 	began := p.Clock.Now()
-	reported := false
+	var reportedSlow, reported bool
 	for {
 		polled := p.Clock.Now()
 		if ok, err := done(steady); ok || (err != nil && !awscall.Temporary(err) && !awscall.Unanswered(err)) {
 			return err
 		}
 		waited := p.Clock.Now().Sub(began)
+		if waited >= slowAdmission && ctx.Err() != nil {
+			return late
+		}
+		if waited >= slowAdmission && !reportedSlow {
+			reportedSlow = true
+			p.notify("The control plane has not responded for 15 seconds. This command waits for its execution " + name + ", and Ctrl-C stops waiting.")
+		}
+
 		if waited < admissionTimeout {
-			if err := p.pause(steady, polled, waited/20); err != nil {
+			if err := p.pause(steady, polled, min(waited/20, maxWaitPause)); err != nil {
 				return err
 			}
 			continue

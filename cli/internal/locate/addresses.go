@@ -24,6 +24,8 @@ type Addresses struct {
 	// listed caches the stacks that the caller may see, and announced has those whose place was printed.
 	listed    *[]runlog.StackRef
 	announced []runlog.StackRef
+	// unresponsive is the error of that list if the control plane has not responded.
+	unresponsive error
 	// addressed caches the CDK app's stacks and resources, after the app was run to look up a name or a construct path.
 	addressed *addressedApp
 }

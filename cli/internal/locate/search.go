@@ -7,6 +7,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/feature/stacklist"
 	"github.com/slipway-cdk/slipway/internal/model/addrs"
+	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -43,7 +44,7 @@ func (book *Addresses) search(ctx context.Context, within Scope, name string) (S
 	case refused == nil:
 		book.adviseAddress(ctx, within, guessed)
 	}
-	return within, nil
+	return within, book.unresponsive
 }
 
 // searchDeclared searches for those stacks of the app that have no env, unless one of the places is deployed as it is.
@@ -85,7 +86,12 @@ func (book *Addresses) isAt(ctx context.Context, ref runlog.StackRef) bool {
 
 func (book *Addresses) listedStacks(ctx context.Context) []runlog.StackRef {
 	if book.listed == nil {
-		list, _ := book.Plane.Capabilities().ListStacks(ctx) // Without the list, the command tries its default and reports that error.
+		// Without the list, the command tries its default and reports that error. That needs a control plane which responds.
+		list, err := book.Plane.Capabilities().ListStacks(ctx)
+		if err != nil && slices.ContainsFunc(diag.From(err), func(d diag.Diagnostic) bool { return d.Code == codes.Unresponsive }) {
+			book.unresponsive = err
+		}
+
 		book.listed = new(collections.Map(list.Stacks, func(e stacklist.Entry) runlog.StackRef {
 			return runlog.StackRef{Account: e.Account, Region: e.Region, Name: e.Stack}
 		}))
@@ -101,7 +107,7 @@ func (book *Addresses) listedWithName(ctx context.Context, within Scope, name st
 func (book *Addresses) narrowToListed(ctx context.Context, within Scope, name string) (Scope, error) {
 	found := book.listedWithName(ctx, within, name)
 	if len(found) == 0 {
-		return within, nil
+		return within, book.unresponsive
 	}
 	if err := Unambiguous(name, found); err != nil {
 		return within, withAddresses(err, found)

@@ -1,0 +1,31 @@
+package locate
+
+import (
+	"context"
+	"testing"
+
+	"github.com/slipway-cdk/slipway/internal/feature/stacklist"
+	"github.com/slipway-cdk/slipway/internal/model/codes"
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/plane"
+)
+
+// unlistedPlane is a control plane whose list of stacks fails.
+type unlistedPlane struct {
+	Plane
+	err error
+}
+
+func (u unlistedPlane) Capabilities() plane.Capabilities {
+	return plane.Capabilities{ListStacks: func(context.Context) (stacklist.List, error) { return stacklist.List{}, u.err }}
+}
+
+func TestASearchEndsOnlyIfTheControlPlaneDoesNotRespond(t *testing.T) {
+	for code, wantError := range map[string]bool{codes.Unresponsive: true, "not_allowed": false} {
+		book := Addresses{Selector: &Selector{Plane: unlistedPlane{err: diag.Errorf("no list", "").WithCode(code)}}}
+
+		if _, err := book.narrowToListed(t.Context(), Scope{}, "Shop"); (err != nil) != wantError {
+			t.Errorf("after %s the search returns %v", code, err)
+		}
+	}
+}
