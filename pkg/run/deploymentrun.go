@@ -63,7 +63,7 @@ func (e deploymentRun) makePlan(ctx context.Context, h runlog.Header, req reques
 	}
 	warnings := planned.Diagnostics
 	if warnings.HasErrors() {
-		return e.refuse(ctx, h, append(warnings, moved.warnings()...))
+		return e.refuseOrAwaitLock(ctx, h, stored, append(warnings, moved.warnings()...))
 	}
 	if held, err := e.beginTurn(ctx, h, stored, earlier); held != nil || err != nil {
 		return *cmp.Or(held, &step.Step{}), err
@@ -236,7 +236,7 @@ func (e deploymentRun) openPlan(ctx context.Context, h runlog.Header, req reques
 		return step.Step{}, err
 	}
 	if diags.HasErrors() {
-		return e.refuse(ctx, h, diags)
+		return e.refuseOrAwaitLock(ctx, h, req, diags)
 	}
 	h.Diagnostics = diags
 	if h, err = e.closeHeader(ctx, h, runlog.ResultSucceeded); err != nil {

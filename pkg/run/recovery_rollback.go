@@ -7,6 +7,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/core/waits"
 	"github.com/slipway-cdk/slipway/internal/model/addrs"
+	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
@@ -29,7 +30,7 @@ func (e *Engine) recoverBeforeRollback(ctx context.Context, req request.Request,
 		pause := time.Duration(wait) * time.Second
 		if e.Clock.Now().After(deadline) {
 			return diag.Diagnostics{{
-				Severity: diag.Error, Code: "stack_busy", Summary: "what an interrupted run has begun on stack " + s.Name + " is not recovered yet",
+				Severity: diag.Error, Code: codes.StackBusy, Summary: "what an interrupted run has begun on stack " + s.Name + " is not recovered yet",
 				Detail: "the recovery has to wait for an operation",
 				Next:   fmt.Sprintf("Roll back again in %s. `slipway runs show %s` shows the operation.", pause, addrs.InCommand(s.StackRef)),
 			}}, nil
@@ -59,8 +60,8 @@ func (e *Engine) tryRecoveryForRollback(ctx context.Context, req request.Request
 	}
 
 	refused = diag.Diagnostics{{
-		Severity: diag.Error, Code: "stack_busy", Summary: "stack " + s.Name + " can't be rolled back while another run has its lock",
-		Detail: "its lock is held by " + held.Who(), Next: "Wait for that run to finish, or cancel it. Then roll back.",
+		Severity: diag.Error, Code: codes.StackBusy, Summary: "stack " + s.Name + " can't be rolled back while another run has its lock",
+		Detail: "its lock is held by " + held.Who(), Next: "Wait for that run to finish, or cancel it. Then roll back. --wait-for-lock 10m waits for it.",
 	}}
 	if ours && req.ReadOnly {
 		if h, err := e.runs().Header(ctx, holder); err == nil && h.Result != "" {
