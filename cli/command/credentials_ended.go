@@ -3,9 +3,13 @@ package command
 import (
 	"context"
 	"errors"
+	"slices"
+	"time"
 
+	"github.com/slipway-cdk/slipway/internal/model/addrs"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
 // loginError matches the errors that package signin returns. It is an interface, so that this file need not import signin. A build that
@@ -38,13 +42,45 @@ func (l *login) problem(ctx context.Context, err error) diag.Diagnostics {
 	return diag.Diagnostics{d}
 }
 
-// expiredCredentialsAdvice returns the advice to print when credentials expire during a run. It describes the state of the run's stacks, and how to
-// continue.
-func expiredCredentialsAdvice(stacks []*assembly.Stack, runID string, c *change) string {
+// expiredCredentialsAdvice returns the advice to print when credentials expire during a run. It describes the state of the run's stacks, and
+// how to go forward and back. begun has the stacks whose deploys have begun, and have not succeeded.
+func expiredCredentialsAdvice(stacks []*assembly.Stack, begun []runlog.StackRef, runID string, c *change) string {
 	if c.plane.Capabilities().Reports != nil {
-		return "The control plane continues the run. Log in again, and follow it with `slipway runs watch " + runID + "`."
+		return "The control plane continues the run. Log in again, and follow it with `slipway runs watch " + runID + "`, or stop it with `slipway cancel " + runID + "`."
 	}
+
 	_, done, _ := c.words()
-	return subject(stacks) + " may be partly " + done + ", and still locked. The completed changes stay, and AWS finishes those in progress. " +
-		"Log in again, and repeat the command. It recovers run " + runID + " and continues."
+	advice := subject(stacks) + " may be partly " + done + ", and still locked. The completed changes stay, and AWS finishes those in progress. "
+	if len(begun) == 0 {
+		return advice + "Log in again, and repeat the command. It recovers run " + runID + " and continues."
+	}
+	return advice + "Log in again. To go forward, repeat the command. To go back, or to finish a rollback that has begun, run `slipway rollback " +
+		addrs.InCommand(begun...) + "`. Either command first recovers run " + runID + "."
 }
+
+// begunDeploys is a views.Renderer that lists the outermost stacks whose deploys have begun, and have not succeeded. It uses only events,
+// because nothing can be read once the credentials have ended.
+type begunDeploys struct{ stacks []runlog.StackRef }
+
+// Events implements views.Renderer.
+func (b *begunDeploys) Events(list []runlog.Event) {
+	for _, e := range list {
+		stack := runlog.StackRef{Account: e.Account, Region: e.Region, Name: e.Stack}
+		if e.Command != runlog.CommandDeploy || e.Stack == "" || stack != addrs.Outermost(stack) {
+			continue
+		}
+
+		switch i := slices.Index(b.stacks, stack); {
+		case e.Type == runlog.RunStarted && i < 0:
+			b.stacks = append(b.stacks, stack)
+		case e.Type == runlog.RunFinished && e.Result == runlog.ResultSucceeded && i >= 0:
+			b.stacks = slices.Delete(b.stacks, i, i+1)
+		}
+	}
+}
+
+// Tick implements views.Renderer.
+func (*begunDeploys) Tick(time.Time) {}
+
+// Finish implements views.Renderer.
+func (*begunDeploys) Finish() {}

@@ -80,9 +80,11 @@ func (c *change) awaitEnd(ctx context.Context, command *resume.Command, runID st
 	if events.view != nil {
 		follower.Renderers = append(follower.Renderers, events.view)
 	}
-	c.global.login.unfinished = expiredCredentialsAdvice(stacks, runID, c)
+	var begun begunDeploys
+	follower.Renderers = append(follower.Renderers, &begun)
 	early := newEarlyOutcomes(plane, stacks, follower)
 	root, interrupted, err := pr.watchOrCancel(ctx, early, runID)
+	c.global.login.unfinished = expiredCredentialsAdvice(stacks, begun.stacks, runID, c)
 	ctx = context.WithoutCancel(ctx)
 	if errors.Is(err, errInterrupted) {
 		c.streams.Notice("Interrupted: no longer waiting for run %s.", runID)

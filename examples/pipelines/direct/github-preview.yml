@@ -37,6 +37,7 @@ jobs:
         with:
           role-to-assume: ${{ vars.PREVIEW_ROLE }}
           aws-region: ${{ vars.AWS_REGION }}
+          role-duration-seconds: 14400
       - if: github.event.action != 'closed'
         run: exec node_modules/.bin/slipway deploy --all --prune --preview "$PREVIEW" --expires 3d --yes --full-wait --wait-for-lock 30m --markdown comment.md
       - if: github.event.action == 'closed'

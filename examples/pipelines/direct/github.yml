@@ -27,11 +27,12 @@ jobs:
       - uses: actions/checkout@v5
         with: {persist-credentials: false}
       - run: npm ci
-      # The credentials last an hour. For longer deploys, raise role-duration-seconds here and MaxSessionDuration in role.yaml.
+      # The credentials last four hours, because a deploy may wait three for an ECS service before it rolls back.
       - uses: aws-actions/configure-aws-credentials@v5
         with:
           role-to-assume: ${{ vars.DEPLOY_ROLE }}
           aws-region: ${{ vars.AWS_REGION }}
+          role-duration-seconds: 14400
       # With exec, and without npx, the signal of a cancelled job reaches Slipway, which cancels the run.
       - run: exec node_modules/.bin/slipway deploy --all --require-approval "$LEVEL" --full-wait --wait-for-lock 30m --junit reports/junit.xml
         env:

@@ -14,6 +14,8 @@ deploy:
   image: node:22
   rules:
     - if: $CI_COMMIT_BRANCH == $CI_DEFAULT_BRANCH
+  # The ID token lasts as long as the job may, and a deploy may wait three hours for an ECS service before it rolls back.
+  timeout: 4h
   environment: production
   resource_group: production
   id_tokens:

@@ -21,6 +21,8 @@ Resources:
     Type: AWS::IAM::Role
     Properties:
       ManagedPolicyArns: [!Ref PolicyArn]
+      # A session must outlast the three hours that a deploy may wait for an ECS service, and the rollback after that.
+      MaxSessionDuration: 14400
       AssumeRolePolicyDocument:
         Version: "2012-10-17"
         Statement:
