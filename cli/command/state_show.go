@@ -4,15 +4,20 @@ import (
 	"context"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/slipway-cdk/slipway/cli/internal/locate"
 	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/internal/model/addrs"
 	"github.com/slipway-cdk/slipway/internal/model/ownstack"
+	"github.com/slipway-cdk/slipway/internal/model/stackstate"
+	"github.com/slipway-cdk/slipway/internal/model/unfinished"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
 func newStateShow(inv *invocation) *cobra.Command {
@@ -75,8 +80,29 @@ func runStateShow(ctx context.Context, inv *invocation, args []string) (err erro
 		entry.Account, entry.StatePrefix = files.Account, files.Prefix()
 	}
 	inv.streams.Record(entry, list, rec.Outputs)
+	noticeUnfinished(ctx, inv.streams, files, rec)
 	for _, o := range rec.Orphans {
 		inv.streams.Notice("Orphan: a rollback has retained %s %s.", o.Resource.ResourceType, o.Resource.PhysicalID)
 	}
 	return nil
+}
+
+// noticeUnfinished names the resources that a stopped or failed run has left unfinished, and the ways out.
+func noticeUnfinished(ctx context.Context, streams *views.Streams, files stackstate.Files, rec *state.Record) {
+	var names []string
+	for _, id := range slices.Sorted(maps.Keys(rec.Resources)) {
+		if r := rec.Resources[id]; unfinished.Of(r) != nil {
+			names = append(names, addrs.InStack(files.Name, id, r.ConstructPath()))
+		}
+	}
+	if len(names) == 0 {
+		return
+	}
+
+	ways := "The next deploy waits for it."
+	journal, _, err := files.LoadJournal(ctx) // Without a journal, no rollback is advised.
+	if err == nil && slices.ContainsFunc(journal.Segments, func(seg state.Segment) bool { return len(seg.Operations) > 0 }) {
+		ways += " To go back, run `slipway rollback " + addrs.InCommand(addrs.Outermost(files.StackRef)) + "`."
+	}
+	streams.Notice("Unfinished: %s. AWS has accepted a change that is not known to be stable. %s", strings.Join(names, ", "), ways)
 }

@@ -29,6 +29,8 @@ import (
 type hangingShop struct {
 	*testing.T
 	cloud *fakeaws.Cloud
+	// perimeter is between the cloud and all of its callers.
+	perimeter *perimeter
 	// mode has the flags that the user types. An advised command does not get them.
 	mode string
 }
@@ -52,6 +54,7 @@ func inEachIncident(t *testing.T, resources string, test func(hangingShop)) {
 
 			synctest.Test(t, func(t *testing.T) {
 				in := hangingShop{T: t, mode: mode, cloud: fakeaws.New(fakeplane.StateBucket, fakeplane.UploadsBucket)}
+				in.perimeter = &perimeter{next: in.cloud}
 				in.install()
 				in.stall(true)
 				test(in)
@@ -68,7 +71,7 @@ func (in hangingShop) check(err error) {
 }
 
 func (in hangingShop) install() {
-	cfg := fakeplane.Config(in.cloud)
+	cfg := fakeplane.Config(in.perimeter)
 	plane, err := fakeplane.New(in.cloud, cfg, in.TempDir())
 	in.check(err)
 	in.Cleanup(func() { in.check(plane.Close()) })
@@ -110,7 +113,7 @@ func (r *running) Write(p []byte) (int, error) {
 }
 
 func (in hangingShop) open(ctx context.Context, g globalFlags) (Plane, error) {
-	cfg := fakeplane.Config(in.cloud)
+	cfg := fakeplane.Config(in.perimeter)
 	if !g.Direct {
 		return remote.Open(ctx, cfg, g.Plane)
 	}

@@ -268,13 +268,21 @@ func rolledBack(h runlog.Header) bool {
 // OutcomeLine formats the counts of a stack's run. The counts don't reflect a rollback, so the text mentions one explicitly, as in "rolled
 // back after 3 created, 1 failed".
 func OutcomeLine(h runlog.Header) string {
-	if !rolledBack(h) {
+	if !rolledBack(h) || onlyTookOver(h) {
 		return CountsLine(h.Counts)
 	}
 	if h.Rollback == runlog.RollbackIncomplete || (h.Rollback == "" && mayHaveLeftChanges(h)) {
 		return "rollback attempted after " + CountsLine(h.Counts)
 	}
 	return "rolled back after " + CountsLine(h.Counts)
+}
+
+// onlyTookOver reports whether a deploy has changed nothing, and has left the resources unfinished that an earlier one had written. Its
+// rollback does not revert those.
+func onlyTookOver(h runlog.Header) bool {
+	changes := addCounts(h.Counts, h.Nested)
+	return len(h.Unfinished) > 0 && h.Rollback == runlog.RollbackComplete && changes.Created+changes.Updated+changes.Replaced+changes.Deleted == 0 &&
+		changes.Failed+changes.Unfinished <= len(h.Unfinished)
 }
 
 // mayHaveLeftChanges judges the rollback of release 0.5.0 or earlier, which stored no outcome. Such a run has a warning for each resource

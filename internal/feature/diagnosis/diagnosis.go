@@ -13,6 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/feature/timeline"
 	"github.com/slipway-cdk/slipway/internal/model/addrs"
 	"github.com/slipway-cdk/slipway/internal/model/codes"
+	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/construct"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan"
@@ -27,7 +28,8 @@ type Report struct {
 	Status string `json:"standing"`
 	// Causes begins with the root cause, which is the earliest. It is empty if nothing went wrong.
 	Causes []Cause `json:"causes"`
-	// Aftermath describes what happened after the failure, in one sentence for each stack.
+	// Aftermath describes what happened after the failure, in one sentence for each stack. Further sentences name the resources that
+	// are unfinished, or whose outcome is unknown.
 	Aftermath []string `json:"aftermath,omitempty"`
 }
 
@@ -137,6 +139,7 @@ func (rd Reader) Diagnose(c *timeline.Timeline) Report {
 		if text := aftermath(r, rd.stacks.Label(r.Stack)); text != "" {
 			report.Aftermath = append(report.Aftermath, text)
 		}
+		report.Aftermath = append(report.Aftermath, stillOpen(r, rd.stacks.Label(r.Stack))...)
 	}
 	return report
 }
@@ -262,6 +265,22 @@ func leftBehind(r *timeline.Run) string {
 		lines = append(lines, d.Summary)
 	}
 	return strings.Join(lines[:min(len(lines), 10)], "\n")
+}
+
+// stillOpen returns a run's own warnings about the resources that it has left unfinished, and about the operations whose outcome is unknown.
+func stillOpen(r *timeline.Run, stack string) (sentences []string) {
+	for _, d := range r.Diagnostics {
+		if d.Code != codes.Unfinished && d.Code != codes.OutcomeUnknown {
+			continue
+		}
+
+		subject := stack
+		if d.LogicalID != "" {
+			subject = addrs.InStack(r.Stack.Name, d.LogicalID, d.ConstructPath) + " in " + stack
+		}
+		sentences = append(sentences, subject+": "+texts.JoinNonEmpty("; ", d.Summary, d.Detail)+".")
+	}
+	return sentences
 }
 
 // aftermath describes what happened in a stack after its run failed, such as which operations were skipped or rolled back. It returns "" if

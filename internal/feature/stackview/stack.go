@@ -11,6 +11,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/model/addrs"
 	"github.com/slipway-cdk/slipway/internal/model/stackstate"
+	"github.com/slipway-cdk/slipway/internal/model/unfinished"
 	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/internal/util/lazy"
 	"github.com/slipway-cdk/slipway/pkg/format"
@@ -50,6 +51,8 @@ type Resource struct {
 	// Name is the name under which a plan shows the resource. It is empty if that is also the ID of a retained or replaced resource, and in
 	// the response of release 0.4.0 or earlier.
 	Name string `json:"name,omitempty"`
+	// Unfinished is true if a stopped or failed run has written the resource, and it is not known to be stable.
+	Unfinished bool `json:"unfinished,omitempty"`
 }
 
 // Value is an output, an export or a parameter.
@@ -182,7 +185,7 @@ func (s *Stack) readWithNestedStacks(ctx context.Context, files stackstate.Files
 func (s *Stack) withholdValues() {
 	s.Description = ""
 	for i, res := range s.Resources {
-		s.Resources[i] = Resource{LogicalID: res.LogicalID, Type: res.Type, Path: res.Path, Name: res.Name}
+		s.Resources[i] = Resource{LogicalID: res.LogicalID, Type: res.Type, Path: res.Path, Name: res.Name, Unfinished: res.Unfinished}
 	}
 	for _, list := range [][]Value{s.Outputs, s.Parameters, s.Exports} {
 		for i, v := range list {
@@ -202,7 +205,7 @@ func (r Reader) visible(account, region, name string) *runlog.StackRef {
 func resourcesOf(rec *state.Record) (list []Resource) {
 	for _, id := range slices.Sorted(maps.Keys(rec.Resources)) {
 		res := rec.Resources[id]
-		shown := Resource{LogicalID: id, Type: res.ResourceType, Path: res.ConstructPath(), PhysicalID: res.PhysicalID}
+		shown := Resource{LogicalID: id, Type: res.ResourceType, Path: res.ConstructPath(), PhysicalID: res.PhysicalID, Unfinished: unfinished.Of(res) != nil}
 		if shown.Path == "" {
 			shown.Path, _ = res.Metadata["aws:cdk:path"].(string)
 		}

@@ -325,6 +325,7 @@ export interface Resource {
   type: string;
   path?: string;
   physicalId?: string;
+  unfinished?: boolean;
 }
 
 export interface Value {

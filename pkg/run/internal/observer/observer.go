@@ -55,8 +55,13 @@ func (o Observation) Unchecked(why string) Observation {
 // Locked is the reason why a resource is unchecked if another run may have changed it.
 const Locked = "the stack is locked by another run"
 
-// AddTo adds the observation to the report of its stack.
+// AddTo adds the observation to the report of its stack. An unfinished resource without differences is reported as unchecked.
 func (o Observation) AddTo(report *tasks.DriftStack) {
+	if why := o.Subject.WhyUnfinished(o.Live); o.Status == "" && why != "" {
+		o.Status = tasks.Unchecked
+		o.Reason = why
+	}
+
 	if path := o.Subject.ConstructPath(); path != "" && (len(o.Gaps) > 0 || o.Status != "") {
 		if report.ConstructPaths == nil {
 			report.ConstructPaths = map[string]string{}

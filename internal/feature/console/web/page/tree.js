@@ -62,7 +62,10 @@ export function Resources({ page: { details, links, drifted, row }, stack }) {
   const matches = searched();
   const drift = new Map(drifted?.filter((d) => d.stack === stack.name).map((d) => [d.logicalId, d.status]));
   /** @param {Resource} r */
-  const statusOf = (r) => (row.last?.failure?.logicalId === r.logicalId ? "failed" : (drift.get(r.logicalId) ?? "deployed"));
+  function statusOf(r) {
+    if (row.last?.failure?.logicalId === r.logicalId) return "failed";
+    return drift.get(r.logicalId) ?? (r.unfinished ? "unfinished" : "deployed");
+  }
   /** @param {Construct} node @param {boolean} open */
   function toggle({ key, name }, open) {
     const change = () => setFolded(new Set(open ? [...folded, key] : [...folded].filter((other) => other !== key)));

@@ -188,6 +188,33 @@ test("a deploy is followed while it runs, and cancelled", async () => {
   });
 });
 
+test("a cancelled deploy names its unfinished resource on the run's page and on the stack's", async () => {
+  const { dir, slipway, look } = project();
+  const origin = { Id: "a", DomainName: "example.com", CustomOriginConfig: { OriginProtocolPolicy: "https-only" } };
+  const behavior = { TargetOriginId: "a", ViewerProtocolPolicy: "allow-all", CachePolicyId: "658327ea-f89d-4fab-a63d-7e88639e58f6" };
+  const DistributionConfig = { Enabled: true, Origins: [origin], DefaultCacheBehavior: behavior };
+  const Resources = {
+    Storefront: { Type: "AWS::CloudFront::Distribution", Properties: { DistributionConfig } },
+    Alerts: { Type: "AWS::SNS::Topic" },
+  };
+  writeFileSync(join(dir, "cdk.out/ShopData.json"), JSON.stringify({ Resources }));
+  const runId = slipway("deploy ShopData --yes --full-wait --sandbox-speed 0.2 --detach").match(/\d{8}T\w+-\w+/);
+
+  await look([`deployment-deploy-${runId}`, "--allow-actions"], async (page) => {
+    await page.getByRole("row", { name: "Alerts " }).getByLabel("succeeded").waitFor();
+    page.once("dialog", (question) => question.accept());
+    await page.getByRole("button", { name: "Cancel run" }).click();
+    await page.getByLabel("Failures").getByText("the run has left Storefront unfinished; AWS goes on").waitFor();
+  });
+  await look([], async (page) => {
+    await page.locator(".stacks").getByRole("link", { name: "ShopData" }).click();
+    const tree = page.locator(".tree");
+    await tree.getByRole("row", { name: "Storefront" }).getByText("unfinished").waitFor();
+    await tree.getByRole("row", { name: "Alerts" }).getByText("deployed").waitFor();
+    await accessible(page);
+  });
+});
+
 test("a rollout is approved and another rejected, but only with --allow-actions", async () => {
   const { dir, slipway, look } = project();
   const flow = readFileSync(join(root, "examples/rollout/flow.yaml"), "utf8");
