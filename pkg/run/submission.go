@@ -23,7 +23,8 @@ type Submission struct {
 	Commit string
 	// Detach is true if the run has to continue after the submitting process has exited.
 	Detach bool
-	// Watch is true if `slipway watch` requests the run. A control plane then sends no message about its failure.
+	// Watch is true if `slipway watch` requests the run. The run then treats unfinished resources as --no-wait does, and a control plane
+	// sends no message about its failure.
 	Watch bool
 	// Transient is true for a plan run that only the submitting process uses. A mode need not store such a run.
 	Transient bool

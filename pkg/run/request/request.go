@@ -76,6 +76,8 @@ type Request struct {
 	ShownIn string `json:"shownIn,omitempty"`
 	// Unreviewed is that of run.Submission.
 	Unreviewed bool `json:"unreviewed,omitempty"`
+	// Watch is that of run.Submission.
+	Watch bool `json:"watch,omitempty"`
 	// ReadOnly and Reverts are those of run.Submission.
 	ReadOnly bool     `json:"readOnly,omitempty"`
 	Reverts  []string `json:"reverts,omitempty"`

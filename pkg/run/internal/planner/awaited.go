@@ -26,11 +26,12 @@ func (c *comparison) awaitInStack(earlier map[string][]plan.Operation) map[strin
 	mode := c.req.Options.Wait
 	// Record is what is deployed. The state that was compared differs from it: there, reused resources have replaced the current ones.
 	c.plan.stability = stability.Stack{Desired: c.result.Desired, Deployed: c.working.Record, Earlier: collections.Merge(earlier), DropsImports: c.plan.dropsImports}
+	c.plan.stability.Watch = c.req.Watch
 	s := c.plan.stability
 	s.Operations = ops
 	takenOver := map[string]bool{}
 	for _, change := range c.result.Changes {
-		takenOver[change.LogicalID] = change.Unfinished && mode != provider.WaitNone
+		takenOver[change.LogicalID] = change.Unfinished && stability.UnfinishedMode(mode, c.req.Watch) != provider.WaitNone
 	}
 	s.Awaited = func(id string) bool { return takenOver[id] || c.req.Forecast.Awaits(crossstack.Path(c.stack.Name, id)) }
 	if !s.HasLate() {
@@ -50,16 +51,24 @@ func (c *comparison) awaitInStack(earlier map[string][]plan.Operation) map[strin
 		case len(v.Postponed) > 0:
 			held[op.LogicalID] = v.Postponed
 			if stability.WorthWaiting(v.Postponed) {
-				c.warnPostponed(op.LogicalID, v.Postponed, "--no-wait does not wait for the update of "+op.LogicalID)
+				c.warnPostponed(op.LogicalID, v.Postponed, whyNotAwaited(mode, op.LogicalID))
 			}
 		}
 	}
 	return held
 }
 
-// skipsUnfinished reports whether --no-wait may leave a resource unfinished, which may then still use the values that it has imported.
+func whyNotAwaited(mode provider.WaitMode, logicalID string) string {
+	if mode == provider.WaitNone {
+		return "--no-wait does not wait for the update of " + logicalID
+	}
+	return "watch does not wait for " + logicalID + ", which is unfinished"
+}
+
+// skipsUnfinished reports whether --no-wait or watch may leave a resource unfinished, which may then still use the values that it has imported.
 func (c *comparison) skipsUnfinished() bool {
-	return c.req.Options.Wait == provider.WaitNone && slices.ContainsFunc(c.plan.file.Plan.Operations, func(op plan.Operation) bool {
+	mode := stability.UnfinishedMode(c.req.Options.Wait, c.req.Watch)
+	return mode == provider.WaitNone && slices.ContainsFunc(c.plan.file.Plan.Operations, func(op plan.Operation) bool {
 		return op.Action == plan.ActionUpdate && !op.Await && unfinished.Awaits(workingstate.Entry(c.working.Record, op.LogicalID))
 	})
 }

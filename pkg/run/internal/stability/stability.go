@@ -19,6 +19,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/internal/model/unfinished"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -56,6 +57,8 @@ type Stack struct {
 	DropsImports bool
 	// UsesDeleted is true if a later run of the deployment deletes resources that any existing resource of the stack may have used.
 	UsesDeleted bool
+	// Watch is true in a deploy of `slipway watch`. See UnfinishedMode.
+	Watch bool
 	// Awaited reports whether a decision about more stacks has asked for a wait. It may be nil.
 	Awaited func(logicalID string) bool
 }
@@ -111,6 +114,10 @@ type judge struct {
 
 func (j judge) verdict(s *Stack, op plan.Operation) Verdict {
 	own, elsewhere := j.deletes.endangered(s, op)
+	if s.continues(op) {
+		own = s.withLaterDeletes(op.LogicalID, own)
+	}
+
 	worth := WorthWaiting(own)
 	var v Verdict
 	if s.ServesOldConfiguration(op) {
@@ -119,7 +126,7 @@ func (j judge) verdict(s *Stack, op plan.Operation) Verdict {
 	switch {
 	case elsewhere, s.Awaited != nil && s.Awaited(op.LogicalID):
 		v.Await = true
-	case j.Mode == provider.WaitNone:
+	case j.Mode == provider.WaitNone, s.Watch && s.continues(op):
 		v.Await = worth && v.Postponed == nil
 	default:
 		v.Await = worth || (len(own) > 0 && s.DropsImports) || s.mayFailLate(op) || j.isObserved(s, op)
@@ -128,6 +135,22 @@ func (j judge) verdict(s *Stack, op plan.Operation) Verdict {
 		v.Postponed = nil
 	}
 	return v
+}
+
+// withLaterDeletes adds the deletes that wait for those of what an unfinished resource uses. The state has the dependencies of its newest
+// task definition, for example, but its tasks may still run an older one, whose queue has left the template.
+func (s *Stack) withLaterDeletes(user string, deletes []plan.Operation) []plan.Operation {
+	id := func(op plan.Operation) string { return op.ID }
+	later := plan.Plan{Operations: s.Operations}.WithDependents(collections.Map(deletes, id))
+	known := collections.Map(slices.Concat(deletes, s.Earlier[user]), id)
+
+	all := slices.Clone(deletes)
+	for _, op := range s.Operations {
+		if later[op.ID] && deletesLater(op) && !slices.Contains(known, op.ID) {
+			all = append(all, op)
+		}
+	}
+	return all
 }
 
 // Late reports whether an operation's provider may return before the resource is stable, unless it is asked to wait.
@@ -185,6 +208,15 @@ func writes(op plan.Operation) bool {
 // to keep it until the next deploy.
 func WorthWaiting(deletes []plan.Operation) bool {
 	return slices.ContainsFunc(deletes, func(op plan.Operation) bool { return !resourcetype.Of(op.Type).FreeToKeep })
+}
+
+// UnfinishedMode returns the wait mode of a run for its unfinished resources. `slipway watch` does not wait for them by default, because
+// it deploys a saved fix only after the current run, and the unfinished version may never become stable.
+func UnfinishedMode(mode provider.WaitMode, watch bool) provider.WaitMode {
+	if watch && mode == provider.WaitDefault {
+		return provider.WaitNone
+	}
+	return mode
 }
 
 // ModeOf returns the wait mode for an operation's provider. mode is that of the run. For a type that is unusable until it has stabilized,
