@@ -259,7 +259,31 @@ type OpError struct {
 	Source string `json:"source,omitempty"`
 }
 
-// Op is the run log's record of one operation, such as creating a resource, publishing an asset or deploying a stack.
+// Op is the run log's record of one operation, such as creating a resource, publishing an asset or deploying a stack. It describes the
+// latest attempt. These are the valid combinations of its fields:
+//
+//	Status     Code             Unfinished  Meaning
+//	INTENT     -                false       A request may have been sent. Doubts counts the calls without a response.
+//	RUNNING    -                false       The provider has returned Handle, and is polled.
+//	SUCCEEDED  -                false       It is done. Unstable is true if the run has not waited for stability.
+//	SUCCEEDED  unchanged        false       It has found nothing to do. For an asset, the code is already_published.
+//	FAILED     - or a cause     false       The attempt has failed. NoEffect is true if the operation has changed nothing. Otherwise After
+//	                                        may have the remnant of a create, or the part of an update that was applied.
+//	FAILED     - or a cause     true        It has failed after it had written its resource. After is the marked entry.
+//	FAILED     stopped          false       A stopping run has ended it before its first write, or while it waited for signals.
+//	FAILED     unfinished       true        A stopping run has ended its wait or its spreading. After is the marked entry.
+//	SKIPPED    not_repeated     false       The run has lost its lock, and the outcome is unknown. Leaves may name what is left.
+//	SKIPPED    not_repeated     true        The same for an update. After has the attempted properties, for the rollback journal.
+//	SKIPPED    - or a reason    false       It was not begun, or its delete was postponed or declined. Reason says why.
+//
+// A failed attempt is final only if the engine's retry policy allows no other. An operation counts as done for the state and the rollback
+// journal if it has succeeded or is Unfinished, but its dependents start only if it has succeeded.
+//
+// Three fields say how a stopping run treats an operation, and none of them says whether it is done:
+//
+//   - StoppingSince can be set with any status. It stays after the operation has ended.
+//   - OnlyReads is true only with RUNNING, after the last write. A stopping run then waits three more seconds for a create or an update.
+//   - Leaves is set while the operation spreads a version. With SUCCEEDED and StoppingSince, the version was spread despite the stop.
 type Op struct {
 	OpID      string   `json:"opId"`
 	Kind      string   `json:"kind"`   // a plan.OperationKind value
