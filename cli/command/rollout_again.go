@@ -66,7 +66,7 @@ func newRolloutRevert(inv *invocation) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "revert ENVIRONMENT…",
 		Short: "Return environments to their previous version",
-		Long: `Revert deploys the version that an environment had before its last rollout, with that version's parameters. It does not run
+		Long: `Revert deploys the version that an environment had before its current one, with that version's parameters. It does not run
 the app. The revert is a rollout of its own. It uses that version's retained resources and SSM values again. It waits for
 "slipway runs approve" if it may lose data, can't restore something, or discards a deploy that no rollout made.
 "slipway rollout list" shows the versions.

@@ -174,8 +174,16 @@ func (e *Engine) prepareRevert(ctx context.Context, o *spec.Order) error {
 		returns := versions.Restore(stacks, o.Revert.To)
 		why := "it does not remember the version " + o.Revert.To
 		if o.Revert.To == "" {
-			returns, _ = versions.Undo(stacks, versions.Latest(stacks))
-			why = "it remembers no version before " + versions.Latest(stacks)
+			current, skipped := versions.SkipUntouched(stacks)
+			if err := e.refuseIfOpen(ctx, environment, skipped); err != nil {
+				return err
+			}
+
+			why = "no rollout has changed it"
+			if len(current) > 0 {
+				returns, _ = versions.Undo(current, versions.Latest(current))
+				why = "it remembers no version before " + versions.Latest(current)
+			}
 		}
 		if len(returns) == 0 {
 			return commandError("revert_refused", "the environment "+environment+" can't be reverted", why,
@@ -189,6 +197,33 @@ func (e *Engine) prepareRevert(ctx context.Context, o *spec.Order) error {
 	for i := range o.Start.Returns {
 		if err := e.checkReturn(ctx, o, &o.Start.Returns[i]); err != nil {
 			return err
+		}
+	}
+	return nil
+}
+
+// refuseIfOpen refuses the revert of an environment if a rollout may still deploy one of the skipped versions to it. The revert would wait
+// behind that rollout, and then be stale.
+func (e *Engine) refuseIfOpen(ctx context.Context, environment string, skipped []string) error {
+	if len(skipped) == 0 {
+		return nil
+	}
+	open, err := e.openOrders(ctx)
+	if err != nil {
+		return err
+	}
+
+	for _, o := range open {
+		if !slices.Contains(skipped, o.Version()) {
+			continue
+		}
+		_, summary, err := e.loadLog(ctx, o.ID)
+		if err != nil {
+			return err
+		}
+		if !summary.Over() { // One that has ended stays listed until its events are delivered.
+			return commandError("revert_refused", "the environment "+environment+" can't be reverted",
+				"rollout "+o.ID+" has not changed it yet, but has not ended", "Run `slipway cancel "+o.ID+"`, and then repeat the revert.")
 		}
 	}
 	return nil

@@ -169,17 +169,23 @@ func (e *Engine) forgetDestroyed(ctx context.Context, r *versions.Record, before
 
 // openVersions returns the IDs of the app versions that unfinished rollouts are deploying.
 func (e *Engine) openVersions(ctx context.Context) (map[string]bool, error) {
+	orders, err := e.openOrders(ctx)
+	return collections.Set(collections.Map(orders, (*spec.Order).Version)), err
+}
+
+// openOrders returns the definitions of the unfinished rollouts.
+func (e *Engine) openOrders(ctx context.Context) ([]*spec.Order, error) {
 	infos, err := e.Runs.Objects.List(ctx, openPrefix)
 	if err != nil {
 		return nil, err
 	}
-	open := map[string]bool{}
+	var open []*spec.Order
 	for _, info := range infos {
 		o, err := e.Order(ctx, strings.TrimPrefix(info.Key, openPrefix))
 		if err != nil {
 			return nil, err
 		}
-		open[o.Version()] = true
+		open = append(open, o)
 	}
 	return open, nil
 }

@@ -79,6 +79,9 @@ type Version struct {
 	DeployedAt time.Time `json:"deployedAt,omitzero"`
 	// Untouched is true if the deploy failed and left the stack unchanged.
 	Untouched bool `json:"untouched,omitempty"`
+	// Displaced is true if the stack was between two versions when the deploy began. It is then not at the previous version, even if
+	// the deploy changes nothing.
+	Displaced bool `json:"displaced,omitempty"`
 	// Before is a digest of the stack's state, taken before the deploy.
 	Before string `json:"before,omitempty"`
 	// Found has the resources with data that the stack had before the deploy.
@@ -134,6 +137,7 @@ func (r *Record) Index(id string) int {
 // Push makes v the current version. It is called before v is deployed. If the previous version is incomplete, Push drops it, because
 // nobody would revert to it. Push is idempotent.
 func (r *Record) Push(v Version) {
+	v.Displaced = r.halfDeployed(v.Before)
 	r.Reverting = false
 	if r.Index(v.ID) == 0 {
 		r.Versions[0].Untouched = false
@@ -258,14 +262,7 @@ type Deployed struct {
 func Describe(stacks []Observed) []Deployed {
 	out := []Deployed{}
 	index := map[string]int{}
-	for _, s := range stacks {
-		if len(s.Versions) > 0 && s.Versions[0].Untouched {
-			s.Changed = s.Changed || s.Versions[0].Overwrote
-			s.Versions = s.Versions[1:]
-		}
-		if len(s.Versions) == 0 {
-			continue
-		}
+	for _, s := range asListed(stacks) {
 		v := s.Versions[0]
 		d := Deployed{
 			Environment: v.Target.Environment, Account: s.Stack.Account, Region: s.Stack.Region,

@@ -1,0 +1,97 @@
+package versions
+
+import "slices"
+
+// A version is recorded before its deploy is approved or begins. If the rollout is then rejected, cancelled or rolled back, the
+// environment still runs the version before it.
+
+// SkipUntouched returns the stacks of one app in an environment without the newest versions that have touched none of them, and the IDs of
+// those versions. It leaves out a stack that has no other version.
+func SkipUntouched(stacks []Observed) (rest []Observed, skipped []string) {
+	rest = slices.Clone(stacks)
+	for len(rest) > 0 {
+		latest := Latest(rest)
+		touched := slices.ContainsFunc(rest, func(s Observed) bool { return s.Index(latest) == 0 && !s.untouched() })
+		// A version without changes that every stack has received is the one that the environment runs.
+		everywhere := !slices.ContainsFunc(rest, func(s Observed) bool { return s.Index(latest) != 0 || !s.Versions[0].Complete() })
+		if touched || everywhere {
+			break
+		}
+
+		skipped = append(skipped, latest)
+		for i, s := range rest {
+			if s.Index(latest) == 0 {
+				rest[i] = s.withoutNewest()
+			}
+		}
+		rest = slices.DeleteFunc(rest, func(s Observed) bool { return len(s.Versions) == 0 })
+	}
+	return rest, skipped
+}
+
+// untouched reports whether the stack is as the version before its newest one has left it.
+func (o Observed) untouched() bool {
+	v := o.Versions[0]
+	switch {
+	case v.Displaced:
+		return false
+	case v.Complete():
+		return o.Repeats() != ""
+	}
+	return v.Untouched || v.Before == o.Content
+}
+
+// withoutNewest returns the stack without its newest version. The one before it inherits what that version has learned about the stack.
+func (o Observed) withoutNewest() Observed {
+	newest := o.Versions[0]
+	o.Changed = o.Changed || newest.Overwrote
+	o.Versions = slices.Clone(o.Versions[1:])
+	if len(o.Versions) > 0 && newest.Left {
+		o.Versions[0].Left = true
+	}
+	return o
+}
+
+// halfDeployed reports whether a deploy or a revert has left the stack between two versions. content is the digest of its current state.
+func (r *Record) halfDeployed(content string) bool {
+	if len(r.Versions) == 0 {
+		return false
+	}
+	v := r.Versions[0]
+	changed := !v.Untouched && v.Before != content
+	return r.Reverting || (!v.Complete() && (v.Displaced || changed))
+}
+
+// asListed returns the stacks of all apps and environments with the versions that they run, in their original order.
+func asListed(all []Observed) []Observed {
+	byEnvironment := map[string][]Observed{}
+	for _, s := range all {
+		if len(s.Versions) > 0 {
+			environment := s.Versions[0].Target.Environment
+			byEnvironment[environment] = append(byEnvironment[environment], s)
+		}
+	}
+
+	current := map[string]Observed{}
+	for _, rest := range byEnvironment {
+		for len(rest) > 0 {
+			var app []Observed
+			app, rest = splitByApp(rest)
+			app, _ = SkipUntouched(app)
+			for _, s := range app {
+				if v := s.Versions[0]; v.Untouched && !v.Displaced { // The version has changed only other stacks.
+					s = s.withoutNewest()
+				}
+				current[s.Stack.String()] = s
+			}
+		}
+	}
+
+	var listed []Observed
+	for _, s := range all {
+		if s = current[s.Stack.String()]; len(s.Versions) > 0 {
+			listed = append(listed, s)
+		}
+	}
+	return listed
+}
