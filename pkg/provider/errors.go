@@ -66,9 +66,12 @@ type Error struct {
 	// DeniedInLog is true if the handler of a custom resource has failed, and the log of that invocation shows an access denial.
 	DeniedInLog bool
 	// Unfinished is set if an update has failed after its last write, or while it was spreading a version. The resource then has the new
-	// properties, but is not stable.
+	// properties, but is not stable. It is also set if a create ends on an error that says nothing about its resource, such as a failed poll.
+	// The engine then keeps that resource.
 	Unfinished *Unfinished
-	Err        error
+	// Outstanding says what a create that ends with Unfinished still had to do. It may be nil.
+	Outstanding *Outstanding
+	Err         error
 }
 
 // Error implements error: "code: message".

@@ -130,7 +130,7 @@ func (p *Provider) Poll(ctx context.Context, req provider.Request, h provider.Ha
 		RequestToken: aws.String(data.RequestToken),
 	})
 	if err != nil {
-		return provider.Progress{}, wrap(err)
+		return provider.Progress{}, failedPoll(data, err)
 	}
 	return p.progress(ctx, req, out.ProgressEvent, data)
 }

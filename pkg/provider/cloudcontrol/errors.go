@@ -90,3 +90,12 @@ var calls = map[types.Operation]string{
 	types.OperationUpdate: "CloudControl UpdateResource",
 	types.OperationDelete: "CloudControl DeleteResource",
 }
+
+// failedPoll classifies the error of a status request. It says nothing about the resource, so the handler of a create may still be working.
+func failedPoll(h handle, err error) error {
+	failure := apierror.OfIdempotent(err, apiKinds)
+	if h.Operation == string(types.OperationCreate) {
+		failure.Unfinished = &provider.Unfinished{Partial: true}
+	}
+	return failure
+}

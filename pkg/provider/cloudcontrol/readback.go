@@ -82,6 +82,9 @@ func (p *Provider) finish(ctx context.Context, req provider.Request, ev *types.P
 		if h.Name != nameTaken {
 			failure.PhysicalID = h.Identifier
 		}
+		if !provider.IsNotFound(err) { // The failed read says nothing about the new resource.
+			failure.Unfinished = &provider.Unfinished{}
+		}
 	}
 	return done, err
 }
@@ -114,7 +117,7 @@ func resultWithoutRead(req provider.Request, id string, attributes map[string]an
 		// requests everything that the state stores as an attribute, and that includes the resource's ordinary properties.
 		if _, known := intrinsic.Attribute(scope, resource, name); !known && (!req.Undoing || req.Schema().Attributes[name] != nil) {
 			return provider.Progress{}, &provider.Error{
-				Kind: provider.KindOf(cause), Code: code, Err: cause,
+				Kind: provider.KindOf(cause), Code: code, Err: cause, Undecided: transient(cause),
 				Message: fmt.Sprintf("the request has succeeded, but the template needs the attribute %s, which can't be read: %v", name, cause),
 			}
 		}

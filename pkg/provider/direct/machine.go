@@ -184,9 +184,7 @@ func (m *machine[C]) run(ctx context.Context, req provider.Request, pos position
 		case wait <= 0:
 			continue
 		case m.clock.Now().Add(wait).After(m.deadline(pos)):
-			return provider.Progress{}, m.annotated(c, &provider.Error{
-				Kind: provider.KindTimeout, Code: "NotStabilized", Message: fmt.Sprintf("%s was not ready in %s", req.Type, orElse(m.kind.Deadline, defaultDeadline)),
-			})
+			return provider.Progress{}, m.timeout(c, failure)
 		}
 		if pos.Phase == phaseUnknownOutcome || (pos.Phase == phaseWritable && pos.Tries == 0) {
 			pos.Tries++
@@ -380,7 +378,7 @@ func (m *machine[C]) afterFailure(ctx context.Context, c *Call[C], pos *position
 	if (transient(failure.Kind) || tooEarly) && pos.Stumbles < maxTries {
 		return wait, nil
 	}
-	if awscall.Unanswered(failure) {
+	if awscall.Unanswered(failure) || (transient(failure.Kind) && m.inconclusive(c, failure)) {
 		// Nothing says that the operation has failed, so the engine must not delete a new resource or start over.
 		undecided := *failure
 		undecided.Undecided = true

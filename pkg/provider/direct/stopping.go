@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/aws/awscall"
 	"github.com/slipway-cdk/slipway/internal/model/resourcepolicy"
 	"github.com/slipway-cdk/slipway/internal/model/stopwait"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
@@ -43,7 +44,7 @@ func endsWait[C any](c *Call[C], wait time.Duration, stepErr error) error {
 		return stopwait.BeforeWrite(c.pos.Unsent)
 	case errors.Is(stepErr, ErrBusy) && c.pos.Operation == opUpdate && !c.pos.Written:
 		return stopwait.BeforeWrite(false) // The resource may be busy with this update's own write, whose response was lost.
-	case wait > 0 && awaitsSignals(c):
+	case (wait > 0 || awscall.Temporary(stepErr) || awscall.Unanswered(stepErr)) && awaitsSignals(c):
 		return stopwait.Signals(c.pos.ID)
 	}
 	return nil
@@ -75,7 +76,7 @@ func (m *machine[C]) sentAll(c *Call[C]) bool {
 
 // onlyReads returns provider.Progress.OnlyReads. A stopped update must end by itself, because only its result says what it has left.
 func (m *machine[C]) onlyReads(c *Call[C]) bool {
-	return c.pos.Stumbles == 0 && !c.pos.Stopped && !awaitsSignals(c) && m.sentAll(c)
+	return !c.pos.Stopped && !awaitsSignals(c) && m.sentAll(c)
 }
 
 func (m *machine[C]) deadline(pos position) time.Time {
@@ -106,9 +107,12 @@ func (m *machine[C]) annotated(c *Call[C], err error) error {
 	switch {
 	case c.pos.Operation == opCreate:
 		failure.PhysicalID = cmp.Or(c.pos.ID, failure.PhysicalID)
+		if m.inconclusive(c, &failure) {
+			m.keepCreated(c, &failure)
+		}
 	case c.pos.Phase == phaseWritable:
 		failure.NoEffect = c.pos.Unsent
-	case failure.Undecided, failure.Kind == provider.KindNotFound:
+	case failure.Undecided && !m.inconclusive(c, &failure), failure.Kind == provider.KindNotFound:
 	case c.pos.Operation == opUpdate:
 		failure.Unfinished = m.leftUnfinished(c)
 	case refusesSnapshot(c, &failure):

@@ -185,7 +185,8 @@ func (e Executor) pollUntilDone(ctx context.Context, o Invocation, c *providerCa
 		}
 		op.Status = runlog.OpRunning
 		op.Handle = progress.Handle
-		op.OnlyReads = progress.OnlyReads
+		failedPoll := progress.Retrying != nil || progress.Throttled // The provider may then not know that all writes are made.
+		op.OnlyReads = progress.OnlyReads || (op.OnlyReads && failedPoll)
 		if progress.Outstanding.Leaves != "" || !isStopping(op) { // See runstore.SpreadDespiteStop.
 			op.Leaves = progress.Outstanding.Leaves
 		}
@@ -285,19 +286,22 @@ func (e Executor) handleCallError(ctx context.Context, o Invocation, c *provider
 	unknown := provider.IsUndecided(err) || creates && o.mayYetSucceed(op, err)
 	if unknown && e.mayRepeat(ctx, o, op, err) {
 		op = retry.UnknownOutcome(op, err, e.Clock.Now(), clock.Wall(e.Clock))
-		return e.reportUnknownOutcome(ctx, o, c, op, err), nil
+		return e.endUnansweredWait(ctx, o, c, e.reportUnknownOutcome(ctx, o, c, op, err))
 	}
 	o.trail.End() // The requests of the cleanup would displace the one that has failed.
-	written := perr != nil && perr.Unfinished != nil && c.input.Operation.Action == plan.ActionUpdate && c.before != nil
+	mark := c.markAfter(op, perr)
 	op, err = e.fail(ctx, c.provider, c.req, failedCall{
 		op: op, route: c.route, before: c.before, creates: creates,
 		recorded: c.input.Recordable(), until: c.until, writes: c.input.Writes(),
-		byCloudControl: c.byCloudControl, replaceable: c.input.Replaceable, lockLost: o.lockLost, written: written,
+		byCloudControl: c.byCloudControl, replaceable: c.input.Replaceable, lockLost: o.lockLost, written: mark != nil,
 	}, c.withKeptDrift(ctx, op, err))
-	if err != nil || !written {
+	switch {
+	case err != nil || mark == nil:
 		return op, err
+	case creates:
+		return e.keepCreated(ctx, c, op, perr, *mark)
 	}
-	return e.leaveUnfinished(ctx, c, op, *perr.Unfinished, provider.Progress{})
+	return e.leaveUnfinished(ctx, c, op, *mark, provider.Progress{})
 }
 
 // interrupted adds the operation's name to an error that interrupted a wait. It returns nil if err is nil.
