@@ -92,8 +92,8 @@ type Operation struct {
 	Await bool `json:"await,omitempty"`
 	// Retain is true if the old resource stays in AWS when the operation replaces it or removes it from the state.
 	Retain bool `json:"retain,omitempty"`
-	// TracksRetained is true if the retained resource goes on the stack's cleanup list, because other stacks may still use it. A later run
-	// releases it from there.
+	// TracksRetained is true if the retained resource goes on the stack's cleanup list, because the app may still use it. The cleanup of
+	// this or a later run releases it from there.
 	TracksRetained bool `json:"tracksRetained,omitempty"`
 	// DeleteFirst is true if the old resource and its replacement can't coexist. The operation itself deletes the old resource before
 	// it creates the new one, and there is no cleanup operation for it.

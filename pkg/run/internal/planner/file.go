@@ -75,6 +75,9 @@ type File struct {
 	Reverts map[string]crossstack.Revert `json:"reverts,omitempty"`
 	// Retained are the logical IDs of which a resource may leave the state and stay in AWS.
 	Retained []string `json:"retained,omitempty"`
+	// Releases are the retained stores that this run releases at its end. HeldReleases are those that wait for the parent's cleanup phase.
+	Releases     []Release `json:"releases,omitempty"`
+	HeldReleases []Release `json:"heldReleases,omitempty"`
 	// ReleasesImports is true if the stack has imported values that its template no longer uses. KeepsImports is true if a pending
 	// deletion may still use them after this run and its held cleanup.
 	ReleasesImports bool `json:"releasesImports,omitempty"`

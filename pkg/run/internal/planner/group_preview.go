@@ -79,8 +79,16 @@ func (planner Planner) findLeftovers(ctx context.Context, s request.Stack, ws *w
 	maps.DeleteFunc(found, func(key string, old state.OldHalf) bool {
 		return tracked[key] || old.Resource == nil || resourcetype.IsMetadata(old.Resource.ResourceType)
 	})
+	for _, old := range ws.Cleanup {
+		if key := stackgroup.KeyOf(old.Resource); old.Retained && ws.Group.Disposable(key) {
+			found[key] = old // It waits for its release, so another stack may have imported it.
+		}
+	}
 	if err := planner.dropTakenOver(ctx, s, found); err != nil {
 		return err
+	}
+	for i, old := range ws.Cleanup {
+		ws.Cleanup[i].Retained = old.Retained && found[stackgroup.KeyOf(old.Resource)].Resource == nil
 	}
 	for _, key := range slices.Sorted(maps.Keys(found)) {
 		p.file.Group.Leftovers = append(p.file.Group.Leftovers, found[key])

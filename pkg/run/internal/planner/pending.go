@@ -45,7 +45,7 @@ const (
 // postponeDeletions decides which deletions are due, and takes the others out of the plan.
 func (c *comparison) postponeDeletions(ctx context.Context, importers []resolver.ExportUser) {
 	file := &c.plan.file
-	c.postponeReleases(importers)
+	c.planReleases(importers)
 	services := c.servicesInUse(ctx)
 	users := map[string][]User{}
 	add := func(user User, deletes []plan.Operation) {
@@ -72,6 +72,8 @@ func (c *comparison) postponeDeletions(ctx context.Context, importers []resolver
 	file.KeepsImports = c.req.DeferCleanup || len(file.Pending) > 0 || len(importers) > 0 || c.skipsUnfinished()
 	if passed := c.stack.Passed; passed != nil && passed.Hold {
 		file.Held = file.postpone(func(plan.Operation) []User { return []User{{mayRollBack, passed.Parent}} })
+		file.HeldReleases = file.Releases
+		file.Releases = nil
 	}
 }
 

@@ -11,12 +11,22 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/crossstack"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/resolver"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// A stack releases a retained store when it stops tracking it. That waits for the readers in other stacks, as a delete does, so that an
-// earlier template gets the store back while they use it. Until then the store is on the sidecar's cleanup list as state.OldHalf.Retained.
-// It is never deleted from there, and it has no owner, so another stack may import it.
+// A stack releases a retained store when it stops tracking it. Like a delete, that waits for the deploy's cleanup and for the readers in
+// other stacks, so that an earlier template gets the store back while the app may use it. Until then the store is on the sidecar's cleanup
+// list as state.OldHalf.Retained. It is never deleted from there, and it has no owner, so another stack may import it.
+
+// Release is a retained store that a deploy releases in its own cleanup, if it has replaced it. That needs no operation, and is saved
+// with the deploy's last results.
+type Release struct {
+	LogicalID  string `json:"logicalId"`
+	Type       string `json:"type"`
+	PhysicalID string `json:"physicalId"`
+}
 
 // releasesStore reports whether a change takes a store out of use and leaves it in AWS, or may do so.
 func releasesStore(c diff.Change) bool {
@@ -24,19 +34,49 @@ func releasesStore(c diff.Change) bool {
 	return leaves && !mayDelete(c) && !c.DeleteFirst && c.OldType == "" && c.HeldBy == "" && planrisk.IsStore(c.Type)
 }
 
-// postponeReleases marks the operations whose retained store may still have readers when they end.
-func (c *comparison) postponeReleases(importers []resolver.ExportUser) {
-	ops := c.plan.file.Plan.Operations
+// planReleases decides which retained stores go on the cleanup list, and which of them this deploy releases from there.
+func (c *comparison) planReleases(importers []resolver.ExportUser) {
+	file := &c.plan.file
 	for _, change := range c.result.Changes {
-		path := crossstack.Path(c.stack.Name, change.LogicalID)
-		read := slices.ContainsFunc(importers, func(u resolver.ExportUser) bool { return u.Export.Protects(path) })
-		if !releasesStore(change) || (!read && !c.req.DeferCleanup) {
+		i := slices.IndexFunc(file.Plan.Operations, func(op plan.Operation) bool { return op.ID == change.LogicalID })
+		if i < 0 || !releasesStore(change) {
 			continue
 		}
-		if i := slices.IndexFunc(ops, func(op plan.Operation) bool { return op.ID == change.LogicalID }); i >= 0 {
-			ops[i].TracksRetained = true
+
+		path := crossstack.Path(c.stack.Name, change.LogicalID)
+		read := c.req.DeferCleanup || slices.ContainsFunc(importers, func(u resolver.ExportUser) bool { return u.Export.Protects(path) })
+		replaced := change.Action != diff.ActionDelete // A removed store stays in the state until the cleanup.
+		file.Plan.Operations[i].TracksRetained = read || replaced
+		if replaced && !read {
+			file.Releases = append(file.Releases, Release{LogicalID: change.LogicalID, Type: change.Type, PhysicalID: c.plan.physicalID(change)})
 		}
 	}
+}
+
+// ReleaseStores takes the stores that a deploy has replaced off the cleanup list, unless a create or an update has failed. It must be
+// called only at the end of a run that was neither cancelled nor rolled back.
+func (f File) ReleaseStores(ws *workingstate.State, ops map[string]runlog.Op) {
+	failed := slices.ContainsFunc(f.Plan.Operations, func(op plan.Operation) bool {
+		return op.Phase == plan.PhaseForward && ops[op.ID].Status != runlog.OpSucceeded
+	})
+	if failed {
+		return
+	}
+
+	for _, old := range slices.Clone(ws.Cleanup) {
+		listed := Release{LogicalID: old.LogicalID, Type: old.Resource.ResourceType, PhysicalID: old.Resource.PhysicalID}
+		if old.Retained && slices.Contains(f.Releases, listed) {
+			ws.DropCleanup(old.Resource)
+		}
+	}
+}
+
+// holdsReleases reports whether a nested stack's run has replaced a store whose release waits for the parent's cleanup.
+func holdsReleases(ctx context.Context, log runstore.Runs, runID string, file File) bool {
+	return slices.ContainsFunc(file.HeldReleases, func(r Release) bool {
+		op, err := log.Op(ctx, runID, r.LogicalID)
+		return err != nil || op.PhysicalID != r.PhysicalID // After an error, the cleanup run finds out.
+	})
 }
 
 // finishesRelease reports whether an operation releases a store that is on the cleanup list.

@@ -11,6 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run/internal/planner"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
 // nameRetained adds a warning for each resource that the run has left in AWS and that no state has any longer.
@@ -28,12 +29,23 @@ func nameRetained(h *runlog.Header, file planner.File, ops map[string]runlog.Op,
 		if err != nil || was == nil {
 			continue // Applying the result has already decoded it.
 		}
-		if physical.SameID(ws.Record.Resources[op.LogicalID], was) || len(ws.Unused(was.PhysicalID)) > 0 {
-			continue
-		}
-		h.Diagnostics = append(h.Diagnostics, diag.Diagnostic{
-			Severity: diag.Warning, Code: codes.ResourceRetained, Stack: h.Stack.Name, LogicalID: op.LogicalID, Origin: file.Display.Origins[op.LogicalID],
-			Summary: was.ResourceType + " " + was.PhysicalID + " stays in AWS, and Slipway no longer manages it",
-		})
+		warnIfReleased(h, file, ws, op.LogicalID, was)
 	}
+
+	if file.FinishesCleanup { // The operations that have replaced these belong to the run that has held back its cleanup.
+		for _, r := range file.Releases {
+			warnIfReleased(h, file, ws, r.LogicalID, &state.Resource{ResourceType: r.Type, PhysicalID: r.PhysicalID})
+		}
+	}
+}
+
+// warnIfReleased adds the warning for a resource that a logical ID has had, unless the stack still tracks it.
+func warnIfReleased(h *runlog.Header, file planner.File, ws *workingstate.State, logicalID string, was *state.Resource) {
+	if physical.SameID(ws.Record.Resources[logicalID], was) || len(ws.Unused(was.PhysicalID)) > 0 {
+		return
+	}
+	h.Diagnostics = append(h.Diagnostics, diag.Diagnostic{
+		Severity: diag.Warning, Code: codes.ResourceRetained, Stack: h.Stack.Name, LogicalID: logicalID, Origin: file.Display.Origins[logicalID],
+		Summary: was.ResourceType + " " + was.PhysicalID + " stays in AWS, and Slipway no longer manages it",
+	})
 }

@@ -108,6 +108,7 @@ func (s *StackTurn) Decide(ctx context.Context) (step.Step, error) {
 	// saves a resource may change in only one direction.
 	phaseBegins := s.Number == 1 || s.Undo != nil && s.Last.Phase != plan.PhaseRollback
 	if next.Done && s.Undo == nil && s.Stop == nil {
+		s.File.ReleaseStores(s.working, s.Ops)
 		s.File.EndAssets(s.working, s.Ops)
 		if s.Finishing != nil {
 			s.Finishing()
