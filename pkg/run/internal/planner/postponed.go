@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/model/unfinished"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
@@ -72,6 +73,10 @@ func (c *comparison) postponedEarlier(cleanup []plan.Operation) map[string][]pla
 
 // stillUses reads a service or a distribution, and says why it may still need some resources. It returns "" if it does not.
 func (c *comparison) stillUses(ctx context.Context, user string, deletes []plan.Operation) string {
+	if unfinished.Of(c.working.Persisted.Resources[user]) != nil { // A read does not show that a rolling update was stopped.
+		return user + " is unfinished, and this deploy does not wait for it"
+	}
+
 	found, err := workingstate.LiveReader{Providers: c.Providers, Denied: c.Live.Denied}.Read(ctx, c.stack.StackRef, c.working.Persisted.Resources[user], provider.Request{Wait: provider.WaitFull})
 	switch {
 	case provider.IsNotFound(err):
