@@ -78,11 +78,11 @@ func orderRestores(undos []*revertGroup, ops []Operation) []Operation {
 	for _, u := range undos {
 		for _, id := range u.uses {
 			for _, used := range byResource[id] {
-				if used.segment != u.segment {
+				if used.segment > u.segment {
 					continue
 				}
 				s.require(u.deletion(), used.deletion())
-				if u.restores && used.recreates() {
+				if used.segment == u.segment && u.restores && used.recreates() {
 					s.require(used.first().ID, u.first().ID)
 				}
 			}

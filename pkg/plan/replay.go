@@ -11,6 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/model/customresource"
 	"github.com/slipway-cdk/slipway/internal/model/physical"
 	"github.com/slipway-cdk/slipway/internal/model/unfinished"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/graph"
 	"github.com/slipway-cdk/slipway/pkg/schema"
@@ -120,9 +121,26 @@ type Undone struct {
 // change: those that were already reverted, those whose resource is no longer in the state, and those whose logical ID now belongs to
 // another resource.
 //
+// The consecutive updates of a resource get one revert, unless a resource that it needs can be recreated only after one of them is reverted.
+//
 // The order of one deploy's operations follows the dependencies in the state, and independent operations run in parallel.
 func BuildReplay(in ReplayInput) Replay {
-	r := &replay{in: in, now: map[string]*state.Resource{}, revertCount: map[string]int{}}
+	separate := map[string]bool{}
+	for {
+		out, conflicts := buildReplay(in, separate)
+		if len(conflicts) == 0 {
+			return out
+		}
+		maps.Copy(separate, collections.Set(conflicts))
+	}
+}
+
+// buildReplay merges no changes of the logical IDs in separate. conflicts has those whose merged reverts can't be ordered.
+func buildReplay(in ReplayInput, separate map[string]bool) (_ Replay, conflicts []string) {
+	r := &replay{
+		in: in, now: map[string]*state.Resource{}, revertCount: map[string]int{},
+		separate: separate, skipped: map[string]skippedUpdates{}, included: map[string]string{},
+	}
 	r.out.Undone = map[string]Undone{}
 	r.out.Segments = []SegmentID{}
 	r.out.Entries = []Entry{}
@@ -134,23 +152,14 @@ func BuildReplay(in ReplayInput) Replay {
 		r.out.Segments = append(r.out.Segments, IDOf(seg))
 	}
 	r.out.Initial = len(in.Journal.Segments) > 0 && in.Journal.Segments[0].InitialDeploy
-	for i, seg := range slices.Backward(in.Journal.Segments) {
-		for _, op := range slices.Backward(seg.FailedOperations) {
-			r.failed(i, op)
-		}
-		early := map[string]bool{}
-		for _, op := range seg.Operations {
-			early[op.LogicalID] = early[op.LogicalID] || op.DeletedFirst
-		}
-		for _, op := range slices.Backward(seg.Operations) {
-			// restore reverts the create that has followed an early delete.
-			if op.ChangeType != state.ChangeCreate || !early[op.LogicalID] {
-				r.completed(i, op)
-			}
-		}
+
+	for _, c := range changesOf(in.Journal) {
+		r.planChange(c)
 	}
-	r.out.Plan.Operations = arrange(r.reverts, r.order(), in.Types)
-	return r.out
+	slices.SortStableFunc(r.out.Entries, func(a, b Entry) int { return b.Segment - a.Segment })
+
+	r.out.Plan.Operations, conflicts = arrange(r.reverts, r.order(), in.Types)
+	return r.out, conflicts
 }
 
 // OldHalves lists the resources that the deploys in a rollback journal have replaced. How a replacement is reverted depends on whether the
@@ -186,9 +195,13 @@ type replay struct {
 	reverts []*revertGroup
 	// revertCount counts the reverts planned for each logical ID.
 	revertCount map[string]int
+	separate    map[string]bool
+	// skipped and included await the next revert of a logical ID. See skipUpdates and includeCreate.
+	skipped  map[string]skippedUpdates
+	included map[string]string
 }
 
-// order returns the dependency graph of the resources in the state.
+// order returns the dependency graph of the resources in the state, and of the versions that merged reverts cover.
 func (r *replay) order() *graph.Graph {
 	g := graph.New(0)
 	if r.in.Record != nil {
@@ -213,6 +226,11 @@ func (r *replay) order() *graph.Graph {
 	undone := map[string]bool{}
 	for _, u := range r.reverts {
 		undone[u.node] = true
+		for _, d := range u.uses {
+			if u.merged && g.Has(d) && d != u.node && !g.HasEdge(d, u.node) && !slices.Contains(g.Descendants(u.node), d) {
+				g.AddEdge(d, u.node)
+			}
+		}
 	}
 	return g.Contract(func(id string) bool { return undone[id] })
 }
@@ -254,8 +272,10 @@ func (r *replay) completed(segment int, op state.CompletedOperation) {
 		skip(EntryLeft, "--orphan")
 	case op.PreviousState == nil:
 		skip(EntryLost, "the journal does not say what it was like before")
+	case wasCutOff(op, current):
+		r.update(segment, op, current, op.Properties)
 	default:
-		r.update(segment, op, current)
+		r.update(segment, op, current, nil)
 	}
 }
 
@@ -291,8 +311,8 @@ func (r *replay) restore(segment int, id string, was *state.Resource) {
 	u.uses = dependenciesOf(was, current)
 }
 
-// update plans the rollback of an update or a replacement.
-func (r *replay) update(segment int, op state.CompletedOperation, current *state.Resource) {
+// update plans the rollback of an update or a replacement. attempted has the properties that an update starts from, if the state lacks them.
+func (r *replay) update(segment int, op state.CompletedOperation, current *state.Resource, attempted map[string]any) {
 	id := op.LogicalID
 	was := op.PreviousState
 	skip := func(fate Fate, reason string) { r.entry(segment, id, op.ResourceType, false, fate, reason) }
@@ -301,7 +321,7 @@ func (r *replay) update(segment int, op state.CompletedOperation, current *state
 	reason := ""
 	switch {
 	case replaced(op) && physical.SameID(current, was):
-		skip(EntryReverted, "the state has the original resource")
+		skip(EntryReverted, reasonOriginal)
 		return
 	case op.PhysicalID != "" && current.PhysicalID != op.PhysicalID:
 		skip(EntryLost, "the state has another resource under its logical ID: "+current.PhysicalID)
@@ -320,8 +340,8 @@ func (r *replay) update(segment int, op state.CompletedOperation, current *state
 		}
 	// A nested stack records its changes in a rollback journal of its own.
 	case nestedStack(was):
-	case wasCutOff(op, current):
-		undone.Attempted = op.Properties
+	case attempted != nil:
+		undone.Attempted = attempted
 	// An earlier rollback or a stopped canary has left the former properties, but the resource is not known to be stable with them.
 	case unfinished.Of(current) != nil && unfinished.Of(was) == nil && Unrestorable(was) == "":
 	case recordsEqual(current, was) && Unrestorable(was) != "":
@@ -355,6 +375,8 @@ func (r *replay) update(segment int, op state.CompletedOperation, current *state
 	}
 }
 
+const reasonOriginal = "the state has the original resource"
+
 // wasCutOff reports whether a forced unlock has cut an update off. The state then has the earlier properties, and AWS may have the new ones.
 func wasCutOff(op state.CompletedOperation, current *state.Resource) bool {
 	mark := unfinished.Of(current)
@@ -372,6 +394,8 @@ func (r *replay) failed(segment int, op state.FailedOperation) {
 	switch was := op.PreviousState; {
 	case op.ChangeType == state.ChangeDelete:
 		skip(EntryReverted, "its deletion has failed")
+	case op.ChangeType == state.ChangeUpdate && op.AttemptedProperties == nil:
+		skip(EntryReverted, "nothing was sent for it")
 	case !r.in.RevertFailed:
 		skip(EntryLeft, "it failed; --revert-failed reverts what it may have changed")
 	case slices.Contains(r.in.Orphans, id):
@@ -382,8 +406,6 @@ func (r *replay) failed(segment int, op state.FailedOperation) {
 		skip(EntryReverted, "it is no longer in the state")
 	case op.PhysicalID != "" && op.PhysicalID != current.PhysicalID:
 		skip(EntryLost, "the state has another resource under its logical ID: "+current.PhysicalID)
-	case op.AttemptedProperties == nil:
-		skip(EntryReverted, "nothing was sent for it")
 	case r.replaces(op):
 		skip(EntryReverted, "it was to be replaced, and the old resource is unchanged")
 	case Unrestorable(was) != "" && r.in.Force:
@@ -418,7 +440,7 @@ func (r *replay) failedCreation(segment int, op state.FailedOperation, current *
 			ID: r.id(id) + OldSuffix, Kind: KindResource, Action: ActionDelete, Phase: PhaseRollback, LogicalID: id, Type: l.Type,
 			Policy: l.Policy, PhysicalID: l.PhysicalID,
 		}
-		r.reverts = append(r.reverts, &revertGroup{node: id, segment: segment, ops: []Operation{removal}})
+		r.reverts = append(r.reverts, &revertGroup{node: id, segment: segment, oldest: segment, newest: segment, ops: []Operation{removal}})
 		r.entry(segment, id, op.ResourceType, true, EntryUndone, "")
 		r.out.Entries[len(r.out.Entries)-1].Operations = []string{removal.ID}
 		return
@@ -446,15 +468,23 @@ func (r *replay) planRevert(segment int, undone Undone, policy string, old oldSt
 		ops[1].Type = r.now[undone.LogicalID].ResourceType
 	}
 	r.out.Undone[of] = undone
-	r.reverts = append(r.reverts, &revertGroup{
-		node: undone.LogicalID, segment: segment, ops: ops, allowsDependencyDeletes: undone.Failed && undone.Action == ActionUpdate,
-		uses: dependenciesOf(r.now[undone.LogicalID]), from: r.now[undone.LogicalID], to: undone.Before,
-	})
+	u := &revertGroup{
+		node: undone.LogicalID, segment: segment, oldest: segment, newest: segment, ops: ops,
+		allowsDependencyDeletes: undone.Failed && undone.Action == ActionUpdate,
+		uses:                    dependenciesOf(r.now[undone.LogicalID]), from: r.now[undone.LogicalID], to: undone.Before,
+	}
+	// An unfinished resource may still run a later version that was reverted without a wait, and a nested stack may have such a resource.
+	if u.from != nil && (unfinished.Of(u.from) != nil || nestedStack(u.from)) {
+		u.newest = len(r.in.Journal.Segments) - 1
+	}
+	r.reverts = append(r.reverts, u)
+
 	r.entry(segment, undone.LogicalID, undone.Type, undone.Failed, EntryUndone, reason)
 	entry := &r.out.Entries[len(r.out.Entries)-1]
 	for _, op := range ops {
 		entry.Operations = append(entry.Operations, op.ID)
 	}
+	r.coverNewer(u, entry)
 }
 
 // replaces reports whether the failed operation op was trying to replace its resource. If so, it has not modified the old resource.

@@ -88,13 +88,13 @@ func TestAReplayIsOrderedByTheDependenciesInTheState(t *testing.T) {
 }
 
 func TestAnOlderSegmentIsRevertedAfterANewerOne(t *testing.T) {
-	rec := recordWith(map[string]*state.Resource{"A": topicRecord("a", "three"), "B": topicRecord("b", "x", "A")})
-	r := BuildReplay(ReplayInput{Record: rec, Lives: never, Journal: journal(
-		[]state.CompletedOperation{created("A", "a")},
-		[]state.CompletedOperation{updated("A", topicRecord("a", "one"), "a"), created("B", "b")},
-		[]state.CompletedOperation{updated("A", topicRecord("a", "two"), "a")},
+	rec := recordWith(map[string]*state.Resource{"A": topicRecord("a", "three"), "B": topicRecord("b", "x", "A"), "C": topicRecord("c", "x")})
+	r := BuildReplay(ReplayInput{Record: rec, Lives: always, Journal: journal(
+		[]state.CompletedOperation{created("A", "a0")},
+		[]state.CompletedOperation{updated("A", topicRecord("a0", "one"), "a"), created("B", "b")},
+		[]state.CompletedOperation{created("C", "c")},
 	)})
-	want := "update A.undo\ndelete B.undo /3\nupdate A.2.undo <A.undo /2\ndelete A.3.undo <A.2.undo,B.undo /5"
+	want := "delete C.undo /1\ndelete B.undo /3\ndelete A.undo <B.undo /3\ndelete A.2.undo <A.undo,B.undo /5"
 	if got := formatRollback(r.Plan); got != want {
 		t.Errorf("got:\n%s\nwant:\n%s", got, want)
 	}
@@ -159,7 +159,7 @@ func TestRedactedValuesAreFound(t *testing.T) {
 	}
 }
 
-// For random journals and states, the plan is valid, terminates, and reverts each entry at most once.
+// For random journals and states, the plan is valid, terminates, and has an operation for each entry that it reverts, and for no other.
 func TestEveryReplayCanBeExecuted(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		n := rapid.IntRange(1, 8).Draw(t, "resources")
@@ -210,13 +210,14 @@ func TestEveryReplayCanBeExecuted(t *testing.T) {
 		if len(done) != len(r.Plan.Operations) {
 			t.Fatalf("%d of %d operations are carried out:\n%s", len(done), len(r.Plan.Operations), formatRollback(r.Plan))
 		}
-		seen := map[string]bool{}
 		for _, e := range r.Entries {
+			if (e.Fate == EntryUndone) != (len(e.Operations) > 0) {
+				t.Fatalf("the entry %+v does not fit its operations", e)
+			}
 			for _, id := range e.Operations {
-				if seen[id] {
-					t.Fatalf("%s undoes two entries", id)
+				if !slices.ContainsFunc(r.Plan.Operations, func(op Operation) bool { return op.ID == id && op.LogicalID == e.LogicalID }) {
+					t.Fatalf("%s is not an operation on %s", id, e.LogicalID)
 				}
-				seen[id] = true
 			}
 		}
 	})

@@ -92,7 +92,7 @@ func BuildRollback(p Plan, done map[string]Outcome) Plan {
 			uses: dependenciesOf(o.Entries[:]...), from: o.Entries[1], to: o.Entries[0],
 		})
 	}
-	undo.Operations = arrange(undos, order, nil)
+	undo.Operations, _ = arrange(undos, order, nil)
 	return undo
 }
 
@@ -204,6 +204,10 @@ type revertGroup struct {
 	// segment says which run made the change, in a rollback that reverts several runs. A later run has a higher number and is reverted
 	// first.
 	segment int
+	// oldest and newest are the range of runs in which the group is ordered. merged is true if it reverts the changes of several. It then has
+	// the newest of their segments if it updates its resource, and otherwise the oldest.
+	oldest, newest int
+	merged         bool
 	// ops has one or two operations. If there are two, the first recreates the old resource and the second removes the replacement.
 	ops []Operation
 	// allowsDependencyDeletes is true if the rollback may delete the resources that this resource depends on, even if it fails to revert

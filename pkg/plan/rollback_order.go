@@ -23,8 +23,8 @@ import (
 // dependencies first. The second has the removals, dependents first. A removal that a revert has to wait for moves to the first pass.
 //
 // A failure blocks only the deletes of what its resource uses, and the operations that need a resource which it should have recreated.
-// The dependency graph must have no cycle.
-func arrange(undos []*revertGroup, order *graph.Graph, types schema.Registered) []Operation {
+// The dependency graph must have no cycle. conflicts has the nodes of the merged groups that can't be ordered in all of their runs.
+func arrange(undos []*revertGroup, order *graph.Graph, types schema.Registered) (ops []Operation, conflicts []string) {
 	byNode := map[string][]*revertGroup{}
 	for _, u := range undos {
 		byNode[u.node] = append(byNode[u.node], u)
@@ -40,7 +40,6 @@ func arrange(undos []*revertGroup, order *graph.Graph, types schema.Registered) 
 		orderRemoval(u, order, byNode)
 		orderRecreation(u, order, byNode)
 	}
-	var ops []Operation
 	for _, u := range undos {
 		ops = append(ops, u.ops...)
 	}
@@ -48,6 +47,7 @@ func arrange(undos []*revertGroup, order *graph.Graph, types schema.Registered) 
 
 	// The remaining constraints give way if they would close a cycle, so the more important ones come first.
 	s := sequenceOf(ops)
+	conflicts = orderAcrossRuns(s, undos, order, byNode)
 	freeNeeded(s, undos, types)
 	for _, u := range undos {
 		orderRevert(s, u, dependenciesOf(u.to), byNode)
@@ -60,12 +60,51 @@ func arrange(undos []*revertGroup, order *graph.Graph, types schema.Registered) 
 			continue
 		}
 		// A new resource may need this one until it is deleted, also through a resource that has been reverted.
-		for _, d := range dependents(order, u, byNode, func(d *revertGroup) bool { return d.last().removes() }) {
+		for _, d := range dependents(order, u, byNode, u.reaches, func(d *revertGroup) bool { return d.last().removes() }) {
 			s.prefer(d.last().ID, u.last().ID)
 		}
 	}
 	assignPasses(s, undos)
-	return ops
+	return ops, conflicts
+}
+
+// notOlder reports whether d belongs to the run of u or to a later one. reaches also accepts a group that is only ordered there.
+func (u *revertGroup) notOlder(d *revertGroup) bool { return d.segment >= u.segment }
+func (u *revertGroup) reaches(d *revertGroup) bool  { return d.newest >= u.segment }
+
+func anyGroup(*revertGroup) bool { return true }
+
+// orderAcrossRuns adds what orderRemoval and orderRecreation leave out: the waits of a later run's operation for one of an earlier run.
+// Only those can close a cycle. It returns the nodes of the merged groups for which they would.
+func orderAcrossRuns(s sequence, undos []*revertGroup, order *graph.Graph, byNode map[string][]*revertGroup) (conflicts []string) {
+	require := func(first, then *Operation, spanning *revertGroup) {
+		if spanning.merged && s.waitsFor(first.ID, then.ID, map[string]bool{}) {
+			conflicts = append(conflicts, spanning.node)
+		}
+		s.require(first.ID, then.ID)
+	}
+
+	for _, u := range undos {
+		for _, id := range dependenciesOf(u.to) {
+			for _, d := range byNode[id] {
+				if d.recreates() && d.segment >= u.oldest && d.segment < u.segment {
+					require(d.first(), u.first(), u)
+				}
+			}
+		}
+	}
+
+	for _, u := range undos {
+		if !u.last().removes() {
+			continue
+		}
+		for _, d := range dependents(order, u, byNode, u.reaches, anyGroup) {
+			if !u.notOlder(d) {
+				require(d.last(), u.last(), d)
+			}
+		}
+	}
+	return conflicts
 }
 
 // removes reports whether an operation of a rollback is a removal. The rollback of a nested stack counts as one, because it may delete
@@ -78,7 +117,7 @@ func (op *Operation) removes() bool {
 func orderRemoval(u *revertGroup, order *graph.Graph, byNode map[string][]*revertGroup) {
 	last := u.last()
 	if last.removes() {
-		for _, d := range dependents(order, u, byNode, func(*revertGroup) bool { return true }) {
+		for _, d := range dependents(order, u, byNode, u.notOlder, anyGroup) {
 			if last.Action == ActionForget || d.allowsDependencyDeletes {
 				last.After = appendNew(last.After, d.last().ID)
 			} else {
@@ -108,14 +147,14 @@ func orderRecreation(u *revertGroup, order *graph.Graph, byNode map[string][]*re
 	}
 }
 
-// orderRevert lets the revert in u wait for the reverts of some dependencies in the same run.
+// orderRevert lets the revert in u wait for the reverts of some dependencies in its own runs and in later ones.
 func orderRevert(s sequence, u *revertGroup, dependencies []string, byNode map[string][]*revertGroup) {
 	if u.first().removes() {
 		return
 	}
 	for _, id := range dependencies {
 		for _, d := range byNode[id] {
-			if d.segment == u.segment && !d.first().removes() {
+			if d.segment >= u.oldest && !d.first().removes() {
 				s.prefer(d.first().ID, u.first().ID)
 			}
 		}
@@ -124,15 +163,11 @@ func orderRevert(s sequence, u *revertGroup, dependencies []string, byNode map[s
 
 // freeNeeded lets each revert wait for the deletes of the resources that hold something which it needs.
 func freeNeeded(s sequence, undos []*revertGroup, types schema.Registered) {
-	type holding struct {
-		segment int
-		what    string
-	}
-	holders := map[holding][]string{}
+	holders := map[string][]*revertGroup{}
 	for _, u := range undos {
 		if u.last().Action == ActionDelete {
 			for _, what := range heldBy(u.from, types) {
-				holders[holding{u.segment, what}] = append(holders[holding{u.segment, what}], u.last().ID)
+				holders[what] = append(holders[what], u)
 			}
 		}
 	}
@@ -148,8 +183,10 @@ func freeNeeded(s sequence, undos []*revertGroup, types schema.Registered) {
 			if slices.Contains(has, what) {
 				continue
 			}
-			for _, id := range holders[holding{u.segment, what}] {
-				s.prefer(id, u.first().ID)
+			for _, holder := range holders[what] {
+				if holder.newest >= u.oldest {
+					s.prefer(holder.last().ID, u.first().ID)
+				}
 			}
 		}
 	}
@@ -174,15 +211,19 @@ func heldBy(r *state.Resource, types schema.Registered) (keys []string) {
 	return keys
 }
 
-// assignPasses sets the Pass of each operation. No operation comes in a later pass than one that waits for it.
+// assignPasses sets the Pass of each operation. What a revert waits for moves forward to the pass of that revert. A removal
+// that waits for a later pass is delayed instead, as Operation.Pass says.
 func assignPasses(s sequence, undos []*revertGroup) {
 	newest := 0
 	for _, u := range undos {
-		newest = max(newest, u.segment)
+		newest = max(newest, u.newest)
 	}
 	var ids []string
 	for _, u := range undos {
 		reverts := 2 * (newest - u.segment)
+		if u.first().Action == ActionUpdate && !u.first().removes() {
+			reverts = 2 * (newest - u.newest)
+		}
 		group := slices.Clone(u.ops)
 		if u.clears != nil {
 			group = append(group, *u.clears)
@@ -205,16 +246,18 @@ func assignPasses(s sequence, undos []*revertGroup) {
 		}
 	}
 	for _, id := range ids {
-		advance(s[id])
+		if !s[id].removes() {
+			advance(s[id])
+		}
 	}
 }
 
 // dependents returns the rollback steps that u must wait for, because their resources depend on u's resource. It returns at most one step
 // for each such resource.
 //
-// A resource has several steps if several runs changed it. Only the steps for u's run or a later run count, and dependents returns the one
+// A resource has several steps if several runs changed it. Only the steps that counts accepts matter, and dependents returns the one
 // that executes last. If a resource has no such step, or wanted rejects it, the search continues with the resources that depend on it.
-func dependents(order *graph.Graph, u *revertGroup, byNode map[string][]*revertGroup, wanted func(*revertGroup) bool) []*revertGroup {
+func dependents(order *graph.Graph, u *revertGroup, byNode map[string][]*revertGroup, counts, wanted func(*revertGroup) bool) []*revertGroup {
 	var out []*revertGroup
 	seen := map[string]bool{u.node: true}
 	var visit func(node string)
@@ -226,7 +269,7 @@ func dependents(order *graph.Graph, u *revertGroup, byNode map[string][]*revertG
 			seen[id] = true
 			var last *revertGroup
 			for _, d := range byNode[id] {
-				if d.segment >= u.segment {
+				if counts(d) {
 					last = d
 				}
 			}

@@ -178,15 +178,6 @@ func TestAFailedRevertIsSentAgainAlthoughAReadShowsTheOldValue(t *testing.T) {
 	same(w, "the writes", []string{"good", "good"}, c.writes)
 }
 
-func TestARollbackDoesNotWaitForAnEarlierUnfinishedVersion(t *testing.T) {
-	w, c, _ := cancelledWeb(t)
-	c.cancelled(w, w.submitDeploy(webAt("bad2")))
-
-	w.succeeded(w.rollback(), marked(), noJournal)
-
-	w.hasProperty("Service", "DisplayName", "good")
-}
-
 func TestTheSameDeployTakesOverTheWait(t *testing.T) {
 	t.Run("it can be cancelled again", func(t *testing.T) {
 		w, c, _ := cancelledWeb(t)

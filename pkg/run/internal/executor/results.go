@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"slices"
 
 	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
 	"github.com/slipway-cdk/slipway/internal/model/customresource"
@@ -142,6 +143,9 @@ func (e Executor) succeeded(ctx context.Context, op runlog.Op, input runstore.Op
 	after.Attributes = workingstate.AttributesAfterWrite(after)
 	recordBaseline(after, before, input, op, p)
 	recordMark(after, before, input, op)
+	if len(input.Used) > 0 && (input.StaysUnfinished != nil || op.Unstable) {
+		after.Dependencies = collections.SortUnique(slices.Concat(after.Dependencies, input.Used))
+	}
 	raw, err := format.Marshal(after)
 	if err != nil {
 		return op, fmt.Errorf("encoding the state of %s: %w", op.LogicalID, err)

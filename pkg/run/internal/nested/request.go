@@ -18,6 +18,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run/acting"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/secrets"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/secret"
@@ -97,7 +98,7 @@ func (p Provider) setRollback(ctx context.Context, runID string, parent request.
 	if err := runstore.Get(ctx, p.Objects, runstore.PlanKey(runID), &file); err != nil {
 		return err
 	}
-	passed.Deployment = DeploymentUndoneBy(file.Replay, op.ID)
+	passed.Deployment = strings.Join(DeploymentsUndoneBy(file.Replay, op.ID), workingstate.PrefixSeparator)
 	return nil
 }
 
@@ -107,20 +108,27 @@ func DestroysInRollback(req request.Request) bool {
 	return req.Command == runlog.CommandDestroy && passed != nil && passed.Deployment != ""
 }
 
+// RevertsSeveral reports whether a run rolls a nested stack back through several earlier deployments.
+func RevertsSeveral(req request.Request) bool {
+	passed := req.Stacks[0].Passed
+	return passed != nil && strings.Contains(passed.Deployment, workingstate.PrefixSeparator)
+}
+
 // Creates reports whether a run creates a nested stack, which its parent does not list yet.
 func Creates(req request.Request) bool {
 	passed := req.Stacks[0].Passed
 	return req.Command == runlog.CommandDeploy && passed != nil && !passed.Hold && passed.Of == ""
 }
 
-// DeploymentUndoneBy returns the common prefix of the run IDs of the deployment that a rollback operation reverts.
-func DeploymentUndoneBy(replay plan.Replay, opID string) (prefix string) {
+// DeploymentsUndoneBy returns, for each deployment that a rollback operation reverts, the common prefix of its run IDs.
+func DeploymentsUndoneBy(replay plan.Replay, opID string) (prefixes []string) {
 	for _, entry := range replay.Entries {
 		if slices.Contains(entry.Operations, opID) {
-			prefix, _, _ = strings.Cut(replay.Segments[entry.Segment].RunID, "-")
+			prefix, _, _ := strings.Cut(replay.Segments[entry.Segment].RunID, "-")
+			prefixes = append(prefixes, prefix)
 		}
 	}
-	return prefix
+	return prefixes
 }
 
 // childRunOf returns the child run of an operation of the parent stack. It looks in the given run, and then in the run which that one

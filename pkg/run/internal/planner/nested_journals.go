@@ -136,8 +136,11 @@ func (planner Planner) setRestoredValues(ctx context.Context, f *File, s request
 	if err != nil {
 		return err
 	}
-	i := slices.IndexFunc(journal.Segments, func(seg state.Segment) bool { return plan.IDOf(seg) == replay.Segments[0] })
-	if i < 0 || journal.Segments[i].PreviousOutputs == nil {
+	// A run that has not succeeded has changed no outputs, and its segment has none.
+	i := slices.IndexFunc(journal.Segments, func(seg state.Segment) bool {
+		return seg.PreviousOutputs != nil && slices.Contains(replay.Segments, plan.IDOf(seg))
+	})
+	if i < 0 {
 		return nil
 	}
 	f.Before = &Published{Outputs: *journal.Segments[i].PreviousOutputs}

@@ -32,7 +32,7 @@ func nestedInReplay(replay plan.Replay) (found []nestedStack) {
 			n.gone = true
 			n.retained = op.Action == plan.ActionForget
 		default:
-			n.reverts = append(n.reverts, nested.DeploymentUndoneBy(replay, op.ID))
+			n.reverts = append(n.reverts, nested.DeploymentsUndoneBy(replay, op.ID)...)
 		}
 	}
 	return found
@@ -46,7 +46,7 @@ func (planner Planner) planReverted(ctx context.Context, req request.Request, ch
 }
 
 // planRevertedAndGone plans a nested stack that one failed deploy has created and a later one has changed. The rollback first reverts
-// the changes, and then deletes what is left under the policies that it has restored.
+// what the stack's journal lists, and then deletes what is left under the policies that it has restored.
 func (planner Planner) planRevertedAndGone(ctx context.Context, req request.Request, child request.Stack, n nestedStack, earlier *resolver.EarlierStacks) (*Stack, diag.Diagnostics, error) {
 	reverted, diags, err := planner.planReverted(ctx, req, child, n, earlier)
 	if err != nil || diags.HasErrors() {

@@ -77,7 +77,7 @@ func (c *planning) addFollowUps(ctx context.Context, replay *plan.Replay) (map[s
 			return nil, fmt.Errorf("reading %s of run %s: %w", entry.LogicalID, runID, err)
 		}
 		id := strings.TrimSuffix(entry.Operations[0], plan.UndoSuffix)
-		reverted[id] = workingstate.Reverted{Before: reverted[id].Before, Recreated: op.Recreated}
+		reverted[id] = workingstate.Reverted{Before: reverted[id].Before, Recreated: slices.Concat(reverted[id].Recreated, op.Recreated)}
 	}
 	var resends map[string]*diff.Resend
 	replay.Plan, resends = workingstate.FollowUps{

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/slipway-cdk/slipway/internal/core/drift"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/crossstack"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -17,6 +18,8 @@ type Overwritten struct {
 	Values map[string]any `json:"values,omitempty"`
 	// Sealed has the whole values of the properties with such text, encrypted.
 	Sealed []byte `json:"sealed,omitempty"`
+	// SealedBy replaces Sealed in the revert of several updates. It has, by property, the Sealed of the update that the value comes from.
+	SealedBy map[string][]byte `json:"sealedBy,omitempty"`
 	// Lost names the properties whose former values can't be restored.
 	Lost []string `json:"lost,omitempty"`
 	// Absent names the declared properties that the read before the update lacked. The rollback uses the earlier template for them.
@@ -34,6 +37,20 @@ func DecodeOverwritten(raw json.RawMessage) (o Overwritten) {
 // Properties returns the sorted names of all overwritten properties.
 func (o Overwritten) Properties() []string {
 	return slices.Sorted(slices.Values(slices.AppendSeq(slices.Clone(o.Lost), maps.Keys(o.Values))))
+}
+
+// Add adds what a later update has overwritten, except in the properties that earlier ones have written.
+func (o *Overwritten) Add(later Overwritten, written []string) {
+	isWritten := func(name string) bool { return slices.Contains(written, name) }
+	o.Lost = append(o.Lost, slices.DeleteFunc(slices.Clone(later.Lost), isWritten)...)
+	o.Absent = collections.SortUnique(append(o.Absent, slices.DeleteFunc(slices.Clone(later.Absent), isWritten)...))
+
+	for name, value := range collections.Omit(later.Values, written...) {
+		o.Values = collections.Merge(o.Values, map[string]any{name: value})
+		if len(later.Sealed) > 0 {
+			o.SealedBy = collections.Merge(o.SealedBy, map[string][]byte{name: later.Sealed})
+		}
+	}
 }
 
 // Shown returns the entry that a rollback returns to, as its plan shows it. was may be nil.

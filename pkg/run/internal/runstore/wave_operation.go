@@ -151,6 +151,9 @@ type OperationInput struct {
 	// StaysUnfinished and Unsettled are set if a rollback returns to an unfinished entry. They are its mark and its unsettled properties.
 	StaysUnfinished *provider.Unfinished `json:"staysUnfinished,omitempty"`
 	Unsettled       []string             `json:"unsettled,omitempty"`
+	// Used has the dependencies of the version that a rollback reverts. The entry keeps them if the resource stays unfinished, or is a nested
+	// stack that has such a resource.
+	Used []string `json:"used,omitempty"`
 	// KeepsIDAsRef is physical.KeepsIDAsRef of the resource that a rollback restores.
 	KeepsIDAsRef bool `json:"keepsIdAsRef,omitempty"`
 	// UpdatePolicy and CreationPolicy are passed on in provider.Request.

@@ -62,6 +62,8 @@ func (c Closer) finishReplay(ctx context.Context, h *runlog.Header, req request.
 		return result, err
 	}
 	switch {
+	case nested.RevertsSeveral(req): // The parent lists the stack until its own delete, which destroys what is left.
+		return result, nil
 	case req.Stacks[0].Passed != nil:
 		err = c.finishRevertedCreate(ctx, h, ws)
 	case ws.Empty() && !ws.Group.HasLeftovers():

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 
+	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/nested"
@@ -26,12 +27,12 @@ func (c Closer) finishFailure(
 		if err != nil || !clean {
 			return err
 		}
-		var reverted []string
-		if len(unfinishedStacks(ops)) == 0 { // Otherwise a nested stack may still have an imported value.
-			reverted = []string{h.RunID}
-			h.Rollback = cmp.Or(h.Rollback, runlog.RollbackComplete) // addNested has set it if a nested stack's rollback is incomplete.
+		if len(unfinishedStacks(ops)) > 0 {
+			// A nested stack may still have an imported value, and only the run's segment leads a later rollback to that stack's journal.
+			return c.completeRollback(ctx, h, file, file.Orphans, ws)
 		}
-		if err := c.completeRollback(ctx, h, file, file.Orphans, ws, reverted...); err != nil {
+		h.Rollback = cmp.Or(h.Rollback, runlog.RollbackComplete) // addNested has set it if a nested stack's rollback is incomplete.
+		if err := c.completeRollback(ctx, h, file, file.Orphans, ws, h.RunID); err != nil {
 			return err
 		}
 		if nested.Creates(req) && !ws.HasResources() {
@@ -93,8 +94,9 @@ func (c Closer) rollbackComplete(ctx context.Context, h *runlog.Header, ops map[
 	}
 	clean := len(undo.Irreversible) == 0
 	for _, planned := range undo.Operations {
-		if ops[planned.ID].Status != runlog.OpSucceeded {
-			clean = false
+		op := ops[planned.ID]
+		clean = clean && op.Status == runlog.OpSucceeded
+		if op.Status != runlog.OpSucceeded && op.Code != codes.UnfinishedUsesIt { // ReportUnfinished has the warning for those.
 			h.Diagnostics = append(h.Diagnostics, diag.Diagnostic{
 				Severity: diag.Warning, Code: "rollback_incomplete", Stack: h.Stack.Name, LogicalID: planned.LogicalID,
 				Summary: "the rollback could not revert the change of " + planned.LogicalID,

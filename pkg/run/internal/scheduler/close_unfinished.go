@@ -13,6 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/planner"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
@@ -25,10 +26,11 @@ import (
 // ways out. The outermost stack warns for its nested stacks. It must be called after the rollback journal is written.
 func (c Closer) ReportUnfinished(ctx context.Context, h *runlog.Header, file planner.File, ops map[string]runlog.Op, ws *workingstate.State) error {
 	h.Unfinished = nil
-	var failed, spreading bool
+	var failed, spreading, returned bool
 	for _, id := range slices.Sorted(maps.Keys(ops)) {
 		op := ops[id]
-		if op.Error == nil && !op.Unfinished {
+		stays := staysUnfinished(op, ws.Record)
+		if op.Error == nil && !op.Unfinished && !stays {
 			continue
 		}
 
@@ -48,12 +50,14 @@ func (c Closer) ReportUnfinished(ctx context.Context, h *runlog.Header, file pla
 		hasFailed := op.Status == runlog.OpFailed && !runstore.Stopped(op)
 		mark := cmp.Or(unfinished.Of(ws.Record.Resources[op.LogicalID]), &provider.Unfinished{})
 		failed = failed || hasFailed
+		returned = returned || stays
 		spreading = spreading || (mark.Spreading && !mark.Partial)
 		if hasFailed && mark.Create && op.OnlyReverts && op.Error.Kind != provider.KindNotFound {
 			h.Diagnostics = append(h.Diagnostics, adviseRecreation(h.Stack, op.LogicalID))
 		}
 	}
-	if len(h.Unfinished) == 0 || isNested(*h) {
+	kept := keptForUnfinished(ops)
+	if len(kept) == 0 && (len(h.Unfinished) == 0 || isNested(*h)) {
 		return nil
 	}
 
@@ -61,20 +65,52 @@ func (c Closer) ReportUnfinished(ctx context.Context, h *runlog.Header, file pla
 	if err != nil && !state.IsNotFound(err) {
 		return err
 	}
+	// A rollback that has reached an unfinished target would only do so again. An older segment has another target.
+	returned = returned || len(kept) > 0
 	revertible := err == nil && slices.ContainsFunc(journal.Segments, func(seg state.Segment) bool {
-		return len(seg.Operations) > 0 && !ws.Obsolete(seg)
+		reached := returned && (h.Command == runlog.CommandRollback || seg.RunID == h.RunID)
+		return len(seg.Operations) > 0 && !ws.Obsolete(seg) && !reached
 	})
+	next := waysOut(addrs.Outermost(h.Stack), failed || returned, revertible)
+
+	for _, op := range kept {
+		h.Diagnostics = append(h.Diagnostics, diag.Diagnostic{
+			Severity: diag.Warning, Code: "rollback_incomplete", Stack: h.Stack.Name, LogicalID: op.LogicalID,
+			Summary: "the rollback keeps " + file.Display.Label(op.LogicalID), Detail: op.Reason, Next: next,
+		})
+	}
+	if len(h.Unfinished) == 0 || isNested(*h) {
+		return nil
+	}
 
 	names := collections.Map(h.Unfinished, func(r runlog.Unstable) string { return addrs.InStack(r.Stack, r.LogicalID, r.ConstructPath) })
 	h.Diagnostics = append(h.Diagnostics, diag.Diagnostic{
 		Severity: diag.Warning, Code: codes.Unfinished, Stack: h.Stack.Name,
 		Summary: "the run has left " + texts.FirstFew(names, maxNamed) + " unfinished",
-		Detail:  whatGoesOn(failed, spreading), Next: waysOut(h.Stack, failed, revertible),
+		Detail:  whatGoesOn(failed, spreading, returned), Next: next,
 	})
 	return nil
 }
 
-// unfinishedAfter returns the resources of an unsuccessful operation that are still unfinished.
+// staysUnfinished reports whether an operation has returned a resource, or one in a nested stack, to an unfinished version.
+func staysUnfinished(op runlog.Op, rec *state.Record) bool {
+	if !plan.RoleOf(op.OpID).Undo || !writesInRollback(op) {
+		return false
+	}
+	return unfinished.Of(workingstate.Entry(rec, op.LogicalID)) != nil || (op.ChildRun != "" && op.Unstable)
+}
+
+// keptForUnfinished returns the operations that a rollback has skipped because of an unfinished resource.
+func keptForUnfinished(ops map[string]runlog.Op) (kept []runlog.Op) {
+	for _, id := range slices.Sorted(maps.Keys(ops)) {
+		if ops[id].Code == codes.UnfinishedUsesIt {
+			kept = append(kept, ops[id])
+		}
+	}
+	return kept
+}
+
+// unfinishedAfter returns the resources of an operation that are still unfinished.
 func (c Closer) unfinishedAfter(ctx context.Context, h runlog.Header, file planner.File, op runlog.Op, ws *workingstate.State) ([]runlog.Unstable, error) {
 	if op.ChildRun != "" {
 		child, err := c.Runs.Header(ctx, op.ChildRun)
@@ -90,8 +126,10 @@ func (c Closer) unfinishedAfter(ctx context.Context, h runlog.Header, file plann
 	return []runlog.Unstable{{Stack: h.Stack.Name, LogicalID: op.LogicalID, Type: op.Type, Origin: file.Display.Origins[op.LogicalID]}}, nil
 }
 
-func whatGoesOn(failed, spreading bool) string {
+func whatGoesOn(failed, spreading, returned bool) string {
 	switch {
+	case returned:
+		return "the rollback has returned to a version that has never been stable, and has not waited for it"
 	case failed:
 		return "AWS has accepted a change that has not become stable"
 	case spreading:

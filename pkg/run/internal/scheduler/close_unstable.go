@@ -26,10 +26,10 @@ func nameUnstable(h *runlog.Header, file planner.File, ops map[string]runlog.Op,
 	h.Unstable = nil
 	for _, id := range slices.Sorted(maps.Keys(last)) {
 		switch op := last[id]; {
-		case op.Unstable:
-			h.Unstable = append(h.Unstable, runlog.Unstable{Stack: h.Stack.Name, LogicalID: id, Type: op.Type, Origin: file.Display.Origins[id]})
 		case op.ChildRun != "":
 			h.Unstable = append(h.Unstable, nested[op.ChildRun]...)
+		case op.Unstable && !staysUnfinished(op, rec):
+			h.Unstable = append(h.Unstable, runlog.Unstable{Stack: h.Stack.Name, LogicalID: id, Type: op.Type, Origin: file.Display.Origins[id]})
 		}
 	}
 }

@@ -21,8 +21,8 @@ import (
 // changing only a DeletionPolicy, an update that turns out to change nothing, and deleting the old resource of a replacement that did not
 // happen. An operation whose values can't be resolved fails here, before any request to AWS.
 func (s *StackTurn) endInline(ctx context.Context, planned plan.Operation) (bool, error) {
-	if user := s.unfinishedUser(planned); user != "" {
-		return true, s.failUnsent(ctx, planned, codes.NestedStackUsesIt, planned.LogicalID+": the nested stack "+user+" was not rolled back, and may still use it")
+	if kept, err := s.keepForUnfinished(ctx, planned); kept || err != nil {
+		return kept, err
 	}
 	if s.waitsForStore(planned, s.mayStillRun) {
 		return true, s.keepEmptier(ctx, planned)

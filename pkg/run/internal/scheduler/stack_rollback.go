@@ -4,10 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 
 	"github.com/slipway-cdk/slipway/internal/model/physical"
-	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/retry"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
@@ -63,9 +61,18 @@ func (s *StackTurn) reportIrreversible(ctx context.Context, list []plan.Irrevers
 	}
 }
 
-// undoInput fills in the input of a rollback operation with the properties that the resource had before the run. If the update to revert
-// has failed, it may have been applied in part, so the rollback starts from the properties that were attempted.
+// undoInput fills in the input of a rollback operation.
 func (s *StackTurn) undoInput(ctx context.Context, planned plan.Operation, in *runstore.OperationInput) error {
+	if err := s.restoreInput(ctx, planned, in); err != nil {
+		return err
+	}
+	s.prepareForUnfinished(in, s.before(planned))
+	return nil
+}
+
+// restoreInput gives a rollback operation the properties that the resource had before the run. If the update to revert
+// has failed, it may have been applied in part, so the rollback starts from the properties that were attempted.
+func (s *StackTurn) restoreInput(ctx context.Context, planned plan.Operation, in *runstore.OperationInput) error {
 	if planned.Action == plan.ActionCreate {
 		nameFor(s.working, in, planned, nil, s.freshSuffix(planned))
 	}
@@ -114,35 +121,6 @@ func (s *StackTurn) createdAnother(planned plan.Operation, current *state.Resour
 	}
 	created, err := workingstate.DecodeResource(undone.After)
 	return err != nil || created != nil && !physical.SameID(created, current)
-}
-
-// unfinishedUser returns a nested stack that has failed without reverting its changes, and that depends on what an operation of the
-// automatic rollback would delete. It returns "" if there is none.
-func (s *StackTurn) unfinishedUser(planned plan.Operation) string {
-	if s.Undo == nil || planned.Action != plan.ActionDelete && !resourcetype.IsStack(planned.Type) {
-		return ""
-	}
-	if s.unfinished == nil {
-		s.unfinished = unfinishedStacks(s.Ops)
-	}
-	for _, id := range s.unfinished {
-		if id != planned.LogicalID && slices.Contains(s.File.Dependencies[id], planned.LogicalID) {
-			return id
-		}
-	}
-	return ""
-}
-
-// unfinishedStacks returns the sorted logical IDs of the nested stacks that have failed without reverting their changes. It is never nil.
-func unfinishedStacks(ops map[string]runlog.Op) []string {
-	ids := []string{}
-	for _, op := range ops {
-		if runstore.NestedUnfinished(op) {
-			ids = append(ids, op.LogicalID)
-		}
-	}
-	slices.Sort(ids)
-	return ids
 }
 
 // mayRollBack reports whether this run has a failure that it should roll back.

@@ -1,6 +1,7 @@
 package secrets
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"maps"
@@ -71,16 +72,21 @@ func (vault Vault) OpenOverwritten(
 	ctx context.Context, req provider.Request, declared map[string]any, o runstore.Overwritten,
 ) (values map[string]any, lost []string, _ error) {
 	values = collections.Merge(o.Values)
-	if len(o.Sealed) > 0 && vault.Vault != nil {
-		plain, err := vault.Vault.Sealer.Open(ctx, o.Sealed, overwrittenContext(req))
-		if err != nil && !errors.Is(err, secret.ErrSealed) && Unresolvable(err).Kind == provider.KindUnavailable {
-			return nil, nil, err
+	opened := map[string]map[string]any{}
+	for _, name := range slices.Sorted(maps.Keys(o.Values)) {
+		sealed := cmp.Or(string(o.SealedBy[name]), string(o.Sealed))
+		if _, found := opened[sealed]; !found {
+			hidden, err := vault.openHidden(ctx, req, []byte(sealed))
+			if err != nil {
+				return nil, nil, err
+			}
+			opened[sealed] = hidden
 		}
-		var hidden map[string]any
-		if err == nil && format.Unmarshal(plain, &hidden) == nil {
-			maps.Copy(values, hidden)
+		if value, found := opened[sealed][name]; found {
+			values[name] = value
 		}
 	}
+
 	lost = slices.Clone(o.Lost)
 	for name, value := range values {
 		var whole bool
@@ -90,6 +96,22 @@ func (vault Vault) OpenOverwritten(
 		}
 	}
 	return values, collections.SortUnique(lost), nil
+}
+
+// openHidden decrypts the values that SealOverwritten has hidden. It returns none if they are lost for good.
+func (vault Vault) openHidden(ctx context.Context, req provider.Request, sealed []byte) (hidden map[string]any, _ error) {
+	if len(sealed) == 0 || vault.Vault == nil {
+		return nil, nil
+	}
+
+	plain, err := vault.Vault.Sealer.Open(ctx, sealed, overwrittenContext(req))
+	if err != nil && !errors.Is(err, secret.ErrSealed) && Unresolvable(err).Kind == provider.KindUnavailable {
+		return nil, err
+	}
+	if err == nil && format.Unmarshal(plain, &hidden) == nil {
+		return hidden, nil
+	}
+	return nil, nil
 }
 
 // revealLike puts the secrets of a declared value, whose clear text is known, into an edited copy of it. whole is false if a placeholder

@@ -130,3 +130,10 @@ func (x *deleteIndex) usedBy(s *Stack, user string) (deletes []plan.Operation, n
 	}
 	return deletes, nested
 }
+
+// DeletesUsedBy reports whether the stack's operations may delete something that one of its deployed resources uses. The stack must have no
+// Parent.
+func (s *Stack) DeletesUsedBy(user string) bool {
+	deletes, nested := indexDeletes([]*Stack{s}).usedBy(s, user)
+	return len(deletes) > 0 || nested
+}

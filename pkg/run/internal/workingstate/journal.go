@@ -178,14 +178,6 @@ func (j Journal) AppendInterrupted(ctx context.Context, files stackstate.Writer,
 // Pop removes the segments that have been rolled back completely from the journal, and returns how many are left. It is idempotent, and
 // keeps a segment that another process has added in the meantime. If only obsolete segments remain, it deletes the journal.
 func (j Journal) Pop(ctx context.Context, files stackstate.Writer, ws *State, r *plan.Replay, ops map[string]runlog.Op) (int, error) {
-	open := map[plan.SegmentID]bool{}
-	for i, id := range r.Segments {
-		for _, entry := range r.Entries {
-			open[id] = open[id] || entry.Segment == i && slices.ContainsFunc(entry.Operations, func(op string) bool {
-				return ops[op].Status != runlog.OpSucceeded
-			})
-		}
-	}
 	for range 5 {
 		journal, etag, err := files.LoadJournal(ctx)
 		if state.IsNotFound(err) {
@@ -195,10 +187,8 @@ func (j Journal) Pop(ctx context.Context, files stackstate.Writer, ws *State, r 
 			return 0, err
 		}
 		n := len(journal.Segments)
-		journal.Segments = slices.DeleteFunc(journal.Segments, func(seg state.Segment) bool {
-			id := plan.IDOf(seg)
-			return slices.Contains(r.Segments, id) && !open[id]
-		})
+		done := revertedSegments(journal, r, ops)
+		journal.Segments = slices.DeleteFunc(journal.Segments, func(seg state.Segment) bool { return slices.Contains(done, plan.IDOf(seg)) })
 		if !slices.ContainsFunc(journal.Segments, func(seg state.Segment) bool { return !ws.Obsolete(seg) }) {
 			// This write also proves that ws is current. To a delayed process, the segments of later runs would look obsolete.
 			if err := ws.BeginSeries(ctx, files); err != nil {
@@ -215,4 +205,23 @@ func (j Journal) Pop(ctx context.Context, files stackstate.Writer, ws *State, r 
 		}
 	}
 	return 0, fmt.Errorf("taking replayed segments out of the rollback journal of stack %s: %w", files.Name, state.ErrModified)
+}
+
+// revertedSegments returns the segments that may leave the journal. They leave newest first, because the next rollback takes its target
+// from the oldest one.
+func revertedSegments(journal *state.Journal, r *plan.Replay, ops map[string]runlog.Op) []plan.SegmentID {
+	kept := 0
+	for _, entry := range r.Entries {
+		if slices.ContainsFunc(entry.Operations, func(id string) bool { return ops[id].Status != runlog.OpSucceeded }) {
+			kept = max(kept, entry.Segment+1)
+		}
+	}
+
+	// Only a complete rollback restores the outputs of a nested stack, so the next one needs the first segment that has them.
+	for _, seg := range journal.Segments {
+		if at := slices.Index(r.Segments, plan.IDOf(seg)); kept > 0 && at >= 0 && seg.PreviousOutputs != nil {
+			return r.Segments[max(kept, at+1):]
+		}
+	}
+	return r.Segments[kept:]
 }

@@ -32,7 +32,7 @@ type ReplayStep struct {
 }
 
 // ReplayAccess lists the IAM and security group changes of a replay: those that may allow more than before, and all gains and losses. A
-// rollback of several deploys passes through the state between them, so each step counts. label names a resource.
+// rollback of several deploys may pass through a state between them, so each step counts. label names a resource.
 func ReplayAccess(
 	types schema.Registered, r plan.Replay, rec *state.Record, label func(logicalID string) string,
 ) (broadened []diff.Broadening, access []diff.AccessChange) {
@@ -165,6 +165,9 @@ func statesOf(r plan.Replay) (byOperation, byResource map[string]*state.Resource
 	for _, entry := range r.Entries {
 		from := byResource[entry.LogicalID]
 		for _, id := range entry.Operations {
+			if _, merged := byOperation[id]; merged {
+				continue
+			}
 			byOperation[id] = from
 			if undone, ok := r.Undone[undoes[id]]; ok {
 				byResource[entry.LogicalID] = undone.Before

@@ -15,6 +15,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
+// PrefixSeparator joins the prefixes of several deployments in request.Passed.Deployment.
+const PrefixSeparator = ","
+
 // Replay plans a rollback from the stack's rollback journal, whichever tool wrote it. It needs no template, and the plan is empty if there
 // is no journal. It reverts only the runs whose IDs begin with one of the prefixes in of, and skips obsolete segments.
 func (j Journal) Replay(ctx context.Context, o request.Options, s runlog.StateAddress, ws *State, types schema.Registered, of []string) (replay plan.Replay, etag string, diags diag.Diagnostics, err error) {
@@ -25,6 +28,7 @@ func (j Journal) Replay(ctx context.Context, o request.Options, s runlog.StateAd
 	case err != nil:
 		return replay, "", nil, err
 	}
+	of = strings.Split(strings.Join(of, PrefixSeparator), PrefixSeparator)
 	journal.Segments = slices.DeleteFunc(journal.Segments, func(seg state.Segment) bool {
 		return ws.Obsolete(seg) || !slices.ContainsFunc(of, func(prefix string) bool { return strings.HasPrefix(seg.RunID, prefix) })
 	})
@@ -39,7 +43,7 @@ func (j Journal) Replay(ctx context.Context, o request.Options, s runlog.StateAd
 		Journal: journal, Record: ws.Persisted, Leftovers: ws.Leftovers(), Lives: lives,
 		RevertFailed: o.RevertFailed, Force: o.Force, Orphans: o.Orphans, Types: types,
 	})
-	return replay, etag, replayWarnings(replay), nil
+	return replay, etag, replayWarnings(replay), mergeOverwritten(replay, journal)
 }
 
 // unknownOrphans rejects each logical ID of --orphan that is not in the journal.
