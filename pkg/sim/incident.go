@@ -29,6 +29,8 @@ type incident struct {
 	closed    map[string]bool
 	sampledAt time.Time
 	stops     stops
+	// deleted has the physical IDs of the resources whose delete has begun.
+	deleted map[string]bool
 }
 
 // tier is what an incident adds to each stack. The workload uses the configuration, which each version replaces, like a task definition.
@@ -39,7 +41,7 @@ const configID = "Config"
 
 // withIncident prepares an incident, and returns the function that plays it.
 func withIncident(w *world) func() {
-	in := &incident{world: w, closed: map[string]bool{}, sampledAt: start, stops: newStops()}
+	in := &incident{world: w, closed: map[string]bool{}, deleted: map[string]bool{}, sampledAt: start, stops: newStops()}
 	w.incident = in
 	w.lagging = w.log
 	w.onDelete = in.checkDelete
@@ -96,6 +98,9 @@ func (in *incident) play() {
 	} else {
 		in.start(runlog.CommandDeploy, in.anyWait())
 	}
+	if in.rng.IntN(3) == 0 {
+		in.deployBadFixes()
+	}
 	for range 1 + in.rng.IntN(3) {
 		in.watch()
 		in.intervene()
@@ -105,9 +110,30 @@ func (in *incident) play() {
 	in.cancelAll()
 
 	in.revertsHang = false
+	for _, t := range in.tiers {
+		t.client.bad = false
+	}
 	in.quiesce()
 	in.repairByHand()
 	in.converge()
+}
+
+// deployBadFixes follows the bad version with fixes that hang too, and then rolls them all back.
+func (in *incident) deployBadFixes() {
+	for range 1 + in.rng.IntN(2) {
+		in.watch()
+		in.intervene()
+		for _, t := range in.tiers {
+			if t.workload.hangs {
+				in.edit(t)
+			}
+		}
+		in.start(runlog.CommandDeploy, in.anyWait())
+	}
+
+	in.watch()
+	in.intervene()
+	in.start(runlog.CommandRollback, in.anyWait())
 }
 
 func (in *incident) anyWait() provider.WaitMode {
@@ -209,6 +235,7 @@ func (in *incident) intervene() {
 func (in *incident) respond() {
 	for _, t := range in.tiers {
 		t.neighbor.bad = t.neighbor.bad && in.rng.IntN(3) == 0
+		t.client.bad = false
 	}
 
 	command := runlog.CommandDeploy
@@ -226,6 +253,11 @@ func (in *incident) respond() {
 		in.repairByHand()
 	case 9:
 		command = runlog.CommandDestroy
+	case 10, 11: // The fix works, but a dependent fails. The automatic rollback returns to the version that hangs.
+		for _, t := range in.tiers {
+			t.client.bad = t.workload.hangs
+		}
+		in.releaseFix()
 	}
 	in.start(command, wait)
 }

@@ -4,10 +4,11 @@ import "testing"
 
 func TestIncidents(t *testing.T) {
 	playScenarios(t, 60,
-		createHangs, updateHangs, revertHangs, nestedHangs, rollingHangs, takeoverHangs, updateBlocked, waitSkipped,
+		createHangs, updateHangs, revertHangs, nestedHangs, rollingHangs, takeoverHangs, updateBlocked, waitSkipped, updatesMerged,
 		stoppedByCancel, stoppedByRollout, stoppedByCommand, stoppedByUnlock, stoppedByFailure,
 	)
 	savedSeeds{
+		1:       "updates-not-merged.patch",
 		86:      "retry-waits-for-slice.patch",
 		1800282: "recovery-awaits-unscheduled.patch",
 		1800497: "pkg/asl.TestWakeReachesTheExecutionThatAnExecutionWaitsFor",

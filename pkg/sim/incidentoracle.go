@@ -20,6 +20,7 @@ const (
 	dependentsWait   = "no dependent of an unfinished resource starts"
 	usedIsKept       = "nothing that an unfinished resource uses is deleted"
 	workloadsAreKept = "a deploy deletes an earlier workload only after its replacement has finished"
+	onlyTargetIsSent = "a rollback of several updates sends only the version from before the oldest"
 )
 
 // The scenarios that the incidents must cover, apart from the reasons to stop.
@@ -32,6 +33,7 @@ const (
 	takeoverHangs = "a deploy takes over a wait"
 	updateBlocked = "an update waits until its resource accepts writes"
 	waitSkipped   = "--no-wait skips an unfinished resource"
+	updatesMerged = "a rollback reverts several updates of a resource"
 )
 
 // samplePause is the shortest time between two reads of the runs.
@@ -151,7 +153,54 @@ func (in *incident) checkStart(ctx context.Context, req provider.Request) {
 	}
 }
 
+// checkRevert checks an update that the rollback command sends. The journal keeps its segments until that run closes.
+func (in *incident) checkRevert(ctx context.Context, req provider.Request) {
+	runID := run.ActingOf(ctx).RunID
+	if !req.Undoing || ctx.Err() != nil || in.requestOf(in.requestOf(runID).Root).Command != runlog.CommandRollback {
+		return
+	}
+
+	versions := in.versionsBeforeUpdates(req)
+	if len(versions) < 2 || in.refersToDeleted(versions[0]) { // What the oldest version uses has to be recreated first.
+		return
+	}
+
+	in.recordSituation(updatesMerged)
+	if sent := textOf(req.Type, req.Properties); sent != versions[0] {
+		in.violate(onlyTargetIsSent, "run %s sends %q instead of %q", runID, sent, versions[0])
+	}
+}
+
+// versionsBeforeUpdates returns the texts that a resource had before each of its updates in the journal, oldest first. It returns nil if
+// the journal has another change of its logical ID.
+func (in *incident) versionsBeforeUpdates(req provider.Request) (texts []string) {
+	journal, _, err := in.states.LoadJournal(context.Background(), req.Stack, region)
+	if err != nil {
+		return nil
+	}
+
+	for _, seg := range journal.Segments {
+		for _, op := range seg.Operations {
+			if op.LogicalID != req.LogicalID {
+				continue
+			}
+			if op.ChangeType != state.ChangeUpdate || op.PreviousState.PhysicalID != op.PhysicalID {
+				return nil
+			}
+			texts = append(texts, textOf(req.Type, op.PreviousState.Properties))
+		}
+	}
+	return texts
+}
+
+// refersToDeleted reports whether a text names a resource that has been deleted.
+func (in *incident) refersToDeleted(text string) bool {
+	return slices.ContainsFunc(strings.Fields(text), func(id string) bool { return in.deleted[id] })
+}
+
 func (in *incident) checkDelete(runID string, gone *liveResource) {
+	in.deleted[gone.id] = true
+
 	for _, t := range in.hanging() {
 		if refersTo(t.health.served+" "+textOf(t.typ, t.props), gone) && in.isCurrent(t) {
 			in.violate(usedIsKept, "run %s deletes %s, but %s of %s is not stable", runID, gone.id, t.id, t.owner)
@@ -210,6 +259,7 @@ func (j judged) Create(ctx context.Context, req provider.Request) (provider.Prog
 // Update implements provider.Provider.
 func (j judged) Update(ctx context.Context, req provider.Request) (provider.Progress, error) {
 	j.in.checkStart(ctx, req)
+	j.in.checkRevert(ctx, req)
 	progress, err := j.Provider.Update(ctx, req)
 	j.in.noteFailure(ctx, req, err)
 	return progress, err
