@@ -1,6 +1,7 @@
 package command
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -23,12 +24,15 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// refuseMissingMoves refuses a deploy of some stacks if their assembly lacks the file of moves beside cdk.json, as one that `cdk synth` has
-// written does, and an entry would move a stateful resource. home has the account and the region of environment-agnostic stacks.
+// refuseMissingMoves refuses a deploy of some stacks if the file of moves beside cdk.json would move a stateful resource, and their assembly
+// would not. The assembly has no copy or an older one after `cdk synth`, and an older one after `refactor --write`. home has the account
+// and the region of environment-agnostic stacks.
 func (b *backend) refuseMissingMoves(ctx context.Context, asm *assembly.Assembly, stacks []*assembly.Stack, home runlog.StackRef) error {
-	if copied, err := appmoves.File(asm); copied != nil || err != nil {
+	copied, err := appmoves.File(asm)
+	if err != nil {
 		return err
 	}
+
 	body, err := input.File(moves.FileName, limits.Settings)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
@@ -36,15 +40,33 @@ func (b *backend) refuseMissingMoves(ctx context.Context, asm *assembly.Assembly
 	if err != nil {
 		return moves.Unreadable(err)
 	}
+	if copied != nil && bytes.Equal(copied, body) {
+		return nil
+	}
+
 	entries, err := moves.Parse(body)
 	read := b.stackViews()
 	if err != nil || read == nil {
 		return err
 	}
+	inAssembly, err := appmoves.Entries(asm)
+	if err != nil {
+		return err
+	}
+
+	search := appmoves.NewPendingSearch(entries, asm, stacks, home)
+	if len(inAssembly) > 0 {
+		search = search.Without(appmoves.NewPendingSearch(inAssembly, asm, stacks, home))
+	}
 	stateful := func(l moves.Link) bool { return planrisk.IsStateful(l.To.Type) }
-	l, err := appmoves.NewPendingSearch(entries, asm, stacks, home).First(ctx, read.Resources, stateful)
+	l, err := search.First(ctx, read.Resources, stateful)
 	if l == nil {
 		return nil
+	}
+
+	lacks := moves.FileName
+	if copied != nil {
+		lacks = "an entry of " + moves.FileName
 	}
 	dir := asm.Dir
 	if here, err := os.Getwd(); err == nil {
@@ -54,9 +76,9 @@ func (b *backend) refuseMissingMoves(ctx context.Context, asm *assembly.Assembly
 	}
 	return diag.Diagnostics{{
 		Severity: diag.Error, Code: "move_missed", Stack: l.Target().Name,
-		Summary: "the cloud assembly lacks " + moves.FileName + ", so the deploy would replace a stateful resource with an empty one",
+		Summary: "the cloud assembly lacks " + lacks + ", so the deploy would replace a stateful resource with an empty one",
 		Detail:  appmoves.DescribePending(l, err),
-		Next:    "Run `cp " + moves.FileName + " " + texts.ForShell(filepath.ToSlash(dir)+"/") + "`, or synthesize with `slipway synth`, which copies the file.",
+		Next:    "Run `cp " + moves.FileName + " " + texts.ForShell(filepath.ToSlash(dir)+"/") + "`.",
 	}}
 }
 

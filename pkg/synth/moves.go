@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"github.com/slipway-cdk/slipway/internal/model/moves"
 	"github.com/slipway-cdk/slipway/internal/util/atomicfile"
@@ -40,9 +41,30 @@ func (s *session) copyMoves() error {
 	return nil
 }
 
-// noticeMissingMoves says so if an existing assembly lacks the app's file of moves, as one that `cdk synth` has written does.
+// noticeMissingMoves says so if an existing assembly lacks the app's file of moves or some of its entries, as one that `cdk synth` has
+// written does.
 func (s *session) noticeMissingMoves(dir string) {
-	if s.opts.Notice != nil && fingerprint(s.path(moves.FileName)) != nil && fingerprint(filepath.Join(dir, moves.FileName)) == nil {
+	own := s.path(moves.FileName)
+	copied := filepath.Join(dir, moves.FileName)
+	switch {
+	case s.opts.Notice == nil || fingerprint(own) == nil:
+	case fingerprint(copied) == nil:
 		s.opts.Notice("The cloud assembly lacks " + moves.FileName + ", so a deploy of it moves nothing. After `cdk synth`, copy the file into " + s.app + ".")
+	default:
+		inAssembly := readableEntries(copied)
+		if slices.ContainsFunc(readableEntries(own), func(e moves.Entry) bool { return !slices.Contains(inAssembly, e) }) {
+			s.opts.Notice("The cloud assembly has an older " + moves.FileName + ", so a deploy of it lacks the newer moves. Copy the file into " + s.app + ".")
+		}
 	}
+}
+
+// readableEntries returns the entries of a file of moves, or nil if it can't be read. A deploy reports that error.
+func readableEntries(path string) []moves.Entry {
+	body, err := input.File(path, limits.Settings)
+	if err != nil {
+		return nil
+	}
+
+	entries, _ := moves.Parse(body)
+	return entries
 }

@@ -3,6 +3,7 @@ package appmoves
 import (
 	"cmp"
 	"context"
+	"slices"
 
 	"github.com/slipway-cdk/slipway/internal/model/moves"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
@@ -41,6 +42,23 @@ func NewPendingSearch(entries []moves.Entry, asm *assembly.Assembly, stacks []*a
 		search.ForResource[l.Entry] = search.ForResource[l.Entry] || !l.Expanded
 	}
 	return search
+}
+
+// Without returns the search for the moves that another search does not know. It compares whole chains, because an older file may have
+// only the beginning of one.
+func (s PendingSearch) Without(other PendingSearch) PendingSearch {
+	type move struct {
+		source runlog.StackRef
+		from   moves.Address
+		to     moves.Resource
+	}
+	known := map[move]bool{}
+	for _, l := range other.Links {
+		known[move{l.Source(), l.From, l.To}] = true
+	}
+
+	s.Links = slices.DeleteFunc(slices.Clone(s.Links), func(l moves.Link) bool { return known[move{l.Source(), l.From, l.To}] })
+	return s
 }
 
 // First returns the first of the links that matter whose source is deployed and whose target is not, or nil. deployed returns the resources
