@@ -112,8 +112,10 @@ func runRefactor(ctx context.Context, inv *invocation, f *refactorFlags, args []
 	}
 	var report tasks.EditReport
 	if f.Write {
-		report, err = writeMoves(ctx, b, d, in, f.task, w)
-		printRemaining(w, d.named(report), b.streams.CompleteCommands)
+		report, err = writeMoves(ctx, b, d, in, f.task, len(args) == 0, w)
+		if !onlyCreates(report) { // The list would have every stateful resource of a Stage that was never deployed.
+			printRemaining(w, d.named(report), b.streams.CompleteCommands)
+		}
 		return err
 	}
 	err = changeState(ctx, b, taskCall{command: tasks.Refactor, input: in}.on(d), f.task, "Move these?", func(w io.Writer, r tasks.EditReport) bool {

@@ -13,6 +13,12 @@ import (
 	"github.com/slipway-cdk/slipway/internal/util/texts"
 )
 
+// onlyCreates reports whether the remaining resources of a report are all new, and no stack outside the app may have their predecessors.
+func onlyCreates(r tasks.EditReport) bool {
+	mayBeKept := func(left tasks.Remaining) bool { return left.Action == tasks.Drop || left.Move != "" }
+	return len(r.OtherStacks) == 0 && !slices.ContainsFunc(r.Remaining, mayBeKept)
+}
+
 // printRemaining prints the stateful resources that a deploy would still drop or create, and the commands that would keep them. complete
 // adds the user's flags to those commands, which are never wrapped.
 func printRemaining(w io.Writer, r tasks.EditReport, complete func(string) string) {

@@ -22,8 +22,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// writeMoves adds the moves of a refactor's dry run to the app's file of moves. It returns the report of that run.
-func writeMoves(ctx context.Context, b *backend, d desired, in tasks.RefactorInput, f taskFlags, w io.Writer) (tasks.EditReport, error) {
+// writeMoves adds the moves of a refactor's dry run to the app's file of moves. It returns the report of that run. wholeApp is true if the
+// user has named no stacks.
+func writeMoves(ctx context.Context, b *backend, d desired, in tasks.RefactorInput, f taskFlags, wholeApp bool, w io.Writer) (tasks.EditReport, error) {
 	body, err := input.File(moves.FileName, limits.Settings)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return tasks.EditReport{}, moves.Unreadable(err)
@@ -37,6 +38,9 @@ func writeMoves(ctx context.Context, b *backend, d desired, in tasks.RefactorInp
 	call := taskCall{command: tasks.Refactor, input: in, dryRun: true}.on(d)
 	call.options.WaitForLock = int(f.given.LockTimeout.Seconds())
 	out, err := runTask[tasks.EditReport](ctx, b, call)
+	if err == nil && wholeApp {
+		out, err = retryInUsableAccounts(ctx, b, call, in.Moves, out)
+	}
 	if err != nil {
 		return tasks.EditReport{}, err
 	}

@@ -117,7 +117,9 @@ func (st *Stack) check(ctx context.Context) error {
 			return err
 		}
 		if problem != nil {
-			return diag.Diagnostics{*problem}.InStack(st.Name)
+			refusal := *problem
+			refusal.Account = st.Account // Stacks of several accounts may have this name.
+			return diag.Diagnostics{refusal}.InStack(st.Name)
 		}
 	}
 	if s.file.Report.Seen == nil {
