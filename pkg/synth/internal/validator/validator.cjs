@@ -4,7 +4,7 @@ const fs = require("node:fs");
 const path = require("node:path");
 
 /** V8 prints an error for a flag that it does not know, so these are the versions of Node.js that were tested. */
-const knownNode = /^(20|22|24)\./;
+const knownNode = /^(20|22|24|26)\./;
 const knownValidator = /^1\./;
 /** The validator's memory grows in small steps, and each causes a full garbage collection. Pages that it never touches cost nothing. */
 const reservedBytes = 256 << 20;
