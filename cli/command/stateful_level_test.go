@@ -36,7 +36,7 @@ func TestWhatTheLevelStatefulStopsAt(t *testing.T) {
 		"the retained log group of a renamed function": {before: withLogs, after: strings.Replace(withLogs, `"worker"`, `"other"`, 1)},
 		"a retained log group that a function chooses": {before: chosenLogs},
 		"a function's log group that is deleted":       {before: loggingFunction + "," + logs(ofWorker, "Delete"), says: []string{"Logs is deleted with its data"}},
-		"a retained log group of no function":          {before: loggingFunction + "," + logs(`"audit"`, "Retain"), says: []string{"Logs leaves the stack"}},
+		"a retained log group of no function":          {before: loggingFunction + "," + logs(`"audit"`, "Retain")},
 		"a parameter with the template's value":        {before: parameter},
 		"a parameter that was overwritten": {
 			before: parameter, says: []string{"Setting is deleted with its data", "!by hand"},

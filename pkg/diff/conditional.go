@@ -71,15 +71,16 @@ func (d *differ) conditional(change *Change, was *state.Resource, desired map[st
 	}
 	t := d.in.lookup(change.Type)
 	retained := change.UpdateReplacePolicy == "Retain" && !t.DeleteBeforeCreate
+	inCluster := resourcetype.ClusterOf(was.ResourceType, was.Properties) != ""
 	name := collision(t, was.Properties, desired)
 	warning := diag.Diagnostic{
 		Severity: diag.Warning, Code: "replacement_name_conflict", LogicalID: change.LogicalID, Path: "Properties." + change.Changes[i].Path,
 		Summary: "the update of " + change.LogicalID + " may need a replacement, and would then fail",
 	}
 	switch {
-	case stateful(t, change.Type) && !retained && !d.in.ReplaceStateful:
+	case stateful(t, change.Type) && !inCluster && !retained && !d.in.ReplaceStateful:
 		warning.Code = codes.DataLoss
-		warning.Detail = "a replacement would lose its data"
+		warning.Detail = "a replacement would lose its " + resourcetype.Content(change.Type)
 		warning.Next = "To allow it, pass --force-stateful-recreation or set UpdateReplacePolicy: Retain."
 	case name != "" && !t.DeleteBeforeCreate && (retained || !d.in.DeleteFirst):
 		warning.Detail = "a replacement can't have the same " + name + " as the old resource"

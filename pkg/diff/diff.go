@@ -60,8 +60,9 @@ type Change struct {
 	// Stateful is true if replacing or deleting the deployed resource loses data.
 	Stateful bool `json:"stateful,omitempty"`
 	// StatefulExempt is true if the approval level "stateful" does not count the removal or replacement of this resource. That applies to a
-	// nested stack whose own plan lists its resources, to a function's retained log group, and to an SSM parameter that still has the
-	// template's value. It also applies to a private hosted zone, and to an AwsCustomResource without a Delete call. The planner sets it.
+	// nested stack whose own plan lists its resources, to a retained log group, to an instance of a database cluster, and to an SSM parameter
+	// that still has the template's value. It also applies to a private hosted zone, and to an AwsCustomResource without a Delete call. The
+	// planner sets it.
 	StatefulExempt bool `json:"statefulExempt,omitempty"`
 	// OnlyIfEmpty is true if the change deletes a bucket or repository that nothing empties first. The delete fails if it has contents.
 	// The planner sets it.

@@ -1,8 +1,7 @@
 package planrisk
 
 import (
-	"slices"
-	"strings"
+	"cmp"
 
 	"github.com/slipway-cdk/slipway/internal/model/physical"
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
@@ -19,34 +18,26 @@ func IsStateful(typeName string) bool {
 }
 
 // IsStore reports whether a type is stateful, and an app misses its data if it switches to another resource of the type. That leaves out
-// logs and parameters, which may start empty, and keys, which the data names itself.
+// logs and parameters, which may start empty, keys, which the data names itself, and distributions, which have no data.
 func IsStore(typeName string) bool {
-	return IsStateful(typeName) && !restore.MayStartEmpty(typeName) && !resourcetype.IsEncryptionKey(typeName)
+	hasData := IsStateful(typeName) && resourcetype.Of(typeName).OnlyAddress == ""
+	return hasData && !restore.MayStartEmpty(typeName) && !resourcetype.IsEncryptionKey(typeName)
 }
 
-// IsFunctionLog reports whether a resource is the log group of one of a stack's functions. A function does not read its logs, so it misses
-// nothing if they stay behind.
-func IsFunctionLog(stack map[string]*state.Resource, typeName, physicalID string) bool {
-	if !resourcetype.IsLogGroup(typeName) || physicalID == "" {
-		return false
-	}
-	for _, r := range stack {
-		if name, _ := resourcetype.ImplicitLogGroup(r.ResourceType, r.PhysicalID, r.Properties); name == physicalID {
-			return true
-		}
-	}
-	return false
+// LeavesLogs reports whether a change takes a log group out of use, or may do so, and the log group stays in AWS. An app does not read its
+// logs, so it misses nothing.
+func LeavesLogs(c diff.Change) bool {
+	return resourcetype.IsLogGroup(cmp.Or(c.OldType, c.Type)) && retainsOld(c)
 }
 
-// FollowsFunction reports whether a change replaces the log group of a function because that function gets another name. The function need
-// not be in the state, as after `slipway state rm`. isFunction reports whether a logical ID is a function of the template.
-func FollowsFunction(c diff.Change, isFunction func(logicalID string) bool) bool {
-	if c.Action != diff.ActionReplace || !resourcetype.IsLogGroup(c.Type) || !strings.HasPrefix(c.RetainedID, "/aws/lambda/") {
-		return false
-	}
-	return slices.ContainsFunc(c.Changes, func(pc diff.PropertyChange) bool {
-		return pc.Path == resourcetype.Of(c.Type).Name.Property && (isFunction(pc.Cause) || slices.ContainsFunc(pc.NewRefs, isFunction))
-	})
+// retainsOld reports whether the deployed resource stays in AWS if a change removes or replaces it.
+func retainsOld(c diff.Change) bool {
+	return c.Retain || (c.MayReplace && c.UpdateReplacePolicy == "Retain" && !c.DeleteFirst)
+}
+
+// IsClusterMember reports whether a deployed resource is a database instance whose data belongs to a cluster. The entry may be nil.
+func IsClusterMember(r *state.Resource) bool {
+	return r != nil && resourcetype.ClusterOf(r.ResourceType, r.Properties) != ""
 }
 
 // RemovalRisksData reports whether the removal of an entry from its stack reaches the approval level "stateful". It knows only the state.
@@ -61,8 +52,7 @@ func Removal(stack map[string]*state.Resource, id string) diff.Change {
 	r := stack[id]
 	retained := diff.Retained(r.DeletionPolicy)
 	empties := !retained && physical.Empties(r) && !physical.OnlyEmpties(r)
-	return diff.Change{
-		LogicalID: id, Type: r.ResourceType, Action: diff.ActionDelete, Retain: retained, Stateful: diff.Stateful(r) || empties,
-		StatefulExempt: (retained && IsFunctionLog(stack, r.ResourceType, r.PhysicalID)) || IsHarmlessDelete(r.ResourceType, r.Properties),
-	}
+	c := diff.Change{LogicalID: id, Type: r.ResourceType, Action: diff.ActionDelete, Retain: retained, Stateful: diff.Stateful(r) || empties}
+	c.StatefulExempt = LeavesLogs(c) || IsClusterMember(r) || IsHarmlessDelete(r.ResourceType, r.Properties)
+	return c
 }

@@ -24,7 +24,15 @@ func TestWhichRemovalsOfEntriesRiskData(t *testing.T) {
 		"files that go":              {entry: state.Resource{ResourceType: "Custom::CDKBucketDeployment", Properties: map[string]any{"RetainOnDelete": false}}, risks: true},
 		"a function's retained logs": {entry: state.Resource{ResourceType: logs, PhysicalID: "/aws/lambda/api", DeletionPolicy: "Retain"}},
 		"a function's deleted logs":  {entry: state.Resource{ResourceType: logs, PhysicalID: "/aws/lambda/api"}, risks: true},
-		"other retained logs":        {entry: state.Resource{ResourceType: logs, PhysicalID: "audit", DeletionPolicy: "Retain"}, risks: true},
+		"other retained logs":        {entry: state.Resource{ResourceType: logs, PhysicalID: "audit", DeletionPolicy: "Retain"}},
+		"logs with a snapshot":       {entry: state.Resource{ResourceType: logs, PhysicalID: "audit", DeletionPolicy: "Snapshot"}, risks: true},
+		"a distribution":             {entry: state.Resource{ResourceType: "AWS::CloudFront::Distribution"}, risks: true},
+		"an Aurora instance":         {entry: instanceIn("RDS", "main"), store: true},
+		"a DocumentDB instance":      {entry: instanceIn("DocDB", "main"), store: true},
+		"a Neptune instance":         {entry: instanceIn("Neptune", "main"), store: true},
+		"an instance on its own":     {entry: instanceIn("RDS", nil), risks: true, store: true},
+		"an empty cluster name":      {entry: instanceIn("RDS", ""), risks: true, store: true},
+		"a redacted cluster name":    {entry: instanceIn("RDS", "***"), risks: true, store: true},
 	} {
 		risks := RemovalRisksData(map[string]*state.Resource{"Function": function, "Entry": &c.entry}, "Entry")
 		if store := IsStore(c.entry.ResourceType); risks != c.risks || store != c.store {
@@ -33,21 +41,23 @@ func TestWhichRemovalsOfEntriesRiskData(t *testing.T) {
 	}
 }
 
-func TestALogGroupFollowsAFunctionThatHasLeftTheState(t *testing.T) {
+func instanceIn(service string, cluster any) state.Resource {
+	return state.Resource{ResourceType: "AWS::" + service + "::DBInstance", Properties: map[string]any{"DBClusterIdentifier": cluster}}
+}
+
+func TestALogGroupIsExemptOnlyIfItStaysInAWS(t *testing.T) {
+	const logs = "AWS::Logs::LogGroup"
 	for name, c := range map[string]struct {
-		retained, source string
-		want             bool
+		change diff.Change
+		want   bool
 	}{
-		"the function's log group":        {"/aws/lambda/old", "Fn", true},
-		"a log group that is deleted":     {"", "Fn", false},
-		"one that had another purpose":    {"audit", "Fn", false},
-		"one that follows something else": {"/aws/lambda/old", "Queue", false},
+		"it is replaced and retained": {diff.Change{Type: logs, Action: diff.ActionReplace, Retain: true}, true},
+		"it is replaced and deleted":  {diff.Change{Type: logs, Action: diff.ActionReplace}, false},
+		"it would be retained":        {diff.Change{Type: logs, Action: diff.ActionUpdate, MayReplace: true, UpdateReplacePolicy: "Retain"}, true},
+		"it would be deleted first":   {diff.Change{Type: logs, Action: diff.ActionUpdate, MayReplace: true, UpdateReplacePolicy: "Retain", DeleteFirst: true}, false},
+		"it takes a table's place":    {diff.Change{Type: logs, OldType: "AWS::DynamoDB::Table", Action: diff.ActionReplace, Retain: true}, false},
 	} {
-		change := diff.Change{
-			Type: "AWS::Logs::LogGroup", Action: diff.ActionReplace, RetainedID: c.retained,
-			Changes: []diff.PropertyChange{{Path: "LogGroupName", Unknown: true, NewRefs: []string{c.source}}},
-		}
-		if got := FollowsFunction(change, func(id string) bool { return id == "Fn" }); got != c.want {
+		if got := LeavesLogs(c.change); got != c.want {
 			t.Errorf("%s: got %t, want %t", name, got, c.want)
 		}
 	}

@@ -144,7 +144,8 @@ func Family(list []plan.StackView, stack runlog.StackRef) []plan.StackView {
 // NeedsForce reports whether the deploy needs --force-stateful-recreation to do what its plan shows.
 func NeedsForce(list []plan.StackView) bool {
 	return slices.ContainsFunc(Of(list).Destructive, func(c StackChange) bool {
-		return len(c.RebuiltIndexes) > 0 || c.Stateful && !c.Retain && (c.Action != diff.ActionDelete || c.Leftover != "")
+		losesData := c.Stateful && !c.Retain && (!c.StatefulExempt || len(c.DeletedBefore) > 0)
+		return len(c.RebuiltIndexes) > 0 || (losesData && (c.Action != diff.ActionDelete || c.Leftover != ""))
 	})
 }
 

@@ -117,7 +117,7 @@ func (s surroundings) ofReplacement(c diff.Change) DataRisk {
 		return DataRisk{}
 	}
 	certain := c.Action == diff.ActionReplace && !c.Speculative
-	retained := c.Retain || c.MayReplace && c.UpdateReplacePolicy == "Retain" && !c.DeleteFirst
+	retained := retainsOld(c)
 	replaced := "is replaced"
 	moves := "moves"
 	stays := "stays"
@@ -133,6 +133,9 @@ func (s surroundings) ofReplacement(c diff.Change) DataRisk {
 		fate = stays + " in AWS"
 	}
 	risk := DataRisk{Deletes: !retained, OnlyRetains: retained, Empty: s.startsEmpty(c), Reason: replaced + ", and the old resource " + fate}
+	if oldType := cmp.Or(c.OldType, c.Type); retained && resourcetype.Of(oldType).OnlyAddress != "" {
+		risk.Reason += " with its " + resourcetype.Content(oldType)
+	}
 	if risk.Empty {
 		successor := "a new, empty resource"
 		if source := RestoredFrom(c); source != "" {
@@ -206,7 +209,8 @@ func withSwitches(risk DataRisk, c diff.Change) DataRisk {
 func (s surroundings) startsEmpty(c diff.Change) bool {
 	facts := resourcetype.Of(c.Type)
 	stateful := IsStateful(cmp.Or(c.OldType, c.Type)) || facts.ManagesStore
-	return stateful && !s.rollback && !facts.ValueInTemplate && !resourcetype.IsStack(c.Type)
+	hasData := stateful && resourcetype.Of(cmp.Or(c.OldType, c.Type)).OnlyAddress == ""
+	return hasData && !s.rollback && !facts.ValueInTemplate && !resourcetype.IsStack(c.Type)
 }
 
 // deletion says how a stateful resource is deleted under a DeletionPolicy or an UpdateReplacePolicy.
@@ -216,6 +220,9 @@ func deletion(c diff.Change, policy string) string {
 	}
 	if c.OnlyIfEmpty {
 		return "deleted, which fails unless it is empty"
+	}
+	if oldType := cmp.Or(c.OldType, c.Type); resourcetype.Of(oldType).OnlyAddress != "" {
+		return "deleted, so its " + resourcetype.Content(oldType) + " is lost"
 	}
 	return "deleted with its data"
 }

@@ -1,17 +1,16 @@
 package valuediff
 
 import (
-	"encoding/base64"
 	"encoding/json"
 	"reflect"
 	"slices"
 	"strings"
 	"unicode"
-	"unicode/utf8"
 
 	"github.com/slipway-cdk/slipway/internal/util/jsondiff"
 	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/internal/util/lazy"
+	"github.com/slipway-cdk/slipway/internal/util/texts"
 )
 
 // contextLines is the number of unchanged lines that are shown before and after a changed one.
@@ -43,8 +42,8 @@ func (o Options) insideStrings(c change) []Entry {
 		return []Entry{e}
 	}
 	e := c.entry(Text)
-	plainOld, oldEncoded := fromBase64(old)
-	plainNew, newEncoded := fromBase64(is)
+	plainOld, oldEncoded := texts.FromBase64(old)
+	plainNew, newEncoded := texts.FromBase64(is)
 	switch {
 	case oldEncoded == c.hadOld && newEncoded == c.hasNew:
 		e.Note = "decoded from Base64"
@@ -114,16 +113,6 @@ func newAsset(path, old, is string) string {
 		return "new code"
 	}
 	return "new content"
-}
-
-// fromBase64 decodes a script, such as an instance's user data. It requires white space in the result, so that a word that happens to be
-// valid Base64 stays as it is.
-func fromBase64(s string) (text string, ok bool) {
-	decoded, err := base64.StdEncoding.DecodeString(s)
-	text = string(decoded)
-	binary := func(r rune) bool { return !unicode.IsPrint(r) && !unicode.IsSpace(r) }
-	isScript := strings.HasPrefix(text, "#!") || (len(text) >= 12 && strings.ContainsAny(text, " \n"))
-	return text, err == nil && isScript && utf8.ValidString(text) && !strings.ContainsFunc(text, binary) && base64.StdEncoding.EncodeToString(decoded) == s
 }
 
 func linesOf(text string, exists bool) []string {

@@ -188,7 +188,7 @@ func (o Options) hides(path string, v any) bool {
 		return false
 	}
 	text, _ := v.(string)
-	decoded, encoded := fromBase64(text)
+	decoded, encoded := texts.FromBase64(text)
 	return o.Hide(path, oneLine(v)) || (encoded && o.Hide(path, decoded))
 }
 

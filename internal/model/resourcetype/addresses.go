@@ -26,3 +26,11 @@ var addresses = map[string]string{
 // Address names what users outside the app lose if a resource of a type is deleted and created again, such as "URL". It returns "" if
 // nothing is known.
 func Address(typeName string) string { return addresses[typeName] }
+
+// Content names what the delete of a stateful resource loses, such as "data" or "domain name".
+func Content(typeName string) string {
+	if Of(typeName).OnlyAddress != "" {
+		return Address(typeName)
+	}
+	return "data"
+}

@@ -112,6 +112,8 @@ type Facts struct {
 	SnapshotByDefault bool
 	// ClusterProperty is the property that makes a database instance part of a cluster. The data then belongs to the cluster.
 	ClusterProperty string
+	// OnlyAddress is set for a stateful type that has no data, and whose delete loses only its Address. It is the attribute with that address.
+	OnlyAddress string
 	// ValueInTemplate is true if the template's Value property is the resource's entire content, as it is for an SSM parameter. The Value
 	// attribute then returns that content.
 	ValueInTemplate bool

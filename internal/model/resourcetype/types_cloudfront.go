@@ -25,6 +25,7 @@ var cloudfrontTypes = []Facts{
 		},
 		StabilizesLate:         everyWrite,
 		LateOnlyForViewers:     true,
+		OnlyAddress:            "DomainName",
 		ServesOldConfiguration: true,
 		GrantsFirst:            true,
 		InitiallyUnset:         []string{"Tags"},

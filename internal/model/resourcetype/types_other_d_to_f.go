@@ -47,8 +47,9 @@ var otherTypesDToF = []Facts{
 		UpdatedInPlace: []string{"EngineVersion"},
 	},
 	{
-		Type: "AWS::DocDB::DBInstance",
-		Name: NameRule{Property: "DBInstanceIdentifier", MaxLen: 63, Lower: true, Letter: true},
+		Type:            "AWS::DocDB::DBInstance",
+		ClusterProperty: "DBClusterIdentifier",
+		Name:            NameRule{Property: "DBInstanceIdentifier", MaxLen: 63, Lower: true, Letter: true},
 		Removals: []Removal{
 			{Source: docDBRemovals, Kept: "CACertificateIdentifier EnablePerformanceInsights PreferredMaintenanceWindow"},
 			{Source: unknown, Kept: "AutoMinorVersionUpgrade"},

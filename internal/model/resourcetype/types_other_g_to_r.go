@@ -123,6 +123,7 @@ var otherTypesGToR = []Facts{
 	{Type: "AWS::MSK::Cluster", UniqueBy: []string{"ClusterName"}},
 	{Type: "AWS::MSK::ClusterPolicy", Slots: []Slot{{On: "ClusterArn"}}},
 	{Type: "AWS::Neptune::DBCluster", SnapshotNameLen: 63, RestoreSources: []string{"SnapshotIdentifier", "SourceDBClusterIdentifier"}},
+	{Type: "AWS::Neptune::DBInstance", ClusterProperty: "DBClusterIdentifier"},
 	{Type: "AWS::NetworkFirewall::LoggingConfiguration", Slots: []Slot{{On: "FirewallArn"}}},
 	{Type: "AWS::OpenSearchService::Domain", Policies: Policies{VersionProperty: "EngineVersion"}},
 	{Type: "AWS::Organizations::Policy", Access: Access{Targets: []string{"TargetIds"}}},

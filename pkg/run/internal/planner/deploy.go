@@ -64,7 +64,7 @@ func (c *comparison) run(ctx context.Context) error {
 		{c.orderRecreations, judge(ofRecreations)},
 		{c.deletePartsFirst, judge(ofParts)},
 		{judge(ofPreview)},
-		{c.judgeEachChange, judge(ofChanges), c.findNeeds, c.exemptReplacedParameters, judge(ofNeeds)},
+		{c.judgeEachChange, judge(ofChanges), c.findNeeds, c.exemptReplacements, judge(ofNeeds)},
 		{c.planReverts, c.buildOperations, judgeRemovals},
 		{c.orderContested, c.noteReaders, judge(ofImports), c.readOutside, c.pinSSMValues},
 		{c.planOutputs, judge(ofOutputs)},

@@ -18,9 +18,10 @@ import (
 // This file sets diff.Change.StatefulExempt. Each exemption needs evidence that the plan's changes alone don't have. Without that evidence,
 // the change counts as data at risk.
 
-// exemptRemovals marks the stateful resources that leave a stack without a risk to its data. The plan must name its retained resources.
+// exemptRemovals marks the stateful resources that leave a stack without a risk to its data.
 func (c *planning) exemptRemovals(ctx context.Context) {
 	c.plan.exemptRetainedLogs()
+	c.exemptClusterMembers(c.plan.View.Changes)
 	c.exemptHarmlessDeletes()
 	byDeploy := situationOf(c.req).command == runlog.CommandDeploy || c.req.Stacks[0].Part.Pruned
 	if byDeploy && (c.at.pass == deploymentPass || asksIfStateful(c.stack)) {
@@ -31,34 +32,59 @@ func (c *planning) exemptRemovals(ctx context.Context) {
 // asksIfStateful reports whether a stack's own run is judged by the level stateful again.
 func asksIfStateful(s request.Stack) bool { return s.Approval != nil && s.Approval.Stateful }
 
-// exemptRetainedLogs marks the retained log groups of the stack's functions. The logs stay, and a function does not read them.
+// exemptRetainedLogs marks the log groups that stay in AWS.
 func (p *Stack) exemptRetainedLogs() {
-	isFunction := func(id string) bool { return p.declared[id] != nil && resourcetype.Of(p.declared[id].Type).IsFunction }
 	for i, change := range p.View.Changes {
-		if change.OldType != "" || p.current == nil {
-			continue
-		}
-		if planrisk.IsFunctionLog(p.current.Resources, change.Type, change.RetainedID) || planrisk.FollowsFunction(change, isFunction) {
+		if planrisk.LeavesLogs(change) {
 			p.View.Changes[i].StatefulExempt = true
 		}
 	}
 }
 
+// exemptClusterMembers marks the removals and replacements of the database instances whose deployed entries name a cluster.
+func (c *planning) exemptClusterMembers(changes []diff.Change) {
+	// A rollback may change a logical ID once for each deploy, and the state has the entry only for the first of those changes.
+	seen := map[string]bool{}
+	for i, change := range changes {
+		isFirst := change.Leftover != "" || !seen[change.LogicalID]
+		if change.Leftover == "" {
+			seen[change.LogicalID] = true
+		}
+
+		leaves := change.Action == diff.ActionDelete || change.Action == diff.ActionReplace || change.MayReplace
+		if leaves && isFirst && planrisk.IsClusterMember(c.leaving(change).Resource) {
+			changes[i].StatefulExempt = true
+		}
+	}
+}
+
+// leaving returns the deployed resource that a change removes or replaces. Its entry is nil if the state lacks it.
+func (c *planning) leaving(change diff.Change) state.OldHalf {
+	old := state.OldHalf{Resource: workingstate.Entry(c.working.Persisted, change.LogicalID)}
+	if change.Leftover == "" {
+		return old
+	}
+
+	for _, pending := range slices.Concat(c.pending, c.working.Cleanup) {
+		if pending.LogicalID == change.LogicalID && pending.Resource.PhysicalID == change.Leftover {
+			old = pending
+		}
+	}
+	if old.Resource != nil && old.Resource.PhysicalID != change.Leftover {
+		return state.OldHalf{}
+	}
+	return old
+}
+
 // exemptHarmlessDeletes marks the deletes of custom resources and hosted zones that their entries show to be harmless. The remnant of a
 // failed create was never in use.
 func (c *planning) exemptHarmlessDeletes() {
-	ws := c.working
 	for i, change := range c.plan.View.Changes {
 		if planrisk.DeleteRisk(change) == "" {
 			continue
 		}
-		old := state.OldHalf{Resource: workingstate.Entry(ws.Persisted, change.LogicalID)}
-		for _, pending := range slices.Concat(c.pending, ws.Cleanup) {
-			if pending.LogicalID == change.LogicalID && change.Leftover != "" && pending.Resource.PhysicalID == change.Leftover {
-				old = pending
-			}
-		}
-		if r := old.Resource; r != nil && (change.Leftover == "" || change.Leftover == r.PhysicalID) {
+		old := c.leaving(change)
+		if r := old.Resource; r != nil {
 			c.plan.View.Changes[i].StatefulExempt = old.Remnant || planrisk.IsHarmlessDelete(r.ResourceType, r.Properties)
 		}
 	}
@@ -69,8 +95,9 @@ func (c *planning) exemptParameters(ctx context.Context) {
 	c.exemptUnedited(ctx, c.plan.current, c.plan.View.Changes, diff.ActionDelete)
 }
 
-// exemptReplacedParameters is exemptParameters for replacements, which are refused without it.
-func (c *comparison) exemptReplacedParameters(ctx context.Context) error {
+// exemptReplacements marks the replacements that risk no data, because they are refused otherwise.
+func (c *comparison) exemptReplacements(ctx context.Context) error {
+	c.exemptClusterMembers(c.result.Changes)
 	c.exemptUnedited(ctx, c.working.Persisted, c.result.Changes, diff.ActionReplace)
 	return nil
 }

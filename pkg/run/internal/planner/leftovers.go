@@ -1,7 +1,6 @@
 package planner
 
 import (
-	"fmt"
 	"slices"
 
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -52,10 +51,10 @@ func leftovers(pending []state.OldHalf, changes []diff.Change) []plan.Leftover {
 func guardDisplaced(displaced []diff.Change) diag.Diagnostics {
 	var diags diag.Diagnostics
 	for _, c := range displaced {
-		if c.Stateful && !c.Retain {
+		if c.Stateful && !c.Retain && !c.StatefulExempt {
 			diags = append(diags, diag.Diagnostic{
 				Severity: diag.Error, LogicalID: c.LogicalID,
-				Summary: fmt.Sprintf("%s (%s) would be replaced and its data lost", c.LogicalID, c.Type),
+				Summary: describeLoss(c),
 				Detail:  "the template fits an earlier resource, which is used again; " + c.Leftover + " would be deleted",
 				Next:    "Pass --force-stateful-recreation if that is meant, or set UpdateReplacePolicy: Retain to keep both.",
 			})

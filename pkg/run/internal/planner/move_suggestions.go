@@ -191,7 +191,7 @@ func fateOf(r *state.Resource) string {
 	case diff.DeletionPolicy(r) == "Snapshot":
 		return "deleted after a final snapshot"
 	case diff.Stateful(r) && !resourcetype.DeleteNeedsEmpty(r.ResourceType, r.Properties):
-		return "deleted, with its data"
+		return "deleted, with its " + resourcetype.Content(r.ResourceType)
 	}
 	return "deleted"
 }

@@ -1,6 +1,7 @@
 package planner
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -10,6 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
 	"github.com/slipway-cdk/slipway/internal/model/addrs"
 	"github.com/slipway-cdk/slipway/internal/model/codes"
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/provider"
@@ -22,7 +24,9 @@ func (c *comparison) checkDataLoss() diag.Diagnostics {
 		return nil
 	}
 	changes := c.result.Changes
-	return append(c.withAdviceForNewTypes(guardStateful(changes)), guardDisplaced(leftoverChanges(c.displaced, c.working.Persisted, changes))...)
+	displaced := leftoverChanges(c.displaced, c.working.Persisted, changes)
+	c.exemptClusterMembers(displaced)
+	return append(c.withAdviceForNewTypes(guardStateful(changes)), guardDisplaced(displaced)...)
 }
 
 // guardStateful reports the replacements that would lose data and the indexes that would be rebuilt.
@@ -42,7 +46,7 @@ func guardStateful(changes []diff.Change) diag.Diagnostics {
 		}
 		diags = append(diags, diag.Diagnostic{
 			Severity: diag.Error, Code: codes.DataLoss, LogicalID: c.LogicalID,
-			Summary: fmt.Sprintf("%s (%s) would be replaced and its data lost", c.LogicalID, c.Type),
+			Summary: describeLoss(c),
 			Detail:  "a property that can't be changed in place has changed: " + strings.Join(replacingPaths(c), ", "),
 			Next:    "Pass --force-stateful-recreation if that is meant, set UpdateReplacePolicy: Retain, or revert the change.",
 		})
@@ -58,6 +62,14 @@ func guardStateful(changes []diff.Change) diag.Diagnostics {
 		}
 	}
 	return diags
+}
+
+// describeLoss says what the replacement of a stateful resource would lose.
+func describeLoss(c diff.Change) string {
+	if oldType := cmp.Or(c.OldType, c.Type); resourcetype.Of(oldType).OnlyAddress != "" {
+		return fmt.Sprintf("%s (%s) would be replaced and its %s lost", c.LogicalID, c.Type, resourcetype.Address(oldType))
+	}
+	return fmt.Sprintf("%s (%s) would be replaced and its data lost", c.LogicalID, c.Type)
 }
 
 func replacingPaths(c diff.Change) []string {

@@ -45,6 +45,21 @@ type store struct {
 	custom bool
 	// restored is true if the deploy creates the store from a snapshot or another database.
 	restored bool
+	// cluster is the cluster that keeps the data of a database instance, if it is known.
+	cluster string
+}
+
+// sharesCluster reports whether two stores are instances of one database cluster, or such an instance and its cluster.
+func (s store) sharesCluster(other store) bool {
+	if s.stack.Account != other.stack.Account || s.stack.Region != other.stack.Region {
+		return false
+	}
+
+	isIn := func(member, other store) bool {
+		isCluster := resourcetype.IsClusterOf(member.typeName, other.typeName) && strings.EqualFold(other.name, member.cluster)
+		return member.cluster != "" && (member.cluster == other.cluster || isCluster)
+	}
+	return isIn(s, other) || isIn(other, s)
 }
 
 // is reports whether two stores are one resource in AWS. A new store takes the place of one whose name it gets.
@@ -71,7 +86,7 @@ type stackStores struct {
 func existingStore(stack runlog.StackRef, id string, r *state.Resource) store {
 	s := store{
 		stack: stack, logicalID: id, typeName: r.ResourceType, physicalID: r.PhysicalID, entry: r, name: physical.LastWord(r.PhysicalID),
-		label: stack.Name + "/" + construct.NewOrigin(r.ConstructPath(), "").Label(id),
+		label: stack.Name + "/" + construct.NewOrigin(r.ConstructPath(), "").Label(id), cluster: resourcetype.ClusterOf(r.ResourceType, r.Properties),
 	}
 	if names := givenNames(nil, r.ResourceType, r.Properties); len(names) > 0 && strings.HasSuffix(r.PhysicalID, names[0]) && len(names[0]) >= len(s.name) {
 		s.name = names[0]
@@ -97,6 +112,9 @@ func storesOf(stack runlog.StackRef, rec *state.Record) *stackStores {
 			found.add(existingStore(stack, id, r))
 		case !borrowsID:
 			found.others[physical.LastWord(r.PhysicalID)] = true
+			if address, _ := r.Attributes[resourcetype.Of(r.ResourceType).OnlyAddress].(string); address != "" {
+				found.others[physical.LastWord(address)] = true
+			}
 		}
 	}
 	found.addSources(stack, crossstack.Reads{Imports: rec.Imports, Outputs: rec.OutputReads})
@@ -308,10 +326,10 @@ func (v visibleStores) isOther(token string) bool {
 	return slices.ContainsFunc(v.stacks, func(stack *stackStores) bool { return stack.others[token] })
 }
 
-// named returns the stores that a value names. A policy's statements don't count, because they only allow a use.
+// named returns the stores that a value names.
 func (v visibleStores) named(by storeReader, value any) (stores []store) {
 	jsonvalue.Walk(value, nil, func(path []string, leaf any) {
-		if slices.Contains(path, policyStatements) {
+		if !mayUseStore(path, leaf) {
 			return
 		}
 		text, _ := leaf.(string)
@@ -321,7 +339,7 @@ func (v visibleStores) named(by storeReader, value any) (stores []store) {
 				stores = append(stores, v.follow(by.plan, ref)...)
 			}
 		}
-		text = placeholder().ReplaceAllString(text, " ")
+		text = placeholder().ReplaceAllString(decodedText(text), " ")
 		for _, m := range physical.Find(text, v.names...) {
 			if one, found := by.meant(text, m); found {
 				stores = append(stores, one)
@@ -397,6 +415,7 @@ func (p *Stack) plannedStore(id, typeName string) store {
 	}
 	created := store{stack: p.ref(), logicalID: id, typeName: typeName, label: p.View.Stack + "/" + change.Label(id), name: crossstack.Path(p.View.Stack, id)}
 	created.restored = planrisk.RestoredFrom(change) != ""
+	created.cluster = resourcetype.ClusterOf(typeName, p.wanted[id])
 	if names := givenNames(p.file.Facts.Types, typeName, p.wanted[id]); len(names) > 0 {
 		created.name = names[0]
 		created.custom = true

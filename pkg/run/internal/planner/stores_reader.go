@@ -45,7 +45,7 @@ func (p *Stack) plannedReader(id string) storeReader {
 			template.WalkReferences(properties, "", func(ref template.Reference) { used[ref.Target] = true })
 			return used
 		}),
-		literals: sync.OnceValue(func() map[string]bool { return collections.Set(jsonvalue.Texts(properties)) }),
+		literals: sync.OnceValue(func() map[string]bool { return collections.Set(jsonvalue.Texts(decoded(properties))) }),
 	}
 }
 

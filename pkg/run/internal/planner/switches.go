@@ -24,8 +24,6 @@ import (
 // This file sets diff.Change.Switches: a value that named a store comes to name another one. Often only one of the two is in a state that
 // the stack refers to, for example after a refactor or an orphan. The value that stands in the same place then counts as the other.
 
-const policyStatements = "Statement"
-
 // placeholder matches what diff.Redact shows for an unknown part of a value.
 var placeholder = lazy.Regexp(`\(known after deploy: [^)]*\)`)
 
@@ -84,7 +82,7 @@ func changesForeignValue(family []*Stack) bool {
 	}
 	usesRead := func(leaf any) bool {
 		text, _ := leaf.(string)
-		return slices.ContainsFunc(physical.Words(text), func(token string) bool { return read[token] })
+		return slices.ContainsFunc(physical.Words(decodedText(text)), func(token string) bool { return read[token] })
 	}
 	for _, p := range family {
 		for _, c := range p.View.Changes {
@@ -163,7 +161,9 @@ func (f switchFinder) split(r storeReader, c diff.Change, properties map[string]
 		if len(used) == 0 {
 			others[name] = properties[name]
 		}
-		stores = append(stores, used...)
+		if mayUseStore([]string{name}, properties[name]) {
+			stores = append(stores, used...)
+		}
 	}
 	if len(stores) == 0 {
 		return "", nil
@@ -177,7 +177,7 @@ func (f switchFinder) describe(found []storeSwitch, reader *Stack) (switches []d
 		if samePlace && f.reported[crossstack.Path(s.from.stack.Name, s.from.logicalID)] {
 			continue
 		}
-		if assetStorage().MatchString(s.from.physicalID) {
+		if assetStorage().MatchString(s.from.physicalID) || s.from.sharesCluster(s.to) {
 			continue
 		}
 		one := diff.Switch{From: s.from.label, FromID: s.from.physicalID, To: s.to.label, ToID: s.to.physicalID, Restored: s.to.restored}
@@ -197,15 +197,19 @@ func (f switchFinder) inUpdate(p *Stack, c diff.Change) (found []storeSwitch) {
 	planned := p.plannedReader(c.LogicalID)
 	for _, pc := range c.Changes {
 		path := strings.Split(pc.Path, ".")
-		if pc.Old == nil || (pc.New == nil && !pc.Unknown) || slices.Contains(path, policyStatements) {
+		if pc.Old == nil || (pc.New == nil && !pc.Unknown) || !mayUseStore(path, pc.Old) {
 			continue
 		}
+
+		pc.Old = decoded(pc.Old)
+		pc.New = decoded(pc.New)
+		pc.Draft = decoded(pc.Draft)
 		now := []any{pc.New, pc.Draft, intrinsic.Unknown{Refs: pc.NewRefs}}
 		before := f.usedBy(deployed, pc.Old)
 		after := f.usedBy(planned, now)
 		gained := except(after, before)
 		if pc.Label == "" && slices.ContainsFunc(path, isIndex) { // The old item may only have moved within its list.
-			now = append(now, p.wanted[c.LogicalID][path[0]])
+			now = append(now, decoded(p.wanted[c.LogicalID][path[0]]))
 			after = f.usedBy(planned, now)
 		}
 		text, _ := pc.New.(string)

@@ -45,16 +45,15 @@ func (r *refactoring) remainder(further ...move) remainder {
 	return left
 }
 
-// holdsData reports whether a wanted resource is stateful. The log group of a function does not count, as for the level stateful.
+// holdsData reports whether a wanted resource is stateful. A retained log group and an instance of a cluster do not count, as for the level
+// stateful.
 func (r *refactoring) holdsData(p location) bool {
 	want := r.wanted(p)
 	if !want.Schema.Stateful && !diff.Stateful(&want.Record) {
 		return false
 	}
-	return planrisk.IsStore(want.Type) || !diff.Retained(want.Record.DeletionPolicy) || !slices.ContainsFunc(want.Record.Dependencies, func(id string) bool {
-		on := r.wanted(location{p.stack, id})
-		return on != nil && resourcetype.Of(on.Type).IsFunction
-	})
+	retainsLogs := resourcetype.IsLogGroup(want.Type) && diff.Retained(want.Record.DeletionPolicy)
+	return !retainsLogs && !planrisk.IsClusterMember(&want.Record)
 }
 
 // warnOfPairs names the pairs that are left to the user, those on weak evidence, and those that a deploy would replace all the same.
