@@ -18,13 +18,13 @@ func outOfBounds(in *Input, r *template.Resource, t *schema.Type, properties map
 		}
 	}
 	d := problem(r, t, p)
-	if in.Unvalidated || p.Doubtful && !in.Closed {
+	if in.Unvalidated || p.Doubtful {
 		d.Severity = diag.Warning
 		return diag.Diagnostics{d}
 	}
 	d.Next = "Correct the value. If AWS takes it all the same, pass --disable-validation."
 	if in.Closed {
-		d.Next = "Correct the value. The sandbox refuses every value that the schema forbids, even if AWS may accept it."
+		d.Next = "Correct the value. The sandbox enforces this rule of the schema, even if AWS does not."
 	}
 	return diag.Diagnostics{d}
 }

@@ -71,8 +71,20 @@ func TestAValueThatAWSMayAcceptIsOnlyAWarning(t *testing.T) {
 			t.Errorf("%s in AWS: %v", name, diags)
 		}
 		in.Closed = true
-		if diags := Check(in); !diags.HasErrors() || strings.Contains(diags[0].Next, "--disable-validation") {
-			t.Errorf("%s in an account that goes by the schemas: %v", name, diags)
+		if diags := Check(in); len(diags) != 1 || diags[0].Severity != diag.Warning {
+			t.Errorf("%s in the sandbox: %v", name, diags)
 		}
+	}
+}
+
+func TestTheSandboxDoesNotAdviseAFlagThatItIgnores(t *testing.T) {
+	in := resources(t, queue(`{"DelaySeconds":1000}`))
+	in.Closed = true
+	diags := Check(in)
+	if !diags.HasErrors() {
+		t.Fatalf("the value passes: %v", diags)
+	}
+	if strings.Contains(diags[0].Next, "--disable-validation") {
+		t.Errorf("the advice is %q", diags[0].Next)
 	}
 }

@@ -72,8 +72,8 @@ type Input struct {
 	RecreatedIn func(logicalID string) []string
 	// Unvalidated leaves the validation of property values to AWS. A value that the schemas forbid is only a warning.
 	Unvalidated bool
-	// Closed is true if the deploy goes to an environment that enforces the schemas strictly, as the simulated AWS of --local does. Real
-	// AWS accepts some values that its schemas forbid (schema.Problem.Doubtful). Such a value is certain to fail only if Closed is true.
+	// Closed is true if the deploy goes to an environment that enforces the schemas even if Unvalidated is true, as the simulated AWS of
+	// --local does.
 	Closed bool
 	// Missed, if set, is called with each error of Check that a newer schema might not cause. It returns the diagnostic to report.
 	Missed func(schemacache.Miss, diag.Diagnostic) diag.Diagnostic

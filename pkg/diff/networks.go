@@ -1,6 +1,7 @@
 package diff
 
 import (
+	"fmt"
 	"maps"
 	"net/netip"
 	"slices"
@@ -56,16 +57,35 @@ func (n *networks) add(r *template.Resource, properties map[string]any) {
 	}
 }
 
-// vpcOf identifies a resource's VPC. It returns the VPC's logical ID if the VPC is in the template, and the physical ID otherwise. It
-// returns "" if the VPC is unknown.
+// vpcOf identifies a resource's VPC. It returns the VPC's logical ID if the VPC is in the template, and otherwise the physical ID or the
+// expression that yields it. One nested stack or custom resource may supply several VPCs.
 func (n *networks) vpcOf(r *template.Resource, properties map[string]any) string {
 	for _, ref := range n.in.Dependencies[r.LogicalID] {
-		if propertyPathOf(ref.Path) == "Properties.VpcId" {
+		target := n.in.Template.Resources[ref.Target]
+		if propertyPathOf(ref.Path) != "Properties.VpcId" || target == nil {
+			continue
+		}
+		if resourcetype.Of(target.Type).Network.IsVPC {
 			return ref.Target
 		}
+		return fmt.Sprint(r.Properties["VpcId"])
 	}
 	id, _ := properties["VpcId"].(string)
 	return id
+}
+
+// warnOfOutside warns of a subnet outside the blocks that the template gives its VPC, unless it is deployed with that block. Another stack
+// or a person may have added a block to the VPC.
+func (n *networks) warnOfOutside(id, vpc string, block netip.Prefix) {
+	if was := n.in.recorded(id); was != nil && was.Properties["CidrBlock"] == block.String() {
+		return
+	}
+
+	n.diags = append(n.diags, diag.Diagnostic{
+		Severity: diag.Warning, Code: "invalid_property", LogicalID: id, Path: "Properties.CidrBlock", ShowValue: true,
+		Summary: "must lie in the block of the VPC " + vpc,
+		Next:    "Give the subnet a block of its VPC, unless the VPC has a further block from outside this stack.",
+	})
 }
 
 func (n *networks) addError(id, rule, next string) {
@@ -85,7 +105,7 @@ func (n *networks) check() diag.Diagnostics {
 		if around := n.vpcs[vpc]; len(around) > 0 && !n.open[vpc] {
 			for i, block := range blocks {
 				if !resourcetype.IPBlockWithin(block, around) {
-					n.addError(ids[i], "must lie in the block of the VPC "+vpc, "Give the subnet a block of its VPC.")
+					n.warnOfOutside(ids[i], vpc, block)
 				}
 			}
 		}

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/model/budget"
+	"github.com/slipway-cdk/slipway/internal/model/madeup"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/template"
@@ -137,6 +138,10 @@ func (e *evaluation) attribute(name, attr, path string) any {
 		}
 	}
 	v, ok := Attribute(e.scope, r, attr)
+	if !ok && e.scope.Pseudo.Simulated && template.IsCustomResource(r.Type) {
+		// The sandbox's handler returns only the attributes that the template has read so far. This is the value that it would return.
+		return madeup.From(r.PhysicalID, attr)
+	}
 	if !ok {
 		return e.failOnAttribute(name, r, attr, path)
 	}

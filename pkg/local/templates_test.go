@@ -57,12 +57,10 @@ func refusedTemplates() map[string]string {
 		"aws-cloudformation-templates--macro":                              "needs the macro AWS::Serverless-2016-10-31",
 		"aws-cloudformation-templates--test":                               "needs the macro Explode",
 		// The next templates are output of the SAM translator. Its input had a dangling reference or a resource without a type.
-		"sam--connector_dependson_replace": "DependsOn: nothing in the template is called Foo",
-		"sam--connector_hardcoded_props":   "nothing in the template is called Egg",
-		"sam--layers_with_intrinsics":      "nothing in the template is called LayerRuntimeString",
-		"sam--schema_validation_3":         "unknown resource type AWS::Foo::Bar",
-		// CloudFormation also rejects this template: "does not support deletion policy Snapshot".
-		"sam--api_with_usageplans_shared_attributes_three":            "has no snapshots",
+		"sam--connector_dependson_replace":                            "DependsOn: nothing in the template is called Foo",
+		"sam--connector_hardcoded_props":                              "nothing in the template is called Egg",
+		"sam--layers_with_intrinsics":                                 "nothing in the template is called LayerRuntimeString",
+		"sam--schema_validation_3":                                    "unknown resource type AWS::Foo::Bar",
 		"sam--state_machine_with_schedule":                            "nothing in the template is called KMSKeyArn",
 		"sam--unsupported_resources":                                  "the resource has no Type",
 		"aws-cloudformation-templates--VPCPeering-Requester.main.cfn": "the template of the nested stack is not in the cloud assembly",

@@ -26,8 +26,6 @@ func TestThePlanRefusesWhatWillFail(t *testing.T) {
 		compared bool
 	}{
 		{name: "a value out of its range", resources: object{"N": resource("AWS::SQS::Queue", object{"MessageRetentionPeriod": 4})}, want: []string{"S/N", "MessageRetentionPeriod", "from 60 to 1209600"}},
-		{name: "a runtime that the simulated Lambda lacks", resources: object{"N": resource("AWS::Lambda::Function", object{"Code": object{"ZipFile": "x"}, "Role": "arn:aws:iam::123456789012:role/x", "Handler": "i.h", "Runtime": "python9.9"})},
-			want: []string{"S/N", "Runtime"}},
 		{name: "300 networks", resources: network(cut(300, 4)), want: []string{"S/N", "CidrBlock", "from 1 to 256", "300"}},
 		{name: "more networks than fit", resources: network(cut(17, 4)), want: []string{"S/N", "CidrBlock", "16 fit, 17 are asked for"}},
 		{name: "networks that are too small", resources: network(cut(2, 1)), want: []string{"S/N", "CidrBlock", "from /16 to /28"}},

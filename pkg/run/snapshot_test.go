@@ -7,7 +7,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
-	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
 // database is a resource that can be snapshotted, and has to be replaced for another user.
@@ -99,12 +98,16 @@ func TestAResourceIsKeptIfItsSnapshotCannotBeTaken(t *testing.T) {
 	}
 }
 
-func TestASnapshotOfATypeThatHasNoneIsRefused(t *testing.T) {
+func TestASnapshotOfAStatelessResourceCountsAsDelete(t *testing.T) {
 	w := newWorld(t)
-	w.failed(w.deploy(one("T", with(topic(object{}), object{"DeletionPolicy": "Snapshot"}))), warns("T"), calls())
-	// Another tool may have recorded one.
-	w.deploy(one("T", topic(object{})))
-	w.edit(func(rec *state.Record) { rec.Resources["T"].DeletionPolicy = "Snapshot" })
+	w.succeeded(w.deploy(one("T", with(topic(object{}), object{"DeletionPolicy": "Snapshot"}))), warns("T"))
+	w.succeeded(w.destroy())
+	same(w, "the number of deletes", 1, len(w.cloud.steps("delete")))
+}
+
+func TestASnapshotOfAStatefulTypeThatHasNoneStopsItsDelete(t *testing.T) {
+	w := newWorld(t)
+	w.succeeded(w.deploy(one("T", object{"Type": "AWS::Logs::LogGroup", "DeletionPolicy": "Snapshot"})), warns("T"))
 	if h := w.destroy(); h.Result != runlog.ResultPartial || len(w.cloud.steps("delete")) != 0 {
 		t.Errorf("the result is %s, want a partial destroy without a delete: %s", h.Result, w.story(h.RunID))
 	}

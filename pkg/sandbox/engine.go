@@ -205,7 +205,8 @@ func (s *Sandbox) submit(ctx context.Context, m mutation) (ProgressEvent, error)
 }
 
 // checkModel validates properties against the type's schema, as Cloud Control does before it calls a handler. unsent has the
-// current properties in an update that sends only changes. A text that is the same there is not validated.
+// current properties in an update that sends only changes. A text that is the same there is not validated, and neither is
+// a value that AWS may accept although the schema forbids it.
 func checkModel(t *schema.Type, properties, unsent map[string]any) error {
 	if len(t.Properties) == 0 && len(t.Attributes) == 0 && len(t.ReadOnly) == 0 {
 		// The schema is empty, so there is nothing to validate the properties against.
@@ -216,7 +217,8 @@ func checkModel(t *schema.Type, properties, unsent map[string]any) error {
 		was, _ := jsonvalue.At(unsent, p.Path)
 		is, _ := jsonvalue.At(properties, p.Path)
 		text, isText := is.(string)
-		return isText && was == text && p.Kind != schema.ProblemUnknown && p.Kind != schema.ProblemReadOnly
+		unchanged := isText && was == text && p.Kind != schema.ProblemUnknown && p.Kind != schema.ProblemReadOnly
+		return unchanged || p.Doubtful
 	})
 	if len(problems) == 0 {
 		return nil

@@ -119,6 +119,8 @@ type Facts struct {
 	ValueInTemplate bool
 	// HonoredInputs are the properties whose value AWS takes from the template, although the registry calls them read-only.
 	HonoredInputs []string
+	// IgnoredInputs are the read-only properties that CloudFormation is recorded to ignore in a template. For other types it rejects them.
+	IgnoredInputs []string
 	// ReadByName is true if a template can read the resource's content by the resource's Name. For example, a dynamic reference reads an
 	// SSM parameter or a secret that way.
 	ReadByName bool

@@ -56,6 +56,8 @@ var otherTypesSToZ = []Facts{
 	{Type: "AWS::SMSVOICE::ResourcePolicy", Slots: []Slot{{On: "ResourceArn"}}},
 	{
 		Type: "AWS::SSM::Parameter",
+		// The check cfn-ssm-parameter-readonly-arn-ignored-and-ref-getatt-match-ssm of aws/aws-emulator-evaluation-suite records this.
+		IgnoredInputs: []string{"Arn"},
 		Name: NameRule{
 			// https://docs.aws.amazon.com/systems-manager/latest/APIReference/API_PutParameter.html
 			Property: "Name", MaxLen: 1011, Reserved: []string{"^aws", "^ssm"},

@@ -141,6 +141,9 @@ func (c *comparison) gather(ctx context.Context) error {
 	if expanded, err = c.asPreview(expanded); err != nil {
 		return err
 	}
+	if expanded, err = c.withoutIgnoredInputs(expanded); err != nil {
+		return err
+	}
 	p.file.TemplateKey = c.stack.TemplateKey
 	if c.macrosRan || expanded != t {
 		if p.expanded, p.file.TemplateKey, err = runstore.EncodeTemplate(expanded); err != nil {

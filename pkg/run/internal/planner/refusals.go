@@ -7,14 +7,12 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/slipway-cdk/slipway/internal/core/planrisk"
 	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
 	"github.com/slipway-cdk/slipway/internal/model/addrs"
 	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
-	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
@@ -162,45 +160,6 @@ func (c *planning) checkStackName() diag.Diagnostics {
 		Severity: diag.Error, Summary: "the name of the stack is not allowed", Detail: "it must be a letter, then letters, digits and hyphens, 128 characters at most",
 		Next: "Give the stack another stackName.",
 	}}
-}
-
-// PolicySnapshot is the DeletionPolicy or UpdateReplacePolicy that takes a snapshot before a resource is deleted.
-const PolicySnapshot = "Snapshot"
-
-// checkSnapshots refuses a policy of Snapshot for types that have no snapshots, as CloudFormation does
-// (https://docs.aws.amazon.com/AWSCloudFormation/latest/TemplateReference/aws-attribute-deletionpolicy.html). CloudFormation accepts it on a
-// file system, so a stateful type only gets a warning. The executor refuses its delete.
-func (c *comparison) checkSnapshots() diag.Diagnostics {
-	t := c.template
-	conditions := c.facts.Conditions
-	var diags diag.Diagnostics
-	for _, id := range t.Order {
-		r := t.Resources[id]
-		if !t.Live(id, conditions) || provider.CanSnapshot(r.Type) {
-			continue
-		}
-		for _, policy := range []struct {
-			name  string
-			value any
-		}{{"DeletionPolicy", r.DeletionPolicy}, {"UpdateReplacePolicy", r.UpdateReplacePolicy}} {
-			if policy.value != PolicySnapshot {
-				continue
-			}
-			d := diag.Diagnostic{
-				Severity: diag.Error, LogicalID: id, Path: policy.name,
-				Summary: r.Type + " has no snapshots", Detail: "its " + policy.name + " is Snapshot",
-				Next: "Choose Delete, Retain or RetainExceptOnCreate.",
-			}
-			if planrisk.IsStore(r.Type) {
-				d.Severity = diag.Warning
-				d.Detail += ", so its delete fails unless you pass --skip-final-snapshot"
-				diags = append(diags, d)
-				break
-			}
-			diags = append(diags, d)
-		}
-	}
-	return diags
 }
 
 // checkDependsOn refuses a DependsOn that names a resource whose condition is false, as CloudFormation does.

@@ -304,6 +304,9 @@ func (s *StackTurn) finalSnapshot(planned plan.Operation, before *state.Resource
 	if !deletes || policy != planner.PolicySnapshot || before == nil || s.Request.Options.SkipFinalSnapshot || s.working.Group.Disposable(stackgroup.KeyOf(before)) {
 		return ""
 	}
+	if !planner.NeedsSnapshot(before.ResourceType) {
+		return ""
+	}
 	return provider.FinalSnapshotName(before.ResourceType, before.PhysicalID, s.Header.RunID)
 }
 
