@@ -23,6 +23,16 @@ type Access struct {
 	AttachedByARN bool
 	// OpenWithout is the property of a policy without which the resource allows every request.
 	OpenWithout string
+	// Revisions is set if each change of the resource registers a revision with an ARN of its own, which policies allow to run.
+	Revisions *Revisions
+}
+
+// Revisions describes the revisions of a task definition or a job definition.
+type Revisions struct {
+	// Name is the property with the name that the revisions share. ARN is the attribute with the ARN of a revision.
+	Name, ARN string
+	// Roles are the paths of the identities that a revision runs as. "*" stands for each item of a list.
+	Roles []string
 }
 
 // GrantForm is a way in which properties grant access outside a policy document. The zero value means that they don't.

@@ -68,6 +68,7 @@ var ecsTypes = []Facts{
 		Type:         "AWS::ECS::TaskDefinition",
 		SharesID:     true,
 		IDAttributes: []string{"TaskDefinitionArn"},
+		Access:       Access{Revisions: &Revisions{Name: "Family", ARN: "TaskDefinitionArn", Roles: []string{"TaskRoleArn", "ExecutionRoleArn"}}},
 		// The ECS API has no such field.
 		Unsent: []string{"ContainerDefinitions.ResourceRequirements.SharingStrategy"},
 		ComparedWith: []Source{

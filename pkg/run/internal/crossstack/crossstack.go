@@ -44,6 +44,9 @@ type Forecast struct {
 	Awaited []string `json:"awaited,omitempty"`
 	// Live has what the live values have shown, by the ID of the stack or nested stack. It lacks the stacks without such an update.
 	Live map[string]Live `json:"live,omitempty"`
+	// Revisions maps the ARN of a task definition or a job definition to that of a revision with the same name and roles that takes its place.
+	// The value is empty if the deployment has yet to register that revision.
+	Revisions map[string]string `json:"revisions,omitempty"`
 }
 
 // Live is what the plan of a deployment has found in the live resources of one stack. It has no live value.

@@ -81,7 +81,7 @@ func (p *Stack) replayedAccess(overwrites map[string]diff.Overwrite, updates []*
 	dependencies := map[string][]string{}
 	for _, u := range slices.DeleteFunc(slices.Clone(updates), func(u *liveUpdate) bool { return u.plan != p }) {
 		changes = append(changes, p.View.Changes[u.change])
-		desired[u.seen.LogicalID] = u.write.Desired
+		desired[u.seen.LogicalID] = p.judged(u.seen.LogicalID, u.write.Desired)
 		dependencies[u.seen.LogicalID] = u.seen.Subject.Dependencies
 	}
 	return diff.LiveAccess(overwrites, changes, p.startingState(), desired, dependencies, p.origins.label)

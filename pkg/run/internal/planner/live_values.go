@@ -249,10 +249,11 @@ func (planner Planner) showLive(ctx context.Context, updates []*liveUpdate, g fu
 
 // liveAccess returns the IAM and security group changes of a plan that only the live values show.
 func (p *Stack) liveAccess(overwrites map[string]diff.Overwrite, updates []*liveUpdate) ([]diff.Broadening, []diff.AccessChange) {
+	overwrites = p.judgedOverwrites(overwrites)
 	if p.file.Replay != nil {
 		return p.replayedAccess(overwrites, updates)
 	}
-	return diff.LiveAccess(overwrites, p.View.Changes, p.current, p.wanted, p.file.Dependencies, p.origins.label)
+	return diff.LiveAccess(overwrites, p.View.Changes, p.current, p.allJudged(), p.file.Dependencies, p.origins.label)
 }
 
 // overwrite returns what the update overwrites, if anything.

@@ -45,6 +45,8 @@ type prediction struct {
 	recreated map[*Stack][]string
 	// unproven has predicted.unproven of the unknown values that each stack gets from other stacks.
 	unproven map[plannedValue]bool
+	// standIns has predicted.standIn of those values, by the stack and the reference.
+	standIns map[*Stack]map[string]any
 }
 
 // replacements has the effect on each resource that is or may be replaced, by the ID of the outermost stack and the resource's path.
@@ -64,6 +66,16 @@ type predicted struct {
 	effect schema.Replacement
 	// unproven is true if the value is expected to change only because an attribute may. That is no reason to refuse a deploy.
 	unproven bool
+	// standIn is set if the value is unknown only because of equivalent revisions. See nextRevisions.
+	standIn any
+}
+
+// receive notes what else is known of an unknown value that a stack gets from another one.
+func (pr *prediction) receive(p *Stack, ref string, value predicted) {
+	pr.unproven[plannedValue{p, ref}] = value.unproven
+	if value.standIn != nil {
+		pr.standIns[p] = collections.Merge(pr.standIns[p], map[string]any{ref: value.standIn})
+	}
 }
 
 // unknown predicts a value of a stack that is not known until the deploy.
@@ -96,6 +108,7 @@ func predict(plans []*Stack) *prediction {
 	pr := &prediction{
 		published: map[string]predicted{}, replacements: replacements{}, all: replacements{}, exports: map[string]map[string]schema.Replacement{},
 		changes: map[string]predictedChanges{}, recreated: map[*Stack][]string{}, unproven: map[plannedValue]bool{},
+		standIns: map[*Stack]map[string]any{},
 	}
 	for _, p := range plans {
 		protects := len(p.exported) > 0 || len(p.deletionPaths()) > 0 || p.dropsImports
@@ -148,8 +161,12 @@ func (pr *prediction) compare(p *Stack, parameters map[string]predicted, recreat
 			outputs[name] = predicted{value: value}
 		}
 	}
+	next := nextRevisionsIn(result, in.Record, pr.standIns[p])
+	standIns := next.outputs(in)
 	for name, refs := range set.UnknownRefs {
-		outputs[name] = pr.unknown(p, result, refs)
+		output := pr.unknown(p, result, refs)
+		output.standIn = standIns[name]
+		outputs[name] = output
 	}
 	for name, output := range outputs {
 		pr.published[publishedKey(p.ref(), resolver.OutputName(p.View.Stack, p.View.Region, name))] = output
@@ -163,7 +180,9 @@ func (pr *prediction) compare(p *Stack, parameters map[string]predicted, recreat
 		delete(exports, name)
 	}
 	pr.noteOutputs(p, set.Changes, outputs)
-	pr.changes[runstore.StackID(p.ref())] = newPredictedChanges(result, diags, set, outputs)
+	expected := newPredictedChanges(result, diags, set, outputs)
+	expected.revisions = next
+	pr.changes[runstore.StackID(p.ref())] = expected
 	return outputs
 }
 
@@ -237,11 +256,14 @@ func (pr *prediction) compareNested(parent *Stack, id string, soFar diff.Result,
 	}
 	passed, _ := soFar.Desired[id]["Parameters"].(map[string]any)
 	parameters := map[string]predicted{}
+	next := nextRevisionsIn(soFar, parent.input.Record, pr.standIns[parent])
 	for name, value := range passed {
 		hidden := slices.ContainsFunc(soFar.SecretPaths(id), func(p secret.Path) bool { return p[0] == "Parameters" && (len(p) == 1 || p[1] == name) })
 		switch refs := intrinsic.HasUnknown(value); {
 		case len(refs) > 0:
-			parameters[name] = pr.unknown(parent, soFar, refs)
+			parameter := pr.unknown(parent, soFar, refs)
+			parameter.standIn = next.known(id, "Parameters", name)
+			parameters[name] = parameter
 		case !hidden && !secrets.HasMask(value):
 			parameters[name] = predicted{value: value}
 		case len(passedAsBefore(id, []string{name}, parent.View.Changes)) == 0:
@@ -265,7 +287,7 @@ func (pr *prediction) compareNested(parent *Stack, id string, soFar diff.Result,
 		if output.value == nil {
 			attributes[attribute] = intrinsic.Unknown{Refs: []string{ref}}
 			effects[ref] = output.effect
-			pr.unproven[plannedValue{parent, ref}] = output.unproven
+			pr.receive(parent, ref, output)
 		}
 	}
 	return attributes
@@ -284,7 +306,7 @@ func (pr *prediction) scope(p *Stack, parameters map[string]predicted) (*intrins
 		case isPassed && passed.value == nil:
 			scope.Parameters[name] = intrinsic.Unknown{Refs: []string{ref}}
 			effects[ref] = passed.effect
-			pr.unproven[plannedValue{p, ref}] = passed.unproven
+			pr.receive(p, ref, passed)
 		case declared.NoEcho:
 		case ssm:
 			effects[ref] = schema.ReplaceMaybe // It is unknown if another stack of the deployment writes it.
@@ -306,7 +328,7 @@ func (pr *prediction) scope(p *Stack, parameters map[string]predicted) (*intrins
 				delete(values, key)
 				pending[key] = true
 				effects[prefix+key] = output.effect
-				pr.unproven[plannedValue{p, prefix + key}] = output.unproven
+				pr.receive(p, prefix+key, output)
 			default:
 				delete(pending, key)
 				values[key] = output.value

@@ -18,6 +18,8 @@ type predictedChanges struct {
 	// wanted is Stack.wanted with the predicted values, and diags has the warnings of those values.
 	wanted map[string]map[string]any
 	diags  diag.Diagnostics
+	// revisions also has the stand-ins that the stack gets from other stacks.
+	revisions nextRevisions
 }
 
 func newPredictedChanges(result diff.Result, diags diag.Diagnostics, set diff.OutputSet, outputs map[string]predicted) predictedChanges {

@@ -32,20 +32,26 @@ func (d *deployment) showPredicted(p *Stack, expected predictedChanges) {
 		return
 	}
 
-	// The plan may no longer list a postponed delete, so the access of the other resources is not judged again.
-	broadened := diff.Broadened(p.View.Changes, p.current, p.wanted)
-	p.View.Broadened = slices.Concat(
-		slices.DeleteFunc(p.View.Broadened, func(b diff.Broadening) bool { return followers[b.LogicalID] }),
-		slices.DeleteFunc(broadened, func(b diff.Broadening) bool { return !followers[b.LogicalID] }),
-	)
-	access := diff.AccessChanges(p.View.Changes, p.current, p.wanted, p.file.Dependencies, p.origins.label)
-	p.View.Access = slices.Concat(
-		slices.DeleteFunc(p.View.Access, func(a diff.AccessChange) bool { return followers[a.LogicalID] }),
-		slices.DeleteFunc(access, func(a diff.AccessChange) bool { return !followers[a.LogicalID] }),
-	)
-	diff.MarkBroadening(p.View.Changes, p.current, p.wanted)
-
+	p.judgeAccessAgain(followers)
 	d.replaceWarnings(p, followers, expected.diags)
+}
+
+// judgeAccessAgain computes the IAM and security group changes of some resources. The plan may no longer list a postponed delete, so the
+// access of the other resources is not judged again.
+func (p *Stack) judgeAccessAgain(ids map[string]bool) {
+	desired := p.allJudged()
+	broadened := diff.Broadened(p.View.Changes, p.current, desired)
+	p.View.Broadened = slices.Concat(
+		slices.DeleteFunc(p.View.Broadened, func(b diff.Broadening) bool { return ids[b.LogicalID] }),
+		slices.DeleteFunc(broadened, func(b diff.Broadening) bool { return !ids[b.LogicalID] }),
+	)
+
+	access := diff.AccessChanges(p.View.Changes, p.current, desired, p.file.Dependencies, p.origins.label)
+	p.View.Access = slices.Concat(
+		slices.DeleteFunc(p.View.Access, func(a diff.AccessChange) bool { return ids[a.LogicalID] }),
+		slices.DeleteFunc(access, func(a diff.AccessChange) bool { return !ids[a.LogicalID] }),
+	)
+	diff.MarkBroadening(p.View.Changes, p.current, desired)
 }
 
 // takePredictedValues gives an update the predicted values of the properties that the prediction knows better. It reports whether there

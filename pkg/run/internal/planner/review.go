@@ -25,6 +25,7 @@ func (d *deployment) review(ctx context.Context, ofFile diag.Diagnostics) error 
 		}
 	}
 	if d.at.command != runlog.CommandDestroy && !d.diags.HasErrors() && d.readsLive {
+		d.shareRevisions()
 		if err := d.judgeLive(ctx); err != nil {
 			return err
 		}

@@ -111,6 +111,8 @@ type Stack struct {
 	// For a resource that changes, both have the values of plain SSM parameters in place of their dynamic references.
 	current *state.Record
 	wanted  map[string]map[string]any
+	// revisions is for judging the access of wanted.
+	revisions revisions
 	// unresolved is wanted with those references.
 	unresolved map[string]map[string]any
 	// ssmReads has what was read for those references. ssmMayChange is true if a custom resource of an earlier stack may write them.

@@ -65,6 +65,7 @@ func (planner Planner) planStack(
 	}
 	c.diags = from.locate(c.diags)
 	c.plan.display(from, req.PlanRun)
+	c.findRevisions()
 	c.exemptRemovals(ctx)
 	c.markUnemptied()
 	if err := c.judge(ctx, ofDenials); err != nil {
@@ -159,6 +160,7 @@ func (c *planning) planDeploy(ctx context.Context, from *origins) error {
 		return err
 	}
 	p.compared = true
+	p.revisions.next = nextRevisionsIn(compared.result, compared.in.Record, nil)
 	from.template = compared.template
 	p.findMissingPaths(from)
 	return errors.Join(c.judge(ctx, ofDeletes), ofParameters.judge(ctx, c.at, compared, &c.notes), c.compareWithStored(ctx))
