@@ -62,7 +62,7 @@ func TestThePlanOfARollbackShowsALaterHotfix(t *testing.T) {
 		t.Errorf("nobody has changed the bucket:\n%s", text)
 	}
 	k.setByHand(expiring("3650", "7"))
-	k.expectRun("rollback App --dry-run", exitDone, "from 3650 to 30 (changed outside Slipway)", "--orphan It")
+	k.expectRun("rollback App --dry-run", exitDone, "from 3650 to 30 for some objects (changed outside Slipway)", "--orphan It")
 	k.expectRun("rollback App --yes --orphan It", exitDone)
 	k.expectRun("drift", exitFailed, "3650")
 }

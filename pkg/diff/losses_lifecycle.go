@@ -75,9 +75,27 @@ func (r lifecycleRule) covers(other lifecycleRule) bool {
 	return coversSizes && strings.HasPrefix(other.text("Prefix"), r.text("Prefix"))
 }
 
-// lifecycleLosses compares two lifecycle configurations. quotable reports whether a summary may show a number of days. A summary
-// never has a rule's prefix, because it also goes into the run's events.
+// reach says which objects a rule applies to. It quotes no filter, because a summary also goes into the run's events.
+func (r lifecycleRule) reach() string {
+	prefix := r.text("Prefix")
+	limitsSize := r.number("ObjectSizeGreaterThan", 0) > 0 || r.number("ObjectSizeLessThan", math.Inf(1)) < math.Inf(1)
+	hasTag := slices.ContainsFunc(jsonvalue.Items(r["TagFilters"]), func(tag any) bool { return intrinsic.HasUnknown(tag) == nil })
+	switch {
+	case limitsSize, hasTag, prefix != "" && isLiteral(prefix):
+		return "for some objects"
+	case r["Filter"] != nil || !isPlain([]any{r["Prefix"], r["TagFilters"], r["ObjectSizeGreaterThan"], r["ObjectSizeLessThan"]}):
+		return "for some or all objects"
+	}
+	return "for all objects"
+}
+
+// lifecycleLosses compares two lifecycle configurations. quotable reports whether a summary may show a number of days.
 func lifecycleLosses(old, desired any, quotable func(value string) bool) []Loss {
+	return expirations(old, desired, quotable, lifecycleRule.reach)
+}
+
+// expirations implements lifecycleLosses. reach returns the end of a rule's summaries.
+func expirations(old, desired any, quotable func(value string) bool, reach func(lifecycleRule) string) []Loss {
 	earlier := rulesOf(old)
 	key := func(r lifecycleRule) string { return comparisonKey(collections.Omit(r, "Id")) }
 	unchanged := collections.Set(collections.Map(earlier, key))
@@ -90,7 +108,7 @@ func lifecycleLosses(old, desired any, quotable func(value string) bool) []Loss 
 		covering := slices.DeleteFunc(slices.Clone(earlier), func(r lifecycleRule) bool { return !r.covers(rule) })
 		for _, summary := range []string{rule.fewerDays(currentDays, covering, quotable), rule.fewerDays(noncurrentDays, covering, quotable), rule.earlierDate(covering)} {
 			if summary != "" {
-				summaries = append(summaries, summary)
+				summaries = append(summaries, strings.TrimSpace(summary+" "+reach(rule)))
 			}
 		}
 	}
@@ -140,7 +158,7 @@ func (r lifecycleRule) earlierDate(covering []lifecycleRule) string {
 	if now == "" || slices.ContainsFunc(covering, noLater) {
 		return ""
 	}
-	return "changes when objects expire"
+	return "changes the expiration date"
 }
 
 // lifecycleLossesOf judges one changed value by itself. That is all that a plan of release 0.8.0 allows.
@@ -156,5 +174,6 @@ func lifecycleLossesOf(pc PropertyChange, quotable func(string) bool) []Loss {
 	if pc.Unknown || pc.New == Mask {
 		pc.New = intrinsic.Unknown{}
 	}
-	return lifecycleLosses(inPlace(pc.Old), inPlace(pc.New), quotable)
+	reach := func(lifecycleRule) string { return "" } // The value may be a part of a rule, without its filter.
+	return expirations(inPlace(pc.Old), inPlace(pc.New), quotable, reach)
 }

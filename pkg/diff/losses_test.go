@@ -29,6 +29,7 @@ func TestAnUpdateThatLosesDataOrASafeguardIsDestructive(t *testing.T) {
 		return `"TimeToLiveSpecification":{"AttributeName":"at","Enabled":` + enabled + `}`
 	}
 	const lowered = "lowers LifecycleConfiguration.Rules.ExpirationInDays from "
+	const all, some = " for all objects", " for some objects"
 	const images = `"LifecyclePolicy":{"LifecyclePolicyText":"{\"rules\":[{\"rulePriority\":1,\"action\":{\"type\":\"expire\"},` +
 		`\"selection\":{\"tagStatus\":\"any\",\"countType\":\"imageCountMoreThan\",\"countNumber\":5}}]}"}`
 	const recovered = `{"Region":"eu-west-1","PointInTimeRecoverySpecification":{"PointInTimeRecoveryEnabled":true}}`
@@ -54,12 +55,12 @@ func TestAnUpdateThatLosesDataOrASafeguardIsDestructive(t *testing.T) {
 		{"a retention from a dynamic reference", "Kinesis::Stream", `"RetentionPeriodHours":48`, `"RetentionPeriodHours":"{{resolve:ssm:a}}"`, "may lower RetentionPeriodHours"},
 		{"versioning that is removed", "S3::Bucket", `"VersioningConfiguration":{"Status":"Enabled"}`, ``, "turns off VersioningConfiguration.Status"},
 		{"versioning that is added", "S3::Bucket", ``, `"VersioningConfiguration":{"Status":"Enabled"}`, ""},
-		{"a first expiration", "S3::Bucket", ``, rules(expires("a", "30")), lowered + "unlimited to 30"},
-		{"an earlier expiration", "S3::Bucket", rules(expires("a", "30")), rules(expires("a", "7")), lowered + "30 to 7"},
+		{"a first expiration", "S3::Bucket", ``, rules(expires("a", "30")), lowered + "unlimited to 30" + all},
+		{"an earlier expiration", "S3::Bucket", rules(expires("a", "30")), rules(expires("a", "7")), lowered + "30 to 7" + all},
 		{"one more expiration", "S3::Bucket", rules(expires("b", "7")), rules(expires("a", "30") + "," + expires("b", "7")), ""},
-		{"a rule loses its prefix", "S3::Bucket", rules(filtered(`"Prefix":"a/"`, "1")), rules(expires("a", "1")), lowered + "unlimited to 1"},
-		{"a rule loses its tag", "S3::Bucket", rules(filtered(`"TagFilters":[{"Key":"a","Value":"b"}]`, "1")), rules(expires("a", "1")), lowered + "unlimited to 1"},
-		{"a rule covers smaller objects", "S3::Bucket", rules(filtered(`"ObjectSizeGreaterThan":9`, "1")), rules(filtered(`"ObjectSizeGreaterThan":5`, "1")), lowered + "unlimited to 1"},
+		{"a rule loses its prefix", "S3::Bucket", rules(filtered(`"Prefix":"a/"`, "1")), rules(expires("a", "1")), lowered + "unlimited to 1" + all},
+		{"a rule loses its tag", "S3::Bucket", rules(filtered(`"TagFilters":[{"Key":"a","Value":"b"}]`, "1")), rules(expires("a", "1")), lowered + "unlimited to 1" + all},
+		{"a rule covers smaller objects", "S3::Bucket", rules(filtered(`"ObjectSizeGreaterThan":9`, "1")), rules(filtered(`"ObjectSizeGreaterThan":5`, "1")), lowered + "unlimited to 1" + some},
 		{"a narrower prefix", "S3::Bucket", rules(filtered(`"Prefix":"a/"`, "1")), rules(filtered(`"Prefix":"a/b/"`, "1")), ""},
 		{
 			"two rules swap", "S3::Bucket", rules(filtered(`"Prefix":"a/"`, "1") + "," + filtered(`"Prefix":"b/"`, "9")),
@@ -80,27 +81,33 @@ func TestAnUpdateThatLosesDataOrASafeguardIsDestructive(t *testing.T) {
 		{"one expiration less", "S3::Bucket", rules(expires("a", "30") + "," + expires("b", "7")), rules(expires("b", "7")), ""},
 		{
 			"an expiration for a prefix", "S3::Bucket", ``, rules(`{"Status":"Enabled","Prefix":".temp/","ExpirationInDays":1}`),
-			lowered + "unlimited to 1",
+			lowered + "unlimited to 1" + some,
+		},
+		{"an expiration for a tag", "S3::Bucket", ``, rules(filtered(`"TagFilters":[{"Key":"a","Value":"b"}]`, "1")), lowered + "unlimited to 1" + some},
+		{"an expiration for an empty prefix", "S3::Bucket", ``, rules(filtered(`"Prefix":""`, "1")), lowered + "unlimited to 1" + all},
+		{
+			"a prefix from a dynamic reference", "S3::Bucket", ``, rules(filtered(`"Prefix":"{{resolve:ssm:a}}"`, "1")),
+			lowered + "unlimited to 1 for some or all objects",
 		},
 		{
 			"a prefix does not hide a wider rule", "S3::Bucket", ``, rules(`{"Status":"Enabled","Prefix":"a/","ExpirationInDays":1},` + expires("b", "7")),
-			lowered + "unlimited to 1; " + lowered + "unlimited to 7",
+			lowered + "unlimited to 1" + some + "; " + lowered + "unlimited to 7" + all,
 		},
 		{
 			"a further rule for old versions", "S3::Bucket", rules(expires("a", "7")),
 			rules(expires("a", "7") + `,{"Id":"b","Status":"Enabled","Prefix":"b/","NoncurrentVersionExpiration":{"NoncurrentDays":2}}`),
-			"lowers LifecycleConfiguration.Rules.NoncurrentVersionExpiration.NoncurrentDays from unlimited to 2",
+			"lowers LifecycleConfiguration.Rules.NoncurrentVersionExpiration.NoncurrentDays from unlimited to 2" + some,
 		},
 		{"a later expiration", "S3::Bucket", rules(expires("a", "7")), rules(expires("a", "30")), ""},
-		{"an expiration that is enabled", "S3::Bucket", rules(paused("a", "30")), rules(expires("a", "30")), lowered + "unlimited to 30"},
-		{"a later one that is enabled", "S3::Bucket", rules(paused("a", "7")), rules(expires("a", "30")), lowered + "unlimited to 30"},
+		{"an expiration that is enabled", "S3::Bucket", rules(paused("a", "30")), rules(expires("a", "30")), lowered + "unlimited to 30" + all},
+		{"a later one that is enabled", "S3::Bucket", rules(paused("a", "7")), rules(expires("a", "30")), lowered + "unlimited to 30" + all},
 		{
 			"a status from a dynamic reference", "S3::Bucket", rules(paused("a", "30")),
-			rules(strings.Replace(paused("a", "30"), "Disabled", "{{resolve:ssm:a}}", 1)), lowered + "unlimited to 30",
+			rules(strings.Replace(paused("a", "30"), "Disabled", "{{resolve:ssm:a}}", 1)), lowered + "unlimited to 30" + all,
 		},
 		{
 			"a date that is enabled", "S3::Bucket", rules(`{"Status":"Disabled","ExpirationDate":"2030-01-01T00:00:00Z"}`),
-			rules(`{"Status":"Enabled","ExpirationDate":"2030-01-01T00:00:00Z"}`), "changes when objects expire",
+			rules(`{"Status":"Enabled","ExpirationDate":"2030-01-01T00:00:00Z"}`), "changes the expiration date" + all,
 		},
 		{"an expiration that is disabled", "S3::Bucket", rules(expires("a", "30")), rules(paused("a", "7")), ""},
 		{"a first expiration that is disabled", "S3::Bucket", ``, rules(paused("a", "30")), ""},
