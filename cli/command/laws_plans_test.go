@@ -148,9 +148,11 @@ func wordingsOf(a diff.AccessChange, on string, v plan.StackView, grants templat
 	case a.Setting != "":
 		return [][]string{append(what, " now allow", a.Setting)}
 	case a.Note == "a new Deny":
-		return [][]string{append(what, " denied")}
+		return [][]string{slices.Concat(what, []string{" is denied"}), slices.Concat(what, []string{" are denied"})}
+	case a.Note == "a Deny is removed":
+		return [][]string{append(what, " no longer denied")}
 	case !a.Gains:
-		return [][]string{append(what, " lose")}
+		return wordingsOfLoss(a, who, name(on), what, v)
 	}
 	wordings := [][]string{append(what, " gain")}
 	for _, c := range v.Changes {
@@ -166,6 +168,55 @@ func wordingsOf(a diff.AccessChange, on string, v plan.StackView, grants templat
 		}
 	}
 	return wordings
+}
+
+// wordingsOfLoss accepts one line for all that a role loses, if the plan deletes that role. Any other holder needs the whole loss.
+func wordingsOfLoss(a diff.AccessChange, who []string, on string, what []string, v plan.StackView) [][]string {
+	wordings := [][]string{slices.Concat(what, []string{" lose"})}
+	others := slices.Clone(who)
+	for _, c := range v.Changes {
+		if c.Type != "AWS::IAM::Role" || c.Action != diff.ActionDelete || c.Retain {
+			continue
+		}
+		role := addrs.InStack(v.Stack, c.LogicalID, c.ConstructPath)
+		if c.LogicalID == a.LogicalID && on == role { // This is the role's trust policy.
+			wordings = append(wordings, []string{role, " deleted, and lose", "all permissions"})
+		}
+		others = slices.DeleteFunc(others, func(holder string) bool { return holder == role })
+	}
+
+	if len(others) == 0 {
+		return append(wordings, slices.Concat(who, []string{" deleted, and lose", "all permissions"}))
+	}
+	return append(wordings, slices.Concat(others, what[len(who):], []string{" lose"}))
+}
+
+func TestTheLawOfFoldingNoticesAHiddenLossAndAMisreadDeny(t *testing.T) {
+	v := plan.StackView{
+		Stack:   "Shop",
+		Changes: []diff.Change{{LogicalID: "Old", Type: "AWS::IAM::Role", Action: diff.ActionDelete}},
+		Access: []diff.AccessChange{
+			{Gains: true, Who: []string{"AWS: *"}, Actions: []string{"sqs:*"}, On: []string{"${Jobs}"}, Note: "a Deny is removed"},
+			{Who: []string{"${Old}", "${Other}"}, Actions: []string{"s3:GetObject"}, On: []string{"${Files}"}},
+			{Who: []string{"${Old}"}, Actions: []string{"sns:Publish"}, On: []string{"${News}"}},
+		},
+	}
+	stays := v
+	stays.Changes = nil
+
+	for name, text := range renderings(v) {
+		if missing := missingFrom(text, v, templateGrants{}); len(missing) > 0 {
+			t.Errorf("the %s lacks %q:\n%s", name, missing, text)
+		}
+		if missing := missingFrom(text, stays, templateGrants{}); len(missing) != 2 {
+			t.Errorf("if the role is not deleted, the law misses %q in the %s", missing, name)
+		}
+		for old, planted := range map[string]string{"s3:GetObject": "", "all permissions": "", "is no longer denied": "gains"} {
+			if missing := missingFrom(strings.Replace(text, old, planted, 1), v, templateGrants{}); len(missing) != 1 {
+				t.Errorf("without %q, the law misses %q in the %s", old, missing, name)
+			}
+		}
+	}
 }
 
 func TestTheLawOfFoldingNoticesAHiddenSource(t *testing.T) {

@@ -131,14 +131,18 @@ func accessCounts(list []planview.Access) string {
 		counts[a.Kind] += len(a.Resources)
 	}
 	gains := counts[planview.Gained] + counts[planview.NewRole] + counts[planview.Opened]
+	losses := counts[planview.Lost] + counts[planview.DeletedRole]
 	var parts []string
-	if gains > 0 || counts[planview.Lost]+counts[planview.Denied] == 0 {
+	if gains > 0 || losses+counts[planview.Denied]+counts[planview.Lifted] == 0 {
 		parts = append(parts, texts.Plural(gains, "new permission"))
 	}
-	if n := counts[planview.Lost]; n > 0 && gains > 0 {
-		parts = append(parts, fmt.Sprint(n, " removed"))
-	} else if n > 0 {
-		parts = append(parts, texts.Plural(n, "permission")+" removed")
+	if losses > 0 && gains > 0 {
+		parts = append(parts, fmt.Sprint(losses, " removed"))
+	} else if losses > 0 {
+		parts = append(parts, texts.Plural(losses, "permission")+" removed")
+	}
+	if n := counts[planview.Lifted]; n > 0 {
+		parts = append(parts, texts.Plural(n, "restriction")+" removed")
 	}
 	if n := counts[planview.Denied]; n > 0 {
 		parts = append(parts, texts.Plural(n, "new restriction"))
@@ -181,7 +185,7 @@ func (p planPrinter) list(head, text string) {
 		return
 	}
 	line := head
-	for i, item := range strings.SplitAfter(text, ", ") {
+	for i, item := range listItems(text, pipeWidth-ansi.StringWidth(head)) {
 		if i > 0 && ansi.StringWidth(line+item) > pipeWidth {
 			p.line(strings.TrimRight(line, " "))
 			line = pad("", ansi.StringWidth(head))
@@ -189,6 +193,27 @@ func (p planPrinter) list(head, text string) {
 		line += item
 	}
 	p.line(line)
+}
+
+// listItems splits a text after its commas. Items in braces, as in "s3:{GetObject, PutObject}", stay together if they fit into a width.
+func listItems(text string, width int) (items []string) {
+	opened := func(part string) int { return strings.Count(part, "{") - strings.Count(part, "}") }
+	parts := strings.SplitAfter(text, ", ")
+	for len(parts) > 0 {
+		n := 1
+		for depth := opened(parts[0]); depth > 0 && n < len(parts); n++ {
+			depth += opened(parts[n])
+		}
+
+		// The last part may go on with a long ARN or condition, which no break could shorten.
+		if ansi.StringWidth(strings.Join(parts[:n-1], "")) > width {
+			items = append(items, parts[:n]...)
+		} else {
+			items = append(items, strings.Join(parts[:n], ""))
+		}
+		parts = parts[n:]
+	}
+	return items
 }
 
 // hanging puts text beside a heading, and wraps the text with a hanging indent. A width of 0 means no limit.

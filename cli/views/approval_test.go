@@ -1,6 +1,7 @@
 package views
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -45,6 +46,31 @@ func TestAChangeKnownOnlyAtDeployTimeIsARisk(t *testing.T) {
 	} {
 		if r := RisksOf(c.plans); r.MayBroaden() != c.broadens || r.MayDestroy() != c.destroys {
 			t.Errorf("%s: got %+v, want MayBroaden = %t and MayDestroy = %t", c.name, r, c.broadens, c.destroys)
+		}
+	}
+}
+
+func TestARemovedDenyIsCountedAsARestriction(t *testing.T) {
+	var out strings.Builder
+	s := &Streams{Out: Stream{Writer: &out}}
+	lifted := diff.AccessChange{Gains: true, Who: []string{"AWS: *"}, Actions: []string{"s3:*"}, On: []string{"${Files}"}, Note: "a Deny is removed"}
+
+	s.Plan(s.Out, []plan.StackView{{Stack: "App", Access: []diff.AccessChange{lifted}}}, Detail)
+
+	want := "  ! IAM and security group changes: 1 restriction removed\n    +  AWS: * is no longer denied s3:* on Files\n"
+	if !strings.Contains(out.String(), want) {
+		t.Errorf("the plan lacks %q:\n%s", want, &out)
+	}
+}
+
+func TestAListBreaksWithinBracesOnlyIfTheyAreTooLong(t *testing.T) {
+	const text = "a, s3:{Get, Put, List} on ${X}, b"
+	for width, want := range map[int][]string{
+		20: {"a, ", "s3:{Get, Put, List} on ${X}, ", "b"},
+		10: {"a, ", "s3:{Get, ", "Put, ", "List} on ${X}, ", "b"},
+	} {
+		if got := listItems(text, width); !slices.Equal(got, want) {
+			t.Errorf("at a width of %d, the items are %q, want %q", width, got, want)
 		}
 	}
 }

@@ -26,8 +26,10 @@ func (p planPrinter) resources(list []planview.Resource) {
 		if r.Risk != "" {
 			p.to.printWrapped(below+p.risk("! "+r.Risk, r.DeletesData), 2)
 		}
-		for _, property := range r.Properties {
-			p.property(property)
+		if !r.SharedTag { // The heading of a tag has its values.
+			for _, property := range r.Properties {
+				p.property(property)
+			}
 		}
 		listed, counted := r.Listed()
 		for _, f := range listed {
@@ -62,6 +64,10 @@ func (p planPrinter) headings(list []planview.Resource) []string {
 }
 
 func (p planPrinter) typeAndNotes(r planview.Resource) string {
+	if r.SharedTag && len(r.Properties) > 0 {
+		return p.dim(r.Type+":") + " " + Clean(r.Properties[0].Summary)
+	}
+
 	text := r.Type
 	if p.verbose && r.LogicalID != r.Name {
 		text += "  [" + r.LogicalID + "]"

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/internal/util/lazy"
 	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/diff"
@@ -14,7 +15,7 @@ import (
 // AccessKind says what a change does to access.
 type AccessKind int
 
-// These are the kinds of change. Kept and NewRole occur only in a folded view.
+// These are the kinds of change. Kept, NewRole and DeletedRole occur only in a folded view.
 const (
 	// Lost access was allowed before.
 	Lost AccessKind = iota
@@ -28,6 +29,10 @@ const (
 	NewRole
 	// Opened access follows from the loss of a setting that guarded the resources in Who.
 	Opened
+	// Lifted access was the subject of a Deny statement that is removed. Only an Allow statement can grant it.
+	Lifted
+	// DeletedRole stands for all access that a deleted role loses.
+	DeletedRole
 )
 
 // Access says who gains or loses which actions on what. It may stand for several changes, and then has the logical ID and the type of the
@@ -39,8 +44,14 @@ type Access struct {
 	Resources []string
 }
 
-// newDeny is the note with which a plan stores a new Deny. Saved plans are compared by it, so it never changes.
-const newDeny = "a new Deny"
+// A plan stores a new and a removed Deny with these texts. Saved plans and policies compare them, so they never change.
+const (
+	// newDeny and removedDeny are notes of a diff.AccessChange.
+	newDeny     = "a new Deny"
+	removedDeny = "a Deny is removed"
+	// liftedPrefix begins diff.Broadening.Allows.
+	liftedPrefix = "no longer denied: "
+)
 
 func (d describer) access(c diff.AccessChange) Access {
 	a := Access{AccessChange: spelledOut(c), Resources: []string{d.name(c.LogicalID)}}
@@ -48,6 +59,12 @@ func (d describer) access(c diff.AccessChange) Access {
 	case c.Setting != "":
 		a.Kind = Opened
 		a.Note = texts.JoinNonEmpty(", ", c.Setting, c.Note)
+	case c.Gains && c.Note == removedDeny:
+		a.Kind = Lifted
+		a.Note = ""
+	case c.Gains && d.onlyLifts(c):
+		a.Kind = Lifted
+		a.Actions = collections.Map(a.Actions, func(action string) string { return strings.TrimPrefix(action, liftedPrefix) })
 	case c.Gains:
 		a.Kind = Gained
 	case c.Note == newDeny:
@@ -58,6 +75,20 @@ func (d describer) access(c diff.AccessChange) Access {
 		a.If = sourceAccount().ReplaceAllString(sourceARN().ReplaceAllString(a.If, "SourceArn: $0"), "${1}SourceAccount: $2")
 	}
 	return a
+}
+
+// onlyLifts recognizes a removed Deny that lacks the note removedDeny. One that only the live values show has another note, and one in the
+// plan of a destroy has none. All broadening changes of its resource with the same note must be removed Deny statements.
+func (d describer) onlyLifts(c diff.AccessChange) bool {
+	found := false
+	for _, b := range d.broadened[c.LogicalID] {
+		if b.Note == c.Note && !strings.HasPrefix(b.Allows, liftedPrefix) {
+			return false
+		}
+		found = found || b.Note == c.Note
+	}
+	lacksNote := c.Note != "" || (len(c.Actions) == 1 && strings.HasPrefix(c.Actions[0], liftedPrefix))
+	return found && lacksNote
 }
 
 // A plan stores the conditions of a Lambda permission without their keys: first the ARN, and then the account.
@@ -85,12 +116,14 @@ func spelledOut(c diff.AccessChange) diff.AccessChange {
 
 // verbs has the singular and the plural for each kind.
 var verbs = map[AccessKind][2]string{
-	Lost:    {"loses", "lose"},
-	Gained:  {"gains", "gain"},
-	Denied:  {"is denied", "are denied"},
-	Kept:    {"keeps its access to the replaced", "keep their access to the replaced"},
-	Opened:  {"now allows", "now allow"},
-	NewRole: {"is a new role for", "are new roles for"},
+	Lost:        {"loses", "lose"},
+	Gained:      {"gains", "gain"},
+	Denied:      {"is denied", "are denied"},
+	Kept:        {"keeps its access to the replaced", "keep their access to the replaced"},
+	Opened:      {"now allows", "now allow"},
+	NewRole:     {"is a new role for", "are new roles for"},
+	Lifted:      {"is no longer denied", "are no longer denied"},
+	DeletedRole: {"is deleted, and loses", "are deleted, and lose"},
 }
 
 // Verb returns the words between Who and Actions, such as "gains".

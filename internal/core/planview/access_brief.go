@@ -11,11 +11,14 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diff"
 )
 
-// This file writes the changes of access once and briefly. It hides nothing that is gained or lost.
+// This file writes the changes of access once and briefly. It hides nothing that is gained, and only sums up what a deleted role loses.
 
 // briefAccess folds the changes of access of a stack.
 func (d describer) briefAccess(list []Access) []Access {
 	list = collections.Map(d.withKept(list), d.withOwnKey)
+	if !d.FullValues {
+		list = d.withDeletedRoles(list)
+	}
 	list = d.withSharedSources(foldAccess(d.withNewRoles(list)))
 	for i, a := range list {
 		list[i].Who = collections.Map(a.Who, plainName)
@@ -120,6 +123,46 @@ func (d describer) withNewRoles(list []Access) (joined []Access) {
 		joined = append(joined, a)
 	}
 	return joined
+}
+
+// withDeletedRoles replaces the losses of the roles that the plan deletes, and the loss of their trust, with one change.
+func (d describer) withDeletedRoles(list []Access) (rest []Access) {
+	deleted := map[string]bool{}
+	for id, c := range d.byID {
+		if c.Action == diff.ActionDelete && !c.Retain && !c.Speculative && c.Leftover == "" && resourcetype.Of(c.Type).Access.IsRole {
+			deleted[d.name(id)] = true
+		}
+	}
+	isDeleted := func(term string) bool { return plainName(term) != term && deleted[plainName(term)] }
+
+	all := Access{Kind: DeletedRole}
+	for _, a := range list {
+		if a.Kind != Lost {
+			rest = append(rest, a)
+			continue
+		}
+
+		others := slices.DeleteFunc(slices.Clone(a.Who), isDeleted)
+		roles := slices.DeleteFunc(slices.Clone(a.Who), func(who string) bool { return !isDeleted(who) })
+		if role := d.name(a.LogicalID); deleted[role] && slices.Equal(a.On, []string{"${" + role + "}"}) { // This is the role's trust policy.
+			others = nil
+			roles = a.On
+		}
+		all.Who = append(all.Who, collections.Map(roles, plainName)...)
+		if len(others) > 0 {
+			a.Who = others
+			rest = append(rest, a)
+		} else {
+			all.Resources = append(all.Resources, a.Resources...)
+		}
+	}
+	if len(all.Who) == 0 {
+		return rest
+	}
+
+	all.Who = collections.SortUnique(all.Who)
+	all.Actions = []string{"all permissions"}
+	return append(rest, all)
 }
 
 // plainName returns the name of the resource if a term is exactly a reference to it or to its ARN. Any other term stays as it is.

@@ -174,3 +174,57 @@ func TestGrantsThatDifferOnlyInTheirSourceShareARow(t *testing.T) {
 		t.Errorf("(-want +got):\n%s", d)
 	}
 }
+
+func TestARemovedDenyReadsAsALiftedRestriction(t *testing.T) {
+	const outside = "changed outside Slipway"
+	gain := func(note string) []diff.AccessChange {
+		return []diff.AccessChange{{LogicalID: "Policy", Gains: true, Who: []string{"AWS: *"}, Actions: []string{"s3:*"}, On: []string{"${Files}"}, Note: note}}
+	}
+	broadening := func(allows, note string) diff.Broadening {
+		return diff.Broadening{LogicalID: "Policy", Allows: allows, To: "AWS: *", On: "${Files}", Note: note}
+	}
+	const lifted = "AWS: * is no longer denied s3:* on Files"
+
+	for name, c := range map[string]struct {
+		view plan.StackView
+		want string
+	}{
+		"in a deploy":  {plan.StackView{Access: gain(removedDeny)}, lifted},
+		"in a destroy": {plan.StackView{Broadened: []diff.Broadening{broadening(liftedPrefix+"s3:*", "")}}, lifted},
+		"in the live values": {
+			plan.StackView{Access: gain(outside), Broadened: []diff.Broadening{broadening(liftedPrefix+"s3:*", outside)}}, lifted + " (" + outside + ")",
+		},
+		"a grant beside it stays a gain": {
+			plan.StackView{Access: gain(outside), Broadened: []diff.Broadening{broadening(liftedPrefix+"s3:*", outside), broadening("s3:*", outside)}},
+			"AWS: * gains s3:* on Files (" + outside + ")",
+		},
+	} {
+		if got := OfStack(c.view, Options{}).Access[0].Sentence(); got != c.want {
+			t.Errorf("%s: got %q, want %q", name, got, c.want)
+		}
+	}
+}
+
+func TestTheLossesOfADeletedRoleTakeOneRow(t *testing.T) {
+	role := with(at("Old", diff.ActionDelete), func(c *diff.Change) { c.Type = "AWS::IAM::Role" })
+	access := []diff.AccessChange{
+		{LogicalID: "Policy", Gains: true, Who: []string{"${Old}"}, Actions: []string{"sns:Publish"}, On: []string{"*"}},
+		{LogicalID: role.LogicalID, Who: []string{"Service: lambda"}, Actions: []string{"sts:AssumeRole"}, On: []string{"${Old}"}},
+		{LogicalID: "Policy", Who: []string{"${Old}", "${Other}"}, Actions: []string{"s3:GetObject"}, On: []string{"*"}},
+		{LogicalID: "Bucket", Who: []string{"${Old.Arn}"}, Actions: []string{"s3:PutObject"}, On: []string{"*"}},
+	}
+	sentences := func(role diff.Change, o Options) []string {
+		return collections.Map(OfStack(plan.StackView{Stack: "Shop", Changes: []diff.Change{role}, Access: access}, o).Access, Access.Sentence)
+	}
+
+	want := []string{"Old gains sns:Publish on *", "Other loses s3:GetObject on *", "Old is deleted, and loses all permissions"}
+	if d := cmp.Diff(want, sentences(role, Options{})); d != "" {
+		t.Errorf("(-want +got):\n%s", d)
+	}
+	if got := sentences(role, Options{Unfolded: true}); len(got) != len(access) {
+		t.Errorf("the unfolded view has only %q", got)
+	}
+	if got := sentences(with(role, func(c *diff.Change) { c.Retain = true }), Options{}); len(got) != len(access) {
+		t.Errorf("a retained role has only %q", got)
+	}
+}

@@ -2,7 +2,7 @@
 // differ only in its layout.
 //
 // The view names each resource once, by its construct path. Risks come first. A change that only follows from another one is folded under
-// its cause. Folding leaves out values, but never a risk to data, a change of access, or a deploy's deletion or replacement.
+// its cause. Folding leaves out values, but never a risk to data, a gain of access, or a deploy's deletion or replacement.
 //
 // All texts may quote the template, so the caller must escape them.
 package planview
@@ -24,7 +24,7 @@ import (
 type Options struct {
 	// Unfolded gives every change a place of its own.
 	Unfolded bool
-	// FullValues cuts no value.
+	// FullValues cuts no value. It also keeps each resource's tags, and each permission that a deleted role loses.
 	FullValues bool
 	// NewProperties adds the properties of new resources, which only repeat the template.
 	NewProperties bool
@@ -93,7 +93,11 @@ func ofStack(v plan.StackView, o Options) Stack {
 		s.Access = append(s.Access, d.access(change))
 	}
 	var resources []Resource
-	for _, c := range v.Changes {
+	changes := v.Changes
+	if !o.Unfolded && !o.FullValues {
+		changes, resources = d.foldTags(changes)
+	}
+	for _, c := range changes {
 		if plancheck.Changed(c) {
 			resources = append(resources, d.resource(c))
 		}

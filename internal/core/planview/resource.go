@@ -33,7 +33,8 @@ const (
 	Record  = "record"
 )
 
-// Resource is the change of one resource, or the move of a construct. That has no LogicalID, and its Type is the count of its resources.
+// Resource is the change of one resource, the move of a construct, or the change of a tag on many resources. The last two have no LogicalID,
+// and their Type is the count of their resources.
 type Resource struct {
 	// Name is the construct path within the stack, or the logical ID of a resource that has no path.
 	Name      string
@@ -53,6 +54,8 @@ type Resource struct {
 	Properties []Property
 	// Followers are the changes that are folded under this one, with the riskiest first. They have no followers of their own.
 	Followers []Resource
+	// SharedTag is true for the change of a tag. Its only property has the tag's values, unless the view has none.
+	SharedTag bool
 
 	// cause is the logical ID of the resource that the whole change follows from, if there is one.
 	cause string
@@ -102,6 +105,7 @@ type describer struct {
 	byID          map[string]diff.Change
 	risks         map[[2]string]planrisk.DataRisk
 	changesAccess map[string]bool
+	broadened     map[string][]diff.Broadening
 	// renewed has the new versions and deployments that take the place of one with the same path.
 	renewed map[string]bool
 }
@@ -110,7 +114,10 @@ func newDescriber(v plan.StackView, o Options) describer {
 	d := describer{
 		Options: o, stack: planaddrs.Stack(v), nested: v.Nested != nil, preview: v.Preview != "",
 		byID: make(map[string]diff.Change, len(v.Changes)), risks: map[[2]string]planrisk.DataRisk{}, changesAccess: map[string]bool{},
-		renewed: map[string]bool{}, destroy: v.Command == string(runlog.CommandDestroy),
+		renewed: map[string]bool{}, destroy: v.Command == string(runlog.CommandDestroy), broadened: map[string][]diff.Broadening{},
+	}
+	for _, b := range v.Broadened {
+		d.broadened[b.LogicalID] = append(d.broadened[b.LogicalID], b)
 	}
 	deleted := map[string]bool{}
 	for _, c := range v.Changes {
