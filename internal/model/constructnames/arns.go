@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/model/addrs/planaddrs"
+	"github.com/slipway-cdk/slipway/internal/model/textparts"
 	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/plan"
@@ -69,12 +70,24 @@ func (x *Index) addImported(reader runlog.StackRef, declared, resolved any) {
 			x.addImported(reader, inner, item)
 		}
 	case string:
+		// The CDK writes the objects of a bucket as the bucket's ARN, joined with "/*".
+		if separator, operands := textparts.Of(asObject(declared)); separator == "" && len(operands) == 2 {
+			suffix, literal := operands[1].(string)
+			if arn, cut := strings.CutSuffix(resolved, suffix); literal && cut {
+				x.addImported(reader, operands[0], arn)
+			}
+		}
 		x.addARN(resolved, x.export(reader, text("Fn::ImportValue")))
 		_, otherAccount := jsonvalue.Field(declared, output, "RoleArn")
 		if producer := text(output, "StackName"); producer != "" && !otherAccount {
 			x.addARN(resolved, x.Output(runlog.StackRef{Account: reader.Account, Region: text(output, "Region"), Name: producer}, text(output, "OutputName")))
 		}
 	}
+}
+
+func asObject(v any) map[string]any {
+	object, _ := v.(map[string]any)
+	return object
 }
 
 func isARN(text string) bool { return strings.HasPrefix(text, "arn:") }

@@ -162,6 +162,21 @@ func TestWhatAPlanStoresReadsAsAWholePath(t *testing.T) {
 	}
 }
 
+func TestTheObjectsOfAnImportedBucketGetItsName(t *testing.T) {
+	const objects = `{"Fn::Join": ["", [{"Fn::ImportValue": "Data:ExportsOutputFnGetAttOrdersA9B65338Arn4AEF841C"}, "/*"]]}`
+	v := plan.StackView{
+		Stack: "Web", Account: "111111111111", Region: "eu-west-1", Access: []diff.AccessChange{{LogicalID: "Policy", On: []string{"arn:first/*"}}},
+		Changes: []diff.Change{{LogicalID: "Policy", Changes: []diff.PropertyChange{{Path: "On", New: "arn:first/*"}}}},
+	}
+	x := app()
+
+	x.AddTemplate(v, []byte(`{"Resources": {"Policy": {"Properties": {"On": `+objects+`}}}}`))
+
+	if got, want := x.ARN("arn:first/*"), "${Dev/Data/Orders.Arn}/*"; got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+}
+
 func TestOnlyAnImportedARNGetsTheNameOfItsResource(t *testing.T) {
 	const imported = `{"Fn::ImportValue": "Data:ExportsOutputFnGetAttOrdersA9B65338Arn4AEF841C"}`
 	v := plan.StackView{
