@@ -10,6 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/model/addrs"
 	"github.com/slipway-cdk/slipway/internal/model/addrs/planaddrs"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
+	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
@@ -31,6 +32,25 @@ func checkLevel(flag, level string) error {
 		return nil
 	}
 	return usage(fmt.Sprintf("%s can't be %q", flag, level), chooseLevel)
+}
+
+// warnOfIgnoredLevel warns if the command line has both --yes and an approval level. They can't exclude each other, because a deploy that
+// stops at a level advises repeating the command with --yes.
+func (c *change) warnOfIgnoredLevel() {
+	level := c.flags.cdkCompat.RequireApproval
+	if level == "" || level == approveNever || !c.cmd.Flags().Changed("require-approval") {
+		return
+	}
+	// watch sets c.flags.Yes by itself.
+	if yes, _ := c.cmd.Flags().GetBool("yes"); !yes {
+		return
+	}
+
+	c.streams.Diagnostics(diag.Diagnostics{{
+		Severity: diag.Warning, Code: "approval_level_ignored", Summary: "--require-approval " + level + " has no effect",
+		Detail: "--yes approves every change, whatever its level",
+		Next:   "Leave out --yes, unless you have reviewed this plan. The deploy then stops only at the level " + level + ".",
+	}})
 }
 
 // duplicatesToApprove returns the stacks of CloudFormation that a deploy would copy, if a person is there to be asked.

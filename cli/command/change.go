@@ -198,6 +198,7 @@ func (c *change) execute(ctx context.Context) error {
 	if c.settings.requireApproval != "" && c.flags.keepsStateful != "watch" {
 		c.streams.Notice("Using %s.", c.settings.requireApproval)
 	}
+	c.warnOfIgnoredLevel()
 	if c.flags.DryRun {
 		if c.flags.JSON {
 			return views.WriteJSON(c.streams.Out, views.ResultDocument{
