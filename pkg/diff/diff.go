@@ -67,6 +67,9 @@ type Change struct {
 	// OnlyIfEmpty is true if the change deletes a bucket or repository that nothing empties first. The delete fails if it has contents.
 	// The planner sets it.
 	OnlyIfEmpty bool `json:"onlyIfEmpty,omitempty"`
+	// SkipsSnapshot is true if the run takes no final snapshot although a policy is Snapshot, as with --skip-final-snapshot or in a preview.
+	// The planner sets it.
+	SkipsSnapshot bool `json:"skipsSnapshot,omitempty"`
 	// Predecessor is set for a new stateful resource if a stack that has left the app has one with its logical ID and type. It names that
 	// resource as "Stack/Resource". The planner sets it.
 	Predecessor string `json:"predecessor,omitempty"`

@@ -215,7 +215,7 @@ func (s surroundings) startsEmpty(c diff.Change) bool {
 
 // deletion says how a stateful resource is deleted under a DeletionPolicy or an UpdateReplacePolicy.
 func deletion(c diff.Change, policy string) string {
-	if policy == "Snapshot" && resourcetype.Of(cmp.Or(c.OldType, c.Type)).SnapshotNameLen > 0 {
+	if policy == "Snapshot" && !c.SkipsSnapshot && resourcetype.Of(cmp.Or(c.OldType, c.Type)).SnapshotNameLen > 0 {
 		return "deleted after a final snapshot"
 	}
 	if c.OnlyIfEmpty {

@@ -189,7 +189,7 @@ func fateOf(r *state.Resource) string {
 	case diff.Retained(r.DeletionPolicy):
 		return "stays in AWS, outside the stack"
 	case diff.DeletionPolicy(r) == "Snapshot":
-		return "deleted after a final snapshot"
+		return "deleted" // Only the plan knows whether the run takes the snapshot.
 	case diff.Stateful(r) && !resourcetype.DeleteNeedsEmpty(r.ResourceType, r.Properties):
 		return "deleted, with its " + resourcetype.Content(r.ResourceType)
 	}

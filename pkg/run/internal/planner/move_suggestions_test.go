@@ -73,7 +73,7 @@ func TestThePlanPointsOutRenamesAndMoves(t *testing.T) {
 	for name, c := range map[string]struct{ changes, want string }{
 		"a rename":            {"-S/A:queue +S/B:queue", renamed + "AWS::SQS::Queue with the same properties; B is created and A deleted, with its data"},
 		"a retained resource": {"-S/A:kept +S/B:kept", renamed + "AWS::SQS::Queue with the same properties; B is created and A stays in AWS, outside the stack"},
-		"a snapshot":          {"-S/A:volume +S/B:volume", renamed + "AWS::EC2::Volume with the same properties; B is created and A deleted after a final snapshot"},
+		"a snapshot":          {"-S/A:volume +S/B:volume", renamed + "AWS::EC2::Volume with the same properties; B is created and A deleted"},
 		"another stack":       {"-S/A:bucket +R/B:bucket", "probable_move: B looks like A of stack S: a deploy creates the one and deletes the other"},
 		"the same logical ID": {"-S/A:bucket +R/A:bucket", "probable_move: A looks like the resource with the same logical ID of stack S: a deploy creates the one and deletes the other"},
 		"a construct": {

@@ -68,6 +68,7 @@ func (planner Planner) planStack(
 	c.findRevisions()
 	c.exemptRemovals(ctx)
 	c.markUnemptied()
+	c.markSkippedSnapshots()
 	if err := c.judge(ctx, ofDenials); err != nil {
 		return c.refuse(err)
 	}
