@@ -3,6 +3,7 @@ package assembly
 import (
 	"cmp"
 	"fmt"
+	"path"
 	"slices"
 	"sort"
 	"strings"
@@ -237,7 +238,7 @@ func (o SelectOptions) match(asm *Assembly, pattern string) ([]*Stack, error) {
 	return nil, diag.Diagnostics{d}
 }
 
-// nearest returns the stack name or path that is closest to the user's input, or "" if none is close.
+// nearest returns the name or path of the stack or Stage that is closest to the user's input, or "" if none is close.
 func nearest(asm *Assembly, typed string) string {
 	type candidate struct {
 		name  string
@@ -247,6 +248,13 @@ func nearest(asm *Assembly, typed string) string {
 	for _, s := range asm.Stacks {
 		for _, name := range []string{s.Name, s.DisplayName} {
 			list = append(list, candidate{name, levenshtein.Match(strings.ToLower(typed), strings.ToLower(name), nil)})
+		}
+	}
+	for _, s := range asm.Stacks {
+		for stage := s.Stage(); stage != "" && stage != "."; stage = path.Dir(stage) {
+			if strings.EqualFold(typed, stage) {
+				return stage
+			}
 		}
 	}
 	sort.SliceStable(list, func(i, j int) bool { return list[i].score > list[j].score })

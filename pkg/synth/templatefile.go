@@ -3,6 +3,7 @@ package synth
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
@@ -107,7 +108,14 @@ func (s *session) assemble(ctx context.Context, path string) (*assembly.Assembly
 	if err := s.copyMoves(); err != nil {
 		return nil, err
 	}
-	return readAssembly(ctx, s.outDir, assembly.Read)
+
+	asm, err := readAssembly(ctx, s.outDir, assembly.Read)
+	if problems, ok := errors.AsType[diag.Diagnostics](err); ok && !json.Valid(body) { // The syntax error names the copy.
+		problems[0].Summary = "cannot read " + path
+		problems[0].Next = "Correct the template."
+		return nil, problems
+	}
+	return asm, err
 }
 
 // templateManifestVersion is a version of the cloud assembly schema that every control plane reads.

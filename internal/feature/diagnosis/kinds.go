@@ -59,6 +59,9 @@ func (rd Reader) explain(r *timeline.Run, op *timeline.Op) finding {
 		return finding{kind: "in-use", why: "a nested stack that was not rolled back may still use it", advice: "Remove the cause in that nested stack first."}
 	case e.Code == "BucketNotEmpty", e.Code == "RepositoryNotEmptyException":
 		return finding{kind: "in-use", why: "it is not empty", advice: "Save the contents that you need, and empty it."}
+	case e.Code == "DynamicReference" && e.Kind == provider.KindInvalid:
+		return finding{kind: "missing", why: "a secret or SSM parameter that it refers to can't be resolved",
+			advice: "If the secret or parameter does not exist, create it in the stack's account and region. Otherwise correct the reference."}
 	case e.Code == "NotInvoked":
 		return finding{"plane", "Slipway's own function did not run", "Examine the control plane.", []string{rd.slipway("doctor")}}
 	case e.Code == awscall.NotConnected:
