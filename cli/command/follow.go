@@ -202,7 +202,11 @@ func (pr *progress) report(ctx context.Context, root runlog.Header, outcomes []v
 			return err
 		}
 	} else {
-		pr.streams.ResultAfter(waited, root, outcomes)
+		took := waited
+		if len(outcomes) == 1 && !pr.streams.Quiet { // A stack's own line leaves the time of the synthesis to showSynthesis.
+			took = max(waited-watch.synthesis(), 0)
+		}
+		pr.streams.ResultAfter(took, root, outcomes)
 		showSynthesis(pr.streams, watch, waited, root.Command)
 	}
 	pr.advise(root, outcomes)
