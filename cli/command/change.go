@@ -342,10 +342,13 @@ func (c *change) planOnce(ctx context.Context) (planned, error) {
 	c.streams.Working("Planning " + subject(c.stacks))
 	runID, err := c.plane.Submit(ctx, c.asm, c.stacks, run.Submission{
 		Command: runlog.CommandPlan, Of: c.command, Options: c.options.Options, Parameters: c.parameters, Caller: caller(c.getenv), Transient: !c.saved,
-		ReadOnly: !c.executed,
+		ReadOnly: !c.executed, Watch: c.flags.keepsStateful == "watch",
 	})
 	if err != nil {
 		return planned{}, err
+	}
+	if c.command == runlog.CommandRollback && c.options.WaitForLock > 0 {
+		c.awaitLock(ctx, runID)
 	}
 	header, err := c.plane.Wait(ctx, runID)
 	if err != nil {

@@ -99,7 +99,7 @@ func TestARollbackWaitsForTheLock(t *testing.T) {
 		deploy.ends(exitFailed)
 		in.stall(false)
 
-		rollback.ends(exitDone).has("1 deleted")
+		rollback.ends(exitDone).has("1 deleted", "Waiting for up to 10m")
 	})
 }
 

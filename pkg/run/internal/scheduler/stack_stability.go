@@ -14,7 +14,12 @@ import (
 
 // waitFor returns the wait mode of an operation that the planner has judged.
 func (s *StackTurn) waitFor(planned plan.Operation) provider.WaitMode {
-	return stability.ModeOf(s.Request.Options.Wait, planned, func() bool {
+	return s.waitIn(s.Request.Options.Wait, planned)
+}
+
+// waitIn is waitFor in a run with the given mode.
+func (s *StackTurn) waitIn(mode provider.WaitMode, planned plan.Operation) provider.WaitMode {
+	return stability.ModeOf(mode, planned, func() bool {
 		for _, on := range s.File.Dependencies {
 			if slices.Contains(on, planned.LogicalID) {
 				return true
@@ -50,21 +55,22 @@ func (s *StackTurn) judgeRollback() map[stability.Node]stability.Verdict {
 }
 
 // takeOverWait turns an operation that would leave an unfinished resource as it is into an update that waits for it, unless --no-wait
-// skips that wait.
+// or watch skips that wait.
 func (s *StackTurn) takeOverWait(in *runstore.OperationInput, before *state.Resource) {
 	if unfinished.Of(before) == nil {
 		return
 	}
 	in.Resend.Only = false // Its failure must not be tolerated.
 
-	noWait := s.Request.Options.Wait == provider.WaitNone && !in.Operation.Await
+	noWait := stability.UnfinishedMode(s.Request.Options.Wait, s.Request.Watch) == provider.WaitNone && !in.Operation.Await
 	if in.Operation.Action != plan.ActionRecord || (noWait && unfinished.Skippable(before)) {
 		return
 	}
 
 	in.Operation.Action = plan.ActionUpdate
 	in.TakesOver = true
-	if !noWait {
-		in.Wait = provider.WaitFull
+	in.Wait = provider.WaitFull
+	if noWait {
+		in.Wait = s.waitIn(provider.WaitNone, in.Operation)
 	}
 }
