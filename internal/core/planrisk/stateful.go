@@ -32,6 +32,7 @@ func (r Risks) MayLoseData() bool {
 func DataRisks(v plan.StackView) (risks []DataRisk) {
 	around := surroundings{rollback: v.Command == string(runlog.CommandRollback), created: map[string]bool{}, adopted: map[string]bool{}}
 	around.rebuilt = v.Command == ""
+	around.replay = v.Replay
 	for _, c := range v.Changes {
 		if c.Adopted {
 			around.adopted[c.LogicalID] = true
@@ -74,6 +75,7 @@ func DataRisks(v plan.StackView) (risks []DataRisk) {
 type surroundings struct {
 	// rollback is true if a replacement switches back to the original resource.
 	rollback bool
+	replay   []plan.Entry
 	// rebuilt is true for a plan that is rebuilt from a past run. It does not say which deletes are harmless.
 	rebuilt bool
 	// created has the types of the new resources. adopted has the logical IDs that get an earlier resource back.
@@ -144,7 +146,21 @@ func (s surroundings) ofReplacement(c diff.Change) DataRisk {
 		}
 		risk.Reason = replaced + ": the app " + moves + " to " + successor + ", and the old one " + fate
 	}
+	if s.returnsToOriginal(c) {
+		risk.Reason = "is switched back: the app returns to the original resource, and the replacement " + fate
+	}
 	return risk
+}
+
+// returnsToOriginal reports whether a rollback reverts a replacement whose old resource still exists. The entry of one that has to be
+// recreated says what is lost.
+func (s surroundings) returnsToOriginal(c diff.Change) bool {
+	for _, e := range s.replay {
+		if e.LogicalID == c.LogicalID && e.Fate == plan.EntryUndone && e.Reason != "" {
+			return false
+		}
+	}
+	return s.rollback && !c.DeleteFirst
 }
 
 func (s surroundings) ofUpdate(c diff.Change) DataRisk {

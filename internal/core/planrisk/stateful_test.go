@@ -37,7 +37,7 @@ func TestWhichChangesPutDataAtRisk(t *testing.T) {
 			changes: changes{{Type: table, Action: diff.ActionUpdate, MayReplace: true, Stateful: true, UpdateReplacePolicy: "Retain"}},
 			want:    "may be replaced: the app would move to a new, empty resource, and the old one would stay in AWS"},
 		{name: "a rollback returns to the original", command: "rollback", changes: changes{{Type: table, Action: diff.ActionReplace, Retain: true}},
-			want: "is replaced, and the old resource stays in AWS"},
+			want: "is switched back: the app returns to the original resource, and the replacement stays in AWS"},
 		{name: "a new parameter has its value", changes: changes{{Type: "AWS::SSM::Parameter", Action: diff.ActionReplace, Stateful: true}},
 			want: "is replaced, and the old resource is deleted with its data", deletes: true},
 		{name: "a deletion", changes: changes{{Type: table, Action: diff.ActionDelete, Stateful: true}}, want: "is deleted with its data", deletes: true},

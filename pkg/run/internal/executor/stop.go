@@ -170,7 +170,7 @@ func (c *providerCall) endOfWait(o Invocation, op runlog.Op) (at time.Time, ends
 	case !isStopping(op):
 	case op.OnlyReads && known && c.req.OwnStack == nil:
 		return op.StoppingSince.Add(stopGrace), true
-	case o.lockLost && creates && (known || op.Handle.Passive || provider.IsCustom(op.Type)):
+	case o.lockLost && creates && (known || op.Handle.Passive || provider.IsCustom(op.Type) || c.req.OwnStack != nil):
 		// Any other create is still looking for its resource, or is repeating its request. Both end by themselves.
 		return op.StoppingSince.Add(giveUpGrace), true
 	}

@@ -133,7 +133,8 @@ func whatGoesOn(failed, spreading, returned bool) string {
 	case failed:
 		return "AWS has accepted a change that has not become stable"
 	case spreading:
-		return "the new version is not spread any further, and the instances that have it keep it; AWS goes on with any other change"
+		return "the new version is not spread any further: the traffic of a canary has returned, but a group keeps its new instances and launch settings; " +
+			"AWS goes on with any other change"
 	}
 	return "AWS goes on with the changes that it has accepted"
 }

@@ -35,6 +35,7 @@ func (j Journal) Replay(ctx context.Context, o request.Options, s runlog.StateAd
 	if diags = unknownOrphans(journal, o.Orphans); diags.HasErrors() {
 		return replay, "", diags, nil
 	}
+	dropFailedTakeovers(journal)
 	lives, err := j.existingOldResources(ctx, s.StackRef, journal, ws)
 	if err != nil {
 		return replay, "", nil, err
