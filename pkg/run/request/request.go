@@ -273,6 +273,7 @@ type Passed struct {
 	Of string `json:"of,omitempty"`
 	// Deployment selects the runs that the rollback of an earlier deployment reverts. It is the prefix of their IDs, because all runs of a
 	// deployment have the same timestamp. If it is empty, all runs are selected. A destroy has it if it is a part of such a rollback.
+	// Several prefixes are separated by commas.
 	Deployment string `json:"deployment,omitempty"`
 	// Deployments replaces Deployment during planning, because a plan shows the rollback of several deployments at once.
 	Deployments []string `json:"-"`
