@@ -124,12 +124,6 @@ func documentedDefault(page string) Source {
 	return Source{Documentation, "the documented default", templateReference + "aws-resource-" + page + ".html", false}
 }
 
-// documentedAsKept returns a Source for a CloudFormation reference page. The page must say that a setting changes only if the template
-// gives an explicit value.
-func documentedAsKept(page string) Source {
-	return Source{Documentation, "the template reference", documentedDefault(page).URL, true}
-}
-
 // replaces returns a Source for an update API that overwrites the whole configuration. Such an API resets any setting omitted from the
 // request.
 func replaces(operation, reference string) Source {
