@@ -97,16 +97,10 @@ func losesNoData(name string, before, after map[string]*state.Resource) bool {
 	case "AWS::SSM::Parameter":
 		return true
 	case "AWS::Logs::LogGroup":
-		retained := diff.Retained(was.DeletionPolicy)
 		if after[name] != nil {
-			retained = after[name].UpdateReplacePolicy == "Retain"
+			return after[name].UpdateReplacePolicy == "Retain"
 		}
-		for _, r := range before {
-			logging, _ := r.Properties["LoggingConfig"].(map[string]any)
-			if r.ResourceType == "AWS::Lambda::Function" && (was.PhysicalID == "/aws/lambda/"+r.PhysicalID || logging["LogGroup"] == any(was.PhysicalID)) {
-				return retained
-			}
-		}
+		return diff.Retained(was.DeletionPolicy)
 	}
 	return false
 }
