@@ -87,6 +87,20 @@ func TestTheLevelsStopTheUpgradesThatLoseAResource(t *testing.T) {
 	}
 }
 
+// No upgrade of the corpus deletes only a log group, so this test shows that the judge would count one.
+func TestTheJudgeOfTheLevelsExemptsOnlyRetainedLogs(t *testing.T) {
+	for policy, want := range map[string]bool{"": false, "Delete": false, "Retain": true} {
+		logs := map[string]*state.Resource{"Logs": {ResourceType: "AWS::Logs::LogGroup", DeletionPolicy: policy, UpdateReplacePolicy: policy}}
+
+		if got := losesNoData("Logs", logs, nil); got != want {
+			t.Errorf("the removal of a log group with the policy %q is exempt: %t", policy, got)
+		}
+		if got := losesNoData("Logs", logs, logs); got != want {
+			t.Errorf("the replacement of a log group with the policy %q is exempt: %t", policy, got)
+		}
+	}
+}
+
 // losesNoData reports whether a stateful resource that a deploy has removed or replaced is one that the level does not count. The resources
 // of a nested stack have entries of their own, and nothing but the deploys writes to a parameter here.
 func losesNoData(name string, before, after map[string]*state.Resource) bool {
