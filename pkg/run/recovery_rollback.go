@@ -11,6 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
@@ -25,6 +26,14 @@ func (e *Engine) recoverBeforeRollback(ctx context.Context, req request.Request,
 		refused, wait, err := e.tryRecoveryForRollback(ctx, req, s)
 		if err != nil || wait == 0 {
 			return refused, err
+		}
+
+		stop, err := e.Cancellation(ctx, runlog.Header{RunID: req.RunID, Root: req.RunID})
+		if err != nil {
+			return nil, err
+		}
+		if stop != nil {
+			return stop.Refusal(s.Name), nil
 		}
 
 		pause := time.Duration(wait) * time.Second
