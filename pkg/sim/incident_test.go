@@ -13,6 +13,7 @@ func TestIncidents(t *testing.T) {
 		1800282: "recovery-awaits-unscheduled.patch",
 		1800497: "pkg/asl.TestWakeReachesTheExecutionThatAnExecutionWaitsFor",
 		1800722: "pkg/runlog/objects.TestAProcessCanRecoverItsOwnRunThatAnotherHasFenced",
+		5200866: "cancelled-rollback-waits.patch",
 	}.replay(t)
 }
 
