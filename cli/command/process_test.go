@@ -215,8 +215,9 @@ func TestCtrlCOnceSavesAndTheNextDeployContinues(t *testing.T) {
 func TestCtrlCTwiceExitsAndTheNextDeployRecovers(t *testing.T) {
 	t.Parallel()
 	p := newProject(t)
-	x := p.begin(slow("deploy", "--verbose")...)
-	x.until("creating line/B") // Wait until a create is in progress. Otherwise the first Ctrl-C would end the run at once.
+	// At this speed, the create far outlasts signalEcho.
+	x := p.begin(slow("deploy", "--verbose", "--sandbox-speed", "1")...)
+	x.until("creating line/A") // Wait until a create is in progress. Otherwise the first Ctrl-C would end the run at once.
 	x.interrupt()
 	x.until("Press Ctrl-C again")
 	time.Sleep(signalEcho) // The process has its own clock, and takes an earlier signal for a copy of the first.
