@@ -14,6 +14,7 @@ func TestIncidents(t *testing.T) {
 		1800497: "pkg/asl.TestWakeReachesTheExecutionThatAnExecutionWaitsFor",
 		1800722: "pkg/runlog/objects.TestAProcessCanRecoverItsOwnRunThatAnotherHasFenced",
 		5200866: "cancelled-rollback-waits.patch",
+		5201158: "pkg/sim.TestCallsOfSeveralProcessesCountAsOverlapping",
 	}.replay(t)
 }
 

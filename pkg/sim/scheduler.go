@@ -43,6 +43,8 @@ type scheduler struct {
 	eagerSweep, sweepDue bool
 	// unlockDue is set by diesBeforeUnlock.
 	unlockDue bool
+	// queued is the simulated time that has passed only because processes take turns. See noteQueueing.
+	queued time.Duration
 }
 
 // maxSteps is the number of steps after which a simulation counts as stuck and is stopped. For comparison, a simulation with 50 queued runs
@@ -136,6 +138,8 @@ func (s *scheduler) step() bool {
 		return true
 	}
 	ready := s.ready()
+	defer s.noteQueueing(ready, s.now)
+
 	soonest := s.soonest()
 	if leap := s.choose.IntN(100) == 0; leap && len(ready) > 0 && soonest != nil && soonest.due.Sub(s.now) < slowCall {
 		// Occasionally advance the clock to wake a sleeping goroutine, although other goroutines are waiting to make their calls. Those calls
@@ -167,6 +171,19 @@ func (s *scheduler) step() bool {
 		}
 	}
 	return false
+}
+
+// noteQueueing records how much of the time since began is due to the scheduler itself. It resumes one call at a time, and each call takes
+// time. A call therefore takes n times as long while n processes are ready, although their calls would overlap on AWS.
+func (s *scheduler) noteQueueing(ready []*gate, began time.Time) {
+	processes := map[*process]bool{}
+	for _, g := range ready {
+		processes[g.p] = true
+	}
+
+	if n := time.Duration(len(processes)); n > 1 {
+		s.queued += s.now.Sub(began) * (n - 1) / n
+	}
 }
 
 // stopDead ends the goroutines of processes that have died.

@@ -57,6 +57,8 @@ type stops struct {
 	unlocked map[string]time.Time
 	// faults is the number of injected faults at the last sample.
 	faults int
+	// queued is the scheduler's time of queueing at the last sample.
+	queued time.Duration
 }
 
 func newStops() stops {
@@ -127,6 +129,9 @@ func (in *incident) checkStops() {
 	}
 	in.stops.faults = faults
 
+	queued := in.s.queued - in.stops.queued
+	in.stops.queued = in.s.queued
+
 	for _, h := range in.open {
 		key := family(h.Root, h.Stack.Name)
 		if h.Status == runlog.StatusSettling {
@@ -136,14 +141,14 @@ func (in *incident) checkStops() {
 			}
 		}
 		if watch := in.stops.failures[key]; watch != nil && !isNested(h.Stack.Name) {
-			in.advance(watch, h, allowance)
+			in.advance(watch, h, allowance, queued)
 		}
 
 		watch := in.stops.runs[h.RunID]
 		if watch == nil {
 			continue
 		}
-		in.advance(watch, h, allowance)
+		in.advance(watch, h, allowance, queued)
 		if watch.spent > stopLimit {
 			in.violate(stopsPromptly, "%s, but run %s (%s %s) is %s after %s, of which %s have no excuse",
 				watch.reason, h.RunID, h.Command, h.Stack.Name, h.Status, in.s.now.Sub(watch.since), watch.spent)
@@ -159,12 +164,12 @@ func (in *incident) isAwaited(h runlog.Header) bool {
 	})
 }
 
-func (in *incident) advance(watch *stopwatch, h runlog.Header, allowance time.Duration) {
+func (in *incident) advance(watch *stopwatch, h runlog.Header, allowance, queued time.Duration) {
 	in.recordSituation(watch.reason)
 	disturbed, kept := in.excuses(h)
 	from := later(later(watch.since, in.sampledAt), disturbed)
-	watch.stopping += max(in.s.now.Sub(from), 0) - allowance
-	watch.spent += max(in.s.now.Sub(later(from, kept)), 0) - allowance
+	watch.stopping += max(in.s.now.Sub(from)-queued, 0) - allowance
+	watch.spent += max(in.s.now.Sub(later(from, kept))-queued, 0) - allowance
 }
 
 // excuses returns until when a fault keeps a run from stopping, and the end of the last wait that it has to keep.
