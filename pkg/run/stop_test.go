@@ -221,6 +221,15 @@ func TestNoWaitSkipsAnUnfinishedUpdateAndPostponesTheDeletes(t *testing.T) {
 	w.succeeded(w.deploy(webAt("bad")), marked(), lives(3))
 }
 
+func TestTheDeployThatRepeatsACutOffUpdateMakesThePostponedDeletes(t *testing.T) {
+	w, c, _ := cancelledWeb(t)
+	w.succeeded(w.deploy(webAt("bad"), func(o *run.Options) { o.Wait = provider.WaitNone }), lives(4))
+	w.failed(w.forceOut("update Service", webAt("next")), marked("Service"))
+	c.repaired = true
+
+	w.succeeded(w.deploy(webAt("next")), marked(), lives(3))
+}
+
 func TestAnUpdateThatFailsAfterItsLastWriteIsUnfinished(t *testing.T) {
 	w, c := newCrashingWorld(t)
 	w.succeeded(w.deploy(webAt("good")))

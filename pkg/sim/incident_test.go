@@ -15,6 +15,7 @@ func TestIncidents(t *testing.T) {
 		1800722: "pkg/runlog/objects.TestAProcessCanRecoverItsOwnRunThatAnotherHasFenced",
 		5200866: "cancelled-rollback-waits.patch",
 		5201158: "pkg/sim.TestCallsOfSeveralProcessesCountAsOverlapping",
+		6100117: "pkg/run.TestTheDeployThatRepeatsACutOffUpdateMakesThePostponedDeletes",
 	}.replay(t)
 }
 

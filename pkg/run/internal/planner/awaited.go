@@ -34,9 +34,16 @@ func (c *comparison) awaitInStack(earlier map[string][]plan.Operation) map[strin
 		takenOver[change.LogicalID] = change.Unfinished && stability.UnfinishedMode(mode, c.req.Watch) != provider.WaitNone
 	}
 	s.Awaited = func(id string) bool { return takenOver[id] || c.req.Forecast.Awaits(crossstack.Path(c.stack.Name, id)) }
+
+	for _, op := range ops {
+		if c.finishesCutOff(op) && !s.Late(op) {
+			delete(earlier, op.LogicalID)
+		}
+	}
 	if !s.HasLate() {
 		return nil
 	}
+
 	verdicts := stability.Alone(mode, &s, c.result.Dependencies).Decide()
 	held := map[string][]plan.Operation{}
 	for i, op := range ops {
@@ -56,6 +63,14 @@ func (c *comparison) awaitInStack(earlier map[string][]plan.Operation) map[strin
 		}
 	}
 	return held
+}
+
+// finishesCutOff reports whether an operation sends an update again that was cut off, in a run that waits for unfinished resources.
+func (c *comparison) finishesCutOff(op plan.Operation) bool {
+	entry := workingstate.Entry(c.working.Record, op.LogicalID)
+	cutOff := unfinished.Of(entry) != nil && !unfinished.Awaits(entry)
+	waits := stability.UnfinishedMode(c.req.Options.Wait, c.req.Watch) != provider.WaitNone
+	return op.Action == plan.ActionUpdate && cutOff && waits
 }
 
 func whyNotAwaited(mode provider.WaitMode, logicalID string) string {
