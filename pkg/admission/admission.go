@@ -92,6 +92,9 @@ func (d *Desk) Request(ctx context.Context, runID string, command runlog.Command
 	} else {
 		req, err = a.submission(ctx)
 	}
+	if err == nil {
+		err = a.checkFreezes(req)
+	}
 	if err != nil {
 		return run.Request{Audit: a.audit}, asRejection(err)
 	}

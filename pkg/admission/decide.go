@@ -65,8 +65,7 @@ func (a Ask) changesControlPlane() bool {
 
 // Changes reports whether a command can change a stack or its state. Other commands never wait for an approval.
 func Changes(command runlog.Command) bool {
-	reading := []runlog.Command{runlog.CommandPlan, runlog.CommandCancel, CommandApprove, tasks.Drift, tasks.History, tasks.StatePull, tasks.StateVersions}
-	return !slices.Contains(reading, command)
+	return tasks.Changes(command)
 }
 
 // condition is one requirement that a rule of the admission policy must meet to allow a request, such as allowing the stack's region.

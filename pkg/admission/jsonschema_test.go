@@ -29,6 +29,7 @@ func TestJSONSchemas(t *testing.T) {
 			item.Enum = append(item.Enum, name)
 		}
 	}
+	policy.Properties["freezes"].Items.Required = []string{"reason", "until"}
 	shapes.Keep(t, "policy-file", "A control plane's "+PolicyKey, policy)
 
 	options := shapes.Of(t, Options{}, o)
@@ -42,6 +43,7 @@ func TestJSONSchemas(t *testing.T) {
 	shapes.Agree(t, "policy-file", func(b []byte) error { _, err := ParsePolicy(b); return err }, map[string]bool{
 		documented("reference/admission.md", "rules"): true, `{"version": 1, "rules": [{"commands": ["*"]}]}`: true,
 		`{"version": 1, "rules": [{"roles": ["arn:aws:iam::111122223333:role/a"]}]}`: true,
+		documented("reference/admission.md", "freezes"):                              true, `{"version": 1, "freezes": [{"reason": "holidays"}]}`: false,
 		`{"rules": []}`: false, `{"version": 1, "rules": [{"stack": ["a"]}]}`: false,
 		`{"version": 1, "rules": [{"commands": ["dploy"]}]}`: false, `{"version": 1, "rules": [{"options": ["all"]}]}`: false,
 	})

@@ -28,6 +28,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/core/freeze"
 	"github.com/slipway-cdk/slipway/internal/core/option"
 	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/internal/model/partition"
@@ -50,6 +51,8 @@ const policyVersion = 1
 type Policy struct {
 	Version int    `json:"version"`
 	Rules   []Rule `json:"rules"`
+	// Freezes are periods in which some stacks can't be changed, whatever Rules allows.
+	Freezes freeze.List `json:"freezes,omitempty"`
 	// Plans are CEL expressions that inspect the changes that a deploy or destroy would make, and can block it. They apply to every
 	// request, regardless of which entry of Rules allowed it.
 	Plans []plan.Policy `json:"plans,omitempty"`
@@ -189,6 +192,9 @@ func ParsePolicy(b []byte) (Policy, error) {
 	}
 	if err := p.CloudFormation.Check(); err != nil {
 		return Policy{}, fmt.Errorf("cloudFormation: %w", err)
+	}
+	if err := p.Freezes.Validate(); err != nil {
+		return Policy{}, err
 	}
 	for i := range p.Rules {
 		for n, region := range p.Rules[i].Regions {

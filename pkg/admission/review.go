@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"github.com/slipway-cdk/slipway/internal/core/approval"
+	"github.com/slipway-cdk/slipway/internal/core/freeze"
 	"github.com/slipway-cdk/slipway/internal/core/planrisk"
 	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -49,6 +50,7 @@ func (a *uploadAdmission) review(ctx context.Context, sub Submission) (approval.
 		return approval.Request{}, fmt.Errorf("reading the header of run %s: %w", sub.Run, err)
 	}
 	var stale diag.Diagnostics
+	var frozen *freeze.Match
 	var mine, completed []runlog.StackRef
 	asked, err := approval.Update(ctx, engine.Objects, engine.Clock, sub.Run, func(asked approval.Request) (_ []runlog.Review, err error) {
 		if mine, completed, err = a.reviewable(req, asked); err != nil {
@@ -57,6 +59,7 @@ func (a *uploadAdmission) review(ctx context.Context, sub Submission) (approval.
 		if stale, err = engine.PrepareReview(ctx, h, &asked); err != nil {
 			return nil, err
 		}
+		frozen = a.freezeOfWaiting(h, req, asked)
 		review := runlog.Review{
 			Approved: decision.Verdict == approval.Approve, Principal: a.uploadKey.who.Principal, Name: clip(sub.Caller),
 			At: engine.Clock.Now().UTC(), Comment: state.Printable(decision.Comment),
@@ -78,6 +81,8 @@ func (a *uploadAdmission) review(ctx context.Context, sub Submission) (approval.
 				"`slipway runs show "+sub.Run+"` shows who has approved it.")
 		case decision.Verdict == "":
 			return nil, nil
+		case review.Approved && frozen != nil:
+			return nil, approvalFrozen(diag.Error, sub.Run, frozen)
 		case review.Approved && decision.Digest != "" && decision.Digest != digestOf(sub.Run, mine):
 			return nil, rejection(codes.StalePlan, "the approval is not for the plan that you would approve now",
 				"the admission policy has changed which stacks you may review",
@@ -99,7 +104,10 @@ func (a *uploadAdmission) review(ctx context.Context, sub Submission) (approval.
 		plans = append(plans, planrisk.Family(asked.Plans, s)...)
 	}
 	asked.Plans, asked.Task.Seen, asked.Digest = plans, nil, digestOf(sub.Run, mine)
-	asked.Warnings = append(asked.Warnings, stale...)
+	asked.Warnings = append(withoutFreezes(asked.Warnings), stale...)
+	if decision.Verdict == "" {
+		asked.Warnings = append(asked.Warnings, approvalFrozen(diag.Warning, sub.Run, frozen)...)
+	}
 	return asked, nil
 }
 

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/slipway-cdk/slipway/internal/feature/planpolicy"
 	"github.com/slipway-cdk/slipway/internal/model/layout"
@@ -23,6 +24,8 @@ type Target struct {
 	Strict bool
 	// Unstored is true for a file that `slipway policy put` has not stored yet. It may have ARNs, which that command replaces with IDs.
 	Unstored bool
+	// Now is the time at which Check warns of the freezes that have ended. If it is zero, none has.
+	Now time.Time
 }
 
 // Check parses a policy. It returns an error for each problem that would make the control plane refuse every deploy, and a warning for
@@ -32,7 +35,7 @@ func Check(body []byte, t Target) (admission.Policy, diag.Diagnostics) {
 	if err != nil {
 		return p, diag.Diagnostics{{Severity: diag.Error, Code: "invalid_admission_policy", Summary: "the admission policy can't be used", Detail: err.Error()}}
 	}
-	found := unknownTo(t.Release, p)
+	found := unknownTo(t.Release, p, body)
 	if err := userfile.DuplicateField(body); err != nil {
 		d := warning("duplicate_key", "the admission policy has a duplicate key", err.Error()+", so the first value may be lost",
 			"Merge the two values into one.")
@@ -46,6 +49,9 @@ func Check(body []byte, t Target) (admission.Policy, diag.Diagnostics) {
 	}
 	for i := range p.Rules {
 		found = slices.Concat(found, principalWarnings(p, i, t.Unstored), bypassWarnings(p, i, t.Account))
+	}
+	for i := range p.Freezes {
+		found = append(found, freezeWarnings(p, i, t)...)
 	}
 	return p, found
 }
@@ -77,8 +83,25 @@ func principalWarnings(p admission.Policy, i int, unstored bool) (found diag.Dia
 	if rule.Approval != nil {
 		approvers = rule.Approval.By
 	}
-	publishers := slices.DeleteFunc(slices.Clone(rule.AcceptAssetsFrom), func(who string) bool { return strings.HasPrefix(who, layout.InboxPrefix) })
-	for _, principal := range slices.Concat(rule.Principals, approvers, publishers) {
+	found = unmatchedPrincipals(name, slices.Concat(rule.Principals, approvers, withoutInboxes(rule.AcceptAssetsFrom)), unstored)
+	for _, approver := range approvers {
+		if _, session, ok := strings.Cut(approver, ":"); ok && session != "*" && !isARN(approver) && !rule.Approval.TrustSessionNames {
+			found = append(found, warning("approver_unverified", name+" names the approver "+approver+" by a session name",
+				"any user of the role can usually choose that name, and all sessions of one role count as one principal",
+				`Name a role that only approvers can assume. If its users can't choose their session names, as with IAM Identity Center, set "trustSessionNames".`))
+		}
+	}
+	return found
+}
+
+// withoutInboxes returns the principals in a list of callers.
+func withoutInboxes(callers []string) []string {
+	return slices.DeleteFunc(slices.Clone(callers), func(who string) bool { return strings.HasPrefix(who, layout.InboxPrefix) })
+}
+
+// unmatchedPrincipals warns about the principals that can match no caller. name is the label of the rule or freeze that lists them.
+func unmatchedPrincipals(name string, principals []string, unstored bool) (found diag.Diagnostics) {
+	for _, principal := range principals {
 		switch {
 		case isARN(principal) && unstored:
 		case isARN(principal):
@@ -93,13 +116,6 @@ func principalWarnings(p admission.Policy, i int, unstored bool) (found diag.Dia
 			found = append(found, warning("principal_never_matches", name+" names the role "+principal+" without a session",
 				"a role's callers have IDs such as "+principal+":SESSION, so it matches none",
 				"Write "+principal+":* for all sessions of the role."))
-		}
-	}
-	for _, approver := range approvers {
-		if _, session, ok := strings.Cut(approver, ":"); ok && session != "*" && !isARN(approver) && !rule.Approval.TrustSessionNames {
-			found = append(found, warning("approver_unverified", name+" names the approver "+approver+" by a session name",
-				"any user of the role can usually choose that name, and all sessions of one role count as one principal",
-				`Name a role that only approvers can assume. If its users can't choose their session names, as with IAM Identity Center, set "trustSessionNames".`))
 		}
 	}
 	return found

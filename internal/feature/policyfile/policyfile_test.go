@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
@@ -69,6 +70,45 @@ func TestCheckFindsErrorsAndLikelyMistakes(t *testing.T) {
 		if c.says == "" || len(found) != 1 || found.HasErrors() != c.fails || !strings.Contains(found[0].Summary+found[0].Detail+found[0].Next, c.says) {
 			t.Errorf("%s: got %+v, want %q", c.name, []diag.Diagnostic(found), c.says)
 		}
+	}
+}
+
+func TestCheckFindsMistakesInFreezes(t *testing.T) {
+	const rules = `[{"principals": ["*"], "stacks": ["web-*"], "accounts": ["444455556666"], "regions": ["eu-*"]}]`
+	sale := func(fields string) string {
+		return `[{"reason": "sale", "until": "2027-01-05T00:00:00Z"` + fields + `}]`
+	}
+
+	for name, test := range map[string]struct {
+		freezes, want string
+		target        Target
+	}{
+		"it covers a rule":                 {freezes: sale(`, "stacks": ["*-prod"], "accounts": ["444455556666"], "except": ["inbox/web", "AROAOPS:*"]`)},
+		"it has ended":                     {freezes: sale(""), target: Target{Now: time.Date(2027, 2, 1, 0, 0, 0, 0, time.UTC)}, want: "freeze_ended"},
+		"it has another stack":             {freezes: sale(`, "stacks": ["wbe-*"]`), want: "freeze_never_matches"},
+		"it has another account":           {freezes: sale(`, "accounts": ["prod"]`), want: "freeze_never_matches"},
+		"it has another region":            {freezes: sale(`, "regions": ["us-east-1"]`), want: "freeze_never_matches"},
+		"an exception has no session":      {freezes: sale(`, "except": ["AROAOPS"]`), want: "principal_never_matches"},
+		"it has an unknown field":          {freezes: sale(`, "stack": ["web"]`), want: "error invalid_admission_policy"},
+		"it has no end":                    {freezes: `[{"reason": "sale"}]`, want: "error invalid_admission_policy"},
+		"the control plane knows freezes":  {freezes: sale(""), target: Target{Release: "0.10.0-dev+c08a2b2"}},
+		"the control plane is older":       {freezes: sale(""), target: Target{Release: "0.9.0"}, want: "error control_plane_outdated"},
+		"an older one would get only null": {freezes: "null", target: Target{Release: "0.9.0"}, want: "error control_plane_outdated"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			_, found := Check([]byte(`{"version": 1, "rules": `+rules+`, "freezes": `+test.freezes+`}`), test.target)
+
+			var got []string
+			if found.HasErrors() {
+				got = append(got, "error")
+			}
+			for _, d := range found {
+				got = append(got, d.Code)
+			}
+			if strings.Join(got, " ") != test.want {
+				t.Errorf("Check has found %+v, want %q", []diag.Diagnostic(found), test.want)
+			}
+		})
 	}
 }
 

@@ -18,8 +18,9 @@ func ReleasedCommands() []string {
 
 const releasedOptions = "* forceStatefulRecreation replace removeProtection deleteRetained skipFinalSnapshot force recreateVia noRollback"
 
-// unknownTo returns an error if a policy uses a key or a value that the given control plane release does not support yet.
-func unknownTo(release string, p admission.Policy) diag.Diagnostics {
+// unknownTo returns an error if a policy uses a key or a value that the given control plane release does not support yet. body is the
+// policy's file.
+func unknownTo(release string, p admission.Policy, body []byte) diag.Diagnostics {
 	var unknown []string
 	if len(p.CloudFormation) > 0 && version.Older(release, "0.4.0-dev") {
 		unknown = append(unknown, `"cloudFormation"`)
@@ -46,6 +47,9 @@ func unknownTo(release string, p admission.Policy) diag.Diagnostics {
 	}
 	if slices.ContainsFunc(p.Rules, func(r admission.Rule) bool { return slices.Contains(r.Commands, "*") }) && version.Older(release, "0.8.0-dev") {
 		unknown = append(unknown, `"*" in "commands"`)
+	}
+	if hasFreezes(body) && version.Older(release, "0.10.0-dev") {
+		unknown = append(unknown, `"freezes"`)
 	}
 	// note records that the policy uses a key or value that was added in release 0.3.0.
 	note := func(used bool, name string) {

@@ -13,6 +13,8 @@ const (
 	ApprovalExpired    = "approval_expired"
 	StalePlan          = "stale_plan"
 	StackLocked        = "stack_locked"
+	// Frozen means that a freeze of the admission policy covers a stack. It is also the code of a plan's warning about that.
+	Frozen = "frozen"
 	// Superseded means that a newer deploy or upload has taken the place of the run.
 	Superseded = "superseded"
 	// NotBegun means that the deployment ended before the stack's run started.

@@ -35,7 +35,7 @@ const (
 	// implementation.
 	engineImports = assemblyImports + diffImports + ` pkg/run/... internal/aws/awscall internal/aws/cfn internal/aws/consolelink internal/aws/requestlog
 		internal/core/appmoves internal/core/approval internal/core/assettrust internal/core/audit internal/core/drift internal/core/inboxnotice internal/core/lateresponses
-		internal/core/plancheck internal/core/planfile internal/core/planrisk internal/core/runqueue internal/core/stackgroup internal/core/stacklimit internal/core/tasks internal/core/waits
+		internal/core/freeze internal/core/plancheck internal/core/planfile internal/core/planrisk internal/core/runqueue internal/core/stackgroup internal/core/stacklimit internal/core/tasks internal/core/waits
 		pkg/assembly pkg/asset pkg/diff pkg/macro pkg/plan pkg/provider/coverage pkg/provider/pace pkg/schema/permissions pkg/secret
 		github.com/aws/aws-sdk-go-v2/aws/... github.com/aws/smithy-go/... golang.org/x/time/rate `
 )

@@ -1,0 +1,151 @@
+// Package freeze implements the freezes of the admission policy. A freeze is a period in which a control plane refuses changes to some
+// stacks, whatever the policy's rules allow.
+//
+// A request is checked when it is admitted, when it is approved, and at the gate, which is the last step before a run changes anything. A
+// run that has passed the gate finishes.
+package freeze
+
+import (
+	"errors"
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/slipway-cdk/slipway/internal/model/codes"
+	"github.com/slipway-cdk/slipway/internal/model/partition"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
+	"github.com/slipway-cdk/slipway/internal/util/texts"
+	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// Freeze is an entry of the admission policy's list "freezes". Its lists have patterns, as those of a rule do.
+type Freeze struct {
+	// Reason is shown to the callers whose requests are refused.
+	Reason string `json:"reason"`
+	// From and Until are RFC 3339 times. The freeze includes From and excludes Until. Without From, it is in force once it is stored.
+	From  string `json:"from,omitempty"`
+	Until string `json:"until"`
+	// Accounts, Regions and Stacks select the frozen stacks. An empty list matches everything.
+	Accounts []string `json:"accounts,omitempty"`
+	Regions  []string `json:"regions,omitempty"`
+	Stacks   []string `json:"stacks,omitempty"`
+	// Except lists the requesters to whom the freeze does not apply: principals by their aws:userid, and inboxes as "inbox/NAME".
+	Except []string `json:"except,omitempty"`
+}
+
+// maxReason limits the bytes of a reason, because each refusal stores it in the run's header.
+const maxReason = 500
+
+func (f Freeze) check() error {
+	if strings.TrimSpace(f.Reason) == "" {
+		return errors.New(`it has no "reason"`)
+	}
+	if len(f.Reason) > maxReason {
+		return fmt.Errorf(`"reason" has %d bytes, and the limit is %d`, len(f.Reason), maxReason)
+	}
+
+	const example = "2027-01-04T09:00:00+01:00"
+	until, err := time.Parse(time.RFC3339, f.Until)
+	if err != nil {
+		return fmt.Errorf(`"until" is %q, and must be a time with an offset, such as %s`, f.Until, example)
+	}
+	from, err := time.Parse(time.RFC3339, f.From)
+	if err != nil && f.From != "" {
+		return fmt.Errorf(`"from" is %q, and must be a time with an offset, such as %s`, f.From, example)
+	}
+	if !from.Before(until) {
+		return errors.New(`"from" must be earlier than "until"`)
+	}
+
+	for _, pattern := range slices.Concat(f.Accounts, f.Regions, f.Stacks, f.Except) {
+		if _, err := path.Match(pattern, ""); err != nil || pattern == "" {
+			return fmt.Errorf("%q is not a valid pattern", pattern)
+		}
+	}
+	return nil
+}
+
+// Period returns when a valid freeze begins and ends. from is zero if the freeze has no From.
+func Period(f Freeze) (from, until time.Time) {
+	from, _ = time.Parse(time.RFC3339, f.From) // Validate has reported any other error.
+	until, _ = time.Parse(time.RFC3339, f.Until)
+	return from, until
+}
+
+// covers reports whether the freeze selects a stack. A nested stack is frozen with its outermost stack.
+func (f Freeze) covers(stack runlog.StackRef) bool {
+	selects := func(patterns []string, value string) bool {
+		return len(patterns) == 0 || texts.MatchesAny(patterns, value)
+	}
+	return selects(f.Accounts, stack.Account) &&
+		selects(collections.Map(f.Regions, partition.Region), stack.Region) &&
+		selects(f.Stacks, state.OutermostStack(stack.Name))
+}
+
+// List has the freezes of an admission policy.
+type List []Freeze
+
+// Validate returns an error for the first freeze that can't be used. A freeze that has ended is valid.
+func (l List) Validate() error {
+	for i, f := range l {
+		if err := f.check(); err != nil {
+			return fmt.Errorf("freeze %d: %w", i+1, err)
+		}
+	}
+	return nil
+}
+
+// Match is a freeze that is in force, and those stacks of a request that it covers.
+type Match struct {
+	Freeze
+	Frozen []runlog.StackRef
+}
+
+// Match returns the freeze that keeps a requester from changing any of the stacks, or nil. Of several it returns the one that ends last.
+// requester is an aws:userid or "inbox/NAME".
+func (l List) Match(requester string, stacks []runlog.StackRef, now time.Time) *Match {
+	var found *Match
+	end := now
+	for _, f := range l {
+		from, until := Period(f)
+		if now.Before(from) || !until.After(end) || texts.MatchesAny(f.Except, requester) {
+			continue
+		}
+
+		frozen := slices.DeleteFunc(slices.Clone(stacks), func(s runlog.StackRef) bool { return !f.covers(s) })
+		if len(frozen) > 0 {
+			found = &Match{Freeze: f, Frozen: frozen}
+			end = until
+		}
+	}
+	return found
+}
+
+// Refusal returns the error of a request for frozen stacks. It returns nil if m is nil.
+func (m *Match) Refusal() diag.Diagnostics {
+	return m.Diagnostics(diag.Error, "Nothing was changed. Try again after that time, or ask an administrator of the control plane for an exception. "+
+		"Rollbacks and the reverts of rollouts work during a freeze.")
+}
+
+// maxNamedStacks limits how many stacks a message names.
+const maxNamedStacks = 5
+
+// Diagnostics returns one diagnostic with the frozen stacks, the end of the freeze and its reason. It returns nil if m is nil.
+func (m *Match) Diagnostics(severity diag.Severity, next string) diag.Diagnostics {
+	if m == nil {
+		return nil
+	}
+
+	names := collections.SortUnique(collections.Map(m.Frozen, func(s runlog.StackRef) string { return state.OutermostStack(s.Name) }))
+	subject := "stack " + names[0] + " is"
+	if len(names) > 1 {
+		subject = "stacks " + texts.FirstFew(names, maxNamedStacks) + " are"
+	}
+	return diag.Diagnostics{{
+		Severity: severity, Code: codes.Frozen, Summary: subject + " frozen until " + m.Until, Detail: state.Printable(m.Reason), Next: next,
+	}}
+}
