@@ -51,6 +51,11 @@ func (e deploymentRun) makePlan(ctx context.Context, h runlog.Header, req reques
 	if held, err := e.resumeAtGate(ctx, &h, req); held != nil || err != nil {
 		return *cmp.Or(held, &step.Step{}), err
 	}
+	if moved == nil && h.Waiting != nil {
+		if held, err := e.refuseIfFrozen(ctx, h, req); held != nil || err != nil {
+			return *cmp.Or(held, &step.Step{}), err
+		}
+	}
 	earlier, held, err := e.awaitTurn(ctx, h, stored)
 	if held != nil || err != nil {
 		return *cmp.Or(held, &step.Step{}), err
@@ -64,6 +69,11 @@ func (e deploymentRun) makePlan(ctx context.Context, h runlog.Header, req reques
 	warnings := planned.Diagnostics
 	if warnings.HasErrors() {
 		return e.refuseOrAwaitLock(ctx, h, stored, append(warnings, moved.warnings()...))
+	}
+	if moved == nil { // This comes before beginTurn, so that a refused deploy supersedes no other.
+		if held, err := e.refuseIfFrozen(ctx, h, planned.Request); held != nil || err != nil {
+			return *cmp.Or(held, &step.Step{}), err
+		}
 	}
 	if held, err := e.beginTurn(ctx, h, stored, earlier); held != nil || err != nil {
 		return *cmp.Or(held, &step.Step{}), err
@@ -224,7 +234,11 @@ func (e deploymentRun) openPlan(ctx context.Context, h runlog.Header, req reques
 	}
 	req = planned.Request
 	plans := planned.Plans
-	diags := planned.Diagnostics
+	frozen, err := e.warnOfFreeze(ctx, req)
+	if err != nil {
+		return step.Step{}, err
+	}
+	diags := slices.Concat(planned.Diagnostics, frozen)
 	if !diags.HasErrors() {
 		views := planner.ViewsToStore(req, plans)
 		views.Warnings = diags

@@ -19,7 +19,7 @@ import (
 // The gate holds a NEW deployment back until the runs before it have ended (gate_order.go, gate_merges.go), it has its approval
 // (gate_approval.go), and it has its capacity in the queue (gate_queue.go). wait.go says how it waits. Open calls resumeAtGate first,
 // which is cheap. Then it plans, and calls passGate with the plan. A run that has waited is planned again.
-// A newer deploy ends the wait for an approval (gate_latest.go).
+// A newer deploy ends the wait for an approval (gate_latest.go), and a freeze refuses a run (gate_freeze.go).
 
 // resumeAtGate returns the step of a run that must keep waiting or that ends here. It returns nil if the run may be planned.
 func (e *Engine) resumeAtGate(ctx context.Context, h *runlog.Header, req request.Request) (*step.Step, error) {
@@ -104,6 +104,9 @@ func (e *Engine) passGateAsTask(ctx context.Context, h *runlog.Header) (held *st
 		}
 	}
 	if held, err = e.resumeAtGate(ctx, h, req); held != nil || err != nil {
+		return held, nil, err
+	}
+	if held, err = e.refuseIfFrozen(ctx, *h, req); held != nil || err != nil {
 		return held, nil, err
 	}
 	if needsApproval {
