@@ -45,22 +45,29 @@ func (f *auditFlags) given() bool {
 	return f.since != 0 || f.until != 0 || !reflect.ValueOf(f.filter).IsZero()
 }
 
-// auditedRuns returns the unfinished runs and the audit records, both filtered by the flags of `slipway runs list`.
-func auditedRuns(ctx context.Context, b *backend, f *runsListFlags, stack runlog.StackRef) ([]views.RunEntry, error) {
+// beginning returns the time back to which a search goes.
+func (f *auditFlags) beginning(now time.Time) time.Time {
+	return now.Add(-cmp.Or(f.since, f.until+defaultAuditPeriod))
+}
+
+// auditedRuns returns the unfinished runs and the audit records, both filtered by the flags of `slipway runs list`. See cut for gap.
+func auditedRuns(ctx context.Context, b *backend, f *runsListFlags, stack runlog.StackRef) (_ []views.RunEntry, gap string, _ error) {
 	if f.audit.until < 0 || f.audit.since < 0 || f.audit.since != 0 && f.audit.since <= f.audit.until {
-		return nil, usage("--since must be longer ago than --until, and neither can be negative", "")
+		return nil, "", usage("--since must be longer ago than --until, and neither can be negative", "")
 	}
 	filter := f.audit.filter
 	if filter.Commit == audit.ShortCommit(filter.Commit) {
 		filter.Commit = strings.TrimSuffix(filter.Commit, "-dirty") // The list prints that after the beginning of a hash.
 	}
 	now := b.clock.Now()
-	filter.Since = now.Add(-cmp.Or(f.audit.since, f.audit.until+defaultAuditPeriod))
+	filter.Since = f.audit.beginning(now)
 	if f.audit.until > 0 {
 		filter.Until = now.Add(-f.audit.until)
 	}
 	filter.Stack = stack
-	filter.Limit = f.Limit
+	if f.Limit > 0 {
+		filter.Limit = f.Limit + 1 // One more shows whether the list is cut.
+	}
 	filter.Stack.Account = b.selector.Scope.Account
 	if !f.All {
 		filter.Except = tasks.ReadingCommands
@@ -68,11 +75,11 @@ func auditedRuns(ctx context.Context, b *backend, f *runsListFlags, stack runlog
 	// Read the open runs before the audit trail, so that a run that ends between the two reads is not missed.
 	open, err := b.plane.Log().ListRuns(ctx, runlog.Filter{Open: true})
 	if err != nil {
-		return nil, fmt.Errorf("listing the open runs: %w", err)
+		return nil, "", fmt.Errorf("listing the open runs: %w", err)
 	}
 	list, err := searchAudit(ctx, b, filter)
 	if err != nil {
-		return nil, err
+		return nil, "", err
 	}
 	for _, h := range open {
 		if filter.Matches(h) && !slices.ContainsFunc(list, func(ended runlog.Header) bool { return ended.RunID == h.RunID }) {
@@ -81,12 +88,14 @@ func auditedRuns(ctx context.Context, b *backend, f *runsListFlags, stack runlog
 	}
 	locate.NewestFirst(list)
 	entries := []views.RunEntry{}
-	for _, h := range list[:min(len(list), f.Limit)] {
+	for _, h := range list {
 		e := runEntry(h, nil)
 		e.Direct = b.plane.Capabilities().Queries != nil && h.Audit != nil && h.Audit.Principal == ""
 		entries = append(entries, e)
 	}
-	return entries, nil
+
+	entries, gap = f.cut(entries, 0)
+	return entries, gap, nil
 }
 
 func searchAudit(ctx context.Context, b *backend, filter audit.Filter) ([]runlog.Header, error) {

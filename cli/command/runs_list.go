@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -12,6 +13,8 @@ import (
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/feature/runchanges"
 	"github.com/slipway-cdk/slipway/internal/model/addrs"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
+	"github.com/slipway-cdk/slipway/internal/util/parallel"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
@@ -19,9 +22,12 @@ import (
 type runsListFlags struct {
 	Stack string
 	All   bool
+	// Limit is how many runs are shown. 0 means all.
 	Limit int
-	JSON  bool
-	audit auditFlags
+	// keepOpen exempts the runs that have not ended from the limit.
+	keepOpen bool
+	JSON     bool
+	audit    auditFlags
 	// resource is the address of a resource or a construct.
 	resource string
 }
@@ -40,7 +46,10 @@ With a RESOURCE it shows the runs that have changed it, and the names of the cha
 path as a plan prints it, or a logical ID. "slipway runs show" has the values.
 
 --by, --approved-by, --with-role, --with-option, --commit, --assembly, --since and --until search the audit trail, which also
-has the runs that have expired from the run log.`,
+has the runs that have expired from the run log.
+
+Without --limit, a search shows all that it finds. Any other list then has the newest 20 runs, and the older ones that
+still wait or run. A list that leaves out runs says so.`,
 		Example: `  slipway runs list --local
   slipway runs list --stack guestbook-web --limit 5 --json --local
   # Who has changed a queue, and when
@@ -54,7 +63,7 @@ has the runs that have expired from the run log.`,
 	grouped(cmd.Flags(), groupSelection, func(fs *pflag.FlagSet) {
 		fs.StringVar(&f.Stack, "stack", "", "show only the runs of the stack with this `NAME` or path")
 		fs.BoolVar(&f.All, "all", false, "include the runs of single stacks, and runs that only plan")
-		fs.IntVar(&f.Limit, "limit", 20, "at most `N` runs")
+		fs.IntVar(&f.Limit, "limit", 20, "at most `N` runs; a search of the audit trail has no default")
 		f.audit.register(fs)
 	})
 	jsonFlag(cmd, &f.JSON, "print the runs as one JSON document")
@@ -65,6 +74,11 @@ func runRunsList(ctx context.Context, inv *invocation, f *runsListFlags, args []
 	if f.Limit < 1 {
 		return usage("--limit must be at least 1", "")
 	}
+	f.keepOpen = !inv.cmd.Flags().Changed("limit")
+	if f.keepOpen && f.audit.given() {
+		f.Limit = 0
+	}
+
 	b, err := inv.connect(ctx)
 	if err != nil {
 		return err
@@ -80,7 +94,7 @@ func runRunsList(ctx context.Context, inv *invocation, f *runsListFlags, args []
 	} else if f.audit.given() {
 		list = auditedRuns
 	}
-	entries, err := list(ctx, b, f, stack)
+	entries, gap, err := list(ctx, b, f, stack)
 	if err == nil && f.resource != "" && f.Stack == "" && len(entries) == 0 {
 		err = b.addresses.RefuseStage(ctx, f.resource)
 	}
@@ -88,6 +102,9 @@ func runRunsList(ctx context.Context, inv *invocation, f *runsListFlags, args []
 		return err
 	}
 	reportInterrupted(ctx, inv.streams, b.plane, func(h runlog.Header) bool { return stack.Name == "" || h.Stack.Name == stack.Name })
+	if gap != "" {
+		defer inv.streams.Notice("%s", gap) // It follows the table.
+	}
 	if f.JSON {
 		return views.WriteJSON(inv.streams.Out, entries)
 	}
@@ -125,9 +142,14 @@ func selectRuns(ctx context.Context, b *backend, f *runsListFlags, args []string
 	return runlog.StackRef{Region: within.Region, Name: name}, nil
 }
 
-// recentRuns returns the newest runs of a stack, or of all stacks, newest first. It reads at least locate.ListedRuns of them.
-func recentRuns(ctx context.Context, log runlog.Store, stack runlog.StackRef, limit int) ([]runlog.Header, error) {
-	all, err := log.ListRuns(ctx, runlog.Filter{Stack: stack, Limit: max(locate.ListedRuns, limit)})
+// recentRuns returns the newest runs of a stack, or of all stacks, newest first. It reads at least locate.ListedRuns of them. Without a
+// limit, it reads all runs since the beginning of the search.
+func recentRuns(ctx context.Context, log runlog.Store, stack runlog.StackRef, f *runsListFlags, now time.Time) ([]runlog.Header, error) {
+	filter := runlog.Filter{Stack: stack, Limit: max(locate.ListedRuns, f.Limit)}
+	if f.Limit == 0 {
+		filter = runlog.Filter{Stack: stack, Since: f.audit.beginning(now)}
+	}
+	all, err := log.ListRuns(ctx, filter)
 	if err != nil {
 		return nil, fmt.Errorf("listing the runs: %w", err)
 	}
@@ -135,17 +157,64 @@ func recentRuns(ctx context.Context, log runlog.Store, stack runlog.StackRef, li
 	return all, nil
 }
 
-// loggedRuns returns the newest runs of the run log.
-func loggedRuns(ctx context.Context, b *backend, f *runsListFlags, stack runlog.StackRef) ([]views.RunEntry, error) {
+// cut applies the limit to the runs that were found, newest first. searched is how many runs recentRuns has returned, or 0. gap is the
+// notice that the list needs if it is not complete.
+func (f *runsListFlags) cut(found []views.RunEntry, searched int) (shown []views.RunEntry, gap string) {
+	shown = []views.RunEntry{}
+	for i, e := range found {
+		if f.Limit == 0 || i < f.Limit || (f.keepOpen && e.Status != runlog.StatusClosed) {
+			shown = append(shown, e)
+		}
+	}
+
+	switch {
+	case len(shown) < len(found):
+		gap = fmt.Sprintf("Older runs are left out. To see them, pass a --limit above %d.", f.Limit)
+	case f.Limit > 0 && searched >= max(locate.ListedRuns, f.Limit):
+		gap = fmt.Sprintf("Only the newest %d runs were searched. A --limit above that searches more.", searched)
+	}
+	return shown, gap
+}
+
+// withOpenRuns adds the runs that have not ended to the recent ones, together with the runs of their stacks.
+func withOpenRuns(ctx context.Context, log runlog.Store, recent []runlog.Header) ([]runlog.Header, error) {
+	open, err := log.ListRuns(ctx, runlog.Filter{Open: true})
+	if err != nil {
+		return nil, fmt.Errorf("listing the open runs: %w", err)
+	}
+
+	listed := collections.Set(collections.Map(recent, func(h runlog.Header) string { return h.RunID }))
+	older := slices.DeleteFunc(open, func(h runlog.Header) bool { return h.Root != h.RunID || listed[h.RunID] })
+	families, err := parallel.Map(older, func(h runlog.Header) ([]runlog.Header, error) {
+		return log.ListRuns(ctx, runlog.Filter{Root: h.RunID})
+	})
+	if err != nil {
+		return nil, fmt.Errorf("listing the stacks of the open runs: %w", err)
+	}
+
+	all := slices.Concat(recent, older, slices.Concat(families...))
+	locate.NewestFirst(all)
+	return all, nil
+}
+
+// loggedRuns returns the newest runs of the run log. See cut for gap.
+func loggedRuns(ctx context.Context, b *backend, f *runsListFlags, stack runlog.StackRef) (_ []views.RunEntry, gap string, _ error) {
 	history := runchanges.NewHistory(b.plane)
 	if stack.Name != "" {
 		b.findDirectRuns(ctx, history, stack)
 	}
-	all, err := recentRuns(ctx, locate.WithUnbegun(b.plane, history), stack, f.Limit)
-	if err != nil {
-		return nil, err
+	all, err := recentRuns(ctx, locate.WithUnbegun(b.plane, history), stack, f, b.clock.Now())
+	searched := len(all)
+	// The runs of other stacks and the callers' queries can push a waiting run out of the recent ones.
+	if err == nil && f.keepOpen && stack.Name == "" && searched >= locate.ListedRuns {
+		all, err = withOpenRuns(ctx, history, all)
 	}
-	all = slices.CompactFunc(all, func(a, b runlog.Header) bool { return a.RunID == b.RunID }) // A request may have the stack in several places.
+	if err != nil {
+		return nil, "", err
+	}
+
+	// A request may have the stack in several places, and an open run may be in several listings.
+	all = slices.CompactFunc(all, func(a, b runlog.Header) bool { return a.RunID == b.RunID })
 	children := map[string][]runlog.Header{}
 	for _, h := range all {
 		if h.Kind == runlog.KindStack {
@@ -157,9 +226,6 @@ func loggedRuns(ctx context.Context, b *backend, f *runsListFlags, stack runlog.
 		if !f.All && (locate.ChangesNothing(h) || f.Stack == "" && h.Root != h.RunID) {
 			continue
 		}
-		if len(entries) == f.Limit {
-			break
-		}
 		of := children[h.RunID]
 		if h.Kind == runlog.KindStack {
 			of = []runlog.Header{h}
@@ -169,5 +235,7 @@ func loggedRuns(ctx context.Context, b *backend, f *runsListFlags, stack runlog.
 			entries = append(entries, e)
 		}
 	}
-	return entries, withRequesters(ctx, history, entries, all)
+
+	entries, gap = f.cut(entries, searched)
+	return entries, gap, withRequesters(ctx, history, entries, all)
 }

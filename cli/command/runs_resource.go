@@ -12,14 +12,14 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// resourceRuns returns the newest runs that have changed the resource f.resource, or have tried to.
-func resourceRuns(ctx context.Context, b *backend, f *runsListFlags, stack runlog.StackRef) ([]views.RunEntry, error) {
+// resourceRuns returns the newest runs that have changed the resource f.resource, or have tried to. See cut for gap.
+func resourceRuns(ctx context.Context, b *backend, f *runsListFlags, stack runlog.StackRef) (_ []views.RunEntry, gap string, _ error) {
 	// The log can't filter by an outermost stack, and the resource may be in a nested one.
 	history := runchanges.NewHistory(b.plane)
 	b.findDirectRuns(ctx, history, runlog.StackRef{})
-	all, err := recentRuns(ctx, history, runlog.StackRef{}, f.Limit)
+	all, err := recentRuns(ctx, history, runlog.StackRef{}, f, b.clock.Now())
 	if err != nil {
-		return nil, err
+		return nil, "", err
 	}
 	within := locate.Scope{Account: b.selector.Scope.Account, Region: stack.Region}
 	runs := slices.DeleteFunc(slices.Clone(all), func(h runlog.Header) bool {
@@ -28,21 +28,23 @@ func resourceRuns(ctx context.Context, b *backend, f *runsListFlags, stack runlo
 	})
 	if f.audit.given() {
 		wide := *f
-		wide.Limit = len(all)
-		audited, err := auditedRuns(ctx, b, &wide, stack)
+		if f.Limit > 0 {
+			wide.Limit = len(all)
+		}
+		audited, _, err := auditedRuns(ctx, b, &wide, stack)
 		if err != nil {
-			return nil, err
+			return nil, "", err
 		}
 		runs = slices.DeleteFunc(runs, func(h runlog.Header) bool {
 			return !slices.ContainsFunc(audited, func(e views.RunEntry) bool { return e.RunID == h.Root })
 		})
 	}
 	if err := history.Prefetch(ctx, runs); err != nil {
-		return nil, err
+		return nil, "", err
 	}
 	found, err := runchanges.OfResource(ctx, history, runs, f.resource)
 	if err != nil {
-		return nil, err
+		return nil, "", err
 	}
 	entries := []views.RunEntry{}
 	for _, h := range runs {
@@ -54,11 +56,9 @@ func resourceRuns(ctx context.Context, b *backend, f *runsListFlags, stack runlo
 		}
 	}
 	if err := withRequesters(ctx, history, entries, all); err != nil {
-		return nil, err
+		return nil, "", err
 	}
 	entries = slices.DeleteFunc(entries, func(e views.RunEntry) bool { return audit.IsDryRun(e.Audit) })
-	if len(entries) < f.Limit && len(all) >= max(locate.ListedRuns, f.Limit) {
-		b.streams.Notice("Only the newest %d runs were searched. A --limit above that searches more.", len(all))
-	}
-	return entries[:min(len(entries), f.Limit)], nil
+	entries, gap = f.cut(entries, len(all))
+	return entries, gap, nil
 }
