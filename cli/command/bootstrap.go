@@ -84,7 +84,8 @@ A package includes the control plane's assembly. A program from go install build
 version, which needs Go. That build keeps the architecture of an installed control plane.
 
 The control plane deploys stacks under an execution role with the IAM policies that you name. There is no default.
-Bootstrap warns of missing permissions before it creates anything.
+Bootstrap warns of missing permissions before it creates anything. A control plane that was installed with
+--no-execution-role stays without that role until you pass --execution-policy.
 
 --reader creates the account's read-only role, with which that principal can do context lookups. --log-prefix lets the
 role read logs too. Both add to what the role has, and an upgrade keeps it.
@@ -232,6 +233,9 @@ func bootstrapLocal(ctx context.Context, inv *invocation, f *bootstrapFlags) (er
 	if err := in.readBefore(ctx, b.plane.States()); err != nil {
 		return err
 	}
+	if err := in.keepNoRole(ctx, b.plane.States()); err != nil {
+		return err
+	}
 	if err := in.findAssembly(ctx, inv); err != nil {
 		return err
 	}
@@ -298,6 +302,9 @@ func bootstrapAccount(ctx context.Context, inv *invocation, f *bootstrapFlags, c
 			states = &state.Store{Objects: objects, Prefix: in.prefix}
 		}
 		if err := in.readBefore(ctx, states); err != nil {
+			return err
+		}
+		if err := in.keepNoRole(ctx, states); err != nil {
 			return err
 		}
 		if err := in.findAssembly(ctx, inv); err != nil {
@@ -482,15 +489,38 @@ func roleWarnings(checks []doctor.Check) diag.Diagnostics {
 	return warnings
 }
 
+// keepNoRole applies --no-execution-role to a control plane that is installed without such a role, unless a flag asks for one.
+func (in *installation) keepNoRole(ctx context.Context, states *state.Store) error {
+	asksForRole := len(in.f.Policies) > 0 || in.f.Standby != ""
+	if in.f.NoRole || in.f.Destroy || asksForRole || len(in.before.Resources) == 0 {
+		return nil
+	}
+
+	hasRole, err := in.hasRoleStack(ctx, states)
+	if err != nil || hasRole {
+		return err
+	}
+	in.f.NoRole = true
+	in.streams.Notice("The control plane stays without an execution role in account %s. --execution-policy would create one.", in.account)
+	return nil
+}
+
+// hasRoleStack reports whether the execution role's stack has a state.
+func (in *installation) hasRoleStack(ctx context.Context, states *state.Store) (bool, error) {
+	refs, err := states.List(ctx)
+	for _, r := range refs {
+		if r.Stack == bootstrap.RoleStackName(in.name) && r.Region == in.region {
+			return true, nil
+		}
+	}
+	return false, err
+}
+
 // roleStack returns the execution role's stack. With --destroy, it returns nil if that stack is not deployed.
 func (in *installation) roleStack(ctx context.Context, plane Plane) (*assembly.Stack, error) {
-	refs, err := plane.States().List(ctx)
+	recorded, err := in.hasRoleStack(ctx, plane.States())
 	if err != nil {
 		return nil, err
-	}
-	recorded := false
-	for _, r := range refs {
-		recorded = recorded || r.Stack == bootstrap.RoleStackName(in.name) && r.Region == in.region
 	}
 	switch {
 	case in.f.Destroy && !recorded:

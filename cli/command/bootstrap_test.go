@@ -45,6 +45,28 @@ func TestBootstrapInstallsRepeatsRemovesAndInstallsAgain(t *testing.T) {
 	})
 }
 
+func TestBootstrapRemembersThatThereIsNoExecutionRole(t *testing.T) {
+	bootstraps(t, []bootstrapStep{
+		{"install", []string{"--no-execution-role"}, "2 created"},
+		{"repeat, without the flag", nil, "no changes, 2 unchanged"},
+		{"add the role", []string{"--execution-policy", "arn:aws:iam::aws:policy/PowerUserAccess"}, "1 created"},
+		{"repeat with the role", nil, "no changes, 3 unchanged"},
+	})
+}
+
+func TestANewControlPlaneNeedsAChoiceOfItsExecutionRole(t *testing.T) {
+	dir, simulated := planeAssembly(t), t.TempDir()
+	for _, earlier := range [][]string{{"--no-execution-role"}, {"--destroy"}} {
+		if code, out, errs := bootstrapIn(t, dir, simulated, earlier); code != exitDone {
+			t.Fatalf("%s: exit code %d:\n%s%s", earlier, code, out, errs)
+		}
+	}
+
+	if _, out, errs := bootstrapIn(t, dir, simulated, nil); !strings.Contains(errs, "the policies of the execution role are needed") {
+		t.Errorf("the choice for a removed control plane was kept:\n%s%s", out, errs)
+	}
+}
+
 func TestSeveralControlPlanesCanShareARegion(t *testing.T) {
 	other := []string{"--plane", "other"}
 	policy := []string{"--execution-policy", "arn:aws:iam::aws:policy/PowerUserAccess"}
