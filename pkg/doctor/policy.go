@@ -31,6 +31,7 @@ func (x *checkRun) policy(ctx context.Context, objects objectstore.Store, d desc
 		return
 	default:
 		_, found = policyfile.Check(stored.Body, policyfile.Target{Account: d.Account, Release: d.Release})
+		found = append(found, policyfile.IAM(x.Config, d.Account).Outdated(ctx, stored.Body)...)
 	}
 	if len(found) == 0 {
 		x.addCheck(admissionPolicy, OK, admission.PolicyKey+" has no errors", "")
