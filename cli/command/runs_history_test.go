@@ -41,9 +41,10 @@ func TestAControlPlaneShowsTheRunsOfDirectAndSaysWhenRulesLimitAList(t *testing.
 		}
 		u.run("runs list --stack fleet --json", `"direct": true`)
 		u.run("runs list --stack fleet --since 1d", "deploy --direct")
+		u.run("runs list --stack fleet --since 1d --json", `"credentials": "arn:aws:iam::`)
 		u.run("runs list fleet/Vans", "deploy --direct", "update Vans: Description", "create Vans")
 		for _, word := range []string{"fleet", hotfix[1]} {
-			if shown := u.run("runs show "+word, "deploy --direct", "Description"); strings.Contains(shown, "-value") {
+			if shown := u.run("runs show "+word, "deploy --direct", ":user/developer", "Description"); strings.Contains(shown, "-value") {
 				u.Errorf("a caller without state-pull sees a value:\n%s", shown)
 			}
 		}

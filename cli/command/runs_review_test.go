@@ -104,6 +104,40 @@ func TestRunsAreApprovedAndRejectedThroughAControlPlane(t *testing.T) {
 	})
 }
 
+func TestRunsShowPrintsThePlanThatWaitsForAnApproval(t *testing.T) {
+	afterUpgrade(t, releases.ControlPlane, func(u *upgrade) {
+		_, err := u.plane.Engine.Objects.Put(u.Context(), admission.PolicyKey, []byte(`{"version": 1, "rules": [
+			{"principals": ["AROADEV:*"], "stacks": ["*"], "approval": {"by": ["AIDAOPS"]}},
+			{"principals": ["AIDAREADER"], "stacks": ["*"], "commands": ["state-pull"]}]}`), objectstore.Condition{})
+		u.check(err)
+		app := u.TempDir()
+		testfiles.Write(u, app, "t.json", `{"Resources": {"Tracker": {"Type": "AWS::Location::Tracker", "Properties": {"TrackerName": "guarded"}}}}`)
+		testfiles.Write(u, app, "empty.json", `{}`)
+		testfiles.Write(u, app, "manifest.json", testfiles.Manifest(
+			testfiles.Stack{ID: "guarded", Template: "t.json"},
+			testfiles.Stack{ID: "hollow", Template: "empty.json"},
+		))
+		u.who = "AROADEV:ann"
+		u.run("deploy --all --yes --detach --app " + app)
+		id := u.waitingRun()
+
+		u.run("runs show "+id, "NEEDS APPROVAL", "Tracker", "1 to create")
+
+		u.who = "AIDAREADER"
+		shown := u.run("runs show --json "+id, `"logicalId": "Tracker"`, "stack hollow has no resources")
+		u.check(shapes.CheckPrinted("run", []byte(shown)))
+
+		u.who = "AROADEV:bob"
+		_, stdout, stderr := u.try("runs show " + id)
+		if strings.Contains(stdout, "Tracker") {
+			t.Errorf("a caller without state-pull sees the plan:\n%s", stdout)
+		}
+		if !strings.Contains(stderr, "state-pull") {
+			t.Errorf("the caller is not told who sees the plan:\n%s", stderr)
+		}
+	})
+}
+
 func TestTheRequesterAndTheApproverSeeAWarningOnce(t *testing.T) {
 	afterUpgrade(t, releases.ControlPlane, func(u *upgrade) {
 		_, err := u.plane.Engine.Objects.Put(u.Context(), admission.PolicyKey, []byte(`{"version": 1, "rules": [

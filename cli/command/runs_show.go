@@ -23,7 +23,8 @@ func newRunsShow(inv *invocation) *cobra.Command {
 		Use:   "show RUN",
 		Short: "Show the progress or the result of a run or a rollout",
 		Long: `Show prints who requested and approved a run, and its progress or result, and its diff. A control plane shows the values
-to the caller who planned the run, and to callers who may use "state pull". --verbose lists every operation.
+to the caller who planned the run, and to callers who may use "state pull". If the run waits for an approval, they see the
+plan that its approver gets. --verbose lists every operation.
 For the root cause of a failure, use "slipway diagnose". To follow a run in progress, use "slipway runs watch".
 
 RUN is a run ID, a prefix or suffix of one, or a stack, which means its latest run. For a rollout, it prints the
@@ -130,6 +131,9 @@ func addChanges(ctx context.Context, b *backend, log runlog.Store, doc *views.Ru
 		doc.Plan, err = runchanges.Plans(ctx, b.plane, doc.RunID)
 		return err
 	}
+	if doc.Waiting.Kind() == runlog.ForApproval {
+		return addWaitingPlan(ctx, b, doc)
+	}
 	if len(doc.Runs) == 0 {
 		return nil
 	}
@@ -167,6 +171,24 @@ func addChanges(ctx context.Context, b *backend, log runlog.Store, doc *views.Ru
 		b.streams.Notice("The properties' values have expired, or they need the command state-pull in your admission rule.")
 	default:
 		b.streams.Notice("The properties' values are no longer stored.")
+	}
+	return err
+}
+
+// addWaitingPlan adds the plan that waits for an approval. Once a deployment has begun, that is the plan of one of its stacks.
+func addWaitingPlan(ctx context.Context, b *backend, doc *views.RunDetailDocument) (err error) {
+	if !slices.Contains([]runlog.Command{runlog.CommandDeploy, runlog.CommandDestroy, runlog.CommandRollback}, doc.Command) {
+		return nil // A command that edits the state has no plan.
+	}
+
+	waiter := doc.RunID
+	if i := slices.IndexFunc(doc.Runs, func(r views.StackRunDocument) bool { return r.Waiting.Kind() == runlog.ForApproval }); i >= 0 {
+		waiter = doc.Runs[i].RunID
+	}
+	doc.Plan, doc.Warnings, err = runchanges.Waiting(ctx, b.plane, waiter)
+	if err == nil && len(doc.Plan) == 0 {
+		b.streams.Notice("The plan is shown to the run's requester, and to callers with the command state-pull for all of its stacks. "+
+			"An approver reads it with `slipway runs approve %s --dry-run`.", waiter)
 	}
 	return err
 }

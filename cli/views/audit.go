@@ -39,6 +39,7 @@ func printAudit(w io.Writer, a *runlog.Audit) {
 		}
 	}
 	fact("requested by", principalAndName(audit.RequesterWithID(a), a.Name))
+	fact("credentials", a.Credentials)
 	if u := a.Uploader; u != nil && u.Requester+u.SourceIP+u.RequestID != "" {
 		fact("uploaded by", fmt.Sprintf("%s from %s, S3 request %s", u.Requester, u.SourceIP, u.RequestID))
 	}

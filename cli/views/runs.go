@@ -8,12 +8,14 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/core/audit"
+	"github.com/slipway-cdk/slipway/internal/core/planview"
 	"github.com/slipway-cdk/slipway/internal/feature/runchanges"
 	"github.com/slipway-cdk/slipway/internal/model/addrs"
 	"github.com/slipway-cdk/slipway/internal/model/addrs/planaddrs"
 	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/internal/util/texts"
+	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
@@ -168,6 +170,8 @@ type RunDetailDocument struct {
 	Runs []StackRunDocument `json:"runs"`
 	// Plan has the changes that the run has planned, for each stack whose values the caller may read.
 	Plan []plan.StackView `json:"plan,omitempty"`
+	// Warnings are those of a plan that waits for an approval.
+	Warnings diag.Diagnostics `json:"warnings,omitempty"`
 	// Next is the suggested next step, if there is one.
 	Next string `json:"next,omitempty"`
 	// Simulated is true in the sandbox.
@@ -274,6 +278,7 @@ func (s *Streams) RunDetail(d RunDetailDocument) {
 	}
 	if len(d.Plan) > 0 {
 		_, _ = fmt.Fprintln(s.Out)
+		s.WarningsBeside(planview.ShownBy(d.Plan), d.Warnings)
 		s.Plan(s.Out, d.Plan, Detail)
 	}
 	if d.Next != "" {

@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/sts"
@@ -22,6 +23,22 @@ import (
 
 // Account returns the account of the credentials.
 func Account(ctx context.Context, cfg aws.Config) (string, error) {
+	return new(identity).account(ctx, cfg)
+}
+
+// identity remembers whom the credentials belong to, once STS has responded.
+type identity struct{ arn atomic.Pointer[string] }
+
+// await returns the ARN of the credentials, or "" if they can't be verified. bucket must be the one that findBucket has returned.
+func (id *identity) await(ctx context.Context, bucket *statebucket.Store) string {
+	if id.arn.Load() == nil {
+		_, _ = bucket.Found(ctx) // This waits for STS. The next request to the bucket reports an error.
+	}
+	return aws.ToString(id.arn.Load())
+}
+
+// account gets the account of the credentials from STS.
+func (id *identity) account(ctx context.Context, cfg aws.Config) (string, error) {
 	out, err := sts.NewFromConfig(cfg).GetCallerIdentity(ctx, &sts.GetCallerIdentityInput{})
 	if err != nil {
 		return "", fmt.Errorf("%w: %w", err, diag.Diagnostics{{
@@ -29,20 +46,21 @@ func Account(ctx context.Context, cfg aws.Config) (string, error) {
 			Next: "Check the credentials: `aws sts get-caller-identity` must work, or name others with --profile.",
 		}})
 	}
+	id.arn.Store(out.Arn)
 	return aws.ToString(out.Account), nil
 }
 
 // findBucket gets the account of the credentials from STS, and starts to look for that account's state bucket. If it can guess the account,
 // it starts the search without waiting for STS. A wrong guess is harmless, because the search only checks whether a bucket exists.
-func findBucket(ctx context.Context, opts Options) (account string, bucket *statebucket.Store, err error) {
+func (id *identity) findBucket(ctx context.Context, opts Options) (account string, bucket *statebucket.Store, err error) {
 	guess, remember := guessAccount(ctx, opts)
 	if guess != "" {
 		bucket = bucketOf(ctx, guess, opts)
 	}
 	if guess != "" && opts.VerifyLater && guessIsReliable(ctx, opts.Config) {
-		return guess, verified(ctx, bucket, guess, opts.Config, remember), nil
+		return guess, id.verified(ctx, bucket, guess, opts.Config, remember), nil
 	}
-	if account, err = Account(ctx, opts.Config); err != nil || bucket != nil && account == guess {
+	if account, err = id.account(ctx, opts.Config); err != nil || bucket != nil && account == guess {
 		return account, bucket, err
 	}
 	remember(account)
@@ -63,9 +81,9 @@ func guessIsReliable(ctx context.Context, cfg aws.Config) bool {
 
 // verified wraps a state bucket that was chosen by a guessed account ID. Before its first request, the returned store waits for STS to
 // report the real account. It returns an error if the guess was wrong.
-func verified(ctx context.Context, bucket *statebucket.Store, guess string, cfg aws.Config, remember func(string)) *statebucket.Store {
+func (id *identity) verified(ctx context.Context, bucket *statebucket.Store, guess string, cfg aws.Config, remember func(string)) *statebucket.Store {
 	return statebucket.NewStore(ctx, func(ctx context.Context) (objectstore.Store, statebucket.Found, error) {
-		account, err := Account(ctx, cfg)
+		account, err := id.account(ctx, cfg)
 		if err != nil {
 			return nil, statebucket.Found{}, err
 		}

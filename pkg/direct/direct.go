@@ -140,7 +140,8 @@ func open(ctx context.Context, opts Options, network *network) (*Plane, error) {
 	heartbeat := &heartbeater{clock: clk, logger: logger, network: network}
 	forBucket := opts
 	forBucket.Config = heartbeat.guardWrites(cfg)
-	account, bucket, err := findBucket(ctx, forBucket)
+	caller := &identity{}
+	account, bucket, err := caller.findBucket(ctx, forBucket)
 	if err != nil {
 		return nil, err
 	}
@@ -161,6 +162,7 @@ func open(ctx context.Context, opts Options, network *network) (*Plane, error) {
 	p.opts = opts
 	p.accounts = clients
 	engine := p.engine(account, opts.Bucket.Prefix, clk, logger)
+	engine.CallerARN = func(ctx context.Context) string { return caller.await(ctx, bucket) }
 	responses := responsestore.Store{Config: cfg, StateBucket: p.responses}
 	engine.Providers = wrapProviders(clients.Providers(clk, responses), opts.WrapProvider)
 	engine.CustomCleaner = &custom.Provider{Responses: responses}

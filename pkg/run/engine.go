@@ -102,6 +102,8 @@ type Engine struct {
 	Outside clock.Clock
 	// Holder names this process in leases.
 	Holder string
+	// CallerARN, when set, returns the IAM identity of this process for the audit records of its requests, or "" if that is not known.
+	CallerARN func(ctx context.Context) string
 	// Work tracks the operations in progress. The engines of one process that have the same Holder share it. It is nil if there is only
 	// one.
 	Work *AtWork

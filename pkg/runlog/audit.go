@@ -11,6 +11,8 @@ type Audit struct {
 	PrincipalARN string `json:"principalArn,omitempty"`
 	// Name is the requester's self-reported name, such as user@host. It is not verified.
 	Name string `json:"name,omitempty"`
+	// Credentials is the ARN of the IAM user or role session that has run a command with --direct. That command has written it itself.
+	Credentials string `json:"credentials,omitempty"`
 	// Uploader is set if the run was started by an upload to an inbox.
 	Uploader *Uploader `json:"uploader,omitempty"`
 	// Rollout is the ID of the rollout that started the run.

@@ -83,6 +83,21 @@ func Plans(ctx context.Context, p plane.Plane, runID string) ([]plan.StackView, 
 	return views, err
 }
 
+// Waiting returns the plans that a run wants approved, and their warnings. It returns nil if the caller may not read them.
+func Waiting(ctx context.Context, p plane.Plane, runID string) ([]plan.StackView, diag.Diagnostics, error) {
+	if queries := p.Capabilities().Queries; queries != nil {
+		response, err := queries.View(ctx, stackview.Query{Subject: stackview.Waiting, Runs: []string{runID}})
+		unknown := slices.ContainsFunc(diag.From(err), func(d diag.Diagnostic) bool { return d.Code == "invalid_submission" })
+		if len(response.Plans) > 0 || (err != nil && !unknown) {
+			return response.Plans, response.Warnings, err
+		}
+	}
+
+	// A control plane of release 0.9.0 does not know the query. The plans of most deploys are also in the report to their requester.
+	plans, err := Plans(ctx, p, runID)
+	return plans, nil, err
+}
+
 // Lacks reports whether a run changes properties whose values are missing.
 func (v Values) Lacks(run *timeline.Run) bool {
 	return v[run.RunID] == nil && slices.ContainsFunc(run.Ops, func(op *timeline.Op) bool { return len(op.Properties) > 0 })

@@ -5,7 +5,7 @@
 // properties from the state, because another tool may have stored secrets in them.
 //
 // list.go lists the stacks, stack.go describes one, and values.go reads its parameters, its template and the changes of its runs.
-// direct.go reads the runs of --direct for the callers of a control plane.
+// direct.go reads the runs of --direct for the callers of a control plane, and waiting.go the plans that wait for an approval.
 package stackview
 
 import (
@@ -40,6 +40,8 @@ const (
 	Template  Subject = "template"
 	// Changes returns the property changes of each run in Query.Runs. Each run must be for a single stack.
 	Changes Subject = "changes"
+	// Waiting returns the plans and the warnings that the only element of Query.Runs wants approved, in Response.Plans and Response.Warnings.
+	Waiting Subject = "waiting"
 	// Groups returns the group given by Query.Group, or all groups if that field is empty.
 	Groups Subject = "groups"
 	// DirectRuns returns the summaries of the runs of --direct that are in Query.Runs, or that match the only element of Query.Stacks.
@@ -76,6 +78,9 @@ type Response struct {
 	Changes map[string][]diff.Change `json:"changes,omitempty"`
 	Groups  []stackgroup.Group       `json:"groups,omitempty"`
 	Direct  []DirectRun              `json:"direct,omitempty"`
+	// Plans and Warnings are empty if the caller may not read all of the plans.
+	Plans    []plan.StackView `json:"plans,omitempty"`
+	Warnings diag.Diagnostics `json:"warnings,omitempty"`
 	// Complete is true if the caller's rights have hidden nothing from List or Groups. A control plane of release 0.6.0 never sets it.
 	Complete bool `json:"complete,omitempty"`
 }
@@ -103,6 +108,8 @@ type Reader struct {
 	Plans func(ctx context.Context, runID string) ([]plan.StackView, error)
 	// Access returns the caller's rights for a top-level stack. If Access is nil, the caller may see everything.
 	Access func(runlog.StackRef) Rights
+	// Caller is the aws:userid of a control plane's caller.
+	Caller string
 	// Accounts caches the account that each state file belongs to. It may be nil.
 	Accounts *stackstate.AccountCache
 }
@@ -118,6 +125,8 @@ func (r Reader) Read(ctx context.Context, q Query) (out Response, err error) {
 		out.Check = r.check(ctx, q.Stacks)
 	case q.Subject == Changes && len(q.Runs) <= MaxReads:
 		out.Changes, err = r.changes(ctx, q.Runs)
+	case q.Subject == Waiting && len(q.Runs) == 1:
+		out.Plans, out.Warnings, err = r.waiting(ctx, q.Runs[0])
 	case q.Subject == DirectRuns && r.DirectLog != nil && len(q.Runs) <= MaxReads && len(q.Stacks) <= 1:
 		out.Direct, err = r.directRuns(ctx, q)
 	case q.Subject == DirectEvents && r.DirectLog != nil && len(q.Runs) <= MaxReads:

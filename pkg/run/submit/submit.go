@@ -69,7 +69,13 @@ func (d Desk) Prepare(ctx context.Context, asm *assembly.Assembly, stacks []*ass
 			return run.Request{}, err
 		}
 	}
-	return d.prepareWithStorage(ctx, asm, stacks, sub)
+
+	req, err := d.prepareWithStorage(ctx, asm, stacks, sub)
+	// The identity comes last, because it may wait for STS. A plan has no audit record.
+	if err == nil && d.Engine.CallerARN != nil && req.Audit != nil && sub.Command != runlog.CommandPlan {
+		req.Audit.Credentials = d.Engine.CallerARN(ctx)
+	}
+	return req, err
 }
 
 // commandOf returns the command that a submission runs or plans.
