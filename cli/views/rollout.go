@@ -57,7 +57,11 @@ func (s *Streams) Rollouts(list []eventlog.Summary, asJSON bool) error {
 	var rows [][]string
 	for _, r := range list {
 		at := cmp.Or(r.Failure, r.Approval, r.Service, r.Step, r.Stage, &rollout.Data{})
-		rows = append(rows, []string{r.ID, r.Flow, r.Caller, formatTime(r.StartedAt), statusOf(r), stepDisplayName(*at)})
+		where := stepDisplayName(*at)
+		if eventlog.HasReason(r.Failure, codes.Superseded) {
+			where += " (superseded)"
+		}
+		rows = append(rows, []string{r.ID, r.Flow, r.Caller, formatTime(r.StartedAt), statusOf(r), where})
 	}
 	s.table([]string{"rollout", "flow", "by", "started", "status", "at"}, rows, "started", "status")
 	for _, r := range list {
@@ -254,7 +258,14 @@ func lastWord(name string) string { return name[strings.LastIndexByte(name, '.')
 func (s *Streams) RolloutResult(r *RolloutDocument, asJSON bool) error {
 	// If `slipway rollout revert` has failed, r.Failure only repeats the error of one environment. The text output prints each
 	// environment's error below, so skip r.Failure there.
-	if ofRevert := r.Version == "" && len(r.Reverts) > 0; r.Failure != nil && (asJSON || !ofRevert) {
+	ofRevert := r.Version == "" && len(r.Reverts) > 0
+	switch {
+	case eventlog.HasReason(r.Failure, codes.Superseded):
+		s.Diagnostics(diag.Diagnostics{{
+			Severity: diag.Warning, Code: codes.Superseded, Summary: "the rollout was superseded", Detail: r.Failure.Error,
+			Next: "It keeps what it has deployed. `slipway rollout list` shows the newer rollout.",
+		}})
+	case r.Failure != nil && (asJSON || !ofRevert):
 		s.flowFailure("the rollout has failed", *r.Failure)
 	}
 	if asJSON {
@@ -301,7 +312,7 @@ func (s *Streams) RolloutResult(r *RolloutDocument, asJSON bool) error {
 // canBeRetried reports whether a failed rollout is worth retrying. Its first step must have started, and its error must be one that might
 // not occur again.
 func (r *RolloutDocument) canBeRetried() bool {
-	return r.Over() && r.Version != "" && r.Failure != nil && !slices.Contains([]string{"stale", "alarm_not_found", "output_not_found"}, lastWord(r.Failure.Reason)) &&
+	return r.Over() && r.Version != "" && r.Failure != nil && !slices.Contains([]string{"stale", codes.Superseded, "alarm_not_found", "output_not_found"}, lastWord(r.Failure.Reason)) &&
 		!eventlog.NeedsNewRollout(r.Events) &&
 		slices.ContainsFunc(r.Events, func(e eventlog.Event) bool { return e.Type == rollout.StepStarted })
 }

@@ -61,7 +61,7 @@ func Connect(cfg aws.Config, d descriptor.Descriptor, who string) *Plane {
 	clk := clock.Real{}
 	bucket := s3.NewClient(cfg, d.Region)
 	p := &Plane{
-		Account: d.Account, Region: region, Who: who, Protocol: d.Protocol, Clock: clk, Reports: bucket, stateBucket: d.StateBucket,
+		Account: d.Account, Region: region, Who: who, Protocol: d.Protocol, Clock: clk, Reports: bucket, stateBucket: d.StateBucket, release: d.Release,
 		Uploads: &upload.Client{API: bucket, Bucket: d.UploadsBucket, Owner: d.Account, Notes: incompleteUploadsDir(), Patience: s3upload.Patience},
 		Runs:    &dynamo.Store{Client: dynamodb.NewFromConfig(cfg), Table: d.Table, Objects: unreachable{}, Clock: clk},
 		Start:   &machine{client: sfn.NewFromConfig(cfg), arn: d.StateMachine},

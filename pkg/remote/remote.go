@@ -82,6 +82,9 @@ type Plane struct {
 	// stateBucket is the name of the control plane's state bucket.
 	stateBucket string
 
+	// release is the control plane's release of Slipway.
+	release string
+
 	// logs returns the URL of a run's logs. It may be nil.
 	logs func(runlog.Header) string
 

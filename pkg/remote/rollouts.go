@@ -15,6 +15,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/versions"
 	"github.com/slipway-cdk/slipway/internal/model/codes"
+	"github.com/slipway-cdk/slipway/internal/util/version"
 	"github.com/slipway-cdk/slipway/pkg/admission"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -39,6 +40,12 @@ func (r rollouts) Begin(ctx context.Context, o *spec.Order, secrets spec.Secrets
 	p := r.plane
 	if err := checkStepOptions(o.Flow, option.UnknownInSteps(p.Protocol)); err != nil {
 		return err
+	}
+	if _, has := spec.Members(o.Flow)["supersede"]; has && version.Older(p.release, "0.10.0-dev") {
+		return diag.Diagnostics{{
+			Severity: diag.Error, Code: "control_plane_outdated",
+			Summary: "this control plane does not support the key supersede in a flow", Next: "Upgrade it with `slipway bootstrap`.",
+		}}
 	}
 	o.Origin = spec.Origin{Account: p.Account, Region: p.Region, Commit: o.Origin.Commit, Subject: o.Origin.Subject, SourceURL: o.Origin.SourceURL}
 	if p.Protocol < descriptor.SourceURL {

@@ -126,6 +126,8 @@ func (n *Notifier) outcomeMessage(o announce.Outcome) message {
 	switch {
 	case o.Result == string(runlog.ResultSucceeded):
 		ending = "has succeeded"
+	case o.Reason == announce.ReasonSuperseded:
+		ending = "was superseded"
 	case o.Result == string(runlog.ResultPartial):
 		ending = "has succeeded in part"
 	case o.Reason == announce.ReasonCancelled:

@@ -111,6 +111,7 @@ func TestTheEndOfARolloutOrARevertIsAnnounced(t *testing.T) {
 		{announce.Outcome{Result: "SUCCEEDED"}, "Rollout Finished", "rollout r9 has succeeded"},
 		{announce.Outcome{Result: "FAILED", Reason: "alarm_fired"}, "Rollout Finished", "rollout r9 has failed"},
 		{announce.Outcome{Result: "FAILED", Reason: announce.ReasonRejected}, "Rollout Finished", "rollout r9 was rejected"},
+		{announce.Outcome{Result: "PARTIAL", Reason: announce.ReasonSuperseded}, "Rollout Finished", "rollout r9 was superseded"},
 		{announce.Outcome{Result: "FAILED", RevertedTo: "r8", Environment: "production"}, "Revert Finished", "revert of production has failed"},
 	} {
 		w := newWorld()

@@ -56,6 +56,9 @@ type Outcome struct {
 	Stacks *[]runlog.StackRef `json:"-"`
 }
 
+// ReasonSuperseded is the Outcome.Reason of a rollout whose place a newer one has taken. Its result is PARTIAL.
+const ReasonSuperseded = "superseded"
+
 // These values of Outcome.Reason mean that a person has stopped the rollout.
 const (
 	ReasonCancelled = "cancelled"

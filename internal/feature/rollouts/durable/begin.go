@@ -12,6 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/eventlog"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/versions"
+	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/rollout"
 )
@@ -101,6 +102,8 @@ func (e *Engine) prepareRetry(ctx context.Context, o *spec.Order) error {
 		return commandError("retry_refused", what, "its revert has not ended", "`slipway runs show "+failed.ID+"` shows what it waits for.")
 	case summary.Failure == nil:
 		return commandError("retry_refused", what, "it is "+cmp.Or(summary.Status, eventlog.Running), "Only a rollout that has failed can be run again.")
+	case eventlog.HasReason(summary.Failure, codes.Superseded):
+		return commandError("retry_refused", what, "a newer rollout has superseded it", "Start a new rollout.")
 	case failed.Revert != nil:
 		return commandError("retry_refused", what, "it is a revert", "`slipway runs show "+failed.ID+"` prints the commands that repeat it.")
 	case failed.Start == nil:

@@ -16,11 +16,11 @@
 //     validate the calls, and invoke.go and web.go reach functions and URLs.
 //   - stacks.go: deploying, destroying and verifying stacks. jobs.go follows their runs, and stale.go keeps them from overwriting newer work.
 //     crashes.go recognizes the runs that are worth repeating. prepare.go runs the drift checks and refactors before a deploy, and
-//     readiness.go checks the environments before the first step.
+//     readiness.go checks the environments before the first step. supersede.go lets the newest rollout win at each environment.
 //   - gates.go, policies.go: sleeps, approvals and policies. policy.go evaluates CEL and Rego, and plans.go makes the plans that approvers
 //     see.
 //   - revert.go: returning environments to an earlier version. records.go stores which versions each stack has had, and restore.go finds
-//     their resources. reverted.go warns a rollout whose earlier stage has been reverted.
+//     their resources. reverted.go warns a rollout whose earlier stage has been reverted. failures.go says which failures cause a revert.
 //   - outbox.go: delivering events to the run log and the receiver. callback.go has the receiver's format.
 //   - begin.go, commands.go: starting, approving and cancelling a rollout. rank.go orders rollouts.
 //   - runner.go: assigning, parking and waking executions. executor.go runs them in this process.

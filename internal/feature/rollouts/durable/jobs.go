@@ -135,6 +135,9 @@ func (t *turn) advanceJob(ctx context.Context, j job, p *jobRecord) error {
 	if err := t.recordResult(ctx, j, p, h); err != nil {
 		return err
 	}
+	if wasSuperseded(h) {
+		return t.supersededDeploy(ctx, j.work.Environment(), h.RunID)
+	}
 	crashed, err := t.crashed(ctx, h)
 	if err != nil {
 		return err
@@ -185,7 +188,7 @@ func (t *turn) supersededIn(ctx context.Context, w Work) (*spec.Failure, error) 
 	_, err := readAll(w.Targets, func(target spec.Target) (struct{}, error) {
 		record, _, err := t.recordOf(ctx, target.Place)
 		if err == nil {
-			err = t.freshness().superseded(record)
+			err = t.freshness().superseded(ctx, record)
 		}
 		return struct{}{}, err
 	})

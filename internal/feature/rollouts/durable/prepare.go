@@ -55,6 +55,8 @@ func (t *turn) nextOf(ctx context.Context, deploy job) (job, error) {
 	return *cmp.Or(task, &deploy), err
 }
 
+func refactorKey(deploy job) string { return deploy.key + "\n" + string(tasks.Refactor) }
+
 // refactorJob returns a job that moves resources to their new logical IDs or stacks before a deploy. It returns nil if the deploy needs no
 // such moves, or if they are done.
 func (t *turn) refactorJob(ctx context.Context, deploy job) (*job, error) {
@@ -67,7 +69,7 @@ func (t *turn) refactorJob(ctx context.Context, deploy job) (*job, error) {
 	}
 	in := tasks.RefactorInput{Only: true, Moves: movesOf(r)}
 	deploy.work.Targets = slices.Concat(deploy.work.Targets, r.Givers)
-	task := &job{key: deploy.key + "\n" + string(tasks.Refactor), work: deploy.work.Refactor(in), approved: deploy.approved}
+	task := &job{key: refactorKey(deploy), work: deploy.work.Refactor(in), approved: deploy.approved}
 	switch p := t.begun(task.key); {
 	case p != nil && p.Failure != nil:
 		return nil, p.Failure

@@ -31,7 +31,7 @@ import (
 // failure, afterFailure returns the revert to perform. Otherwise it returns nil.
 func (t *turn) afterFailure(ctx context.Context) (*revertProgress, error) {
 	failure := t.summary.Failure
-	if failure == nil || failure.Stage == "" || t.order.Start == nil || strings.HasSuffix(failure.Reason, "."+alarmWasFiring) {
+	if failure == nil || failure.Stage == "" || t.order.Start == nil || !blamesVersion(failure) {
 		return nil, nil
 	}
 	if stop, err := t.Stopped(ctx, t.order.ID); err != nil || stop != nil {
@@ -40,8 +40,10 @@ func (t *turn) afterFailure(ctx context.Context) (*revertProgress, error) {
 	stage := failure.Position[:1]
 	deployed := t.begunIn(stage[0], spec.DeployType)
 	err := t.updateRecords(ctx, stackRefsOf(deployed), func(r *versions.Record) {
-		if r.Index(t.order.Version()) == 0 {
-			r.Versions[0].Unhealthy = true
+		// A newer rollout may have claimed the stack. If that is why the stage has failed, the version is not to blame.
+		at := r.Index(t.order.Version())
+		if at == 0 || (at > 0 && !eventlog.HasReason(failure, "stale")) {
+			r.Versions[at].Unhealthy = true
 		}
 	})
 	if err != nil || !slices.ContainsFunc(t.order.Steps(), func(s spec.Step) bool { return s.Within(stage) && s.RevertsOnFailure }) {
@@ -79,6 +81,9 @@ func (t *turn) revertOf(ctx context.Context, targets []spec.Target) (*revertProg
 			return nil, err
 		}
 		targets = slices.DeleteFunc(targets, here)
+		if err := t.reportSkippedRevert(ctx, environment, stacks); err != nil {
+			return nil, err
+		}
 		if !slices.ContainsFunc(stacks, func(s versions.Observed) bool { return s.Index(t.order.Version()) == 0 && !s.Versions[0].Untouched }) {
 			continue
 		}
@@ -89,6 +94,45 @@ func (t *turn) revertOf(ctx context.Context, targets []spec.Target) (*revertProg
 		}
 	}
 	return revert, nil
+}
+
+// reportSkippedRevert reports the stacks of an environment that are not reverted, because a newer rollout has claimed them. If they still
+// run the failed version, somebody has to act, and the revert counts as failed.
+func (t *turn) reportSkippedRevert(ctx context.Context, environment string, stacks []versions.Observed) error {
+	version := t.order.Version()
+	claimed := slices.DeleteFunc(slices.Clone(stacks), func(s versions.Observed) bool { return s.Rank <= t.order.Rank() || s.Index(version) == 0 })
+	hasRun := slices.ContainsFunc(runsOfCurrentStage(t.j.Events), func(e eventlog.Event) bool { return e.Data.Environment == environment })
+	if len(claimed) == 0 || !hasRun {
+		return nil
+	}
+
+	var running []versions.Observed
+	for _, s := range claimed {
+		if at, ok := versions.StillAt(s, version); ok {
+			running = append(running, at)
+		}
+	}
+	returns, _ := versions.Undo(running, version)
+	newer := claimed[0].Rollout
+	why := "the newer rollout " + newer + " has taken over " + stackNames(collections.Map(claimed, func(s versions.Observed) runlog.StackRef { return s.Stack }))
+	if len(running) < len(claimed) || len(returns) == 0 {
+		t.warn("the revert of %s is skipped, because %s", environment, why)
+		return nil
+	}
+
+	open, err := t.IsOpen(ctx, newer)
+	if err != nil {
+		return err
+	}
+	failed := spec.Failf("stale", "the revert is skipped, because %s, although it has changed nothing there", why)
+	e := eventlog.Event{
+		Type: eventlog.RevertFailed, Version: returns[0].To, Data: rollout.Data{Environment: environment, Reason: failed.Reason, Error: failed.Message},
+	}
+	if open {
+		e.Message = "First run `slipway cancel " + newer + "`, unless that rollout fixes the failure."
+	}
+	t.emit(e)
+	return nil
 }
 
 func stackNames(stacks []runlog.StackRef) string {

@@ -93,6 +93,9 @@ func (t *turn) stepJobs(ctx context.Context, work []Work) ([]job, error) {
 		if err := t.review(ctx, jobs); err != nil {
 			return nil, err
 		}
+		if err := t.awaitOlder(ctx, jobs); err != nil {
+			return nil, err
+		}
 	}
 	for i := range jobs {
 		t.postponePrune(&jobs[i])
@@ -237,6 +240,10 @@ func unavailable(version string, err error) error {
 // claimAll reserves the stacks of a new run for this rollout, so that older rollouts can no longer change them. If an older rollout has an
 // unfinished run that the new run must wait for, claimAll returns that run's ID. Otherwise it returns "".
 func (t *turn) claimAll(ctx context.Context, w Work, req run.Request, states []observed) (after string, err error) {
+	if err := t.supersedeOlder(ctx, w, req.RunID); err != nil {
+		return "", err
+	}
+
 	pushes := (w.Command == runlog.CommandDeploy || w.Command == tasks.Refactor) && !w.Returning && t.order.Start != nil
 	app := ""
 	if pushes {
@@ -330,6 +337,9 @@ func (t *turn) recordResult(ctx context.Context, j job, p *jobRecord, h runlog.H
 // succeed even if the deployment fails.
 func (t *turn) succeededStacks(ctx context.Context, w Work, h runlog.Header) (map[runlog.StackRef]bool, error) {
 	succeeded := map[runlog.StackRef]bool{}
+	if wasSuperseded(h) {
+		return succeeded, nil
+	}
 	if h.Result != runlog.ResultFailed {
 		for _, target := range w.Targets {
 			succeeded[target.Place] = true

@@ -128,7 +128,7 @@ func (f freshness) check(ctx context.Context, stack runlog.StackRef, approved *s
 	if err != nil {
 		return now, err
 	}
-	if err := f.superseded(record); err != nil {
+	if err := f.superseded(ctx, record); err != nil {
 		return now, err
 	}
 	sinceStart, err := f.changedSinceStart(ctx, stack, now)
@@ -179,9 +179,9 @@ func (f freshness) noteDiscarded(ctx context.Context, r *versions.Record, now ob
 }
 
 // superseded returns a *spec.Failure if a newer rollout has reserved the stack, so that this rollout may no longer change it.
-func (f freshness) superseded(r *versions.Record) error {
+func (f freshness) superseded(ctx context.Context, r *versions.Record) error {
 	if r.Rank > f.order.Rank() {
-		return f.stale(true, "the newer rollout %s has begun to change %s", r.Rollout, r.Stack)
+		return f.staleOrSuperseded(ctx, r, f.stale(true, "the newer rollout %s has begun to change %s", r.Rollout, r.Stack))
 	}
 	return nil
 }
@@ -294,7 +294,8 @@ func (e *Engine) deploymentOf(ctx context.Context, runID string) (runlog.Header,
 }
 
 // checkVersionUnchanged checks that the stacks deployed by earlier steps still have this rollout's version. Without this check, a step that runs tests
-// or watches alarms could examine the wrong version.
+// or watches alarms could examine the wrong version. A newer version that has not touched the stacks, for example because it waits for an
+// approval, does not count.
 func (t *turn) checkVersionUnchanged(ctx context.Context, work []Work) error {
 	if t.order.Start == nil || t.summary.Step == nil {
 		return nil
@@ -307,11 +308,16 @@ func (t *turn) checkVersionUnchanged(ctx context.Context, work []Work) error {
 	}
 	_, err := readAll(deployed, func(target spec.Target) (struct{}, error) {
 		s, err := t.observeRecord(ctx, target.Place)
-		if err == nil && (s.Index(t.order.Version()) != 0 || s.Changed) {
-			err = spec.Failf("stale", "the rollout is stale: something else has been deployed to %s, so this step would not test version %s. Start a new rollout.",
-				target.Place, t.order.Version())
+		if err != nil {
+			return struct{}{}, err
 		}
-		return struct{}{}, err
+		if running, ok := versions.StillAt(s, t.order.Version()); ok && !running.Changed {
+			return struct{}{}, nil
+		}
+
+		stale := spec.Failf("stale", "the rollout is stale: something else has been deployed to %s, so this step would not test version %s. Start a new rollout.",
+			target.Place, t.order.Version())
+		return struct{}{}, t.freshness().staleOrSuperseded(ctx, &s.Record, stale)
 	})
 	return err
 }
@@ -354,8 +360,13 @@ func (t *turn) claim(ctx context.Context, stack runlog.StackRef, runID string, c
 	// Run IDs sort by time, so any ID below this one was generated more than submitTime ago.
 	abandoned := state.DeploymentRunID(t.now().Add(-submitTime), 0)
 	err := t.updateRecord(ctx, stack, func(r *versions.Record) (err error) {
-		if err := t.freshness().superseded(r); err != nil {
+		if err := t.freshness().superseded(ctx, r); err != nil {
 			return err
+		}
+		if t.freshness().supersedes() { // An older rollout may have claimed the stack since supersedeOlder.
+			if _, err := t.checkOlder(ctx, r, nil); err != nil {
+				return err
+			}
 		}
 		earlier, err = t.runsWhere(ctx, r.Runs, func(id string, h runlog.Header) bool {
 			return id != runID && h.Status != runlog.StatusClosed && (h.RunID != "" || id > abandoned)
@@ -371,6 +382,9 @@ func (t *turn) claim(ctx context.Context, stack runlog.StackRef, runID string, c
 	})
 	if err != nil {
 		return nil, err
+	}
+	if t.freshness().supersedes() {
+		return nil, nil // Each run that exists has ended or is superseded.
 	}
 	// The stack is now reserved for this rollout, so runs that have not been created yet can be ignored. If another rollout creates such a
 	// run later, it will see the reservation and cancel the run.

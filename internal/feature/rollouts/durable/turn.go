@@ -11,6 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/flowcheck"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/isolated"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
+	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
@@ -169,6 +170,9 @@ func (t *turn) report(ctx context.Context, c rollout.Call) error {
 	if err := t.pruneBefore(ctx, e); err != nil {
 		return err
 	}
+	if e.Type == rollout.StepFailed {
+		e.Data = t.worstFailure(e.Data)
+	}
 	t.emit(eventlog.Event{Type: e.Type, Data: e.Data})
 	return nil
 }
@@ -266,9 +270,12 @@ func (t *turn) secrets(ctx context.Context) (spec.Secrets, error) {
 // close finishes a rollout that has no work left and no events to deliver. It emits the result and deletes the token for the callback URL.
 func (t *turn) close(ctx context.Context) error {
 	result := runlog.ResultSucceeded
-	if !t.summary.Complete {
+	switch {
+	case eventlog.HasReason(t.summary.Failure, codes.Superseded):
+		result = runlog.ResultPartial
+	case !t.summary.Complete:
 		result = runlog.ResultFailed
-	} else if t.j.Partial {
+	case t.j.Partial:
 		result = runlog.ResultPartial
 	}
 	if !t.summary.Over() {

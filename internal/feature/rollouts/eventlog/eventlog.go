@@ -136,6 +136,11 @@ type Revert struct {
 	LacksStacks bool `json:"-"`
 }
 
+// HasReason reports whether a failure has one of Slipway's own reason codes, such as "superseded". The failure may be nil.
+func HasReason(failure *rollout.Data, code string) bool {
+	return failure != nil && failure.Reason == "com.slipway.reason."+code
+}
+
 // NeedsNewRollout reports whether a rollout's last failure is one that a retry can't fix.
 func NeedsNewRollout(events []Event) bool {
 	for _, e := range slices.Backward(events) {

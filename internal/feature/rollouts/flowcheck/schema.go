@@ -182,7 +182,7 @@ func matchesAny(patterns []string, key string) bool {
 	return slices.ContainsFunc(patterns, func(pattern string) bool { return regexp.MustCompile(pattern).MatchString(key) })
 }
 
-var typeNames = map[string]string{"object": "an object", "array": "a list", "string": "a string", "integer": "a whole number"}
+var typeNames = map[string]string{"object": "an object", "array": "a list", "string": "a string", "integer": "a whole number", "boolean": "true or false"}
 
 // expected describes the values that a schema allows. It does not quote the value that was given, which may be a misplaced secret.
 func expected(s *jsonschema.Schema, given any) string {

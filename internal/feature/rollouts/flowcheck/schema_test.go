@@ -14,7 +14,7 @@ import (
 )
 
 // everyForm is a flow that uses all the syntax that release 0.2.0 documented, and all the syntax added since.
-const everyForm = `{$schema: flow.schema.json, x-shared: {any: thing},
+const everyForm = `{$schema: flow.schema.json, x-shared: {any: thing}, supersede: true,
 environments: {a: {services: {web: {}, data: {stack: db}}}, b: {services: {web: {}}}, "7": {services: {}}},
 steps: [
   {DEPLOY, environment: a, services: [web], options: {noRollback: true}},
@@ -37,9 +37,10 @@ func TestTheSchemaAcceptsEveryDocumentedForm(t *testing.T) {
 
 func TestViolationsOfTheSchemaAreExplained(t *testing.T) {
 	for flow, want := range map[string]string{
-		`{step: [{APPROVAL}]}`:              "[] the flow has the unknown key step: did you mean steps?",
-		`{version: 1, steps: [{APPROVAL}]}`: "[] the flow has the unknown key version: it may have only environments and steps",
-		`{steps: []}`:                       "[] steps must be a list that is not empty",
+		`{step: [{APPROVAL}]}`:                    "[] the flow has the unknown key step: did you mean steps?",
+		`{version: 1, steps: [{APPROVAL}]}`:       "[] the flow has the unknown key version: it may have only environments, steps and supersede",
+		`{supersede: "yes", steps: [{APPROVAL}]}`: "[] supersede must be true or false",
+		`{steps: []}`:                             "[] steps must be a list that is not empty",
 		`{environments: {a: {}}, steps: [{type: com.gitlab.cd.steps.wait}]}`: "[0] steps[0] has no seconds",
 		`{environments: {a: {services: {}, parameters: {Key: marker}}}, steps: [{APPROVAL}]}`: "[] environments.a has the unknown key parameters: " +
 			"parameter values belong in the file of --environments, under the environment's key parameters",

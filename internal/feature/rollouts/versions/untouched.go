@@ -29,6 +29,14 @@ func SkipUntouched(stacks []Observed) (rest []Observed, skipped []string) {
 	return rest, skipped
 }
 
+// StillAt reports whether no version after the given one has touched a stack. If so, it returns the stack without those versions.
+func StillAt(s Observed, version string) (Observed, bool) {
+	for s.Index(version) > 0 && s.untouched() {
+		s = s.withoutNewest()
+	}
+	return s, s.Index(version) == 0
+}
+
 // untouched reports whether the stack is as the version before its newest one has left it.
 func (o Observed) untouched() bool {
 	v := o.Versions[0]
@@ -89,8 +97,9 @@ func asListed(all []Observed) []Observed {
 
 	var listed []Observed
 	for _, s := range all {
-		if s = current[s.Stack.String()]; len(s.Versions) > 0 {
-			listed = append(listed, s)
+		running := current[s.Stack.String()]
+		if len(running.Versions) > 0 {
+			listed = append(listed, running)
 		}
 	}
 	return listed

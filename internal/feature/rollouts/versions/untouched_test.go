@@ -87,3 +87,22 @@ func TestAVersionThatFollowsAFailedRevertCountsAsTouched(t *testing.T) {
 		t.Errorf("the versions %q are skipped, although the stack is between two versions", skipped)
 	}
 }
+
+func TestAStackIsStillAtAVersionUntilALaterOneTouchesIt(t *testing.T) {
+	for name, c := range map[string]struct {
+		stack Observed
+		want  bool
+	}{
+		"it is the newest version":            {history("web", "a", "b"), true},
+		"the next one waits for its approval": {then(history("web", "a", "b"), "c"), true},
+		"the next one was rejected":           {then(history("web", "a", "b"), "c!"), true},
+		"the next ones have changed nothing":  {then(history("web", "a", "b"), "c=", "d"), true},
+		"the next one is deployed":            {history("web", "a", "b", "c"), false},
+		"the next one is half deployed":       {history("web", "a", "b", "c!"), false},
+		"it was never deployed":               {history("web", "a"), false},
+	} {
+		if _, got := StillAt(c.stack, "b"); got != c.want {
+			t.Errorf("%s: got %t, want %t", name, got, c.want)
+		}
+	}
+}
