@@ -24,7 +24,8 @@ func newRollout(inv *invocation) *cobra.Command {
 Steps that deploy stacks are built in, and Starlark drivers add others. For a single environment, use "slipway deploy".
 
 To look at a rollout, follow it, decide its approval or stop it, give its whole ID to "slipway runs show", "runs watch",
-"runs approve", "runs reject" or "slipway cancel". "rollout retry" also takes the last digits of an ID, or "latest".`,
+"runs approve", "runs reject" or "slipway cancel". "rollout retry" also takes the last digits of an ID, or "latest". On a
+control plane, that is the newest rollout of your role or of the stacks that your admission rules cover.`,
 		Example: `  slipway rollout run flow.yaml --environments environments.yaml --local
   slipway rollout list --local`,
 	}
@@ -93,7 +94,7 @@ func findRollout(ctx context.Context, p Plane, word string) (string, error) {
 		return "", fmt.Errorf("listing the rollouts: %w", err)
 	}
 	if word == "latest" && len(ids) > 0 {
-		return ids[0], nil
+		return latestRollout(ctx, p, ids)
 	}
 	switch ids = slices.DeleteFunc(ids, func(id string) bool { return word == "" || !strings.HasSuffix(id, word) }); len(ids) {
 	case 0:
@@ -102,6 +103,34 @@ func findRollout(ctx context.Context, p Plane, word string) (string, error) {
 		return ids[0], nil
 	}
 	return "", refusal("ambiguous_run", fmt.Sprintf("%d rollouts end with %s", len(ids), word), "Give more digits; `slipway rollout list` shows them.")
+}
+
+// latestRollout returns the rollout that "latest" means. ids lists all rollouts, newest first. On a control plane it is the newest one that
+// the caller's role has started, or that has one of the caller's stacks.
+func latestRollout(ctx context.Context, p Plane, ids []string) (string, error) {
+	c := p.Capabilities()
+	if c.LatestRollout == nil {
+		return ids[0], nil
+	}
+
+	own, err := eventlog.Log{Store: p.Log()}.LatestOfRole(ctx, c.Principal)
+	if err != nil || own == ids[0] {
+		return own, err
+	}
+
+	covered, err := c.LatestRollout(ctx)
+	if err != nil {
+		// The control plane is too old for the query, or the caller has no rule, as an auditor. Reading a rollout needs neither.
+		return cmp.Or(own, ids[0]), ctx.Err()
+	}
+
+	if own != "" && (covered == "" || slices.Index(ids, own) < slices.Index(ids, covered)) {
+		return own, nil
+	}
+	if covered == "" {
+		return "", refusal("rollout_not_found", "none of the apps that your admission rules cover has a rollout", "`slipway rollout list` shows all rollouts.")
+	}
+	return covered, nil
 }
 
 // readNewRolloutEvents appends the events that a rollout has emitted since it was last read.

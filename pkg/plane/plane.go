@@ -101,6 +101,9 @@ type Capabilities struct {
 	Rollouts Rollouts
 	// RolloutQueries reads the plans and deployed versions of rollouts. It is nil for a control plane of release 0.2.0.
 	RolloutQueries RolloutQueries
+	// LatestRollout returns the ID of the newest rollout with a stack that the caller's admission rules cover, or "" if there is none. It is
+	// set only for a control plane. One of release 0.9.0 or earlier returns an error.
+	LatestRollout func(ctx context.Context) (string, error)
 	// RolloutPaused reports whether the process that was executing an unfinished rollout has exited. It is nil for a control plane.
 	RolloutPaused func(ctx context.Context, id string) (bool, error)
 	// Ready waits for the background lookups that began when this Plane was opened, and returns their diagnostics.

@@ -167,6 +167,12 @@ func (r rollouts) Versions(ctx context.Context) (list []versions.Deployed, err e
 	return list, err
 }
 
+// latest implements plane.Capabilities.LatestRollout.
+func (r rollouts) latest(ctx context.Context) (id string, err error) {
+	err = r.query(ctx, spec.Message{Query: spec.QueryLatest}, &id)
+	return id, err
+}
+
 // query sends the control plane a message that asks about rollouts. It reads the response from the S3 object that the control plane writes
 // for the caller, and decodes it.
 func (r rollouts) query(ctx context.Context, m spec.Message, into any) error {

@@ -15,14 +15,20 @@ import (
 	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/rollout"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
 // Begin stores a new rollout. It fails if the rollout's event receiver, or any of its functions or policies, can't be used. It is
 // idempotent, and reports a rejection as diag.Diagnostics.
 func (e *Engine) Begin(ctx context.Context, o *spec.Order, secrets spec.Secrets) error {
+	return e.BeginAmong(ctx, o, secrets, func(runlog.StackRef) bool { return true })
+}
+
+// BeginAmong is Begin for a caller whose admission rules cover only some stacks. A revert chooses among the apps that have such a stack.
+func (e *Engine) BeginAmong(ctx context.Context, o *spec.Order, secrets spec.Secrets, covered func(runlog.StackRef) bool) error {
 	stored, _, err := read[spec.Order](ctx, e, orderKey(o.ID))
 	if err == nil && stored == nil {
-		stored, err = e.create(ctx, o, secrets)
+		stored, err = e.create(ctx, o, secrets, covered)
 	}
 	if err != nil {
 		return err
@@ -45,7 +51,7 @@ const maxSubjectLength = 200
 
 // create fills in the remaining fields of o, the definition of a new rollout. It stores the definition together with the app version to
 // deploy, and returns the stored definition.
-func (e *Engine) create(ctx context.Context, o *spec.Order, secrets spec.Secrets) (*spec.Order, error) {
+func (e *Engine) create(ctx context.Context, o *spec.Order, secrets spec.Secrets, covered func(runlog.StackRef) bool) (*spec.Order, error) {
 	o.Start = &spec.Start{Version: o.ID}
 	o.Origin.Commit = audit.Commit(o.Origin.Commit)
 	o.Origin.SourceURL = audit.SourceURL(o.Origin.SourceURL)
@@ -57,7 +63,7 @@ func (e *Engine) create(ctx context.Context, o *spec.Order, secrets spec.Secrets
 	case o.Retry != nil:
 		err = e.prepareRetry(ctx, o)
 	case o.Revert != nil:
-		err = e.prepareRevert(ctx, o)
+		err = e.prepareRevert(ctx, o, covered)
 	}
 	if err == nil {
 		err = e.Usable(ctx, o)
@@ -154,7 +160,7 @@ func hasBegun(events []eventlog.Event) bool {
 }
 
 // prepareRevert computes the deployments that return the environments in o.Revert to an earlier version.
-func (e *Engine) prepareRevert(ctx context.Context, o *spec.Order) error {
+func (e *Engine) prepareRevert(ctx context.Context, o *spec.Order, covered func(runlog.StackRef) bool) error {
 	o.Drivers = nil
 	o.Functions = nil
 	o.Policies = nil
@@ -170,7 +176,7 @@ func (e *Engine) prepareRevert(ctx context.Context, o *spec.Order) error {
 		return err
 	}
 	for _, environment := range o.Revert.Environments {
-		stacks, err := versions.InEnvironment(all, environment, o.Revert.Stack)
+		stacks, err := versions.InEnvironment(all, environment, o.Revert.Stack, covered)
 		if err != nil {
 			return err
 		}

@@ -27,6 +27,28 @@ func (e *Engine) Order(ctx context.Context, id string) (*spec.Order, error) {
 	return o, err
 }
 
+// Latest returns the ID of the newest rollout that has a covered stack, or "" if there is none.
+func (e *Engine) Latest(ctx context.Context, covered func(runlog.StackRef) bool) (string, error) {
+	ids, err := e.log().IDs(ctx)
+	if err != nil {
+		return "", err
+	}
+
+	for batch := range slices.Chunk(ids, parallelReads) {
+		matches, err := readAll(batch, func(id string) (bool, error) {
+			o, _, err := read[spec.Order](ctx, e, orderKey(id))
+			return o != nil && slices.ContainsFunc(stackRefsOf(o.Targets()), covered), err
+		})
+		if err != nil {
+			return "", err
+		}
+		if i := slices.Index(matches, true); i >= 0 {
+			return batch[i], nil
+		}
+	}
+	return "", nil
+}
+
 // Decide records the decision on an approval request. The first decision wins.
 func (e *Engine) Decide(ctx context.Context, id string, d spec.Decision) error {
 	j, now, err := e.loadLog(ctx, id)

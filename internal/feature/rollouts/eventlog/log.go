@@ -6,6 +6,7 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -85,6 +86,29 @@ func (l Log) IDs(ctx context.Context) ([]string, error) {
 		ids = append(ids, entry.ChildRun)
 	}
 	return ids, err
+}
+
+// LatestOfRole returns the ID of the newest rollout that any session of a principal's role has started on a control plane, or "" if there is
+// none. principal is an aws:userid.
+func (l Log) LatestOfRole(ctx context.Context, principal string) (string, error) {
+	entries, err := l.Store.Events(ctx, index, "")
+	if err != nil {
+		return "", err
+	}
+
+	role, _, _ := strings.Cut(principal, ":")
+	for _, entry := range slices.Backward(entries) {
+		var started Event
+		if err := spec.Documents.Decode("the start of rollout "+entry.ChildRun, []byte(entry.Message), &started); err != nil {
+			return "", err
+		}
+		// The caller reads "NAME as PRINCIPAL", and only its last word is verified.
+		theirs, _, _ := strings.Cut(started.By[strings.LastIndexByte(started.By, ' ')+1:], ":")
+		if theirs == role {
+			return entry.ChildRun, nil
+		}
+	}
+	return "", nil
 }
 
 // Receipt is a control plane's response to a spec.Message. A caller uploads such a message to S3, for example to approve a rollout.

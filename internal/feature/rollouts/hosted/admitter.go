@@ -62,7 +62,7 @@ func (d Admitter) admit(ctx context.Context, key string) error {
 	case err != nil:
 	case m.Version != spec.Documents.Newest:
 		err = unreadable(fmt.Sprintf("its version is %d, and this control plane reads version %d", m.Version, spec.Documents.Newest))
-	case !spec.ValidID(m.Rollout) && m.Query != spec.QueryVersions:
+	case !spec.ValidID(m.Rollout) && m.Query != spec.QueryVersions && m.Query != spec.QueryLatest:
 		err = unreadable("it names no rollout")
 	case m.Query != "":
 		return d.respond(ctx, grant, key, m)
@@ -87,13 +87,15 @@ func (d Admitter) admit(ctx context.Context, key string) error {
 	return d.Engine.Reconcile(ctx, m.Rollout)
 }
 
-// respond executes a caller's query about versions or plans, and stores the response where the caller can read it. Plans contain property
+// respond executes a caller's query about rollouts, and stores the response where the caller can read it. Plans contain property
 // values, so a stack's plan is included only if the caller may plan or approve that stack.
 func (d Admitter) respond(ctx context.Context, grant *admission.Grant, key string, m spec.Message) (err error) {
 	var response any
 	switch m.Query {
 	case spec.QueryVersions:
 		response, err = d.Engine.Versions(ctx, grant.Covers)
+	case spec.QueryLatest:
+		response, err = d.Engine.Latest(ctx, grant.Covers)
 	case spec.QueryPlans:
 		response, err = d.Engine.Plans(ctx, m.Rollout, func(stack runlog.StackRef) bool {
 			return grant.Stack(admission.Ask{Command: admission.CommandApprove, Stack: stack}) == nil ||
@@ -139,7 +141,7 @@ func (d Admitter) begin(ctx context.Context, grant *admission.Grant, key string,
 		Account: d.Admission.Account, Region: cmp.Or(o.Origin.Region, d.Admission.Region), Upload: key, Assembly: o.Origin.Assembly, Images: o.Origin.Images,
 		Commit: o.Origin.Commit, Subject: o.Origin.Subject, SourceURL: o.Origin.SourceURL,
 	}
-	return d.Engine.Begin(ctx, o, secrets)
+	return d.Engine.BeginAmong(ctx, o, secrets, grant.Covers)
 }
 
 // authorize checks that the admission policy allows the request for every stack of a rollout. If the rollout has no stacks, the caller

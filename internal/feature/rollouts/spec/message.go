@@ -17,13 +17,14 @@ type Message struct {
 	Sealed   []byte    `json:"sealed,omitempty"`
 	Decision *Decision `json:"decision,omitempty"`
 	Cancel   bool      `json:"cancel,omitempty"`
-	// Query is QueryPlans or QueryVersions. The control plane stores its response under the ID of this message, where the caller can read
-	// it.
+	// Query is QueryPlans, QueryVersions or QueryLatest. The control plane stores its response under the ID of this message, where the
+	// caller can read it.
 	Query string `json:"query,omitempty"`
 }
 
-// These are the values of Message.Query. QueryVersions does not refer to a specific rollout.
+// These are the values of Message.Query. Only QueryPlans refers to a specific rollout.
 const (
 	QueryPlans    = "plans"
 	QueryVersions = "versions"
+	QueryLatest   = "latest"
 )

@@ -19,9 +19,9 @@ import (
 const seeList = "`slipway rollout list` shows the versions of each environment."
 
 // InEnvironment returns the stacks of one app in an environment. Stacks belong to the same app if their records have the same App field or
-// share a version. If several apps have an environment with that name, the stack argument must be the name of a stack in the desired app.
-// The error is diag.Diagnostics.
-func InEnvironment(all []Observed, environment, stack string) ([]Observed, error) {
+// share a version. If several apps have an environment with that name, only those with a covered stack count. If that leaves several,
+// the stack argument must be the name of a stack in the desired app. The error is diag.Diagnostics.
+func InEnvironment(all []Observed, environment, stack string, covered func(runlog.StackRef) bool) ([]Observed, error) {
 	rest := slices.DeleteFunc(slices.Clone(all), func(o Observed) bool { return len(o.Versions) == 0 || o.Versions[0].Target.Environment != environment })
 	var apps [][]Observed
 	for len(rest) > 0 {
@@ -31,12 +31,21 @@ func InEnvironment(all []Observed, environment, stack string) ([]Observed, error
 			apps = append(apps, app)
 		}
 	}
+	several := len(apps) > 1
+	if several { // The only app is kept, because the admission policy's denial says more than "not found".
+		apps = slices.DeleteFunc(apps, func(app []Observed) bool {
+			return !slices.ContainsFunc(app, func(o Observed) bool { return covered(o.Stack) })
+		})
+	}
 	if len(apps) == 1 {
 		return apps[0], nil
 	}
 	d := diag.Diagnostic{
 		Severity: diag.Error, Code: "environment_not_found",
 		Summary: "no rollout has deployed " + cmp.Or(stack, "anything") + " to an environment " + environment, Next: seeList,
+	}
+	if several && len(apps) == 0 {
+		d.Summary = "none of the apps that your admission rules cover has an environment " + environment
 	}
 	if len(apps) > 1 {
 		var names []string

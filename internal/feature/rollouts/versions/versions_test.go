@@ -76,7 +76,7 @@ func TestWhatThePreviousVersionIs(t *testing.T) {
 		"a hotfix before a failed version":                {[]string{"a", "hotfix", "b!", "c"}, []string{"a", "c"}, "web>a data>a approval"},
 		"a hotfix before the previous version is gone":    {[]string{"a", "hotfix", "b", "c"}, []string{"a", "b", "c"}, "web>b data>b"},
 	} {
-		stacks, err := InEnvironment([]Observed{history("web", test.web...), history("data", test.data...)}, "production", "")
+		stacks, err := InEnvironment([]Observed{history("web", test.web...), history("data", test.data...)}, "production", "", everyStack)
 		if err != nil {
 			t.Fatalf("%s: got %v, want no error", name, err)
 		}
@@ -97,11 +97,36 @@ func TestOnlyTheLastVersionsAreRemembered(t *testing.T) {
 
 func TestAppsWithTheSameEnvironmentNameAreDistinguished(t *testing.T) {
 	all := []Observed{history("web", "a", "c"), history("billing", "b", "d"), history("data", "a")}
-	if _, err := InEnvironment(all, "production", ""); err == nil || !strings.Contains(err.Error(), "1/r/web, 1/r/billing") {
+	if _, err := InEnvironment(all, "production", "", everyStack); err == nil || !strings.Contains(err.Error(), "1/r/web, 1/r/billing") {
 		t.Errorf("without a stack: %v", err)
 	}
-	if stacks, err := InEnvironment(all, "production", "data"); err != nil || len(stacks) != 2 || Latest(stacks) != "c" {
+	if stacks, err := InEnvironment(all, "production", "data", everyStack); err != nil || len(stacks) != 2 || Latest(stacks) != "c" {
 		t.Errorf("with a stack: %v, %v", stacks, err)
+	}
+}
+
+func everyStack(runlog.StackRef) bool { return true }
+
+func TestAnEnvironmentIsChosenAmongTheCallersApps(t *testing.T) {
+	all := []Observed{history("web", "a", "c"), history("billing", "b", "d"), history("data", "a"), history("shop", "e")}
+	for covered, want := range map[string]string{
+		"billing":      "billing",
+		"data":         "web data",
+		"billing shop": "several apps have an environment production: they have the stacks 1/r/billing, 1/r/shop",
+		"":             "none of the apps that your admission rules cover has an environment production",
+	} {
+		stacks, err := InEnvironment(all, "production", "", func(s runlog.StackRef) bool { return strings.Contains(covered, s.Name) })
+
+		var got []string
+		for _, s := range stacks {
+			got = append(got, s.Stack.Name)
+		}
+		if err != nil {
+			got = []string{err.Error()}
+		}
+		if strings.Join(got, " ") != want {
+			t.Errorf("a caller with rules for %q gets %q, want %q", covered, got, want)
+		}
 	}
 }
 
