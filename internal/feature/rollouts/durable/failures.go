@@ -11,7 +11,7 @@ import (
 // blamesVersion reports whether a failure may be the fault of the deployed version. Any other failure marks nothing as unhealthy, and
 // reverts nothing.
 func blamesVersion(failure *rollout.Data) bool {
-	return !eventlog.HasReason(failure, alarmWasFiring) && !eventlog.HasReason(failure, codes.Superseded)
+	return !slices.ContainsFunc([]string{alarmWasFiring, codes.Superseded, codes.Frozen}, func(code string) bool { return eventlog.HasReason(failure, code) })
 }
 
 // worstFailure returns the failure to report for a step. The program reports that of the step's first environment. If that one does not

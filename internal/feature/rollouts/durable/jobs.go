@@ -169,6 +169,8 @@ func (t *turn) advanceJob(ctx context.Context, j job, p *jobRecord) error {
 		p.Attempts++
 		// Another run changed the stack first. The next attempt checks whether the rollout may still overwrite the stack.
 		return errNeedsNewRun
+	case h.Failure.HasCode(codes.Frozen): // The freeze has begun since the claim.
+		return spec.Failf(codes.Frozen, "%s", cause(h))
 	case h.Failure.HasCode(codes.DriftFound), h.Failure.HasCode(codes.DriftUnchecked):
 		return spec.Failf(codes.DriftFound, "in %s, %s. `slipway drift STACK` shows it, and can revert or accept it", j.work.Environment(), cause(h))
 	case j.approved != nil && h.Failure.HasCode(codes.OutsideValueChanged):

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/core/audit"
+	"github.com/slipway-cdk/slipway/internal/core/freeze"
 	"github.com/slipway-cdk/slipway/internal/core/option"
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
@@ -155,11 +156,24 @@ func (t *turn) submit(ctx context.Context, j job, p *jobRecord, states []observe
 	// The revert of a failed stage only warns of most risks, because the environment must not stay broken.
 	req.Unreviewed = j.approved == nil || (t.j.Revert != nil && t.order.Revert == nil)
 	if j.work.Changes() {
+		if err := t.checkNotFrozen(ctx, req); err != nil {
+			return runlog.Header{}, err
+		}
 		if req.After, err = t.claimAll(ctx, j.work, req, states); err != nil {
 			return runlog.Header{}, err
 		}
 	}
 	return t.Runs.Submit(ctx, req)
+}
+
+// checkNotFrozen returns a *spec.Failure if a freeze refuses a run. The gate would refuse the run too, but by then its claim would have
+// stopped older rollouts, and their reverts. A revert is exempt.
+func (t *turn) checkNotFrozen(ctx context.Context, req run.Request) error {
+	found, err := freeze.Find(ctx, t.Runs.Objects, t.Runs.Clock, req)
+	if err != nil || found == nil {
+		return asFailure(codes.Frozen, err)
+	}
+	return spec.Failf(codes.Frozen, "%v", found.Refusal())
 }
 
 // request builds the request that starts the run for w. The parameter values are those that were stored with the app version that w
