@@ -30,7 +30,6 @@ type merges struct {
 
 func TestEachMergeIsRolledOut(t *testing.T) {
 	m := merges{newRolloutFixture(t), "Merged" + randomHex(3)}
-	t.Cleanup(m.admit)
 	m.setPolicy(`{"version":1,"rules":[{"principals":["*"],"stacks":["Merged*"],"approval":{"by":["*"]},
 		"roles":[{"arn":"arn:aws:iam::` + account + `:role/` + install.RoleName(m.prefix, region) + `"}]}]}`)
 
