@@ -47,7 +47,6 @@ jobs:
       run:
         shell: bash
     steps:
-      - run: git config --global core.autocrlf false # The release is built from files with Unix line endings.
       - uses: actions/checkout@v5
       - uses: ./.github/actions/setup
       - run: go build -o bin/ ./cli/slipway
