@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"path/filepath"
 
 	"github.com/slipway-cdk/slipway/internal/util/lazy"
 )
@@ -139,7 +138,7 @@ func archived(executable []string) string {
 func (r *reader) archive(dir, name, what string) (string, error) {
 	path, err := resolve(r.root, dir, name, what)
 	if err == nil && r.files.stat(path) != nil && dir != r.root {
-		if above, err := resolve(r.root, r.root, filepath.ToSlash(name), what); err == nil && r.files.stat(above) == nil {
+		if above, err := resolve(r.root, r.root, name, what); err == nil && r.files.stat(above) == nil {
 			return above, nil
 		}
 	}

@@ -200,7 +200,7 @@ func unreadable(path, why string) error {
 
 // resolve resolves a path from a manifest against dir, the manifest's directory. The result must be inside root, so that a manifest can't
 // make Slipway read or upload a file outside the assembly. The boundary is root instead of dir because a nested assembly refers to assets
-// in its parent's directory.
+// in its parent's directory. A backslash is a separator on every system, because the CDK writes it on Windows.
 func resolve(root, dir, path, what string) (string, error) {
 	refuse := func(why string) error {
 		return diag.Diagnostics{{
@@ -211,13 +211,16 @@ func resolve(root, dir, path, what string) (string, error) {
 			Next:     "Synthesize the app into one directory, with asset staging on. If the last command has bundled only some stacks, synthesize the whole app first.",
 		}}
 	}
+
+	slashed := strings.ReplaceAll(path, `\`, "/")
 	switch {
 	case path == "":
 		return "", diag.Diagnostics{{Severity: diag.Error, Code: "invalid_assembly", Summary: what + " has no path", Next: "Synthesize the app again."}}
-	case filepath.IsAbs(path), strings.HasPrefix(path, "/"), strings.HasPrefix(path, `\`):
+	case filepath.IsAbs(path), strings.HasPrefix(slashed, "/"):
 		return "", refuse("is an absolute path")
 	}
-	full := filepath.Join(dir, filepath.FromSlash(path))
+
+	full := filepath.Join(dir, filepath.FromSlash(slashed))
 	rel, err := filepath.Rel(root, full)
 	if err != nil || !filepath.IsLocal(rel) {
 		return "", refuse("leads out of " + root)
