@@ -121,7 +121,7 @@ func (l launch) run(ctx context.Context, command string, out io.Writer) error {
 			env = append(env, "NODE_OPTIONS="+options)
 		}
 	}
-	cmd := shell(ctx, command)
+	cmd := child.Shell(ctx, command)
 	cmd.Dir = l.dir
 	cmd.Env = env
 	cmd.Stdout = out

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
-	"github.com/aws/aws-sdk-go-v2/config"
 	"github.com/aws/aws-sdk-go-v2/credentials/logincreds"
 	sdk "github.com/aws/aws-sdk-go-v2/service/signin"
 
@@ -23,15 +22,7 @@ func (l *loader) loginProvider(credentials aws.CredentialsProvider) *logincreds.
 	if !aws.IsCredentialsProvider(credentials, (*logincreds.Provider)(nil)) {
 		return nil
 	}
-	var name string
-	for _, source := range l.settings.ConfigSources {
-		if profile, ok := source.(config.SharedConfig); ok {
-			for profile.Source != nil {
-				profile = *profile.Source
-			}
-			name = profile.LoginSession
-		}
-	}
+	name := l.sourceProfile().LoginSession
 	path, _ := logincreds.StandardCachedTokenFilepath(name, os.Getenv("AWS_LOGIN_CACHE_DIRECTORY")) // The SDK has already found this path.
 	return logincreds.New(sdk.NewFromConfig(l.settings), path, func(o *logincreds.Options) {
 		o.RestrictPermissions = l.settings.RestrictFilePermissions != aws.RestrictFilePermissionsUnrestricted

@@ -81,10 +81,26 @@ func (l *loader) source(cache *aws.CredentialsCache) aws.CredentialsProvider {
 	if login := l.loginProvider(cache); login != nil {
 		return &loginSource{provider: login}
 	}
+	if process := l.processProvider(cache); process != nil {
+		return process
+	}
 	return aws.CredentialsProviderFunc(func(ctx context.Context) (aws.Credentials, error) {
 		cache.Invalidate()
 		return cache.Retrieve(ctx)
 	})
+}
+
+// sourceProfile returns the profile that provides the first credentials: the selected one, or the last of its chain of source profiles.
+func (l *loader) sourceProfile() config.SharedConfig {
+	for _, source := range l.settings.ConfigSources {
+		if profile, ok := source.(config.SharedConfig); ok {
+			for profile.Source != nil {
+				profile = *profile.Source
+			}
+			return profile
+		}
+	}
+	return config.SharedConfig{}
 }
 
 func (l *loader) role(o *stscreds.AssumeRoleOptions) {
@@ -146,6 +162,9 @@ func (l *loader) withEndpoint(client *sts.Client) *sts.Client {
 		o.Region = cmp.Or(o.Region, "aws-global")
 		if login := l.loginProvider(o.Credentials); login != nil {
 			o.Credentials = aws.NewCredentialsCache(login) // This cache refreshes a login early enough for calls to STS.
+		}
+		if process := l.processProvider(o.Credentials); process != nil {
+			o.Credentials = aws.NewCredentialsCache(process)
 		}
 	})
 }

@@ -15,7 +15,7 @@ func Group(cmd *exec.Cmd) {
 	cmd.SysProcAttr.CreationFlags |= syscall.CREATE_NEW_PROCESS_GROUP
 	cmd.Cancel = func() error {
 		Kill(cmd)
-		return cmd.Process.Kill()
+		return nil
 	}
 }
 
@@ -23,5 +23,6 @@ func Group(cmd *exec.Cmd) {
 func Kill(cmd *exec.Cmd) {
 	if cmd.Process != nil {
 		_ = exec.Command("taskkill", "/T", "/F", "/PID", strconv.Itoa(cmd.Process.Pid)).Run()
+		_ = cmd.Process.Kill() // If taskkill has failed, a wait for the command would never end.
 	}
 }
