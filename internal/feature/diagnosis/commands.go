@@ -8,6 +8,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/core/audit"
 	"github.com/slipway-cdk/slipway/internal/model/addrs"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
+	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
@@ -87,14 +88,7 @@ func (rd Reader) aws(region string, args ...string) []string {
 	return []string{commandLine(words)}
 }
 
-var plainWord = regexp.MustCompile(`^[\w@%+=:,./-]+$`)
-
-// commandLine joins words and quotes them for a POSIX shell.
+// commandLine joins words and quotes them for a shell.
 func commandLine(words []string) string {
-	for i, w := range words {
-		if !plainWord.MatchString(w) {
-			words[i] = "'" + strings.ReplaceAll(w, "'", `'\''`) + "'"
-		}
-	}
-	return strings.Join(words, " ")
+	return strings.Join(collections.Map(words, texts.ForShell), " ")
 }
