@@ -271,3 +271,14 @@ func TestAStoppingRunReturnsTheTrafficOfACanary(t *testing.T) {
 	req.Stop = true
 	runScript(t, req, provider.CodeStopped, none, old)
 }
+
+func TestTheDeleteOfAHandleSaysWhyItWaits(t *testing.T) {
+	stack := "slipway-wait-" + strings.Repeat("0", 32)
+	req := deleting("AWS::CloudFormation::WaitConditionHandle", "https://example.com/"+stack+"?Signature=secret", "")
+	updating := exchange{"DescribeStacks", "", "<Stacks><member><StackName>" + stack + "</StackName><StackStatus>UPDATE_IN_PROGRESS</StackStatus></member></Stacks>"}
+
+	got := dialogue{}.waitAfter(t, req, updating).Waiting
+	if !strings.Contains(got, "`aws cloudformation cancel-update-stack --stack-name "+stack+" --region eu-west-1`") {
+		t.Errorf("the wait says %q, want the command that ends it", got)
+	}
+}

@@ -36,8 +36,11 @@ func condition() kind {
 		},
 		Delete: func(ctx context.Context, c *call) error {
 			s, err := conditionStack(ctx, c)
-			if err != nil || busy(s) {
-				return cmp.Or(err, direct.ErrWait)
+			if err != nil {
+				return err
+			}
+			if busy(s) {
+				return waitToDelete(c, s)
 			}
 			return updateHandleStack(ctx, c, s, func(resources, outputs object) {
 				delete(resources, path.Base(c.PhysicalID))

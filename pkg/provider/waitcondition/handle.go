@@ -52,8 +52,11 @@ func waitConditionHandle() kind {
 		},
 		Delete: func(ctx context.Context, c *call) error {
 			s, err := own(ctx, c)
-			if err != nil || busy(s) {
-				return cmp.Or(err, direct.ErrWait)
+			if err != nil {
+				return err
+			}
+			if busy(s) {
+				return waitToDelete(c, s)
 			}
 			return direct.Err(c.Client.DeleteStack(ctx, &cloudformation.DeleteStackInput{StackName: s.StackId}))
 		},
@@ -99,6 +102,16 @@ func stackOf(ctx context.Context, c *call, text string) (*types.Stack, error) {
 func migrated(c *call) bool { return c.Attributes[signals.MigratedAttribute] != nil }
 
 func busy(s *types.Stack) bool { return strings.HasSuffix(string(s.StackStatus), "_IN_PROGRESS") }
+
+// waitToDelete makes a delete wait for a busy stack. An update can last for hours, for example after a killed deploy has left a wait
+// condition in the stack, so the wait says how to end it.
+func waitToDelete(c *call, s *types.Stack) error {
+	if s.StackStatus == types.StackStatusUpdateInProgress {
+		c.Waiting("the handle's CloudFormation stack is being updated, which lasts until each wait condition in it has its signals or times out. " +
+			"To end that sooner, run `aws cloudformation cancel-update-stack --stack-name " + *s.StackName + " --region " + c.Region + "`")
+	}
+	return direct.ErrWait
+}
 
 func output(s *types.Stack, key string) *string {
 	for _, o := range s.Outputs {
