@@ -21,6 +21,8 @@ func TestTheValidatorsScriptHidesNoOptionsOfTheUser(t *testing.T) {
 		"a virtual environment":      {file: ".env/pyvenv.cfg", loaded: true},
 		"a function's variable":      {args: "app.ts", file: "app.ts", content: options, loaded: true},
 		"a script that does not run": {file: "package.json", content: `{"scripts": {"test": "` + options + ` jest"}}`, loaded: true},
+		"a Python app":               {args: "app.py", file: "app.py", content: "import aws_cdk", loaded: true},
+		"a Python app's default":     {args: "app.py", file: "app.py", content: `os.environ.setdefault("NODE_OPTIONS", "--max-old-space-size=8192")`},
 		"a .env file":                {file: ".env.local", content: options},
 		"a file of the command":      {args: "--env-file='my config/dev'", file: "my config/dev", content: options},
 		"a file of uv":               {variable: "UV_ENV_FILE=dev", file: "dev", content: options},

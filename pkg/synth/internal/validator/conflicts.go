@@ -24,8 +24,9 @@ var (
 	unknownEnvFile = lazy.Regexp(`(?s)env-file\S*[= ]\S*[$~\x60]|\bcd\s.*(env-file|dotenv)`)
 	// restricted matches the options with which Node.js may refuse to read the script.
 	restricted = lazy.Regexp(`--(experimental-)?(permission|policy)\b`)
-	// sourceFile matches an app's code, where NODE_OPTIONS is usually a variable of a Lambda function.
-	sourceFile = lazy.Regexp(`\.([cm]?[jt]s|py)$`)
+	// sourceFile matches the code of a Node.js app, which gets the user's own NODE_OPTIONS back. A Python app does not, so a default that
+	// its entry file gives the variable would not apply.
+	sourceFile = lazy.Regexp(`\.[cm]?[jt]s$`)
 )
 
 // conflicts reports whether setting NODE_OPTIONS could change how a command runs. Node.js and the dotenv libraries ignore a value in a file
