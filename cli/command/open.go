@@ -4,13 +4,13 @@ import (
 	"context"
 	"fmt"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/slipway-cdk/slipway/internal/model/layout"
+	"github.com/slipway-cdk/slipway/internal/util/cachedir"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/local"
 	"github.com/slipway-cdk/slipway/pkg/plane"
@@ -64,13 +64,7 @@ func projectContext() (map[string]any, error) {
 
 // processDir returns the directory in which the user's Slipway processes register themselves. Detached processes also write their logs
 // there.
-func processDir() string {
-	cache, err := os.UserCacheDir()
-	if err != nil {
-		return ".slipway"
-	}
-	return filepath.Join(cache, "slipway")
-}
+func processDir() string { return cachedir.Path() }
 
 // checkStatePrefix refuses to create state where the bucket's lifecycle rules delete it. Other commands only warn, so that state which is
 // already there can be moved.

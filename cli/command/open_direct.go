@@ -8,6 +8,7 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 
+	"github.com/slipway-cdk/slipway/internal/util/cachedir"
 	"github.com/slipway-cdk/slipway/pkg/direct"
 	"github.com/slipway-cdk/slipway/pkg/synth"
 )
@@ -25,7 +26,10 @@ func openDirect(ctx context.Context, g globalFlags) (*direct.Plane, error) {
 	if err != nil {
 		return nil, err
 	}
-	dir := processDir()
+	dir, err := cachedir.Create()
+	if err != nil {
+		return nil, err
+	}
 	flags := []string{
 		"--direct", "--state-bucket=" + g.StateBucket, "--state-prefix=" + g.StatePrefix, "--profile=" + g.Profile,
 		"--plane=" + g.Plane, "--plane-region=" + g.PlaneRegion, "--region=" + g.Region,
