@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/internal/util/activity"
 	"github.com/slipway-cdk/slipway/internal/util/child"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
@@ -51,7 +52,7 @@ func Make(ctx context.Context, a assembly.Asset) (path string, err error) {
 		err = errors.New("it has not printed the path of a file")
 	}
 	return "", diag.Diagnostics{{
-		Severity: diag.Error, Code: "asset_build_failed", Summary: "the asset " + label(a) + " could not be built",
+		Severity: diag.Error, Code: codes.AssetBuildFailed, Summary: "the asset " + label(a) + " could not be built",
 		Detail: strings.TrimSpace(fmt.Sprintf("its command %s: %v\n%s", a.Executable[0], err, last)), // show only the program's name, because its arguments may contain secrets
 		Next:   "Run the command by hand in " + dir + ".",
 	}}

@@ -13,8 +13,10 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"syscall"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/internal/util/activity"
 	"github.com/slipway-cdk/slipway/internal/util/child"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
@@ -40,7 +42,7 @@ type Builder struct {
 	Answer, Silence time.Duration
 	// Output receives the builder's output. Nil discards it.
 	Output io.Writer
-	// TempDir is where images are unpacked. It defaults to the system's temporary directory.
+	// TempDir is where images are unpacked. It defaults to TMPDIR if that is set, and otherwise to a directory in the user's cache directory.
 	TempDir string
 
 	once     sync.Once
@@ -81,12 +83,16 @@ func (b *Builder) Image(ctx context.Context, a assembly.Asset) (*Image, error) {
 }
 
 func (b *Builder) image(ctx context.Context, a assembly.Asset) (*Image, error) {
-	if a.Path != "" && len(a.Executable) > 0 {
-		return FromArchive(ctx, a.Path, b.TempDir)
-	}
-	archive, err := os.CreateTemp(b.TempDir, "slipway-image-*.tar")
+	dir, err := b.tempDir()
 	if err != nil {
-		return nil, fmt.Errorf("creating temporary storage for it: %w", err)
+		return nil, fmt.Errorf("%w: %w", errStorage, err)
+	}
+	if a.Path != "" && len(a.Executable) > 0 {
+		return FromArchive(ctx, a.Path, dir)
+	}
+	archive, err := os.CreateTemp(dir, "slipway-image-*.tar")
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", errStorage, err)
 	}
 	archive.Close()
 	defer os.Remove(archive.Name())
@@ -104,11 +110,11 @@ func (b *Builder) image(ctx context.Context, a assembly.Asset) (*Image, error) {
 		return nil, err
 	}
 	if len(a.Executable) > 0 || !hasNoImageStore(b.command()) {
-		if err := b.run(ctx, b.idleTimeout(), "save", "--output", archive.Name(), tag); err != nil {
+		if err := b.save(ctx, tag, archive.Name()); err != nil {
 			return nil, fmt.Errorf("taking it from the builder: %w", err)
 		}
 	}
-	i, err := FromArchive(ctx, archive.Name(), b.TempDir)
+	i, err := FromArchive(ctx, archive.Name(), dir)
 	if err != nil {
 		return nil, err
 	}
@@ -123,6 +129,39 @@ func (b *Builder) image(ctx context.Context, a assembly.Asset) (*Image, error) {
 
 // errPlatforms is wrapped by the error for a built image that has fewer platforms than its asset names.
 var errPlatforms = errors.New("it lacks a platform")
+
+// errStorage is wrapped by the error for an image whose files can't be written.
+var errStorage = errors.New("creating temporary storage for it")
+
+// save writes an image of the builder to a file. It takes the archive from standard output, because the builder may see other directories
+// than Slipway does. Docker from Ubuntu's snap has its own /tmp, and can't write to hidden directories (canonical/docker-snap#34).
+func (b *Builder) save(ctx context.Context, tag, archive string) error {
+	file, err := os.OpenFile(archive, os.O_WRONLY, 0)
+	if err != nil {
+		return err
+	}
+
+	saved := &watchedWriter{to: file}
+	err = b.builder(ctx, b.idleTimeout(), process{line: []string{"save", tag}, data: saved})
+	// After a failed write, the builder only reports a broken pipe.
+	if unwritten := cmp.Or(saved.err, file.Close()); unwritten != nil {
+		return fmt.Errorf("%w: %w", errStorage, unwritten)
+	}
+	return err
+}
+
+// watchedWriter keeps the error of a failed write.
+type watchedWriter struct {
+	to  io.Writer
+	err error
+}
+
+// Write implements io.Writer.
+func (w *watchedWriter) Write(p []byte) (int, error) {
+	n, err := w.to.Write(p)
+	w.err = cmp.Or(w.err, err)
+	return n, err
+}
 
 // build builds an asset's directory, unless the builder already has the image.
 func (b *Builder) build(ctx context.Context, a assembly.Asset, settings assembly.ImageBuild, tag, archive string) error {
@@ -246,6 +285,8 @@ type process struct {
 	dir       string
 	stdin     io.Reader
 	stdout    io.Writer // may be nil
+	// data, if it is set, receives standard output, which is then neither shown nor quoted in an error.
+	data io.Writer
 	// hide lists the build arguments whose values must not be shown.
 	hide []assembly.Setting
 	// builds is the name of the asset that the command builds. If it is "", the output is not reported to the progress display.
@@ -263,7 +304,7 @@ func (b *Builder) start(ctx context.Context, silence time.Duration, p process) e
 		defer shown.Close()
 		output = io.MultiWriter(shown, output)
 	}
-	last, err := child.Command{Line: p.line, Env: p.env, Dir: p.dir, Stdin: p.stdin, Stdout: p.stdout, Output: output, Silence: silence}.Run(ctx)
+	last, err := child.Command{Line: p.line, Env: p.env, Dir: p.dir, Stdin: p.stdin, Stdout: p.stdout, Data: p.data, Output: output, Silence: silence}.Run(ctx)
 	switch {
 	case errors.Is(err, child.ErrSilent):
 		return &failure{fmt.Errorf("%s %s has printed nothing for %s: %w", p.line[0], verb(p.line), silence, err), masked(last, p.hide)}
@@ -293,13 +334,15 @@ func explained(a assembly.Asset, err error) error {
 		return nil
 	}
 	name := cmp.Or(a.DisplayName, a.ID)
-	d := diag.Diagnostic{Severity: diag.Error, Code: "asset_build_failed", Summary: "the image " + name + " could not be built", Detail: err.Error()}
+	d := diag.Diagnostic{Severity: diag.Error, Code: codes.AssetBuildFailed, Summary: "the image " + name + " could not be built", Detail: err.Error()}
 	var none *NoBuilder
 	switch {
 	case errors.As(err, &none):
 		d.Next = "Start Docker, or name another builder in CDK_DOCKER: podman, finch, nerdctl or buildx."
 	case errors.Is(err, child.ErrSilent):
 		d.Next = "Check that the builder responds and what the build is waiting for, then deploy again."
+	case errors.Is(err, errStorage), errors.Is(err, syscall.ENOSPC):
+		d.Next = "Set TMPDIR to a directory that you can write, and that has room for twice the size of the image."
 	case errors.Is(err, errPlatforms):
 		d.Next = "Use Docker with the containerd image store, which keeps several platforms under one tag, or give the asset one platform."
 	case len(a.Executable) > 0:

@@ -69,9 +69,12 @@ func runFakeBuilder(log, do string) int {
 	case (verb == "build" || verb == "version") && do == "away":
 		fmt.Fprintln(os.Stderr, "Cannot connect to the Docker daemon")
 		return 1
-	case verb == "save":
+	case verb == "save": // Like Docker from a snap, it can't write to a file of Slipway's.
+		if info, err := os.Stdout.Stat(); err != nil || info.Mode().IsRegular() {
+			return 9
+		}
 		ref, _ := name.NewTag("x")
-		if err := tarball.WriteToFile(os.Args[3], ref, sample()); err != nil {
+		if err := tarball.Write(ref, sample(), os.Stdout); err != nil {
 			return 9
 		}
 	case verb == "build" && slices.ContainsFunc(os.Args, func(a string) bool { return strings.HasPrefix(a, "--output=type=docker,dest=") }):
@@ -255,7 +258,7 @@ func TestACommandNamesTheImage(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer i.Close()
-	if got := calls(); len(got) != 1 || got[0].Args[0] != "save" || got[0].Args[3] != "made:1" {
+	if got := calls(); len(got) != 1 || got[0].Args[0] != "save" || got[0].Args[1] != "made:1" {
 		t.Errorf("the builder was called: %v", got)
 	}
 }

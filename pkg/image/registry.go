@@ -4,17 +4,23 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
+	"net"
 	"net/http"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/google/go-containerregistry/pkg/authn"
 	"github.com/google/go-containerregistry/pkg/name"
+	v1 "github.com/google/go-containerregistry/pkg/v1"
 	"github.com/google/go-containerregistry/pkg/v1/remote"
 	"github.com/google/go-containerregistry/pkg/v1/remote/transport"
 
 	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/internal/util/activity"
+	"github.com/slipway-cdk/slipway/internal/util/backoff"
+	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
@@ -42,7 +48,7 @@ type Remote struct {
 	Transport http.RoundTripper
 	// Slots is an optional semaphore. The channel's capacity is the maximum number of concurrent pushes.
 	Slots chan struct{}
-	// Retry is the backoff for failed requests. The default is three attempts, a few seconds apart.
+	// Retry is the backoff for failed requests. By default, throttling, server errors and broken connections are retried for over a minute.
 	Retry *remote.Backoff
 }
 
@@ -86,7 +92,11 @@ func (r Remote) Digest(ctx context.Context, at Place) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	found, err := remote.Head(tag, options...)
+	var found *v1.Descriptor
+	err = r.persist(ctx, func() (err error) {
+		found, err = remote.Head(tag, options...)
+		return err
+	})
 	if httpErr, ok := errors.AsType[*transport.Error](err); ok && httpErr.StatusCode == http.StatusNotFound {
 		return "", nil
 	}
@@ -114,17 +124,38 @@ func (r Remote) Push(ctx context.Context, at Place, i *Image) error {
 			return ctx.Err()
 		}
 	}
-	if err = write(ctx, tag, i, options); err == nil {
+	if err = r.persist(ctx, func() error { return write(ctx, tag, i, options) }); err == nil {
 		return nil
 	}
 	if ctx.Err() == nil {
 		// The push may have failed only because another process has just pushed the same tag to a repository with immutable tags. If the
 		// tag exists now, treat the push as successful.
-		if there, hasErr := r.Has(ctx, at); hasErr == nil && there {
+		if _, absent := remote.Head(tag, options...); absent == nil {
 			return nil
 		}
 	}
 	return registryError(ctx, at, err)
+}
+
+// persist repeats a call while the registry is busy, unless the caller has chosen a backoff. The library tries each request three times in
+// about four seconds, and Docker retries a push for 50 (maxUploadAttempts in moby). A longer backoff of the library would delay a cancellation,
+// because its pauses ignore the context.
+func (r Remote) persist(ctx context.Context, call func() error) error {
+	if r.Retry != nil {
+		return call()
+	}
+	return backoff.Policy{First: 2 * time.Second, Max: 15 * time.Second, Attempts: 7}.Retry(ctx, clock.Real{}, isTransient, call)
+}
+
+// isTransient reports whether a registry has throttled a request, responded with a server error, or broken the connection.
+func isTransient(err error) bool {
+	if response, ok := errors.AsType[*transport.Error](err); ok {
+		return response.StatusCode == http.StatusTooManyRequests || response.Temporary()
+	}
+	if connection, ok := errors.AsType[*net.OpError](err); ok {
+		return slices.Contains([]string{"read", "write", "readfrom"}, connection.Op)
+	}
+	return errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF)
 }
 
 // countingTransport reports the progress of a push. Layers that the registry already has are not sent, so a push may end below its total.
@@ -183,7 +214,7 @@ func registryError(ctx context.Context, at Place, err error) error {
 		return fmt.Errorf("the registry of account %s in %s: %w", at.Account, at.Region, err)
 	}
 	d := diag.Diagnostic{
-		Severity: diag.Error, Code: "registry_error",
+		Severity: diag.Error, Code: codes.RegistryError,
 		Summary: fmt.Sprintf("the registry of account %s in %s refuses image %s:%s", at.Account, at.Region, at.Repository, at.Tag),
 		Detail:  clip(httpErr.Error()),
 	}

@@ -26,6 +26,9 @@ type Command struct {
 	Stdin     io.Reader
 	// Stdout and Stderr each receive one stream, and Output receives both. Each may be nil.
 	Stdout, Stderr, Output io.Writer
+	// Data, if it is set, receives standard output in place of those writers, and the returned output lacks it. It is for a stream that is
+	// not text. The command always gets a pipe, because a confined program may not write to a file of ours.
+	Data io.Writer
 	// Silence is how long the command may run without printing anything.
 	Silence time.Duration
 }
@@ -44,6 +47,9 @@ func (c Command) Run(ctx context.Context) (last string, err error) {
 	cmd.Stderr = out
 	if c.Stdout != nil {
 		cmd.Stdout = io.MultiWriter(c.Stdout, out)
+	}
+	if c.Data != nil {
+		cmd.Stdout = io.MultiWriter(c.Data, &Output{Wrote: out.Wrote})
 	}
 	if c.Stderr != nil {
 		cmd.Stderr = io.MultiWriter(c.Stderr, out)
