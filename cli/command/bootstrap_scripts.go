@@ -3,9 +3,11 @@
 package command
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
@@ -15,7 +17,11 @@ import (
 	"github.com/slipway-cdk/slipway/internal/aws/descriptor"
 	"github.com/slipway-cdk/slipway/internal/feature/executionrole"
 	"github.com/slipway-cdk/slipway/internal/util/lazy"
+	"github.com/slipway-cdk/slipway/pkg/bootstrap"
 	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/objectstore/s3"
+	"github.com/slipway-cdk/slipway/pkg/state"
+	"github.com/slipway-cdk/slipway/pkg/statebucket"
 )
 
 // This file lets a script keep its line `cdk bootstrap`, which many run before every deploy.
@@ -58,19 +64,19 @@ func standsInForCDK(ctx context.Context, inv *invocation, f *bootstrapFlags) boo
 	return errors.Is(err, descriptor.ErrNoPlane) || awscall.Denied(err)
 }
 
-// chooseUnattended sets the flags that create the state bucket and the asset storage of a new account. It returns false if there is nothing
-// to create. An existing state bucket keeps its storage, because new storage would move the assets of every stack at its next deploy.
+// chooseUnattended sets the flags that create the state bucket and the asset storage of a new account. It returns false if nothing is left
+// to create. In an account that has a state bucket, it prepares a further region itself.
 func chooseUnattended(ctx context.Context, inv *invocation, f *bootstrapFlags, cfg aws.Config, account string) (bool, error) {
 	missing, err := missingSetUp(ctx, inv, cfg, account)
 	if err != nil {
 		return false, err
 	}
 
-	if !missing.bucket {
-		inv.streams.Notice("Account %s has its state bucket, and --direct needs no control plane. Nothing was changed.", account)
-		if missing.assets || f.Assets {
-			inv.streams.Notice("To create asset storage in %s, run `slipway bootstrap --bucket-only --assets`.", cfg.Region)
-		}
+	switch {
+	case !missing.bucket && (missing.assets || missing.denial != nil):
+		return false, warnIfDenied(inv, cfg.Region, prepareFurtherRegion(ctx, inv, f, cfg, account, missing))
+	case !missing.bucket:
+		reportUnchanged(inv, account, cfg.Region, f.Assets)
 		return false, nil
 	}
 
@@ -89,4 +95,88 @@ func chooseUnattended(ctx context.Context, inv *invocation, f *bootstrapFlags, c
 	f.BucketOnly = true
 	f.Assets = f.Assets || missing.assets
 	return true, nil
+}
+
+func reportUnchanged(inv *invocation, account, region string, adviseStorage bool) {
+	inv.streams.Notice("Account %s has its state bucket, and --direct needs no control plane. Nothing was changed.", account)
+	if adviseStorage {
+		inv.streams.Notice("To create asset storage in %s, run `%s`.", region, storageCommand(region))
+	}
+}
+
+func storageCommand(region string) string {
+	return "slipway bootstrap --bucket-only --assets --region " + region
+}
+
+// prepareFurtherRegion creates the storage of a region that has none, and leaves the state bucket's settings alone. A region with state
+// keeps what it has: its apps may use another qualifier, and new storage would move their assets at the next deploy.
+func prepareFurtherRegion(ctx context.Context, inv *invocation, f *bootstrapFlags, cfg aws.Config, account string, missing setUp) error {
+	choice, err := stateBucketChoice(*inv.global)
+	if err != nil {
+		return err
+	}
+	bucket, err := statebucket.Resolve(ctx, cfg, account, cfg.Region, choice)
+	if err != nil {
+		return err
+	}
+	objects := &s3.Store{Client: s3.NewClient(cfg, bucket.Region), Bucket: bucket.Name, Owner: account, Clock: inv.clock}
+
+	stacks, err := (&state.Store{Objects: objects, Prefix: choice.Prefix}).List(ctx)
+	if err != nil {
+		return err
+	}
+	// A control plane in another region of the account may deploy to this one, and its administrator chooses the storage.
+	ofControlPlane := bootstrap.StackName(inv.global.Plane)
+	if slices.ContainsFunc(stacks, func(s state.Ref) bool { return s.Region == cfg.Region || s.Stack == ofControlPlane }) {
+		reportUnchanged(inv, account, cfg.Region, missing.assets || f.Assets)
+		return nil
+	}
+	if missing.denial != nil {
+		return fmt.Errorf("checking that the region has no asset storage: %w", missing.denial)
+	}
+
+	served, err := executionrole.ServedBy(ctx, cfg, inv.global.Plane)
+	if err != nil {
+		return fmt.Errorf("checking that no control plane deploys to account %s: %w", account, err)
+	}
+	if served != nil {
+		inv.streams.Diagnostics(diag.Diagnostics{served.Diagnostic(diag.Warning)})
+		inv.streams.Notice("Nothing was created.")
+		return nil
+	}
+
+	f.BucketOnly = true
+	f.Assets = true
+	in := &installation{streams: inv.streams, clock: inv.clock, f: f, account: account, region: cfg.Region, bucket: bucket}
+	if err := in.preview(ctx, cfg, objects); err != nil {
+		return err
+	}
+	if err := in.prepareStorage(ctx, cfg, objects); err != nil {
+		return err
+	}
+	in.registerBucket(ctx, cfg, objects)
+	return in.prepareResponseBucket(ctx, cfg)
+}
+
+// warnIfDenied turns a denial into a warning. The role of a pipeline may not create storage, and an app without assets needs none.
+func warnIfDenied(inv *invocation, region string, err error) error {
+	if err == nil || unlessDenied(err) != nil {
+		return err
+	}
+
+	inv.streams.Diagnostics(diag.Diagnostics{{
+		Severity: diag.Warning, Code: "asset_storage_not_created", Summary: "the asset storage of " + region + " could not be created",
+		Detail: err.Error(),
+		Next:   "If your stacks have assets, allow " + deniedAction(err) + ", or let an administrator run `" + storageCommand(region) + "` once.",
+	}})
+	return nil
+}
+
+// deniedAction returns the IAM action of a denied call. S3 does not always name it, and the response to HeadBucket has no message at all.
+func deniedAction(err error) string {
+	service, operation, _ := strings.Cut(awscall.Name(err), " ")
+	if operation == "HeadBucket" || operation == "ListObjectsV2" {
+		operation = "ListBucket"
+	}
+	return cmp.Or(awscall.DeniedAction(err.Error()), strings.ToLower(service)+":"+operation)
 }

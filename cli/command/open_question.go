@@ -77,7 +77,11 @@ func chooseMode(ctx context.Context, inv *invocation, notFound error) (flag stri
 }
 
 // setUp has the parts of an account's set-up for --direct.
-type setUp struct{ bucket, assets bool }
+type setUp struct {
+	bucket, assets bool
+	// denial is the error of a denied lookup of the asset storage. assets is then false, because the storage may exist.
+	denial error
+}
 
 // missingSetUp returns what --direct is known to lack in an account. The storage of cdk bootstrap is enough for assets.
 func missingSetUp(ctx context.Context, inv *invocation, cfg aws.Config, account string) (missing setUp, _ error) {
@@ -95,19 +99,33 @@ func missingSetUp(ctx context.Context, inv *invocation, cfg aws.Config, account 
 	if err != nil && !missing.bucket {
 		return missing, err
 	}
-	missing.assets = !usesCDKStorage(*inv.global, appContext) && (missing.bucket || lacksAssetStorage(ctx, inv, cfg, bucket))
+	if usesCDKStorage(*inv.global, appContext) {
+		return missing, nil
+	}
+	if missing.bucket {
+		missing.assets = true
+		return missing, nil
+	}
+
+	missing.assets, err = lacksAssetStorage(ctx, inv, cfg, bucket)
+	if unlessDenied(err) == nil { // After any other error, the deploy reports storage that is missing.
+		missing.denial = err
+	}
 	return missing, nil
 }
 
 // lacksAssetStorage reports whether AWS confirms that the region has neither Slipway's asset storage nor that of cdk bootstrap.
-func lacksAssetStorage(ctx context.Context, inv *invocation, cfg aws.Config, bucket statebucket.Found) bool {
+func lacksAssetStorage(ctx context.Context, inv *invocation, cfg aws.Config, bucket statebucket.Found) (bool, error) {
 	objects := &s3.Store{Client: s3.NewClient(cfg, bucket.Region), Bucket: bucket.Name, Owner: bucket.Owner, Clock: inv.clock}
 	if own, err := assetstore.Read(ctx, objects, cfg.Region); err != nil || own.Bucket != "" {
-		return false
+		return false, err
 	}
 	ofCDK := assetstore.CDKNames(assetstore.DefaultQualifier, bucket.Owner, cfg.Region)
 	_, err := s3.BucketRegion(ctx, s3.NewClient(cfg, ""), ofCDK.Bucket, bucket.Owner)
-	return awscall.Status(err) == http.StatusNotFound
+	if awscall.Status(err) == http.StatusNotFound {
+		return true, nil
+	}
+	return false, err
 }
 
 // runSetUp runs bootstrap in the command's region, and in the account of its credentials. Bootstrap asks before it creates anything.

@@ -1,4 +1,4 @@
-// Package diffrole reads the policy that the manual gives to the jobs of pull requests, so that tests can enforce it.
+// Package diffrole reads the policies that the manual gives to the jobs of a pipeline, so that tests can enforce them.
 package diffrole
 
 import (
@@ -16,13 +16,24 @@ import (
 // Policy returns the policy of examples/pipelines/direct/diff-role.yaml in an account. root is the root of the repository.
 func Policy(t testing.TB, root, account string) iampolicy.Document {
 	t.Helper()
+	return read(t, root, "diff-role.yaml", account)
+}
+
+// DeployPolicy is Policy for role.yaml, the role that deploys. It lacks the managed policy that a user adds for the resources of stacks.
+func DeployPolicy(t testing.TB, root, account string) iampolicy.Document {
+	t.Helper()
+	return read(t, root, "role.yaml", account)
+}
+
+func read(t testing.TB, root, file, account string) iampolicy.Document {
+	t.Helper()
 	check := func(err error) {
 		t.Helper()
 		if err != nil {
-			t.Fatalf("reading the role for diffs: %v", err)
+			t.Fatalf("reading %s: %v", file, err)
 		}
 	}
-	source, err := os.ReadFile(filepath.Join(root, "examples/pipelines/direct/diff-role.yaml"))
+	source, err := os.ReadFile(filepath.Join(root, "examples/pipelines/direct", file))
 	check(err)
 	var template struct {
 		Resources map[string]struct {
@@ -33,7 +44,8 @@ func Policy(t testing.TB, root, account string) iampolicy.Document {
 			} `yaml:"Properties"`
 		} `yaml:"Resources"`
 	}
-	resolved := strings.NewReplacer("!Sub ", "", "${AWS::Partition}", "aws", "${AWS::AccountId}", account).Replace(string(source))
+	resolved := strings.NewReplacer("!Sub ", "", "${AWS::Partition}", "aws", "${AWS::AccountId}", account,
+		"!Ref AWS::AccountId", `"`+account+`"`).Replace(string(source))
 	check(yaml.Unmarshal([]byte(resolved), &template))
 	document, err := json.Marshal(template.Resources["Role"].Properties.Policies[0].Document)
 	check(err)
