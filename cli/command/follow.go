@@ -191,7 +191,7 @@ func (pr *progress) report(ctx context.Context, root runlog.Header, outcomes []v
 		explained := false
 		for _, o := range outcomes {
 			d := views.NewRunDocument(o)
-			explained = explained || d.Error != nil
+			explained = explained || (d.Error != nil && !isConsequence(o.Header.Failure))
 			doc.Runs = append(doc.Runs, d)
 		}
 		if root.Result != runlog.ResultSucceeded && !explained {
@@ -228,8 +228,7 @@ func unreportedFailures(root runlog.Header, outcomes []views.Outcome, reported m
 	names := views.StacksOf(outcomes)
 	for _, o := range outcomes {
 		h := o.Header
-		isConsequence := h.Failure.NotBegun() || h.Failure.HasCode(codes.Stopped)
-		if isConsequence || (h.Failure != nil && reported[h.RunID+" "+h.Failure.LogicalID]) {
+		if isConsequence(h.Failure) || (h.Failure != nil && reported[h.RunID+" "+h.Failure.LogicalID]) {
 			h.Failure = nil
 		}
 		h.Diagnostics = onlyErrors(h.Diagnostics)
@@ -243,6 +242,9 @@ func unreportedFailures(root runlog.Header, outcomes []views.Outcome, reported m
 	}
 	return list
 }
+
+// isConsequence reports whether a stack's run has failed only because something else in its deployment has. f may be nil.
+func isConsequence(f *runlog.Failure) bool { return f.NotBegun() || f.HasCode(codes.Stopped) }
 
 func onlyErrors(list diag.Diagnostics) diag.Diagnostics {
 	var errs diag.Diagnostics

@@ -13,6 +13,7 @@ package command
 
 import (
 	"context"
+	"crypto/tls"
 	"errors"
 	"os"
 
@@ -22,6 +23,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/aws/awscall"
 	"github.com/slipway-cdk/slipway/internal/feature/diagnosis"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/isolated"
+	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -129,6 +131,14 @@ func exitCode(ctx context.Context, inv *invocation, cmd *cobra.Command, err erro
 
 // problems converts an error to diagnostics, of which at least one has the severity Error.
 func problems(cmd *cobra.Command, err error) diag.Diagnostics {
+	if advice := awscall.CertificateAdvice(err); advice != "" {
+		unverified, _ := errors.AsType[*tls.CertificateVerificationError](err)
+		return diag.Diagnostics{{
+			Severity: diag.Error, Code: "certificate_untrusted", Summary: "the certificate of an AWS endpoint is not trusted",
+			Detail: texts.JoinNonEmpty(": ", awscall.Name(err), unverified.Error()), Next: advice,
+		}}
+	}
+
 	list := diag.From(err)
 	if len(list) == 1 && list[0].Next == "" && awscall.Denied(err) {
 		denied := list[0]

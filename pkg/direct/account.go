@@ -13,6 +13,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/sts"
 
+	"github.com/slipway-cdk/slipway/internal/aws/awscall"
 	"github.com/slipway-cdk/slipway/internal/feature/executionrole"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -43,7 +44,8 @@ func (id *identity) account(ctx context.Context, cfg aws.Config) (string, error)
 	if err != nil {
 		return "", fmt.Errorf("%w: %w", err, diag.Diagnostics{{
 			Severity: diag.Error, Code: "credentials_unavailable", Summary: "the AWS credentials could not be verified", Detail: err.Error(),
-			Next: "Check the credentials: `aws sts get-caller-identity` must work, or name others with --profile.",
+			Next: cmp.Or(awscall.RegionAdvice(awscall.Code(err), cfg.Region),
+				"Check the credentials: `aws sts get-caller-identity` must work, or name others with --profile."),
 		}})
 	}
 	id.arn.Store(out.Arn)

@@ -133,7 +133,8 @@ func (x *checkRun) credentials(ctx context.Context) bool {
 	}
 	out, err := sts.NewFromConfig(x.Config).GetCallerIdentity(ctx, &sts.GetCallerIdentityInput{})
 	if err != nil {
-		x.addCheck("credentials", Failed, err.Error(), "`aws sts get-caller-identity` must work; --profile names others.")
+		next := cmp.Or(awscall.CertificateAdvice(err), awscall.RegionAdvice(awscall.Code(err), x.Config.Region))
+		x.addCheck("credentials", Failed, err.Error(), cmp.Or(next, "`aws sts get-caller-identity` must work; --profile names others."))
 		return false
 	}
 	x.account, x.arn, x.userID = aws.ToString(out.Account), aws.ToString(out.Arn), aws.ToString(out.UserId)

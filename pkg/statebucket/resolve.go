@@ -192,6 +192,7 @@ func accessDeniedError(bucket, account string, err error) error {
 		Severity: diag.Error, Code: "access_denied", Summary: "the state bucket " + bucket + " can't be used",
 		Detail: "the credentials of account " + account + " may not look at it, or it is another account's",
 		Next: "Callers of a control plane need no access to it: leave out --direct, or ask an administrator. " +
-			"Without a control plane, ask for s3:ListBucket on it, or name another bucket with --state-bucket.",
+			"Without a control plane, ask for s3:ListBucket on it, or name another bucket with --state-bucket. " +
+			"--direct does not use the roles of cdk bootstrap, so your credentials need more than that. `slipway doctor --direct` checks them.",
 	}})
 }

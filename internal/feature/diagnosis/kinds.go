@@ -53,6 +53,12 @@ func (rd Reader) explain(r *timeline.Run, op *timeline.Op) finding {
 	usual, known := byKind[e.Kind]
 	f := finding{kind: usual.kind, why: usual.why, advice: usual.advice}
 	switch {
+	case op.Code == codes.AssetBuildFailed: // The message quotes the output of the build, which may resemble any error of AWS.
+		return finding{kind: "failed", why: "its build has failed", advice: "Correct what the error reports, such as a line of the Dockerfile or a builder that is not running."}
+	case op.Code == codes.RegistryError:
+		return finding{kind: "failed", why: "the registry has responded with an error", advice: "Follow the advice at the end of the error."}
+	case awscall.RegionAdvice(e.Code, region) != "":
+		return finding{kind: "credentials", why: "the region is not enabled, or the credentials are not valid", advice: awscall.RegionAdvice(e.Code, region)}
 	case expired.MatchString(e.Code):
 		return finding{"credentials", "the credentials have expired or are not valid", "Sign in again.", rd.aws(region, "sts", "get-caller-identity")}
 	case op.Code == codes.NestedStackUsesIt:

@@ -4,7 +4,10 @@
 // https://github.com/aws/aws-sdk-go-v2/blob/main/internal/endpoints/awsrulesfn/partitions.json.
 package partition
 
-import "strings"
+import (
+	"slices"
+	"strings"
+)
 
 // Partition is a group of regions that has its own accounts, ARNs and domain.
 type Partition struct {
@@ -37,6 +40,15 @@ func Region(typed string) string { return strings.ToLower(strings.TrimSpace(type
 // Of returns the partition of a region. It does not validate the region: any name without a known prefix is in "aws".
 func Of(region string) Partition {
 	return find(func(p Partition) bool { return strings.HasPrefix(region, p.regionPrefix) })
+}
+
+// IsOptIn reports whether an account has to enable a region before it can use it. That is true of every commercial region that was opened
+// after March 20, 2019 (https://docs.aws.amazon.com/accounts/latest/reference/manage-acct-regions.html).
+func IsOptIn(region string) bool {
+	return Of(region).Name == "aws" && !slices.Contains([]string{
+		"ap-northeast-1", "ap-northeast-2", "ap-northeast-3", "ap-south-1", "ap-southeast-1", "ap-southeast-2", "ca-central-1", "eu-central-1",
+		"eu-north-1", "eu-west-1", "eu-west-2", "eu-west-3", "sa-east-1", "us-east-1", "us-east-2", "us-west-1", "us-west-2",
+	}, region)
 }
 
 // Named returns the partition with the given name, or the zero Partition if there is none.

@@ -10,6 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/model/assetname"
 	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/internal/util/activity"
+	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/asset"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -95,7 +96,7 @@ func (e Executor) publish(ctx context.Context, o Invocation, input runstore.Oper
 		op.Status = runlog.OpSkipped
 		op.Reason = errCancelled.Error()
 	default:
-		op = failed(op, &provider.Error{Kind: provider.KindOf(failure), Err: failure})
+		op = failed(op, &provider.Error{Kind: provider.KindOf(failure), Message: withAdvice(failure), Err: failure})
 		op.Code = codeOfFailure(failure)
 		op = withRequests(op, trail)
 	}
@@ -104,6 +105,14 @@ func (e Executor) publish(ctx context.Context, o Invocation, input runstore.Oper
 		return op, fmt.Errorf("recording the result of %s: %w", planned.ID, err)
 	}
 	return op, nil
+}
+
+// withAdvice returns the message of a publisher's error. The text of a diagnostic lacks its advice, so that follows on a line of its own.
+func withAdvice(err error) string {
+	if list, ok := errors.AsType[diag.Diagnostics](err); ok && len(list) > 0 {
+		return texts.JoinNonEmpty("\n", err.Error(), list[0].Next)
+	}
+	return err.Error()
 }
 
 // codeOfFailure returns the code for the error of a publisher, or "" if the error is not of a known kind.

@@ -1,0 +1,119 @@
+//go:build !localonly
+
+package command
+
+import (
+	"encoding/json"
+	"encoding/pem"
+	"fmt"
+	"io"
+	"log"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeplane"
+	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
+)
+
+func TestDirectDeploysWithoutAWritableHomeOrWorkingDirectory(t *testing.T) {
+	inEachIncident(t, pendingStream, func(in hangingShop) {
+		in.stall(false)
+		in.Setenv("TMPDIR", in.TempDir())
+		// Root can write to a directory of any mode, so files are in the way.
+		in.Setenv("HOME", testfiles.Dir(in, map[string]string{".cache": "", "Library": ""}))
+		testfiles.Write(in, ".", ".slipway", "")
+
+		in.run(exitDone, deployIncident).has("1 created")
+	})
+}
+
+func TestTheJSONOfADeployNamesTheAssetThatHasFailed(t *testing.T) {
+	inEachIncident(t, pendingStream, func(in hangingShop) {
+		testfiles.Write(in, "app", "manifest.json", testfiles.Manifest(testfiles.Stack{ID: "Shop", Assets: "assets.json"}))
+		testfiles.Write(in, "app", "assets.json", `{"version": "48.0.0", "files": {"abc": {"source": {"path": "asset.abc", "packaging": "zip"},
+			"destinations": {"d": {"bucketName": "`+fakeplane.UploadsBucket+`", "objectKey": "abc.zip"}}}}}`)
+
+		out := in.run(exitFailed, deployIncident+" --json").text
+
+		var doc views.ResultDocument
+		in.check(json.NewDecoder(strings.NewReader(out[strings.Index(out, "{\n"):])).Decode(&doc))
+		if doc.Error == nil {
+			in.Fatal("the document has no error")
+		}
+		printed{in.T, doc.Error.Detail}.has("asset.abc")
+	})
+}
+
+func TestAFailedBuildKeepsItsAdvice(t *testing.T) {
+	t.Setenv("CDK_DOCKER", "no-such-builder")
+	p := newProject(t)
+	p.write("manifest.json", testfiles.Manifest(testfiles.Stack{ID: "line", Template: "line.template.json", Assets: "assets.json"}))
+	p.write("image/Dockerfile", "FROM scratch\n")
+	p.write("assets.json", `{"version": "48.0.0", "dockerImages": {"abc": {"source": {"directory": "image"},
+		"destinations": {"d": {"repositoryName": "images", "imageTag": "abc"}}}}}`)
+
+	_, errs := p.piped(exitFailed, "deploy --yes --build --app app")
+	errs.has("Start Docker")
+
+	out, _ := p.piped(exitDone, "diagnose")
+	out.has("its build has failed", "Start Docker").lacks("AWS Support")
+}
+
+// rejectingEndpoint starts an HTTPS endpoint that knows no credentials. It returns the environment that leads there, and a file with its CA.
+func rejectingEndpoint(t *testing.T) (env []string, ca string) {
+	server := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		w.WriteHeader(http.StatusForbidden)
+		fmt.Fprint(w, `<ErrorResponse><Error><Code>InvalidClientTokenId</Code></Error></ErrorResponse>`)
+	}))
+	server.Config.ErrorLog = log.New(io.Discard, "", 0)
+	server.StartTLS()
+	t.Cleanup(server.Close)
+
+	ca = filepath.Join(t.TempDir(), "ca.pem")
+	if err := os.WriteFile(ca, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw}), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	return []string{"AWS_ENDPOINT_URL=" + server.URL, "AWS_ACCESS_KEY_ID=test", "AWS_SECRET_ACCESS_KEY=test", "AWS_MAX_ATTEMPTS=1"}, ca
+}
+
+func TestAnUnknownCAIsNotBlamedOnTheCredentials(t *testing.T) {
+	t.Parallel()
+	env, _ := rejectingEndpoint(t)
+	p := newProject(t)
+
+	for _, line := range []string{"deploy --app app --direct", "state list --direct", "runs list", "doctor --direct"} {
+		out := asProcess(t, p.dir, env, strings.Fields(line+" --region eu-west-1")...)
+		printed{t, out}.has("AWS_CA_BUNDLE").lacks("get-caller-identity")
+	}
+}
+
+func TestInvalidCredentialsInAnOptInRegionSuggestEnablingIt(t *testing.T) {
+	t.Parallel()
+	env, ca := rejectingEndpoint(t)
+	env = append(env, "AWS_CA_BUNDLE="+ca)
+
+	for _, line := range []string{"state list --direct", "doctor --direct"} {
+		printed{t, asProcess(t, t.TempDir(), env, strings.Fields(line+" --region af-south-1")...)}.has("get-region-opt-status")
+		printed{t, asProcess(t, t.TempDir(), env, strings.Fields(line+" --region eu-west-1")...)}.has("get-caller-identity")
+	}
+}
+
+func TestADeniedStateBucketSaysThatTheRolesOfTheCDKAreNotUsed(t *testing.T) {
+	t.Parallel()
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.FormValue("Action") != "GetCallerIdentity" {
+			w.WriteHeader(http.StatusForbidden)
+			return
+		}
+		fmt.Fprint(w, `<R><GetCallerIdentityResult><Account>111122223333</Account></GetCallerIdentityResult></R>`)
+	}))
+	defer server.Close()
+	env := []string{"AWS_ENDPOINT_URL=" + server.URL, "AWS_ACCESS_KEY_ID=test", "AWS_SECRET_ACCESS_KEY=test", "AWS_REGION=us-east-1"}
+
+	printed{t, asProcess(t, t.TempDir(), env, "state", "list", "--direct")}.has("does not use the roles of cdk bootstrap", "slipway doctor")
+}
