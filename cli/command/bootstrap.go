@@ -66,7 +66,8 @@ to upgrade. It lists what it will create before it creates anything.
 
 For --direct, pass --bucket-only --assets. That creates the state bucket, and a bucket and a repository for assets.
 You can leave out --assets if the account has the asset storage of cdk bootstrap.
-In a script with the mode direct and no control plane, a plain bootstrap does that unless the state bucket exists.
+In a script with the mode direct and no control plane, a plain bootstrap creates the state bucket if it is missing,
+and the storage of a region that has neither storage nor stacks.
 
 For a control plane, bootstrap creates the state bucket and a bucket for the functions, and then deploys the control
 plane's own stack with --direct. Run it again to upgrade, or to complete an interrupted installation. It refuses to

@@ -110,11 +110,11 @@ func describeRun(ctx context.Context, log runlog.Store, h runlog.Header) (views.
 	if h.Cancelled() {
 		doc.Next = strings.Join(cancellationAdvice(h, stacks), "\n")
 	}
-	for _, s := range stacks {
+	for _, listed := range stacks {
 		// Read the header again. The copy in stacks came from a listing, which is eventually consistent and may be out of date.
-		s, err := log.Header(ctx, s.RunID)
+		s, err := log.Header(ctx, listed.RunID)
 		if err != nil {
-			return doc, fmt.Errorf("reading the header of run %s: %w", s.RunID, err)
+			return doc, fmt.Errorf("reading the header of run %s: %w", listed.RunID, err)
 		}
 		ops, err := log.Ops(ctx, s.RunID)
 		if err != nil {
