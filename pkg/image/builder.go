@@ -109,15 +109,17 @@ func (b *Builder) image(ctx context.Context, a assembly.Asset) (*Image, error) {
 	if err != nil {
 		return nil, err
 	}
+
+	var i *Image
 	if len(a.Executable) > 0 || !hasNoImageStore(b.command()) {
-		if err := b.save(ctx, tag, archive.Name()); err != nil {
-			return nil, fmt.Errorf("taking it from the builder: %w", err)
-		}
+		i, err = b.take(ctx, tag, archive.Name(), dir)
+	} else {
+		i, err = FromArchive(ctx, archive.Name(), dir)
 	}
-	i, err := FromArchive(ctx, archive.Name(), dir)
 	if err != nil {
 		return nil, err
 	}
+
 	// Some builders, such as podman, build every platform and keep only one of them under the tag.
 	wanted := slices.Compact(slices.Sorted(strings.SplitSeq(settings.Platform, ",")))
 	if have := max(len(i.platforms), 1); have < len(wanted) {
@@ -132,36 +134,6 @@ var errPlatforms = errors.New("it lacks a platform")
 
 // errStorage is wrapped by the error for an image whose files can't be written.
 var errStorage = errors.New("creating temporary storage for it")
-
-// save writes an image of the builder to a file. It takes the archive from standard output, because the builder may see other directories
-// than Slipway does. Docker from Ubuntu's snap has its own /tmp, and can't write to hidden directories (canonical/docker-snap#34).
-func (b *Builder) save(ctx context.Context, tag, archive string) error {
-	file, err := os.OpenFile(archive, os.O_WRONLY, 0)
-	if err != nil {
-		return err
-	}
-
-	saved := &watchedWriter{to: file}
-	err = b.builder(ctx, b.idleTimeout(), process{line: []string{"save", tag}, data: saved})
-	// After a failed write, the builder only reports a broken pipe.
-	if unwritten := cmp.Or(saved.err, file.Close()); unwritten != nil {
-		return fmt.Errorf("%w: %w", errStorage, unwritten)
-	}
-	return err
-}
-
-// watchedWriter keeps the error of a failed write.
-type watchedWriter struct {
-	to  io.Writer
-	err error
-}
-
-// Write implements io.Writer.
-func (w *watchedWriter) Write(p []byte) (int, error) {
-	n, err := w.to.Write(p)
-	w.err = cmp.Or(w.err, err)
-	return n, err
-}
 
 // build builds an asset's directory, unless the builder already has the image.
 func (b *Builder) build(ctx context.Context, a assembly.Asset, settings assembly.ImageBuild, tag, archive string) error {

@@ -69,6 +69,14 @@ func runFakeBuilder(log, do string) int {
 	case (verb == "build" || verb == "version") && do == "away":
 		fmt.Fprintln(os.Stderr, "Cannot connect to the Docker daemon")
 		return 1
+	case verb == "save" && do == "chatty":
+		fmt.Println("running docker", os.Args[1:])
+		if os.Args[2] == "--output" {
+			ref, _ := name.NewTag("x")
+			if err := tarball.WriteToFile(os.Args[3], ref, sample()); err != nil {
+				return 9
+			}
+		}
 	case verb == "save": // Like Docker from a snap, it can't write to a file of Slipway's.
 		if info, err := os.Stdout.Stat(); err != nil || info.Mode().IsRegular() {
 			return 9
@@ -161,6 +169,21 @@ func TestABuilderIsCalledAsTheCDKCLICallsIt(t *testing.T) {
 	}
 	if left, _ := filepath.Glob(filepath.Join(b.TempDir, "*")); len(left) > 0 {
 		t.Errorf("left behind: %v", left)
+	}
+}
+
+func TestAScriptThatPrintsOtherTextWritesTheArchiveItself(t *testing.T) {
+	b, calls := builder(t, "chatty")
+
+	i, err := b.Image(t.Context(), builds(t, "PLAIN1"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer i.Close()
+
+	all := calls()
+	if last := all[len(all)-1].Args; !slices.Contains(last, "--output") {
+		t.Errorf("the last call is %q, want a save with --output", last)
 	}
 }
 
