@@ -6,10 +6,12 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
 	"github.com/slipway-cdk/slipway/internal/feature/policyfile"
 	"github.com/slipway-cdk/slipway/internal/testsupport/guidetest"
 	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 	"github.com/slipway-cdk/slipway/pkg/admission"
+	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
@@ -70,6 +72,70 @@ func TestTheDefaultTeamsHaveTheRulesOfRelease080(t *testing.T) {
 	if !reflect.DeepEqual(released.Rules, current.Rules) {
 		t.Errorf("the rules are %+v, want %+v", current.Rules, released.Rules)
 	}
+}
+
+// The default teams have the rules of the releases 0.8.0 and 0.9.0, as the test above shows.
+func TestApprovingInGitHubAdmitsNoFurtherRequest(t *testing.T) {
+	target := policyfile.Target{Account: teamsControlAccount, Strict: true}
+	released, _ := policyfile.Check(teamsPolicy(t), target)
+	text, err := testfiles.TeamsPolicy(t, `_acme/web"`, `_acme/web approve"`, "orders inbox", "orders approve inbox")
+	if err != nil {
+		t.Fatalf("%v: %s", err, text)
+	}
+	current, findings := policyfile.Check(withRoleIDs(t, text), target)
+	if len(findings) > 0 {
+		t.Fatalf("policy check finds %+v", findings)
+	}
+
+	callers := map[string]admission.Who{"inbox/orders": {Inbox: "orders"}, "inbox/web": {Inbox: "web"}}
+	for _, role := range strings.Fields("platform-team approvers web-team web-deploy web-preview web-diff web-approve orders-team orders-deploy orders-approve") {
+		callers[role] = admission.Who{Principal: teamsRoleID(role) + ":ann"}
+	}
+	approvers := func(p admission.Policy, ask admission.Ask) (by []string) {
+		for _, a := range p.Approvals(ask) {
+			by = append(by, a.By...)
+		}
+		return by
+	}
+
+	for name, who := range callers {
+		for _, ask := range teamsRequests(who) {
+			wantRole, wantRefusal := released.Decide(ask)
+			role, refusal := current.Decide(ask)
+			if (refusal == nil) != (wantRefusal == nil) {
+				t.Fatalf("%s: %+v has the refusal %v, want %v", name, ask, refusal, wantRefusal)
+			}
+			if !reflect.DeepEqual(role, wantRole) {
+				t.Fatalf("%s: %+v gets the role %+v, want %+v", name, ask, role, wantRole)
+			}
+
+			want := approvers(released, ask)
+			if team, isMain := strings.CutSuffix(name, "-deploy"); isMain && len(want) > 0 {
+				want = append(want, teamsRoleID(team+"-approve")+":*")
+			}
+			if got := approvers(current, ask); !slices.Equal(got, want) {
+				t.Fatalf("%s: %+v has the approvers %q, want %q", name, ask, got, want)
+			}
+		}
+	}
+}
+
+// teamsRequests returns a caller's requests for every command, on each team's stacks, in each account.
+func teamsRequests(who admission.Who) (asks []admission.Ask) {
+	options := []run.Options{{}, {RemoveProtection: true}, {Group: stackgroup.Spec{Name: "pr-7", Preview: true}}}
+	for _, command := range admission.Open().Rules[0].Commands {
+		for _, account := range []string{teamsControlAccount, teamsAccounts["development"], teamsAccounts["production"]} {
+			for _, stack := range []string{"web-shop", "OrdersData", "SlipwayControlPlane"} {
+				for _, o := range options {
+					asks = append(asks, admission.Ask{
+						Who: who, Command: runlog.Command(command), Of: runlog.CommandDeploy, Options: o,
+						Stack: runlog.StackRef{Account: account, Name: stack}, Own: teamsControlAccount,
+					})
+				}
+			}
+		}
+	}
+	return asks
 }
 
 func TestTheExampleForTeamsChecksItsTeams(t *testing.T) {

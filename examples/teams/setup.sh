@@ -15,6 +15,7 @@ execution_policy=arn:aws:iam::aws:policy/AdministratorAccess
 # The address that gets the control plane's alarms. Without one, they go to the approvers' topic.
 alarm_email=
 # Each line has a team's name, the prefixes of its stacks' names, its regions, its GitHub repository, and the word inbox if it needs one.
+# The word approve lets reviewers approve in GitHub. Protect the environment first, as docs/control-plane/github-approvals.md says.
 # Commas separate several prefixes or regions, as in "shop Dev-Shop,Prod-Shop eu-west-1,us-east-1 acme/shop".
 # Write the repository as the subject of its tokens has it, such as acme@123/web@456 for a new one.
 # That repository gets access to your accounts, so the placeholders are names that nobody can register.
@@ -32,12 +33,12 @@ fail() {
 }
 
 # Check the teams before anything is changed. If one team's prefix began with another's, both could deploy the same stacks.
-form='^[a-z][a-z0-9-]* +[A-Za-z][A-Za-z0-9-]*(,[A-Za-z][A-Za-z0-9-]*)* +[a-z0-9-]+(,[a-z0-9-]+)* +[^ /]+/[^ /]+( +inbox)?$'
+form='^[a-z][a-z0-9-]* +[A-Za-z][A-Za-z0-9-]*(,[A-Za-z][A-Za-z0-9-]*)* +[a-z0-9-]+(,[a-z0-9-]+)* +[^ /]+/[^ /]+( +(inbox|approve))*$'
 names=platform
 taken=
 all_regions=$AWS_REGION
 for team in "${teams[@]}"; do
-  [[ $team =~ $form ]] || fail "The line '$team' is not NAME PREFIX,… REGION,… OWNER/REPOSITORY [inbox]."
+  [[ $team =~ $form ]] || fail "The line '$team' is not NAME PREFIX,… REGION,… OWNER/REPOSITORY [inbox] [approve]."
   read -r name prefixes regions _ <<<"$team"
   [[ " $names " != *" $name "* ]] || fail "The name $name is taken by another team or by the administrators."
   for prefix in ${prefixes//,/ }; do
@@ -53,10 +54,11 @@ done
 print_policy() {
   sed '/team-rules.json here/,$d' policy.json
   for team in "${teams[@]}"; do
-    read -r name prefixes _ _ inbox <<<"$team"
+    read -r name prefixes _ _ words <<<"$team"
     stacks=$(sed -e 's/,/*", "/g' -e 's/$/*/' <<<"$prefixes")
     edits=(-e "s/TEAM/$name/g" -e "s/STACKS/$stacks/")
-    [[ -n $inbox ]] || edits+=(-e '/"inboxes"/d')
+    [[ $words == *inbox* ]] || edits+=(-e '/"inboxes"/d')
+    [[ $words == *approve* ]] || edits+=(-e '/BEGIN approve/,/END approve/d')
     sed "${edits[@]}" team-rules.json || return
   done
   sed '1,/team-rules.json here/d' policy.json
@@ -117,9 +119,11 @@ in_control deploy platform-roles --app platform.yaml --direct --yes --parameters
   --parameters "AlarmEmail=$alarm_email"
 people=(platform-team approvers)
 for team in "${teams[@]}"; do
-  read -r name prefixes _ repository _ <<<"$team"
+  read -r name prefixes _ repository words <<<"$team"
+  approve=false
+  [[ $words != *approve* ]] || approve=true
   in_control deploy "$name-roles" --app team.yaml --direct --yes --parameters "CallerPolicyArn=$caller_policy" \
-    --parameters "Team=$name" --parameters "Repository=$repository"
+    --parameters "Team=$name" --parameters "Repository=$repository" --parameters "ApproveInGitHub=$approve"
   people+=("$name-team")
   dev_readers+=(--reader "$roles/$name-team")
   prod_readers+=(--reader "$roles/$name-team")

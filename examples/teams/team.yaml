@@ -11,6 +11,14 @@ Parameters:
   CallerPolicyArn:
     Type: String
     Description: The control plane's output of this name
+  ApproveInGitHub:
+    Type: String
+    Description: Whether a job of the GitHub environment slipway-approval gets a role that can approve
+    AllowedValues: ["true", "false"]
+    Default: "false"
+
+Conditions:
+  ApprovesInGitHub: !Equals [!Ref ApproveInGitHub, "true"]
 
 Resources:
   Developers:
@@ -90,3 +98,23 @@ Resources:
               - Effect: Allow
                 Action: s3:PutObject
                 Resource: !Sub arn:${AWS::Partition}:s3:::slipway-${AWS::AccountId}-${AWS::Region}/inbox/${Team}/*
+
+  # The subject names neither the branch nor the workflow, so only the environment's protection rules guard this role.
+  Approve:
+    Type: AWS::IAM::Role
+    Condition: ApprovesInGitHub
+    Properties:
+      RoleName: !Sub ${Team}-approve
+      Description: Approves the main branch's deploys to production, after a reviewer in GitHub has
+      ManagedPolicyArns: [!Ref CallerPolicyArn]
+      AssumeRolePolicyDocument:
+        Version: "2012-10-17"
+        Statement:
+          - Effect: Allow
+            Action: sts:AssumeRoleWithWebIdentity
+            Principal:
+              Federated: !Sub arn:${AWS::Partition}:iam::${AWS::AccountId}:oidc-provider/token.actions.githubusercontent.com
+            Condition:
+              StringEquals:
+                token.actions.githubusercontent.com:aud: sts.amazonaws.com
+                token.actions.githubusercontent.com:sub: !Sub repo:${Repository}:environment:slipway-approval

@@ -20,13 +20,13 @@ func TestTheManualShowsTheDeployWorkflowUnchanged(t *testing.T) {
 
 func TestTheGuidesForTeamsQuoteTheExamplePolicy(t *testing.T) {
 	words := func(text string) string { return strings.Join(strings.Fields(text), " ") }
-	policy, err := testfiles.TeamsPolicy(t)
+	policy, err := testfiles.TeamsPolicy(t, `_acme/web"`, `_acme/web approve"`)
 	if err != nil {
 		t.Fatalf("%v: %s", err, policy)
 	}
 	policy = words(policy)
 	rule := regexp.MustCompile("```json\n([^`]*\"principals\"[^`]*)```")
-	for _, page := range []string{"access.md", "approvals.md", "pipelines.md", "inboxes.md"} {
+	for _, page := range []string{"access.md", "approvals.md", "pipelines.md", "github-approvals.md", "inboxes.md"} {
 		shown := rule.FindAllStringSubmatch(read(t, filepath.Join(root, "docs/control-plane", page)), -1)
 		if len(shown) == 0 {
 			t.Errorf("%s shows no rule", page)

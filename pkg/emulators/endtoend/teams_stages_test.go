@@ -64,7 +64,7 @@ func (c *company) advised(command string) string {
 // replacesTheTeams edits only the script, and runs it while the OIDC provider is denied.
 func (c *company) replacesTheTeams() {
 	script := filepath.Join(c.Dir, "platform", "setup.sh")
-	teams := `teams=("shop Dev-Shop,Prod-Shop ` + guideRegion + "," + edgeRegion + ` _acme/shop")`
+	teams := `teams=("shop Dev-Shop,Prod-Shop ` + guideRegion + "," + edgeRegion + ` _acme/shop approve")`
 	text := regexp.MustCompile(`(?s)teams=\(.*?\)`).ReplaceAllString(c.read(script), teams)
 	c.write(script, strings.Replace(text, "alarm_email=", "alarm_email=ops@example.com", 1))
 
@@ -75,6 +75,7 @@ func (c *company) replacesTheTeams() {
 		c.t.Errorf("a removed team is still a reader: %s", trust)
 	}
 	c.says(0, "slipway state pull SlipwayControlPlane --direct | grep --count ':slipway-alarms'")
+	c.standInForSubjects(map[string]string{"shop-deploy": "shop:ref:refs/heads/main", "shop-approve": "shop:environment:slipway-approval"})
 }
 
 // synthShop writes the app, and returns the templates by the names of the stacks.
@@ -142,6 +143,9 @@ func (c *company) findsStacksAndRuns() {
 	c.Run("slipway deploy Prod" + merge)
 	waiting := c.onlyWaitingRun()
 	c.says(0, "slipway runs show Prod-ShopEdge"+asShop, waiting)
+	c.actAsJob("shop-approve")
+	c.says(1, "slipway runs approve --yes "+waiting, "you may not review") // A developer has requested it.
+	c.actAsJob("none")
 	c.says(0, "slipway deploy Prod/ShopApi"+merge, "waits, because run "+waiting)
 	c.says(1, "slipway cancel Prod-ShopApi"+asShop, "several runs of stack Prod-ShopApi wait")
 	c.says(0, "slipway cancel Prod-ShopEdge"+asShop, waiting)
@@ -201,6 +205,7 @@ func (c *company) deploysInAnEmergency() {
 
 	c.says(0, "slipway deploy Prod --app shop --yes --direct --profile control", "2 updated")
 	c.productionHas("hotfix")
+	c.says(0, "slipway runs show Prod-ShopEdge"+asShop, "credentials arn:aws:iam::"+c.own)
 	c.says(0, "slipway diff Prod --fail"+onShop)
 }
 
@@ -210,7 +215,7 @@ func TestTheScriptForTeamsKeepsASetUpOfRelease080(t *testing.T) {
 	}
 	c := newCompany(t)
 	c.Run("cp -R slipway/examples/teams released")
-	for _, name := range []string{"setup.sh", "platform.yaml", "policy.json"} {
+	for _, name := range []string{"setup.sh", "platform.yaml", "team.yaml", "policy.json"} {
 		c.write(filepath.Join(c.Dir, "released", name), c.read(filepath.Join("testdata", "teams-0.8.0", name)))
 	}
 
@@ -230,4 +235,29 @@ func TestTheScriptForTeamsKeepsASetUpOfRelease080(t *testing.T) {
 	if kept := succeeds(cloudcontrol.NewFromConfig(c.config()).ListResources(t.Context(), list))(t); len(kept.ResourceDescriptions) != 1 {
 		t.Error("the stack's OIDC provider was deleted")
 	}
+
+	// A team gets the role that approves only while it asks for it, and keeps its other rules.
+	script := filepath.Join(c.Dir, "slipway/examples/teams/setup.sh")
+	plain := c.read(script)
+	hasRole := func() bool {
+		_, err := iam.NewFromConfig(c.config()).GetRole(t.Context(), &iam.GetRoleInput{RoleName: new("web-approve")})
+		return err == nil
+	}
+	if hasRole() {
+		t.Error("the role web-approve exists without a request")
+	}
+
+	c.write(script, strings.Replace(plain, `_acme/web"`, `_acme/web approve"`, 1))
+	c.Run("slipway/examples/teams/setup.sh")
+	if !hasRole() {
+		t.Error("the role web-approve was not created")
+	}
+	c.Run(rules + ` | jq 'map(select(.name != "main branch of web in production"))' | cmp - before.json`)
+
+	c.write(script, plain)
+	c.Run("slipway/examples/teams/setup.sh")
+	if hasRole() {
+		t.Error("the role web-approve was not deleted")
+	}
+	c.Run(rules + " | cmp - before.json")
 }

@@ -50,7 +50,10 @@ func TestCallersDoAWholeDaysWork(t *testing.T) {
 	c.replacesTheTeams()
 	c.migratesAStage()
 	c.findsStacksAndRuns()
+	c.addsTheRolloutWorkflow()
+	c.approvesTheNewerOfTwoMerges()
 	if !sample.Partial(t) {
+		c.approvesNothingElseInGitHub()
 		c.revertsWithAnApproval()
 		c.deploysInAnEmergency()
 	}
@@ -92,25 +95,31 @@ func (c *company) repeatsTheScript() {
 	}
 }
 
-// standInForGitHub checks whom the jobs' roles trust. It then lets the administrator assume them, because the emulator has no OIDC tokens.
+// standInForGitHub prepares the roles of the jobs, and the program that npm ci would install.
 func (c *company) standInForGitHub() {
+	c.standInForSubjects(map[string]string{
+		"web-diff": "web:pull_request", "web-preview": "web:pull_request",
+		"web-deploy": "web:ref:refs/heads/main", "orders-deploy": "orders:ref:refs/heads/main",
+	})
+	c.must(os.MkdirAll(filepath.Join(c.Dir, "node_modules/.bin"), 0o700))
+	c.must(os.Symlink(requireEnv(c.t, programVariable), filepath.Join(c.Dir, "node_modules/.bin/slipway")))
+}
+
+// standInForSubjects checks which subject each role trusts. It then lets the administrator assume the roles, because the emulator has no
+// OIDC tokens.
+func (c *company) standInForSubjects(subjects map[string]string) {
 	roles := iam.NewFromConfig(c.config())
 	trustOf := func(name string) string {
 		out, err := roles.GetRole(c.t.Context(), &iam.GetRoleInput{RoleName: &name})
 		c.must(err)
 		return succeeds(url.QueryUnescape(aws.ToString(out.Role.AssumeRolePolicyDocument)))(c.t)
 	}
-	for name, subject := range map[string]string{
-		"web-diff": "web:pull_request", "web-preview": "web:pull_request",
-		"web-deploy": "web:ref:refs/heads/main", "orders-deploy": "orders:ref:refs/heads/main",
-	} {
+	for name, subject := range subjects {
 		if trust := trustOf(name); !strings.Contains(trust, `"repo:_acme/`+subject+`"`) {
 			c.t.Errorf("%s does not trust the subject %s: %s", name, subject, trust)
 		}
 		c.must(errorOf(roles.UpdateAssumeRolePolicy(c.t.Context(), &iam.UpdateAssumeRolePolicyInput{RoleName: &name, PolicyDocument: new(trustOf("web-team"))})))
 	}
-	c.must(os.MkdirAll(filepath.Join(c.Dir, "node_modules/.bin"), 0o700))
-	c.must(os.Symlink(requireEnv(c.t, programVariable), filepath.Join(c.Dir, "node_modules/.bin/slipway")))
 }
 
 // actAsJob runs the next commands under a job's role. "none" returns to the administrator.
@@ -122,6 +131,29 @@ func (c *company) actAsJob(role string) {
 	}
 }
 
+// githubWorkflow has the parts of a workflow that the test follows.
+type githubWorkflow struct {
+	Env  map[string]string
+	Jobs map[string]struct {
+		Steps []struct {
+			Run  string
+			With map[string]string
+		}
+	}
+}
+
+func (c *company) workflow(file string) (w githubWorkflow) {
+	c.must(yaml.Unmarshal([]byte(c.page("examples/teams/"+file)), &w))
+	return w
+}
+
+func (w githubWorkflow) variables() (list []string) {
+	for key, value := range w.Env {
+		list = append(list, key+"="+value)
+	}
+	return list
+}
+
 // runJob runs the Slipway commands of a job of the example's workflow, under the job's role. The app is one parameter with a value.
 func (c *company) runJob(name, value string, variables ...string) {
 	if !c.tryJob(name, value, variables...) {
@@ -131,20 +163,9 @@ func (c *company) runJob(name, value string, variables ...string) {
 
 // tryJob is like runJob, and reports whether the job has passed. Its commit is the head of its branch, unless GITHUB_SHA is given.
 func (c *company) tryJob(name, value string, variables ...string) bool {
-	var workflow struct {
-		Env  map[string]string
-		Jobs map[string]struct {
-			Steps []struct {
-				Run  string
-				With map[string]string
-			}
-		}
-	}
-	c.must(yaml.Unmarshal([]byte(c.page("examples/teams/github.yml")), &workflow))
+	workflow := c.workflow("github.yml")
 	c.Save("web-setting.yaml", `Resources: {Setting: {Type: "AWS::SSM::Parameter", Properties: {Name: /web/setting, Type: String, Value: `+value+`}}}`)
-	for key, value := range workflow.Env {
-		variables = append(variables, key+"="+value)
-	}
+	variables = append(variables, workflow.variables()...)
 	defer c.actAsJob("none")
 	c.Install("gh", "sh", "-c", "echo head")
 	c.Env = slices.Concat(c.Env, []string{"GITHUB_SHA=head"}, variables)
