@@ -67,8 +67,8 @@ func newPolicyCheck(inv *invocation) *cobra.Command {
 		Use:   "check [FILE]",
 		Short: "Check the admission policy, or a file",
 		Long: `Check finds the errors in an admission policy and in its plan policies. It also warns of likely mistakes, such as a
-rule that lets callers avoid the approval of another one. Without a FILE it checks the stored policy. With a FILE it
-needs no credentials.
+rule that lets callers avoid the approval of another one, or a freeze that covers no stack. Without a FILE it checks
+the stored policy. With a FILE it needs no credentials.
 
 It exits with 1 if the policy can't be used. Warnings alone are not a failure.`,
 		Example: `  slipway policy check
@@ -103,6 +103,7 @@ func runPolicyCheck(ctx context.Context, inv *invocation, args []string) (err er
 // reportPolicy checks a policy and prints the result.
 func reportPolicy(inv *invocation, location string, body []byte, target policyfile.Target, warnings diag.Diagnostics) error {
 	target.Strict = true
+	target.Now = inv.clock.Now()
 	_, found := policyfile.Check(body, target)
 	if found = append(warnings, found...); found.HasErrors() {
 		return found

@@ -51,6 +51,26 @@ func TestThePolicyIsShownCheckedReplacedAndExplained(t *testing.T) {
 	o.run(exitFailed, "policy explain inbox/web deplyo web-prod", `there is no command "deplyo"`)
 }
 
+func TestThePolicyCommandsKnowFreezes(t *testing.T) {
+	o := operator{t, t.TempDir()}
+	o.run(exitDone, "bootstrap --yes --assembly "+planeAssembly(t)+powerUser)
+	role := o.resource("SlipwayExecutionRole", "Role").Attributes
+	arn := fmt.Sprint(role["Arn"])
+	file := o.file("policy.json", `{"version": 1, "rules": [{"principals": ["*"], "stacks": ["*"], "commands": ["*"]}], "freezes": [
+		{"reason": "last year", "until": "2020-01-01T00:00:00Z"},
+		{"reason": "the sale", "until": "2999-01-01T00:00:00+01:00", "stacks": ["*-prod"], "except": ["`+arn+`"]}
+	]}`)
+
+	o.run(exitDone, "policy check "+file, "freeze 1 has ended", "has no errors")
+	o.run(exitDone, "policy put --yes "+file, `/* `+arn+` */ "`+fmt.Sprint(role["RoleId"])+`:*"`)
+
+	o.run(exitFailed, "policy explain AIDAANN deploy web-prod", "frozen until 2999-01-01T00:00:00+01:00: the sale")
+	o.run(exitFailed, "policy explain AIDAANN state-rm web-prod --json", `"allowed": false`, `"reason": "the sale"`)
+	for _, request := range []string{"AIDAANN deploy web-dev", "AIDAANN rollback web-prod", "AIDAANN plan web-prod", arn + " deploy web-prod"} {
+		o.run(exitDone, "policy explain "+request, "allowed by rule 1")
+	}
+}
+
 func TestPutKeepsWhatSomebodyElseHasStoredMeanwhile(t *testing.T) {
 	for _, before := range []string{"", "before"} {
 		p := &storedPolicy{objects: &memory.Objects{}}

@@ -5,11 +5,13 @@ package command
 import (
 	"cmp"
 	"context"
+	"time"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/internal/core/freeze"
 	"github.com/slipway-cdk/slipway/internal/feature/policyfile"
 	"github.com/slipway-cdk/slipway/pkg/admission"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -29,7 +31,7 @@ func newPolicyExplain(inv *invocation) *cobra.Command {
 		Use:   "explain CALLER COMMAND STACK",
 		Short: "Explain why the admission policy allows or refuses a request",
 		Long: `Explain says for each rule why it does or does not allow a request, and which execution role and approval the request
-gets. The first rule that allows a request decides.
+gets. The first rule that allows a request decides, unless a freeze is in force for the stack now.
 
 CALLER is the ID or the ARN of an IAM role, user or role session, or inbox/NAME. COMMAND is one that a rule can list in
 "commands". STACK is a stack's name, and --account and --region say where it is.
@@ -74,7 +76,7 @@ func runPolicyExplain(ctx context.Context, inv *invocation, f *policyExplainFlag
 	}
 	ask.Own = stored.target.Account
 	ask.Stack = runlog.StackRef{Name: state.OutermostStack(args[2]), Account: cmp.Or(inv.global.Account, ask.Own), Region: cmp.Or(inv.global.Region, stored.region)}
-	doc := explanationOf(policy, ask)
+	doc := explanationOf(policy, ask, inv.clock.Now())
 	if inv.json {
 		err = views.WriteJSON(inv.streams.Out, doc)
 	} else {
@@ -102,7 +104,7 @@ func policyToExplain(ctx context.Context, streams *views.Streams, stored *stored
 	return policy, errorsOf(found).Err()
 }
 
-func explanationOf(policy admission.Policy, ask admission.Ask) views.ExplanationDocument {
+func explanationOf(policy admission.Policy, ask admission.Ask, now time.Time) views.ExplanationDocument {
 	doc := views.ExplanationDocument{
 		Caller: ask.Who.String(), Command: string(ask.Command), Stack: ask.Stack.Name, Account: ask.Stack.Account, Region: ask.Stack.Region,
 		Rules: []views.ExplainedRule{},
@@ -124,6 +126,12 @@ func explanationOf(policy admission.Policy, ask admission.Ask) views.Explanation
 	}
 	if role, _ := policy.Decide(ask); role != nil {
 		doc.Role = role.ARN
+	}
+
+	frozen := policy.Freezes.Match(doc.Caller, []runlog.StackRef{ask.Stack}, now)
+	if frozen != nil && doc.Allowed && freeze.Binds(ask.Command) {
+		doc.Allowed = false
+		doc.Freeze = &views.ExplainedFreeze{Reason: frozen.Reason, Until: frozen.Until}
 	}
 	return doc
 }

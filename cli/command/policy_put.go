@@ -29,8 +29,8 @@ func newPolicyPut(inv *invocation) *cobra.Command {
 the policy or one of its plan policies has an error, or if somebody else changes the policy meanwhile. The audit
 trail records each change.
 
-In "principals", "acceptAssetsFrom" and "by", the file may have the ARNs of IAM roles, users and role sessions. Put
-stores their IDs, and keeps each ARN as a comment. A role that is deleted and recreated has a new ID.`,
+In "principals", "acceptAssetsFrom", "by" and "except", the file may have the ARNs of IAM roles, users and role sessions.
+Put stores their IDs, and keeps each ARN as a comment. A role that is deleted and recreated has a new ID.`,
 		Example: `  slipway policy put policy.json --dry-run
   slipway policy put policy.json --yes`,
 		Args: oneArgument("a FILE"),
@@ -60,6 +60,7 @@ func runPolicyPut(ctx context.Context, inv *invocation, f *policyPutFlags, args 
 func putPolicy(ctx context.Context, inv *invocation, stored *storedPolicy, file []byte, f policyPutFlags) error {
 	// Check the file once before its ARNs are resolved, so that the positions in errors match the user's file.
 	stored.target.Strict = true
+	stored.target.Now = inv.clock.Now()
 	if _, found := policyfile.Check(file, stored.target); found.HasErrors() {
 		return append(errorsOf(found), diag.Diagnostic{
 			Severity: diag.Error, Code: "invalid_admission_policy", Summary: "nothing was stored",

@@ -46,7 +46,7 @@ type ExplanationDocument struct {
 	Account string `json:"account"`
 	Region  string `json:"region"`
 	Allowed bool   `json:"allowed"`
-	// Rule is the number of the rule that applies, if the request is allowed. Rules are numbered from 1.
+	// Rule is the number of the rule that applies, if one allows the request. Rules are numbered from 1.
 	Rule int `json:"rule,omitempty"`
 	// Role is the ARN of the execution role. If it is empty, the control plane's Lambda functions use their own permissions.
 	Role string `json:"role,omitempty"`
@@ -55,6 +55,14 @@ type ExplanationDocument struct {
 	// Approval is the last of them.
 	Approval *ExplainedApproval `json:"approval,omitempty"`
 	Rules    []ExplainedRule    `json:"rules"`
+	// Freeze is set if a rule allows the request, and a freeze refuses it now. Allowed is then false.
+	Freeze *ExplainedFreeze `json:"freeze,omitempty"`
+}
+
+// ExplainedFreeze is a freeze of the admission policy. Until is an RFC 3339 time.
+type ExplainedFreeze struct {
+	Reason string `json:"reason"`
+	Until  string `json:"until"`
 }
 
 // ExplainedApproval says who must approve, and which plans need approval. If the When field is empty, every change needs approval.
@@ -87,6 +95,10 @@ func (s *Streams) Explanation(d ExplanationDocument) {
 			verdict = fmt.Sprintf("it allows the request, but rule %d comes first", d.Rule)
 		}
 		s.Text("  rule %d%s: %s", i+1, name, verdict)
+	}
+	if d.Freeze != nil {
+		s.Text("The request is refused, because the stack is frozen until %s: %s", d.Freeze.Until, d.Freeze.Reason)
+		return
 	}
 	if !d.Allowed {
 		s.Text("The request is refused, because no rule allows it.")
