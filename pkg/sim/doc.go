@@ -14,7 +14,7 @@
 //   - graph.go and assembly.go generate the app. history.go generates the users' commands, and second.go simulates another tool that
 //     works on the same stacks.
 //   - submit.go and uploads.go turn a command into a run.
-//   - secrets.go, approvals.go, queue.go and inbox.go each simulate one feature and check its invariants.
+//   - secrets.go, approvals.go, queue.go, inbox.go and freezes.go each simulate one feature and check its invariants.
 //   - invariants.go has the checks. shrink.go, report.go and coverage.go report the results.
 //   - accounts.go copies the app to other accounts, and providers.go routes requests to each account's fake cloud.
 //   - ownership.go determines which stack owns an object key, and access.go determines which stacks a process may access. isolation.go

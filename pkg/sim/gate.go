@@ -22,6 +22,8 @@ type process struct {
 	// noFaults is true if no faults are injected into the process's calls. noDelays is true if its calls are never delayed, which is needed
 	// when the simulation waits for the process.
 	noFaults, noDelays bool
+	// created is the true time at which the process was created.
+	created time.Time
 	// skew is the offset of the process's clock.
 	skew time.Duration
 

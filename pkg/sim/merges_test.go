@@ -35,13 +35,7 @@ func TestMerges(t *testing.T) {
 // that the app depends on. In half of the histories there are faults, so that a deploy may fail. Before one of the merges, another
 // caller deploys the same stacks. That deploy waits for its approval, so it holds no lock and no capacity.
 func withMerges(w *world) func() {
-	if w.local {
-		w.local = false
-		w.writeBehind = false
-		w.log = &memory.RunLog{}
-		w.newExecutionHost(false)
-	}
-	w.lagging = w.log
+	w.useControlPlane()
 	w.approvals.required = w.rng.IntN(2) == 0
 	w.queue.limit = []int{0, 2, 750}[w.rng.IntN(3)]
 	w.putPolicy()
@@ -79,6 +73,17 @@ func withMerges(w *world) func() {
 		w.checkMerges(app, merges, faulty)
 		w.converge()
 	}
+}
+
+// useControlPlane gives a history a control plane, whichever mode its seed has chosen.
+func (w *world) useControlPlane() {
+	if w.local {
+		w.local = false
+		w.writeBehind = false
+		w.log = &memory.RunLog{}
+		w.newExecutionHost(false)
+	}
+	w.lagging = w.log
 }
 
 // merge changes the app's stacks, and deploys them with deployDetached.

@@ -156,6 +156,7 @@ type world struct {
 	approvals       approvals
 	queue           queue
 	inbox           inbox
+	freezes         freezes
 	duplicates      []duplicateInvocation
 	rolloutScenario *rolloutScenario
 	race            *race
@@ -202,6 +203,7 @@ func newWorld(seed uint64, opts Options) *world {
 		approvals: approvals{given: map[string]bool{}},
 		queue:     queue{served: map[string]bool{}},
 		inbox:     inbox{announced: map[string]string{}},
+		freezes:   freezes{orders: map[string]order{}},
 	}
 	w.s = &scheduler{
 		met: map[string]bool{}, now: start, syncedTo: start, choose: rand.New(rand.NewPCG(seed, 2)), coverage: opts.Coverage,
@@ -328,7 +330,7 @@ func (w *world) process(name string) *process {
 	w.s.mu.Lock()
 	defer w.s.mu.Unlock()
 	w.ids++
-	return &process{s: w.s, id: w.ids, name: name, died: make(chan struct{})}
+	return &process{s: w.s, id: w.ids, name: name, created: w.s.now, died: make(chan struct{})}
 }
 
 // maxSkew is the maximum clock skew.

@@ -51,6 +51,8 @@ func play(t *testing.T, seed uint64, opts Options) (r Result) {
 		opts.scenario = withIncident
 	case strings.HasPrefix(t.Name(), "TestMerges"):
 		opts.scenario = withMerges
+	case strings.HasPrefix(t.Name(), "TestFreezes"):
+		opts.scenario = withFreezes
 	case strings.HasPrefix(t.Name(), "TestPreviews"):
 		opts.scenario = withPreviews
 	case strings.HasPrefix(t.Name(), "TestDivisionsWithoutFaults"):

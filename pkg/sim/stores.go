@@ -52,6 +52,7 @@ func (w *world) objectsOf(p *process) objectstore.Store {
 				body, _ := c.Entry.([]byte)
 				w.watchObject(c.Of, was.Body, body, c.RetryError != nil)
 				w.watchWrite(p, c, was.Body, body)
+				w.watchFreezes(p, c.Of, was.Body, body)
 			}
 			return err
 		})

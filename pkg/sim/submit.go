@@ -44,6 +44,7 @@ func (w *world) submit(o order) string {
 	id, at := w.newRunID()
 	w.shown[deploymentOf(id)] = o.shown
 	w.noteCommand(id)
+	w.noteOrder(id, o)
 	p := w.commandLine("command-" + number(w.runs))
 	for _, s := range o.stacks {
 		p.reads = append(p.reads, s.ref())

@@ -39,7 +39,7 @@ func (w *world) putPolicy() {
 		rule.Approval = unreviewed.Approval
 	}
 
-	policy := encodeJSON(admission.Policy{Version: 1, Rules: []admission.Rule{rule, unreviewed}})
+	policy := encodeJSON(admission.Policy{Version: 1, Rules: []admission.Rule{rule, unreviewed}, Freezes: w.freezes.entries()})
 	must(w.objects.Put(context.Background(), admission.PolicyKey, []byte(policy), objectstore.Condition{}))
 }
 
