@@ -37,7 +37,7 @@ var readNames = []string{
 	// a value of a saved plan, which is never reworded
 	"planview.access",
 	// a rollout's reason, which is a code
-	"durable.afterFailure", "durable.auditOfRevert", "views.flowDiagnostic",
+	"durable.auditOfRevert", "eventlog.HasReason", "views.flowDiagnostic",
 	// the same message
 	"command.awaitTurn", "command.repeats", "durable.reportWarnings", "executor.reportWait",
 }
