@@ -87,6 +87,7 @@ jobs:
           - sim-divisions
           - sim-incidents
           - sim-merges
+          - sim-freezes
           - walks
           - sim-mutants
           - mutants
