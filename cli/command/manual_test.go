@@ -25,7 +25,8 @@ const flagsPageHead = `<!-- written by SLIPWAY_TEST_UPDATE=1 go test ./cli/comma
 # Commands and flags
 
 This page is generated from the program's help. See also [Selecting stacks and resources](selection.md) and [Settings](settings.md).
-` + "A flag with `…` can be repeated. A duration looks like `45s`, `10m` or `1d12h`. `ls` is short for `list`. Every command that prints something takes `--json`.\n"
+` + "`RUN` is the ID of a run, or a stack, which means its current or latest run.\n" +
+	"A flag with `…` can be repeated. A duration looks like `45s`, `10m` or `1d12h`. `ls` is short for `list`. Every command that prints something takes `--json`.\n"
 
 func TestInRepoTheManualListsCommandsAndFlags(t *testing.T) {
 	golden.Check(t, "../../docs/reference/flags.md", flagsPageHead+manualTables(Tree()))

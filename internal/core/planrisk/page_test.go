@@ -14,10 +14,15 @@ import (
 const statefulPageHead = `# Stateful types
 
 Slipway treats the resources of these types as stateful. Removing one reaches [the level ´stateful´](levels.md#data-at-risk), and replacing one needs
-´--force-stateful-recreation´ unless it is retained. That page also has the exceptions, such as an instance of a database cluster.
+´--force-stateful-recreation´ unless it is retained. To protect another type, write a [plan policy](plan-policies.md).
+
+The level does not stop at the removal or replacement of these resources, because no data is lost:
+
+- a log group that is retained
+- an instance of an Aurora, DocumentDB or Neptune cluster
+- an SSM parameter that still has the template's value
 
 A CloudFront distribution has no data. It is in the list because its domain name is lost with it.
-To protect another type, write a [plan policy](plan-policies.md).
 
 | Service | Types |
 |---|---|

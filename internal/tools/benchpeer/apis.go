@@ -22,6 +22,9 @@ import (
 // apiGoal is the target for the time of Slipway's deploy of an API, as a fraction of cdkd's.
 const apiGoal = 0.5
 
+// apiLatency is the network latency that the "apis" benchmark adds.
+const apiLatency = 100 * time.Millisecond
+
 // maxCommands is how often cdkd is started for one deploy.
 const maxCommands = 4
 
@@ -44,7 +47,7 @@ func (b bench) compareAPIs(ctx context.Context, s site) error {
 			return err
 		}
 	}
-	s.proxy.setLatency(100 * time.Millisecond)
+	s.proxy.setLatency(apiLatency)
 	taken := map[[2]string][]pushedBack{}
 	var apis []gen.Spec
 	for round := range b.rounds {
@@ -82,11 +85,12 @@ func (b bench) compareAPIs(ctx context.Context, s site) error {
 		}
 		ours := medians["slipway"]
 		results = append(results, figures.Figure{Name: api.Name + ": conflicts", Value: float64(ours.conflicts)})
+		if before, measured := medians["before"]; measured {
+			results = append(results, secondsBesideBefore(api.Name, ours.wallS, before.wallS))
+		}
 		if theirs, measured := medians["cdkd"]; measured {
-			results = append(results, figures.Figure{
-				Name: api.Name + ": times cdkd, both without their start", Value: (ours.wallS - ours.startS) / (theirs.wallS - theirs.startS),
-				Goal: apiGoal, Tolerance: tolerance,
-			})
+			ratio := (ours.wallS - ours.startS) / (theirs.wallS - theirs.startS)
+			results = append(results, ratioToPeer(api.Name+": times cdkd, both without their start", ratio, apiGoal, apiLatency))
 		}
 	}
 	if err := w.Flush(); err != nil {

@@ -52,12 +52,20 @@ func (b bench) compareEdits(ctx context.Context, s site) error {
 		fmt.Fprintf(w, "%s\t%.2f s\t× %.2f\t%.2f s\t%.1f s\t%d MB\t%d\t%s\n", t.name, c.WallS, ours.WallS/c.WallS, c.StartS, c.CPUS, c.MemoryMB,
 			middle(all, func(c cost) int { return roundTrips(c.calls) }), medianCalls(all))
 	}
+	return errors.Join(w.Flush(), b.writeCalls(costs), figures.Check("bench-peer", editFigures(costs)))
+}
+
+// editFigures returns the figures of the "edit" benchmark.
+func editFigures(costs map[string][]cost) []figures.Figure {
+	ours := median(costs["slipway"])
 	results := []figures.Figure{{Name: "edit: calls to S3", Value: float64(ours.S3), Tolerance: tolerance}}
-	if b.cdk != "" {
-		ratio := ours.WallS / median(costs["cdk"]).WallS
-		results = append(results, figures.Figure{Name: "edit: times cdk deploy --hotswap", Value: ratio, Tolerance: tolerance})
+	if before := costs["before"]; before != nil {
+		results = append(results, secondsBesideBefore("edit", ours.WallS, median(before).WallS))
 	}
-	return errors.Join(w.Flush(), b.writeCalls(costs), figures.Check("bench-peer", results))
+	if cdk := costs["cdk"]; cdk != nil {
+		results = append(results, ratioToPeer("edit: times cdk deploy --hotswap", ours.WallS/median(cdk).WallS, 0, editLatency))
+	}
+	return results
 }
 
 // measureEdits deploys a series of code edits with each tool, and returns what each deploy cost, keyed by tool. Each tool has its own

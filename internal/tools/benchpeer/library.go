@@ -54,8 +54,11 @@ func (b bench) compareLibraryEdits(ctx context.Context, s site) error {
 		fmt.Fprintf(w, "%s\t%.1f s\t%.1f s\t× %.2f\t%.1f s\t%d MB\t%d\t\n", t.name, c.WallS, c.StartS, ratio(c), c.CPUS, c.MemoryMB, c.S3+c.Others)
 	}
 	results := []figures.Figure{{Name: "library: calls", Value: float64(ours.S3 + ours.Others), Tolerance: tolerance}}
+	if b.before != "" {
+		results = append(results, secondsBesideBefore("library", ours.WallS, median(costs["before"]).WallS))
+	}
 	if b.cdkd != "" {
-		results = append(results, figures.Figure{Name: "library: times cdkd, both without their start", Value: ratio(median(costs["cdkd"])), Tolerance: tolerance})
+		results = append(results, ratioToPeer("library: times cdkd, both without their start", ratio(median(costs["cdkd"])), 0, editLatency))
 	}
 	return errors.Join(w.Flush(), b.writeCalls(costs), figures.Check("bench-peer", results))
 }

@@ -24,8 +24,9 @@
 //
 // The "apis" benchmark deploys a REST API and an HTTP API through the slow account, which pushes back as AWS does, beside BEFORE and CDKD.
 //
-// The command exits with 1 if the number of calls or a ratio of times has regressed. Ratios are checked only against a tool that was
-// measured in the same run.
+// The command exits with 1 if the number of calls or round trips has regressed. Without added latency, it also checks the ratio of the
+// times to another tool that was measured in the same run. With added latency, that ratio depends on the machine and is only printed, and
+// the times are checked against BEFORE.
 package main
 
 import (
@@ -181,11 +182,7 @@ func (b bench) compare(ctx context.Context, s site, write string) error {
 			return err
 		}
 	}
-	results := callFigures(taken["slipway"])
-	if !measured {
-		return figures.Check("bench-peer", results)
-	}
-	if write != "" {
+	if measured && write != "" {
 		text, err := json.MarshalIndent(peer, "", "  ")
 		if err != nil {
 			return err
@@ -194,7 +191,7 @@ func (b bench) compare(ctx context.Context, s site, write string) error {
 			return err
 		}
 	}
-	return figures.Check("bench-peer", append(results, timeFigures(taken["slipway"], peer.Rows)...))
+	return figures.Check("bench-peer", stackFigures(taken))
 }
 
 // version returns cdkd's name and version.
@@ -297,24 +294,24 @@ func show(ours, theirs []row) error {
 
 func (r row) name() string { return fmt.Sprintf("%s, %d ms away", r.Command, r.AwayMS) }
 
-// callFigures returns the number of requests of each command.
-func callFigures(ours []row) []figures.Figure {
-	return collections.Map(ours, func(r row) figures.Figure {
-		return figures.Figure{Name: r.name() + ": calls", Value: float64(r.S3 + r.Others), Tolerance: tolerance}
-	})
-}
+// stackFigures returns the figures of the "stack" benchmark. Each tool that was measured has the same rows in taken.
+func stackFigures(taken map[string][]row) (results []figures.Figure) {
+	for i, o := range taken["slipway"] {
+		results = append(results, figures.Figure{Name: o.name() + ": calls", Value: float64(o.S3 + o.Others), Tolerance: tolerance})
+		away := time.Duration(o.AwayMS) * time.Millisecond
+		if before := taken["before"]; before != nil && away > 0 {
+			results = append(results, secondsBesideBefore(o.name(), o.WallS, before[i].WallS))
+		}
+		if taken["cdkd"] == nil {
+			continue
+		}
 
-// timeFigures returns the ratio of Slipway's wall time to cdkd's for each command.
-func timeFigures(ours, theirs []row) (results []figures.Figure) {
-	for i, o := range ours {
-		results = append(results, figures.Figure{
-			Name: o.name() + ": times cdkd", Value: o.WallS / theirs[i].WallS, Goal: goals[o.AwayMS][o.Command], Tolerance: tolerance,
-		})
-		if o.AwayMS > 0 && o.Command == "deploy" {
-			results = append(results, figures.Figure{
-				Name: o.name() + ": times cdkd, both without their start", Value: (o.WallS - o.StartS) / (theirs[i].WallS - theirs[i].StartS),
-				Goal: goals[o.AwayMS][o.Command], Tolerance: tolerance,
-			})
+		theirs := taken["cdkd"][i]
+		goal := goals[o.AwayMS][o.Command]
+		results = append(results, ratioToPeer(o.name()+": times cdkd", o.WallS/theirs.WallS, goal, away))
+		if away > 0 && o.Command == "deploy" {
+			ratio := (o.WallS - o.StartS) / (theirs.WallS - theirs.StartS)
+			results = append(results, ratioToPeer(o.name()+": times cdkd, both without their start", ratio, goal, away))
 		}
 	}
 	return results

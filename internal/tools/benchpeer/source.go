@@ -30,6 +30,8 @@ type sourceCase struct {
 	// goals holds Slipway's target times as fractions of the CDK CLI's time, with the keys of contender.live. They apply to the default
 	// packages.
 	goals map[string]float64
+	// noise has, for the same keys, the seconds by which a time varies between rounds even on an idle machine.
+	noise map[string]float64
 }
 
 // save is an edit under a watch command.
@@ -56,6 +58,7 @@ var (
 		name: "python", language: python, command: ".venv/bin/python3 app.py",
 		saves: []save{{"watch", 15 * time.Second}, {"watch after 2 s", typingTime}},
 		goals: map[string]float64{"watch": 0.18, "watch after 2 s": 0.44, "diff": 0.40},
+		noise: map[string]float64{"watch after 2 s": 1},
 	}
 	largeCase = sourceCase{
 		name: "large", language: largeTypeScript, command: initCase.command, commands: "watch",
@@ -252,24 +255,45 @@ func (b bench) showFromSource(all []contender, app sourceCase) error {
 		app.command, editLatency.Milliseconds(), b.rounds)
 	w := tabwriter.NewWriter(os.Stdout, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(w, "command\ttime\tslipway / tool")
-	var results []figures.Figure
-	itself := func(s float64) float64 { return s }
 	for _, how := range slices.Sorted(maps.Keys(all[0].live)) {
-		ours := middle(all[0].live[how], itself)
 		for _, c := range all {
-			if len(c.live[how]) == 0 {
-				continue
-			}
-			theirs := middle(c.live[how], itself)
-			fmt.Fprintf(w, "%s %s\t%.2f s\t× %.2f\n", c.name, how, theirs, ours/theirs)
-			if goal := app.goals[how]; goal > 0 && c.name == "cdk" && b.modules == "" {
-				name := app.name + ": times cdk " + how
-				results = append(results, figures.Figure{Name: name, Value: ours / theirs, Goal: goal, Tolerance: tolerance})
+			if len(c.live[how]) > 0 {
+				fmt.Fprintf(w, "%s %s\t%.2f s\t× %.2f\n", c.name, how, c.median(how), all[0].median(how)/c.median(how))
 			}
 		}
 	}
+
+	results := b.sourceFigures(all, app)
 	if len(results) == 0 {
 		return w.Flush()
 	}
 	return errors.Join(w.Flush(), figures.Check("bench-peer", results))
+}
+
+// median returns the median of the seconds under one key of live.
+func (c contender) median(how string) float64 {
+	return middle(c.live[how], func(s float64) float64 { return s })
+}
+
+// sourceFigures returns the figures of a source case. The first contender is Slipway.
+func (b bench) sourceFigures(all []contender, app sourceCase) (results []figures.Figure) {
+	for _, how := range slices.Sorted(maps.Keys(all[0].live)) {
+		ours := all[0].median(how)
+		away := editLatency
+		if how == "diff" {
+			away = 0
+		}
+
+		for _, c := range all[1:] {
+			switch {
+			case c.name == "before" && away > 0:
+				f := secondsBesideBefore(app.name+": "+how, ours, c.median(how))
+				f.Slack = app.noise[how]
+				results = append(results, f)
+			case c.name == "cdk" && app.goals[how] > 0 && b.modules == "":
+				results = append(results, ratioToPeer(app.name+": times cdk "+how, ours/c.median(how), app.goals[how], away))
+			}
+		}
+	}
+	return results
 }

@@ -35,6 +35,10 @@ type Figure struct {
 	// Slack is a fixed allowance on top of Tolerance, in the same unit as Value.
 	Slack          float64 `json:"slack"`
 	HigherIsBetter bool    `json:"higherIsBetter"`
+	// Baseline takes the place of the recorded figure, unless it is 0. It was measured in the same run, so the result is not recorded.
+	Baseline float64 `json:"baseline"`
+	// OnlyShown is true for a result that depends on the machine. It is printed and recorded, but never fails.
+	OnlyShown bool `json:"onlyShown"`
 }
 
 // limit returns the worst value that passes.
@@ -83,7 +87,9 @@ func check(out io.Writer, file string, results []Figure, update bool) error {
 // record merges the results into the recorded figures and saves the file. It keeps the figures that this run did not measure.
 func record(file string, recorded map[string]float64, results []Figure) error {
 	for _, f := range results {
-		recorded[f.Name] = round(f.Value)
+		if f.Baseline == 0 {
+			recorded[f.Name] = round(f.Value)
+		}
 	}
 	text, err := json.MarshalIndent(recorded, "", "  ")
 	if err != nil {
@@ -98,13 +104,20 @@ func compare(out io.Writer, recorded map[string]float64, results []Figure) error
 	fmt.Fprintln(w, "\nfigure\tresult\trecorded\tlimit\tgoal\tverdict")
 	for _, f := range results {
 		was, known := recorded[f.Name]
+		if f.Baseline != 0 {
+			was = f.Baseline
+			known = true
+		}
 		limit := f.Goal
 		if known {
 			limit = f.limit(was)
 		}
 		hasGoal := f.Goal != 0
+		hasLimit := (known || hasGoal) && !f.OnlyShown
 		verdict := "ok"
 		switch {
+		case f.OnlyShown:
+			verdict = "not checked"
 		case !known && !(hasGoal && f.meets(f.Goal)):
 			verdict = "NOT RECORDED"
 			problems = append(problems, fmt.Errorf("%s: %g has no recorded figure and meets no goal; SLIPWAY_TEST_UPDATE=1 records it", f.Name, round(f.Value)))
@@ -114,7 +127,7 @@ func compare(out io.Writer, recorded map[string]float64, results []Figure) error
 		case hasGoal && !f.meets(f.Goal):
 			verdict = "ok, misses its goal"
 		}
-		fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\t%s\n", f.Name, cell(f.Value, true), cell(was, known), cell(limit, known || hasGoal), cell(f.Goal, hasGoal), verdict)
+		fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\t%s\n", f.Name, cell(f.Value, true), cell(was, known), cell(limit, hasLimit), cell(f.Goal, hasGoal), verdict)
 	}
 	return errors.Join(append(problems, w.Flush())...)
 }

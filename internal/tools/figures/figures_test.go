@@ -24,6 +24,9 @@ func TestOnlyARegressionFails(t *testing.T) {
 		"a new figure":                      {Figure{Name: "b"}, "b 0 - - - NOT RECORDED", true},
 		"a new figure that meets its goal":  {Figure{Name: "b", Value: 1, Goal: 2}, "b 1 - 2 2 ok", false},
 		"a new figure that misses its goal": {Figure{Name: "b", Value: 3, Goal: 2}, "b 3 - 2 2 NOT RECORDED", true},
+		"within a baseline of the same run": {Figure{Name: "a", Value: 22, Baseline: 20, Tolerance: 0.1}, "a 22 20 22 - ok", false},
+		"beyond a baseline of the same run": {Figure{Name: "b", Value: 3, Baseline: 2, Tolerance: 0.1}, "b 3 2 2.2 - REGRESSION", true},
+		"a figure that is only shown":       {Figure{Name: "a", Value: 30, Goal: 5, OnlyShown: true}, "a 30 10 - 5 not checked", false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var out strings.Builder
@@ -49,6 +52,8 @@ func TestAnUpdateKeepsTheFiguresThatWereNotMeasured(t *testing.T) {
 		{[]Figure{{Name: "a", Value: 1}, {Name: "b", Value: 1}}, true, "<nil>"},
 		{[]Figure{{Name: "a", Value: 2}}, true, "<nil>"},
 		{[]Figure{{Name: "a", Value: 2}, {Name: "b", Value: 2}}, false, "b: regression from 1 to 2"},
+		{[]Figure{{Name: "b", Value: 5, Baseline: 5}}, true, "<nil>"},
+		{[]Figure{{Name: "b", Value: 2}}, false, "b: regression from 1 to 2"},
 		{nil, false, "nothing was measured"},
 	} {
 		if got := fmt.Sprint(check(io.Discard, file, step.results, step.update)); !strings.HasPrefix(got, step.want) {

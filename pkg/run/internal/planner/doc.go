@@ -8,7 +8,8 @@
 // order, the prediction, the slots and the omitted stacks are stable. It then runs the checks that span stacks, once.
 // Users see and approve this plan. [Planner.Run] plans each stack again in the stack's own run, under its lock and with
 // the values that earlier stacks have published. The result is the [File] that the run executes. Run refuses a plan that starts from
-// different state than the one that was shown, or that deletes or risks more.
+// different state than the one that was shown, or that deletes or risks more. If nobody has reviewed the shown plan, as with --yes, a
+// further risk only causes a warning.
 //
 // # Terms
 //
