@@ -11,6 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/durable"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/eventlog"
 	rollouts "github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
+	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/run"
@@ -35,6 +36,8 @@ type race struct {
 	requested map[string]bool
 	// versions is the number of app versions so far. requests is the number of retries and reverts that users may still request.
 	versions, requests int
+	// supersede is true if the flows have "supersede: true".
+	supersede bool
 }
 
 // racer is one of the parties that compete to deploy the stack. It is either a rollout (a staged deploy to several environments) or
@@ -79,6 +82,7 @@ func (w *world) prepareRace() {
 	w.s.faults.rate[SecondWriter] /= 4
 	w.s.faults.rate[Abort] /= 4
 	w.race = &race{hotfix: &racer{kind: "a deploy without a rollout"}, deployments: map[string]deployment{}, requested: map[string]bool{}}
+	w.race.supersede = w.seed%4 == 1
 }
 
 // playRace runs a simulation in which two rollouts and a hotfix compete for one stack.
@@ -181,7 +185,7 @@ func (w *world) raceOrder(steps ...string) *rollouts.Order {
 	o.Stacks = []rollouts.Stack{{ID: name, Name: name}}
 	o.Environments = map[string]any{"e": map[string]any{}}
 	o.Functions = map[string]rollouts.Function{"f": {ARN: "f", Repeatable: true}}
-	flow := fmt.Appendf(nil, `{"environments":{"e":{"services":{%q:{}}}},"steps":[%s]}`, name, strings.Join(steps, ","))
+	flow := fmt.Appendf(nil, `{"supersede":%t,"environments":{"e":{"services":{%q:{}}}},"steps":[%s]}`, w.race.supersede, name, strings.Join(steps, ","))
 	if err := format.Unmarshal(flow, &o.Flow); err != nil {
 		panic(err) // can't happen: the simulation itself generated this JSON
 	}
@@ -255,7 +259,7 @@ func (w *world) actOnRollout(r *racer) {
 		w.asUser(func(e *durable.Engine) error {
 			return e.Decide(context.Background(), r.id, rollouts.Decision{Reply: s.Approval.Reply, Result: rollouts.Approve})
 		})
-	case !s.Over():
+	case !s.Over(), eventlog.HasReason(s.Failure, codes.Superseded):
 	case s.Failure != nil && mayAsk && !r.retried && n < 8:
 		o := w.raceOrder()
 		retry := &racer{kind: "a retry", of: r, app: r.app}

@@ -26,6 +26,7 @@ const (
 	runsAsPlanned  = "an approved deploy never runs on a stack that somebody else has changed since its plan"
 	endsOnNewest   = "the stack ends on the version of the newest rollout that succeeded"
 	noFalseAlarm   = "a rollout that nothing has disturbed does not fail as stale"
+	endsItsStage   = "with supersede, only a revert keeps an older rollout from testing and reverting its deploy"
 )
 
 // deployment is one deploy of the contested stack, requested either by a rollout or directly by a user.
@@ -182,11 +183,19 @@ func (w *world) checkRaceWrite(ctx context.Context) {
 	if by := w.race.changedBy(max(w.race.since(r.start), w.race.discarded), isHotfix); by != nil {
 		w.violate(keepsNewerWork, "%s writes in run %s over a change of %s", r, runID, by)
 	}
-	if d.plan.runID != "" {
+	if d.plan.runID != "" && !w.race.startsAsAt(runID, d.plan.moment) {
 		if by := w.race.changedBy(w.race.since(d.plan.moment), func(other *racer) bool { return other != r }); by != nil {
 			w.violate(runsAsPlanned, "%s writes in run %s, and %s has changed the stack since plan %s", r, runID, by, d.plan.runID)
 		}
 	}
+}
+
+// startsAsAt reports whether a run that has written found the resources as the runs that had ended at m left them. A revert may
+// have restored them meanwhile.
+func (r *race) startsAsAt(runID string, m moment) bool {
+	first := slices.IndexFunc(r.writes, func(write cloudWrite) bool { return write.runID == runID })
+	next := slices.IndexFunc(r.writes, func(write cloudWrite) bool { return !m.ended[write.runID] })
+	return r.writes[first].before == r.writes[next].before
 }
 
 // noteCleanup is called for a delete. It marks the last recorded change as a cleanup if the stack's metadata file (the sidecar) already
@@ -262,6 +271,7 @@ func (r *race) wrote(matches func(*racer) bool, from int) bool {
 func (w *world) checkFailureEvent(r *racer, e eventlog.Event) {
 	kind := r.kind
 	reason := e.Data.Reason[strings.LastIndexByte(e.Data.Reason, '.')+1:]
+	w.checkStageIsNotCutShort(r, e)
 	switch e.Type {
 	case rollout.RolloutSucceeded:
 		w.s.met[kind+" succeeds"] = true
@@ -270,6 +280,9 @@ func (w *world) checkFailureEvent(r *racer, e eventlog.Event) {
 			w.s.met["a failed stage is reverted"] = true
 		}
 	case eventlog.Warned:
+		if strings.Contains(e.Message, "waits until the older rollout") {
+			w.s.met["a step waits for the stage of an older rollout"] = true
+		}
 		if strings.Contains(e.Message, "waits for the run") {
 			w.s.met["a run waits for that of an older rollout"] = true
 		}
@@ -282,13 +295,28 @@ func (w *world) checkFailureEvent(r *racer, e eventlog.Event) {
 			return one.app != nil && slices.ContainsFunc(one.app.resources, func(res *resource) bool { return res.bad })
 		})
 		switch {
-		case reason == "stale":
+		case reason == "stale", reason == "superseded" && w.race.supersede:
 			w.checkStaleRollout(r, e)
 		case reason == "function_failed" && r.failing, reason == "run_failed" && (spoiled || w.hadFault()):
 		case (reason == "run_failed" || reason == "plan_refused") && strings.Contains(e.Data.Error, "can't change from Custom::"):
 			// The versions are generated independently, so one may give another type to a custom resource of the other. That is refused.
 		default:
 			w.violate("a rollout fails for its work alone", "%s: %s: %s", r, reason, e.Data.Error)
+		}
+	}
+}
+
+// checkStageIsNotCutShort checks that no newer rollout, other than a revert, has ended a rollout's test or prevented its revert.
+func (w *world) checkStageIsNotCutShort(r *racer, e eventlog.Event) {
+	inTest := e.Type == rollout.StepFailed && e.Data.StepType == rollout.StacksSteps+"smoke"
+	inRevert := r.app != nil && (e.Type == eventlog.RevertFailed || strings.HasPrefix(e.Message, "the revert of e is skipped"))
+	if !w.race.supersede || (!inTest && !inRevert) {
+		return
+	}
+
+	for _, other := range w.race.racers {
+		if other.app != nil && strings.Contains(e.Data.Error+e.Message, "the newer rollout "+other.id) {
+			w.violate(endsItsStage, "%s: %s%s", r, e.Data.Error, e.Message)
 		}
 	}
 }

@@ -20,6 +20,7 @@ func TestRaces(t *testing.T) {
 	playScenarios(t, 80,
 		"the older rollout succeeds", "the newer rollout succeeds", "stale: a newer rollout that has changed nothing",
 		"stale: the newer rollout", "stale: after this rollout began", "stale: after the plan", "a run waits for that of an older rollout",
+		"a step waits for the stage of an older rollout", "the older rollout fails: superseded",
 		"a failed stage is reverted", "a retry fails: stale", "a retry with --allow-stale overwrites newer work",
 	)
 	savedSeeds{1800002: "rollout-ignores-change-since-plan.patch", 1800058: "rollout-binds-wrong-plan.patch"}.replay(t)
