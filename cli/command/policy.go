@@ -97,6 +97,7 @@ func runPolicyCheck(ctx context.Context, inv *invocation, args []string) (err er
 	if err != nil {
 		return err
 	}
+	warnings = append(warnings, stored.directory.Outdated(ctx, body)...)
 	return reportPolicy(inv, stored.location, body, stored.target, warnings)
 }
 

@@ -93,7 +93,7 @@ func runPolicyExplain(ctx context.Context, inv *invocation, f *policyExplainFlag
 func policyToExplain(ctx context.Context, streams *views.Streams, stored *storedPolicy, file string) (admission.Policy, error) {
 	body, warnings, err := stored.inForce()
 	if file == "" {
-		streams.Diagnostics(warnings)
+		streams.Diagnostics(append(warnings, stored.directory.Outdated(ctx, body)...))
 	} else if body, err = readAdmissionPolicy(ctx, file); err == nil {
 		body, err = stored.directory.Resolve(ctx, body)
 	}

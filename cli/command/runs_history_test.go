@@ -42,6 +42,7 @@ func TestAControlPlaneShowsTheRunsOfDirectAndSaysWhenRulesLimitAList(t *testing.
 		u.run("runs list --stack fleet --json", `"direct": true`)
 		u.run("runs list --stack fleet --since 1d", "deploy --direct")
 		u.run("runs list --stack fleet --since 1d --json", `"credentials": "arn:aws:iam::`)
+		u.run("runs list --stack fleet --by :user/developer", "deploy --direct")
 		u.run("runs list fleet/Vans", "deploy --direct", "update Vans: Description", "create Vans")
 		for _, word := range []string{"fleet", hotfix[1]} {
 			if shown := u.run("runs show "+word, "deploy --direct", ":user/developer", "Description"); strings.Contains(shown, "-value") {

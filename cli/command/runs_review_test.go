@@ -122,6 +122,7 @@ func TestRunsShowPrintsThePlanThatWaitsForAnApproval(t *testing.T) {
 		id := u.waitingRun()
 
 		u.run("runs show "+id, "NEEDS APPROVAL", "Tracker", "1 to create")
+		u.run("runs show --json "+id, "stack hollow has no resources") // Only the query has the warnings.
 
 		u.who = "AIDAREADER"
 		shown := u.run("runs show --json "+id, `"logicalId": "Tracker"`, "stack hollow has no resources")

@@ -14,7 +14,10 @@ import (
 func (a *uploadAdmission) viewStacks(ctx context.Context, q stackview.Query) (stackview.Response, error) {
 	e := a.admitter.Engine
 	direct := &objects.Store{Objects: e.Objects, Clock: e.Clock}
-	return stackview.Reader{States: e.States, Log: e.Log, DirectLog: direct, Objects: e.Objects, Plans: e.PlanViews, Access: a.rights}.Read(ctx, q)
+	reader := stackview.Reader{
+		States: e.States, Log: e.Log, DirectLog: direct, Objects: e.Objects, Plans: e.PlanViews, Access: a.rights, Caller: a.uploadKey.who.Principal,
+	}
+	return reader.Read(ctx, q)
 }
 
 // rights returns what the caller may see of a stack in the web console. The caller sees names if any rule of the admission policy matches

@@ -48,7 +48,7 @@ func (f Filter) Matches(h runlog.Header) bool {
 		return s.StackRef == want && has(s.Role, f.Role)
 	}
 	return (f.RunID == "" || f.RunID == h.RunID) &&
-		(has(a.Principal, f.By) || has(Requester(a), f.By) || has(a.Name, f.By)) &&
+		(has(a.Principal, f.By) || has(Requester(a), f.By) || has(a.Name, f.By) || has(a.Credentials, f.By)) &&
 		(f.ApprovedBy == "" || slices.ContainsFunc(a.Reviews, approved)) &&
 		(f.Role == "" && f.Stack == runlog.StackRef{} || slices.ContainsFunc(a.Stacks, stack)) &&
 		(f.Option == "" || slices.ContainsFunc(a.Options, func(o string) bool { return strings.EqualFold(o, f.Option) })) &&
