@@ -35,23 +35,21 @@ func (c *comparison) awaitInStack(earlier map[string][]plan.Operation) map[strin
 	}
 	s.Awaited = func(id string) bool { return takenOver[id] || c.req.Forecast.Awaits(crossstack.Path(c.stack.Name, id)) }
 
-	for _, op := range ops {
-		if c.finishesCutOff(op) && !s.Late(op) {
-			delete(earlier, op.LogicalID)
-		}
-	}
-	if !s.HasLate() {
-		return nil
+	var verdicts map[stability.Node]stability.Verdict
+	if s.HasLate() {
+		verdicts = stability.Alone(mode, &s, c.result.Dependencies).Decide()
 	}
 
-	verdicts := stability.Alone(mode, &s, c.result.Dependencies).Decide()
 	held := map[string][]plan.Operation{}
 	for i, op := range ops {
 		v := verdicts[stability.Node{Name: op.ID}]
 		ops[i].Await = v.Await
+		waits := !s.Late(op) || v.Await || mode == provider.WaitFull || c.handlerWaits(op)
 		switch {
+		case waits && c.finishesCutOff(op):
+			delete(earlier, op.LogicalID)
 		case !s.Late(op) || !s.ServesOldConfiguration(op):
-		case v.Await || mode == provider.WaitFull || c.handlerWaits(op):
+		case waits:
 			if !op.Speculative {
 				delete(earlier, op.LogicalID)
 			}
