@@ -36,6 +36,8 @@ type DeploymentTurn struct {
 	Linger func(ctx context.Context, d time.Duration) error
 	// followed counts the stack runs in flight.
 	followed int
+	// recovering is true if one of those runs is being recovered.
+	recovering bool
 }
 
 // deploymentCache is the Turn.Work of a deployment. It has what follows from the request and the plan.
@@ -119,6 +121,9 @@ func (t *DeploymentTurn) Decide(ctx context.Context) (step.Step, error) {
 		return step.Step{Kind: step.Wave, Wave: t.Number, Slice: int(longSlice.Seconds()), Items: items}, nil
 	case t.followed > 0:
 		wait := t.WaitForStacks()
+		if t.recovering {
+			wait.Seconds = min(wait.Seconds, recoveryCheckSeconds)
+		}
 		if t.Last.Idle > 40 && clock.Wall(t.Clock)(time.Second) < 100*time.Millisecond {
 			// The stack's run may be waiting for another process in real time, while this clock's waits take almost no time.
 			return wait, t.Linger(ctx, 250*time.Millisecond)
@@ -306,6 +311,7 @@ func (t *DeploymentTurn) followStacks(ctx context.Context) (again map[string]boo
 			continue
 		}
 		t.followed++
+		t.recovering = t.recovering || s.child.Status == runlog.StatusSettling
 		op.NotBefore = t.Now().Add(time.Hour) // this function polls it, so it needs no item in a wave
 		t.Ops[planned.ID] = op
 	}

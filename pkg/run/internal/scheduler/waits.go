@@ -17,6 +17,8 @@ const (
 	// maxWait is the longest wait between two polls of the operations in flight. It also bounds how long a waiting run takes to notice a
 	// cancellation.
 	maxWait = 30 * time.Second
+	// recoveryCheckSeconds is the longest wait for a stack whose run is being recovered. Its execution has ended, and so wakes nobody.
+	recoveryCheckSeconds = 15
 )
 
 // Ahead returns how long before its next poll an operation may be included in a wave, provided that it does not delay the wave.
