@@ -114,6 +114,10 @@ func (p Provider) Poll(ctx context.Context, req provider.Request, childHandle pr
 			return provider.Progress{}, asProviderError(err)
 		}
 		return inProgress, nil
+	case h.Epoch > 1: // A recovery has closed the run, and may have failed before it released the lock.
+		if err := p.Recover(ctx, of.Run); err != nil {
+			return provider.Progress{}, asProviderError(err)
+		}
 	}
 	return p.result(ctx, req, h)
 }
