@@ -16,6 +16,9 @@ func TestIncidents(t *testing.T) {
 		5200866: "cancelled-rollback-waits.patch",
 		5201158: "pkg/sim.TestCallsOfSeveralProcessesCountAsOverlapping",
 		6100117: "pkg/run.TestTheDeployThatRepeatsACutOffUpdateMakesThePostponedDeletes",
+		6200777: "awaited-update-keeps-deletes.patch",
+		6202144: "deployment-sleeps-through-recovery.patch",
+		6203501: "nested-lock-outlives-recovery.patch",
 	}.replay(t)
 }
 

@@ -53,12 +53,14 @@ type mutant struct {
 	path string
 	// invariant is the name of the invariant that the bug must violate, and test is the test that plays the histories.
 	invariant, test string
+	// seed is the first seed to play. A rare bug names the seed that has found it.
+	seed string
 	// files are the files that the patch changes.
 	files []string
 }
 
 var (
-	mutantHeader = regexp.MustCompile(`^Bug: .+\nCaught by: (.+)\n(?:Played by: (\w+)\n)?\n`)
+	mutantHeader = regexp.MustCompile(`^Bug: .+\nCaught by: (.+)\n(?:Played by: (\w+)\n)?(?:From seed: (\d+)\n)?\n`)
 	patchedFile  = regexp.MustCompile(`(?m)^--- a/(.+)$`)
 	violatedBy   = regexp.MustCompile(`(?m)^violated by seed (\d+), history \d+: (.*)$`)
 )
@@ -71,6 +73,7 @@ func readMutant(t *testing.T, patch string) mutant {
 		t.Fatalf("%s does not say what its bug is and which invariant catches it", patch)
 	}
 	m := mutant{path: filepath.Join(root(t), "pkg", "sim", patch), invariant: header[1], test: cmp.Or(header[2], "TestHistories")}
+	m.seed = cmp.Or(header[3], "1")
 	for _, match := range patchedFile.FindAllStringSubmatch(body, -1) {
 		m.files = append(m.files, match[1])
 	}
@@ -125,7 +128,7 @@ func TestMutants(t *testing.T) {
 	}
 	eachMutant(t, func(t *testing.T, m mutant) {
 		play := exec.CommandContext(t.Context(), "go", "test", "-vet=off", "-overlay", m.apply(t), "-run", "^"+m.test+"$", "-timeout", "60m",
-			"-args", "-seeds", strconv.Itoa(*mutants), "-seed", "1", "-brief", "-keep", "10", "-until", m.invariant)
+			"-args", "-seeds", strconv.Itoa(*mutants), "-seed", m.seed, "-brief", "-keep", "10", "-until", m.invariant)
 		out, err := play.CombinedOutput()
 		for _, match := range violatedBy.FindAllStringSubmatch(string(out), -1) {
 			if match[2] == m.invariant {

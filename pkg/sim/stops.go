@@ -35,8 +35,8 @@ const (
 	lastLook = 30 * time.Second
 	// faultAllowance is what one failed call or invocation may cost, in the pause before it is repeated.
 	faultAllowance = 10 * time.Second
-	// longestRetryPause replaces it if nothing at all happens after a fault, because the state machine backs off.
-	longestRetryPause = 40 * time.Second
+	// longestRetryPause replaces it if nothing at all happens after a fault, because a state machine backs off up to its MaxDelaySeconds.
+	longestRetryPause = 60 * time.Second
 )
 
 // stopwatch measures the time for which a stopping run has had no reason to stay open.
