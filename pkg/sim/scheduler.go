@@ -173,6 +173,9 @@ func (s *scheduler) step() bool {
 	return false
 }
 
+// crowd is how many ready processes it takes to make calls noticeably slower than they are on AWS.
+const crowd = 5
+
 // noteQueueing records how much of the time since began is due to the scheduler itself. It resumes one call at a time, and each call takes
 // time. A call therefore takes n times as long while n processes are ready, although their calls would overlap on AWS.
 func (s *scheduler) noteQueueing(ready []*gate, began time.Time) {
@@ -181,7 +184,7 @@ func (s *scheduler) noteQueueing(ready []*gate, began time.Time) {
 		processes[g.p] = true
 	}
 
-	if n := time.Duration(len(processes)); n > 1 {
+	if n := time.Duration(len(processes)); n >= crowd {
 		s.queued += s.now.Sub(began) * (n - 1) / n
 	}
 }

@@ -6,14 +6,20 @@ import (
 )
 
 func TestCallsOfSeveralProcessesCountAsOverlapping(t *testing.T) {
-	one, other := &process{}, &process{}
+	one := &process{}
+	var ofOne, ofFive []*gate
+	for range 5 {
+		ofOne = append(ofOne, &gate{p: one})
+		ofFive = append(ofFive, &gate{p: &process{}})
+	}
+
 	cases := map[string]struct {
 		ready []*gate
 		want  time.Duration
 	}{
-		"no call":                  {nil, 0},
-		"two calls of one process": {[]*gate{{p: one}, {p: one}}, 0},
-		"calls of two processes":   {[]*gate{{p: one}, {p: other}}, 5 * time.Second},
+		"five calls of one process": {ofOne, 0},
+		"calls of four processes":   {ofFive[:4], 0},
+		"calls of five processes":   {ofFive, 8 * time.Second},
 	}
 
 	for name, c := range cases {
