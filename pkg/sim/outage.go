@@ -7,6 +7,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
 // outageEvery is how many background writes there are for each one that meets an outage, in the histories that have failing calls.
@@ -60,9 +61,20 @@ func (w *world) watchExisting(ctx context.Context, t *liveResource) {
 	if w.unlocked[runID] && ctx.Value(functionKey{}) == janitor {
 		w.violate("a recovery that has lost its lock changes no existing resource", "the recovery of run %s changes %s", runID, t.id)
 	}
-	if _, lostLock := w.unlocked[runID]; lostLock {
-		if h, err := w.log.Header(context.Background(), runID); err == nil && h.Status == runlog.StatusClosed {
-			w.changedAfterRecovery = append(w.changedAfterRecovery, t.id)
-		}
+	if len(w.unlocked) == 0 {
+		return
+	}
+
+	h, err := w.log.Header(context.Background(), runID)
+	if err != nil || h.Status != runlog.StatusClosed {
+		return
+	}
+	_, lostLock := w.unlocked[runID]
+	withParent := h.LockLost && w.forced[environmentOf(h.Stack).qualify(state.OutermostStack(h.Stack.Name))]
+	if !lostLock && withParent { // A nested stack's run loses its lock when that of its outermost stack is forced.
+		w.unlocked[runID] = false
+	}
+	if lostLock || withParent {
+		w.changedAfterRecovery = append(w.changedAfterRecovery, t.id)
 	}
 }
