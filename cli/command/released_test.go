@@ -44,7 +44,7 @@ func TestInRepoReleasedInterfacesStayCompatible(t *testing.T) {
 	now = slices.Compact(now)
 	added := now
 	releases, err := os.ReadDir(releasedDir)
-	if err != nil || len(releases) < 9 {
+	if err != nil || len(releases) < 10 {
 		t.Fatalf("%s has %d releases: %v", releasedDir, len(releases), err)
 	}
 	for _, release := range releases {

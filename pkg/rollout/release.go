@@ -50,6 +50,7 @@ var releases = []Release{
 	{"0.7.0", engine040, stacks040},
 	{"0.8.0", engine040, stacks040},
 	{"0.9.0", engine040, stacks040},
+	{"0.10.0", engine040, stacks040},
 	current,
 }
 

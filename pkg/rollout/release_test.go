@@ -43,6 +43,10 @@ func TestReleasedProgramsNeverChange(t *testing.T) {
 			"ebe8b626994a41b8aeefa55e53d5230bda9516921f6a3fd9210514cf20e76e78",
 			"a8f2bb0577826851b878547474ae16eb0574aa1233eaed8d0feaf2515f0259b5",
 		},
+		"0.10.0": {
+			"ebe8b626994a41b8aeefa55e53d5230bda9516921f6a3fd9210514cf20e76e78",
+			"a8f2bb0577826851b878547474ae16eb0574aa1233eaed8d0feaf2515f0259b5",
+		},
 	}
 	if len(releases) != len(digests)+1 {
 		t.Errorf("there are %d kept releases, and digests for %d", len(releases)-1, len(digests))
