@@ -3,7 +3,6 @@ package cloudcontrol
 import (
 	"encoding/json"
 	"maps"
-	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -59,7 +58,7 @@ func coerce(t *schema.Type, p *schema.Property, v any) any {
 		return toText(v)
 	case schema.KindInteger, schema.KindNumber:
 		if s, ok := v.(string); ok {
-			if n, ok := toNumber(s); ok {
+			if n, ok := jsonvalue.ParseNumber(s); ok {
 				return n
 			}
 		}
@@ -194,31 +193,4 @@ func toText(v any) any {
 		}
 	}
 	return v
-}
-
-// toNumber parses the numeric strings that templates use: "5", " 5", "+5", "007", "1e3", ".5". It rejects infinities and hexadecimal numbers,
-// which JSON does not have.
-func toNumber(s string) (json.Number, bool) {
-	s = strings.TrimSpace(s)
-	if isNumber(s) {
-		return json.Number(s), true
-	}
-	if strings.Trim(s, "+-.0123456789eE") != "" {
-		return "", false
-	}
-	if n, err := strconv.ParseInt(s, 10, 64); err == nil {
-		return json.Number(strconv.FormatInt(n, 10)), true
-	}
-	if f, err := strconv.ParseFloat(s, 64); err == nil && !math.IsInf(f, 0) {
-		return json.Number(strconv.FormatFloat(f, 'f', -1, 64)), true
-	}
-	return "", false
-}
-
-// isNumber reports whether a text is a JSON number (RFC 8259 §6).
-func isNumber(s string) bool {
-	if s == "" || s[0] != '-' && (s[0] < '0' || s[0] > '9') {
-		return false
-	}
-	return json.Valid([]byte(s))
 }
