@@ -70,6 +70,8 @@ jobs:
       matrix:
         suite:
           - test SAMPLE=1
+          - test-types
+          - test-providers SAMPLE=1
           - test-emulators
           - test-race SAMPLE=1
           - test-everyday SAMPLE=1

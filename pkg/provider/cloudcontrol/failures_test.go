@@ -42,6 +42,9 @@ func TestAFailedCreateReportsOnlyItsOwnLeftoverResource(t *testing.T) {
 		{"a generated ID", "AWS::EC2::VPC", `{}`, "vpc-0a1b2c3d", nil, true},
 		{"a generated part", "AWS::ApiGateway::Resource", `{"RestApiId":"a1"}`, "a1|x7k2pq", nil, true},
 		{"an ID that is joined from properties", "AWS::ApiGateway::UsagePlanKey", `{"KeyId":"k1","UsagePlanId":"u1"}`, "k1:u1", free, false},
+		{"a name with its first build", "AWS::ImageBuilder::Component", `{"Name":"base","Version":"2.0.0"}`,
+			"arn:aws:imagebuilder:eu-west-1:123456789012:component/base/2.0.0/1", free, false},
+		{"a later revision", "AWS::ECS::TaskDefinition", `{"Family":"web"}`, "arn:aws:ecs:eu-west-1:123456789012:task-definition/web:7", free, true},
 		{"the ID of the account", "AWS::Macie::Session", `{}`, "123456789012", free, false},
 		{"a constant", "AWS::SecurityHub::Hub", `{}`, "arn:aws:securityhub:eu-west-1:123456789012:hub/default", free, false},
 	} {

@@ -124,11 +124,12 @@ func words(text string) string {
 }
 
 // random reports whether a word in a resource's identifier looks as if AWS generated it. A constant such as "default", or a part of the
-// resource type's name, does not.
+// resource type's name, does not. Neither does the first number of a counter: the ARN of an Image Builder component is its name and
+// version, followed by "/1", and so it may be that of an existing component.
 func random(typeName, word string) bool {
 	const longerThanConstants = 10
 	if strings.Trim(word, "0123456789") == "" {
-		return true
+		return word != "1"
 	}
 	return !strings.Contains(strings.ToLower(typeName), word) && (strings.ContainsAny(word, "0123456789") || len(word) >= longerThanConstants)
 }
