@@ -182,7 +182,8 @@ var handlers = map[string]handler{
 	"AWS::WAFv2::WebACL": {source: rejectedUpdates, adds: []addition{{"Description", `""`, nil}}},
 }
 
-// keptIfOmitted lists, by type, the properties whose write-only parts survive an update that lacks them. Its source is resentValues.
+// keptIfOmitted lists, by type, the properties whose write-only parts survive an update that lacks them. Its source is resentValues,
+// and for RDS the handlers' code.
 var keptIfOmitted = map[string][]string{
 	"AWS::AmazonMQ::Broker":                           {"Configuration", "EngineVersion", "Users"},
 	"AWS::AppFabric::AppAuthorization":                {"Credential"},
@@ -201,6 +202,8 @@ var keptIfOmitted = map[string][]string{
 	"AWS::FSx::StorageVirtualMachine":                 {"SvmAdminPassword"},
 	"AWS::KinesisAnalyticsV2::Application":            {"ApplicationConfiguration", "RunConfiguration"},
 	"AWS::MemoryDB::User":                             {"AuthenticationMode"},
+	"AWS::RDS::DBCluster":                             {"MasterUserPassword"},
+	"AWS::RDS::DBInstance":                            {"MasterUserPassword", "TdeCredentialPassword"},
 	"AWS::Redshift::Cluster":                          {"MasterUserPassword"},
 	"AWS::RedshiftServerless::Namespace":              {"AdminUserPassword"},
 	"AWS::Route53Resolver::FirewallDomainList":        {"Domains"},
