@@ -417,3 +417,24 @@ func TestAForcedUnlockDoesNotAdoptACustomNameThatCloudControlReports(t *testing.
 
 	w.failed(h, recorded(), says("may still have Service-1"))
 }
+
+func TestAHandlerGetsTheRecordedPropertiesAfterAForcedUnlock(t *testing.T) {
+	for _, next := range []string{"fixed", "bad", "good"} {
+		t.Run("the next version is "+next, func(t *testing.T) {
+			version := func(v string) object { return one("Service", handled(firstHandler, v)) }
+			w := newWorld(t)
+			w.succeeded(w.deploy(version("good")))
+			w.failed(w.forceOut("update Service", version("bad")), marked("Service"))
+			w.cloud.forget()
+
+			w.succeeded(w.deploy(version(next)), marked())
+
+			updates := w.cloud.steps("update Service")
+			if len(updates) != 1 {
+				t.Fatalf("the handler got %d updates, want one", len(updates))
+			}
+			same[any](w, "the old value", "good", updates[0].previous["V"])
+			same[any](w, "the new value", next, updates[0].properties["V"])
+		})
+	}
+}
