@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/slipway-cdk/slipway/internal/model/physical"
@@ -19,10 +20,7 @@ import (
 // oldDeployment is in the warning that an API needs a new deployment.
 const oldDeployment = "keeps serving its old deployment"
 
-var (
-	releaseAdvice  = regexp.MustCompile("`(slipway state rm [^`]*)`")
-	recreateAdvice = regexp.MustCompile("`(slipway deploy [^`]*--recreate [^`]*)`")
-)
+var releaseAdvice = regexp.MustCompile("`(slipway state rm [^`]*)`")
 
 // deployed returns the resources of all stacks, sorted by their addresses.
 func (w workspace) deployed() (all []advice.Deployed) {
@@ -66,17 +64,13 @@ func repairAPI(t *testing.T, name string) {
 	for _, command := range releases {
 		w.succeed(command[1] + " --yes")
 	}
-	repair := w.succeed("slipway deploy --all" + level).summary()
 	before := w.deployed()
-	live := before[slices.IndexFunc(before, func(r advice.Deployed) bool { return addressOf(r) == addressOf(function) })].PhysicalID
-	if !calledByAPI(before, live) || (live != function.PhysicalID && calledByAPI(before, function.PhysicalID)) {
+	repair := w.succeed("slipway deploy --all" + level).summary()
+	after := w.deployed()
+	live := after[slices.IndexFunc(after, func(r advice.Deployed) bool { return addressOf(r) == addressOf(function) })].PhysicalID
+	if !calledByAPI(after, live) || (live != function.PhysicalID && calledByAPI(after, function.PhysicalID)) {
 		w.t.Errorf("the API does not call %s in place of %s:\n%s", live, function.PhysicalID, repair)
 	}
-	advised := recreateAdvice.FindAllStringSubmatch(repair, -1)
-	for _, command := range advised {
-		w.succeed(command[1] + level)
-	}
-	after := w.deployed()
 	deployments := 0
 	for _, r := range before {
 		if api, _ := resourcetype.APIOf(r.ResourceType); r.ResourceType != api.Deployment || live == function.PhysicalID {
@@ -90,8 +84,8 @@ func repairAPI(t *testing.T, name string) {
 			w.t.Errorf("no stage serves a new %s, so the API still calls the deleted function:\n%s", addressOf(r), repair)
 		}
 	}
-	if len(advised) != deployments {
-		w.t.Errorf("the deploy advises %d commands for %d outdated deployments:\n%s", len(advised), deployments, repair)
+	if strings.Contains(repair, oldDeployment) {
+		w.t.Errorf("the repair warns of an old deployment:\n%s", repair)
 	}
 	w.t.Logf("%s was deleted, and %d deployments were recreated", addressOf(function), deployments)
 	w.succeed("slipway drift --all")

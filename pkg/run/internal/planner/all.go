@@ -66,8 +66,8 @@ func (planner Planner) Deployment(ctx context.Context, req request.Request) (*De
 		d.req.Stacks = req.Stacks
 	default:
 		d.readsLive = true
-		err = d.plan(ctx, (*deployment).sortByReads, (*deployment).applyPrediction, (*deployment).shareSlots, (*deployment).leaveOutStaying,
-			(*deployment).checkDrift)
+		err = d.plan(ctx, (*deployment).sortByReads, (*deployment).applyPrediction, (*deployment).redeployAPIs, (*deployment).shareSlots,
+			(*deployment).leaveOutStaying, (*deployment).checkDrift)
 	}
 	if err != nil {
 		return nil, err

@@ -99,6 +99,7 @@ func (planner Planner) family(
 		return nil, diags, err
 	}
 	req.Forecast.Replacements = planner.predicted[familyID(s.StackRef)]
+	req.Forecast.Redeployed = planner.redeployed[familyID(s.StackRef)]
 	p, diags, err := planner.planStack(ctx, at, req, s, earlier)
 	switch {
 	case err != nil:

@@ -14,7 +14,8 @@ import (
 )
 
 // A stage of API Gateway serves the snapshot that its deployment has taken. The CDK declares a new deployment when the template of a method
-// changes, but not when only a value changes, such as the ARN of a recreated function. This file warns of that.
+// changes, but not when only a value changes, such as the ARN of a recreated function. This file finds such changes, and warns of
+// those that apis_redeploy.go does not give a new deployment.
 
 // apiKey identifies an API that exists before the deploy.
 type apiKey struct{ account, region, typeName, id string }
@@ -24,10 +25,18 @@ type apiPlan struct {
 	// changed has the names of the changed methods and integrations. certain is false if all of them may turn out to be unchanged.
 	changed []string
 	certain bool
+	// routes has those resources.
+	routes []node
 	// deployed is true if the deploy creates a deployment.
 	deployed bool
 	// automatic and manual say whether there are stages with and without AutoDeploy.
 	automatic, manual bool
+}
+
+// keepsOldDeployment reports whether the deploy changes the API, and no stage will serve that change.
+func (a apiPlan) keepsOldDeployment() bool {
+	deploysItself := a.automatic && !a.manual
+	return len(a.changed) > 0 && !a.deployed && !deploysItself
 }
 
 // apiOf returns the API that a resource of the plan is, or belongs to. It returns false for other resources, and for a new API.
@@ -74,6 +83,7 @@ func apiPlans(plans []*Stack) map[apiKey]apiPlan {
 			a := apis[key]
 			if changesRoutes(api, c) {
 				a.changed = append(a.changed, c.Label(c.LogicalID))
+				a.routes = append(a.routes, p.node(resourceNode, c.LogicalID))
 				a.certain = a.certain || !c.Speculative
 			}
 			creates := c.Action == diff.ActionCreate || c.Action == diff.ActionReplace
@@ -107,10 +117,8 @@ func (d *deployment) warnOfOldDeployments() (diags diag.Diagnostics) {
 	for _, p := range plans {
 		for _, id := range slices.Sorted(maps.Keys(p.desired)) {
 			key, api, ok := p.apiOf(id, p.declared[id].Type)
-			a := apis[key]
-			deploysItself := a.automatic && !a.manual
-			if ok && p.declared[id].Type == api.Deployment && len(a.changed) > 0 && !a.deployed && !deploysItself {
-				diags = append(diags, p.oldDeploymentWarning(id, a))
+			if ok && p.declared[id].Type == api.Deployment && apis[key].keepsOldDeployment() {
+				diags = append(diags, p.oldDeploymentWarning(id, apis[key]))
 			}
 		}
 	}

@@ -19,11 +19,17 @@ func ResourceAddress(stack, id string) string {
 	return strings.Join(append(strings.Split(stack, "~")[1:], id), "/")
 }
 
-// toRecreate returns diff.Input.Recreate: the resources that the user asks to replace, each with its new route or "".
+// toRecreate returns diff.Input.Recreate: the resources that the user asks to replace, each with its new route or "", and the
+// deployments of the APIs that call a recreated function.
 func (c *comparison) toRecreate() (map[string]string, diag.Diagnostics) {
 	routes, diags := c.recreated(c.req.Options.RecreateVia, c.template, c.working.Persisted)
 	if c.req.Cleanup {
 		return routes, diags // The first run has replaced them.
+	}
+	for id := range c.template.Resources {
+		if _, requested := routes[id]; !requested && c.redeploys(id) {
+			routes[id] = ""
+		}
 	}
 	for _, address := range c.req.Options.Recreate {
 		id := path.Base(address)

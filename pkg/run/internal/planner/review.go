@@ -74,6 +74,7 @@ func (d *deployment) acrossStacks(ctx context.Context) error {
 	for i, s := range req.Stacks[:deployedCount(req.Stacks)] {
 		plans[i].Forecast.Readers = others[s.StackRef]
 		plans[i].Forecast.Replacements = pr.replacements[familyID(s.StackRef)]
+		plans[i].Forecast.Redeployed = d.redeployed[familyID(s.StackRef)]
 		plans[i].Forecast.Approved = isApproved(req, s)
 		for _, p := range withNested(plans[i : i+1]) {
 			plans[i].Forecast.Written = append(plans[i].Forecast.Written, p.file.Facts.WrittenSSM()...)
