@@ -87,7 +87,8 @@ func (u *upgrade) uploadsAreReadable() {
 // deploy, a second deploy that is waiting for the lock, and a migration from CloudFormation. Since 0.5.0, there are also a
 // deployment with an unchanged stack, and a deploy that has not been admitted yet. Since 0.6.0, a deploy has stored its moves, and has not applied them.
 // Since 0.8.0, one more deploy and the rollback of a failed one wait for handlers. Since 0.9.0, a deploy waits for its caller's
-// earlier ones, and another for an unfinished stream.
+// earlier ones, and another for an unfinished stream. Since 0.10.0, a rollback of two deploys and a deploy that releases tables wait for
+// handlers, and a state command has not applied its change.
 func (u *upgrade) openRunsFinish() {
 	open, err := u.plane.Engine.Log.ListRuns(u.Context(), runlog.Filter{Open: true})
 	u.check(err)
@@ -108,6 +109,9 @@ func (u *upgrade) openRunsFinish() {
 	}
 	if u.since("0.9.0") {
 		want += 2
+	}
+	if u.since("0.10.0") {
+		want += 6 // The rollback also has the run of a nested stack.
 	}
 	if len(open) != want {
 		u.Fatalf("%d runs are open, want %d: %+v", len(open), want, open)

@@ -42,9 +42,15 @@ func TestUpgradeWithLocal(t *testing.T) {
 			u.unfinishedUpdateIsTakenOver()
 			u.riskyPlanDeploys()
 		}
+		if u.since("0.10.0") {
+			u.snapshotIsStillSkipped()
+		}
 		u.interruptedRunIsRecovered()
 		u.sharedSteps()
 		u.waitingRolloutFinishes()
+		if u.since("0.10.0") {
+			u.displacingVersionIsReverted()
+		}
 		u.imageIsPublished(".slipway/assets/_images")
 		u.change("deploy packaged", runlog.Counts{Unchanged: 1})
 		u.change("destroy packaged", runlog.Counts{Deleted: 1})
@@ -171,6 +177,9 @@ func TestUpgradeWithControlPlane(t *testing.T) {
 		if u.since("0.6.0") {
 			u.waitingRunsAreDescribed()
 		}
+		if u.since("0.10.0") {
+			u.queryReportsAreReadable()
+		}
 		u.openRunsFinish()
 		if u.since("0.3.0") {
 			u.inboxNoticeIsReadable() // The janitor's sweep deletes the notice.
@@ -191,6 +200,12 @@ func TestUpgradeWithControlPlane(t *testing.T) {
 		if u.since("0.3.0") {
 			u.waitingRunsAreApproved()
 			left = append(left, releasedHome+"throttled small")
+		}
+		if u.since("0.10.0") {
+			u.mergedRollbackHasFinished()
+			u.freezeIsObeyed()
+			left = append(left, u.retainedTablesWereReleased()...)
+			left = append(left, u.pendingStateChangeWasApplied())
 		}
 		u.sharedSteps()
 		u.waitingRolloutFinishes()
@@ -243,6 +258,10 @@ func (u *upgrade) sharedSteps() {
 	}
 	if u.since("0.8.0") && u.mode != releases.Local {
 		u.absentPropertyReturns()
+	}
+	if u.since("0.10.0") {
+		u.requestsAreReadable()
+		u.measuredRefAndNamesAreKept()
 	}
 	u.deployedStacksHaveNoChanges()
 	u.ownAccountGetsTheKeyOfAnother()

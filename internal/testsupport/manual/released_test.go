@@ -42,6 +42,9 @@ var releasedAddresses = map[string][]string{
 	"docs/control-plane/upgrading.md":            {"downgrade"},
 	"docs/reference/service-control-policies.md": {"region", "tags", "path", "permissions boundary"},
 	"docs/reviewing.md":                          {"role", "diff"},
+
+	// Release 0.10.0 also names this one.
+	"docs/control-plane/github-approvals.md": {"workflow", "environment"},
 }
 
 func TestEveryAddressOfAReleaseLeadsToItsSubject(t *testing.T) {

@@ -115,7 +115,7 @@ var samples = map[string][]string{
 		`s3:cdkd/.*/state.json "slipwayUnfinished"`, `sqlite:cdkd/unfinished/.*/state.json "slipwayUpdatePolicy"`,
 	},
 	"Properties of a plan's risks, and its SSM values": {
-		riskyPlan + ` "broadens"`, riskyPlan + ` "fromSsm"`, riskyPlan + ` "property":"Description"`, localRun + `view.json "ssmValues"`,
+		riskyPlan + ` "broadens"`, riskyPlan + ` "fromSsm"`, riskyPlan + ` "switches"`, localRun + `view.json "ssmValues"`,
 	},
 	"Losses of whole properties, lost guards and kept access": {
 		riskyPlan + ` "losses"`, riskyPlan + ` "judged"`, riskyPlan + ` "setting"`, riskyPlan + ` "kept"`,
@@ -133,6 +133,24 @@ var samples = map[string][]string{
 		header + ` "unfinished":[`, operation + ` "unfinished"`, operation + ` "stoppingSince"`, operation + ` "onlyReads"`,
 	},
 	"Waits for an unfinished resource, and stopped updates": {operation + ` "phase":"writable"`, `sqlite:operation/.* "unsent":"UPDATE"`},
+
+	"Form of a secret's generated name": {
+		sidecar + ` "twoPartNames"`, run + `plan.json "twoPartNames"`, run + `task.json "twoPartNames"`, run + `waves/\d+.json "twoPartName"`,
+	},
+	"Measured `Ref` of other types":                 {`s3:cdkd/measured/.*/state.json "slipwayRef"`},
+	"Run of `watch`":                                {run + `request.json "watch":true`},
+	"Unfinished resource in the details of a stack": {uploads + `reports/.* "unfinished":true`},
+	"Retained resources that a run releases":        {run + `plan.json "releases"`, run + `plan.json "heldReleases"`},
+	"Merged reverts":                                {run + `waves/\d+.json "used"`, run + `waves/\d+.json "sealedBy"`},
+	"Final snapshots that a run skips":              {`file:project/apps/snapshotless.json "skipsSnapshot"`},
+	"IAM identity of a run of `--direct`":           {run + `request.json "credentials"`, audit + ` "credentials"`},
+	"Plan that waits for an approval":               {uploads + `submissions/.* "subject":"waiting"`, uploads + `reports/.* "warnings"`},
+	"Version that began on a half-deployed stack":   {`sqlite:slipway/rollouts/versions/.*/versions.json "displaced"`},
+	"Rollout that supersedes older ones":            {rollout + `order.json "supersede":true`},
+	"Query for a caller's latest rollout":           {uploads + `rollouts/.* "query":"latest"`},
+	"Freezes of the admission policy":               {`s3:slipway/policy.json "freezes"`},
+
+	"Revisions of task and job definitions that are no new permission": {localRun + `request.json "revisions"`},
 
 	"Passes of a rollback":                                            {run + `rollback.json "pass"`},
 	"Asset bucket of a storage with custom names":                     {run + `request.json "storageBucket"`},
@@ -246,6 +264,10 @@ var versionSamples = map[[2]string][]string{
 // releaseSamples has further patterns for a format in the data of one release, because later releases have replaced those fields.
 var releaseSamples = map[[2]string][]string{
 	{"Moves of a deployment", "0.6.0"}: {run + `request.json "moves":{"links"`},
+
+	// Since 0.10.0, a description does not switch to another store.
+	{"Properties of a plan's risks, and its SSM values", "0.9.0"}:  {riskyPlan + ` "property":"Description"`},
+	{"Properties of a plan's risks, and its SSM values", "0.10.0"}: {riskyPlan + ` "property":"Tags"`},
 }
 
 const (
@@ -490,6 +512,8 @@ func readSandboxObjects(t *testing.T, file string, add func(name string, body []
 	rows, err := db.QueryContext(t.Context(), `SELECT key, body FROM objects
 		WHERE CAST(key AS TEXT) LIKE 'slipway/sandbox/%' OR CAST(key AS TEXT) LIKE 'cdkd/own-stack/%/state.json'
 			OR CAST(key AS TEXT) LIKE 'slipway/runs/%/request.json' AND CAST(body AS TEXT) LIKE '%"newerCdk"%'
+			OR CAST(key AS TEXT) LIKE 'slipway/runs/%/request.json' AND CAST(body AS TEXT) LIKE '%"revisions"%'
+			OR CAST(key AS TEXT) LIKE 'slipway/rollouts/versions/%' AND CAST(body AS TEXT) LIKE '%"displaced"%'
 			OR CAST(key AS TEXT) LIKE 'cdkd/unfinished/%/state.json'
 			OR CAST(key AS TEXT) LIKE 'slipway/runs/%/view.json' AND CAST(body AS TEXT) LIKE '%"ssmValues"%'
 			OR CAST(key AS TEXT) LIKE 'slipway/runs/%/cancel.json' AND CAST(body AS TEXT) LIKE '%"implied"%'

@@ -47,6 +47,8 @@ type account struct {
 	holding, held atomic.Bool
 	// holdingMoves is true while the control plane should get no response when a deployment begins to apply its moves.
 	holdingMoves atomic.Bool
+	// holdingState is true while the control plane should get no response when it writes the state of the stack "unsaved".
+	holdingState atomic.Bool
 }
 
 // newAccount starts a server on the loopback interface and points the user's commands at it.
@@ -111,6 +113,9 @@ func (a *account) RoundTrip(r *http.Request) (*http.Response, error) {
 		<-r.Context().Done()
 	}
 	if a.holdingMoves.Load() && a.followsMoves(r) {
+		<-r.Context().Done()
+	}
+	if a.holdingState.Load() && r.Method == http.MethodPut && strings.HasSuffix(r.URL.Path, "/unsaved/"+fakeaws.Region+"/state.json") {
 		<-r.Context().Done()
 	}
 	if r.Body != nil {

@@ -29,6 +29,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/controlplane"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/objectstore/s3"
+	"github.com/slipway-cdk/slipway/pkg/plane"
+	"github.com/slipway-cdk/slipway/pkg/remote"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/trigger"
 	"github.com/slipway-cdk/slipway/pkg/upload"
@@ -41,6 +43,7 @@ func useControlPlane(u *user) {
 	plane := must(fakeplane.New(a.Cloud, fakeplane.Config(a), u.path("registry")))
 	a.install(ctx)
 	u.deployStacks(a.rememberRetained)
+	must(a.asCaller(ctx).LatestRollout(ctx))
 	a.leaveMarksInAWS(u)
 	u.deployThroughCloudControl()
 	a.leaveLiveValues(ctx, u)
@@ -48,6 +51,9 @@ func useControlPlane(u *user) {
 	u.renameGeneratedOutput()
 	a.uploadFunctionCode(ctx, u)
 	u.run("deploy leader follower --yes")
+	a.failTwice(ctx, u)
+	u.deployRetainedTables()
+	a.watchOnce(ctx, u, plane.Engine.Log)
 	a.deploySealed(u)
 	u.run("publish-assets packaged")
 	a.deployFromInbox(ctx, u, plane)
@@ -65,6 +71,9 @@ func useControlPlane(u *user) {
 	a.requestApprovals(ctx, u, plane.Engine.Log)
 	a.beginRollback(u)
 	a.beginRecordingPaths(u)
+	a.beginMergedRollback(u)
+	a.beginRelease(u)
+	a.beginStateChange(u)
 	a.awaitUnfinishedStream(ctx, u, plane.Engine.Log)
 
 	// This deployment waits for the handler of its first stack. Its second stack is unchanged.
@@ -99,6 +108,22 @@ func (a *account) submitLargeAsset(u *user) {
 		await("the admission of the deploy", a.held.Load)
 		await("the mark of its assets", func() bool { return a.count(fakeplane.UploadsBucket, "/deployed/") > marks })
 	})
+}
+
+// asCaller returns the release's client of the control plane, for the queries that only the console or another caller would send.
+func (a *account) asCaller(ctx context.Context) plane.Capabilities {
+	return must(remote.Open(ctx, fakeplane.Config(a), controlplane.DefaultName)).Capabilities()
+}
+
+// watchOnce runs `slipway watch` until its first deploy has ended.
+func (a *account) watchOnce(ctx context.Context, u *user, runs runlog.Store) {
+	u.writeStack("watched", `"App": `+app("watched", `"created"`))
+	u.kill("watch --all --app apps/watched", func() {
+		await("the request of the watch", func() bool { return a.stores(`"watch":true`) })
+		await("the deploy of the watch", func() bool { return a.count(fakeplane.StateBucket, "/watched/"+fakeaws.Region+"/state.json") > 0 })
+		await("its runs to close", func() bool { return len(must(runs.ListRuns(ctx, runlog.Filter{Open: true}))) == 0 })
+	})
+	u.run("destroy --app apps/watched --yes")
 }
 
 // detach starts a run without waiting for it, and returns its ID.
@@ -137,7 +162,9 @@ func (a *account) requestApprovals(ctx context.Context, u *user, runs runlog.Sto
 
 	superseded := u.detach("deploy reviewed --yes")
 	a.awaitStored(superseded + `/parked.json`)
-	a.awaitStored(u.detach("deploy reviewed --yes") + `/parked.json`)
+	waiting := u.detach("deploy reviewed --yes")
+	a.awaitStored(waiting + `/parked.json`)
+	u.run("runs show " + waiting)
 	await("the superseded run to close", func() bool { return must(runs.Header(ctx, superseded)).Status == runlog.StatusClosed })
 
 	u.kill("state rm throttled App --yes", func() {
@@ -150,7 +177,7 @@ func (a *account) requestApprovals(ctx context.Context, u *user, runs runlog.Sto
 }
 
 // install writes the control plane's descriptor and its admission policy, which says who may deploy which stacks. The policy has the rules
-// that `bootstrap` writes, plus three more.
+// that `bootstrap` writes, plus three more. It freezes the stack "frozen" for 100 years.
 func (a *account) install(ctx context.Context) {
 	name := controlplane.DescriptorParameter(controlplane.DefaultName)
 	a.With(func(c *fakeaws.Contents) {
@@ -172,6 +199,8 @@ func (a *account) install(ctx context.Context) {
 		Name: "previews", Principals: []string{fakeaws.UserID}, Stacks: []string{"*-pr-*"}, Commands: []string{"deploy", "destroy"},
 		Roles: []admission.Role{{ARN: releases.Role(fakeaws.Account)}}, Previews: &admission.Previews{MaxLife: "7d", MaxCount: 5},
 	})
+	check(json.Unmarshal([]byte(`[{"reason": "Winter sale", "from": "2026-01-01T00:00:00+01:00", "until": "2126-01-01T00:00:00Z",
+		"accounts": ["`+fakeaws.Account+`"], "regions": ["us-*"], "stacks": ["frozen"], "except": ["`+releases.Approver+`"]}]`), &policy.Freezes))
 	a.putPolicy(ctx, policy)
 }
 

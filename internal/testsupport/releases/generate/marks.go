@@ -65,3 +65,13 @@ func (a *account) leaveMarksInAWS(u *user) {
 	u.run("deploy outdated --yes --parameters Size=medium")
 	must(a.state.Put(ctx, key, journal.Body, objectstore.Condition{IfNoneMatch: true}))
 }
+
+// deployMeasuredRef deploys a resource whose Ref is not the documented one. The next commit reads that Ref, and adds a secret without a name.
+func (u *user) deployMeasuredRef() {
+	const statement = `"Statement": {"Type": "AWS::Athena::PreparedStatement",
+		"Properties": {"StatementName": "orders", "WorkGroup": "primary", "QueryStatement": "SELECT 1"}}`
+	u.writeStack("measured", statement)
+	u.run("deploy --app apps/measured --yes")
+	u.writeStack("measured", statement+`, "Reader": `+app("measured", `{"Ref": "Statement"}`)+`,
+		"Key": {"Type": "AWS::SecretsManager::Secret", "Properties": {"SecretString": "test"}}`)
+}

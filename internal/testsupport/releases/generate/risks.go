@@ -3,6 +3,8 @@
 package main
 
 import (
+	"strings"
+
 	"github.com/slipway-cdk/slipway/internal/model/uniqueid"
 )
 
@@ -22,7 +24,8 @@ func (u *user) saveRiskyPlan() {
 			"Policy": {"Type": "AWS::IAM::ManagedPolicy", "Properties": {"PolicyDocument": {"Version": "2012-10-17",
 				"Statement": [{"Effect": "Allow", "Action": "dynamodb:GetItem", "Resource": {"Fn::GetAtt": ["Table", "Arn"]}}]}}},
 			"Original": `+database(`"MasterUsername": "owner", "AllocatedStorage": "20"`)+added+`,
-			"Reader": `+app("risky-reader", `{"Fn::GetAtt": ["`+databaseID+`", "Endpoint.Address"]}`)+`,
+			"Reader": {"Type": "AWS::AppConfig::Application", "Properties": {"Name": "risky-reader",
+				"Tags": [{"Key": "database", "Value": {"Fn::GetAtt": ["`+databaseID+`", "Endpoint.Address"]}}]}},
 			"Image": `+app("risky-image", `"`+image+`"`))
 	}
 	write("30", "true", "id", "Original", "", "none")
@@ -47,4 +50,26 @@ func (u *user) renameGeneratedOutput() {
 	// The secret's value is write-only, so a drift check can't compare it.
 	u.run("drift renamed --app apps/renamed")
 	u.run("destroy --app apps/renamed --yes")
+}
+
+// saveSkippedSnapshot leaves a saved plan that deletes a database without its final snapshot.
+func (u *user) saveSkippedSnapshot() {
+	kept := `"App": ` + app("snapshotless", `"created"`)
+	snapshotted := strings.Replace(database(`"MasterUsername": "owner", "AllocatedStorage": "20"`), `"Delete"`, `"Snapshot"`, 1)
+	u.writeStack("snapshotless", kept+`, "Database": `+snapshotted)
+	u.run("deploy --app apps/snapshotless --yes")
+	u.writeStack("snapshotless", kept)
+	u.run("plan --app apps/snapshotless --skip-final-snapshot --out apps/snapshotless.json")
+}
+
+// reviseTask deploys a new revision of a task definition, which a policy allows to run.
+func (u *user) reviseTask() {
+	for _, image := range []string{"job:1", "job:2"} {
+		u.writeStack("revised", `
+			"Task": {"Type": "AWS::ECS::TaskDefinition", "Properties": {"Family": "job", "ContainerDefinitions": [{"Name": "app", "Image": "`+image+`"}]}},
+			"Policy": {"Type": "AWS::IAM::ManagedPolicy", "Properties": {"PolicyDocument": {"Version": "2012-10-17",
+				"Statement": [{"Effect": "Allow", "Action": "ecs:RunTask", "Resource": {"Ref": "Task"}}]}}}`)
+		u.run("deploy --app apps/revised --yes")
+	}
+	u.run("destroy --app apps/revised --yes")
 }

@@ -44,6 +44,7 @@ func (u *user) deployStacks(beforeDestroy func()) {
 	u.run("deploy claimant --yes")
 	u.fail("deploy claimant --yes --disable-validation --no-rollback --parameters Size=large")
 	u.leaveMarks()
+	u.deployMeasuredRef()
 	u.moveResources()
 	u.moveConstructs()
 	u.importExtraItems()
@@ -54,6 +55,9 @@ func (u *user) deployStacks(beforeDestroy func()) {
 	if u.mode == releases.ControlPlane {
 		u.rotateByRollouts()
 		u.deployEarlierApp()
+	}
+	if u.mode == releases.Local {
+		u.displaceAVersion()
 	}
 	u.revertAVersion()
 	u.awaitStepApproval(approvalTimeout)
@@ -91,7 +95,7 @@ func (u *user) awaitStepApproval(approvalTimeout string) {
 	u.writeStack("guarded", kept+`, "Secret": `+secret("guarded", `"SecretString": "test"`))
 	u.run("deploy --app apps/guarded --yes")
 	u.writeStack("guarded", kept)
-	u.write("project/trial.yaml", "environments: {guarded: {services: {guarded: {}}}}\n"+
+	u.write("project/trial.yaml", "supersede: true\nenvironments: {guarded: {services: {guarded: {}}}}\n"+
 		"steps: [{type: com.slipway.steps.deploy, environment: guarded, options: {requireApproval: stateful}}]\n")
 	u.write("project/trial.json", toJSON(map[string]any{"guarded": map[string]any{"account": fakeaws.Account, "region": fakeaws.Region}}))
 	u.run("rollout run trial.yaml --app apps/guarded --environments trial.json --until-approval" + approvalTimeout)
@@ -141,6 +145,8 @@ func useLocal(u *user) {
 	u.run("deploy packaged --yes --build")
 	u.run("deploy own-stack --yes --cloudformation AWS::AppConfig::Application")
 	u.saveRiskyPlan()
+	u.saveSkippedSnapshot()
+	u.reviseTask()
 	u.leaveUnfinished()
 	u.run("sandbox set-alarm errors ALARM --after-deploy --region eu-west-1 --account " + releases.StagingAccount)
 

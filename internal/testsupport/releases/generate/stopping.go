@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/feature/stackview"
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeaws"
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeplane"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -108,6 +109,8 @@ func (a *account) awaitUnfinishedStream(ctx context.Context, u *user, runs runlo
 	})
 	a.respond("Awaited", 1)
 	await("the cancelled run to close", func() bool { return must(runs.Header(ctx, cancelled)).Status == runlog.StatusClosed })
+	stack := runlog.StackRef{Account: fakeaws.Account, Region: fakeaws.Region, Name: "unwritable"}
+	must(a.asCaller(ctx).Queries.View(ctx, stackview.Query{Subject: stackview.Details, Stacks: []runlog.StackRef{stack}}))
 
 	write("second")
 	u.detach("deploy --app apps/unwritable --yes")

@@ -8,7 +8,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeaws"
 )
 
-// This file leaves runs of a control plane that wait for a handler, so that a later version has to finish them from their plans and waves.
+// This file leaves runs of a control plane that wait for a handler or a write, so that a later version has to finish them from their plans and waves.
 
 // customResource returns the template JSON of a custom resource.
 func customResource(size string) string {
@@ -58,4 +58,17 @@ func (a *account) beginRecordingPaths(u *user) {
 	u.writeStack("pathless", `"App": {`+unchanged+`, "Metadata": {"aws:cdk:path": "pathless/Shop/Resource"}}, "Added": `+customResource("small"))
 	u.detach("deploy --app apps/pathless --yes")
 	a.awaitRequest("Added", 1)
+}
+
+// beginStateChange leaves a state command that has stored its change in its task file, and has not applied it.
+func (a *account) beginStateChange(u *user) {
+	kept := `"App": ` + app("unsaved", `"created"`)
+	u.writeStack("unsaved", kept+`, "Removed": `+app("unsaved", `"removed"`))
+	u.run("deploy --app apps/unsaved --yes")
+	u.writeStack("unsaved", kept)
+
+	a.holdingState.Store(true)
+	u.kill("state rm unsaved Removed --yes", func() {
+		await("the pending change", func() bool { return a.stores(`"changes":[{"stack":`) })
+	})
 }
