@@ -35,6 +35,9 @@ type rule struct {
 // https://docs.aws.amazon.com/AWSEC2/latest/APIReference/API_IpPermission.html
 var protocols = map[string]string{"1": "icmp", "6": "tcp", "17": "udp", "58": "icmpv6", "all": "-1"}
 
+// protocolsWithPorts are those for which a rule's ports count. The same page says that a rule for any other protocol covers all ports.
+var protocolsWithPorts = []string{"icmp", "icmpv6", "tcp", "udp"}
+
 // side returns "Source" or "Destination", the prefix of the properties that specify a rule's peer.
 func side(egress bool) string {
 	if egress {
@@ -111,7 +114,7 @@ func groupNamed(ctx context.Context, c *call, name string) (string, error) {
 // destination.
 func (r rule) key() string {
 	port := func(p *int32) int32 {
-		if p == nil || r.protocol == "-1" {
+		if p == nil || !slices.Contains(protocolsWithPorts, r.protocol) {
 			return -1
 		}
 		return *p

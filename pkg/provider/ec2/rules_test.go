@@ -11,6 +11,7 @@ func TestEquivalentRules(t *testing.T) {
 	}{
 		{"a protocol by number", map[string]any{"IpProtocol": "6", "FromPort": 443, "ToPort": 443, "CidrIp": "0.0.0.0/0"}, map[string]any{"IpProtocol": "tcp", "FromPort": "443", "ToPort": 443, "CidrIp": "0.0.0.0/0"}, true},
 		{"all traffic, with ports or without", map[string]any{"IpProtocol": "-1", "FromPort": 0, "ToPort": 65535, "CidrIp": "0.0.0.0/0"}, map[string]any{"IpProtocol": "-1", "CidrIp": "0.0.0.0/0"}, true},
+		{"a protocol that has no ports", map[string]any{"IpProtocol": "50", "FromPort": 0, "ToPort": 65535, "CidrIp": "0.0.0.0/0"}, map[string]any{"IpProtocol": "50", "FromPort": -1, "ToPort": -1, "CidrIp": "0.0.0.0/0"}, true},
 		{"a range with bits of a host", map[string]any{"IpProtocol": "-1", "CidrIp": "10.1.2.3/8"}, map[string]any{"IpProtocol": "-1", "CidrIp": "10.0.0.0/8"}, true},
 		{"a long form of IPv6", map[string]any{"IpProtocol": "-1", "CidrIpv6": "0:0::/0"}, map[string]any{"IpProtocol": "-1", "CidrIpv6": "::/0"}, true},
 		{"a description", map[string]any{"IpProtocol": "-1", "CidrIp": "10.0.0.0/8", "Description": "a"}, map[string]any{"IpProtocol": "-1", "CidrIp": "10.0.0.0/8"}, true},

@@ -3,14 +3,16 @@ package ec2
 import (
 	"context"
 	"fmt"
-	"maps"
 	"strings"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/ec2"
 	"github.com/aws/aws-sdk-go-v2/service/ec2/types"
 
+	"github.com/slipway-cdk/slipway/internal/util/collections"
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
+	"github.com/slipway-cdk/slipway/pkg/secret"
 )
 
 // ruleKind builds the provider for a standalone security group rule. Within a group, a rule is identified by its content. A tag that
@@ -100,11 +102,10 @@ func ruleKind(typeName string, egress bool, createOnly []string, unhandled map[s
 			return direct.Live{Properties: properties, Attributes: map[string]any{"Id": r.id}}, nil
 		},
 		Delete: func(ctx context.Context, c *call) error {
-			id := ruleIDOf(c)
-			r := rule{id: id}
+			r := rule{id: c.PhysicalID}
 			group := direct.Text(c.Known("GroupId"))
 			var err error
-			if id == "" || group == "" {
+			if !isRuleID(c.PhysicalID) || group == "" {
 				if r, group, err = getRule(ctx, c, egress); err != nil {
 					return err
 				}
@@ -155,51 +156,67 @@ func ruleID(c *call, r rule, egress bool) string {
 	return fmt.Sprintf("%s|%s|%d|%d|%s", c.Text("GroupId"), direct.Text(c.Properties["IpProtocol"]), port(r.from), port(r.to), r.ipv4+r.ipv6+r.prefixList+r.group)
 }
 
-// ruleIDOf returns the security group rule's "sgr-…" ID, from the physical ID or the stored attributes. It returns "" if neither has it.
-func ruleIDOf(c *call) string {
-	if strings.HasPrefix(c.PhysicalID, "sgr-") {
-		return c.PhysicalID
-	}
-	return direct.Text(c.Attributes["Id"])
-}
+// isRuleID reports whether a physical ID is EC2's own ID of a rule, as that of an egress rule or of an imported rule is.
+func isRuleID(physicalID string) bool { return strings.HasPrefix(physicalID, "sgr-") }
 
-// getRule returns the live rule and its group. It finds the rule by EC2's rule ID, or else by its properties, or else by its physical ID.
+// getRule returns the live rule and its group.
+//
+// The attribute Id is not reliable: releases up to 0.10.0 have stored the ID of the rule that this one has replaced, and that rule may
+// still exist. A group can't have two equal rules, so the search by content finds the rule with the stored ID if that one matches, and
+// otherwise the right one.
 func getRule(ctx context.Context, c *call, egress bool) (rule, string, error) {
-	missing := direct.NotFound("security group rule", c.PhysicalID)
-	if id := ruleIDOf(c); id != "" {
-		out, err := c.Client.DescribeSecurityGroupRules(ctx, &ec2.DescribeSecurityGroupRulesInput{SecurityGroupRuleIds: []string{id}})
-		if err != nil {
-			return rule{}, "", err
+	if isRuleID(c.PhysicalID) {
+		return ruleByID(ctx, c, c.PhysicalID)
+	}
+
+	group, content := contentOf(c, egress)
+	if secret.HasReference(content) || jsonvalue.Contains(content, secret.Mask) {
+		// There is nothing to compare with. A rule with a wrong ID never gets here, because its physical ID has the content.
+		if stored := direct.Text(c.Attributes["Id"]); stored != "" {
+			return ruleByID(ctx, c, stored)
 		}
-		if len(out.SecurityGroupRules) == 0 {
-			return rule{}, "", missing
-		}
-		return liveRule(out.SecurityGroupRules[0]), aws.ToString(out.SecurityGroupRules[0].GroupId), nil
+		return rule{}, "", direct.Invalid("the rule can't be identified, because the state has neither its ID nor the secret values in it: " +
+			"to delete it, revoke it by hand and run `slipway state rm`")
 	}
-	parts := strings.Split(c.PhysicalID, "|")
-	model := map[string]any{}
-	for _, properties := range []map[string]any{c.Previous, c.Properties} {
-		maps.Copy(model, properties)
-	}
-	if len(parts) == 5 && len(model) == 0 {
-		model = map[string]any{"IpProtocol": parts[1], "FromPort": parts[2], "ToPort": parts[3], peerProperty(parts[4], egress): parts[4]}
-	}
-	want, err := parseRule(ctx, c, model, egress)
+
+	want, err := parseRule(ctx, c, content, egress)
 	if err != nil {
 		return rule{}, "", err
 	}
-	ingress, outgoing, err := liveRules(ctx, c, parts[0])
+	ingress, outgoing, err := liveRules(ctx, c, group)
 	if err != nil {
 		return rule{}, "", err
 	}
 	if egress {
 		ingress = outgoing
 	}
+
 	r, ok := want.among(ingress)
 	if !ok {
-		return rule{}, "", missing
+		return rule{}, "", direct.NotFound("security group rule", c.PhysicalID)
 	}
-	return r, parts[0], nil
+	return r, group, nil
+}
+
+// contentOf returns a rule's group, and the properties that identify the rule within it. It prefers the physical ID, which has the values
+// that were sent even if the state redacts them. The physical IDs that cdkd writes lack the source.
+func contentOf(c *call, egress bool) (group string, content map[string]any) {
+	parts := strings.Split(c.PhysicalID, "|")
+	if len(parts) == 5 {
+		return parts[0], map[string]any{"IpProtocol": parts[1], "FromPort": parts[2], "ToPort": parts[3], peerProperty(parts[4], egress): parts[4]}
+	}
+	return parts[0], collections.Omit(collections.Merge(c.Previous, c.Properties), "Description", "GroupId")
+}
+
+func ruleByID(ctx context.Context, c *call, id string) (rule, string, error) {
+	out, err := c.Client.DescribeSecurityGroupRules(ctx, &ec2.DescribeSecurityGroupRulesInput{SecurityGroupRuleIds: []string{id}})
+	if err != nil {
+		return rule{}, "", err
+	}
+	if len(out.SecurityGroupRules) == 0 {
+		return rule{}, "", direct.NotFound("security group rule", c.PhysicalID)
+	}
+	return liveRule(out.SecurityGroupRules[0]), aws.ToString(out.SecurityGroupRules[0].GroupId), nil
 }
 
 // peerProperty returns the name of the property that holds a rule's source or destination. For example, "10.0.0.0/8" gives CidrIp, and
