@@ -20,13 +20,15 @@ import (
 // path in CloudFormation, such as "Code/ImageUri" or "Rules/*/Id". The value is the API's name for the last element of that path.
 type Renames map[string]string
 
-// Into writes the named properties, or all if none is named, into an SDK input. Fields are matched by name, ignoring case.
-// Strings are converted to and from numbers and booleans as the field requires. A value that has no field in the input is an
-// error, so nothing is silently dropped.
+// Into writes the named properties into an SDK input. Fields are matched by name, ignoring case. Strings are converted to and from numbers
+// and booleans as the field requires. A value that has no field in the input is an error, so nothing is silently dropped.
+//
+// A call without names writes all properties. An empty list that is not nil, such as filtering leaves, writes none. To send only what has
+// changed, pass the result of Call.Changes and no names.
 func Into(properties map[string]any, input any, renames Renames, names ...string) error {
 	chosen := map[string]any{}
 	for name, value := range properties {
-		if value != nil && (len(names) == 0 || slices.Contains(names, name)) {
+		if value != nil && (names == nil || slices.Contains(names, name)) {
 			chosen[name] = value
 		}
 	}

@@ -128,3 +128,14 @@ func TestTagDiffLeavesAWSsTagsAlone(t *testing.T) {
 		t.Errorf("gone: %v", gone)
 	}
 }
+
+func TestIntoWritesNothingForAnEmptyListOfNames(t *testing.T) {
+	var in input
+	if err := Into(map[string]any{"Name": "n", "Other": "left"}, &in, nil, []string{}...); err != nil {
+		t.Fatal(err)
+	}
+
+	if in.Name != nil {
+		t.Errorf("the input has the name %q, want none", *in.Name)
+	}
+}

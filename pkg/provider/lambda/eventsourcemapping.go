@@ -139,6 +139,10 @@ func mappingLevel(ctx context.Context, c *call) (direct.Level, error) {
 
 func putMapping(ctx context.Context, c *call) error {
 	names := slices.DeleteFunc(slices.Clone(mapping), func(name string) bool { return !c.Changed(name) })
+	if len(names) == 0 {
+		return nil // A removed setting had its default value.
+	}
+
 	if c.Removed("BatchSize") {
 		c.Properties["BatchSize"] = cmp.Or(c.Former["BatchSize"], defaultBatchSize(c))
 	}

@@ -181,9 +181,13 @@ func failed(code string, reason *string, otherwise string) error {
 	return &provider.Error{Kind: provider.KindFailed, Code: code, Message: *reason}
 }
 
-// putConfiguration sends only the changed settings. Lambda keeps the others.
+// putConfiguration sends only the changed settings. Lambda keeps the others. There are none if a removed setting had its default value.
 func putConfiguration(ctx context.Context, c *call) error {
 	names := slices.DeleteFunc(slices.Clone(configuration), func(name string) bool { return !c.Changed(name) })
+	if len(names) == 0 {
+		return nil
+	}
+
 	if c.Removed("LoggingConfig") {
 		c.Properties["LoggingConfig"] = map[string]any{"LogFormat": "Text", "LogGroup": "/aws/lambda/" + c.PhysicalID}
 	}

@@ -2,6 +2,7 @@ package services
 
 import (
 	"net/http"
+	"strings"
 	"testing"
 	"time"
 
@@ -70,6 +71,25 @@ func TestAMappingResetsWhatCloudFormationResets(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			runMappingUpdate(t, updating(lambdaMapping, "m", "{"+test.source+","+test.removed+"}", "{"+test.source+"}"), test.sends)
+		})
+	}
+}
+
+func TestRemovingADefaultValueSendsNothingToLambda(t *testing.T) {
+	for name, req := range map[string]provider.Request{
+		"a function's memory": updating("AWS::Lambda::Function", "f", `{"Code":{"S3Key":"k"},"MemorySize":128}`, `{"Code":{"S3Key":"k"}}`),
+		"an enabled mapping":  updating(lambdaMapping, "m", `{"EventSourceArn":"arn:q","Enabled":true}`, `{"EventSourceArn":"arn:q"}`),
+	} {
+		t.Run(name, func(t *testing.T) {
+			_, err := directtest.Operation{Types: setOf(req.Type), Request: req, Answer: func(call, _ string) (int, string) {
+				if !strings.HasPrefix(call, http.MethodGet) {
+					t.Errorf("the update sends %s", call)
+				}
+				return http.StatusOK, `{"State":"Enabled","Configuration":{"State":"Active"}}`
+			}}.Follow(t)
+			if err != nil {
+				t.Error(err)
+			}
 		})
 	}
 }
