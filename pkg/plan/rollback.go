@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/model/slot"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
@@ -81,7 +82,7 @@ func BuildRollback(p Plan, done map[string]Outcome) Plan {
 			old = oldMissing
 		case op.Action == ActionReplace && op.DeleteFirst:
 			old = oldConflicts
-		case op.Action == ActionReplace && done[op.LogicalID+OldSuffix].Succeeded:
+		case op.Action == ActionReplace && (done[op.LogicalID+OldSuffix].Succeeded || overwrites(o.Entries[1], o.Entries[0])):
 			old = oldGone
 		}
 		if old != oldExists && o.Stateful {
@@ -94,6 +95,19 @@ func BuildRollback(p Plan, done map[string]Outcome) Plan {
 	}
 	undo.Operations, _ = arrange(undos, order, nil)
 	return undo
+}
+
+// overwrites reports whether a replacement has taken the slot of the old resource, as another web ACL's association with the same API
+// does. The old resource is then gone although nothing has deleted it, and removing the replacement would leave the slot empty.
+func overwrites(replacement, old *state.Resource) bool {
+	if replacement == nil || old == nil {
+		return false
+	}
+
+	taken := slot.Of("", replacement.ResourceType, replacement.Properties)
+	return slices.ContainsFunc(slot.Of("", old.ResourceType, old.Properties), func(held slot.Slot) bool {
+		return !held.Shared && !held.Secret && slices.ContainsFunc(taken, held.Same)
+	})
 }
 
 // restoration reverts an early delete, together with the create that may have followed it.
