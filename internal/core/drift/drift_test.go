@@ -36,6 +36,9 @@ func subject(t *testing.T, typeName, sent, observed string) Subject {
 
 func TestWhatCountsAsDrift(t *testing.T) {
 	const icmp = `"SecurityGroupIngress":[{"IpProtocol":"icmp"}`
+	countries := func(codes string) string {
+		return `"DistributionConfig":{"Restrictions":{"GeoRestriction":{"RestrictionType":"whitelist","Locations":[` + codes + `]}}}`
+	}
 	for name, c := range map[string]struct{ typeName, sent, observed, live, want string }{
 		"a value":                     {"SQS::Queue", `"DelaySeconds":1`, "=", `"DelaySeconds":2`, "DelaySeconds"},
 		"a default":                   {"SQS::Queue", ``, `"DelaySeconds":0`, `"DelaySeconds":2`, "DelaySeconds"},
@@ -50,6 +53,8 @@ func TestWhatCountsAsDrift(t *testing.T) {
 		"not what can't be read":      {"RDS::DBInstance", `"MasterUserPassword":"***"`, "=", ``, ""},
 		"tags by key, but AWS's":      {"SQS::Queue", `"Tags":[{"Key":"a","Value":"1"}]`, "=", `"Tags":[{"Key":"b","Value":""},{"Key":"aws:x","Value":"1"},{"Key":"a","Value":"1"}]`, "Tags.b"},
 		"not the order of ids":        {"Lambda::Function", `"VpcConfig":{"SubnetIds":["subnet-11111111","subnet-22222222"]}`, "=", `"VpcConfig":{"SubnetIds":["subnet-22222222","subnet-11111111"]}`, ""},
+		"not the order of countries":  {"CloudFront::Distribution", countries(`"US","DE"`), "=", countries(`"DE","US"`), ""},
+		"another country":             {"CloudFront::Distribution", countries(`"US","DE"`), "=", countries(`"FR","US"`), "DistributionConfig.Restrictions.GeoRestriction.Locations"},
 		"the order of layers":         {"Lambda::Function", `"Layers":["arn:a","arn:b"]`, "=", `"Layers":["arn:b","arn:a"]`, "Layers"},
 		"not how IAM writes a policy": {"IAM::Policy", `"PolicyDocument":{"Statement":[{"Action":["b","a"],"Resource":["*"]}]}`, "=", `"PolicyDocument":{"Statement":{"Action":["a","b"],"Resource":"*"}}`, ""},
 		"an empty object that speaks": {"WAFv2::WebACL", `"DefaultAction":{"Block":{}}`, "=", `"DefaultAction":{"Allow":{}}`, "DefaultAction.Allow DefaultAction.Block"},

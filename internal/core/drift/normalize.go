@@ -142,10 +142,13 @@ func (s shape) normalizeList(path []string, v []any) any {
 	return out
 }
 
-// unordered reports whether the order of a list is irrelevant: the schema says so, or the items are tags or identifiers. Lambda layers are
-// an exception, because later ones override earlier ones.
+// unordered reports whether the order of a list is irrelevant: the schema or the type's facts say so, or the items are tags or
+// identifiers. Lambda layers are an exception, because later ones override earlier ones.
 func (s shape) unordered(path []string, list []any) bool {
 	if p := s.At(path); p != nil && p.Of(schema.KindList) != nil && p.Of(schema.KindList).Unordered {
+		return true
+	}
+	if slices.Contains(resourcetype.Of(s.Name).UnorderedLists, strings.Join(path, ".")) {
 		return true
 	}
 	_, tagged := tags(list)

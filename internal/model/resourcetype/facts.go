@@ -293,6 +293,8 @@ type Facts struct {
 	SetIndirectly []string
 	// AdvancedByAWS lists the properties that AWS keeps changing unless the template sets them, such as the time of the next run.
 	AdvancedByAWS []string
+	// UnorderedLists are the lists whose order AWS does not keep, although the schema does not say so. Each is a dotted path.
+	UnorderedLists []string
 	// SetByObjectLock lists the properties that AWS sets when S3 Object Lock is enabled.
 	SetByObjectLock []string
 	// Scales is true if the resource changes the capacity of the resources that it depends on, as an Auto Scaling policy does.

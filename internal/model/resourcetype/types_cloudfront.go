@@ -29,6 +29,7 @@ var cloudfrontTypes = []Facts{
 		ServesOldConfiguration: true,
 		GrantsFirst:            true,
 		InitiallyUnset:         []string{"Tags"},
+		UnorderedLists:         []string{"DistributionConfig.Restrictions.GeoRestriction.Locations"},
 		Console:                ConsolePage{Path: "cloudfront/v4/home#/distributions/{id}"},
 	},
 	{
