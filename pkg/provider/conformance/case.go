@@ -40,7 +40,8 @@ type Case struct {
 	// Once is set for a resource type whose create can't be retried, because the response contains a secret that can't be read later. The
 	// value of Once is a regular expression that matches the resource's physical ID.
 	Once string `json:"once"`
-	// Replace holds alternative values for properties whose change causes a replacement.
+	// Replace holds alternative values for properties whose change causes a replacement. A type whose provider finds the resource by a
+	// stored attribute needs them, because the law "Replacements" runs only for the cases that have them.
 	Replace map[string]any `json:"replace"`
 	// Change holds an alternative value for every mutable property. The test changes and reverts each property separately, and then all of
 	// them together.

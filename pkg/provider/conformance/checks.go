@@ -172,12 +172,7 @@ func (l *life) checkChange() error {
 
 // checkRemove checks that a removed property is reset or kept, as the case specifies.
 func (l *life) checkRemove() error {
-	full := maps.Clone(l.c.Properties)
-	for name, value := range l.c.Change {
-		if full[name] == nil && l.c.has(name) {
-			full[name] = value
-		}
-	}
+	full := l.c.withRemovable()
 	r, err := l.createResource(l.request(l.c.Type, "Resource", full))
 	if err != nil {
 		return err
@@ -210,6 +205,17 @@ func (l *life) checkRemove() error {
 		}
 	}
 	return l.remove(r)
+}
+
+// withRemovable returns the case's properties, with a value for each property of Case.Removed.
+func (c Case) withRemovable() map[string]any {
+	full := maps.Clone(c.Properties)
+	for name, value := range c.Change {
+		if full[name] == nil && c.has(name) {
+			full[name] = value
+		}
+	}
+	return full
 }
 
 func (c Case) has(name string) bool {

@@ -33,7 +33,7 @@ var lifeCycle = []string{"create", "change", "remove", "delete"}
 
 // TestMatrix runs the checks of every case against the emulator, and compares the results with the recorded results. The fault injection
 // checks take most of the time, so a test run may include them for only a sample of the cases. Every case is also checked, on one of the
-// emulators, against the rules that all providers must obey (laws.go).
+// emulators, against the rules that all providers must obey (laws.go). The laws "Replacements" and "Defaults" take the same sample.
 func TestMatrix(t *testing.T) {
 	cases, err := Cases()
 	if err != nil {
@@ -62,10 +62,15 @@ func TestMatrix(t *testing.T) {
 				})
 			}
 			if on, lawful := c.forLaws(known); on == emulator {
-				t.Run("laws", func(t *testing.T) {
-					if _, err := attempt(t, lawful, check{"laws", (*life).checkLaws}); err != nil {
-						t.Error(err)
-					}
+				obeys(t, lawful, "laws", func(l *life, _ *testing.T) error { return l.checkLaws() })
+				if whole && len(c.Replace) > 0 {
+					obeys(t, lawful, "replacements", (*life).checkReplacements)
+				}
+			}
+			if lawful, names := c.forDefaults(known, emulator); whole && len(names) > 0 {
+				obeys(t, lawful, "defaults", func(l *life, t *testing.T) error {
+					t.Logf("%s removes the defaults of %s", c.Type, strings.Join(names, ", "))
+					return l.checkDefaults(names)
 				})
 			}
 			if golden.Update() && len(now) == len(checks) {
@@ -79,6 +84,15 @@ func TestMatrix(t *testing.T) {
 			}
 		})
 	}
+}
+
+// obeys checks a case against some of the laws, in a subtest with the given name.
+func obeys(t *testing.T, c Case, name string, audit func(*life, *testing.T) error) {
+	t.Run(name, func(t *testing.T) {
+		if _, err := attempt(t, c, check{name, func(l *life) error { return audit(l, t) }}); err != nil {
+			t.Error(err)
+		}
+	})
 }
 
 // run runs one conformance check and returns the text to record as its result. If the test case says that the emulator differs from AWS,

@@ -27,6 +27,8 @@ const (
 	grantBeforeRevoke   law = "Grant before revoke"
 	deletionConfirmed   law = "Gone means gone"
 	noDiffAfterwards    law = "Quiet afterwards"
+	replacedCleanly     law = "Replacements"
+	defaultsRemovable   law = "Defaults"
 )
 
 // violation records that a provider broke one of the rules that all providers must obey.
@@ -54,6 +56,16 @@ func (a *audit) violates(l law, subject, detail string, args ...any) {
 	}
 }
 
+// judge records the outcome of a check that tries one subject once. problem is nil if the check has passed. An exemption for a check that
+// passes is a violation too, so that none outlives its reason.
+func (a *audit) judge(l law, subject string, problem error) {
+	if problem != nil {
+		a.violates(l, subject, "%v", problem)
+	} else if exempt(l, a.c.Type, subject) {
+		a.violations = append(a.violations, violation{l, subject, "the exemption is not needed, so remove it from exemptions.go"})
+	}
+}
+
 func (a *audit) resource() createdResource {
 	return createdResource{id: a.entry.PhysicalID, attributes: a.entry.Attributes, properties: a.entry.Properties}
 }
@@ -61,15 +73,19 @@ func (a *audit) resource() createdResource {
 // checkLaws checks the provider rules in this file, and returns the violations for which the type has no exemption.
 func (l *life) checkLaws() error {
 	a := &audit{life: l}
-	err := a.run()
+	return a.finish(a.run())
+}
+
+// finish deletes what an audit has created. It returns the error that has ended the audit, if any, together with the violations.
+func (a *audit) finish(err error) error {
 	for _, v := range a.violations {
 		err = errors.Join(err, v)
 	}
 	// Clean up, and ignore errors. The checks change the resource behind the provider's back, which may block the deletion of its
 	// dependencies.
-	l.cleanUpAfterFailure()
-	l.all = nil
-	l.order = nil
+	a.cleanUpAfterFailure()
+	a.all = nil
+	a.order = nil
 	return err
 }
 

@@ -75,13 +75,21 @@ func auditOfQueue(t *testing.T, plant func(*queueKind)) error {
 		}
 	}})
 	l.open = func(typeName string) provider.Provider { return providers[typeName] }
-	return (&life{lab: l, c: Case{
+	c := Case{
 		Type: "AWS::SQS::Queue", Named: true,
 		Properties: directtest.Object(`{"QueueName": "q", "DelaySeconds": 5, "VisibilityTimeout": 60, "MessageRetentionPeriod": 3600,
 			"RedriveAllowPolicy": {"redrivePermission": "byQueue", "sourceQueueArns": ["arn:one"]}}`),
 		Change: directtest.Object(`{"DelaySeconds": 7, "VisibilityTimeout": 90, "MessageRetentionPeriod": 86400, "Tags": [{"Key": "theirs", "Value": "1"}],
 			"RedriveAllowPolicy": {"redrivePermission": "byQueue", "sourceQueueArns": ["arn:one", "arn:two"]}}`),
-	}}).checkLaws()
+		Replace: directtest.Object(`{"QueueName": "r"}`),
+		Removed: directtest.Object(`{"DelaySeconds": 0}`),
+	}
+
+	queue := &life{lab: l, c: c}
+	if err := queue.checkLaws(); err != nil {
+		return err
+	}
+	return errors.Join(queue.checkDefaults([]string{"DelaySeconds"}), queue.checkReplacements(t))
 }
 
 // before modifies the SQS queue provider k so that it calls the function "first" each time before it updates the queue's attributes.
@@ -174,6 +182,21 @@ func TestEachLawCatchesAPlantedFault(t *testing.T) {
 				return live, err
 			}
 		}},
+		{replacedCleanly, "a delete addresses the first queue, whichever it is asked for", func(k *queueKind) {
+			remove := k.Delete
+			k.Delete = func(ctx context.Context, c *queueCall) error {
+				c.PhysicalID = "q"
+				return remove(ctx, c)
+			}
+		}},
+		{defaultsRemovable, "an update fails if a default leaves it nothing to send", func(k *queueKind) {
+			before(k, func(_ context.Context, c *queueCall) error {
+				if direct.Text(c.Previous["DelaySeconds"]) == "0" && !c.Changed("DelaySeconds") {
+					return direct.Invalid("there is nothing to send")
+				}
+				return nil
+			})
+		}},
 	} {
 		err := auditOfQueue(t, c.plant)
 		if err == nil {
@@ -191,6 +214,20 @@ func TestEachLawCatchesAPlantedFault(t *testing.T) {
 		if !caught[l.law] {
 			t.Errorf("%q has caught no fault", l.law)
 		}
+	}
+}
+
+func TestAnExemptionThatIsNotNeededIsAViolation(t *testing.T) {
+	a := &audit{life: &life{c: Case{Type: "AWS::IAM::InstanceProfile"}}}
+
+	a.judge(grantBeforeRevoke, "Roles", errors.New("access lapses"))
+	if len(a.violations) != 0 {
+		t.Fatalf("an exempt problem gives %v, want no violation", a.violations)
+	}
+
+	a.judge(grantBeforeRevoke, "Roles", nil)
+	if len(a.violations) != 1 {
+		t.Errorf("an exempt check that passes gives %v, want one violation", a.violations)
 	}
 }
 

@@ -104,6 +104,7 @@ To make that permanent, set ´cloudControl´ in [´cdk.json´](settings.md#setti
 The role then needs [the permissions of Cloud Control and its handlers](permissions.md#stacks).
 
 The choice applies to a resource's next create, update or delete, and recreates nothing. A resource that Cloud Control has created stays with Cloud Control.
+An RDS instance or cluster is always deleted by its SDK provider, because Cloud Control would take a final snapshot whatever the deletion policy says.
 To recreate one with another provider, pass ´--recreate-via-sdk-provider ID´ or ´--recreate-via-cc-api ID´.
 
 ## CloudFormation as the last resort
@@ -243,6 +244,9 @@ var laws = []struct {
 	{grantBeforeRevoke, "Access that both templates allow does not lapse between two calls."},
 	{deletionConfirmed, "A delete that gets a NotFound reads the resource, and is repeated while the resource exists."},
 	{noDiffAfterwards, "After a create or an update, `diff` and `drift` report nothing."},
+	{replacedCleanly, "After a replacement, and after a second one, there is no drift. After its rollback, the old resource is as it was. " +
+		"After the removal, all of them read as gone. This law runs through the engine, for the cases that have `replace`."},
+	{defaultsRemovable, "An update that removes nothing but a property with its default value succeeds without a warning, and changes nothing."},
 }
 
 func writeLaws(b *strings.Builder, coverage []direct.Coverage, cases []Case) error {
