@@ -23,7 +23,6 @@ func (d *differ) mayForceReplacement(c Change) int {
 	if c.Action != ActionUpdate || d.in.ServiceDecides == nil || anythingMayChange(c.Type) {
 		return -1
 	}
-	desired := d.result.Desired[c.LogicalID]
 	edit := d.editOf(c)
 	return slices.IndexFunc(c.Changes, func(pc PropertyChange) bool {
 		if !d.mayDiffer(c.LogicalID, pc) {
@@ -41,20 +40,18 @@ func (d *differ) mayForceReplacement(c Change) int {
 			return false
 		}
 		path := strings.Split(pc.Path, ".")
-		stated, _ := specialCaseReplacement(t, path, d.in.recorded(c.LogicalID).Properties, desired)
+		stated, _ := specialCaseReplacement(t, path, edit.Before, edit.After)
 		if moreSevere(stated, t.Replacement(path)) == schema.ReplaceAlways || t.Provisionable && !t.Updatable {
 			return len(pc.NewRefs) > 0
 		}
-		return d.in.ServiceDecides(c.LogicalID, desired)
+		return d.in.ServiceDecides(c.LogicalID, edit.After)
 	})
 }
 
 // editOf describes an update for package resourcetype. A policy that can't be resolved is left out, and the plan reports the error.
 func (d *differ) editOf(c Change) resourcetype.Edit {
-	edit := resourcetype.Edit{Type: c.Type, After: d.result.Desired[c.LogicalID]}
-	if was := d.in.recorded(c.LogicalID); was != nil {
-		edit.Before = was.Properties
-	}
+	edit := resourcetype.Edit{Type: c.Type}
+	edit.Before, edit.After = d.judged(c.LogicalID, d.in.recorded(c.LogicalID))
 	if resourcetype.HasShards(c.Type) {
 		edit.UpdatePolicy, _ = d.resolver.Resolve(d.in.Template.Resources[c.LogicalID].UpdatePolicy, "UpdatePolicy")
 	}
@@ -64,15 +61,16 @@ func (d *differ) editOf(c Change) resourcetype.Edit {
 // conditional handles an update that may turn out to need a replacement. It decides whether such a replacement is allowed. The user must
 // consent as for any other replacement, for example with --force-stateful-recreation. Without consent the update is still attempted,
 // because the service may apply it in place.
-func (d *differ) conditional(change *Change, was *state.Resource, desired map[string]any) {
+func (d *differ) conditional(change *Change, was *state.Resource) {
 	i := d.mayForceReplacement(*change)
 	if i < 0 {
 		return
 	}
 	t := d.in.lookup(change.Type)
 	retained := change.UpdateReplacePolicy == "Retain" && !t.DeleteBeforeCreate
-	inCluster := resourcetype.ClusterOf(was.ResourceType, was.Properties) != ""
-	name := collision(t, was.Properties, desired)
+	inCluster := resourcetype.ClusterOf(was.ResourceType, was.ResolvedProperties()) != ""
+	name := d.collision(t, change.LogicalID, was)
+	old, desired := d.judged(change.LogicalID, was)
 	warning := diag.Diagnostic{
 		Severity: diag.Warning, Code: "replacement_name_conflict", LogicalID: change.LogicalID, Path: "Properties." + change.Changes[i].Path,
 		Summary: "the update of " + change.LogicalID + " may need a replacement, and would then fail",
@@ -89,7 +87,7 @@ func (d *differ) conditional(change *Change, was *state.Resource, desired map[st
 		change.MayReplace = true
 		change.Changes[i].Replacement = schema.ReplaceMaybe // The schema may not know that.
 		change.Stateful = stateful(t, change.Type)
-		change.DeleteFirst = t.DeleteBeforeCreate || name != "" || (!retained && excludes(change.Type, was.Properties, desired))
+		change.DeleteFirst = t.DeleteBeforeCreate || name != "" || (!retained && excludes(change.Type, old, desired))
 		return
 	}
 	d.diags = append(d.diags, warning)

@@ -31,7 +31,7 @@ func RebuiltIndexes(from, to *state.Resource) []string {
 	if from == nil || to == nil || !resourcetype.Of(to.ResourceType).HasIndexesAndTTL {
 		return nil
 	}
-	return rebuiltIndexes(from.Properties, to.Properties)
+	return rebuiltIndexes(from.ResolvedProperties(), to.ResolvedProperties())
 }
 
 // ttlAttribute returns the attribute of an enabled TTL, or "" if the TTL is disabled or not known yet.

@@ -28,8 +28,8 @@ func (d *differ) successors(id string, added map[string][]string) (ids []string)
 		return nil
 	}
 	for _, other := range added[was.ResourceType] {
-		desired := d.result.Desired[other]
-		if excludes(was.ResourceType, was.Properties, desired) && collision(d.in.lookup(was.ResourceType), was.Properties, desired) == "" {
+		old, desired := d.judged(other, was)
+		if excludes(was.ResourceType, old, desired) && collision(d.in.lookup(was.ResourceType), old, desired) == "" {
 			ids = append(ids, other)
 		}
 	}

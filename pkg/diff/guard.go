@@ -56,10 +56,11 @@ func (d *differ) replacement(c *Change, was *state.Resource) {
 		}
 		return
 	}
-	name := collision(oldType, was.Properties, d.result.Desired[c.LogicalID])
+	name := d.collision(oldType, c.LogicalID, was)
 	switch {
 	case name == "":
-		c.DeleteFirst = !c.Retain && excludes(c.Type, was.Properties, d.result.Desired[c.LogicalID])
+		old, desired := d.judged(c.LogicalID, was)
+		c.DeleteFirst = !c.Retain && excludes(c.Type, old, desired)
 	case d.in.DeleteFirst && !c.Retain:
 		c.DeleteFirst = true
 	default:
@@ -136,9 +137,14 @@ func (d *differ) renames() diag.Diagnostics {
 		if c.Action != ActionDelete || c.DeleteFirst {
 			continue
 		}
-		if name := customName(identityOf(c.Type), d.in.Record.Resources[c.LogicalID].Properties); name != "" {
-			name = resourcetype.Canonical(c.Type) + name
-			leaving[name] = append(leaving[name], c.LogicalID)
+		// A new resource has the text of a reference as its name if the parameter can't be read.
+		was := d.in.Record.Resources[c.LogicalID]
+		key := identityOf(c.Type)
+		for _, name := range slices.Compact([]string{customName(key, was.Properties), customName(key, was.ResolvedProperties())}) {
+			if name != "" {
+				name = resourcetype.Canonical(c.Type) + name
+				leaving[name] = append(leaving[name], c.LogicalID)
+			}
 		}
 	}
 	if len(leaving) == 0 {
@@ -150,7 +156,8 @@ func (d *differ) renames() diag.Diagnostics {
 			continue
 		}
 		key := identityOf(c.Type)
-		for _, old := range leaving[resourcetype.Canonical(c.Type)+customName(key, d.result.Desired[c.LogicalID])] {
+		_, desired := d.judged(c.LogicalID, nil)
+		for _, old := range leaving[resourcetype.Canonical(c.Type)+customName(key, desired)] {
 			diags = append(diags, diag.Diagnostic{
 				Severity: diag.Error, Code: codes.ReplacementNameConflict, LogicalID: c.LogicalID, Path: "Properties." + key[0],
 				Summary: fmt.Sprintf("%s takes the name of %s, which leaves the template", c.LogicalID, old),
@@ -181,7 +188,9 @@ func CoexistAmong(types schema.Registered, a, b *state.Resource) bool {
 		return true
 	}
 	t, _ := types.Lookup(a.ResourceType)
-	return t == nil || !t.DeleteBeforeCreate && collision(t, a.Properties, b.Properties) == "" && !excludes(t.Name, a.Properties, b.Properties)
+	one := a.ResolvedProperties()
+	other := b.ResolvedProperties()
+	return t == nil || !t.DeleteBeforeCreate && collision(t, one, other) == "" && !excludes(t.Name, one, other)
 }
 
 // nameTaken says why a resource can't be created. property is the one that has the custom name.

@@ -283,7 +283,7 @@ func below(pattern, path []string) (rest []string, ok bool) {
 // missing or its value is not a scalar, the result has "" in that place.
 func valuesAt(v any, path []string) []string {
 	if len(path) == 0 {
-		s, _ := jsonvalue.FormatScalar(v)
+		s, _ := jsonvalue.SettingText(v)
 		return []string{s}
 	}
 	if object, ok := v.(map[string]any); ok {

@@ -97,7 +97,7 @@ func (d *differ) publishers(id string, added map[string][]string) (ids []string)
 		return nil
 	}
 	for _, other := range added[snapshot] {
-		if identical(d.result.Desired[other]["RestApiId"], was.Properties["RestApiId"]) {
+		if old, desired := d.judged(other, was); identical(desired["RestApiId"], old["RestApiId"]) {
 			ids = append(ids, other)
 		}
 	}

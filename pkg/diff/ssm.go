@@ -8,6 +8,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/schema"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/template"
@@ -51,6 +52,24 @@ func (d *differ) showSSMValues(change *Change, r *template.Resource, was *state.
 	for _, name := range collections.UnionKeys(was.Properties, desired) {
 		if !reflect.DeepEqual(was.Properties[name], before.Properties[name]) || !reflect.DeepEqual(desired[name], after[name]) {
 			change.takeValues(name, byValue.Changes, recordedValues(was), d.result.SSMValues[id])
+		}
+	}
+}
+
+// showSSMValuesOfNew is showSSMValues for a resource that has nothing to compare with. A value that is not known yet stays a reference.
+func (d *differ) showSSMValuesOfNew(change *Change) {
+	values, read := d.in.SSMValues[change.LogicalID]
+	if !read {
+		return
+	}
+	d.result.SSMValues[change.LogicalID] = values
+
+	known := maps.Clone(values)
+	maps.DeleteFunc(known, func(_ string, value any) bool { return intrinsic.HasUnknown(value) != nil })
+	for i, pc := range change.Changes {
+		if shown := withValues(pc.New, known); !identical(shown, pc.New) {
+			change.Changes[i].New = shown
+			change.Changes[i].FromSSM = true
 		}
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/model/madeup"
+	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/sandbox"
 	"github.com/slipway-cdk/slipway/pkg/sandbox/published"
@@ -31,13 +32,20 @@ func (facts) Zones(_ context.Context, _, region string) ([]string, error) {
 	return []string{region + "a", region + "b", region + "c"}, nil
 }
 
-// SSMParameter implements run.Facts. The names of AWS's public parameters resolve in every account.
+// SSMParameter implements run.Facts. The names of AWS's public parameters resolve in every account. As in GetParameter, a name
+// may end with a colon and a version.
 func (f facts) SSMParameter(ctx context.Context, account, region, name string) (string, error) {
 	if value, ok := published.Parameter(region, name); ok {
 		return value, nil
 	}
-	value, err := f.sandbox.ParameterValue(ctx, sandbox.Caller{Account: account, Region: region}, name, "")
-	return value, missing(err, "")
+
+	var version string
+	if plain, selector, _ := strings.Cut(name, ":"); selector != "" && texts.IsDigits(selector) {
+		name = plain
+		version = selector
+	}
+	value, err := f.sandbox.ParameterValue(ctx, sandbox.Caller{Account: account, Region: region}, name, version)
+	return value, missing(err, version)
 }
 
 // TypeSchema returns the schema of a type that is registered in the sandbox.

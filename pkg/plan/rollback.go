@@ -104,8 +104,8 @@ func overwrites(replacement, old *state.Resource) bool {
 		return false
 	}
 
-	taken := slot.Of("", replacement.ResourceType, replacement.Properties)
-	return slices.ContainsFunc(slot.Of("", old.ResourceType, old.Properties), func(held slot.Slot) bool {
+	taken := slot.Of("", replacement.ResourceType, replacement.ResolvedProperties())
+	return slices.ContainsFunc(slot.Of("", old.ResourceType, old.ResolvedProperties()), func(held slot.Slot) bool {
 		return !held.Shared && !held.Secret && slices.ContainsFunc(taken, held.Same)
 	})
 }

@@ -199,13 +199,14 @@ func heldBy(r *state.Resource, types schema.Registered) (keys []string) {
 		return nil
 	}
 	t, _ := types.Lookup(r.ResourceType)
-	if _, name := diff.FixedName(t, r.Properties); name != "" {
+	sent := r.ResolvedProperties()
+	if _, name := diff.FixedName(t, sent); name != "" {
 		keys = append(keys, "name "+resourcetype.Canonical(r.ResourceType)+name)
 	}
-	for _, held := range slices.Concat(slot.Of("", r.ResourceType, r.Properties), slot.Inline("", r.ResourceType, r.PhysicalID, r.Properties)) {
+	for _, held := range slices.Concat(slot.Of("", r.ResourceType, sent), slot.Inline("", r.ResourceType, r.PhysicalID, sent)) {
 		keys = append(keys, "slot "+held.Key)
 	}
-	if value, known := jsonvalue.FormatScalar(r.Properties[resourcetype.Of(r.ResourceType).Contested]); known {
+	if value, known := jsonvalue.FormatScalar(sent[resourcetype.Of(r.ResourceType).Contested]); known {
 		keys = append(keys, "value "+r.ResourceType+" "+value)
 	}
 	return keys

@@ -239,6 +239,9 @@ func (v *validator) scalar(p *Property, value any, path []string) {
 			return
 		}
 		text, ok := value.(string)
+		if strings.Contains(text, unresolved) {
+			return
+		}
 		if !v.options.Lenient || !ok || !strings.EqualFold(text, "true") && !strings.EqualFold(text, "false") {
 			v.wrongType(path, "true or false")
 		}
@@ -313,7 +316,7 @@ func (v *validator) number(p *Property, value any, path []string) {
 	}
 }
 
-// unresolved is the prefix of a dynamic reference. Such a string may resolve to a number.
+// unresolved is the prefix of a dynamic reference. Such a string may resolve to a number or a boolean.
 const unresolved = "{{resolve:"
 
 func (v *validator) parse(value any) (number float64, literal string, ok bool) {

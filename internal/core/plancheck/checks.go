@@ -222,7 +222,10 @@ func covers(was, now diff.Change) bool {
 		}
 		// A list can lose an item and gain another at the same position, so a path can occur twice.
 		approved := slices.DeleteFunc(slices.Clone(was.Changes), func(q diff.PropertyChange) bool { return q.Path != p.Path })
-		same := func(q diff.PropertyChange) bool { return q.Unknown || p.Unknown || reflect.DeepEqual(q.New, p.New) }
+		same := func(q diff.PropertyChange) bool {
+			readSince := p.FromSSM && !q.Known()
+			return q.Unknown || p.Unknown || readSince || reflect.DeepEqual(q.New, p.New)
+		}
 		if len(approved) > 0 && !slices.ContainsFunc(approved, same) {
 			return false
 		}

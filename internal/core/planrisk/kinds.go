@@ -37,7 +37,7 @@ func retainsOld(c diff.Change) bool {
 
 // IsClusterMember reports whether a deployed resource is a database instance whose data belongs to a cluster. The entry may be nil.
 func IsClusterMember(r *state.Resource) bool {
-	return r != nil && resourcetype.ClusterOf(r.ResourceType, r.Properties) != ""
+	return r != nil && resourcetype.ClusterOf(r.ResourceType, r.ResolvedProperties()) != ""
 }
 
 // RemovalRisksData reports whether the removal of an entry from its stack reaches the approval level "stateful". It knows only the state.
@@ -53,6 +53,6 @@ func Removal(stack map[string]*state.Resource, id string) diff.Change {
 	retained := diff.Retained(r.DeletionPolicy)
 	empties := !retained && physical.Empties(r) && !physical.OnlyEmpties(r)
 	c := diff.Change{LogicalID: id, Type: r.ResourceType, Action: diff.ActionDelete, Retain: retained, Stateful: diff.Stateful(r) || empties}
-	c.StatefulExempt = LeavesLogs(c) || IsClusterMember(r) || IsHarmlessDelete(r.ResourceType, r.Properties)
+	c.StatefulExempt = LeavesLogs(c) || IsClusterMember(r) || IsHarmlessDelete(r.ResourceType, r.ResolvedProperties())
 	return c
 }

@@ -95,7 +95,7 @@ func keysAsWritten(region string, r *state.Resource) []string {
 	}
 	prefix := resourcetype.Canonical(r.ResourceType) + " " + state.Region(region) + " "
 	var keys []string
-	for _, s := range slot.Of(state.Region(region), r.ResourceType, r.Properties) {
+	for _, s := range slot.Of(state.Region(region), r.ResourceType, r.ResolvedProperties()) {
 		if s.Shared {
 			return nil
 		}

@@ -28,7 +28,7 @@ func BlocksDelete(user, r *state.Resource) (blocks bool) {
 	case !MayBeBlocked(r.ResourceType) || resourcetype.IsCustom(user.ResourceType):
 		return false
 	case resourcetype.Of(r.ResourceType).Network.AttachesGateway:
-		return resourcetype.MapsPublicAddress(user.Properties)
+		return resourcetype.MapsPublicAddress(user.ResolvedProperties())
 	}
 	names := Names(r)
 	var ids []string
@@ -36,7 +36,7 @@ func BlocksDelete(user, r *state.Resource) (blocks bool) {
 		ids = strings.Split(r.PhysicalID, "|")
 	}
 	noun := lastNoun().FindString(r.ResourceType)
-	jsonvalue.Walk(user.Properties, nil, func(path []string, leaf any) {
+	jsonvalue.Walk(user.ResolvedProperties(), nil, func(path []string, leaf any) {
 		text, _ := leaf.(string)
 		if text == "" || slices.ContainsFunc(path, freeForm().MatchString) || NamesItself(user.ResourceType, path[0]) {
 			return

@@ -67,7 +67,7 @@ func Empties(part *state.Resource) bool {
 		return false
 	}
 	setting := resourcetype.Of(part.ResourceType).EmptiesIf
-	value, isSet := jsonvalue.FormatScalar(part.Properties[setting[0]])
+	value, isSet := jsonvalue.SettingText(part.ResolvedProperties()[setting[0]])
 	return OnlyEmpties(part) || (isSet && value == setting[1])
 }
 

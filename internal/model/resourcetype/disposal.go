@@ -49,7 +49,7 @@ func Unprotected(value any) (_ any, wasOn bool) {
 		return items, wasOn
 	case map[string]any:
 		object := maps.Clone(v)
-		if v["Key"] == "deletion_protection.enabled" && fmt.Sprint(v["Value"]) == "true" {
+		if v["Key"] == "deletion_protection.enabled" && scalarText(v["Value"]) == "true" {
 			object["Value"] = "false"
 			return object, true
 		}
@@ -63,7 +63,7 @@ func Unprotected(value any) (_ any, wasOn bool) {
 		}
 		return object, wasOn
 	}
-	if off, on := protectionOff[fmt.Sprint(value)]; on {
+	if off, on := protectionOff[scalarText(value)]; on {
 		return off, true
 	}
 	return value, false
@@ -88,7 +88,7 @@ func DeleteNeedsEmpty(typeName string, properties map[string]any) bool {
 		tag := Of("Custom::S3AutoDeleteObjects").EmptiesIfTagged
 		return !jsonvalue.Any(properties["Tags"], func(leaf any) bool { return leaf == tag })
 	case ECRRepository:
-		value, isSet := jsonvalue.FormatScalar(properties["EmptyOnDelete"])
+		value, isSet := jsonvalue.SettingText(properties["EmptyOnDelete"])
 		return !isSet || value == "false"
 	}
 	return false

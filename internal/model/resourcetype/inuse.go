@@ -37,7 +37,7 @@ var undeletableInUse = strings.Fields(`
 func MapsPublicAddress(properties map[string]any) bool {
 	found := properties["Scheme"] == "internet-facing" || properties["AllocationId"] != nil
 	jsonvalue.Walk(properties, nil, func(path []string, leaf any) {
-		if value, _ := jsonvalue.FormatScalar(leaf); value == "true" {
+		if value, _ := jsonvalue.SettingText(leaf); value == "true" {
 			found = found || slices.Contains(path, "PubliclyAccessible") || slices.Contains(path, "AssociatePublicIpAddress")
 		}
 	})

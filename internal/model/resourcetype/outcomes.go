@@ -285,6 +285,6 @@ func sameAsText(a, b any) bool {
 
 // scalarText returns "" for a value that is absent, unknown or not a scalar.
 func scalarText(v any) string {
-	text, _ := jsonvalue.FormatScalar(v)
+	text, _ := jsonvalue.SettingText(v)
 	return text
 }

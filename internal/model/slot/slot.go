@@ -47,8 +47,23 @@ type Placeholder string
 // redacted is the text that the state stores instead of a NoEcho value.
 const redacted = "***"
 
+// reference begins a dynamic reference.
+const reference = "{{resolve:"
+
 // Occupies reports whether resources of the given type are really settings of another resource, as an AWS::SQS::QueuePolicy is of a queue.
 func Occupies(typeName string) bool { return resourcetype.Of(typeName).Slots != nil }
+
+// MayBeShared reports whether several resources of a type may manage one setting.
+func MayBeShared(typeName string) bool {
+	return slices.ContainsFunc(resourcetype.Of(typeName).Slots, func(r resourcetype.Slot) bool { return r.Shared })
+}
+
+// Identifies reports whether a property says which setting a resource of a type manages.
+func Identifies(typeName, property string) bool {
+	return slices.ContainsFunc(resourcetype.Of(typeName).Slots, func(r resourcetype.Slot) bool {
+		return slices.Contains(strings.Fields(strings.ReplaceAll(r.On, "?", "")), property)
+	})
+}
 
 // Of returns the slots of a resource: the settings of other resources that it manages. For example, a queue policy has one slot for each of
 // its queues. A slot is left out if a property that identifies it is missing, or is neither a scalar nor a Placeholder.
@@ -86,6 +101,21 @@ func (s Slot) Same(other Slot) bool { return s.Key == other.Key }
 // until the deploy, so only the others are compared.
 func (s Slot) MayBe(known Slot) bool {
 	return s.Kind == known.Kind && !slices.ContainsFunc(s.Parts, func(part string) bool { return !slices.Contains(known.Parts, part) })
+}
+
+// DiffersOnlyInSecrets reports whether two slots of one kind differ, but only where one of them has a dynamic reference to a secret. Two
+// such references are taken to have different values.
+func (s Slot) DiffersOnlyInSecrets(other Slot) bool {
+	isSecret := func(part string) bool {
+		return strings.Contains(part, reference+"secretsmanager:") || strings.Contains(part, reference+"ssm-secure:")
+	}
+	mayBeEqual := func(a, b string) bool { return a == b || isSecret(a) != isSecret(b) }
+	return !slices.Equal(s.Parts, other.Parts) && slices.EqualFunc(s.Parts, other.Parts, mayBeEqual)
+}
+
+// IsHidden reports whether a NoEcho value or an unresolved dynamic reference hides which setting it is.
+func (s Slot) IsHidden() bool {
+	return s.Secret || slices.ContainsFunc(s.Parts, func(part string) bool { return strings.Contains(part, reference) })
 }
 
 func slotOf(r resourcetype.Slot, region, typeName string, names []string, target any, properties map[string]any) (Slot, bool) {

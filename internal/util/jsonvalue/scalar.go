@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"strconv"
+	"strings"
 )
 
 // ScalarText formats a string, number or boolean as a template parameter value. It returns false for any other type.
@@ -28,4 +29,13 @@ func FormatScalar(v any) (string, bool) {
 		return strconv.FormatFloat(v, 'f', -1, 64), true
 	}
 	return ScalarText(v)
+}
+
+// SettingText is like FormatScalar, but returns "true" and "false" for all spellings of these two, such as "True".
+func SettingText(v any) (string, bool) {
+	text, ok := FormatScalar(v)
+	if strings.EqualFold(text, "true") || strings.EqualFold(text, "false") {
+		return strings.ToLower(text), true
+	}
+	return text, ok
 }

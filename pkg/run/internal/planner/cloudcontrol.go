@@ -29,9 +29,8 @@ func (c routedChange) checkCloudControl() diag.Diagnostics {
 			Next: next + " --cloudformation " + change.Type + ".",
 		})
 	}
-	desired := c.result.Desired[change.LogicalID]
+	before, desired := c.result.Judged(change.LogicalID, workingstate.Entry(c.working.Persisted, change.LogicalID), c.result.Desired[change.LogicalID])
 	after := &state.Resource{ResourceType: change.Type, ProvisionedBy: string(provider.RouteCloudControl), Properties: desired}
-	before := workingstate.Entry(c.working.Persisted, change.LogicalID)
 	updates := change.Action == diff.ActionUpdate && before != nil
 	if updates {
 		after.ProvisionedBy = before.ProvisionedBy
@@ -62,7 +61,7 @@ func (c routedChange) checkCloudControl() diag.Diagnostics {
 // droppedOptions returns the options of a resource's delete that would not reach the service, because Cloud Control deletes it. The executor
 // gives a delete with options to the SDK provider if that knows the resource's physical ID.
 func (planner Planner) droppedOptions(r *state.Resource) []resourcetype.DeleteOption {
-	options := resourcetype.DeleteOptions(r.ResourceType, r.Properties)
+	options := resourcetype.DeleteOptions(r.ResourceType, r.ResolvedProperties())
 	if len(options) == 0 || planner.Providers == nil {
 		return nil
 	}

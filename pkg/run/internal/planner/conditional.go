@@ -37,9 +37,19 @@ func editOf(in diff.Input, id string, desired map[string]any) resourcetype.Edit 
 	return edit
 }
 
+// editOf describes the update of a resource by its values.
+func (c *comparison) editOf(id string) resourcetype.Edit {
+	was, desired := c.result.Judged(id, workingstate.Entry(c.in.Record, id), c.result.Desired[id])
+	edit := editOf(c.in, id, desired)
+	if edit.Type != "" {
+		edit.Before = was.Properties
+	}
+	return edit
+}
+
 // reshards reports whether a change takes the last resort, because only CloudFormation can change a cache's shards in place.
 func (c *comparison) reshards(change diff.Change) bool {
-	return change.Action == diff.ActionUpdate && editOf(c.in, change.LogicalID, c.result.Desired[change.LogicalID]).ReshardsOnline()
+	return change.Action == diff.ActionUpdate && c.editOf(change.LogicalID).ReshardsOnline()
 }
 
 // worstCase turns an update that may need a new resource into a speculative replacement, for which the scheduler tries the update first. It

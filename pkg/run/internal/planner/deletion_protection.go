@@ -97,7 +97,7 @@ func (c *planning) judgeProtection(read *liveRead) diag.Diagnostics {
 			Severity: diag.Warning, Code: "deletion_protection_unchecked", LogicalID: id, Summary: "it is not known whether " + id + " has deletion protection",
 			Detail: read.err.Error(), Next: "The destroy goes on without this check. If the protection is on, " + failsLate + ".",
 		}
-		if protectedBy(read.properties, r.Properties) != "" {
+		if protectedBy(read.properties, r.ResolvedProperties()) != "" {
 			d.Summary = id + " was deployed with deletion protection, and it is not known whether that is still on"
 		}
 		if provider.KindOf(read.err) == provider.KindAccessDenied {
@@ -109,7 +109,7 @@ func (c *planning) judgeProtection(read *liveRead) diag.Diagnostics {
 		t, known := schema.Lookup(r.ResourceType)
 		return read.err != nil || slices.Contains(read.found.Unread, name) || known && slices.Contains(t.WriteOnly, name)
 	}
-	if name := protectedBy(read.properties, r.Properties); name != "" && unreadable(name) {
+	if name := protectedBy(read.properties, r.ResolvedProperties()); name != "" && unreadable(name) {
 		return diag.Diagnostics{deployedWithProtection(id, name)}
 	}
 	return nil
@@ -148,8 +148,9 @@ func (c *planning) warnOfDeletionProtection() (diags diag.Diagnostics) {
 	deleted, _ := c.removals()
 	for _, id := range slices.Sorted(maps.Keys(ws.Record.Resources)) {
 		r := ws.Record.Resources[id]
-		for _, name := range slices.Sorted(maps.Keys(r.Properties)) {
-			if _, on := resourcetype.Unprotected(r.Properties[name]); on && deleted[id] && !ws.Group.Preview && resourcetype.MayProtect(r.ResourceType, name) {
+		sent := r.ResolvedProperties()
+		for _, name := range slices.Sorted(maps.Keys(sent)) {
+			if _, on := resourcetype.Unprotected(sent[name]); on && deleted[id] && !ws.Group.Preview && resourcetype.MayProtect(r.ResourceType, name) {
 				diags = append(diags, deployedWithProtection(id, name))
 			}
 		}

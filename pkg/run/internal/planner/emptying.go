@@ -109,7 +109,7 @@ func (c *planning) markUnemptied() {
 			}
 			store = unused[at]
 		}
-		if store == nil || !resourcetype.DeleteNeedsEmpty(store.ResourceType, store.Properties) {
+		if store == nil || !resourcetype.DeleteNeedsEmpty(store.ResourceType, store.ResolvedProperties()) {
 			continue
 		}
 		all := slices.AppendSeq(slices.Clone(unused), maps.Values(ws.Persisted.Resources))

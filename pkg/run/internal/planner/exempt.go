@@ -85,7 +85,7 @@ func (c *planning) exemptHarmlessDeletes() {
 		}
 		old := c.leaving(change)
 		if r := old.Resource; r != nil {
-			c.plan.View.Changes[i].StatefulExempt = old.Remnant || planrisk.IsHarmlessDelete(r.ResourceType, r.Properties)
+			c.plan.View.Changes[i].StatefulExempt = old.Remnant || planrisk.IsHarmlessDelete(r.ResourceType, r.ResolvedProperties())
 		}
 	}
 }

@@ -62,7 +62,7 @@ func (im *importer) next(ctx context.Context) (imported bool, _ error) {
 	}
 	retained := func(c diff.Change) bool { return c.Action == diff.ActionCreate && diff.Retained(c.DeletionPolicy) }
 	var refused diag.Diagnostics
-	for _, n := range im.lookUpNames(ctx, search, im.redacted(), retained) {
+	for _, n := range im.lookUpNames(ctx, search, wantedIn(im.result), retained) {
 		physicalID, err := n.lookup()
 		if provider.IsThrottled(err) || provider.IsUnavailable(err) {
 			return false, err

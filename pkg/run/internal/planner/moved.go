@@ -13,6 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/schema"
+	"github.com/slipway-cdk/slipway/pkg/secret"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
@@ -48,6 +49,23 @@ func moveCandidates(types schema.Registered, stack string, changes []diff.Change
 		}
 	}
 	return added, removed
+}
+
+// addNamesByValue gives the added and removed resources the names that their dynamic references resolve to.
+func (p *Stack) addNamesByValue() {
+	add := func(r *moveCandidate, properties map[string]any) {
+		for _, name := range givenNames(p.file.Facts.Types, r.typeName, properties) {
+			if !slices.Contains(r.names, name) && !strings.Contains(name, secret.Mask) {
+				r.names = append(r.names, name)
+			}
+		}
+	}
+	for i, r := range p.added {
+		add(&p.added[i], p.wanted[r.id])
+	}
+	for i, r := range p.removed {
+		add(&p.removed[i], r.deployed.ResolvedProperties())
+	}
 }
 
 // givenNames returns the names that the properties give a resource: its custom name, and its primary identifier if they have all of it.

@@ -18,8 +18,8 @@ import (
 // referencePhrase begins the key of the digest of a string with dynamic references.
 const referencePhrase = "the dynamic reference in "
 
-// readOutside sets the digests of the values from outside, if the plan is for an approval or has to match one. Only then are the dynamic
-// references of new resources read before the operations that send them.
+// readOutside sets the digests of the values from outside, if the plan is for an approval or has to match one. For a new resource, they
+// are of the parameters' current values, even if its own stack writes other ones. Saved plans have those digests.
 func (c *comparison) readOutside(ctx context.Context) error {
 	if !c.req.Options.Outline && !isApproved(c.req, c.stack) {
 		return nil
@@ -42,7 +42,7 @@ func (c *comparison) readOutside(ctx context.Context) error {
 		if change.Action == diff.ActionNone || c.plan.file.Pinned[id] != nil || len(c.earlier.ReferredTo(c.stack, map[string]map[string]any{id: wanted})) > 0 {
 			continue
 		}
-		if values, read := c.in.SSMValues[id]; read {
+		if values, read := c.in.SSMValues[id]; read && change.Action != diff.ActionCreate {
 			for text, value := range values {
 				if known, isKnown := value.(string); isKnown {
 					digests[referencePhrase+text] = runstore.Digest(known)

@@ -65,9 +65,20 @@ func (c *comparison) refuseOverwrite(ctx context.Context, change diff.Change, w 
 	all := slot.Of(c.stack.Region, w.Type, w.Properties)
 	t, known := c.facts.Types.Lookup(w.Type)
 	for _, s := range all {
-		if !known || s.Pending || s.Shared || s.Secret || len(s.Parts) == 0 || change.TakesOver != "" || c.ownsSlot(s) {
+		if !known || s.Pending || s.Shared || len(s.Parts) == 0 || change.TakesOver != "" || c.ownsTarget(s) {
 			continue
 		}
+		if s.IsHidden() && !c.keepsHiddenSlot(change, s) {
+			diags = append(diags, diag.Diagnostic{
+				Severity: diag.Error, LogicalID: change.LogicalID, Summary: "the preview might overwrite the " + s.String(),
+				Detail: "a secret, or an SSM parameter that is missing or can't be read, hides the target",
+				Next:   "Name the target with a literal or with a plain SSM parameter that the plan can read, or leave the resource out of previews.",
+			})
+		}
+		if s.IsHidden() || c.ownsSlot(s) {
+			continue
+		}
+
 		properties, _ := slot.Without(w.Properties, slices.DeleteFunc(slices.Clone(all), func(other slot.Slot) bool { return other.Same(s) || len(other.Parts) == 0 }))
 		route, err := c.route(c.req.Options, c.facts.Types, nil, change.LogicalID, w.Type, properties)
 		if err != nil {
@@ -92,14 +103,34 @@ func (c *comparison) refuseOverwrite(ctx context.Context, change diff.Change, w 
 	return diags, nil
 }
 
-// ownsSlot reports whether the stack has a slot already, or its target.
-func (c *comparison) ownsSlot(s slot.Slot) bool {
+// ownsTarget reports whether the target of a slot is a resource of the stack.
+func (c *comparison) ownsTarget(s slot.Slot) bool {
 	for _, r := range c.working.Record.Resources {
-		if r.PhysicalID == s.Parts[0] || r.Attributes["Arn"] == any(s.Parts[0]) || slices.ContainsFunc(slot.Of(c.stack.Region, r.ResourceType, r.Properties), s.Same) {
+		named := r.PhysicalID == s.Parts[0] || r.Attributes["Arn"] == any(s.Parts[0])
+		if named && !slot.Occupies(r.ResourceType) {
 			return true
 		}
 	}
 	return false
+}
+
+// ownsSlot reports whether the stack has a slot already.
+func (c *comparison) ownsSlot(s slot.Slot) bool {
+	for _, r := range c.working.Record.Resources {
+		if slices.ContainsFunc(slot.Of(c.stack.Region, r.ResourceType, r.ResolvedProperties()), s.Same) {
+			return true
+		}
+	}
+	return false
+}
+
+// keepsHiddenSlot reports whether a resource has a slot already. All NoEcho values look alike, so a change of one may name another target.
+func (c *comparison) keepsHiddenSlot(change diff.Change, s slot.Slot) bool {
+	was := c.working.Record.Resources[change.LogicalID]
+	if was == nil || !slices.ContainsFunc(slot.Of(c.stack.Region, was.ResourceType, was.ResolvedProperties()), s.Same) {
+		return false
+	}
+	return !s.Secret || !slices.ContainsFunc(change.Properties(), func(name string) bool { return slot.Identifies(change.Type, name) })
 }
 
 // lostByPreview returns the sorted keys of those resources that another stack owns now, or that somebody has created anew. Only a custom

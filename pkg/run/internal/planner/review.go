@@ -180,7 +180,7 @@ func (c *planning) checkPolicies(ctx context.Context) (diag.Diagnostics, error) 
 	if c.Judge == nil {
 		return nil, diag.Diagnostics{{Severity: diag.Error, Stack: p.View.Stack, Summary: "policies can't be evaluated here"}}
 	}
-	diags := c.Judge(ctx, c.req.Options.Policies, p.View, p.wanted)
+	diags := c.Judge(ctx, c.req.Options.Policies, p.viewForPolicies(), p.wanted)
 	for i := range diags {
 		diags[i].Severity = diag.Error
 	}

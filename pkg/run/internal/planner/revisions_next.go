@@ -87,7 +87,7 @@ func getsEquivalentRevision(result diff.Result, id string, was *state.Resource) 
 	}
 
 	facts := resourcetype.Of(was.ResourceType).Access.Revisions
-	was, desired := result.WithSSMValues(id, was, redactedIn(result, id))
+	was, desired := result.Judged(id, was, redactedIn(result, id))
 	// An update keeps a generated name, and a replacement gets another.
 	keepsName := !now.Pending || (desired[facts.Name] != nil && keepsValues(was.Properties, desired, facts.Name))
 	return keepsName && keepsValues(was.Properties, desired, facts.Roles...)

@@ -162,7 +162,7 @@ func (c routedChange) checkImmutableProperties() (diags diag.Diagnostics) {
 		return nil
 	}
 	change := c.change
-	edit := editOf(c.in, change.LogicalID, c.result.Desired[change.LogicalID])
+	edit := c.editOf(change.LogicalID)
 	next := "Revert the change, or give the resource a new logical ID, which creates a new resource and deletes this one."
 	if planrisk.IsStateful(change.Type) {
 		next = "Revert the change. With a new logical ID you would get a new resource, without the data of this one."

@@ -18,8 +18,10 @@ import (
 // wantedSlot is a resource of the template, with the data that decisions about slots need.
 type wantedSlot struct {
 	Type string
-	// Properties are redacted, and have a slot.Placeholder for what is not known yet.
-	Properties   map[string]any
+	// Properties are redacted. They have the values of plain SSM parameters, and a slot.Placeholder for what is not known yet.
+	Properties map[string]any
+	// Spelled has the dynamic references in place of those values.
+	Spelled      map[string]any
 	Dependencies []string
 	// ConstructPath is set only for a resource that occupies slots.
 	ConstructPath string
@@ -106,9 +108,9 @@ func (s *stackSlots) add(id string, deleted map[string]bool) {
 	switch {
 	case was == nil:
 	case slot.Occupies(was.ResourceType):
-		before = slot.Of(s.ref.Region, was.ResourceType, was.Properties)
+		before = slot.Of(s.ref.Region, was.ResourceType, was.ResolvedProperties())
 	case len(after) == 0:
-		before = slot.Inline(s.ref.Region, was.ResourceType, was.PhysicalID, was.Properties)
+		before = slot.Inline(s.ref.Region, was.ResourceType, was.PhysicalID, was.ResolvedProperties())
 		inline = true
 		if s.changes[id].Action != diff.ActionReplace {
 			after = slot.Inline(s.ref.Region, want.Type, was.PhysicalID, want.Properties)

@@ -143,7 +143,7 @@ func (d *decision) taken(from holding) bool {
 // resource's other slots.
 func (d *decision) soleSuccessor(held []holding, from holding) bool {
 	inherited := map[string]bool{}
-	for _, sl := range slot.Of(from.Region, from.Resource.ResourceType, from.Resource.Properties) {
+	for _, sl := range slot.Of(from.Region, from.Resource.ResourceType, from.Resource.ResolvedProperties()) {
 		key := keyOf(d.ref.Account, sl)
 		inherited[key] = true
 		if slices.ContainsFunc(d.owners[key], func(other holding) bool { return other.arrives() && !sameResource(other, held[0]) }) {
@@ -173,18 +173,20 @@ func (d *decision) takeOver(id string, from holding, shared bool) {
 		e.Resource = &entry
 	}
 	if shared {
-		e.Properties = respelled(from.Resource, want.Properties, from.remains())
+		e.Properties = respelled(from.Resource, want, from.remains())
 	}
 	d.Edits = append(d.Edits, e)
 }
 
 // respelled returns the properties of a shared slot as the new owner spells them, so that "6" instead of "tcp" causes no replacement. A
 // new Description causes an update, unless the other owner stays, because the two would then overwrite each other.
-func respelled(was *state.Resource, wanted map[string]any, otherStays bool) map[string]any {
+func respelled(was *state.Resource, want wantedSlot, otherStays bool) map[string]any {
+	wanted := want.Properties
 	properties := maps.Clone(wanted)
 	for _, name := range slices.Concat(slices.Collect(maps.Keys(wanted)), []string{"Description"}) {
 		_, pending := wanted[name].(slot.Placeholder)
-		if pending || intrinsic.HasUnknown(wanted[name]) != nil || wanted[name] == secret.Mask || name == "Description" && !otherStays {
+		sameSpelling := reflect.DeepEqual(want.Spelled[name], was.Properties[name])
+		if pending || sameSpelling || intrinsic.HasUnknown(wanted[name]) != nil || wanted[name] == secret.Mask || name == "Description" && !otherStays {
 			if properties[name] = was.Properties[name]; properties[name] == nil {
 				delete(properties, name)
 			}
@@ -221,17 +223,26 @@ func (d *decision) refuseRival(h holding) bool {
 	return false
 }
 
-// refuseSecret reports the error if a new resource and a removed one may have the same slot, and a NoEcho value hides whether they do.
+// refuseSecret reports the error if a new resource and a removed one may have the same slot, and a secret hides whether they do.
 func (d *decision) refuseSecret(h holding) bool {
 	if h.Change != request.SlotCreated || h.slot.Pending {
 		return false
 	}
 	for _, other := range d.holdings {
-		if other.Change == request.SlotRemoved && (h.slot.Secret || other.slot.Secret) && other.slot.Kind == h.slot.Kind && !d.changes[other.LogicalID].Retain {
-			d.refuse(h, "deleting "+other.LogicalID+" might also delete "+h.LogicalID,
-				"a NoEcho value hides whether both are the same "+h.slot.Kind, refactorOrSplit(other, h, d.ref.Account))
-			return true
+		if other.Change != request.SlotRemoved || other.slot.Kind != h.slot.Kind || d.changes[other.LogicalID].Retain {
+			continue
 		}
+
+		hiddenBy := "a NoEcho value"
+		if !h.slot.Secret && !other.slot.Secret {
+			if !h.slot.DiffersOnlyInSecrets(other.slot) {
+				continue
+			}
+			hiddenBy = "a reference to a secret"
+		}
+		d.refuse(h, "deleting "+other.LogicalID+" might also delete "+h.LogicalID,
+			hiddenBy+" hides whether both are the same "+h.slot.Kind, refactorOrSplit(other, h, d.ref.Account))
+		return true
 	}
 	return false
 }
@@ -307,7 +318,7 @@ func (d *decision) release(held []holding) {
 	}
 	if len(kept) == old && (replaced || change.Action == diff.ActionDelete) {
 		d.HeldBy[id] = by
-	} else if rest, ok := slot.Without(was.Properties, kept); ok {
+	} else if rest, ok := slot.Without(was.ResolvedProperties(), kept); ok {
 		d.Edits = append(d.Edits, SlotEdit{LogicalID: id, Properties: rest})
 	}
 }

@@ -6,8 +6,10 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
+	"github.com/slipway-cdk/slipway/internal/model/restore"
 	"github.com/slipway-cdk/slipway/internal/model/slot"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
@@ -16,6 +18,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
+	"github.com/slipway-cdk/slipway/pkg/secret"
 )
 
 // slotPlan is what the plan of a stack knows about slots.
@@ -158,9 +161,18 @@ func (c *comparison) reportSlots(diags diag.Diagnostics) {
 func (c *comparison) wantedSlots() map[string]wantedSlot {
 	from := &origins{tree: c.stack.Constructs, template: c.template}
 	wanted := make(map[string]wantedSlot, len(c.result.Desired))
-	for id, properties := range c.redacted() {
+	recorded := sync.OnceValue(c.recordedSSMValues)
+	for id, properties := range wantedIn(c.result) {
+		if secret.HasReference(properties) {
+			// A parameter that can't be read is taken to be unchanged. Otherwise its resource would seem to give up its slot.
+			if was := workingstate.Entry(c.working.Persisted, id); was != nil {
+				properties = restore.WithPins(properties, restore.Pins(was.Resolved()))
+			}
+			properties = restore.WithPins(properties, recorded())
+		}
+
 		r := c.template.Resources[id]
-		w := wantedSlot{Type: r.Type, Properties: properties, Dependencies: c.result.Dependencies[id]}
+		w := wantedSlot{Type: r.Type, Properties: properties, Spelled: redactedIn(c.result, id), Dependencies: c.result.Dependencies[id]}
 		if slot.Occupies(r.Type) {
 			w.Properties, w.ConstructPath = maps.Clone(properties), from.of(id).ConstructPath
 			w.ReadsNested = slices.ContainsFunc(w.Dependencies, func(on string) bool {
@@ -173,6 +185,17 @@ func (c *comparison) wantedSlots() map[string]wantedSlot {
 		wanted[id] = w
 	}
 	return wanted
+}
+
+// recordedSSMValues returns the values that the stack's resources were sent, by the string with the dynamic reference.
+func (c *comparison) recordedSSMValues() map[string]string {
+	values := map[string]string{}
+	if rec := c.working.Persisted; rec != nil {
+		for _, id := range slices.Sorted(maps.Keys(rec.Resources)) {
+			maps.Copy(values, restore.Pins(rec.Resources[id].Resolved()))
+		}
+	}
+	return values
 }
 
 // withPlaceholders replaces an unknown value, or the unknown items of a list, with placeholders. Two placeholders are equal if they come
@@ -229,7 +252,7 @@ func (c *planning) keepHeldSlotsInReplay(ctx context.Context) error {
 	}
 	staying := make(map[string]wantedSlot, len(rec.Resources))
 	for id, r := range rec.Resources {
-		staying[id] = wantedSlot{Type: r.ResourceType, Properties: r.Properties}
+		staying[id] = wantedSlot{Type: r.ResourceType, Properties: r.ResolvedProperties()}
 	}
 	var deletes []diff.Change
 	for _, op := range p.file.Plan.Operations {

@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/slipway-cdk/slipway/internal/model/restore"
 	"github.com/slipway-cdk/slipway/internal/model/slot"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -45,16 +46,17 @@ func (s *stackSlots) Order(p plan.Plan) plan.Plan {
 }
 
 // JoinSlot returns the entry for a new resource whose shared slot another resource of the stack fills already, or nil. Nothing has to be
-// created then.
-func JoinSlot(region string, record *state.Record, typeName string, properties map[string]any) *state.Resource {
-	wanted := slot.Of(region, typeName, properties)
+// created then. resolved has the values of the plain SSM parameters in the properties.
+func JoinSlot(region string, record *state.Record, typeName string, properties map[string]any, resolved []state.Resolved) *state.Resource {
+	wanted := slot.Of(region, typeName, restore.WithPins(properties, restore.Pins(resolved)))
 	if len(wanted) != 1 || !wanted[0].Shared || wanted[0].Secret {
 		return nil
 	}
 	for _, id := range slices.Sorted(maps.Keys(record.Resources)) {
-		if r := record.Resources[id]; r.ResourceType == typeName && slices.ContainsFunc(slot.Of(region, typeName, r.Properties), wanted[0].Same) {
+		if r := record.Resources[id]; r.ResourceType == typeName && slices.ContainsFunc(slot.Of(region, typeName, r.ResolvedProperties()), wanted[0].Same) {
 			entry := *r
 			entry.Properties = properties
+			entry.SetResolved(resolved)
 			return &entry
 		}
 	}
@@ -64,7 +66,7 @@ func JoinSlot(region string, record *state.Record, typeName string, properties m
 // SlotStillHeld reports whether other resources of the stack hold all slots of a resource that is about to be deleted. stays reports
 // whether the run keeps the resource with the given logical ID.
 func SlotStillHeld(region string, record *state.Record, deleted *state.Resource, stays func(id string) bool) bool {
-	open := slot.Of(region, deleted.ResourceType, deleted.Properties)
+	open := slot.Of(region, deleted.ResourceType, deleted.ResolvedProperties())
 	if len(open) == 0 || slices.ContainsFunc(open, func(sl slot.Slot) bool { return sl.Secret }) {
 		return false
 	}

@@ -80,7 +80,8 @@ func ownersIn(ref runlog.StackRef, record *state.Record) (owners []request.SlotH
 
 // slotsOf returns the slots that a deployed resource fills, including its inline ones.
 func slotsOf(region string, r *state.Resource) []slot.Slot {
-	return append(slot.Of(region, r.ResourceType, r.Properties), slot.Inline(region, r.ResourceType, r.PhysicalID, r.Properties)...)
+	sent := r.ResolvedProperties()
+	return append(slot.Of(region, r.ResourceType, sent), slot.Inline(region, r.ResourceType, r.PhysicalID, sent)...)
 }
 
 // Between returns the owners of the slots that concern one of the planned stacks and at least one other stack. changing is true if the

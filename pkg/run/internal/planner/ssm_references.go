@@ -4,11 +4,13 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"maps"
+	"fmt"
 	"slices"
+	"strings"
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/slipway-cdk/slipway/internal/aws/awscall"
 	"github.com/slipway-cdk/slipway/internal/model/madeup"
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/internal/model/restore"
@@ -24,7 +26,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/secret"
-	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
 // An update sends the current values of its dynamic references. This file reads those of plain SSM parameters, so that the plan shows and
@@ -42,6 +43,14 @@ type ssmRead struct {
 	value string
 	plain bool
 	err   error
+	// forCreate is true if only new resources have the reference.
+	forCreate bool
+}
+
+// ssmReader is a resource that changes, with its redacted properties.
+type ssmReader struct {
+	properties map[string]any
+	isNew      bool
 }
 
 // computeWithSSMValues is Compute with the values of the references in the resources that change. A value may change an attribute, and so
@@ -60,25 +69,26 @@ func (c *comparison) computeWithSSMValues(ctx context.Context) (diag.Diagnostics
 		if err := c.readSSM(ctx, readers, own); err != nil {
 			return nil, err
 		}
-		for id, properties := range readers {
-			c.in.SSMValues[id] = c.ssmValuesOf(id, properties, own)
+		for id, reader := range readers {
+			c.in.SSMValues[id] = c.ssmValuesOf(id, reader.properties, own)
 		}
 	}
 }
 
-// newSSMReaders returns the redacted properties of the updated and replaced resources that have or had a reference, and have no values
-// yet. A nested stack passes its references on, and its own plan reads them.
-func (c *comparison) newSSMReaders() map[string]map[string]any {
-	readers := map[string]map[string]any{}
+// newSSMReaders returns the created, updated and replaced resources that have or had a reference, and have no values yet.
+// A nested stack passes its references on, and its own plan reads them.
+func (c *comparison) newSSMReaders() map[string]ssmReader {
+	readers := map[string]ssmReader{}
 	for _, change := range c.result.Changes {
 		id := change.LogicalID
-		changes := change.Action == diff.ActionUpdate || change.Action == diff.ActionReplace
+		isNew := change.Action == diff.ActionCreate
+		changes := isNew || change.Action == diff.ActionUpdate || change.Action == diff.ActionReplace
 		if !changes || resourcetype.IsStack(change.Type) || c.in.SSMValues[id] != nil {
 			continue
 		}
 		properties := redactedIn(c.result, id)
-		if len(ssmReferencesIn(properties))+len(c.in.Record.Resources[id].Resolved()) > 0 {
-			readers[id] = properties
+		if len(ssmReferencesIn(properties)) > 0 || (!isNew && len(c.in.Record.Resources[id].Resolved()) > 0) {
+			readers[id] = ssmReader{properties: properties, isNew: isNew}
 		}
 	}
 	return readers
@@ -94,7 +104,7 @@ func ssmReferencesIn(v any) []intrinsic.DynamicReference {
 
 // readSSM reads the parameters of some resources that the deployment does not write. It does not use the run's cache, which would keep a
 // value from before an earlier stack has changed it.
-func (c *comparison) readSSM(ctx context.Context, readers map[string]map[string]any, own map[string]resolver.Written) error {
+func (c *comparison) readSSM(ctx context.Context, readers map[string]ssmReader, own map[string]resolver.Written) error {
 	if c.plan.ssmReads == nil {
 		if err := c.takeShownSSM(ctx); err != nil {
 			return err
@@ -102,23 +112,26 @@ func (c *comparison) readSSM(ctx context.Context, readers map[string]map[string]
 	}
 
 	var due []string
-	for _, properties := range readers {
-		for _, ref := range ssmReferencesIn(properties) {
-			_, read := c.plan.ssmReads[ref.Text]
+	forUpdate := map[string]bool{}
+	for _, reader := range readers {
+		for _, ref := range ssmReferencesIn(reader.properties) {
+			earlier, read := c.plan.ssmReads[ref.Text]
+			read = read && (reader.isNew || !earlier.forCreate)
 			if _, written := c.earlier.Writes(c.stack, ref, own); !read && (!written || ref.Version != "") {
 				due = append(due, ref.Text)
+				forUpdate[ref.Text] = forUpdate[ref.Text] || !reader.isNew
 			}
 		}
 	}
 	due = collections.SortUnique(due)
 
-	source := &secret.Resolver{Source: c.Sealing.Secrets}
+	sources := map[bool]*secret.Resolver{true: {Source: c.Sealing.Secrets}, false: {Source: undecryptedParameters{c.Facts.Account}}}
 	reads := make([]ssmRead, len(due))
 	var reading errgroup.Group
 	reading.SetLimit(concurrentSSMReads)
 	for i, text := range due {
 		reading.Go(func() error {
-			resolved, err := source.Resolve(ctx, secret.Where{Account: c.stack.Account, Region: c.stack.Region}, text)
+			resolved, err := sources[forUpdate[text]].Resolve(ctx, secret.Where{Account: c.stack.Account, Region: c.stack.Region}, text)
 			value, _ := resolved.Value.(string)
 			// A custom resource may still write what the sandbox has made up. A reference within a pinned value would be resolved.
 			unfit := (c.facts.Pseudo.Simulated && madeup.HasMissing(value)) || secret.HasReference(value)
@@ -132,10 +145,32 @@ func (c *comparison) readSSM(ctx context.Context, readers map[string]map[string]
 	_ = reading.Wait() // The reads have the errors.
 
 	for i, text := range due {
+		reads[i].forCreate = !forUpdate[text]
 		c.plan.ssmReads[text] = reads[i]
 	}
 	c.plan.ssmMayChange = c.earlier.MayWrite(c.req, c.stack) != ""
 	return ctx.Err()
+}
+
+// undecryptedParameters is a secret.Source that decrypts nothing, so that the plan of a create needs no access to a secret or its key.
+type undecryptedParameters struct{ account resolver.Account }
+
+// Parameter returns secret.ErrNotFound for a SecureString too.
+func (p undecryptedParameters) Parameter(ctx context.Context, in secret.Where, name, version string) (secret.Parameter, error) {
+	value, err := p.account.SSMParameter(ctx, in.Account, in.Region, strings.TrimSuffix(name+":"+version, ":"))
+	switch {
+	case err == nil:
+		return secret.Parameter{Value: value}, nil
+	case awscall.Denied(err):
+		return secret.Parameter{}, fmt.Errorf("%w (%s)", secret.ErrDenied, awscall.Code(err))
+	case awscall.Temporary(err), awscall.Unanswered(err):
+		return secret.Parameter{}, fmt.Errorf("%w: %w", secret.ErrUnavailable, err)
+	}
+	return secret.Parameter{}, secret.ErrNotFound
+}
+
+func (undecryptedParameters) SecretString(context.Context, secret.Where, string, string, string) (string, error) {
+	return "", secret.ErrNotFound
 }
 
 // takeShownSSM begins the reads with the values of the plan that was shown, so that the run sends those. Under an approval, the run reads
@@ -157,11 +192,12 @@ func (c *comparison) takeShownSSM(ctx context.Context) error {
 	return nil
 }
 
-// shownSSM returns the values that the stack's run has to send, by dynamic reference.
+// shownSSM returns the values that the stack's run has to send, by dynamic reference. The run reads those of a create again,
+// because a custom resource or a nested stack may have written them since.
 func (p *Stack) shownSSM() map[string]string {
 	values := map[string]string{}
 	for text, read := range p.ssmReads {
-		if read.plain && !p.ssmMayChange {
+		if read.plain && !read.forCreate && !p.ssmMayChange {
 			values[text] = read.value
 		}
 	}
@@ -197,9 +233,10 @@ func (c *comparison) ssmValuesOf(id string, properties map[string]any, own map[s
 }
 
 // pinSSMValues makes the run send the values that the plan has judged. An update that the comparison has not found, such as the revert of
-// drift, sends the recorded ones.
+// drift, sends the recorded ones. A create that waits for a possible writer of its parameters reads them when it starts.
 func (c *comparison) pinSSMValues(context.Context) error {
 	pinned := collections.Merge(c.plan.file.Pinned)
+	followsWriter := c.writersFollowed()
 	for _, change := range c.result.Changes {
 		id := change.LogicalID
 		values, judged := c.result.SSMValues[id]
@@ -213,7 +250,8 @@ func (c *comparison) pinSSMValues(context.Context) error {
 			}
 		}
 
-		if len(pins) > 0 && !resourcetype.IsStack(change.Type) {
+		readsLate := change.Action == diff.ActionCreate && len(pins) > 0 && followsWriter(id)
+		if len(pins) > 0 && !readsLate && !resourcetype.IsStack(change.Type) {
 			pinned[id] = pins
 			c.plan.file.Pinned = pinned
 		}
@@ -221,11 +259,33 @@ func (c *comparison) pinSSMValues(context.Context) error {
 	return nil
 }
 
+// writersFollowed returns a function that reports whether a resource waits for the change of a custom resource or a nested stack, directly
+// or not. Either may write any parameter.
+func (c *comparison) writersFollowed() func(id string) bool {
+	writers := map[string]bool{}
+	for _, change := range c.result.Changes {
+		if change.Action != diff.ActionNone && (resourcetype.IsCustom(change.Type) || resourcetype.IsStack(change.Type)) {
+			writers[change.LogicalID] = true
+		}
+	}
+
+	known := map[string]bool{}
+	var follows func(id string) bool
+	follows = func(id string) bool {
+		if _, visited := known[id]; !visited {
+			known[id] = slices.ContainsFunc(c.result.Dependencies[id], func(on string) bool { return writers[on] || follows(on) })
+		}
+		return known[id]
+	}
+	return follows
+}
+
 // warnOfUnreadSSM names the references whose values the plan could not compare.
 func (c *comparison) warnOfUnreadSSM() diag.Diagnostics {
 	var unread []string
 	for text, read := range c.plan.ssmReads {
-		if read.err != nil {
+		mayComeLater := read.forCreate && errors.Is(read.err, secret.ErrNotFound)
+		if read.err != nil && !mayComeLater {
 			unread = append(unread, text)
 		}
 	}
@@ -240,20 +300,4 @@ func (c *comparison) warnOfUnreadSSM() diag.Diagnostics {
 		d.Next = "Allow ssm:GetParameter to the role that makes the plan."
 	}
 	return diag.Diagnostics{d}
-}
-
-// currentWithSSMValues returns Stack.current.
-func (c *comparison) currentWithSSMValues() *state.Record {
-	if len(c.result.SSMValues) == 0 {
-		return c.working.Persisted
-	}
-
-	current := *c.working.Persisted
-	current.Resources = maps.Clone(current.Resources)
-	for id := range c.result.SSMValues {
-		if was := current.Resources[id]; was != nil {
-			current.Resources[id], _ = c.result.WithSSMValues(id, was, c.result.Desired[id])
-		}
-	}
-	return &current
 }

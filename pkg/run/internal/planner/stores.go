@@ -86,7 +86,7 @@ type stackStores struct {
 func existingStore(stack runlog.StackRef, id string, r *state.Resource) store {
 	s := store{
 		stack: stack, logicalID: id, typeName: r.ResourceType, physicalID: r.PhysicalID, entry: r, name: physical.LastWord(r.PhysicalID),
-		label: stack.Name + "/" + construct.NewOrigin(r.ConstructPath(), "").Label(id), cluster: resourcetype.ClusterOf(r.ResourceType, r.Properties),
+		label: stack.Name + "/" + construct.NewOrigin(r.ConstructPath(), "").Label(id), cluster: resourcetype.ClusterOf(r.ResourceType, r.ResolvedProperties()),
 	}
 	if names := givenNames(nil, r.ResourceType, r.Properties); len(names) > 0 && strings.HasSuffix(r.PhysicalID, names[0]) && len(names[0]) >= len(s.name) {
 		s.name = names[0]

@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/slipway-cdk/slipway/internal/model/slot"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/planner"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
@@ -31,10 +32,11 @@ func (s *StackTurn) stays(id string, phase plan.Phase) bool {
 // joinSlot ends a create without calling a provider if the stack already has an identical resource, such as a security group rule. It
 // reports whether it did.
 func (s *StackTurn) joinSlot(ctx context.Context, planned plan.Operation, in runstore.OperationInput) (bool, error) {
-	if planned.Action != plan.ActionCreate || in.Secrets != nil {
+	if planned.Action != plan.ActionCreate || in.Secrets != nil || !slot.MayBeShared(planned.Type) {
 		return false, nil
 	}
-	entry := planner.JoinSlot(s.Header.Stack.Region, s.working.Record, planned.Type, in.Recordable())
+	properties := in.Recordable()
+	entry := planner.JoinSlot(s.Header.Stack.Region, s.working.Record, planned.Type, properties, s.Sealing.Sent(ctx, in, properties))
 	if entry == nil {
 		return false, nil
 	}
