@@ -46,7 +46,12 @@ var secretKinds = map[string]any{
 	"Key":     "{{resolve:secretsmanager:object:SecretString:password}}",
 	"Secure":  "{{resolve:ssm-secure:/secure}}",
 	"Answer":  object{"Fn::GetAtt": []any{"Handler", "Password"}},
+	"Hidden":  object{"Ref": "Hidden"},
 }
+
+// hiddenReference is the value of the NoEcho parameter Hidden, so its own text is a secret too. It names a plain parameter, whose value is
+// secret only for that reason.
+const hiddenReference = "{{resolve:ssm:/hidden-name}}"
 
 // secretForms returns one template expression for each way of putting the secret v into a property, such as Fn::Join or Fn::Sub.
 func secretForms(v any) object {
@@ -66,6 +71,9 @@ func sentForms(kind string, round int) map[string]string {
 	encoded, part := v, strings.Split(v, "&")[0]
 	if reference, ok := secretKinds[kind].(string); ok {
 		encoded, part = reference, v
+	}
+	if kind == "Hidden" {
+		encoded, part = hiddenReference, v
 	}
 	return map[string]string{"Alone": v, "Joined": "has " + v, "Inside": "has " + v, "Encoded": base64.StdEncoding.EncodeToString([]byte(encoded)), "Part": part}
 }
@@ -102,6 +110,7 @@ func secretsApp(round int) object {
 	return object{"Resources": resources, "Outputs": outputs, "Parameters": object{
 		"Given":   object{"Type": "String", "NoEcho": true, "AllowedPattern": "[^x].*"},
 		"Default": object{"Type": "String", "NoEcho": true, "Default": secretOf("Default", round)},
+		"Hidden":  object{"Type": "String", "NoEcho": true},
 		"Round":   object{"Type": "String"}, "State": object{"Type": "String", "Default": "ENABLED"},
 	}}
 }
@@ -124,6 +133,13 @@ func (a secretProvider) Update(ctx context.Context, req provider.Request) (provi
 	}
 	p, err := a.Provider.Update(ctx, req)
 	return withSecretResponse(req, p), err
+}
+
+func (a secretProvider) Delete(ctx context.Context, req provider.Request) (provider.Progress, error) {
+	if a.failsWorkgroups && strings.HasSuffix(req.LogicalID, "Group") {
+		return provider.Progress{}, &provider.Error{Kind: provider.KindInvalid, Code: "Refused", Message: quoted(req.Previous)}
+	}
+	return a.Provider.Delete(ctx, req)
 }
 
 func withSecretResponse(req provider.Request, p provider.Progress) provider.Progress {
@@ -258,13 +274,15 @@ func (s *leakScanner) live(round int) {
 }
 
 func TestASecretIsFoundNowhereButInTheCallToAWS(t *testing.T) {
-	s := leakScanner{inProcess: newInProcess(t, "{}"), forms: []string{marker, hex.EncodeToString([]byte(marker))}}
+	s := leakScanner{inProcess: newInProcess(t, "{}"), forms: []string{marker, hiddenReference, hex.EncodeToString([]byte(marker))}}
 	for before := range 3 {
 		digits := base64.RawStdEncoding.EncodeToString([]byte(strings.Repeat(" ", before) + marker))
 		s.forms = append(s.forms, digits[before+min(before, 1):len(digits)-1])
 	}
 	s.write("manifest.json", testfiles.Manifest(testfiles.Stack{ID: "Source"}, testfiles.Stack{ID: "App"}))
-	s.write("Source.json", `{"Parameters":{"Whole":{"Type":"String","NoEcho":true},"Object":{"Type":"String","NoEcho":true},"Secure":{"Type":"String","NoEcho":true}},"Resources":{
+	s.write("Source.json", `{"Parameters":{"Whole":{"Type":"String","NoEcho":true},"Object":{"Type":"String","NoEcho":true},"Secure":{"Type":"String","NoEcho":true},
+		"Plain":{"Type":"String","NoEcho":true}},"Resources":{
+		"Fourth":{"Type":"AWS::SSM::Parameter","Properties":{"Name":"/hidden-name","Type":"String","Value":{"Ref":"Plain"}}},
 		"First":{"Type":"AWS::SecretsManager::Secret","Properties":{"Name":"whole","SecretString":{"Ref":"Whole"}}},
 		"Second":{"Type":"AWS::SecretsManager::Secret","Properties":{"Name":"object","SecretString":{"Ref":"Object"}}},
 		"Third":{"Type":"AWS::SSM::Parameter","Properties":{"Name":"/secure","Type":"String","Value":{"Ref":"Secure"}}}}}`)
@@ -294,19 +312,19 @@ func TestASecretIsFoundNowhereButInTheCallToAWS(t *testing.T) {
 		{1, false, "deploy Source --yes VALUES", exitDone, "SUCCEEDED", 0},
 		{1, false, "diff App --verbose VALUES", exitDone, "***", 0},
 		{1, false, "deploy App --yes VALUES EVENTS", exitDone, "SUCCEEDED", 1},
-		{1, false, "deploy App --yes --json VALUES EVENTS", exitDone, `"unchanged": 43`, 0},
+		{1, false, "deploy App --yes --json VALUES EVENTS", exitDone, `"unchanged": 50`, 0},
 		{1, false, "diff App --json", exitDone, `"differences": false`, 0},
 		// This deploy must keep the secrets, although they are not passed again.
-		{1, false, "deploy App --yes --json --parameters State=DISABLED", exitDone, `"updated": 30`, 1},
+		{1, false, "deploy App --yes --json --parameters State=DISABLED", exitDone, `"updated": 35`, 1},
 		{1, false, "deploy App --yes --parameters Given=x" + marker, exitFailed, "AllowedPattern", 0},
 		{2, false, "deploy Source --yes VALUES", exitDone, "SUCCEEDED", 0},
 		{2, false, "diff App --json VALUES", exitDone, `"differences": true`, 0},
 		{2, false, "deploy App --yes --verbose VALUES EVENTS", exitDone, "SUCCEEDED", 2},
-		{2, false, "drift App --json", exitDone, `"inSync": 36`, 0},
-		{2, false, "drift App --verbose MEDDLED", exitFailed, "12 modified", 0},
+		{2, false, "drift App --json", exitDone, `"inSync": 42`, 0},
+		{2, false, "drift App --verbose MEDDLED", exitFailed, "14 modified", 0},
 		{2, true, "drift App --revert --yes --json", exitPartial, "Refused", 2},
-		{2, false, "deploy App --yes --on-drift revert VALUES", exitDone, "6 updated", 2},
-		{2, false, "drift App --accept --yes --json MEDDLED", exitDone, "12 accepted", 0},
+		{2, false, "deploy App --yes --on-drift revert VALUES", exitDone, "7 updated", 2},
+		{2, false, "drift App --accept --yes --json MEDDLED", exitDone, "14 accepted", 0},
 		{2, false, "scrub App --yes VALUES", exitDone, "nothing to change", 0},
 		{2, false, "state mv App GivenFunction Moved --yes", exitDone, "to Moved", 0},
 		{2, false, "state pull App", exitDone, "***", 0},
@@ -329,13 +347,14 @@ func TestASecretIsFoundNowhereButInTheCallToAWS(t *testing.T) {
 		{3, false, "state show App --json", exitDone, `"AnswerAlone": "***"`, 0},
 		{3, false, "state show App --json", exitDone, `"stackInstanceId": "<withheld>"`, 0},
 		{3, false, "deploy App --yes VALUES EVENTS", exitDone, "SUCCEEDED", 0},
+		{3, true, "destroy App --yes --json EVENTS", exitPartial, "Refused", 0},
 		{3, false, "destroy App --yes --json EVENTS", exitDone, "SUCCEEDED", 0},
 	} {
 		s.step, refuses = fmt.Sprintf("%d: %s", i, c.command), c.refuses
 		password, _ := json.Marshal(object{"password": secretOf("Key", c.round)})
 		for file, v := range map[string]object{
-			"Source.values": {"Whole": secretOf("Whole", c.round), "Object": string(password), "Secure": secretOf("Secure", c.round)},
-			"App.values":    {"Given": secretOf("Given", c.round), "Round": strconv.Itoa(c.round)},
+			"Source.values": {"Whole": secretOf("Whole", c.round), "Object": string(password), "Secure": secretOf("Secure", c.round), "Plain": secretOf("Hidden", c.round)},
+			"App.values":    {"Given": secretOf("Given", c.round), "Hidden": hiddenReference, "Round": strconv.Itoa(c.round)},
 			"App.json":      secretsApp(c.round),
 		} {
 			body, _ := json.Marshal(v)

@@ -78,10 +78,8 @@ func TestADynamicReferenceIsResolvedForTheProviderAlone(t *testing.T) {
 	}
 	check()
 	// A deletion needs none of it.
-	asked := source.asked
-	if h = w.destroy(); h.Result != runlog.ResultSucceeded || source.asked != asked {
-		t.Errorf("%s, asked %d times more", h.Result, source.asked-asked)
-	}
+	source.fails = secret.ErrDenied
+	w.succeeded(w.destroy())
 }
 
 func TestADynamicReferenceThatCannotBeResolvedFailsItsResource(t *testing.T) {

@@ -2,6 +2,7 @@ package run_test
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"testing"
 	"testing/synctest"
@@ -22,7 +23,7 @@ func timeout(seconds string) object {
 func hasTimeout(w *world, want string) {
 	w.Helper()
 	is := w.record("App").Resources["A"]
-	if is.Properties["VisibilityTimeout"] != want || w.cloud.live[is.PhysicalID].Properties["VisibilityTimeout"] != want {
+	if is.Properties["VisibilityTimeout"] != want || w.cloud.live[is.PhysicalID].Properties["VisibilityTimeout"] != json.Number(want) {
 		w.Errorf("A is recorded as %v and is %v, want %s", is.Properties, w.cloud.live[is.PhysicalID].Properties, want)
 	}
 	if j := w.journal(); j != nil {

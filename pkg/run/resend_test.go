@@ -2,6 +2,7 @@ package run_test
 
 import (
 	"context"
+	"encoding/json"
 	"maps"
 	"testing"
 
@@ -41,7 +42,7 @@ func TestOnlyTheReferenceToARecreatedResourceIsSentAgain(t *testing.T) {
 	w := topicWorld(t, template)
 	w.succeeded(w.deploy(template, recreateTopic), calls("delete T", "create T", "update Reader"), silent("not written again"))
 	update := w.cloud.steps("update Reader")[0]
-	same(w, "the previous properties", map[string]any{"DelaySeconds": "5"}, update.previous)
+	same(w, "the previous properties", map[string]any{"DelaySeconds": json.Number("5")}, update.previous)
 	w.cloud.forget()
 	w.succeeded(w.deploy(template), calls())
 }

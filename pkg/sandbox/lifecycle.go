@@ -225,6 +225,7 @@ func (o *operation) update() error {
 		}
 		keepOmitted(o.typeName, row.model, before, desired)
 	}
+	keepSecretValue(o.typeName, row.model, desired)
 	filled := renew(o.t, before, desired, row.filled)
 	for _, path := range o.t.CreateOnly {
 		// The patch was applied to the readable properties, so the result lacks write-only values. Copy back those that are also

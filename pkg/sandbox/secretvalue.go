@@ -101,6 +101,14 @@ func isSuffix(arn, partial string) bool {
 	return ok && len(rest) == 6
 }
 
+// keepSecretValue copies a secret's value into an update that has none, because UpdateSecret then leaves it as it is
+// (https://docs.aws.amazon.com/secretsmanager/latest/apireference/API_UpdateSecret.html).
+func keepSecretValue(typeName string, model, desired map[string]any) {
+	if typeName == secretType && desired["SecretString"] == nil && desired["GenerateSecretString"] == nil && model["SecretString"] != nil {
+		desired["SecretString"] = model["SecretString"]
+	}
+}
+
 func secretText(arn string, model map[string]any) (string, bool) {
 	if text, ok := model["SecretString"].(string); ok {
 		return text, true

@@ -64,9 +64,12 @@ func (e *ReferenceError) Error() string {
 func (e *ReferenceError) Unwrap() error { return e.Err }
 
 // Resolver resolves dynamic references (https://docs.aws.amazon.com/AWSCloudFormation/latest/UserGuide/dynamic-references.html). It
-// reads each parameter and secret once, and is safe for concurrent use. Create one per run, so that the run sees consistent values.
+// reads each parameter and secret once, and is safe for concurrent use.
 type Resolver struct {
 	Source Source
+	// Known has values that are not read again, by the text of their references. If it is not nil, Resolve adds those that it reads. The
+	// Resolver then serves only one account and region.
+	Known map[string]Parameter
 
 	mu    sync.Mutex
 	cache map[string]*cached
@@ -107,7 +110,7 @@ func (r *Resolver) Resolve(ctx context.Context, in Where, v any) (Resolved, erro
 		value, seen := values[ref.Text]
 		if !seen {
 			var err error
-			if value, err = r.value(ctx, in, ref); err != nil {
+			if value, err = r.remembered(ctx, in, ref); err != nil {
 				return out, &ReferenceError{Reference: ref.Text, Err: err}
 			}
 			values[ref.Text] = value
@@ -135,6 +138,24 @@ func (r *Resolver) Resolve(ctx context.Context, in Where, v any) (Resolved, erro
 	return out, nil
 }
 
+// remembered is value, for a Resolver that may have Known.
+func (r *Resolver) remembered(ctx context.Context, in Where, ref intrinsic.DynamicReference) (Parameter, error) {
+	r.mu.Lock()
+	value, known := r.Known[ref.Text]
+	r.mu.Unlock()
+	if known {
+		return value, nil
+	}
+
+	value, err := r.value(ctx, in, ref)
+	if err == nil && r.Known != nil {
+		r.mu.Lock()
+		r.Known[ref.Text] = value
+		r.mu.Unlock()
+	}
+	return value, err
+}
+
 func (r *Resolver) value(ctx context.Context, in Where, ref intrinsic.DynamicReference) (Parameter, error) {
 	if r.Source == nil {
 		return Parameter{}, errors.New("there is nothing here that can resolve it")
@@ -156,14 +177,7 @@ func (r *Resolver) value(ctx context.Context, in Where, ref intrinsic.DynamicRef
 	if err != nil || ref.JSONKey == "" {
 		return whole, err
 	}
-	field, err := r.field(whole.Value, ref.JSONKey)
-	if err != nil {
-		// The secret may have gained the key since this run first read it. A SecretTargetAttachment adds the database's host, for example.
-		if whole, err = r.once(key+"\x00"+ref.JSONKey, read); err == nil {
-			field, err = r.field(whole.Value, ref.JSONKey)
-		}
-	}
-	whole.Value = field
+	whole.Value, err = r.field(whole.Value, ref.JSONKey)
 	return whole, err
 }
 

@@ -18,15 +18,20 @@ func (s *oneSecret) SecretString(context.Context, Where, string, string, string)
 	return s.text, nil
 }
 
-func TestAKeyThatASecretGainsDuringARunIsFound(t *testing.T) {
-	source := &oneSecret{text: `{"password": "first"}`}
-	r := &Resolver{Source: source}
-	for _, step := range []struct{ key, want string }{{"password", "first"}, {"host", "db.example.com"}, {"password", "first"}} {
-		got, err := r.Resolve(t.Context(), Where{}, "{{resolve:secretsmanager:db:SecretString:"+step.key+"}}")
-		if err != nil || got.Value != step.want || got.Secrets[step.want] == "" {
-			t.Errorf("the key %s gives %+v, want the secret %q: %v", step.key, got, step.want, err)
-		}
-		source.text = `{"password": "second", "host": "db.example.com"}`
+func TestAKnownValueIsNotReadAgain(t *testing.T) {
+	const reference = "{{resolve:secretsmanager:db:SecretString:password}}"
+	first := &Resolver{Source: &oneSecret{text: `{"password": "first"}`}, Known: map[string]Parameter{}}
+	if _, err := first.Resolve(t.Context(), Where{}, reference); err != nil {
+		t.Fatal(err)
+	}
+
+	second := &Resolver{Source: &oneSecret{text: `{"password": "second"}`}, Known: first.Known}
+	got, err := second.Resolve(t.Context(), Where{}, reference)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got.Secrets["first"] != reference {
+		t.Errorf("the result is %+v, want the first password as a secret", got)
 	}
 }
 

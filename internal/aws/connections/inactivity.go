@@ -8,6 +8,8 @@ import (
 	"strings"
 	"sync/atomic"
 	"time"
+
+	"github.com/slipway-cdk/slipway/internal/aws/requestlog"
 )
 
 const (
@@ -36,6 +38,10 @@ func (stalledError) Temporary() bool { return true }
 
 // Do implements aws.HTTPClient.
 func (c *client) Do(r *http.Request) (*http.Response, error) {
+	if err := requestlog.Inspect(r); err != nil {
+		return nil, err
+	}
+
 	w := &watchdog{limit: Inactivity}
 	if r.Method == http.MethodPost && strings.HasSuffix(r.URL.Path, "/invocations") {
 		w.limit += invocationTime

@@ -4,9 +4,11 @@ import (
 	"encoding/json"
 	"strconv"
 
+	"github.com/slipway-cdk/slipway/internal/model/ownstack"
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
+	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
@@ -23,7 +25,7 @@ func Pins(references []state.Resolved) map[string]string {
 
 // WithPins replaces the strings that have a pinned value. Such a value may still have references to secrets.
 func WithPins(properties map[string]any, pinned map[string]string) map[string]any {
-	if len(pinned) == 0 {
+	if len(pinned) == 0 || properties == nil {
 		return properties
 	}
 	return jsonvalue.Map(properties, func(leaf any) any {
@@ -48,6 +50,27 @@ func CountUpdate(r *state.Resource) {
 	if resourcetype.Of(r.ResourceType).GeneratedBy != "" {
 		r.Extra = collections.Merge(r.Extra, map[string]json.RawMessage{revisionField: json.RawMessage(strconv.Itoa(Revision(r) + 1))})
 	}
+}
+
+// HasVersionedValue reports whether an entry has a redacted value that an update can restore without knowing it. The SDK provider of a
+// Secrets Manager secret does that by the version's ID.
+func HasVersionedValue(r *state.Resource) bool {
+	bySDK := r.ProvisionedBy != string(provider.RouteCloudControl) && ownstack.Of(r) == nil
+	return resourcetype.Of(r.ResourceType).GeneratedBy != "" && bySDK && r.Properties[resourcetype.LiteralSecret] == redacted
+}
+
+// redacted is what the state stores in place of a secret (docs/maintainers/state-format.md#secrets).
+const redacted = "***"
+
+// WithoutVersionedValue returns the part of an entry that an update needs in order to return to it. r may be nil.
+func WithoutVersionedValue(r *state.Resource) *state.Resource {
+	if r == nil || !HasVersionedValue(r) {
+		return r
+	}
+
+	needed := *r
+	needed.Properties = collections.Omit(r.Properties, resourcetype.LiteralSecret)
+	return &needed
 }
 
 // MayStartEmpty reports whether an app misses nothing if a revert creates a stateful resource of this type anew.

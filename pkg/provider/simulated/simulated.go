@@ -167,7 +167,10 @@ func (d *Direct) progress(ctx context.Context, req provider.Request, ev sandbox.
 			}
 			return provider.Progress{}, fmt.Errorf("reading %s back: %w", req.LogicalID, err)
 		}
-		return provider.Progress{Done: true, PhysicalID: ev.Identifier, Attributes: snap.Attributes, Observed: snap.Properties, Unstable: returnsEarly(req)}, nil
+		return provider.Progress{
+			Done: true, PhysicalID: ev.Identifier, Attributes: snap.Attributes, Observed: snap.Properties, Unstable: returnsEarly(req),
+			Warning: versionWarning(req),
+		}, nil
 	case "FAILED", "CANCEL_COMPLETE":
 		failure := &provider.Error{
 			Kind: cloudcontrol.HandlerKind(ev.Operation, ev.ErrorCode), Code: ev.ErrorCode,
@@ -226,4 +229,14 @@ func wrap(err error) error {
 		return provider.Refined(&provider.Error{Kind: cloudcontrol.APIKind(refusal.Code), Code: refusal.Code, Message: refusal.Message, Err: err})
 	}
 	return &provider.Error{Kind: provider.KindUnavailable, Undecided: true, Err: err}
+}
+
+// versionWarning returns the warning for a rollback that the SDK provider would make by restoring an earlier version of a secret, or "".
+func versionWarning(req provider.Request) string {
+	generator := resourcetype.Of(req.Type).GeneratedBy
+	hasValue := req.Properties[resourcetype.LiteralSecret] != nil || req.Properties[generator] != nil
+	if !req.Undoing || generator == "" || hasValue || req.Previous[resourcetype.LiteralSecret] == nil {
+		return ""
+	}
+	return "the secret keeps its current value, because the sandbox does not restore an earlier version"
 }

@@ -77,6 +77,8 @@ func (e Executor) fail(ctx context.Context, p provider.Provider, req provider.Re
 	case perr.Code == provider.CodeStopped:
 		op.Code = codes.Stopped
 		op.Young = false
+	case perr.Code == secrets.CodeAddressUnknown:
+		op.Young = false
 	case perr.Undecided:
 		perr = retry.Unresolved(perr, op.Doubts)
 	case perr.Kind == provider.KindImmutable && call.replaceable:

@@ -20,6 +20,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/secrets"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/secret"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -64,6 +65,14 @@ func (c *providerCall) observed(live *provider.Snapshot) (drift.Subject, map[str
 	redacted.ObservedProperties = redactor.Properties(redacted.ObservedProperties)
 	subject.Resource = &redacted
 	now := collections.Merge(redactor.Properties(live.Properties))
+
+	// A read redacts a whole property if it may echo an earlier secret. A redacted value is no evidence of drift.
+	jsonvalue.Walk(live.Properties, nil, func(path []string, leaf any) {
+		if was, recorded := jsonvalue.At(redacted.ObservedProperties, path); recorded && leaf == secret.Mask {
+			now = jsonvalue.ReplaceIn(now, path, was)
+		}
+	})
+
 	for _, name := range live.Unread {
 		subject.Unread[name] = drift.NotRead
 	}
@@ -189,6 +198,7 @@ func (e Executor) revertDrift(ctx context.Context, c *providerCall, unredacted p
 	reading := c.req
 	reading.Properties = nil
 	reading.Previous = c.before.Properties
+	unredacted = workingstate.ReadingAsSent(unredacted, c.before)
 	reading.AlsoRead = slices.DeleteFunc(slices.Clone(subject.AlsoRead()), func(name string) bool { return !slices.Contains(drifted, name) })
 	redactor := e.Sealing.RedactorFor(ctx, c.before)
 	read := lazy.Shared(func() (map[string]any, error) {

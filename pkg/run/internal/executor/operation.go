@@ -142,6 +142,7 @@ func (e Executor) execute(ctx context.Context, o Invocation, input runstore.Oper
 	}
 
 	o.trail = requestlog.Continue(op.Requests)
+	e.Sealing = e.Sealing.ForOperation(o.RunID, op)
 	op, err = e.callProvider(leased, o, input, op, now.Add(clock.Span(e.Clock)(o.Slice)))
 	if err != nil {
 		return runlog.Op{}, err
@@ -169,6 +170,12 @@ func (e Executor) execute(ctx context.Context, o Invocation, input runstore.Oper
 		op.FinishedAt = e.Clock.Now()
 		op.Waiting = ""
 		op.OnlyReads = false
+	}
+	switch {
+	case op.Status.Ended() && !retry.Due(op):
+		op.References = nil
+	case op.References == nil:
+		op.References = e.Sealing.KeptReferences(ctx)
 	}
 	recorded, err := e.record(ctx, o, input, op, resultEvent(op))
 	if err != nil {
@@ -255,6 +262,7 @@ func intent(runID string, input runstore.OperationInput, last runlog.Op, now tim
 	op.Drifted = last.Drifted
 	op.Former = last.Former
 	op.Overwritten = last.Overwritten
+	op.References = last.References
 	op.OnlyReverts = input.TakesOver || (input.Revert != nil && input.Revert.Only)
 	if input.Uncounted {
 		op.Failures = last.Failures

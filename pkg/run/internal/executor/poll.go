@@ -43,7 +43,7 @@ func (e Executor) peek(ctx context.Context, o Invocation, input runstore.Operati
 	}
 	req.OwnStack = chosen.ownStack
 	req.Operation = runstore.IdempotencyToken(o.RunID, op.OpID, op.Action, 0)
-	p, req, err := e.Sealing.Reveal(ctx, chosen.provider, input, req)
+	p, req, err := e.Sealing.ForOperation(o.RunID, op).Reveal(ctx, chosen.provider, input, req)
 	if err != nil {
 		return provider.Progress{}, err
 	}

@@ -4,6 +4,7 @@ package observer
 
 import (
 	"context"
+	"errors"
 	"maps"
 	"slices"
 
@@ -130,6 +131,8 @@ func (s Stack) Observe(ctx context.Context, id string, subject drift.Subject, up
 	case provider.IsNotFound(err):
 		o.Status = tasks.Deleted
 		return o
+	case errors.Is(err, workingstate.ErrPlaceholder):
+		return o.Unchecked(workingstate.ErrPlaceholder.Error())
 	case provider.IsUnsupported(err):
 		return o.Unchecked("its type can't be read")
 	case subject.BaselineRefused():

@@ -2,6 +2,7 @@ package observer
 
 import (
 	"context"
+	"errors"
 	"maps"
 	"slices"
 	"time"
@@ -40,6 +41,10 @@ func (s Stack) Read(ctx context.Context, id string, r *state.Resource, also ...s
 		maps.DeleteFunc(req.Previous, func(name string, _ any) bool { return !slices.Contains(req.Schema().CreateOnly, name) })
 	}
 	found, err := p.Read(ctx, req)
+	if errors.Is(err, workingstate.ErrPlaceholder) { // That error quotes nothing, and its redaction would drop the cause.
+		return found, err
+	}
+
 	redactor := s.Redactor(ctx, r)
 	found.Properties = redactor.Properties(found.Properties)
 	found.Attributes = redactor.Attributes(found.Attributes)

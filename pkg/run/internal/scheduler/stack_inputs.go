@@ -136,7 +136,7 @@ func (s *StackTurn) resolve(ctx context.Context, planned plan.Operation, link bo
 			why).WithCode("state_conflict"), planned.LogicalID)
 	case planned.Action == plan.ActionDelete || planned.Action == plan.ActionForget:
 		in.FinalSnapshot, in.Signals = s.finalSnapshot(planned, before, ""), s.signalsAfterUndo(planned, before)
-		return in, nil
+		return in, s.addSentSecrets(ctx, &in, before)
 	case plan.RoleOf(planned.ID).Undo:
 		if planned.DeleteFirst && before != nil {
 			in.FinalSnapshot = s.finalSnapshot(planned, before, before.UpdateReplacePolicy)

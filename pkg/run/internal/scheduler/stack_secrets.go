@@ -1,6 +1,7 @@
 package scheduler
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -8,11 +9,14 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/model/physical"
 	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/secrets"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/secret"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
@@ -40,6 +44,51 @@ func (s *StackTurn) restoreSecrets(ctx context.Context, undone runlog.Op, in *ru
 	}
 	places := s.File.Facts.Places(s.Sealing, s.Request.Stacks[0], s.tmpl, s.File.Masked)
 	return places.RestoreAttributes(ctx, in, earlier.Resources[in.Operation.LogicalID], workingstate.Readable(earlier))
+}
+
+// addSentSecrets gives a delete the secrets that may address its resource, if this deployment has them. It has those of a resource that it
+// has created, and the unchanged ones of a resource that it has replaced.
+func (s *StackTurn) addSentSecrets(ctx context.Context, in *runstore.OperationInput, deleted *state.Resource) error {
+	planned := in.Operation
+	if planned.Action != plan.ActionDelete || provider.IsCustom(planned.Type) || plan.Unrestorable(deleted) == "" {
+		return nil
+	}
+
+	runID := cmp.Or(s.File.Of, s.Header.RunID)
+	op, found := s.Ops[planned.LogicalID]
+	if s.File.Of != "" {
+		var err error
+		op, err = s.Runs.Op(ctx, runID, planned.LogicalID)
+		if err != nil && !errors.Is(err, runlog.ErrNotFound) {
+			return fmt.Errorf("reading %s of run %s: %w", planned.LogicalID, runID, err)
+		}
+		found = err == nil
+	}
+	if !found || op.Wave == 0 {
+		return nil
+	}
+
+	forward, err := s.Waves.Operation(ctx, runID, op.Wave, op.OpID)
+	if err != nil && !runstore.IsAbsent(err) && !errors.Is(err, runstore.ErrNotInWave) {
+		return err
+	}
+	if !forward.Creates() || forward.Secrets == nil {
+		return nil
+	}
+
+	replaced, err := workingstate.DecodeResource(forward.Before)
+	isOld := plan.RoleOf(planned.ID).Old
+	switch {
+	case !isOld && op.PhysicalID == deleted.PhysicalID:
+		in.Attempted = forward.Properties
+	case isOld && physical.SameID(replaced, deleted):
+		in.Attempted = deleted.Properties
+		for _, path := range forward.Secrets.Same {
+			sent, _ := secret.At(forward.Properties, path)
+			in.Attempted = secret.ReplaceIn(in.Attempted, path, sent)
+		}
+	}
+	return err
 }
 
 // stateBeforeRun returns the state with the entries that the run's updates and replacements started from.

@@ -29,15 +29,16 @@
 //     The sidecar also gets the attributes of a custom resource, encrypted. [Places.OpenSealed] reads them in later runs.
 //  6. Other stacks. [Relay] passes secret outputs through the vault to the other stacks of the deployment.
 //  7. Rollback. [RestoreForRollback] reuses the values that the forward operation was sent. An earlier value can't be restored,
-//     except from sealed attributes ([Places.RestoreAttributes]).
+//     except from sealed attributes ([Places.RestoreAttributes]) and from the versions of a Secrets Manager secret.
 //  8. The end. When the root run ends, the engine purges its vault and calls [Resolvers.Forget]. Only "***", the digests and the
 //     sealed attributes remain.
 //  9. Later reads. Commands such as drift have no vault entry, so a [Redactor] redacts a live resource at the positions where its state
 //     has secrets.
 //
-// A dynamic reference ({{resolve:…}}) takes a shorter path, and its value never enters the vault. The operation's input and the state
-// have the text of the reference. [Vault.Reveal] resolves it just before the request, and a secret value in the response is replaced with
-// the reference again. Only the values of SSM parameters that are not secret may be stored ([Vault.Plain]).
+// A dynamic reference ({{resolve:…}}) takes a shorter path. The operation's input and the state have the text of the reference.
+// [Vault.Reveal] resolves it when the operation begins, and a secret value in the response is replaced with the reference again. An
+// operation that outlasts its invocation keeps the values, encrypted, until it ends ([Vault.KeptReferences]). Only the values of SSM
+// parameters that are not secret may be stored in clear text ([Vault.Plain]). A reference inside a secret is redacted like that secret.
 //
 // # Files
 //
@@ -49,6 +50,7 @@
 //     and migrated resources, two checks of a plan, and a diff without the key.
 //   - sealed.go: the encrypted attributes in the sidecar.
 //   - relay.go: secret outputs between stacks.
-//   - references.go, references_plain.go, references_sent.go, resolvers.go: dynamic references and their cache.
+//   - references*.go, resolvers.go: dynamic references, their previous values and their caches.
+//   - placeholders.go: deletes and removals whose previous values stay unknown.
 //   - redactor.go, redactor_reveal.go: reading and updating a live resource outside of a deploy.
 package secrets

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
@@ -15,7 +16,7 @@ import (
 
 // RestoreForRollback fills in the secrets of a rollback operation, whose properties come from the state and so have "***". It uses the
 // values that the forward operation was sent. If the run has changed a secret, the earlier value is not stored anywhere and can't be
-// restored. old has the sidecar's digests from before the run.
+// restored, unless AWS keeps it as a version. old has the sidecar's digests from before the run.
 func RestoreForRollback(in *runstore.OperationInput, forward runstore.OperationInput, old map[string]string, succeeded bool) error {
 	before := digestsBefore(in, forward, old)
 	for _, text := range slices.Sorted(maps.Keys(before)) {
@@ -24,6 +25,12 @@ func RestoreForRollback(in *runstore.OperationInput, forward runstore.OperationI
 			continue
 		}
 		sent, ok := secret.At(forward.Properties, path)
+		isSame := ok && forward.Secrets != nil && forward.Secrets.Masked[text] == before[text]
+		if text == resourcetype.LiteralSecret && !isSame && in.RestoresByVersion() {
+			in.Secrets = cmp.Or(in.Secrets, &runstore.OperationSecrets{Masked: map[string]string{}})
+			in.Secrets.Masked[text] = before[text]
+			continue
+		}
 		if !ok || forward.Secrets == nil {
 			return diag.Diagnostics{{
 				Severity: diag.Error, Code: "secret_missing", LogicalID: in.Operation.LogicalID, Path: "Properties." + strings.Join(path, "."),

@@ -11,7 +11,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/secret"
-	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
 // earlier describes the secrets that a resource has from earlier deploys. The run may not have their values.
@@ -30,10 +29,7 @@ func earlierSecrets(input runstore.OperationInput) earlier {
 	if !updates && input.Operation.Action != plan.ActionDelete || input.Nested() {
 		return earlier{}
 	}
-	var before state.Resource
-	if runstore.Unmarshal(input.Before, &before) != nil {
-		return earlier{}
-	}
+	before := entryOf(input)
 	e := earlier{stored: before.Properties, masked: jsonvalue.Contains(before.Properties, secret.Mask)}
 	if !e.masked && (!updates || !secret.HasReference(e.stored)) {
 		return earlier{}

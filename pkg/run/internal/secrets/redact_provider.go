@@ -68,6 +68,7 @@ func (m redactingProvider) progress(p provider.Progress) provider.Progress {
 	p.Effective = m.object(p.Effective)
 	p.Observed = m.read(p.Observed)
 	p.Skipped = m.message(p.Skipped)
+	p.Warning = m.message(p.Warning)
 	p.Waiting = m.message(p.Waiting)
 	p.Outstanding.Leaves = m.message(p.Outstanding.Leaves)
 	if p.Retrying != nil {

@@ -33,7 +33,7 @@ type Redactor struct {
 // Resolve resolves the dynamic references in a value, with the account, region and role of the stack in ctx.
 func (vault Vault) Resolve(ctx context.Context, v any) (secret.Resolved, error) {
 	a := acting.Of(ctx)
-	return vault.Resolvers.of(vault.Secrets, a.RunID, &a.Role).Resolve(ctx, secret.Where{Account: a.Stack.Account, Region: a.Stack.Region}, v)
+	return vault.resolver(a.RunID, &a.Role).Resolve(ctx, secret.Where{Account: a.Stack.Account, Region: a.Stack.Region}, v)
 }
 
 // RedactorFor returns the Redactor for a resource of the stack in ctx. A reference that can't be resolved is treated as a secret, unless

@@ -1,109 +1,121 @@
 package secrets
 
 import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/model/restore"
+	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
-	"github.com/slipway-cdk/slipway/pkg/schema"
 	"github.com/slipway-cdk/slipway/pkg/secret"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// inReferences copies current, and takes the leaf from resolved wherever expression has a dynamic reference.
-func inReferences(expression, resolved, current any) any {
-	switch x := expression.(type) {
-	case map[string]any:
-		r, okR := resolved.(map[string]any)
-		s, okS := current.(map[string]any)
-		if !okR || !okS {
-			return current
-		}
-		out := make(map[string]any, len(s))
-		for k, v := range s {
-			out[k] = inReferences(x[k], r[k], v)
-		}
-		return out
-	case []any:
-		r, okR := resolved.([]any)
-		s, okS := current.([]any)
-		if !okR || !okS || len(r) != len(x) || len(s) != len(x) {
-			return current
-		}
-		out := make([]any, len(x))
-		for i := range x {
-			out[i] = inReferences(x[i], r[i], s[i])
-		}
-		return out
-	}
-	if secret.HasReference(expression) {
-		return resolved
-	}
-	return current
+// references resolves the dynamic references of one request, and collects what must be redacted from the responses.
+type references struct {
+	vault Vault
+	input runstore.OperationInput
+	// before is the resource's entry in the state, or an empty one.
+	before *state.Resource
+	// opened has the request's values from the vault. A reference inside one of them is hidden: its text and its value are both secret.
+	opened []any
+	// named maps each secret to the reference that takes its place. masked has the hidden references and their values.
+	named  map[string]string
+	masked []any
+	// unavailable is true if a previous value is unknown because its service did not respond.
+	unavailable bool
 }
 
-// lastObserved returns a function that looks up the value that was last read for a property, or nil if none was. For two kinds of property
-// the function returns the desired value instead: a create-only property can't have changed, and a custom resource is sent all properties
-// with every update anyway.
-func lastObserved(in runstore.OperationInput, t *schema.Type) func(property string, now any) any {
-	var before state.Resource
-	// After a failed update, the resource may no longer have the observed values.
-	if in.Attempted != nil || runstore.Unmarshal(in.Before, &before) != nil {
-		before.ObservedProperties = nil
-	}
-	return func(property string, now any) any {
-		if provider.IsCustom(t.Name) || slices.Contains(t.CreateOnly, property) {
-			return now
+// desired returns the desired properties with their references resolved. declared has them with their vault references opened.
+func (r *references) desired(ctx context.Context, declared map[string]any) (map[string]any, error) {
+	// This checks the form of the references, and the size of all their values together.
+	if secret.HasReference(r.input.Properties) {
+		if _, err := r.resolve(ctx, restore.WithPins(r.input.Properties, r.input.Pinned)); err != nil {
+			return nil, err
 		}
-		return before.ObservedProperties[property]
 	}
+
+	var failure error
+	out := declared
+	digested := map[string]any{}
+	eachReference(declared, func(at secret.Path, text string) {
+		if failure != nil || (r.isHidden(text) && r.isCustom()) {
+			return
+		}
+
+		value, isSecret, err := r.text(ctx, text, r.input.Pinned)
+		if err != nil {
+			failure = fmt.Errorf("Properties.%s: %w", strings.Join(at, "."), err)
+			return
+		}
+		out = secret.ReplaceIn(out, at, value)
+		if isSecret {
+			digested[at.Key()] = value
+		}
+	})
+	r.vault.operation.digested = digested
+	return out, failure
 }
 
-// sentBefore returns the stored properties with the values that their dynamic references had when they were sent. A provider that sends
-// only changes compares with these. The values come from the observed properties. If a value is secret or can't be read, the reference
-// stays unresolved. It then differs from the desired value, so the property is sent again.
-func sentBefore(recorded, expressions, resolved map[string]any, observed func(property string, now any) any) map[string]any {
-	out := make(map[string]any, len(recorded))
-	for k, v := range recorded {
-		out[k] = v
-		if secret.HasReference(v) {
-			out[k] = asObserved(v, expressions[k], observed(k, resolved[k]))
-		}
+// text resolves the references in one string. pins has the values that strings with references to plain parameters must get.
+func (r *references) text(ctx context.Context, text string, pins map[string]string) (value string, isSecret bool, _ error) {
+	if r.isHidden(text) {
+		value, err := r.hiddenText(ctx, text)
+		return value, true, err
 	}
-	return out
+
+	if pinned, ok := pins[text]; ok {
+		text = pinned
+	}
+	resolved, err := r.resolve(ctx, text)
+	if err != nil {
+		return "", false, err
+	}
+
+	maps.Copy(r.named, resolved.Secrets)
+	return resolved.Value.(string), len(resolved.Secrets) > 0, nil
 }
 
-// asObserved replaces each dynamic reference in recorded with the observed value, if expression has the same reference at that position.
-func asObserved(recorded, expression, observed any) any {
-	switch was := recorded.(type) {
-	case map[string]any:
-		x, okX := expression.(map[string]any)
-		s, okS := observed.(map[string]any)
-		if !okX || !okS {
-			return recorded
-		}
-		out := make(map[string]any, len(was))
-		for k, v := range was {
-			out[k] = asObserved(v, x[k], s[k])
-		}
-		return out
-	case []any:
-		x, okX := expression.([]any)
-		s, okS := observed.([]any)
-		if !okX || !okS || len(x) != len(was) || len(s) != len(was) {
-			return recorded
-		}
-		out := make([]any, len(was))
-		for i := range was {
-			out[i] = asObserved(was[i], x[i], s[i])
-		}
-		return out
-	case string:
-		text, ok := observed.(string)
-		if ok && expression == recorded && secret.HasReference(was) && !secret.HasReference(text) && !strings.Contains(text, secret.Mask) {
-			return text
-		}
+// hiddenText resolves the references in a value from the vault. Its error quotes nothing of them.
+func (r *references) hiddenText(ctx context.Context, text string) (string, error) {
+	r.vault.operation.hidden = true
+	resolved, err := r.resolve(ctx, text)
+	if err != nil {
+		causes := []error{secret.ErrNotFound, secret.ErrDenied, secret.ErrUnavailable, secret.ErrUnsuitable}
+		causes = slices.DeleteFunc(causes, func(cause error) bool { return !errors.Is(err, cause) })
+		return "", &secret.ReferenceError{Reference: secret.Mask, Err: cmp.Or(append(causes, errInvalidReference)...)}
 	}
-	return recorded
+
+	parts, _ := intrinsic.DynamicReferences(text, "") // The text has just been resolved.
+	for _, part := range parts {
+		r.masked = append(r.masked, part.Text, r.vault.operation.resolver.Known[part.Text].Value)
+	}
+	r.masked = append(r.masked, resolved.Value)
+	return resolved.Value.(string), nil
+}
+
+var errInvalidReference = errors.New("it is malformed, or its service has rejected it")
+
+func (r *references) resolve(ctx context.Context, v any) (secret.Resolved, error) {
+	return r.vault.operation.resolver.Resolve(ctx, secret.Where{Account: r.input.Account, Region: r.input.Region}, v)
+}
+
+func (r *references) isHidden(text string) bool { return slices.Contains(r.opened, any(text)) }
+
+// isCustom reports whether the request goes to a handler, which gets only the references of the desired properties resolved.
+func (r *references) isCustom() bool { return provider.IsCustom(r.input.Operation.Type) }
+
+// eachReference is EachText for the strings that have a dynamic reference.
+func eachReference(v any, visit func(secret.Path, string)) {
+	EachText(v, nil, func(at secret.Path, text string) {
+		if secret.HasReference(text) {
+			visit(at, text)
+		}
+	})
 }

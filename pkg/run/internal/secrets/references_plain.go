@@ -15,12 +15,12 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// Plain resolves the dynamic references in properties that name SSM parameters which are not secret. A run reads each parameter once.
+// Plain resolves the dynamic references in properties that name SSM parameters which are not secret.
 func (vault Vault) Plain(ctx context.Context, root string, role *acting.Role, in secret.Where, properties map[string]any) []state.Resolved {
 	if !secret.HasReference(properties) {
 		return nil
 	}
-	return PlainReferences(ctx, vault.Resolvers.of(vault.Secrets, root, role), in, properties)
+	return PlainReferences(ctx, vault.resolver(root, role), in, properties)
 }
 
 // Sent is Plain for the properties that an operation has sent.

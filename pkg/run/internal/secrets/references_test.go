@@ -1,41 +1,23 @@
 package secrets
 
 import (
+	"context"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/slipway-cdk/slipway/pkg/format"
+	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/secret"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
 type object = map[string]any
 
 const reference = "{{resolve:secretsmanager:db}}"
-
-func TestOnlyTheTextOfADynamicReferenceIsReplaced(t *testing.T) {
-	for _, c := range []struct {
-		name                             string
-		expression, resolved, there, out any
-	}{
-		{"a text without one", "a", "a", "opened", "opened"},
-		{"a text with one", reference, "value", reference, "value"},
-		{"in objects and lists", object{"A": []any{"a", reference}, "B": "b"}, object{"A": []any{"a", "value"}, "B": "b"},
-			object{"A": []any{"opened", reference}, "B": "b"}, object{"A": []any{"opened", "value"}, "B": "b"}},
-		{"where an object has become something else", object{"A": reference}, "value", object{"A": reference}, object{"A": reference}},
-		{"where there is no object", object{"A": reference}, object{"A": "value"}, "text", "text"},
-		{"where a list has become something else", []any{reference}, "value", []any{reference}, []any{reference}},
-		{"where there is no list", []any{reference}, []any{"value"}, "text", "text"},
-		{"where the resolved list is longer", []any{reference}, []any{"value", "more"}, []any{reference}, []any{reference}},
-		{"where the list is longer", []any{reference}, []any{"value"}, []any{reference, "more"}, []any{reference, "more"}},
-	} {
-		if d := cmp.Diff(c.out, inReferences(c.expression, c.resolved, c.there)); d != "" {
-			t.Errorf("%s (-want +got):\n%s", c.name, d)
-		}
-	}
-}
 
 func TestAReferenceIsTakenToHaveItsObservedValue(t *testing.T) {
 	other := "{{resolve:secretsmanager:other}}"
@@ -66,6 +48,13 @@ func TestAReferenceIsTakenToHaveItsObservedValue(t *testing.T) {
 	}
 }
 
+// newValues is an account in which every secret has the value "new".
+type newValues struct{ secret.Source }
+
+func (newValues) SecretString(context.Context, secret.Where, string, string, string) (string, error) {
+	return "new", nil
+}
+
 func TestWhatWasSentBeforeAnUpdate(t *testing.T) {
 	before, err := format.Marshal(&state.Resource{PhysicalID: "a", ResourceType: "T", Properties: object{}, ObservedProperties: object{"Name": "old", "Description": "old"}})
 	if err != nil {
@@ -76,8 +65,13 @@ func TestWhatWasSentBeforeAnUpdate(t *testing.T) {
 		"AWS::Athena::WorkGroup": {"Name": "new", "Description": "old", "Plain": "p"}, // its name can't be changed
 		"Custom::Thing":          {"Name": "new", "Description": "new", "Plain": "p"},
 	} {
-		got := sentBefore(recorded, recorded, object{"Name": "new", "Description": "new", "Plain": "p"}, lastObserved(runstore.OperationInput{Before: before}, provider.Request{Type: typeName}.Schema()))
-		if d := cmp.Diff(want, got); d != "" {
+		vault := Vault{Secrets: newValues{}}.ForOperation("run", runlog.Op{})
+		input := runstore.OperationInput{Operation: plan.Operation{Action: plan.ActionUpdate, Type: typeName}, Properties: recorded, Before: before}
+		_, req, err := vault.Reveal(t.Context(), nil, input, provider.Request{Type: typeName, Properties: recorded, Previous: recorded})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if d := cmp.Diff(want, req.Previous); d != "" {
 			t.Errorf("%s (-want +got):\n%s", typeName, d)
 		}
 	}

@@ -10,11 +10,13 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/aws/awscall"
 	"github.com/slipway-cdk/slipway/internal/model/budget"
-	"github.com/slipway-cdk/slipway/internal/model/restore"
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/secret"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
@@ -22,51 +24,78 @@ import (
 // codeDynamicReference is the error code of an operation whose secrets could not be resolved.
 const codeDynamicReference = "DynamicReference"
 
-// Reveal puts an operation's secrets into its request: the values that the vault has for its vault references, and the values of its dynamic
-// references. The returned request is in clear text, and must only be passed to the returned provider. That provider wraps p and redacts
-// everything that p returns.
+// Reveal turns the desired and the previous properties of an operation's request into what a provider gets, however the template spells
+// them. It opens the vault references, resolves the dynamic references, and converts strings such as "True" by the type's schema. A nested
+// stack keeps its dynamic references, and the handler of a custom resource gets its strings as they are.
+//
+// The returned request is in clear text, and must only be passed to the returned provider. That provider wraps p and redacts everything
+// that p returns. The Vault must be one that ForOperation has returned.
 func (vault Vault) Reveal(ctx context.Context, p provider.Provider, input runstore.OperationInput, req provider.Request) (provider.Provider, provider.Request, error) {
 	open := opener{vault: vault.Vault, root: input.Root, contents: map[string]sealed{}}
 	known, err := open.parameters(ctx, input.Mask)
+	if err == nil {
+		req, err = open.request(ctx, input, req)
+	}
+	if err == nil {
+		err = vault.loadReferences(ctx)
+	}
 	if err != nil {
 		return nil, req, fmt.Errorf("the secrets of %s: %w", req.LogicalID, err)
 	}
-	expressions := input.Properties
-	if req.Properties, err = open.object(ctx, req.Properties); err == nil {
-		req.Previous, err = open.object(ctx, req.Previous)
-	}
-	if err != nil {
-		return nil, req, fmt.Errorf("the secrets of %s: %w", req.LogicalID, err)
-	}
-	if input.Secrets != nil {
-		for _, path := range input.Secrets.Same {
-			if v, ok := secret.At(req.Properties, path); ok {
-				req.Previous = secret.ReplaceIn(req.Previous, path, v)
-			}
-		}
-	}
-	var named map[string]string
-	if secret.HasReference(expressions) && input.Operation.Action != plan.ActionDelete && !input.Nested() {
-		resolved, err := vault.Resolvers.of(vault.Secrets, input.Root, input.Role).Resolve(ctx, secret.Where{Account: input.Account, Region: input.Region}, restore.WithPins(expressions, input.Pinned))
-		if err != nil {
+
+	refs := &references{vault: vault, input: input, before: entryOf(input), opened: open.values(), named: map[string]string{}}
+	if !input.Nested() {
+		declared := req.Properties
+		if req.Properties, err = refs.desired(ctx, declared); err != nil {
 			return nil, req, err
 		}
-		named = resolved.Secrets
-		req.Properties = inReferences(expressions, resolved.Value, req.Properties).(map[string]any)
-		if req.Previous != nil {
-			if req.Previous, err = vault.withUnchanged(ctx, input, req.Schema(), req.Previous, resolved.Value.(map[string]any)); err != nil {
-				return nil, req, err
-			}
-			req.Previous = sentBefore(req.Previous, expressions, resolved.Value.(map[string]any), lastObserved(input, req.Schema()))
+		if req.Previous, err = refs.previous(ctx, req, declared); err != nil {
+			return nil, req, err
 		}
 	}
-	redactor := secret.NewRedactor(append(known, open.values()...), named)
 	hide := echoes(input, req.Properties)
+
+	if input.RestoresByVersion() {
+		// To the provider, this is the removal of a value. It restores the earlier version, and has no placeholder that it could send.
+		req.Properties = collections.Omit(req.Properties, resourcetype.LiteralSecret)
+		req.Previous = collections.Merge(req.Previous, map[string]any{resourcetype.LiteralSecret: secret.Mask})
+	}
+	if convertsValues(input, req) {
+		req = Typed(input, req)
+		deletes := input.Operation.Action == plan.ActionDelete || (input.Creates() && req.Previous != nil)
+		p = placeholderGuard{Provider: workingstate.ReadingAsSent(p, refs.before), deletes: deletes, unavailable: refs.unavailable, declared: input.Recordable()}
+	}
+
+	redactor := secret.NewRedactor(slices.Concat(known, refs.opened, refs.masked), refs.named)
 	before := earlierSecrets(input)
 	if redactor.Empty() && len(hide) == 0 && before.stored == nil {
 		return p, req, nil
 	}
-	return redactingProvider{Provider: p, redactor: redactor, expressions: expressions, named: named, hide: hide, before: before}, req, nil
+	return redactingProvider{Provider: p, redactor: redactor, expressions: input.Properties, named: refs.named, hide: hide, before: before}, req, nil
+}
+
+// convertsValues reports whether a request goes to one of Slipway's own providers. A handler, a nested stack and CloudFormation get the
+// template's spelling.
+func convertsValues(input runstore.OperationInput, req provider.Request) bool {
+	return !input.Nested() && !provider.IsCustom(req.Type) && req.OwnStack == nil
+}
+
+// Typed converts the strings of a request as Reveal does. It is for a caller that has since put values of the state into the request.
+func Typed(input runstore.OperationInput, req provider.Request) provider.Request {
+	if convertsValues(input, req) {
+		req.Properties = req.Schema().Typed(req.Properties)
+		req.Previous = req.Schema().Typed(req.Previous)
+	}
+	return req
+}
+
+// entryOf returns the state entry that an operation starts from, or an empty one.
+func entryOf(input runstore.OperationInput) *state.Resource {
+	var before state.Resource
+	if len(input.Before) == 0 || runstore.Unmarshal(input.Before, &before) != nil {
+		return &state.Resource{}
+	}
+	return &before
 }
 
 // echoes returns the properties and attributes in which a service may return a secret that can't be redacted by value, because this run
@@ -88,10 +117,7 @@ func echoes(input runstore.OperationInput, clear map[string]any) map[string]bool
 			hide[path[0]] = true
 		}
 	}
-	var before state.Resource
-	if len(input.Before) == 0 || runstore.Unmarshal(input.Before, &before) != nil {
-		return hide
-	}
+	before := entryOf(input)
 	// A secret that was redacted in the previous state may be returned again.
 	for _, values := range []map[string]any{before.Attributes, before.ObservedProperties} {
 		for name, value := range values {
@@ -108,6 +134,23 @@ type opener struct {
 	vault    *secret.Vault
 	root     string
 	contents map[string]sealed // by entry ID
+}
+
+// request opens both properties of a request. An unchanged secret gets its value in the previous properties too.
+func (o opener) request(ctx context.Context, input runstore.OperationInput, req provider.Request) (_ provider.Request, err error) {
+	if req.Properties, err = o.object(ctx, req.Properties); err != nil {
+		return req, err
+	}
+	if req.Previous, err = o.object(ctx, req.Previous); err != nil || input.Secrets == nil {
+		return req, err
+	}
+
+	for _, path := range input.Secrets.Same {
+		if v, ok := secret.At(req.Properties, path); ok {
+			req.Previous = secret.ReplaceIn(req.Previous, path, v)
+		}
+	}
+	return req, nil
 }
 
 func (o opener) object(ctx context.Context, properties map[string]any) (map[string]any, error) {

@@ -148,7 +148,8 @@ func (pl *Places) RestoreAttributes(ctx context.Context, in *runstore.OperationI
 		key := secret.Path(m.Path).Key()
 		digest := pl.Masked[PlaceKey(id, m.Path)]
 		value, there := secret.At(properties, m.Path)
-		if m.Past || !there || digest == in.Secrets.Masked[key] || len(intrinsic.HasUnknown(value)) > 0 {
+		isRestored := digest == in.Secrets.Masked[key] && !in.RestoresByVersion()
+		if m.Past || !there || isRestored || len(intrinsic.HasUnknown(value)) > 0 {
 			continue
 		}
 		_, same, err := pl.Unchanged(ctx, id, m, was)

@@ -20,9 +20,10 @@ import (
 // secret.Vault, which encrypts and stores the values. Each entry belongs to a root run, so all stacks of a deployment can read it.
 type Vault struct {
 	Vault *secret.Vault // nil if no vault is configured
-	// Secrets reads the values of dynamic references, and Resolvers caches them.
+	// Secrets reads the values of dynamic references. Resolvers caches them for plans and reads, and operation for one operation.
 	Secrets   secret.Source
 	Resolvers *Resolvers
+	operation *operation
 }
 
 // ErrNoVault is the error for a NoEcho value in an engine that has no vault to store it in.

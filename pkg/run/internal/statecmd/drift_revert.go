@@ -138,6 +138,8 @@ func (c *driftCheck) send(ctx context.Context, st *Stack, r *revert, id string, 
 			req.Previous[name] = req.Properties[name]
 		}
 	}
+	req.Properties = req.Schema().Typed(req.Properties)
+	req.Previous = req.Schema().Typed(req.Previous)
 	req.Attempt, req.Operation = r.Failures+1, c.Token(st.Name, st.Region, id)
 	req.Token, req.WantAttributes = c.Token(req.Operation, strconv.Itoa(req.Attempt)), slices.Sorted(maps.Keys(recorded.Attributes))
 	var progress provider.Progress

@@ -87,7 +87,7 @@ func (w *world) Update(_ context.Context, req provider.Request) (provider.Progre
 }
 
 func (w *world) Poll(_ context.Context, req provider.Request, _ provider.Handle) (provider.Progress, error) {
-	w.delays[req.PhysicalID] = req.Properties["DelaySeconds"]
+	w.delays[req.PhysicalID] = fmt.Sprint(req.Properties["DelaySeconds"])
 	return provider.Progress{Done: true}, nil
 }
 

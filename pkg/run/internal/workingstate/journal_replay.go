@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/model/physical"
+	"github.com/slipway-cdk/slipway/internal/model/restore"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
@@ -106,6 +107,9 @@ func replayWarnings(r plan.Replay) diag.Diagnostics {
 	}
 	for _, id := range slices.Sorted(maps.Keys(r.Undone)) {
 		undone := r.Undone[id]
+		if undone.Action == plan.ActionUpdate {
+			undone.Before = restore.WithoutVersionedValue(undone.Before)
+		}
 		if path := plan.Unrestorable(undone.Before); path != "" && sends(r.Plan, id) {
 			diags = append(diags, diag.Diagnostic{
 				Severity: diag.Warning, Code: "rollback_incomplete", LogicalID: undone.LogicalID, Path: "Properties." + path,

@@ -10,8 +10,10 @@ import (
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/internal/model/unfinished"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/secret"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
@@ -41,9 +43,9 @@ func (reader LiveReader) Call(
 	req.Attributes = r.Attributes
 	p, route, err := reader.Providers.For(r.ResourceType, provider.Route(r.ProvisionedBy), given)
 	if err != nil {
-		err = &provider.Error{Kind: provider.KindUnsupported, Err: err}
+		return nil, route, req, &provider.Error{Kind: provider.KindUnsupported, Err: err}
 	}
-	return p, route, req, err
+	return ReadingAsSent(p, r), route, req, nil
 }
 
 // Read reads a resource of the state. req has the options of the read. The error is provider.KindUnsupported if no provider can read it.
@@ -129,7 +131,7 @@ func (ws *State) Unsettle(op runlog.Op, recorded map[string]any, attempted *stat
 // appliedProperties returns the properties of a resource after an update that may have been applied in part. It starts from before, and
 // takes over each change that the live resource shows.
 //
-// A value that differs between sent and recorded is not taken over. observed is what the service reported before the update. A property
+// A value that recorded has only as a placeholder is not taken over. observed is what the service reported before the update. A property
 // counts as removed only if the service reported it then and no longer does.
 func appliedProperties(before, observed, recorded, sent, live map[string]any) map[string]any {
 	out := make(map[string]any, len(before))
@@ -142,8 +144,10 @@ func appliedProperties(before, observed, recorded, sent, live map[string]any) ma
 		}
 	}
 	for name, value := range sent {
-		if now, there := live[name]; there && reflect.DeepEqual(now, value) && reflect.DeepEqual(recorded[name], value) {
-			out[name] = value
+		declared, isRecorded := recorded[name]
+		isKnown := reflect.DeepEqual(declared, value) || (isRecorded && !secret.HasReference(declared) && !jsonvalue.Contains(declared, secret.Mask))
+		if now, there := live[name]; there && reflect.DeepEqual(now, value) && isKnown {
+			out[name] = declared
 		}
 	}
 	return out
