@@ -17,7 +17,7 @@ var rdsTypes = []Facts{
 				Kept: `AllocatedStorage AutoMinorVersionUpgrade BacktrackWindow CopyTagsToSnapshot DBClusterInstanceClass DatabaseInsightsMode
 				DeletionProtection EnableIAMDatabaseAuthentication EngineVersion Iops MasterUserSecret MonitoringInterval MonitoringRoleArn
 				NetworkType PerformanceInsightsEnabled PerformanceInsightsKmsKeyId PerformanceInsightsRetentionPeriod PreferredBackupWindow
-				PreferredMaintenanceWindow ServerlessV2ScalingConfiguration`,
+				PreferredMaintenanceWindow ServerlessV2ScalingConfiguration StorageType`,
 				Resets: values{
 					"BackupRetentionPeriod": 1, "EnableLocalWriteForwarding": false, "ManageMasterUserPassword": false,
 					"ServerlessV2ScalingConfiguration.SecondsUntilAutoPause": 300,
@@ -69,7 +69,10 @@ var rdsTypes = []Facts{
 				PreferredBackupWindow PreferredMaintenanceWindow PromotionTier PubliclyAccessible StorageThroughput StorageType`,
 				Resets: values{"ManageMasterUserPassword": false, "MaxAllocatedStorage": Described("the allocated storage")},
 			},
-			{Source: removal, Resets: values{"DBParameterGroupName": Described("the default parameter group")}},
+			{
+				Source: removal,
+				Resets: values{"DBParameterGroupName": Described("the default parameter group (with a reboot, unless ApplyImmediately is false)")},
+			},
 		},
 		ComparedWith: []Source{
 			handler("rds", "aws-rds-dbinstance").about("the size in a change of the storage, and the wait for a new certificate"),
