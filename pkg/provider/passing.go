@@ -91,6 +91,8 @@ var permanentPhrases = []string{
 	// Properties that don't go together, are missing, or don't exist.
 	"model validation failed", "properties validation failed", "extraneous key", "required key", "missing required", "is required",
 	"must be specified", "must specify", "cannot be specified", "can't be specified", "one or more parameter values were invalid",
+	// A parameter that the engine of an RDS parameter group does not have, as RDS and as CloudFormation's handlers report it.
+	"could not find parameter with name", "unsupported db parameter",
 	// Documents that can't be parsed.
 	"syntax error", "failed legacy parsing", "prohibited field", "prefaced by a vendor", "must be in arn format", "must be version",
 	"could not unzip", "unable to parse", "could not parse", "reserved keys",
