@@ -3,7 +3,6 @@ package drift
 import (
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 )
@@ -55,15 +54,5 @@ func (s Subject) minorUpgrade(name string, live map[string]any) bool {
 	was, _ := s.ObservedProperties[name].(string)
 	now, _ := live[name].(string)
 	engine, _ := live["Engine"].(string)
-	return was != "" && was != now && majorVersion(engine, was) == majorVersion(engine, now)
-}
-
-// majorVersion is "16" for PostgreSQL 16.3, and "8.0" for MySQL 8.0.42.
-func majorVersion(engine, version string) string {
-	parts := strings.Split(version, ".")
-	length := 2
-	if strings.Contains(engine, "postgres") {
-		length = 1
-	}
-	return strings.Join(parts[:min(length, len(parts))], ".")
+	return was != "" && was != now && resourcetype.MajorEngineVersion(engine, was) == resourcetype.MajorEngineVersion(engine, now)
 }

@@ -42,7 +42,7 @@ func (s Subject) Written(w Write) []string {
 		names = slices.AppendSeq(names, maps.Keys(w.Desired)) // Its handler gets all properties.
 	case w.Route == provider.RouteCloudControl:
 		for name := range w.Desired {
-			if s.hasWriteOnly(name) {
+			if s.hasWriteOnly(name) || resourcetype.HandlersOf(s.ResourceType).Redeclares(name, s.ObservedProperties[name], w.Desired) {
 				names = append(names, name)
 			}
 		}

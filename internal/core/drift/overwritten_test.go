@@ -47,3 +47,14 @@ func TestALinkedPropertyIsOverwrittenOnlyWithItsGroup(t *testing.T) {
 		}
 	}
 }
+
+func TestAPatchOverwritesALiveValueThatItsHandlerRefuses(t *testing.T) {
+	for declared, want := range map[string]bool{`"DefinitionString":"${T}","DefinitionSubstitutions":{"T":"a"}`: true, `"DefinitionString":"a"`: false} {
+		s := created(t, "StepFunctions::StateMachine", declared, `"DefinitionString":"a"`)
+		w := Write{Changed: []string{"RoleArn"}, Desired: parsed(t, declared+`,"RoleArn":"r"`), Route: provider.RouteCloudControl}
+
+		if got := s.Overwritten(w, parsed(t, `"DefinitionString":"by hand"`))["DefinitionString"] != nil; got != want {
+			t.Errorf("with %s, the update overwrites the definition: %t, want %t", declared, got, want)
+		}
+	}
+}

@@ -2,6 +2,7 @@ package resourcetype
 
 import (
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
@@ -15,6 +16,12 @@ type HandlerRules struct {
 	Source string
 	// NeedsSDK is true if Cloud Control can't delete resources of the type. The SDK provider is then used even with --cloud-control.
 	NeedsSDK bool
+	// DeletedBySDK is true if the delete handler needs the template or the deletion policy. The SDK provider then makes every delete, even
+	// with --cloud-control, and the other operations keep their route. The type must have Facts.SharesID.
+	DeletedBySDK bool
+	// Irreversible returns the properties that the patch of a rollback leaves alone, given the live properties. CloudFormation tells a
+	// handler that it rolls back, and Cloud Control does not. The function may be nil.
+	Irreversible func(rollback Edit, live map[string]any) []string
 	// Unpatchable lists the properties with which the update handler rejects every patch. A resource that has one of them is updated in a
 	// CloudFormation stack of its own.
 	Unpatchable []string
@@ -54,6 +61,12 @@ type ComputedField struct{ In, Field, From string }
 // HandlersOf returns the rules for the handlers of a type, or the zero value if they need none.
 func HandlersOf(typeName string) HandlerRules { return handlerRules[typeName] }
 
+// Redeclares reports whether every patch replaces the live value of a top-level property with the template's, because the update handler
+// refuses the live one. live is nil if it is not known.
+func (r HandlerRules) Redeclares(property string, live any, desired map[string]any) bool {
+	return slices.ContainsFunc(r.Refused, func(v RefusedValue) bool { return v.Path == property && v.If(live, desired) })
+}
+
 // Unpatchable reports whether Cloud Control can't update a resource to the given properties.
 func Unpatchable(typeName string, desired map[string]any) bool {
 	return slices.ContainsFunc(HandlersOf(typeName).Unpatchable, func(name string) bool { return desired[name] != nil })
@@ -91,6 +104,13 @@ func volumeTypeIs(types ...any) func(any, map[string]any) bool {
 func runsOnFargate(desired map[string]any) bool {
 	kind, _ := jsonvalue.Field(desired, "ComputeResources", "Type")
 	return kind == "FARGATE" || kind == "FARGATE_SPOT"
+}
+
+// neverPauses reports whether the template gives an Aurora cluster a minimum capacity above zero. RDS then responds "SecondsUntilAutoPause
+// can only be specified when minimum capacity is 0" (https://github.com/anomalyco/sst/pull/5276).
+func neverPauses(_ any, desired map[string]any) bool {
+	least, err := strconv.ParseFloat(scalarAt(desired, "ServerlessV2ScalingConfiguration.MinCapacity"), 64)
+	return err == nil && least > 0
 }
 
 // keeping returns the rules of a handler that only needs HandlerRules.KeptIfOmitted, for one property.
@@ -199,8 +219,23 @@ var handlerRules = map[string]HandlerRules{
 		Source:  updateMeasurements,
 		Refused: []RefusedValue{{"AdvancedOptions/override_main_response_version", turnedOff}, {"AIMLOptions", turnedOff}},
 	},
-	// The handler's ImmutabilityHelper mistakes the unchanged source of a restored database or read replica for a new source.
-	"AWS::RDS::DBInstance":                     {Source: handlerSources + "rds", ComparesWriteOnly: func(map[string]any) bool { return true }},
+	// Given only the identifier, the delete handlers of databases take a final snapshot, and leave a cluster in its global cluster. The
+	// update handlers send every password that the read lacks to RDS.
+	"AWS::RDS::DBCluster": {
+		Source:        handlerSources + "rds",
+		DeletedBySDK:  true,
+		Irreversible:  irreversibleInDatabase,
+		KeptIfOmitted: map[string]string{"MasterUserPassword": ""},
+		Refused:       []RefusedValue{{"ServerlessV2ScalingConfiguration/SecondsUntilAutoPause", neverPauses}},
+	},
+	"AWS::RDS::DBInstance": {
+		Source:        handlerSources + "rds",
+		DeletedBySDK:  true,
+		Irreversible:  irreversibleInDatabase,
+		KeptIfOmitted: map[string]string{"MasterUserPassword": "", "TdeCredentialPassword": ""},
+		// The handler's ImmutabilityHelper mistakes the unchanged source of a restored database or read replica for a new source.
+		ComparesWriteOnly: func(map[string]any) bool { return true },
+	},
 	"AWS::RDS::DBProxyTargetGroup":             {Source: handlerSources + "rds/issues/475", NeedsSDK: true},
 	"AWS::Redshift::Cluster":                   keeping("MasterUserPassword", "ManageMasterPassword"),
 	"AWS::RedshiftServerless::Namespace":       keeping("AdminUserPassword", "AdminUsername ManageAdminPassword"),
@@ -215,6 +250,11 @@ var handlerRules = map[string]HandlerRules{
 			method, _ := desired["UpdateMethod"].(string)
 			return !strings.EqualFold(method, "NewVersion")
 		},
+	},
+	// A read returns the finished definition. The handler rejects it beside another definition, and finds nothing in it to substitute.
+	"AWS::StepFunctions::StateMachine": {
+		Source:  handlerSources + "stepfunctions",
+		Refused: []RefusedValue{{"DefinitionString", alongWith("Definition", "DefinitionS3Location", "DefinitionSubstitutions")}},
 	},
 	"AWS::StepFunctions::StateMachineAlias": {
 		Source:  updateMeasurements,

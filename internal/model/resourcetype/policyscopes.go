@@ -83,7 +83,7 @@ var policyScopes = sync.OnceValue(func() map[string]PolicyScope {
 		"AWS::Lambda::Version":                      ofFunction,
 		"AWS::Logs::LogGroup":                       {ARNs: []string{"logs:log-group:{name}", "logs:log-group:{name}:*"}, Unscoped: "Describe IndexPolicy"},
 		"AWS::Logs::LogStream":                      partOf("logs:", "LogGroupName", "AWS::Logs::LogGroup"),
-		"AWS::RDS::DBCluster":                       described("rds:cluster:{name}", "rds:cluster-pg:*", "rds:cluster-snapshot:*", "rds:og:*", "rds:pg:*", "rds:subgrp:*"),
+		"AWS::RDS::DBCluster":                       {ARNs: []string{"rds:cluster:{name}", "rds:cluster-pg:*", "rds:cluster-snapshot:*", "rds:og:*", "rds:pg:*", "rds:subgrp:*"}, Unscoped: "Describe GlobalCluster"},
 		"AWS::RDS::DBClusterParameterGroup":         described("rds:cluster-pg:{name}"),
 		"AWS::RDS::DBInstance":                      described("rds:db:{name}", "rds:cluster:*", "rds:og:*", "rds:pg:*", "rds:snapshot:*", "rds:subgrp:*"),
 		"AWS::RDS::DBParameterGroup":                described("rds:pg:{name}"),

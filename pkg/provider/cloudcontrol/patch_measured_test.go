@@ -17,6 +17,7 @@ func TestAHandlerGetsWhatItWasMeasuredToAccept(t *testing.T) {
 		tunnels  = `"VpnTunnelOptionsSpecifications":[{"PreSharedKey":"key_of_tunnel","TunnelInsideCidr":"169.254.10.0/30"}]`
 		tags     = `"Tags":[{"Key":"a","Value":"b"}]`
 	)
+	scaling := func(fields string) string { return `{"ServerlessV2ScalingConfiguration":{` + fields + `}}` }
 	compute := func(kind, cpus string) string {
 		return `"ComputeResources":{"Type":"` + kind + `","MaxvCpus":` + cpus + `,"Subnets":["subnet-1"]}`
 	}
@@ -67,6 +68,45 @@ func TestAHandlerGetsWhatItWasMeasuredToAccept(t *testing.T) {
 		},
 		{
 			"a new password is sent", "Redshift::Cluster", `{"MasterUserPassword":"p"}`, `{"MasterUserPassword":"q"}`, `{}`, `{"MasterUserPassword":"q"}`,
+		},
+		{
+			"an Aurora cluster is tagged without its password", "RDS::DBCluster",
+			`{"MasterUserPassword":"p"}`, `{"MasterUserPassword":"p",` + tags + `}`, `{}`, `{` + tags + `}`,
+		},
+		{
+			"a database is tagged without its passwords", "RDS::DBInstance",
+			`{"MasterUserPassword":"p","TdeCredentialPassword":"t"}`, `{"MasterUserPassword":"p","TdeCredentialPassword":"t",` + tags + `}`, `{}`, `{` + tags + `}`,
+		},
+		{
+			"a database gets a password in place of a managed one", "RDS::DBInstance",
+			`{"ManageMasterUserPassword":true}`, `{"MasterUserPassword":"p"}`, `{"ManageMasterUserPassword":true}`, `{"MasterUserPassword":"p"}`,
+		},
+		{
+			"a cluster that no longer pauses loses its delay", "RDS::DBCluster",
+			scaling(`"MinCapacity":0`), scaling(`"MinCapacity":0.5`), scaling(`"MinCapacity":0,"SecondsUntilAutoPause":300`), scaling(`"MinCapacity":0.5`),
+		},
+		{
+			"a cluster that still pauses keeps its delay", "RDS::DBCluster",
+			scaling(`"MinCapacity":0,"MaxCapacity":2`), scaling(`"MinCapacity":0,"MaxCapacity":4`),
+			scaling(`"MinCapacity":0,"MaxCapacity":2,"SecondsUntilAutoPause":600`), scaling(`"MinCapacity":0,"MaxCapacity":4,"SecondsUntilAutoPause":600`),
+		},
+		{
+			"a new substitution gets the definition that has its placeholder", "StepFunctions::StateMachine",
+			`{"DefinitionString":"${T}","DefinitionSubstitutions":{"T":"old"}}`, `{"DefinitionString":"${T}","DefinitionSubstitutions":{"T":"new"}}`,
+			`{"DefinitionString":"old"}`, `{"DefinitionString":"${T}","DefinitionSubstitutions":{"T":"new"}}`,
+		},
+		{
+			"a definition is not sent beside the one that was read", "StepFunctions::StateMachine",
+			`{"Definition":{"StartAt":"A"}}`, `{"Definition":{"StartAt":"A"},` + tags + `}`, `{"DefinitionString":"read"}`, `{"Definition":{"StartAt":"A"},` + tags + `}`,
+		},
+		{
+			"nor is a definition in S3", "StepFunctions::StateMachine",
+			`{"DefinitionS3Location":{"Bucket":"b","Key":"1"}}`, `{"DefinitionS3Location":{"Bucket":"b","Key":"2"}}`,
+			`{"DefinitionString":"read"}`, `{"DefinitionS3Location":{"Bucket":"b","Key":"2"}}`,
+		},
+		{
+			"a state machine without substitutions keeps its live definition", "StepFunctions::StateMachine",
+			`{"DefinitionString":"declared"}`, `{"DefinitionString":"declared",` + tags + `}`, `{"DefinitionString":"read"}`, `{"DefinitionString":"read",` + tags + `}`,
 		},
 		{
 			"a password is sent with a new user name", "RedshiftServerless::Namespace",

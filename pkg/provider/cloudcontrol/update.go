@@ -13,6 +13,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/cloudcontrol/types"
 
 	"github.com/slipway-cdk/slipway/internal/model/livemodel"
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/provider"
@@ -33,8 +34,8 @@ func (p *Provider) Update(ctx context.Context, req provider.Request) (provider.P
 	if transient(err) {
 		return provider.Progress{}, err
 	}
-	t := req.Schema()
-	patch := Patch(t, desiredModel(t, req.Previous), desiredModel(t, req.Properties), live.Observed)
+	previous, desired := modelsOf(req, live.Observed)
+	patch := Patch(req.Schema(), previous, desired, live.Observed)
 	switch {
 	case len(patch) > 0:
 		return p.sendPatch(ctx, req, patch)
@@ -48,6 +49,22 @@ func (p *Provider) Update(ctx context.Context, req provider.Request) (provider.P
 		live.Warning = "an earlier request for " + req.LogicalID + " may still be running, which a read through Cloud Control does not show"
 	}
 	return live, nil
+}
+
+// modelsOf returns the previous and the desired properties of an update. In a rollback, both lack the properties that AWS can't revert, so
+// those keep their live values. live is nil if the resource can't be read.
+func modelsOf(req provider.Request, live map[string]any) (previous, desired map[string]any) {
+	t := req.Schema()
+	previous = desiredModel(t, req.Previous)
+	desired = desiredModel(t, req.Properties)
+
+	irreversible := resourcetype.HandlersOf(req.Type).Irreversible
+	if !req.Undoing || irreversible == nil {
+		return previous, desired
+	}
+
+	kept := irreversible(resourcetype.Edit{Type: req.Type, Before: previous, After: desired}, live)
+	return collections.Omit(previous, kept...), collections.Omit(desired, kept...)
 }
 
 // sendPatch starts the update request. It also handles a retry after a lost response. In that case the first patch may already have changed
@@ -95,9 +112,9 @@ func (p *Provider) failedUpdate(ctx context.Context, req provider.Request, failu
 	if !req.Undoing || provider.Retryable(failure) || failure.Kind == provider.KindTimeout {
 		return provider.Progress{}, failure
 	}
-	t := req.Schema()
 	live, err := p.readBack(ctx, req, req.PhysicalID)
-	if err != nil || !reverted(t, nil, desiredModel(t, req.Previous), desiredModel(t, req.Properties), live.Observed) {
+	previous, desired := modelsOf(req, live.Observed)
+	if err != nil || !reverted(req.Schema(), nil, previous, desired, live.Observed) {
 		return provider.Progress{}, failure
 	}
 	return live, nil

@@ -24,7 +24,7 @@ func TestTheModelThatAHandlerGets(t *testing.T) {
 		{
 			"a restored database is resized without its snapshot", "AWS::RDS::DBInstance",
 			`{"DBSnapshotIdentifier":"s","DBInstanceClass":"a","MasterUserPassword":"p"}`, `{"DBSnapshotIdentifier":"s","DBInstanceClass":"b","MasterUserPassword":"p"}`,
-			`{"DBInstanceClass":"a"}`, `{"DBInstanceClass":"b","MasterUserPassword":"p"}`,
+			`{"DBInstanceClass":"a"}`, `{"DBInstanceClass":"b"}`,
 		},
 		{
 			"another snapshot is left to the handler", "AWS::RDS::DBInstance",

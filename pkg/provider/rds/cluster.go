@@ -11,6 +11,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/rds"
 	"github.com/aws/aws-sdk-go-v2/service/rds/types"
 
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
@@ -59,17 +60,24 @@ func cluster() kind {
 			callOptions("DBInstanceParameterGroupName", "DeleteAutomatedBackups"),
 			tags("cluster"),
 		},
-		Read: readCluster, Snapshots: true, Gone: direct.UntilNotFound(getCluster),
-		Delete: func(ctx context.Context, c *call) error {
-			switch db, err := getCluster(ctx, c); {
-			case err != nil || aws.ToString(db.Status) == "deleting":
-				return err
-			case busy(db.Status):
-				return direct.ErrWait
-			}
-			return direct.Err(direct.Submit(ctx, c.Client.DeleteDBCluster, &rds.DeleteDBClusterInput{DBClusterIdentifier: &c.PhysicalID}, deletion(c), nil))
-		},
+		Read: readCluster, Snapshots: true, Delete: deleteCluster, Gone: direct.UntilNotFound(getCluster),
 	}
+}
+
+func deleteCluster(ctx context.Context, c *call) error {
+	switch db, err := getCluster(ctx, c); {
+	case err != nil || aws.ToString(db.Status) == "deleting":
+		return err
+	case busy(db.Status):
+		return direct.ErrWait
+	case c.Type == "AWS::RDS::DBCluster" && inDeclaredGlobalCluster(c, db): // DocumentDB's delete handler has no permission to remove a member.
+		return deleteGlobalMember(ctx, c, db)
+	}
+	return requestClusterDelete(ctx, c)
+}
+
+func requestClusterDelete(ctx context.Context, c *call) error {
+	return direct.Err(direct.Submit(ctx, c.Client.DeleteDBCluster, &rds.DeleteDBClusterInput{DBClusterIdentifier: &c.PhysicalID}, deletion(c), nil))
 }
 
 func putCluster(ctx context.Context, c *call) error {
@@ -88,6 +96,7 @@ func putCluster(ctx context.Context, c *call) error {
 		}
 	}
 	values = direct.Rewrite(values, "ServerlessV2ScalingConfiguration", withAutoPause)
+	// A removed StorageType is kept. Only a rollback gets here, if the read before the update had no type, as for the standard storage.
 	if c.Removed("StorageType") && strings.HasPrefix(c.Text("Engine"), "aurora") {
 		values["StorageType"] = "aurora"
 	}
@@ -104,7 +113,8 @@ func putCluster(ctx context.Context, c *call) error {
 
 	if live := aws.ToString(db.EngineVersion); upgrades(c, values, live, db.PendingModifiedValues) {
 		values["AllowMajorVersionUpgrade"] = true
-		if major(engine, live) != major(engine, c.Text("EngineVersion")) { // RDS rejects DBInstanceParameterGroupName in a minor upgrade.
+		if resourcetype.MajorEngineVersion(engine, live) != resourcetype.MajorEngineVersion(engine, c.Text("EngineVersion")) {
+			// RDS rejects DBInstanceParameterGroupName in a minor upgrade.
 			values["DBInstanceParameterGroupName"] = c.Properties["DBInstanceParameterGroupName"]
 		}
 	}

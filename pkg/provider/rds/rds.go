@@ -1,5 +1,5 @@
 // Package rds provisions databases, their clusters, subnet groups, parameter groups and the target groups of proxies through the API of
-// Amazon RDS. Cloud Control handles restores and replicas.
+// Amazon RDS. Cloud Control creates and updates restores, replicas and members of global clusters, and this package deletes them.
 package rds
 
 import (
@@ -32,7 +32,7 @@ var errorKinds = direct.Codes(map[provider.Kind]string{
 		"DBProxyNotFoundFault DBProxyTargetGroupNotFoundFault DBProxyTargetNotFoundFault",
 	provider.KindAlreadyExists: "DBInstanceAlreadyExists DBClusterAlreadyExistsFault DBSubnetGroupAlreadyExists DBParameterGroupAlreadyExists " +
 		"DBProxyTargetAlreadyRegisteredFault",
-	provider.KindConflict:            "InvalidDBInstanceState InvalidDBClusterStateFault InvalidDBProxyStateFault",
+	provider.KindConflict:            "InvalidDBInstanceState InvalidDBClusterStateFault InvalidDBProxyStateFault InvalidGlobalClusterStateFault",
 	provider.KindDependencyViolation: "InvalidDBSubnetGroupStateFault InvalidDBParameterGroupState",
 })
 

@@ -4,6 +4,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/provider/direct"
 )
 
@@ -34,14 +35,15 @@ func upgrades(c *call, values map[string]any, live string, pending any) bool {
 	return false
 }
 
-// keepUpgradedGroups leaves the parameter and option groups unchanged when a major upgrade is rolled back. The database keeps its new
-// version, and the old groups are not compatible with that version.
+// keepUpgradedGroups leaves the parameter and option groups unchanged when a major upgrade is rolled back.
 func keepUpgradedGroups(c *call, values map[string]any, live string) {
-	engine := c.Text("Engine")
-	if c.Undoing && c.Has("EngineVersion") && c.Changed("EngineVersion") && major(engine, live) != major(engine, c.Text("EngineVersion")) {
-		delete(values, "DBClusterParameterGroupName")
-		delete(values, "DBParameterGroupName")
-		delete(values, "OptionGroupName")
+	if !c.Undoing {
+		return
+	}
+
+	rollback := resourcetype.Edit{Type: c.Type, Before: c.Previous, After: c.Properties}
+	for _, name := range rollback.UpgradedGroups(c.Text("Engine"), live) {
+		delete(values, name)
 	}
 }
 
@@ -56,14 +58,4 @@ func upgraded(c *call, live string) (direct.Level, error) {
 		return direct.Usable, nil
 	}
 	return direct.NotYet, direct.Broken("the database still has version " + live + ": its events in RDS show why it was not upgraded")
-}
-
-// major returns the major version of a cluster's engine, such as "16" for PostgreSQL or "8.0" for MySQL.
-func major(engine, version string) string {
-	first, rest, _ := strings.Cut(version, ".")
-	if strings.Contains(engine, "postgres") {
-		return first
-	}
-	second, _, _ := strings.Cut(rest, ".")
-	return first + "." + second
 }

@@ -1,6 +1,7 @@
 package services
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -58,5 +59,38 @@ func TestDependentParametersAreSentInOneRequest(t *testing.T) {
 	}
 	if err != nil || len(requests) != 2 || !slices.ContainsFunc(requests, hasBoth) {
 		t.Errorf("the requests are %v: %v", requests, err)
+	}
+}
+
+func TestAClusterKeepsItsRemovedStorageType(t *testing.T) {
+	req := updating(auroraClusterType, "d", `{"Engine": "aurora-mysql", "StorageType": "aurora-iopt1"}`, `{"Engine": "aurora-mysql"}`)
+
+	if writes := writesOf(t, req, availableDBCluster("<StorageType>aurora-iopt1</StorageType>")); len(writes) > 0 {
+		t.Errorf("the update sends %q, want no write", writes)
+	}
+}
+
+func TestARollbackRestoresTheStandardStorageOfACluster(t *testing.T) {
+	req := rollingBack(auroraClusterType, "d", `{"Engine": "aurora-mysql", "StorageType": "aurora-iopt1"}`, `{"Engine": "aurora-mysql"}`)
+	req.Former = map[string]any{"StorageType": nil}
+
+	databaseRequest(t, req, availableDBCluster("<StorageType>aurora-iopt1</StorageType>"), "StorageType=aurora !iopt1")
+}
+
+func TestAMisspeltParameterOfANewGroupIsNotRetried(t *testing.T) {
+	req := creating("AWS::RDS::DBParameterGroup", `{"DBParameterGroupName": "g", "Description": "d", "Family": "postgres16", "Parameters": {"wrok_mem": "64"}}`)
+
+	_, err := dialogue{}.play(t, req,
+		exchange{"CreateDBParameterGroup", "", ""},
+		exchange{"DescribeDBParameters", "", ""},
+		exchange{"ModifyDBParameterGroup", "wrok_mem", xmlError("InvalidParameterValue Could not find parameter with name: wrok_mem")},
+	)
+
+	failure, failed := errors.AsType[*provider.Error](err)
+	if !failed {
+		t.Fatalf("the create ends with %v, want RDS's error", err)
+	}
+	if provider.MayPass(failure) {
+		t.Errorf("the engine would retry %v", err)
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/provider/coverage"
 )
 
@@ -129,6 +130,23 @@ func TestEveryWriteOfAProviderIsAHandlersOrExplained(t *testing.T) {
 	}
 }
 
+// A role that may deploy a database through Cloud Control has only the actions of its handlers. Those must cover the SDK provider's
+// delete, and the update with which a preview turns the deletion protection off.
+func TestThePermissionsOfHandlersCoverTheDeleteOfADatabase(t *testing.T) {
+	for _, name := range coverage.Load().Types() {
+		if !resourcetype.HandlersOf(name).DeletedBySDK {
+			continue
+		}
+
+		needs, _ := Direct(name, map[string]any{"GlobalClusterIdentifier": "world"})
+		for _, n := range needs {
+			if !slices.Contains(Handlers(name), n.Action) {
+				t.Errorf("the handlers of %s lack %s", name, n.Action)
+			}
+		}
+	}
+}
+
 // ownWrites explains the write actions that an SDK provider calls but CloudFormation's handlers do not.
 var ownWrites = []explanation{
 	{"", "", "iam:PassRole|codedeploy:RegisterApplicationRevision", checked},
@@ -227,7 +245,7 @@ var explanations = []explanation{
 
 	{"RDS::DB(Cluster|Instance)", "", "secretsmanager:(CreateSecret|TagResource)", checked},
 	{"RDS::DB(Cluster|Instance)", "delete", "rds:(AddTagsToResource|CreateDB(Cluster)?Snapshot)", checked},
-	{"RDS::DB(Cluster|Instance)", "", `rds:(\w+Role(To|From)DB\w+|Restore\w+|\w+ReadReplica|\w+AutomatedBackupsReplication|RemoveFromGlobalCluster)`, unhandled},
+	{"RDS::DB(Cluster|Instance)", "", `rds:(\w+Role(To|From)DB\w+|Restore\w+|\w+ReadReplica|\w+AutomatedBackupsReplication)`, unhandled},
 	{"RDS::DBCluster", "", "rds:(Create|Modify|Delete)DBInstance", checked},
 	{"RDS::DBCluster", "create", "rds:EnableHttpEndpoint", otherCall},
 	{"RDS::DBCluster", "update", "rds:(Enable|Disable)HttpEndpoint", leftToCloudControl},

@@ -3,6 +3,7 @@ package executor
 import (
 	"errors"
 	"slices"
+	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/model/ownstack"
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
@@ -32,6 +33,9 @@ func (e Executor) providerOf(input runstore.OperationInput, op runlog.Op, before
 	}
 	given := append(provider.Given(op.Type, input.Properties), unhandledAdditions(input, before)...)
 	p, route, err := e.Providers.For(op.Type, routeOf(input, op, before), given)
+	if route == provider.RouteCloudControl && input.Creates() {
+		p = e.withSDKCleanup(op.Type, p)
+	}
 	own := e.ownStackOf(input, op.Type, before, err == nil)
 	// CloudFormation sends nothing for an unchanged template. The values stay those of the template, so the stack does not drift.
 	if own == nil || (onlyResends(input) && err == nil) {
@@ -44,14 +48,15 @@ func (e Executor) providerOf(input runstore.OperationInput, op runlog.Op, before
 // routeOf returns the route that an operation requests. That is the route in the state, with these exceptions:
 //
 //   - Cloud Control finishes a request that it has begun.
-//   - Only an SDK provider can pass options to a delete, or follow a CreationPolicy or UpdatePolicy.
+//   - Only an SDK provider can pass options to a delete, or follow a CreationPolicy or UpdatePolicy. Every delete of a database has options.
 //   - Only Cloud Control can send or remove what is newer than the embedded schemas.
 //   - The user may prefer Cloud Control.
 //   - Some types leave Cloud Control, because it can't update or delete them.
 func routeOf(input runstore.OperationInput, op runlog.Op, before *state.Resource) provider.Route {
 	action := input.Operation.Action
-	begun := op.Status == runlog.OpRunning && op.Handle != nil && op.Handle.Provider == provider.CloudControlHandle
-	deleteOptions := input.FinalSnapshot != "" || before != nil && len(resourcetype.DeleteOptions(op.Type, before.Properties)) > 0
+	begun := op.Status == runlog.OpRunning && op.Handle != nil && strings.TrimPrefix(op.Handle.Provider, unprotecting) == provider.CloudControlHandle
+	declaresOptions := before != nil && len(resourcetype.DeleteOptions(op.Type, before.Properties)) > 0
+	deleteOptions := declaresOptions || input.FinalSnapshot != "" || resourcetype.HandlersOf(op.Type).DeletedBySDK
 	needsSDK := action == plan.ActionDelete && deleteOptions || input.UpdatePolicy != nil || input.CreationPolicy != nil
 	switch preferred := input.CloudControl && !needsSDK; {
 	case input.Dispose && resourcetype.EmptiedBySDK(op.Type):

@@ -27,7 +27,13 @@ func TestWhichProviderAnOperationUses(t *testing.T) {
 			runstore.OperationInput{Operation: plan.Operation{Action: plan.ActionDelete}, Route: provider.RouteSDK, CloudControl: true},
 			runlog.Op{Type: "AWS::ECR::Repository"}, provider.RouteSDK,
 		},
-		"its deletion":                             {recorded(plan.ActionDelete, ""), runlog.Op{Type: database}, provider.RouteCloudControl},
+		"its deletion": {recorded(plan.ActionDelete, ""), runlog.Op{Type: "AWS::SQS::Queue"}, provider.RouteCloudControl},
+		"a database's deletion that an earlier release has begun": {
+			recorded(plan.ActionDelete, ""), runlog.Op{Type: database, Status: runlog.OpRunning, Handle: &provider.Handle{Provider: "cloudcontrol"}}, provider.RouteCloudControl,
+		},
+		"the same in a preview, which first turns the protection off": {
+			recorded(plan.ActionDelete, ""), runlog.Op{Type: database, Status: runlog.OpRunning, Handle: &provider.Handle{Provider: "-unprotect-cloudcontrol"}}, provider.RouteCloudControl,
+		},
 		"its deletion with a snapshot":             {recorded(plan.ActionDelete, "last"), runlog.Op{Type: database}, provider.RouteSDK},
 		"that of a type without a direct provider": {recorded(plan.ActionDelete, "last"), runlog.Op{Type: "AWS::Redshift::Cluster"}, provider.RouteCloudControl},
 	} {

@@ -10,6 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
+	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -43,7 +44,14 @@ func (c routedChange) checkCloudControl() diag.Diagnostics {
 	if !known || !updates {
 		return diags
 	}
-	if kept := livemodel.Kept(t, before.Properties, desired); len(kept) > 0 {
+	kept := livemodel.Kept(t, before.Properties, desired)
+	if editOf(c.in, change.LogicalID, desired).PromotesReplica() {
+		kept = slices.DeleteFunc(kept, func(path string) bool { return path == resourcetype.ReplicaSource })
+		warn(resourcetype.ReplicaSource, change.LogicalID+" is not promoted, and stays a read-only replica",
+			"Cloud Control can't tell the handler that "+resourcetype.ReplicaSource+" was removed",
+			"To promote it, run `aws rds promote-read-replica --region "+c.in.Scope.Pseudo.Region+" --db-instance-identifier "+before.PhysicalID+"`, or pass")
+	}
+	if len(kept) > 0 {
 		warn(kept[0], change.LogicalID+" keeps its current "+strings.Join(kept, ", "),
 			"Cloud Control can't remove a write-only property, although some handlers reset one when another property changes",
 			"State the value that you want, or pass")
@@ -56,6 +64,14 @@ func (c routedChange) checkCloudControl() diag.Diagnostics {
 		warn(paths[0], refusal, "it identifies the resource by "+strings.Join(paths, ", "), "Give the resource a new logical ID, or pass")
 	}
 	return diags
+}
+
+// redeclaresSecret reports whether each patch of a resource sends a property with a secret, even if that property has not changed.
+func (c *comparison) redeclaresSecret(change diff.Change, r *state.Resource) bool {
+	rules := resourcetype.HandlersOf(change.Type)
+	return slices.ContainsFunc(c.result.Secrets[change.LogicalID], func(m intrinsic.Mark) bool {
+		return len(m.Path) > 0 && rules.Redeclares(m.Path[0], r.ObservedProperties[m.Path[0]], c.result.Desired[change.LogicalID])
+	})
 }
 
 // droppedOptions returns the options of a resource's delete that would not reach the service, because Cloud Control deletes it. The executor

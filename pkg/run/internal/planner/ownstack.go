@@ -126,12 +126,13 @@ func (c *comparison) withMissingOutputs(again map[string]bool) map[string]bool {
 }
 
 // entryAsWritten returns a resource's entry for the check of which secrets its change needs. Only Cloud Control can leave out unchanged
-// properties, so an entry that leaves that route counts as one of an SDK provider.
+// properties, so an entry that leaves that route counts as one of an SDK provider. So does one with a secret in a property that each patch
+// takes from the template.
 func (c *comparison) entryAsWritten(change diff.Change) *state.Resource {
 	r := workingstate.Entry(c.working.Persisted, change.LogicalID)
 	leaves := resourcetype.LeavesCloudControl(change.Type) || resourcetype.Unpatchable(change.Type, c.result.Desired[change.LogicalID]) ||
 		c.reshards(change)
-	if r == nil || !PrefersOwnStack(c.req.Options, change.LogicalID, change.Type, r) && !leaves {
+	if r == nil || !PrefersOwnStack(c.req.Options, change.LogicalID, change.Type, r) && !leaves && !c.redeclaresSecret(change, r) {
 		return r
 	}
 	whole := *r
