@@ -17,6 +17,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/provider/coverage"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/planner/needs"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
@@ -61,13 +62,16 @@ func (planner Planner) checkPermissions(ctx context.Context, req request.Request
 	return needs.WholeLife(described), missing.InStack(p.View.Stack)
 }
 
-// resourcesOf lists the resources of a plan's template and state, without nested stacks.
+// resourcesOf lists the resources of a plan's template and state, without nested stacks. A resource that takes two routes is
+// listed for each.
 func (planner Planner) resourcesOf(o request.Options, p *Stack) []needs.Resource {
 	var all []needs.Resource
 	actions := map[string]diff.Action{}
+	changes := map[string]diff.Change{}
 	for _, c := range p.View.Changes {
 		if c.Leftover == "" && c.Action != diff.ActionNone && !(c.Retain && c.Action == diff.ActionDelete) {
 			actions[c.LogicalID] = worstCase(c).Action
+			changes[c.LogicalID] = c
 		}
 	}
 	existing := func(id string, r *state.Resource, action diff.Action) {
@@ -83,11 +87,18 @@ func (planner Planner) resourcesOf(o request.Options, p *Stack) []needs.Resource
 			if actions[id] == diff.ActionUpdate && editOf(p.input, id, properties).ReshardsOnline() {
 				route = provider.RouteCloudFormation
 			}
-			all = append(all, needs.Resource{
+			resource := needs.Resource{
 				LogicalID: id, Type: declared.Type, Route: route, Properties: properties, Dependencies: p.file.Dependencies[id], Action: actions[id],
 				Shifted: declared.UpdatePolicy != nil, Refreshed: resourcepolicy.MayRefresh(declared.UpdatePolicy),
 				PendingSecrets: pendingSecrets(declared, properties),
-			})
+			}
+			all = append(all, resource)
+
+			if route == provider.RouteSDK && p.alsoUsesCloudControl(resource, changes[id]) {
+				resource.Route = provider.RouteCloudControl
+				resource.Action = changes[id].Action // If an update turns into a replacement, the SDK provider makes that.
+				all = append(all, resource)
+			}
 		}
 		if r := workingstate.Entry(p.current, id); r != nil {
 			existing(id, r, actions[id])
@@ -97,6 +108,27 @@ func (planner Planner) resourcesOf(o request.Options, p *Stack) []needs.Resource
 		existing(old.LogicalID, old.Resource, diff.ActionDelete)
 	}
 	return slices.DeleteFunc(all, func(r needs.Resource) bool { return resourcetype.IsStack(r.Type) || resourcetype.IsMetadata(r.Type) })
+}
+
+// alsoUsesCloudControl reports whether Cloud Control writes a resource whose route is an SDK provider. It does so if the resource has or had
+// a property that the provider can't send, and if the provider passes the planned change on. change is empty if the plan has none.
+func (p *Stack) alsoUsesCloudControl(r needs.Resource, change diff.Change) bool {
+	if t, known := p.file.Facts.Types.Lookup(r.Type); !known || !t.Provisionable {
+		return false
+	}
+
+	edit := editOf(p.input, r.LogicalID, r.Properties)
+	given := provider.Given(r.Type, r.Properties)
+	updates := change.Action == diff.ActionUpdate || change.Speculative
+	if updates {
+		given = append(given, provider.Given(r.Type, edit.Before)...)
+	}
+
+	additions := unhandledAdditions(p.file.Facts.Types, r.Type, workingstate.Entry(p.current, r.LogicalID), r.Properties)
+	if len(additions) > 0 || len(coverage.Load().Unhandled(r.Type, given)) > 0 {
+		return true
+	}
+	return updates && slices.ContainsFunc(change.Properties(), edit.PassedOn)
 }
 
 // pendingSecrets returns the unknown values whose expressions build a dynamic reference to Secrets Manager.
