@@ -373,3 +373,38 @@ func TestACreateInANestedStackGetsWhatItsSiblingHasWritten(t *testing.T) {
 	a.deploy(app("new", object{"Bus": resource("AWS::Events::EventBus", object{"Name": "bus", "Description": "{{resolve:ssm:/a/b}}"})}), runlog.ResultSucceeded)
 	a.has("AWS::Events::EventBus", "Description:new")
 }
+
+// withNoEcho returns an app whose stack has the NoEcho parameter Hidden.
+func withNoEcho(t *testing.T, value string, resources object) *assembly.Assembly {
+	parameters := object{"Hidden": object{"Type": "String", "NoEcho": true, "Default": value}}
+	return writeApp(t, map[string]object{"App": {"Parameters": parameters, "Resources": resources}}, nil)
+}
+
+func TestARolledBackReplacementStillKnowsItsNoEchoValues(t *testing.T) {
+	a := newSlotAccount(t)
+	database := func(name string) object {
+		return resource("AWS::RDS::DBCluster", object{"Engine": "aurora-mysql", "DatabaseName": name, "MasterUsername": ref("Hidden")})
+	}
+	before := withNoEcho(t, "administrator", object{"Db": database("first")})
+	a.deploy(before, runlog.ResultSucceeded)
+
+	failing := withNoEcho(t, "administrator", object{"Db": database("second"), "Fails": with(topicNamed("x"), "DependsOn", "Db")})
+	submit(t, a.Plane, failing, run.Submission{Command: runlog.CommandDeploy, Options: run.Options{ForceStatefulRecreation: true}})
+	a.wrote("create Db", "create Db", "delete Db")
+
+	a.checkNoChanges(before)
+}
+
+func TestAReplacementKeepsTheSlotThatANoEchoValueNames(t *testing.T) {
+	a := newSlotAccount(t)
+	const kind = "AWS::WAFv2::WebACLAssociation"
+	app := func(acl string) *assembly.Assembly {
+		association := resource(kind, object{"ResourceArn": ref("Hidden"), "WebACLArn": "arn:aws:wafv2:us-east-1:123456789012:regional/webacl/" + acl + "/1"})
+		return withNoEcho(t, "arn:aws:apigateway:us-east-1::/restapis/shop/stages/live", object{"Association": association})
+	}
+	a.deploy(app("first"), runlog.ResultSucceeded)
+
+	a.deploy(app("second"), runlog.ResultSucceeded)
+	a.wrote("create Association")
+	a.has(kind, "second")
+}

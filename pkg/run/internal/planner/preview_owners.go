@@ -124,13 +124,13 @@ func (c *comparison) ownsSlot(s slot.Slot) bool {
 	return false
 }
 
-// keepsHiddenSlot reports whether a resource has a slot already. All NoEcho values look alike, so a change of one may name another target.
+// keepsHiddenSlot reports whether a resource has a slot already.
 func (c *comparison) keepsHiddenSlot(change diff.Change, s slot.Slot) bool {
 	was := c.working.Record.Resources[change.LogicalID]
 	if was == nil || !slices.ContainsFunc(slot.Of(c.stack.Region, was.ResourceType, was.ResolvedProperties()), s.Same) {
 		return false
 	}
-	return !s.Secret || !slices.ContainsFunc(change.Properties(), func(name string) bool { return slot.Identifies(change.Type, name) })
+	return !mayMoveUnseen(change, s)
 }
 
 // lostByPreview returns the sorted keys of those resources that another stack owns now, or that somebody has created anew. Only a custom

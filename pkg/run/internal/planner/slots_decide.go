@@ -301,7 +301,7 @@ func (d *decision) release(held []holding) {
 		}
 		old++
 		switch next, ok := d.successor(h); {
-		case h.Change == request.SlotKept && replaced && !change.DeleteFirst && !change.Speculative && !h.slot.Secret && d.keepsForCertain(id, h):
+		case h.Change == request.SlotKept && replaced && !change.DeleteFirst && !change.Speculative && d.keepsForCertain(id, h):
 			kept = append(kept, h.slot)
 			by = heldByReplacement
 		case !h.leaves() || !ok:
@@ -325,7 +325,13 @@ func (d *decision) release(held []holding) {
 
 // keepsForCertain reports whether a resource is known to want a slot, rather than having a value that is not known yet.
 func (d *decision) keepsForCertain(id string, h holding) bool {
-	return slices.ContainsFunc(slot.Of(d.ref.Region, d.wanted[id].Type, d.wanted[id].Properties), h.slot.Same)
+	wanted := slot.Of(d.ref.Region, d.wanted[id].Type, d.wanted[id].Properties)
+	return slices.ContainsFunc(wanted, h.slot.Same) && !mayMoveUnseen(d.changes[id], h.slot)
+}
+
+// mayMoveUnseen reports whether a change may give a resource another slot that looks the same, as all NoEcho values do.
+func mayMoveUnseen(change diff.Change, s slot.Slot) bool {
+	return s.Secret && slices.ContainsFunc(change.Properties(), func(name string) bool { return slot.Identifies(change.Type, name) })
 }
 
 // document is the property with the content of those slots that can have two owners, because their services overwrite without an error.

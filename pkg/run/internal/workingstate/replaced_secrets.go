@@ -4,13 +4,12 @@ import (
 	"maps"
 	"strings"
 
-	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// A rollback returns to a replaced custom resource without a request to its handler. State.Masked therefore keeps the digests and the
-// sealed attributes of the old resource until a deploy succeeds.
+// A rollback returns to a replaced resource without a request. State.Masked therefore keeps the digests and the sealed attributes of the
+// old resource until a deploy succeeds. Without them, the next deploy would take each of its NoEcho values for a change.
 
 // replacedPrefix begins the keys of replaced resources in State.Masked. No logical ID has a colon.
 const replacedPrefix = ":replaced:"
@@ -21,9 +20,7 @@ func replacedKey(id string, old *state.Resource) string {
 
 // keepReplacedSecrets is called before a replacement overwrites the digests of the old resource.
 func (ws *State) keepReplacedSecrets(id string, old *state.Resource) {
-	if provider.IsCustom(old.ResourceType) {
-		ws.moveDigests(id, replacedKey(id, old))
-	}
+	ws.moveDigests(id, replacedKey(id, old))
 }
 
 // restoreReplacedSecrets is called after a rollback has returned to old, which may be nil.
