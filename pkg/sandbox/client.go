@@ -9,6 +9,8 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"net/url"
+	"sync"
 	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/format"
@@ -104,8 +106,23 @@ func (c *Client) HandlerResponse(ctx context.Context, event CustomResourceEvent)
 	return r, c.call(ctx, "InvokeCustomResource", directInput{Event: &event, Unattended: true}, &r)
 }
 
+var embeddedShapes = sync.OnceValues(func() (map[string]*shape, error) { return parseShapes(shapesTable) })
+
+// parentQuery returns a query with the parent of a request's resource, if a placeholder stands for it. The body has all properties, so
+// only the URL can show that the service would get that placeholder.
+func parentQuery(in directInput) string {
+	if !hasPlaceholder(in.Known) {
+		return ""
+	}
+	shapes, _ := embeddedShapes() // Open reports the error.
+	if s := shapes[in.Type]; s.hidesParent(in.Known) {
+		return "?" + url.Values{"parent": s.directAPI.owners(in.Known)}.Encode()
+	}
+	return ""
+}
+
 func (c *Client) call(ctx context.Context, operation string, in directInput, out any) error {
-	request, err := http.NewRequestWithContext(ctx, http.MethodPost, c.Endpoint, bytes.NewReader([]byte(encode(in))))
+	request, err := http.NewRequestWithContext(ctx, http.MethodPost, c.Endpoint+parentQuery(in), bytes.NewReader([]byte(encode(in))))
 	if err != nil {
 		return fmt.Errorf("calling the sandbox: %w", err)
 	}

@@ -62,6 +62,9 @@ func (s *Sandbox) direct(ctx context.Context, caller Caller, operation string, b
 		m.op = opUpdate
 		return s.submit(ctx, m)
 	case "Delete":
+		if s.shapes[in.Type].hidesParent(in.Known) { // A service reports that at once, and not to a later poll.
+			return nil, apiError(codeNotFound, "The parent of the %s with identifier '%s' was not found.", in.Type, in.Identifier)
+		}
 		m.op = opDelete
 		m.desired = nil
 		m.label = ""

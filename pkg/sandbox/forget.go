@@ -71,6 +71,26 @@ func (d *deletion) attached(owner resourceRow) (found []resourceRow, _ error) {
 	return found, nil
 }
 
+// overwriteAssociation removes the web ACL that the target of a new association has had. A resource can have only one.
+func (o *operation) overwriteAssociation(created *resourceRow) error {
+	if o.typeName != "AWS::WAFv2::WebACLAssociation" {
+		return nil
+	}
+
+	var earlier []resourceRow
+	err := o.tx.rows(`SELECT `+resourceColumns+` FROM resources WHERE type = ? AND account = ? AND json_extract(model, '$.ResourceArn') = ?`,
+		[]any{o.typeName, o.caller.Account, getString(created.model, "ResourceArn")}, scanAll(&earlier))
+	if err != nil {
+		return err
+	}
+	for _, r := range earlier {
+		if err := drop(o.tx, r.id); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // uniqueID returns the unique ID of a role or a user, and "" for any other resource.
 func uniqueID(r resourceRow) string {
 	switch r.typeName {

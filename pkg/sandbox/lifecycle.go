@@ -68,6 +68,9 @@ func (o *operation) create() error {
 		if err := o.handler().complete(row.model); err != nil {
 			return err
 		}
+		if err := o.overwriteAssociation(row); err != nil {
+			return err
+		}
 		due := o.due(opCreate, 1)
 		row.createdAt = millis(due)
 		taken, err := row.insert(o.tx, o.t, o.s.shapes[o.typeName], o.s.relations)

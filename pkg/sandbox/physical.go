@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
@@ -163,15 +164,25 @@ func (o *directAPI) belongs(model map[string]any, known []map[string]any) bool {
 	var names []any
 	for _, properties := range known {
 		want = append(want, o.owners(properties)...)
-		if name, isText := properties[o.name].(string); isText && !strings.Contains(name, "***") && !strings.Contains(name, "{{resolve:") {
+		if name, isText := properties[o.name].(string); isText {
 			names = append(names, name)
 		}
 	}
-	if len(names) > 0 && !slices.Contains(names, model[o.name]) {
+	if len(names) > 0 && !slices.Contains(names, model[o.name]) && !hasPlaceholder(names) {
 		return false
 	}
 	owners := o.owners(model)
 	return len(want) == 0 || len(owners) == 0 || slices.ContainsFunc(owners, func(v string) bool { return slices.Contains(want, v) })
+}
+
+// hidesParent reports whether a placeholder stands for the parent of a resource. s may be nil.
+func (s *shape) hidesParent(known map[string]any) bool {
+	return s != nil && s.directAPI != nil && hasPlaceholder(strings.Join(s.directAPI.owners(known), " "))
+}
+
+// hasPlaceholder reports whether a value has "***" or a dynamic reference in place of a secret.
+func hasPlaceholder(v any) bool {
+	return jsonvalue.Contains(v, "***") || jsonvalue.Contains(v, "{{resolve:")
 }
 
 // owners returns the values of the properties that identify a resource's parent, such as the RestApiId of a stage. Each value is prefixed

@@ -28,6 +28,11 @@ type recordingTransport struct {
 
 // RoundTrip implements http.RoundTripper.
 func (t recordingTransport) RoundTrip(r *http.Request) (*http.Response, error) {
+	// The body has all previous properties. The URL has those that the service's own API would get.
+	if err := requestlog.Inspect((&http.Request{URL: r.URL}).WithContext(r.Context())); err != nil {
+		return nil, err
+	}
+
 	sent := time.Now()
 	response, err := t.next.RoundTrip(r)
 	var code string
