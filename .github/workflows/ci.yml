@@ -71,6 +71,7 @@ jobs:
         suite:
           - test SAMPLE=1
           - test-types
+          - test-spellings SAMPLE=1
           - test-providers SAMPLE=1
           - test-emulators
           - test-race SAMPLE=1
