@@ -23,7 +23,10 @@ func (t *Type) Typed(properties map[string]any) map[string]any {
 
 // typed converts a value that may have any of the allowed schemas, none of which is a union.
 func (t *Type) typed(allowed []*Property, v any) (_ any, changed bool) {
-	if len(allowed) == 0 || allows(allowed, KindJSON) {
+	// Some properties are an object or free-form JSON, because CloudFormation once had no schema for them. The object's fields count then.
+	_, isObject := v.(map[string]any)
+	described := isObject && allows(allowed, KindObject)
+	if len(allowed) == 0 || (allows(allowed, KindJSON) && !described) {
 		return v, false
 	}
 

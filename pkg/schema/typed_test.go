@@ -29,7 +29,8 @@ func TestAStringIsConvertedOnlyWhereTheSchemaAllowsNone(t *testing.T) {
 		"an unknown property":          {nil, "True", "True"},
 		"a union with a string":        {union(boolean, &Property{Kind: KindString}), "True", "True"},
 		"a union without a string":     {union(settings, boolean), "True", true},
-		"a union with free-form JSON":  {union(settings, &Property{Kind: KindJSON}), object{"On": "True"}, object{"On": "True"}},
+		"an object or free-form JSON":  {union(settings, &Property{Kind: KindJSON}), object{"On": "True", "x": "5"}, object{"On": true, "x": "5"}},
+		"a boolean or free-form JSON":  {union(&Property{Kind: KindBoolean}, &Property{Kind: KindJSON}), "True", "True"},
 		"the values of a map":          {&Property{Kind: KindMap, Elem: boolean}, object{"a": "true"}, object{"a": true}},
 		"a field of an item of a list": {&Property{Kind: KindList, Elem: settings}, []any{object{"On": "True", "Other": "True"}}, []any{object{"On": true, "Other": "True"}}},
 	} {
