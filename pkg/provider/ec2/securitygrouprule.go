@@ -176,7 +176,7 @@ func getRule(ctx context.Context, c *call, egress bool) (rule, string, error) {
 			return ruleByID(ctx, c, stored)
 		}
 		return rule{}, "", direct.Invalid("the rule can't be identified, because the state has neither its ID nor the secret values in it: " +
-			"to delete it, revoke it by hand and run `slipway state rm`")
+			"to delete it, revoke it by hand and remove it from the state with `state rm`")
 	}
 
 	want, err := parseRule(ctx, c, content, egress)

@@ -107,7 +107,7 @@ func (l life) withoutAddress(s step, want, got observation) observation {
 	}
 	if l.spelling == asNoEcho && slices.ContainsFunc(want.calls, lacksAddress) {
 		want.result = runlog.ResultPartial
-		if !strings.Contains(got.errors, "slipway state rm") {
+		if !strings.Contains(got.errors, "`state rm`") {
 			l.t.Errorf("%s: the error does not say how to go on: %s", s.name, got.errors)
 		}
 	}

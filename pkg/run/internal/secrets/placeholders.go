@@ -96,7 +96,7 @@ func (g placeholderGuard) delete(ctx context.Context, req provider.Request, call
 	failure := &provider.Error{
 		Kind: provider.KindFailed, Code: CodeAddressUnknown,
 		Message: "the resource is addressed by a NoEcho value, or by a secret that has changed or can't be read. " +
-			"Delete it by hand, and then remove it from the state with `slipway state rm`",
+			"Delete it by hand, and then remove it from the state with `state rm`",
 	}
 	if g.unavailable {
 		failure.Kind = provider.KindUnavailable

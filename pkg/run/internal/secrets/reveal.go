@@ -17,6 +17,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/secret"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
@@ -29,8 +30,12 @@ const codeDynamicReference = "DynamicReference"
 // stack keeps its dynamic references, and the handler of a custom resource gets its strings as they are.
 //
 // The returned request is in clear text, and must only be passed to the returned provider. That provider wraps p and redacts everything
-// that p returns. The Vault must be one that ForOperation has returned.
+// that p returns. Only a Vault from ForOperation remembers the values afterwards.
 func (vault Vault) Reveal(ctx context.Context, p provider.Provider, input runstore.OperationInput, req provider.Request) (provider.Provider, provider.Request, error) {
+	if vault.operation == nil {
+		vault = vault.ForOperation("", runlog.Op{})
+	}
+
 	open := opener{vault: vault.Vault, root: input.Root, contents: map[string]sealed{}}
 	known, err := open.parameters(ctx, input.Mask)
 	if err == nil {
