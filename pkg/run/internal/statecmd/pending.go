@@ -8,6 +8,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
@@ -25,9 +26,7 @@ func (st *Stack) RequireIdle(ctx context.Context) error {
 func (st *Stack) RequireRemovable(ctx context.Context, logicalIDs []string) error {
 	return st.requireIdleFor(ctx, func(seg state.Segment) bool {
 		return slices.ContainsFunc(seg.Operations, func(op state.CompletedOperation) bool {
-			was := op.PreviousState
-			replaced := was != nil && (op.DeletedFirst || was.PhysicalID != op.PhysicalID || was.ResourceType != op.ResourceType)
-			return slices.Contains(logicalIDs, op.LogicalID) && (replaced || resourcetype.IsStack(op.ResourceType))
+			return slices.Contains(logicalIDs, op.LogicalID) && workingstate.NeededByRollback(op)
 		})
 	})
 }

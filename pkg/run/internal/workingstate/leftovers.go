@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/model/physical"
+	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
@@ -42,6 +43,13 @@ func (ws *State) Unused(name string) []state.Orphan {
 	return slices.DeleteFunc(all, func(o state.Orphan) bool {
 		return o.Resource.PhysicalID != name && (o.LogicalID != name || ws.Record.Resources[name] != nil)
 	})
+}
+
+// NeededByRollback reports whether the resources of a journal's operation have to stay in the state until it is rolled back.
+func NeededByRollback(op state.CompletedOperation) bool {
+	was := op.PreviousState
+	replaced := was != nil && (op.DeletedFirst || was.PhysicalID != op.PhysicalID || was.ResourceType != op.ResourceType)
+	return replaced || resourcetype.IsStack(op.ResourceType)
 }
 
 // Release stops tracking a resource as an orphan or as one that awaits deletion. The resource stays in AWS.
