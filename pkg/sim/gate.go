@@ -45,6 +45,8 @@ type process struct {
 	// unreachable is the key of an object for which every call fails until unreachableUntil.
 	unreachable      string
 	unreachableUntil time.Time
+	// outageMetAt is the time of the last call that has failed for that reason.
+	outageMetAt time.Time
 	// moving is true while the process moves a stack's state to S3 keys with an account prefix, and holds the stack's lock under those
 	// keys.
 	moving bool

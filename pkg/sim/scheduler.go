@@ -280,6 +280,7 @@ func (s *scheduler) release(chosen *gate) {
 		v.fault = s.faults.decide(chosen)
 		if v.fault == None && s.meetsOutage(chosen) {
 			v.fault = Broken
+			chosen.p.outageMetAt = s.now
 		}
 		if v.fault == None && s.diesBeforeUnlock(chosen) {
 			v.fault = CrashBefore
