@@ -8,7 +8,6 @@ import (
 	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
-	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
 // removeGivenUp deletes by hand the resources whose creates were given up after a forced unlock, before their IDs were known. Users can
@@ -21,7 +20,7 @@ func (w *world) removeGivenUp() {
 	ctx := context.Background()
 	for _, h := range must(w.log.ListRuns(ctx, runlog.Filter{})) {
 		env := environmentOf(h.Stack)
-		if !h.LockLost || !w.forced[env.qualify(state.OutermostStack(h.Stack.Name))] {
+		if !h.LockLost || !w.wasUnlocked(h) {
 			continue
 		}
 

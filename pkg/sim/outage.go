@@ -7,7 +7,6 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
-	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
 // outageEvery is how many background writes there are for each one that meets an outage, in the histories that have failing calls.
@@ -70,7 +69,7 @@ func (w *world) watchExisting(ctx context.Context, t *liveResource) {
 		return
 	}
 	_, lostLock := w.unlocked[runID]
-	withParent := h.LockLost && w.forced[environmentOf(h.Stack).qualify(state.OutermostStack(h.Stack.Name))]
+	withParent := h.LockLost && w.wasUnlocked(h)
 	if !lostLock && withParent { // A nested stack's run loses its lock when that of its outermost stack is forced.
 		w.unlocked[runID] = false
 	}

@@ -29,6 +29,7 @@ func (w *world) removeLock(s *stack) bool {
 	w.s.note("somebody", "force-unlock", s.id()+" "+held.Owner)
 	w.forced[s.id()] = true
 	if runID, ours := state.RunOfOwner(held.Owner); ours {
+		w.removedLocks[runID] = true
 		if h, err := w.log.Header(context.Background(), runID); err == nil && h.Status != runlog.StatusClosed {
 			w.s.met[LostLock] = true
 			w.unlocked[runID] = w.unlocked[runID] || h.Status != runlog.StatusSettling
@@ -40,6 +41,17 @@ func (w *world) removeLock(s *stack) bool {
 		panic(err) // the in-memory store never fails
 	}
 	return true
+}
+
+// wasUnlocked reports whether somebody has removed the lock of a run, or that of a run which it is nested in. The engine's LockLost
+// alone excuses nothing, because it is under test.
+func (w *world) wasUnlocked(h runlog.Header) bool {
+	if w.removedLocks[h.RunID] {
+		return true
+	}
+
+	parent, err := w.log.Header(context.Background(), h.Parent)
+	return err == nil && isNested(h.Stack.Name) && w.wasUnlocked(parent)
 }
 
 // guardsMove reports whether a lock protects a move of a stack's state to object keys with an account prefix. The move may be running or
