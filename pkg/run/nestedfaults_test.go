@@ -192,3 +192,22 @@ func TestAStatefulResourceDoesNotMoveIntoANestedStack(t *testing.T) {
 	r["Kid"], s.nested = w.nesting(one("Data", bucket), nil, nil)
 	w.failed(w.deployAll(s), unbegun, says("without the data"))
 }
+
+func TestAParentsRecoveryReleasesTheLockThatItsNestedStackHasLeft(t *testing.T) {
+	w := newWorld(t)
+	kid, nested := w.nesting(resources(object{"Inner": showing("inner")}), nil, nil)
+	m := w.submitApp(app{command: runlog.CommandDeploy, stacks: []appStack{{name: "App", nested: nested, template: one("Kid", kid)}}})
+	for len(w.cloud.steps("create Inner")) == 0 && w.stepAll() {
+	}
+	for _, x := range w.running() {
+		x.stop()
+	}
+	w.faults.on = "delete " + w.states.LockKey("App~Kid", region)
+
+	m.buried()
+
+	equal(t, true, w.faults.struck, "the release has failed once: %v")
+	if _, err := w.states.ReadLock(t.Context(), "App~Kid", region); !state.IsNotFound(err) {
+		t.Errorf("reading the lock of the nested stack returns %v, want that it is not found", err)
+	}
+}

@@ -1,6 +1,7 @@
 package run_test
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"reflect"
@@ -17,7 +18,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// crashing is a cloud in which a resource is not stable while its display name begins with "bad".
+// crashing is a cloud in which a resource is not stable while its display name or launch configuration begins with "bad".
 type crashing struct {
 	*cloud
 	// repaired makes every resource stable, and tripped makes the unstable ones fail.
@@ -69,7 +70,8 @@ func (c *crashing) Poll(ctx context.Context, req provider.Request, h provider.Ha
 func (c *crashing) await(ctx context.Context, req provider.Request, id string) (provider.Progress, error) {
 	req.PhysicalID = id
 	live, err := c.Read(ctx, req)
-	unstable := !c.repaired && strings.HasPrefix(fmt.Sprint(live.Properties["DisplayName"]), "bad")
+	version := cmp.Or(live.Properties["DisplayName"], live.Properties["LaunchConfigurationName"])
+	unstable := !c.repaired && strings.HasPrefix(fmt.Sprint(version), "bad")
 
 	switch {
 	case err != nil || !unstable || req.Wait == provider.WaitNone:

@@ -22,20 +22,10 @@ const (
 
 func TestDivisionsWithoutFaults(t *testing.T) {
 	playScenarios(t, 15, ShownDelete)
-	savedSeeds{
-		1800476:    "pkg/run.TestAnErrorIsFinalIfNoDependencyIsNew",
-		1798700043: "pkg/diff.TestAnAttributeIsCertainToChangeOnlyIfItsPropertyIsExpectedToChange",
-	}.replay(t)
 }
 
 func TestDivisionsWithFaults(t *testing.T) {
 	playScenarios(t, 40, "two runs at once", "a rival has won")
-	savedSeeds{
-		52:   "replacement-not-forecast.patch",
-		111:  "nested-dependencies-forgotten.patch",
-		245:  "rollback-ignores-nested-user.patch",
-		1012: "pkg/run.TestAPartlyDestroyedStackExportsNothing",
-	}.replay(t)
 }
 
 func TestDivisionsWithWeakReferences(t *testing.T) {

@@ -10,10 +10,6 @@ import (
 
 func TestFreezes(t *testing.T) {
 	playScenarios(t, 60, frozenUpload, frozenAfterWait, frozenReview, frozenRollback, frozenExcepted, frozenFinishes)
-	savedSeeds{
-		14: "approved-during-freeze.patch",
-		21: "gate-ignores-freeze.patch",
-	}.replay(t)
 }
 
 func TestFreezesAreDeterministic(t *testing.T) { playTwice(t) }

@@ -51,16 +51,17 @@ func root(t *testing.T) string {
 // mutant is a patch in testdata/mutants.
 type mutant struct {
 	path string
-	// invariant is the name of the invariant that the bug must violate, and test is the test that plays the histories.
-	invariant, test string
-	// seed is the first seed to play. A rare bug names the seed that has found it.
-	seed string
+	// invariant is the name of the invariant that the bug must violate, and playedBy is the test that plays the histories.
+	invariant, playedBy string
+	// testDir and test name a scripted test that the bug must fail. A bug that few histories reach needs one, because the history of a
+	// seed changes with the engine's calls and the simulation's random draws.
+	testDir, test string
 	// files are the files that the patch changes.
 	files []string
 }
 
 var (
-	mutantHeader = regexp.MustCompile(`^Bug: .+\nCaught by: (.+)\n(?:Played by: (\w+)\n)?(?:From seed: (\d+)\n)?\n`)
+	mutantHeader = regexp.MustCompile(`^Bug: .+\n(?:Caught by: (.+)\n(?:Played by: (\w+)\n)?)?(?:Fails: ([\w/]+)\.(Test\w+)\n)?\n`)
 	patchedFile  = regexp.MustCompile(`(?m)^--- a/(.+)$`)
 	violatedBy   = regexp.MustCompile(`(?m)^violated by seed (\d+), history \d+: (.*)$`)
 )
@@ -69,11 +70,15 @@ func readMutant(t *testing.T, patch string) mutant {
 	t.Helper()
 	body := readFile(t, patch)
 	header := mutantHeader.FindStringSubmatch(body)
-	if header == nil {
-		t.Fatalf("%s does not say what its bug is and which invariant catches it", patch)
+	if header == nil || (header[1] == "" && header[4] == "") {
+		t.Fatalf("%s does not say what its bug is, and which invariant or test catches it", patch)
 	}
-	m := mutant{path: filepath.Join(root(t), "pkg", "sim", patch), invariant: header[1], test: cmp.Or(header[2], "TestHistories")}
-	m.seed = cmp.Or(header[3], "1")
+
+	m := mutant{
+		path:      filepath.Join(root(t), "pkg", "sim", patch),
+		invariant: header[1], playedBy: cmp.Or(header[2], "TestHistories"),
+		testDir: header[3], test: header[4],
+	}
 	for _, match := range patchedFile.FindAllStringSubmatch(body, -1) {
 		m.files = append(m.files, match[1])
 	}
@@ -115,29 +120,57 @@ func TestTheMutantsStillApply(t *testing.T) {
 	source := readFiles(t, "*.go")
 	eachMutant(t, func(t *testing.T, m mutant) {
 		m.apply(t)
-		if !strings.Contains(source, strconv.Quote(m.invariant)) {
+		if m.invariant != "" && !strings.Contains(source, strconv.Quote(m.invariant)) {
 			t.Errorf("the simulation has no invariant %q", m.invariant)
+		}
+		if m.test != "" && !strings.Contains(readFiles(t, filepath.Join(root(t), m.testDir, "*_test.go")), "\nfunc "+m.test+"(") {
+			t.Errorf("%s has no test %s", m.testDir, m.test)
 		}
 	})
 }
 
-// TestMutants fails for a bug that violates only other invariants than the one which its patch names.
+// TestMutants fails for a bug that escapes the invariant or the test which its patch names, even if others catch it.
 func TestMutants(t *testing.T) {
 	if *mutants == 0 {
 		t.Skip("it takes many minutes; make sim-mutants runs it")
 	}
 	eachMutant(t, func(t *testing.T, m mutant) {
-		play := exec.CommandContext(t.Context(), "go", "test", "-vet=off", "-overlay", m.apply(t), "-run", "^"+m.test+"$", "-timeout", "60m",
-			"-args", "-seeds", strconv.Itoa(*mutants), "-seed", m.seed, "-brief", "-keep", "10", "-until", m.invariant)
-		out, err := play.CombinedOutput()
-		for _, match := range violatedBy.FindAllStringSubmatch(string(out), -1) {
-			if match[2] == m.invariant {
-				t.Log(match[0])
-				return
-			}
+		overlay := m.apply(t)
+		if m.test != "" {
+			m.expectFailure(t, overlay)
 		}
-		t.Errorf("no history has violated the invariant %q: %v\n%.3000s", m.invariant, err, out)
+		if m.invariant != "" {
+			m.expectViolation(t, overlay)
+		}
 	})
+}
+
+// expectFailure runs the mutant's scripted test. A patch that does not compile does not count as caught.
+func (m mutant) expectFailure(t *testing.T, overlay string) {
+	test := exec.CommandContext(t.Context(), "go", "test", "-vet=off", "-overlay", overlay, "-run", "^"+m.test+"$")
+	test.Dir = filepath.Join(root(t), m.testDir)
+	out, err := test.CombinedOutput()
+
+	if !strings.Contains(string(out), "--- FAIL: "+m.test+" ") {
+		t.Errorf("the bug does not fail %s: %v\n%.3000s", m.test, err, out)
+		return
+	}
+	t.Logf("%.500s", out)
+}
+
+// expectViolation plays histories until one violates the mutant's invariant.
+func (m mutant) expectViolation(t *testing.T, overlay string) {
+	play := exec.CommandContext(t.Context(), "go", "test", "-vet=off", "-overlay", overlay, "-run", "^"+m.playedBy+"$", "-timeout", "60m",
+		"-args", "-seeds", strconv.Itoa(*mutants), "-seed", "1", "-brief", "-keep", "10", "-until", m.invariant)
+	out, err := play.CombinedOutput()
+
+	for _, match := range violatedBy.FindAllStringSubmatch(string(out), -1) {
+		if match[2] == m.invariant {
+			t.Log(match[0])
+			return
+		}
+	}
+	t.Errorf("no history has violated the invariant %q: %v\n%.3000s", m.invariant, err, out)
 }
 
 func readFile(t *testing.T, name string) string {

@@ -23,7 +23,6 @@ func TestRaces(t *testing.T) {
 		"a step waits for the stage of an older rollout", "the older rollout fails: superseded",
 		"a failed stage is reverted", "a retry fails: stale", "a retry with --allow-stale overwrites newer work",
 	)
-	savedSeeds{1800002: "rollout-ignores-change-since-plan.patch", 1800058: "rollout-binds-wrong-plan.patch"}.replay(t)
 }
 
 func TestRacesAreDeterministic(t *testing.T) { playTwice(t) }

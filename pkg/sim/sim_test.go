@@ -143,7 +143,7 @@ func sortedNumbers(m map[int]bool) []int {
 
 func TestHistories(t *testing.T) {
 	if *seeds == 0 {
-		playAll(t, 1, sample.Count(t, 120))
+		playAll(t, 1, sample.Count(t, 160))
 		return
 	}
 	first := *seed
