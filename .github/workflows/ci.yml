@@ -89,6 +89,8 @@ jobs:
           - sim SEEDS=20000
           - sim-divisions
           - sim-incidents
+          - sim-rollouts
+          - sim-races
           - sim-merges
           - sim-freezes
           - walks
