@@ -92,8 +92,13 @@ func (u *upgrade) mergedRollbackHasFinished() {
 	u.run("destroy --app apps/merged --yes")
 }
 
-// retainedTablesWereReleased checks the deploy that has replaced a table in a stack and in its nested stack. It returns those tables.
+// retainedTablesWereReleased checks the deploy that has replaced a table in a stack and in its nested stack. The plans of 0.10.0 have no
+// operations for the releases, so the next deploy makes them. It returns those tables.
 func (u *upgrade) retainedTablesWereReleased() []string {
+	if u.release == "0.10.0" {
+		u.change("deploy --app apps/releasing --cloud-control AWS::DynamoDB::Table", runlog.Counts{Updated: 1, Unchanged: 2})
+	}
+
 	for _, stack := range []string{"releasing", "releasing~Nested"} {
 		sidecar, err := u.plane.Engine.Objects.Get(u.Context(), "slipway/stacks/"+stack+"/"+fakeaws.Region+"/sidecar.json")
 		u.check(err)

@@ -17,6 +17,8 @@ type Outline struct {
 	Parents map[string]int `json:"parents,omitempty"`
 	// After lists the stacks that are deployed before this one.
 	After []string `json:"after,omitempty"`
+	// NoRollback is true if a failed deploy is not rolled back, because it changes an unfinished resource.
+	NoRollback bool `json:"noRollback,omitempty"`
 	// Obstacles lists name conflicts and quotas that would be exceeded, if those checks were run.
 	Obstacles diag.Diagnostics `json:"obstacles,omitempty"`
 	// Needs lists the IAM permissions required over the stack's whole lifecycle. It is set only in a rehearsal (a dry run that checks names,

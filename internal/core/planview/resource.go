@@ -369,6 +369,8 @@ func (d describer) retention(c diff.Change) string {
 		return "gets no Delete, which would empty " + c.HeldBy
 	case c.HeldBy != "":
 		return "stays in AWS: held by " + d.name(c.HeldBy)
+	case c.Retain && c.Action == diff.ActionReplace && c.Adopted: // A rollback switches back.
+		return "the old one stays in AWS"
 	case c.Retain && c.Action == diff.ActionReplace:
 		return "the old one stays in AWS: UpdateReplacePolicy"
 	case c.Retain && c.Leftover != "":

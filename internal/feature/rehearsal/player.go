@@ -136,7 +136,7 @@ func (p *simulator) deploy(s *simulatedStack) (took time.Duration, failed bool) 
 		s.outcome = Deployed
 	case s.done[at].Phase == plan.PhaseCleanup || s.Nested != nil && s.Nested.Gone:
 		s.outcome = LeftBehind
-	case p.Options.NoRollback:
+	case p.Options.NoRollback || s.Outline.NoRollback:
 		s.outcome = Failed
 		return length(s.done), true
 	default:

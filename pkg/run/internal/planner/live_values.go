@@ -70,7 +70,8 @@ func (planner Planner) liveUpdates(req request.Request, plans []*Stack) (updates
 					u.write.Changed = append(u.write.Changed, c.Resend.Sent...)
 				}
 				u.write.Route, _ = planner.route(req.Options, p.file.Facts.Types, rec, c.LogicalID, c.Type, u.write.Desired) // A rule has refused a change without one.
-				if found && len(subject.Written(u.write))+len(c.Reverted) > 0 {
+				mayBeRepaired := found && p.file.Replay == nil && subject.MayBeRepaired()
+				if mayBeRepaired || (found && len(subject.Written(u.write))+len(c.Reverted) > 0) {
 					u.plan = p
 					u.stack = req.Stacks[i]
 					u.seen = observer.Observation{Finding: tasks.Finding{LogicalID: c.LogicalID}, Subject: subject}

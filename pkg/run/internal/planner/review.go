@@ -83,6 +83,7 @@ func (d *deployment) acrossStacks(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
+		more = append(more, plans[i].followUnfinishedNested()...)
 		d.diags = append(d.diags, inAccount(s, more)...)
 	}
 	for _, p := range all {
@@ -155,7 +156,7 @@ func (d *deployment) reviewFamily(ctx context.Context, s request.Stack, root *St
 		if !req.Options.Outline && !req.Options.Rehearse {
 			continue
 		}
-		o := &plan.Outline{Basis: p.basis(s)}
+		o := &plan.Outline{Basis: p.basis(s), NoRollback: p.outermost().file.NoRollback}
 		p.View.Outline = o
 		if req.Options.Rehearse {
 			o.Operations, o.After = p.file.Plan.Operations, slices.Concat(s.DependsOn, p.Reads)

@@ -37,6 +37,7 @@ func (j Journal) Replay(ctx context.Context, o request.Options, s runlog.StateAd
 		return replay, "", diags, nil
 	}
 	dropFailedTakeovers(journal)
+	ws.dropDisplacedReuses(journal)
 	lives, err := j.existingOldResources(ctx, s.StackRef, journal, ws)
 	if err != nil {
 		return replay, "", nil, err

@@ -19,12 +19,10 @@ type Reusable struct {
 
 // require adopts a resource, whatever the state has under its logical ID.
 func (a *OrphanAdoption) require(ws *State, id string, r *state.Resource) {
-	decision := decisionFor(state.Orphan{LogicalID: id, Resource: r}, orphanSwap)
+	decision := ws.decideReuse(state.Orphan{LogicalID: id, Resource: r})
 	decision.Resource = r
 	pending := slices.ContainsFunc(ws.Cleanup, func(old state.OldHalf) bool { return old.Resource == r })
-	if current := ws.Record.Resources[id]; current != nil {
-		decision.Displaces = current.PhysicalID
-	} else if !pending {
+	if decision.Displaces == "" && !pending {
 		decision.Action = orphanAdopt
 	}
 	a.adopted[id] = r
