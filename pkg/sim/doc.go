@@ -19,5 +19,6 @@
 //   - accounts.go copies the app to other accounts, and providers.go routes requests to each account's fake cloud.
 //   - ownership.go determines which stack owns an object key, and access.go determines which stacks a process may access. isolation.go
 //     uses both to check each read and write.
+//   - incident.go plays deploys that hang, and story.go enumerates short ones. incidentoracle.go, goingback.go and stops.go judge both.
 //   - rollout.go and rolloutsite.go simulate a rollout with the same fakes.
 package sim

@@ -49,6 +49,8 @@ func play(t *testing.T, seed uint64, opts Options) (r Result) {
 	switch {
 	case strings.HasPrefix(t.Name(), "TestIncidents"):
 		opts.scenario = withIncident
+	case strings.HasPrefix(t.Name(), "TestStories"):
+		opts.scenario = withStory
 	case strings.HasPrefix(t.Name(), "TestMerges"):
 		opts.scenario = withMerges
 	case strings.HasPrefix(t.Name(), "TestFreezes"):
