@@ -47,7 +47,8 @@ var handovers = map[string]handover{
 
 // changesReplicatedSettings reports whether a replica gets another key or class, in a global table that keeps several replicas.
 func changesReplicatedSettings(e Edit) bool {
-	remaining, changed := 0, false
+	remaining := 0
+	changed := false
 	for _, was := range jsonvalue.Objects(e.Before["Replicas"]) {
 		for _, is := range jsonvalue.Objects(e.After["Replicas"]) {
 			if sameAsText(was["Region"], is["Region"]) {
