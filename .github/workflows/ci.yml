@@ -89,6 +89,7 @@ jobs:
           - sim SEEDS=20000
           - sim-divisions
           - sim-incidents
+          - sim-stories
           - sim-rollouts
           - sim-races
           - sim-merges
