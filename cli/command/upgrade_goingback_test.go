@@ -96,7 +96,7 @@ func (u *upgrade) mergedRollbackHasFinished() {
 // operations for the releases, so the next deploy makes them. It returns those tables.
 func (u *upgrade) retainedTablesWereReleased() []string {
 	if u.release == "0.10.0" {
-		u.change("deploy --app apps/releasing --cloud-control AWS::DynamoDB::Table", runlog.Counts{Updated: 1, Unchanged: 2})
+		u.change("deploy --app apps/releasing --cloud-control AWS::DynamoDB::Table", runlog.Counts{Updated: 1, Unchanged: 3})
 	}
 
 	for _, stack := range []string{"releasing", "releasing~Nested"} {
