@@ -93,6 +93,8 @@ func TestAnOrphanOfANestedStackIsReportedWhenThatStackNextChanges(t *testing.T) 
 	version("failing", plainQueue, retainedQueue)
 	w.expect(1, deployAll)
 	version("first", plainQueue)
+	w.expect(0, "diff --fail", "!orphan")
+	version("changed", plainQueue, `"Other": {"Type": "AWS::SNS::Topic"}`)
 	w.expect(0, deployAll, orphanStays)
 	w.expect(0, "diff --fail", "!orphan")
 
