@@ -70,6 +70,20 @@ func TestADeployIsSimulated(t *testing.T) {
 	}
 }
 
+func TestARehearsalPlaysNoRollbackThatThePlanHasTurnedOff(t *testing.T) {
+	in := Input{Plan: app(), Latency: latency, FailAt: "Role"}
+	in.Plan[0].Outline.NoRollback = true
+
+	r, err := Play(in)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	if got := r.Stacks[0].Outcome; got != Failed {
+		t.Errorf("the outcome is %q, want %q", got, Failed)
+	}
+}
+
 func brief(r Rehearsal) string {
 	var b strings.Builder
 	fmt.Fprint(&b, r.Seconds, "/", r.SlowSeconds)
