@@ -39,7 +39,7 @@ func securityGroup() direct.Kind[*ec2.Client] {
 			tags(),
 		},
 		Read:   readSecurityGroup,
-		Delete: clearingInterfaces("group-id", direct.CallByID((*ec2.Client).DeleteSecurityGroup, "GroupId")),
+		Delete: namingReferrers(clearingInterfaces("group-id", direct.CallByID((*ec2.Client).DeleteSecurityGroup, "GroupId"))),
 	}
 }
 

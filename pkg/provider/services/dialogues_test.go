@@ -42,10 +42,38 @@ func TestOnlyDetachedInterfacesOfFunctionsAreDeletedOutOfTheWay(t *testing.T) {
 		req := provider.Request{Type: "AWS::EC2::" + name, PhysicalID: "the-id"}
 		refused := exchange{"Delete" + name, "", inUse}
 		runScript(t, req, "", refused, one("available", "AWS Lambda VPC ENI-f"), exchange{"DeleteNetworkInterface", "eni-1", ""}, exchange{"Delete" + name, "", ""})
-		runScript(t, req, "eni-1 (AWS Lambda VPC ENI-f)", refused, one("in-use", "AWS Lambda VPC ENI-f"))
-		runScript(t, req, "eni-1 (somebody's)", refused, one("available", "somebody's"))
-		runScript(t, req, "DependencyViolation", refused, exchange{"DescribeNetworkInterfaces", "", strings.Replace(inUse, "DependencyViolation", "UnauthorizedOperation", 1)})
+
+		fails := func(want string, listing exchange) {
+			script := []exchange{refused, listing}
+			if name == "SecurityGroup" {
+				script = append(script, exchange{"DescribeSecurityGroups", "", ""}, exchange{"DescribeSecurityGroups", "", ""})
+			}
+			runScript(t, req, want, script...)
+		}
+		fails("eni-1 (AWS Lambda VPC ENI-f)", one("in-use", "AWS Lambda VPC ENI-f"))
+		fails("eni-1 (somebody's)", one("available", "somebody's"))
+		fails("DependencyViolation", exchange{"DescribeNetworkInterfaces", "", strings.Replace(inUse, "DependencyViolation", "UnauthorizedOperation", 1)})
 	}
+}
+
+func TestTheFailedDeleteOfASecurityGroupNamesTheGroupsThatReferToIt(t *testing.T) {
+	const inUse = `<R><Errors><Error><Code>DependencyViolation</Code><Message>resource sg-1 has a dependent object</Message></Error></Errors></R>`
+	group := func(id, name, rules string) string {
+		return fmt.Sprintf("<item><groupId>%s</groupId><groupName>%s</groupName><%s><item><groups><item><groupId>sg-1</groupId></item></groups></item></%[3]s></item>", id, name, rules)
+	}
+	listing := func(filter, groups string) exchange {
+		return exchange{"DescribeSecurityGroups", filter, "<R><securityGroupInfo>" + groups + "</securityGroupInfo></R>"}
+	}
+	req := provider.Request{Type: "AWS::EC2::SecurityGroup", PhysicalID: "sg-1"}
+	refused := exchange{"DeleteSecurityGroup", "", inUse}
+	noInterfaces := exchange{"DescribeNetworkInterfaces", "", ""}
+
+	runScript(t, req, "has a dependent object; the rules of these security groups refer to it: sg-2 (database), sg-3 (proxy)", refused, noInterfaces,
+		listing("=ip-permission.group-id", group("sg-1", "itself", "ipPermissions")+group("sg-2", "database", "ipPermissions")),
+		listing("=egress.ip-permission.group-id", group("sg-3", "proxy", "ipPermissionsEgress")))
+
+	denied := exchange{"DescribeSecurityGroups", "", `<R><Errors><Error><Code>UnauthorizedOperation</Code></Error></Errors></R>`}
+	runScript(t, req, "resource sg-1 has a dependent object", refused, noInterfaces, denied)
 }
 
 func TestDataIsDeletedOnlyAfterItsFinalSnapshot(t *testing.T) {
