@@ -12,6 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/scheduler"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/run/step"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -109,6 +110,10 @@ func (e *Engine) stillWaitsAtGate(ctx context.Context, h runlog.Header) (bool, e
 			return false, err
 		}
 	}
+	if h.Status == runlog.StatusOpen && h.Waiting == nil { // It pauses before a retry.
+		stop, err := scheduler.CancellationOf(ctx, e.Objects, h)
+		return stop == nil, err
+	}
 	switch h.Waiting.Kind() {
 	case runlog.ForQueue:
 		at, err := e.runQueue().Position(ctx, h.RunID)
@@ -173,7 +178,7 @@ func (e *Engine) wakeFollowers(ctx context.Context, h runlog.Header) {
 	wake()
 }
 
-// wakeCancelled wakes a cancelled run that has not begun, or else those runs of its stacks that have not.
+// wakeCancelled wakes a cancelled run and the runs of its stacks, which may wait to begin or to retry an operation.
 func (e *Engine) wakeCancelled(ctx context.Context, runID string) error {
 	h, err := e.runs().Header(ctx, runID)
 	if errors.Is(err, runlog.ErrNotFound) { // its parent is about to create it
@@ -182,8 +187,8 @@ func (e *Engine) wakeCancelled(ctx context.Context, runID string) error {
 	if err != nil {
 		return err
 	}
+	e.wakeAtGate(ctx, runID)
 	if h.Status == runlog.StatusNew {
-		e.wakeAtGate(ctx, runID)
 		return nil
 	}
 	ops, err := e.Log.Ops(ctx, runID)

@@ -1,10 +1,12 @@
 package scheduler
 
 import (
+	"slices"
 	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/retry"
 	"github.com/slipway-cdk/slipway/pkg/run/step"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
@@ -17,6 +19,8 @@ const (
 	// maxWait is the longest wait between two polls of the operations in flight. It also bounds how long a waiting run takes to notice a
 	// cancellation.
 	maxWait = 30 * time.Second
+	// cancellationCheck is how long the pause before a retry may go on after a cancellation, in real time.
+	cancellationCheck = 3 * time.Second
 	// recoveryCheckSeconds is the longest wait for a stack whose run is being recovered. Its execution has ended, and so wakes nobody.
 	recoveryCheckSeconds = 15
 )
@@ -26,11 +30,21 @@ func (t *Turn) Ahead() time.Duration { return clock.Span(t.Clock)(shortSlice) }
 
 // WaitFor returns a step that waits until the next poll or attempt is due in d, but at most maxWait. Nothing can change earlier, because
 // only this run's waves poll its operations.
+//
+// A cancellation ends the pause before a retry. On a control plane it sends the task token. Elsewhere it may come from another process, so
+// the run checks for it at short intervals.
 func (t *Turn) WaitFor(d time.Duration) step.Step {
 	second := max(clock.Wall(t.Clock)(time.Second), 1)
 	seconds := max(1, int(min((d+second-1)/second, maxWait/time.Second)))
+
+	check := max(int(cancellationCheck/second), 1)
+	interruptible := seconds > check && t.Stop == nil && slices.ContainsFunc(t.Unended(), func(id string) bool { return retry.Due(t.Ops[id]) })
+	if interruptible && !t.Mode.Distributed {
+		seconds = check
+	}
+
 	t.Decision.Until = t.Now().Add(clock.Wall(t.Clock)(time.Duration(seconds) * time.Second))
-	return step.Step{Kind: step.Wait, Seconds: seconds}
+	return step.Step{Kind: step.Wait, Seconds: seconds, Park: interruptible && t.Mode.Distributed}
 }
 
 // Now returns the current time, or the end of the previous wait if that is later.
