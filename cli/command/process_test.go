@@ -390,6 +390,15 @@ func TestADetachedDeployWhoseProcessDiesIsRecovered(t *testing.T) {
 			t.Errorf("%s prints:\n%s", reads, text)
 		}
 	}
+
+	planning := p.begin("rollback", "line", "--dry-run")
+	planning.end(exitFailed)
+	_, advised, found := strings.Cut(planning.stderr.String(), "Run `slipway rollback ")
+	if !found {
+		t.Fatalf("the dry run does not advise the rollback:\n%s", planning.stderr.String())
+	}
+	words, _, _ := strings.Cut(advised, "`")
+	p.begin(strings.Fields("rollback " + words + " --yes")...).end(exitDone)
 	p.converges()
 }
 

@@ -73,8 +73,17 @@ func (e *Engine) tryRecoveryForRollback(ctx context.Context, req request.Request
 		Detail: "its lock is held by " + held.Who(), Next: "Wait for that run to finish, or cancel it. Then roll back. --wait-for-lock 10m waits for it.",
 	}}
 	if ours && req.ReadOnly {
-		if h, err := e.runs().Header(ctx, holder); err == nil && h.Result != "" {
+		h, err := e.runs().Header(ctx, holder)
+		if err != nil {
+			return refused, 0, nil
+		}
+		if h.Result != "" {
 			return nil, 0, nil
+		}
+		if running, err := e.runs().Running(ctx, h); err == nil && !running {
+			refused[0].Summary = "the rollback of stack " + s.Name + " can't be planned until an interrupted run is recovered"
+			refused[0].Detail = "run " + holder + " has died before it has listed its changes, and a dry run recovers nothing"
+			refused[0].Next = "Run `slipway rollback " + addrs.InCommand(s.StackRef) + "`. It recovers that run, shows the plan, and asks before it reverts anything."
 		}
 		return refused, 0, nil
 	}
