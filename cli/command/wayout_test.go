@@ -31,6 +31,8 @@ func knownFailures() map[string]func(*testing.T) {
 		"deleted service":     TestADeletedServiceGetsItsAutoScalingBack,
 		"handler":             TestTheWayOutOfAFailedDeleteOfAHandler,
 		"failed delete":       TestTheWayOutOfAFailedDeleteElsewhere,
+		"resource in use":     TestTheWayOutOfTheRetriesOfADelete,
+		"no rollback":         TestTheWayBackFromADeployWithoutARollback,
 		"deletion protection": TestTheWayOutOfDeletionProtection,
 		"emptied stack":       TestTheWayOutOfAnEmptiedProtectedStack,
 	}

@@ -177,7 +177,11 @@ func (p *progress) take(e runlog.Event) (l line, ok bool) {
 			f.message = retrying
 			f.waiting = p.opLine(e, toneWarn, "").detail
 		}
-		return p.opLine(e, toneWarn, "retrying "+e.Action), true
+		l = p.opLine(e, toneWarn, "retrying "+e.Action)
+		if e.Error != nil && e.Message != "" {
+			l.detail = strings.TrimSuffix(l.detail, ".") + ". " + Clean(e.Message)
+		}
+		return l, true
 	case runlog.OpDone, runlog.AssetPublished:
 		p.end(e)
 		// This operation deleted the old resources inside a nested stack. Print only "cleaned up", because the nested stack's own progress

@@ -267,6 +267,9 @@ func intent(runID string, input runstore.OperationInput, last runlog.Op, now tim
 	if input.Uncounted {
 		op.Failures = last.Failures
 	}
+	if input.WaitedEarlier {
+		op = retry.WithoutWaitForUsers(op)
+	}
 	return op
 }
 

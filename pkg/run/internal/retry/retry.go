@@ -99,6 +99,8 @@ func policyOf(op runlog.Op) (p policy, ok bool) {
 		return policy{}, false
 	case op.Stage == StageNotUpdatable:
 		return policy{limit: unlimited, pause: doubling(0, 0)}, true
+	case InUse(op) && op.Failures[waitedEarlier] > 0:
+		return policy{}, false
 	case InUse(op) && resourcetype.Of(op.Type).HoldsInterfaces:
 		return interfacesPolicy, true
 	case InUse(op) && resourcetype.Of(op.Type).HoldsAddresses:
@@ -202,6 +204,22 @@ func cause(op runlog.Op) provider.Kind {
 // InUse reports whether a delete has failed because the resource is still in use.
 func InUse(op runlog.Op) bool {
 	return op.Action == string(plan.ActionDelete) && op.Error != nil && op.Error.Kind == provider.KindDependencyViolation
+}
+
+// WasInUse reports whether any attempt of a delete has found its resource in use.
+func WasInUse(op runlog.Op) bool {
+	return InUse(op) || op.Failures[provider.KindDependencyViolation] > 0
+}
+
+// waitedEarlier is the key in runlog.Op.Failures which says that an earlier run has waited in vain for the users of a resource.
+const waitedEarlier provider.Kind = "WaitedEarlier"
+
+// WithoutWaitForUsers returns a delete that fails at once if its resource is in use. Other errors are retried as usual.
+func WithoutWaitForUsers(op runlog.Op) runlog.Op {
+	failures := map[provider.Kind]int{waitedEarlier: 1}
+	maps.Copy(failures, op.Failures)
+	op.Failures = failures
+	return op
 }
 
 // Freed reports whether a delete failed because the resource was in use, and another delete in ops has succeeded in the same wave or later.

@@ -10,6 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/model/stackstate"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/construct"
+	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
@@ -73,6 +74,9 @@ func OperationEvent(runID string, in OperationInput, op runlog.Op, t runlog.Even
 		LogicalID: op.LogicalID, ResourceType: op.Type, Action: ReportedAction(op, in.Operation.Action),
 		Wave: op.Wave, Attempt: op.Attempt, Origin: in.Origin,
 		PhysicalID: op.PhysicalID, Error: op.Error, Code: op.Code, Message: op.Reason, ChildRun: op.ChildRun,
+	}
+	if t == runlog.OpRetry && op.Error != nil && op.Error.Kind == provider.KindDependencyViolation {
+		ev.Message = in.InUseAdvice
 	}
 	if op.Status == runlog.OpFailed && len(op.Requests) > 0 {
 		ev.Requests = new(op.Requests)

@@ -122,6 +122,9 @@ func (s *StackTurn) resolve(ctx context.Context, planned plan.Operation, link bo
 		in.Dispose = (planned.Action == plan.ActionDelete || planned.DeleteFirst) && s.working.Group.Disposable(stackgroup.KeyOf(before))
 		in.Route = provider.Route(before.ProvisionedBy)
 	}
+	if err := s.prepareForInUse(ctx, &in, before); err != nil {
+		return in, err
+	}
 	in.SparesStore = s.sparesStore(planned, before)
 	in.Yielding = s.yielding(planned)
 	in.BalancedName = s.File.Identity.BalancedNames

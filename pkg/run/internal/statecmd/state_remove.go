@@ -69,7 +69,10 @@ func (r *removal) resources(ctx context.Context, st *Stack, ids []string) error 
 	logicalIDs := slices.Clone(ids)
 	for _, name := range ids {
 		for _, u := range st.Working.Unused(name) {
-			logicalIDs = append(logicalIDs, u.LogicalID)
+			// A cleanup that was cancelled leaves a rollback journal. The resource that it waited for must still be removable.
+			if !st.Working.CleanupWasRefused(u.LogicalID, u.Resource) {
+				logicalIDs = append(logicalIDs, u.LogicalID)
+			}
 		}
 	}
 	if err := cmp.Or(st.Damage, st.RequireRemovable(ctx, logicalIDs)); err != nil {

@@ -185,6 +185,7 @@ func (ws *State) Save(ctx context.Context, files stackstate.Writer, now time.Tim
 		return done, err
 	}
 	ws.dropSuperseded()
+	ws.pruneRefusedDeletes()
 	for i := range ws.Cleanup {
 		if old := &ws.Cleanup[i]; old.RunID == "" {
 			old.RunID, old.Since = runID, now.UnixMilli()
