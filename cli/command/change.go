@@ -268,7 +268,7 @@ func (c *change) execute(ctx context.Context) error {
 // approve asks the user to approve the plan. Without a terminal, it fails and reports the changes that need approval.
 func (c *change) approve(ctx context.Context, p planned) error {
 	_, done, question := c.words()
-	counts := views.CountPlan(p.views)
+	counts := planview.CountRows(p.views)
 	if c.flags.JSON {
 		c.streams.Plan(c.streams.Err, p.views, views.Summary)
 	}

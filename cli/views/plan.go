@@ -80,7 +80,11 @@ func (p planPrinter) plan(list []plan.StackView) PlanCounts {
 	if p.style == Detail {
 		label = "Differences: "
 	}
-	p.line(p.bold(label + counts.String() + "."))
+	rows := counts
+	if !p.verbose {
+		rows = planview.CountRows(list)
+	}
+	p.line(p.bold(label + rows.String() + "."))
 	p.dataAtRisk(risks)
 	return counts
 }
@@ -121,7 +125,16 @@ func (p planPrinter) replay(v plan.StackView) {
 	words := map[plan.Fate]string{plan.EntryReverted: "skipped", plan.EntryLeft: "not reverted", plan.EntryLost: "can't be reverted"}
 	// A rollback's plan has a separate entry for every failed deploy that changed the resource.
 	printed := map[[2]string]bool{}
+	reverted := map[string]bool{}
 	for _, e := range v.Replay {
+		reverted[e.LogicalID] = reverted[e.LogicalID] || e.Fate == plan.EntryUndone
+	}
+
+	for _, e := range v.Replay {
+		if reverted[e.LogicalID] && e.Fate != plan.EntryLost {
+			continue // The resource has its row among the changes.
+		}
+
 		key := [2]string{e.LogicalID, e.Reason}
 		if !printed[key] && words[e.Fate] != "" {
 			name := p.bold(Clean(p.names.Label(planaddrs.Stack(v), e.LogicalID)))

@@ -48,7 +48,7 @@ func (r *Report) markdown(room int, as style) string {
 	case r.Problems.HasErrors():
 		fmt.Fprintf(s, "\n### %s: FAILED\n\n", r.Command)
 	default:
-		fmt.Fprintf(s, "\n### %s: %s\n\n", r.Command, views.CountPlan(r.Plans))
+		fmt.Fprintf(s, "\n### %s: %s\n\n", r.Command, planview.CountRows(r.Plans))
 	}
 	if r.Simulated {
 		s.WriteString("**This was simulated in a local sandbox, without AWS.**\n\n")

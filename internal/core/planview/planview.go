@@ -94,12 +94,15 @@ func ofStack(v plan.StackView, o Options) Stack {
 	}
 	var resources []Resource
 	changes := v.Changes
+	if !o.Unfolded {
+		changes, d.steps = mergeSteps(v)
+	}
 	if !o.Unfolded && !o.FullValues {
 		changes, resources = d.foldTags(changes)
 	}
 	for _, c := range changes {
 		if plancheck.Changed(c) {
-			resources = append(resources, d.resource(c))
+			resources = append(resources, d.withSteps(d.resource(c)))
 		}
 	}
 	sortByRisk(resources)

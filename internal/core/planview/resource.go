@@ -108,6 +108,8 @@ type describer struct {
 	broadened     map[string][]diff.Broadening
 	// renewed has the new versions and deployments that take the place of one with the same path.
 	renewed map[string]bool
+	// steps has the changes of a rollback by logical ID, if the view merges them.
+	steps map[string][]diff.Change
 }
 
 func newDescriber(v plan.StackView, o Options) describer {
@@ -134,7 +136,16 @@ func newDescriber(v plan.StackView, o Options) describer {
 		}
 	}
 	for _, risk := range planrisk.DataRisks(v) {
-		d.risks[[2]string{risk.LogicalID, risk.Leftover}] = risk
+		key := [2]string{risk.LogicalID, risk.Leftover}
+		if earlier, found := d.risks[key]; found { // Each step of a rollback may have its own risk.
+			risk.Deletes = risk.Deletes || earlier.Deletes
+			if strings.Contains(earlier.Reason, risk.Reason) {
+				risk.Reason = earlier.Reason
+			} else {
+				risk.Reason = earlier.Reason + "; it " + risk.Reason
+			}
+		}
+		d.risks[key] = risk
 	}
 	return d
 }

@@ -46,5 +46,12 @@ func AtRisk(risks []planrisk.DataRisk) []string {
 			others = append(others, name)
 		}
 	}
-	return append(deleted, others...)
+
+	// A rollback may have several steps for one resource.
+	seen := map[string]bool{}
+	return slices.DeleteFunc(append(deleted, others...), func(name string) bool {
+		repeated := seen[name]
+		seen[name] = true
+		return repeated
+	})
 }

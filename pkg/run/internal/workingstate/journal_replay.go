@@ -46,6 +46,7 @@ func (j Journal) Replay(ctx context.Context, o request.Options, s runlog.StateAd
 		Journal: journal, Record: ws.Persisted, Leftovers: ws.Leftovers(), Lives: lives,
 		RevertFailed: o.RevertFailed, Force: o.Force, Orphans: o.Orphans, Types: types,
 	})
+	ws.markRevertedFailures(replay, journal)
 	return replay, etag, replayWarnings(replay), mergeOverwritten(replay, journal)
 }
 
