@@ -63,8 +63,16 @@ func (e *Engine) observe(ctx context.Context, stack runlog.StackRef) (observed, 
 		return observed{}, unreadable(err)
 	}
 	digest, err := state.Digest(rec)
+	if err != nil {
+		return observed{}, err
+	}
+	g, err := e.generationOf(ctx, sidecar, digest, etag)
+	if err != nil {
+		return observed{}, err
+	}
+
 	now := observed{fingerprint: digest, modified: time.UnixMilli(rec.LastModified), record: rec}
-	if g := sidecar.For(digest); g != nil {
+	if g != nil {
 		now.writer = g.RunID
 		now.fingerprint = hash(g.TemplateDigest, g.Parameters, g.NoEcho)
 		now.generation = g
@@ -79,7 +87,27 @@ func (e *Engine) observe(ctx context.Context, stack runlog.StackRef) (observed, 
 	// The hash includes the fingerprint, which covers the NoEcho parameters. The state's digest alone would miss a changed secret, because
 	// the state stores each secret as "***".
 	now.stateRevision = stateRevision{ETag: etag, Content: hash(digest, now.fingerprint)}
-	return now, err
+	return now, nil
+}
+
+// generationOf returns what a sidecar has about the state with the given digest and ETag, or nil if another tool has written that state.
+//
+// The sidecar also describes the state before its last save, because that save may not be complete. If the saving run has ended on another
+// state, then another tool has since returned to the earlier content. That is a hotfix, and not the work of the run that once wrote the same.
+func (e *Engine) generationOf(ctx context.Context, sidecar *state.Sidecar, digest, etag string) (*state.Generation, error) {
+	g := sidecar.For(digest)
+	if g == nil || g != sidecar.Previous || sidecar.Next.RunID == "" {
+		return g, nil
+	}
+
+	last, err := e.header(ctx, sidecar.Next.RunID)
+	if err != nil {
+		return nil, err
+	}
+	if last.Status == runlog.StatusClosed && last.StateETag != etag {
+		return nil, nil
+	}
+	return g, nil
 }
 
 func hash(values ...any) string {
@@ -260,6 +288,9 @@ type writer struct {
 // changed reports whether a stack was deployed or destroyed outside of a rollout after the stack received its current version.
 func (e *Engine) changed(ctx context.Context, r *versions.Record, now observed) (bool, error) {
 	if len(r.Versions) == 0 || r.Versions[0].Fingerprint == now.fingerprint && sameSSMValues(r, now) {
+		return false, nil
+	}
+	if v := r.Versions[0]; !v.Complete() && v.Before == now.Content { // `slipway rollback` has reverted the failed deploy.
 		return false, nil
 	}
 	if r.Versions[0].Complete() && !r.Reverting || now.writer == "" {
