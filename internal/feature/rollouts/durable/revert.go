@@ -84,7 +84,7 @@ func (t *turn) revertOf(ctx context.Context, targets []spec.Target) (*revertProg
 		if err := t.reportSkippedRevert(ctx, environment, stacks); err != nil {
 			return nil, err
 		}
-		if !slices.ContainsFunc(stacks, func(s versions.Observed) bool { return s.Index(t.order.Version()) == 0 && !s.Versions[0].Untouched }) {
+		if !slices.ContainsFunc(stacks, func(s versions.Observed) bool { return s.Index(t.order.Version()) == 0 && !s.Versions[0].LeftNothing() }) {
 			continue
 		}
 		returns, left := versions.Undo(stacks, t.order.Version())
@@ -267,7 +267,7 @@ func (t *turn) endReturn(r spec.Return, failed *spec.Failure, missing []runlog.S
 }
 
 // planRevert plans the revert of each environment. It requests an approval if any of the reverts puts data at risk, discards a change that was
-// made outside a rollout, or can't restore the earlier version.
+// made outside a rollout, skips a version, or can't restore the earlier version.
 func (t *turn) planRevert(ctx context.Context) error {
 	var previews []preview
 	for i, r := range t.j.Revert.Returns {
@@ -297,7 +297,8 @@ func (t *turn) planRevert(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		reasons = append(reasons, more...)
+		// Several deployments to one environment have the same caution if the revert skips a version.
+		reasons = append(reasons, slices.DeleteFunc(more, func(reason string) bool { return slices.Contains(reasons, reason) })...)
 	}
 	t.j.Revert.Planned = true
 	if len(reasons) > 0 || deployable && t.order.Revert != nil && t.order.Revert.Review {

@@ -99,7 +99,7 @@ func Undo(stacks []Observed, from string) (returns []spec.Return, left []runlog.
 		case s.Index(from) != 0:
 		case len(s.Versions) > 1:
 			to[s.Versions[1].ID] = append(to[s.Versions[1].ID], s)
-		case !s.Versions[0].Untouched:
+		case !s.Versions[0].LeftNothing():
 			left = append(left, s.Stack)
 		}
 	}

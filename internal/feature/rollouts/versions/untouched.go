@@ -1,6 +1,11 @@
 package versions
 
-import "slices"
+import (
+	"fmt"
+	"slices"
+
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
+)
 
 // A version is recorded before its deploy is approved or begins. If the rollout is then rejected, cancelled or rolled back, the
 // environment still runs the version before it.
@@ -27,6 +32,21 @@ func SkipUntouched(stacks []Observed) (rest []Observed, skipped []string) {
 		rest = slices.DeleteFunc(rest, func(s Observed) bool { return len(s.Versions) == 0 })
 	}
 	return rest, skipped
+}
+
+// UndoSkipping returns the deployments that revert stacks from their latest version. Its arguments are the results of SkipUntouched. A user
+// who has just seen a skipped version fail may expect the latest one to stay, so each deployment gets a caution that names the versions.
+func UndoSkipping(stacks []Observed, skipped []string) []spec.Return {
+	from := Latest(stacks)
+	returns, _ := Undo(stacks, from)
+	for i := range returns {
+		r := &returns[i]
+		for _, id := range skipped {
+			r.Cautions = append(r.Cautions,
+				fmt.Sprintf("Version %s has left %s unchanged, so the revert skips it, and replaces version %s with version %s", id, r.Environment, from, r.To))
+		}
+	}
+	return returns
 }
 
 // StillAt reports whether no version after the given one has touched a stack. If so, it returns the stack without those versions.
@@ -87,7 +107,7 @@ func asListed(all []Observed) []Observed {
 			app, rest = splitByApp(rest)
 			app, _ = SkipUntouched(app)
 			for _, s := range app {
-				if v := s.Versions[0]; v.Untouched && !v.Displaced { // The version has changed only other stacks.
+				if s.Versions[0].LeftNothing() { // The version has changed only other stacks.
 					s = s.withoutNewest()
 				}
 				current[s.Stack.String()] = s

@@ -32,7 +32,7 @@ func then(o Observed, events ...string) Observed {
 func TestTheListAndARevertSkipAVersionThatHasTouchedNoStack(t *testing.T) {
 	web := func(events ...string) Observed { return then(history("web", "a", "b"), events...) }
 	data := func(events ...string) Observed { return then(history("data", "a", "b"), events...) }
-	const bothAtB, bothToA = "web,data=b DEPLOYED", "web>a data>a"
+	const bothAtB, bothToA = "web,data=b DEPLOYED", "web>a data>a approval"
 
 	for name, c := range map[string]struct {
 		web, data              Observed
@@ -59,7 +59,7 @@ func TestTheListAndARevertSkipAVersionThatHasTouchedNoStack(t *testing.T) {
 			current, skipped := SkipUntouched(stacks)
 			var returns []spec.Return
 			if len(current) > 0 {
-				returns, _ = Undo(current, Latest(current))
+				returns = UndoSkipping(current, skipped)
 			}
 			var list []string
 			for _, d := range Describe(stacks) {
