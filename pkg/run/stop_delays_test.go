@@ -11,7 +11,7 @@ import (
 func TestACancelledRollbackDoesNotWaitForARecovery(t *testing.T) {
 	w, dead := interrupted(t)
 	dead.diesIn("Changed", runlog.OpSucceeded)
-	dead.stop() // Its recovery has to wait for the lease of Changed.
+	dead.stop()     // Its recovery has to wait for the lease of Changed.
 	w.strays = true // The state lacks its resources until then.
 	w.engine = w.process("process-2")
 	rollback := w.submitApp(app{command: runlog.CommandRollback, stacks: []appStack{{name: "App"}}})
@@ -27,7 +27,9 @@ func TestACancelledRollbackDoesNotWaitForARecovery(t *testing.T) {
 // The execution of such a stack has ended, so nothing wakes the deployment when the recovery is done.
 func TestADeploymentSoonNoticesTheEndOfARecovery(t *testing.T) {
 	w, deployment, stack, _ := waiting(t)
-	lastWait := func() time.Duration { return time.Duration(deployment.steps[len(deployment.steps)-1].Seconds) * time.Second }
+	lastWait := func() time.Duration {
+		return time.Duration(deployment.steps[len(deployment.steps)-1].Seconds) * time.Second
+	}
 	deployment.until(func() bool { return lastWait() > time.Minute })
 	stack.until(stack.atItem("A"))
 	stack.diesIn("A", runlog.OpSucceeded)
