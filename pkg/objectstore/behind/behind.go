@@ -305,6 +305,7 @@ func (s *Store) Delete(ctx context.Context, key string, cond objectstore.Conditi
 	switch kind {
 	case Lock:
 		if behind = w.of != nil && w.of.tag == cond.IfMatch; behind {
+			w.holder = s.guards[run].holder()
 			s.unguard(run, key)
 		}
 	case Guarded:

@@ -3,12 +3,14 @@ package behind
 import (
 	"bytes"
 	"context"
+	"encoding/json"
 	"errors"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
+	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
 const (
@@ -28,6 +30,19 @@ type guard struct {
 	since, seen time.Time
 	lock        cachedObject
 	files       map[string]cachedObject
+}
+
+// holder returns the ID of the run that holds the lock, or "" if it is unknown. g may be nil.
+func (g *guard) holder() string {
+	var lock struct {
+		Owner string `json:"owner"`
+	}
+	if g == nil || json.Unmarshal(g.lock.object.Body, &lock) != nil {
+		return ""
+	}
+
+	runID, _ := state.RunOfOwner(lock.Owner)
+	return runID
 }
 
 // cachedObject is a cached object, with the time at which the request for it began.

@@ -304,3 +304,30 @@ func TestAReadThatOverlapsAChangeIsNotCached(t *testing.T) {
 		})
 	}
 }
+
+func TestTheLockOfARunThatWasTakenOverIsLeftToTheOtherProcess(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		d := &slowStore{latency: always(time.Millisecond)}
+		s := d.store()
+		h := &head{store: s, key: "r/head"}
+		h.create(t)
+		tag := acquireLock(t, s, `{"owner": "user@host:slipway:r"}`)
+
+		if _, err := d.Put(t.Context(), "r/head", []byte("fenced"), objectstore.Condition{}); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := h.add(t.Context(), "result"); err != nil {
+			t.Fatal(err)
+		}
+		if err := s.Delete(t.Context(), "App/lock", objectstore.Condition{IfMatch: tag}); err != nil {
+			t.Fatal(err)
+		}
+
+		if err := s.Wait(t.Context()); err == nil {
+			t.Error("the takeover is not reported")
+		}
+		if d.Bodies("")["App/lock"] == "" {
+			t.Error("the lock is released, although the run has not ended")
+		}
+	})
+}

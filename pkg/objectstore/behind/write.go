@@ -31,6 +31,8 @@ type write struct {
 	body     []byte
 	cond     objectstore.Condition
 	of       *object
+	// holder is the run whose lock the write releases, or "".
+	holder string
 	// render encodes the content of a run's root object (its head). It is called after the last change has been merged into this write.
 	render func() ([]byte, error)
 	// due receives a value when it is time to write a run's root object (its head). The value lists the writes that must finish first.
@@ -266,7 +268,7 @@ func (s *writer) perform(ctx context.Context, w *write) {
 	defer func() { <-s.capacity }()
 	s.mu.Lock()
 	err := cmp.Or(w.err, s.stopped)
-	if err == nil && s.takenOver[w.run] && (w.removes || w.kind == Head || w.kind == Last) {
+	if err == nil && s.takenOver[cmp.Or(w.holder, w.run)] && (w.removes || w.kind == Head || w.kind == Last) {
 		err = errTakenOver
 	}
 	s.mu.Unlock()
