@@ -103,6 +103,37 @@ func TestChangesDuringAWriteAreBatched(t *testing.T) {
 	})
 }
 
+// A reader can find an operation in run.json before the writer has received the response to that write.
+func TestAProcessReadsItsOwnOperationFromTheCache(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := &memory.Objects{}
+		open(t, &objects.Store{Objects: b})
+		response := make(chan struct{})
+		defer close(response)
+
+		s := &objects.Store{Objects: intercept.Objects(func(c intercept.Call, do func(objectstore.Store) error) error {
+			if !c.Writes && strings.Contains(c.Of, "/ops/") {
+				t.Errorf("%s was read from the store", c.Of)
+			}
+			err := do(b)
+			if c.Writes && strings.HasSuffix(c.Of, "/run.json") {
+				<-response
+			}
+			return err
+		})}
+		go func() {
+			if _, err := s.PutOp(context.Background(), "r", runlog.StatusOpen, runlog.Op{OpID: "A", Epoch: 1}); err != nil {
+				t.Error(err)
+			}
+		}()
+		synctest.Wait()
+
+		if _, err := s.Op(t.Context(), "r", "A"); err != nil {
+			t.Error(err)
+		}
+	})
+}
+
 func TestOneCallersCancellationDoesNotFailItsBatch(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, gate, _ := gated(t)

@@ -46,13 +46,16 @@ func (s *Store) putOp(ctx context.Context, runID string, in runlog.Status, op ru
 	if _, err := s.Objects.Put(ctx, key, body, objectstore.Condition{}); err != nil {
 		return err
 	}
+	// Cache the record before run.json refers to it, because a concurrent reader can find the reference before this call returns.
+	s.immutableCache.Put(key, objectstore.Object{Body: body})
+
 	submit := d.submit
 	// An operation has a lease holder once a process is about to start it. Store its record now and not in the background, so that recovery
 	// finds it after a crash. Assets are exempt: publishing is idempotent, so recovery need not know that it began.
 	if op.Lease.Holder != "" && op.Kind != string(plan.KindAsset) {
 		submit = d.submitAndFlush
 	}
-	err = submit(ctx, arrive, func(doc *runDocument) (bool, error) {
+	return submit(ctx, arrive, func(doc *runDocument) (bool, error) {
 		entry := doc.Ops[op.OpID]
 		switch {
 		case entry.Mark == mark:
@@ -70,10 +73,6 @@ func (s *Store) putOp(ctx context.Context, runID string, in runlog.Status, op ru
 		doc.Ops[op.OpID] = opEntry{Version: op.Version, Mark: mark}
 		return false, nil
 	})
-	if err == nil {
-		s.immutableCache.Put(key, objectstore.Object{Body: body})
-	}
-	return err
 }
 
 // Op implements runlog.Store.
