@@ -354,6 +354,23 @@ func TestADeploymentDiesAnywhere(t *testing.T) {
 	}
 }
 
+func TestTheRecoveryOfADeploymentReleasesTheLocksOfItsClosedRuns(t *testing.T) {
+	w := newWorld(t)
+	m := w.submitApp(chain())
+	for !m.atClose() {
+		w.stepAll()
+	}
+	m.stop()
+	child := w.children(m.runID)["Two"]
+	must(w.states.Acquire(t.Context(), child.Stack.Name, child.Stack.Region, child.Owner, "deploy"))(t)
+
+	w.settle(w.process("janitor"), m.runID)
+
+	if lock, err := w.states.ReadLock(t.Context(), child.Stack.Name, child.Stack.Region); err == nil {
+		t.Errorf("the lock is still held by %s", lock.Owner)
+	}
+}
+
 // TestEverythingDiesAnywhere: the deployment and its stacks.
 func TestEverythingDiesAnywhere(t *testing.T) {
 	for after := range 40 {

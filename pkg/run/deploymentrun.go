@@ -292,6 +292,7 @@ func (e deploymentRun) recoverRun(ctx context.Context, h runlog.Header) (Settled
 	if err != nil {
 		return Settled{}, err
 	}
+	var closed []runlog.Header
 	for _, id := range slices.Sorted(maps.Keys(ops)) {
 		op := ops[id]
 		if op.ChildRun == "" {
@@ -304,19 +305,27 @@ func (e deploymentRun) recoverRun(ctx context.Context, h runlog.Header) (Settled
 		if child.Inline {
 			return e.recoverInline(ctx, h, child.RunID)
 		}
-		if child.Status != runlog.StatusClosed {
-			running, err := e.runs().Running(ctx, child)
-			if err != nil {
-				return Settled{}, err
-			}
-			if running {
-				return Settled{RunID: h.RunID, Seconds: 10}, nil
-			}
-			if s, err := e.Settle(ctx, child.RunID); err != nil || !s.Settled {
-				return Settled{RunID: h.RunID, Seconds: s.Seconds}, err
-			}
+		if child.Status == runlog.StatusClosed {
+			closed = append(closed, child)
+			continue
+		}
+		running, err := e.runs().Running(ctx, child)
+		if err != nil {
+			return Settled{}, err
+		}
+		if running {
+			return Settled{RunID: h.RunID, Seconds: 10}, nil
+		}
+		if s, err := e.Settle(ctx, child.RunID); err != nil || !s.Settled {
+			return Settled{RunID: h.RunID, Seconds: s.Seconds}, err
 		}
 	}
+
+	// An earlier attempt may have died between closing a run and releasing its lock.
+	if err := parallel.Each(closed, func(child runlog.Header) error { return e.Engine.unlock(ctx, child) }); err != nil {
+		return Settled{}, err
+	}
+
 	result, err := e.conclude(ctx, &h)
 	if err != nil {
 		return Settled{}, err
