@@ -10,7 +10,9 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"net/http/httptrace"
 	"net/http/httputil"
+	"net/textproto"
 	"net/url"
 	"slices"
 	"strings"
@@ -63,7 +65,6 @@ type Proxy struct {
 	listener net.Listener
 	server   *http.Server
 	next     *http.Transport
-	held     chan struct{}
 
 	mu      sync.Mutex
 	rule    func(Call) Fault
@@ -90,7 +91,7 @@ func Start(target string) (*Proxy, error) {
 	if err != nil {
 		return nil, fmt.Errorf("starting the proxy: %w", err)
 	}
-	p := &Proxy{target: u, listener: l, next: &http.Transport{DisableCompression: true, MaxIdleConnsPerHost: 64}, held: make(chan struct{})}
+	p := &Proxy{target: u, listener: l, next: &http.Transport{DisableCompression: true, MaxIdleConnsPerHost: 64}}
 	p.server = &http.Server{Handler: p} //nolint:gosec // no timeouts are needed, because the only clients are this process's tests
 	go func() { _ = p.server.Serve(l) }()
 	return p, nil
@@ -146,29 +147,27 @@ func (p *Proxy) Deliver() {
 // Transport wraps a client's transport so that tests don't have to wait for real timeouts. If the proxy withholds a response (the fault
 // Held), the call fails immediately with a timeout error like that of net/http.
 func (p *Proxy) Transport(next http.RoundTripper) http.RoundTripper {
-	return timeoutTransport{proxy: p, next: next}
+	return timeoutTransport{next: next}
 }
 
+// statusHeld is the interim response that tells timeoutTransport which of its concurrent requests is held.
+const statusHeld = http.StatusProcessing
+
 type timeoutTransport struct {
-	proxy *Proxy
-	next  http.RoundTripper
+	next http.RoundTripper
 }
 
 // RoundTrip implements http.RoundTripper.
 func (i timeoutTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	ctx, cancel := context.WithCancelCause(r.Context())
-	answered := make(chan struct{})
-	var watching sync.WaitGroup
-	watching.Go(func() {
-		select {
-		case <-i.proxy.held:
+	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{Got1xxResponse: func(status int, _ textproto.MIMEHeader) error {
+		if status == statusHeld {
 			cancel(errClientTimeout)
-		case <-answered:
 		}
-	})
+		return nil
+	}})
+
 	response, err := i.next.RoundTrip(r.WithContext(ctx))
-	close(answered)
-	watching.Wait()
 	if err != nil {
 		cancel(nil)
 		return nil, err
@@ -224,11 +223,8 @@ func (p *Proxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		_, _ = io.WriteString(w, "<html><body><h1>503 Service Unavailable</h1></body></html>")
 		return
 	case Held:
-		select {
-		case p.held <- struct{}{}:
-			<-r.Context().Done()
-		case <-r.Context().Done():
-		}
+		w.WriteHeader(statusHeld)
+		<-r.Context().Done()
 		panic(http.ErrAbortHandler)
 	case Late:
 		p.deliverLater(d)

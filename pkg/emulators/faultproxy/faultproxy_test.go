@@ -6,6 +6,7 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"os"
 	"slices"
 	"sync"
 	"testing"
@@ -139,6 +140,38 @@ func TestDeliveryCountOfEachFault(t *testing.T) {
 				t.Error(err)
 			}
 		})
+	}
+}
+
+func TestOnlyTheHeldOneOfConcurrentCallsTimesOut(t *testing.T) {
+	arrived, release := make(chan struct{}), make(chan struct{})
+	slow := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {
+		close(arrived)
+		<-release
+	}))
+	t.Cleanup(slow.Close)
+	p, err := faultproxy.Start(slow.URL)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = p.Close() })
+	p.Use(nth(2, faultproxy.Held))
+	c := &http.Client{Transport: p.Transport(&http.Transport{DisableKeepAlives: true})}
+
+	first := make(chan error, 1)
+	go func() {
+		_, _, err := post(t, c, p.URL(), "one")
+		first <- err
+	}()
+	<-arrived
+	_, _, held := post(t, c, p.URL(), "two")
+	close(release)
+
+	if !os.IsTimeout(held) {
+		t.Errorf("the held call returns %v, want a timeout", held)
+	}
+	if err := <-first; err != nil {
+		t.Errorf("the other call returns %v", err)
 	}
 }
 
