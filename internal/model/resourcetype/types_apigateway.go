@@ -60,6 +60,9 @@ var apigatewayTypes = []Facts{
 		Type:         "AWS::ApiGateway::RestApi",
 		SharesID:     true,
 		IDAttributes: []string{"RestApiId"},
+		// A policy denies every caller whom it does not allow. Without one, anybody can call a method that has no authorizer:
+		// https://docs.aws.amazon.com/apigateway/latest/developerguide/apigateway-authorization-flow.html
+		Access: Access{OpenWithout: "Policy"},
 		Removals: []Removal{
 			{
 				Source: comparedAt("69bf8f69", "src/provisioning/providers/apigateway/rest-api.ts"),

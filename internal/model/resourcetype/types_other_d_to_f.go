@@ -86,6 +86,8 @@ var otherTypesDToF = []Facts{
 		IDAttributes: []string{"FileSystemId"},
 		ARN:          ARN{"Arn", "elasticfilesystem", "file-system/{id}"},
 		Safeguards:   []Safeguard{protection("BackupPolicy.Status", "DISABLED", "ENABLED")},
+		// The default policy admits any anonymous client: https://docs.aws.amazon.com/efs/latest/ug/iam-access-control-nfs-efs.html
+		Access: Access{OpenWithout: "FileSystemPolicy"},
 		Removals: []Removal{
 			// A removed ThroughputMode is reset if it was "provisioned" and ProvisionedThroughputInMibps is removed too. Otherwise it keeps its
 			// value.
