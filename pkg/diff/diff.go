@@ -79,6 +79,9 @@ type Change struct {
 	// Switches lists the values of the resource that named one stateful resource, and come to name another. A switch is left out if the
 	// same stack's plan removes or replaces the earlier resource. The planner sets it.
 	Switches []Switch `json:"switches,omitempty"`
+	// ResetByHandler is true if the update removes a setting that an SDK provider would keep, but goes to CloudFormation's handler, as it
+	// does through Cloud Control. The handler may reset that setting.
+	ResetByHandler bool `json:"resetByHandler,omitempty"`
 	// LiveLosses are the losses of an update that only the live values show. Losses includes them. The planner sets it.
 	LiveLosses []Loss `json:"liveLosses,omitempty"`
 	// Broadens has the top-level properties through which an update or a replacement may broaden access. The value is true if known values

@@ -40,7 +40,8 @@ func (o Overwrite) Changes() []PropertyChange {
 func (o Overwrite) Mark(c Change) Change {
 	shown := c.Losses()
 	declared := jsonvalue.Texts([]any{o.Recorded, o.Desired})
-	for _, loss := range (Change{Type: c.Type, Changes: o.Changes()}).losses(func(part string) bool { return slices.Contains(declared, part) }) {
+	live := Change{Type: c.Type, Changes: o.Changes(), ResetByHandler: c.ResetByHandler}
+	for _, loss := range live.losses(func(part string) bool { return slices.Contains(declared, part) }) {
 		if !slices.Contains(shown, loss) {
 			loss.Summary += " (" + o.noteOf(loss.Property) + ")"
 			c.LiveLosses = append(slices.Clip(c.LiveLosses), loss)

@@ -202,7 +202,7 @@ func (c Change) valuesOf(s resourcetype.Safeguard) (was, is []string) {
 	for _, pc := range c.Changes {
 		rest, matches := below(pattern, strings.Split(pc.Path, "."))
 		gone := pc.New == nil && !pc.Unknown
-		if !matches || (gone && provider.KeptWhenRemoved(c.Type, pc.Path, pc.Old)) {
+		if !matches || (gone && c.keeps(pc)) {
 			continue
 		}
 		before := valuesAt(pc.Old, rest)
@@ -234,6 +234,29 @@ func (c Change) valuesOf(s resourcetype.Safeguard) (was, is []string) {
 		}
 	}
 	return was, is
+}
+
+// keeps reports whether a setting that the update removes from the template keeps its value in AWS.
+func (c Change) keeps(removed PropertyChange) bool {
+	if c.ResetByHandler && resourcetype.Of(c.Type).KeptOnlyBySDK(removed.Path) {
+		return false
+	}
+	return provider.KeptWhenRemoved(c.Type, removed.Path, removed.Old)
+}
+
+// resetByHandler returns the value of Change.ResetByHandler.
+func (d *differ) resetByHandler(c Change) bool {
+	removesKept := slices.ContainsFunc(c.Changes, func(pc PropertyChange) bool {
+		return pc.New == nil && !pc.Unknown && resourcetype.Of(c.Type).KeptOnlyBySDK(pc.Path)
+	})
+	if !removesKept || c.Action != ActionUpdate || d.in.ServiceDecides == nil {
+		return false
+	}
+
+	// An SDK provider passes the whole update on if it can't change one of the properties.
+	edit := d.editOf(c)
+	passedOn := slices.ContainsFunc(c.Properties(), func(name string) bool { return edit.Outcome(name) != 0 })
+	return passedOn || d.in.ServiceDecides(c.LogicalID, edit.After)
 }
 
 // recordLosses adds to the changes of an update the losses that only the whole properties show.

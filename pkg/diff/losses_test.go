@@ -150,6 +150,50 @@ func TestAnUpdateThatLosesDataOrASafeguardIsDestructive(t *testing.T) {
 	}
 }
 
+func TestARemovedSafeguardIsLostIfOnlyTheSDKProviderKeepsIt(t *testing.T) {
+	const disk = `"ImageId":"ami-1","BlockDeviceMappings":[{"DeviceName":"/dev/xvda","Ebs":{"VolumeSize":8}}]`
+	for _, c := range []struct {
+		name, typeName, from, to string
+		cloudControl             bool
+		want                     string
+	}{
+		{"the SDK provider keeps a table's protection", "DynamoDB::Table", `"DeletionProtectionEnabled":true`, ``, false, ""},
+		{"Cloud Control removes it", "DynamoDB::Table", `"DeletionProtectionEnabled":true`, ``, true, "turns off DeletionProtectionEnabled"},
+		{
+			"Cloud Control ends a table's backups", "DynamoDB::Table", `"PointInTimeRecoverySpecification":{"PointInTimeRecoveryEnabled":true}`, ``, true,
+			"turns off PointInTimeRecoverySpecification.PointInTimeRecoveryEnabled",
+		},
+		{"Cloud Control ends a file system's backups", "EFS::FileSystem", `"BackupPolicy":{"Status":"ENABLED"}`, ``, true, "turns off BackupPolicy.Status"},
+		{"nothing is on record", "ElastiCache::ReplicationGroup", `"SnapshotRetentionLimit":7`, ``, true, "lowers SnapshotRetentionLimit from 7 to 0"},
+		{"CloudFormation keeps a database's backups too", "RDS::DBInstance", `"BackupRetentionPeriod":7`, ``, true, ""},
+		{
+			"the SDK provider passes the update on", "EC2::Instance", disk + `,"DisableApiTermination":true`, strings.Replace(disk, "8", "20", 1), false,
+			"turns off DisableApiTermination",
+		},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			in := resources(t, single(c.typeName, c.to))
+			in.Record = mustDeploy(t, resources(t, single(c.typeName, c.from)))
+			in.ServiceDecides = func(string, map[string]any) bool { return c.cloudControl }
+
+			result, diags := Compute(in)
+
+			var got []string
+			for _, loss := range result.Changes[0].Losses() {
+				got = append(got, loss.Summary)
+			}
+			if strings.Join(got, "; ") != c.want {
+				t.Errorf("the losses are %q, want %q", got, c.want)
+			}
+			for _, d := range diags {
+				if c.want != "" && strings.Contains(d.Summary, "keeps its current") {
+					t.Errorf("the plan also warns that %s", d.Summary)
+				}
+			}
+		})
+	}
+}
+
 func TestAHandlerOfTheCDKLosesDataInAnUpdate(t *testing.T) {
 	const site, cluster = "CDKBucketDeployment", "AWSCDK-EKS-Cluster"
 	prefix := func(text string) string { return `"DestinationBucketKeyPrefix":"` + text + `"` }

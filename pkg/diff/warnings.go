@@ -23,6 +23,10 @@ func updateWarnings(c Change, route provider.Route, old, desired map[string]any)
 			Summary: summary, Detail: detail, Next: next,
 		})
 	}
+	if c.ResetByHandler {
+		route = provider.RouteCloudControl
+	}
+
 	var kept, reset, values []string
 	for _, s := range removedSettings(c.Type, route, old, desired) {
 		if s.Value == nil {

@@ -39,6 +39,13 @@ func (f *Facts) Kept(path string) bool {
 	return slices.ContainsFunc(f.Removals, func(r Removal) bool { return slices.Contains(strings.Fields(r.Kept), path) })
 }
 
+// KeptOnlyBySDK reports whether the SDK provider keeps a removed setting, and CloudFormation's handler is not known to do the same.
+func (f *Facts) KeptOnlyBySDK(path string) bool {
+	return f.Kept(path) && !slices.ContainsFunc(f.Removals, func(r Removal) bool {
+		return r.Source.OfCloudFormation && slices.Contains(strings.Fields(r.Kept), path)
+	})
+}
+
 // Reset returns the value that an update gives a setting after the setting is removed from the template. It returns nil if no reset value
 // is listed for the setting.
 func (f *Facts) Reset(path string) any {
