@@ -109,7 +109,28 @@ func TestASwitchIsJudgedOnDecodedUserDataAndNotOnADescription(t *testing.T) {
 		return `"` + id + `": {"Type": "AWS::Lambda::Function", "Properties": {` + function + `, "Description": {"Fn::Sub": "It empties ${` + bucket + `} at the end."}}}`
 	}
 
+	outside := script(`dnf install nginx\nBUCKET=legacy\naws s3 sync s3://uploads /srv`)
+	variable := func(name, bucket string) string {
+		return strings.Replace(settingWith(refTo(bucket)), "SETTING", name, 1)
+	}
+
 	checkGuardedEdits(t, map[string]guardedEdit{
+		"a command leaves an outside bucket, and another line changes": {
+			[]string{outside}, []string{one, script(`dnf install nginx jq\nBUCKET=legacy\naws s3 sync s3://${One} /srv`)}, "switches from uploads",
+		},
+		"an assignment leaves an outside bucket for an existing one": {
+			[]string{one, outside}, []string{one, script(`set -e\ndnf install nginx\nBUCKET=${One}\naws s3 sync s3://uploads /srv`)}, "switches from legacy to App/One",
+		},
+		"a script gains a bucket, and another line loses a word": {
+			before: []string{outside}, after: []string{one, script(`dnf install jq\nBUCKET=legacy\nLOGS=${One}\naws s3 sync s3://uploads /srv`)},
+		},
+		"a script gains a bucket, and another line gets a topic": {
+			before: []string{script(`TOPIC=none`)}, after: []string{one, `"News": {"Type": "AWS::SNS::Topic"}`, script(`TOPIC=${News}\nLOGS=${One}`)},
+		},
+		"a variable named Comment":            {[]string{one, variable("Comment", "One")}, []string{one, two, variable("Comment", "Two")}, "switches from App/One"},
+		"a variable named ProductDescription": {[]string{one, variable("ProductDescription", "One")}, []string{one, two, variable("ProductDescription", "Two")}, "switches from App/One"},
+		"a variable named Statement":          {[]string{one, variable("Statement", "One")}, []string{one, two, variable("Statement", "Two")}, "switches from App/One"},
+
 		"user data gains a new bucket":               {before: []string{script("")}, after: []string{one, syncs("One")}},
 		"user data gains an existing bucket":         {before: []string{one, script("")}, after: []string{one, syncs("One")}},
 		"user data names another bucket":             {[]string{one, two, syncs("One")}, []string{one, two, syncs("Two")}, "switches from App/One"},

@@ -326,10 +326,10 @@ func (v visibleStores) isOther(token string) bool {
 	return slices.ContainsFunc(v.stacks, func(stack *stackStores) bool { return stack.others[token] })
 }
 
-// named returns the stores that a value names.
-func (v visibleStores) named(by storeReader, value any) (stores []store) {
-	jsonvalue.Walk(value, nil, func(path []string, leaf any) {
-		if !mayUseStore(path, leaf) {
+// named returns the stores that a value names. at is the path of the value within the reader's properties.
+func (v visibleStores) named(by storeReader, value any, at ...string) (stores []store) {
+	jsonvalue.Walk(value, slices.Clip(at), func(path []string, leaf any) {
+		if !by.mayUseStore(path, leaf) {
 			return
 		}
 		text, _ := leaf.(string)

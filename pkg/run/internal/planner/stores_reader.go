@@ -16,6 +16,7 @@ import (
 type storeReader struct {
 	plan      *Stack
 	logicalID string
+	typeName  string
 	// uses returns the logical IDs that the resource refers to. literals returns the texts that its template has as they are.
 	uses, literals func() map[string]bool
 }
@@ -23,8 +24,12 @@ type storeReader struct {
 // deployedReader describes a resource as the state has it.
 func (p *Stack) deployedReader(id string) storeReader {
 	r := p.plannedReader(id)
+	entry := workingstate.Entry(p.current, id)
+	if entry != nil {
+		r.typeName = entry.ResourceType
+	}
 	r.uses = sync.OnceValue(func() map[string]bool {
-		if entry := workingstate.Entry(p.current, id); entry != nil {
+		if entry != nil {
 			return collections.Set(entry.Dependencies)
 		}
 		return nil
@@ -35,11 +40,13 @@ func (p *Stack) deployedReader(id string) storeReader {
 // plannedReader describes a resource as the template declares it.
 func (p *Stack) plannedReader(id string) storeReader {
 	var properties map[string]any
+	var typeName string
 	if declared := p.declared[id]; declared != nil {
 		properties = declared.Properties
+		typeName = declared.Type
 	}
 	return storeReader{
-		plan: p, logicalID: id,
+		plan: p, logicalID: id, typeName: typeName,
 		uses: sync.OnceValue(func() map[string]bool {
 			used := map[string]bool{}
 			template.WalkReferences(properties, "", func(ref template.Reference) { used[ref.Target] = true })

@@ -6,27 +6,42 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/internal/util/texts"
+	"github.com/slipway-cdk/slipway/pkg/schema"
 )
 
 // This file says which texts of a resource can use a store, and how they are read.
 
 const policyStatements = "Statement"
 
-// mayUseStore reports whether a value at a path can be the use of a store. A policy's statements only allow a use, and a description is
-// only for people.
-func mayUseStore(path []string, value any) bool {
-	if slices.Contains(path, policyStatements) {
+// mayUseStore reports whether a value of the reader can be the use of a store. The path begins at the reader's properties. A policy's
+// statements only allow a use, and a description is only for people.
+func (r storeReader) mayUseStore(path []string, value any) bool {
+	_, isObject := value.(map[string]any)
+	_, isList := value.([]any)
+	if isObject || isList { // An object such as StageDescription has settings.
+		return !slices.Contains(path, policyStatements)
+	}
+	if len(path) == 0 {
+		return true
+	}
+
+	// A variable may be named Statement too, but it has no fields.
+	return !slices.Contains(path[:len(path)-1], policyStatements) && !r.isDescription(path)
+}
+
+// isDescription reports whether the schema declares a description at a path. The user chooses the keys of a map, so they prove nothing.
+func (r storeReader) isDescription(path []string) bool {
+	key := path[len(path)-1]
+	if !strings.HasSuffix(key, "Description") && key != "Comment" {
 		return false
 	}
 
-	// An object such as StageDescription has settings.
-	_, isObject := value.(map[string]any)
-	_, isList := value.([]any)
-	if len(path) == 0 || isObject || isList {
-		return true
+	t, known := schema.Lookup(r.typeName)
+	if !known || t.At(path) == nil {
+		return false
 	}
-	key := path[len(path)-1]
-	return !strings.HasSuffix(key, "Description") && key != "Comment"
+	parent := t.At(path[:len(path)-1])
+	return parent == nil || parent.Of(schema.KindMap) == nil
 }
 
 // decodedText returns the script that a text has in Base64, as user data does. It returns any other text as it is.

@@ -11,7 +11,6 @@ import (
 	"github.com/slipway-cdk/slipway/internal/core/planrisk"
 	"github.com/slipway-cdk/slipway/internal/model/physical"
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
-	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/internal/util/lazy"
 	"github.com/slipway-cdk/slipway/pkg/diff"
@@ -24,8 +23,8 @@ import (
 // This file sets diff.Change.Switches: a value that named a store comes to name another one. Often only one of the two is in a state that
 // the stack refers to, for example after a refactor or an orphan. The value that stands in the same place then counts as the other.
 
-// placeholder matches what diff.Redact shows for an unknown part of a value.
-var placeholder = lazy.Regexp(`\(known after deploy: [^)]*\)`)
+// placeholder matches what diff.Redact shows for an unknown part of a value. Its group has the references of that part.
+var placeholder = lazy.Regexp(`\(known after deploy: ([^)]*)\)`)
 
 // assetStorage matches a value that names the bucket or repository to which the CDK or Slipway publishes assets. An app has no data there.
 var assetStorage = lazy.Regexp(`(^|[/:])(cdk-[a-z0-9]+|cdkd)-(container-)?assets-\d{12}-`)
@@ -149,21 +148,19 @@ func (f switchFinder) mark(family []*Stack) {
 }
 
 // usedBy returns the stores that a value of a resource names. A store does not use itself, although its properties may have its name.
-func (f switchFinder) usedBy(r storeReader, value any) []store {
-	return slices.DeleteFunc(f.named(r, value), r.is)
+func (f switchFinder) usedBy(r storeReader, value any, at ...string) []store {
+	return slices.DeleteFunc(f.named(r, value, at...), r.is)
 }
 
 // split returns the stores that a resource uses, and a key for its type and its other properties.
 func (f switchFinder) split(r storeReader, c diff.Change, properties map[string]any) (rest string, stores []store) {
 	others := map[string]any{}
 	for _, name := range slices.Sorted(maps.Keys(properties)) {
-		used := f.usedBy(r, properties[name])
-		if len(used) == 0 {
+		// Without its path, a description counts too. The successor's description may name another store.
+		if len(f.usedBy(r, properties[name])) == 0 {
 			others[name] = properties[name]
 		}
-		if mayUseStore([]string{name}, properties[name]) {
-			stores = append(stores, used...)
-		}
+		stores = append(stores, f.usedBy(r, properties[name], name)...)
 	}
 	if len(stores) == 0 {
 		return "", nil
@@ -197,7 +194,7 @@ func (f switchFinder) inUpdate(p *Stack, c diff.Change) (found []storeSwitch) {
 	planned := p.plannedReader(c.LogicalID)
 	for _, pc := range c.Changes {
 		path := strings.Split(pc.Path, ".")
-		if pc.Old == nil || (pc.New == nil && !pc.Unknown) || !mayUseStore(path, pc.Old) {
+		if pc.Old == nil || (pc.New == nil && !pc.Unknown) || !deployed.mayUseStore(path, pc.Old) {
 			continue
 		}
 
@@ -205,13 +202,18 @@ func (f switchFinder) inUpdate(p *Stack, c diff.Change) (found []storeSwitch) {
 		pc.New = decoded(pc.New)
 		pc.Draft = decoded(pc.Draft)
 		now := []any{pc.New, pc.Draft, intrinsic.Unknown{Refs: pc.NewRefs}}
-		before := f.usedBy(deployed, pc.Old)
-		after := f.usedBy(planned, now)
+		before := f.usedBy(deployed, pc.Old, path...)
+		var after []store
+		for _, form := range now {
+			after = append(after, f.usedBy(planned, form, path...)...)
+		}
 		gained := except(after, before)
 		if pc.Label == "" && slices.ContainsFunc(path, isIndex) { // The old item may only have moved within its list.
-			now = append(now, decoded(p.wanted[c.LogicalID][path[0]]))
-			after = f.usedBy(planned, now)
+			whole := decoded(p.wanted[c.LogicalID][path[0]])
+			now = append(now, whole)
+			after = append(after, f.usedBy(planned, whole, path[0])...)
 		}
+
 		text, _ := pc.New.(string)
 		switch lost := except(before, after); {
 		case len(lost) > 0 && len(gained) > 0:
@@ -220,8 +222,10 @@ func (f switchFinder) inUpdate(p *Stack, c diff.Change) (found []storeSwitch) {
 				found = append(found, storeSwitch{from, gained[to], path[0]})
 			}
 		case len(gained) > 0 && !p.writesLiterally(c.LogicalID, path[0], pc.New):
-			if value, ok := f.displaced(pc, now, gained); ok {
-				found = append(found, storeSwitch{store{physicalID: value}, gained[0], path[0]})
+			old, _ := pc.Old.(string)
+			if s, ok := f.fromOutside(p, old, jsonvalue.Texts(now), gained); ok {
+				s.property = path[0]
+				found = append(found, s)
 			}
 		case len(lost) > 0 && f.isOutsideStore(pc.New) && isWord(pc.Old) && f.wasReference(p, c.LogicalID, pc, lost[0]):
 			found = append(found, storeSwitch{lost[0], store{physicalID: text}, path[0]})
@@ -234,36 +238,6 @@ func (f switchFinder) inUpdate(p *Stack, c diff.Change) (found []storeSwitch) {
 	before := f.usedBy(deployed, p.current.Resources[c.LogicalID].Properties)
 	after := f.usedBy(planned, p.wanted[c.LogicalID])
 	return ofSameType(except(before, after), except(after, before))
-}
-
-// displaced returns the part of an old value in whose place the new value names a store. now has all forms of the new value.
-func (f switchFinder) displaced(pc diff.PropertyChange, now []any, gained []store) (string, bool) {
-	old, _ := pc.Old.(string)
-	kept := map[string]bool{}
-	ofStores := map[string]bool{}
-	for _, text := range jsonvalue.Texts(now) {
-		text = placeholder().ReplaceAllString(text, " ")
-		maps.Copy(kept, collections.Set(physical.Words(text)))
-		for _, m := range physical.Find(text, f.names...) {
-			maps.Copy(ofStores, collections.Set(physical.Words(m.Name)))
-		}
-	}
-	lost := slices.DeleteFunc(physical.Words(old), func(token string) bool { return kept[token] })
-	named := func(m physical.Mention[store]) bool { return len(except(m.Of, gained)) < len(m.Of) } // The new store takes over a custom name.
-	if len(lost) == 0 || slices.ContainsFunc(physical.Find(old, f.names...), named) {
-		return "", false
-	}
-	if isWord(old) {
-		return old, f.isOutsideStore(old)
-	}
-	// In a longer text, such as a script or a document, the stores must be all that is new.
-	before := collections.Set(physical.Words(old))
-	for token := range kept {
-		if !before[token] && !ofStores[token] {
-			return "", false
-		}
-	}
-	return lost[len(lost)-1], !slices.ContainsFunc(lost, f.isOther)
 }
 
 // isOutsideStore reports whether a value may name a store that none of the visible stacks has.
