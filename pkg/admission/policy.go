@@ -176,11 +176,7 @@ func ReadPolicy(ctx context.Context, objects objectstore.Store) (Policy, error) 
 // ParsePolicy parses and validates a policy. The policy may contain comments. An unknown field is an error, because the policy's author
 // may have intended the field as a restriction.
 func ParsePolicy(b []byte) (Policy, error) {
-	var p Policy
-	text, err := toStandardJSON(b)
-	if err == nil {
-		err = decodeStrict(text, &p)
-	}
+	p, err := decodePolicy(b)
 	if err != nil {
 		return Policy{}, fmt.Errorf("it is not a policy: %w", err)
 	}

@@ -146,6 +146,20 @@ func TestParsePolicyRefuses(t *testing.T) {
 	}
 }
 
+func TestAnUnknownFieldGetsItsPositionAndASuggestion(t *testing.T) {
+	for fields, want := range map[string]string{
+		`"freezes": [{"Reason": "sale", "to": "x"}]`:               `line 2, column 32: unknown field "to": did you mean "until"?`,
+		`"rules": [{"stacks": []}, {"stack": []}]`:                 `line 2, column 28: unknown field "stack": did you mean "stacks"?`,
+		`"rules": [{"roles": ["x", {"external_id": "y"}]}]`:        `line 2, column 28: unknown field "external_id": did you mean "externalId"?`,
+		`"rules": [{"stacks": [], "approval": {"stacks": ["x"]}}]`: `line 2, column 39: unknown field "stacks": the fields of this object are by, `,
+	} {
+		_, err := ParsePolicy([]byte("{\"version\": 1, // ours\n" + fields + "}"))
+		if err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: the error is %v, want %s", fields, err, want)
+		}
+	}
+}
+
 func TestParseUploadKey(t *testing.T) {
 	for key, want := range map[string]string{
 		"uploads/AROAX:me/submissions/x.json": "AROAX:me", "inbox/web/app.zip": "inbox/web", "inbox/web/a/b.zip": "inbox/web",

@@ -35,20 +35,28 @@ func duplicate(body []byte, canonical func(string) string) error {
 		}
 		seen := make(map[string]bool, len(object.Members))
 		for _, member := range object.Members {
-			literal, _ := member.Name.Value.(hujson.Literal)
-			key := literal.String()
+			key := keyOf(member.Name)
 			// A key that starts with "//" serves as a comment, so it may occur more than once.
 			if seen[canonical(key)] && !strings.HasPrefix(key, "//") {
-				before := string(root.Pack()[:member.Name.StartOffset])
-				line := before[strings.LastIndexByte(before, '\n')+1:]
-				return &input.Error{
-					Line: 1 + strings.Count(before, "\n"), Column: 1 + len([]rune(line)), Reason: fmt.Sprintf("the key %q occurs twice in one object", key),
-				}
+				return errorAt(root, member.Name, fmt.Sprintf("the key %q occurs twice in one object", key))
 			}
 			seen[canonical(key)] = true
 		}
 	}
 	return nil
+}
+
+// keyOf returns the text of an object's key.
+func keyOf(name hujson.Value) string {
+	literal, _ := name.Value.(hujson.Literal)
+	return literal.String()
+}
+
+// errorAt returns an *input.Error with the position of v in root.
+func errorAt(root, v hujson.Value, reason string) error {
+	before := string(root.Pack()[:v.StartOffset])
+	line := before[strings.LastIndexByte(before, '\n')+1:]
+	return &input.Error{Line: 1 + strings.Count(before, "\n"), Column: 1 + len([]rune(line)), Reason: reason}
 }
 
 // maxDays caps a number of days so that it does not overflow a time.Duration.
