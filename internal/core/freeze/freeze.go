@@ -26,7 +26,8 @@ import (
 type Freeze struct {
 	// Reason is shown to the callers whose requests are refused.
 	Reason string `json:"reason"`
-	// From and Until are RFC 3339 times. The freeze includes From and excludes Until. Without From, it is in force once it is stored.
+	// From and Until are times with an offset, such as "2027-01-04 09:00+01:00". The freeze includes From and excludes Until. Without
+	// From, it is in force once it is stored.
 	From  string `json:"from,omitempty"`
 	Until string `json:"until"`
 	// Accounts, Regions and Stacks select the frozen stacks. An empty list matches everything.
@@ -48,14 +49,13 @@ func (f Freeze) check() error {
 		return fmt.Errorf(`"reason" has %d bytes, and the limit is %d`, len(f.Reason), maxReason)
 	}
 
-	const example = "2027-01-04T09:00:00+01:00"
-	until, err := time.Parse(time.RFC3339, f.Until)
+	until, err := ParseTime(f.Until)
 	if err != nil {
-		return fmt.Errorf(`"until" is %q, and must be a time with an offset, such as %s`, f.Until, example)
+		return fmt.Errorf(`"until" is %q, and %w`, f.Until, err)
 	}
-	from, err := time.Parse(time.RFC3339, f.From)
+	from, err := ParseTime(f.From)
 	if err != nil && f.From != "" {
-		return fmt.Errorf(`"from" is %q, and must be a time with an offset, such as %s`, f.From, example)
+		return fmt.Errorf(`"from" is %q, and %w`, f.From, err)
 	}
 	if !from.Before(until) {
 		return errors.New(`"from" must be earlier than "until"`)
@@ -71,13 +71,13 @@ func (f Freeze) check() error {
 
 // Period returns when a valid freeze begins and ends. from is zero if the freeze has no From.
 func Period(f Freeze) (from, until time.Time) {
-	from, _ = time.Parse(time.RFC3339, f.From) // Validate has reported any other error.
-	until, _ = time.Parse(time.RFC3339, f.Until)
+	from, _ = ParseTime(f.From) // Validate has reported any other error.
+	until, _ = ParseTime(f.Until)
 	return from, until
 }
 
-// covers reports whether the freeze selects a stack. A nested stack is frozen with its outermost stack.
-func (f Freeze) covers(stack runlog.StackRef) bool {
+// Covers reports whether a freeze selects a stack. A nested stack is frozen with its outermost stack.
+func Covers(f Freeze, stack runlog.StackRef) bool {
 	selects := func(patterns []string, value string) bool {
 		return len(patterns) == 0 || texts.MatchesAny(patterns, value)
 	}
@@ -116,7 +116,7 @@ func (l List) Match(requester string, stacks []runlog.StackRef, now time.Time) *
 			continue
 		}
 
-		frozen := slices.DeleteFunc(slices.Clone(stacks), func(s runlog.StackRef) bool { return !f.covers(s) })
+		frozen := slices.DeleteFunc(slices.Clone(stacks), func(s runlog.StackRef) bool { return !Covers(f, s) })
 		if len(frozen) > 0 {
 			found = &Match{Freeze: f, Frozen: frozen}
 			end = until
