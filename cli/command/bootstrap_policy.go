@@ -17,7 +17,7 @@ import (
 )
 
 // checkStoredPolicies stops an upgrade if the new release can't use the stored admission policy or one of its plan policies. After such an
-// upgrade, the control plane would reject every deploy.
+// upgrade, the control plane would reject every deploy. A pattern that can match nothing only gets a warning.
 func (in *installation) checkStoredPolicies(ctx context.Context, objects objectstore.Store) error {
 	where := "s3://" + in.bucket.Name + "/" + admission.PolicyKey
 	stored, err := objects.Get(ctx, admission.PolicyKey)
@@ -33,7 +33,9 @@ func (in *installation) checkStoredPolicies(ctx context.Context, objects objects
 	case err != nil:
 		return fmt.Errorf("reading %s: %w", where, err)
 	}
-	_, found := policyfile.Check(stored.Body, policyfile.Target{Release: in.release()})
+	policy, found := policyfile.Check(stored.Body, policyfile.Target{Release: in.release()})
+	in.streams.Diagnostics(policyfile.PatternWarnings(policy, in.clock.Now()))
+
 	problems := errorsOf(found)
 	if len(problems) == 0 {
 		return nil

@@ -66,11 +66,11 @@ func newPolicyCheck(inv *invocation) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "check [FILE]",
 		Short: "Check the admission policy, or a file",
-		Long: `Check finds the errors in an admission policy and in its plan policies. It also warns of likely mistakes, such as a
-rule that lets callers avoid the approval of another one, or a freeze that covers no stack. Without a FILE it checks
-the stored policy. With a FILE it needs no credentials.
+		Long: `Check finds the errors in an admission policy and in its plan policies. A freeze or a rule with an approval that can
+match no stack is an error. Check also warns of likely mistakes, such as a rule that lets callers avoid the approval of
+another one. Without a FILE it checks the stored policy. With a FILE it needs no credentials.
 
-It exits with 1 if the policy can't be used. Warnings alone are not a failure.`,
+It exits with 1 if the policy has an error. Warnings alone are not a failure.`,
 		Example: `  slipway policy check
   slipway policy check policy.json`,
 		Args: argumentsBetween(0, 1),

@@ -128,6 +128,9 @@ func TestPutFindsTheBucketAndTheReleaseInTheDescriptor(t *testing.T) {
 		if code != want || want == exitFailed && !strings.Contains(errs.String(), "release v0.2.0") {
 			t.Fatalf("exit code %d:\n%s%s", code, out, errs)
 		}
+		if want == exitDone && !strings.Contains(errs.String(), "It applies to new requests.") {
+			t.Errorf("put does not say that the control plane enforces the policy:\n%s", errs)
+		}
 	}
 	if len(written) != 1 || len(audited) != 1 {
 		t.Fatalf("the policy was written %d times with %d audit records, want one of each", len(written), len(audited))

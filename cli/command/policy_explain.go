@@ -13,9 +13,9 @@ import (
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/core/freeze"
 	"github.com/slipway-cdk/slipway/internal/feature/policyfile"
+	"github.com/slipway-cdk/slipway/internal/model/addrs"
 	"github.com/slipway-cdk/slipway/pkg/admission"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
-	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
 // policyExplainFlags are the flags of `slipway policy explain`.
@@ -34,7 +34,7 @@ func newPolicyExplain(inv *invocation) *cobra.Command {
 gets. The first rule that allows a request decides, unless a freeze is in force for the stack now.
 
 CALLER is the ID or the ARN of an IAM role, user or role session, or inbox/NAME. COMMAND is one that a rule can list in
-"commands". STACK is a stack's name, and --account and --region say where it is.
+"commands". STACK is a stack's name, and not its construct path. --account and --region say where it is.
 
 It exits with 1 if the request is refused.`,
 		Example: `  slipway policy explain arn:aws:iam::111122223333:role/developer deploy web-prod --account 444455556666
@@ -62,6 +62,11 @@ func runPolicyExplain(ctx context.Context, inv *invocation, f *policyExplainFlag
 	if ask.Command == runlog.CommandPlan || ask.Command == runlog.CommandCancel {
 		ask.Of = runlog.CommandDeploy
 	}
+	stack := addrs.ParseStack(args[2])
+	if stack.IsPath() {
+		return pathToExplain(stack)
+	}
+
 	stored, err := openPolicy(ctx, inv)
 	if err != nil {
 		return err
@@ -71,11 +76,15 @@ func runPolicyExplain(ctx context.Context, inv *invocation, f *policyExplainFlag
 	if err != nil {
 		return err
 	}
+	inv.streams.Diagnostics(policyfile.PatternWarnings(policy, inv.clock.Now()))
+
 	if ask.Who, err = stored.directory.Who(ctx, args[0]); err != nil {
 		return err
 	}
 	ask.Own = stored.target.Account
-	ask.Stack = runlog.StackRef{Name: state.OutermostStack(args[2]), Account: cmp.Or(inv.global.Account, ask.Own), Region: cmp.Or(inv.global.Region, stored.region)}
+	ask.Stack = runlog.StackRef{
+		Name: stack.Name, Account: cmp.Or(stack.Account, inv.global.Account, ask.Own), Region: cmp.Or(stack.Region, inv.global.Region, stored.region),
+	}
 	doc := explanationOf(policy, ask, inv.clock.Now())
 	if inv.json {
 		err = views.WriteJSON(inv.streams.Out, doc)
@@ -86,6 +95,15 @@ func runPolicyExplain(ctx context.Context, inv *invocation, f *policyExplainFlag
 		return exitError{exitFailed}
 	}
 	return err
+}
+
+// pathToExplain returns the error for a construct path. The policy does not match paths, because a caller can choose any.
+func pathToExplain(stack addrs.Stack) error {
+	next := "`slipway state list` prints the names of the deployed stacks."
+	if name := stack.DefaultName(); name != stack.Name {
+		next = "Its name is " + name + ", unless the app sets stackName."
+	}
+	return usage("policy explain needs a stack's name, and "+stack.Name+" is a construct path", next)
 }
 
 // policyToExplain returns the stored policy. If a file is given, it returns the policy that `slipway policy put` would store for that

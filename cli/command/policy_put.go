@@ -27,7 +27,7 @@ func newPolicyPut(inv *invocation) *cobra.Command {
 		Short: "Replace the admission policy with a file",
 		Long: `Put checks a file, shows how it differs from the stored admission policy, asks, and stores it. It stores nothing if
 the policy or one of its plan policies has an error, or if somebody else changes the policy meanwhile. The audit
-trail records each change.
+trail records each change. Put warns if a pattern of a freeze or of a rule with an approval matches no deployed stack.
 
 In "principals", "acceptAssetsFrom", "by" and "except", the file may have the ARNs of IAM roles, users and role sessions.
 Put stores their IDs, and keeps each ARN as a comment. A role that is deleted and recreated has a new ID.`,
@@ -61,7 +61,9 @@ func putPolicy(ctx context.Context, inv *invocation, stored *storedPolicy, file 
 	// Check the file once before its ARNs are resolved, so that the positions in errors match the user's file.
 	stored.target.Strict = true
 	stored.target.Now = inv.clock.Now()
-	if _, found := policyfile.Check(file, stored.target); found.HasErrors() {
+	asWritten := stored.target
+	asWritten.Unstored = true
+	if _, found := policyfile.Check(file, asWritten); found.HasErrors() {
 		return append(errorsOf(found), diag.Diagnostic{
 			Severity: diag.Error, Code: "invalid_admission_policy", Summary: "nothing was stored",
 			Next: "Correct the file, and repeat the command.",
@@ -71,10 +73,13 @@ func putPolicy(ctx context.Context, inv *invocation, stored *storedPolicy, file 
 	if err != nil {
 		return err
 	}
-	doc := views.PolicyDocument{Location: stored.location, Changes: policyfile.Diff(stored.body, body)}
-	if _, doc.Warnings = policyfile.Check(body, stored.target); doc.Warnings.HasErrors() {
-		return doc.Warnings
+	policy, found := policyfile.Check(body, stored.target)
+	if found.HasErrors() {
+		return found
 	}
+	found = append(found, policyfile.Undeployed(policy, stored.target.Now, func() ([]runlog.StackRef, error) { return stored.deployed(ctx) })...)
+
+	doc := views.PolicyDocument{Location: stored.location, Changes: policyfile.Diff(stored.body, body), Warnings: found}
 	to := inv.streams.Out
 	if inv.json {
 		to = inv.streams.Err
@@ -94,7 +99,11 @@ func putPolicy(ctx context.Context, inv *invocation, stored *storedPolicy, file 
 			return err
 		}
 		doc.Stored = true
-		inv.streams.Notice("Stored %s. It applies to new requests.", stored.location)
+		effect := "It applies to new requests."
+		if !stored.enforced {
+			effect = "Only a control plane enforces it, so deploys without one ignore its rules and freezes."
+		}
+		inv.streams.Notice("Stored %s. %s", stored.location, effect)
 		unrecorded := auditPolicy(ctx, inv, stored, body)
 		inv.streams.Diagnostics(unrecorded)
 		doc.Warnings = append(doc.Warnings, unrecorded...)

@@ -18,11 +18,15 @@ import (
 	"github.com/slipway-cdk/slipway/internal/feature/executionrole"
 	"github.com/slipway-cdk/slipway/internal/feature/policyfile"
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
+	"github.com/slipway-cdk/slipway/internal/model/stackstate"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/admission"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/objectstore/s3"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/sandbox"
+	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/statebucket"
 )
 
@@ -33,6 +37,10 @@ type storedPolicy struct {
 	target    policyfile.Target
 	region    string
 	directory policyfile.Directory
+	// states has the deployed stacks, which are in the same bucket as the policy.
+	states *state.Store
+	// enforced is true if a control plane is known to use the bucket.
+	enforced bool
 	// principal is the aws:userid of the caller. It is "" with --local.
 	principal string
 	// close is backend.close with --local, and otherwise does nothing.
@@ -84,7 +92,7 @@ func localPolicy(ctx context.Context, plane Plane) (*storedPolicy, error) {
 	}
 	return &storedPolicy{
 		objects: plane.States().Objects, location: admission.PolicyKey, target: policyfile.Target{Account: account}, region: region,
-		directory: policyfile.Directory{Account: account, Lookup: lookup},
+		directory: policyfile.Directory{Account: account, Lookup: lookup}, states: plane.States(),
 	}, err
 }
 
@@ -127,10 +135,18 @@ func remotePolicy(ctx context.Context, inv *invocation) (*storedPolicy, error) {
 		location: "s3://" + bucket.Name + "/" + admission.PolicyKey, target: policyfile.Target{Account: account}, region: region,
 		directory: policyfile.IAM(cfg, account), principal: aws.ToString(who.UserId),
 	}
+	p.states = &state.Store{Objects: p.objects, Prefix: inv.global.StatePrefix, Account: account}
 	if d.StateBucket == bucket.Name {
 		p.target.Release = d.Release
+		p.enforced = true
 	}
 	return p, nil
+}
+
+// deployed returns the stacks of all accounts that have state in the policy's bucket.
+func (p *storedPolicy) deployed(ctx context.Context) ([]runlog.StackRef, error) {
+	all, err := stackstate.New(p.states, nil).List(ctx)
+	return collections.Map(all, func(at runlog.StateAddress) runlog.StackRef { return at.StackRef }), err
 }
 
 func (p *storedPolicy) read(ctx context.Context) error {

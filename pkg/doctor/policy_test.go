@@ -36,6 +36,7 @@ func TestTheAdmissionPolicyIsChecked(t *testing.T) {
 		{`{"version": 1, "rules": []}`, OK, "no errors"},
 		{`{"version": 1, "rule": []}`, Failed, "can't be used"},
 		{`{"version": 1, "plans": [{"name": "keep", "cel": "1 +"}]}`, Failed, "keep"},
+		{`{"version": 1, "freezes": [{"reason": "sale", "until": "2999-01-01T00:00:00Z", "stacks": ["Prod/*"]}]}`, Warning, `Did you mean "Prod-*"?`},
 		{`{"version": 1, "rules": [{"principals": ["*"], "stacks": ["*"]}, {"principals": ["*"], "stacks": ["prod"], "approval": {"by": ["AIDA"]}}]}`, Warning, "shadows"},
 	} {
 		x, objects := &checkRun{}, &memory.Objects{}

@@ -19,10 +19,10 @@ import (
 // Target is the control plane that a policy is for. A field that is not known is empty.
 type Target struct {
 	Account, Release string
-	// Strict makes Check report a duplicate JSON key in the policy file as an error. This is optional because a control plane still accepts
-	// duplicate keys in a policy that it has already stored.
+	// Strict makes Check report two mistakes as errors: a duplicate JSON key, and a freeze or a rule with an approval that can match
+	// nothing. This is optional because a control plane still accepts both in a policy that it has already stored.
 	Strict bool
-	// Unstored is true for a file that `slipway policy put` has not stored yet. It may have ARNs, which that command replaces with IDs.
+	// Unstored is true for a file that `slipway policy put` has not stored yet. It may have ARNs and forms of times that Resolve replaces.
 	Unstored bool
 	// Now is the time at which Check warns of the freezes that have ended. If it is zero, none has.
 	Now time.Time
@@ -35,15 +35,20 @@ func Check(body []byte, t Target) (admission.Policy, diag.Diagnostics) {
 	if err != nil {
 		return p, diag.Diagnostics{{Severity: diag.Error, Code: "invalid_admission_policy", Summary: "the admission policy can't be used", Detail: err.Error()}}
 	}
-	found := unknownTo(t.Release, p, body)
+
+	ifStrict := diag.Warning
+	if t.Strict {
+		ifStrict = diag.Error
+	}
+
+	found := slices.Concat(unknownTo(t, p, body), patternProblems(p, t.Now, ifStrict))
 	if err := userfile.DuplicateField(body); err != nil {
 		d := warning("duplicate_key", "the admission policy has a duplicate key", err.Error()+", so the first value may be lost",
 			"Merge the two values into one.")
-		if t.Strict {
-			d.Severity = diag.Error
-		}
+		d.Severity = ifStrict
 		found = append(found, d)
 	}
+
 	for _, plan := range p.Plans {
 		found = append(found, diag.From(planpolicy.Check(plan))...)
 	}
@@ -51,7 +56,7 @@ func Check(body []byte, t Target) (admission.Policy, diag.Diagnostics) {
 		found = slices.Concat(found, principalWarnings(p, i, t.Unstored), bypassWarnings(p, i, t.Account))
 	}
 	for i := range p.Freezes {
-		found = append(found, freezeWarnings(p, i, t)...)
+		found = append(found, freezeWarnings(p, i, body, t)...)
 	}
 	return p, found
 }

@@ -57,3 +57,13 @@ func resolvedIn(body []byte) (found []resolved) {
 	}
 	return found
 }
+
+// writtenAs returns the ARN that Resolve has replaced with a principal's ID in a policy, or else the principal itself.
+func writtenAs(body []byte, principal string) string {
+	for _, p := range resolvedIn(body) {
+		if p.id == principal {
+			return p.arn
+		}
+	}
+	return principal
+}

@@ -74,7 +74,7 @@ func TestCheckFindsErrorsAndLikelyMistakes(t *testing.T) {
 }
 
 func TestCheckFindsMistakesInFreezes(t *testing.T) {
-	const rules = `[{"principals": ["*"], "stacks": ["web-*"], "accounts": ["444455556666"], "regions": ["eu-*"]}]`
+	const rules = `[{"principals": ["*"], "stacks": ["web-*"], "inboxes": ["web"], "accounts": ["444455556666"], "regions": ["eu-*"]}]`
 	sale := func(fields string) string {
 		return `[{"reason": "sale", "until": "2027-01-05T00:00:00Z"` + fields + `}]`
 	}
@@ -85,9 +85,7 @@ func TestCheckFindsMistakesInFreezes(t *testing.T) {
 	}{
 		"it covers a rule":                 {freezes: sale(`, "stacks": ["*-prod"], "accounts": ["444455556666"], "except": ["inbox/web", "AROAOPS:*"]`)},
 		"it has ended":                     {freezes: sale(""), target: Target{Now: time.Date(2027, 2, 1, 0, 0, 0, 0, time.UTC)}, want: "freeze_ended"},
-		"it has another stack":             {freezes: sale(`, "stacks": ["wbe-*"]`), want: "freeze_never_matches"},
-		"it has another account":           {freezes: sale(`, "accounts": ["prod"]`), want: "freeze_never_matches"},
-		"it has another region":            {freezes: sale(`, "regions": ["us-east-1"]`), want: "freeze_never_matches"},
+		"it has a malformed account":       {freezes: sale(`, "accounts": ["prod"]`), want: "list_never_matches"},
 		"an exception has no session":      {freezes: sale(`, "except": ["AROAOPS"]`), want: "principal_never_matches"},
 		"it has an unknown field":          {freezes: sale(`, "stack": ["web"]`), want: "error invalid_admission_policy"},
 		"it has no end":                    {freezes: `[{"reason": "sale"}]`, want: "error invalid_admission_policy"},

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/core/freeze"
 	"github.com/slipway-cdk/slipway/internal/util/version"
 	"github.com/slipway-cdk/slipway/pkg/admission"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -18,9 +19,10 @@ func ReleasedCommands() []string {
 
 const releasedOptions = "* forceStatefulRecreation replace removeProtection deleteRetained skipFinalSnapshot force recreateVia noRollback"
 
-// unknownTo returns an error if a policy uses a key or a value that the given control plane release does not support yet. body is the
+// unknownTo returns an error if a policy uses a key or a value that the target's release does not support yet. body is the
 // policy's file.
-func unknownTo(release string, p admission.Policy, body []byte) diag.Diagnostics {
+func unknownTo(t Target, p admission.Policy, body []byte) diag.Diagnostics {
+	release := t.Release
 	var unknown []string
 	if len(p.CloudFormation) > 0 && version.Older(release, "0.4.0-dev") {
 		unknown = append(unknown, `"cloudFormation"`)
@@ -50,6 +52,10 @@ func unknownTo(release string, p admission.Policy, body []byte) diag.Diagnostics
 	}
 	if hasFreezes(body) && version.Older(release, "0.10.0-dev") {
 		unknown = append(unknown, `"freezes"`)
+	}
+	looseTimes := func(f freeze.Freeze) bool { return standardTime(f.From) != f.From || standardTime(f.Until) != f.Until }
+	if slices.ContainsFunc(p.Freezes, looseTimes) && !t.Unstored && version.Older(release, "0.11.0-dev") {
+		unknown = append(unknown, "times that are not in RFC 3339, which `slipway policy put` converts")
 	}
 	// note records that the policy uses a key or value that was added in release 0.3.0.
 	note := func(used bool, name string) {
