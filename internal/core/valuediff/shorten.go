@@ -98,6 +98,28 @@ func flattened(lines []Line, op Op) string {
 	return text.String()
 }
 
+// CompactLines returns the entry's lines, with each bracket that has a line of its own moved to the line that it opens or closes. The
+// lines of a text stay as they are.
+func (e Entry) CompactLines() []Line {
+	if e.Kind == Text {
+		return e.Lines
+	}
+
+	var lines []Line
+	opens := false
+	for _, line := range e.Lines {
+		text := strings.TrimSpace(line.Text)
+		closes := slices.Contains([]string{"}", "]"}, strings.TrimSuffix(text, ","))
+		if last := len(lines) - 1; (opens || closes) && last >= 0 && lines[last].Op == line.Op && line.Position == 0 {
+			lines[last].Text += " " + text
+		} else {
+			lines = append(lines, line)
+		}
+		opens = text == "{" || text == "["
+	}
+	return lines
+}
+
 // firstLines returns at most mostLines lines, and the number of the others. Removed lines leave up to half of the room to added ones.
 func firstLines(lines []Line) (first []Line, more int) {
 	if len(lines) <= mostLines {

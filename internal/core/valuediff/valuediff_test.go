@@ -66,6 +66,13 @@ func TestOf(t *testing.T) {
 		{"the keys of a literal secret", changes{{Path: "SecretString", Old: `{"a":"1","b":"2"}`, New: `{"a":"1","b":"3","c":{"d":4}}`}},
 			[]string{`SecretString.b: "***" → "***" (a secret changes)`, `SecretString.c: (not set) → "***"`}},
 		{"a literal secret without keys", changes{{Path: "SecretString", New: "a\nb"}}, []string{`SecretString: (not set) → "***"`}},
+		{"a value becomes a list", changes{{Path: "R", Old: oldHash, New: []any{oldHash, "b"}}}, []string{`R: adds "b"`, `+"b"`}},
+		{"a list becomes a value", changes{{Path: "R", Old: []any{"b", oldHash}, New: oldHash}}, []string{`R: removes "b"`, `-"b"`}},
+		{"a value becomes a list in a JSON string", changes{{Path: "D", Old: `{"R":"a"}`, New: `{"R":["a","b"]}`}}, []string{`D.R: adds "b"`, `+"b"`}},
+		{"a value becomes a list of itself", changes{{Path: "R", Old: "a", New: []any{"a"}}}, []string{`R: "a" → ["a"]`}},
+		{"a value gives way to a long list", changes{{Path: "R", Old: oldHash, New: []any{oldHash + "1", "b"}}},
+			[]string{"R: 2 items added, 1 removed", `-"` + oldHash + `"`, `+"` + oldHash + `1"`, `+"b"`}},
+		{"a secret in a list may be another", changes{{Path: "R", Old: diff.Mask, New: []any{diff.Mask, "b"}}}, []string{`R: "***" → ["***","b"]`}},
 		{"a secret", changes{{Path: "P", Old: diff.Mask, New: diff.Mask}}, []string{`P: "***" → "***" (a secret changes)`}},
 	} {
 		if d := cmp.Diff(c.want, shown(Of(c.changes, Options{}))); d != "" {
@@ -124,4 +131,34 @@ func TestCuttingHidesNoSecondChange(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestCompactLinesMoveOnlyTheBracketsOfValues(t *testing.T) {
+	long := strings.Repeat("a", valueWidth)
+	item := map[string]any{"A": long, "B": 1}
+	for name, c := range map[string]struct {
+		changes []diff.PropertyChange
+		want    []string
+	}{
+		"items stay apart": {
+			[]diff.PropertyChange{{Path: "L.0", Item: true, Old: item}, {Path: "L.1", Item: true, Old: item}},
+			[]string{`-{ "A": "` + long + `",`, `-  "B": 1 }`, `-{ "A": "` + long + `",`, `-  "B": 1 }`},
+		},
+		"nested brackets": {
+			[]diff.PropertyChange{{Path: "V", New: []any{item, "}"}}},
+			[]string{`+[ { "A": "` + long + `",`, `+    "B": 1 },`, `+  "}" ]`},
+		},
+		"a script keeps its lines": {
+			[]diff.PropertyChange{{Path: "S", New: "{\n  run\n}"}},
+			[]string{"+{", "+  run", "+}"},
+		},
+	} {
+		var got []string
+		for _, line := range Of(c.changes, Options{})[0].CompactLines() {
+			got = append(got, string(line.Op)+line.Text)
+		}
+		if d := cmp.Diff(c.want, got); d != "" {
+			t.Errorf("%s (-want +got):\n%s", name, d)
+		}
+	}
 }

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
+	"reflect"
 	"slices"
 	"strings"
 	"unicode/utf8"
@@ -17,6 +18,12 @@ func (o Options) entries(c change) []Entry {
 	if entries := o.insideStrings(c); entries != nil {
 		return entries
 	}
+	if lines := asLists(c); len(lines) > 0 && !o.Verbose {
+		e := c.entry(List)
+		e.Lines = lines
+		return []Entry{e}
+	}
+
 	e := c.entry(Value)
 	var removed, added []string
 	if c.hadOld {
@@ -53,6 +60,42 @@ func (o Options) entries(c change) []Entry {
 		e.New = strings.Join(added, "")
 	}
 	return []Entry{e}
+}
+
+// asLists compares a single value with the list that takes its place, or the reverse, as two lists. The CDK writes the only action or
+// resource of a statement without brackets. It returns nil for any other change, and for one that reads better as two whole values.
+func asLists(c change) []Line {
+	old, wasList := c.old.([]any)
+	is, isList := c.new.([]any)
+	if wasList == isList || !c.hadOld || !c.hasNew || c.item || c.later != "" {
+		return nil
+	}
+
+	if wasList {
+		removed, added := apartFrom(c.new, old, Added, Removed)
+		return append(removed, added...)
+	}
+	added, removed := apartFrom(c.old, is, Removed, Added)
+	return append(removed, added...)
+}
+
+// apartFrom returns the lines of the items that only a list has, and those of a single value if the list lacks it.
+func apartFrom(single any, list []any, singleOp, listOp Op) (ofList, ofSingle []Line) {
+	// Two redacted values may differ.
+	kept := slices.IndexFunc(list, func(item any) bool { return reflect.DeepEqual(item, single) && !jsonvalue.Contains(item, diff.Mask) })
+	if _, isText := single.(string); kept < 0 && (!isText || len(indented(list)) == 1) {
+		return nil, nil
+	}
+
+	if kept < 0 {
+		ofSingle = block(singleOp, 1, indented(single))
+	}
+	for i, item := range list {
+		if i != kept {
+			ofList = append(ofList, block(listOp, i+1, indented(item))...)
+		}
+	}
+	return ofList, ofSingle
 }
 
 func (c change) entry(kind Kind) Entry {
