@@ -126,6 +126,8 @@ func runPlan(ctx context.Context, inv *invocation, f *planFlags, args []string) 
 	if f.Out != "" {
 		inv.requests.SavePlan(file)
 		inv.streams.Notice("`slipway deploy --plan %s` deploys this, from the assembly in %s.", f.Out, file.Assembly)
+	} else if !inv.json {
+		inv.streams.Notice("This plan is not saved. To save it for a later deploy, pass --out FILE.")
 	}
 	if err == nil && f.Fail && views.CountPlan(file.Plan).Any() {
 		return exitError{exitFailed}
