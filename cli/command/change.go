@@ -274,7 +274,7 @@ func (c *change) approve(ctx context.Context, p planned) error {
 	}
 	switch { // show the changes that need approval
 	case c.flags.cdkCompat.RequireApproval == approveBroadening && !c.streams.Verbose:
-		c.streams.Security(c.streams.Err, p.views)
+		c.streams.Broadening(p.views, c.flags.JSON)
 	case c.flags.cdkCompat.RequireApproval == approveDestructive:
 		c.streams.Destructive(c.streams.Err, views.RisksOf(p.views))
 	case c.flags.cdkCompat.RequireApproval == approveStateful:

@@ -51,6 +51,27 @@ func Broadened(list []plan.StackView) int { return RisksOf(list).Broadened }
 // Security prints only the IAM and security group changes of plans. It also lists the stacks that could not be compared.
 func (s *Streams) Security(to Stream, list []plan.StackView) {
 	p := s.planPrinter(to, Detail)
+	p.securityTotal(p.securityOfStacks(list), RisksOf(list))
+}
+
+// Broadening prints on Err why printed plans reach the level broadening. planOnErr says whether they were printed there, or on Out. It
+// repeats their IAM and security group changes only if the reader of Err has not seen the plans.
+func (s *Streams) Broadening(list []plan.StackView, planOnErr bool) {
+	if !planOnErr && !s.oneDestination {
+		s.Security(s.Err, list)
+		return
+	}
+
+	p := s.planPrinter(s.Err, Detail)
+	var all []planview.Access
+	for _, view := range planview.Of(list, planview.Options{Unfolded: p.verbose, Names: p.names}) {
+		all = append(all, view.Access...)
+	}
+	p.securityTotal(all, RisksOf(list))
+}
+
+// securityOfStacks prints the changes of access of each stack, and returns them all.
+func (p planPrinter) securityOfStacks(list []plan.StackView) []planview.Access {
 	among := planaddrs.Set(list)
 	var all []planview.Access
 	for _, view := range planview.Of(list, planview.Options{Unfolded: p.verbose, Names: p.names}) {
@@ -67,13 +88,17 @@ func (s *Streams) Security(to Stream, list []plan.StackView) {
 			p.line("")
 		}
 	}
-	r := RisksOf(list)
-	total := accessCounts(all)
-	for _, n := range r.NotCompared {
+	for _, n := range RisksOf(list).NotCompared {
 		p.line(p.bold("Stack " + p.stackTitle(n.Stack)))
 		p.line("  not compared: " + Clean(n.Why))
 		p.line("")
 	}
+	return all
+}
+
+// securityTotal prints the counts of the changes of access, and what else counts as broadening.
+func (p planPrinter) securityTotal(all []planview.Access, r Risks) {
+	total := accessCounts(all)
 	if len(r.NotCompared) > 0 {
 		total += ", and " + texts.Plural(len(r.NotCompared), "stack") + " not compared, which counts as broadening"
 	}

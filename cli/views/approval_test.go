@@ -1,6 +1,8 @@
 package views
 
 import (
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -72,5 +74,47 @@ func TestAListBreaksWithinBracesOnlyIfTheyAreTooLong(t *testing.T) {
 		if got := listItems(text, width); !slices.Equal(got, want) {
 			t.Errorf("at a width of %d, the items are %q, want %q", width, got, want)
 		}
+	}
+}
+
+func TestAStopRepeatsTheAccessOnlyIfThePlanWentElsewhere(t *testing.T) {
+	for name, c := range map[string]struct {
+		out, errs string
+		planOnErr bool
+	}{
+		"one log":            {out: "log", errs: "log"},
+		"two files":          {out: "plan", errs: "log"},
+		"the plan on stderr": {out: "json", errs: "log", planOnErr: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			dir := t.TempDir()
+			open := func(name string) *os.File {
+				f, err := os.OpenFile(filepath.Join(dir, name), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
+				if err != nil {
+					t.Fatal(err)
+				}
+				t.Cleanup(func() { f.Close() })
+				return f
+			}
+			s := NewStreams(open("input"), open(c.out), open(c.errs), func(string) string { return "" })
+			to := s.Out
+			if c.planOnErr {
+				to = s.Err
+			}
+
+			s.Plan(to, everydayPlan(), Summary)
+			s.Broadening(everydayPlan(), c.planOnErr)
+
+			log, err := os.ReadFile(filepath.Join(dir, c.errs))
+			if err != nil {
+				t.Fatal(err)
+			}
+			if n := strings.Count(string(log), "gains sqs:DeleteMessage"); n != 1 {
+				t.Errorf("the log has the gain %d times, want once:\n%s", n, log)
+			}
+			if !strings.HasSuffix(string(log), "\n1 new permission, 1 removed.\n") {
+				t.Errorf("the log does not end with the counts:\n%s", log)
+			}
+		})
 	}
 }

@@ -73,20 +73,31 @@ func (p planPrinter) plan(list []plan.StackView) PlanCounts {
 	// A plan without a command is rebuilt from a past run. It may be incomplete, and does not say which resources are stateful.
 	rebuilt := slices.ContainsFunc(list, func(v plan.StackView) bool { return v.Command == "" })
 	if risks.MayDestroy() && !risks.MayLoseData() && !rebuilt {
-		p.line("No stateful resource is deleted or replaced.")
+		p.line(noDataAtRisk(risks))
 	}
 	counts := CountPlan(list)
 	label := "Plan: "
 	if p.style == Detail {
 		label = "Differences: "
 	}
-	rows := counts
-	if !p.verbose {
-		rows = planview.CountRows(list)
+	rows := planview.CountRows(list)
+	if p.verbose { // Each step of a rollback has a row.
+		outputs := rows.Outputs
+		rows = counts
+		rows.Outputs = outputs
 	}
 	p.line(p.bold(label + rows.String() + "."))
 	p.dataAtRisk(risks)
 	return counts
+}
+
+// noDataAtRisk returns the line for a plan that deletes or replaces resources without a risk to data. Such a resource may still have a
+// stateful type, as an instance of a database cluster does.
+func noDataAtRisk(risks Risks) string {
+	if slices.ContainsFunc(risks.Destructive, func(c planrisk.StackChange) bool { return c.StatefulExempt && !c.Retain }) {
+		return "No data is at risk."
+	}
+	return "No stateful resource is deleted or replaced."
 }
 
 func (p planPrinter) line(s string) { p.to.printWrapped(s, tailIndent) }
@@ -109,11 +120,14 @@ func (p planPrinter) stack(s planview.Stack) {
 	if v.Predecessor != "" {
 		p.line("  " + p.yellow("! This stack seems to take the place of "+Clean(v.Predecessor)+", and starts with empty resources."))
 	}
+	if !p.verbose {
+		s.Others = planview.FoldShared(s.Others)
+	}
 	p.resources(s.Destructive)
-	p.access(s.Access)
 	p.resources(s.Others)
 	p.outputs(s)
 	p.replay(v)
+	p.access(s.Access)
 	if len(s.Destructive)+len(s.Access)+len(s.Others)+len(s.Outputs)+len(s.Generated)+len(v.Replay) == 0 {
 		p.line("  no changes (" + texts.Plural(v.Unchanged, "resource") + " unchanged)")
 	}

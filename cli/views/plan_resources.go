@@ -2,6 +2,7 @@ package views
 
 import (
 	"fmt"
+	"strings"
 
 	"github.com/charmbracelet/x/ansi"
 
@@ -25,6 +26,13 @@ func (p planPrinter) resources(list []planview.Resource) {
 		_, _ = fmt.Fprintln(p.to, heading)
 		if r.Risk != "" {
 			p.to.printWrapped(below+p.risk("! "+r.Risk, r.DeletesData), 2)
+		}
+		if len(r.SharedBy) > 0 {
+			names := Clean(strings.Join(r.SharedBy, ", "))
+			if i > 0 && r.SameResources(list[i-1]) {
+				names = "the same resources"
+			}
+			p.list(below+p.dim("on")+" ", names)
 		}
 		if !r.SharedTag { // The heading of a tag has its values.
 			for _, property := range r.Properties {
@@ -102,7 +110,11 @@ func (p planPrinter) property(c planview.Property) {
 		title += p.dim(" (" + Clean(c.Note) + ")")
 	}
 	p.line(title)
-	for _, line := range c.Lines {
+	lines := c.Lines
+	if !p.verbose {
+		lines = c.CompactLines()
+	}
+	for _, line := range lines {
 		text := Clean(line.Text)
 		switch line.Op {
 		case valuediff.Added:

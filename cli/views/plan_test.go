@@ -149,3 +149,11 @@ func TestVerboseUnfoldsAPlanAndAddsLogicalIDs(t *testing.T) {
 	s.Plan(s.Out, everydayPlan(), Detail)
 	golden.Check(t, "testdata/folded.golden", out.String())
 }
+
+func TestTheDeleteOfAClustersInstanceIsNotCalledStateless(t *testing.T) {
+	got := printedPlan(diff.Change{LogicalID: "Writer", Type: "AWS::RDS::DBInstance", Action: diff.ActionDelete, Stateful: true, StatefulExempt: true})
+
+	if !strings.Contains(got, "\nNo data is at risk.\n") {
+		t.Errorf("the plan does not say that no data is at risk:\n%s", got)
+	}
+}

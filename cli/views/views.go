@@ -10,6 +10,7 @@ import (
 	"cmp"
 	"io"
 	"os"
+	"runtime"
 	"strconv"
 
 	"golang.org/x/term"
@@ -96,6 +97,8 @@ type Streams struct {
 	log *pipeWriter
 	// outPipe is Out's underlying writer, unless Out is a terminal.
 	outPipe *pipeWriter
+	// oneDestination is true if Out and Err are known to lead to the same terminal, pipe or file.
+	oneDestination bool
 	// unfiltered is the writer that Err had before Filter was called.
 	unfiltered io.Writer
 	// answers is nil until the first question.
@@ -136,6 +139,7 @@ func NewStreams(in, out, errs *os.File, getenv func(string) string) *Streams {
 		}
 	}
 	s := &Streams{Out: stream(out), Err: stream(errs), In: in, InTerminal: term.IsTerminal(int(in.Fd()))}
+	s.oneDestination = (s.Out.Terminal && s.Err.Terminal) || sameFile(out, errs)
 	logged := requestlog.Enabled(getenv) // The live display would overwrite the logged requests.
 	s.Live = s.Err.Terminal && !dumb && !ci && !logged && enableEscapes(errs)
 	if !s.Out.Terminal {
@@ -147,6 +151,16 @@ func NewStreams(in, out, errs *os.File, getenv func(string) string) *Streams {
 		s.Err.Writer = s.log
 	}
 	return s
+}
+
+// sameFile reports whether two open files are known to be one, as after 2>&1. On Windows, os.SameFile takes any two pipes for one.
+func sameFile(a, b *os.File) bool {
+	first, errFirst := a.Stat()
+	second, errSecond := b.Stat()
+	if errFirst != nil || errSecond != nil {
+		return false
+	}
+	return os.SameFile(first, second) && (runtime.GOOS != "windows" || first.Mode().IsRegular())
 }
 
 // Filter passes Slipway's own output on Err through a filter. The output of child processes is not filtered.

@@ -172,6 +172,9 @@ type StackView struct {
 	Outline *Outline `json:"outline,omitempty"`
 	// StateETag is that of the state which an outermost stack was compared with. A control plane does not report it.
 	StateETag string `json:"-"`
+	// SecurityGroups has the names of the stack's security groups whose IDs are among the changed values, by ID. It is only for display.
+	// Neither a saved plan nor the report of a control plane has it.
+	SecurityGroups map[string]string `json:"-"`
 }
 
 // NestedView identifies the parent of a nested stack in a plan that is shown to users. The nested stack's name (StackView.Stack) has the

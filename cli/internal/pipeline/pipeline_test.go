@@ -263,3 +263,17 @@ func TestAStoppedOperationIsNotAProblem(t *testing.T) {
 		}
 	}
 }
+
+func TestTheSummaryNamesTheResourcesThatLoseATag(t *testing.T) {
+	v := plan.StackView{Stack: "Shop"}
+	for _, id := range []string{"Orders", "Payments", "Invoices"} {
+		v.Changes = append(v.Changes, diff.Change{
+			LogicalID: id, Type: "AWS::SSM::Parameter", Action: diff.ActionUpdate, Changes: []diff.PropertyChange{{Path: "Tags.backup", Old: "daily"}},
+		})
+	}
+	r := &Report{Plans: []plan.StackView{v}}
+
+	if got := r.Summary(SummaryLimit); !strings.Contains(got, "on Invoices, Orders, Payments") {
+		t.Errorf("the summary does not name the resources:\n%s", got)
+	}
+}

@@ -126,7 +126,7 @@ func changeRows(stack string, list []planview.Resource, as style) (rows []string
 		if r.Risk != "" {
 			action += ", <strong>data at risk</strong>"
 		}
-		rows = append(rows, row(action, stack, code(r.Name, r.Risk, notes(r)), code(r.Type), cell(r.Properties)))
+		rows = append(rows, row(action, stack, code(r.Name, r.Risk, notes(r), sharedBy(r)), code(r.Type), cell(r.Properties)))
 		listed, counted := r.Listed()
 		for _, f := range listed {
 			rows = append(rows, row("└ "+f.Action, stack, code(f.Name, notes(f)), code(f.Type), cell(f.Properties)))
@@ -143,6 +143,13 @@ func notes(r planview.Resource) string {
 		return ""
 	}
 	return "(" + strings.Join(r.Notes, "; ") + ")"
+}
+
+func sharedBy(r planview.Resource) string {
+	if len(r.SharedBy) == 0 {
+		return ""
+	}
+	return "on " + strings.Join(r.SharedBy, ", ")
 }
 
 // pathsCell names the changed properties without their values.

@@ -2,9 +2,11 @@ package planview
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/core/valuediff"
+	"github.com/slipway-cdk/slipway/internal/model/uniqueid"
 	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 )
@@ -61,6 +63,29 @@ func (d describer) outputs(changes []diff.OutputChange) (listed []diff.OutputCha
 		listed = append(listed, diff.OutputChange{Name: strings.Join(pending, ", "), Kind: "modify", Unknown: true})
 	}
 	return append(listed, generated...), counted
+}
+
+// withoutTheirExports leaves out each export that changes together with its output. A plan does not link the two, so an export stays if it
+// may be an output of its own: if an output could have its name, and the plan has no value to compare.
+func withoutTheirExports(changes []diff.OutputChange) []diff.OutputChange {
+	key := func(o diff.OutputChange) string {
+		return fmt.Sprintf("%s %t %t %#v %#v", o.Kind, o.Unknown, o.Renamed, o.Old, o.New)
+	}
+	unpaired := map[string]int{}
+	for _, o := range changes {
+		if !o.Export {
+			unpaired[key(o)]++
+		}
+	}
+
+	return slices.DeleteFunc(slices.Clone(changes), func(o diff.OutputChange) bool {
+		mayBeOutput := o.Old == nil && o.New == nil && uniqueid.Alphanumeric(o.Name) == o.Name
+		if !o.Export || mayBeOutput || unpaired[key(o)] == 0 {
+			return false
+		}
+		unpaired[key(o)]--
+		return true
+	})
 }
 
 // OutputValues returns the old and the new value of an output, each on one line. A value that does not exist is empty. The width is that

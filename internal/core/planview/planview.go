@@ -60,11 +60,11 @@ type Stack struct {
 	Plan plan.StackView
 	// Destructive has the resources whose change, or one of its followers, is destructive. Those that put data at risk come first.
 	Destructive []Resource
-	Access      []Access
 	Others      []Resource
 	Outputs     []diff.OutputChange
 	// Generated counts the changed outputs that Outputs leaves out.
 	Generated []OutputCount
+	Access    []Access
 }
 
 // Of returns the views of the stacks. The stacks that put data at risk come first, and the order is otherwise kept.

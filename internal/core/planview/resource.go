@@ -13,6 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/model/addrs/planaddrs"
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/construct"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/plan"
@@ -33,8 +34,8 @@ const (
 	Record  = "record"
 )
 
-// Resource is the change of one resource, the move of a construct, or the change of a tag on many resources. The last two have no LogicalID,
-// and their Type is the count of their resources.
+// Resource is the change of one resource, the move of a construct, or a change that many resources share. The last two have no LogicalID.
+// The Type of a move or of a tag is the count of its resources.
 type Resource struct {
 	// Name is the construct path within the stack, or the logical ID of a resource that has no path.
 	Name      string
@@ -56,6 +57,8 @@ type Resource struct {
 	Followers []Resource
 	// SharedTag is true for the change of a tag. Its only property has the tag's values, unless the view has none.
 	SharedTag bool
+	// SharedBy names the resources that share the change, or the constructs that contain them.
+	SharedBy []string
 
 	// cause is the logical ID of the resource that the whole change follows from, if there is one.
 	cause string
@@ -65,6 +68,8 @@ type Resource struct {
 	movesWith     movedConstruct
 	// destroyed is true for a resource in use that a destroy deletes.
 	destroyed bool
+	// sharedIDs has the sorted logical IDs of the resources that share a tag.
+	sharedIDs []string
 }
 
 // Property is a changed property.
@@ -110,6 +115,8 @@ type describer struct {
 	renewed map[string]bool
 	// steps has the changes of a rollback by logical ID, if the view merges them.
 	steps map[string][]diff.Change
+	// securityGroups is that of the plan.
+	securityGroups map[string]string
 }
 
 func newDescriber(v plan.StackView, o Options) describer {
@@ -117,6 +124,7 @@ func newDescriber(v plan.StackView, o Options) describer {
 		Options: o, stack: planaddrs.Stack(v), nested: v.Nested != nil, preview: v.Preview != "",
 		byID: make(map[string]diff.Change, len(v.Changes)), risks: map[[2]string]planrisk.DataRisk{}, changesAccess: map[string]bool{},
 		renewed: map[string]bool{}, destroy: v.Command == string(runlog.CommandDestroy), broadened: map[string][]diff.Broadening{},
+		securityGroups: v.SecurityGroups,
 	}
 	for _, b := range v.Broadened {
 		d.broadened[b.LogicalID] = append(d.broadened[b.LogicalID], b)
@@ -259,7 +267,7 @@ func (d describer) properties(c diff.Change) []Property {
 
 func (d describer) entries(changes []diff.PropertyChange) []valuediff.Entry {
 	if !d.NoValues {
-		return valuediff.Of(changes, valuediff.Options{Verbose: d.FullValues, Name: d.name, Hide: d.Hide})
+		return valuediff.Of(d.withGroupNames(changes), valuediff.Options{Verbose: d.FullValues, Name: d.name, Hide: d.Hide})
 	}
 	// The path of an entry can quote a value, such as a key within a JSON string. The path of a change can't.
 	var entries []valuediff.Entry
@@ -270,6 +278,27 @@ func (d describer) entries(changes []diff.PropertyChange) []valuediff.Entry {
 		}
 	}
 	return entries
+}
+
+// withGroupNames replaces the IDs of the stack's security groups with references, such as "${Web/SecurityGroup}", because an ID says
+// nothing about its group.
+func (d describer) withGroupNames(changes []diff.PropertyChange) []diff.PropertyChange {
+	if len(d.securityGroups) == 0 || d.FullValues {
+		return changes
+	}
+
+	named := func(leaf any) any {
+		if id, _ := leaf.(string); d.securityGroups[id] != "" {
+			return "${" + d.securityGroups[id] + "}"
+		}
+		return leaf
+	}
+	return collections.Map(changes, func(pc diff.PropertyChange) diff.PropertyChange {
+		pc.Old = jsonvalue.Map(pc.Old, named)
+		pc.New = jsonvalue.Map(pc.New, named)
+		pc.Draft = jsonvalue.Map(pc.Draft, named)
+		return pc
+	})
 }
 
 var (

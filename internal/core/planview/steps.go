@@ -17,11 +17,12 @@ import (
 // The rollback of several deploys may have several steps for one resource. The plan lists them all, so that levels, approvals and policies
 // judge each. A view shows one change, from the current values to the target, with the risks and the notes of all steps.
 
-// CountRows counts the changes that the folded views of some plans show.
+// CountRows counts the changes that the folded views of some plans show. An output and its export count as one.
 func CountRows(list []plan.StackView) plancheck.Counts {
 	list = slices.Clone(list)
 	for i, v := range list {
 		list[i].Changes, _ = mergeSteps(v)
+		list[i].Outputs = withoutTheirExports(v.Outputs)
 	}
 	return plancheck.Count(list)
 }

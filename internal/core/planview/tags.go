@@ -2,10 +2,12 @@ package planview
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/core/plancheck"
+	"github.com/slipway-cdk/slipway/internal/model/addrs"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/internal/util/texts"
@@ -15,8 +17,8 @@ import (
 
 // A tag of an app or a stack changes on nearly every resource at once. This file gives such a change one row.
 
-// manyTagged is the number of resources from which their common change of a tag gets a row.
-const manyTagged = 3
+// namedTagged is the number of resources up to which the row of a tag names each of them.
+const namedTagged = 10
 
 // tagChange is the change of one tag. A value is a string, or nil if the resource lacks the tag.
 type tagChange struct {
@@ -35,7 +37,7 @@ func (d describer) foldTags(changes []diff.Change) (rest []diff.Change, rows []R
 			}
 		}
 	}
-	isRare := func(tag tagChange) bool { return occurrences[tag] < manyTagged }
+	isRare := func(tag tagChange) bool { return occurrences[tag] < manyResources }
 
 	// resources has the logical IDs of each row.
 	resources := map[tagChange][]string{}
@@ -62,25 +64,61 @@ func (d describer) foldTags(changes []diff.Change) (rest []diff.Change, rows []R
 	}
 
 	for tag, ids := range resources {
-		rows = append(rows, d.tagRow(tag, len(collections.Set(ids))))
+		rows = append(rows, d.tagRow(tag, collections.SortUnique(ids)))
 	}
 	slices.SortFunc(rows, func(a, b Resource) int {
 		if a.Name != b.Name {
 			return cmp.Compare(a.Name, b.Name)
 		}
-		return cmp.Or(cmp.Compare(a.Properties[0].Summary, b.Properties[0].Summary), cmp.Compare(a.Type, b.Type))
+		return cmp.Or(cmp.Compare(a.Properties[0].Summary, b.Properties[0].Summary), slices.Compare(a.SharedBy, b.SharedBy))
 	})
 	return rest, rows
 }
 
-func (d describer) tagRow(tag tagChange, resources int) Resource {
-	row := Resource{Name: "tags", Type: texts.Plural(resources, "resource"), Action: Update, SharedTag: true}
+func (d describer) tagRow(tag tagChange, ids []string) Resource {
+	names := collections.Map(ids, func(id string) string { return addrs.InStack(d.stack.Name, id, d.byID[id].ConstructPath) })
+	slices.Sort(names)
+	if len(names) > namedTagged {
+		names = byConstruct(names)
+	}
+
+	row := Resource{Name: "tags", Type: texts.Plural(len(ids), "resource"), Action: Update, SharedTag: true, SharedBy: names, sharedIDs: ids}
 	if !d.NoValues {
 		row.Name = "tag " + tag.key
 		entry := d.entries([]diff.PropertyChange{{Path: "Tags." + tag.key, Old: tag.old, New: tag.new}})[0]
 		row.Properties = []Property{{Entry: entry}}
 	}
 	return row
+}
+
+// SameResources reports whether two rows are those of tags that change on exactly the same resources.
+func (r Resource) SameResources(other Resource) bool {
+	return r.SharedTag && slices.Equal(r.sharedIDs, other.sharedIDs)
+}
+
+// byConstruct replaces the paths that begin with the same construct by the innermost construct that contains them all, with their count,
+// as in "Network/Vpc (12 resources)".
+func byConstruct(paths []string) (names []string) {
+	within := map[string][]string{}
+	for _, p := range paths {
+		outermost, _, _ := strings.Cut(p, "/")
+		within[outermost] = append(within[outermost], p)
+	}
+
+	for _, outermost := range slices.Sorted(maps.Keys(within)) {
+		group := within[outermost]
+		common := group[0]
+		for _, p := range group {
+			for !strings.HasPrefix(p+"/", common+"/") {
+				common = common[:strings.LastIndexByte(common, '/')]
+			}
+		}
+		if len(group) > 1 {
+			common += " (" + texts.Plural(len(group), "resource") + ")"
+		}
+		names = append(names, common)
+	}
+	return names
 }
 
 // tagsIn returns the changes of tags that make up the whole change of a property. It returns none if the reader has to see that change at

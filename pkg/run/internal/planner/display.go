@@ -1,9 +1,14 @@
 package planner
 
 import (
+	"cmp"
 	"context"
+	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/model/addrs"
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
+	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/construct"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
@@ -64,7 +69,34 @@ func (p *Stack) display(from *origins, planRun string) {
 	if p.wanted != nil {
 		p.View.Access = diff.AccessChanges(p.View.Changes, p.current, p.wanted, p.file.Dependencies, from.label)
 	}
+	p.View.SecurityGroups = from.securityGroupsIn(p.View.Stack, d.Changes)
 	p.nameRetained()
+}
+
+// securityGroupsIn returns the names of the state's security groups whose IDs are among the values of some changes, by ID.
+func (o *origins) securityGroupsIn(stack string, changes []diff.Change) (names map[string]string) {
+	if o.record == nil {
+		return nil
+	}
+
+	var values []any
+	for _, c := range changes {
+		for _, pc := range c.Changes {
+			values = append(values, pc.Old, pc.New, pc.Draft)
+		}
+	}
+
+	for logicalID, r := range o.record.Resources {
+		if r == nil || resourcetype.Of(r.ResourceType).Access.Form != resourcetype.DefaultEgress {
+			continue
+		}
+		// The physical ID of a group without a VpcId is its name.
+		id, _ := r.Attributes["GroupId"].(string)
+		if id = cmp.Or(id, r.PhysicalID); strings.HasPrefix(id, "sg-") && jsonvalue.Contains(values, id) {
+			names = collections.Merge(names, map[string]string{id: addrs.InStack(stack, logicalID, o.of(logicalID).ConstructPath)})
+		}
+	}
+	return names
 }
 
 // nameRetained adds the physical IDs of the resources that leave the state and stay in AWS.
@@ -88,7 +120,9 @@ func Views(ctx context.Context, objects objectstore.Store, runID string) ([]plan
 		return []plan.StackView{{Changes: file.Display.Changes}}, nil
 	}
 	for i, v := range views.Views {
-		views.Views[i].StateETag = views.Bindings[runstore.StackID(runlog.StackRef{Account: v.Account, Region: v.Region, Name: v.Stack})].StateETag
+		id := runstore.StackID(runlog.StackRef{Account: v.Account, Region: v.Region, Name: v.Stack})
+		views.Views[i].StateETag = views.Bindings[id].StateETag
+		views.Views[i].SecurityGroups = views.SecurityGroups[id]
 	}
 	return views.Views, err
 }
