@@ -82,13 +82,7 @@ func (ws *State) reuses() (byRun map[string][]OrphanDecision) {
 }
 
 func (ws *State) setReuses(byRun map[string][]OrphanDecision) {
-	ws.Sidecar.Extra = maps.Clone(ws.Sidecar.Extra)
-	delete(ws.Sidecar.Extra, reusesKey)
-	ws.CleanupChanged = true
-	if len(byRun) > 0 {
-		encoded, _ := json.Marshal(byRun) // The decisions have only strings.
-		ws.Sidecar.Extra = collections.Merge(ws.Sidecar.Extra, map[string]json.RawMessage{reusesKey: encoded})
-	}
+	ws.setCleanupField(reusesKey, byRun, len(byRun) == 0)
 }
 
 // RecordReuses lists the reuses among the decisions of a run in the sidecar. It is idempotent.

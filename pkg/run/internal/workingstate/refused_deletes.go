@@ -2,10 +2,8 @@ package workingstate
 
 import (
 	"encoding/json"
-	"maps"
 	"slices"
 
-	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/retry"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -93,13 +91,5 @@ func (ws *State) refusedDeletes() []refusedDelete {
 }
 
 func (ws *State) setRefusedDeletes(list []refusedDelete) {
-	ws.CleanupChanged = true
-	if len(list) == 0 {
-		ws.Sidecar.Extra = maps.Clone(ws.Sidecar.Extra)
-		delete(ws.Sidecar.Extra, refusedDeletesKey)
-		return
-	}
-
-	encoded, _ := json.Marshal(list) // Strings and booleans can always be encoded.
-	ws.Sidecar.Extra = collections.Merge(ws.Sidecar.Extra, map[string]json.RawMessage{refusedDeletesKey: encoded})
+	ws.setCleanupField(refusedDeletesKey, list, len(list) == 0)
 }
