@@ -20,6 +20,8 @@ type Report struct {
 	RunID string `json:"runId"`
 	// Plans lists the planned changes of each stack, with secrets redacted.
 	Plans []plan.StackView `json:"plans,omitempty"`
+	// SecurityGroups has the field of that name of each plan, by its position in Plans. ReadReport returns it to the plans.
+	SecurityGroups map[int]map[string]string `json:"securityGroups,omitempty"`
 	// Present has the IDs of the assets that the planned deploy need not upload (see Submission.FindAssets).
 	Present []string `json:"present,omitempty"`
 	// Unchecked is why the destination of an asset could not be checked, or "".
@@ -41,6 +43,10 @@ func ReadReport(key string, body []byte) (*Report, error) {
 	if err := reports.Decode(key, body, r); err != nil {
 		return nil, err
 	}
+
+	for i := range r.Plans {
+		r.Plans[i].SecurityGroups = r.SecurityGroups[i]
+	}
 	return r, nil
 }
 
@@ -61,7 +67,12 @@ var _ run.Reports = (*Reports)(nil)
 
 // Planned implements run.Reports.
 func (r *Reports) Planned(ctx context.Context, req run.Request, views []plan.StackView) error {
-	report := Report{RunID: req.RunID, Plans: views, Present: presentAssets(req)}
+	report := Report{RunID: req.RunID, Plans: views, Present: presentAssets(req), SecurityGroups: map[int]map[string]string{}}
+	for i, v := range views {
+		if len(v.SecurityGroups) > 0 {
+			report.SecurityGroups[i] = v.SecurityGroups
+		}
+	}
 	for _, a := range req.Assets {
 		report.Unchecked = cmp.Or(report.Unchecked, a.Unchecked)
 	}

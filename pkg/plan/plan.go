@@ -173,7 +173,7 @@ type StackView struct {
 	// StateETag is that of the state which an outermost stack was compared with. A control plane does not report it.
 	StateETag string `json:"-"`
 	// SecurityGroups has the names of the stack's security groups whose IDs are among the changed values, by ID. It is only for display.
-	// Neither a saved plan nor the report of a control plane has it.
+	// A saved plan and a request for an approval lack it.
 	SecurityGroups map[string]string `json:"-"`
 }
 
