@@ -21,11 +21,14 @@ func ParseTime(text string) (time.Time, error) {
 		return time.Time{}, errors.New("must be a date and a time with an offset, such as 2027-01-04T09:00:00+01:00")
 	}
 
-	date, minute, seconds, utc, offsetHours, offsetMinutes := m[1], m[2], m[3], m[4], m[5], m[6]
+	date := m[1]
+	local := m[2] + cmp.Or(m[3], ":00")
+	utc := m[4]
+	offsetHours := m[5]
+	offsetMinutes := m[6]
 	if _, err := time.Parse(time.DateOnly, date); err != nil {
 		return time.Time{}, errors.New("the calendar has no such date")
 	}
-	local := minute + cmp.Or(seconds, ":00")
 	if _, err := time.Parse(time.TimeOnly, local); err != nil {
 		return time.Time{}, errors.New("the time of day must be between 00:00:00 and 23:59:59")
 	}

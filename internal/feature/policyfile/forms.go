@@ -106,7 +106,9 @@ func repairRegion(pattern string) string {
 		return strings.ReplaceAll(pattern, "_", "-")
 	}
 
-	area, direction, number := m[1], m[2], m[3]
+	area := m[1]
+	direction := m[2]
+	number := m[3]
 	if strings.HasSuffix(area, "gov") {
 		area = "us-gov"
 	}
