@@ -37,9 +37,9 @@ type Broadening struct {
 // Broadened returns the statements and rules through which the changes add permissions, compared with the stack's state. The result is in
 // the order of the changes. The last parameter holds the desired properties by logical ID, with secrets masked.
 //
-// A statement or rule is listed whole, unless the old ones provably allow everything that it allows. [AccessChanges] says which part of it
-// is new. A grant that can't be compared before the deploy counts as new. See internal/tools/difforacle/decisions.md for how the results
-// are checked against the CDK.
+// A statement or rule is listed whole, unless the old ones provably allow everything that it allows. Those include the grants that another
+// changed resource gives up for the same role, function or security group. [AccessChanges] says which part of it is new. A grant that can't
+// be compared before the deploy counts as new. See internal/tools/difforacle/decisions.md for how the results are checked against the CDK.
 func Broadened(changes []Change, rec *state.Record, desired map[string]map[string]any) []Broadening {
 	var out []Broadening
 	all := transitionsOf(changes, rec, func(id string) map[string]any { return withoutDrafts(desired[id]) })
@@ -80,15 +80,15 @@ type transition struct {
 // transitions are those of one stack.
 type transitions struct {
 	list []transition
-	// had and has list the grants of the changed identity-based policies before and after the changes, by the identity that they are
-	// attached to. With them, a statement that moves between two policies of a role is neither gained nor lost.
-	had, has map[string][]accessEntry
+	// had and has list the grants before and after the changes. With them, a grant that only moves is neither gained nor lost.
+	had, has grantIndex
 }
 
 func transitionsOf(changes []Change, rec *state.Record, desired func(logicalID string) map[string]any) transitions {
 	var list []transition
 	reader := &accessReader{rec: rec}
 	webACLs := firewallsOf(changes, rec, desired)
+	ending := endingIn(changes, rec)
 	for _, c := range changes {
 		// A retained resource stays in AWS, so its statements still apply. That is not so if another resource overwrites it (HeldBy).
 		//
@@ -100,16 +100,21 @@ func transitionsOf(changes []Change, rec *state.Record, desired func(logicalID s
 		}
 		t := transition{Change: c}
 		var had map[string]any
+		var physicalID string
 		if rec != nil && rec.Resources[c.LogicalID] != nil {
-			had = rec.Resources[c.LogicalID].Properties
-			t.before = reader.read(rec.Resources[c.LogicalID].ResourceType, had)
-			t.opened = webACLs.lost(c, rec.Resources[c.LogicalID])
+			was := rec.Resources[c.LogicalID]
+			had = was.Properties
+			physicalID = was.PhysicalID
+			t.before = reader.read(was.ResourceType, had)
+			ending.setHolders(t.before.grants, was.ResourceType, physicalID)
+			t.opened = webACLs.lost(c, was)
 		}
 		if c.Action == ActionDelete {
 			t.before.boundaries = nil
 		} else {
 			wanted := desired(c.LogicalID)
 			t.after = reader.read(c.Type, withOpenPolicy(c.Type, had, wanted))
+			ending.setHolders(t.after.grants, c.Type, physicalID)
 			t.opened = append(t.opened, lostGuards(c, had, wanted)...)
 		}
 		list = append(list, t)
@@ -128,30 +133,6 @@ func withOpenPolicy(typ string, had, desired map[string]any) map[string]any {
 	return collections.Merge(desired, map[string]any{name: map[string]any{"Statement": []any{everything}}})
 }
 
-func indexed(list []transition) transitions {
-	all := transitions{list: list, had: map[string][]accessEntry{}, has: map[string][]accessEntry{}}
-	add := func(byTarget map[string][]accessEntry, grants []accessEntry) {
-		for _, e := range grants {
-			for _, target := range e.targets {
-				byTarget[target] = append(byTarget[target], e)
-			}
-		}
-	}
-	for _, t := range list {
-		if resourcetype.Of(t.Type).Access.RolesIn != "" && t.OldType == "" {
-			add(all.had, t.before.grants)
-			add(all.has, t.after.grants)
-		}
-	}
-	return all
-}
-
-// shares reports whether the grants of a resource reach only the identities that it lists. A managed policy can also be attached elsewhere.
-func (t transition) shares() bool {
-	facts := resourcetype.Of(t.Type).Access
-	return facts.RolesIn != "" && !facts.AttachedByARN
-}
-
 // gains returns the grants that a change adds, and the restrictions that it removes.
 func (all transitions) gains(t transition) []remainder {
 	// Every secret is masked as "***", so the values can't show that a secret differs.
@@ -166,15 +147,18 @@ func (all transitions) gains(t transition) []remainder {
 		// same.
 		granted = slices.DeleteFunc(slices.Clone(granted), func(e accessEntry) bool { return len(e.targets) == 0 })
 	}
-	var elsewhere map[string][]accessEntry
+	var elsewhere grantIndex
 	if t.shares() {
-		elsewhere = all.had
+		elsewhere.byTarget = all.had.byTarget
+	}
+	if t.receives() {
+		elsewhere.byHolder = all.had.byHolder
 	}
 	return slices.Concat(
 		t.opened,
 		m.uncovered(t.after.grants, granted, elsewhere),
-		m.uncovered(t.before.limits, t.after.limits, nil),
-		m.uncovered(t.before.boundaries, t.after.boundaries, nil),
+		m.uncovered(t.before.limits, t.after.limits, grantIndex{}),
+		m.uncovered(t.before.boundaries, t.after.boundaries, grantIndex{}),
 	)
 }
 

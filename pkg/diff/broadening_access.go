@@ -38,12 +38,17 @@ type accessEntry struct {
 	traffic   *traffic
 	// unreadable is the name of the property, if the entry stands for a policy that can't be analyzed.
 	unreadable string
-	// property is the top-level property that has the statement.
+	// property is the top-level property that has the statement. A statement covers only those of the same property.
 	property string
 	// setting is the path of a guard, if the entry stands for its loss.
 	setting string
 	// targets are the identities or resources that the entry is attached to. It is empty for an inline policy or rule.
 	targets []string
+	// inlineFor is set for an inline grant that could also be a resource of its own. It is the property in which that would name the holder.
+	inlineFor string
+	// holders is set for a grant that can move. It has the holder of each target, or the only holder of a grant without targets. A holder
+	// is "" if it is unknown or may be replaced.
+	holders []string
 }
 
 // accessReader finds the access entries in the properties of a stack's resources.
@@ -80,7 +85,9 @@ func accessOf(typ string, properties map[string]any) access {
 	a.ofType(typ, properties)
 	if !resourcetype.StatementsMatchRequests(typ) {
 		for _, name := range slices.Sorted(maps.Keys(properties)) {
+			first := len(a.grants)
 			a.walk(name, name, properties[name], namesPolicy(typ, name))
+			markInline(a.grants[first:], typ, name)
 		}
 	}
 	if len(a.grants)+len(a.limits) == 0 {
@@ -93,6 +100,18 @@ func accessOf(typ string, properties map[string]any) access {
 		}
 	}
 	return a
+}
+
+// markInline sets accessEntry.inlineFor for the grants of one property.
+func markInline(grants []accessEntry, typ, property string) {
+	for _, slot := range resourcetype.Of(typ).InlineSlots {
+		if slot.Property != property {
+			continue
+		}
+		for i := range grants {
+			grants[i].inlineFor = slot.Target
+		}
+	}
 }
 
 func (a *access) grant(b Broadening, compared ...any) {
@@ -180,7 +199,7 @@ func (a *access) statement(property string, v any) {
 	for _, name := range []string{"NotAction", "NotPrincipal", "NotResource"} {
 		rest[name] = asSet(s[name])
 	}
-	e := entryOf(Broadening{Allows: element(s, "Action"), To: element(s, "Principal"), On: element(s, "Resource"), If: readable(s["Condition"])}, property, rest)
+	e := entryOf(Broadening{Allows: element(s, "Action"), To: element(s, "Principal"), On: element(s, "Resource"), If: readable(s["Condition"])}, rest)
 	e.permission = permission{who: terms(s, "Principal"), actions: terms(s, "Action"), on: terms(s, "Resource")}
 	e.condition = s["Condition"]
 	e.property = property

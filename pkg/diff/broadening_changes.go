@@ -112,8 +112,8 @@ func (all transitions) withKept(changes []AccessChange, label func(string) strin
 	return changes
 }
 
-// withoutMoves drops a loss that another resource of the plan grants again, as after a change of a logical ID. The gain stays, because the
-// two only read alike, and says where it comes from.
+// withoutMoves drops a loss that another resource of the plan grants again, although it is not a proven move, as when the holder is
+// replaced. The gain stays, because the two only read alike, and says where it comes from.
 func withoutMoves(changes []AccessChange, label func(string) string) []AccessChange {
 	gains := map[string]int{}
 	var out []AccessChange
@@ -148,15 +148,14 @@ func (e accessEntry) denies() bool { return e.property != "" && strings.HasPrefi
 
 // losses returns the grants that a change removes, and the restrictions that it adds.
 func (all transitions) losses(t transition, label func(string) string) []AccessChange {
-	always := func(string) bool { return true }
-	m := matcher{comparable: always, unchanged: always}
-	var elsewhere map[string][]accessEntry
+	m := byText
+	elsewhere := grantIndex{byHolder: all.has.byHolder}
 	if t.shares() {
-		elsewhere = all.has
+		elsewhere.byTarget = all.has.byTarget
 	}
-	lost := slices.Concat(m.uncovered(t.before.grants, t.after.grants, elsewhere), m.uncovered(t.after.limits, t.before.limits, nil))
+	lost := slices.Concat(m.uncovered(t.before.grants, t.after.grants, elsewhere), m.uncovered(t.after.limits, t.before.limits, grantIndex{}))
 	if t.Action != ActionCreate {
-		lost = append(lost, m.uncovered(t.after.boundaries, t.before.boundaries, nil)...)
+		lost = append(lost, m.uncovered(t.after.boundaries, t.before.boundaries, grantIndex{})...)
 	}
 	unreadable := collections.Set(collections.Map(t.after.grants, func(e accessEntry) string { return e.unreadable }))
 	var out []AccessChange

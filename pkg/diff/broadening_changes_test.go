@@ -46,6 +46,12 @@ func TestAccessChangesSayWhoGainsAndLosesWhat(t *testing.T) {
 	caller := func(id string) string {
 		return `"` + id + `":{"Type":"AWS::Lambda::Permission","Properties":{"Action":"lambda:InvokeFunction","Principal":"p","FunctionName":"f"}}`
 	}
+	layerUser := func(id string) string {
+		return `"` + id + `":{"Type":"AWS::Lambda::LayerVersionPermission","Properties":{"Action":"lambda:GetLayerVersion","Principal":"p","LayerVersionArn":"l"}}`
+	}
+	group := func(properties string) string {
+		return `"G":{"Type":"AWS::EC2::SecurityGroup","Properties":{"GroupDescription":"g"` + properties + `}}`
+	}
 	endpoint := func(properties string) string {
 		return `"E":{"Type":"AWS::EC2::VPCEndpoint","Properties":{"VpcId":"vpc-1","ServiceName":"s3"` + properties + `}}`
 	}
@@ -70,7 +76,12 @@ func TestAccessChangesSayWhoGainsAndLosesWhat(t *testing.T) {
 		{"a removed condition", policy(allow(get, secure)), policy(allow(get, all)), []string{"${Role} gains s3:GetObject on *"}},
 		{"a new Deny", policy(allow(get, all)), policy(allow(get, all), deny), []string{"${Role} loses s3:PutObject on * - a new Deny"}},
 		{"a removed Deny", policy(allow(get, all), deny), policy(allow(get, all)), []string{"${Role} gains s3:PutObject on * - a Deny is removed"}},
-		{"a permission gets another logical ID", caller("Old"), caller("New"), []string{"p gains lambda:InvokeFunction on f - until now granted by ${Old}"}},
+		{"a permission gets another logical ID", caller("Old"), caller("New"), nil},
+		{"a permission of a layer gets another logical ID", layerUser("Old"), layerUser("New"),
+			[]string{"p gains use of a layer on Action: lambda:GetLayerVersion; LayerVersionArn: l - until now granted by ${Old}"}},
+		{"a rule is not covered by the default rule, which other rules displace", group(""), group(`,"SecurityGroupEgress":[{"IpProtocol":"icmp","FromPort":252,"ToPort":86,"CidrIp":"255.255.255.255/32"}]`) +
+			`,"Out":{"Type":"AWS::EC2::SecurityGroupEgress","Properties":{"GroupId":{"Ref":"G"},"IpProtocol":"tcp","FromPort":22,"ToPort":22,"CidrIp":"0.0.0.0/0"}}`,
+			[]string{"${G} gains egress tcp 22 on 0.0.0.0/0", "${G} loses egress everything on 0.0.0.0/0"}},
 		{"another trusted service", trusting(`"a"`), trusting(`"b"`), []string{"Service: b gains sts:AssumeRole on ${R}", "Service: a loses sts:AssumeRole on ${R}"}},
 		{"fewer ports and addresses", ingress("80", "443", "0.0.0.0/0"), ingress("443", "443", "10.0.0.0/8"),
 			[]string{"0.0.0.0/0 loses ingress tcp 80-443 on ${G} - keeps ingress tcp 443 from 10.0.0.0/8"}},

@@ -43,9 +43,13 @@ type matcher struct {
 	unchanged func(text string) bool
 }
 
-// uncovered returns what remains of entries after others, which belong to the same resource. elsewhere has the entries of other resources,
-// by target.
-func (m matcher) uncovered(entries, others []accessEntry, elsewhere map[string][]accessEntry) []remainder {
+// byText takes two values with the same text to be the same, even if they are unknown or secret.
+var byText = matcher{comparable: anyText, unchanged: anyText}
+
+func anyText(string) bool { return true }
+
+// uncovered returns what remains of entries after others, which belong to the same resource. elsewhere has the grants of other resources.
+func (m matcher) uncovered(entries, others []accessEntry, elsewhere grantIndex) []remainder {
 	byKind := map[string][]accessEntry{}
 	unchanged := map[string]bool{}
 	var attached map[string]bool // all entries of a resource have the same targets
@@ -64,17 +68,17 @@ func (m matcher) uncovered(entries, others []accessEntry, elsewhere map[string][
 		}
 		r := remainder{entry: e}
 		if len(e.targets) == 0 {
-			r.add(notKept)
+			r.add(m.subtractMoved(e, 0, notKept, elsewhere))
 		}
-		for _, target := range e.targets {
+		for i, target := range e.targets {
 			rest := []permission{e.permission}
 			if attached[target] && m.unchanged(target) {
 				rest = notKept
 			}
 			if m.comparable(target) {
-				rest = m.subtract(e, rest, elsewhere[target])
+				rest = m.subtract(e, rest, elsewhere.byTarget[target])
 			}
-			r.add(rest, target)
+			r.add(m.subtractMoved(e, i, rest, elsewhere), target)
 		}
 		if len(r.parts) > 0 {
 			out = append(out, r)
@@ -85,7 +89,7 @@ func (m matcher) uncovered(entries, others []accessEntry, elsewhere map[string][
 
 // key is the same for entries that are written alike.
 func (e accessEntry) key() string {
-	return fmt.Sprintf("%s %q %s %q", e.kind, e.permission, comparisonKey(e.condition), e.traffic)
+	return fmt.Sprintf("%s %s %q %s %q", e.property, e.kind, e.permission, comparisonKey(e.condition), e.traffic)
 }
 
 func (r *remainder) add(permissions []permission, target ...string) {
@@ -132,7 +136,8 @@ func (p permission) empty() bool { return len(p.who) == 0 || len(p.actions) == 0
 
 // applies reports whether o covers e, apart from the principals, actions and resources of statements.
 func (m matcher) applies(o, e accessEntry) bool {
-	return o.kind == e.kind && m.comparable(e.kind) && m.coversCondition(o.condition, e.condition) && m.coversTraffic(o.traffic, e.traffic)
+	sameKind := o.property == e.property && o.kind == e.kind
+	return sameKind && m.comparable(e.kind) && m.coversCondition(o.condition, e.condition) && m.coversTraffic(o.traffic, e.traffic)
 }
 
 // split divides each list of a permission into the terms that o covers and the others.

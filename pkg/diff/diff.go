@@ -87,6 +87,9 @@ type Change struct {
 	// Broadens has the top-level properties through which an update or a replacement may broaden access. The value is true if known values
 	// prove that it does. The planner sets it.
 	Broadens map[string]bool `json:"broadens,omitempty"`
+	// Unreferenced is true for a new managed policy to which no resource and no output refers, so that it reaches only the identities that
+	// it lists. [Compute] sets it for [Broadened]. It is not stored.
+	Unreferenced bool `json:"-"`
 	// Reverted lists the top-level properties whose drift the update reverts, because of --on-drift revert. The planner sets it.
 	Reverted []string `json:"reverted,omitempty"`
 	// RebuiltIndexes lists the global secondary indexes that are deleted and recreated when a DynamoDB table is updated. The planner requires
