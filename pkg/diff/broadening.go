@@ -1,6 +1,7 @@
 package diff
 
 import (
+	"encoding/json"
 	"slices"
 	"strings"
 
@@ -122,15 +123,27 @@ func transitionsOf(changes []Change, rec *state.Record, desired func(logicalID s
 	return indexed(list)
 }
 
-// withOpenPolicy returns the desired properties. If they drop a policy without which the resource allows everything, it adds a policy that
-// says so.
+// withOpenPolicy returns the desired properties. If they drop or empty a policy without which the resource allows everything, it adds a
+// policy that says so.
 func withOpenPolicy(typ string, had, desired map[string]any) map[string]any {
 	name := resourcetype.Of(typ).Access.OpenWithout
-	if name == "" || had[name] == nil || desired[name] != nil {
+	if name == "" || isEmptyPolicy(had[name]) || !isEmptyPolicy(desired[name]) {
 		return desired
 	}
 	everything := map[string]any{"Effect": "Allow", "Principal": "*", "Action": "*", "Resource": "*"}
 	return collections.Merge(desired, map[string]any{name: map[string]any{"Statement": []any{everything}}})
+}
+
+// isEmptyPolicy reports whether a policy is absent, or is known to have no statements. It may be a JSON string.
+func isEmptyPolicy(policy any) bool {
+	switch policy := policy.(type) {
+	case map[string]any:
+		return len(jsonvalue.Items(policy["Statement"])) == 0
+	case string:
+		var document map[string]any
+		return strings.TrimSpace(policy) == "" || (json.Unmarshal([]byte(policy), &document) == nil && isEmptyPolicy(document))
+	}
+	return policy == nil
 }
 
 // gains returns the grants that a change adds, and the restrictions that it removes.

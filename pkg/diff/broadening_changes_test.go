@@ -2,6 +2,7 @@ package diff
 
 import (
 	"encoding/json"
+	"slices"
 	"strings"
 	"testing"
 
@@ -99,6 +100,27 @@ func TestAccessChangesSayWhoGainsAndLosesWhat(t *testing.T) {
 		}
 		if found := Broadened(result.Changes, in.Record, result.Desired); (len(found) > 0) != strings.Contains(strings.Join(c.want, ""), " gains ") {
 			t.Errorf("%s: broadening changes are %+v", c.name, found)
+		}
+	}
+}
+
+func TestARemovedOrEmptiedPolicyOpensItsResource(t *testing.T) {
+	policy := decode(t, `{"Statement":{"Effect":"Allow","Principal":{"AWS":"111111111111"},"Action":"*","Resource":"*"}}`)
+	empty := []any{nil, "", "{}", `{"Statement":[]}`, map[string]any{}, decode(t, `{"Version":"2012-10-17","Statement":[]}`)}
+	for typ, property := range map[string]string{"AWS::ApiGateway::RestApi": "Policy", "AWS::EFS::FileSystem": "FileSystemPolicy"} {
+		opens := func(before, after any) bool {
+			rec := &state.Record{Resources: map[string]*state.Resource{"A": {ResourceType: typ, Properties: map[string]any{property: before}}}}
+			found := Broadened([]Change{{LogicalID: "A", Type: typ, Action: ActionUpdate}}, rec, map[string]map[string]any{"A": {property: after}})
+			return slices.Contains(found, Broadening{LogicalID: "A", Type: typ, Allows: "*", To: "*", On: "*"})
+		}
+
+		for _, none := range empty {
+			if !opens(policy, none) {
+				t.Errorf("%s: a policy that becomes %#v does not open the resource", typ, none)
+			}
+			if opens(none, nil) {
+				t.Errorf("%s: the removal of %#v opens the resource", typ, none)
+			}
 		}
 	}
 }
