@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
 func TestProfilesWorkAsInTheAWSCLI(t *testing.T) {
@@ -52,5 +54,24 @@ func TestProfilesWorkAsInTheAWSCLI(t *testing.T) {
 		if err := signIn(profile, &login{}); err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "hunter2") {
 			t.Errorf("the profile %s gives %v, want %q", profile, err, want)
 		}
+	}
+}
+
+func TestAMistypedProfileIsNamed(t *testing.T) {
+	dir := projectWith(t, map[string]string{"config": "[profile prod]\nregion = eu-west-1\n"})
+	t.Setenv("AWS_CONFIG_FILE", filepath.Join(dir, "config"))
+	t.Setenv("AWS_SHARED_CREDENTIALS_FILE", filepath.Join(dir, "credentials"))
+
+	_, err := awsConfig(t.Context(), globalFlags{Profile: "prdo"})
+	if err == nil {
+		t.Fatal("the profile was accepted")
+	}
+
+	d := diag.From(err)[0]
+	if d.Code != "credentials_unavailable" {
+		t.Errorf("the code is %q", d.Code)
+	}
+	if want := `your AWS configuration has no profile "prdo"`; d.Summary != want {
+		t.Errorf("the summary is %q, want %q", d.Summary, want)
 	}
 }

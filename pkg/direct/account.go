@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"crypto/sha256"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -11,7 +12,9 @@ import (
 	"sync/atomic"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/feature/ec2/imds"
 	"github.com/aws/aws-sdk-go-v2/service/sts"
+	"github.com/aws/smithy-go"
 
 	"github.com/slipway-cdk/slipway/internal/aws/awscall"
 	"github.com/slipway-cdk/slipway/internal/feature/executionrole"
@@ -41,6 +44,13 @@ func (id *identity) await(ctx context.Context, bucket *statebucket.Store) string
 // account gets the account of the credentials from STS.
 func (id *identity) account(ctx context.Context, cfg aws.Config) (string, error) {
 	out, err := sts.NewFromConfig(cfg).GetCallerIdentity(ctx, &sts.GetCallerIdentityInput{})
+	if lacksCredentials(err) {
+		return "", fmt.Errorf("%w: %w", err, diag.Diagnostics{{
+			Severity: diag.Error, Code: "credentials_unavailable", Summary: "no AWS credentials were found",
+			Detail: "neither the environment nor the profile has any, and no EC2 instance role has provided them",
+			Next:   "Sign in with `aws login` or `aws configure`, or name a profile with --profile.",
+		}})
+	}
 	if err != nil {
 		return "", fmt.Errorf("%w: %w", err, diag.Diagnostics{{
 			Severity: diag.Error, Code: "credentials_unavailable", Summary: "the AWS credentials could not be verified", Detail: err.Error(),
@@ -50,6 +60,16 @@ func (id *identity) account(ctx context.Context, cfg aws.Config) (string, error)
 	}
 	id.arn.Store(out.Arn)
 	return aws.ToString(out.Account), nil
+}
+
+// lacksCredentials reports whether a request has failed in the instance metadata service, which the SDK tries if nothing is configured.
+func lacksCredentials(err error) bool {
+	request, ok := errors.AsType[*smithy.OperationError](err)
+	if !ok {
+		return false
+	}
+	cause, ok := errors.AsType[*smithy.OperationError](request.Err)
+	return ok && cause.ServiceID == imds.ServiceID
 }
 
 // findBucket gets the account of the credentials from STS, and starts to look for that account's state bucket. If it can guess the account,
