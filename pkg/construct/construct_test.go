@@ -62,3 +62,15 @@ func TestANoteUnderALogicalIDIsNotAPath(t *testing.T) {
 		t.Errorf("the paths are %q and %q", jobs, gone)
 	}
 }
+
+func TestAResourceWithoutASourceHasThatOfItsConstruct(t *testing.T) {
+	tree := NewTree([]Note{
+		{"/Shop", "", "app.ts:9"}, {"/Shop/Resource", "Own", "shop.ts:2"}, {"/Shop/Vpc/Public1/Subnet", "Subnet", ""},
+		{"/Shop/Vpc/Resource", "Vpc", "shop.ts:5"}, {"/Shop/Other/Resource", "Other", ""},
+	})
+	for id, want := range map[string]string{"Subnet": "shop.ts:5", "Other": "app.ts:9"} {
+		if got := tree.Of(id).Source; got != want {
+			t.Errorf("the source of %s is %q, want %q", id, got, want)
+		}
+	}
+}

@@ -30,13 +30,16 @@ type Note struct {
 }
 
 // NewTree builds a tree from the construct metadata of a stack and its nested stacks. A construct without a source location inherits the
-// location of its nearest ancestor.
+// location of its nearest ancestor. The CDK records none for a construct such as a Vpc, which therefore has that of its child "Resource".
 func NewTree(notes []Note) *Tree {
 	sources := map[string]string{}
 	stacks := map[string]*Tree{}
 	for _, n := range notes {
 		if n.Source != "" {
 			sources[n.Path] = n.Source
+			if owner, ok := strings.CutSuffix(n.Path, "/Resource"); ok && sources[owner] == "" {
+				sources[owner] = n.Source
+			}
 		}
 		if parent, name, ok := nestedStack(n.Path); ok {
 			stacks[parent+name] = emptyTree()
