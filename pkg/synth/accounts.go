@@ -46,7 +46,7 @@ type section struct {
 func invalidSection(detail string) error {
 	return diag.Diagnostics{{
 		Severity: diag.Error, Code: "invalid_setting", Summary: `"slipway" in the context of cdk.json is not valid`, Detail: detail,
-		Next: `It may have "mode", "stateBucket", "stackNameTag", "alwaysUseNpx", the lists "cloudControl" and "cloudFormation", ` +
+		Next: `It may have "mode", "stateBucket", "group", "stackNameTag", "alwaysUseNpx", the lists "cloudControl" and "cloudFormation", ` +
 			`and "accounts" such as {"111122223333": {"roleArn": "ARN"}, "444455556666": {"profile": "prod"}}.`,
 	}}
 }

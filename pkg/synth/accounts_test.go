@@ -2,8 +2,11 @@ package synth
 
 import (
 	"encoding/json"
+	"reflect"
 	"strings"
 	"testing"
+
+	"github.com/slipway-cdk/slipway/pkg/diag"
 )
 
 func TestAccountsRefusesWhatItDoesNotUnderstand(t *testing.T) {
@@ -23,5 +26,14 @@ func TestAccountsRefusesWhatItDoesNotUnderstand(t *testing.T) {
 	got, err := Accounts(map[string]any{"slipway": json.RawMessage(`{"stateBucket": "b", "accounts": {"111122223333": {"profile": "prod"}}}`)})
 	if err != nil || len(got) != 1 || got["111122223333"].Profile != "prod" {
 		t.Errorf("got %v, %v", got, err)
+	}
+}
+
+func TestAnInvalidSectionListsEveryKey(t *testing.T) {
+	next := diag.From(invalidSection(""))[0].Next
+	for field := range reflect.TypeFor[section]().Fields() {
+		if key, _, _ := strings.Cut(field.Tag.Get("json"), ","); !strings.Contains(next, `"`+key+`"`) {
+			t.Errorf("the advice lacks %q: %s", key, next)
+		}
 	}
 }
