@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/slipway-cdk/slipway/cli/internal/locate"
 	"github.com/slipway-cdk/slipway/cli/internal/pipeline"
 	"github.com/slipway-cdk/slipway/cli/internal/watchloop"
 	"github.com/slipway-cdk/slipway/cli/views"
@@ -357,7 +358,7 @@ func (c *change) planOnce(ctx context.Context) (planned, error) {
 	c.showDriftOf(ctx, runID)
 	if header.Result != runlog.ResultSucceeded {
 		c.requests.Save(runID)
-		return planned{runID: runID}, planFailureReason(header, c.stacks, c.parameters)
+		return planned{runID: runID}, planFailureReason(header, c.stacks, c.parameters, c.selector.Home)
 	}
 	list, err := c.plane.PlanViews(ctx, runID)
 	found := c.showPlanWarnings(header, list)
@@ -385,14 +386,14 @@ func (c *change) showPlanWarnings(h runlog.Header, plans []plan.StackView) diag.
 	all := onlyWarnings(planDiagnostics(runlog.Header{Diagnostics: h.Diagnostics}))
 	// The moves count as unseen, because a failed deploy has to say that they stay.
 	c.planWarnings = slices.DeleteFunc(slices.Clone(all), func(d diag.Diagnostic) bool { return d.Code == codes.ResourcesMoved && c.shown.Has(d) })
-	found := withValues(all, c.stacks, c.parameters)
+	found := withValues(all, c.stacks, c.parameters, c.selector.Home)
 	c.streams.WarningsBeside(c.shown, found)
 	return found
 }
 
 // planFailureReason returns the reason why a run failed to produce a plan.
-func planFailureReason(h runlog.Header, stacks []*assembly.Stack, parameters map[string]map[string]string) diag.Diagnostics {
-	found := withValues(planDiagnostics(h), stacks, parameters)
+func planFailureReason(h runlog.Header, stacks []*assembly.Stack, parameters map[string]map[string]string, home locate.Home) diag.Diagnostics {
+	found := withValues(planDiagnostics(h), stacks, parameters, home)
 	if !found.HasErrors() {
 		found = append(found, diag.Diagnostic{
 			Severity: diag.Error, Code: "plan_failed", Summary: "the plan could not be computed",

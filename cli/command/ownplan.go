@@ -45,7 +45,7 @@ func (c *change) submitAndPlan(ctx context.Context, sub run.Submission) (planned
 	case err != nil:
 		c.streams.Notice("The plan of run %s can't be shown: %v", runID, err)
 	case list == nil:
-		return planned{}, planFailureReason(header, c.stacks, sub.Parameters)
+		return planned{}, planFailureReason(header, c.stacks, sub.Parameters, c.selector.Home)
 	default:
 		_ = c.showPlanWarnings(header, list)
 		if c.reports.wanted {

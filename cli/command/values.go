@@ -1,16 +1,20 @@
 package command
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
 	"strings"
 	"unicode/utf8"
 
+	"github.com/slipway-cdk/slipway/cli/internal/locate"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/format"
+	"github.com/slipway-cdk/slipway/pkg/intrinsic"
 	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/run/submit"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
@@ -18,41 +22,76 @@ import (
 const maxShown = 100
 
 // withValues adds the property name and the offending value to diagnostics about invalid values. The run log does not record values, so
-// withValues takes them from the unevaluated local template and from the given parameters. NoEcho values are never shown.
-func withValues(list diag.Diagnostics, stacks []*assembly.Stack, given map[string]map[string]string) diag.Diagnostics {
-	templates := map[string]*template.Template{}
+// withValues takes them from the local template and from the given parameters. NoEcho values are never shown.
+func withValues(list diag.Diagnostics, stacks []*assembly.Stack, given map[string]map[string]string, home locate.Home) diag.Diagnostics {
+	scopes := map[string]*valueScope{}
 	for i, d := range list {
 		if !d.ShowValue {
 			continue
 		}
 		list[i].ShowValue = false
-		for _, s := range stacks {
-			if s.Name != d.Stack || !mayBeIn(s, d.Account, stacks) {
-				continue
+
+		var text string
+		if at := slices.IndexFunc(stacks, func(s *assembly.Stack) bool { return s.Name == d.Stack && mayBeIn(s, d.Account, stacks) }); at >= 0 {
+			s := stacks[at]
+			if scopes[s.ID] == nil {
+				scopes[s.ID] = newValueScope(s, submit.Values(s, run.Submission{Parameters: given}), locate.TargetOf(s, home))
 			}
-			t := templates[s.ID]
-			if t == nil {
-				var err error
-				if t, err = template.Parse(s.Template); err != nil {
-					continue
-				}
-				templates[s.ID] = t
-			}
-			values := submit.Values(s, run.Submission{Parameters: given})
-			text := templateValueAt(t, d, values)
-			property, ofResource := strings.CutPrefix(d.Path, "Properties.")
-			switch {
-			case ofResource && text != "":
-				list[i].Summary = property + " is " + text + ": " + d.Summary
-			case ofResource:
-				list[i].Summary = property + ": " + d.Summary
-			case text != "":
-				list[i].Detail = strings.TrimSuffix("it is "+text+"; "+d.Detail, "; ")
-			}
-			break
+			text = scopes[s.ID].valueAt(d)
+		}
+
+		property, ofResource := strings.CutPrefix(d.Path, "Properties.")
+		switch {
+		case ofResource && text != "":
+			list[i].Summary = property + " is " + text + ": " + d.Summary
+		case ofResource:
+			list[i].Summary = property + ": " + d.Summary
+		case text != "":
+			list[i].Detail = strings.TrimSuffix("it is "+text+"; "+d.Detail, "; ")
 		}
 	}
 	return list
+}
+
+// valueScope has what this machine knows of a stack's values.
+type valueScope struct {
+	// template is nil if it can't be parsed.
+	template *template.Template
+	// given are the values that the command or the app gives to parameters.
+	given map[string]string
+	stack runlog.StackRef
+}
+
+func newValueScope(s *assembly.Stack, given map[string]string, stack runlog.StackRef) *valueScope {
+	t, err := template.Parse(s.Template)
+	if err != nil {
+		return &valueScope{}
+	}
+	return &valueScope{template: t, given: given, stack: stack}
+}
+
+// unknownPseudo stands for the value of a pseudo parameter that only the run knows.
+const unknownPseudo = "\x00"
+
+// evaluated returns the text that a function such as Fn::Sub yields. It returns the function itself if that needs a NoEcho parameter, or
+// anything else that only the run knows.
+func (s *valueScope) evaluated(function any) any {
+	public := map[string]any{}
+	for name, value := range s.given {
+		if p := s.template.Parameters[name]; p != nil && !p.NoEcho && (p.Type == "String" || p.Type == "Number") {
+			public[name] = value
+		}
+	}
+
+	resolver := intrinsic.NewResolver(&intrinsic.Scope{Template: s.template, Parameters: public, Pseudo: intrinsic.Pseudo{
+		StackName: s.stack.Name, AccountID: cmp.Or(s.stack.Account, unknownPseudo), Region: cmp.Or(s.stack.Region, unknownPseudo),
+		Partition: unknownPseudo, URLSuffix: unknownPseudo, StackID: unknownPseudo,
+	}})
+	value, err := resolver.Resolve(function, "")
+	if text, ok := value.(string); err == nil && ok && !strings.Contains(text, unknownPseudo) {
+		return text
+	}
+	return function
 }
 
 // mayBeIn reports whether stack s may be in the given account. If account is empty, every stack matches. An environment-agnostic stack
@@ -62,12 +101,17 @@ func mayBeIn(s *assembly.Stack, account string, all []*assembly.Stack) bool {
 	return account == "" || named(s) || s.Account == "" && !slices.ContainsFunc(all, named)
 }
 
-// templateValueAt returns the template's value at a diagnostic's path, or "" if it is unknown.
-func templateValueAt(t *template.Template, d diag.Diagnostic, values map[string]string) string {
+// valueAt returns the template's value at a diagnostic's path, or "" if it is unknown.
+func (s *valueScope) valueAt(d diag.Diagnostic) string {
+	t := s.template
+	if t == nil {
+		return ""
+	}
+
 	path := strings.Split(d.Path, ".")
 	name := path[len(path)-1]
 	if path[0] == "Parameters" && d.LogicalID == "" {
-		return valueOfParameter(t.Parameters[name], values)
+		return valueOfParameter(t.Parameters[name], s.given)
 	}
 	r := t.Resources[d.LogicalID]
 	if r == nil || path[0] != "Properties" {
@@ -91,11 +135,11 @@ func templateValueAt(t *template.Template, d diag.Diagnostic, values map[string]
 	}
 	if name, arg, _ := template.Intrinsic(v); name == "Ref" {
 		of, _ := arg.(string)
-		if _, known := values[of]; known && t.Parameters[of] != nil {
-			return valueOfParameter(t.Parameters[of], values)
+		if _, known := s.given[of]; known && t.Parameters[of] != nil {
+			return valueOfParameter(t.Parameters[of], s.given)
 		}
 	}
-	return truncatedJSON(v)
+	return truncatedJSON(s.evaluated(v))
 }
 
 // valueOfParameter returns the value given for a parameter, or else the parameter's Default.

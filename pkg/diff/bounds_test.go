@@ -29,6 +29,8 @@ func TestAnInvalidValueIsAnErrorThatNamesValueAndRule(t *testing.T) {
 			`takes at most 64 characters, has 65`},
 		{"a list that is too long", function(`"Architectures":["arm64","x86_64"]`), "F Properties.Architectures: takes at most 1 items, has 2"},
 		{"a place inside of lists", `{"T":{"Type":"AWS::DynamoDB::Table","Properties":{"KeySchema":[{"AttributeName":"a","KeyType":"HASH"}],"AttributeDefinitions":[{"AttributeName":"a","AttributeType":"T"}]}}}`, `Properties.AttributeDefinitions.0.AttributeType: must be one of B, N, S`},
+		{"a write-only value, which the CLI does not show", `{"F":{"Type":"AWS::Lambda::Function","Properties":{"Code":{"S3Bucket":"b","S3Key":"k"},` +
+			`"Role":"arn:aws:iam::123456789012:role/x"}}}`, "F Properties.Code.S3Bucket: Code.S3Bucket: needs at least 3 characters"},
 		{"a secret is not told", queue(`{"DelaySeconds":{"Ref":"Secret"}}`), "Q Properties.DelaySeconds: must be from 0 to 900"},
 		{"nor what it is part of", function(`"Handler":{"Fn::Sub":"a ${Secret}"}`), "F Properties.Handler: must match"},
 		{"nor what AWS never gives back", `{"D":{"Type":"AWS::RDS::DBInstance","Properties":{"TdeCredentialPassword":"x","MasterUsername":"1"}}}`, `D Properties.MasterUsername: must match`},

@@ -167,6 +167,9 @@ func problem(r *template.Resource, t *schema.Type, p schema.Problem) diag.Diagno
 	switch p.Kind {
 	case schema.ProblemType, schema.ProblemEnum, schema.ProblemPattern, schema.ProblemRange:
 		d.ShowValue = !t.IsWriteOnly(p.Path) // the value of a write-only property is not shown, because it may be a secret
+		if !d.ShowValue {
+			d.Summary = dotted(p.Path) + ": " + d.Summary // The CLI adds the property only together with its value.
+		}
 	}
 	if p.Suggestion != "" {
 		d.Detail = "did you mean " + p.Suggestion + "?"

@@ -5,10 +5,13 @@ import (
 	"fmt"
 	"maps"
 	"math"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"unicode/utf8"
+
+	"github.com/slipway-cdk/slipway/internal/util/lazy"
 )
 
 // ProblemKind says which rule a value breaks.
@@ -282,9 +285,33 @@ func (v *validator) text(p *Property, value any, path []string) {
 		return
 	}
 	if pattern := v.patterns.compiled(p.Pattern); pattern != nil && !pattern.MatchString(text) {
-		v.report(path, ProblemPattern, "", "must match %s", p.Pattern)
+		if limit := exceededBound(pattern, text); limit > 0 {
+			v.report(path, ProblemPattern, "", "takes at most %d characters, has %d, and must match %s", limit, length, p.Pattern)
+		} else {
+			v.report(path, ProblemPattern, "", "must match %s", p.Pattern)
+		}
 		v.problems[len(v.problems)-1].Doubtful = len(path) > 1 && v.t.TagProperty != "" && path[0] == strings.Trim(v.t.TagProperty, "/")
 	}
+}
+
+// upperBound matches the end of a repetition in a pattern, such as {1,64}.
+var upperBound = lazy.Regexp(`,([0-9]+)\}`)
+
+// exceededBound returns the length that a pattern allows if a text is too long for it, and otherwise 0. It recognizes the upper bound of a
+// repetition, if the pattern matches that much of the text.
+func exceededBound(pattern *regexp.Regexp, text string) (limit int) {
+	runes := []rune(text)
+	for _, m := range upperBound().FindAllStringSubmatch(pattern.String(), -1) {
+		bound, err := strconv.Atoi(m[1])
+		if err != nil || bound >= len(runes) {
+			continue
+		}
+		// A further valid character would also fail. So the cause is the length, and not the character that follows.
+		if bound > 0 && pattern.MatchString(string(runes[:bound])) && !pattern.MatchString(string(runes[:bound])+string(runes[bound-1])) {
+			limit = max(limit, bound)
+		}
+	}
+	return limit
 }
 
 func (v *validator) number(p *Property, value any, path []string) {

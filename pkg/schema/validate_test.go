@@ -2,6 +2,7 @@ package schema
 
 import (
 	"encoding/json"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -130,4 +131,13 @@ func intrinsic(value any) bool {
 		return key == "Ref" || key == "Condition" || strings.HasPrefix(key, "Fn::")
 	}
 	return false
+}
+
+func TestAPatternReportsALengthOnlyIfThatIsTheCause(t *testing.T) {
+	pattern := regexp.MustCompile(`^([a-z]{1,8}|arn:[0-9]{2,3}:[a-z]{1,8})$`)
+	for text, want := range map[string]int{"abcdefghi": 8, "ab cdefghi": 0, "abc defghi": 0, "a b": 0, "arn:12:abcdefghi": 0} {
+		if got := exceededBound(pattern, text); got != want {
+			t.Errorf("%q exceeds %d, want %d", text, got, want)
+		}
+	}
 }
