@@ -9,6 +9,7 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"runtime"
 	"slices"
 
 	"github.com/slipway-cdk/slipway/internal/core/appmoves"
@@ -78,8 +79,16 @@ func (b *backend) refuseMissingMoves(ctx context.Context, asm *assembly.Assembly
 		Severity: diag.Error, Code: "move_missed", Stack: l.Target().Name,
 		Summary: "the cloud assembly lacks " + lacks + ", so the deploy would replace a stateful resource with an empty one",
 		Detail:  appmoves.DescribePending(l, err),
-		Next:    "Run `cp " + moves.FileName + " " + texts.ForShell(filepath.ToSlash(dir)+"/") + "`.",
+		Next:    "Copy the file into the assembly: `" + copyMovesCommand(runtime.GOOS, dir) + "`.",
 	}}
+}
+
+// copyMovesCommand returns the command that copies the file of moves into a directory. Both cmd.exe and PowerShell have copy.
+func copyMovesCommand(goos, dir string) string {
+	if goos == "windows" {
+		return "copy " + moves.FileName + " " + texts.ForShell(dir)
+	}
+	return "cp " + moves.FileName + " " + texts.ForShell(dir+"/")
 }
 
 // refuseRolloutWithoutMoves is refuseMissingMoves for each account and region of a rollout. asm may be nil.

@@ -12,6 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/core/plancheck"
 	"github.com/slipway-cdk/slipway/internal/model/addrs/planaddrs"
 	"github.com/slipway-cdk/slipway/internal/model/codes"
+	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/input"
@@ -109,26 +110,38 @@ func (f File) CheckAccount(account string) error {
 	return nil
 }
 
-// CheckFresh returns an error if the changes or the inputs of the current plan differ from those of the saved plan.
+// CheckFresh returns an error if the changes or the inputs of the current plan differ from those of the saved plan. The error has the first
+// cause of each stack. Stacks with the same cause share one diagnostic.
 func (f File) CheckFresh(now []plan.StackView) error {
 	var diags diag.Diagnostics
+	others := map[int][]string{}
 	names := planaddrs.Set(f.Plan)
 	found := plancheck.Beyond(plancheck.Approval{Stacks: plancheck.Stacks(f.Plan)}, plancheck.Stacks(now), plancheck.Saved)
 	for i, d := range found {
-		switch {
-		case i > 0 && d.Kind == plancheck.DroppedStack:
-		case i > 0 && d.Kind == plancheck.OtherAction && d.Stack == found[i-1].Stack && found[i-1].LogicalID == "":
-			diags[len(diags)-1].LogicalID = d.LogicalID // The input that has changed is the cause of the other action.
-		case i > 0 && d.Stack == found[i-1].Stack:
-		default:
-			diags = append(diags, diag.Diagnostic{
-				Severity: diag.Error, Code: codes.StalePlan, Stack: d.Stack.Name, Account: names.Account(d.Stack), LogicalID: d.LogicalID,
-				Summary: "the plan is stale", Detail: whyStale(d), Next: planAgain,
-			})
+		if i > 0 && (d.Kind == plancheck.DroppedStack || d.Stack == found[i-1].Stack) {
+			continue
 		}
+
+		why := whyStale(d)
+		same := slices.IndexFunc(diags, func(other diag.Diagnostic) bool { return other.Detail == why && other.LogicalID == "" })
+		if same >= 0 && d.LogicalID == "" {
+			others[same] = append(others[same], names.Label(d.Stack))
+			continue
+		}
+		diags = append(diags, diag.Diagnostic{
+			Severity: diag.Error, Code: codes.StalePlan, Stack: d.Stack.Name, Account: names.Account(d.Stack), LogicalID: d.LogicalID,
+			Summary: "the plan is stale", Detail: why, Next: planAgain,
+		})
+	}
+
+	for i, stacks := range others {
+		diags[i].Detail += "; the same is true of " + texts.FirstFew(stacks, namedStacks)
 	}
 	return diags.Err()
 }
+
+// namedStacks limits the stacks that the error of a stale plan names.
+const namedStacks = 20
 
 func whyStale(d plancheck.Difference) string {
 	switch d.Kind {

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/core/planrisk"
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/internal/model/stackstate"
 	"github.com/slipway-cdk/slipway/internal/util/texts"
@@ -109,12 +110,18 @@ func DataOf(rec *state.Record) Data {
 func dataAmong(list []Resource) Data {
 	d := Data{known: true}
 	for _, r := range list {
-		if r.Entry != nil && (diff.Stateful(r.Entry) || resourcetype.IsStack(r.Entry.ResourceType)) {
+		if r.Entry != nil && (hasData(r) || resourcetype.IsStack(r.Entry.ResourceType)) {
 			path := strings.TrimPrefix(strings.ReplaceAll(r.Nested, "~", "/")+"/"+r.LogicalID, "/")
 			d.names = append(d.names, path+" ("+r.Entry.ResourceType+")")
 		}
 	}
 	return d
+}
+
+// hasData reports whether a resource is stateful, and the plan of a destroy would count it. That leaves out a retained log group.
+func hasData(r Resource) bool {
+	removal := planrisk.Removal(map[string]*state.Resource{r.LogicalID: r.Entry}, r.LogicalID)
+	return diff.Stateful(r.Entry) && !removal.StatefulExempt
 }
 
 // Possible reports whether the stack has or may have a stateful resource.
