@@ -75,6 +75,14 @@ func addCDKGlobalFlags(root *cobra.Command, inv *invocation) {
 			addAddressFlags(cmd.Flags(), &inv.addressFlags)
 		}
 	}
+
+	// A list takes only the flags that decide which stacks the app has. It must not take -o, which other tools use for the format.
+	ofApp := pflag.NewFlagSet("", pflag.ContinueOnError)
+	addAddressFlags(ofApp, &inv.addressFlags)
+	for _, name := range []string{"app", "context"} {
+		commandAt(root, "runs list").Flags().AddFlag(ofApp.Lookup(name))
+	}
+
 	rest := root.PersistentPreRunE
 	root.PersistentPreRunE = func(cmd *cobra.Command, args []string) error {
 		err := rest(cmd, args)

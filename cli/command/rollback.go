@@ -28,9 +28,13 @@ func newRollback(inv *invocation) *cobra.Command {
 updated ones, and switches back to the original resource after a replacement. It can't restore a deleted resource, and
 reports that. To revert a deploy that succeeded, deploy the previous version instead.
 
-It reads the stack's rollback journal, which Slipway and cdkd share, and is safe to run again. With a STACK it needs
-no app. Without one it rolls back the only stack that has changes to revert; beside a cdk.json, only the app's stacks
-count. If a resource is left behind, the result is PARTIAL.
+STACK can also be a Stage ("Dev") or a glob ("Dev/*"). The command then rolls back those of the stacks that have
+changes to revert, each before the stacks that it depends on. Without an app, a glob matches the names of deployed
+stacks, and they are rolled back in parallel.
+
+It reads the stack's rollback journal, which Slipway and cdkd share, and is safe to run again. With a stack's name it
+needs no app. Without a STACK it rolls back the only stack that has changes to revert; beside a cdk.json, only the
+app's stacks count. If a resource is left behind, the result is PARTIAL.
 Changes that could not be reverted stay in the journal for another attempt.`,
 		Example: `  # Roll back the last failed deploy of a stack
   slipway rollback guestbook-web --local
@@ -59,21 +63,12 @@ func runRollback(ctx context.Context, inv *invocation, f *rollbackFlags, args []
 	if f.change.DryRun {
 		finder = readOnlyPlane{b.plane, inv.streams}
 	}
-	places, err := b.addresses.Places(ctx, locate.Query{}, args...)
-	if err != nil {
-		return err
-	}
-	stacks, err := locate.EachStack(places, func(p locate.Place) ([]*assembly.Stack, error) {
-		return b.addresses.ScopeOf(p).Journaled(ctx, finder, []string{p.Stack.Name})
-	})
-	if len(args) == 0 {
-		stacks, err = b.selector.Scope.OnlyJournaled(ctx, finder, b.addresses.FilterOfApp(ctx), f.given.RevertFailed)
-	}
+	stacks, selected, err := stacksToRollBack(ctx, b, finder, args, f.given.RevertFailed)
 	if err != nil {
 		return err
 	}
 	if len(stacks) == 0 {
-		return nothingToRollBack(inv.streams, args, f.change.JSON)
+		return nothingToRollBack(inv.streams, args, selected, f.change.JSON)
 	}
 	deployed := b.addresses.ReadResources(ctx, stacks, f.given.Orphans)
 	for i, address := range f.given.Orphans {
@@ -91,8 +86,26 @@ func runRollback(ctx context.Context, inv *invocation, f *rollbackFlags, args []
 	return c.run(ctx)
 }
 
+// stacksToRollBack returns the stacks that may have changes to revert, and how many stacks the arguments select.
+func stacksToRollBack(ctx context.Context, b *backend, finder Plane, args []string, revertFailed bool) (_ []*assembly.Stack, selected int, _ error) {
+	if len(args) == 0 {
+		stacks, err := b.selector.Scope.OnlyJournaled(ctx, finder, b.addresses.FilterOfApp(ctx), revertFailed)
+		return stacks, 0, err
+	}
+
+	places, err := b.addresses.Places(ctx, locate.Query{Several: true, Deployed: true}, args...)
+	if err != nil {
+		return nil, 0, err
+	}
+	stacks, undeployed, err := b.addresses.ToRollBack(ctx, finder, places, revertFailed)
+	if err != nil {
+		return nil, 0, err
+	}
+	return stacks, len(places), b.reportUndeployed(undeployed, len(places))
+}
+
 // nothingToRollBack reports that no stack needs a rollback, which counts as success.
-func nothingToRollBack(streams *views.Streams, names []string, asJSON bool) error {
+func nothingToRollBack(streams *views.Streams, names []string, selected int, asJSON bool) error {
 	if asJSON {
 		return views.WriteJSON(streams.Out, views.ResultDocument{
 			Result: runlog.ResultSucceeded, Runs: []views.RunDocument{},
@@ -103,6 +116,11 @@ func nothingToRollBack(streams *views.Streams, names []string, asJSON bool) erro
 		streams.Text("There is nothing to roll back: no failed deploy has left changes.")
 		return nil
 	}
-	streams.Text("There is nothing to roll back in %s: its last deploy succeeded or was rolled back.", strings.Join(names, ", "))
+
+	deploy := "its last deploy"
+	if selected > 1 {
+		deploy = "the last deploy of each stack"
+	}
+	streams.Text("There is nothing to roll back in %s: %s succeeded or was rolled back.", strings.Join(names, ", "), deploy)
 	return nil
 }

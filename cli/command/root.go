@@ -19,7 +19,10 @@ func newRoot(inv *invocation) *cobra.Command {
 dependencies are ready, and shows every step.
 
 Every command accepts a stack by its name (Dev-Data) or its construct path (Dev/Data), and a resource by its logical ID
-or its construct path. A Stage's name (Dev) selects its stacks. Durations are written as 30d, 12h, 10m or 45s.
+or its construct path. Durations are written as 30d, 12h, 10m or 45s.
+
+A Stage's name (Dev) or a glob ("Dev/*") selects several stacks, except in force-unlock, state, orphan, import, cancel,
+events, diagnose and the commands for one run.
 
 Commands use the control plane in your account, unless you pass --local or --direct. To choose the mode for a project,
 put it into cdk.json:

@@ -16,6 +16,9 @@ import (
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/core/audit"
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
+	"github.com/slipway-cdk/slipway/internal/model/codes"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
+	"github.com/slipway-cdk/slipway/internal/util/parallel"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -51,7 +54,7 @@ func (f *auditFlags) beginning(now time.Time) time.Time {
 }
 
 // auditedRuns returns the unfinished runs and the audit records, both filtered by the flags of `slipway runs list`. See cut for gap.
-func auditedRuns(ctx context.Context, b *backend, f *runsListFlags, stack runlog.StackRef) (_ []views.RunEntry, gap string, _ error) {
+func auditedRuns(ctx context.Context, b *backend, f *runsListFlags, stacks []runlog.StackRef) (_ []views.RunEntry, gap string, _ error) {
 	if f.audit.until < 0 || f.audit.since < 0 || f.audit.since != 0 && f.audit.since <= f.audit.until {
 		return nil, "", usage("--since must be longer ago than --until, and neither can be negative", "")
 	}
@@ -64,29 +67,37 @@ func auditedRuns(ctx context.Context, b *backend, f *runsListFlags, stack runlog
 	if f.audit.until > 0 {
 		filter.Until = now.Add(-f.audit.until)
 	}
-	filter.Stack = stack
-	if f.Limit > 0 {
-		filter.Limit = f.Limit + 1 // One more shows whether the list is cut.
-	}
-	filter.Stack.Account = b.selector.Scope.Account
 	if !f.All {
 		filter.Except = tasks.ReadingCommands
 	}
+	filters := collections.Map(orAllStacks(stacks), func(stack runlog.StackRef) audit.Filter {
+		one := filter
+		one.Stack = stack
+		one.Stack.Account = cmp.Or(stack.Account, b.selector.Scope.Account)
+		return one
+	})
+
 	// Read the open runs before the audit trail, so that a run that ends between the two reads is not missed.
 	open, err := b.plane.Log().ListRuns(ctx, runlog.Filter{Open: true})
 	if err != nil {
 		return nil, "", fmt.Errorf("listing the open runs: %w", err)
 	}
-	list, err := searchAudit(ctx, b, filter)
+	list, limit, err := searchAll(ctx, b, filters, f.Limit)
 	if err != nil {
 		return nil, "", err
 	}
-	for _, h := range open {
-		if filter.Matches(h) && !slices.ContainsFunc(list, func(ended runlog.Header) bool { return ended.RunID == h.RunID }) {
-			list = append(list, h)
+
+	list = append(list, open...)
+	listed := map[string]bool{}
+	list = slices.DeleteFunc(list, func(h runlog.Header) bool {
+		if listed[h.RunID] || !slices.ContainsFunc(filters, func(one audit.Filter) bool { return one.Matches(h) }) {
+			return true
 		}
-	}
+		listed[h.RunID] = true
+		return false
+	})
 	locate.NewestFirst(list)
+
 	entries := []views.RunEntry{}
 	for _, h := range list {
 		e := runEntry(h, nil)
@@ -94,8 +105,35 @@ func auditedRuns(ctx context.Context, b *backend, f *runsListFlags, stack runlog
 		entries = append(entries, e)
 	}
 
-	entries, gap = f.cut(entries, 0)
+	limited := *f
+	limited.Limit = limit
+	entries, gap = limited.cut(entries, 0)
+	if limit != f.Limit {
+		gap = "The period has too many runs to search them all. " + gap
+	}
 	return entries, gap, nil
+}
+
+// searchAll returns the audit records of some filters that differ only in their stack. It may return other records too, and some twice. A
+// limit of 0 means all records. If the period has too many for that, searchAll returns the newest ones, and the limit that it has used.
+func searchAll(ctx context.Context, b *backend, filters []audit.Filter, limit int) (_ []runlog.Header, used int, _ error) {
+	if limit == 0 || len(filters) > 1 {
+		whole := filters[0]
+		if len(filters) > 1 {
+			whole.Stack = runlog.StackRef{} // A search for each stack would read the same records again.
+		}
+		list, err := searchAudit(ctx, b, whole)
+		if !slices.ContainsFunc(diag.From(err), func(d diag.Diagnostic) bool { return d.Code == codes.TooManyRuns }) {
+			return list, limit, err
+		}
+	}
+
+	used = cmp.Or(limit, defaultListedRuns)
+	lists, err := parallel.Map(filters, func(one audit.Filter) ([]runlog.Header, error) {
+		one.Limit = used + 1 // One more shows whether the list is cut.
+		return searchAudit(ctx, b, one)
+	})
+	return slices.Concat(lists...), used, err
 }
 
 func searchAudit(ctx context.Context, b *backend, filter audit.Filter) ([]runlog.Header, error) {

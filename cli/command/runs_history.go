@@ -4,14 +4,17 @@ import (
 	"context"
 
 	"github.com/slipway-cdk/slipway/internal/feature/runchanges"
+	"github.com/slipway-cdk/slipway/internal/util/parallel"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-// findDirectRuns adds the runs of --direct with one of the IDs or of the stack to a control plane's history. If that fails, it warns, because
-// the control plane's own runs are still worth showing.
-func (b *backend) findDirectRuns(ctx context.Context, history *runchanges.History, stack runlog.StackRef, runIDs ...string) {
-	if _, err := history.Find(ctx, runIDs, stack); err != nil {
+// findDirectRuns adds the runs of --direct with one of the IDs or of the stacks to a control plane's history. If that fails, it warns,
+// because the control plane's own runs are still worth showing.
+func (b *backend) findDirectRuns(ctx context.Context, history *runchanges.History, stacks []runlog.StackRef, runIDs ...string) {
+	// A control plane accepts one stack in a query.
+	_, err := parallel.Map(stacks, func(stack runlog.StackRef) ([]runlog.Header, error) { return history.Find(ctx, runIDs, stack) })
+	if err != nil {
 		b.streams.Diagnostics(diag.Diagnostics{{
 			Severity: diag.Warning, Code: "history_incomplete", Summary: "the runs of --direct can't be read, and are left out", Detail: err.Error(),
 			Next: "`slipway runs list --since 30d` searches the audit trail, which has them too.",

@@ -12,11 +12,13 @@ import (
 	"github.com/slipway-cdk/slipway/cli/internal/locate"
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/feature/runchanges"
-	"github.com/slipway-cdk/slipway/internal/model/addrs"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/internal/util/parallel"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
+
+// defaultListedRuns is how many runs a list has without --limit.
+const defaultListedRuns = 20
 
 // runsListFlags are the flags of `slipway runs list`.
 type runsListFlags struct {
@@ -35,12 +37,12 @@ type runsListFlags struct {
 func newRunsList(inv *invocation) *cobra.Command {
 	f := &runsListFlags{}
 	cmd := &cobra.Command{
-		Use:     "list [RESOURCE]",
+		Use:     "list [STACK|RESOURCE]",
 		Aliases: []string{"ls"},
 		Short:   "List the runs, newest first",
-		Long: `List shows deploys, destroys and other changes with their stacks, newest first. With --stack it shows the runs of one
-stack, also those that have bypassed a control plane with --direct. With --all it also shows the runs of single stacks,
-and runs that only plan, read, approve or cancel.
+		Long: `List shows deploys, destroys and other changes with their stacks, newest first. With a STACK or --stack it shows the
+runs of that stack, also those that have bypassed a control plane with --direct. Both also take a Stage ("Dev") or a
+glob ("Dev/*"). With --all it also shows the runs of single stacks, and runs that only plan, read, approve or cancel.
 
 With a RESOURCE it shows the runs that have changed it, and the names of the changed properties. RESOURCE is a construct
 path as a plan prints it, or a logical ID. "slipway runs show" has the values.
@@ -61,9 +63,9 @@ still wait or run. A list that leaves out runs says so.`,
 		RunE:              func(cmd *cobra.Command, args []string) error { return runRunsList(cmd.Context(), inv, f, args) },
 	}
 	grouped(cmd.Flags(), groupSelection, func(fs *pflag.FlagSet) {
-		fs.StringVar(&f.Stack, "stack", "", "show only the runs of the stack with this `NAME` or path")
+		fs.StringVar(&f.Stack, "stack", "", "show only the runs of the stack with this `NAME` or path, or of a Stage or a glob")
 		fs.BoolVar(&f.All, "all", false, "include the runs of single stacks, and runs that only plan")
-		fs.IntVar(&f.Limit, "limit", 20, "at most `N` runs; a search of the audit trail has no default")
+		fs.IntVar(&f.Limit, "limit", defaultListedRuns, "at most `N` runs; a search of the audit trail ignores the default")
 		f.audit.register(fs)
 	})
 	jsonFlag(cmd, &f.JSON, "print the runs as one JSON document")
@@ -84,24 +86,22 @@ func runRunsList(ctx context.Context, inv *invocation, f *runsListFlags, args []
 		return err
 	}
 	defer b.close(&err)
-	stack, err := selectRuns(ctx, b, f, args)
+	stacks, err := selectRuns(ctx, b, f, args)
 	if err != nil {
 		return err
 	}
-	list := loggedRuns
-	if f.resource != "" {
-		list = resourceRuns
-	} else if f.audit.given() {
-		list = auditedRuns
-	}
-	entries, gap, err := list(ctx, b, f, stack)
-	if err == nil && f.resource != "" && f.Stack == "" && len(entries) == 0 {
-		err = b.addresses.RefuseStage(ctx, f.resource)
+
+	entries, gap, err := findRuns(ctx, b, f, stacks)
+	if err == nil && len(entries) == 0 && f.resource != "" && f.Stack == "" {
+		if stacks, err = selectStageOrGlob(ctx, b, f); len(stacks) > 0 {
+			entries, gap, err = findRuns(ctx, b, f, stacks)
+		}
 	}
 	if err != nil {
 		return err
 	}
-	reportInterrupted(ctx, inv.streams, b.plane, func(h runlog.Header) bool { return stack.Name == "" || h.Stack.Name == stack.Name })
+
+	reportInterrupted(ctx, inv.streams, b.plane, func(h runlog.Header) bool { return len(stacks) == 0 || isSelected(stacks, h.Stack) })
 	if gap != "" {
 		defer inv.streams.Notice("%s", gap) // It follows the table.
 	}
@@ -116,30 +116,15 @@ func runRunsList(ctx context.Context, inv *invocation, f *runsListFlags, args []
 	return nil
 }
 
-// selectRuns returns the stack whose runs are listed, if any, and sets f.resource. The argument and --stack each take a stack or a resource.
-func selectRuns(ctx context.Context, b *backend, f *runsListFlags, args []string) (runlog.StackRef, error) {
-	if len(args) > 0 {
-		f.resource = args[0]
-		if a := addrs.ParseStack(f.resource); f.Stack == "" && !a.IsPath() && locate.IsKnownStack(ctx, b.plane, a.Name+a.Nested) {
-			f.Stack = f.resource
-			f.resource = ""
-		}
+// findRuns returns the runs of some stacks, or of all stacks, from the source that the flags need. See cut for gap.
+func findRuns(ctx context.Context, b *backend, f *runsListFlags, stacks []runlog.StackRef) (_ []views.RunEntry, gap string, _ error) {
+	switch {
+	case f.resource != "":
+		return resourceRuns(ctx, b, f, stacks)
+	case f.audit.given():
+		return auditedRuns(ctx, b, f, stacks)
 	}
-	if f.Stack == "" {
-		return runlog.StackRef{}, nil
-	}
-	// Don't filter by region, because the user may have passed --region only to say where the control plane is.
-	b.selector.Scope.Region = ""
-	within, name, err := b.addresses.OnePlace(ctx, f.Stack)
-	if err != nil {
-		return runlog.StackRef{}, err
-	}
-	if f.resource == "" && addrs.ParseStack(f.Stack).IsPath() && !locate.IsKnownStack(ctx, b.plane, name) && !f.audit.given() {
-		f.resource = f.Stack
-		return runlog.StackRef{}, nil
-	}
-	b.selector.Scope = within
-	return runlog.StackRef{Region: within.Region, Name: name}, nil
+	return loggedRuns(ctx, b, f, stacks)
 }
 
 // recentRuns returns the newest runs of a stack, or of all stacks, newest first. It reads at least locate.ListedRuns of them. Without a
@@ -198,22 +183,27 @@ func withOpenRuns(ctx context.Context, log runlog.Store, recent []runlog.Header)
 }
 
 // loggedRuns returns the newest runs of the run log. See cut for gap.
-func loggedRuns(ctx context.Context, b *backend, f *runsListFlags, stack runlog.StackRef) (_ []views.RunEntry, gap string, _ error) {
+func loggedRuns(ctx context.Context, b *backend, f *runsListFlags, stacks []runlog.StackRef) (_ []views.RunEntry, gap string, _ error) {
 	history := runchanges.NewHistory(b.plane)
-	if stack.Name != "" {
-		b.findDirectRuns(ctx, history, stack)
-	}
-	all, err := recentRuns(ctx, locate.WithUnbegun(b.plane, history), stack, f, b.clock.Now())
-	searched := len(all)
-	// The runs of other stacks and the callers' queries can push a waiting run out of the recent ones.
-	if err == nil && f.keepOpen && stack.Name == "" && searched >= locate.ListedRuns {
-		all, err = withOpenRuns(ctx, history, all)
-	}
+	b.findDirectRuns(ctx, history, stacks)
+	lists, err := parallel.Map(orAllStacks(stacks), func(stack runlog.StackRef) ([]runlog.Header, error) {
+		return recentRuns(ctx, locate.WithUnbegun(b.plane, history), stack, f, b.clock.Now())
+	})
 	if err != nil {
 		return nil, "", err
 	}
+	searched := slices.Max(collections.Map(lists, func(list []runlog.Header) int { return len(list) }))
+	all := slices.Concat(lists...)
+	locate.NewestFirst(all)
 
-	// A request may have the stack in several places, and an open run may be in several listings.
+	// The runs of other stacks and the callers' queries can push a waiting run out of the recent ones.
+	if f.keepOpen && len(stacks) == 0 && searched >= locate.ListedRuns {
+		if all, err = withOpenRuns(ctx, history, all); err != nil {
+			return nil, "", err
+		}
+	}
+
+	// A request may have several of the stacks, and an open run may be in several listings.
 	all = slices.CompactFunc(all, func(a, b runlog.Header) bool { return a.RunID == b.RunID })
 	children := map[string][]runlog.Header{}
 	for _, h := range all {

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"context"
 	"encoding/json"
 	"fmt"
 	"slices"
@@ -12,9 +13,11 @@ import (
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/core/audit"
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
+	"github.com/slipway-cdk/slipway/internal/testsupport/memory"
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases"
 	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
 // addRuns stores runs that a caller has requested, one each second, and returns the ID of the last.
@@ -79,4 +82,35 @@ func TestAListOfRunsIsCompleteOrSaysThatItIsNot(t *testing.T) {
 			u.Errorf("after many queries, the list lacks the waiting run %s", waiting)
 		}
 	})
+}
+
+// withObjects is a plane with another state bucket.
+type withObjects struct {
+	Plane
+	objects *memory.Objects
+}
+
+func (p withObjects) States() *state.Store { return &state.Store{Objects: p.objects} }
+
+func TestASearchOfTooManyRecordsIsCut(t *testing.T) {
+	objects := &memory.Objects{}
+	h := runlog.Header{Kind: runlog.KindDeployment, Command: runlog.CommandDeploy, Audit: &runlog.Audit{Name: "zoe"}}
+	for i := range 20_001 {
+		h.CreatedAt = time.Now().Add(-time.Duration(i+1) * time.Second)
+		h.RunID = run.NewRunID(h.CreatedAt)
+		if err := audit.Write(t.Context(), objects, h); err != nil {
+			t.Fatal(err)
+		}
+	}
+	k := deployedProject{newInProcess(t, `{}`)}
+	k.open = func(ctx context.Context, g globalFlags) (Plane, error) {
+		p, err := openPlane(ctx, g)
+		return withObjects{p, objects}, err
+	}
+
+	text := k.expectRun("runs list --by zoe --json", exitDone, "The period has too many runs to search them all. Older runs are left out.")
+
+	if n := strings.Count(text, `"runId"`); n != 20 {
+		t.Errorf("the list has %d runs, want 20", n)
+	}
 }

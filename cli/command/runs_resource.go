@@ -8,30 +8,28 @@ import (
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/core/audit"
 	"github.com/slipway-cdk/slipway/internal/feature/runchanges"
+	"github.com/slipway-cdk/slipway/internal/model/addrs"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
-	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
 // resourceRuns returns the newest runs that have changed the resource f.resource, or have tried to. See cut for gap.
-func resourceRuns(ctx context.Context, b *backend, f *runsListFlags, stack runlog.StackRef) (_ []views.RunEntry, gap string, _ error) {
+func resourceRuns(ctx context.Context, b *backend, f *runsListFlags, stacks []runlog.StackRef) (_ []views.RunEntry, gap string, _ error) {
 	// The log can't filter by an outermost stack, and the resource may be in a nested one.
 	history := runchanges.NewHistory(b.plane)
-	b.findDirectRuns(ctx, history, runlog.StackRef{})
+	b.findDirectRuns(ctx, history, orAllStacks(nil))
 	all, err := recentRuns(ctx, history, runlog.StackRef{}, f, b.clock.Now())
 	if err != nil {
 		return nil, "", err
 	}
-	within := locate.Scope{Account: b.selector.Scope.Account, Region: stack.Region}
+	within := locate.Scope{Account: b.selector.Scope.Account}
 	runs := slices.DeleteFunc(slices.Clone(all), func(h runlog.Header) bool {
-		inStack := stack.Name == "" || stack.Name == h.Stack.Name || stack.Name == state.OutermostStack(h.Stack.Name)
+		inStack := len(stacks) == 0 || isSelected(stacks, h.Stack) || isSelected(stacks, addrs.Outermost(h.Stack))
 		return !inStack || !within.Has(h.Stack) || h.Command == runlog.CommandPlan
 	})
 	if f.audit.given() {
 		wide := *f
-		if f.Limit > 0 {
-			wide.Limit = len(all)
-		}
-		audited, _, err := auditedRuns(ctx, b, &wide, stack)
+		wide.Limit = max(len(all), 1)
+		audited, _, err := auditedRuns(ctx, b, &wide, stacks)
 		if err != nil {
 			return nil, "", err
 		}

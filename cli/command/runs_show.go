@@ -53,7 +53,7 @@ func runRunsShow(ctx context.Context, inv *invocation, args []string) (err error
 		}
 		if !searched[word] {
 			searched[word] = true
-			b.findDirectRuns(ctx, history, runlog.StackRef{Account: s.Account, Name: word}, word)
+			b.findDirectRuns(ctx, history, []runlog.StackRef{{Account: s.Account, Name: word}}, word)
 		}
 		return s.ResolveRun(ctx, locate.WithUnbegun(b.plane, history), word)
 	})

@@ -71,7 +71,7 @@ func TestGlobsAndStagesSelectDeployedStacks(t *testing.T) {
 		k.expectRun("outputs Dev ProdLog --app @", exitFailed, `no stack of Dev has an output "ProdLog"`)
 		k.expectRun("outputs Prod ProdLog --app @", exitFailed, "several stacks have an output")
 		k.expectRun("outputs Prod --env --app @", exitDone, "Prod_Api_ProdLog=of-Prod-Api")
-		k.expectRun("rollback Dev/* --app @", exitFailed, "matches several stacks")
+		k.expectRun("diagnose Dev/* --app @", exitFailed, "matches several stacks")
 
 		// These selections mean what they meant in release 0.6.0.
 		k.expectRun("outputs --env --app @", exitDone, "\nProdLog=of-Prod-Api")
@@ -114,7 +114,7 @@ echo '{"version": "48.0.0", "artifacts": {"Data": {"type": "aws:cloudformation:s
 }
 
 func TestTheHelpShowsTheContextFlagWhereItFindsStacks(t *testing.T) {
-	for _, name := range []string{"outputs", "logs", "drift", "rollback", "diagnose"} {
+	for _, name := range []string{"outputs", "logs", "drift", "rollback", "diagnose", "runs list"} {
 		if help := helpAt(commandAt(Tree(), name), 100); !strings.Contains(help, "-c, --context") {
 			t.Errorf("the help of %s lacks --context:\n%s", name, help)
 		}

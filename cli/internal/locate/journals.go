@@ -9,6 +9,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
 	"github.com/slipway-cdk/slipway/internal/model/addrs"
+	"github.com/slipway-cdk/slipway/internal/model/stackstate"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/assembly"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -29,8 +30,7 @@ func (s Scope) journals(ctx context.Context, plane Plane, selected func(runlog.S
 }
 
 // OnlyJournaled chooses the stack to roll back if the user names none: the single stack whose rollback journal (its list of changes to
-// revert) has work left. After a complete rollback, the journal still lists the operations that failed. Those count as work only with
-// --revert-failed.
+// revert) has work left.
 func (s Scope) OnlyJournaled(ctx context.Context, plane Plane, among Filter, revertFailed bool) ([]*assembly.Stack, error) {
 	if plane.Capabilities().Reports != nil {
 		return s.named(ctx, plane, nil)
@@ -49,11 +49,7 @@ func (s Scope) OnlyJournaled(ctx context.Context, plane Plane, among Filter, rev
 		if state.OutermostStack(at.Name) != at.Name {
 			return true // a nested stack is rolled back with its parent
 		}
-		j, _, unread := StatesOf(plane).Of(at).LoadJournal(ctx) // if the rollback journal can't be read, the run reports the error
-		incomplete := func(seg state.Segment) bool {
-			return seg.Reason != state.ReasonRollbackClean || len(seg.Operations) > 0
-		}
-		return !revertFailed && unread == nil && len(j.Segments) > 0 && !slices.ContainsFunc(j.Segments, incomplete)
+		return isRolledBack(ctx, StatesOf(plane).Of(at), revertFailed)
 	})
 	candidates = append(candidates, Identities(journals)...)
 	slices.SortFunc(candidates, stackgroup.Compare)
@@ -65,6 +61,16 @@ func (s Scope) OnlyJournaled(ctx context.Context, plane Plane, among Filter, rev
 		return nil, severalJournals(RefsOf(stacks))
 	}
 	return stacks[:1], Unambiguous(stacks[0].Name, RefsOf(stacks))
+}
+
+// isRolledBack reports whether a stack's rollback journal has no work left. After a complete rollback, the journal still lists the
+// operations that failed. Those count as work only with --revert-failed.
+func isRolledBack(ctx context.Context, files stackstate.Files, revertFailed bool) bool {
+	j, _, unread := files.LoadJournal(ctx) // If the rollback journal can't be read, the run reports the error.
+	incomplete := func(seg state.Segment) bool {
+		return seg.Reason != state.ReasonRollbackClean || len(seg.Operations) > 0
+	}
+	return !revertFailed && unread == nil && len(j.Segments) > 0 && !slices.ContainsFunc(j.Segments, incomplete)
 }
 
 // Journaled returns those of the named stacks that have a rollback journal (a list of the changes that a failed deploy left to revert).

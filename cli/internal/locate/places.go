@@ -25,6 +25,8 @@ import (
 type Query struct {
 	// Several accepts a Stage, and a glob that matches several stacks.
 	Several bool
+	// Deployed is set, together with Several, if a glob matches the names of the deployed stacks where there is no app.
+	Deployed bool
 	// Contains is set, together with Several, if the address may refer to a construct or a resource. It reports whether the stack whose name
 	// the address begins with has that construct. If not, the address may be the path of another stack, because stacks can contain stacks.
 	Contains func(Place) (bool, error)
@@ -41,7 +43,12 @@ type Place struct {
 	Declared *assembly.Stack
 	// Whole is true if the address refers to the stack itself.
 	Whole bool
+	// matched is true if a glob has matched the stack's name without an app.
+	matched bool
 }
+
+// Chosen reports whether a glob or a Stage has selected the stack, so that the user has not named it.
+func (p Place) Chosen() bool { return p.Declared != nil || p.matched }
 
 // Path returns the construct path of the outermost stack, or "" if it is not known.
 func (p Place) Path() string {
@@ -184,6 +191,11 @@ func (book *Addresses) resolve(ctx context.Context, q Query, a parsedAddress) ([
 		})
 	}
 	var places []Place
+	if q.Deployed && err == nil && book.addressed == nil && !inPreview {
+		if places, err = book.withoutApp(ctx, a); err != nil || len(places) > 0 {
+			return places, err
+		}
+	}
 	if q.constructs() {
 		places = book.constructInApp(ctx, a, app.stacks)
 	} else if places, err = book.stacksInApp(ctx, q, a, app.stacks); err != nil {

@@ -85,6 +85,9 @@ func (book *Addresses) isAt(ctx context.Context, ref runlog.StackRef) bool {
 }
 
 func (book *Addresses) listedStacks(ctx context.Context) []runlog.StackRef {
+	if book.Plane.Capabilities().ListStacks == nil {
+		return nil
+	}
 	if book.listed == nil {
 		// Without the list, the command tries its default and reports that error. That needs a control plane which responds.
 		list, err := book.Plane.Capabilities().ListStacks(ctx)

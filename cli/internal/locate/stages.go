@@ -36,12 +36,6 @@ func RefuseStage(app []*assembly.Stack, name string) error {
 	return refusal("ambiguous_stack", name+" is a Stage, and this command takes one stack", "Name one of its stacks: "+Abridged(paths)+".")
 }
 
-// RefuseStage is like the function of that name, and runs the app if there is one.
-func (book *Addresses) RefuseStage(ctx context.Context, name string) error {
-	app, _ := book.AppForAddresses(ctx, false) // Without an app, no name is known to be a Stage.
-	return RefuseStage(app.stacks, name)
-}
-
 // mayBeDeployed reports whether a stack with a name has state, or the lock of an interrupted first deploy. It is true after an error.
 func (sel *Selector) mayBeDeployed(ctx context.Context, name string) bool {
 	if sel.Plane == nil {

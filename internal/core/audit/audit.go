@@ -15,6 +15,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
+	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/format"
@@ -84,7 +85,7 @@ func Search(ctx context.Context, objects objectstore.Store, f Filter, now time.T
 		for some := range slices.Chunk(infos, batch) {
 			if read += len(some); read > maxRead {
 				return nil, diag.Diagnostics{{
-					Severity: diag.Error, Code: "too_many_runs", Summary: "the period has too many runs to search",
+					Severity: diag.Error, Code: codes.TooManyRuns, Summary: "the period has too many runs to search",
 					Detail: fmt.Sprintf("a search reads at most %d records", maxRead),
 					Next:   "Narrow it with --since and --until.",
 				}}

@@ -5,6 +5,9 @@
 // OfMessage, because earlier releases stored none.
 package codes
 
+// TooManyRuns means that a search of the audit trail would have to read too many records.
+const TooManyRuns = "too_many_runs"
+
 // The codes of a run that has ended before it changed anything.
 const (
 	NotAdmitted        = "not_admitted"
