@@ -142,6 +142,24 @@ func noFurtherReplacement(p pair) *Difference {
 	return nil
 }
 
+// noEarlierDelete finds a replacement that deletes the old resource first, although the approved plan keeps that until the cleanup. An
+// earlier release may not have known that the two can't coexist.
+func noEarlierDelete(p pair) *Difference {
+	createsFirst := map[string]bool{}
+	for _, c := range p.was.View.Changes {
+		if (c.Action == diff.ActionReplace || c.MayReplace) && !c.DeleteFirst {
+			createsFirst[c.LogicalID] = true
+		}
+	}
+
+	for _, c := range p.now.View.Changes {
+		if c.DeleteFirst && c.Action != diff.ActionDelete && createsFirst[c.LogicalID] {
+			return &Difference{Kind: UnshownRisk, LogicalID: c.LogicalID, Risk: "is deleted before its replacement is created"}
+		}
+	}
+	return nil
+}
+
 // noFurtherRisk does not apply to a stack that could not be compared, whose plan has counted as every risk.
 func noFurtherRisk(p pair) *Difference {
 	was := p.was.View

@@ -14,6 +14,10 @@ func TestASavedPlanMustHaveAnnouncedAPossibleReplacement(t *testing.T) {
 	conditional.MayReplace = true
 	replacement := plain
 	replacement.Action = diff.ActionReplace
+	deletesFirst := replacement
+	deletesFirst.DeleteFirst = true
+	mayDeleteFirst := conditional
+	mayDeleteFirst.DeleteFirst = true
 	reader := diff.Change{LogicalID: "Reader", Type: "AWS::SNS::Topic", Action: diff.ActionUpdate, Speculative: true}
 	stacks := func(changes []diff.Change) []Stack {
 		return Stacks([]plan.StackView{{Stack: "Web", Outline: &plan.Outline{}, Changes: changes}})
@@ -27,6 +31,10 @@ func TestASavedPlanMustHaveAnnouncedAPossibleReplacement(t *testing.T) {
 		"only the new plan announces it":           {[]diff.Change{plain}, []diff.Change{conditional}, true},
 		"the new plan knows that it is not needed": {[]diff.Change{conditional, reader}, []diff.Change{plain}, false},
 		"the new plan knows that an update does":   {[]diff.Change{replacement, reader}, []diff.Change{plain}, false},
+		"both plans delete first":                  {[]diff.Change{deletesFirst}, []diff.Change{deletesFirst}, false},
+		"only the new plan deletes first":          {[]diff.Change{replacement}, []diff.Change{deletesFirst}, true},
+		"only the new plan may delete first":       {[]diff.Change{conditional}, []diff.Change{mayDeleteFirst}, true},
+		"only the saved plan deletes first":        {[]diff.Change{deletesFirst}, []diff.Change{replacement}, false},
 		"only the new plan replaces the resource":  {[]diff.Change{plain}, []diff.Change{replacement}, true},
 	} {
 		if found := Beyond(Approval{Stacks: stacks(c.saved)}, stacks(c.now), Saved); (len(found) > 0) != c.refused {

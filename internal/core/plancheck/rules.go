@@ -24,7 +24,7 @@ var rules = [...]struct {
 
 	// Saved holds a whole deployment to a plan file, or to the plan that waits for an admission rule's approval. Nothing has been deployed
 	// between the two plans, so they must be equal. A plan that does less is refused too, because somebody else has done the rest.
-	Saved: {sameStacks: true, checks: []check{sameBasis, noFurtherReplacement, sameActions, noFurtherRisk, noUnshownRisk, sameSSMValues}},
+	Saved: {sameStacks: true, checks: []check{sameBasis, noFurtherReplacement, noEarlierDelete, sameActions, noFurtherRisk, noUnshownRisk, sameSSMValues}},
 
 	// Resumed holds the rest of an interrupted command to the plan that it began with. The command has changed the state itself, so no
 	// fingerprint of the approved plan matches any more. The state must be its own, and each change must be the rest of an approved one.
