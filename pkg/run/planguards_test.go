@@ -249,3 +249,12 @@ func TestADeferredCleanupDeletesTheOldIDOfACustomResourceThatWasShownAsAnUpdate(
 		t.Errorf("the deletes are %+v, want one of %s", deletes, old)
 	}
 }
+
+func TestARefusedRecreationBlamesNoProperty(t *testing.T) {
+	w := newWorld(t)
+	template := one("B", bucket(object{}))
+	w.deploy(template)
+
+	h := w.deploy(template, unforced, func(o *run.Options) { o.Recreate = []string{"B"} })
+	w.failed(h, says("the command asks to recreate it"), silent("physicalId"))
+}

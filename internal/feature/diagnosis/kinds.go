@@ -91,6 +91,9 @@ func (rd Reader) explain(r *timeline.Run, op *timeline.Op) finding {
 		return finding{kind: "quota", why: "the account allows a function less memory", advice: MemoryAdvice(r.Stack.Name, e.Message)}
 	case provider.OverQuota(&provider.Error{Kind: e.Kind, Code: e.Code, Message: e.Message}):
 		return finding{"quota", "a quota of the account is used up", "Delete unused resources, or request an increase in Service Quotas.", rd.quotas(region, op.Type)}
+	case e.Kind == provider.KindAlreadyExists && (op.Action == string(plan.ActionReplace) || op.Action == string(plan.ActionUpdate)):
+		// The stack already has a resource under this logical ID, so it can't import one. The type may require the name.
+		f.advice = "Choose another name."
 	case e.Kind == provider.KindNotFound && op.Action == string(plan.ActionUpdate):
 		f.commands = []string{rd.onStack("drift", r.Stack)}
 	case !known:

@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/slipway-cdk/slipway/internal/feature/timeline"
 	"github.com/slipway-cdk/slipway/pkg/provider"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
@@ -27,5 +28,12 @@ func TestADeniedBucketPolicyMayBePublic(t *testing.T) {
 		if public != c.public || permission != c.permission || Denied(e) != c.permission {
 			t.Errorf("%s: %s: the advice is %q, and Denied is %t", c.call, c.message, advice, Denied(e))
 		}
+	}
+}
+
+func TestAReplacementWhoseNameIsTakenNeedsAnotherName(t *testing.T) {
+	op := &timeline.Op{PlannedOp: runlog.PlannedOp{Action: "replace"}, Error: &runlog.OpError{Kind: provider.KindAlreadyExists}}
+	if got := (Reader{}).explain(&timeline.Run{}, op).advice; got != "Choose another name." {
+		t.Errorf("the advice is %q", got)
 	}
 }

@@ -98,6 +98,10 @@ func withWayOut(perr *provider.Error, typeName string) *provider.Error {
 	if !slices.Contains(refusals, perr.Kind) || perr.Message == "" || !ownstack.Eligible(typeName) {
 		return perr
 	}
+	if perr.Code == "TypeNotFoundException" { // CloudFormation uses the same registry.
+		return perr
+	}
+
 	advised := *perr
 	advised.Message += " (if CloudFormation accepts this change, pass --cloudformation " + typeName + ")"
 	return &advised

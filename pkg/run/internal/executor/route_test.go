@@ -75,3 +75,12 @@ func TestAnHTTPAPIWithADocumentIsUpdatedInAStackOfItsOwn(t *testing.T) {
 		}
 	}
 }
+
+func TestCloudFormationIsNoWayOutForAMissingType(t *testing.T) {
+	for code, advised := range map[string]bool{"UnsupportedActionException": true, "TypeNotFoundException": false} {
+		got := withWayOut(&provider.Error{Kind: provider.KindUnsupported, Code: code, Message: "no"}, "AWS::EKS::Nodegroup").Message
+		if (got != "no") != advised {
+			t.Errorf("%s: the message is %q", code, got)
+		}
+	}
+}

@@ -42,12 +42,18 @@ func guardStateful(changes []diff.Change) diag.Diagnostics {
 		if len(c.DeletedBefore) > 0 {
 			continue
 		}
-		diags = append(diags, diag.Diagnostic{
+		d := diag.Diagnostic{
 			Severity: diag.Error, Code: codes.DataLoss, LogicalID: c.LogicalID,
 			Summary: describeLoss(c),
 			Detail:  "a property that can't be changed in place has changed: " + strings.Join(replacingPaths(c), ", "),
 			Next:    "Pass --force-stateful-recreation if that is meant, set UpdateReplacePolicy: Retain, or revert the change.",
-		})
+		}
+		// These two paths stand for a flag of the command, and are not properties of the template.
+		if paths := replacingPaths(c); len(paths) == 1 && (paths[0] == "physicalId" || paths[0] == "provisionedBy") {
+			d.Detail = "the command asks to recreate it"
+			d.Next = "Pass --force-stateful-recreation if that is meant, or set UpdateReplacePolicy: Retain to keep the old resource."
+		}
+		diags = append(diags, d)
 	}
 	for _, c := range changes {
 		for _, index := range c.RebuiltIndexes {
