@@ -80,8 +80,8 @@ func TestAPreviewDeploysAnySequenceOfVersions(t *testing.T) {
 			if problem, _ := l.try("deploy", "--all", "--prune", "--skip-assets", "--preview", "pr"); problem != "" {
 				alone := newTrial(l.TB.(*testing.T), specimen{}, filepath.Join(l.dir, "app"), "app")
 				alone.needs(alone.deploy())
-				// A subnet that keeps its CIDR can't be replaced while it is in use, in CloudFormation either.
-				l.must(version+": "+problem, strings.Contains(problem, "InvalidSubnet.Conflict"))
+				// A subnet can't be replaced by one that overlaps it, in CloudFormation either.
+				l.must(version+": "+problem, strings.Contains(problem, "would overlap a deployed subnet"))
 			}
 		}
 	})

@@ -79,6 +79,11 @@ func (d *differ) replacement(c *Change, was *state.Resource) {
 
 // adviceOnCollision says how to replace a resource that collides with its replacement. name is the property in which they collide.
 func (d *differ) adviceOnCollision(c Change, name string) string {
+	change := "Change " + name
+	if t := d.in.lookup(c.Type); t == nil || !slices.Contains(t.Required, name) {
+		change += " or remove it"
+	}
+
 	onePerParent := resourcetype.Of(c.Type).OnePerParent
 	switch user := d.blocksDelete(c); {
 	case onePerParent && c.Retain:
@@ -86,11 +91,11 @@ func (d *differ) adviceOnCollision(c Change, name string) string {
 	case onePerParent:
 		return "Allow the old one to be deleted first with --replace."
 	case c.Retain:
-		return fmt.Sprintf("Change %s or remove it: UpdateReplacePolicy Retain keeps the old one and its name.", name)
+		return change + ": UpdateReplacePolicy Retain keeps the old one and its name."
 	case user != "":
-		return fmt.Sprintf("Change %s or remove it, so that both resources can exist at once. The old one can't be deleted first, because %s uses it.", name, user)
+		return change + ", so that both resources can exist at once. The old one can't be deleted first, because " + user + " uses it."
 	}
-	return fmt.Sprintf("Change %s or remove it, so that both resources can exist at once, or allow the old one to be deleted first with --replace.", name)
+	return change + ", so that both resources can exist at once, or allow the old one to be deleted first with --replace."
 }
 
 // blocksDelete returns a resource that stays in the template, and that keeps AWS from deleting the old resource of c. It returns "" if

@@ -30,7 +30,7 @@ var allUpgrades = flag.Bool("all-upgrades", false, "also deploy the upgrades who
 var refusedUpgrades = map[string]string{
 	"aws-ec2-alpha--route-v2--4b90bfc3ce": "takes the name of",
 	"aws-ecs-patterns--ec2--healthchecks-multiple-application-load-balanced-ecs-service--ff21c6913c": "nothing in the template is called",
-	"aws-redshift-alpha--database-columnid--373b009fee":                                              "InvalidSubnet.Conflict",
+	"aws-redshift-alpha--database-columnid--373b009fee":                                              "would overlap a deployed subnet",
 	"aws-signer--aws-signer--signing-profile--0a6d102921":                                            "ProfileName: must match",
 }
 

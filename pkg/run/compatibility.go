@@ -21,7 +21,7 @@ func (e *Engine) lookups() resolver.Lookups {
 	return resolver.Lookups{
 		Attributes: orReleased(l.Attributes, e.Facts), TypeSchemas: orReleased(l.TypeSchemas, e.Facts), Inventory: orReleased(l.Inventory, e.Facts),
 		ExternalStacks: orReleased(l.ExternalStacks, e.Facts), Roles: orReleased(l.Roles, e.Facts), Permissions: l.Permissions,
-		Responses: l.Responses, DefaultSubnets: l.DefaultSubnets, Simulated: l.Simulated, MakeUpMissing: l.MakeUpMissing,
+		RegionalTypes: l.RegionalTypes, Responses: l.Responses, DefaultSubnets: l.DefaultSubnets, Simulated: l.Simulated, MakeUpMissing: l.MakeUpMissing,
 	}
 }
 

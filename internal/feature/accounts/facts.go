@@ -103,11 +103,31 @@ func (f facts) TypeSchema(ctx context.Context, account, region, typeName string)
 	return []byte(*out.Schema), nil
 }
 
+// typeLookupTimeout limits LacksType. A deploy needs no connection to CloudFormation, so a firewall may drop the request.
+const typeLookupTimeout = 5 * time.Second
+
+// LacksType reports whether a region responds that it has no such resource type. It does not retry, because a deploy can do without the
+// result.
+func (f facts) LacksType(ctx context.Context, account, region, typeName string) (bool, error) {
+	ctx, cancel := context.WithTimeout(ctx, typeLookupTimeout)
+	defer cancel()
+
+	client := cloudformation.NewFromConfig(f.aws.Config(account, region), func(o *cloudformation.Options) { o.Retryer = aws.NopRetryer{} })
+	_, err := client.DescribeType(ctx, &cloudformation.DescribeTypeInput{Type: "RESOURCE", TypeName: &typeName})
+	switch {
+	case awscall.Code(err) == "TypeNotFoundException":
+		return true, nil
+	case err != nil:
+		return false, fmt.Errorf("describing the type %s in %s: %w", typeName, region, err)
+	}
+	return false, nil
+}
+
 // Connect configures the engine to use these accounts for AWS lookups, roles, secrets, templates and macros. The arguments templates, clk
 // and denied are used only to expand macros (see Accounts.Macros).
 func (a *Accounts) Connect(e *run.Engine, templates macro.Templates, clk clock.Clock, denied string) {
 	f := facts{aws: a}
 	m := macros{aws: a, templates: templates, clock: clk, denied: denied}
 	e.Facts, e.Roles, e.Secrets, e.Templates, e.Macros, e.CloudFormation = f, a, a.Secrets(), a.Templates(), m, m
-	e.Lookups = run.Lookups{Attributes: f, TypeSchemas: f, Inventory: f, ExternalStacks: f, Roles: f, Permissions: f, DefaultSubnets: f}
+	e.Lookups = run.Lookups{Attributes: f, TypeSchemas: f, RegionalTypes: f, Inventory: f, ExternalStacks: f, Roles: f, Permissions: f, DefaultSubnets: f}
 }

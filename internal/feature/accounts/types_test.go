@@ -53,3 +53,28 @@ func TestAThrottledRegistryIsAskedAgain(t *testing.T) {
 		t.Errorf("got %q, %v", got, err)
 	}
 }
+
+func TestOnlyTypeNotFoundMeansThatARegionLacksAType(t *testing.T) {
+	var requests atomic.Int32
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		requests.Add(1)
+		if code := r.FormValue("TypeName"); code != "NoSchema" {
+			http.Error(w, "<ErrorResponse><Error><Code>"+code+"</Code></Error></ErrorResponse>", http.StatusBadRequest)
+			return
+		}
+		fmt.Fprint(w, "<R><DescribeTypeResult></DescribeTypeResult></R>")
+	}))
+	defer server.Close()
+	f := facts{&Accounts{Own: "111122223333", Base: aws.Config{
+		BaseEndpoint: &server.URL, Credentials: credentials.NewStaticCredentialsProvider("id", "secret", ""), RetryMaxAttempts: 3,
+	}}}
+
+	for response, want := range map[string]bool{"TypeNotFoundException": true, "NoSchema": false, "AccessDenied": false, "Throttling": false} {
+		if got, _ := f.LacksType(t.Context(), "111122223333", "eu-west-1", response); got != want {
+			t.Errorf("%s: got %t", response, got)
+		}
+		if n := requests.Swap(0); n != 1 {
+			t.Errorf("%s: the lookup takes %d requests", response, n)
+		}
+	}
+}

@@ -157,6 +157,8 @@ type Network struct {
 	ServesWholeVPC bool
 	// Routes is true if the resource gives a subnet a route.
 	Routes bool
+	// ForwardsBy is the property in which a listener or a listener rule names its target groups.
+	ForwardsBy string
 	// CreatedWithoutRoutes is true if the resource can be created before its VPC's routes exist, although the CDK makes it depend on them.
 	// An IAM role is an example.
 	CreatedWithoutRoutes bool

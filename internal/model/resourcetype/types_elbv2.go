@@ -14,8 +14,15 @@ var elbv2Types = []Facts{
 			recorded("abd08117", "cloudformation__elbv2/cfn_elbv2_gateway_load_balancer_geneve_target_group_lifecycle").about(notFoundError),
 		},
 		TLSSettings: []string{"AlpnPolicy", "MutualAuthentication", "SslPolicy"},
+		Network:     Network{ForwardsBy: "DefaultActions"},
 	},
-	{Type: "AWS::ElasticLoadBalancingV2::ListenerRule", Contested: "Priority", IDAttributes: []string{"RuleArn"}, NotReadBack: []Unverified{{"Order", ignored}}},
+	{
+		Type:         "AWS::ElasticLoadBalancingV2::ListenerRule",
+		Contested:    "Priority",
+		IDAttributes: []string{"RuleArn"},
+		NotReadBack:  []Unverified{{"Order", ignored}},
+		Network:      Network{ForwardsBy: "Actions"},
+	},
 	{
 		Type: "AWS::ElasticLoadBalancingV2::LoadBalancer",
 		Name: NameRule{

@@ -67,6 +67,9 @@ var otherTypesAToC = []Facts{
 			"NodeProperties.NodeRangeProperties.*.EksProperties.PodProperties.Metadata.Namespace",
 		}}},
 	},
+	// The names of both types are unique, although they can change in place (awslabs/generative-ai-cdk-constructs#690 and #734).
+	{Type: "AWS::Bedrock::DataSource", UniqueBy: []string{"Name", "KnowledgeBaseId"}},
+	{Type: "AWS::Bedrock::KnowledgeBase", UniqueBy: []string{"Name"}},
 	{Type: "AWS::Bedrock::KnowledgeBasePolicy", Slots: []Slot{{On: "KnowledgeBaseId"}}},
 	{Type: "AWS::Bedrock::ResourcePolicy", Slots: []Slot{{On: "ResourceArn"}}},
 	{Type: "AWS::BedrockAgentCore::ResourcePolicy", Slots: []Slot{{On: "ResourceArn"}}},

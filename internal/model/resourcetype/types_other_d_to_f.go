@@ -111,6 +111,7 @@ var otherTypesDToF = []Facts{
 	},
 	{Type: "AWS::EKS::AccessEntry", Access: Access{Grants: "cluster access", Grantee: "PrincipalArn"}},
 	{Type: "AWS::EKS::Cluster", UpdatedInPlace: []string{"ResourcesVpcConfig/SecurityGroupIds", "ResourcesVpcConfig/SubnetIds"}},
+	{Type: "AWS::EKS::Nodegroup", UniqueBy: []string{"NodegroupName", "ClusterName"}}, // aws/aws-cdk#26931
 	{Type: "AWS::EKS::PodIdentityAssociation", Access: Access{Grants: "role for pods", Grantee: "ServiceAccount"}},
 	{
 		Type:             "AWS::Elasticsearch::Domain",

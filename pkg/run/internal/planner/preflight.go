@@ -30,6 +30,8 @@ type preflight struct {
 	// plans are those of the deployment, and checked those whose names have been checked.
 	plans   []*Stack
 	checked map[*Stack]bool
+	// typesDenied is true once a warning has said that the registry can't be read.
+	typesDenied bool
 }
 
 // kind is a resource type in the scope in which AWS counts its resources and requires unique names.

@@ -30,7 +30,7 @@ const concurrentLookups = 16
 // scheduledForDeletion follows the ID of a deleted resource that still has its name.
 const scheduledForDeletion = ", which is scheduled for deletion,"
 
-// nameSearch looks up custom names in the background, each only once. It is safe for concurrent use.
+// nameSearch looks up custom names and new types in the background, each only once. It is safe for concurrent use.
 type nameSearch struct {
 	providers workingstate.Providers
 	inventory resolver.Inventory // nil if resources cannot be listed
@@ -40,12 +40,13 @@ type nameSearch struct {
 	mu      sync.Mutex
 	lookups map[name]func() (string, error)
 	lists   map[kind]func() ([]string, error)
+	types   map[kind]func() (bool, error)
 }
 
 func (planner Planner) newNameSearch() *nameSearch {
 	return &nameSearch{
 		providers: planner.Providers, inventory: planner.Facts.Lookups.Inventory, turns: make(chan struct{}, concurrentLookups),
-		lookups: map[name]func() (string, error){}, lists: map[kind]func() ([]string, error){},
+		lookups: map[name]func() (string, error){}, lists: map[kind]func() ([]string, error){}, types: map[kind]func() (bool, error){},
 	}
 }
 
@@ -97,10 +98,15 @@ func (p *Stack) leavingByPhysicalID() map[string]diff.Change {
 
 // startNameChecks starts the lookups of a stack's new custom names. They run while the deployment's other stacks and checks are planned.
 func (c *comparison) startNameChecks(ctx context.Context) {
-	// A diff creates nothing, and often runs with few permissions.
-	if o := c.req.Options; (inDeployment | carriedOut).has(c.at) && (!o.DisableValidation || o.Rehearse) {
+	if c.checksAccount() {
 		c.plan.newNames = c.lookUpNames(ctx, c.names, c.plan.wanted, func(change diff.Change) bool { return adds(change) || change.Imported != "" })
 	}
+}
+
+// checksAccount reports whether the plan looks up its new names and types. A diff creates nothing, and often runs with few permissions.
+func (c *comparison) checksAccount() bool {
+	o := c.req.Options
+	return (inDeployment | carriedOut).has(c.at) && (!o.DisableValidation || o.Rehearse)
 }
 
 // lookUpNames starts the lookups for the chosen changes. It leaves out names that are secret or not known yet.
@@ -153,23 +159,27 @@ func isOwnName(t *schema.Type, property string) bool {
 func (s *nameSearch) start(n name, find func() (string, error)) func() (string, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.lookups[n] != nil {
-		return s.lookups[n]
+	if s.lookups[n] == nil {
+		s.lookups[n] = inBackground(s, find)
 	}
-	var id string
+	return s.lookups[n]
+}
+
+// inBackground calls find as soon as the search has a free turn, and returns the function that waits for the result.
+func inBackground[T any](s *nameSearch, find func() (T, error)) func() (T, error) {
+	var found T
 	var err error
 	done := make(chan struct{})
 	s.running.Go(func() {
 		defer close(done)
 		s.turns <- struct{}{}
 		defer func() { <-s.turns }()
-		id, err = find()
+		found, err = find()
 	})
-	s.lookups[n] = func() (string, error) {
+	return func() (T, error) {
 		<-done
-		return id, err
+		return found, err
 	}
-	return s.lookups[n]
 }
 
 // find returns the ID of the existing resource with a name, or "".

@@ -135,7 +135,7 @@ func (d *deployment) reviewValid(ctx context.Context) (err error) {
 	return nil
 }
 
-// reviewFamily checks the plan policies and the custom names of a stack and its nested stacks, and adds their outlines on request.
+// reviewFamily checks a stack and its nested stacks against the plan policies and the account, and adds their outlines on request.
 func (d *deployment) reviewFamily(ctx context.Context, s request.Stack, root *Stack) (diags diag.Diagnostics, _ error) {
 	req := d.req
 	for _, p := range append([]*Stack{root}, root.Children...) {
@@ -146,12 +146,12 @@ func (d *deployment) reviewFamily(ctx context.Context, s request.Stack, root *St
 			return nil, err
 		}
 		diags = append(diags, violations...)
-		taken, err := d.judgePlan(ctx, ofNames, at, req, s, p)
+		obstacles, err := d.judgePlan(ctx, ofAccount, at, req, s, p)
 		if err != nil {
 			return nil, err
 		}
 		if !req.Options.Rehearse {
-			diags = append(diags, taken...)
+			diags = append(diags, obstacles...)
 		}
 		if !req.Options.Outline && !req.Options.Rehearse {
 			continue
@@ -164,7 +164,7 @@ func (d *deployment) reviewFamily(ctx context.Context, s request.Stack, root *St
 			o.Parents = p.numberParents()
 			var missing diag.Diagnostics
 			o.Needs, missing = d.checkPermissions(ctx, req, s, p)
-			o.Obstacles = slices.Concat(taken, d.preflight.checkQuotas(ctx, p.View).InStack(p.View.Stack), missing)
+			o.Obstacles = slices.Concat(obstacles, d.preflight.checkQuotas(ctx, p.View).InStack(p.View.Stack), missing)
 		}
 	}
 	return diags, nil

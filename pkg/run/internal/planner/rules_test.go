@@ -27,7 +27,7 @@ var rulesBySituation = map[string][][]string{
 	"beforeDestroy": cellsOf(beforeDestroy), "ofRemovals": cellsOf(ofRemovals), "ofDeletes": cellsOf(ofDeletes), "ofNested": cellsOf(ofNested),
 	"ofFamily": cellsOf(ofFamily), "ofOrder": cellsOf(ofOrder), "ofApp": cellsOf(ofApp), "ofPlans": cellsOf(ofPlans),
 	"ofLiveValues":   cellsOf(ofLiveValues),
-	"ofDestinations": cellsOf(ofDestinations), "ofNewStack": cellsOf(ofNewStack), "ofTargets": cellsOf(ofTargets), "ofNames": cellsOf(ofNames),
+	"ofDestinations": cellsOf(ofDestinations), "ofNewStack": cellsOf(ofNewStack), "ofTargets": cellsOf(ofTargets), "ofAccount": cellsOf(ofAccount),
 	"ofSlots": cellsOf(ofSlots), "underLock": cellsOf(underLock), "ofApproval": cellsOf(ofApproval), "ofPolicies": cellsOf(ofPolicies),
 	"ofAssets": cellsOf(ofAssets), "ofMoves": cellsOf(ofMoves), "ofHistory": cellsOf(ofHistory), "ofDenials": cellsOf(ofDenials),
 	"ofReplay":  cellsOf(ofReplay),

@@ -51,6 +51,8 @@ type Lookups struct {
 	Attributes Attributes
 	// TypeSchemas describes the types that are registered in the account. Without it, such a type is unknown.
 	TypeSchemas Registry
+	// RegionalTypes finds the types that a region lacks. The sandbox has every type, and leaves it nil.
+	RegionalTypes RegionalTypes
 	// Inventory lists resources, for imports and rehearsals.
 	Inventory Inventory
 	// ExternalStacks reads the stacks of CloudFormation and of other accounts. Without it, a reference sees only this state bucket.

@@ -21,6 +21,12 @@ type Registry interface {
 	TypeSchema(ctx context.Context, account, region, typeName string) ([]byte, error)
 }
 
+// RegionalTypes finds out which of AWS's resource types a region has.
+type RegionalTypes interface {
+	// LacksType reports whether the region's registry responds that it has no such type. It sends one request, and does not retry it.
+	LacksType(ctx context.Context, account, region, typeName string) (bool, error)
+}
+
 // Types fetches the schemas that are not embedded in Slipway from the account's registry, with one request for each type. typeOf maps
 // logical IDs to types. A type that the account does not have either is left out, and the template's validation rejects it.
 func (g Gatherer) Types(ctx context.Context, in runlog.StackRef, typeOf map[string]string) (schema.Registered, diag.Diagnostics) {

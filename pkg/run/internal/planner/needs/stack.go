@@ -1,6 +1,7 @@
 package needs
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
@@ -8,6 +9,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/util/lazy"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/intrinsic"
+	"github.com/slipway-cdk/slipway/pkg/provider"
 )
 
 // stack adds what a deploy needs beside its resources.
@@ -48,6 +50,9 @@ func (c *collector) stack() {
 	}
 	if c.PrivateTypes {
 		need(anywhere(), "cloudformation:DescribeType", "cloudformation:GetResource") // The latter reads a new attribute.
+	}
+	if slices.ContainsFunc(c.Resources, func(r Resource) bool { return r.Route == provider.RouteCloudControl }) {
+		need(anywhere(), "cloudformation:DescribeType") // The plan checks that the region has the type.
 	}
 	if c.Macros {
 		need(c.stacks("cdkd-macro-expand-*"), "cloudformation:CreateChangeSet", "cloudformation:DeleteStack", "cloudformation:DescribeChangeSet", "cloudformation:GetTemplate")
