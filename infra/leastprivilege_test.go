@@ -174,7 +174,6 @@ var unrecorded = []struct{ principal, action, resource, why string }{
 	{"rollout", "s3:GetObject", "*/slipway/groups/*", "it finds the stacks that a deploy step prunes; the recording has no group"},
 	{"janitor", "sts:SetSourceIdentity", "*", "it recovers a run under the same session settings as the planner, whose call is recorded"},
 	{"rollout", "sts:SetSourceIdentity", "*", "it assumes roles with the same code as the planner, whose call is recorded"},
-	{"planner", "cloudformation:DescribeType", "*", "reads a schema that is newer than the embedded one; the recorded apps use nothing new"},
 	{"planner", "ecr:*", "*", "checks the repository of a container image, and looks for the image; the recording has no images"},
 	{"*", "s3:GetObject", "*/cdkd-bootstrap/*", "finds Slipway's own asset storage; the recorded control plane uses the CDK's"},
 	{"*", "s3:*", "*:slipway-responses-*", "uses the response bucket of another region as the recording uses the state bucket"},
