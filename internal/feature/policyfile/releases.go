@@ -55,7 +55,7 @@ func unknownTo(t Target, p admission.Policy, body []byte) diag.Diagnostics {
 	}
 	looseTimes := func(f freeze.Freeze) bool { return standardTime(f.From) != f.From || standardTime(f.Until) != f.Until }
 	if slices.ContainsFunc(p.Freezes, looseTimes) && !t.Unstored && version.Older(release, "0.11.0-dev") {
-		unknown = append(unknown, "times that are not in RFC 3339, which `slipway policy put` converts")
+		unknown = append(unknown, "times that are not in RFC 3339, which `slipway policy put FILE` converts")
 	}
 	// note records that the policy uses a key or value that was added in release 0.3.0.
 	note := func(used bool, name string) {
