@@ -12,7 +12,7 @@ import (
 // guardrailAdvice is the advice for a request that a service control policy denied. No IAM policy in the account can override such a
 // denial.
 const guardrailAdvice = "A service control policy of your organization denies this, so more IAM permissions won't help. Ask its administrators " +
-	"what it demands. Typical demands are a region, tags, a role path or a permissions boundary; docs/reference/service-control-policies.md says how to meet each."
+	"what it demands. Typical demands are a region, tags, a role path or a permissions boundary; docs/reference/organizations.md says how to meet each."
 
 // deniedByOrganization reports whether an AWS error message says that a service control policy denied the request
 // (https://docs.aws.amazon.com/IAM/latest/UserGuide/troubleshoot_access-denied.html).

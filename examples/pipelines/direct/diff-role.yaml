@@ -1,4 +1,4 @@
-Description: A role with which pull requests run slipway diff --direct. It reads state, and writes nothing. See docs/reviewing.md.
+Description: A role with which pull requests run slipway diff --direct. It reads state, and writes nothing. See docs/pipelines.md.
 
 Parameters:
   Issuer:

@@ -1,4 +1,4 @@
-# .github/workflows/diff.yml: what every pull request would change in production, with a role that can only read. See docs/reviewing.md.
+# .github/workflows/diff.yml: what every pull request would change in production, with a role that can only read. See docs/pipelines.md.
 # Variables of the repository: AWS_REGION, and DIFF_ROLE (the output of diff-role.yaml).
 # npm ci installs Slipway, which is a development dependency of the app.
 name: diff

@@ -66,7 +66,7 @@ func TestNoOtherPolicyOverridesTheDenials(t *testing.T) {
 }
 
 func TestTheLookupActionsAreThoseOfTheManual(t *testing.T) {
-	_, section, _ := strings.Cut(guidetest.Page(t, "docs/reference/read-permissions.md"), "| Lookup | Actions |\n|---|---|\n")
+	_, section, _ := strings.Cut(guidetest.Page(t, "docs/reference/permissions.md"), "| Lookup | Actions |\n|---|---|\n")
 	table, _, _ := strings.Cut(section, "\n\n")
 	var listed []string
 	for row := range strings.Lines(table) {
