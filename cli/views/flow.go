@@ -66,4 +66,7 @@ func (s *Streams) flowDiagnostic(code, what string, d rollout.Data) diag.Diagnos
 var nextForReason = map[string]string{
 	"com.gitlab.cd.reason.environment_not_found":         "Correct the name, or define the environment in the file of --environments.",
 	"com.gitlab.cd.reason.service_environment_not_found": "Add the environment to the environments that the flow lists.",
+
+	"com.slipway.reason.frozen": "The rollout does not continue by itself. Start it again after the freeze, " +
+		"or ask an administrator of the control plane for an exception.",
 }

@@ -35,6 +35,8 @@ const (
 	maxLine = 3000
 )
 
+const refusedByFreeze = "was refused by a freeze"
+
 // message is what people get from the topic.
 type message struct {
 	Subject string `json:"subject,omitempty"`
@@ -104,10 +106,21 @@ func (n *Notifier) failureMessage(e runlog.Event) message {
 		ending = "was rejected"
 	case e.Failure.HasCode(codes.ApprovalExpired):
 		ending = "was not approved in time"
+	case e.Failure.HasCode(codes.Frozen):
+		ending = refusedByFreeze
 	}
 	stacks := stacksOf(e)
-	lines := slices.Concat([]string{"Run " + e.RunID + " " + ending + ".", ""}, describe(e, stacks), reviewLines(e.Audit.Reviews))
+	lines := slices.Concat([]string{"Run " + e.RunID + " " + ending + ".", ""}, describe(e, stacks), reviewLines(e.Audit.Reviews), freezeLines(e.Failure))
 	return n.compose(titleOf(e, stacks)+" "+ending, append(lines, n.inBrowser(e.RunID)), "To see why, run:", "slipway runs show "+e.RunID)
+}
+
+// freezeLines names the freeze that has refused a run, if any. Unlike other errors, this one can't quote a value: it has only the names of
+// stacks, a time, and the reason that an administrator has written for all callers.
+func freezeLines(f *runlog.Failure) []string {
+	if !f.HasCode(codes.Frozen) {
+		return nil
+	}
+	return []string{"Freeze: " + texts.JoinNonEmpty(": ", f.Summary, f.Detail)}
 }
 
 // driftMessage is for a scheduled check, which has one stack.
@@ -134,6 +147,8 @@ func (n *Notifier) outcomeMessage(o announce.Outcome) message {
 		ending = "was cancelled"
 	case o.Reason == announce.ReasonRejected:
 		ending = "was rejected"
+	case o.Reason == codes.Frozen:
+		ending = refusedByFreeze
 	}
 	subject := "rollout " + o.Rollout + " " + ending
 	lines := []string{"Rollout " + o.Rollout + " " + ending + ".", ""}

@@ -91,6 +91,16 @@ func TestARejectionIsCalledARejection(t *testing.T) {
 	w.wantMessage(t, "Run Finished", "deploy of web was rejected", "Rejected by: AROAOPS:olivia\n")
 }
 
+func TestTheMessageAboutAFrozenUploadNamesTheFreeze(t *testing.T) {
+	w := newWorld()
+	e := w.event(runlog.RunFinished, runlog.ResultFailed, runlog.Audit{Principal: "inbox/ci"})
+	e.Failure = &runlog.Failure{Code: codes.Frozen, Summary: "stack web is frozen until 2027-01-11T09:00:00Z", Detail: "Winter sale"}
+
+	w.RunEvents(t.Context(), []runlog.Event{e})
+
+	w.wantMessage(t, "Run Finished", "deploy of web was refused by a freeze", "Freeze: stack web is frozen until 2027-01-11T09:00:00Z: Winter sale\n")
+}
+
 func TestOnlyDriftThatAScheduleHasFoundIsAnnounced(t *testing.T) {
 	w := newWorld()
 	check := func(by string, drifted int) runlog.Event {
@@ -111,6 +121,7 @@ func TestTheEndOfARolloutOrARevertIsAnnounced(t *testing.T) {
 		{announce.Outcome{Result: "SUCCEEDED"}, "Rollout Finished", "rollout r9 has succeeded"},
 		{announce.Outcome{Result: "FAILED", Reason: "alarm_fired"}, "Rollout Finished", "rollout r9 has failed"},
 		{announce.Outcome{Result: "FAILED", Reason: announce.ReasonRejected}, "Rollout Finished", "rollout r9 was rejected"},
+		{announce.Outcome{Result: "FAILED", Reason: codes.Frozen}, "Rollout Finished", "rollout r9 was refused by a freeze"},
 		{announce.Outcome{Result: "PARTIAL", Reason: announce.ReasonSuperseded}, "Rollout Finished", "rollout r9 was superseded"},
 		{announce.Outcome{Result: "FAILED", RevertedTo: "r8", Environment: "production"}, "Revert Finished", "revert of production has failed"},
 	} {

@@ -1,0 +1,20 @@
+package views
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
+	"github.com/slipway-cdk/slipway/internal/model/codes"
+	"github.com/slipway-cdk/slipway/pkg/rollout"
+)
+
+func TestARolloutThatAFreezeHasRefusedHasANextStep(t *testing.T) {
+	failure := rollout.Data{Reason: spec.Failf(codes.Frozen, "").Reason}
+
+	got := new(Streams).flowDiagnostic("rollout_failed", "the rollout has failed", failure)
+
+	if !strings.Contains(got.Next, "after the freeze") {
+		t.Errorf("the next step is %q", got.Next)
+	}
+}
