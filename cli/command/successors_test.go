@@ -90,3 +90,22 @@ func TestARevertNamesBothSidesOfAReplacement(t *testing.T) {
 		})
 	}
 }
+
+func TestARevertSaysThatTheEarlierVersionLacksAResource(t *testing.T) {
+	const topic = `"Topic": {"Type": "AWS::SNS::Topic"}`
+	const bucket = `"Files": {"Type": "AWS::S3::Bucket", "DeletionPolicy": "Retain", "Properties": {"BucketName": "files"}}`
+	w := newGroupWorld(t)
+	w.synth("Web", templateWith(topic))
+	w.release(0)
+	w.synth("Web", templateWith(topic, bucket))
+	w.expect(0, "deploy --yes")
+	w.synth("Web", templateWith(topic, bucket, `"Other": {"Type": "AWS::SNS::Topic"}`))
+	w.release(0)
+
+	out, _ := w.execute("rollout", "revert", "prod", "--until-approval")
+
+	const want = "Web.Files stops using AWS::S3::Bucket files, and the earlier version has no resource in its place"
+	if !strings.Contains(strings.Join(strings.Fields(out), " "), want) {
+		t.Errorf("the request lacks %q:\n%s", want, out)
+	}
+}

@@ -240,8 +240,8 @@ func (w *revertWalk) remembered() []string {
 	return ids
 }
 
-// leavesTable matches the request to switch back to an earlier table, which excuses no difference from the version.
-var leavesTable = regexp.MustCompile(`\S+ leaves \S+ \S+, which is in use`)
+// leavesTable matches the request to take a table out of use, which excuses no difference from the version.
+var leavesTable = regexp.MustCompile(`\S+ (leaves \S+ \S+, which is in use|stops using \S+ \S+,)`)
 
 func (w *revertWalk) revert() {
 	ids := w.remembered()

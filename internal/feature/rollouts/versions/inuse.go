@@ -58,7 +58,10 @@ func (s Current) abandoned(wanted map[Address]string, had map[resourceKey]int, a
 				continue
 			}
 			successor := cmp.Or(wanted[at], strings.Join(absent[resourcetype.Canonical(r.ResourceType)], " or "))
-			reason := fmt.Sprintf("%s leaves %s, which is in use, for %s", at, id, cmp.Or(successor, "nothing"))
+			reason := fmt.Sprintf("%s leaves %s, which is in use, for %s", at, id, successor)
+			if successor == "" {
+				reason = fmt.Sprintf("%s stops using %s, and the earlier version has no resource in its place", at, id)
+			}
 			if !brought {
 				earlier = append(earlier, reason)
 			} else if successor != "" {
