@@ -251,6 +251,7 @@ func (c *change) execute(ctx context.Context) error {
 		}
 	}
 	if c.flags.Detach && (!submitted || ctx.Err() == nil) {
+		c.reports.Detached = runID
 		return c.detached(ctx, runID)
 	}
 	if c.command == runlog.CommandDeploy {

@@ -84,6 +84,28 @@ func TestReportsOmitSecretsAndIncludeErrors(t *testing.T) {
 	p.file("plan.json").lacks("create")
 }
 
+func TestTheSummaryOfARolloutIsHeadedByItsStatus(t *testing.T) {
+	onGitHub(t)
+	p := newProject(t)
+	p.write("flow.json", `{"steps": [{"type": "approval"}, {"type": "deploy", "environment": "prod"}]}`)
+	p.write("places.json", `{"prod": {"account": "123456789012", "region": "us-east-1"}}`)
+	out, _ := p.piped(exitDone, "rollout run app/flow.json --environments app/places.json --app app --until-approval")
+	id := regexp.MustCompile(`\d{18}`).FindString(out.text)
+
+	p.piped(exitDone, "runs watch --until-approval --json "+id)
+
+	p.file("summary.md").has("### slipway runs watch: WAITING\n", "slipway runs show "+id).lacks("no changes")
+}
+
+func TestTheSummaryOfARollbackWithNothingToDoCountsNoPlan(t *testing.T) {
+	onGitHub(t)
+	p := newProject(t)
+
+	p.piped(exitDone, "rollback --yes")
+
+	p.file("summary.md").has("### slipway rollback\n").lacks("no changes")
+}
+
 func TestAnInvalidReportIsRejectedBeforeAnyWork(t *testing.T) {
 	t.Chdir(t.TempDir())
 	for flags, want := range map[string]string{

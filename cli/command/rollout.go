@@ -59,12 +59,13 @@ type rolloutClient struct {
 	plane   Plane
 	streams *views.Streams
 	clock   clock.Clock
+	reports *reports
 	// json is true if the command prints a JSON document.
 	json bool
 }
 
 func (b *backend) rollouts() rolloutClient {
-	return rolloutClient{plane: b.plane, streams: b.streams, clock: b.clock, json: b.json}
+	return rolloutClient{plane: b.plane, streams: b.streams, clock: b.clock, reports: &b.reports, json: b.json}
 }
 
 // takesRollout configures cmd to take a rollout as its argument.

@@ -93,6 +93,7 @@ func (rc rolloutClient) followRollout(ctx context.Context, r *views.RolloutDocum
 		}
 	}
 	rc.offerPlans(ctx, r)
+	rc.reports.Rollout = r
 	switch err := rc.streams.RolloutResult(r, rc.json); {
 	case err != nil || !r.Over() && r.Failure == nil:
 		return err

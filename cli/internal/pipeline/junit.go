@@ -85,7 +85,11 @@ func (r *Report) JUnit(w io.Writer, checkout fs.FS) error {
 		}
 	}
 	if len(doc.Suites)+own.Tests == 0 {
-		own.add(testCase{Name: "plan"})
+		only := testCase{Name: "plan"}
+		if r.Plans == nil {
+			only.Skipped = newVerdict(nothingToReport)
+		}
+		own.add(only)
 	}
 	if own.Tests > 0 {
 		doc.Suites = append(doc.Suites, own)

@@ -35,6 +35,10 @@ type Report struct {
 	Plans []plan.StackView
 	// Run is the header of the finished run. It is zero if the command did not follow a run to its end.
 	Run runlog.Header
+	// Detached is the ID of the run that the command has started and not waited for, if any.
+	Detached string
+	// Rollout is the rollout that the command has followed to its end or to an approval, if any. The report has none of its plans or runs.
+	Rollout *views.RolloutDocument
 	// Stacks has the result of each stack.
 	Stacks []views.Outcome
 	// Waited is the time from the start of this CLI command to the end of its run. It is 0 if the command only watched a run that was

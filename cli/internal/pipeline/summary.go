@@ -1,7 +1,6 @@
 package pipeline
 
 import (
-	"cmp"
 	"fmt"
 	"html"
 	"maps"
@@ -41,15 +40,7 @@ func (r *Report) markdown(room int, as style) string {
 		return ""
 	}
 	s := &summary{room: room - frameBytes}
-	switch {
-	case r.Run.RunID != "":
-		fmt.Fprintf(s, "\n### %s: %s\n\n<p>%s in %s, run %s</p>\n\n", r.Command, runlog.Ending(r.Run.Result, r.Run.Failure),
-			views.CountsLine(r.Run.Counts), views.Elapsed(cmp.Or(r.Waited, views.Duration(r.Run))), code(r.Run.RunID))
-	case r.Problems.HasErrors():
-		fmt.Fprintf(s, "\n### %s: FAILED\n\n", r.Command)
-	default:
-		fmt.Fprintf(s, "\n### %s: %s\n\n", r.Command, planview.CountRows(r.Plans))
-	}
+	s.WriteString(r.heading())
 	if r.Simulated {
 		s.WriteString("**This was simulated in a local sandbox, without AWS.**\n\n")
 	}

@@ -112,6 +112,9 @@ func (c *company) approvesTheNewerOfTwoMerges() {
 	if !strings.Contains(newer.summary, "Stack Prod-ShopSetting ("+c.prod) {
 		c.t.Errorf("the summary lacks the plan for production:\n%s", newer.summary)
 	}
+	if !strings.HasPrefix(newer.summary, "\n### slipway runs watch: NEEDS APPROVAL\n") {
+		c.t.Errorf("the summary is not headed by the rollout's status:\n%s", newer.summary)
+	}
 
 	c.actAsJob("shop-deploy")
 	c.says(1, "slipway runs approve --yes "+newer.run, "you may not review")
@@ -158,6 +161,7 @@ func (c *company) approvesNothingElseInGitHub() {
 		c.t.Error("the job has passed during a freeze")
 	}
 	c.printed("is frozen")
+	c.printed("Repeat this job after the freeze")
 
 	c.Run("slipway policy put kept.json --yes >/dev/null 2>&1")
 	if c.tryRolloutJob("result", "ROLLOUT="+m.rollout) {
@@ -167,6 +171,7 @@ func (c *company) approvesNothingElseInGitHub() {
 		c.t.Error("the job has passed after the request has expired")
 	}
 	c.printed("has expired")
+	c.printed("Re-run all jobs")
 	c.settingIs(text, 2)
 }
 
@@ -175,8 +180,8 @@ func (c *company) keepsTextAsText(summary string) {
 	if !strings.Contains(summary, "&lt;/pre&gt;&lt;b&gt;") {
 		c.t.Errorf("the summary lacks the escaped value:\n%s", summary)
 	}
-	if strings.Count(summary, "<") != 2 {
-		c.t.Errorf("the summary has more HTML than its <pre>:\n%s", summary)
+	if _, plan, _ := strings.Cut(summary, "<pre>"); strings.Count(plan, "<") != 1 {
+		c.t.Errorf("the plan has more HTML than its <pre>:\n%s", summary)
 	}
 	for line := range strings.Lines(c.Output) {
 		if strings.HasPrefix(strings.TrimSpace(line), "::") {
