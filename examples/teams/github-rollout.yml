@@ -1,15 +1,20 @@
-# .github/workflows/rollout.yml of one team. It replaces the jobs deploy and result of github.yml.
-# docs/control-plane/github-approvals.md is its guide.
+# .github/workflows/rollout.yml of one team. docs/control-plane/pipelines.md is its guide.
+# npm ci installs Slipway. With exec, and without npx, the signal of a cancelled job reaches it.
 name: rollout
 
 env:
   TEAM: web
   AWS_REGION: eu-west-1
   CONTROL: "111122223333"
+  # Pull requests use these two accounts. A merge uses those of environments.yaml.
+  DEVELOPMENT: "777788889999"
+  PRODUCTION: "444455556666"
   # Create and protect the environment slipway-approval before you set this to "true". GitHub would create it without any reviewer.
   APPROVE_IN_GITHUB: "false"
 
 on:
+  pull_request:
+    types: [opened, reopened, synchronize, closed]
   push:
     branches: [main]
   workflow_dispatch:
@@ -22,8 +27,46 @@ defaults:
     shell: bash
 
 jobs:
-  # Only this job runs the app's code. It keeps its concurrency group until the rollout has started, so that merges arrive in order.
+  diff:
+    # A fork gets no credentials.
+    if: github.event.pull_request.head.repo.full_name == github.repository && github.event.action != 'closed'
+    runs-on: ubuntu-latest
+    steps:
+      - uses: actions/checkout@v5
+        with: {persist-credentials: false}
+      - run: npm ci
+      - uses: aws-actions/configure-aws-credentials@v5
+        with:
+          role-to-assume: arn:aws:iam::${{ env.CONTROL }}:role/${{ env.TEAM }}-diff
+          aws-region: ${{ env.AWS_REGION }}
+      - run: node_modules/.bin/slipway diff --all --account "$PRODUCTION"
+
+  preview:
+    if: github.event.pull_request.head.repo.full_name == github.repository
+    concurrency: preview-${{ github.event.number }}
+    env:
+      NUMBER: ${{ github.event.number }}
+    runs-on: ubuntu-latest
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+          # The branch of a closed request may be gone.
+          ref: ${{ github.event.action == 'closed' && github.event.repository.default_branch || '' }}
+      - run: npm ci
+      - uses: aws-actions/configure-aws-credentials@v5
+        with:
+          role-to-assume: arn:aws:iam::${{ env.CONTROL }}:role/${{ env.TEAM }}-preview
+          aws-region: ${{ env.AWS_REGION }}
+      - if: github.event.action != 'closed'
+        run: exec node_modules/.bin/slipway deploy --all --account "$DEVELOPMENT" --preview "$TEAM-pr-$NUMBER" --expires 3d --prune --yes --full-wait --wait-for-lock 30m
+      - if: github.event.action == 'closed'
+        run: exec node_modules/.bin/slipway destroy --account "$DEVELOPMENT" --preview "$TEAM-pr-$NUMBER" --yes --wait-for-lock 30m
+
+  # Of a merge's jobs, only this one runs the app's code. It keeps its concurrency group until the rollout has started, so that merges
+  # arrive in order. For a pull request it is skipped, and so are the jobs that follow it.
   submit:
+    if: github.event_name != 'pull_request'
     concurrency: deploy
     outputs:
       rollout: ${{ steps.start.outputs.rollout }}
@@ -74,7 +117,10 @@ jobs:
       - id: plan
         run: |
           ./slipway runs watch --until-approval --json -- "$ROLLOUT" >rollout.json ||
-            jq -e '.failure.reason == "com.slipway.reason.superseded"' rollout.json
+            jq -e '.failure.reason == "com.slipway.reason.superseded"' rollout.json || {
+            echo "::error::To roll out again, choose 'Re-run all jobs'. This job only watches."
+            exit 1
+          }
           run=$(jq -r 'select(.runWait.for == "approval") | .runWait.runId' rollout.json)
           ./slipway runs show -- "${run:-$ROLLOUT}" 2>&1 | tee plan.txt
 
@@ -86,11 +132,13 @@ jobs:
           fi
 
   # GitHub starts this job once a reviewer of the environment has approved it. Only a job of that environment gets the role.
-  # It is in no concurrency group, so that the next merge can supersede the run meanwhile.
+  # It has a concurrency group of its own, so that the next merge can supersede the run meanwhile. That merge's job then cancels this one,
+  # which would otherwise wait 30 days for a reviewer, and fail.
   approve:
     needs: plan
     if: needs.plan.outputs.run != ''
     environment: slipway-approval
+    concurrency: {group: approve, cancel-in-progress: true}
     env:
       RUN: ${{ needs.plan.outputs.run }}
     runs-on: ubuntu-latest
@@ -113,9 +161,17 @@ jobs:
             if review --yes --comment "Approved in $JOB"; then exit 0; fi
           fi
 
-          # A freeze fails the job here. A run that no longer waits fails it too, unless it was superseded or has been deployed.
+          if jq -e '.error.code == "frozen"' review.json; then
+            echo "::error::Repeat this job after the freeze. If the request has expired by then, choose 'Re-run all jobs'."
+            exit 1
+          fi
+
+          # A run that no longer waits fails the job, unless it was superseded or has been deployed.
           jq -e '.error.code == "not_awaiting_approval"' review.json
-          ./slipway runs watch --json -- "$RUN" >result.json || jq -e '.error.code == "superseded"' result.json
+          ./slipway runs watch --json -- "$RUN" >result.json || jq -e '.error.code == "superseded"' result.json || {
+            echo "::error::To roll out again, choose 'Re-run all jobs'."
+            exit 1
+          }
 
   # This job does not need the job approve, because an approver can also use the command line.
   result:

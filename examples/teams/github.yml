@@ -1,4 +1,5 @@
-# .github/workflows/deploy.yml of one team. docs/control-plane/pipelines.md is its guide.
+# .github/workflows/deploy.yml of a team that deploys without a rollout. Use either this file or github-rollout.yml.
+# docs/control-plane/pipelines.md is its guide.
 # npm ci installs Slipway. With exec, and without npx, the signal of a cancelled job reaches it.
 name: deploy
 
@@ -83,6 +84,7 @@ jobs:
           aws-region: ${{ env.AWS_REGION }}
           # A deploy supersedes only those that have the same session name.
           role-session-name: main
+      # If the app has a Stage for each account, --account selects the right one.
       # This stops if the app may lose data. A developer then deploys that change to development, and repeats the job.
       - run: exec node_modules/.bin/slipway deploy --all --account "$DEVELOPMENT" --require-approval stateful --full-wait --wait-for-lock 30m
       - id: production

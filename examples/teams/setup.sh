@@ -15,7 +15,7 @@ execution_policy=arn:aws:iam::aws:policy/AdministratorAccess
 # The address that gets the control plane's alarms. Without one, they go to the approvers' topic.
 alarm_email=
 # Each line has a team's name, the prefixes of its stacks' names, its regions, its GitHub repository, and the word inbox if it needs one.
-# The word approve lets reviewers approve in GitHub. Protect the environment first, as docs/control-plane/github-approvals.md says.
+# The word approve lets reviewers approve in GitHub. Protect the environment first, as docs/control-plane/pipelines.md says.
 # Commas separate several prefixes or regions, as in "shop Dev-Shop,Prod-Shop eu-west-1,us-east-1 acme/shop".
 # Write the repository as the subject of its tokens has it, such as acme@123/web@456 for a new one.
 # That repository gets access to your accounts, so the placeholders are names that nobody can register.

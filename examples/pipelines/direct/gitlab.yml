@@ -15,6 +15,7 @@ deploy:
   rules:
     - if: $CI_COMMIT_BRANCH == $CI_DEFAULT_BRANCH
   # The ID token lasts as long as the job may, and a deploy may wait three hours for an ECS service before it rolls back.
+  # GitLab.com's hosted runners end every job after three hours, before that rollback. Use your own runner if you deploy such a service.
   timeout: 4h
   environment: production
   resource_group: production

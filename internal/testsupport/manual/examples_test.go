@@ -26,7 +26,7 @@ func TestTheGuidesForTeamsQuoteTheExamplePolicy(t *testing.T) {
 	}
 	policy = words(policy)
 	rule := regexp.MustCompile("```json\n([^`]*\"principals\"[^`]*)```")
-	for _, page := range []string{"access.md", "approvals.md", "pipelines.md", "github-approvals.md", "inboxes.md"} {
+	for _, page := range []string{"access.md", "approvals.md", "pipelines.md", "inboxes.md"} {
 		shown := rule.FindAllStringSubmatch(read(t, filepath.Join(root, "docs/control-plane", page)), -1)
 		if len(shown) == 0 {
 			t.Errorf("%s shows no rule", page)
