@@ -11,7 +11,7 @@ updates:
     groups:
       npm: { patterns: ["*"] }
   - package-ecosystem: pip
-    directories: [/examples/apps, /examples/functions, /infra, /pkg/emulators, /pkg/emulators/lint]
+    directories: [/examples/apps, /examples/functions, /infra, /internal/tools/site, /pkg/emulators, /pkg/emulators/lint]
     schedule: { interval: weekly }
   - package-ecosystem: github-actions
     directories: [/, /.github/actions/setup]
