@@ -24,7 +24,7 @@ func TestACommandLineIsReadAsTheCDKReadsIt(t *testing.T) {
 		"ls -ljd -ck=v":                                    "ls -l --json=true --long=true -c=k=v",
 		"import -m file -f":                                "import -m file",
 		"diff --yes --what -x":                             "diff --what -x",
-		"runs list --no-color --app x":                     "runs list --color=false --app",
+		"runs show --no-color --app x":                     "runs show --color=false --app",
 		"__complete deploy --method":                       "__complete deploy --method",
 		"deploy --execute=1":                               "--execute must be true or false",
 		"deploy --method prepare":                          "can't do what --method asks for",

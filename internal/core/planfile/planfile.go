@@ -18,6 +18,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/input"
 	"github.com/slipway-cdk/slipway/pkg/limits"
 	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
 )
 
@@ -114,6 +115,7 @@ func (f File) CheckAccount(account string) error {
 // cause of each stack. Stacks with the same cause share one diagnostic.
 func (f File) CheckFresh(now []plan.StackView) error {
 	var diags diag.Diagnostics
+	positions := map[plancheck.Difference]int{}
 	others := map[int][]string{}
 	names := planaddrs.Set(f.Plan)
 	found := plancheck.Beyond(plancheck.Approval{Stacks: plancheck.Stacks(f.Plan)}, plancheck.Stacks(now), plancheck.Saved)
@@ -122,15 +124,20 @@ func (f File) CheckFresh(now []plan.StackView) error {
 			continue
 		}
 
-		why := whyStale(d)
-		same := slices.IndexFunc(diags, func(other diag.Diagnostic) bool { return other.Detail == why && other.LogicalID == "" })
-		if same >= 0 && d.LogicalID == "" {
+		cause := d
+		cause.Stack.Name = ""
+		if d.Kind != plancheck.AddedStack { // Only that cause names the account and the region.
+			cause.Stack = runlog.StackRef{}
+		}
+		if same, reported := positions[cause]; reported && d.LogicalID == "" {
 			others[same] = append(others[same], names.Label(d.Stack))
 			continue
 		}
+
+		positions[cause] = len(diags)
 		diags = append(diags, diag.Diagnostic{
 			Severity: diag.Error, Code: codes.StalePlan, Stack: d.Stack.Name, Account: names.Account(d.Stack), LogicalID: d.LogicalID,
-			Summary: "the plan is stale", Detail: why, Next: planAgain,
+			Summary: "the plan is stale", Detail: whyStale(d), Next: planAgain,
 		})
 	}
 
