@@ -216,7 +216,7 @@ var documents = map[string]struct {
 	"checks":    {views.DoctorDocument{}, []string{"doctor"}},
 	"flow":      {views.FlowDocument{}, []string{"rollout validate"}},
 	"program":   {views.ProgramDocument{}, []string{"rollout assemble"}},
-	"rollouts":  {[]eventlog.Summary{}, []string{"rollout list"}},
+	"rollouts":  {[]eventlog.Listed{}, []string{"rollout list"}},
 	"rollout": {views.RolloutDocument{}, []string{"rollout run", "rollout show", "rollout watch", "rollout approve", "rollout reject", "rollout cancel", "rollout retry", "rollout revert",
 		"runs show", "runs watch", "runs approve", "runs reject", "cancel"}},
 	"deployed": {[]versions.Deployed{}, []string{"rollout list"}}, // `rollout list --versions` prints this document

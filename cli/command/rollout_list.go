@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -10,6 +11,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/board"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/eventlog"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 )
@@ -25,9 +27,10 @@ func newRolloutList(inv *invocation) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "list",
 		Aliases: []string{"ls"},
-		Short:   "List the rollouts, and the version in each environment",
-		Long: `List shows the rollouts with their status, newest first, and then which version each environment has. A version has the ID
-of the rollout that synthesized it. With --json, list prints the rollouts, and with --versions --json the environments.`,
+		Short:   "List the rollouts, and show where each app is on its way to production",
+		Long: `List shows the rollouts, newest first, and then the board. The board has each app's commit in each environment, the newer
+versions that wait or have failed, and the current and coming freezes. --versions lists the versions instead, with the IDs that
+"slipway rollout revert --to" takes. With --json, list prints the rollouts, and with --versions --json the versions.`,
 		Example: `  slipway rollout list --limit 5 --local
   slipway rollout list --versions --json --local`,
 		Args:              noArguments,
@@ -58,21 +61,31 @@ func runRolloutList(ctx context.Context, inv *invocation, f *rolloutListFlags) (
 	if err != nil {
 		return fmt.Errorf("listing the rollouts: %w", err)
 	}
-	if err := inv.streams.Rollouts(list, inv.json); err != nil || inv.json || b.plane.Capabilities().RolloutQueries == nil {
-		return err
+	if inv.json {
+		return views.WriteJSON(inv.streams.Out, list)
 	}
-	deployed, err := b.plane.Capabilities().RolloutQueries.Versions(ctx)
-	if err != nil {
-		inv.streams.Diagnostics(diag.Diagnostics{{
-			Severity: diag.Warning, Code: "versions_unreadable", Summary: "the versions of the environments can't be read",
-			Detail: err.Error(),
-		}})
-	} else if len(deployed) > 0 {
-		inv.streams.Text("")
-		defer b.rollouts().noteLimitedVersions()
-		return inv.streams.Versions(deployed, false)
-	}
+	b.rollouts().printBoard(ctx, list)
 	return nil
+}
+
+// printBoard prints the list of rollouts and the board. The list needs no admission rule, so a board that can't be read is only a warning.
+func (rc rolloutClient) printBoard(ctx context.Context, list []eventlog.Listed) {
+	c := rc.plane.Capabilities()
+	var shown board.Board
+	var err error
+	if c.RolloutBoard != nil && len(list) > 0 {
+		shown, err = c.RolloutBoard(ctx)
+	}
+
+	rc.streams.RolloutBoard(list, shown, cmp.Or(c.Clock, rc.clock).Now())
+	switch {
+	case err != nil:
+		rc.streams.Diagnostics(diag.Diagnostics{{
+			Severity: diag.Warning, Code: "versions_unreadable", Summary: "the versions of the environments can't be read", Detail: err.Error(),
+		}})
+	case len(shown.Tables) > 0:
+		rc.noteLimitedVersions()
+	}
 }
 
 func (rc rolloutClient) listVersions(ctx context.Context) error {
@@ -95,12 +108,12 @@ func (rc rolloutClient) noteLimitedVersions() {
 	}
 }
 
-func (rc rolloutClient) newestRollouts(ctx context.Context, limit int) ([]eventlog.Summary, error) {
+func (rc rolloutClient) newestRollouts(ctx context.Context, limit int) ([]eventlog.Listed, error) {
 	ids, err := eventlog.Log{Store: rc.plane.Log()}.IDs(ctx)
 	if err != nil {
 		return nil, err
 	}
-	list := make([]eventlog.Summary, min(len(ids), limit))
+	list := make([]eventlog.Listed, min(len(ids), limit))
 	var reading errgroup.Group
 	reading.SetLimit(8)
 	for i := range list {
@@ -110,7 +123,7 @@ func (rc rolloutClient) newestRollouts(ctx context.Context, limit int) ([]eventl
 			if err == nil {
 				err = errors.Join(notePaused(ctx, rc.plane, r), noteRunWait(ctx, rc.plane, r))
 			}
-			list[i] = r.Summary
+			list[i] = eventlog.ListedOf(r.Summary, r.Events)
 			return err
 		})
 	}

@@ -54,7 +54,7 @@ func TestAFailedRevertSwitchesBackToThePresentTable(t *testing.T) {
 		w.broken("the revert has not failed, although the name of its topic is taken")
 	}
 	w.wantTable(w.second)
-	if !strings.Contains(w.succeed("rollout", "list"), "INCOMPLETE") {
+	if !strings.Contains(w.succeed("rollout", "list"), "a revert has failed") {
 		w.broken("the list does not show that the revert has failed")
 	}
 	w.succeed("destroy", "--yes", "--app", other)

@@ -7,10 +7,12 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/core/audit"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/board"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/eventlog"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/versions"
 	"github.com/slipway-cdk/slipway/internal/model/codes"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/rollout"
@@ -50,9 +52,14 @@ func (s *Streams) Rollouts(list []eventlog.Summary, asJSON bool) error {
 	if asJSON {
 		return WriteJSON(s.Out, list)
 	}
+	s.RolloutBoard(collections.Map(list, func(r eventlog.Summary) eventlog.Listed { return eventlog.Listed{Summary: r} }), board.Board{}, time.Time{})
+	return nil
+}
+
+func (s *Streams) rolloutTable(list []eventlog.Listed) {
 	if len(list) == 0 {
 		s.Notice("There are no rollouts.")
-		return nil
+		return
 	}
 	var rows [][]string
 	for _, r := range list {
@@ -61,16 +68,14 @@ func (s *Streams) Rollouts(list []eventlog.Summary, asJSON bool) error {
 		if eventlog.HasReason(r.Failure, codes.Superseded) {
 			where += " (superseded)"
 		}
-		rows = append(rows, []string{r.ID, r.Flow, r.Caller, formatTime(r.StartedAt), statusOf(r), where})
+		stacks := cmp.Or(texts.FirstFew(r.Stacks, maxListedStacks), "-")
+		rows = append(rows, []string{r.ID, r.Flow, stacks, cmp.Or(r.Requester, r.Caller), formatTime(r.StartedAt), statusOf(r.Summary), where})
 	}
-	s.table([]string{"rollout", "flow", "by", "started", "status", "at"}, rows, "started", "status")
-	for _, r := range list {
-		if r.RunWait != nil {
-			s.Notice("Rollout %s: %s", r.ID, r.RunWait.Sentence())
-		}
-	}
-	return nil
+	s.table([]string{"rollout", "flow", "stacks", "by", "started", "status", "at"}, rows, "started", "status")
 }
+
+// maxListedStacks limits how many stacks a line of the list of rollouts names.
+const maxListedStacks = 2
 
 func statusOf(r eventlog.Summary) string {
 	if r.Paused {

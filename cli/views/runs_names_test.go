@@ -3,8 +3,10 @@ package views
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/board"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/eventlog"
 	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -36,7 +38,10 @@ func TestARolloutShowsThatItsRunNeedsAnApproval(t *testing.T) {
 	r.RunWait = &eventlog.RunWait{RunID: "r1", Environment: "production", For: runlog.ForApproval, Reason: "an approver can run `slipway runs approve r1`"}
 	for name, show := range map[string]func(*Streams) error{
 		"show": func(s *Streams) error { return s.Rollout(r, false) },
-		"list": func(s *Streams) error { return s.Rollouts([]eventlog.Summary{r.Summary}, false) },
+		"list": func(s *Streams) error {
+			s.RolloutBoard([]eventlog.Listed{{Summary: r.Summary}}, boardWith(board.Activity{Rollout: r.ID, State: board.Deploying}), time.Time{})
+			return nil
+		},
 	} {
 		var out strings.Builder
 		err := show(&Streams{Out: Stream{Writer: &out}, Err: Stream{Writer: &out}})

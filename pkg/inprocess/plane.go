@@ -159,6 +159,7 @@ func (p *Plane) Capabilities() plane.Capabilities {
 		r := p.rollouts()
 		c.Rollouts = r
 		c.RolloutQueries = rolloutQueries{r.Engine}
+		c.RolloutBoard = r.board
 		c.RolloutPaused = r.Paused
 	}
 	return c

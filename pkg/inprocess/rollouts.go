@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/board"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/durable"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/isolated"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
@@ -106,6 +107,11 @@ func (q rolloutQueries) Plans(ctx context.Context, id string) (spec.Review, erro
 
 func (q rolloutQueries) Versions(ctx context.Context) ([]versions.Deployed, error) {
 	return q.engine.Versions(ctx, anyStack)
+}
+
+// board implements plane.Capabilities.RolloutBoard. It has no freezes, because they bind only the requests to a control plane.
+func (r rollouts) board(ctx context.Context) (board.Board, error) {
+	return r.Board(ctx, board.Viewer{Paused: r.Paused})
 }
 
 // Attend implements plane.Rollouts.

@@ -9,6 +9,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/core/approval"
 	"github.com/slipway-cdk/slipway/internal/core/audit"
 	"github.com/slipway-cdk/slipway/internal/feature/functionlogs"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/board"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/internal/feature/stacklist"
 	"github.com/slipway-cdk/slipway/internal/feature/stackview"
@@ -101,6 +102,9 @@ type Capabilities struct {
 	Rollouts Rollouts
 	// RolloutQueries reads the plans and deployed versions of rollouts. It is nil for a control plane of release 0.2.0.
 	RolloutQueries RolloutQueries
+	// RolloutBoard returns where each app that the caller may see is on its way to production. It is nil if RolloutQueries is nil. On a
+	// control plane, each call starts a Step Functions execution.
+	RolloutBoard func(ctx context.Context) (board.Board, error)
 	// LatestRollout returns the ID of the newest rollout with a stack that the caller's admission rules cover, or "" if there is none. It is
 	// set only for a control plane. One of release 0.9.0 or earlier returns an error.
 	LatestRollout func(ctx context.Context) (string, error)

@@ -133,6 +133,7 @@ func (p *Plane) Capabilities() plane.Capabilities {
 		c.Rollouts = rollouts{p}
 		if p.Protocol > 0 {
 			c.RolloutQueries = rollouts{p}
+			c.RolloutBoard = rollouts{p}.board
 			c.LatestRollout = rollouts{p}.latest
 		}
 	}

@@ -3,6 +3,7 @@ package remote
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 	"sync"
@@ -11,6 +12,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/aws/descriptor"
 	"github.com/slipway-cdk/slipway/internal/core/option"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/board"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/eventlog"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/versions"
@@ -165,6 +167,25 @@ func (r rollouts) Plans(ctx context.Context, id string) (request spec.Review, er
 func (r rollouts) Versions(ctx context.Context) (list []versions.Deployed, err error) {
 	err = r.query(ctx, spec.Message{Query: spec.QueryVersions}, &list)
 	return list, err
+}
+
+// board implements plane.Capabilities.RolloutBoard. If the control plane lacks the query, board builds what the versions and the run log
+// can supply.
+func (r rollouts) board(ctx context.Context) (b board.Board, err error) {
+	p := r.plane
+	if !version.Older(p.release, "0.11.0-dev") {
+		// A build between two releases may lack the query too.
+		err = r.query(ctx, spec.Message{Query: spec.QueryBoard}, &b)
+		if refusal, ok := errors.AsType[diag.Diagnostics](err); !ok || len(refusal) == 0 || refusal[0].Code != "invalid_submission" {
+			return b, err
+		}
+	}
+
+	deployed, err := r.Versions(ctx)
+	if err != nil {
+		return b, err
+	}
+	return board.Read(ctx, board.Source{Log: eventlog.Log{Store: p.Runs}, Versions: deployed, Partial: true, Now: p.Clock.Now()})
 }
 
 // latest implements plane.Capabilities.LatestRollout.

@@ -132,6 +132,21 @@ func TestPlansAndReadsWorkDuringAFreeze(t *testing.T) {
 	})
 }
 
+func TestAPlanWarnsOfAComingFreezeThatRefusesNothingYet(t *testing.T) {
+	inCompany(t, 1000, anyCommand, func(c *company) {
+		from := time.Now().Add(25 * time.Hour).Format(time.RFC3339)
+		c.freeze(freeze.Freeze{From: from, Until: "2999-01-01T00:00:00Z"})
+		early := c.succeeds(c.request(ann, "web", two("one"), planOfDeploy))
+		equal(c, false, warnsOfFreeze(early.Diagnostics), "the plan warns more than a day ahead: %v")
+
+		time.Sleep(2 * time.Hour)
+		planned := c.succeeds(c.request(ann, "web", two("one"), planOfDeploy))
+		warning := string(encoded(planned.Diagnostics))
+		equal(c, true, strings.Contains(warning, "stack web will be frozen from "+from+" until 2999-"), "the plan names the freeze's times: %v")
+		c.succeeds(c.requestDeploy(ann, "web", two("one")))
+	})
+}
+
 func TestAWaitingRunCanBeApprovedOnlyAfterTheFreeze(t *testing.T) {
 	inCompany(t, 1000, guardedBy(byOps), func(c *company) {
 		id := c.waiting(c.requestDeploy(ann, "web", two("one"))).RunID

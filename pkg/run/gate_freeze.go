@@ -28,12 +28,12 @@ func (e *Engine) refuseIfFrozen(ctx context.Context, h runlog.Header, req reques
 	return e.refuseAtGate(ctx, h, why)
 }
 
-// warnOfFreeze returns the warning of a plan run whose command a freeze would refuse now.
+// warnOfFreeze returns the warning of a plan run whose command a freeze would refuse now, or within a day.
 func (e *Engine) warnOfFreeze(ctx context.Context, req request.Request) (diag.Diagnostics, error) {
 	req.Command = req.Of
-	frozen, err := freeze.Find(ctx, e.Objects, e.Clock, req)
+	warning, err := freeze.Warn(ctx, e.Objects, e.Clock, req)
 	if err != nil {
 		return runstore.AsDiagnostics(err)
 	}
-	return frozen.Diagnostics(diag.Warning, "The control plane refuses this "+string(req.Of)+" until then."), nil
+	return warning, nil
 }

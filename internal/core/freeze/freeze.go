@@ -125,6 +125,27 @@ func (l List) Match(requester string, stacks []runlog.StackRef, now time.Time) *
 	return found
 }
 
+// warningTime is how long before its beginning plans warn of a freeze.
+const warningTime = 24 * time.Hour
+
+// next returns the first freeze that will keep a requester from changing any of the stacks, if it begins within warningTime.
+func (l List) next(requester string, stacks []runlog.StackRef, now time.Time) *Match {
+	var found *Match
+	last := now.Add(warningTime)
+	for _, f := range l {
+		from, _ := Period(f)
+		if !from.After(now) || from.After(last) {
+			continue
+		}
+
+		if m := (List{f}).Match(requester, stacks, from); m != nil {
+			found = m
+			last = from
+		}
+	}
+	return found
+}
+
 // Refusal returns the error of a request for frozen stacks. It returns nil if m is nil.
 func (m *Match) Refusal() diag.Diagnostics {
 	return m.Diagnostics(diag.Error, "Nothing was changed. Try again after that time, or ask an administrator of the control plane for an exception. "+
@@ -139,13 +160,24 @@ func (m *Match) Diagnostics(severity diag.Severity, next string) diag.Diagnostic
 	if m == nil {
 		return nil
 	}
+	verb := "is"
+	if len(m.names()) > 1 {
+		verb = "are"
+	}
+	return m.diagnostics(severity, verb+" frozen", next)
+}
 
-	names := collections.SortUnique(collections.Map(m.Frozen, func(s runlog.StackRef) string { return state.OutermostStack(s.Name) }))
-	subject := "stack " + names[0] + " is"
+func (m *Match) names() []string {
+	return collections.SortUnique(collections.Map(m.Frozen, func(s runlog.StackRef) string { return state.OutermostStack(s.Name) }))
+}
+
+func (m *Match) diagnostics(severity diag.Severity, predicate, next string) diag.Diagnostics {
+	names := m.names()
+	subject := "stack " + names[0]
 	if len(names) > 1 {
-		subject = "stacks " + texts.FirstFew(names, maxNamedStacks) + " are"
+		subject = "stacks " + texts.FirstFew(names, maxNamedStacks)
 	}
 	return diag.Diagnostics{{
-		Severity: severity, Code: codes.Frozen, Summary: subject + " frozen until " + m.Until, Detail: state.Printable(m.Reason), Next: next,
+		Severity: severity, Code: codes.Frozen, Summary: subject + " " + predicate + " until " + m.Until, Detail: state.Printable(m.Reason), Next: next,
 	}}
 }

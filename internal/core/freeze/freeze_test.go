@@ -120,3 +120,32 @@ func TestOnlyRequestsThatChangeNothingOrGoBackAreExempt(t *testing.T) {
 		})
 	}
 }
+
+func TestAPlanWarnsOfAFreezeThatBeginsWithinADay(t *testing.T) {
+	const (
+		tomorrow = "2027-01-05T12:00:00Z"
+		end      = "2027-01-11T09:00:00Z"
+	)
+	for name, test := range map[string]struct {
+		list List
+		want string
+	}{
+		"in a day":            {List{{From: tomorrow, Until: end}}, tomorrow},
+		"a second later":      {List{{From: "2027-01-05T12:00:01Z", Until: end}}, ""},
+		"the earlier of two":  {List{{From: evening, Until: tomorrow}, {From: tomorrow, Until: end}}, evening},
+		"one that has ended":  {List{{From: "2027-01-03T12:00:00Z", Until: noon}}, ""},
+		"of another stack":    {List{{From: evening, Until: end, Stacks: []string{"*-dev"}}}, ""},
+		"with an exempt role": {List{{From: evening, Until: end, Except: []string{"AROADEV:*"}}}, ""},
+		"after an exempt one": {List{{From: evening, Until: end, Except: []string{ann}}, {From: tomorrow, Until: end}}, tomorrow},
+	} {
+		t.Run(name, func(t *testing.T) {
+			got := ""
+			if m := test.list.next(ann, []runlog.StackRef{prod}, now); m != nil {
+				got = m.From
+			}
+			if got != test.want {
+				t.Errorf("it warns of the freeze from %q, want %q", got, test.want)
+			}
+		})
+	}
+}

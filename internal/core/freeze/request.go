@@ -58,15 +58,39 @@ func Find(ctx context.Context, objects objectstore.Store, clk clock.Clock, req r
 		return nil, nil
 	}
 
-	list, err := read(ctx, objects)
+	list, err := Read(ctx, objects)
 	if err != nil {
 		return nil, err
 	}
 	return list.Match(Requester(req), Stacks(req), clk.Now()), nil
 }
 
-// read returns the freezes of the stored admission policy. It ignores the other fields, because package admission imports the engine.
-func read(ctx context.Context, objects objectstore.Store) (List, error) {
+// Warn returns the warning for the plan of a request that a freeze would refuse now, or else within a day. Its errors are those of Find.
+func Warn(ctx context.Context, objects objectstore.Store, clk clock.Clock, req request.Request) (diag.Diagnostics, error) {
+	if Exempt(req) {
+		return nil, nil
+	}
+
+	list, err := Read(ctx, objects)
+	if err != nil {
+		return nil, err
+	}
+
+	now := clk.Now()
+	refuses := "The control plane refuses this " + string(req.Command)
+	if current := list.Match(Requester(req), Stacks(req), now); current != nil {
+		return current.Diagnostics(diag.Warning, refuses+" until then."), nil
+	}
+
+	coming := list.next(Requester(req), Stacks(req), now)
+	if coming == nil {
+		return nil, nil
+	}
+	return coming.diagnostics(diag.Warning, "will be frozen from "+coming.From, refuses+" in that time, even if it was approved earlier."), nil
+}
+
+// Read returns the freezes of the stored admission policy. It ignores the other fields, because package admission imports the engine.
+func Read(ctx context.Context, objects objectstore.Store) (List, error) {
 	obj, err := objects.Get(ctx, layout.PolicyKey)
 	if errors.Is(err, objectstore.ErrNotFound) {
 		return nil, nil

@@ -22,7 +22,7 @@
 //   - revert.go: returning environments to an earlier version. records.go stores which versions each stack has had, and restore.go finds
 //     their resources. reverted.go warns a rollout whose earlier stage has been reverted. failures.go says which failures cause a revert.
 //   - outbox.go: delivering events to the run log and the receiver. callback.go has the receiver's format.
-//   - begin.go, commands.go: starting, approving and cancelling a rollout. rank.go orders rollouts.
+//   - begin.go, commands.go: starting, approving and cancelling a rollout. rank.go orders rollouts. board.go reads the board.
 //   - runner.go: assigning, parking and waking executions. executor.go runs them in this process.
 //   - localsite.go: what a rollout may do with --local and --direct. Package hosted has the same for a control plane.
 package durable

@@ -55,12 +55,16 @@ type Event struct {
 	Trigger string       `json:"trigger,omitempty"`
 	Result  string       `json:"result,omitempty"`
 	By      string       `json:"by,omitempty"`
+	// ByARN is the ARN of the role or user in By, if the admission policy names it.
+	ByARN string `json:"byArn,omitempty"`
 	// Version is the ID of the rollout whose cloud assembly is deployed.
 	Version string `json:"versionId,omitempty"`
 	// Until is when an approval request expires.
 	Until time.Time `json:"until,omitzero"`
 	// Steps lists the steps that the rollout will run. It is set only in a rollout's first event.
 	Steps []rollout.Data `json:"steps,omitempty"`
+	// Environments lists the rollout's environments in order, with their stacks. It is set only in a rollout's first event.
+	Environments []Environment `json:"environments,omitempty"`
 	// Sequence is the sort key for listing rollouts. It is set only in a rollout's first event.
 	Sequence string `json:"sequence,omitempty"`
 	// Commit and Subject describe the git commit of the version. Only the first event has them.

@@ -91,21 +91,15 @@ func (l Log) IDs(ctx context.Context) ([]string, error) {
 // LatestOfRole returns the ID of the newest rollout that any session of a principal's role has started on a control plane, or "" if there is
 // none. principal is an aws:userid.
 func (l Log) LatestOfRole(ctx context.Context, principal string) (string, error) {
-	entries, err := l.Store.Events(ctx, index, "")
+	entries, err := l.Index(ctx)
 	if err != nil {
 		return "", err
 	}
 
 	role, _, _ := strings.Cut(principal, ":")
-	for _, entry := range slices.Backward(entries) {
-		var started Event
-		if err := spec.Documents.Decode("the start of rollout "+entry.ChildRun, []byte(entry.Message), &started); err != nil {
-			return "", err
-		}
-		// The caller reads "NAME as PRINCIPAL", and only its last word is verified.
-		theirs, _, _ := strings.Cut(started.By[strings.LastIndexByte(started.By, ' ')+1:], ":")
-		if theirs == role {
-			return entry.ChildRun, nil
+	for _, entry := range entries {
+		if theirs, _, _ := strings.Cut(entry.Principal(), ":"); theirs == role {
+			return entry.ID, nil
 		}
 	}
 	return "", nil

@@ -42,6 +42,28 @@ func (l Log) RunWait(ctx context.Context, events []Event) (found *RunWait, _ err
 	return found, nil
 }
 
+// CurrentRuns returns the runs of a rollout's current step or revert that exist, the newest first. For is empty if a run does not wait.
+// Unlike RunWait, it reads only the header of each deployment, and so misses the wait of a single stack.
+func (l Log) CurrentRuns(ctx context.Context, events []Event) (runs []RunWait, _ error) {
+	for _, e := range currentRuns(events) {
+		h, err := l.Store.Header(ctx, e.Run)
+		if errors.Is(err, runlog.ErrNotFound) { // The event precedes the run.
+			continue
+		}
+		if err != nil {
+			return nil, fmt.Errorf("reading run %s: %w", e.Run, err)
+		}
+
+		run := RunWait{RunID: e.Run, Environment: e.Data.Environment}
+		if h.Waiting != nil && h.Status != runlog.StatusClosed {
+			run.For = h.Waiting.Kind()
+			run.Reason = h.Waiting.Reason
+		}
+		runs = append(runs, run)
+	}
+	return runs, nil
+}
+
 // OpenOperations returns the open operations of the runs of a rollout's current step or revert. It leaves out a run that can't be read.
 func (l Log) OpenOperations(ctx context.Context, events []Event) (open []waits.Wait) {
 	for _, e := range currentRuns(events) {

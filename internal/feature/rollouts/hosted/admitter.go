@@ -62,7 +62,7 @@ func (d Admitter) admit(ctx context.Context, key string) error {
 	case err != nil:
 	case m.Version != spec.Documents.Newest:
 		err = unreadable(fmt.Sprintf("its version is %d, and this control plane reads version %d", m.Version, spec.Documents.Newest))
-	case !spec.ValidID(m.Rollout) && m.Query != spec.QueryVersions && m.Query != spec.QueryLatest:
+	case !spec.ValidID(m.Rollout) && m.Query != spec.QueryVersions && m.Query != spec.QueryLatest && m.Query != spec.QueryBoard:
 		err = unreadable("it names no rollout")
 	case m.Query != "":
 		return d.respond(ctx, grant, key, m)
@@ -94,6 +94,8 @@ func (d Admitter) respond(ctx context.Context, grant *admission.Grant, key strin
 	switch m.Query {
 	case spec.QueryVersions:
 		response, err = d.Engine.Versions(ctx, grant.Covers)
+	case spec.QueryBoard:
+		response, err = d.board(ctx, grant)
 	case spec.QueryLatest:
 		response, err = d.Engine.Latest(ctx, grant.Covers)
 	case spec.QueryPlans:

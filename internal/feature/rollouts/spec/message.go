@@ -17,8 +17,7 @@ type Message struct {
 	Sealed   []byte    `json:"sealed,omitempty"`
 	Decision *Decision `json:"decision,omitempty"`
 	Cancel   bool      `json:"cancel,omitempty"`
-	// Query is QueryPlans, QueryVersions or QueryLatest. The control plane stores its response under the ID of this message, where the
-	// caller can read it.
+	// Query is one of the constants below. The control plane stores its response under the ID of this message, where the caller can read it.
 	Query string `json:"query,omitempty"`
 }
 
@@ -27,4 +26,5 @@ const (
 	QueryPlans    = "plans"
 	QueryVersions = "versions"
 	QueryLatest   = "latest"
+	QueryBoard    = "board"
 )

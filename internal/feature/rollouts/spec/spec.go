@@ -182,6 +182,8 @@ type Origin struct {
 	OwnStorage bool `json:"ownStorage,omitempty"`
 	// Upload is the S3 key to which the caller uploaded the request for this rollout. The key proves the caller's identity.
 	Upload string `json:"upload,omitempty"`
+	// CallerARN is the ARN of the caller's IAM role or user, if a control plane's admission policy names it.
+	CallerARN string `json:"callerArn,omitempty"`
 	// Assembly is the digest of the cloud assembly's archive.
 	Assembly string `json:"assembly,omitempty"`
 	// Images maps the ID of each image asset to the digest of its manifest.

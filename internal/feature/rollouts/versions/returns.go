@@ -16,7 +16,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-const seeList = "`slipway rollout list` shows the versions of each environment."
+const seeList = "`slipway rollout list --versions` shows the versions of each environment."
 
 // InEnvironment returns the stacks of one app in an environment. Stacks belong to the same app if their records have the same App field or
 // share a version. If several apps have an environment with that name, only those with a covered stack count. If that leaves several,

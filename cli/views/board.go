@@ -1,0 +1,234 @@
+package views
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/charmbracelet/x/ansi"
+
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/board"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/eventlog"
+	"github.com/slipway-cdk/slipway/internal/util/collections"
+	"github.com/slipway-cdk/slipway/internal/util/texts"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+)
+
+const (
+	// maxBoardStacks limits how many stacks a row or a sentence of the board names.
+	maxBoardStacks = 6
+	// stacksColumnWidth is the width at which the names of an app's stacks continue in the next line.
+	stacksColumnWidth = 32
+)
+
+// RolloutBoard prints a list of rollouts, and below it the board: where each app is on its way to production, the freezes, and the commands
+// that let a rollout continue.
+func (s *Streams) RolloutBoard(list []eventlog.Listed, b board.Board, now time.Time) {
+	s.rolloutTable(list)
+	for _, t := range b.Tables {
+		s.Text("")
+		s.boardTable(t, now)
+	}
+
+	if len(b.Freezes) > 0 {
+		s.Text("")
+	}
+	for _, f := range b.Freezes {
+		s.Out.printWrapped(Clean(freezeSentence(f)), 2)
+	}
+
+	for _, t := range b.Tables {
+		for _, app := range t.Apps {
+			s.adviseOn(app)
+		}
+	}
+	s.rolloutWaits(list, b)
+	if b.Partial && len(b.Tables) > 0 {
+		s.Notice("This control plane does not report freezes, or rollouts that have not deployed anything. `slipway bootstrap` upgrades it.")
+	}
+}
+
+// boardTable prints one column for each environment. If the columns don't fit, it prints each app's environments below each other.
+func (s *Streams) boardTable(t board.Table, now time.Time) {
+	environments := collections.Map(t.Environments, Clean)
+	rows := [][]string{append([]string{"STACKS"}, environments...)}
+	for _, app := range t.Apps {
+		columns := [][]string{stacksColumn(app.Stacks)}
+		for _, cell := range app.Cells {
+			columns = append(columns, s.cellLines(cell, now))
+		}
+		rows = append(rows, sideBySide(columns)...)
+	}
+
+	starts := columnStarts(rows, 0)
+	width := s.Out.Width()
+	if width == 0 || starts[len(starts)-1]-columnGap <= width {
+		for _, row := range rows {
+			_, _ = fmt.Fprintln(s.Out.Writer, columnRow(row, starts, 0))
+		}
+		return
+	}
+
+	starts = columnStarts(collections.Map(environments, func(name string) []string { return []string{"  " + name, ""} }), 0)
+	for _, app := range t.Apps {
+		s.Out.printWrapped(s.Out.palette().bold(Clean(texts.FirstFew(app.Stacks, maxBoardStacks))), 0)
+		for i, cell := range app.Cells {
+			for _, row := range sideBySide([][]string{{"  " + environments[i]}, s.cellLines(cell, now)}) {
+				_, _ = fmt.Fprintln(s.Out.Writer, columnRow(row, starts, width))
+			}
+		}
+	}
+}
+
+// sideBySide turns columns of lines into rows. It fills a short column with empty cells.
+func sideBySide(columns [][]string) (rows [][]string) {
+	for i, column := range columns {
+		for line, text := range column {
+			if line == len(rows) {
+				rows = append(rows, make([]string, len(columns)))
+			}
+			rows[line][i] = text
+		}
+	}
+	return rows
+}
+
+// stacksColumn returns the lines with the names of an app's stacks. Each line but the last ends in a comma.
+func stacksColumn(stacks []string) []string {
+	lines := []string{""}
+	for name := range strings.SplitAfterSeq(Clean(texts.FirstFew(stacks, maxBoardStacks)), ", ") {
+		last := &lines[len(lines)-1]
+		if *last != "" && ansi.StringWidth(*last+name) > stacksColumnWidth {
+			lines = append(lines, name)
+		} else {
+			*last += name
+		}
+	}
+	return collections.Map(lines, strings.TrimSpace)
+}
+
+func (s *Streams) cellLines(cell board.Cell, now time.Time) (lines []string) {
+	for _, v := range cell.Running {
+		text := texts.JoinNonEmpty(", ", ago(v.Since, now), v.Note())
+		if len(cell.Running) > 1 {
+			text += " (" + texts.FirstFew(v.Stacks, 2) + ")"
+		}
+		lines = append(lines, Clean(versionName(v.Commit, v.Version)+"  "+text))
+	}
+
+	p := s.Out.palette()
+	for _, a := range cell.Activity {
+		text := a.Text
+		if a.State == board.NeedsApproval {
+			text += " (" + shortRolloutID(a.Rollout) + ")"
+		}
+		if a.Frozen && a.State != board.Refused {
+			text += ", frozen"
+		}
+
+		text = Clean(text)
+		switch a.State {
+		case board.Failed, board.Refused:
+			text = p.red(text)
+		case board.NeedsApproval, board.Paused, board.Reverting, board.Reverted:
+			text = p.yellow(text)
+		}
+		lines = append(lines, texts.JoinNonEmpty("  ", Clean(versionName(a.Commit, a.Version)), text))
+	}
+
+	if len(lines) == 0 {
+		return []string{"-"}
+	}
+	return lines
+}
+
+func versionName(commit, version string) string { return cmp.Or(shortCommit(commit), version) }
+
+// shortRolloutID keeps the last digits of an ID, which commands accept for the whole.
+func shortRolloutID(id string) string { return "…" + id[max(len(id)-6, 0):] }
+
+// ago returns roughly how long before now something has happened, or "" for the zero time.
+func ago(t, now time.Time) string {
+	const day = 24 * time.Hour
+	switch age := now.Sub(t); {
+	case t.IsZero():
+		return ""
+	case age < time.Minute:
+		return "just now"
+	case age < time.Hour:
+		return fmt.Sprintf("%d min ago", age/time.Minute)
+	case age < day:
+		return fmt.Sprintf("%d h ago", age/time.Hour)
+	default:
+		return texts.Plural(int(age/day), "day") + " ago"
+	}
+}
+
+func freezeSentence(f board.Freeze) string {
+	kind := "Freeze"
+	period := "until " + formatTime(f.Until)
+	if !f.Current {
+		kind = "Coming freeze"
+		period = "from " + formatTime(f.From) + " " + period
+	}
+	return fmt.Sprintf("%s of %s in %s, %s: %s.", kind, texts.FirstFew(f.Stacks, maxBoardStacks), strings.Join(f.Environments, ", "), period,
+		strings.TrimSuffix(f.Reason, "."))
+}
+
+// adviseOn prints each command that lets one of an app's rollouts continue.
+func (s *Streams) adviseOn(app board.App) {
+	var printed []string
+	for _, cell := range app.Cells {
+		for _, a := range cell.Activity {
+			if a.Next == "" || slices.Contains(printed, a.Next) {
+				continue
+			}
+			printed = append(printed, a.Next)
+
+			advice := "An approver can run `" + a.Next + "`."
+			switch a.State {
+			case board.Paused:
+				advice = "`" + a.Next + "` resumes it."
+			case board.Refused:
+				advice = "`" + a.Next + "` repeats the stage that a freeze has refused."
+			}
+			s.Notice("Rollout %s of %s: %s", a.Rollout, texts.FirstFew(app.Stacks, 2), advice)
+		}
+	}
+}
+
+// rolloutWaits prints what the runs of the listed rollouts wait for, unless the board tells it. The reason for an approval has the command
+// that gives it, so it is printed only if the board shows that no freeze would refuse that command.
+func (s *Streams) rolloutWaits(list []eventlog.Listed, b board.Board) {
+	for _, r := range list {
+		if r.RunWait == nil {
+			continue
+		}
+
+		wait := *r.RunWait
+		if wait.For == runlog.ForApproval {
+			shown := activitiesOf(b, r.ID)
+			if slices.ContainsFunc(shown, func(a board.Activity) bool { return strings.HasSuffix(a.Next, wait.RunID) }) {
+				continue
+			}
+			if b.Partial || len(shown) == 0 || slices.ContainsFunc(shown, func(a board.Activity) bool { return a.Frozen }) {
+				wait.Reason = "the admission policy demands an approval"
+			}
+		}
+		s.Notice("Rollout %s: %s", r.ID, wait.Sentence())
+	}
+}
+
+// activitiesOf returns what a board says about a rollout.
+func activitiesOf(b board.Board, id string) (list []board.Activity) {
+	for _, t := range b.Tables {
+		for _, app := range t.Apps {
+			for _, cell := range app.Cells {
+				list = append(list, cell.Activity...)
+			}
+		}
+	}
+	return slices.DeleteFunc(list, func(a board.Activity) bool { return a.Rollout != id })
+}
