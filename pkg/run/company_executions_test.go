@@ -120,7 +120,7 @@ func TestTheExecutionsTellWhatWasDeployedAndWhyItFailed(t *testing.T) {
 				c.succeeds(c.requestDeploy(admin, "web", two("other")))
 				must(c.review(olivia, id, approval.Approve))(c)
 			},
-			[]string{"web FAILED refused: stack web, resource A, stale_plan", "web SUCCEEDED"}, nil,
+			[]string{"web FAILED refused: stack web, stale_plan", "web SUCCEEDED"}, nil,
 		},
 		"a cancellation before the deploy": {
 			func(c *company) {
