@@ -28,13 +28,18 @@ const (
 )
 
 func TestMerges(t *testing.T) {
-	playScenarios(t, 30, mergeWaits, mergeSuperseded, mergeReverts, mergePasses, approvedChange)
+	playScenarios(t, 30, mergeWaits, mergeSuperseded, mergeReverts, mergePasses, approvedChange, stepOvertaken)
 }
 
 // withMerges plays three merges that arrive at random moments of each other's deploys. Each deploys an app, and may first deploy a stack
 // that the app depends on. In half of the histories there are faults, so that a deploy may fail. Before one of the merges, another
 // caller deploys the same stacks. That deploy waits for its approval, so it holds no lock and no capacity.
+// In every third history, each merge starts a rollout instead.
 func withMerges(w *world) func() {
+	if w.seed%3 == 0 {
+		return withRolloutForEachMerge(w)
+	}
+
 	w.useControlPlane()
 	w.approvals.required = w.rng.IntN(2) == 0
 	w.queue.limit = []int{0, 2, 750}[w.rng.IntN(3)]

@@ -38,6 +38,8 @@ type race struct {
 	versions, requests int
 	// supersede is true if the flows have "supersede: true".
 	supersede bool
+	// stepsAsk is true if the deploy steps have an approval level, and so are bound to their own plans.
+	stepsAsk bool
 }
 
 // racer is one of the parties that compete to deploy the stack. It is either a rollout (a staged deploy to several environments) or
@@ -118,14 +120,20 @@ func (w *world) playRace() {
 		for _, i := range w.rng.Perm(len(w.race.racers)) {
 			w.actOnRollout(w.race.racers[i])
 		}
-		if round%8 == 7 {
-			w.startSweep(false)
-		}
-		// Vary the maximum pause. A deploy takes a few seconds, so only short pauses make runs overlap.
-		longest := []time.Duration{100 * time.Millisecond, time.Second, 4 * time.Second}[w.rng.IntN(3)]
-		w.pause(time.Duration(1+w.rng.Int64N(int64(longest))) + time.Duration(max(0, round-15)*max(0, round-15))*time.Second)
+		w.endRound(round)
 	}
 	w.finishRollouts(w.checkRace)
+}
+
+// endRound sometimes starts a sweep, and then pauses. Late rounds have longer pauses.
+func (w *world) endRound(round int) {
+	if round%8 == 7 {
+		w.startSweep(false)
+	}
+
+	// Vary the maximum pause. A deploy takes a few seconds, so only short pauses make runs overlap.
+	longest := []time.Duration{100 * time.Millisecond, time.Second, 4 * time.Second}[w.rng.IntN(3)]
+	w.pause(time.Duration(1+w.rng.Int64N(int64(longest))) + time.Duration(max(0, round-15)*max(0, round-15))*time.Second)
 }
 
 // deployFirstVersion runs a rollout without faults, so that the stack has a version to return to.

@@ -102,7 +102,7 @@ func (w *world) noteRequest(r *racer, work durable.Work, runID string) {
 	}
 	if work.Command == runlog.CommandPlan {
 		// A plan with warnings is repeated without leniency, to find its errors. The deploy is still bound to the first one.
-		if !work.Options.Lenient && plan.runID != "" {
+		if !work.Options.Lenient && plan.runID != "" && !w.race.stepsAsk {
 			return
 		}
 		if h, err := w.log.Header(context.Background(), plan.runID); err == nil && h.Result == runlog.ResultFailed {

@@ -73,6 +73,8 @@ func (e *Engine) Decide(ctx context.Context, id string, d spec.Decision) error {
 	case stored.Result == expired:
 		return commandError(codes.ApprovalExpired, "the approval request of rollout "+id+" has expired", "nobody decided within --approval-timeout",
 			"`slipway runs watch "+id+"` ends the rollout, and prints the command that asks again.")
+	case stored.Result == overtaken:
+		return commandError("not_awaiting_approval", "rollout "+id+" is superseded", "the newer "+stored.Name+" has overtaken its step", next)
 	case stored.Result != d.Result:
 		return commandError("not_awaiting_approval", "the approval is decided already", strings.TrimSpace(stored.Name+" "+stored.Result), next)
 	}

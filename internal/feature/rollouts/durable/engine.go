@@ -10,13 +10,14 @@
 // before a function is called.
 //
 // The files are:
-//   - handler.go: the function's input and output.
+//   - handler.go: the function's input and output. ending.go describes a closed rollout to its execution.
 //   - turn.go: replaying the program and recording its calls. replaylog.go stores them.
 //   - builtin.go, functions.go, bake.go: built-in functions, the user's functions, and watching alarms. builtin_calls.go and work.go
 //     validate the calls, and invoke.go and web.go reach functions and URLs.
 //   - stacks.go: deploying, destroying and verifying stacks. jobs.go follows their runs, and stale.go keeps them from overwriting newer work.
 //     crashes.go recognizes the runs that are worth repeating. prepare.go runs the drift checks and refactors before a deploy, and
-//     readiness.go checks the environments before the first step. supersede.go lets the newest rollout win at each environment.
+//     readiness.go checks the environments before the first step. supersede.go lets the newest rollout win at each environment, and
+//     overtaken.go ends the older ones that wait for a step's approval.
 //   - gates.go, policies.go: sleeps, approvals and policies. policy.go evaluates CEL and Rego, and plans.go makes the plans that approvers
 //     see.
 //   - revert.go: returning environments to an earlier version. records.go stores which versions each stack has had, and restore.go finds

@@ -7,6 +7,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/eventlog"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
+	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/rollout"
 )
@@ -17,6 +18,8 @@ const (
 	shortWait = 10 * time.Second
 	// expired is the result of an approval request that has timed out.
 	expired = "expired"
+	// overtaken is the result of an approval request whose step a newer rollout has overtaken.
+	overtaken = codes.Superseded
 )
 
 // remaining returns how much of the duration "of" is left. The time counts from the start of the call that the rollout's Starlark program
@@ -81,11 +84,15 @@ func approvalDeadline(o *spec.Order, j *replayLog, reply string) time.Time {
 }
 
 // decision returns the decision on the open approval request. If the request has timed out, the decision's Result is "expired". If there
-// is no decision yet, the error is a *step that tells the state machine to wait for one.
+// is no decision yet, the error is a *step that tells the state machine to wait for one. If the step is overtaken, the error is a
+// *spec.Failure.
 func (t *turn) decision(ctx context.Context) (*spec.Decision, error) {
 	request := *t.summary.Approval
 	key := decisionKey(t.order.ID, request.Reply)
 	d, _, err := read[spec.Decision](ctx, t.Engine, key)
+	if err == nil && d == nil {
+		d, err = t.freshness().decideIfOvertaken(ctx, &request)
+	}
 	if err == nil && d == nil {
 		if left := approvalDeadline(t.order, t.j, request.Reply).Sub(t.now()); left > 0 {
 			return nil, pause(kindPark, left)
@@ -98,6 +105,9 @@ func (t *turn) decision(ctx context.Context) (*spec.Decision, error) {
 		return nil, err
 	}
 	t.emit(eventlog.Event{Type: eventlog.ApprovalDecided, Data: request, Result: d.Result, By: d.Name, Message: d.Comment})
+	if d.Result == overtaken {
+		return nil, spec.Failf(codes.Superseded, "the newer %s has overtaken the step while it waited for its approval", d.Name)
+	}
 	return d, nil
 }
 

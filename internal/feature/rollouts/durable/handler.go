@@ -48,7 +48,8 @@ const (
 	kindPark = "PARK"
 	// kindContinue tells the state machine to continue the rollout in a new execution, named step.Execution.
 	kindContinue = "CONTINUE"
-	kindEnded    = "ENDED"
+	// kindEnded tells the state machine to end the execution. It fails if step.Cause is set.
+	kindEnded = "ENDED"
 )
 
 // step is the response to the "advance" action, and tells the state machine what to do next. It implements error so that a call that has
@@ -60,6 +61,9 @@ type step struct {
 	Seconds int    `json:"seconds,omitempty"`
 	launch
 	Runs []launch `json:"runs,omitempty"`
+	// Result is the result of a rollout that has closed. Cause says why it is FAILED.
+	Result string `json:"result,omitempty"`
+	Cause  string `json:"cause,omitempty"`
 }
 
 // launch identifies a run to start and the state machine execution that will execute it.
@@ -96,7 +100,13 @@ func (e *Engine) Do(ctx context.Context, in Input) (any, error) {
 	c, _, err := read[runner](ctx, e, openKey(in.Rollout))
 	next := &step{Kind: kindEnded}
 	switch {
-	case err != nil || !c.is(in.Execution):
+	case err != nil:
+	case c == nil: // The response to the last turn was lost, or a successor of this execution has closed the rollout.
+		var j *replayLog
+		if j, _, err = e.loadLog(ctx, in.Rollout); err == nil {
+			next = e.ending(ctx, in.Rollout, j.Events)
+		}
+	case !c.is(in.Execution):
 	case (in.Turn+1)%turnsPerExecution == 0:
 		next = &step{Kind: kindContinue, launch: launch{Execution: fmt.Sprintf("%s-%d", c.Execution, in.Turn+1)}}
 	default:

@@ -124,6 +124,7 @@ func (t *turn) advanceJob(ctx context.Context, j job, p *jobRecord) error {
 	case err != nil:
 		return err
 	case h.Status == runlog.StatusNew:
+		t.endOvertaken(ctx, j.work) // A turn that crashes after its claims comes here again, because the run has not started.
 		execution, err := t.Runs.ExecutionOf(ctx, h)
 		if err != nil {
 			return err

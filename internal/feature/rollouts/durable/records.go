@@ -193,8 +193,12 @@ func (e *Engine) openOrders(ctx context.Context) ([]*spec.Order, error) {
 // recordsIn returns the version records of all stacks that the rollout has in the given environment.
 func (t *turn) recordsIn(ctx context.Context, environment string) ([]*versions.Record, error) {
 	targets := slices.DeleteFunc(t.order.Targets(), func(target spec.Target) bool { return target.Environment != environment || target.Stack.Removed })
-	return readAll(targets, func(target spec.Target) (*versions.Record, error) {
-		r, _, err := t.recordOf(ctx, target.Place)
+	return t.recordsOf(ctx, stackRefsOf(targets))
+}
+
+func (e *Engine) recordsOf(ctx context.Context, stacks []runlog.StackRef) ([]*versions.Record, error) {
+	return readAll(stacks, func(stack runlog.StackRef) (*versions.Record, error) {
+		r, _, err := e.recordOf(ctx, stack)
 		return r, err
 	})
 }

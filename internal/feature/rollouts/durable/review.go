@@ -72,7 +72,7 @@ func (t *turn) reviewUnstarted(ctx context.Context, jobs []job) error {
 		return nil
 	}
 	request := t.currentStep()
-	request.Reply = fmt.Sprint("step-", len(t.j.Events))
+	request.Reply = fmt.Sprint(stepReply, len(t.j.Events))
 	request.Reason = fmt.Sprintf("The %s in %s reaches the level %s.", jobs[0].work.Command, strings.Join(reached, ", "), jobs[0].work.Level)
 	request.Resource = "organizations/" + t.order.Organization + "/rollouts/" + t.order.PublicID()
 	for _, i := range request.Position {

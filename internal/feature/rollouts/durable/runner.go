@@ -88,6 +88,10 @@ func (e *Engine) Reconcile(ctx context.Context, id string) error {
 		if err != nil || status == "" {
 			return err
 		}
+		// The rollout may have closed since c was read. The execution of a failed rollout then has the status FAILED too.
+		if now, _, err := read[runner](ctx, e, openKey(id)); err != nil || !now.is(c.Execution) {
+			return err
+		}
 		if _, err := write(ctx, e, stopKey(id), spec.Failf("aborted", "the execution of the rollout has ended as %s", status), ""); err != nil {
 			return err
 		}
@@ -158,6 +162,16 @@ func (e *Engine) park(ctx context.Context, in Input) error {
 	if err != nil {
 		return err
 	}
+	if summary.Approval != nil {
+		o, err := e.Order(ctx, in.Rollout)
+		if err != nil {
+			return err
+		}
+		if _, err := (freshness{e, o, j}).decideIfOvertaken(ctx, summary.Approval); err != nil {
+			return err
+		}
+	}
+
 	c.Token = in.Token
 	c.Awaits = nil
 	if j.Pending != nil && j.Pending.Lease == nil {
@@ -196,5 +210,9 @@ func (e *Engine) signaled(ctx context.Context, c *runner) (bool, error) {
 // with its process.
 func (e *Engine) Paused(ctx context.Context, id string) (bool, error) {
 	c, _, err := read[runner](ctx, e, openKey(id))
-	return c != nil && c.Holder != "" && c.Holder != e.Runs.Holder && !e.Runs.Executions.HolderAlive(ctx, c.Holder), err
+	return c != nil && e.isPaused(ctx, c), err
+}
+
+func (e *Engine) isPaused(ctx context.Context, c *runner) bool {
+	return c.Holder != "" && c.Holder != e.Runs.Holder && !e.Runs.Executions.HolderAlive(ctx, c.Holder)
 }

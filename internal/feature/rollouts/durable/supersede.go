@@ -89,10 +89,7 @@ func (t *turn) supersedeOlder(ctx context.Context, w Work, successor string) err
 // way, the error is a *step.
 func (t *turn) supersedable(ctx context.Context, w Work) ([]string, error) {
 	stacks := stackRefsOf(w.Targets)
-	records, err := readAll(stacks, func(stack runlog.StackRef) (*versions.Record, error) {
-		r, _, err := t.recordOf(ctx, stack)
-		return r, err
-	})
+	records, err := t.recordsOf(ctx, stacks)
 	if err != nil {
 		return nil, err
 	}
@@ -225,17 +222,22 @@ func (t *turn) waitFor(older string, stack runlog.StackRef) error {
 // staleOrSuperseded returns the failure of a rollout that has found the claim of another one in r. That is stale, unless the flow has
 // "supersede: true" and the other one is newer and not a revert.
 func (f freshness) staleOrSuperseded(ctx context.Context, r *versions.Record, stale error) error {
-	if !f.supersedes() || r.Rank <= f.order.Rank() {
+	if !f.supersedes() {
 		return stale
 	}
-	newer, _, err := read[spec.Order](ctx, f.Engine, orderKey(r.Rollout))
-	if err != nil {
-		return err
-	}
-	if newer == nil || newer.Revert != nil {
-		return stale
+	if superseded, err := f.hasSupersedingClaim(ctx, r); err != nil || !superseded {
+		return cmp.Or(err, stale)
 	}
 	return spec.Failf(codes.Superseded, "the newer rollout %s has taken over %s", r.Rollout, r.Stack)
+}
+
+// hasSupersedingClaim reports whether r has the claim of a newer rollout that is not a revert.
+func (f freshness) hasSupersedingClaim(ctx context.Context, r *versions.Record) (bool, error) {
+	if r.Rank <= f.order.Rank() {
+		return false, nil
+	}
+	newer, _, err := read[spec.Order](ctx, f.Engine, orderKey(r.Rollout))
+	return newer != nil && newer.Revert == nil, err
 }
 
 // supersededDeploy returns the failure of a rollout whose deploy in an environment was superseded.

@@ -78,7 +78,10 @@ func (e *Engine) advance(ctx context.Context, id string, c *runner) (next *step,
 	case t.j.Sent < len(t.j.Events) && (next == nil || next.Kind == kindPark && next.Seconds > retry.Seconds):
 		next = retry
 	case next == nil:
-		return &step{Kind: kindEnded}, t.close(ctx)
+		if err := t.close(ctx); err != nil {
+			return nil, err
+		}
+		return t.ending(ctx, id, t.j.Events), nil
 	}
 	return next, t.j.Save(ctx)
 }
