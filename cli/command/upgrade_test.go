@@ -142,7 +142,7 @@ func TestUpgradeOfAStaleRollout(t *testing.T) {
 			}
 			if destroyed && u.since("0.3.0") {
 				// The test created the stack and destroyed it again while the rollout was waiting. The rollout had recorded that the stack
-				// did not exist. That is true again, so the rollout does not detect the change. See docs/reference/rollout-versions.md.
+				// did not exist. That is true again, so the rollout does not detect the change. See docs/reference/rollouts.md.
 				u.backgroundExit = exitDone
 				u.waitingRolloutFinishes()
 				return

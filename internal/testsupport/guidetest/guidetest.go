@@ -90,7 +90,6 @@ var SandboxPages = []string{
 	"docs/reference/cdk-flags.md",
 	"docs/reference/cross-stack-references.md",
 	"docs/reference/custom-resources.md",
-	"docs/reference/flows.md",
 	"docs/reference/levels.md",
 	"docs/reference/parameters.md",
 	"docs/reference/plan-policies.md",

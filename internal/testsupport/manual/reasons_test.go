@@ -11,7 +11,7 @@ import (
 )
 
 func TestTheManualHasEveryReasonCodeOfARollout(t *testing.T) {
-	page := read(t, filepath.Join(root, "docs/reference/rollout-events.md"))
+	page := read(t, filepath.Join(root, "docs/reference/rollouts.md"))
 	reason := regexp.MustCompile(`(?:_engine_failure\(|_REASON \+ |Failf\(|asFailure\()"([a-z_]+)"`)
 
 	for _, pattern := range []string{"pkg/rollout/*.star", "internal/feature/rollouts/*/*.go"} {
