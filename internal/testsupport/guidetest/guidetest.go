@@ -85,23 +85,10 @@ var SandboxPages = []string{
 	"docs/control-plane/audit.md",
 	cases + "admission-rules.md",
 
-	"docs/reference/permissions.md",
-
-	"docs/reference/cdk-flags.md",
-	"docs/reference/cross-stack-references.md",
-	"docs/reference/custom-resources.md",
-	"docs/reference/levels.md",
-	"docs/reference/parameters.md",
 	"docs/reference/plan-policies.md",
-	"docs/reference/resource-types.md",
 	"examples/rollout/drivers.md",
 	"docs/reference/rollout-policies.md",
-	"docs/reference/sandbox.md",
-	"docs/reference/secrets.md",
-	"docs/reference/selection.md",
-	"docs/reference/synthesis.md",
-	"docs/reference/templates.md",
-	"docs/reference/waiting.md",
+	cases + "reference.md",
 	cases + "flow-steps.md",
 	cases + "new-image.md",
 	cases + "policy-type-error.md",
@@ -126,7 +113,7 @@ var AWSPages = []string{
 	"docs/control-plane/upgrading.md",
 	"docs/control-plane/uninstalling.md",
 	"docs/reference/organizations.md",
-	"docs/reference/permissions.md",
+	cases + "missing-permissions.md",
 
 	"docs/reference/sandbox.md",
 }

@@ -59,7 +59,7 @@ func link(text, url string) string {
 	return "[" + text + "](" + url + ")"
 }
 
-// writeTypes writes the page for users. The guides' test runs its examples.
+// writeTypes writes the page for users.
 func writeTypes(b *strings.Builder, coverage []direct.Coverage) {
 	prose(b, fmt.Sprintf(`# Resource types
 
@@ -105,7 +105,6 @@ The role then needs [the permissions of Cloud Control and its handlers](permissi
 
 The choice applies to a resource's next create, update or delete, and recreates nothing. A resource that Cloud Control has created stays with Cloud Control.
 An RDS instance or cluster is always deleted by its SDK provider, because Cloud Control would take a final snapshot whatever the deletion policy says.
-To recreate one with another provider, pass ´--recreate-via-sdk-provider ID´ or ´--recreate-via-cc-api ID´.
 
 ## CloudFormation as the last resort
 
@@ -113,41 +112,7 @@ Cloud Control can't make every change that CloudFormation can, such as removing 
 or set ´cloudFormation´ in the same places. Each such resource then gets a CloudFormation stack named ´slipway-resource-…´.
 Slipway does this by itself to update an HTTP API that has an OpenAPI document.
 
-The resource stays in that stack until you recreate it with another provider. Before ´slipway export´, delete that stack by hand, which keeps the resource.
-
-## Removed settings
-
-This queue has a timeout of 60 seconds. Save it as ´queue.yaml´:
-
-´´´yaml
-Resources:
-  Jobs:
-    Type: AWS::SQS::Queue
-    Properties:
-      DelaySeconds: 5
-      VisibilityTimeout: 60
-´´´
-
-<!-- test: slipway deploy jobs --app queue.yaml --yes --local && grep -v Visibility queue.yaml > edited && mv edited queue.yaml -->
-
-Deploy it, and then remove the last line. The plan says which value the queue will have:
-
-´´´console
-$ slipway diff jobs --app queue.yaml --local
-Warning: Jobs resets VisibilityTimeout to 30
-  why:   such a setting is reset when it is removed from the template
-  where: jobs/Jobs Properties.VisibilityTimeout
-  next:  To keep a setting, leave it in the template.
-Stack jobs (123456789012, us-east-1)
-  ~  update   Jobs  AWS::SQS::Queue
-       VisibilityTimeout: 60 → (removed)
-´´´
-
-| If you remove | The update |
-|---|---|
-| a grant, rule, tag, variable, list entry, text or reference | removes it from the resource |
-| a setting whose default Slipway knows | resets it to the default |
-| any other setting | keeps the current value, and the plan says so. To change it, set the value that you want. |
+The resource stays in that stack until you [recreate it with another provider](flags.md#unlisted-commands-and-flags). Before ´slipway export´, delete that stack by hand, which keeps the resource.
 `)
 }
 
@@ -204,7 +169,7 @@ func writeRemovals(b *strings.Builder) {
 	prose(b, `
 ## Removed settings
 
-Slipway resets a [removed setting](../../../../docs/reference/resource-types.md#removed-settings) only where a source gives the value, and keeps it otherwise.
+Slipway resets a [removed setting](../../../../docs/reference/templates.md#removed-settings) only where a source gives the value, and keeps it otherwise.
 An automatic rollback restores the value from before the failed update.
 Fields inside a property that stays in the template are listed only where the table names them; ´*´ is each entry of a list or map.
 A removed entry of a load balancer's attributes counts as a removed setting. A file system's ´ThroughputMode´ is reset
