@@ -35,6 +35,7 @@ func newDrift(inv *invocation) *cobra.Command {
 		Long: `Drift reads the resources of stacks and their nested stacks from AWS, and compares each with its baseline. The baseline
 is what Slipway read after it created the resource, plus the changes of later deploys. "-" marks the baseline and "+"
 the live value. Properties that could not be compared are listed. Secrets are neither compared nor shown.
+The tags that slipway:ignoreTags names in the Metadata of the deployed stack are skipped, and --verbose lists them.
 To see what changed in the app instead, use "slipway diff".
 
 --accept makes the live values the baseline, and adds the properties that the baseline lacks. The next deploy

@@ -59,7 +59,7 @@ func restoreInSandbox(t *testing.T, dir, name string) {
 }
 
 // driftInSandbox changes a simulated resource outside of a deploy. The arguments are a stack name, a logical ID, a property name, and the
-// property's new numeric value.
+// property's new numeric value. Tags.KEY as the name adds a tag.
 func driftInSandbox(t *testing.T, dir string, args []string) {
 	plane, err := local.Open(t.Context(), local.Options{Dir: filepath.Join(dir, ".slipway")})
 	if err != nil {
@@ -69,7 +69,13 @@ func driftInSandbox(t *testing.T, dir string, args []string) {
 	if err == nil {
 		r := rec.Resources[args[1]]
 		service, _, _ := plane.Engine.Providers.For(r.ResourceType, provider.Route(r.ProvisionedBy), nil)
-		err = changeLive(t.Context(), service, r, func(live object) { live[args[2]] = json.Number(args[3]) })
+		err = changeLive(t.Context(), service, r, func(live object) {
+			if key, isTag := strings.CutPrefix(args[2], "Tags."); isTag {
+				setTags(live, map[string]string{key: args[3]})
+			} else {
+				live[args[2]] = json.Number(args[3])
+			}
+		})
 	}
 	if err := errors.Join(err, plane.Close()); err != nil {
 		t.Fatal(err)

@@ -65,6 +65,18 @@ func (s *Streams) drift(w io.Writer, r tasks.DriftReport, asked []runlog.StackRe
 			rest = printRecordable(w, rest, name, limit)
 		}
 		s.printNotCompared(w, rest, name)
+		if s.Verbose {
+			printIgnoredTags(w, stack.Ignored, name)
+		}
+	}
+}
+
+func printIgnoredTags(w io.Writer, entries []tasks.IgnoredTags, name func(logicalID string) string) {
+	if len(entries) > 0 {
+		fmt.Fprintln(w, "  Ignored tags:")
+	}
+	for _, e := range entries {
+		fmt.Fprintln(w, Clean(fmt.Sprintf("    %s  %s  %s", name(e.LogicalID), e.Type, strings.Join(e.Keys, ", "))))
 	}
 }
 

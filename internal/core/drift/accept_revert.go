@@ -13,6 +13,7 @@ import (
 // Accepted returns a copy of the resource whose baseline (the values that drift detection expects) has the current AWS values of the given
 // properties. The rest of the baseline is unchanged.
 func (s Subject) Accepted(live map[string]any, properties []string) *state.Resource {
+	live = s.WithoutIgnoredChanges(live)
 	accepted := *s.Resource
 	baseline := maps.Clone(s.ObservedProperties)
 	if baseline == nil {
@@ -31,6 +32,7 @@ func (s Subject) Accepted(live map[string]any, properties []string) *state.Resou
 // unexpected property in AWS counts as drift. gaps lists the properties that could not be compared. The live value of each Recordable one
 // is added to the baseline. Drifted values are not added.
 func (s Subject) Completed(live map[string]any, gaps []Gap) *state.Resource {
+	live = s.WithoutIgnoredChanges(live)
 	completed := *s.Resource
 	baseline := map[string]any{}
 	complete, _ := s.Baseline()
@@ -69,14 +71,15 @@ type Update struct {
 
 // Revert returns the update that restores the given properties to their expected values (the baseline). A provider may send all properties
 // to AWS, so the update also includes the other properties. Each of those has the value that was last deployed, or accepted with `drift
-// --accept`.
+// --accept`. A restored property keeps the live values of its ignored tags.
 func (s Subject) Revert(live map[string]any, properties []string) Update {
 	t := s.shape()
+	ignored := s.tagFilter()
 	u := Update{Desired: map[string]any{}}
 	for name, sent := range s.Declared() {
 		u.Desired[name] = sent
 		if !slices.Contains(t.CreateOnly, name) && !s.asSent(name, live[name]) {
-			put(u.Desired, name, s.baseline(name))
+			put(u.Desired, name, ignored.copyProperty(name, s.baseline(name), nil))
 		}
 		if s.scaled(name) && live[name] != nil {
 			u.Desired[name] = t.settable([]string{name}, live[name])
@@ -84,13 +87,14 @@ func (s Subject) Revert(live map[string]any, properties []string) Update {
 	}
 	u.Previous = maps.Clone(u.Desired)
 	for _, name := range properties {
-		want := s.withAdjustedIndexes(name, s.baseline(name), t.settable([]string{name}, live[name]))
+		now := t.settable([]string{name}, live[name])
+		want := ignored.copyProperty(name, s.withAdjustedIndexes(name, s.baseline(name), now), now)
 		if _, others := s.attached(name, live[name]); len(others) > 0 {
 			own, _ := want.([]any)
 			want = slices.Concat(own, others)
 		}
 		put(u.Desired, name, want)
-		put(u.Previous, name, t.settable([]string{name}, live[name]))
+		put(u.Previous, name, now)
 	}
 	return u
 }

@@ -178,15 +178,23 @@ func (u update) mergeTags(name string, was, now any) any {
 			put(merged, key, old[key])
 		}
 	}
-	_, wasMap := was.(map[string]any)
-	if _, isMap := now.(map[string]any); isMap || now == nil && wasMap {
-		return merged
+	return tagsLike(merged, now, was)
+}
+
+// tagsLike is the inverse of tagsByKey. It returns a map or a list like model, or like fallback if model is nil.
+func tagsLike(byKey map[string]any, model, fallback any) any {
+	if model == nil {
+		model = fallback
 	}
+	if _, isMap := model.(map[string]any); isMap {
+		return byKey
+	}
+
 	list := []any{}
-	for _, key := range slices.Sorted(maps.Keys(merged)) {
-		tag, ok := merged[key].(map[string]any)
+	for _, key := range slices.Sorted(maps.Keys(byKey)) {
+		tag, ok := byKey[key].(map[string]any)
 		if !ok {
-			tag = map[string]any{"Key": key, "Value": merged[key]}
+			tag = map[string]any{"Key": key, "Value": byKey[key]}
 		}
 		list = append(list, tag)
 	}

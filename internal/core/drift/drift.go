@@ -55,6 +55,9 @@ type Subject struct {
 	Dependents []*state.Resource
 	// Unread lists the properties that were not fully read from AWS. It maps each property's name to the reason.
 	Unread map[string]string
+	// IgnoredTags has patterns for the keys of the tags that another tool writes. Unless the template declares such a tag, it is neither
+	// compared, accepted nor reverted. The patterns don't affect what an update is found to overwrite.
+	IgnoredTags []string
 
 	// extended is the schema of a resource that has additions. additions has their paths.
 	extended  *schema.Type
@@ -107,6 +110,7 @@ func (s Subject) shape() shape {
 // Compare compares the resource's live properties with their expected values. It returns the differences, sorted by path, and the
 // properties that could not be compared.
 func (s Subject) Compare(live map[string]any) (found []Difference, gaps []Gap) {
+	live = s.WithoutIgnoredChanges(live)
 	_, unrecorded := s.Baseline()
 	names := slices.Concat(collections.UnionKeys(live, s.ObservedProperties), unrecorded, collections.UnionKeys(s.Declared(), s.Unread))
 	for _, name := range collections.SortUnique(names) {

@@ -115,11 +115,11 @@ func (s Subject) Outside(properties []string, live map[string]any) map[string]an
 	return s.mergeProperties(s.merger(), properties, live)
 }
 
-// Drifted is like Outside, and leaves out the accepted values.
+// Drifted is like Outside, and leaves out the accepted values and the ignored tags.
 func (s Subject) Drifted(properties []string, live map[string]any) map[string]any {
 	m := s.merger()
 	m.accepted = nil
-	return s.mergeProperties(m, properties, live)
+	return s.mergeProperties(m, properties, s.WithoutIgnoredChanges(live))
 }
 
 func (s Subject) mergeProperties(m merger, properties []string, live map[string]any) map[string]any {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/core/drift"
 	"github.com/slipway-cdk/slipway/internal/model/addrs"
+	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
@@ -44,13 +45,24 @@ type DriftStack struct {
 	Resources []Finding `json:"resources"`
 	// NotCompared lists the resources that were read but have properties that were not compared.
 	NotCompared []NotCompared `json:"notCompared,omitempty"`
-	// ConstructPaths has the construct paths of the resources in both lists, by logical ID, as far as the state has them.
+	// IgnoredTags counts the tags that were skipped because of slipway:ignoreTags.
+	IgnoredTags int `json:"ignoredTags,omitempty"`
+	// Ignored lists those tags by resource.
+	Ignored []IgnoredTags `json:"ignored,omitempty"`
+	// ConstructPaths has the construct paths of the resources in these lists, by logical ID, as far as the state has them.
 	ConstructPaths map[string]string `json:"constructPaths,omitempty"`
 }
 
 // Label returns a resource's name within the stack, as a plan shows it.
 func (s DriftStack) Label(logicalID string) string {
 	return addrs.InStack(s.Stack, logicalID, s.ConstructPaths[logicalID])
+}
+
+// IgnoredTags lists the tags of one resource that a drift check has skipped.
+type IgnoredTags struct {
+	LogicalID string   `json:"logicalId"`
+	Type      string   `json:"type"`
+	Keys      []string `json:"keys"`
 }
 
 // NotCompared lists the properties of one resource that a drift check could not compare with their expected values.
@@ -122,6 +134,9 @@ func (s DriftStack) Summary() string {
 		if n := s.Count(status); n > 0 {
 			line += fmt.Sprintf(", %d %s", n, status)
 		}
+	}
+	if s.IgnoredTags > 0 {
+		line += ", " + texts.Plural(s.IgnoredTags, "tag") + " ignored"
 	}
 	return line
 }

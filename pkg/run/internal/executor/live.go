@@ -193,7 +193,7 @@ func (e Executor) withoutLiveValues(ctx context.Context, o Invocation, c *provid
 // revertDrift makes the update start from the live values of the drifted properties. A property that the template does not change gets
 // its baseline, so that accepted values stay.
 func (e Executor) revertDrift(ctx context.Context, c *providerCall, unredacted provider.Provider) error {
-	subject := drift.Subject{Resource: c.before, Dependents: c.input.Revert.Dependents}.Extended(c.input.Schema)
+	subject := drift.Subject{Resource: c.before, Dependents: c.input.Revert.Dependents, IgnoredTags: c.input.Revert.IgnoredTags}.Extended(c.input.Schema)
 	drifted := c.input.Revert.Properties
 	reading := c.req
 	reading.Properties = nil

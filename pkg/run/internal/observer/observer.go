@@ -30,6 +30,8 @@ type Stack struct {
 	Schemas     schema.Registered
 	Redactor    func(context.Context, *state.Resource) secrets.Redactor
 	Attachments *Attachments
+	// IgnoredTags has the saved lists of the stack and of the stacks around it. Only a drift check sets it.
+	IgnoredTags []string
 }
 
 // Observation is the result of comparing one resource with its baseline. An empty status means that the resource is in sync.
@@ -41,6 +43,8 @@ type Observation struct {
 	Gaps []drift.Gap
 	// Failed is true if the resource's type can be read, but the read failed.
 	Failed bool
+	// skippedTags has the keys of the ignored tags.
+	skippedTags []string
 }
 
 // Unchecked returns the observation of a resource whose comparison does not count.
@@ -50,6 +54,7 @@ func (o Observation) Unchecked(why string) Observation {
 	o.Differences = nil
 	o.Live = nil
 	o.Gaps = nil
+	o.skippedTags = nil
 	return o
 }
 
@@ -63,7 +68,11 @@ func (o Observation) AddTo(report *tasks.DriftStack) {
 		o.Reason = why
 	}
 
-	if path := o.Subject.ConstructPath(); path != "" && (len(o.Gaps) > 0 || o.Status != "") {
+	if len(o.skippedTags) > 0 {
+		report.IgnoredTags += len(o.skippedTags)
+		report.Ignored = append(report.Ignored, tasks.IgnoredTags{LogicalID: o.LogicalID, Type: o.Type, Keys: o.skippedTags})
+	}
+	if path := o.Subject.ConstructPath(); path != "" && (len(o.Gaps)+len(o.skippedTags) > 0 || o.Status != "") {
 		if report.ConstructPaths == nil {
 			report.ConstructPaths = map[string]string{}
 		}
@@ -146,7 +155,9 @@ func (s Stack) Observe(ctx context.Context, id string, subject drift.Subject, up
 	redacted.ObservedProperties = s.Redactor(ctx, subject.Resource).Properties(redacted.ObservedProperties)
 	o.Subject.Resource = &redacted
 	o.Subject.Unread = unread
+	o.Subject.IgnoredTags = s.IgnoredTags
 	o.Live = live
+	o.skippedTags = o.Subject.SkippedTags(live)
 	o.Differences, o.Gaps = o.Subject.Compare(live)
 	if o.mayBeAttached(update) {
 		others, err := s.Attachments.to(ctx, s.Account, subject.PhysicalID)

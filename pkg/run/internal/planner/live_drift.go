@@ -49,6 +49,8 @@ type checkedStack struct {
 	seen []observer.Observation
 	// busy is true if another run may have changed the resources.
 	busy bool
+	// ignoredTags has the saved lists of the stack and of the stacks around it.
+	ignoredTags []string
 }
 
 // checkDrift is the revision for --on-drift. It comes last, so the stacks are final. The next round plans the reverts.
@@ -92,6 +94,7 @@ func (d *deployment) observeStacks(ctx context.Context) error {
 			continue
 		}
 		readers.Go(func() error {
+			inherited := map[runlog.StackRef][]string{}
 			for queue := []runlog.StackRef{s.StackRef}; len(queue) > 0; queue = queue[1:] {
 				c := &checkedStack{ref: queue[0], stack: s, plan: plans[queue[0]]}
 				ws, err := workingstate.Load(ctx, d.States.Of(c.address()))
@@ -101,6 +104,7 @@ func (d *deployment) observeStacks(ctx context.Context) error {
 				if ws.Persisted == nil {
 					continue
 				}
+				c.ignoredTags = slices.Concat(inherited[c.ref], ws.IgnoredTags())
 				d.observeStack(s.Acting(reading, d.req.RunID), c, ws.Persisted, attachments)
 				if err := d.checkBusy(ctx, c); err != nil {
 					return err
@@ -108,7 +112,9 @@ func (d *deployment) observeStacks(ctx context.Context) error {
 				families[i] = append(families[i], c)
 				for _, id := range slices.Sorted(maps.Keys(ws.Persisted.Resources)) {
 					if workingstate.IsNested(ws.Persisted.Resources[id]) {
-						queue = append(queue, nested.RefOf(c.ref, id))
+						inner := nested.RefOf(c.ref, id)
+						inherited[inner] = c.ignoredTags
+						queue = append(queue, inner)
 					}
 				}
 			}
@@ -127,6 +133,7 @@ func (c *checkedStack) address() runlog.StateAddress {
 func (d *deployment) observeStack(ctx context.Context, c *checkedStack, rec *state.Record, attachments *observer.Attachments) {
 	o := observer.Stack{
 		StackRef: c.ref, Clock: d.Clock, Providers: d.Providers, Schemas: schema.Registered{}, Redactor: d.Sealing.RedactorFor, Attachments: attachments,
+		IgnoredTags: c.ignoredTags,
 	}
 	_ = d.Facts.Schemas(d.req, c.ref, o.Schemas).Cover(ctx, slices.Collect(maps.Values(rec.Resources))) // The plan has the same warnings.
 	all := observer.Subjects(rec, o.Schemas)
@@ -185,7 +192,7 @@ func (c *checkedStack) reverts() map[string]crossstack.Revert {
 	reverts := map[string]crossstack.Revert{}
 	for _, seen := range c.seen {
 		if seen.Status == tasks.Modified && !c.removes(seen.LogicalID) {
-			reverts[seen.LogicalID] = crossstack.Revert{Properties: drift.Properties(seen.Differences), Dependents: seen.Subject.Relevant()}
+			reverts[seen.LogicalID] = crossstack.Revert{Properties: drift.Properties(seen.Differences), Dependents: seen.Subject.Relevant(), IgnoredTags: c.ignoredTags}
 		}
 	}
 	return reverts

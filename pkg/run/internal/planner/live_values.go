@@ -265,18 +265,19 @@ func (u *liveUpdate) overwrite() (_ diff.Overwrite, found bool) {
 	maps.DeleteFunc(outside, u.isAttempted)
 	live := maps.Clone(outside)
 	sent := map[string]any{}
-	for name, drifted := range s.Drifted(reverted, u.seen.Live) {
+	toRevert := s.WithoutIgnoredChanges(u.seen.Live)
+	for name, drifted := range s.Drifted(reverted, toRevert) {
 		only := []string{name}
 		switch _, overwritten := outside[name]; {
 		case !slices.Contains(u.write.Changed, name): // The revert keeps the accepted values.
 			outside[name] = drifted
-			maps.Copy(live, s.Outside(only, u.seen.Live))
+			maps.Copy(live, s.Outside(only, toRevert))
 			maps.Copy(sent, s.Outside(only, nil))
 		case !overwritten:
 			outside[name] = drifted
 			live[name] = drifted
 		default:
-			maps.Copy(outside, s.Outside(only, u.seen.Live))
+			maps.Copy(outside, s.Outside(only, toRevert))
 			live[name] = outside[name]
 		}
 	}

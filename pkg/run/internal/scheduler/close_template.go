@@ -29,12 +29,7 @@ func (c Closer) restoreTemplate(ctx context.Context, h *runlog.Header, file plan
 
 	gen.TemplateDigest = digest
 	ws.CleanupChanged = true
-	if err := c.Save(ctx, ws, *h, gen); err != nil {
-		return err
-	}
-	h.StateETag = ws.StateETag
-	h.SidecarETag = ws.SidecarETag
-	return nil
+	return c.saveGeneration(ctx, h, ws, gen)
 }
 
 // formerTemplate returns the digest of the template before the oldest deploy that a run reverts, or "" if it is unknown.

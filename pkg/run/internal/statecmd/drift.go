@@ -13,6 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/observer"
 	"github.com/slipway-cdk/slipway/pkg/run/internal/runstore"
+	"github.com/slipway-cdk/slipway/pkg/run/internal/workingstate"
 	"github.com/slipway-cdk/slipway/pkg/run/request"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/schema"
@@ -54,6 +55,8 @@ type driftCheck struct {
 	in          tasks.DriftInput
 	began       time.Time
 	attachments observer.Attachments
+	// ignoredTags has the patterns that apply to each stack.
+	ignoredTags map[runlog.StackRef][]string
 }
 
 // Drift detects drift. Depending on the run's command, it also accepts or reverts it. Package internal/core/drift decides what counts as
@@ -68,6 +71,7 @@ func Drift(ctx context.Context, s *Session) error {
 	if err != nil {
 		return err
 	}
+	c.ignoredTags = ignoredTagsOf(stacks)
 	done := true
 	for i := 0; i < len(stacks) && done; i++ {
 		if done, err = c.checkStack(ctx, stacks[i]); err != nil {
@@ -81,6 +85,21 @@ func Drift(ctx context.Context, s *Session) error {
 	}
 	s.Report = c.driftProgress.Report
 	return err
+}
+
+// ignoredTagsOf returns the saved list of each stack, together with the lists of the stacks around it. A parent must precede its nested
+// stacks.
+func ignoredTagsOf(stacks []*Stack) map[runlog.StackRef][]string {
+	all := map[runlog.StackRef][]string{}
+	for _, st := range stacks {
+		all[st.StackRef] = slices.Concat(all[st.StackRef], st.Working.IgnoredTags())
+		for id, r := range st.Working.Record.Resources {
+			if workingstate.IsNested(r) {
+				all[st.NestedRef(id)] = all[st.StackRef]
+			}
+		}
+	}
+	return all
 }
 
 // reachable opens the stacks of the request and their nested stacks. A check of all stacks goes on without those of an account for which
@@ -201,6 +220,7 @@ func (c *driftCheck) subjectsOf(ctx context.Context, st *Stack) map[string]drift
 func (c *driftCheck) observerOf(st *Stack) observer.Stack {
 	o := st.Observer()
 	o.Attachments = &c.attachments
+	o.IgnoredTags = c.ignoredTags[st.StackRef]
 	return o
 }
 
