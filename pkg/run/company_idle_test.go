@@ -109,6 +109,9 @@ func TestOnlyADeployThatChangesNothingSkipsItsApproval(t *testing.T) {
 		"the protection":   {func(_ *company, a *guardedApp) { a.protected = true }, "termination protection"},
 		"the group":        {func(_ *company, a *guardedApp) { a.options.Group = stackgroup.Spec{Name: "shop"} }, "its group"},
 		"the app":          {func(_ *company, a *guardedApp) { a.others = []string{"api"} }, "its app"},
+		"the ignored tags": {func(_ *company, a *guardedApp) {
+			a.template["Metadata"] = object{"slipway:ignoreTags": []any{"LastScanned"}}
+		}, "ignored tags"},
 		"the role": {func(c *company, _ *guardedApp) {
 			c.setPolicy(guardedBy(byOps + `, "roles": ["arn:aws:iam::` + account + `:role/other"]`))
 		}, "its role"},

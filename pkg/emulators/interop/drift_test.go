@@ -3,6 +3,7 @@
 package interop
 
 import (
+	"maps"
 	"slices"
 	"strings"
 	"testing"
@@ -10,6 +11,9 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/ec2"
 	"github.com/aws/aws-sdk-go-v2/service/ec2/types"
 	"github.com/aws/aws-sdk-go-v2/service/iam"
+	"github.com/aws/aws-sdk-go-v2/service/sqs"
+
+	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 )
 
 func TestManualGrantsAreDriftButGrantsOfAnotherStackAreNot(t *testing.T) {
@@ -39,4 +43,33 @@ func TestManualGrantsAreDriftButGrantsOfAnotherStackAreNot(t *testing.T) {
 	w.mustRun("drift Base --accept --yes", "drift --all", "diff --fail")
 	w.expect(slices.Sorted(slices.Values(w.policies("worker"))), "everything", "jobs")
 	w.checkNoSecretsStored()
+}
+
+func TestAnSDKProviderKeepsIgnoredTagsInARevert(t *testing.T) {
+	w := newWorld(t)
+	declare := func(team string) {
+		testfiles.Write(t, w.file(""), "manifest.json", testfiles.Manifest(testfiles.Stack{ID: "App"}))
+		testfiles.Write(t, w.file(""), "App.json", `{"Metadata": {"slipway:ignoreTags": ["scan:*"]},
+			"Resources": {"Jobs": {"Type": "AWS::SQS::Queue", "Properties": {"Tags": [{"Key": "team", "Value": "`+team+`"}]}}}}`)
+	}
+	declare("a")
+	w.mustRun("deploy --yes")
+	queues := sqs.NewFromConfig(w.cfg)
+	url := &w.loadState("App").Resources["Jobs"].PhysicalID
+
+	for _, step := range []struct{ command, team string }{
+		{"drift App --revert --yes", "a"},
+		{"deploy --yes --on-drift revert", "a"},
+		{"deploy --yes --on-drift revert", "b"},
+	} {
+		must(queues.TagQueue(t.Context(), &sqs.TagQueueInput{QueueUrl: url, Tags: map[string]string{"scan:at": "now", "team": "other", "by": "hand"}}))
+		declare(step.team)
+		w.mustRun(step.command, "drift App")
+
+		got := must(queues.ListQueueTags(t.Context(), &sqs.ListQueueTagsInput{QueueUrl: url})).Tags
+		maps.DeleteFunc(got, func(key, _ string) bool { return strings.HasPrefix(key, "slipway:") })
+		if want := (map[string]string{"scan:at": "now", "team": step.team}); !maps.Equal(got, want) {
+			t.Errorf("after %s, the tags are %v, want %v", step.command, got, want)
+		}
+	}
 }
