@@ -14,6 +14,7 @@ import (
 )
 
 const (
+	codeInvalidMetadata = "invalid_metadata"
 	// metadataPrefix begins the keys of a template's Metadata that are meant for Slipway.
 	metadataPrefix = "slipway:"
 	// ignoreTagsKey is the only such key. It lists the tags that drift checks skip.
@@ -70,7 +71,8 @@ func ignoredTagsOf(t *template.Template) (patterns []string, diags diag.Diagnost
 	}
 	refuse := func(detail string) {
 		diags = append(diags, diag.Diagnostic{
-			Severity: diag.Error, Path: "Metadata." + ignoreTagsKey, Summary: ignoreTagsKey + " is not a list of tag keys", Detail: detail,
+			Severity: diag.Error, Code: codeInvalidMetadata, Path: "Metadata." + ignoreTagsKey,
+			Summary: ignoreTagsKey + " is not a list of tag keys", Detail: detail,
 			Next: "Write the keys as plain strings, as in " + ignoreTagsExample + ".",
 		})
 	}
