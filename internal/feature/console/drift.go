@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
+	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -109,9 +110,18 @@ func isClosedCheck(h runlog.Header) bool {
 	return h.Status == runlog.StatusClosed && (h.Command == tasks.Drift || h.Command == tasks.DriftAccept || h.Command == tasks.DriftRevert)
 }
 
+// refusals are the codes with which a control plane or an approver ends a request before it has read a stack.
+var refusals = []string{codes.NotAdmitted, codes.Frozen, codes.Rejected, codes.ApprovalExpired, codes.StalePlan}
+
+// isAttemptedCheck reports whether h is a finished drift check that was allowed to run. A refused request says nothing about the stack, so
+// the result of the check before it still counts.
+func isAttemptedCheck(h runlog.Header) bool {
+	return isClosedCheck(h) && !slices.ContainsFunc(refusals, h.Failure.HasCode)
+}
+
 // lastCheck returns the runs of the stack's last drift check. The stack's own run comes first, followed by the runs of its nested stacks.
 func (s *history) lastCheck() []runlog.Header {
-	own := first(s.own, isClosedCheck)
+	own := first(s.own, isAttemptedCheck)
 	if own == nil {
 		return nil
 	}
@@ -138,7 +148,7 @@ func (a *activity) readFindings(ctx context.Context, runs []runlog.Header) error
 // read yet.
 func (a *activity) driftOf(ref runlog.StackRef, s *history) *drift {
 	checks := s.lastCheck()
-	failed := first(s.unreached, func(h runlog.Header) bool { return isClosedCheck(h) && problemFor(h, ref) != "" })
+	failed := first(s.unreached, func(h runlog.Header) bool { return isAttemptedCheck(h) && problemFor(h, ref) != "" })
 	if failed != nil && (len(checks) == 0 || newestFirst(*failed, checks[0]) < 0) {
 		return &drift{Status: "unknown", Run: failed.RunID, At: millis(failed.FinishedAt), Problem: problemFor(*failed, ref)}
 	}

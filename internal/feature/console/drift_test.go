@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
+	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
@@ -43,4 +44,34 @@ func TestAFindingEndsWhenALaterRunCreatesOrDeletesItsResource(t *testing.T) {
 	want("drifted", "News")
 	add("removal", runlog.CommandDeploy, done("delete", "News"))
 	want("in sync")
+}
+
+func TestARefusedRequestKeepsTheResultOfTheLastCheck(t *testing.T) {
+	stack := stackNamed("Data")
+	check := runlog.Header{
+		RunID: "check", Root: "check", Stack: stack, Command: tasks.Drift, Status: runlog.StatusClosed, Result: runlog.ResultSucceeded,
+		CreatedAt: time.Unix(1, 0),
+	}
+	for code, want := range map[string]string{
+		codes.Frozen:          "drifted",
+		codes.NotAdmitted:     "drifted",
+		codes.Rejected:        "drifted",
+		codes.ApprovalExpired: "drifted",
+		codes.StalePlan:       "drifted",
+		"no_credentials":      "unknown",
+	} {
+		t.Run(code, func(t *testing.T) {
+			a := newActivity(nil)
+			a.findings[check.RunID] = findings{complete: true, drifted: []runlog.Event{{LogicalID: "Jobs"}}}
+			revert := runlog.Header{
+				RunID: "revert", Root: "revert", Command: tasks.DriftRevert, Status: runlog.StatusClosed, Result: runlog.ResultFailed,
+				CreatedAt: time.Unix(2, 0), Failure: &runlog.Failure{Code: code, Summary: "it did not begin"},
+			}
+
+			got := a.driftOf(stack, &history{own: []runlog.Header{check}, unreached: []runlog.Header{revert}})
+			if got.Status != want {
+				t.Errorf("the stack's drift is %q, want %q", got.Status, want)
+			}
+		})
+	}
 }

@@ -140,3 +140,22 @@ test("the timeline leaves out a long wait for an approval", async (t) => {
     await unbroken(page);
   });
 });
+
+test("the reason for a refused approval fits the page, below both buttons", async (t) => {
+  const plane = await standin("--team", "web-", "--allow-actions");
+  t.after(plane.stop);
+  const fleet = new Fleet();
+  const shop = ref("web-shop");
+  const waiting = { for: "approval", approvalUntil: ago(-60) };
+  const { root } = fleet.run(shop, 5, { status: "NEW", result: "", startedAt: undefined, finishedAt: undefined, waiting }, null);
+  fleet.objects[`slipway/runs/${root}/approval.json`] = JSON.stringify({ stacks: [shop], digest: "d" });
+  const problem = `stack web-shop is frozen: ${"The shop must not change at the end of the year. ".repeat(8)}`;
+  await visit(browser, `${await plane.tell(fleet)}&run=${root}`, async (page) => {
+    await page.route("**/decision", (route) => route.fulfill({ status: 502, json: { problem } }));
+    await page.getByRole("button", { name: "Approve" }).click();
+    const refusal = await page.getByRole("alert").getByText("is frozen").boundingBox();
+    const reject = await page.getByRole("button", { name: "Reject" }).boundingBox();
+    assert.ok(refusal && reject && refusal.y > reject.y, "the refusal is between the buttons");
+    await unbroken(page);
+  });
+});
