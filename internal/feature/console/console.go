@@ -7,7 +7,7 @@
 //   - home.go lists the stacks, and stack.go serves the page of one. Both join what package stackview reads of the bucket (view.go) with
 //     the headers of runs (activity.go), into a row for each stack (row.go, drift.go).
 //   - runs.go lists the runs. run.go and runtabs.go serve the page of one, and approval.go its approval.
-//   - rollouts.go serves rollouts, and plans.go orders the changes of a plan by their risk.
+//   - rollouts.go serves rollouts and the board, and plans.go orders the changes of a plan by their risk.
 //   - guard.go authenticates requests.
 package console
 
@@ -100,7 +100,7 @@ func New(p plane.Plane, o Options) *Server {
 		"GET /api/rollouts/{id}/plans":     s.plans,
 		"POST /api/rollouts/{id}/decision": s.decide,
 		"POST /api/rollouts/{id}/cancel":   s.cancelRollout,
-		"GET /api/versions":                s.versions,
+		"GET /api/board":                   s.board,
 	} {
 		s.routes.Handle(pattern, s.guarded(h))
 	}

@@ -7,16 +7,16 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/board"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/eventlog"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/versions"
 	"github.com/slipway-cdk/slipway/pkg/plane"
 )
 
 const rolloutsListed = 50
 
 type watchedRollout struct {
-	eventlog.Summary
+	eventlog.Listed
 	Reverts []eventlog.Revert `json:"reverts,omitempty"`
 	Events  []eventlog.Event  `json:"events"`
 }
@@ -34,6 +34,7 @@ func (s *Server) readRollout(ctx context.Context, id string) (watchedRollout, er
 	}
 	w.ID, w.Events = id, append(w.Events, events...)
 	w.Add(events...)
+	w.Listed = eventlog.ListedOf(w.Summary, w.Events)
 	w.Reverts = append(w.Reverts, eventlog.Reverts(events)...)
 	current := *w
 	current.Expire(s.time())
@@ -46,13 +47,13 @@ func (s *Server) listRollouts(ctx context.Context, _ *http.Request) (any, error)
 	if err != nil {
 		return nil, fmt.Errorf("listing the rollouts: %w", err)
 	}
-	list := make([]eventlog.Summary, min(len(ids), rolloutsListed))
+	list := make([]eventlog.Listed, min(len(ids), rolloutsListed))
 	var reading errgroup.Group
 	reading.SetLimit(8)
 	for i := range list {
 		reading.Go(func() error {
 			w, err := s.readRollout(ctx, ids[i])
-			list[i] = w.Summary
+			list[i] = w.Listed
 			return err
 		})
 	}
@@ -71,17 +72,24 @@ func (s *Server) rollout(ctx context.Context, r *http.Request) (any, error) {
 
 var errNoQueries = clientError{http.StatusNotFound, "This control plane has no plans or versions of rollouts. `slipway bootstrap` upgrades it."}
 
-// versions returns which version of the app the rollouts have deployed to each environment. On a control plane, each call starts a Step
-// Functions execution, so the page doesn't poll this endpoint.
-func (s *Server) versions(ctx context.Context, _ *http.Request) (any, error) {
-	if s.can.RolloutQueries == nil {
+// timedBoard is the board with the time at which it was read, in Unix milliseconds.
+type timedBoard struct {
+	board.Board
+	Now int64 `json:"now"`
+}
+
+// board returns where each app is on its way to production. On a control plane, each call starts a Step Functions execution, so the page
+// doesn't poll this endpoint.
+func (s *Server) board(ctx context.Context, _ *http.Request) (any, error) {
+	if s.can.RolloutBoard == nil {
 		return nil, errNoQueries
 	}
-	list, err := s.can.RolloutQueries.Versions(ctx)
+
+	b, err := s.can.RolloutBoard(ctx)
 	if err != nil {
-		return nil, fmt.Errorf("reading the versions of the environments: %w", err)
+		return nil, fmt.Errorf("reading the board: %w", err)
 	}
-	return append([]versions.Deployed{}, list...), nil
+	return timedBoard{Board: b, Now: s.now()}, nil
 }
 
 // decide approves or rejects the step of a rollout that the page displayed for approval. If the rollout has since asked for another

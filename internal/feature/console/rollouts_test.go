@@ -11,6 +11,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/board"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/eventlog"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/versions"
@@ -26,7 +27,7 @@ import (
 // queries is a fake plane.RolloutQueries that returns fixed responses and records the requests.
 type queries struct {
 	request  spec.Review
-	versions []versions.Deployed
+	board    board.Board
 	err      error
 	requests []string
 }
@@ -38,7 +39,12 @@ func (q *queries) Plans(_ context.Context, id string) (spec.Review, error) {
 
 func (q *queries) Versions(context.Context) ([]versions.Deployed, error) {
 	q.requests = append(q.requests, "versions")
-	return q.versions, q.err
+	return nil, q.err
+}
+
+func (q *queries) Board(context.Context) (board.Board, error) {
+	q.requests = append(q.requests, "board")
+	return q.board, q.err
 }
 
 func get[T any](w *world, path string) (value T) {
@@ -116,14 +122,12 @@ func TestPlansPutTheRiskiestChangesFirst(t *testing.T) {
 	}
 }
 
-func TestQueriesThatAreMissingEmptyOrFailing(t *testing.T) {
-	for path, empty := range map[string]string{"/api/rollouts/1/plans": `{"reply":"","plans":[]}`, "/api/versions": "[]"} {
+func TestQueriesThatAreMissingOrFailing(t *testing.T) {
+	for _, path := range []string{"/api/rollouts/1/plans", "/api/board"} {
 		w, q := newWorld(t, false), &queries{}
 		w.expect(http.StatusNotFound, "GET "+path, "")
 		w.server.can.RolloutQueries = q
-		if got := string(get[json.RawMessage](w, path)); got != empty {
-			t.Errorf("GET %s: %s, want %s", path, got, empty)
-		}
+		w.server.can.RolloutBoard = q.Board
 		q.err = errors.New("throttled")
 		if got := w.send("GET "+path, ""); got.Code != http.StatusBadGateway || !strings.Contains(got.Body.String(), "throttled") {
 			t.Errorf("GET %s: %d %s, want the plane's error", path, got.Code, got.Body)
@@ -131,17 +135,33 @@ func TestQueriesThatAreMissingEmptyOrFailing(t *testing.T) {
 	}
 }
 
-func TestVersionsAreThoseOfThePlane(t *testing.T) {
-	w, want := newWorld(t, false), []versions.Deployed{{Environment: "eu", Version: "2", Stacks: []string{"Web"}, Earlier: []string{"1"}}}
-	w.server.can.RolloutQueries = &queries{versions: want}
-	if d := cmp.Diff(want, get[[]versions.Deployed](w, "/api/versions")); d != "" {
-		t.Errorf("the versions (-want +got):\n%s", d)
+func TestARequestWithoutPlansHasAnEmptyList(t *testing.T) {
+	w := newWorld(t, false)
+	w.server.can.RolloutQueries = &queries{}
+
+	const want = `{"reply":"","plans":[]}`
+	if got := string(get[json.RawMessage](w, "/api/rollouts/1/plans")); got != want {
+		t.Errorf("the plans are %s, want %s", got, want)
+	}
+}
+
+func TestTheBoardHasTheTimeOfThePlanesClock(t *testing.T) {
+	now := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
+	q := &queries{board: board.Board{Tables: []board.Table{{Environments: []string{"eu"}}}, Partial: true}}
+	w := newWorld(t, false)
+	w.server.can.RolloutBoard = q.Board
+	w.server.can.Clock = clock.NewFake(now)
+
+	want := timedBoard{Board: q.board, Now: now.UnixMilli()}
+	if d := cmp.Diff(want, get[timedBoard](w, "/api/board")); d != "" {
+		t.Errorf("the board (-want +got):\n%s", d)
 	}
 }
 
 func TestPollsReportAnExpiredRequestAndSendNoQuery(t *testing.T) {
 	w, q, now := newWorld(t, false), &queries{}, clock.NewFake(time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC))
 	w.server.can.RolloutQueries, w.server.can.Clock = q, now
+	w.server.can.RolloutBoard = q.Board
 	err := eventlog.Log{Store: &w.log}.Append(t.Context(), "1",
 		eventlog.Event{Number: 1, Type: eventlog.Started, Time: now.Now()},
 		eventlog.Event{Number: 2, Type: rollout.ApprovalRequested, Time: now.Now(), Until: now.Now().Add(time.Hour)})

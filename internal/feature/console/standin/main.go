@@ -19,10 +19,13 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/core/approval"
 	"github.com/slipway-cdk/slipway/internal/feature/console"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/board"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/eventlog"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/versions"
 	"github.com/slipway-cdk/slipway/internal/feature/stackview"
+	"github.com/slipway-cdk/slipway/internal/model/layout"
+	"github.com/slipway-cdk/slipway/internal/model/stackstate"
 	"github.com/slipway-cdk/slipway/internal/testsupport/intercept"
 	"github.com/slipway-cdk/slipway/pkg/local"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
@@ -51,19 +54,22 @@ type instruction struct {
 	RolloutEvents []eventlog.Event
 	// Request, if set, is returned by later queries for a rollout's approval request.
 	Request *spec.Review
-	// Versions, if set, is returned by later queries for the deployed versions.
-	Versions *[]versions.Deployed
+	// Board, if set, is returned by later queries for the board. Until then, the board is read from the store.
+	Board *board.Board
+	// Records are the version records to store. The current version of each gets the fingerprint of its stack's state.
+	Records []versions.Record
 	// Direct are the run summaries to store in the log of --direct.
 	Direct []runlog.Header
 }
 
 type standin struct {
 	plane.Plane
+	plane.RolloutQueries
 	unreachable atomic.Bool
 	denied      atomic.Pointer[string]
 	stateReads  atomic.Int64
 	request     atomic.Pointer[spec.Review]
-	versions    atomic.Pointer[[]versions.Deployed]
+	board       atomic.Pointer[board.Board]
 	// team is nil unless the stand-in acts as a control plane.
 	team *team
 }
@@ -72,9 +78,9 @@ type standin struct {
 // the test's fake runs as abandoned, because no process is running them.
 func (s *standin) Capabilities() plane.Capabilities {
 	if s.team != nil {
-		return plane.Capabilities{RolloutQueries: s, Queries: s.team, DirectRuns: true, Principal: "AROAWEB:ann"}
+		return plane.Capabilities{RolloutQueries: s, RolloutBoard: s.readBoard, Queries: s.team, DirectRuns: true, Principal: "AROAWEB:ann"}
 	}
-	return plane.Capabilities{RolloutQueries: s}
+	return plane.Capabilities{RolloutQueries: s, RolloutBoard: s.readBoard}
 }
 
 // team responds to queries about stacks as a control plane does, for a caller whose rules cover the stacks with a prefix.
@@ -106,8 +112,11 @@ func (s *standin) Plans(context.Context, string) (spec.Review, error) {
 	return *s.request.Load(), nil
 }
 
-func (s *standin) Versions(context.Context) ([]versions.Deployed, error) {
-	return *s.versions.Load(), nil
+func (s *standin) readBoard(ctx context.Context) (board.Board, error) {
+	if b := s.board.Load(); b != nil {
+		return *b, nil
+	}
+	return s.Plane.Capabilities().RolloutBoard(ctx)
 }
 
 func (s *standin) Log() runlog.Store {
@@ -141,6 +150,11 @@ func (s *standin) store(ctx context.Context, o instruction) (err error) {
 			return err
 		}
 	}
+	for _, r := range o.Records {
+		if err := s.storeRecord(ctx, r); err != nil {
+			return err
+		}
+	}
 	for _, h := range o.Direct {
 		if _, err := s.team.reader.DirectLog.CreateRun(ctx, h); err != nil {
 			return err
@@ -161,6 +175,29 @@ func (s *standin) store(ctx context.Context, o instruction) (err error) {
 	return nil
 }
 
+// storeRecord writes a stack's version record as a rollout would have left it.
+func (s *standin) storeRecord(ctx context.Context, r versions.Record) error {
+	states := s.Plane.States()
+	files, err := stackstate.New(states, s.Plane.Log()).Find(ctx, r.Stack)
+	if err != nil {
+		return err
+	}
+	current, _, _, err := files.LoadLenient(ctx)
+	if err != nil {
+		return err
+	}
+	if r.Versions[0].Fingerprint, err = state.Digest(current); err != nil {
+		return err
+	}
+
+	body, err := spec.Documents.Encode(r)
+	if err != nil {
+		return err
+	}
+	_, err = states.Objects.Put(ctx, layout.RolloutVersions.Key(r.Stack.Account, r.Stack.Region, r.Stack.Name), body, objectstore.Condition{})
+	return err
+}
+
 func main() {
 	allowActions := flag.Bool("allow-actions", false, "enable the page's buttons")
 	prefix := flag.String("team", "", "act as a control plane for a caller whose rules cover the stacks with this prefix")
@@ -179,12 +216,11 @@ func serve(ctx context.Context, allowActions bool, teamPrefix string) error {
 	if err != nil {
 		return err
 	}
-	s := &standin{Plane: p}
+	s := &standin{Plane: p, RolloutQueries: p.Capabilities().RolloutQueries}
 	if teamPrefix != "" {
 		s.team = newTeam(p, teamPrefix)
 	}
 	s.request.Store(&spec.Review{})
-	s.versions.Store(&[]versions.Deployed{})
 	server := console.New(s, console.Options{Address: listener.Addr().String(), Place: "simulated AWS", AllowActions: allowActions, Checkout: "."})
 	go func() { log.Fatal(server.Serve(ctx, listener)) }()
 	fmt.Println(server.Link(""))
@@ -196,7 +232,7 @@ func serve(ctx context.Context, allowActions bool, teamPrefix string) error {
 		s.unreachable.Store(o.Away)
 		s.denied.Store(cmp.Or(o.Denied, s.denied.Load()))
 		s.request.Store(cmp.Or(o.Request, s.request.Load()))
-		s.versions.Store(cmp.Or(o.Versions, s.versions.Load()))
+		s.board.Store(cmp.Or(o.Board, s.board.Load()))
 		if err := (eventlog.Log{Store: p.Log()}).Append(ctx, o.Rollout, o.RolloutEvents...); err != nil {
 			return err
 		}

@@ -202,10 +202,15 @@ export interface Rollout {
   id: string;
   flow: string;
   caller: string;
+  requester?: string;
+  stacks?: string[];
+  commit?: string;
+  subject?: string;
   status: string;
   startedAt: string;
   finishedAt?: string;
   stage?: StepData;
+  step?: StepData;
   approval?: StepData;
   failure?: StepData;
   approvalUntil?: string;
@@ -264,16 +269,56 @@ export interface Permission {
   note?: string;
 }
 
-export interface Deployed {
-  environment: string;
-  account: string;
-  region: string;
+export interface Board {
+  tables: BoardTable[];
+  freezes: Freeze[];
+  partial?: boolean;
+  now: number;
+}
+
+export interface BoardTable {
+  environments: string[];
+  apps: App[];
+}
+
+export interface App {
   stacks: string[];
+  cells: Cell[];
+}
+
+export interface Cell {
+  running: Running[];
+  activity: Activity[];
+  frozen?: boolean;
+}
+
+export interface Running {
   version: string;
   commit?: string;
+  subject?: string;
   since?: string;
   status: string;
-  earlier: string[];
+  stacks: string[];
+}
+
+export interface Activity {
+  rollout: string;
+  version?: string;
+  commit?: string;
+  subject?: string;
+  state: string;
+  text: string;
+  frozen?: boolean;
+  next?: string;
+}
+
+export interface Freeze {
+  reason: string;
+  from?: string;
+  until: string;
+  current: boolean;
+  stacks: string[];
+  environments: string[];
 }
 
 export interface StackRef {

@@ -48,16 +48,20 @@ function ofRun(run) {
   };
 }
 
-/** A failed rollout needs attention until its flow is run again. @param {Rollout[]} rollouts newest first @returns {Item[]} */
+/** Rollouts that share a stack are of one app. Older rollouts name only their flow. @param {Rollout} a @param {Rollout} b */
+const sameApp = (a, b) => (a.stacks?.length && b.stacks?.length ? a.stacks.some((stack) => b.stacks?.includes(stack)) : a.flow === b.flow);
+
+/** A failed rollout needs attention until its app has a newer one. @param {Rollout[]} rollouts newest first @returns {Item[]} */
 function ofRollouts(rollouts) {
   return rollouts.flatMap((r) => {
-    const latest = rollouts.find((other) => other.flow === r.flow) === r;
+    const latest = rollouts.find((other) => sameApp(other, r)) === r;
     if (!r.approval && !(latest && r.status === "FAILED")) return [];
     const status = r.status === "WAITING" ? "needs approval" : r.status.toLowerCase();
     return {
       status,
       link: href({ rollout: r.id }),
       title: `rollout ${r.flow}`,
+      where: r.stacks?.join(", "),
       text: r.approval?.reason ?? r.failure?.error,
       time: r.startedAt,
     };

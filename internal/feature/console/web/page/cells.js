@@ -25,9 +25,12 @@ export const when = (time) => (time ? html`<time datetime=${new Date(time).toISO
 /** A lock's owner, and so a run's, ends in the run's ID. @param {{ owner: string }} of */
 export const callerOf = ({ owner }) => owner.replace(/:slipway:.*$/, "");
 
+/** Lists the first names, and counts the others. @param {string[]} names @param {number} limit */
+export const firstFew = (names, limit) =>
+  joined(" ", names.slice(0, limit).join(", "), names.length > limit ? `and ${names.length - limit} more` : "");
+
 /** @param {string} command @param {string[]} stacks */
-export const runTitle = (command, stacks) =>
-  joined(" ", command, stacks.slice(0, 3).join(", "), stacks.length > 3 ? `and ${stacks.length - 3} more` : "");
+export const runTitle = (command, stacks) => joined(" ", command, firstFew(stacks, 3));
 
 /** Marks a plan, a dry run or a read-only command. @param {Heading} run */
 export const purposeLabel = ({ purpose }) => purpose && html`<span class="label">${purpose}</span>`;
@@ -37,9 +40,12 @@ export const outcome = (run) =>
   withCode(run.failure?.summary) ??
   joined(", ", ...Object.entries(run.counts).map(([what, n]) => (n ? `${n} ${what.replace("Out", " out")}` : "")));
 
-/** @param {Heading} [run] */
+/** Shortens a commit's hash, and keeps a suffix such as "-dirty". @param {string} [hash] */
+export const shortCommit = (hash) => hash?.replace(/^(\w{8})\w+/, "$1");
+
+/** @param {{ commit?: string, subject?: string }} [run] */
 export function commit(run) {
-  const hash = run?.commit?.replace(/^(\w{8})\w+/, "$1");
+  const hash = shortCommit(run?.commit);
   return hash && html`<span class="name" title=${joined(" ", run?.commit, run?.subject)}><code>${hash}</code> ${run?.subject}</span>`;
 }
 

@@ -108,6 +108,9 @@ export function actionLabel(action) {
 /** @param {string} between @param {(string | undefined)[]} texts */
 export const joined = (between, ...texts) => texts.filter(Boolean).join(between);
 
+/** Makes a word safe to paste into a shell. @param {string} word */
+export const quoted = (word) => (/^[\w=./:@-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`);
+
 /** Messages put commands and flags between backticks, for a terminal. The page shows them as code. @param {string} [message] */
 export const withCode = (message) =>
   message?.includes("`") ? message.split(/`([^`\n]+)`/).map((part, i) => (i % 2 ? html`<code>${part}</code>` : part)) : message;

@@ -5,6 +5,7 @@ import { Approval } from "./approval.js";
 import { textGrid } from "./grid.js";
 import { Action, badge, clock, freshness, html, joined, lastWord, mark, moment, Title, withCode } from "./parts.js";
 import { href } from "./place.js";
+import { requesterOf } from "./requester.js";
 import { Stages } from "./stages.js";
 
 /** @param {StoryEvent} e */
@@ -43,7 +44,7 @@ export function RolloutPage({ id }) {
   if (!r) return freshness(known);
   return html`${freshness(known)}
     <div class="title">
-      <${Title} text="rollout ${r.flow}" /><span role="status">${badge(r.status)}</span><small>${joined(" · ", r.caller, moment(r.startedAt), r.id)}</small>
+      <${Title} text="rollout ${r.flow}" /><span role="status">${badge(r.status)}</span><small>${joined(" · ", requesterOf({ owner: r.caller ?? "", requester: r.requester }), moment(r.startedAt), r.id)}</small>
       ${!r.finishedAt && html`<${Action} label="Cancel rollout" path="rollouts/${r.id}/cancel" question="Cancel this rollout? Nothing is rolled back." />`}
     </div>
     ${r.version && r.version !== r.id && html`<p>This is a retry. It deploys version ${versionLink(r.version)} from the stage that failed.</p>`}

@@ -2,7 +2,7 @@
 /** @import { Import, ImportedBy, StackTab, Value } from "../types.ts" */
 import { about, useQuery } from "./api.js";
 import { driftBadge, name, outside, prose, stackLink, stackTitle, table, when } from "./cells.js";
-import { freshness, html, plural, withCode } from "./parts.js";
+import { freshness, html, plural, quoted, withCode } from "./parts.js";
 import { href, place, searched } from "./place.js";
 import { change } from "./plans.js";
 
@@ -89,9 +89,6 @@ export function References(props) {
   return html`<h2 class="section">Imports</h2>${table(["Import", "From", "Region", "Through"], rows, none("imports"))}
     <h2 class="section">Exports</h2>${exports ? html`<${Exports} ...${props} />` : table([], [], none("exports"))}`;
 }
-
-/** Makes a word safe to paste into a shell. @param {string} word */
-const quoted = (word) => (/^[\w=./:@-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`);
 
 /** @param {StackTab} props */
 export function Drift({ page: { row, drifted = [] }, stack }) {

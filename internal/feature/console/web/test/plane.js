@@ -89,9 +89,13 @@ await visit(browser, link, async (page) => {
   await page.getByRole("button", { name: "Approve" }).press("Enter");
   await page.getByRole("status").getByText("succeeded").waitFor();
   await page.getByRole("link", { name: "Rollouts" }).click();
-  const version = page.getByLabel("Versions").getByRole("link", { name: `Rolled${suffix}` });
+  const version = page.getByLabel("Board").getByRole("link", { name: `Rolled${suffix}` });
   await version.waitFor();
   await accessible(page);
   await version.press("Enter");
+  await page
+    .locator(".stacks")
+    .getByRole("link", { name: `Rolled${suffix}` })
+    .press("Enter");
   await page.getByRole("row", { name: "Inbox SQS::Queue deployed" }).waitFor();
 }).finally(() => browser.close());

@@ -296,7 +296,9 @@ test("the plans of two regions, an alarm, the approval of the revert, a retry, a
     page.on("response", (r) => responses.push(r.text().catch(() => "")));
     await page.setViewportSize({ width: 1366, height: 900 });
     await page.getByRole("link", { name: "Rollouts" }).click();
-    await page.getByRole("row", { name: new RegExp(`^staging.*${second}.*deployed.*${first}`) }).waitFor();
+    const board = page.getByLabel("Board");
+    await board.getByRole("row", { name: new RegExp(`^ShopApi, ShopData ${second}.*${first}.*${second} waits for an approval`) }).waitFor();
+    assert.deepEqual(await board.getByRole("columnheader").allInnerTexts(), ["Stacks", "staging", "eu", "us"]);
     await screenshot(page, "rollouts");
     await openWaiting();
     assert.match(

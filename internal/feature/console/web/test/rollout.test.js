@@ -1,4 +1,4 @@
-// The pages of rollouts on events, plans and versions that the test supplies.
+// The pages of rollouts on events and plans that the test supplies.
 import assert from "node:assert/strict";
 import { after, test } from "node:test";
 import { accessible, launch, press, screenshot, standin, visit } from "./harness.js";
@@ -148,7 +148,7 @@ test("a control plane without queries is sent none, and its requests can be appr
     await page.getByText("actions allowed").waitFor();
     await page.route("**/about", (route) => route.fulfill({ json: { actions: true, every: 150, rolloutQueries: false } }));
     await page.reload();
-    const queries = [count(page, "/plans"), count(page, "/versions")];
+    const queries = [count(page, "/plans"), count(page, "/board")];
     await page.getByRole("link", { name: "Rollouts" }).click();
     await page.locator('a[href="#rollout=6"]').click();
     await page.getByText("makes no plans").waitFor();
@@ -174,7 +174,7 @@ test("a request that expires without an event can't be decided any more", async 
   });
 });
 
-test("services run at once in several environments, and the versions are loaded again only when a rollout ends", async () => {
+test("services run at once in several environments", async () => {
   const add = log("4");
   /** @param {string} what @param {string} environment @param {string} service @returns {[string, object]} */
   const event = (what, environment, service) => [`gitlab.cd.service_${what}`, { ...deploy, environment, service }];
@@ -186,36 +186,13 @@ test("services run at once in several environments, and the versions are loaded 
     ["slipway.run_started", { environment: "eu" }, { runId: "run-eu" }],
     event("succeeded", "eu", "Data"),
   );
-  const version = {
-    environment: text,
-    account: "111122223333",
-    region: "eu-west-1",
-    stacks: [text],
-    version: "4",
-    commit: "0123456789abcdef-dirty",
-    earlier: [],
-  };
-  const link = await plane.tell({ ...begun, versions: [{ ...version, status: "INCOMPLETE" }] });
-  await visit(browser, `${link}&rollout=4`, async (page) => {
-    const queries = count(page, "/versions");
+  await visit(browser, `${await plane.tell(begun)}&rollout=4`, async (page) => {
     const services = page.getByLabel("Stages").locator(".notes span:has(a)");
     await services.first().waitFor();
     assert.deepEqual(
       await services.evaluateAll((all) => all.map((s) => `${s.firstElementChild?.ariaLabel} ${s.querySelector("a")?.hash}`)),
       ["succeeded #run=run-eu", "running #run=run-eu", "running #run=run-us", "running #run=run-us"],
     );
-    await page.getByRole("link", { name: "Rollouts" }).click();
-    await page.getByLabel("Versions").getByRole("row", { name: "commit 01234567-dirty incomplete" }).getByText(text).first().waitFor();
-    await plane.tell(log("5")(started));
-    await page.getByText("5", { exact: true }).waitFor();
-    await accessible(page);
-    assert.equal(queries.requests, 1);
-    await page.route("**/versions", (route) => route.fulfill({ status: 502, json: { problem: "it is throttled" } }), { times: 1 });
-    await plane.tell({ ...add(["slipway.rollout_ended", {}, { result: "SUCCEEDED" }]), versions: [{ ...version, status: "DEPLOYED" }] });
-    await page.getByRole("alert").getByText("it is throttled").waitFor();
-    await button(page, "Try again").press("Enter");
-    await page.getByLabel("Versions").getByText("deployed").waitFor();
-    assert.equal(queries.requests, 3);
   });
 });
 

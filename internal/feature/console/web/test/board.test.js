@@ -1,0 +1,200 @@
+// The board, on boards that the test supplies and on one that the server reads from its store.
+import assert from "node:assert/strict";
+import { after, test } from "node:test";
+import { rolledOut } from "./apps.js";
+import { accessible, launch, screenshot, standin, visit } from "./harness.js";
+
+/** @import { Page } from "playwright-core" */
+
+const browser = await launch();
+const plane = await standin();
+after(() => Promise.all([browser.close(), plane.stop()]));
+
+/** @param {number} hours */
+const ago = (hours) => new Date(Date.now() - hours * 3_600_000);
+
+/** @param {string} rollout @param {number} number @param {string} type @param {object} more */
+const event = (rollout, number, type, more) => ({ rollout, rolloutEvents: [{ number, time: new Date(), type, ...more }] });
+
+/** @param {string} rollout @param {string} stack */
+const started = (rollout, stack) =>
+  event(rollout, 1, "com.slipway.rollout_started", {
+    message: "flow.yaml",
+    by: "me",
+    environments: [{ name: "production", stacks: [{ name: stack }] }],
+  });
+
+/** @param {string} rollout @param {string} result */
+const ended = (rollout, result) => event(rollout, 2, "com.slipway.rollout_ended", { result });
+
+await plane.tell(started("1", "web-shop"));
+
+/** @param {string} commit @param {number} hours @param {object} [more] */
+const running = (commit, hours, more) => ({ version: "1", commit, since: ago(hours), status: "DEPLOYED", stacks: [], ...more });
+
+/** @param {object[]} running @param {object[]} activity */
+const cell = (running, ...activity) => ({ running, activity });
+
+const waiting = { rollout: "2", commit: "40fbf61c9a", state: "needsApproval", text: "waits for an approval" };
+const refused = { rollout: "3", commit: "35d48bc07e", state: "refused", text: "was refused by a freeze", frozen: true };
+const orders = ["OrdersData", "OrdersService"];
+const web = ["web-data", "web-shop"];
+const yearEnd = { reason: "Year-end freeze.", until: "2030-01-11T09:00:00Z", current: true, stacks: orders, environments: ["production"] };
+const sale = {
+  ...yearEnd,
+  reason: "Spring sale.",
+  from: "2030-03-01T00:00:00Z",
+  until: "2030-03-04T00:00:00Z",
+  current: false,
+  stacks: web,
+};
+
+/** @param {object[]} apps @param {object} [more] */
+const boardOf = (apps, more) => ({ tables: [{ environments: ["development", "production"], apps }], freezes: [], ...more });
+
+/** An app whose newest version has not reached production. @param {string[]} stacks @param {{ commit: string, frozen?: boolean }} activity */
+const heldUp = (stacks, activity, frozen = false) => ({
+  stacks,
+  cells: [cell([running(activity.commit, 0.21)]), { ...cell([running("8dd4eb1f52", 50)], activity), frozen }],
+});
+
+/** Opens the page of rollouts on a board. @param {object} board @param {(page: Page) => Promise<void>} use */
+const look = async (board, use) => visit(browser, `${await plane.tell({ board })}&list=rollouts`, use);
+
+/** @param {Page} page @param {string} name */
+const row = (page, name) => page.getByLabel("Board").getByRole("row", { name });
+
+/** Checks that the board fits a desktop and a phone, and takes pictures. SCREENSHOTS=all adds the other theme of each. @param {Page} page @param {string} name */
+async function examine(page, name) {
+  /** @type {[number, "light" | "dark"][]} */
+  const views = [
+    [1280, "light"],
+    [400, "dark"],
+    [1280, "dark"],
+    [400, "light"],
+  ];
+  for (const [width, colorScheme] of views.slice(0, process.env.SCREENSHOTS === "all" ? 4 : 2)) {
+    await page.setViewportSize({ width, height: 900 });
+    await page.emulateMedia({ colorScheme });
+    const tooWide = await page
+      .locator("main, .board:not(.list), .board :is(th, td)")
+      .evaluateAll((all) => all.filter((e) => e.scrollWidth > e.clientWidth).map((e) => e.textContent));
+    assert.deepEqual(tooWide, []);
+    await screenshot(page, `${name}-${width}-${colorScheme}`);
+  }
+}
+
+test("a row has each environment's commit and what holds up the next, below the freezes", async () => {
+  const approvable = { ...waiting, next: "slipway runs approve 2" };
+  await look(boardOf([heldUp(orders, refused, true), heldUp(web, approvable)], { freezes: [yearEnd, sale] }), async (page) => {
+    assert.match(
+      await row(page, "web-shop").innerText(),
+      /40fbf61c\s+12 min ago\s+8dd4eb1f\s+2 days ago\s+40fbf61c\W+waits for an approval/,
+    );
+    assert.match(await row(page, "OrdersData").innerText(), /8dd4eb1f\s+2 days ago frozen\s+35d48bc0\W+was refused by a freeze\s*$/s);
+    assert.match(
+      await page.getByLabel("Freezes").innerText(),
+      /^Frozen until 11 Jan 2030, 09:00. Year-end freeze.\s+OrdersData, OrdersService in production\s+Coming freeze, from 1 Mar 2030/,
+    );
+    assert.equal(await row(page, "web-shop").getByRole("link", { name: "Review" }).getAttribute("href"), "#rollout=2");
+    await accessible(page);
+    await examine(page, "board-two");
+    await accessible(page);
+  });
+});
+
+test("a step that a freeze would refuse gets no advice", async () => {
+  const thawed = { ...refused, frozen: false, next: "slipway rollout retry 3" };
+  const apps = [heldUp(["Thawed"], thawed), heldUp(["Waiting"], { ...waiting, frozen: true }, true), heldUp(["Held"], refused, true)];
+  await look(boardOf(apps), async (page) => {
+    assert.equal(await row(page, "Thawed").locator("kbd").innerText(), "slipway rollout retry 3");
+    assert.match(await row(page, "Waiting").innerText(), /waits for an approval A freeze holds it back\.\s*$/);
+    assert.equal(await page.getByLabel("Board").locator("kbd").count(), 1);
+  });
+});
+
+test("odd names stay text, and several versions, other environments and many stacks fit", async () => {
+  const text = `<img id=x src=x onerror="throw 1">&amp;`;
+  const many = Array.from({ length: 30 }, (_, i) => `AVeryLongNameOfAStackWithoutAnyPlaceToBreakIt${i}`);
+  const split = [
+    running("", 3, { version: "270104230000123456", stacks: [text], subject: text }),
+    running("0123456789abcdef-dirty", 30, { status: "CHANGED", stacks: many }),
+  ];
+  const revert = { rollout: "270104230000654321", state: "reverting", text };
+  const regions = ["eu", "us", "ap", "sa", "af", "me"];
+  const tables = [
+    { environments: [text, "production"], apps: [{ stacks: [text, ...many], cells: [cell(split, revert), cell([])] }] },
+    { environments: regions, apps: [{ stacks: ["Global"], cells: regions.map(() => cell([running("40fbf61c", 1)])) }] },
+  ];
+  await look({ tables, freezes: [{ ...yearEnd, reason: text, stacks: many }] }, async (page) => {
+    const shown = await row(page, "and 25 more").innerText();
+    assert.match(shown, /270104230000123456\s+3 h ago <img.*01234567-dirty\s+1 day ago\W+changed outside a rollout.*not deployed/s);
+    assert.match(shown, /270104230000654321\W+<img id=x/);
+    assert.ok((await page.getByLabel("Freezes").innerText()).includes(text));
+    assert.equal(await page.locator("#x").count(), 0);
+    await examine(page, "board-odd");
+    await page.getByRole("searchbox").fill("BreakIt29");
+    await row(page, "Global").waitFor({ state: "detached" });
+    await row(page, "and 25 more").waitFor();
+  });
+});
+
+test("the board is read only when the user asks, and says that a rollout has changed since", async () => {
+  await look(boardOf([heldUp(web, waiting)]), async (page) => {
+    await row(page, "waits for an approval").waitFor();
+    await page.getByRole("link", { name: "flow.yaml" }).waitFor();
+    let queries = 0;
+    page.on("request", (r) => r.url().endsWith("/board") && queries++);
+    await plane.tell({ ...ended("1", "FAILED"), board: boardOf([heldUp(web, refused)]) });
+    await page.getByText("A rollout has changed since.").waitFor();
+    assert.equal(queries, 0);
+
+    await page.route("**/board", (route) => route.fulfill({ status: 502, json: { problem: "it is throttled" } }), { times: 1 });
+    await page.getByRole("button", { name: "Refresh" }).press("Enter");
+    await page.getByRole("alert").getByText("it is throttled").waitFor();
+    await row(page, "waits for an approval").waitFor();
+    await page.getByText("A rollout has changed since.").waitFor();
+
+    await page.getByRole("button", { name: "Refresh" }).press("Enter");
+    await row(page, "refused by a freeze").waitFor();
+    await page.getByText("A rollout has changed since.").waitFor({ state: "detached" });
+    assert.equal(queries, 2);
+  });
+});
+
+test("the board of an older control plane says what it lacks", async () => {
+  await look(boardOf([heldUp(web, waiting)], { partial: true }), async (page) => {
+    await page.getByText("This control plane does not report freezes").waitFor();
+    assert.match(await row(page, "web-shop").innerText(), /waits for an approval\s*$/);
+  });
+});
+
+test("a failed rollout needs attention until its own app has a newer one", async (t) => {
+  const own = await standin();
+  t.after(own.stop);
+  const instructions = [started("1", "web"), ended("1", "FAILED"), started("2", "api"), ended("2", "FAILED"), started("3", "api")];
+  for (const instruction of instructions) await own.tell(instruction);
+  await visit(browser, await own.tell({}), async (page) => {
+    const items = page.getByLabel("Needs attention").getByRole("listitem");
+    assert.match(await items.innerText(), /failed\s+rollout flow.yaml\s+web\b/);
+  });
+});
+
+test("forty apps come from the store, and the list names the role and the stacks of each rollout", async (t) => {
+  const own = await standin();
+  t.after(own.stop);
+  for (const instruction of rolledOut(40)) await own.tell(instruction);
+  await visit(browser, `${await own.tell({})}&list=rollouts`, async (page) => {
+    const apps = page.locator(".board tbody tr");
+    assert.match(await apps.filter({ hasText: "billing1-data" }).innerText(), /2 days ago.*waits for an approval/s);
+    assert.equal(await apps.count(), 40);
+    assert.deepEqual(await page.locator(".board thead th").allInnerTexts(), ["Stacks", "development", "staging", "production"]);
+    const newest = page.locator(".list tbody tr").first();
+    assert.match(await newest.innerText(), /flow.yaml.*orders0-data, orders0-service.*Retry failed payments.*orders-deploy\/main/s);
+    await examine(page, "board-forty");
+
+    await page.getByRole("searchbox").fill("refused freeze");
+    await apps.nth(4).waitFor({ state: "detached" });
+    assert.equal(await apps.count(), 4);
+  });
+});
