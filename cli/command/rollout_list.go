@@ -14,6 +14,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/board"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/eventlog"
 	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
 // rolloutListFlags are the flags of `slipway rollout list`.
@@ -156,5 +157,18 @@ func runRolloutShow(ctx context.Context, inv *invocation, args []string) (err er
 		return err
 	}
 	b.rollouts().offerPlans(ctx, r)
+	b.rollouts().noteFreeze(ctx, r)
 	return inv.streams.Rollout(r, inv.json)
+}
+
+// noteFreeze replaces the advice to approve a rollout's run if a freeze would refuse that approval. Showing a rollout needs no admission
+// rule, so the advice stays if the board can't be read.
+func (rc rolloutClient) noteFreeze(ctx context.Context, r *views.RolloutDocument) {
+	read := rc.plane.Capabilities().RolloutBoard
+	if rc.json || read == nil || r.RunWait == nil || r.RunWait.For != runlog.ForApproval {
+		return
+	}
+	if b, err := read(ctx); err == nil && b.HoldsBack(r.ID) {
+		r.RunWait.Reason = "it can be approved only after the freeze that `slipway rollout list` shows"
+	}
 }

@@ -179,13 +179,13 @@ func freezeSentence(f board.Freeze) string {
 
 // adviseOn prints each command that lets one of an app's rollouts continue.
 func (s *Streams) adviseOn(app board.App) {
-	var printed []string
+	printed := map[string]bool{}
 	for _, cell := range app.Cells {
 		for _, a := range cell.Activity {
-			if a.Next == "" || slices.Contains(printed, a.Next) {
+			if a.Next == "" || printed[a.Next] {
 				continue
 			}
-			printed = append(printed, a.Next)
+			printed[a.Next] = true
 
 			advice := "An approver can run `" + a.Next + "`."
 			switch a.State {
@@ -209,26 +209,14 @@ func (s *Streams) rolloutWaits(list []eventlog.Listed, b board.Board) {
 
 		wait := *r.RunWait
 		if wait.For == runlog.ForApproval {
-			shown := activitiesOf(b, r.ID)
-			if slices.ContainsFunc(shown, func(a board.Activity) bool { return strings.HasSuffix(a.Next, wait.RunID) }) {
+			shown := b.ActivitiesOf(r.ID)
+			if slices.ContainsFunc(shown, func(a board.Activity) bool { return a.State == board.NeedsApproval && a.Next != "" }) {
 				continue
 			}
-			if b.Partial || len(shown) == 0 || slices.ContainsFunc(shown, func(a board.Activity) bool { return a.Frozen }) {
+			if b.Partial || len(shown) == 0 || b.HoldsBack(r.ID) {
 				wait.Reason = "the admission policy demands an approval"
 			}
 		}
 		s.Notice("Rollout %s: %s", r.ID, wait.Sentence())
 	}
-}
-
-// activitiesOf returns what a board says about a rollout.
-func activitiesOf(b board.Board, id string) (list []board.Activity) {
-	for _, t := range b.Tables {
-		for _, app := range t.Apps {
-			for _, cell := range app.Cells {
-				list = append(list, cell.Activity...)
-			}
-		}
-	}
-	return slices.DeleteFunc(list, func(a board.Activity) bool { return a.Rollout != id })
 }

@@ -199,6 +199,16 @@ func TestTheBoardTellsAStepsEnvironmentsApart(t *testing.T) {
 		"the winter sale [web-app] [production] current=true")
 }
 
+func TestTheBoardAdvisesNoApprovalOfAnOvertakenRollout(t *testing.T) {
+	p := newPipeline(t, false)
+	first := p.order.ID
+	older := p.merge("older", approval, toStaging)
+	newer := p.merge("newer", toStaging)
+
+	p.wantBoard(p.boardOf(p.caller(ann)), "[web-app] staging: "+newer.id+"; "+older.id+" waits for an approval, but was overtaken",
+		"[web-app] production: "+first)
+}
+
 // countedLog counts the reads of a run log. It denies what the rollout function's role may not do.
 type countedLog struct {
 	runlog.Store

@@ -13,8 +13,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
-const refusedByFreeze = "was refused by a freeze"
-
 // activities returns what a rollout does in each environment, or how it has ended there. columns are those of its app.
 func (r *reader) activities(f followed, columns []eventlog.Environment, newest bool) map[string]Activity {
 	found := map[string]Activity{}
@@ -44,7 +42,7 @@ func (r *reader) activities(f followed, columns []eventlog.Environment, newest b
 		a.Commit = f.Commit
 		a.Subject = f.Subject
 		switch {
-		case a.Text == refusedByFreeze:
+		case a.State == Refused && eventlog.HasReason(f.summary.Failure, codes.Frozen):
 			a.Frozen = r.Freezes.Match(r.Principal, stacks, r.Now) != nil
 			if newest && f.summary.Over() && r.Now.Sub(f.summary.FinishedAt) < r.RetryTime {
 				a.Next = "slipway rollout retry " + f.ID
@@ -61,12 +59,7 @@ func (r *reader) activities(f followed, columns []eventlog.Environment, newest b
 }
 
 // steps returns the steps that the rollout's first event lists.
-func (f followed) steps() []rollout.Data {
-	if len(f.events) == 0 {
-		return nil
-	}
-	return f.events[0].Steps
-}
+func (f followed) steps() []rollout.Data { return f.events[0].Steps }
 
 // environmentsAt returns the environments that a step or a stage concerns. If it names none, they are those of the next step that does. A
 // step that waits or checks after a deploy belongs to that deploy, if they are in one stage.
@@ -177,7 +170,7 @@ func (f followed) noteFailure(found map[string]Activity) {
 func ending(reason string) Activity {
 	switch lastWord(reason) {
 	case codes.Frozen:
-		return Activity{State: Refused, Text: refusedByFreeze}
+		return Activity{State: Refused, Text: "was refused by a freeze"}
 	case "not_allowed":
 		return Activity{State: Refused, Text: "was refused by a rule"}
 	case announce.ReasonRejected:

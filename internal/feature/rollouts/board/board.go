@@ -5,6 +5,7 @@
 package board
 
 import (
+	"slices"
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/versions"
@@ -18,6 +19,23 @@ type Board struct {
 	// Partial is true if the control plane is too old for the board's query. The board then lacks the freezes and all advice, and has only
 	// the rollouts whose version has reached an environment.
 	Partial bool `json:"partial,omitempty"`
+}
+
+// ActivitiesOf returns what the board says about a rollout.
+func (b Board) ActivitiesOf(id string) (list []Activity) {
+	for _, t := range b.Tables {
+		for _, app := range t.Apps {
+			for _, cell := range app.Cells {
+				list = append(list, cell.Activity...)
+			}
+		}
+	}
+	return slices.DeleteFunc(list, func(a Activity) bool { return a.Rollout != id })
+}
+
+// HoldsBack reports whether a freeze would now refuse the step that a rollout is at.
+func (b Board) HoldsBack(id string) bool {
+	return slices.ContainsFunc(b.ActivitiesOf(id), func(a Activity) bool { return a.Frozen })
 }
 
 // Table has the apps with the same environments, sorted by their stacks' names.

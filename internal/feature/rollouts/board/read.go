@@ -125,6 +125,10 @@ func (r *reader) readRollouts(ctx context.Context, a *app) error {
 		if err != nil {
 			return fmt.Errorf("reading rollout %s: %w", e.ID, err)
 		}
+		if len(f.events) == 0 { // Its events are not visible yet, or they have expired, and so have those of the older rollouts.
+			hasEnded = hasEnded || r.open[e.ID] == nil
+			continue
+		}
 		if outdated && f.summary.Over() { // It stays among the open ones until its events are delivered.
 			continue
 		}

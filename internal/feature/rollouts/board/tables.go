@@ -6,6 +6,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/core/freeze"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/eventlog"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/versions"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -52,14 +53,21 @@ func (r *reader) row(a *app, environments []eventlog.Environment) App {
 		cell := Cell{Running: r.running(a, e.Name), Activity: []Activity{}}
 		for i, f := range a.rollouts {
 			activity, has := activities[i][e.Name]
-			overtaken := slices.ContainsFunc(cell.Running, func(v Running) bool { return r.rank(v.Version) > r.rank(cmp.Or(f.Version, f.ID)) })
+			overtaken := slices.ContainsFunc(cell.Running, func(v Running) bool { return r.rank(v.Version) > r.rank(f.ID) })
 			retried := !isRevert(f.Entry) && slices.ContainsFunc(a.rollouts[i+1:], func(later followed) bool { return later.Version == f.Version })
-			outdated := f.summary.Over() && (overtaken || retried)
-			if has && !outdated {
-				cell.Activity = append(cell.Activity, activity)
+			ended := f.summary.Over() || f.summary.Status == eventlog.Expired
+			if !has || (ended && (overtaken || retried)) {
+				continue
 			}
+
+			if overtaken && activity.State == NeedsApproval { // The step would fail as stale.
+				activity.Text += ", but was overtaken"
+				activity.Next = ""
+			}
+			cell.Activity = append(cell.Activity, activity)
 		}
 		r.noteReverted(&cell, a, e.Name)
+		cell.Running = slices.DeleteFunc(cell.Running, func(v Running) bool { return isArriving(v, cell.Activity) })
 		cell.Frozen = slices.ContainsFunc(r.freezesOf([]eventlog.Environment{e}), func(f Freeze) bool { return f.Current })
 
 		row.Cells = append(row.Cells, cell)
@@ -67,6 +75,12 @@ func (r *reader) row(a *app, environments []eventlog.Environment) App {
 	}
 	row.Stacks = collections.SortUnique(row.Stacks)
 	return row
+}
+
+// isArriving reports whether a version is incomplete only because it is being deployed, which an activity already tells.
+func isArriving(v Running, activities []Activity) bool {
+	deploys := func(a Activity) bool { return a.Version == v.Version && a.State == Deploying }
+	return v.Status == versions.StatusIncomplete && slices.ContainsFunc(activities, deploys)
 }
 
 func namesOf(stacks []runlog.StackRef) []string {

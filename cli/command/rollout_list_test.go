@@ -1,0 +1,54 @@
+package command
+
+import (
+	"context"
+	"errors"
+	"strings"
+	"testing"
+
+	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/board"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/eventlog"
+	"github.com/slipway-cdk/slipway/pkg/clock"
+	"github.com/slipway-cdk/slipway/pkg/plane"
+	"github.com/slipway-cdk/slipway/pkg/runlog"
+)
+
+// clientWithBoard returns a client whose board has the given activity, or fails with err. The client prints to out.
+func clientWithBoard(out *strings.Builder, a board.Activity, err error) rolloutClient {
+	read := func(context.Context) (b board.Board, _ error) {
+		if err == nil {
+			app := board.App{Cells: []board.Cell{{Activity: []board.Activity{a}}}}
+			b.Tables = []board.Table{{Environments: []string{"production"}, Apps: []board.App{app}}}
+		}
+		return b, err
+	}
+	to := views.Stream{Writer: out}
+	return rolloutClient{plane: rolloutsOfTeams{capabilities: plane.Capabilities{RolloutBoard: read}}, streams: &views.Streams{Out: to, Err: to}, clock: clock.Real{}}
+}
+
+func TestACallerWithoutARuleGetsTheListOfRolloutsWithoutTheBoard(t *testing.T) {
+	var out strings.Builder
+	client := clientWithBoard(&out, board.Activity{}, errors.New("no rule is for you"))
+
+	client.printBoard(t.Context(), []eventlog.Listed{{Summary: eventlog.Summary{ID: "270104114800008820"}}})
+
+	for _, want := range []string{"270104114800008820", "no rule is for you"} {
+		if !strings.Contains(out.String(), want) {
+			t.Errorf("the output lacks %q:\n%s", want, &out)
+		}
+	}
+}
+
+func TestAShownRolloutAdvisesNoApprovalDuringAFreeze(t *testing.T) {
+	for _, frozen := range []bool{false, true} {
+		r := views.NewRolloutDocument("r9")
+		r.RunWait = &eventlog.RunWait{RunID: "r1", For: runlog.ForApproval, Reason: "an approver can run `slipway runs approve r1`"}
+
+		clientWithBoard(new(strings.Builder), board.Activity{Rollout: r.ID, Frozen: frozen}, nil).noteFreeze(t.Context(), r)
+
+		if advises := strings.Contains(r.RunWait.Reason, "runs approve"); advises == frozen {
+			t.Errorf("with frozen=%v, the reason is %q", frozen, r.RunWait.Reason)
+		}
+	}
+}
