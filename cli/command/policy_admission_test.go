@@ -5,7 +5,9 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"regexp"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/memory"
@@ -34,6 +36,10 @@ func TestThePolicyIsShownCheckedReplacedAndExplained(t *testing.T) {
 
 	o.run(exitDone, "policy put --yes --json "+file, `"stored": true`)
 	stored := o.run(exitDone, "policy show", "// Production needs a second person.", `[/* `+arn+` */ "`+id+`:*"]`)
+	listed := regexp.MustCompile(`\S+ +policy-put`).FindString(o.run(exitDone, "runs list --since 1h"))
+	if shown := o.run(exitDone, "runs show "+strings.Fields(listed)[0], "policy digest"); strings.Contains(shown, "expired") {
+		t.Errorf("the record of policy put is said to have expired:\n%s", shown)
+	}
 	o.run(exitDone, "policy put "+file, "nothing to change")
 	for _, broken := range []string{`{"version": 1, "rules": [{"stack": []}]}`, `{"version": 1`, `{"version": 1, "plans": [{"name": "p", "cel": "1 +"}]}`} {
 		o.run(exitFailed, "policy put --yes "+o.file("broken.json", broken), "nothing was stored")
@@ -98,6 +104,8 @@ func TestPutKeepsWhatSomebodyElseHasStoredMeanwhile(t *testing.T) {
 func TestPutFindsTheBucketAndTheReleaseInTheDescriptor(t *testing.T) {
 	written := make(chan string, 2)
 	audited := make(chan string, 2)
+	var policy atomic.Value
+	policy.Store(`{"version": 1}`)
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body)
 		switch {
@@ -111,10 +119,14 @@ func TestPutFindsTheBucketAndTheReleaseInTheDescriptor(t *testing.T) {
 		case r.URL.Path == "/planes-state/slipway/policy.json":
 			w.Header().Set("ETag", `"1"`)
 			if r.Method == http.MethodPut {
+				policy.Store(string(body))
 				written <- r.Header.Get("If-Match") + string(body)
 				return
 			}
-			_, _ = io.WriteString(w, `{"version": 1}`)
+			_, _ = fmt.Fprint(w, policy.Load())
+		case r.URL.Query().Has("versions"):
+			_, _ = io.WriteString(w, `<ListVersionsResult><Version><Key>slipway/policy.json</Key><VersionId>second</VersionId>
+				<IsLatest>true</IsLatest></Version></ListVersionsResult>`)
 		default:
 			r.Body = io.NopCloser(strings.NewReader(string(body)))
 			bareAccount{T: t}.ServeHTTP(w, r)
@@ -135,8 +147,12 @@ func TestPutFindsTheBucketAndTheReleaseInTheDescriptor(t *testing.T) {
 	if len(written) != 1 || len(audited) != 1 {
 		t.Fatalf("the policy was written %d times with %d audit records, want one of each", len(written), len(audited))
 	}
-	if got := <-audited; !strings.Contains(got, `"principal":"AIDA"`) || strings.Contains(got, "AIDAANN") {
-		t.Errorf("the audit record is %s, want the caller and nothing of the policy", got)
+	record := <-audited
+	if !strings.Contains(record, `"principal":"AIDA"`) || strings.Contains(record, "AIDAANN") {
+		t.Errorf("the audit record is %s, want the caller and nothing of the policy", record)
+	}
+	if !strings.Contains(record, `"policyVersion":"second"`) {
+		t.Errorf("the audit record is %s, want the policy's version ID", record)
 	}
 	if got := <-written; !strings.HasPrefix(got, `"1"`) || !strings.Contains(got, `"AIDAANN"`) {
 		t.Errorf("the condition and the policy are %s", got)

@@ -3,8 +3,10 @@
 package command
 
 import (
+	"bytes"
 	"context"
 	"crypto/sha256"
+	"errors"
 	"fmt"
 
 	"github.com/spf13/cobra"
@@ -13,7 +15,9 @@ import (
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/core/audit"
 	"github.com/slipway-cdk/slipway/internal/feature/policyfile"
+	"github.com/slipway-cdk/slipway/pkg/admission"
 	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
@@ -114,21 +118,50 @@ func putPolicy(ctx context.Context, inv *invocation, stored *storedPolicy, file 
 	return nil
 }
 
-// auditPolicy writes an audit record that says who has stored an admission policy. The record has only the policy's SHA-256 digest and not
-// its text, because every user of the control plane can read the audit trail.
+// auditPolicy writes an audit record that says who has stored an admission policy. The record has the policy's SHA-256 digest and version ID
+// but not its text, because every user of the control plane can read the audit trail.
 func auditPolicy(ctx context.Context, inv *invocation, stored *storedPolicy, body []byte) diag.Diagnostics {
 	now := inv.clock.Now()
 	id := run.NewRunID(now)
-	err := audit.Write(context.WithoutCancel(ctx), stored.objects, runlog.Header{
-		RunID: id, Root: id, Kind: runlog.KindDeployment, Command: "policy-put", Result: runlog.ResultSucceeded,
+	ctx = context.WithoutCancel(ctx)
+	version, warnings := stored.versionOf(ctx, body)
+	err := audit.Write(ctx, stored.objects, runlog.Header{
+		RunID: id, Root: id, Kind: runlog.KindDeployment, Command: audit.PolicyPut, Result: runlog.ResultSucceeded,
 		CreatedAt: now, StartedAt: now, FinishedAt: now,
-		Audit: &runlog.Audit{Principal: stored.principal, Name: caller(inv.getenv), Assembly: fmt.Sprintf("%x", sha256.Sum256(body))},
+		Audit: &runlog.Audit{
+			Principal: stored.principal, Name: caller(inv.getenv), Assembly: fmt.Sprintf("%x", sha256.Sum256(body)), PolicyVersion: version,
+		},
 	})
 	if err == nil {
-		return nil
+		return warnings
 	}
 	return diag.Diagnostics{{
 		Severity: diag.Warning, Code: "audit_not_recorded", Summary: "the change is not in the audit trail", Detail: err.Error(),
 		Next: "Allow s3:PutObject on " + audit.Prefix + "* in the state bucket.",
 	}}
+}
+
+// versionOf returns the S3 version ID of the policy that has just been stored. It returns "" if the bucket keeps no versions, or if somebody
+// has replaced the policy since.
+func (p *storedPolicy) versionOf(ctx context.Context, body []byte) (string, diag.Diagnostics) {
+	bucket := objectstore.VersionsOf(p.objects)
+	if bucket == nil {
+		return "", nil
+	}
+
+	versions, err := bucket.Versions(ctx, admission.PolicyKey)
+	if denied, ok := errors.AsType[*objectstore.DeniedError](err); ok {
+		return "", diag.Diagnostics{{
+			Severity: diag.Warning, Code: "audit_not_recorded", Summary: "the audit record lacks the policy's version ID",
+			Detail: denied.Action + " is denied", Next: "Allow " + denied.Action + " on the state bucket.",
+		}}
+	}
+	if err != nil || len(versions) == 0 || versions[0].ID == objectstore.UnversionedID {
+		return "", nil
+	}
+
+	if now, err := p.objects.Get(ctx, admission.PolicyKey); err != nil || !bytes.Equal(now.Body, body) {
+		return "", nil
+	}
+	return versions[0].ID, nil
 }

@@ -159,7 +159,9 @@ func expiredRun(ctx context.Context, b *backend, word string, notFound error) (r
 	if len(found) == 0 {
 		return runlog.Header{}, cmp.Or(err, notFound)
 	}
-	b.streams.Notice("The run's operations and events have expired. This is its record in the audit trail.")
+	if found[0].Command != audit.PolicyPut { // It has never had more than its record.
+		b.streams.Notice("The run's operations and events have expired. This is its record in the audit trail.")
+	}
 	return found[0], nil
 }
 

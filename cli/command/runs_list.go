@@ -11,6 +11,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/cli/internal/locate"
 	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/eventlog"
 	"github.com/slipway-cdk/slipway/internal/feature/runchanges"
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/internal/util/parallel"
@@ -113,7 +114,28 @@ func runRunsList(ctx context.Context, inv *invocation, f *runsListFlags, args []
 		return nil
 	}
 	inv.streams.RunTable(entries)
+	if len(stacks) == 0 && f.resource == "" && !f.audit.given() {
+		noticeWaitingRollouts(ctx, b)
+	}
 	return nil
+}
+
+// noticeWaitingRollouts names those of the newest rollouts that wait for an approval of their own, because no run shows that request. The
+// list of runs is useful without them, so a failed read is ignored.
+func noticeWaitingRollouts(ctx context.Context, b *backend) {
+	log := eventlog.Log{Store: b.plane.Log()}
+	ids, _ := log.IDs(ctx)
+	ids = ids[:min(len(ids), defaultListedRuns)]
+	events, _ := parallel.Map(ids, func(id string) ([]eventlog.Event, error) { return log.Events(ctx, id, 0) })
+
+	for i := range events {
+		var s eventlog.Summary
+		s.Add(events[i]...)
+		s.Expire(b.clock.Now())
+		if s.Status == eventlog.Waiting {
+			b.streams.Notice("Rollout %s waits for an approval. `slipway runs show %s` shows its plans.", ids[i], ids[i])
+		}
+	}
 }
 
 // findRuns returns the runs of some stacks, or of all stacks, from the source that the flags need. See cut for gap.

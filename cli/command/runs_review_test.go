@@ -234,3 +234,34 @@ func TestTheAuditTrailOutlivesTheRuns(t *testing.T) {
 	}
 	k.expectRun("runs list --since 1d --until 2d", exitFailed, "--since must be longer ago")
 }
+
+func TestRunsShowAdvisesNoApprovalDuringAFreeze(t *testing.T) {
+	afterUpgrade(t, releases.ControlPlane, func(u *upgrade) {
+		store := func(freezes string) {
+			_, err := u.plane.Engine.Objects.Put(u.Context(), admission.PolicyKey, []byte(`{"version": 1, "freezes": [`+freezes+`], "rules": [
+				{"principals": ["AROADEV:*"], "stacks": ["*"], "approval": {"by": [/* arn:aws:iam::111122223333:role/web-approve */ "AROAOPS:*"]}}]}`),
+				objectstore.Condition{})
+			u.check(err)
+		}
+		store("")
+		app := u.TempDir()
+		testfiles.Write(u, app, "t.json", `{"Resources": {"Tracker": {"Type": "AWS::Location::Tracker", "Properties": {"TrackerName": "guarded"}}}}`)
+		testfiles.Write(u, app, "manifest.json", testfiles.Manifest(testfiles.Stack{ID: "guarded", Template: "t.json"}))
+		u.who = "AROADEV:ann"
+		u.run("deploy --all --yes --detach --app " + app)
+		id := u.waitingRun()
+
+		store(`{"reason": "the winter sale", "until": "2999-01-01T00:00:00Z"}`)
+		if shown := u.run("runs show "+id, "frozen", "winter"); strings.Contains(shown, "runs approve") {
+			t.Errorf("an approval is advised during the freeze:\n%s", shown)
+		}
+
+		store("")
+		u.run("runs show "+id, "runs approve")
+		u.who = "AROAOPS:github"
+		u.run("runs approve " + id + " --yes")
+		u.run("runs watch " + id)
+		u.run("runs show "+id, "approved by   web-approve/github, AROAOPS:github")
+		u.run("runs list --approved-by web-approve", id)
+	})
+}

@@ -14,6 +14,7 @@ import (
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/feature/runchanges"
 	"github.com/slipway-cdk/slipway/internal/feature/timeline"
+	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
@@ -177,15 +178,24 @@ func addChanges(ctx context.Context, b *backend, log runlog.Store, doc *views.Ru
 
 // addWaitingPlan adds the plan that waits for an approval. Once a deployment has begun, that is the plan of one of its stacks.
 func addWaitingPlan(ctx context.Context, b *backend, doc *views.RunDetailDocument) (err error) {
-	if !slices.Contains([]runlog.Command{runlog.CommandDeploy, runlog.CommandDestroy, runlog.CommandRollback}, doc.Command) {
-		return nil // A command that edits the state has no plan.
-	}
-
 	waiter := doc.RunID
 	if i := slices.IndexFunc(doc.Runs, func(r views.StackRunDocument) bool { return r.Waiting.Kind() == runlog.ForApproval }); i >= 0 {
 		waiter = doc.Runs[i].RunID
 	}
 	doc.Plan, doc.Warnings, err = runchanges.Waiting(ctx, b.plane, waiter)
+	// Only a warning about this run counts. A control plane of release 0.10.0 returns that of the plan, whose freeze may have ended since.
+	if i := slices.IndexFunc(doc.Warnings, func(d diag.Diagnostic) bool { return d.Code == codes.Frozen && strings.Contains(d.Summary, waiter) }); i >= 0 {
+		frozen := doc.Warnings[i]
+		doc.Next = strings.ToUpper(frozen.Summary[:1]) + frozen.Summary[1:] + " (" + frozen.Detail + "). " + frozen.Next
+		doc.Warnings = slices.Delete(doc.Warnings, i, i+1)
+	}
+
+	// A command that edits the state has no plan.
+	hasPlan := slices.Contains([]runlog.Command{runlog.CommandDeploy, runlog.CommandDestroy, runlog.CommandRollback}, doc.Command)
+	if !hasPlan {
+		doc.Plan = nil
+		return nil
+	}
 	if err == nil && len(doc.Plan) == 0 {
 		b.streams.Notice("The plan is shown to the run's requester, and to callers with the command state-pull for all of its stacks. "+
 			"An approver reads it with `slipway runs approve %s --dry-run`.", waiter)
@@ -202,6 +212,8 @@ func nextStep(h runlog.Header, stacks []runlog.Header) string {
 		return "An approver can run `slipway runs approve " + waiter.RunID + "` until " + w.ApprovalUntil.Format(time.RFC3339) + "."
 	case w != nil && w.Reason != "":
 		return "It waits: " + w.Reason + ". `slipway runs watch " + h.RunID + "` follows it, `slipway cancel " + h.RunID + "` ends it."
+	case h.Audit != nil && h.Audit.Rollout != "" && h.Result != "" && h.Result != runlog.ResultSucceeded && len(stacks) == 0:
+		return "`slipway runs show " + h.Audit.Rollout + "` shows its rollout, and how to go on."
 	// The run was skipped, because a newer deploy or upload has superseded it.
 	case h.Result == runlog.ResultPartial && h.Epoch == 0 && len(h.Diagnostics) > 0:
 		return h.Diagnostics[0].Next

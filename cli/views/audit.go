@@ -28,8 +28,8 @@ func principalAndName(principal, name string) string {
 	return principal + " (" + name + ")"
 }
 
-// printAudit prints an audit record, one field per line. The record may be nil.
-func printAudit(w io.Writer, a *runlog.Audit) {
+// printAudit prints the audit record of a command, one field per line. The record may be nil.
+func printAudit(w io.Writer, command runlog.Command, a *runlog.Audit) {
 	if a == nil {
 		return
 	}
@@ -53,10 +53,14 @@ func printAudit(w io.Writer, a *runlog.Audit) {
 			label = "approved by"
 		}
 		scope := " for " + stackNames(r.Stacks)
-		if len(r.Stacks) == 0 {
+		switch {
+		case r.Rollout != "":
+			scope = ", in the rollout"
+		case len(r.Stacks) == 0:
 			scope = ", as one of several approvers"
 		}
-		fact(label, texts.JoinNonEmpty(": ", principalAndName(r.Principal, r.Name)+" at "+formatTime(r.At)+scope, r.Comment))
+		who := principalAndName(audit.NameWithID(r.Principal, r.PrincipalARN), r.Name)
+		fact(label, texts.JoinNonEmpty(": ", who+" at "+formatTime(r.At)+scope, r.Comment))
 	}
 	var accounts, roles []string
 	for _, s := range a.Stacks {
@@ -72,5 +76,10 @@ func printAudit(w io.Writer, a *runlog.Audit) {
 	fact("role", distinct(roles))
 	fact("options", strings.Join(a.Options, ", "))
 	fact("commit", a.Commit)
-	fact("assembly", a.Assembly)
+	if command == audit.PolicyPut {
+		fact("policy digest", a.Assembly)
+		fact("S3 version", a.PolicyVersion)
+	} else {
+		fact("assembly", a.Assembly)
+	}
 }

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/core/approval"
-	"github.com/slipway-cdk/slipway/internal/core/audit"
 	"github.com/slipway-cdk/slipway/internal/core/planview"
 	"github.com/slipway-cdk/slipway/internal/core/tasks"
 	"github.com/slipway-cdk/slipway/internal/model/addrs"
@@ -64,8 +63,8 @@ func withReviews(a *runlog.Audit, reviews []runlog.Review) *runlog.Audit {
 
 // Review prints who requested a run, its reviews so far, and the plan that is to be approved with its warnings.
 func (s *Streams) Review(w Stream, h runlog.Header, asked approval.Request) error {
-	w.printWrapped(fmt.Sprintf("%s  %s, requested %s", w.palette().bold("Run "+Clean(h.RunID)), Clean(audit.CommandName(h.Command, h.Audit)), formatTime(h.CreatedAt)), 2)
-	printAudit(w, withReviews(h.Audit, asked.Reviews))
+	w.printWrapped(fmt.Sprintf("%s  %s, requested %s", w.palette().bold("Run "+Clean(h.RunID)), Clean(NewRunEntry(h).commandName()), formatTime(h.CreatedAt)), 2)
+	printAudit(w, h.Command, withReviews(h.Audit, asked.Reviews))
 	_, _ = fmt.Fprintln(w)
 	s.Names.AddPlans(asked.Plans)
 	ofPlan, stale := asked.SplitWarnings()

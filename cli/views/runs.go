@@ -73,10 +73,20 @@ func (e RunEntry) labels(among *addrs.Set) string {
 
 // commandName returns what people call the run.
 func (e RunEntry) commandName() string {
-	if e.Direct {
-		return audit.CommandName(e.Command, e.Audit) + " --direct"
+	name := audit.CommandName(e.Command, e.Audit)
+	if e.Command == runlog.CommandDeploy && audit.Revert(e.Audit) != "" {
+		name = "revert"
 	}
-	return audit.CommandName(e.Command, e.Audit)
+	if e.Direct {
+		return name + " --direct"
+	}
+	return name
+}
+
+// refused reports whether a freeze or an admission rule has refused the run.
+func (e RunEntry) refused() bool {
+	failure := e.ended().Failure
+	return failure.HasCode(codes.Frozen) || failure.HasCode(codes.NotAdmitted)
 }
 
 // ended converts the entry back to a run header, for functions that take one. Only the result and the failure are filled in.
@@ -211,7 +221,7 @@ func AddCounts(a, b runlog.Counts) runlog.Counts { return addCounts(a, b) }
 
 // RunSummary describes a run briefly, such as "deploy of Shop, running".
 func RunSummary(h runlog.Header) string {
-	text := audit.CommandName(h.Command, h.Audit)
+	text := NewRunEntry(h).commandName()
 	if h.Stack.Name != "" {
 		text += " of " + Clean(h.Stack.Name)
 	}
@@ -221,12 +231,18 @@ func RunSummary(h runlog.Header) string {
 // dryRunState replaces SUCCEEDED for a run that only showed its changes.
 const dryRunState = "DRY RUN"
 
+// refusedState replaces FAILED for a run that the admission policy has refused.
+const refusedState = "REFUSED"
+
 // stateOf returns a finished run's result, or an unfinished run's status.
 func stateOf(e RunEntry) string {
 	switch e.Status {
 	case runlog.StatusClosed:
 		if audit.IsDryRun(e.Audit) && e.Result == runlog.ResultSucceeded {
 			return dryRunState
+		}
+		if e.refused() {
+			return refusedState
 		}
 		return runlog.Ending(e.Result, e.ended().Failure)
 	case runlog.StatusNew:
@@ -259,7 +275,7 @@ func (s *Streams) RunDetail(d RunDetailDocument) {
 	p := s.Out.palette()
 	s.Out.printWrapped(fmt.Sprintf("%s  %s, requested %s: %s", p.bold("Run "+Clean(d.RunID)), d.commandName(),
 		formatTime(d.CreatedAt), s.state(d.RunEntry)), 2)
-	printAudit(s.Out, d.Audit)
+	printAudit(s.Out, d.Command, d.Audit)
 	s.Names.AddPlans(d.Plan)
 	s.cause(d.RunEntry, "")
 	among := addrs.Of(d.stacks...)
@@ -316,6 +332,9 @@ func (s *Streams) operations(stack string, list []OperationDocument, withPropert
 }
 
 func (s *Streams) state(e RunEntry) string {
+	if stateOf(e) == refusedState {
+		return s.Out.palette().red(refusedState)
+	}
 	if e.Status == runlog.StatusClosed && stateOf(e) != dryRunState {
 		return endingWord(s.Out.palette(), e.ended())
 	}

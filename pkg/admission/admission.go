@@ -35,11 +35,6 @@ import (
 // forgotten submission years later.
 const submissionTTL = 24 * time.Hour
 
-// maxAuditedStacks limits how many stacks are named in the audit record of a command that covers several stacks. The record must fit in one
-// DynamoDB item, together with the command's status, which callers can read. No stack goes unrecorded, because the work on each stack is
-// also logged as a separate run.
-const maxAuditedStacks = 500
-
 // Desk decides whether to carry out the commands, such as a deploy, that callers upload to one S3 bucket. It checks each upload against the
 // admission policy, which says who may deploy what. It converts a permitted upload into a request for the deploy engine.
 type Desk struct {
@@ -393,7 +388,7 @@ func (a *uploadAdmission) request(ctx context.Context, asm *assembly.Assembly, s
 		}
 		roles[s.ID] = rule.role(ask).assumedBy(ask.Who)
 		approvals[ask.Stack] = toRequest(a.policy.Approvals(ask)...)
-		if i < maxAuditedStacks {
+		if i < audit.MaxStacks {
 			a.audit.Stacks = append(a.audit.Stacks, runlog.AuditedStack{StackRef: ask.Stack, Role: cmp.Or(roles[s.ID], &run.Role{}).ARN})
 		}
 	}

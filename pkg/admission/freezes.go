@@ -1,6 +1,8 @@
 package admission
 
 import (
+	"context"
+	"errors"
 	"slices"
 
 	"github.com/slipway-cdk/slipway/internal/core/approval"
@@ -9,6 +11,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/run"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
 // checkFreezes refuses a request that the rules have allowed, if it may change a frozen stack. It is not for the requests of a rollout,
@@ -45,6 +48,45 @@ func (a *uploadAdmission) freezeOfWaiting(h runlog.Header, req run.Request, aske
 		stacks = append(stacks, runlog.StackRef{Account: p.Account, Region: p.Region, Name: p.Stack})
 	}
 	return a.policy.Freezes.Match(freeze.Requester(req), stacks, a.admitter.Engine.Clock.Now())
+}
+
+// warnOfFrozenApproval returns a warning if a freeze keeps a waiting run from being approved. It names only the stacks that the caller may
+// see or approve, and is nil if there are none.
+func (a *uploadAdmission) warnOfFrozenApproval(ctx context.Context, runID string) (diag.Diagnostics, error) {
+	if len(a.policy.Freezes) == 0 || !run.ValidRunID(runID) {
+		return nil, nil
+	}
+
+	engine := a.admitter.Engine
+	asked, err := approval.Read(ctx, engine.Objects, runID)
+	if errors.Is(err, approval.ErrAbsent) {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	h, err := engine.Log.Header(ctx, runID)
+	if err != nil {
+		return nil, err
+	}
+	req, err := engine.Request(ctx, h.Root)
+	if err != nil {
+		return nil, err
+	}
+
+	frozen := a.freezeOfWaiting(h, req, asked)
+	if frozen == nil {
+		return nil, nil
+	}
+	frozen.Frozen = slices.DeleteFunc(frozen.Frozen, func(s runlog.StackRef) bool {
+		s.Name = state.OutermostStack(s.Name)
+		rights := a.rights(s)
+		return !rights.Names && !rights.Approves
+	})
+	if len(frozen.Frozen) == 0 {
+		return nil, nil
+	}
+	return approvalFrozen(diag.Warning, runID, frozen), nil
 }
 
 // approvalFrozen returns the diagnostic that tells an approver of a freeze. It returns nil if frozen is nil.

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/core/audit"
 	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
 	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/internal/model/stackstate"
@@ -127,7 +128,7 @@ func (a *uploadAdmission) admitGroup(ctx context.Context, req *run.Request) erro
 				s.Part.Limit.Accounts = []string{deploy.Own}
 			}
 		}
-		if s.Part.Pruned && i < maxAuditedStacks {
+		if s.Part.Pruned && i < audit.MaxStacks {
 			// An empty stack is listed already, with the role of a deploy.
 			a.audit.Stacks = slices.DeleteFunc(a.audit.Stacks, func(listed runlog.AuditedStack) bool { return listed.StackRef == s.StackRef })
 			a.audit.Stacks = append(a.audit.Stacks, runlog.AuditedStack{StackRef: s.StackRef, Role: cmp.Or(s.Role, &run.Role{}).ARN})

@@ -19,9 +19,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
-// maxComment is how many bytes of a reviewer's comment are kept.
-const maxComment = 1000
-
 // review stores an approver's decision, if the submission contains one. It returns the approval request, filtered to the stacks and plans
 // that this approver may review.
 func (a *uploadAdmission) review(ctx context.Context, sub Submission) (approval.Request, error) {
@@ -30,8 +27,8 @@ func (a *uploadAdmission) review(ctx context.Context, sub Submission) (approval.
 	if !slices.Contains([]string{"", approval.Approve, approval.Reject}, decision.Verdict) {
 		return approval.Request{}, rejection("invalid_submission", "the submission can't be read", "its verdict is neither approve nor reject", "")
 	}
-	if len(decision.Comment) > maxComment {
-		return approval.Request{}, rejection("invalid_submission", "the comment is too long", fmt.Sprintf("the limit is %d bytes", maxComment), "Shorten it.")
+	if len(decision.Comment) > approval.MaxComment {
+		return approval.Request{}, rejection("invalid_submission", "the comment is too long", fmt.Sprintf("the limit is %d bytes", approval.MaxComment), "Shorten it.")
 	}
 	notWaiting := rejection("not_awaiting_approval", "run "+clip(sub.Run)+" is not waiting for approval",
 		"it does not exist, needs none, has been decided, or has ended",
@@ -62,7 +59,7 @@ func (a *uploadAdmission) review(ctx context.Context, sub Submission) (approval.
 		frozen = a.freezeOfWaiting(h, req, asked)
 		review := runlog.Review{
 			Approved: decision.Verdict == approval.Approve, Principal: a.uploadKey.who.Principal, Name: clip(sub.Caller),
-			At: engine.Clock.Now().UTC(), Comment: state.Printable(decision.Comment),
+			PrincipalARN: a.policy.arnOf(a.uploadKey.who.Principal), At: engine.Clock.Now().UTC(), Comment: state.Printable(decision.Comment),
 			Stacks: slices.DeleteFunc(asked.Unreviewed(), func(s runlog.StackRef) bool { return !slices.Contains(mine, s) }),
 		}
 		repeated := func(r runlog.Review) bool { return r.Principal == review.Principal && r.Approved == review.Approved }

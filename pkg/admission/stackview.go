@@ -17,7 +17,14 @@ func (a *uploadAdmission) viewStacks(ctx context.Context, q stackview.Query) (st
 	reader := stackview.Reader{
 		States: e.States, Log: e.Log, DirectLog: direct, Objects: e.Objects, Plans: e.PlanViews, Access: a.rights, Caller: a.uploadKey.who.Principal,
 	}
-	return reader.Read(ctx, q)
+	response, err := reader.Read(ctx, q)
+	if err != nil || q.Subject != stackview.Waiting || len(q.Runs) != 1 {
+		return response, err
+	}
+
+	frozen, err := a.warnOfFrozenApproval(ctx, q.Runs[0])
+	response.Warnings = append(withoutFreezes(response.Warnings), frozen...)
+	return response, err
 }
 
 // rights returns what the caller may see of a stack in the web console. The caller sees names if any rule of the admission policy matches

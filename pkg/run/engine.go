@@ -171,6 +171,28 @@ func (e *Engine) Submit(ctx context.Context, req request.Request) (runlog.Header
 	if err != nil {
 		return runlog.Header{}, err
 	}
+	return e.createRun(ctx, e.newHeader(req))
+}
+
+// SubmitRefused stores a run that was refused before it began, so that it gets an audit record. The caller then starts the execution that
+// the header names, in which the planner closes the run. The result is FAILED, or PARTIAL if why is only a warning.
+//
+// The header has its result from the start, and the request is not stored, so no release can deploy the run. If the ID is taken,
+// SubmitRefused changes nothing and returns that run's header.
+func (e *Engine) SubmitRefused(ctx context.Context, req request.Request, why diag.Diagnostic) (runlog.Header, error) {
+	h := e.newHeader(req)
+	h.Result = runlog.ResultFailed
+	if why.Severity == diag.Warning {
+		h.Result = runlog.ResultPartial
+	}
+	h.StartedAt = h.CreatedAt
+	h.FinishedAt = h.CreatedAt
+	h.Diagnostics = diag.Diagnostics{why}
+	h.Failure = &runlog.Failure{Code: why.Code, Summary: why.Summary, Detail: why.Detail}
+	return e.createRun(ctx, h)
+}
+
+func (e *Engine) newHeader(req request.Request) runlog.Header {
 	h := runlog.Header{
 		RunID: req.RunID, Kind: runlog.KindDeployment, Command: req.Command, Root: req.RunID,
 		Owner: state.Owner(req.Caller, req.RunID), Status: runlog.StatusNew, CreatedAt: req.CreatedAt, Audit: req.Audit,
@@ -179,12 +201,17 @@ func (e *Engine) Submit(ctx context.Context, req request.Request) (runlog.Header
 	if e.mode().SecretNames && len(req.Stacks) > 0 {
 		h.Subject = req.Stacks[len(req.Stacks)-1].Name
 	}
-	h, err = e.Log.CreateRun(ctx, e.runs().WithExecutionName(h))
+	return h
+}
+
+// createRun stores a header unless its run exists. It returns the stored header with the name of its execution.
+func (e *Engine) createRun(ctx context.Context, created runlog.Header) (runlog.Header, error) {
+	h, err := e.Log.CreateRun(ctx, e.runs().WithExecutionName(created))
 	if errors.Is(err, runlog.ErrExists) {
-		h, err = e.runs().Header(ctx, req.RunID)
+		h, err = e.runs().Header(ctx, created.RunID)
 	}
 	if err != nil {
-		return h, fmt.Errorf("creating run %s: %w", req.RunID, err)
+		return h, fmt.Errorf("creating run %s: %w", created.RunID, err)
 	}
 	h.Execution, err = e.ExecutionOf(ctx, h)
 	return h, err

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/core/approval"
+	"github.com/slipway-cdk/slipway/internal/core/audit"
 	"github.com/slipway-cdk/slipway/internal/core/planfile"
 	"github.com/slipway-cdk/slipway/internal/core/planrisk"
 	"github.com/slipway-cdk/slipway/internal/model/codes"
@@ -166,7 +167,7 @@ func (e *Engine) awaitApproval(ctx context.Context, h *runlog.Header, req reques
 		return &s, err
 	case rejection != nil:
 		return e.refuseAtGate(ctx, *h, diag.Diagnostics{{
-			Severity: diag.Error, Code: codes.Rejected, Summary: "the run was rejected by " + rejection.Principal, Detail: rejection.Comment, Next: again,
+			Severity: diag.Error, Code: codes.Rejected, Summary: "the run was rejected by " + audit.Reviewer(*rejection), Detail: rejection.Comment, Next: again,
 		}})
 	case len(names) == 0:
 		return nil, nil
@@ -180,7 +181,7 @@ func (e *Engine) awaitApproval(ctx context.Context, h *runlog.Header, req reques
 	why.Reason = fmt.Sprintf("the admission policy demands an approval for %s; an approver can run `slipway runs approve %s` until %s",
 		texts.FirstFew(names, maxNamedStacks), h.RunID, expires)
 	if len(asked.Reviews) > 0 { // Another reason is reported again, which notifies the remaining approvers.
-		approvers := collections.Map(asked.Reviews, func(r runlog.Review) string { return r.Principal })
+		approvers := collections.Map(asked.Reviews, audit.Reviewer)
 		why.Reason += "; so far it is approved by " + texts.FirstFew(approvers, maxNamedStacks)
 	}
 	return e.waitAtGate(ctx, *h, req, why, asked.Expires.Sub(now))
@@ -199,10 +200,12 @@ func (e *Engine) copyReviews(ctx context.Context, h *runlog.Header) error {
 	return err
 }
 
+// setReviews replaces the reviews of admission rules in a header. It keeps those of the run's rollout.
 func setReviews(h *runlog.Header, asked approval.Request) {
 	if h.Audit != nil {
 		reviewed := *h.Audit
-		reviewed.Reviews = asked.Reviews
+		ofRollout := slices.DeleteFunc(slices.Clone(reviewed.Reviews), func(r runlog.Review) bool { return r.Rollout == "" })
+		reviewed.Reviews = slices.Concat(ofRollout, asked.Reviews)
 		h.Audit = &reviewed
 	}
 }

@@ -25,6 +25,8 @@ type Audit struct {
 	Options []string `json:"options,omitempty"`
 	// Assembly is the SHA-256 digest of the uploaded assembly. If nothing was uploaded, it is the digest of the stacks' templates.
 	Assembly string `json:"assembly,omitempty"`
+	// PolicyVersion is the S3 version ID of the admission policy that `slipway policy put` has stored.
+	PolicyVersion string `json:"policyVersion,omitempty"`
 	// Commit is the git commit that the requester reported. It ends in "-dirty" if the work tree had changes.
 	Commit string `json:"commit,omitempty"`
 	// SourceURL is the address of the pull request or job that the requester reported. It is not verified.
@@ -66,6 +68,10 @@ type Review struct {
 	Approved bool `json:"approved"`
 	// Principal is the reviewer's verified identity.
 	Principal string `json:"principal"`
+	// PrincipalARN is the ARN of the reviewer's IAM role or user. It is set if the admission policy names the reviewer by that ARN.
+	PrincipalARN string `json:"principalArn,omitempty"`
+	// Rollout is set if the decision was on a request of this rollout. Such a review never counts for an admission rule's approval.
+	Rollout string `json:"rollout,omitempty"`
 	// Name is the reviewer's self-reported name, which is not verified.
 	Name    string    `json:"name,omitempty"`
 	At      time.Time `json:"at"`

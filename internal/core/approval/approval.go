@@ -24,6 +24,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
 
+// MaxComment is how many bytes of a reviewer's comment are kept.
+const MaxComment = 1000
+
 // Request asks reviewers to approve a run, such as a deploy. It is stored at slipway/runs/{id}/approval.json. After it is stored, only its
 // Reviews and Successor fields change.
 type Request struct {

@@ -32,6 +32,16 @@ const Detach = "detach"
 // Watch is among a record's options if `slipway watch` has requested the run from a control plane.
 const Watch = "watch"
 
+// PolicyPut is the command in the record of `slipway policy put`, which has no run.
+const PolicyPut runlog.Command = "policy-put"
+
+// RolloutStep is the command in the record of a rollout's refused or rejected step that neither deploys nor destroys, such as a probe.
+const RolloutStep runlog.Command = "rollout-step"
+
+// MaxStacks limits how many stacks a record names. The record must fit in one DynamoDB item, together with the run's status. No deployed
+// stack goes unrecorded, because the work on each stack is also logged as a separate run.
+const MaxStacks = 500
+
 // reads lists the read-only commands.
 var reads = []runlog.Command{tasks.StatePull, tasks.StateVersions, tasks.StateList, tasks.StackView, tasks.Audit}
 

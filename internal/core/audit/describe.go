@@ -129,26 +129,35 @@ func Archive(a *runlog.Audit) string {
 	return texts.JoinNonEmpty(", version ", a.Uploader.Key, a.Uploader.Version)
 }
 
-// Requester returns a record's principal as people know it: "web-deploy/ann" for a session of a role, and "user/ann" for an IAM user. It
-// returns the principal's ID unless the control plane has verified the name of its role or user.
-func Requester(a *runlog.Audit) string {
-	_, resource, _ := strings.Cut(a.PrincipalARN[strings.LastIndexByte(a.PrincipalARN, ':')+1:], "/")
-	_, session, _ := strings.Cut(a.Principal, ":")
+// NameOf returns a principal as people know it: "web-deploy/ann" for a session of a role, and "user/ann" for an IAM user. arn is the ARN
+// of its role or user, as the control plane has verified it. Without one, NameOf returns the principal's ID.
+func NameOf(principal, arn string) string {
+	_, resource, _ := strings.Cut(arn[strings.LastIndexByte(arn, ':')+1:], "/")
+	_, session, _ := strings.Cut(principal, ":")
 	switch {
 	case resource == "":
-		return a.Principal
-	case strings.Contains(a.PrincipalARN, ":user/"):
+		return principal
+	case strings.Contains(arn, ":user/"):
 		return "user/" + path.Base(resource)
-	case strings.Contains(a.PrincipalARN, ":assumed-role/"):
+	case strings.Contains(arn, ":assumed-role/"):
 		return texts.JoinNonEmpty("/", path.Dir(resource), session)
 	}
 	return texts.JoinNonEmpty("/", path.Base(resource), session)
 }
 
-// RequesterWithID is like Requester, but adds the principal's ID to a name.
-func RequesterWithID(a *runlog.Audit) string {
-	if name := Requester(a); name != a.Principal {
-		return name + ", " + a.Principal
+// NameWithID is like NameOf, but adds the principal's ID to a name.
+func NameWithID(principal, arn string) string {
+	if name := NameOf(principal, arn); name != principal {
+		return name + ", " + principal
 	}
-	return a.Principal
+	return principal
 }
+
+// Requester returns the name of a record's principal.
+func Requester(a *runlog.Audit) string { return NameOf(a.Principal, a.PrincipalARN) }
+
+// RequesterWithID is like Requester, but adds the principal's ID to a name.
+func RequesterWithID(a *runlog.Audit) string { return NameWithID(a.Principal, a.PrincipalARN) }
+
+// Reviewer returns the name of a review's principal.
+func Reviewer(r runlog.Review) string { return NameOf(r.Principal, r.PrincipalARN) }

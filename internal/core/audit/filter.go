@@ -41,7 +41,7 @@ func (f Filter) Matches(h runlog.Header) bool {
 	has := func(text, part string) bool { return strings.Contains(strings.ToLower(text), strings.ToLower(part)) }
 	begins := func(hash, start string) bool { return strings.HasPrefix(hash, strings.ToLower(start)) }
 	approved := func(r runlog.Review) bool {
-		return r.Approved && (has(r.Principal, f.ApprovedBy) || has(r.Name, f.ApprovedBy))
+		return r.Approved && (has(r.Principal, f.ApprovedBy) || has(Reviewer(r), f.ApprovedBy) || has(r.Name, f.ApprovedBy))
 	}
 	stack := func(s runlog.AuditedStack) bool {
 		want := runlog.StackRef{Account: cmp.Or(f.Stack.Account, s.Account), Region: cmp.Or(f.Stack.Region, s.Region), Name: cmp.Or(f.Stack.Name, s.Name)}

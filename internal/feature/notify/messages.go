@@ -93,9 +93,9 @@ func planLines(asked approval.Request, stacks []runlog.StackRef) []string {
 func reviewLines(reviews []runlog.Review) []string {
 	return shorten(collections.Map(reviews, func(r runlog.Review) string {
 		if r.Approved {
-			return "Approved by: " + withName(r.Principal, r.Name)
+			return "Approved by: " + withName(audit.Reviewer(r), r.Name)
 		}
-		return "Rejected by: " + withName(r.Principal, r.Name)
+		return "Rejected by: " + withName(audit.Reviewer(r), r.Name)
 	}))
 }
 

@@ -88,7 +88,7 @@ func Waiting(ctx context.Context, p plane.Plane, runID string) ([]plan.StackView
 	if queries := p.Capabilities().Queries; queries != nil {
 		response, err := queries.View(ctx, stackview.Query{Subject: stackview.Waiting, Runs: []string{runID}})
 		unknown := slices.ContainsFunc(diag.From(err), func(d diag.Diagnostic) bool { return d.Code == "invalid_submission" })
-		if len(response.Plans) > 0 || (err != nil && !unknown) {
+		if len(response.Plans) > 0 || len(response.Warnings) > 0 || (err != nil && !unknown) {
 			return response.Plans, response.Warnings, err
 		}
 	}

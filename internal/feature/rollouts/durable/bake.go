@@ -162,10 +162,10 @@ func (t *turn) checkSimulated(ctx context.Context, w Work, name, where string) e
 func (t *turn) readAlarms(ctx context.Context, g watched, since time.Time) ([]spec.Alarm, error) {
 	read, err := t.Site.Alarms(ctx, t.order, g.at)
 	if err != nil {
-		return nil, asFailure("not_allowed", err)
+		return nil, asFailure(notAllowed, err)
 	}
 	list, err := read(ctx, g.names, since)
-	return list, asFailure("not_allowed", err)
+	return list, asFailure(notAllowed, err)
 }
 
 // checkAlarmAccess fails if the rollout lacks permission to read the alarms of a bake step. It does not require the alarms to exist,

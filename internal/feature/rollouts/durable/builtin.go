@@ -41,11 +41,13 @@ func (t *turn) builtin(ctx context.Context, c builtinCall) (any, error) {
 func (t *turn) allowed(ctx context.Context, c builtinCall) (callNeed, error) {
 	need, err := c.Need(t.order)
 	if err == nil && need.Origin != "" {
-		err = asFailure("not_allowed", t.Site.MayReach(ctx, t.order, need.Origin))
+		err = asFailure(notAllowed, t.Site.MayReach(ctx, t.order, need.Origin))
+		t.noteDeniedCall(nil, err)
 	}
 	for _, w := range need.Work {
 		if err == nil {
 			err = t.checkWorkAllowed(ctx, w)
+			t.noteDeniedCall(&w, err)
 		}
 		if err == nil && c.Function != builtinBake {
 			_, err = readAll(w.Targets, func(target spec.Target) (observed, error) { return t.observe(ctx, target.Place) })
@@ -55,7 +57,7 @@ func (t *turn) allowed(ctx context.Context, c builtinCall) (callNeed, error) {
 }
 
 func (t *turn) checkWorkAllowed(ctx context.Context, w Work) error {
-	return asFailure("not_allowed", t.Site.MayWork(ctx, t.order, w))
+	return asFailure(notAllowed, t.Site.MayWork(ctx, t.order, w))
 }
 
 // output returns an output of a deployed stack.
@@ -118,7 +120,9 @@ func (t *turn) probe(ctx context.Context, in builtinInputs) error {
 		err = t.Site.MayReach(ctx, t.order, origin)
 	}
 	if err != nil {
-		return asFailure("not_allowed", err)
+		err = asFailure(notAllowed, err)
+		t.noteDeniedCall(nil, err)
+		return err
 	}
 	status, body, err := t.Web.Do(ctx, http.MethodGet, address, http.Header{}, nil)
 	switch want := cmp.Or(in.Status, http.StatusOK); {

@@ -22,6 +22,7 @@
 //     see.
 //   - revert.go: returning environments to an earlier version. records.go stores which versions each stack has had, and restore.go finds
 //     their resources. reverted.go warns a rollout whose earlier stage has been reverted. failures.go says which failures cause a revert.
+//   - refusals.go, audit.go: the audit records of refused steps, and the approvals in the records of runs.
 //   - outbox.go: delivering events to the run log and the receiver. callback.go has the receiver's format.
 //   - begin.go, commands.go: starting, approving and cancelling a rollout. rank.go orders rollouts. board.go reads the board.
 //   - runner.go: assigning, parking and waking executions. executor.go runs them in this process.

@@ -69,7 +69,9 @@ func (t *turn) call(ctx context.Context, f spec.Function, inputs any, read func(
 	}
 	do, err := t.Site.Function(ctx, t.order, f)
 	if err != nil {
-		return nil, asFailure("not_allowed", err)
+		err = asFailure(notAllowed, err)
+		t.noteDeniedCall(nil, err)
+		return nil, err
 	}
 	payload, err := format.Marshal(inputs)
 	if err != nil {

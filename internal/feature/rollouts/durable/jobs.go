@@ -13,7 +13,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/rollout"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
-	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
 // maxAttempts limits how many times a job is submitted. A job is resubmitted if another run changed one of its stacks first.
@@ -76,14 +75,20 @@ func (t *turn) runJobs(ctx context.Context, jobs []job, limit int) error {
 		}
 	}
 	switch {
-	case len(launches) == 1:
-		return &step{Kind: kindRun, launch: launches[0]}
-	case len(launches) > 1:
-		return &step{Kind: kindRuns, Runs: launches}
+	case len(launches) > 0:
+		return stepFor(launches)
 	case waiting != nil:
 		return waiting
 	}
 	return nil
+}
+
+// stepFor returns the step that executes one or more runs.
+func stepFor(launches []launch) *step {
+	if len(launches) == 1 {
+		return &step{Kind: kindRun, launch: launches[0]}
+	}
+	return &step{Kind: kindRuns, Runs: launches}
 }
 
 // runJob is runJobs for one job. It returns the job's failure as its error.
@@ -108,6 +113,7 @@ func (t *turn) runJob(ctx context.Context, j job) (*jobRecord, error) {
 func (t *turn) advanceJob(ctx context.Context, j job, p *jobRecord) error {
 	h, err := t.runOf(ctx, j, p)
 	if err != nil {
+		t.noteRefusedJob(j, p.Run, err)
 		return err
 	}
 	// Check for a stop request only after creating the run. Cancel works in the opposite order: it writes the stop request and then looks
@@ -223,7 +229,7 @@ func (t *turn) runOf(ctx context.Context, j job, p *jobRecord) (runlog.Header, e
 		return runlog.Header{}, err
 	}
 	if p.Run == "" {
-		p.Run = state.DeploymentRunID(t.now(), uint32(t.random()))
+		p.Run = t.newRunID()
 		p.Execution = t.runner.Execution
 		p.States = map[string]stateRevision{}
 		for i, target := range j.work.Targets {

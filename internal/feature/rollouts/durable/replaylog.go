@@ -176,6 +176,10 @@ type replayHead struct {
 	// the rollout's steps have ended. A rollout started by `slipway rollout revert` runs no steps, only the revert.
 	Revert *revertProgress `json:"revert,omitempty"`
 	Prunes []pendingPrune  `json:"prunes,omitempty"`
+	// Refusals are the refused steps whose runs have not been closed yet.
+	Refusals []refusal `json:"refusals,omitempty"`
+	// LastRejection is the number of the last event whose rejection has been added to Refusals.
+	LastRejection int `json:"lastRejection,omitempty"`
 	// Logged is how many of the rollout's events have been copied to the run log (the store of each run's status and events).
 	Logged int `json:"logged"`
 	// Sent is the number of events whose delivery to the callback URL has succeeded or been abandoned.

@@ -68,6 +68,9 @@ func (e *Engine) advance(ctx context.Context, id string, c *runner) (next *step,
 	if err == nil && next == nil {
 		next, err = t.revert(ctx)
 	}
+	if err == nil {
+		next, err = t.recordRefusals(ctx, next)
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -49,7 +49,7 @@ func newWork(o *spec.Order, command runlog.Command, targets []spec.Target, optio
 		return w, spec.Failf("stack_not_found", "the app has no stack %s, so only a destroy step can name it", targets[i].Stack.Name)
 	}
 	w.Command = command
-	w.Caller = o.Caller + " by rollout " + o.ID
+	w.Caller = o.RunCaller()
 	w.Commit = o.Origin.Commit
 	w.SourceURL = o.Origin.SourceURL
 	switch command {

@@ -72,6 +72,7 @@ func (d Admitter) admit(ctx context.Context, key string) error {
 		if err = d.authorize(ctx, grant, m.Rollout, admission.Ask{Command: admission.CommandApprove}); err == nil {
 			m.Decision.Name = grant.Caller(m.Caller)
 			m.Decision.ID = grant.Principal()
+			m.Decision.PrincipalARN = grant.PrincipalARN()
 			err = d.Engine.Decide(ctx, m.Rollout, *m.Decision)
 		}
 	case m.Cancel:
@@ -141,7 +142,7 @@ func (d Admitter) begin(ctx context.Context, grant *admission.Grant, key string,
 	o.Caller = grant.Caller(m.Caller)
 	o.Origin = spec.Origin{
 		Account: d.Admission.Account, Region: cmp.Or(o.Origin.Region, d.Admission.Region), Upload: key, Assembly: o.Origin.Assembly, Images: o.Origin.Images,
-		Commit: o.Origin.Commit, Subject: o.Origin.Subject, SourceURL: o.Origin.SourceURL,
+		Commit: o.Origin.Commit, Subject: o.Origin.Subject, SourceURL: o.Origin.SourceURL, CallerARN: grant.PrincipalARN(),
 	}
 	return d.Engine.BeginAmong(ctx, o, secrets, grant.Covers)
 }

@@ -139,6 +139,9 @@ func (o *Order) Version() string {
 	return o.Start.Version
 }
 
+// RunCaller returns the text that names the rollout and its caller in the locks and logs of its runs.
+func (o *Order) RunCaller() string { return o.Caller + " by rollout " + o.ID }
+
 // Rank returns the rollout's sort key, which is greater for newer rollouts. If o.Start is nil, the key is derived from o.CreatedAt.
 func (o *Order) Rank() string {
 	if o.Start == nil {
@@ -233,6 +236,8 @@ type Decision struct {
 	Name    string `json:"name,omitempty"`
 	ID      string `json:"id,omitempty"`
 	Comment string `json:"comment,omitempty"`
+	// PrincipalARN is the ARN of the approver's IAM role or user, if a control plane's admission policy names it.
+	PrincipalARN string `json:"principalArn,omitempty"`
 	// AllowStale is true if the approver wants to continue even though an earlier stage has been reverted.
 	AllowStale bool `json:"allowStale,omitempty"`
 }
@@ -284,7 +289,13 @@ const StartNew = "Start a new rollout."
 // Error implements error.
 func (f *Failure) Error() string { return f.Message }
 
+// reasonPrefix begins each of Slipway's own reasons.
+const reasonPrefix = "com.slipway.reason."
+
+// Code returns the code that was given to Failf.
+func (f *Failure) Code() string { return strings.TrimPrefix(f.Reason, reasonPrefix) }
+
 // Failf returns a Failure with one of Slipway's own reason codes.
 func Failf(code, format string, args ...any) *Failure {
-	return &Failure{Reason: "com.slipway.reason." + code, Message: fmt.Sprintf(format, args...)}
+	return &Failure{Reason: reasonPrefix + code, Message: fmt.Sprintf(format, args...)}
 }
