@@ -30,7 +30,7 @@ const maxCauseName = 100
 
 // refusals are the reason codes with which Slipway refuses a step before it changes a stack.
 var refusals = []string{
-	codes.Frozen, codes.DriftFound, "stale", "not_allowed", "function_not_allowed", "plan_refused", "move_needs_stacks",
+	codes.Frozen, codes.DriftFound, "stale", notAllowed, "function_not_allowed", "plan_refused", "move_needs_stacks",
 	"approval_unavailable", "revert_not_approved", "version_unavailable", "policy_denied", "policy_requires_approval",
 }
 

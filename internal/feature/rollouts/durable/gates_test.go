@@ -36,8 +36,14 @@ func TestADecisionIsForOneRequestAndTheFirstWins(t *testing.T) {
 		}
 		refused(t, w.decide("reply-1", spec.Reject), "decided already")
 		w.notify(w.decide("reply-2", spec.Reject))
-		if s := w.ends("approval_denied", "ann"); !s.FinishedAt.Equal(s.StartedAt) {
-			t.Errorf("it has heard of it after %s", s.FinishedAt.Sub(s.StartedAt))
+		s := w.ends("approval_denied", "ann")
+
+		// The end comes later, because this world has no planner to close the run that records the rejection.
+		_, events := w.timeline()
+		for _, e := range events[:len(events)-1] {
+			if !e.Time.Equal(s.StartedAt) {
+				t.Errorf("the event %s comes after %s", e.Type, e.Time.Sub(s.StartedAt))
+			}
 		}
 		w.reported("step_started approval_requested step_succeeded step_started approval_requested step_failed")
 	})

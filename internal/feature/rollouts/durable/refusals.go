@@ -20,11 +20,15 @@ import (
 // A step that is refused or rejected has no run, and the rollout function may not write audit records. So the rollout submits a run that
 // has already failed, and the planner closes and records it. That run claims no stack, and the step fails without waiting for it.
 //
-// A refusal enters the replay log in the same write as the step's failure, and stays there until its run is closed. A crash therefore
+// A refusal enters the replay log in the same write as the step's failure, and stays there until its run exists. A crash therefore
 // neither loses nor repeats a record. Refusals come only from the host's own checks, and never from the events that a driver reports.
 
 // notAllowed is the reason of a step for which the rollout lacks a permission.
 const notAllowed = "not_allowed"
+
+// maxLaunches limits how often a refusal's run is started, so that a failing planner does not keep the rollout from ending. The janitor's
+// sweep then closes and records the run.
+const maxLaunches = 3
 
 // refusal is a refused step, as its run has to record it.
 type refusal struct {
@@ -35,6 +39,8 @@ type refusal struct {
 	At      time.Time       `json:"at"`
 	// Call is the number of calls that the program had completed.
 	Call int `json:"call,omitempty"`
+	// Launches counts the turns that have started the run.
+	Launches int `json:"launches,omitempty"`
 }
 
 // noteRefusal adds a refusal to the replay log, unless that has one for the same run. If r has no run, it gets a new ID.
@@ -150,7 +156,8 @@ func (t *turn) recordRefusals(ctx context.Context, next *step) (*step, error) {
 		case h.Result == "" || h.Owner != state.Owner(req.Caller, r.Run): // Another run has taken the ID, and must not be started.
 			r.Run = t.newRunID()
 			open = append(open, r)
-		case h.Status != runlog.StatusClosed:
+		case h.Status != runlog.StatusClosed && r.Launches < maxLaunches:
+			r.Launches++
 			launches = append(launches, launch{RunID: h.RunID, Execution: h.Execution})
 			open = append(open, r)
 		}

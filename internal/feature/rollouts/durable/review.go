@@ -20,9 +20,6 @@ import (
 // A job with a level is bound to its plan, even if that needed no approval. A job without a level is not, so the review never stops it.
 // The review is part of the call that runs the jobs. It adds no call to the replay log, and so works with the program of every release.
 
-// stepReply begins the ID of a step's own approval request.
-const stepReply = "step-"
-
 // namesPerWarning keeps a warning about data at risk within the length of an event.
 const namesPerWarning = 8
 
