@@ -209,6 +209,20 @@ func TestTheBoardAdvisesNoApprovalOfAnOvertakenRollout(t *testing.T) {
 		"[web-app] production: "+first)
 }
 
+func TestAListedRolloutHasItsStacksAndTheRoleThatThePolicyNames(t *testing.T) {
+	p := newPipeline(t, false)
+	p.policy(strings.Replace(mergeRules, `"`+ann+`"`, `/* arn:aws:iam::111111111111:role/web-deploy */ "AROAWEB:*"`, 1))
+	unnamed := p.follow().events()
+	named := p.merge("next", toStaging).events()
+
+	for want, events := range map[string][]eventlog.Event{"[web-app] ": unnamed, "[web-app] web-deploy/ann": named} {
+		listed := eventlog.ListedOf(eventlog.Summary{}, events)
+		if got := fmt.Sprint(listed.Stacks, " ", listed.Requester); got != want {
+			t.Errorf("the list has %q, want %q", got, want)
+		}
+	}
+}
+
 // countedLog counts the reads of a run log. It denies what the rollout function's role may not do.
 type countedLog struct {
 	runlog.Store
