@@ -106,7 +106,7 @@ func ListedOf(s Summary, events []Event) Listed {
 	}
 	listed.Stacks = collections.SortUnique(listed.Stacks)
 	if started.ByARN != "" {
-		listed.Requester = audit.Requester(&runlog.Audit{Principal: started.Principal(), PrincipalARN: started.ByARN})
+		listed.Requester = audit.NameOf(started.Principal(), started.ByARN)
 	}
 	return listed
 }
