@@ -144,9 +144,9 @@ func (t *turn) endIfOvertaken(ctx context.Context, id string, w Work) error {
 	return err
 }
 
-// onlyHasToClose reports whether an overtaken rollout ends without running a driver, calling a receiver or reverting a failed job. Those
+// onlyHasToClose reports whether an overtaken rollout ends without running a driver, calling a receiver or starting a run. Those
 // are left to a command that resumes the rollout.
 func (f freshness) onlyHasToClose() bool {
 	hasFailedJob := slices.ContainsFunc(f.j.Pending.Jobs, func(p *jobRecord) bool { return p.Failure != nil })
-	return len(f.order.Drivers) == 0 && f.order.Callback == "" && !hasFailedJob
+	return len(f.order.Drivers) == 0 && f.order.Callback == "" && !hasFailedJob && len(f.j.Refusals) == 0
 }
