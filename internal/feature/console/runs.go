@@ -45,9 +45,9 @@ type heading struct {
 	// fields Rollout and Reviews.
 	Commit string `json:"commit,omitempty"`
 	// Subject is the first line of the commit's message.
-	Subject string          `json:"subject,omitempty"`
-	Rollout string          `json:"rollout,omitempty"`
-	Reviews []runlog.Review `json:"reviews,omitempty"`
+	Subject string   `json:"subject,omitempty"`
+	Rollout string   `json:"rollout,omitempty"`
+	Reviews []review `json:"reviews,omitempty"`
 	// Requester is the principal that a control plane has verified, as people know it. Principal is its ID.
 	Requester string `json:"requester,omitempty"`
 	Principal string `json:"principal,omitempty"`
@@ -71,6 +71,15 @@ type heading struct {
 	// Direct is true if the run has bypassed the control plane. It is set only in the history of a stack.
 	Direct bool `json:"direct,omitempty"`
 }
+
+// review is a decision on a run, or on the rollout that has started it.
+type review struct {
+	runlog.Review
+	// Reviewer is the principal that a control plane has verified, as people know it.
+	Reviewer string `json:"reviewer"`
+}
+
+func reviewOf(r runlog.Review) review { return review{Review: r, Reviewer: audit.Reviewer(r)} }
 
 // The page shows one of these statuses for a run that has not begun. It can also show WAITING, which is not defined here.
 const (
@@ -118,7 +127,7 @@ func headingOf(h *timeline.Run, root runlog.Header) heading {
 	if a := root.Audit; a != nil {
 		out.Commit = a.Commit
 		out.Rollout = a.Rollout
-		out.Reviews = a.Reviews
+		out.Reviews = collections.Map(a.Reviews, reviewOf)
 		out.Requester = audit.Requester(a)
 		out.Principal = a.Principal
 		out.SourceURL = a.SourceURL

@@ -37,7 +37,7 @@ export interface Heading {
   commit?: string;
   subject?: string;
   rollout?: string;
-  reviews?: { approved: boolean; principal: string; name?: string; at: string; comment?: string }[];
+  reviews?: { approved: boolean; reviewer: string; name?: string; rollout?: string; at: string; comment?: string }[];
   requester?: string;
   principal?: string;
   sourceUrl?: string;

@@ -99,7 +99,7 @@ function related({ runs, links }) {
 const reviews = (run) =>
   run.reviews?.map(
     (r) =>
-      html`<p class="notes"><span>${mark(r.approved ? "succeeded" : "failed")}${r.approved ? "Approved" : "Rejected"} by ${joined(" as ", r.name, r.principal)}, ${moment(r.at)}${r.comment && `: ${r.comment}`}</span></p>`,
+      html`<p class="notes"><span>${mark(r.approved ? "succeeded" : "failed")}${r.approved ? "Approved" : "Rejected"} by ${joined(" as ", r.name, r.reviewer)}${r.rollout && " in its rollout"}, ${moment(r.at)}${r.comment && `: ${r.comment}`}</span></p>`,
   );
 
 /** @param {{ run: Run, all: Map<string, Task> }} props */

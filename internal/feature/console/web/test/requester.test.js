@@ -78,6 +78,17 @@ test("an approver sees that a deploy is a revert, with its version and its alarm
   });
 });
 
+test("a review names the approver's role if the policy does, and says if it was of the rollout", async () => {
+  const fleet = new Fleet();
+  const review = { approved: true, principal, at: new Date() };
+  const reviews = [{ ...review, principalArn: audit.principalArn, rollout: "1" }, review];
+  const { root } = fleet.run(ref("Reviewed"), 1, { owner }, {}, { ...audit, reviews });
+  await visit(browser, `${await plane.tell(fleet)}&run=${root}`, async (page) => {
+    await page.getByText("Approved by Deployer/olivia in its rollout,").waitFor();
+    await page.getByText(`Approved by ${principal},`).waitFor();
+  });
+});
+
 test("the run of an inbox names its archive", async () => {
   const fleet = new Fleet();
   const uploader = { key: "inbox/orders/app.zip", version: "3HL4kq" };
