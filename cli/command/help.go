@@ -2,7 +2,9 @@ package command
 
 import (
 	"cmp"
+	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -25,9 +27,7 @@ func helpText(cmd *cobra.Command) string {
 	if len(cmd.Aliases) > 0 {
 		b.WriteString("\nAliases\n  " + strings.Join(cmd.Aliases, ", ") + "\n")
 	}
-	if cmd.HasExample() {
-		b.WriteString("\nExamples\n" + strings.Trim(cmd.Example, "\n") + "\n")
-	}
+	b.WriteString(examplesHelp(cmd))
 	commandsHelp(&b, cmd)
 	flagsHelp(&b, cmd)
 	var further []string
@@ -58,23 +58,34 @@ func commandsHelp(b *strings.Builder, cmd *cobra.Command) {
 			width = max(width, len(c.Name()))
 		}
 	}
-	section := func(title string, belongs func(*cobra.Command) bool) {
-		first := true
-		for _, c := range cmd.Commands() {
-			if !isListed(c) || !belongs(c) {
-				continue
-			}
-			if first {
-				b.WriteString("\n" + title + "\n")
-				first = false
-			}
-			b.WriteString("  " + c.Name() + strings.Repeat(" ", width-len(c.Name())+3) + c.Short + "\n")
-		}
-	}
+
 	for _, g := range cmd.Groups() {
-		section(g.Title, func(c *cobra.Command) bool { return c.GroupID == g.ID })
+		commandsSection(b, g.Title, commandsIn(cmd, g.ID), width)
 	}
-	section("Commands", func(c *cobra.Command) bool { return c.GroupID == "" && c.Name() != "help" })
+	ungrouped := slices.DeleteFunc(commandsIn(cmd, ""), func(c *cobra.Command) bool { return c.Name() == "help" })
+	commandsSection(b, "Commands", ungrouped, width)
+}
+
+// commandsIn returns the listed subcommands of one group.
+func commandsIn(cmd *cobra.Command, group string) []*cobra.Command {
+	return slices.DeleteFunc(slices.Clone(cmd.Commands()), func(c *cobra.Command) bool { return !isListed(c) || c.GroupID != group })
+}
+
+// commandsSection writes commands under a title, unless there are none. width is the room for their names.
+func commandsSection(b *strings.Builder, title string, commands []*cobra.Command, width int) {
+	if len(commands) > 0 {
+		b.WriteString("\n" + title + "\n")
+	}
+	for _, c := range commands {
+		fmt.Fprintf(b, "  %-*s   %s\n", width, c.Name(), c.Short)
+	}
+}
+
+func examplesHelp(cmd *cobra.Command) string {
+	if !cmd.HasExample() {
+		return ""
+	}
+	return "\nExamples\n" + strings.Trim(cmd.Example, "\n") + "\n"
 }
 
 func flagsHelp(b *strings.Builder, cmd *cobra.Command) {

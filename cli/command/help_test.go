@@ -43,6 +43,34 @@ func TestEveryHelpFitsItsTerminal(t *testing.T) {
 	visit(root)
 }
 
+func TestTheOverviewFitsOnOneScreen(t *testing.T) {
+	var out strings.Builder
+	streams := &views.Streams{Out: views.Stream{Writer: &out}}
+
+	streams.Help(overview(Tree()))
+
+	if lines := strings.Count(out.String(), "\n"); lines > 22 {
+		t.Errorf("the overview has %d lines, and leaves no room for the command and the prompt:\n%s", lines, out.String())
+	}
+	if lines := guidetest.TooWide(out.String()); len(lines) > 0 {
+		t.Errorf("these lines are too wide: %q", lines)
+	}
+}
+
+func TestAShortHelpHasExactlyTheEverydayFlags(t *testing.T) {
+	listed := regexp.MustCompile(`(?m)^  (?:-\w,|   ) --([\w-]+)`)
+	for name, want := range everydayFlags {
+		var got []string
+		for _, m := range listed.FindAllStringSubmatch(shortHelp(commandAt(Tree(), name)), -1) {
+			got = append(got, m[1])
+		}
+
+		if !slices.Equal(got, want) {
+			t.Errorf("%s -h has the flags %v, want %v", name, got, want)
+		}
+	}
+}
+
 func TestAHelpShowsFourFlagsForTheModeAndATopicHasAll(t *testing.T) {
 	root := Tree()
 	root.InitDefaultHelpCmd()

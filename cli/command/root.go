@@ -39,6 +39,10 @@ put it into cdk.json:
 		PersistentPreRunE: inv.prepare,
 	}
 	subcommandsOnly(root)
+	root.RunE = func(cmd *cobra.Command, _ []string) error {
+		inv.streams.Help(overview(cmd))
+		return nil
+	}
 	inv.global.register(root.PersistentFlags(), inv.getenv)
 	group := func(title string, commands ...*cobra.Command) {
 		root.AddGroup(&cobra.Group{ID: title, Title: title})
@@ -47,7 +51,7 @@ put it into cdk.json:
 			root.AddCommand(c)
 		}
 	}
-	group("Daily work", newDeploy(inv), newDiff(inv), newWatch(inv), newLogs(inv), newOutputs(inv), newDestroy(inv))
+	group(dailyWork, newDeploy(inv), newDiff(inv), newWatch(inv), newLogs(inv), newOutputs(inv), newDestroy(inv))
 	group("Inspect and plan", newSynth(inv), newList(inv), newPlan(inv), newShow(inv), newRehearse(inv))
 	group("Release and roll back", newRollout(inv), newPublishAssets(inv), newRollback(inv))
 	group("Manage runs and rollouts", newRuns(inv), newEvents(inv), newDiagnose(inv), newConsole(inv), newCancel(inv, "cancel"))
@@ -65,7 +69,13 @@ put it into cdk.json:
 	acceptLatest(inv, commandAt(root, "runs reject"))
 	root.AddCommand(newModesTopic())
 	root.SetHelpCommandGroupID(other)
-	root.SetHelpFunc(func(cmd *cobra.Command, _ []string) { inv.streams.Help(helpText(cmd)) })
+	root.SetHelpFunc(func(cmd *cobra.Command, args []string) {
+		if asksForShortHelp(cmd, args) {
+			inv.streams.Help(shortHelp(cmd))
+			return
+		}
+		inv.streams.Help(helpText(cmd))
+	})
 	root.SetUsageFunc(func(cmd *cobra.Command) error { inv.streams.Help(helpText(cmd)); return nil })
 	root.SetOut(inv.streams.Out.Writer)
 	root.SetErr(inv.streams.Err)
