@@ -64,7 +64,7 @@ func (f tagFilter) copyProperty(name string, into, from any) any {
 // copyTags takes tags as lists or as maps. declared has the template's tags, which include those of the stack.
 func (f tagFilter) copyTags(into, from, declared any) any {
 	if isWrapped(into) || isWrapped(from) {
-		items := f.copyTags(fieldOf(into, "Items"), fieldOf(from, "Items"), fieldOf(declared, "Items"))
+		items := f.copyTags(itemsOf(into), itemsOf(from), itemsOf(declared))
 		return map[string]any{"Items": items}
 	}
 
@@ -90,7 +90,7 @@ func (f tagFilter) copyTags(into, from, declared any) any {
 
 // isWrapped reports whether tags have CloudFront's form, which is an object with a list of Items.
 func isWrapped(tags any) bool {
-	_, isList := fieldOf(tags, "Items").([]any)
+	_, isList := itemsOf(tags).([]any)
 	return isList
 }
 
@@ -130,9 +130,10 @@ func (f tagFilter) copyItems(name string, into, from any) any {
 	return append([]any{}, out...)
 }
 
-func fieldOf(v any, name string) any {
-	object, _ := v.(map[string]any)
-	return object[name]
+// itemsOf returns the list within tags that have CloudFront's form.
+func itemsOf(tags any) any {
+	object, _ := tags.(map[string]any)
+	return object["Items"]
 }
 
 func (f tagFilter) ignores(key string) bool {
