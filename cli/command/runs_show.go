@@ -183,8 +183,7 @@ func addWaitingPlan(ctx context.Context, b *backend, doc *views.RunDetailDocumen
 		waiter = doc.Runs[i].RunID
 	}
 	doc.Plan, doc.Warnings, err = runchanges.Waiting(ctx, b.plane, waiter)
-	// Only a warning about this run counts. A control plane of release 0.10.0 returns that of the plan, whose freeze may have ended since.
-	if i := slices.IndexFunc(doc.Warnings, func(d diag.Diagnostic) bool { return d.Code == codes.Frozen && strings.Contains(d.Summary, waiter) }); i >= 0 {
+	if i := slices.IndexFunc(doc.Warnings, func(d diag.Diagnostic) bool { return d.Code == codes.ApprovalFrozen }); i >= 0 {
 		frozen := doc.Warnings[i]
 		doc.Next = strings.ToUpper(frozen.Summary[:1]) + frozen.Summary[1:] + " (" + frozen.Detail + "). " + frozen.Next
 		doc.Warnings = slices.Delete(doc.Warnings, i, i+1)

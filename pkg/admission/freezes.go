@@ -86,7 +86,10 @@ func (a *uploadAdmission) warnOfFrozenApproval(ctx context.Context, runID string
 	if len(frozen.Frozen) == 0 {
 		return nil, nil
 	}
-	return approvalFrozen(diag.Warning, runID, frozen), nil
+
+	warnings := approvalFrozen(diag.Warning, runID, frozen)
+	warnings[0].Code = codes.ApprovalFrozen
+	return warnings, nil
 }
 
 // approvalFrozen returns the diagnostic that tells an approver of a freeze. It returns nil if frozen is nil.

@@ -274,7 +274,7 @@ func TestOnlyThoseWhoSeeAWaitingRunsStacksAreWarnedOfItsFreeze(t *testing.T) {
 		caller.Protocol = descriptor.Protocol
 		_, warnings, err := runchanges.Waiting(p.ctx, caller, m.launched[0].RunID)
 		p.must(err)
-		return slices.ContainsFunc(warnings, func(d diag.Diagnostic) bool { return d.Code == codes.Frozen })
+		return slices.ContainsFunc(warnings, func(d diag.Diagnostic) bool { return d.Code == codes.ApprovalFrozen })
 	}
 	if warned(ann) {
 		t.Error("the requester is warned before the freeze")

@@ -8,6 +8,10 @@ package codes
 // TooManyRuns means that a search of the audit trail would have to read too many records.
 const TooManyRuns = "too_many_runs"
 
+// ApprovalFrozen warns that a freeze keeps a waiting run from being approved now. In contrast, the warning of the run's plan has the code
+// Frozen, and its freeze may have ended since.
+const ApprovalFrozen = "approval_frozen"
+
 // The codes of a run that has ended before it changed anything.
 const (
 	NotAdmitted        = "not_admitted"
