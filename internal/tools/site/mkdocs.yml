@@ -21,6 +21,10 @@ theme:
       scheme: default
     - media: "(prefers-color-scheme: dark)"
       scheme: slate
+plugins:
+  - search:
+      # A result must have every word of the query. The opening of a question therefore counts as a separator, like Zensical's punctuation.
+      separator: '\b[Hh]ow (?:do|can) [Ii]\b|[\s\-_,:!?=\[\]()\\"`/]+|\.(?!\d)'
 # Zensical's default extensions give a meaning to text that has none on GitHub, such as `--`, `(c)` and `~`.
 markdown_extensions:
   - tables
