@@ -291,6 +291,7 @@ func (w *world) abandonRun(deployment string) string {
 var (
 	auditTime     = regexp.MustCompile(`/(audit|audit-reads)/\d{4}/\d\d/\d\d/[\d.]+-`)
 	executionHash = regexp.MustCompile(`-[0-9a-f]{12}-([a-z]+-\{run\})`)
+	failureHash   = regexp.MustCompile(`/failed\.[0-9a-f]{16}\.json$`)
 )
 
 // dependsOnTiming matches the recorded calls that a provisioner makes only if an operation or a wave lasts long enough. They stay in the
@@ -306,6 +307,7 @@ func (w *world) compare() {
 	for i := range got {
 		got[i].Resource = strings.ReplaceAll(got[i].Resource, key, "arn:aws:kms:"+region+":"+account+":key/vault")
 		got[i].Resource = executionHash.ReplaceAllString(auditTime.ReplaceAllString(got[i].Resource, "/$1/{time}-"), "-{hash}-$1")
+		got[i].Resource = failureHash.ReplaceAllString(got[i].Resource, "/failed.{hash}.json")
 	}
 	seen := map[string]bool{}
 	got = slices.DeleteFunc(got, func(c calls.Recorded) bool {
