@@ -40,6 +40,8 @@ func refusedTemplates() map[string]string {
 		module = "the resource's Type is not a type name: found an object"
 		// These templates use the directive {"Rain::Embed": file} of the Rain CLI, and have not been packaged with that tool.
 		embed = "must be a string"
+		// The summary names a write-only property, because the CLI adds neither its name nor its value.
+		embeddedCode = "Properties.Code.ZipFile: Code.ZipFile: " + embed
 	)
 	return map[string]string{
 		// CloudFormation also rejects this template with its default parameters.
@@ -49,9 +51,9 @@ func refusedTemplates() map[string]string {
 		"aws-cloudformation-templates--ELBStickinessSample":                null,
 		"aws-cloudformation-templates--GitLabServer":                       module,
 		"aws-cloudformation-templates--VSCodeServer":                       module,
-		"aws-cloudformation-templates--apigateway_lambda_integration":      "LambdaFunction Properties.Code.ZipFile: " + embed,
+		"aws-cloudformation-templates--apigateway_lambda_integration":      "LambdaFunction " + embeddedCode,
 		"aws-cloudformation-templates--log-setup-management":               "TargetAccountLogging Properties.TemplateBody: " + embed,
-		"aws-cloudformation-templates--python":                             "TransformFunction Properties.Code.ZipFile: " + embed,
+		"aws-cloudformation-templates--python":                             "TransformFunction " + embeddedCode,
 		"aws-cloudformation-templates--date_example":                       "needs the macro Date",
 		"aws-cloudformation-templates--example":                            "needs the macro S3Objects",
 		"aws-cloudformation-templates--macro":                              "needs the macro AWS::Serverless-2016-10-31",
