@@ -95,6 +95,7 @@ test("keys alone lead from the list to a resource, a screen reader is told of it
       /row "running ?Key490 SQS::Queue create waiting .*, running for .*\[selected\]/,
     );
     await press(page, "Shift+Tab Shift+Tab ArrowRight Shift+Tab Shift+Tab Space");
+    await page.waitForURL(/only=running/); // A reload could otherwise overtake the change of the address.
     await page.reload();
     await page.getByRole("option", { name: "Key490, AWS::SQS::Queue, running, wave 3", selected: true }).waitFor();
     assert.equal(await page.locator(".node").count(), 10);
