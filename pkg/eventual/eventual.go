@@ -11,6 +11,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/slipway-cdk/slipway/internal/util/texts"
 )
 
 // Event is a kind of change to a resource.
@@ -145,24 +147,7 @@ func matching(patterns func(Rule) []string, names ...string) []Rule {
 
 // matchesAny reports whether pattern matches any of the names. "*" is a wildcard.
 func matchesAny(pattern string, names []string) bool {
-	return slices.ContainsFunc(names, func(name string) bool { return matches(pattern, name) })
-}
-
-func matches(pattern, name string) bool {
-	head, rest, wild := strings.Cut(pattern, "*")
-	if !wild {
-		return pattern == name
-	}
-	name, ok := strings.CutPrefix(name, head)
-	if !ok {
-		return false
-	}
-	for i := range len(name) + 1 {
-		if matches(rest, name[i:]) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(names, func(name string) bool { return texts.MatchesWildcards(pattern, name) })
 }
 
 // Grant describes a resource type that changes the permissions of other resources. For example, an IAM policy changes the permissions of
@@ -208,7 +193,7 @@ func Matters(typeName string, event Event) bool {
 // SeenAfter returns how long read and list calls may omit a new resource of the given CloudFormation type.
 func SeenAfter(typeName string) Lag {
 	for _, s := range readDelays {
-		if matches(s.types, typeName) {
+		if texts.MatchesWildcards(s.types, typeName) {
 			return s.lag
 		}
 	}
@@ -220,7 +205,7 @@ func SeenAfter(typeName string) Lag {
 func ListedBy(names ...string) func(typeName string) bool {
 	for _, s := range readDelays {
 		if matchesAny(s.lists, names) {
-			return func(typeName string) bool { return matches(s.types, typeName) }
+			return func(typeName string) bool { return texts.MatchesWildcards(s.types, typeName) }
 		}
 	}
 	return nil

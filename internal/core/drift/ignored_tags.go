@@ -3,10 +3,10 @@ package drift
 import (
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/util/collections"
 	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
+	"github.com/slipway-cdk/slipway/internal/util/texts"
 )
 
 // taggedItems has the list properties whose items hold the resource's own tags in a field Tags. It maps each to the field that identifies
@@ -137,22 +137,6 @@ func itemsOf(tags any) any {
 }
 
 func (f tagFilter) ignores(key string) bool {
-	return !foreignTag().MatchString(key) && slices.ContainsFunc(f.IgnoredTags, func(pattern string) bool { return matchesKey(pattern, key) })
-}
-
-// matchesKey reports whether a tag's key matches a pattern, in which * stands for any text. Unlike in path.Match, that includes slashes.
-func matchesKey(pattern, key string) bool {
-	parts := strings.Split(pattern, "*")
-	rest, found := strings.CutPrefix(key, parts[0])
-	if !found || len(parts) == 1 {
-		return found && rest == ""
-	}
-
-	last := len(parts) - 1
-	for _, part := range parts[1:last] {
-		if _, rest, found = strings.Cut(rest, part); !found {
-			return false
-		}
-	}
-	return strings.HasSuffix(rest, parts[last])
+	matches := func(pattern string) bool { return texts.MatchesWildcards(pattern, key) }
+	return !foreignTag().MatchString(key) && slices.ContainsFunc(f.IgnoredTags, matches)
 }

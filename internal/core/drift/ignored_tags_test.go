@@ -103,25 +103,3 @@ func TestTagsThatSelectOtherResourcesAreNotIgnored(t *testing.T) {
 		t.Error("the list hides a change of the policy's scope")
 	}
 }
-
-func TestAPatternMatchesWholeKeys(t *testing.T) {
-	for _, c := range []struct {
-		pattern, key string
-		want         bool
-	}{
-		{"Scan", "Scan", true},
-		{"Scan", "scan", false},
-		{"Scan", "Scanned", false},
-		{"kubernetes.io/*", "kubernetes.io/cluster/a", true},
-		{"*:at", "scan:at", true},
-		{"*:at", "scan:ate", false},
-		{"a*b*c", "a-b-c", true},
-		{"a*b*c", "a-c", false},
-		{"ab*ba", "aba", false},
-		{"a?", "ab", false},
-	} {
-		if got := matchesKey(c.pattern, c.key); got != c.want {
-			t.Errorf("%q matches %q: %t, want %t", c.pattern, c.key, got, c.want)
-		}
-	}
-}

@@ -66,6 +66,24 @@ func MatchesAny(patterns []string, s string) bool {
 	})
 }
 
+// MatchesWildcards reports whether s matches a pattern, in which * stands for any text. Unlike in path.Match, that includes slashes, and no
+// other character is special.
+func MatchesWildcards(pattern, s string) bool {
+	parts := strings.Split(pattern, "*")
+	rest, found := strings.CutPrefix(s, parts[0])
+	if !found || len(parts) == 1 {
+		return found && rest == ""
+	}
+
+	last := len(parts) - 1
+	for _, part := range parts[1:last] {
+		if _, rest, found = strings.Cut(rest, part); !found {
+			return false
+		}
+	}
+	return strings.HasSuffix(rest, parts[last])
+}
+
 // Plural returns a number with its noun, such as "1 stack" or "2 stacks". The noun must form its plural with an s.
 func Plural(n int, noun string) string {
 	if n == 1 {

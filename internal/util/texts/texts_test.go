@@ -19,3 +19,25 @@ func TestTexts(t *testing.T) {
 		}
 	}
 }
+
+func TestWildcardsMatchWholeTexts(t *testing.T) {
+	for _, c := range []struct {
+		pattern, key string
+		want         bool
+	}{
+		{"Scan", "Scan", true},
+		{"Scan", "scan", false},
+		{"Scan", "Scanned", false},
+		{"kubernetes.io/*", "kubernetes.io/cluster/a", true},
+		{"*:at", "scan:at", true},
+		{"*:at", "scan:ate", false},
+		{"a*b*c", "a-b-c", true},
+		{"a*b*c", "a-c", false},
+		{"ab*ba", "aba", false},
+		{"a?", "ab", false},
+	} {
+		if got := MatchesWildcards(c.pattern, c.key); got != c.want {
+			t.Errorf("%q matches %q: %t, want %t", c.pattern, c.key, got, c.want)
+		}
+	}
+}
