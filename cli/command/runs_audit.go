@@ -123,7 +123,7 @@ func searchAll(ctx context.Context, b *backend, filters []audit.Filter, limit in
 			whole.Stack = runlog.StackRef{} // A search for each stack would read the same records again.
 		}
 		list, err := searchAudit(ctx, b, whole)
-		if !slices.ContainsFunc(diag.From(err), func(d diag.Diagnostic) bool { return d.Code == codes.TooManyRuns }) {
+		if !codes.InError(err, codes.TooManyRuns) {
 			return list, limit, err
 		}
 	}

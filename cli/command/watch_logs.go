@@ -63,7 +63,7 @@ func (l *watchedLogs) update(ctx context.Context, b *backend, stacks []*assembly
 		switch {
 		case ctx.Err() != nil:
 			return
-		case err != nil && slices.ContainsFunc(diag.From(err), func(d diag.Diagnostic) bool { return d.Code == codes.NotAdmitted }):
+		case codes.InError(err, codes.NotAdmitted):
 			l.refused[ref] = true
 			b.streams.Diagnostics(diag.Diagnostics{{
 				Severity: diag.Warning, Code: "log_group_unchecked", Stack: s.Name, Summary: "the stack's logs are not shown",

@@ -3,7 +3,6 @@ package remote
 import (
 	"bytes"
 	"context"
-	"errors"
 	"fmt"
 	"strings"
 	"sync"
@@ -176,7 +175,7 @@ func (r rollouts) board(ctx context.Context) (b board.Board, err error) {
 	if !version.Older(p.release, "0.11.0-dev") {
 		// A build between two releases may lack the query too.
 		err = r.query(ctx, spec.Message{Query: spec.QueryBoard}, &b)
-		if refusal, ok := errors.AsType[diag.Diagnostics](err); !ok || len(refusal) == 0 || refusal[0].Code != "invalid_submission" {
+		if !codes.InError(err, "invalid_submission") {
 			return b, err
 		}
 	}

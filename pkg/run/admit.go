@@ -256,7 +256,7 @@ func (e *Engine) admitCancel(ctx context.Context, h runlog.Header, upload proven
 // answerQuery responds to a query, and wakes the run that it has changed.
 func (e *Engine) answerQuery(ctx context.Context, h runlog.Header, upload provenUpload) (step.Step, error) {
 	changed, err := e.Queries.Answer(ctx, h.RunID, h.Command, upload.UploadRef)
-	if slices.ContainsFunc(diag.From(err), func(d diag.Diagnostic) bool { return d.Code == codes.Frozen }) {
+	if codes.InError(err, codes.Frozen) {
 		// The audit trail gets this refusal. Another one may come before the upload was found, and so before it has proved its caller.
 		h.Audit = &runlog.Audit{Principal: upload.caller}
 	}

@@ -91,7 +91,7 @@ func (book *Addresses) listedStacks(ctx context.Context) []runlog.StackRef {
 	if book.listed == nil {
 		// Without the list, the command tries its default and reports that error. That needs a control plane which responds.
 		list, err := book.Plane.Capabilities().ListStacks(ctx)
-		if err != nil && slices.ContainsFunc(diag.From(err), func(d diag.Diagnostic) bool { return d.Code == codes.Unresponsive }) {
+		if codes.InError(err, codes.Unresponsive) {
 			book.unresponsive = err
 		}
 

@@ -16,6 +16,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/feature/stackview"
 	"github.com/slipway-cdk/slipway/internal/feature/timeline"
+	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/objectstore"
@@ -87,7 +88,7 @@ func Plans(ctx context.Context, p plane.Plane, runID string) ([]plan.StackView, 
 func Waiting(ctx context.Context, p plane.Plane, runID string) ([]plan.StackView, diag.Diagnostics, error) {
 	if queries := p.Capabilities().Queries; queries != nil {
 		response, err := queries.View(ctx, stackview.Query{Subject: stackview.Waiting, Runs: []string{runID}})
-		unknown := slices.ContainsFunc(diag.From(err), func(d diag.Diagnostic) bool { return d.Code == "invalid_submission" })
+		unknown := codes.InError(err, "invalid_submission")
 		if len(response.Plans) > 0 || len(response.Warnings) > 0 || (err != nil && !unknown) {
 			return response.Plans, response.Warnings, err
 		}

@@ -1,8 +1,6 @@
 package resolver
 
 import (
-	"slices"
-
 	"github.com/slipway-cdk/slipway/internal/aws/awscall"
 	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/pkg/diag"
@@ -24,5 +22,5 @@ func (g Gatherer) unread(d diag.Diagnostic, err error) diag.Diagnostic {
 
 // isUnchecked reports whether err says that a diff may not read a value. The deploy may find another value than the stored one.
 func isUnchecked(err error) bool {
-	return slices.ContainsFunc(diag.From(err), func(d diag.Diagnostic) bool { return d.Code == codes.NotChecked })
+	return codes.InError(err, codes.NotChecked)
 }
