@@ -3,6 +3,8 @@ package views
 import (
 	"strings"
 
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
+	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/pkg/diag"
 	"github.com/slipway-cdk/slipway/pkg/rollout"
 )
@@ -54,7 +56,7 @@ func (s *Streams) flowDiagnostic(code, what string, d rollout.Data) diag.Diagnos
 		// Shorten a built-in reason code by removing a prefix such as "com.slipway.reason.". A code from a driver (a plug-in that adds step
 		// types) has a different prefix. That prefix stays, because it shows which driver failed.
 		if !s.Verbose {
-			reason = strings.TrimPrefix(strings.TrimPrefix(reason, "com.gitlab.cd.reason."), "com.slipway.reason.")
+			reason = strings.TrimPrefix(strings.TrimPrefix(reason, "com.gitlab.cd.reason."), spec.ReasonPrefix)
 		}
 		problem.Detail = "reason code " + reason
 	}
@@ -67,6 +69,6 @@ var nextForReason = map[string]string{
 	"com.gitlab.cd.reason.environment_not_found":         "Correct the name, or define the environment in the file of --environments.",
 	"com.gitlab.cd.reason.service_environment_not_found": "Add the environment to the environments that the flow lists.",
 
-	"com.slipway.reason.frozen": "The rollout does not continue by itself. Start it again after the freeze, " +
+	spec.ReasonPrefix + codes.Frozen: "The rollout does not continue by itself. Start it again after the freeze, " +
 		"or ask an administrator of the control plane for an exception.",
 }

@@ -127,6 +127,10 @@ const (
 	RevertDiffers = "revert_differs"
 	// RevertLacksStacks means that a revert has left out stacks of the earlier version.
 	RevertLacksStacks = "revert_lacks_stacks"
+	// RevertNotApproved means that a revert was rejected, or that its approval request has expired.
+	RevertNotApproved = "revert_not_approved"
+	// NotAllowed is the reason of a step for which the rollout lacks a permission.
+	NotAllowed = "not_allowed"
 	// NeedsNewRollout is a failure that a retry can't fix.
 	NeedsNewRollout = "needs_new_rollout"
 )

@@ -171,7 +171,7 @@ func ending(reason string) Activity {
 	switch lastWord(reason) {
 	case codes.Frozen:
 		return Activity{State: Refused, Text: "was refused by a freeze"}
-	case "not_allowed":
+	case codes.NotAllowed:
 		return Activity{State: Refused, Text: "was refused by a rule"}
 	case announce.ReasonRejected:
 		return Activity{State: Rejected, Text: "was rejected"}
@@ -203,7 +203,7 @@ func (f followed) noteReverts(found map[string]Activity) {
 		}
 
 		switch {
-		case e.Type == eventlog.RevertFailed && lastWord(e.Data.Reason) == "revert_not_approved":
+		case e.Type == eventlog.RevertFailed && lastWord(e.Data.Reason) == codes.RevertNotApproved:
 			found[name] = Activity{State: Failed, Text: subject + "was not approved"}
 		case e.Type == eventlog.RevertFailed:
 			found[name] = Activity{State: Failed, Text: subject + "has failed"}

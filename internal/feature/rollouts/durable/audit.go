@@ -49,13 +49,12 @@ func fewEnough(stacks []runlog.StackRef) []runlog.StackRef {
 	return stacks[:min(len(stacks), audit.MaxStacks)]
 }
 
-// identify splits a caller or an approver, whom a control plane calls "NAME as PRINCIPAL". Without one, nobody has verified a principal.
+// identify returns the name and the principal of a caller or an approver. Without a control plane, nobody has verified a principal.
 func (t *turn) identify(who string) (name, principal string) {
 	if t.order.Origin.Upload == "" {
 		return who, ""
 	}
-	principal = who[strings.LastIndexByte(who, ' ')+1:]
-	return strings.TrimSuffix(strings.TrimSuffix(who, principal), " as "), principal
+	return spec.SplitCaller(who)
 }
 
 // reviewOf returns the decision of an ApprovalDecided event as a review of some stacks. It reads the stored decision, in which a control

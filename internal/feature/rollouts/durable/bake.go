@@ -14,6 +14,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/eventlog"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/flowcheck"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
+	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/internal/util/texts"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
@@ -162,10 +163,10 @@ func (t *turn) checkSimulated(ctx context.Context, w Work, name, where string) e
 func (t *turn) readAlarms(ctx context.Context, g watched, since time.Time) ([]spec.Alarm, error) {
 	read, err := t.Site.Alarms(ctx, t.order, g.at)
 	if err != nil {
-		return nil, asFailure(notAllowed, err)
+		return nil, asFailure(codes.NotAllowed, err)
 	}
 	list, err := read(ctx, g.names, since)
-	return list, asFailure(notAllowed, err)
+	return list, asFailure(codes.NotAllowed, err)
 }
 
 // checkAlarmAccess fails if the rollout lacks permission to read the alarms of a bake step. It does not require the alarms to exist,

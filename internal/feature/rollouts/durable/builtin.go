@@ -10,6 +10,7 @@ import (
 	"slices"
 
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
+	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
@@ -41,7 +42,7 @@ func (t *turn) builtin(ctx context.Context, c builtinCall) (any, error) {
 func (t *turn) allowed(ctx context.Context, c builtinCall) (callNeed, error) {
 	need, err := c.Need(t.order)
 	if err == nil && need.Origin != "" {
-		err = asFailure(notAllowed, t.Site.MayReach(ctx, t.order, need.Origin))
+		err = asFailure(codes.NotAllowed, t.Site.MayReach(ctx, t.order, need.Origin))
 		t.noteDeniedCall(nil, err)
 	}
 	for _, w := range need.Work {
@@ -57,7 +58,7 @@ func (t *turn) allowed(ctx context.Context, c builtinCall) (callNeed, error) {
 }
 
 func (t *turn) checkWorkAllowed(ctx context.Context, w Work) error {
-	return asFailure(notAllowed, t.Site.MayWork(ctx, t.order, w))
+	return asFailure(codes.NotAllowed, t.Site.MayWork(ctx, t.order, w))
 }
 
 // output returns an output of a deployed stack.
@@ -120,7 +121,7 @@ func (t *turn) probe(ctx context.Context, in builtinInputs) error {
 		err = t.Site.MayReach(ctx, t.order, origin)
 	}
 	if err != nil {
-		err = asFailure(notAllowed, err)
+		err = asFailure(codes.NotAllowed, err)
 		t.noteDeniedCall(nil, err)
 		return err
 	}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
+	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/pkg/format"
 	"github.com/slipway-cdk/slipway/pkg/input"
 	"github.com/slipway-cdk/slipway/pkg/rollout"
@@ -69,7 +70,7 @@ func (t *turn) call(ctx context.Context, f spec.Function, inputs any, read func(
 	}
 	do, err := t.Site.Function(ctx, t.order, f)
 	if err != nil {
-		err = asFailure(notAllowed, err)
+		err = asFailure(codes.NotAllowed, err)
 		t.noteDeniedCall(nil, err)
 		return nil, err
 	}

@@ -23,9 +23,6 @@ import (
 // A refusal enters the replay log in the same write as the step's failure, and stays there until its run exists. A crash therefore
 // neither loses nor repeats a record. Refusals come only from the host's own checks, and never from the events that a driver reports.
 
-// notAllowed is the reason of a step for which the rollout lacks a permission.
-const notAllowed = "not_allowed"
-
 // maxLaunches limits how often a refusal's run is started, so that a failing planner does not keep the rollout from ending. The janitor's
 // sweep then closes and records the run.
 const maxLaunches = 3
@@ -64,7 +61,7 @@ func (t *turn) newRunID() string { return state.DeploymentRunID(t.now(), uint32(
 
 // isDenial reports whether an admission rule has caused a failure. Without a control plane, the same reason means missing credentials.
 func (t *turn) isDenial(failed *spec.Failure) bool {
-	return failed.Code() == notAllowed && t.order.Origin.Upload != ""
+	return failed.Code() == codes.NotAllowed && t.order.Origin.Upload != ""
 }
 
 // noteRefusedJob notes a job that has failed with err before its run was submitted, if a rule has refused it or if an event has announced
@@ -111,7 +108,7 @@ func whyRefused(failed *spec.Failure) diag.Diagnostic {
 		Severity: diag.Error, Code: failed.Code(), Summary: "the rollout's step has not begun", Detail: texts.Fit(failed.Message, maxEventText),
 	}
 	switch why.Code {
-	case notAllowed:
+	case codes.NotAllowed:
 		why.Code = codes.NotAdmitted
 	case codes.Superseded:
 		why.Severity = diag.Warning

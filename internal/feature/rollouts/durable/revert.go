@@ -391,9 +391,9 @@ func (t *turn) awaitRevertApproval(ctx context.Context) error {
 	case err != nil:
 		return err
 	case d.Result == expired:
-		return spec.Failf("revert_not_approved", "nobody has approved the revert within %d seconds", t.order.ApprovalTimeout)
+		return spec.Failf(codes.RevertNotApproved, "nobody has approved the revert within %d seconds", t.order.ApprovalTimeout)
 	case d.Result != spec.Approve:
-		return spec.Failf("revert_not_approved", "%s has rejected the revert", d.Name)
+		return spec.Failf(codes.RevertNotApproved, "%s has rejected the revert", d.Name)
 	}
 	return nil
 }

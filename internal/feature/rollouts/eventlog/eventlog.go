@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/internal/model/codes"
 	"github.com/slipway-cdk/slipway/pkg/rollout"
 )
@@ -142,7 +143,7 @@ type Revert struct {
 
 // HasReason reports whether a failure has one of Slipway's own reason codes, such as "superseded". The failure may be nil.
 func HasReason(failure *rollout.Data, code string) bool {
-	return failure != nil && failure.Reason == "com.slipway.reason."+code
+	return failure != nil && failure.Reason == spec.ReasonPrefix+code
 }
 
 // NeedsNewRollout reports whether a rollout's last failure is one that a retry can't fix.

@@ -3,7 +3,6 @@ package eventlog
 import (
 	"context"
 	"slices"
-	"strings"
 
 	"github.com/slipway-cdk/slipway/internal/core/audit"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
@@ -80,9 +79,11 @@ func (l Log) Index(ctx context.Context) ([]Entry, error) {
 	return entries, nil
 }
 
-// Principal returns the aws:userid of the caller who has started the rollout on a control plane. The caller reads "NAME as PRINCIPAL", and
-// only its last word is verified.
-func (e Entry) Principal() string { return e.By[strings.LastIndexByte(e.By, ' ')+1:] }
+// Principal returns the aws:userid of the caller who has started the rollout on a control plane.
+func (e Entry) Principal() string {
+	_, principal := spec.SplitCaller(e.By)
+	return principal
+}
 
 // Listed is a rollout in a list of rollouts.
 type Listed struct {

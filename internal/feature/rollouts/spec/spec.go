@@ -142,6 +142,13 @@ func (o *Order) Version() string {
 // RunCaller returns the text that names the rollout and its caller in the locks and logs of its runs.
 func (o *Order) RunCaller() string { return o.Caller + " by rollout " + o.ID }
 
+// SplitCaller splits the text "NAME as PRINCIPAL", with which a control plane names a caller or an approver. Only the principal is verified.
+// The name is "" if the caller has given none.
+func SplitCaller(caller string) (name, principal string) {
+	principal = caller[strings.LastIndexByte(caller, ' ')+1:]
+	return strings.TrimSuffix(strings.TrimSuffix(caller, principal), " as "), principal
+}
+
 // Rank returns the rollout's sort key, which is greater for newer rollouts. If o.Start is nil, the key is derived from o.CreatedAt.
 func (o *Order) Rank() string {
 	if o.Start == nil {
@@ -289,13 +296,13 @@ const StartNew = "Start a new rollout."
 // Error implements error.
 func (f *Failure) Error() string { return f.Message }
 
-// reasonPrefix begins each of Slipway's own reasons.
-const reasonPrefix = "com.slipway.reason."
+// ReasonPrefix begins each of Slipway's own reasons.
+const ReasonPrefix = "com.slipway.reason."
 
 // Code returns the code that was given to Failf.
-func (f *Failure) Code() string { return strings.TrimPrefix(f.Reason, reasonPrefix) }
+func (f *Failure) Code() string { return strings.TrimPrefix(f.Reason, ReasonPrefix) }
 
 // Failf returns a Failure with one of Slipway's own reason codes.
 func Failf(code, format string, args ...any) *Failure {
-	return &Failure{Reason: reasonPrefix + code, Message: fmt.Sprintf(format, args...)}
+	return &Failure{Reason: ReasonPrefix + code, Message: fmt.Sprintf(format, args...)}
 }
