@@ -141,7 +141,9 @@ func (c *comparison) lookUpNames(ctx context.Context, s *nameSearch, wanted map[
 		described := physical.Described{Type: t, Account: c.stack.Account, Region: c.stack.Region, Properties: maps.Clone(properties)}
 		maps.DeleteFunc(described.Properties, func(_ string, v any) bool { return intrinsic.HasUnknown(v) != nil })
 		view := c.plan.View
-		n.lookup = s.start(n.name, func() (string, error) { return s.find(ctx, view, described, cmp.Or(described.Name(), n.text), route) })
+		n.lookup = startLookup(s, s.lookups, n.name, func() (string, error) {
+			return s.find(ctx, view, described, cmp.Or(described.Name(), n.text), route)
+		})
 		names = append(names, n)
 	}
 	return names
@@ -155,18 +157,15 @@ func isOwnName(t *schema.Type, property string) bool {
 	return named && len(resourcetype.Of(t.Name).Slots) == 0
 }
 
-// start calls find in the background unless the name has been looked up before, and returns the function that waits for the result.
-func (s *nameSearch) start(n name, find func() (string, error)) func() (string, error) {
+// startLookup calls find as soon as the search has a free turn, unless started already has a lookup for the key. It returns the function
+// that waits for the result. started is one of the search's maps.
+func startLookup[K comparable, T any](s *nameSearch, started map[K]func() (T, error), key K, find func() (T, error)) func() (T, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.lookups[n] == nil {
-		s.lookups[n] = inBackground(s, find)
+	if started[key] != nil {
+		return started[key]
 	}
-	return s.lookups[n]
-}
 
-// inBackground calls find as soon as the search has a free turn, and returns the function that waits for the result.
-func inBackground[T any](s *nameSearch, find func() (T, error)) func() (T, error) {
 	var found T
 	var err error
 	done := make(chan struct{})
@@ -176,10 +175,12 @@ func inBackground[T any](s *nameSearch, find func() (T, error)) func() (T, error
 		defer func() { <-s.turns }()
 		found, err = find()
 	})
-	return func() (T, error) {
+
+	started[key] = func() (T, error) {
 		<-done
 		return found, err
 	}
+	return started[key]
 }
 
 // find returns the ID of the existing resource with a name, or "".

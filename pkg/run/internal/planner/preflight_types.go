@@ -47,19 +47,9 @@ func (c *comparison) startTypeChecks(ctx context.Context) {
 
 		seen[change.Type] = true
 		k := kind{c.stack.Account, c.stack.Region, change.Type}
-		lacking := c.names.startType(k, func() (bool, error) { return registry.LacksType(ctx, k.account, k.region, k.typeName) })
+		lacking := startLookup(c.names, c.names.types, k, func() (bool, error) { return registry.LacksType(ctx, k.account, k.region, k.typeName) })
 		c.plan.newTypes = append(c.plan.newTypes, newType{change: change, lacking: lacking})
 	}
-}
-
-// startType is like start, for the lookup of a type.
-func (s *nameSearch) startType(k kind, find func() (bool, error)) func() (bool, error) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.types[k] == nil {
-		s.types[k] = inBackground(s, find)
-	}
-	return s.types[k]
 }
 
 // checkNewTypes refuses a type that the region lacks, as CloudFormation does. It warns once if the lookup is denied, and ignores any other
