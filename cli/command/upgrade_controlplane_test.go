@@ -15,6 +15,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/aws/aws-sdk-go-v2/service/sfn"
 
+	"github.com/slipway-cdk/slipway/internal/core/audit"
 	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases"
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeaws"
@@ -88,7 +89,7 @@ func (u *upgrade) uploadsAreReadable() {
 // deployment with an unchanged stack, and a deploy that has not been admitted yet. Since 0.6.0, a deploy has stored its moves, and has not applied them.
 // Since 0.8.0, one more deploy and the rollback of a failed one wait for handlers. Since 0.9.0, a deploy waits for its caller's
 // earlier ones, and another for an unfinished stream. Since 0.10.0, a rollback of two deploys and a deploy that releases tables wait for
-// handlers, and a state command has not applied its change.
+// handlers, and a state command has not applied its change. Since 0.11.0, the run of a rollout's rejection is not closed yet.
 func (u *upgrade) openRunsFinish() {
 	open, err := u.plane.Engine.Log.ListRuns(u.Context(), runlog.Filter{Open: true})
 	u.check(err)
@@ -113,6 +114,9 @@ func (u *upgrade) openRunsFinish() {
 	if u.since("0.10.0") {
 		want += 6 // The rollback also has the run of a nested stack.
 	}
+	if u.since("0.11.0") {
+		want++
+	}
 	if len(open) != want {
 		u.Fatalf("%d runs are open, want %d: %+v", len(open), want, open)
 	}
@@ -123,6 +127,10 @@ func (u *upgrade) openRunsFinish() {
 		}
 		if slices.ContainsFunc(open, rollsBack) {
 			u.refused("runs watch "+h.RunID, "rolling back reverting")
+			continue
+		}
+		if h.Command == audit.RolloutStep {
+			u.refused("runs watch "+h.RunID, "rejected")
 			continue
 		}
 		if u.since("0.9.0") && u.queuedForLock(h) {

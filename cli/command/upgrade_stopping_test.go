@@ -47,7 +47,8 @@ func (u *upgrade) unsentUpdateIsSent() {
 	u.change("destroy --app apps/unwritable", runlog.Counts{Deleted: 1})
 }
 
-// waitingUpdateWasSent checks the run whose update waited for an unfinished stream.
+// waitingUpdateWasSent checks the run whose update waited for an unfinished stream. Since 0.11.0, its tag comes from a secret that has
+// changed since the update read it.
 func (u *upgrade) waitingUpdateWasSent() {
 	u.cloud.With(func(c *fakeaws.Contents) {
 		if got := c.Streams["unwritable"].Tags["commit"]; got != "second" {

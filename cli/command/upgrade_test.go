@@ -45,6 +45,11 @@ func TestUpgradeWithLocal(t *testing.T) {
 		if u.since("0.10.0") {
 			u.snapshotIsStillSkipped()
 		}
+		if u.since("0.11.0") {
+			u.forecastsAreReadable()
+			u.resettingPlanDeploys()
+			u.exhaustedDeleteIsTriedOnce()
+		}
 		u.interruptedRunIsRecovered()
 		u.sharedSteps()
 		u.waitingRolloutFinishes()
@@ -207,6 +212,10 @@ func TestUpgradeWithControlPlane(t *testing.T) {
 			left = append(left, u.retainedTablesWereReleased()...)
 			left = append(left, u.pendingStateChangeWasApplied())
 		}
+		if u.since("0.11.0") {
+			u.securityGroupIsNamed()
+			u.rejectionsAreRecordedOnce()
+		}
 		u.sharedSteps()
 		u.waitingRolloutFinishes()
 		if u.since("0.4.0") {
@@ -262,6 +271,13 @@ func (u *upgrade) sharedSteps() {
 	if u.since("0.10.0") {
 		u.requestsAreReadable()
 		u.measuredRefAndNamesAreKept()
+	}
+	if u.since("0.11.0") {
+		u.reuseIsRolledBack()
+		u.overtakenRolloutIsListed()
+		if u.mode != releases.Local {
+			u.ignoredTagIsNoDrift()
+		}
 	}
 	u.deployedStacksHaveNoChanges()
 	u.ownAccountGetsTheKeyOfAnother()

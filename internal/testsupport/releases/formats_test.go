@@ -129,7 +129,7 @@ var samples = map[string][]string{
 	"Revert in an audit record":                   {audit + ` "revert":{`, header + ` "revert":{`},
 	"Stopping runs": {
 		localRun + `cancel.json "implied"`, run + `waves/\d+.json "noRollback"`, run + `waves/\d+.json "stopping"`,
-		localRun + `waves/\d+.json "takesOver"`, localRun + `waves/\d+.json "staysUnfinished"`, localRun + `waves/\d+.json "unsettled"`,
+		localRun + `waves/\d+.json "takesOver"`, localRun + `waves/\d+.json "unsettled"`,
 		header + ` "unfinished":[`, operation + ` "unfinished"`, operation + ` "stoppingSince"`, operation + ` "onlyReads"`,
 	},
 	"Waits for an unfinished resource, and stopped updates": {operation + ` "phase":"writable"`, `sqlite:operation/.* "unsent":"UPDATE"`},
@@ -140,8 +140,8 @@ var samples = map[string][]string{
 	"Measured `Ref` of other types":                 {`s3:cdkd/measured/.*/state.json "slipwayRef"`},
 	"Run of `watch`":                                {run + `request.json "watch":true`},
 	"Unfinished resource in the details of a stack": {uploads + `reports/.* "unfinished":true`},
-	"Retained resources that a run releases":        {run + `plan.json "releases"`, run + `plan.json "heldReleases"`},
-	"Merged reverts":                                {run + `waves/\d+.json "used"`, run + `waves/\d+.json "sealedBy"`},
+	"Retained resources that a run releases":        nil, // See releaseSamples.
+	"Merged reverts":                                {run + `waves/\d+.json "sealedBy"`},
 	"Final snapshots that a run skips":              {`file:project/apps/snapshotless.json "skipsSnapshot"`},
 	"IAM identity of a run of `--direct`":           {run + `request.json "credentials"`, audit + ` "credentials"`},
 	"Plan that waits for an approval":               {uploads + `submissions/.* "subject":"waiting"`, uploads + `reports/.* "warnings"`},
@@ -151,6 +151,31 @@ var samples = map[string][]string{
 	"Freezes of the admission policy":               {`s3:slipway/policy.json "freezes"`},
 
 	"Revisions of task and job definitions that are no new permission": {localRun + `request.json "revisions"`},
+
+	"Deploy that changes an unfinished resource":         {run + `plan.json "noRollback"`, `sqlite:forecast/.* "noRollback"`},
+	"Reuses that a rollback reverts":                     {sidecar + ` "reuses"`, run + `plan.json "listed":"delete"`},
+	"Deployments of APIs that call a recreated function": {`sqlite:forecast/.* "redeployed"`},
+	"Deletes that have found their resource in use": {
+		`sqlite:slipway/stacks/busy/.*/sidecar.json "refusedDeletes"`, localRun + `waves/\d+.json "waitedEarlier"`,
+		localRun + `waves/\d+.json "inUseAdvice"`, `sqlite:operation/.* "WaitedEarlier"`,
+	},
+	"Removed settings that a handler may reset":  {`file:project/apps/reset.json "resetByHandler"`},
+	"Names of security groups in a printed plan": {run + `view.json "securityGroups"`, uploads + `reports/.* "securityGroups"`},
+	"Ignored tags": {
+		sidecar + ` "ignoreTags"`, run + `plan.json "ignoredTags":{`, run + `request.json "ignoredTags":[`, uploads + `reports/.* "ignoredTags":1`,
+	},
+	"Stacks and roles of rollouts": {
+		`dynamodb:run#rollout-.* \"environments\"`, `dynamodb:run#rollout-.* \"byArn\"`, `dynamodb:run#rollouts/.* \"environments\"`,
+		`dynamodb:run#rollouts/.* \"byArn\"`, rollout + `order.json "callerArn"`, uploads + `rollouts/.* "query":"board"`,
+	},
+	"Refusals and approvals of rollouts": {
+		header + ` "status":"NEW","result"`, audit + ` "command":"rollout-step"`, audit + ` "policyVersion"`,
+		audit + ` "approved":false,"principal":"` + fakeaws.UserID + `","principalArn":"` + fakeaws.UserARN + `","rollout"`,
+		rollout + `journal/.* "refusals"`, rollout + `journal/.* "lastRejection"`,
+	},
+	"Overtaken steps":                             {rollout + `decisions/.* "result":"superseded"`, `dynamodb:run#rollout-.* \"result\":\"superseded\"`},
+	"Template that a rollback restores":           {run + `plan.json "formerTemplate"`},
+	"Values of an operation's dynamic references": {operation + ` "references":{"sealed"`},
 
 	"Passes of a rollback":                                            {run + `rollback.json "pass"`},
 	"Asset bucket of a storage with custom names":                     {run + `request.json "storageBucket"`},
@@ -268,6 +293,13 @@ var releaseSamples = map[[2]string][]string{
 	// Since 0.10.0, a description does not switch to another store.
 	{"Properties of a plan's risks, and its SSM values", "0.9.0"}:  {riskyPlan + ` "property":"Description"`},
 	{"Properties of a plan's risks, and its SSM values", "0.10.0"}: {riskyPlan + ` "property":"Tags"`},
+	{"Properties of a plan's risks, and its SSM values", "0.11.0"}: {riskyPlan + ` "property":"Tags"`},
+
+	// Since 0.11.0, no rollback has an unfinished target, a release is an operation, and a wave lacks "used".
+	{"Stopping runs", "0.9.0"}:                           {localRun + `waves/\d+.json "staysUnfinished"`},
+	{"Stopping runs", "0.10.0"}:                          {localRun + `waves/\d+.json "staysUnfinished"`},
+	{"Retained resources that a run releases", "0.10.0"}: {run + `plan.json "releases"`, run + `plan.json "heldReleases"`},
+	{"Merged reverts", "0.10.0"}:                         {run + `waves/\d+.json "used"`},
 }
 
 const (
@@ -343,7 +375,7 @@ func TestEveryStoredFormatHasDataFromEachRelease(t *testing.T) {
 // findSamples returns the stored entries that are examples of the format in r. It checks that each of the format's patterns matches an
 // entry, and that at least one entry has the given format version.
 func findSamples(t *testing.T, r row, release, version string, entries []entry) (found []entry) {
-	if len(samples[r.format]) == 0 {
+	if _, listed := samples[r.format]; !listed {
 		t.Errorf("the row %q has no patterns in the variable samples; if no release writes it yet, mark it as (unreleased)", r.format)
 		return nil
 	}
@@ -436,6 +468,7 @@ type entry struct {
 	//   - "secret:NAME/ID" for a version of a secret whose ID begins with "slipway-"
 	//   - "dynamodb:KEYS" for an item, with its partition key and its sort key
 	//   - "sqlite:KEY" for a key that exists only in the local database
+	//   - "sqlite:forecast/KEY" for the forecast in a request of the local database, if it has a field which only --local writes
 	//   - "sqlite:header/RUN" and "sqlite:operation/RUN" for an entry of the local run log that has a field which only --local writes
 	name string
 	// content is the entry's data with all white space removed. For a SQLite database it is only the user_version, written as a JSON field.
@@ -518,10 +551,16 @@ func readSandboxObjects(t *testing.T, file string, add func(name string, body []
 			OR CAST(key AS TEXT) LIKE 'slipway/runs/%/view.json' AND CAST(body AS TEXT) LIKE '%"ssmValues"%'
 			OR CAST(key AS TEXT) LIKE 'slipway/runs/%/cancel.json' AND CAST(body AS TEXT) LIKE '%"implied"%'
 			OR CAST(key AS TEXT) LIKE 'slipway/runs/%/waves/%' AND
-				(CAST(body AS TEXT) LIKE '%"takesOver"%' OR CAST(body AS TEXT) LIKE '%"staysUnfinished"%')
+				(CAST(body AS TEXT) LIKE '%"takesOver"%' OR CAST(body AS TEXT) LIKE '%"staysUnfinished"%'
+					OR CAST(body AS TEXT) LIKE '%"unsettled"%' OR CAST(body AS TEXT) LIKE '%"waitedEarlier"%')
+			OR CAST(key AS TEXT) LIKE 'slipway/stacks/busy/%/sidecar.json'
+		UNION ALL SELECT 'forecast/' || CAST(key AS TEXT), forecast
+			FROM (SELECT key, CAST(body AS TEXT) ->> 'forecast' AS forecast FROM objects WHERE CAST(key AS TEXT) LIKE 'slipway/runs/%/request.json')
+			WHERE forecast LIKE '%"noRollback"%' OR forecast LIKE '%"redeployed"%'
 		UNION ALL SELECT 'header/' || run_id, body FROM runs WHERE CAST(body AS TEXT) LIKE '%"unstable"%'
 		UNION ALL SELECT 'operation/' || run_id, body FROM ops
-			WHERE CAST(body AS TEXT) LIKE '%"unstable"%' OR CAST(body AS TEXT) LIKE '%"unsent":"UPDATE"%'`)
+			WHERE CAST(body AS TEXT) LIKE '%"unstable"%' OR CAST(body AS TEXT) LIKE '%"unsent":"UPDATE"%'
+				OR CAST(body AS TEXT) LIKE '%"WaitedEarlier"%'`)
 	check(t, err)
 	for rows.Next() {
 		var key, body []byte

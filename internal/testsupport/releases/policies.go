@@ -11,20 +11,20 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/iampolicy"
 )
 
-// policies has the IAM policies that users have copied from a release. They never change.
+// policies has the IAM policies that users have copied from the last release.
 //
 //go:embed policies
 var policies embed.FS
 
-// CallerPolicy returns the policy that a release gives to the callers of a control plane. It lacks the statements for what the scope lacks.
-func CallerPolicy(version string, scope descriptor.CallerScope) (iampolicy.Document, error) {
-	source, err := template.ParseFS(policies, "policies/caller-"+version+".json")
+// CallerPolicy returns the policy that the last release gives to the callers of a control plane. It lacks the statements for what the scope lacks.
+func CallerPolicy(scope descriptor.CallerScope) (iampolicy.Document, error) {
+	source, err := template.ParseFS(policies, "policies/caller.json")
 	if err != nil {
-		return iampolicy.Document{}, fmt.Errorf("reading the caller policy of %s: %w", version, err)
+		return iampolicy.Document{}, fmt.Errorf("reading the released caller policy: %w", err)
 	}
 	var text bytes.Buffer
 	if err := source.Execute(&text, scope); err != nil {
-		return iampolicy.Document{}, fmt.Errorf("filling in the caller policy of %s: %w", version, err)
+		return iampolicy.Document{}, fmt.Errorf("filling in the released caller policy: %w", err)
 	}
 
 	policy, err := iampolicy.Parse(text.Bytes())

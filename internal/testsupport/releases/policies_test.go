@@ -16,7 +16,7 @@ func TestCallersKeepTheirReleasedPermissions(t *testing.T) {
 		Plane: "slipway", Partition: "aws", Region: "eu-west-1", Account: releases.StagingAccount,
 		StateMachine: "runs", RolloutStateMachine: "rollouts", Table: "log", UploadsBucket: "uploads", VaultKey: "vault",
 	}
-	released, err := releases.CallerPolicy("0.8.0", scope)
+	released, err := releases.CallerPolicy(scope)
 	check(t, err)
 	if len(released.Statement) != 9 {
 		t.Fatalf("the released policy has %d statements, want 9", len(released.Statement))

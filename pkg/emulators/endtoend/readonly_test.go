@@ -4,7 +4,6 @@ package endtoend
 
 import (
 	"encoding/json"
-	"slices"
 	"strings"
 	"testing"
 
@@ -26,7 +25,6 @@ import (
 	"github.com/slipway-cdk/slipway/internal/aws/descriptor"
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases"
 	"github.com/slipway-cdk/slipway/pkg/admission"
-	"github.com/slipway-cdk/slipway/pkg/iampolicy"
 	"github.com/slipway-cdk/slipway/pkg/objectstore/s3"
 	"github.com/slipway-cdk/slipway/pkg/runlog"
 )
@@ -105,21 +103,13 @@ func TestTheReadOnlyRoleIsDeniedWhatItExcludes(t *testing.T) {
 	}
 }
 
-// The caller policy of 0.6.0 is that of 0.8.0 without the statement for the read-only role.
 func TestACallerUnderTheReleasedPolicyWorksAsBefore(t *testing.T) {
 	w := newWorld(t)
-	released, err := releases.CallerPolicy("0.8.0", w.descriptor.Scope(w.prefix))
+	released, err := releases.CallerPolicy(w.descriptor.Scope(w.prefix))
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Run("0.8.0", func(t *testing.T) { worksAsCaller(t, w, released) })
 
-	released.Statement = slices.DeleteFunc(released.Statement, func(s iampolicy.Statement) bool { return s.Sid == descriptor.ReadOnlyRoleStatement })
-	t.Run("0.6.0", func(t *testing.T) { worksAsCaller(t, w, released) })
-}
-
-// worksAsCaller runs the everyday commands under a role that has only the given policy.
-func worksAsCaller(t *testing.T, w *world, released iampolicy.Document) {
 	policy, err := json.Marshal(released)
 	if err != nil {
 		t.Fatal(err)

@@ -49,6 +49,9 @@ type account struct {
 	holdingMoves atomic.Bool
 	// holdingState is true while the control plane should get no response when it writes the state of the stack "unsaved".
 	holdingState atomic.Bool
+	// holdingRefusal is true while the control plane should get no response when it closes the run of a rollout's rejected step.
+	// heldRefusal is set once it waits.
+	holdingRefusal, heldRefusal atomic.Bool
 }
 
 // newAccount starts a server on the loopback interface and points the user's commands at it.
@@ -122,6 +125,10 @@ func (a *account) RoundTrip(r *http.Request) (*http.Response, error) {
 		body := must(io.ReadAll(r.Body))
 		if bytes.Contains(body, []byte("Action=DeleteStack")) && bytes.Contains(body, []byte("migrating")) {
 			a.deleting.Store(true)
+			<-r.Context().Done()
+		}
+		if a.holdingRefusal.Load() && closesRefusal(r, body) {
+			a.heldRefusal.Store(true)
 			<-r.Context().Done()
 		}
 		r = r.Clone(r.Context())

@@ -41,14 +41,17 @@ func useControlPlane(u *user) {
 	ctx := context.Background()
 	a := newAccount(u)
 	plane := must(fakeplane.New(a.Cloud, fakeplane.Config(a), u.path("registry")))
-	a.install(ctx)
+	a.install(ctx, u)
+	rejected := u.awaitApprovalOnly()
 	u.deployStacks(a.rememberRetained)
 	must(a.asCaller(ctx).LatestRollout(ctx))
+	must(a.asCaller(ctx).RolloutBoard(ctx))
 	a.leaveMarksInAWS(u)
 	u.deployThroughCloudControl()
 	a.leaveLiveValues(ctx, u)
 	a.findDrift(ctx, u)
 	u.renameGeneratedOutput()
+	u.planWithSecurityGroup()
 	a.uploadFunctionCode(ctx, u)
 	u.run("deploy leader follower --yes")
 	a.failTwice(ctx, u)
@@ -95,6 +98,7 @@ func useControlPlane(u *user) {
 	a.createInCloudFormation(ctx, "migrating")
 	u.kill("import migrating --migrate-from-cloudformation --yes", func() { await("the deletion in CloudFormation", a.deleting.Load) })
 	a.awaitStored(`waiting:the handler has not responded`)
+	a.beginRejection(u, rejected)
 	a.beginMove(u)
 	a.submitLargeAsset(u)
 	a.save(u, plane.Close)
@@ -178,7 +182,7 @@ func (a *account) requestApprovals(ctx context.Context, u *user, runs runlog.Sto
 
 // install writes the control plane's descriptor and its admission policy, which says who may deploy which stacks. The policy has the rules
 // that `bootstrap` writes, plus three more. It freezes the stack "frozen" for 100 years.
-func (a *account) install(ctx context.Context) {
+func (a *account) install(ctx context.Context, u *user) {
 	name := controlplane.DescriptorParameter(controlplane.DefaultName)
 	a.With(func(c *fakeaws.Contents) {
 		c.Parameters[name] = fakeaws.Parameter{Name: name, Type: "String", Value: toJSON(controlplane.Descriptor{
@@ -201,6 +205,10 @@ func (a *account) install(ctx context.Context) {
 	})
 	check(json.Unmarshal([]byte(`[{"reason": "Winter sale", "from": "2026-01-01T00:00:00+01:00", "until": "2126-01-01T00:00:00Z",
 		"accounts": ["`+fakeaws.Account+`"], "regions": ["us-*"], "stacks": ["frozen"], "except": ["`+releases.Approver+`"]}]`), &policy.Freezes))
+
+	// The command leaves an audit record. It can't add the comments, because the fake AWS has no IAM.
+	u.write("project/apps/policy.json", toJSON(policy))
+	u.run("policy put apps/policy.json --yes")
 	a.putPolicy(ctx, policy)
 }
 

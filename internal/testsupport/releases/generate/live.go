@@ -114,11 +114,25 @@ func (a *account) overwriteAbsence(ctx context.Context, u *user) {
 	u.fail("deploy --app apps/absent --yes --disable-validation --no-rollback")
 }
 
-// leaveLiveValues deploys the stacks that depend on what the fake AWS has: three with changes by hand, and one that uses all zones.
+// ignoreTags reverts the drift of a resource that also has an ignored tag, which stays.
+func (a *account) ignoreTags(ctx context.Context, u *user) {
+	u.writeAssembly("apps/scanned", []stack{{name: "scanned", template: `{"Metadata": {"slipway:ignoreTags": ["scanner:*"]}, "Resources": {
+		"Tracker": {"Type": "AWS::Location::Tracker",
+			"Properties": {"TrackerName": "scanned", "Description": "scanned", "Tags": [{"Key": "team", "Value": "shop"}]}}}}`}})
+	u.run("deploy --app apps/scanned --yes")
+
+	a.patchTracker(ctx, "scanned", `[{"op": "add", "path": "/Tags/-", "value": {"Key": "scanner:result", "Value": "clean"}}]`)
+	a.changeByHand(ctx, "scanned")
+	u.fail("drift --app apps/scanned --fail")
+	u.run("deploy --app apps/scanned --yes --on-drift revert")
+}
+
+// leaveLiveValues deploys the stacks that depend on what the fake AWS has: four with changes by hand, and one that uses all zones.
 func (a *account) leaveLiveValues(ctx context.Context, u *user) {
 	a.acceptDrift(ctx, u)
 	a.overwriteDrift(ctx, u)
 	a.overwriteAbsence(ctx, u)
+	a.ignoreTags(ctx, u)
 	u.writeStack("spread", `"App": `+app("spread", `{"Fn::Join": [" ", {"Fn::GetAZs": ""}]}`))
 	u.run("deploy --app apps/spread --yes")
 }

@@ -73,3 +73,25 @@ func (u *user) reviseTask() {
 	}
 	u.run("destroy --app apps/revised --yes")
 }
+
+// saveResetSetting leaves a saved plan that removes a table's backups, which only the SDK provider would keep.
+func (u *user) saveResetSetting() {
+	write := func(more string) {
+		u.writeStack("reset", `"Table": {"Type": "AWS::DynamoDB::Table", "Properties": {"BillingMode": "PAY_PER_REQUEST"`+more+`,
+			"KeySchema": [{"AttributeName": "id", "KeyType": "HASH"}], "AttributeDefinitions": [{"AttributeName": "id", "AttributeType": "S"}]}}`)
+	}
+	write(`, "PointInTimeRecoverySpecification": {"PointInTimeRecoveryEnabled": true}`)
+	u.run("deploy --app apps/reset --yes --cloud-control all")
+	write("")
+	u.run("plan --app apps/reset --cloud-control all --out apps/reset.json")
+}
+
+// planWithSecurityGroup deploys a change whose value is the ID of a security group, so that its plan has the group's name.
+func (u *user) planWithSecurityGroup() {
+	for _, description := range []string{`"none"`, `{"Fn::GetAtt": ["Group", "GroupId"]}`} {
+		u.writeStack("grouped", `"Group": {"Type": "AWS::EC2::SecurityGroup", "Properties": {"GroupDescription": "test"}},
+			"App": `+app("grouped", description))
+		u.run("deploy --app apps/grouped --yes --cloud-control all")
+	}
+	u.run("destroy --app apps/grouped --yes --cloud-control all")
+}

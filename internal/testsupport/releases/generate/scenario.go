@@ -3,7 +3,6 @@
 package main
 
 import (
-	"encoding/json"
 	"os"
 	"strconv"
 	"strings"
@@ -51,6 +50,7 @@ func (u *user) deployStacks(beforeDestroy func()) {
 	u.reportOrphan()
 	u.retainReadStore()
 	u.leaveStaleReader()
+	u.reuseReplacedResource()
 	u.readAcrossAccounts(partnerRole)
 	if u.mode == releases.ControlPlane {
 		u.rotateByRollouts()
@@ -60,6 +60,8 @@ func (u *user) deployStacks(beforeDestroy func()) {
 		u.displaceAVersion()
 	}
 	u.revertAVersion()
+	u.overtakeStep()
+	u.rejectRollout()
 	u.awaitStepApproval(approvalTimeout)
 
 	// This rollout will be cancelled. Its only step waits for an approval, so it deploys nothing.
@@ -69,9 +71,7 @@ func (u *user) deployStacks(beforeDestroy func()) {
 	u.fail("rollout watch latest")
 
 	u.run("rollout run flow.yaml --environments environments.json --until-approval" + approvalTimeout)
-	var newest []struct{ ID string }
-	check(json.Unmarshal([]byte(u.run("rollout list --limit 1 --json")), &newest))
-	u.run("rollout approve " + newest[0].ID + " --comment passed")
+	u.run("rollout approve " + u.newestRollout() + " --comment passed")
 	u.run("rollout watch latest --until-approval")
 	if u.mode != releases.ControlPlane {
 		u.stopBackgroundProcess()
@@ -146,7 +146,11 @@ func useLocal(u *user) {
 	u.run("deploy own-stack --yes --cloudformation AWS::AppConfig::Application")
 	u.saveRiskyPlan()
 	u.saveSkippedSnapshot()
+	u.saveResetSetting()
 	u.reviseTask()
+	u.recreateAPIFunction()
+	u.exhaustDelete()
+	u.changeUnfinishedNested()
 	u.leaveUnfinished()
 	u.run("sandbox set-alarm errors ALARM --after-deploy --region eu-west-1 --account " + releases.StagingAccount)
 

@@ -29,10 +29,10 @@ func database(properties string) string {
 }
 
 // beginSlowDeploy starts a deploy of apps/{name} that takes as long as on AWS. It returns once the operation on a resource is under way.
-func (u *user) beginSlowDeploy(name, logicalID string) *exec.Cmd {
+func (u *user) beginSlowDeploy(name, logicalID string, flags ...string) *exec.Cmd {
 	events := "apps/" + name + "/events.jsonl"
 	check(os.RemoveAll(u.path("project/" + events)))
-	cmd := u.command("deploy --app apps/" + name + " --yes --sandbox-speed 1 --json-into " + events)
+	cmd := u.command("deploy --app apps/" + name + " --yes --sandbox-speed 1 --json-into " + events + " " + strings.Join(flags, " "))
 	cmd.Stderr = os.Stderr
 	check(cmd.Start())
 
@@ -73,12 +73,8 @@ func (u *user) leaveUnfinished() {
 	stop(u.beginSlowDeploy("unfinished", "Stream"), os.Kill)
 	u.run(deploy)
 
-	// A failed deploy rolls back to the update that a cancelled one has left unfinished.
 	write("2", "3", "")
 	stop(u.beginSlowDeploy("unfinished", "Stream"), os.Interrupt)
-	write("2", "4", ", "+failingAfter("Stream"))
-	u.fail(deploy)
-	write("2", "3", "")
 }
 
 // awaitUnfinishedDatabase starts a deploy whose update waits for a database that a cancelled deploy has created.
@@ -112,9 +108,14 @@ func (a *account) awaitUnfinishedStream(ctx context.Context, u *user, runs runlo
 	stack := runlog.StackRef{Account: fakeaws.Account, Region: fakeaws.Region, Name: "unwritable"}
 	must(a.asCaller(ctx).Queries.View(ctx, stackview.Query{Subject: stackview.Details, Stacks: []runlog.StackRef{stack}}))
 
-	write("second")
+	// The waiting update keeps the value that it has read, although the secret changes.
+	commit := &fakeaws.Secret{Versions: map[string]string{}}
+	commit.Put("read", "second")
+	a.With(func(c *fakeaws.Contents) { c.Secrets["commit"] = commit })
+	write("{{resolve:secretsmanager:commit}}")
 	u.detach("deploy --app apps/unwritable --yes")
 	a.awaitStored(`phase:writable`)
+	a.With(func(*fakeaws.Contents) { commit.Put("later", "third") })
 }
 
 // stores reports whether an object of the state bucket contains a text, apart from white space.
