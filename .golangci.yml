@@ -40,10 +40,10 @@ linters:
         pure:
           list-mode: lax
           files:
-            - "**/pkg/diag/*.go"
-            - "**/pkg/diff/*.go"
-            - "**/pkg/graph/*.go"
-            - "**/pkg/intrinsic/*.go"
+            - "**/pkg/lib/diag/*.go"
+            - "**/pkg/plan/diff/*.go"
+            - "**/pkg/plan/graph/*.go"
+            - "**/pkg/template/intrinsic/*.go"
             - "**/pkg/plan/*.go"
             - "**/pkg/template/*.go"
             - "!$test"
@@ -56,26 +56,26 @@ linters:
               desc: these packages do no I/O
             - pkg: database/sql
               desc: these packages do no I/O
-            - pkg: github.com/slipway-cdk/slipway/pkg/objectstore
+            - pkg: github.com/slipway-cdk/slipway/pkg/store/objectstore
               desc: pure packages know no store
-            - pkg: github.com/slipway-cdk/slipway/pkg/runlog
+            - pkg: github.com/slipway-cdk/slipway/pkg/store/runlog
               desc: pure packages know no store
             - pkg: github.com/slipway-cdk/slipway/pkg/sandbox
               desc: pure packages know no AWS, not even a simulated one
         graph:
           list-mode: lax
-          files: ["**/pkg/graph/*.go", "!$test"]
+          files: ["**/pkg/plan/graph/*.go", "!$test"]
           deny:
             - pkg: github.com/slipway-cdk/slipway
               desc: the graph knows nodes and edges and nothing of this project
         # These rules see only direct imports. internal/tools/api/imports_test.go bounds the transitive ones.
         engine:
           list-mode: lax
-          files: ["**/pkg/run/*.go", "**/pkg/run/**/*.go", "!$test"]
+          files: ["**/pkg/engine/run/*.go", "**/pkg/engine/run/**/*.go", "!$test"]
           deny:
             - pkg: github.com/slipway-cdk/slipway/pkg/sandbox
               desc: the engine must not know whether its AWS is real
-            - pkg: github.com/slipway-cdk/slipway/pkg/local
+            - pkg: github.com/slipway-cdk/slipway/pkg/mode/local
               desc: the engine must not know where it runs
             - pkg: github.com/aws/aws-sdk-go-v2
               desc: the engine reaches AWS through provider, objectstore and runlog

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/slipway-cdk/slipway/pkg/aws/iampolicy"
 	"github.com/slipway-cdk/slipway/pkg/controlplane"
-	"github.com/slipway-cdk/slipway/pkg/iampolicy"
 )
 
 func TestAnInboxUploadInvokesTheTrigger(t *testing.T) {

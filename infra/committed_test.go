@@ -11,11 +11,11 @@ import (
 	"testing"
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/golden"
-	"github.com/slipway-cdk/slipway/internal/util/version"
+	"github.com/slipway-cdk/slipway/pkg/lib/version"
 )
 
 // committedDir has the files from which `slipway bootstrap` writes the assembly. Package planepack describes their placeholders.
-const committedDir = "../internal/feature/planepack/synthesized"
+const committedDir = "../pkg/setup/planepack/synthesized"
 
 // destinationSuffix matches the end of a destination's name, which the CDK derives from the asset's hash.
 var destinationSuffix = regexp.MustCompile(`(current_region)-[0-9a-f]{8}"`)

@@ -7,9 +7,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/slipway-cdk/slipway/internal/feature/planepack"
 	"github.com/slipway-cdk/slipway/internal/testsupport/functionroles"
 	"github.com/slipway-cdk/slipway/internal/testsupport/golden"
+	"github.com/slipway-cdk/slipway/pkg/setup/planepack"
 )
 
 // mayConcernStores reports whether an IAM action is an S3, DynamoDB or KMS action, or a wildcard that includes them. Package functionroles
@@ -33,6 +33,6 @@ func TestTheEngineIsTestedUnderTheseRoles(t *testing.T) {
 			}
 		}
 	}
-	// After updating this golden file, run the tests in pkg/run. They use the IAM permissions that the file lists for each Lambda function.
+	// After updating this golden file, run the tests in pkg/engine/run. They use the IAM permissions that the file lists for each Lambda function.
 	golden.Check(t, file, want.String())
 }

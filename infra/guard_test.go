@@ -4,9 +4,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/slipway-cdk/slipway/internal/feature/planepack"
-	"github.com/slipway-cdk/slipway/pkg/bootstrap"
-	"github.com/slipway-cdk/slipway/pkg/iampolicy"
+	"github.com/slipway-cdk/slipway/pkg/aws/iampolicy"
+	"github.com/slipway-cdk/slipway/pkg/setup/bootstrap"
+	"github.com/slipway-cdk/slipway/pkg/setup/planepack"
 )
 
 // The execution role is the IAM role that deploys users' stacks. Its policy denies changes to the control plane's own resources. Package
@@ -36,7 +36,7 @@ func TestAnExecutionRoleIsDeniedChangesToEveryPart(t *testing.T) {
 			continue
 		}
 		if denied, err := guard.Applies(call); err != nil || !denied {
-			t.Errorf("%s is missing from Guard in pkg/bootstrap: %v", call.Resource, err)
+			t.Errorf("%s is missing from Guard in pkg/setup/bootstrap: %v", call.Resource, err)
 		}
 	}
 }

@@ -8,9 +8,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/slipway-cdk/slipway/internal/model/layout"
-	"github.com/slipway-cdk/slipway/pkg/iampolicy"
-	"github.com/slipway-cdk/slipway/pkg/iampolicy/calls"
+	"github.com/slipway-cdk/slipway/internal/testsupport/calls"
+	"github.com/slipway-cdk/slipway/pkg/aws/iampolicy"
+	"github.com/slipway-cdk/slipway/pkg/store/layout"
 )
 
 // installed replaces template references, such as "[NamePrefix]", with concrete values. Package leastprivilege has recorded the AWS calls
@@ -114,7 +114,7 @@ func TestEveryRecordedCallIsAllowed(t *testing.T) {
 func TestEveryRecordedKeyIsInTheTableOfStoredFiles(t *testing.T) {
 	for _, c := range recorded(t) {
 		if key, ok := strings.CutPrefix(c.Resource, "arn:aws:s3:::state-bucket/"); ok && layout.Lookup(key).IsFolder() {
-			t.Errorf("the %s calls %s on %s, but internal/model/layout has no file with such a key", c.Principal, c.Action, key)
+			t.Errorf("the %s calls %s on %s, but pkg/store/layout has no file with such a key", c.Principal, c.Action, key)
 		}
 	}
 }

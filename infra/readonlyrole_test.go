@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/slipway-cdk/slipway/internal/feature/readonlyrole"
+	"github.com/slipway-cdk/slipway/pkg/accounts/readonlyrole"
 )
 
 func TestTheReadOnlyRoleIsDeniedEveryLogGroup(t *testing.T) {

@@ -11,8 +11,8 @@ import (
 
 	"github.com/aws/jsii-runtime-go"
 
-	"github.com/slipway-cdk/slipway/internal/feature/planepack"
-	"github.com/slipway-cdk/slipway/internal/feature/planepack/packtest"
+	"github.com/slipway-cdk/slipway/pkg/setup/planepack"
+	"github.com/slipway-cdk/slipway/pkg/setup/planepack/packtest"
 )
 
 // dummyArchitecture is that of the dummy archives. It is not the default, so that the template has to follow them.

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
+	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
 )
 
 func TestThePageOfTheFunctionsHasEachStateOfARun(t *testing.T) {

@@ -7,7 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/slipway-cdk/slipway/cli/internal/locate"
-	"github.com/slipway-cdk/slipway/internal/feature/resume"
+	"github.com/slipway-cdk/slipway/pkg/mode/resume"
 )
 
 // backend is a command's open Plane, with the means to find stacks in it. A command that gets one from a connect method has to close it.

@@ -15,20 +15,20 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/slipway-cdk/slipway/cli/views"
-	"github.com/slipway-cdk/slipway/internal/aws/descriptor"
-	"github.com/slipway-cdk/slipway/internal/feature/executionrole"
-	"github.com/slipway-cdk/slipway/internal/feature/onboarding"
-	"github.com/slipway-cdk/slipway/internal/feature/storage"
-	"github.com/slipway-cdk/slipway/pkg/assembly"
-	"github.com/slipway-cdk/slipway/pkg/bootstrap"
-	"github.com/slipway-cdk/slipway/pkg/clock"
-	"github.com/slipway-cdk/slipway/pkg/diag"
-	"github.com/slipway-cdk/slipway/pkg/direct"
-	"github.com/slipway-cdk/slipway/pkg/doctor"
-	"github.com/slipway-cdk/slipway/pkg/objectstore/s3"
-	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/accounts/descriptor"
+	"github.com/slipway-cdk/slipway/pkg/accounts/executionrole"
+	"github.com/slipway-cdk/slipway/pkg/accounts/statebucket"
+	"github.com/slipway-cdk/slipway/pkg/accounts/storage"
+	"github.com/slipway-cdk/slipway/pkg/app/assembly"
+	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/mode/direct"
+	"github.com/slipway-cdk/slipway/pkg/setup/bootstrap"
+	"github.com/slipway-cdk/slipway/pkg/setup/doctor"
+	"github.com/slipway-cdk/slipway/pkg/setup/onboarding"
 	"github.com/slipway-cdk/slipway/pkg/state"
-	"github.com/slipway-cdk/slipway/pkg/statebucket"
+	"github.com/slipway-cdk/slipway/pkg/store/objectstore/s3store"
+	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // bootstrapFlags are the flags of bootstrap.
@@ -283,7 +283,7 @@ func bootstrapAccount(ctx context.Context, inv *invocation, f *bootstrapFlags, c
 	case absent:
 		in.bucket = statebucket.Found{Name: cmp.Or(choice.Bucket, statebucket.DefaultName(account)), Region: cfg.Region, Owner: account}
 	case err != nil:
-		return cmp.Or(storage.DeniedByOrganization(ctx, s3.NewClient(cfg, ""), cmp.Or(choice.Bucket, statebucket.DefaultName(account))), err)
+		return cmp.Or(storage.DeniedByOrganization(ctx, s3store.NewClient(cfg, ""), cmp.Or(choice.Bucket, statebucket.DefaultName(account))), err)
 	}
 	inv.streams.Diagnostics(in.bucket.Warnings)
 	if f.Destroy && absent {
@@ -296,7 +296,7 @@ func bootstrapAccount(ctx context.Context, inv *invocation, f *bootstrapFlags, c
 	}
 	in.newBucket = absent
 	in.prefix = choice.Prefix
-	objects := &s3.Store{Client: s3.NewClient(cfg, in.bucket.Region), Bucket: in.bucket.Name, Owner: account, Clock: inv.clock}
+	objects := &s3store.Store{Client: s3store.NewClient(cfg, in.bucket.Region), Bucket: in.bucket.Name, Owner: account, Clock: inv.clock}
 	if !f.BucketOnly {
 		var states *state.Store
 		if !absent {

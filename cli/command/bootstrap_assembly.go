@@ -13,10 +13,10 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/cli/internal/planebuild"
-	"github.com/slipway-cdk/slipway/internal/feature/planepack"
-	"github.com/slipway-cdk/slipway/internal/util/gobuild"
-	built "github.com/slipway-cdk/slipway/internal/util/version"
-	"github.com/slipway-cdk/slipway/pkg/bootstrap"
+	built "github.com/slipway-cdk/slipway/pkg/lib/version"
+	"github.com/slipway-cdk/slipway/pkg/setup/bootstrap"
+	"github.com/slipway-cdk/slipway/pkg/setup/gobuild"
+	"github.com/slipway-cdk/slipway/pkg/setup/planepack"
 )
 
 // compilingInterval is the time between two lines on the progress of the control plane's build.

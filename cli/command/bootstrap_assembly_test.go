@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/slipway-cdk/slipway/cli/views"
-	"github.com/slipway-cdk/slipway/internal/feature/planepack"
+	"github.com/slipway-cdk/slipway/pkg/setup/planepack"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 

@@ -10,10 +10,10 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/slipway-cdk/slipway/internal/feature/planepack"
-	"github.com/slipway-cdk/slipway/internal/feature/planepack/packtest"
-	"github.com/slipway-cdk/slipway/pkg/local"
-	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/mode/local"
+	"github.com/slipway-cdk/slipway/pkg/resource/provider"
+	"github.com/slipway-cdk/slipway/pkg/setup/planepack"
+	"github.com/slipway-cdk/slipway/pkg/setup/planepack/packtest"
 )
 
 // newAccountsLambda rejects a function with more than 512 MB, as Lambda does in some new accounts.

@@ -8,12 +8,12 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/slipway-cdk/slipway/internal/aws/awscall"
-	"github.com/slipway-cdk/slipway/internal/feature/policyfile"
-	"github.com/slipway-cdk/slipway/pkg/admission"
-	"github.com/slipway-cdk/slipway/pkg/bootstrap"
-	"github.com/slipway-cdk/slipway/pkg/diag"
-	"github.com/slipway-cdk/slipway/pkg/objectstore"
+	"github.com/slipway-cdk/slipway/pkg/aws/awscall"
+	"github.com/slipway-cdk/slipway/pkg/controlplane/admission"
+	"github.com/slipway-cdk/slipway/pkg/controlplane/policyfile"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/setup/bootstrap"
+	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 )
 
 // checkStoredPolicies stops an upgrade if the new release can't use the stored admission policy or one of its plan policies. After such an

@@ -9,8 +9,8 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/spf13/pflag"
 
-	"github.com/slipway-cdk/slipway/internal/feature/onboarding"
-	"github.com/slipway-cdk/slipway/pkg/bootstrap"
+	"github.com/slipway-cdk/slipway/pkg/setup/bootstrap"
+	"github.com/slipway-cdk/slipway/pkg/setup/onboarding"
 )
 
 // addReaderFlags adds the flags with which bootstrap and onboard configure the read-only role.

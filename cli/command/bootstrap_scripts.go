@@ -13,15 +13,15 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/spf13/cobra"
 
-	"github.com/slipway-cdk/slipway/internal/aws/awscall"
-	"github.com/slipway-cdk/slipway/internal/aws/descriptor"
-	"github.com/slipway-cdk/slipway/internal/feature/executionrole"
-	"github.com/slipway-cdk/slipway/internal/util/lazy"
-	"github.com/slipway-cdk/slipway/pkg/bootstrap"
-	"github.com/slipway-cdk/slipway/pkg/diag"
-	"github.com/slipway-cdk/slipway/pkg/objectstore/s3"
+	"github.com/slipway-cdk/slipway/pkg/accounts/descriptor"
+	"github.com/slipway-cdk/slipway/pkg/accounts/executionrole"
+	"github.com/slipway-cdk/slipway/pkg/accounts/statebucket"
+	"github.com/slipway-cdk/slipway/pkg/aws/awscall"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/lib/lazy"
+	"github.com/slipway-cdk/slipway/pkg/setup/bootstrap"
 	"github.com/slipway-cdk/slipway/pkg/state"
-	"github.com/slipway-cdk/slipway/pkg/statebucket"
+	"github.com/slipway-cdk/slipway/pkg/store/objectstore/s3store"
 )
 
 // This file lets a script keep its line `cdk bootstrap`, which many run before every deploy.
@@ -119,7 +119,7 @@ func prepareFurtherRegion(ctx context.Context, inv *invocation, f *bootstrapFlag
 	if err != nil {
 		return err
 	}
-	objects := &s3.Store{Client: s3.NewClient(cfg, bucket.Region), Bucket: bucket.Name, Owner: account, Clock: inv.clock}
+	objects := &s3store.Store{Client: s3store.NewClient(cfg, bucket.Region), Bucket: bucket.Name, Owner: account, Clock: inv.clock}
 
 	stacks, err := (&state.Store{Objects: objects, Prefix: choice.Prefix}).List(ctx)
 	if err != nil {

@@ -10,7 +10,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
-	"github.com/slipway-cdk/slipway/pkg/clock"
+	"github.com/slipway-cdk/slipway/pkg/lib/clock"
 )
 
 var planeManifest = testfiles.Manifest(testfiles.Stack{ID: "SlipwayControlPlane", Template: "t.template.json"})

@@ -14,8 +14,8 @@ import (
 	"github.com/slipway-cdk/slipway/cli/internal/cdkcli"
 	"github.com/slipway-cdk/slipway/cli/internal/suggest"
 	"github.com/slipway-cdk/slipway/cli/views"
-	"github.com/slipway-cdk/slipway/pkg/diag"
-	"github.com/slipway-cdk/slipway/pkg/synth"
+	"github.com/slipway-cdk/slipway/pkg/app/synth"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 )
 
 // cdkGlobals holds the global options of the CDK CLI that have no other flag in Slipway. Package cdkcli translates to these flags.

@@ -11,7 +11,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/cli/internal/cdkcli"
 	"github.com/slipway-cdk/slipway/cli/internal/suggest"
-	"github.com/slipway-cdk/slipway/pkg/synth"
+	"github.com/slipway-cdk/slipway/pkg/app/synth"
 )
 
 // This file gives a command the options of the CDK CLI that are not on its command line. A flag wins over a variable in ownVariables,

@@ -1,9 +1,9 @@
 package command
 
 import (
-	"github.com/slipway-cdk/slipway/pkg/provider"
-	"github.com/slipway-cdk/slipway/pkg/run"
-	"github.com/slipway-cdk/slipway/pkg/synth"
+	"github.com/slipway-cdk/slipway/pkg/app/synth"
+	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 )
 
 // chooseRoutes sets which resource types are provisioned through Cloud Control, and which through CloudFormation.

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/slipway-cdk/slipway/internal/core/audit"
+	"github.com/slipway-cdk/slipway/pkg/engine/audit"
 )
 
 // gitTimeout limits the time spent looking up the current git commit.

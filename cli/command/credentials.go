@@ -13,8 +13,8 @@ import (
 	"github.com/aws/aws-sdk-go-v2/config"
 
 	"github.com/slipway-cdk/slipway/cli/internal/signin"
-	"github.com/slipway-cdk/slipway/internal/aws/connections"
-	"github.com/slipway-cdk/slipway/pkg/lookup/cloud"
+	"github.com/slipway-cdk/slipway/pkg/app/lookup/cloud"
+	"github.com/slipway-cdk/slipway/pkg/aws/connections"
 )
 
 // awsConfig loads the AWS configuration as the AWS CLI does. All of a command's AWS clients are configured here, so this one function can

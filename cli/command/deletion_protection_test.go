@@ -7,7 +7,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/sandbox"
 )
 

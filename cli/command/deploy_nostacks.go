@@ -4,8 +4,8 @@ import (
 	"errors"
 
 	"github.com/slipway-cdk/slipway/cli/views"
-	"github.com/slipway-cdk/slipway/pkg/assembly"
-	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/app/assembly"
+	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // errNoStacks ends the selection of a deploy with --ignore-no-stacks.

@@ -10,14 +10,14 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/ssm"
 
 	"github.com/slipway-cdk/slipway/cli/internal/selftest"
-	"github.com/slipway-cdk/slipway/internal/aws/descriptor"
-	"github.com/slipway-cdk/slipway/internal/feature/delivery"
-	"github.com/slipway-cdk/slipway/pkg/bootstrap"
-	"github.com/slipway-cdk/slipway/pkg/diag"
-	"github.com/slipway-cdk/slipway/pkg/doctor"
-	"github.com/slipway-cdk/slipway/pkg/objectstore/s3"
-	"github.com/slipway-cdk/slipway/pkg/remote"
+	"github.com/slipway-cdk/slipway/pkg/accounts/descriptor"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/mode/remote"
+	"github.com/slipway-cdk/slipway/pkg/setup/bootstrap"
+	"github.com/slipway-cdk/slipway/pkg/setup/delivery"
+	"github.com/slipway-cdk/slipway/pkg/setup/doctor"
 	"github.com/slipway-cdk/slipway/pkg/state"
+	"github.com/slipway-cdk/slipway/pkg/store/objectstore/s3store"
 )
 
 // doctorActions are the flags that make the doctor command change something instead of running its usual checks.
@@ -65,8 +65,8 @@ func doctorAction(ctx context.Context, inv *invocation, cfg aws.Config, f doctor
 	}
 	test := &selftest.ControlPlane{
 		Test: newSelfTest(inv, plane, d.Account, d.Region), Delivery: events, Principal: plane.Who,
-		State:   &s3.Store{Client: s3.NewClient(cfg, d.StateBucketRegion), Bucket: d.StateBucket, Owner: d.Account},
-		Uploads: &s3.Store{Client: s3.NewClient(cfg, d.Region), Bucket: d.UploadsBucket, Owner: d.Account},
+		State:   &s3store.Store{Client: s3store.NewClient(cfg, d.StateBucketRegion), Bucket: d.StateBucket, Owner: d.Account},
+		Uploads: &s3store.Store{Client: s3store.NewClient(cfg, d.Region), Bucket: d.UploadsBucket, Owner: d.Account},
 	}
 	// Ignore the error, because the self-test's first check reports an unreadable state bucket.
 	own, _ := descriptor.ReadInstalled(ctx, &state.Store{Objects: test.State, Prefix: inv.global.StatePrefix}, bootstrap.StackName(inv.global.Plane), d.Region)

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/slipway-cdk/slipway/pkg/doctor"
+	"github.com/slipway-cdk/slipway/pkg/setup/doctor"
 )
 
 func TestDirectNeedsNoControlPlane(t *testing.T) {

@@ -6,9 +6,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/slipway-cdk/slipway/pkg/local"
-	"github.com/slipway-cdk/slipway/pkg/provider"
-	"github.com/slipway-cdk/slipway/pkg/provider/direct"
+	"github.com/slipway-cdk/slipway/pkg/mode/local"
+	"github.com/slipway-cdk/slipway/pkg/providers/sdk"
+	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
@@ -21,9 +21,9 @@ func ignoring(list, template string) string {
 
 // setTags adds tags to the list in a live model.
 func setTags(live object, tags map[string]string) {
-	all := direct.TagsOf(live["Tags"])
+	all := sdk.TagsOf(live["Tags"])
 	maps.Copy(all, tags)
-	live["Tags"] = direct.TagModel(all)
+	live["Tags"] = sdk.TagModel(all)
 }
 
 // tagByHand adds tags to the resource It of a stack. It returns the tags that the resource had before.
@@ -38,7 +38,7 @@ func (k deployedProject) tagByHand(stack string, tags map[string]string) (before
 		r := rec.Resources["It"]
 		service, _, _ := p.Engine.Providers.For(r.ResourceType, provider.Route(r.ProvisionedBy), nil)
 		return changeLive(k.Context(), service, r, func(live object) {
-			before = direct.TagsOf(live["Tags"])
+			before = sdk.TagsOf(live["Tags"])
 			setTags(live, tags)
 		})
 	})

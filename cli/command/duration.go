@@ -6,7 +6,7 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"github.com/slipway-cdk/slipway/internal/util/userfile"
+	"github.com/slipway-cdk/slipway/pkg/lib/input"
 )
 
 const oneDay = 24 * time.Hour
@@ -32,10 +32,10 @@ func durationFlag(fs *pflag.FlagSet, into *time.Duration, name string, value tim
 // Set implements pflag.Value.
 func (d duration) Set(text string) error {
 	if n, err := strconv.ParseInt(text, 0, 64); err == nil && d.bareDays {
-		*d.value = userfile.Days(n)
+		*d.value = input.Days(n)
 		return nil
 	}
-	value, err := userfile.ParseDuration(text)
+	value, err := input.ParseDuration(text)
 	if err == nil {
 		*d.value = value
 	}

@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"github.com/slipway-cdk/slipway/cli/views"
-	"github.com/slipway-cdk/slipway/pkg/clock"
+	"github.com/slipway-cdk/slipway/pkg/lib/clock"
 )
 
 // Run runs one command line inside another program, and returns its exit code. The command handles no signals. It always gets its Plane

@@ -7,8 +7,8 @@ import (
 	"sync"
 
 	"github.com/slipway-cdk/slipway/cli/views"
-	"github.com/slipway-cdk/slipway/pkg/assembly"
-	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/app/assembly"
+	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // earlyOutcomes prefetches each stack's result while the CLI is still reading the last events of a deployment. This saves a round trip to

@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"context"
 
-	"github.com/slipway-cdk/slipway/internal/core/assettrust"
-	"github.com/slipway-cdk/slipway/internal/model/layout"
-	"github.com/slipway-cdk/slipway/pkg/diag"
-	"github.com/slipway-cdk/slipway/pkg/unused"
+	"github.com/slipway-cdk/slipway/pkg/asset/unused"
+	"github.com/slipway-cdk/slipway/pkg/engine/assettrust"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/store/layout"
 )
 
 // recordRemover deletes the record of an asset's publishers together with the asset. It is not safe for concurrent use, and gc deletes

@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"github.com/slipway-cdk/slipway/cli/views"
-	"github.com/slipway-cdk/slipway/internal/feature/retention"
-	"github.com/slipway-cdk/slipway/pkg/unused"
+	"github.com/slipway-cdk/slipway/pkg/asset/unused"
+	"github.com/slipway-cdk/slipway/pkg/engine/retention"
 )
 
 // collectRuns finds the stored data of old runs. It deletes that data only if --delete is given.

@@ -19,10 +19,10 @@ import (
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeaws"
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeplane"
 	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
-	"github.com/slipway-cdk/slipway/pkg/admission"
-	"github.com/slipway-cdk/slipway/pkg/assetstore"
+	"github.com/slipway-cdk/slipway/pkg/asset/assetstore"
 	"github.com/slipway-cdk/slipway/pkg/controlplane"
-	"github.com/slipway-cdk/slipway/pkg/objectstore/s3"
+	"github.com/slipway-cdk/slipway/pkg/controlplane/admission"
+	"github.com/slipway-cdk/slipway/pkg/store/objectstore/s3store"
 )
 
 const (
@@ -65,8 +65,8 @@ func newSharedStorage(t *testing.T, storage assetstore.Storage) *sharedStorage {
 	return s
 }
 
-func (s *sharedStorage) bucket(name string) *s3.Store {
-	return &s3.Store{Client: s3.NewClient(fakeplane.Config(s.cloud), ""), Bucket: name}
+func (s *sharedStorage) bucket(name string) *s3store.Store {
+	return &s3store.Store{Client: s3store.NewClient(fakeplane.Config(s.cloud), ""), Bucket: name}
 }
 
 func (s *sharedStorage) ServeHTTP(w http.ResponseWriter, r *http.Request) {

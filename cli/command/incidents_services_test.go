@@ -13,8 +13,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/slipway-cdk/slipway/internal/util/collections"
-	"github.com/slipway-cdk/slipway/pkg/provider/direct"
+	"github.com/slipway-cdk/slipway/pkg/lib/collections"
+	"github.com/slipway-cdk/slipway/pkg/providers/sdk"
 )
 
 // slowService plays the AWS services of a resource whose version "bad" keeps a deploy waiting. The other versions are "good" and "fixed".
@@ -54,7 +54,7 @@ func (*crashingTasks) resources(version string) string {
 }
 
 func (s *crashingTasks) image(definition any) *string {
-	revision, _ := strconv.Atoi(strings.TrimPrefix(direct.Text(definition), taskFamily))
+	revision, _ := strconv.Atoi(strings.TrimPrefix(sdk.Text(definition), taskFamily))
 	if revision == 0 {
 		return new("deregistered")
 	}
@@ -66,7 +66,7 @@ func (s *crashingTasks) serving() string { return *s.image(s.definition) }
 func (s *crashingTasks) respond(operation string, in map[string]any) string {
 	switch operation {
 	case "RegisterTaskDefinition":
-		s.images = append(s.images, direct.Text(direct.Dig(in, "containerDefinitions/0/image")))
+		s.images = append(s.images, sdk.Text(sdk.Dig(in, "containerDefinitions/0/image")))
 		return fmt.Sprintf(`{"taskDefinition": {"taskDefinitionArn": "%s%d"}}`, taskFamily, len(s.images))
 	case "DeregisterTaskDefinition":
 		*s.image(in["taskDefinition"]) = "deregistered"
@@ -75,7 +75,7 @@ func (s *crashingTasks) respond(operation string, in map[string]any) string {
 		return fmt.Sprintf(`{"taskDefinition": {"taskDefinitionArn": %q, "family": "web", "status": %q, "containerDefinitions": [{"name": "web", "image": %q}]}}`,
 			in["taskDefinition"], map[bool]string{true: "INACTIVE", false: "ACTIVE"}[image == "deregistered"], image)
 	case "CreateService", "UpdateService":
-		s.definition = direct.Text(in["taskDefinition"])
+		s.definition = sdk.Text(in["taskDefinition"])
 		s.deployments++
 	}
 	if s.definition == "" {
@@ -105,16 +105,16 @@ func (s *pendingCertificate) serving() string { return strings.Join(s.versions, 
 
 func (s *pendingCertificate) respond(operation string, in map[string]any) string {
 	const prefix = "arn:aws:acm:us-east-1:123456789012:certificate/"
-	version := strings.TrimPrefix(direct.Text(in["CertificateArn"]), prefix)
+	version := strings.TrimPrefix(sdk.Text(in["CertificateArn"]), prefix)
 	switch {
 	case operation == "RequestCertificate":
-		version = strings.TrimSuffix(direct.Text(in["DomainName"]), ".example.com")
+		version = strings.TrimSuffix(sdk.Text(in["DomainName"]), ".example.com")
 		s.versions = append(s.versions, version)
 		return `{"CertificateArn": "` + prefix + version + `"}`
 	case !slices.Contains(s.versions, version):
 		return "!ResourceNotFoundException"
 	case operation == "DeleteCertificate":
-		s.versions = direct.Without(s.versions, []string{version})
+		s.versions = sdk.Without(s.versions, []string{version})
 	}
 	return fmt.Sprintf(`{"Certificate": {"DomainName": "%s.example.com", "Status": %q, "DomainValidationOptions": [{"ValidationMethod": "DNS"}]}}`,
 		version, map[bool]string{true: "PENDING_VALIDATION", false: "ISSUED"}[version == "bad"])
@@ -142,14 +142,14 @@ func (s *rollingFleet) serving() string {
 }
 
 func (s *rollingFleet) respond(operation string, in map[string]any) string {
-	s.launching = cmp.Or(direct.Text(in["LaunchConfigurationName"]), s.launching)
+	s.launching = cmp.Or(sdk.Text(in["LaunchConfigurationName"]), s.launching)
 	switch operation {
 	case "CreateAutoScalingGroup":
 		s.instances = map[string]string{"i-1": s.launching, "i-2": s.launching, "i-3": s.launching}
 	case "SuspendProcesses", "ResumeProcesses":
 		s.suspended = operation == "SuspendProcesses"
 	case "TerminateInstanceInAutoScalingGroup":
-		id := direct.Text(in["InstanceId"])
+		id := sdk.Text(in["InstanceId"])
 		delete(s.instances, id)
 		s.instances[id+"0"] = s.launching
 	}
@@ -202,7 +202,7 @@ func (s *canaryAlias) running() (ids []string) {
 }
 
 func (s *canaryAlias) serving() string {
-	if len(s.running())+len(direct.Filled(s.weights, nil)) > 0 {
+	if len(s.running())+len(sdk.Filled(s.weights, nil)) > 0 {
 		return "two versions"
 	}
 	number, _ := strconv.Atoi(s.version)
@@ -211,18 +211,18 @@ func (s *canaryAlias) serving() string {
 
 func (s *canaryAlias) respond(operation string, in map[string]any) string {
 	running := s.running()
-	id, _ := strconv.Atoi(direct.Text(in["deploymentId"]))
+	id, _ := strconv.Atoi(sdk.Text(in["deploymentId"]))
 	switch operation {
 	case "ListDeployments":
-		return direct.Text(map[string]any{"deployments": running})
+		return sdk.Text(map[string]any{"deployments": running})
 	case "CreateDeployment":
 		if len(running) > 0 {
 			return "!DeploymentLimitExceededException"
 		}
-		spec := direct.Parsed(direct.Dig(in, "revision/appSpecContent/content"))
-		target := direct.Text(direct.Dig(spec, "Resources/0/api/Properties/TargetVersion"))
+		spec := sdk.Parsed(sdk.Dig(in, "revision/appSpecContent/content"))
+		target := sdk.Text(sdk.Dig(spec, "Resources/0/api/Properties/TargetVersion"))
 		takes := map[bool]time.Duration{true: 5 * time.Minute, false: time.Second}[target == "2"]
-		s.shifts = append(s.shifts, &canaryShift{target, direct.Text(in["description"]), "InProgress", time.Now().Add(takes)})
+		s.shifts = append(s.shifts, &canaryShift{target, sdk.Text(in["description"]), "InProgress", time.Now().Add(takes)})
 		s.weights = map[string]any{target: 0.1}
 		return fmt.Sprintf(`{"deploymentId": "%d"}`, len(s.shifts)-1)
 	case "StopDeployment":
@@ -230,14 +230,14 @@ func (s *canaryAlias) respond(operation string, in map[string]any) string {
 	case "GetDeployment":
 		return fmt.Sprintf(`{"deploymentInfo": {"status": %q, "description": %q}}`, s.shifts[id].status, s.shifts[id].description)
 	case "CreateAlias", "UpdateAlias":
-		s.version = direct.Text(in["FunctionVersion"])
-		s.weights = direct.Dig(in, "RoutingConfig/AdditionalVersionWeights")
+		s.version = sdk.Text(in["FunctionVersion"])
+		s.weights = sdk.Dig(in, "RoutingConfig/AdditionalVersionWeights")
 	}
 
 	if s.version == "" {
 		return "!ResourceNotFoundException"
 	}
-	return direct.Text(map[string]any{
+	return sdk.Text(map[string]any{
 		"AliasArn": "arn:aws:lambda:us-east-1:123456789012:function:api:live", "Name": "live", "FunctionVersion": s.version,
 		"RoutingConfig": map[string]any{"AdditionalVersionWeights": s.weights},
 	})
@@ -276,14 +276,14 @@ func (s *resizedDatabase) respond(operation string, in map[string]any) string {
 		s.modifications++
 		fallthrough
 	case "CreateDBInstance":
-		s.pending = direct.Text(in["DBInstanceClass"])
+		s.pending = sdk.Text(in["DBInstanceClass"])
 		return ""
 	case "DescribeDBInstances":
 		return fmt.Sprintf(`<DBInstances><DBInstance><DBInstanceStatus>%s</DBInstanceStatus><Engine>postgres</Engine><DBInstanceClass>%s</DBInstanceClass>
 			<Endpoint><Address>db.example.com</Address></Endpoint></DBInstance></DBInstances>`, status, s.class)
 	}
 
-	s.function = cmp.Or(direct.Text(in["Description"]), s.function)
+	s.function = cmp.Or(sdk.Text(in["Description"]), s.function)
 	return fmt.Sprintf(`{"FunctionName": "worker", "Configuration": {"State": "Active", "Description": %q,
 		"Environment": {"Variables": {"HOST": "db.example.com"}}}}`, s.function)
 }

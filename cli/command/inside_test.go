@@ -10,7 +10,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
-	"github.com/slipway-cdk/slipway/pkg/clock"
+	"github.com/slipway-cdk/slipway/pkg/lib/clock"
 )
 
 // inProcess is a test fixture that runs commands in this process. It has its own sandbox and an assembly with one stack, App.

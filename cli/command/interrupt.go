@@ -9,8 +9,8 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/slipway-cdk/slipway/pkg/run"
-	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // errInterrupted is the context's cancellation cause when the user presses Ctrl-C.

@@ -13,7 +13,7 @@ import (
 	"github.com/slipway-cdk/slipway/cli/internal/cdkcli"
 	"github.com/slipway-cdk/slipway/cli/internal/outdir"
 	"github.com/slipway-cdk/slipway/cli/internal/suggest"
-	"github.com/slipway-cdk/slipway/internal/util/activity"
+	"github.com/slipway-cdk/slipway/pkg/lib/activity"
 )
 
 // invocation is one command line. Its method prepare completes it before the command starts.

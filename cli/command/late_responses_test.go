@@ -6,9 +6,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/slipway-cdk/slipway/internal/model/layout"
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeaws"
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeplane"
+	"github.com/slipway-cdk/slipway/pkg/store/layout"
 )
 
 func TestALateResponseOfACustomResourceIsDeleted(t *testing.T) {

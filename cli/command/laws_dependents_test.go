@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
+	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 )
 
 // forgottenWith matches the kinds of reference that AWS is known to lose with a resource. Every sample has them.

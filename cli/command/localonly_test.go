@@ -11,7 +11,7 @@ func TestTheProgramOfTheDemoCompilesWithoutTheProvidersOfAWS(t *testing.T) {
 	if err != nil {
 		t.Fatalf("the go command failed: %v\n%s", err, out)
 	}
-	for _, heavy := range []string{"service/ec2", "service/iam", "internal/feature/accounts", "pkg/controlplane"} {
+	for _, heavy := range []string{"service/ec2", "service/iam", "pkg/accounts", "pkg/controlplane"} {
 		if strings.Contains(string(out), heavy+"\n") {
 			t.Errorf("it needs %s: what imports that belongs in a file with the constraint !localonly", heavy)
 		}
@@ -27,7 +27,7 @@ func TestTheProgramDoesNotImportTheLambdaRuntime(t *testing.T) {
 	}
 	for line := range strings.Lines(string(out)) {
 		if strings.Contains(line, "aws-lambda-go") || line == "net/rpc\n" {
-			t.Errorf("it imports %s: use internal/feature/accounts and internal/aws/descriptor instead of pkg/controlplane", strings.TrimSpace(line))
+			t.Errorf("it imports %s: use pkg/accounts and pkg/accounts/descriptor instead of pkg/controlplane", strings.TrimSpace(line))
 		}
 	}
 }

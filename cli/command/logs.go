@@ -11,12 +11,12 @@ import (
 
 	"github.com/slipway-cdk/slipway/cli/internal/suggest"
 	"github.com/slipway-cdk/slipway/cli/views"
-	"github.com/slipway-cdk/slipway/internal/feature/functionlogs"
-	"github.com/slipway-cdk/slipway/internal/util/collections"
-	"github.com/slipway-cdk/slipway/internal/util/texts"
-	"github.com/slipway-cdk/slipway/internal/util/userfile"
-	"github.com/slipway-cdk/slipway/pkg/diag"
-	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/lib/collections"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/lib/input"
+	"github.com/slipway-cdk/slipway/pkg/lib/texts"
+	"github.com/slipway-cdk/slipway/pkg/report/functionlogs"
+	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 type logsFlags struct {
@@ -212,7 +212,7 @@ var sinceLayouts = []string{time.RFC3339, "2006-01-02T15:04Z07:00", "2006-01-02T
 
 // parseSince converts a duration before now, or a time, to a time. A time without a zone is in UTC, like those that Slipway prints.
 func parseSince(text string, now time.Time) (time.Time, error) {
-	ago, err := userfile.ParseDuration(text)
+	ago, err := input.ParseDuration(text)
 	since := now.Add(-ago)
 	for _, layout := range sinceLayouts {
 		if err != nil {

@@ -10,11 +10,11 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 
 	"github.com/slipway-cdk/slipway/cli/views"
-	"github.com/slipway-cdk/slipway/pkg/diag"
-	"github.com/slipway-cdk/slipway/pkg/lookup"
-	"github.com/slipway-cdk/slipway/pkg/lookup/cloud"
+	"github.com/slipway-cdk/slipway/pkg/app/lookup"
+	"github.com/slipway-cdk/slipway/pkg/app/lookup/cloud"
+	"github.com/slipway-cdk/slipway/pkg/app/synth"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/sandbox"
-	"github.com/slipway-cdk/slipway/pkg/synth"
 )
 
 // These timeouts limit how long a command may take to find the app's default account from the user's AWS credentials. The timeout for EC2

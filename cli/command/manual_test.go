@@ -204,7 +204,7 @@ func TestInRepoAdviceNamesCommandsThatExist(t *testing.T) {
 			}
 		}
 	}
-	for _, dir := range []string{".", "../../pkg", "../../internal/feature/rollouts", "../../functions", "../../infra"} {
+	for _, dir := range []string{".", "../../pkg", "../../pkg/rollout", "../../functions", "../../infra"} {
 		eachText(t, dir, check)
 	}
 	for _, page := range manualPages(t) {

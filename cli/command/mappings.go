@@ -9,9 +9,9 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/slipway-cdk/slipway/internal/core/tasks"
-	"github.com/slipway-cdk/slipway/internal/model/partition"
-	"github.com/slipway-cdk/slipway/pkg/input"
+	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
+	"github.com/slipway-cdk/slipway/pkg/lib/input"
+	"github.com/slipway-cdk/slipway/pkg/resource/partition"
 )
 
 // This file parses the resource mappings that users give as flags or files. For an import it reads the formats of cdk import and cdkd, and

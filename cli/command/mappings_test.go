@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/slipway-cdk/slipway/internal/core/tasks"
+	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 )
 
 func TestMappingsAreReadAsPeopleWriteThem(t *testing.T) {

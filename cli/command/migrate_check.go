@@ -19,23 +19,23 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/cloudformation/types"
 	"github.com/aws/smithy-go/middleware"
 
-	"github.com/slipway-cdk/slipway/internal/aws/awscall"
-	"github.com/slipway-cdk/slipway/internal/aws/cfn/client"
-	"github.com/slipway-cdk/slipway/internal/core/tasks"
-	"github.com/slipway-cdk/slipway/internal/feature/accounts"
-	"github.com/slipway-cdk/slipway/internal/model/ownstack"
-	"github.com/slipway-cdk/slipway/internal/model/signals"
-	"github.com/slipway-cdk/slipway/internal/util/collections"
-	"github.com/slipway-cdk/slipway/pkg/clock"
-	"github.com/slipway-cdk/slipway/pkg/diag"
-	"github.com/slipway-cdk/slipway/pkg/localdb"
-	"github.com/slipway-cdk/slipway/pkg/localdir"
-	objects "github.com/slipway-cdk/slipway/pkg/objectstore/local"
-	"github.com/slipway-cdk/slipway/pkg/run"
-	"github.com/slipway-cdk/slipway/pkg/run/request"
-	logs "github.com/slipway-cdk/slipway/pkg/runlog/local"
-	"github.com/slipway-cdk/slipway/pkg/secret"
+	"github.com/slipway-cdk/slipway/pkg/accounts"
+	"github.com/slipway-cdk/slipway/pkg/aws/awscall"
+	"github.com/slipway-cdk/slipway/pkg/aws/cfn/cfnclient"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
+	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
+	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/lib/collections"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/state"
+	"github.com/slipway-cdk/slipway/pkg/state/ownstack"
+	"github.com/slipway-cdk/slipway/pkg/store/localdb"
+	"github.com/slipway-cdk/slipway/pkg/store/localdir"
+	objects "github.com/slipway-cdk/slipway/pkg/store/objectstore/sqlitestore"
+	logs "github.com/slipway-cdk/slipway/pkg/store/runlog/sqlitelog"
+	"github.com/slipway-cdk/slipway/pkg/store/secret"
+	"github.com/slipway-cdk/slipway/pkg/template/signals"
 )
 
 // This file runs `slipway migrate --check`. It builds an engine that needs no state bucket, and whose AWS clients can only read.
@@ -119,7 +119,7 @@ func stacksToCheck(ctx context.Context, cfg aws.Config, patterns []string) ([]st
 		}
 		all, err := list()
 		if err != nil {
-			return nil, client.WrapError("cloudformation:DescribeStacks", err)
+			return nil, cfnclient.WrapError("cloudformation:DescribeStacks", err)
 		}
 		before := len(names)
 		for _, s := range all {

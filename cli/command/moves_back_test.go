@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/slipway-cdk/slipway/internal/model/uniqueid"
+	"github.com/slipway-cdk/slipway/pkg/resource/uniqueid"
 )
 
 const (

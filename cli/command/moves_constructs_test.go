@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/slipway-cdk/slipway/internal/model/moves"
-	"github.com/slipway-cdk/slipway/internal/model/uniqueid"
+	"github.com/slipway-cdk/slipway/pkg/resource/uniqueid"
+	"github.com/slipway-cdk/slipway/pkg/state/moves"
 )
 
 // constructsOf returns the template of a stack whose resources are at some paths, with the logical IDs that the CDK gives them. The last name

@@ -8,9 +8,9 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 
-	"github.com/slipway-cdk/slipway/internal/util/cachedir"
-	"github.com/slipway-cdk/slipway/pkg/direct"
-	"github.com/slipway-cdk/slipway/pkg/synth"
+	"github.com/slipway-cdk/slipway/pkg/app/synth"
+	"github.com/slipway-cdk/slipway/pkg/lib/cachedir"
+	"github.com/slipway-cdk/slipway/pkg/mode/direct"
 )
 
 func openDirect(ctx context.Context, g globalFlags) (*direct.Plane, error) {

@@ -10,8 +10,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/slipway-cdk/slipway/pkg/diag"
-	"github.com/slipway-cdk/slipway/pkg/synth"
+	"github.com/slipway-cdk/slipway/pkg/app/synth"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 )
 
 // This file decides whether a command that has found no control plane may ask for a mode. open_question.go asks.

@@ -14,14 +14,14 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/ssm"
 
 	"github.com/slipway-cdk/slipway/cli/views"
-	"github.com/slipway-cdk/slipway/internal/aws/awscall"
-	"github.com/slipway-cdk/slipway/internal/aws/descriptor"
-	"github.com/slipway-cdk/slipway/pkg/assetstore"
-	"github.com/slipway-cdk/slipway/pkg/diag"
-	"github.com/slipway-cdk/slipway/pkg/direct"
-	"github.com/slipway-cdk/slipway/pkg/objectstore/s3"
-	"github.com/slipway-cdk/slipway/pkg/statebucket"
-	"github.com/slipway-cdk/slipway/pkg/synth"
+	"github.com/slipway-cdk/slipway/pkg/accounts/descriptor"
+	"github.com/slipway-cdk/slipway/pkg/accounts/statebucket"
+	"github.com/slipway-cdk/slipway/pkg/app/synth"
+	"github.com/slipway-cdk/slipway/pkg/asset/assetstore"
+	"github.com/slipway-cdk/slipway/pkg/aws/awscall"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/mode/direct"
+	"github.com/slipway-cdk/slipway/pkg/store/objectstore/s3store"
 )
 
 // These are the answers to the question for a mode. Their names are the values of "mode" in cdk.json.
@@ -116,12 +116,12 @@ func missingSetUp(ctx context.Context, inv *invocation, cfg aws.Config, account 
 
 // lacksAssetStorage reports whether AWS confirms that the region has neither Slipway's asset storage nor that of cdk bootstrap.
 func lacksAssetStorage(ctx context.Context, inv *invocation, cfg aws.Config, bucket statebucket.Found) (bool, error) {
-	objects := &s3.Store{Client: s3.NewClient(cfg, bucket.Region), Bucket: bucket.Name, Owner: bucket.Owner, Clock: inv.clock}
+	objects := &s3store.Store{Client: s3store.NewClient(cfg, bucket.Region), Bucket: bucket.Name, Owner: bucket.Owner, Clock: inv.clock}
 	if own, err := assetstore.Read(ctx, objects, cfg.Region); err != nil || own.Bucket != "" {
 		return false, err
 	}
 	ofCDK := assetstore.CDKNames(assetstore.DefaultQualifier, bucket.Owner, cfg.Region)
-	_, err := s3.BucketRegion(ctx, s3.NewClient(cfg, ""), ofCDK.Bucket, bucket.Owner)
+	_, err := s3store.BucketRegion(ctx, s3store.NewClient(cfg, ""), ofCDK.Bucket, bucket.Owner)
 	if awscall.Status(err) == http.StatusNotFound {
 		return true, nil
 	}

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/slipway-cdk/slipway/internal/core/option"
+	"github.com/slipway-cdk/slipway/pkg/engine/option"
 )
 
 func TestEachCommandHasTheFlagsThatTheTableOfOptionsGivesIt(t *testing.T) {

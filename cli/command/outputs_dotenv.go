@@ -4,7 +4,7 @@ import (
 	"strings"
 	"unicode"
 
-	"github.com/slipway-cdk/slipway/internal/util/lazy"
+	"github.com/slipway-cdk/slipway/pkg/lib/lazy"
 )
 
 // This file quotes the values of a .env file. The format has no specification, so it uses the syntax on which sh, Node.js's --env-file,

@@ -10,17 +10,17 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/ssm"
 
 	"github.com/slipway-cdk/slipway/cli/internal/evidence"
-	"github.com/slipway-cdk/slipway/internal/aws/descriptor"
-	"github.com/slipway-cdk/slipway/internal/feature/accounts"
-	"github.com/slipway-cdk/slipway/internal/feature/diagnosis"
-	"github.com/slipway-cdk/slipway/internal/feature/functionlogs"
-	"github.com/slipway-cdk/slipway/internal/feature/functionlogs/cloudwatch"
-	"github.com/slipway-cdk/slipway/internal/feature/readonlyrole"
-	"github.com/slipway-cdk/slipway/pkg/clock"
-	"github.com/slipway-cdk/slipway/pkg/direct"
-	"github.com/slipway-cdk/slipway/pkg/run"
-	"github.com/slipway-cdk/slipway/pkg/run/request"
-	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/accounts"
+	"github.com/slipway-cdk/slipway/pkg/accounts/descriptor"
+	"github.com/slipway-cdk/slipway/pkg/accounts/readonlyrole"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
+	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/mode/direct"
+	"github.com/slipway-cdk/slipway/pkg/report/diagnosis"
+	"github.com/slipway-cdk/slipway/pkg/report/functionlogs"
+	"github.com/slipway-cdk/slipway/pkg/report/functionlogs/awslogs"
+	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // ownClients returns AWS clients that use the user's own credentials. For other accounts, they use the same roles and profiles as
@@ -86,7 +86,7 @@ func awsLogs(ctx context.Context, g globalFlags, region string, clk clock.Clock,
 // withReadOnlyRole returns readers that use the account's read-only role after a denial.
 func withReadOnlyRole(first logReaders, g globalFlags, clk clock.Clock) logReaders {
 	roles := &readonlyrole.Sessions{Config: func(ctx context.Context) (aws.Config, error) { return awsConfig(ctx, g) }, Path: planeRolePath(g)}
-	return cloudwatch.WithReadOnlyRole(first, roles, clk)
+	return awslogs.WithReadOnlyRole(first, roles, clk)
 }
 
 // planeRolePath returns a function that reads the IAM path of the control plane's roles. It returns "" if no control plane is found.
@@ -119,6 +119,6 @@ func ownLogs(ctx context.Context, g globalFlags, clk clock.Clock) (logReaders, e
 func logsOf(clients *accounts.Accounts, session string, clk clock.Clock) logReaders {
 	return func(stack runlog.StackRef) functionlogs.Reader {
 		as := run.Acting{Stack: stack, RunID: session, Role: run.Role{ARN: clients.Roles[stack.Account]}}
-		return cloudwatch.Reader(clients.Config(stack.Account, stack.Region), as, clk)
+		return awslogs.Reader(clients.Config(stack.Account, stack.Region), as, clk)
 	}
 }

@@ -9,7 +9,7 @@ import (
 
 	"go.yaml.in/yaml/v4"
 
-	"github.com/slipway-cdk/slipway/pkg/iampolicy"
+	"github.com/slipway-cdk/slipway/pkg/aws/iampolicy"
 )
 
 // directWorkflow reads a GitHub workflow of examples/pipelines/direct, and returns the commands of each job that run npm or Slipway.

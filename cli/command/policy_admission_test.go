@@ -11,8 +11,8 @@ import (
 	"testing"
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/memory"
-	"github.com/slipway-cdk/slipway/pkg/admission"
-	"github.com/slipway-cdk/slipway/pkg/objectstore"
+	"github.com/slipway-cdk/slipway/pkg/controlplane/admission"
+	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 )
 
 func TestThePolicyIsShownCheckedReplacedAndExplained(t *testing.T) {

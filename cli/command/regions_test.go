@@ -10,7 +10,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
-	"github.com/slipway-cdk/slipway/pkg/clock"
+	"github.com/slipway-cdk/slipway/pkg/lib/clock"
 )
 
 // Generated names must differ between regions, because role names are unique per account, and bucket names are globally unique.

@@ -14,9 +14,9 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/slipway-cdk/slipway/cli/internal/pipeline"
 	"github.com/slipway-cdk/slipway/cli/views"
-	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/cli/views/pipeline"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 )
 
 // reportPlans lists the commands that can write a CI report about a plan. reportRuns lists the commands that can write a CI report about a

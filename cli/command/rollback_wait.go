@@ -3,7 +3,7 @@ package command
 import (
 	"context"
 
-	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // awaitLock says why the plan of a rollback waits, if it does so for a lock. It returns when it has said that, or the plan has ended. It

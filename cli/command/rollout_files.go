@@ -9,13 +9,12 @@ import (
 	"github.com/spf13/pflag"
 	"go.yaml.in/yaml/v4"
 
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
-	"github.com/slipway-cdk/slipway/internal/util/userfile"
-	"github.com/slipway-cdk/slipway/pkg/diag"
-	"github.com/slipway-cdk/slipway/pkg/format"
-	"github.com/slipway-cdk/slipway/pkg/input"
-	"github.com/slipway-cdk/slipway/pkg/limits"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/lib/format"
+	"github.com/slipway-cdk/slipway/pkg/lib/input"
+	"github.com/slipway-cdk/slipway/pkg/lib/limits"
 	"github.com/slipway-cdk/slipway/pkg/rollout"
+	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
 )
 
 // driverFlags holds the values of --driver. Each is a file with a Starlark module that adds step types to a rollout.
@@ -87,7 +86,7 @@ func readDocument(ctx context.Context, path string, into *any) error {
 		body, err = yamlAsJSON(body)
 	}
 	if err == nil {
-		err = userfile.DuplicateKey(body)
+		err = input.DuplicateKey(body)
 	}
 	if err == nil {
 		body, err = input.JSON(body)

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"unicode/utf16"
 
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/flowcheck"
+	"github.com/slipway-cdk/slipway/pkg/rollout/flowcheck"
 )
 
 // The schema validates the decoded content of a file, regardless of the encoding in which an editor saved the file.

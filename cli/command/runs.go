@@ -10,10 +10,10 @@ import (
 
 	"github.com/slipway-cdk/slipway/cli/internal/locate"
 	"github.com/slipway-cdk/slipway/cli/views"
-	"github.com/slipway-cdk/slipway/internal/core/approval"
-	"github.com/slipway-cdk/slipway/internal/feature/timeline"
-	"github.com/slipway-cdk/slipway/internal/model/addrs"
-	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/engine/approval"
+	"github.com/slipway-cdk/slipway/pkg/report/timeline"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
+	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 func newRuns(inv *invocation) *cobra.Command {

@@ -3,10 +3,10 @@ package command
 import (
 	"context"
 
-	"github.com/slipway-cdk/slipway/internal/feature/runchanges"
-	"github.com/slipway-cdk/slipway/internal/util/parallel"
-	"github.com/slipway-cdk/slipway/pkg/diag"
-	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/lib/parallel"
+	"github.com/slipway-cdk/slipway/pkg/mode/runchanges"
+	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // findDirectRuns adds the runs of --direct with one of the IDs or of the stacks to a control plane's history. If that fails, it warns,

@@ -14,15 +14,14 @@ import (
 	"github.com/slipway-cdk/slipway/cli/internal/locate"
 	"github.com/slipway-cdk/slipway/cli/internal/suggest"
 	"github.com/slipway-cdk/slipway/cli/views"
-	"github.com/slipway-cdk/slipway/internal/model/partition"
-	"github.com/slipway-cdk/slipway/internal/util/userfile"
-	"github.com/slipway-cdk/slipway/pkg/assembly"
-	"github.com/slipway-cdk/slipway/pkg/diag"
-	"github.com/slipway-cdk/slipway/pkg/input"
-	"github.com/slipway-cdk/slipway/pkg/limits"
-	"github.com/slipway-cdk/slipway/pkg/run"
-	"github.com/slipway-cdk/slipway/pkg/runlog"
-	"github.com/slipway-cdk/slipway/pkg/synth"
+	"github.com/slipway-cdk/slipway/pkg/app/assembly"
+	"github.com/slipway-cdk/slipway/pkg/app/synth"
+	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/lib/input"
+	"github.com/slipway-cdk/slipway/pkg/lib/limits"
+	"github.com/slipway-cdk/slipway/pkg/resource/partition"
+	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // appliedSettings records which cdk.json settings are in effect. Each string field holds a description of one setting, for use in messages.
@@ -130,7 +129,7 @@ func applyMode(inv *invocation, cmd *cobra.Command, settings synth.Settings) err
 func warnOfDuplicateKeys(streams *views.Streams, home string) {
 	for _, path := range []string{"cdk.json", "cdk.context.json", filepath.Join(home, ".cdk.json")} {
 		body, _ := input.File(path, limits.Settings) // The code that loads the settings reports any read error.
-		if err := userfile.DuplicateKey(body); err != nil {
+		if err := input.DuplicateKey(body); err != nil {
 			streams.Diagnostics(diag.Diagnostics{{
 				Severity: diag.Warning, Code: "duplicate_key", Summary: path + " has a duplicate key", Detail: err.Error(), Next: "Merge the two values into one.",
 			}})

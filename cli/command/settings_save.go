@@ -10,9 +10,9 @@ import (
 
 	"github.com/tailscale/hujson"
 
-	"github.com/slipway-cdk/slipway/internal/util/atomicfile"
-	"github.com/slipway-cdk/slipway/pkg/input"
-	"github.com/slipway-cdk/slipway/pkg/limits"
+	"github.com/slipway-cdk/slipway/pkg/lib/atomicfile"
+	"github.com/slipway-cdk/slipway/pkg/lib/input"
+	"github.com/slipway-cdk/slipway/pkg/lib/limits"
 )
 
 // This file saves a setting in a project's cdk.json. That file belongs to the user and is under version control, so an edit only inserts

@@ -7,7 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/slipway-cdk/slipway/cli/views"
-	"github.com/slipway-cdk/slipway/internal/core/planfile"
+	"github.com/slipway-cdk/slipway/pkg/engine/planfile"
 )
 
 func newShow(inv *invocation) *cobra.Command {

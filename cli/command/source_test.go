@@ -7,11 +7,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/slipway-cdk/slipway/cli/internal/pipeline"
 	"github.com/slipway-cdk/slipway/cli/views"
-	"github.com/slipway-cdk/slipway/pkg/clock"
-	"github.com/slipway-cdk/slipway/pkg/plane"
-	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/cli/views/pipeline"
+	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/mode/plane"
+	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 func TestAJobNamesItsPullRequestOrElseItself(t *testing.T) {

@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"testing"
 
-	"github.com/slipway-cdk/slipway/pkg/secret"
+	"github.com/slipway-cdk/slipway/pkg/store/secret"
 )
 
 func TestAnUpdateSendsTheSSMValueThatItsPlanShowed(t *testing.T) {

@@ -9,8 +9,8 @@ import (
 
 	"github.com/slipway-cdk/slipway/cli/internal/locate"
 	"github.com/slipway-cdk/slipway/cli/views"
-	"github.com/slipway-cdk/slipway/internal/feature/stacklist"
-	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/report/stacklist"
+	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 func newStateList(inv *invocation) *cobra.Command {

@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/cli/views"
-	"github.com/slipway-cdk/slipway/internal/core/waits"
 	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
-	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/engine/waits"
+	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 func TestStoppingLeavesAnUnfinishedResourceThatIsNotAFailure(t *testing.T) {

@@ -3,7 +3,7 @@ package command
 import (
 	"time"
 
-	"github.com/slipway-cdk/slipway/pkg/clock"
+	"github.com/slipway-cdk/slipway/pkg/lib/clock"
 )
 
 // stopwatch measures how long the user has waited for a command. It pauses during prompts. A nil stopwatch measures nothing.

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/cli/views"
-	"github.com/slipway-cdk/slipway/pkg/clock"
+	"github.com/slipway-cdk/slipway/pkg/lib/clock"
 )
 
 // slowAnswer simulates a user who takes an hour to answer a prompt.

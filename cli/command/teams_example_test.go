@@ -6,13 +6,13 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
-	"github.com/slipway-cdk/slipway/internal/feature/policyfile"
 	"github.com/slipway-cdk/slipway/internal/testsupport/guidetest"
 	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
-	"github.com/slipway-cdk/slipway/pkg/admission"
-	"github.com/slipway-cdk/slipway/pkg/run"
-	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/controlplane/admission"
+	"github.com/slipway-cdk/slipway/pkg/controlplane/policyfile"
+	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/stackgroup"
+	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 func TestWhatTheExampleForTeamsAllowsOnAPermanentStack(t *testing.T) {
@@ -63,7 +63,7 @@ func TestWhatTheExampleForTeamsAllowsOnAPermanentStack(t *testing.T) {
 
 func TestTheDefaultTeamsHaveTheRulesOfRelease080(t *testing.T) {
 	target := policyfile.Target{Account: teamsControlAccount, Strict: true}
-	released, _ := policyfile.Check(withRoleIDs(t, guidetest.Page(t, "pkg/emulators/endtoend/testdata/teams-0.8.0/policy.json")), target)
+	released, _ := policyfile.Check(withRoleIDs(t, guidetest.Page(t, "internal/emulators/endtoend/testdata/teams-0.8.0/policy.json")), target)
 	current, _ := policyfile.Check(teamsPolicy(t), target)
 
 	if len(released.Rules) == 0 {

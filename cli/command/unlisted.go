@@ -8,7 +8,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
+	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
 )
 
 // unlisted is the annotation for a released command that still works but is hidden from the help. The annotation's value says what to use

@@ -15,19 +15,19 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/aws/aws-sdk-go-v2/service/sfn"
 
-	"github.com/slipway-cdk/slipway/internal/core/audit"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases"
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeaws"
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeplane"
-	"github.com/slipway-cdk/slipway/pkg/admission"
 	"github.com/slipway-cdk/slipway/pkg/controlplane"
-	stores "github.com/slipway-cdk/slipway/pkg/objectstore/s3"
-	"github.com/slipway-cdk/slipway/pkg/remote"
-	"github.com/slipway-cdk/slipway/pkg/runlog"
-	"github.com/slipway-cdk/slipway/pkg/trigger"
-	"github.com/slipway-cdk/slipway/pkg/upload"
-	"github.com/slipway-cdk/slipway/pkg/upload/uploadtest"
+	"github.com/slipway-cdk/slipway/pkg/controlplane/admission"
+	"github.com/slipway-cdk/slipway/pkg/controlplane/trigger"
+	"github.com/slipway-cdk/slipway/pkg/controlplane/upload"
+	"github.com/slipway-cdk/slipway/pkg/controlplane/upload/uploadtest"
+	"github.com/slipway-cdk/slipway/pkg/engine/audit"
+	"github.com/slipway-cdk/slipway/pkg/mode/remote"
+	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
+	stores "github.com/slipway-cdk/slipway/pkg/store/objectstore/s3store"
+	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // These are the steps of TestUpgradeWithControlPlane that the other modes do not have.

@@ -8,11 +8,11 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/slipway-cdk/slipway/internal/model/moves"
-	"github.com/slipway-cdk/slipway/internal/model/uniqueid"
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases"
 	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
-	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/resource/uniqueid"
+	"github.com/slipway-cdk/slipway/pkg/state/moves"
+	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // writeSettings writes a cloud assembly whose stack has two resources in a construct.

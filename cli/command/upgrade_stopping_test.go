@@ -3,10 +3,10 @@
 package command
 
 import (
-	"github.com/slipway-cdk/slipway/internal/model/unfinished"
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeaws"
-	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
+	"github.com/slipway-cdk/slipway/pkg/state/unfinished"
+	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // These steps of the upgrade tests use the formats that release 0.9.0 added.

@@ -8,11 +8,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/slipway-cdk/slipway/internal/model/unfinished"
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases"
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeaws"
-	"github.com/slipway-cdk/slipway/pkg/runlog"
 	"github.com/slipway-cdk/slipway/pkg/state"
+	"github.com/slipway-cdk/slipway/pkg/state/unfinished"
+	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // Release 0.10.0 rolled back to unfinished versions, and released retained resources without an operation. These tests continue from what

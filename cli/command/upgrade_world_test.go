@@ -16,20 +16,20 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/cli/views"
-	"github.com/slipway-cdk/slipway/internal/aws/descriptor"
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases"
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeaws"
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeplane"
 	"github.com/slipway-cdk/slipway/internal/testsupport/sample"
-	built "github.com/slipway-cdk/slipway/internal/util/version"
-	"github.com/slipway-cdk/slipway/pkg/clock"
-	"github.com/slipway-cdk/slipway/pkg/direct"
-	"github.com/slipway-cdk/slipway/pkg/local"
-	"github.com/slipway-cdk/slipway/pkg/objectstore/s3"
-	"github.com/slipway-cdk/slipway/pkg/remote"
-	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/accounts/descriptor"
+	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	built "github.com/slipway-cdk/slipway/pkg/lib/version"
+	"github.com/slipway-cdk/slipway/pkg/mode/direct"
+	"github.com/slipway-cdk/slipway/pkg/mode/local"
+	"github.com/slipway-cdk/slipway/pkg/mode/remote"
 	"github.com/slipway-cdk/slipway/pkg/sandbox"
 	"github.com/slipway-cdk/slipway/pkg/state"
+	"github.com/slipway-cdk/slipway/pkg/store/objectstore/s3store"
+	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // upgradeDelay is the simulated time between the old release's last write and a test's first command, regardless of today's date. It is
@@ -281,6 +281,6 @@ func (u *upgrade) withStores(f func(*state.Store, runlog.Store)) {
 	f(p.States(), p.Log())
 }
 
-func (u *upgrade) bucket(name string) *s3.Store {
-	return &s3.Store{Client: s3.NewClient(fakeplane.Config(u.cloud), ""), Bucket: name}
+func (u *upgrade) bucket(name string) *s3store.Store {
+	return &s3store.Store{Client: s3store.NewClient(fakeplane.Config(u.cloud), ""), Bucket: name}
 }

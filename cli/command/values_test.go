@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"github.com/slipway-cdk/slipway/cli/internal/locate"
-	"github.com/slipway-cdk/slipway/pkg/assembly"
-	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/app/assembly"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 )
 
 func TestAProblemWithAValueShowsWhatTheTemplateSays(t *testing.T) {

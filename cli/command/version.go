@@ -7,7 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/slipway-cdk/slipway/cli/views"
-	built "github.com/slipway-cdk/slipway/internal/util/version"
+	built "github.com/slipway-cdk/slipway/pkg/lib/version"
 )
 
 // release, if set, overrides the version number. `make build VERSION=…` sets it through the linker.

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	built "github.com/slipway-cdk/slipway/internal/util/version"
+	built "github.com/slipway-cdk/slipway/pkg/lib/version"
 )
 
 func TestTheVersionHasANumberAndACommit(t *testing.T) {

@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/advice"
-	"github.com/slipway-cdk/slipway/pkg/local"
-	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/mode/local"
+	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // This file has the steps in which a random walk gets into trouble that another deploy would repeat, and follows the advice.

@@ -6,9 +6,9 @@ import (
 	"math/rand/v2"
 	"sync"
 
-	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/plan"
-	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/plan/diff"
+	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 )
 
 // dataFaults makes the operations on some resources fail. They are chosen from the plan, so that each failure is likely to happen.

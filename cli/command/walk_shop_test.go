@@ -12,7 +12,7 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/slipway-cdk/slipway/internal/model/moves"
+	"github.com/slipway-cdk/slipway/pkg/state/moves"
 )
 
 // This file reads the variants of examples/shop that `make record-shop` has recorded.

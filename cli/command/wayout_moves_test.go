@@ -8,9 +8,9 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/slipway-cdk/slipway/internal/model/uniqueid"
 	"github.com/slipway-cdk/slipway/internal/testsupport/advice"
 	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
+	"github.com/slipway-cdk/slipway/pkg/resource/uniqueid"
 )
 
 // This file follows the advice of the refusals around moves and names.

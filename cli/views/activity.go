@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/slipway-cdk/slipway/internal/util/activity"
+	"github.com/slipway-cdk/slipway/pkg/lib/activity"
 )
 
 // activityRenderer is a renderer that shows the builds and uploads on this machine.

@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/slipway-cdk/slipway/internal/util/activity"
-	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/lib/activity"
+	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 func TestBothViewsShowBytesAndRateAndOnlyVerboselyABuildsOutput(t *testing.T) {

@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/slipway-cdk/slipway/pkg/secret"
+	"github.com/slipway-cdk/slipway/pkg/store/secret"
 )
 
 // previewWidth is the maximum width of the shortened value that the JSON browser shows next to each key.

@@ -4,11 +4,11 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/slipway-cdk/slipway/internal/feature/diagnosis"
-	"github.com/slipway-cdk/slipway/internal/model/constructnames"
-	"github.com/slipway-cdk/slipway/internal/util/collections"
-	"github.com/slipway-cdk/slipway/internal/util/texts"
-	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/lib/collections"
+	"github.com/slipway-cdk/slipway/pkg/lib/texts"
+	"github.com/slipway-cdk/slipway/pkg/plan/constructnames"
+	"github.com/slipway-cdk/slipway/pkg/report/diagnosis"
+	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // causesShown limits the causes shown without --verbose, so that the root cause does not scroll off the screen.

@@ -9,12 +9,12 @@ import (
 	"strings"
 	"time"
 
-	"github.com/slipway-cdk/slipway/internal/core/planview"
-	"github.com/slipway-cdk/slipway/internal/model/constructnames"
-	"github.com/slipway-cdk/slipway/internal/util/texts"
-	"github.com/slipway-cdk/slipway/pkg/clock"
-	"github.com/slipway-cdk/slipway/pkg/construct"
-	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/lib/construct"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/lib/texts"
+	"github.com/slipway-cdk/slipway/pkg/plan/constructnames"
+	"github.com/slipway-cdk/slipway/pkg/plan/planview"
 )
 
 // Diagnostics prints errors and warnings on Err, each with its summary, cause, location and next step. The summary and the cause name

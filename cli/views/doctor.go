@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/slipway-cdk/slipway/pkg/doctor/finding"
+	"github.com/slipway-cdk/slipway/pkg/setup/doctor/finding"
 )
 
 // DoctorDocument is the JSON output of `slipway doctor`.

@@ -3,8 +3,8 @@ package views
 import (
 	"cmp"
 
-	"github.com/slipway-cdk/slipway/internal/model/addrs"
-	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
+	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // EventEntry is an event in the JSON output of `slipway events`. The key logicalId is always present. Its value is empty if the event

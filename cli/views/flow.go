@@ -3,10 +3,10 @@ package views
 import (
 	"strings"
 
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/spec"
-	"github.com/slipway-cdk/slipway/internal/model/codes"
-	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/rollout"
+	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
 )
 
 // FlowDocument is the JSON output of `slipway rollout validate`, which checks a flow (a file that lists a rollout's steps). Problems lists

@@ -4,7 +4,7 @@ import (
 	"io"
 	"time"
 
-	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // NDJSON writes every event as one line of JSON (https://github.com/ndjson/ndjson-spec), in the run log's format. Later releases may add

@@ -5,8 +5,8 @@ import (
 	"testing"
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/golden"
-	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/plan/diff"
 )
 
 // nestedPlan returns a plan with four nested stacks: one unchanged, one updated, one deleted, and one whose changes are unknown.

@@ -3,8 +3,8 @@ package views
 import (
 	"fmt"
 
-	"github.com/slipway-cdk/slipway/pkg/admission"
-	"github.com/slipway-cdk/slipway/pkg/doctor/finding"
+	"github.com/slipway-cdk/slipway/pkg/controlplane/admission"
+	"github.com/slipway-cdk/slipway/pkg/setup/doctor/finding"
 )
 
 // OnboardDocument is what onboard prints with --json.

@@ -9,7 +9,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/slipway-cdk/slipway/pkg/clock"
+	"github.com/slipway-cdk/slipway/pkg/lib/clock"
 )
 
 // pipeWriter wraps a non-interactive output, such as a pipe, a file or a CI log. It ignores a broken pipe, so that the command continues when a

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/slipway-cdk/slipway/internal/util/texts"
+	"github.com/slipway-cdk/slipway/pkg/lib/texts"
 )
 
 // Outputs prints a stack's outputs, one per line. Unless Verbose is set, outputs that the CDK generated are counted instead of listed.

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/slipway-cdk/slipway/internal/util/texts"
-	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/lib/texts"
+	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // If a deploy has printed nothing for 10 seconds, it prints a heartbeat line. The interval then doubles, up to 5 minutes. Heartbeats keep

@@ -1,8 +1,8 @@
 package views
 
 import (
-	"github.com/slipway-cdk/slipway/internal/core/plancheck"
 	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/plan/plancheck"
 )
 
 // PlanCounts says how many resources a plan would touch, by action.

@@ -3,10 +3,10 @@ package views
 import (
 	"github.com/charmbracelet/x/ansi"
 
-	"github.com/slipway-cdk/slipway/internal/model/addrs"
-	"github.com/slipway-cdk/slipway/internal/model/addrs/planaddrs"
-	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/plan/diff"
+	"github.com/slipway-cdk/slipway/pkg/plan/planaddrs"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 )
 
 const (

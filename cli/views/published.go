@@ -3,8 +3,8 @@ package views
 import (
 	"fmt"
 
-	"github.com/slipway-cdk/slipway/internal/model/codes"
-	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
+	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // PublishedDocument is what publish-assets prints with --json.

@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"github.com/slipway-cdk/slipway/pkg/plan"
-	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 func TestAFailedTakeoverDoesNotReadAsRolledBack(t *testing.T) {

@@ -1,8 +1,8 @@
 package views
 
 import (
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/eventlog"
-	"github.com/slipway-cdk/slipway/internal/model/codes"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
+	"github.com/slipway-cdk/slipway/pkg/rollout/eventlog"
 )
 
 // Heading returns the rollout's status for the heading of a report, such as "NEEDS APPROVAL" or "PARTIAL (superseded)".

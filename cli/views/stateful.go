@@ -1,6 +1,6 @@
 package views
 
-import "github.com/slipway-cdk/slipway/internal/model/constructnames"
+import "github.com/slipway-cdk/slipway/pkg/plan/constructnames"
 
 // Stateful prints one line for each reason why the app may lose data or the use of it.
 func (s *Streams) Stateful(to Stream, r Risks) {

@@ -8,7 +8,7 @@ import (
 
 	"github.com/charmbracelet/x/ansi"
 
-	"github.com/slipway-cdk/slipway/internal/util/collections"
+	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 )
 
 // table prints rows in columns without a frame. In a pipe, every row is one line. On a terminal that is too narrow for that, the widest

@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/slipway-cdk/slipway/cli/internal/timeleft"
-	"github.com/slipway-cdk/slipway/internal/model/addrs"
-	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/cli/views/timeleft"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
+	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // ProgressView displays a run's progress and collects its failed operations.

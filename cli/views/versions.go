@@ -5,8 +5,8 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/slipway-cdk/slipway/internal/core/tasks"
-	"github.com/slipway-cdk/slipway/internal/util/texts"
+	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
+	"github.com/slipway-cdk/slipway/pkg/lib/texts"
 )
 
 // StateVersions prints the versions of a stack's state.

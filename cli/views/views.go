@@ -15,9 +15,9 @@ import (
 
 	"golang.org/x/term"
 
-	"github.com/slipway-cdk/slipway/internal/aws/requestlog"
-	"github.com/slipway-cdk/slipway/internal/model/constructnames"
-	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/aws/requestlog"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/plan/constructnames"
 )
 
 // These sizes apply if the terminal does not report its own.

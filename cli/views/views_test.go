@@ -14,7 +14,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/golden"
-	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 )
 
 func TestCleanRemovesTerminalControlSequences(t *testing.T) {

@@ -3,7 +3,7 @@ package views
 import (
 	"maps"
 
-	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // watchMemory is what the previous deploy of a watch has printed. Its methods work on nil, which remembers nothing.

@@ -3,8 +3,8 @@ package views
 import (
 	"testing"
 
-	"github.com/slipway-cdk/slipway/pkg/diag"
-	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 func TestAWatchPrintsOnlyWhatHasChanged(t *testing.T) {

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/golden"
-	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // printedAt returns what show prints to a terminal of the given width, or to a pipe if the width is 0.

@@ -8,7 +8,7 @@ import (
 
 	"github.com/charmbracelet/x/ansi"
 
-	"github.com/slipway-cdk/slipway/internal/util/texts"
+	"github.com/slipway-cdk/slipway/pkg/lib/texts"
 )
 
 // wrapWord matches a word and its leading spaces. A command in backticks counts as one word, and so do a duration such as "3 s" and

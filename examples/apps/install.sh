@@ -9,7 +9,7 @@ if ! cmp -s package-lock.json node_modules/installed.json; then
 fi
 # The CDK CLI brings templates of Go files, which ./... must not find.
 echo 'module node_modules' >node_modules/go.mod
-../../pkg/emulators/python.sh .
+../../internal/emulators/python.sh .
 
 npx tsc
 npx biome check --indent-style=space --line-width=130 ./*.js ./*/*.ts ./*/*.js

@@ -22,8 +22,8 @@ fi
 # shellcheck disable=SC2046 # a list of names
 unset $("$python" -c 'import os, re; print(*filter(re.compile(r"(AWS|SLIPWAY|CDKD?)_\w*", re.ASCII).fullmatch, os.environ))')
 
-# shellcheck source=pkg/emulators/setup.sh
-. "$root/pkg/emulators/setup.sh"
+# shellcheck source=internal/emulators/setup.sh
+. "$root/internal/emulators/setup.sh"
 # An interrupted build leaves its temporary files behind, so they belong in the directory that is removed at the end.
 export TMPDIR="$work"
 trap 'printf "\nThe demo stops its processes, and deletes its files.\n"; exit 130' INT

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
+	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
 )
 
 // entry describes one of the synthetic cloud assemblies that this package can write.

@@ -14,14 +14,14 @@ import (
 	sdk "github.com/aws/aws-sdk-go-v2/service/s3"
 
 	"github.com/slipway-cdk/slipway/examples/internal/apptest"
-	"github.com/slipway-cdk/slipway/pkg/assembly"
-	"github.com/slipway-cdk/slipway/pkg/direct"
-	"github.com/slipway-cdk/slipway/pkg/emulators"
-	"github.com/slipway-cdk/slipway/pkg/objectstore/s3"
-	"github.com/slipway-cdk/slipway/pkg/provider"
-	"github.com/slipway-cdk/slipway/pkg/run"
-	"github.com/slipway-cdk/slipway/pkg/runlog"
-	"github.com/slipway-cdk/slipway/pkg/statebucket"
+	"github.com/slipway-cdk/slipway/internal/emulators"
+	"github.com/slipway-cdk/slipway/pkg/accounts/statebucket"
+	"github.com/slipway-cdk/slipway/pkg/app/assembly"
+	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/mode/direct"
+	"github.com/slipway-cdk/slipway/pkg/resource/provider"
+	"github.com/slipway-cdk/slipway/pkg/store/objectstore/s3store"
+	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // These variables configure a child process that the test kills during its deploy.
@@ -38,7 +38,7 @@ func TestDirect(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	client := s3.NewClient(cfg, "")
+	client := s3store.NewClient(cfg, "")
 	name := fmt.Sprintf("slipway-direct-%d", time.Now().UnixNano())
 	for _, b := range []string{name, "cdk-hnb659fds-assets-" + account + "-us-east-1"} {
 		if _, err := client.CreateBucket(t.Context(), &sdk.CreateBucketInput{Bucket: &b}); err != nil {

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/slipway-cdk/slipway/examples/internal/apptest"
-	"github.com/slipway-cdk/slipway/pkg/assembly"
+	"github.com/slipway-cdk/slipway/pkg/app/assembly"
 )
 
 func TestMain(m *testing.M) { apptest.Main(m, main) }

@@ -7,9 +7,9 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 
-	"github.com/slipway-cdk/slipway/internal/feature/planpolicy"
-	_ "github.com/slipway-cdk/slipway/internal/util/heap"
+	_ "github.com/slipway-cdk/slipway/functions/internal/heap"
 	"github.com/slipway-cdk/slipway/pkg/controlplane"
+	"github.com/slipway-cdk/slipway/pkg/plan/planpolicy"
 )
 
 func main() {

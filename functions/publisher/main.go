@@ -2,7 +2,7 @@
 package main
 
 import (
-	_ "github.com/slipway-cdk/slipway/internal/util/heap"
+	_ "github.com/slipway-cdk/slipway/functions/internal/heap"
 	"github.com/slipway-cdk/slipway/pkg/controlplane"
 )
 

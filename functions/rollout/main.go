@@ -6,8 +6,8 @@
 package main
 
 import (
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/hosted"
-	_ "github.com/slipway-cdk/slipway/internal/util/heap"
+	_ "github.com/slipway-cdk/slipway/functions/internal/heap"
+	"github.com/slipway-cdk/slipway/pkg/controlplane/rollouthost"
 )
 
-func main() { hosted.Serve() }
+func main() { rollouthost.Serve() }

@@ -9,7 +9,7 @@ import (
 	"github.com/aws/aws-lambda-go/lambda"
 	"github.com/aws/aws-lambda-go/lambdacontext"
 
-	"github.com/slipway-cdk/slipway/pkg/trigger"
+	"github.com/slipway-cdk/slipway/pkg/controlplane/trigger"
 )
 
 func main() {

@@ -15,7 +15,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/slipway-cdk/slipway/pkg/prices"
+	"github.com/slipway-cdk/slipway/pkg/setup/prices"
 )
 
 // assumed has each function's memory in GB, and the assumed duration of one invocation in seconds.

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/slipway-cdk/slipway/pkg/prices"
+	"github.com/slipway-cdk/slipway/pkg/setup/prices"
 )
 
 func TestTheDocumentedCostIsTheComputedOne(t *testing.T) {

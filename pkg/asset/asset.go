@@ -14,11 +14,10 @@ import (
 	"path"
 	"strings"
 
-	"github.com/slipway-cdk/slipway/internal/model/contenttype"
-	"github.com/slipway-cdk/slipway/internal/model/layout"
-	"github.com/slipway-cdk/slipway/internal/model/partition"
-	"github.com/slipway-cdk/slipway/pkg/assembly"
-	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/app/assembly"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/resource/partition"
+	"github.com/slipway-cdk/slipway/pkg/store/layout"
 )
 
 // Bucket stores objects. Implementations must be safe for concurrent use.
@@ -133,7 +132,7 @@ func (p *Publisher) Publish(ctx context.Context, a assembly.Asset, env Env) (Out
 		if err != nil {
 			return Outcome{}, fmt.Errorf("asset %s: the role of destination %s: %w", label(a), d.ID, err)
 		}
-		ctx = contenttype.With(ctx, contentType(a))
+		ctx = WithContentType(ctx, contentType(a))
 		out.Destinations = append(out.Destinations, loc)
 		ok, err := p.Bucket.Exists(ctx, loc.Bucket, loc.Key)
 		if err != nil {
@@ -168,7 +167,7 @@ func (p *Publisher) Publish(ctx context.Context, a assembly.Asset, env Env) (Out
 // published returns the outcome of an upload. An empty archive is uploaded, because a template may deploy an empty directory on purpose.
 func published(a assembly.Asset, size int64, to []Location) Outcome {
 	out := Outcome{Status: Published, Bytes: size, Destinations: to}
-	if contenttype.IsEmptyZip(contentType(a), size) {
+	if IsEmptyZip(contentType(a), size) {
 		out.Reason = "the archive of " + label(a) + " is empty; if its bundling was interrupted, delete " + a.Path +
 			", run `slipway publish-assets` and deploy again"
 	}
@@ -177,9 +176,9 @@ func published(a assembly.Asset, size int64, to []Location) Outcome {
 
 func contentType(a assembly.Asset) string {
 	if a.Packaging == "zip" || Made(a) {
-		return contenttype.Zip
+		return ZipContentType
 	}
-	return contenttype.Of(a.Path)
+	return ContentTypeOf(a.Path)
 }
 
 // open returns the body to store: the file, or the directory as a zip archive in a temporary file.

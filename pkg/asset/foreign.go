@@ -5,7 +5,7 @@ import (
 	"context"
 	"strings"
 
-	"github.com/slipway-cdk/slipway/pkg/assembly"
+	"github.com/slipway-cdk/slipway/pkg/app/assembly"
 )
 
 // Foreign describes how to publish an asset to an account other than the stack's own.

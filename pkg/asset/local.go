@@ -9,8 +9,6 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
-
-	"github.com/slipway-cdk/slipway/internal/model/contenttype"
 )
 
 // LocalBucket stores objects as files at {Dir}/{bucket}/{key}. A bucket is created with its first object.
@@ -33,7 +31,7 @@ func (b LocalBucket) Exists(ctx context.Context, bucket, key string) (bool, erro
 	if err != nil {
 		return false, err
 	}
-	return info.Mode().IsRegular() && !contenttype.IsEmptyZip(contenttype.From(ctx), info.Size()), nil
+	return info.Mode().IsRegular() && !IsEmptyZip(ContentTypeFrom(ctx), info.Size()), nil
 }
 
 // Put implements Bucket.

@@ -3,7 +3,7 @@ package asset
 import (
 	"testing"
 
-	"github.com/slipway-cdk/slipway/pkg/assembly"
+	"github.com/slipway-cdk/slipway/pkg/app/assembly"
 )
 
 func TestNoAssetHasTheKeyOfARegistration(t *testing.T) {

@@ -5,8 +5,7 @@ import (
 	"errors"
 	"io"
 
-	"github.com/slipway-cdk/slipway/internal/model/contenttype"
-	"github.com/slipway-cdk/slipway/pkg/assembly"
+	"github.com/slipway-cdk/slipway/pkg/app/assembly"
 )
 
 // smallSource is the largest asset, in bytes, that is uploaded without first checking whether it exists. Up to this size, the upload costs
@@ -35,7 +34,7 @@ func (p *Publisher) createSmall(ctx context.Context, a assembly.Asset, env Env) 
 	if _, err := body.Seek(0, io.SeekStart); err != nil {
 		return Outcome{}, false
 	}
-	ctx = contenttype.With(ctx, contentType(a))
+	ctx = WithContentType(ctx, contentType(a))
 	created, err := (*p.Create)(ctx, loc, body, size)
 	if err != nil {
 		return Outcome{}, false
@@ -43,7 +42,7 @@ func (p *Publisher) createSmall(ctx context.Context, a assembly.Asset, env Env) 
 	if created {
 		return published(a, size, []Location{loc}), true
 	}
-	if contentType(a) == contenttype.Zip {
+	if contentType(a) == ZipContentType {
 		// The response does not say whether the existing archive is empty. A role that may not look has to assume that it is not.
 		if there, err := p.Bucket.Exists(ctx, loc.Bucket, loc.Key); err == nil && !there {
 			return Outcome{}, false

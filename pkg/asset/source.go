@@ -6,8 +6,8 @@ import (
 	"io"
 	"os"
 
-	"github.com/slipway-cdk/slipway/pkg/assembly"
-	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/app/assembly"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 )
 
 // MissingSource says what happens to an asset whose source is not on the disk.

@@ -4,7 +4,7 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/slipway-cdk/slipway/pkg/assembly"
+	"github.com/slipway-cdk/slipway/pkg/app/assembly"
 )
 
 // Target is an S3 bucket or an ECR repository to which assets are published. Exactly one of Bucket and Repository is set.

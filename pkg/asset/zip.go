@@ -12,7 +12,7 @@ import (
 	"strings"
 	"syscall"
 
-	"github.com/slipway-cdk/slipway/internal/util/zipper"
+	"github.com/slipway-cdk/slipway/pkg/asset/zipper"
 )
 
 // zipped writes a zip archive of source to a temporary file. The returned cleanup function removes that file.

@@ -18,19 +18,19 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 	sdk "github.com/aws/aws-sdk-go-v2/service/s3"
 
+	"github.com/slipway-cdk/slipway/internal/emulators"
 	"github.com/slipway-cdk/slipway/internal/testsupport/testworld/machines"
-	"github.com/slipway-cdk/slipway/pkg/asl"
-	"github.com/slipway-cdk/slipway/pkg/clock"
-	"github.com/slipway-cdk/slipway/pkg/emulators"
-	"github.com/slipway-cdk/slipway/pkg/objectstore"
-	"github.com/slipway-cdk/slipway/pkg/objectstore/s3"
-	"github.com/slipway-cdk/slipway/pkg/provider"
-	cc "github.com/slipway-cdk/slipway/pkg/provider/cloudcontrol"
-	"github.com/slipway-cdk/slipway/pkg/run"
-	"github.com/slipway-cdk/slipway/pkg/runlog"
-	"github.com/slipway-cdk/slipway/pkg/runlog/dynamo"
+	"github.com/slipway-cdk/slipway/pkg/engine/asl"
+	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	cc "github.com/slipway-cdk/slipway/pkg/providers/cloudcontrol"
+	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/sandbox"
 	"github.com/slipway-cdk/slipway/pkg/state"
+	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
+	"github.com/slipway-cdk/slipway/pkg/store/objectstore/s3store"
+	"github.com/slipway-cdk/slipway/pkg/store/runlog"
+	"github.com/slipway-cdk/slipway/pkg/store/runlog/dynamo"
 )
 
 // planeFixture is a control plane that uses an emulator's S3 and DynamoDB. The real state machines run in this process and invoke the control
@@ -53,7 +53,7 @@ func newPlaneFixture(t *testing.T) *planeFixture {
 	ctx := t.Context()
 	cfg := emulators.Config(t)
 	name := fmt.Sprintf("slipway-plane-%d", time.Now().UnixNano())
-	if _, err := s3.NewClient(cfg, "").CreateBucket(ctx, &sdk.CreateBucketInput{Bucket: &name}); err != nil {
+	if _, err := s3store.NewClient(cfg, "").CreateBucket(ctx, &sdk.CreateBucketInput{Bucket: &name}); err != nil {
 		t.Fatal(err)
 	}
 	client := dynamodb.NewFromConfig(cfg)

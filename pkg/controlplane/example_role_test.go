@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/slipway-cdk/slipway/pkg/iampolicy"
+	"github.com/slipway-cdk/slipway/pkg/aws/iampolicy"
 )
 
 // The role in examples/execution-role trusts only the control plane, and only when it deploys the stacks that the role is meant for.

@@ -19,7 +19,7 @@ import (
 
 	"github.com/aws/aws-lambda-go/lambda/messages"
 
-	"github.com/slipway-cdk/slipway/pkg/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/run"
 )
 
 // invoke calls a function whose handler succeeds, fails or panics, and returns its log too.

@@ -6,10 +6,10 @@ import (
 	"io"
 	"time"
 
-	"github.com/slipway-cdk/slipway/internal/core/audit"
-	"github.com/slipway-cdk/slipway/internal/feature/stacklist"
-	"github.com/slipway-cdk/slipway/pkg/run"
-	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/engine/audit"
+	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/report/stacklist"
+	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // MetricsNamespace is the namespace of the control plane's own metrics in CloudWatch. Durations, failures and throttles of functions and

@@ -11,10 +11,10 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/eventbridge"
 	"github.com/aws/aws-sdk-go-v2/service/sns"
 
-	"github.com/slipway-cdk/slipway/internal/feature/notify"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/announce"
-	"github.com/slipway-cdk/slipway/pkg/runlog"
-	"github.com/slipway-cdk/slipway/pkg/runlog/dynamo"
+	"github.com/slipway-cdk/slipway/pkg/controlplane/notify"
+	"github.com/slipway-cdk/slipway/pkg/rollout/announce"
+	"github.com/slipway-cdk/slipway/pkg/store/runlog"
+	"github.com/slipway-cdk/slipway/pkg/store/runlog/dynamo"
 )
 
 // notifyingRunLog wraps the DynamoDB store of run events, and also sends the notifications for those events and counts the deploys that

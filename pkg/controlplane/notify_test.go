@@ -13,10 +13,10 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
 	"github.com/aws/aws-sdk-go-v2/service/eventbridge"
 
-	"github.com/slipway-cdk/slipway/internal/feature/notify"
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeaws"
-	"github.com/slipway-cdk/slipway/pkg/runlog"
-	"github.com/slipway-cdk/slipway/pkg/runlog/dynamo"
+	"github.com/slipway-cdk/slipway/pkg/controlplane/notify"
+	"github.com/slipway-cdk/slipway/pkg/store/runlog"
+	"github.com/slipway-cdk/slipway/pkg/store/runlog/dynamo"
 )
 
 func TestAHeaderIsUpdatedOnlyAfterTheNoticesBeforeIt(t *testing.T) {

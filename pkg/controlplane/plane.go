@@ -12,16 +12,16 @@ import (
 	sdk "github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/aws/aws-sdk-go-v2/service/sfn"
 
-	"github.com/slipway-cdk/slipway/internal/feature/accounts"
-	"github.com/slipway-cdk/slipway/internal/feature/notify"
+	"github.com/slipway-cdk/slipway/pkg/accounts"
 	"github.com/slipway-cdk/slipway/pkg/asset"
-	"github.com/slipway-cdk/slipway/pkg/clock"
-	"github.com/slipway-cdk/slipway/pkg/internal/wiring"
-	"github.com/slipway-cdk/slipway/pkg/macro"
-	"github.com/slipway-cdk/slipway/pkg/objectstore/s3"
-	"github.com/slipway-cdk/slipway/pkg/run"
-	"github.com/slipway-cdk/slipway/pkg/runlog/dynamo"
-	"github.com/slipway-cdk/slipway/pkg/secret"
+	"github.com/slipway-cdk/slipway/pkg/aws/macro"
+	"github.com/slipway-cdk/slipway/pkg/controlplane/notify"
+	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/wiring"
+	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/store/objectstore/s3store"
+	"github.com/slipway-cdk/slipway/pkg/store/runlog/dynamo"
+	"github.com/slipway-cdk/slipway/pkg/store/secret"
 )
 
 // Plane is the deployment engine, connected to the control plane's AWS services. It is safe for concurrent use. Each Lambda function
@@ -74,8 +74,8 @@ func Stores(cfg aws.Config, env Environment, logger *slog.Logger) *Plane {
 // uploads may be nil.
 func newPlane(cfg aws.Config, env Environment, logger *slog.Logger, uploads func(*run.Engine) wiring.Uploads) *Plane {
 	clk := clock.Real{}
-	bucket := s3.NewClient(cfg, env.StateBucketRegion)
-	objects := &s3.Store{Client: bucket, Bucket: env.StateBucket, Owner: env.Account(), Clock: clk}
+	bucket := s3store.NewClient(cfg, env.StateBucketRegion)
+	objects := &s3store.Store{Client: bucket, Bucket: env.StateBucket, Owner: env.Account(), Clock: clk}
 	log := &dynamo.Store{Client: dynamodb.NewFromConfig(cfg), Table: env.TableName, Objects: objects, Clock: clk, Retention: env.JournalRetention}
 	machine := executions{client: sfn.NewFromConfig(cfg), env: env}
 	var sealer secret.Sealer

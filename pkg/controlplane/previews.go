@@ -5,8 +5,8 @@ import (
 	"context"
 	"encoding/json"
 
-	"github.com/slipway-cdk/slipway/internal/feature/schedule"
-	"github.com/slipway-cdk/slipway/internal/util/texts"
+	"github.com/slipway-cdk/slipway/pkg/controlplane/schedule"
+	"github.com/slipway-cdk/slipway/pkg/lib/texts"
 )
 
 // FailedCleanupsMetric counts the previews (temporary groups of stacks) that have expired but could not be destroyed. The scheduled

@@ -8,9 +8,9 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 
-	"github.com/slipway-cdk/slipway/internal/aws/connections"
-	"github.com/slipway-cdk/slipway/internal/feature/responsestore"
-	"github.com/slipway-cdk/slipway/pkg/provider/custom"
+	"github.com/slipway-cdk/slipway/pkg/accounts/responsestore"
+	"github.com/slipway-cdk/slipway/pkg/aws/connections"
+	"github.com/slipway-cdk/slipway/pkg/providers/custom"
 )
 
 // Serve is the entry point of a Lambda function. It serves invocations until Lambda ends the process.

@@ -11,7 +11,7 @@ import (
 	sdk "github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/aws/aws-sdk-go-v2/service/sts"
 
-	"github.com/slipway-cdk/slipway/pkg/provider/custom"
+	"github.com/slipway-cdk/slipway/pkg/providers/custom"
 )
 
 // responseSession is how long a custom resource's response URL is valid. One hour is the maximum time that a custom resource's handler may

@@ -3,9 +3,9 @@ package controlplane
 import (
 	"context"
 
-	"github.com/slipway-cdk/slipway/internal/aws/descriptor"
-	"github.com/slipway-cdk/slipway/internal/feature/accounts"
-	"github.com/slipway-cdk/slipway/pkg/iampolicy"
+	"github.com/slipway-cdk/slipway/pkg/accounts"
+	"github.com/slipway-cdk/slipway/pkg/accounts/descriptor"
+	"github.com/slipway-cdk/slipway/pkg/aws/iampolicy"
 )
 
 // This file re-exports identifiers that are shared with the CLI. They are defined in internal packages so that the CLI does not import the

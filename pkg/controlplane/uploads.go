@@ -3,11 +3,11 @@ package controlplane
 import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 
-	"github.com/slipway-cdk/slipway/internal/feature/accounts"
-	"github.com/slipway-cdk/slipway/pkg/admission"
-	"github.com/slipway-cdk/slipway/pkg/internal/wiring"
-	"github.com/slipway-cdk/slipway/pkg/objectstore/s3"
-	"github.com/slipway-cdk/slipway/pkg/run"
+	"github.com/slipway-cdk/slipway/pkg/accounts"
+	"github.com/slipway-cdk/slipway/pkg/controlplane/admission"
+	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/wiring"
+	"github.com/slipway-cdk/slipway/pkg/store/objectstore/s3store"
 )
 
 // connectUploads returns a function that connects the deployment engine to the bucket to which users upload cloud assemblies. The engine
@@ -18,7 +18,7 @@ func connectUploads(cfg aws.Config, env Environment, reach *Accounts) func(*run.
 		return nil
 	}
 	return func(e *run.Engine) wiring.Uploads {
-		bucket := s3.NewClient(cfg, "")
+		bucket := s3store.NewClient(cfg, "")
 		admitter := &admission.Desk{
 			Engine: e, Bucket: bucket, Name: env.UploadsBucket, Account: env.Account(), Region: cfg.Region, OwnStorage: env.OwnStorage,
 			Reports: &admission.Reports{API: bucket, Bucket: env.UploadsBucket, Account: env.Account()},

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/slipway-cdk/slipway/internal/util/collections"
+	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 )
 
 // Awaited returns the groups of running operations that other operations are waiting for. For example, if C waits only for A and B, and

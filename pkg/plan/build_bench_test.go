@@ -3,7 +3,7 @@ package plan
 import (
 	"testing"
 
-	"github.com/slipway-cdk/slipway/pkg/diff"
+	"github.com/slipway-cdk/slipway/pkg/plan/diff"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
 

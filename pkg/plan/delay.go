@@ -3,7 +3,7 @@ package plan
 import (
 	"time"
 
-	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
+	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 

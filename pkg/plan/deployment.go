@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/slipway-cdk/slipway/internal/model/assetname"
+	"github.com/slipway-cdk/slipway/pkg/asset/assetname"
 )
 
 // DeploymentInput is what a deployment's plan is built from.

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/slipway-cdk/slipway/pkg/diff"
+	"github.com/slipway-cdk/slipway/pkg/plan/diff"
 )
 
 // FirstSuffix ends the ID of an operation that deletes a resource in the forward phase, because another change has to wait for that. If the

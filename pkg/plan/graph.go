@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/slipway-cdk/slipway/pkg/graph"
+	"github.com/slipway-cdk/slipway/pkg/plan/graph"
 )
 
 // graph returns the plan as a graph. The nodes are its operations in plan order, and the edges come from DependsOn and After.

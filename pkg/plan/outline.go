@@ -1,7 +1,7 @@
 package plan
 
 import (
-	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 )
 
 // Outline lists the operations that would apply a stack's changes. It also has digests of the inputs that the changes were computed from.

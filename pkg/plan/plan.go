@@ -15,7 +15,7 @@
 package plan
 
 import (
-	"github.com/slipway-cdk/slipway/pkg/diff"
+	"github.com/slipway-cdk/slipway/pkg/plan/diff"
 )
 
 // OperationKind says what an operation works on.

@@ -3,7 +3,7 @@ package plan
 import (
 	"context"
 
-	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 )
 
 // Policy is a rule that the plan of every stack has to meet.

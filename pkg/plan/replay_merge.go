@@ -4,12 +4,12 @@ import (
 	"reflect"
 	"slices"
 
-	"github.com/slipway-cdk/slipway/internal/model/customresource"
-	"github.com/slipway-cdk/slipway/internal/model/physical"
-	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
-	"github.com/slipway-cdk/slipway/internal/model/unfinished"
-	"github.com/slipway-cdk/slipway/internal/util/collections"
+	"github.com/slipway-cdk/slipway/pkg/lib/collections"
+	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/state"
+	"github.com/slipway-cdk/slipway/pkg/state/customresource"
+	"github.com/slipway-cdk/slipway/pkg/state/physical"
+	"github.com/slipway-cdk/slipway/pkg/state/unfinished"
 )
 
 // A rollback returns to the state before the journal's oldest segment, and deploys no version in between where it can avoid that. This file

@@ -11,7 +11,7 @@ import (
 	units "go.starlark.net/lib/time"
 	"go.starlark.net/starlark"
 
-	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
+	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
 )
 
 const (

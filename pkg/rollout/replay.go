@@ -7,7 +7,7 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/slipway-cdk/slipway/pkg/format"
+	"github.com/slipway-cdk/slipway/pkg/lib/format"
 )
 
 // Record is a saved call from a rollout's Starlark code to its Host, with the call's result. A rollout resumes by replaying these.

@@ -12,7 +12,7 @@ import (
 	"go.starlark.net/starlark"
 )
 
-// toValue converts a JSON value, as pkg/format decodes it, to a Starlark value. The keys of objects are sorted.
+// toValue converts a JSON value, as pkg/lib/format decodes it, to a Starlark value. The keys of objects are sorted.
 func toValue(v any) (starlark.Value, error) {
 	switch v := v.(type) {
 	case nil:

@@ -4,7 +4,7 @@ import (
 	"context"
 	"database/sql"
 
-	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
+	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 )
 
 // running returns the progress of the operation that a resource is busy with, or a zero event.

@@ -3,7 +3,7 @@ package sandbox
 import (
 	"testing"
 
-	"github.com/slipway-cdk/slipway/pkg/schema"
+	"github.com/slipway-cdk/slipway/pkg/resource/schema"
 )
 
 func TestChildrenOfDifferentParentsHaveDifferentARNs(t *testing.T) {

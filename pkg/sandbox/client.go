@@ -13,7 +13,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/slipway-cdk/slipway/pkg/format"
+	"github.com/slipway-cdk/slipway/pkg/lib/format"
 )
 
 // Client calls the sandbox (the simulated AWS) at Endpoint, for one account and region. It uses the sandbox's direct API, which stands in

@@ -15,7 +15,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/outsidedata"
 	"github.com/slipway-cdk/slipway/internal/testsupport/sample"
-	"github.com/slipway-cdk/slipway/pkg/schema"
+	"github.com/slipway-cdk/slipway/pkg/resource/schema"
 )
 
 // The sandbox must not be stricter than AWS. The test deploys real templates twice, in dependency order, and checks that no resource is

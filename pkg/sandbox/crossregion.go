@@ -4,7 +4,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
+	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
 )
 
 // With crossRegionReferences, the CDK passes values through SSM parameters in the consumer's region. The sandbox does what the two

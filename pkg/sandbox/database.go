@@ -10,9 +10,8 @@ import (
 
 	_ "modernc.org/sqlite" // the database/sql driver "sqlite"
 
-	"github.com/slipway-cdk/slipway/internal/util/fileurl"
-	"github.com/slipway-cdk/slipway/pkg/localdb"
-	"github.com/slipway-cdk/slipway/pkg/localdir"
+	"github.com/slipway-cdk/slipway/pkg/store/localdb"
+	"github.com/slipway-cdk/slipway/pkg/store/localdir"
 )
 
 // DatabaseName is the file that Open creates in its directory.
@@ -96,7 +95,7 @@ func openDatabase(ctx context.Context, dir string) (*database, error) {
 		return nil, fmt.Errorf("creating the sandbox database: %w", err)
 	}
 	const pragmas = "?_pragma=busy_timeout(20000)&_pragma=journal_mode(WAL)&_pragma=synchronous(NORMAL)&_pragma=temp_store(MEMORY)"
-	name := fileurl.Of(file) + pragmas
+	name := localdb.FileURL(file) + pragmas
 	// Only the writing connection gets a large cache, because every write invalidates the readers' caches. WAL checkpoints are also made
 	// less frequent. Random keys spread the writes across many index pages, and frequent checkpoints would copy the same page many times.
 	write, err := sql.Open("sqlite", name+"&_pragma=cache_size(-12000)&_pragma=wal_autocheckpoint(8000)")

@@ -5,7 +5,7 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
+	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
 )
 
 // Some of the CDK's custom resource handlers remove the contents of a store. The sandbox does what their code does (aws-cdk-lib 2.278,

@@ -9,10 +9,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/slipway-cdk/slipway/internal/model/madeup"
-	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
-	"github.com/slipway-cdk/slipway/internal/util/lazy"
-	"github.com/slipway-cdk/slipway/pkg/schema"
+	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
+	"github.com/slipway-cdk/slipway/pkg/lib/lazy"
+	"github.com/slipway-cdk/slipway/pkg/resource/madeup"
+	"github.com/slipway-cdk/slipway/pkg/resource/schema"
 )
 
 // Refusal is the error for a request that is rejected before an operation starts, like Cloud Control's exceptions. Code is AWS's error

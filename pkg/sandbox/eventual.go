@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/slipway-cdk/slipway/pkg/eventual"
+	"github.com/slipway-cdk/slipway/pkg/sandbox/eventual"
 )
 
 // recordWrite records the time of a create (eventual.Made) or an update (eventual.Granted), to simulate eventual consistency. Some

@@ -10,8 +10,8 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"github.com/slipway-cdk/slipway/internal/model/madeup"
-	"github.com/slipway-cdk/slipway/pkg/schema"
+	"github.com/slipway-cdk/slipway/pkg/resource/madeup"
+	"github.com/slipway-cdk/slipway/pkg/resource/schema"
 )
 
 // fallback makes up a value for a property that has no rule in shapes.txt, the table of AWS's ID and attribute formats. The value is based

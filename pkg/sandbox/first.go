@@ -5,7 +5,7 @@ import (
 	"database/sql"
 	"errors"
 
-	"github.com/slipway-cdk/slipway/pkg/localdb"
+	"github.com/slipway-cdk/slipway/pkg/store/localdb"
 )
 
 // connectAndPrepare returns a connection after creating any missing tables. Switching a new file to WAL needs an exclusive lock, and SQLite does

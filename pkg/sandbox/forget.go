@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/slipway-cdk/slipway/pkg/format"
+	"github.com/slipway-cdk/slipway/pkg/lib/format"
 )
 
 // This file has what AWS forgets with a resource, apart from the rules "owns" of relations.txt. None of it comes back when a resource of the

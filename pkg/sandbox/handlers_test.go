@@ -6,10 +6,10 @@ import (
 
 	cctypes "github.com/aws/aws-sdk-go-v2/service/cloudcontrol/types"
 
-	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
-	"github.com/slipway-cdk/slipway/pkg/format"
-	"github.com/slipway-cdk/slipway/pkg/provider"
-	cc "github.com/slipway-cdk/slipway/pkg/provider/cloudcontrol"
+	"github.com/slipway-cdk/slipway/pkg/lib/format"
+	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
+	cc "github.com/slipway-cdk/slipway/pkg/providers/cloudcontrol"
+	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 )
 
 const versionARN = "arn:aws:states:us-east-1:123456789012:stateMachine:m:1"

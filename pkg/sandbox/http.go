@@ -8,8 +8,8 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/slipway-cdk/slipway/internal/model/schemacache"
-	"github.com/slipway-cdk/slipway/pkg/format"
+	"github.com/slipway-cdk/slipway/pkg/lib/format"
+	"github.com/slipway-cdk/slipway/pkg/resource/schemacache"
 )
 
 // The header names of the two protocols. A request selects the direct API with a dedicated header, and its operation name starts with

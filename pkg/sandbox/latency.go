@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
+	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 )
 
 // route says which API a request uses: Cloud Control, a service's own API, or a custom resource's handler. The simulated latency depends on

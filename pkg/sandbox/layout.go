@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"path/filepath"
 
-	"github.com/slipway-cdk/slipway/pkg/localdb"
+	"github.com/slipway-cdk/slipway/pkg/store/localdb"
 )
 
 // layout has the application ID and the schema version that are stored in the database file to identify it. Files from the first releases

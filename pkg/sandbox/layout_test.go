@@ -13,7 +13,7 @@ import (
 
 	cctypes "github.com/aws/aws-sdk-go-v2/service/cloudcontrol/types"
 
-	"github.com/slipway-cdk/slipway/pkg/format"
+	"github.com/slipway-cdk/slipway/pkg/lib/format"
 )
 
 // run executes statements on the database of a directory and closes it.

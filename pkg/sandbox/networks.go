@@ -4,8 +4,8 @@ import (
 	"database/sql"
 	"net/netip"
 
-	"github.com/slipway-cdk/slipway/internal/model/madeup"
-	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
+	"github.com/slipway-cdk/slipway/pkg/resource/madeup"
+	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 )
 
 // checkCIDR validates the CIDR block of a new VPC or subnet as EC2 does. The size must be valid, and a subnet must lie within its VPC

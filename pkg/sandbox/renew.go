@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/slipway-cdk/slipway/pkg/schema"
+	"github.com/slipway-cdk/slipway/pkg/resource/schema"
 )
 
 // renew refreshes the generated attributes that the schema says change with this update. A version number is incremented. Any other such

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/slipway-cdk/slipway/pkg/schema"
+	"github.com/slipway-cdk/slipway/pkg/resource/schema"
 )
 
 // resourceRow is one simulated resource as the database stores it. It includes the write-only properties, which reads don't return.

@@ -7,9 +7,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/slipway-cdk/slipway/pkg/intrinsic"
-	"github.com/slipway-cdk/slipway/pkg/schema"
+	"github.com/slipway-cdk/slipway/pkg/resource/schema"
 	"github.com/slipway-cdk/slipway/pkg/template"
+	"github.com/slipway-cdk/slipway/pkg/template/intrinsic"
 )
 
 // attributeMismatch evaluates Ref and every Fn::GetAtt of a sandbox resource. It describes the first value that differs from the sandbox's, or

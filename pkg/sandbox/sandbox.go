@@ -13,9 +13,9 @@ import (
 	"sync"
 	"time"
 
-	"github.com/slipway-cdk/slipway/internal/util/collections"
-	"github.com/slipway-cdk/slipway/pkg/clock"
-	"github.com/slipway-cdk/slipway/pkg/schema"
+	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/lib/collections"
+	"github.com/slipway-cdk/slipway/pkg/resource/schema"
 )
 
 // Options configures a sandbox. With the zero value, operations are instant, the clock is real and IDs are random.

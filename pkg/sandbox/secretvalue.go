@@ -9,7 +9,7 @@ import (
 
 	"github.com/google/uuid"
 
-	"github.com/slipway-cdk/slipway/internal/model/madeup"
+	"github.com/slipway-cdk/slipway/pkg/resource/madeup"
 )
 
 // secretType is the type of a secret of Secrets Manager.

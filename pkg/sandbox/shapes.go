@@ -10,8 +10,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/slipway-cdk/slipway/internal/model/partition"
-	"github.com/slipway-cdk/slipway/pkg/schema"
+	"github.com/slipway-cdk/slipway/pkg/resource/partition"
+	"github.com/slipway-cdk/slipway/pkg/resource/schema"
 )
 
 //go:embed shapes.txt

@@ -12,7 +12,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"github.com/slipway-cdk/slipway/pkg/schema"
+	"github.com/slipway-cdk/slipway/pkg/resource/schema"
 )
 
 // Every type and property path in shapes.txt must exist in the schema. Otherwise a rule with a misspelled name would go unnoticed.

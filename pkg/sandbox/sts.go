@@ -6,7 +6,7 @@ import (
 	"net/http"
 	"net/url"
 
-	"github.com/slipway-cdk/slipway/internal/model/partition"
+	"github.com/slipway-cdk/slipway/pkg/resource/partition"
 )
 
 // sts serves GetCallerIdentity in the AWS query protocol

@@ -3,8 +3,8 @@ package sandbox
 import (
 	"maps"
 
-	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
-	"github.com/slipway-cdk/slipway/pkg/schema"
+	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
+	"github.com/slipway-cdk/slipway/pkg/resource/schema"
 )
 
 // DynamoDB has one kind of table, which two resource types describe. They share their names, and either can read and change a table that

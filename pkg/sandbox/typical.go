@@ -4,7 +4,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 )
 
 var embeddedLatencies = sync.OnceValue(func() latencies {

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 )
 
 func TestAFullWaitTakesThePredictedTime(t *testing.T) {

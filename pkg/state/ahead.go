@@ -3,8 +3,8 @@ package state
 import (
 	"context"
 
-	"github.com/slipway-cdk/slipway/internal/model/layout"
-	"github.com/slipway-cdk/slipway/pkg/objectstore/ahead"
+	"github.com/slipway-cdk/slipway/pkg/store/layout"
+	"github.com/slipway-cdk/slipway/pkg/store/objectstore/ahead"
 )
 
 // AheadOfPlan prefetches the files that the planner reads for a stack. It does nothing if the store can't prefetch.

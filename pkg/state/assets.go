@@ -7,8 +7,8 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/slipway-cdk/slipway/internal/model/layout"
-	"github.com/slipway-cdk/slipway/pkg/objectstore"
+	"github.com/slipway-cdk/slipway/pkg/store/layout"
+	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 )
 
 // AssetUse lists the assets that a stack uses, by object key or image tag, so that `slipway gc` keeps them. It is stored in the sidecar,

@@ -3,8 +3,8 @@ package state
 import (
 	"encoding/json"
 
-	"github.com/slipway-cdk/slipway/internal/util/collections"
-	"github.com/slipway-cdk/slipway/pkg/format"
+	"github.com/slipway-cdk/slipway/pkg/lib/collections"
+	"github.com/slipway-cdk/slipway/pkg/lib/format"
 )
 
 // constructPath is the field in which cdkd stores aws:cdk:path, for display.

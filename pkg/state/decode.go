@@ -7,9 +7,9 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
-	"github.com/slipway-cdk/slipway/pkg/diag"
-	"github.com/slipway-cdk/slipway/pkg/format"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/lib/format"
+	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
 )
 
 // Decode reads state.json. It accepts versions 1 to NewestVersion and files without a version. For other versions it returns a

@@ -9,7 +9,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/slipway-cdk/slipway/pkg/objectstore"
+	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 )
 
 func sampleRun(i int) (events []DeploymentEvent, run DeploymentRun) {

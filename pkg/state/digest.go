@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/slipway-cdk/slipway/pkg/format"
+	"github.com/slipway-cdk/slipway/pkg/lib/format"
 )
 
 // Digest returns the SHA-256 of the state's content, in hex. It hashes the JSON encoding with sorted keys, and leaves out the fields

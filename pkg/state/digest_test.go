@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/slipway-cdk/slipway/pkg/format"
+	"github.com/slipway-cdk/slipway/pkg/lib/format"
 )
 
 // The digest must not change between releases, because stacks have stored digests that earlier releases computed. Those releases encoded

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"unicode"
 
-	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 )
 
 // Errors that callers handle.

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/slipway-cdk/slipway/internal/util/lazy"
+	"github.com/slipway-cdk/slipway/pkg/lib/lazy"
 )
 
 // ExportOwners returns the other stacks that export these names in the same region and account as the stack "self". It looks up each name

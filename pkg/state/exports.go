@@ -7,9 +7,8 @@ import (
 	"fmt"
 	"sort"
 
-	"github.com/slipway-cdk/slipway/internal/util/storecall"
-	"github.com/slipway-cdk/slipway/pkg/format"
-	"github.com/slipway-cdk/slipway/pkg/objectstore"
+	"github.com/slipway-cdk/slipway/pkg/lib/format"
+	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 )
 
 // IndexVersion is the format version of the exports index and of the deployments index. Files with a higher version are rejected.
@@ -168,8 +167,8 @@ func (s *Store) changeExports(ctx context.Context, region string, known Ref, cha
 }
 
 // index returns an index of exports or deployments for an update.
-func (s *Store) index(key string) storecall.Shared {
-	return storecall.Shared{Store: s.Objects, Key: key, Clock: s.Clock, Attempts: indexAttempts}
+func (s *Store) index(key string) objectstore.Shared {
+	return objectstore.Shared{Store: s.Objects, Key: key, Clock: s.Clock, Attempts: indexAttempts}
 }
 
 // LookupExport finds an export among all stacks.

@@ -3,7 +3,7 @@ package state
 import (
 	"cmp"
 
-	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 )
 
 // Handover marks the state of a stack that is being migrated from or to CloudFormation. During the migration, both Slipway and

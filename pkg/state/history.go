@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/slipway-cdk/slipway/internal/model/layout"
+	"github.com/slipway-cdk/slipway/pkg/store/layout"
 )
 
 // Stored returns the raw bytes of a stack's state without validating them, or ErrNotFound.

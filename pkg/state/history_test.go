@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/slipway-cdk/slipway/internal/model/layout"
+	"github.com/slipway-cdk/slipway/pkg/store/layout"
 )
 
 func TestStoredReturnsEvenDamagedState(t *testing.T) {

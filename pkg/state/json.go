@@ -13,7 +13,7 @@ import (
 
 	"github.com/tidwall/gjson"
 
-	"github.com/slipway-cdk/slipway/pkg/format"
+	"github.com/slipway-cdk/slipway/pkg/lib/format"
 )
 
 // pretty encodes v as cdkd writes its files: two spaces of indent, no trailing newline (docs/maintainers/state-format.md#state-file).

@@ -11,8 +11,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/slipway-cdk/slipway/internal/model/layout"
-	"github.com/slipway-cdk/slipway/pkg/objectstore"
+	"github.com/slipway-cdk/slipway/pkg/store/layout"
+	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 )
 
 // LockTTL is how long a lock is valid after it is acquired or renewed (docs/maintainers/state-format.md#lock).

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/slipway-cdk/slipway/pkg/format"
+	"github.com/slipway-cdk/slipway/pkg/lib/format"
 )
 
 // This file decodes the fields that were added in format versions after SchemaVersion. An invalid value in these fields is an error, just

@@ -3,7 +3,7 @@ package state
 import (
 	"encoding/json"
 
-	"github.com/slipway-cdk/slipway/internal/util/collections"
+	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 )
 
 // refField is the field of a resource's entry that has the value of its Ref.

@@ -5,9 +5,9 @@ import (
 	"reflect"
 	"slices"
 
-	"github.com/slipway-cdk/slipway/internal/util/collections"
-	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
-	"github.com/slipway-cdk/slipway/pkg/format"
+	"github.com/slipway-cdk/slipway/pkg/lib/collections"
+	"github.com/slipway-cdk/slipway/pkg/lib/format"
+	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
 )
 
 // Resolved pairs a string such as "{{resolve:ssm:/app/port}}", in a property or an output, with the value that it had when it was deployed.

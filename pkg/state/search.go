@@ -8,15 +8,15 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/slipway-cdk/slipway/internal/util/storecall"
-	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 )
 
 // SearchCache remembers what the searches for exports and their readers have found in each state file. Every search still lists the
 // bucket, and reads each file whose ETag is not the remembered one. The cache therefore never hides a write that has preceded the search.
 // The zero value is ready to use, and safe for concurrent use.
 type SearchCache struct {
-	files storecall.ByETag[searchedFile, scanned]
+	files objectstore.ByETag[searchedFile, scanned]
 }
 
 type searchedFile struct {

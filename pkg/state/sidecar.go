@@ -6,7 +6,7 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/slipway-cdk/slipway/pkg/objectstore"
+	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 )
 
 // SidecarVersion is the version of sidecar.json that Slipway writes and the highest that it reads.

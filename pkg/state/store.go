@@ -8,11 +8,10 @@ import (
 	"sort"
 	"strings"
 
-	"github.com/slipway-cdk/slipway/internal/model/layout"
-	"github.com/slipway-cdk/slipway/internal/util/storecall"
-	"github.com/slipway-cdk/slipway/pkg/clock"
-	"github.com/slipway-cdk/slipway/pkg/diag"
-	"github.com/slipway-cdk/slipway/pkg/objectstore"
+	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/store/layout"
+	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 )
 
 // DefaultPrefix is the default key prefix of the files that Slipway shares with cdkd, another tool that deploys CDK apps.
@@ -340,5 +339,5 @@ func (s *Store) ListWithETags(ctx context.Context) ([]Ref, map[Ref]string, error
 // listFiles lists the S3 objects of this store's stacks. It leaves out the event files of past deploys, and the stacks of other accounts.
 func (s *Store) listFiles(ctx context.Context) ([]objectstore.Info, error) {
 	base := s.prefix() + "/"
-	return storecall.List(ctx, s.Objects, base, storecall.Bounds{Folders: []string{base + AccountsFolder + "/"}, Delimiter: layout.HistoryDelimiter})
+	return objectstore.List(ctx, s.Objects, base, objectstore.Bounds{Folders: []string{base + AccountsFolder + "/"}, Delimiter: layout.HistoryDelimiter})
 }

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 )
 
 // ownVersion is the format version of four files: the sidecar, the rollback journal, the exports index and the deployments index.

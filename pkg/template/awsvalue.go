@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/slipway-cdk/slipway/internal/util/lazy"
-	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/lib/lazy"
 )
 
 // awsValue describes the format of the values of an AWS-specific parameter type, such as AWS::EC2::VPC::Id. CloudFormation checks that such

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
+	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
 )
 
 // checker walks one value in a template. It reports malformed intrinsic functions, and references to names that are not defined.

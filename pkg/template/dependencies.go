@@ -3,7 +3,7 @@ package template
 import (
 	"slices"
 
-	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
+	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 )
 
 // Live reports whether the template has a resource with this logical ID, and the resource's Condition, if any, is true. The conditions map

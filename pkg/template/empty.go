@@ -3,8 +3,8 @@ package template
 import (
 	"encoding/json"
 
-	"github.com/slipway-cdk/slipway/internal/model/codes"
-	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 )
 
 // IsEmpty reports whether Parse rejects a template only because it has no resources. The CDK writes such a template for a stack without

@@ -10,7 +10,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"pgregory.net/rapid"
 
-	"github.com/slipway-cdk/slipway/pkg/graph"
+	"github.com/slipway-cdk/slipway/pkg/plan/graph"
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
 

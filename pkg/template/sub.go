@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/slipway-cdk/slipway/internal/util/lazy"
+	"github.com/slipway-cdk/slipway/pkg/lib/lazy"
 )
 
 // SubPart is a piece of the body of Fn::Sub: literal text, or a placeholder.

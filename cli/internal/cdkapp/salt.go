@@ -1,8 +1,8 @@
 package cdkapp
 
 import (
-	"github.com/slipway-cdk/slipway/internal/core/stackgroup"
-	"github.com/slipway-cdk/slipway/pkg/synth"
+	"github.com/slipway-cdk/slipway/pkg/app/synth"
+	"github.com/slipway-cdk/slipway/pkg/engine/stackgroup"
 )
 
 // saltPreview makes the name of a preview the salt of its assets, unless a source of context sets a salt, even an empty one.

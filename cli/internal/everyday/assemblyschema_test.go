@@ -14,10 +14,10 @@ import (
 	"testing"
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/everydayapps"
-	"github.com/slipway-cdk/slipway/pkg/assembly"
+	"github.com/slipway-cdk/slipway/pkg/app/assembly"
 )
 
-const assemblyFields = "../../../pkg/assembly/testdata/fields.txt"
+const assemblyFields = "../../../pkg/app/assembly/testdata/fields.txt"
 
 func assemblySchema(t *testing.T) string {
 	return everydayapps.Project(t) + "/node_modules/@aws-cdk/cloud-assembly-schema"

@@ -20,9 +20,9 @@ import (
 	"sync"
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/slow"
-	"github.com/slipway-cdk/slipway/internal/util/collections"
-	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
-	"github.com/slipway-cdk/slipway/pkg/iampolicy"
+	"github.com/slipway-cdk/slipway/pkg/aws/iampolicy"
+	"github.com/slipway-cdk/slipway/pkg/lib/collections"
+	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
 )
 
 // This file works out which IAM action and resource an AWS request needs. The tests use that to check the policies that Slipway prints, so
@@ -32,7 +32,7 @@ import (
 // pythonFile returns the content of a file from the emulators' Python packages. If several files match the pattern, it uses the last
 // match.
 func pythonFile(pattern string) []byte {
-	found := must(filepath.Glob("../../../pkg/emulators/.venv/lib/python*/site-packages/" + pattern))
+	found := must(filepath.Glob("../../../internal/emulators/.venv/lib/python*/site-packages/" + pattern))
 	return must(os.ReadFile(found[len(found)-1]))
 }
 

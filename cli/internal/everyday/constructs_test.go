@@ -13,7 +13,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/emulated"
 	"github.com/slipway-cdk/slipway/internal/testsupport/everydayapps"
-	"github.com/slipway-cdk/slipway/pkg/assembly"
+	"github.com/slipway-cdk/slipway/pkg/app/assembly"
 )
 
 // terminal runs programs with the real clock in a test account's directory. The programs can reach only that account's emulator.

@@ -37,7 +37,7 @@ func (e *emulators) url(t *testing.T, name string) string {
 		t.Fatal(err)
 	}
 	dir := e.t.TempDir()
-	server := exec.Command("../../../pkg/emulators/.venv/bin/python", "../../../pkg/emulators/bridge/launch_"+name+".py")
+	server := exec.Command("../../../internal/emulators/.venv/bin/python", "../../../internal/emulators/bridge/launch_"+name+".py")
 	violations := filepath.Join(dir, "violations")
 	server.Env = []string{
 		"PATH=" + os.Getenv("PATH"), "HOME=" + dir, "TMPDIR=" + dir, "AWS_EC2_METADATA_DISABLED=true", "SLIPWAY_TEST_VIOLATIONS=" + violations,
@@ -54,7 +54,7 @@ func (e *emulators) url(t *testing.T, name string) string {
 	defer log.Close()
 	server.Stdout, server.Stderr = log, log
 	if err := server.Start(); err != nil {
-		t.Fatalf("starting %s, which pkg/emulators/python.sh installs: %v", name, err)
+		t.Fatalf("starting %s, which internal/emulators/python.sh installs: %v", name, err)
 	}
 	ended := make(chan struct{})
 	go func() {
@@ -86,7 +86,7 @@ func (e *emulators) url(t *testing.T, name string) string {
 // logs returns the directory for this package's log files. They hold the emulators' output, and each app's commands and AWS calls.
 func logs(t *testing.T) string {
 	t.Helper()
-	dir := must(filepath.Abs("../../../pkg/emulators/logs/everyday"))
+	dir := must(filepath.Abs("../../../internal/emulators/logs/everyday"))
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		t.Fatal(err)
 	}

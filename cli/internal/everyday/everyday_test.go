@@ -24,7 +24,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/testsupport/everydayapps"
 	"github.com/slipway-cdk/slipway/internal/testsupport/golden"
 	"github.com/slipway-cdk/slipway/internal/testsupport/planlaws"
-	"github.com/slipway-cdk/slipway/pkg/direct"
+	"github.com/slipway-cdk/slipway/pkg/mode/direct"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 )
 

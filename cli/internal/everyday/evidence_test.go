@@ -16,9 +16,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/emulators/faultproxy"
 	"github.com/slipway-cdk/slipway/internal/testsupport/slow"
 	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
-	"github.com/slipway-cdk/slipway/pkg/emulators/faultproxy"
 )
 
 // TestAFailureShowsTheLogOfItsHandler deploys a custom resource whose handler crashes. A proxy simulates Lambda and CloudWatch Logs.

@@ -14,7 +14,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/everydayapps"
 	"github.com/slipway-cdk/slipway/internal/testsupport/golden"
-	"github.com/slipway-cdk/slipway/pkg/schema"
+	"github.com/slipway-cdk/slipway/pkg/resource/schema"
 )
 
 // The tests of this file need no emulator. `make test-newest-cdk` runs them on the newest CDK, with those of the CLI's flags and of the

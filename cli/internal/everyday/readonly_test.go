@@ -11,11 +11,11 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/internal/emulators/faultproxy"
 	"github.com/slipway-cdk/slipway/internal/testsupport/diffrole"
 	"github.com/slipway-cdk/slipway/internal/testsupport/slow"
-	"github.com/slipway-cdk/slipway/internal/util/collections"
-	"github.com/slipway-cdk/slipway/pkg/emulators/faultproxy"
-	"github.com/slipway-cdk/slipway/pkg/iampolicy"
+	"github.com/slipway-cdk/slipway/pkg/aws/iampolicy"
+	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 )
 
 // These are the files in which diff and deploy show their plans.

@@ -15,9 +15,9 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 
+	"github.com/slipway-cdk/slipway/internal/emulators/faultproxy"
 	"github.com/slipway-cdk/slipway/internal/testsupport/slow"
 	"github.com/slipway-cdk/slipway/internal/testsupport/standins/cloudcontrol"
-	"github.com/slipway-cdk/slipway/pkg/emulators/faultproxy"
 )
 
 type object = map[string]any

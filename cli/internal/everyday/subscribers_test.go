@@ -107,7 +107,7 @@ func (h *notificationsHandler) ServeHTTP(w http.ResponseWriter, r *http.Request)
 		return
 	}
 	h.invoked.Add(1)
-	python := exec.CommandContext(h.t.Context(), must(filepath.Abs("../../../pkg/emulators/.venv/bin/python")), "-B", "-c", invokeHandler)
+	python := exec.CommandContext(h.t.Context(), must(filepath.Abs("../../../internal/emulators/.venv/bin/python")), "-B", "-c", invokeHandler)
 	python.Dir = filepath.Join(everydayapps.Project(h.t), "node_modules/aws-cdk-lib/custom-resource-handlers/dist/aws-s3/notifications-resource-handler")
 	python.Env = append(emulated.Environment(h.dir, h.emulator, h.id), "AWS_DEFAULT_REGION="+region)
 	python.Stdin = bytes.NewReader(c.Body)

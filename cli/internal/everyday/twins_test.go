@@ -8,7 +8,7 @@ import (
 	"maps"
 	"os"
 
-	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 const (

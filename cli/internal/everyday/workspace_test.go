@@ -16,12 +16,12 @@ import (
 	"testing"
 	"time"
 
-	"github.com/slipway-cdk/slipway/internal/model/moves"
-	"github.com/slipway-cdk/slipway/pkg/clock"
-	"github.com/slipway-cdk/slipway/pkg/localdb"
-	"github.com/slipway-cdk/slipway/pkg/localdir"
-	objects "github.com/slipway-cdk/slipway/pkg/objectstore/local"
+	"github.com/slipway-cdk/slipway/pkg/lib/clock"
 	"github.com/slipway-cdk/slipway/pkg/state"
+	"github.com/slipway-cdk/slipway/pkg/state/moves"
+	"github.com/slipway-cdk/slipway/pkg/store/localdb"
+	"github.com/slipway-cdk/slipway/pkg/store/localdir"
+	objects "github.com/slipway-cdk/slipway/pkg/store/objectstore/sqlitestore"
 )
 
 // workspace is a project directory with a sandbox, in which a test runs commands as a user would type them.

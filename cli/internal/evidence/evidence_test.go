@@ -15,12 +15,12 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/credentials"
 
-	"github.com/slipway-cdk/slipway/internal/feature/diagnosis"
-	"github.com/slipway-cdk/slipway/internal/feature/functionlogs"
-	"github.com/slipway-cdk/slipway/internal/feature/functionlogs/cloudwatch"
-	"github.com/slipway-cdk/slipway/pkg/clock"
-	"github.com/slipway-cdk/slipway/pkg/run/acting"
-	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/engine/acting"
+	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/report/diagnosis"
+	"github.com/slipway-cdk/slipway/pkg/report/functionlogs"
+	"github.com/slipway-cdk/slipway/pkg/report/functionlogs/awslogs"
+	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // canned maps request substrings to response bodies. A request that contains none of the substrings is denied.
@@ -74,7 +74,7 @@ func TestFetch(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			cfg := configWith(test.responses)
 			logs := func(runlog.StackRef) functionlogs.Reader {
-				return cloudwatch.Reader(cfg, acting.Acting{}, clock.Real{})
+				return awslogs.Reader(cfg, acting.Acting{}, clock.Real{})
 			}
 			if got := fmt.Sprint(Fetch(t.Context(), cfg, logs, test.lead, nil)); got != test.want {
 				t.Errorf("got  %s\nwant %s", got, test.want)
@@ -104,7 +104,7 @@ func (busyGroup) Do(r *http.Request) (*http.Response, error) {
 }
 
 func TestTheEndOfAStreamIsFoundInABusyLogGroup(t *testing.T) {
-	read := cloudwatch.Reader(configWith(busyGroup{}), acting.Acting{}, clock.Real{})
+	read := awslogs.Reader(configWith(busyGroup{}), acting.Acting{}, clock.Real{})
 	e := endOfStream(t.Context(), read, "g", "stopped", time.Unix(100, 0), time.Unix(200, 0))
 	if got, want := fmt.Sprint(e), "{the log g, stream stopped [no database] }"; got != want {
 		t.Errorf("got  %s\nwant %s", got, want)

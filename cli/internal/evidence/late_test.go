@@ -10,8 +10,8 @@ import (
 
 	"github.com/aws/smithy-go"
 
-	"github.com/slipway-cdk/slipway/internal/feature/diagnosis"
-	"github.com/slipway-cdk/slipway/internal/feature/functionlogs"
+	"github.com/slipway-cdk/slipway/pkg/report/diagnosis"
+	"github.com/slipway-cdk/slipway/pkg/report/functionlogs"
 )
 
 // steppingClock advances only in Sleep.

@@ -4,9 +4,9 @@ import (
 	"context"
 
 	"github.com/slipway-cdk/slipway/cli/internal/cdkapp"
-	"github.com/slipway-cdk/slipway/internal/model/addrs"
-	"github.com/slipway-cdk/slipway/pkg/assembly"
-	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/app/assembly"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
+	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // Addresses finds the stacks and resources that a command line names. It runs the app only if an address needs that.

@@ -5,8 +5,8 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/slipway-cdk/slipway/internal/model/addrs"
-	"github.com/slipway-cdk/slipway/pkg/assembly"
+	"github.com/slipway-cdk/slipway/pkg/app/assembly"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 )
 
 // ToRollBack returns the stacks of some places that may have changes to revert. It also returns the names of the stacks that a glob or a

@@ -5,12 +5,11 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/slipway-cdk/slipway/internal/model/addrs"
-	"github.com/slipway-cdk/slipway/internal/model/stages"
-	"github.com/slipway-cdk/slipway/internal/util/collections"
-	"github.com/slipway-cdk/slipway/internal/util/texts"
-	"github.com/slipway-cdk/slipway/pkg/assembly"
-	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/app/assembly"
+	"github.com/slipway-cdk/slipway/pkg/lib/collections"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/lib/texts"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
 )
 
 // ExpandStages replaces each name of a Stage with the glob for its stacks, also in an exclusion. A name stays if a stack of the app or a
@@ -18,7 +17,7 @@ import (
 func (sel *Selector) ExpandStages(ctx context.Context, asm *assembly.Assembly, patterns []string) []string {
 	return collections.Map(patterns, func(pattern string) string {
 		name := strings.TrimPrefix(pattern, "!")
-		if glob := stages.Expand(asm.Stacks, pattern); glob != pattern && !sel.mayBeDeployed(ctx, addrs.Stack{Name: name}.DefaultName()) {
+		if glob := assembly.ExpandStage(asm.Stacks, pattern); glob != pattern && !sel.mayBeDeployed(ctx, addrs.Stack{Name: name}.DefaultName()) {
 			return glob
 		}
 		return pattern
@@ -27,7 +26,7 @@ func (sel *Selector) ExpandStages(ctx context.Context, asm *assembly.Assembly, p
 
 // RefuseStage returns the error of a command for one stack, if its argument is a Stage of the app.
 func RefuseStage(app []*assembly.Stack, name string) error {
-	inside := stages.Stacks(app, name)
+	inside := assembly.StacksOfStage(app, name)
 	if len(inside) == 0 {
 		return nil
 	}

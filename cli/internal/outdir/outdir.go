@@ -14,8 +14,8 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/slipway-cdk/slipway/internal/util/dirlock"
-	"github.com/slipway-cdk/slipway/pkg/clock"
+	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/lib/dirlock"
 )
 
 const pollInterval = 100 * time.Millisecond

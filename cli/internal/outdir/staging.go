@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/slipway-cdk/slipway/internal/util/collections"
+	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 )
 
 // Staging has the assets that a synthesis has added to a cloud assembly, until they are kept or discarded. The CDK never stages an asset

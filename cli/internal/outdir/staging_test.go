@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
-	"github.com/slipway-cdk/slipway/internal/util/collections"
+	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 )
 
 func TestOnlyNewAssetsThatWereNotKeptAreDiscarded(t *testing.T) {

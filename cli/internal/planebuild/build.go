@@ -14,11 +14,11 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/slipway-cdk/slipway/internal/feature/planepack"
-	"github.com/slipway-cdk/slipway/internal/util/child"
-	"github.com/slipway-cdk/slipway/internal/util/gobuild"
-	"github.com/slipway-cdk/slipway/internal/util/version"
-	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/lib/child"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/lib/version"
+	"github.com/slipway-cdk/slipway/pkg/setup/gobuild"
+	"github.com/slipway-cdk/slipway/pkg/setup/planepack"
 )
 
 // installPackageAdvice is the advice that is added to every build error.

@@ -14,7 +14,7 @@ import (
 	"golang.org/x/mod/sumdb/dirhash"
 	"golang.org/x/mod/zip"
 
-	"github.com/slipway-cdk/slipway/internal/util/version"
+	"github.com/slipway-cdk/slipway/pkg/lib/version"
 )
 
 // builtIn is the directory in which make has built the program. The linker sets it, because -trimpath removes the paths of the source files.

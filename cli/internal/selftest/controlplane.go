@@ -8,12 +8,12 @@ import (
 	"slices"
 	"time"
 
-	"github.com/slipway-cdk/slipway/internal/feature/delivery"
-	"github.com/slipway-cdk/slipway/internal/model/layout"
-	"github.com/slipway-cdk/slipway/pkg/doctor/finding"
-	"github.com/slipway-cdk/slipway/pkg/objectstore"
-	"github.com/slipway-cdk/slipway/pkg/objectstore/s3"
-	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/setup/delivery"
+	"github.com/slipway-cdk/slipway/pkg/setup/doctor/finding"
+	"github.com/slipway-cdk/slipway/pkg/store/layout"
+	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
+	"github.com/slipway-cdk/slipway/pkg/store/objectstore/s3store"
+	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 const (
@@ -33,7 +33,7 @@ type ControlPlane struct {
 	Test
 	Delivery delivery.Plane
 	// State is the control plane's S3 bucket for the state of stacks, and Uploads is its bucket for uploaded cloud assemblies.
-	State, Uploads *s3.Store
+	State, Uploads *s3store.Store
 	// Principal is the aws:userid of the person who runs the self-test.
 	Principal string
 }
@@ -119,7 +119,7 @@ func (t *ControlPlane) awaitSweep(ctx context.Context, deadline time.Time) findi
 	}
 }
 
-func erase(ctx context.Context, bucket *s3.Store, key string) error {
+func erase(ctx context.Context, bucket *s3store.Store, key string) error {
 	versions, err := bucket.Versions(ctx, key)
 	for _, v := range versions {
 		err = errors.Join(err, bucket.DeleteVersion(ctx, key, v.ID))

@@ -3,7 +3,7 @@ package signin
 import (
 	"github.com/aws/smithy-go"
 
-	"github.com/slipway-cdk/slipway/pkg/diag"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 )
 
 // Error reports that there are no valid credentials. It implements smithy.APIError, so that the deploy engine treats the request as

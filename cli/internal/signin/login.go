@@ -9,7 +9,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/credentials/logincreds"
 	sdk "github.com/aws/aws-sdk-go-v2/service/signin"
 
-	"github.com/slipway-cdk/slipway/internal/aws/awscall"
+	"github.com/slipway-cdk/slipway/pkg/aws/awscall"
 )
 
 // loginLifetime is how long the credentials of `aws login` last

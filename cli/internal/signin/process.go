@@ -8,7 +8,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/credentials/processcreds"
 
-	"github.com/slipway-cdk/slipway/internal/util/child"
+	"github.com/slipway-cdk/slipway/pkg/lib/child"
 )
 
 // processProvider returns a replacement for the SDK's provider of a credential_process, or nil if the credentials come from elsewhere. The

@@ -13,9 +13,9 @@ import (
 	"github.com/aws/aws-sdk-go-v2/credentials/processcreds"
 	"golang.org/x/sync/singleflight"
 
-	"github.com/slipway-cdk/slipway/internal/aws/awscall"
-	"github.com/slipway-cdk/slipway/internal/aws/connections"
-	"github.com/slipway-cdk/slipway/pkg/clock"
+	"github.com/slipway-cdk/slipway/pkg/aws/awscall"
+	"github.com/slipway-cdk/slipway/pkg/aws/connections"
+	"github.com/slipway-cdk/slipway/pkg/lib/clock"
 )
 
 const (

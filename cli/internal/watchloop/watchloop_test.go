@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/sample"
-	"github.com/slipway-cdk/slipway/pkg/filewatch"
+	"github.com/slipway-cdk/slipway/pkg/app/filewatch"
 )
 
 var errEnd = errors.New("the test has no more edits")

@@ -10,7 +10,7 @@ import (
 
 	"go.yaml.in/yaml/v4"
 
-	"github.com/slipway-cdk/slipway/pkg/iampolicy"
+	"github.com/slipway-cdk/slipway/pkg/aws/iampolicy"
 )
 
 // Policy returns the policy of examples/pipelines/direct/diff-role.yaml in an account. root is the root of the repository.

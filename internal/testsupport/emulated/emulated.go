@@ -1,5 +1,5 @@
 // Package emulated has helpers for the test suites that run against an AWS emulator. It provides the name of the running emulator, new
-// account IDs, and the environment variables for a program that uses such an account. The configuration of SDK clients is in pkg/emulators.
+// account IDs, and the environment variables for a program that uses such an account. The configuration of SDK clients is in internal/emulators.
 package emulated
 
 import (
@@ -15,7 +15,7 @@ const (
 	Moto      = "moto"
 )
 
-// Name returns the name of the emulator that pkg/emulators/run.sh has started.
+// Name returns the name of the emulator that internal/emulators/run.sh has started.
 func Name() string { return os.Getenv("SLIPWAY_TEST_EMULATOR") }
 
 // Require skips the test unless it runs on the named emulator. The argument reason says what the other emulators lack.

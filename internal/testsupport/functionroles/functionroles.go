@@ -15,8 +15,8 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/slipway-cdk/slipway/pkg/iampolicy"
-	"github.com/slipway-cdk/slipway/pkg/run"
+	"github.com/slipway-cdk/slipway/pkg/aws/iampolicy"
+	"github.com/slipway-cdk/slipway/pkg/engine/run"
 )
 
 // Function is the name of one of the control plane's Lambda functions, as defined in infra/.

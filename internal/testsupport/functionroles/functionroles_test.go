@@ -13,12 +13,12 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/memory"
-	"github.com/slipway-cdk/slipway/pkg/objectstore"
-	"github.com/slipway-cdk/slipway/pkg/run"
-	"github.com/slipway-cdk/slipway/pkg/runlog"
-	"github.com/slipway-cdk/slipway/pkg/runlog/dynamo"
-	"github.com/slipway-cdk/slipway/pkg/secret"
+	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/state"
+	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
+	"github.com/slipway-cdk/slipway/pkg/store/runlog"
+	"github.com/slipway-cdk/slipway/pkg/store/runlog/dynamo"
+	"github.com/slipway-cdk/slipway/pkg/store/secret"
 )
 
 // denials collects the messages about calls that the calling Lambda function's IAM role would deny.
@@ -54,7 +54,7 @@ func TestAWriteOfAnUnknownKeyIsReported(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		want := denials{"slipway/runs/R/unknown.json was written, but internal/model/layout has no file with such a key"}
+		want := denials{"slipway/runs/R/unknown.json was written, but pkg/store/layout has no file with such a key"}
 		if d := cmp.Diff(want, got); d != "" {
 			t.Errorf("the reports for the function %q differ (-want +got):\n%s", function, d)
 		}

@@ -4,8 +4,8 @@ import (
 	"context"
 	"errors"
 
-	"github.com/slipway-cdk/slipway/internal/model/layout"
-	"github.com/slipway-cdk/slipway/pkg/objectstore"
+	"github.com/slipway-cdk/slipway/pkg/store/layout"
+	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 )
 
 // Objects adds IAM permission checks to a store that stands for the state bucket. The wrapper also reports a write to any key that is
@@ -49,7 +49,7 @@ func (o objects) Head(ctx context.Context, key string) (objectstore.Info, error)
 
 func (o objects) Put(ctx context.Context, key string, body []byte, cond objectstore.Condition) (string, error) {
 	if layout.Lookup(key).IsFolder() {
-		o.Errorf("%s was written, but internal/model/layout has no file with such a key", key)
+		o.Errorf("%s was written, but pkg/store/layout has no file with such a key", key)
 	}
 	o.write(ctx, key, "s3:PutObject", cond)
 	return o.store.Put(ctx, key, body, cond)

@@ -3,10 +3,10 @@ package functionroles
 import (
 	"context"
 
-	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
-// RunLog adds permission checks to a run log. Each call is checked for the IAM actions that the DynamoDB implementation (pkg/runlog/dynamo)
+// RunLog adds permission checks to a run log. Each call is checked for the IAM actions that the DynamoDB implementation (pkg/store/runlog/dynamo)
 // would need. That implementation stores entries larger than 350 KB in S3, and those S3 calls are not checked.
 func (g Guard) RunLog(s runlog.Store) runlog.Store { return log{g, s} }
 

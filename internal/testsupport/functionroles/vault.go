@@ -3,8 +3,8 @@ package functionroles
 import (
 	"context"
 
-	"github.com/slipway-cdk/slipway/pkg/objectstore"
-	"github.com/slipway-cdk/slipway/pkg/secret"
+	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
+	"github.com/slipway-cdk/slipway/pkg/store/secret"
 )
 
 // Vault adds permission checks to a vault, the store for secrets. The checks assume that the vault keeps its objects in the state bucket

@@ -75,7 +75,7 @@ func TestEveryLinkOfTheManualResolves(t *testing.T) {
 // TestEveryPackageHasAComment checks.
 func TestTheArchitecturePageListsExactlyThePackages(t *testing.T) {
 	text := read(t, filepath.Join(root, "docs", "maintainers", "architecture.md"))
-	for _, pattern := range []string{"pkg/*", "pkg/run/internal/*", "internal/*"} {
+	for _, pattern := range []string{"pkg/*", "pkg/engine/internal/*", "internal/*"} {
 		paths, err := fs.Glob(os.DirFS(root), pattern)
 		if err != nil || len(paths) == 0 {
 			t.Fatalf("nothing matches %s: %v", pattern, err)

@@ -7,14 +7,14 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/slipway-cdk/slipway/internal/util/collections"
+	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 )
 
 func TestTheManualHasEveryReasonCodeOfARollout(t *testing.T) {
 	page := read(t, filepath.Join(root, "docs/reference/rollouts.md"))
 	reason := regexp.MustCompile(`(?:_engine_failure\(|_REASON \+ |Failf\(|asFailure\()"([a-z_]+)"`)
 
-	for _, pattern := range []string{"pkg/rollout/*.star", "internal/feature/rollouts/*/*.go"} {
+	for _, pattern := range []string{"pkg/rollout/*.star", "pkg/rollout/*/*.go"} {
 		files, _ := filepath.Glob(filepath.Join(root, pattern)) // The patterns are valid.
 		var codes []string
 		for _, file := range slices.DeleteFunc(files, func(file string) bool { return strings.HasSuffix(file, "_test.go") }) {

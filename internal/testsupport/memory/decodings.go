@@ -4,7 +4,7 @@ import (
 	"reflect"
 	"sync"
 
-	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // The cases of a sweep store the same entries, and read each of them many times. Decoding them took a tenth of the engine's tests.

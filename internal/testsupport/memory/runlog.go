@@ -9,7 +9,7 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // RunLog is a runlog.Store that keeps each run's status, operations and events in memory.

@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/slipway-cdk/slipway/pkg/objectstore"
+	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 )
 
 // Versioned adds versioning to a store. It records a version for every write that goes through this wrapper.

@@ -11,8 +11,8 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/memory"
-	"github.com/slipway-cdk/slipway/pkg/objectstore"
-	"github.com/slipway-cdk/slipway/pkg/objectstore/s3"
+	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
+	"github.com/slipway-cdk/slipway/pkg/store/objectstore/s3store"
 )
 
 const pageSize = 1000
@@ -26,15 +26,15 @@ type Objects struct {
 
 // List implements objectstore.Store.
 func (o Objects) List(ctx context.Context, prefix string) ([]objectstore.Info, error) {
-	return (&s3.Store{Client: client{objects: o}}).List(ctx, prefix)
+	return (&s3store.Store{Client: client{objects: o}}).List(ctx, prefix)
 }
 
 type client struct {
-	s3.API
+	s3store.API
 	objects Objects
 }
 
-// ListObjectsV2 implements s3.API. Its continuation token is the last key that the page covers.
+// ListObjectsV2 implements s3store.API. Its continuation token is the last key that the page covers.
 func (c client) ListObjectsV2(ctx context.Context, in *sdk.ListObjectsV2Input, _ ...func(*sdk.Options)) (*sdk.ListObjectsV2Output, error) {
 	c.objects.OnPage()
 	prefix := aws.ToString(in.Prefix)

@@ -7,9 +7,9 @@ import (
 	"os"
 	"testing"
 
-	"github.com/slipway-cdk/slipway/pkg/diff"
 	"github.com/slipway-cdk/slipway/pkg/plan"
-	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/plan/diff"
+	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // CheckUpdates fails the test for each resource that a deploy has updated or replaced although its plans call it unchanged. eventFile is

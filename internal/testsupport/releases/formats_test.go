@@ -346,7 +346,7 @@ func TestEveryStoredFormatHasDataFromEachRelease(t *testing.T) {
 	}
 	for _, r := range rows {
 		for _, v := range r.versions {
-			// The test data of release 0.1.0 is in pkg/local, and does not cover every format.
+			// The test data of release 0.1.0 is in pkg/mode/local, and does not cover every format.
 			if !slices.Contains(versions, v.since) && !slices.Contains([]string{"0.1.0", "cdkd", "unreleased"}, v.since) {
 				t.Errorf("the row %q names the release %s, which has no data: see docs/maintainers/compatibility.md#test-data", r.format, v.since)
 			}

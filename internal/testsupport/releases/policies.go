@@ -7,8 +7,8 @@ import (
 	"slices"
 	"text/template"
 
-	"github.com/slipway-cdk/slipway/internal/aws/descriptor"
-	"github.com/slipway-cdk/slipway/pkg/iampolicy"
+	"github.com/slipway-cdk/slipway/pkg/accounts/descriptor"
+	"github.com/slipway-cdk/slipway/pkg/aws/iampolicy"
 )
 
 // policies has the IAM policies that users have copied from the last release.

@@ -15,8 +15,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/slipway-cdk/slipway/internal/model/customresource"
-	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/resource/provider"
+	"github.com/slipway-cdk/slipway/pkg/state/customresource"
 )
 
 // Script defines how the fake provider handles one step, such as "create Queue". With the zero value, the step succeeds immediately.

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/slipway-cdk/slipway/pkg/eventual"
+	"github.com/slipway-cdk/slipway/pkg/sandbox/eventual"
 )
 
 // provisioningTime is how long a new Lambda function stays in the Pending state if it is attached to a VPC.

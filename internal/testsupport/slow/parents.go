@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/slipway-cdk/slipway/pkg/emulators/faultproxy"
+	"github.com/slipway-cdk/slipway/internal/emulators/faultproxy"
 )
 
 // WriteTime is how long a write keeps its parent busy in the benchmarks. It is an assumption.

@@ -17,9 +17,9 @@ import (
 	"sync"
 	"time"
 
-	"github.com/slipway-cdk/slipway/internal/util/jsonvalue"
-	"github.com/slipway-cdk/slipway/pkg/clock"
-	"github.com/slipway-cdk/slipway/pkg/emulators/faultproxy"
+	"github.com/slipway-cdk/slipway/internal/emulators/faultproxy"
+	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
 )
 
 // FailsLate is a marker text that makes a resource fail some time after its API call has succeeded. Tests put it into an ECS task

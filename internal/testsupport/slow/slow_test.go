@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/slipway-cdk/slipway/pkg/clock"
-	"github.com/slipway-cdk/slipway/pkg/emulators/faultproxy"
+	"github.com/slipway-cdk/slipway/internal/emulators/faultproxy"
+	"github.com/slipway-cdk/slipway/pkg/lib/clock"
 )
 
 // step is a call that is made some time after the previous step.

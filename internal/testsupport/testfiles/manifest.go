@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/slipway-cdk/slipway/internal/util/collections"
+	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 )
 
 // Stack is a stack in the manifest of a cloud assembly. Only ID is required.

@@ -4,8 +4,8 @@ package testwriter
 import (
 	"testing"
 
-	"github.com/slipway-cdk/slipway/internal/model/stackstate"
-	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
+	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // Of returns a writer, and leaves the stack unlocked. The writer can't confirm its lock or check its fence.

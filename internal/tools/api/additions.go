@@ -8,12 +8,12 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/slipway-cdk/slipway/internal/util/version"
+	"github.com/slipway-cdk/slipway/pkg/lib/version"
 )
 
 // publicPackages lists the packages intended for use by other programs. A name that is newly exported from one of them needs no reason in
 // additions.txt. A name from one of their subpackages does.
-var publicPackages = []string{"pkg/assembly", "pkg/diff", "pkg/graph", "pkg/iampolicy", "pkg/state", "pkg/template"}
+var publicPackages = []string{"pkg/app/assembly", "pkg/plan/diff", "pkg/plan/graph", "pkg/aws/iampolicy", "pkg/state", "pkg/template"}
 
 // additionsFile lists the newly exported names outside publicPackages, each with the reason for exporting it.
 const additionsFile = "internal/tools/api/additions.txt"

@@ -8,7 +8,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/slipway-cdk/slipway/internal/util/version"
+	"github.com/slipway-cdk/slipway/pkg/lib/version"
 )
 
 func TestAdditions(t *testing.T) {
@@ -22,7 +22,7 @@ func TestAdditions(t *testing.T) {
 				type Private struct { /*Private*/ }`},
 			{"pkg/state", `package state; type Record struct { /*Record*/ }; /*state*/`},
 			{"pkg/state/lock", `package lock; /*lock*/`},
-			{"pkg/run", `package run
+			{"pkg/engine/run", `package run
 				import ("MODULE/internal/cache"; "MODULE/pkg/state")
 				type Memory = cache.Memory
 				type Record = state.Record
@@ -39,16 +39,16 @@ func TestAdditions(t *testing.T) {
 		return all.check(t)[1:]
 	}
 	for _, c := range []struct{ name, place, code, want string }{
-		{"a function", "run", "func New() {}", "pkg/run.New"},
-		{"a constant and a variable", "run", "const A = 1; var B int", "pkg/run.A pkg/run.B"},
-		{"a type stands for its fields", "run", "type Mode struct { Name string }", "pkg/run.Mode"},
-		{"a method", "run", "func (*Engine) Stop() {}", "pkg/run.Engine.Stop"},
-		{"a field", "Engine", "Mode int", "pkg/run.Engine.Mode"},
-		{"a promoted field", "base", "Mode int", "pkg/run.Engine.Mode"},
-		{"a field of an anonymous struct", "Options", "Fast bool", "pkg/run.Engine.Options.Fast"},
+		{"a function", "run", "func New() {}", "pkg/engine/run.New"},
+		{"a constant and a variable", "run", "const A = 1; var B int", "pkg/engine/run.A pkg/engine/run.B"},
+		{"a type stands for its fields", "run", "type Mode struct { Name string }", "pkg/engine/run.Mode"},
+		{"a method", "run", "func (*Engine) Stop() {}", "pkg/engine/run.Engine.Stop"},
+		{"a field", "Engine", "Mode int", "pkg/engine/run.Engine.Mode"},
+		{"a promoted field", "base", "Mode int", "pkg/engine/run.Engine.Mode"},
+		{"a field of an anonymous struct", "Options", "Fast bool", "pkg/engine/run.Engine.Options.Fast"},
 		{"a field behind an alias", "Memory", "Size int", "internal/cache.Memory.Size"},
 		{"a field of an internal result", "Entry", "Size int", "internal/cache.Entry.Size"},
-		{"a field of an unexported result", "result", "Size int", "pkg/run.result.Size"},
+		{"a field of an unexported result", "result", "Size int", "pkg/engine/run.result.Size"},
 		{"a subpackage of a public package", "lock", "func Take() {}", "pkg/state/lock.Take"},
 		{"unexported names are free", "run", "func start() {}; func (Engine) stop() {}", ""},
 		{"an internal type that nothing exposes is free", "Private", "Size int", ""},
@@ -63,7 +63,7 @@ func TestAdditions(t *testing.T) {
 		})
 	}
 	t.Run("a new package", func(t *testing.T) {
-		want := []string{"pkg/run.Engine", "pkg/run.Memory", "pkg/run.Record"}
+		want := []string{"pkg/engine/run.Engine", "pkg/engine/run.Memory", "pkg/engine/run.Record"}
 		if diff := cmp.Diff(want, additions(nil, module(t, "", ""))); diff != "" {
 			t.Errorf("additions (-want +got):\n%s", diff)
 		}
@@ -73,12 +73,12 @@ func TestAdditions(t *testing.T) {
 func TestEveryAdditionNeedsAReason(t *testing.T) {
 	for list, want := range map[string]string{
 		"# A comment.\n\npkg/run.New: The modes call it.\n": "<nil>",
-		"# pkg/run.New: The modes call it.":                 "pkg/run.New: newly exported",
-		"pkg/run.New: \n":                                   "pkg/run.New: listed without a reason",
-		"pkg/run.New":                                       "pkg/run.New: listed without a reason",
-		"pkg/run.New: Needed.\npkg/run.Old: Needed.":        "pkg/run.Old: listed, but not a new name; remove its line",
+		"# pkg/engine/run.New: The modes call it.":          "pkg/engine/run.New: newly exported",
+		"pkg/engine/run.New: \n":                            "pkg/engine/run.New: listed without a reason",
+		"pkg/engine/run.New":                                "pkg/engine/run.New: listed without a reason",
+		"pkg/engine/run.New: Needed.\npkg/run.Old: Needed.": "pkg/engine/run.Old: listed, but not a new name; remove its line",
 	} {
-		if got := fmt.Sprint(checkReasons([]string{"pkg/run.New"}, list)); got != want {
+		if got := fmt.Sprint(checkReasons([]string{"pkg/engine/run.New"}, list)); got != want {
 			t.Errorf("with the list %q the error is %q, want %q", list, got, want)
 		}
 	}

@@ -9,54 +9,54 @@ import (
 
 	"golang.org/x/tools/go/packages"
 
-	"github.com/slipway-cdk/slipway/internal/util/version"
+	"github.com/slipway-cdk/slipway/pkg/lib/version"
 )
 
 // These lists limit what a package may link besides the standard library. A pattern that ends in "/..." includes subpackages. A new entry
 // is linked into every program that uses the package, so first try to move the code that you need into a smaller package.
 const (
-	basics = ` internal/model/codes internal/util/... pkg/construct pkg/diag pkg/format pkg/limits `
+	basics = ` pkg/lib/diag/codes internal/util/... pkg/lib/construct pkg/lib/diag pkg/lib/format pkg/lib/limits `
 
-	schemaImports = basics + ` internal/model/resourcetype pkg/schema github.com/agext/levenshtein github.com/klauspost/compress/... `
+	schemaImports = basics + ` pkg/resource/resourcetype pkg/resource/schema github.com/agext/levenshtein github.com/klauspost/compress/... `
 
-	assemblyImports = schemaImports + templateImports + ` internal/model/addrs internal/model/outputrefs internal/model/partition internal/model/uniqueid
-		pkg/input pkg/provider pkg/runlog pkg/template github.com/bmatcuk/doublestar/v4 github.com/dustin/go-humanize github.com/tailscale/hujson `
+	assemblyImports = schemaImports + templateImports + ` pkg/resource/addrs pkg/app/assembly pkg/resource/partition pkg/resource/uniqueid
+		pkg/lib/input pkg/resource/provider pkg/store/runlog pkg/template github.com/bmatcuk/doublestar/v4 github.com/dustin/go-humanize github.com/tailscale/hujson `
 
-	templateImports = basics + ` internal/model/budget internal/model/resourcetype
+	templateImports = basics + ` pkg/template/budget pkg/resource/resourcetype
 		github.com/agext/levenshtein github.com/dlclark/regexp2 go.yaml.in/yaml/v4 `
 
-	stateImports = basics + ` internal/model/layout internal/model/partition pkg/clock pkg/objectstore pkg/objectstore/ahead
+	stateImports = basics + ` pkg/store/layout pkg/resource/partition pkg/lib/clock pkg/store/objectstore pkg/store/objectstore/ahead
 		github.com/google/uuid github.com/tidwall/gjson golang.org/x/sync/errgroup `
 
 	diffImports = schemaImports + templateImports + stateImports + ` internal/model/...
-		pkg/graph pkg/intrinsic pkg/provider pkg/state pkg/template github.com/go-viper/mapstructure/v2 `
+		pkg/plan/graph pkg/template/intrinsic pkg/resource/provider pkg/state pkg/template github.com/go-viper/mapstructure/v2 `
 
 	// The engine must not depend on the code of any mode (--local, --direct or control plane), on any provider, or on any store
 	// implementation.
-	engineImports = assemblyImports + diffImports + ` pkg/run/... internal/aws/awscall internal/aws/cfn internal/aws/consolelink internal/aws/requestlog
-		internal/core/appmoves internal/core/approval internal/core/assettrust internal/core/audit internal/core/drift internal/core/inboxnotice internal/core/lateresponses
-		internal/core/freeze internal/core/plancheck internal/core/planfile internal/core/planrisk internal/core/runqueue internal/core/stackgroup internal/core/stacklimit internal/core/tasks internal/core/waits
-		pkg/assembly pkg/asset pkg/diff pkg/macro pkg/plan pkg/provider/coverage pkg/provider/pace pkg/schema/permissions pkg/secret
+	engineImports = assemblyImports + diffImports + ` pkg/engine/run/... pkg/aws/awscall pkg/aws/cfn pkg/aws/consolelink pkg/aws/requestlog
+		pkg/plan/appmoves pkg/engine/approval pkg/engine/assettrust pkg/engine/audit pkg/plan/drift pkg/engine/inboxnotice pkg/engine/retention
+		pkg/engine/freeze pkg/plan/plancheck pkg/engine/planfile pkg/plan/planrisk pkg/engine/runqueue pkg/engine/stackgroup pkg/engine/stacklimit pkg/engine/tasks pkg/engine/waits
+		pkg/app/assembly pkg/asset pkg/plan/diff pkg/aws/macro pkg/plan pkg/providers/coverage pkg/providers/pace pkg/resource/schema/permissions pkg/store/secret
 		github.com/aws/aws-sdk-go-v2/aws/... github.com/aws/smithy-go/... golang.org/x/time/rate `
 )
 
 var publicImports = map[string]string{
-	"pkg/assembly":  assemblyImports,
-	"pkg/diff":      diffImports,
-	"pkg/graph":     "",
-	"pkg/iampolicy": "internal/util/...",
-	"pkg/state":     stateImports,
-	"pkg/template":  templateImports,
+	"pkg/app/assembly":  assemblyImports,
+	"pkg/plan/diff":     diffImports,
+	"pkg/plan/graph":    "",
+	"pkg/aws/iampolicy": "internal/util/...",
+	"pkg/state":         stateImports,
+	"pkg/template":      templateImports,
 }
 
 // engineClients lists the only packages that the deploy engine may depend on although they import AWS SDK clients. It maps each to the
 // clients that it may import. The two in pkg have types that the engine needs, and their public API keeps those types in the same package
 // as the clients.
 var engineClients = map[string]string{
-	"pkg/macro":  service + "cloudformation/... " + service + "s3 internal/aws/s3client",
-	"pkg/secret": service + "kms/... " + service + "secretsmanager " + service + "ssm/...",
+	"pkg/aws/macro":    service + "cloudformation/... " + service + "s3 pkg/aws/s3client",
+	"pkg/store/secret": service + "kms/... " + service + "secretsmanager " + service + "ssm/...",
 
-	"internal/aws/s3client": service + "s3 internal/aws/connections",
+	"pkg/aws/s3client": service + "s3 pkg/aws/connections",
 }
 
 const service = "github.com/aws/aws-sdk-go-v2/service/"
@@ -72,14 +72,14 @@ func TestThePublicPackagesLinkOnlyWhatIsListedAndNoAWSCode(t *testing.T) {
 }
 
 func TestTheEngineLinksOnlyWhatIsListed(t *testing.T) {
-	checkImports(t, "pkg/run", func(e edge) bool {
+	checkImports(t, "pkg/engine/run", func(e edge) bool {
 		return e.fromLibrary || matches(engineImports, e.to) || matches(engineClients[e.from], e.to)
 	})
 }
 
 // An edit of a provider would otherwise run the simulation and the tests of the engine again.
 func TestTheSimulationLinksNoSDKProvider(t *testing.T) {
-	checkImports(t, "pkg/sim", func(e edge) bool { return e.to != "pkg/provider/direct" })
+	checkImports(t, "internal/sim", func(e edge) bool { return e.to != "pkg/providers/sdk" })
 }
 
 // edge is one import of a Go package by another. For a package in this module, the path is relative to the module.

@@ -22,9 +22,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/slipway-cdk/slipway/internal/emulators/bridge"
 	"github.com/slipway-cdk/slipway/internal/tools/benchrun"
 	"github.com/slipway-cdk/slipway/internal/tools/figures"
-	"github.com/slipway-cdk/slipway/pkg/emulators/bridge"
 )
 
 func main() {

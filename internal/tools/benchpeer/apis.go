@@ -16,7 +16,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/testsupport/slow"
 	"github.com/slipway-cdk/slipway/internal/tools/benchrun"
 	"github.com/slipway-cdk/slipway/internal/tools/figures"
-	"github.com/slipway-cdk/slipway/pkg/clock"
+	"github.com/slipway-cdk/slipway/pkg/lib/clock"
 )
 
 // apiGoal is the target for the time of Slipway's deploy of an API, as a fraction of cdkd's.

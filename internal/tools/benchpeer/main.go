@@ -51,7 +51,7 @@ import (
 	"github.com/slipway-cdk/slipway/examples/gen"
 	"github.com/slipway-cdk/slipway/internal/tools/benchrun"
 	"github.com/slipway-cdk/slipway/internal/tools/figures"
-	"github.com/slipway-cdk/slipway/internal/util/collections"
+	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 )
 
 //go:embed baseline.json
@@ -89,7 +89,7 @@ func main() {
 	var b bench
 	flag.StringVar(&b.slipway, "slipway", "bin/slipway", "the program to measure")
 	flag.StringVar(&b.cdkd, "cdkd", "", "cdkd's program, one `file` for Node.js")
-	flag.StringVar(&b.emulators, "emulators", "pkg/emulators", "the directory of the emulators' launchers and Python environment")
+	flag.StringVar(&b.emulators, "emulators", "internal/emulators", "the directory of the emulators' launchers and Python environment")
 	flag.IntVar(&b.rounds, "rounds", 3, "how often each is measured; medians are printed")
 	flag.StringVar(&b.cdk, "cdk", "", "the CDK CLI's program, a `file` for Node.js")
 	flag.StringVar(&b.before, "before", "", "a second Slipway `program` to compare with")

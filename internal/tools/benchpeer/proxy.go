@@ -14,7 +14,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/slipway-cdk/slipway/pkg/emulators/faultproxy"
+	"github.com/slipway-cdk/slipway/internal/emulators/faultproxy"
 )
 
 // call is a request that has passed the proxy.

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/tools/figures"
-	"github.com/slipway-cdk/slipway/internal/util/child"
+	"github.com/slipway-cdk/slipway/pkg/lib/child"
 )
 
 // sourceCase is a benchmark that measures the time from saving a source file until its code is deployed.

@@ -18,13 +18,13 @@ import (
 	"github.com/slipway-cdk/slipway/internal/testsupport/cputime"
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeplane"
 	"github.com/slipway-cdk/slipway/internal/tools/schedule"
-	"github.com/slipway-cdk/slipway/pkg/assembly"
-	directmode "github.com/slipway-cdk/slipway/pkg/direct"
-	"github.com/slipway-cdk/slipway/pkg/objectstore/s3"
-	"github.com/slipway-cdk/slipway/pkg/remote"
-	"github.com/slipway-cdk/slipway/pkg/runlog"
-	"github.com/slipway-cdk/slipway/pkg/runlog/dynamo"
-	"github.com/slipway-cdk/slipway/pkg/statebucket"
+	"github.com/slipway-cdk/slipway/pkg/accounts/statebucket"
+	"github.com/slipway-cdk/slipway/pkg/app/assembly"
+	directmode "github.com/slipway-cdk/slipway/pkg/mode/direct"
+	"github.com/slipway-cdk/slipway/pkg/mode/remote"
+	"github.com/slipway-cdk/slipway/pkg/store/objectstore/s3store"
+	"github.com/slipway-cdk/slipway/pkg/store/runlog"
+	"github.com/slipway-cdk/slipway/pkg/store/runlog/dynamo"
 )
 
 // pause is how long to wait after each command. The wait lets the control plane finish its executions, so that all their requests are
@@ -107,7 +107,7 @@ func (w *world) compare(ctx context.Context, s scenario, since time.Time) (c sch
 	}
 	cfg := fakeplane.Config(w.cloud)
 	var log runlog.Store = &dynamo.Store{
-		Client: dynamodb.NewFromConfig(cfg), Table: fakeplane.Table, Objects: &s3.Store{Client: s3.NewClient(cfg, ""), Bucket: fakeplane.StateBucket},
+		Client: dynamodb.NewFromConfig(cfg), Table: fakeplane.Table, Objects: &s3store.Store{Client: s3store.NewClient(cfg, ""), Bucket: fakeplane.StateBucket},
 	}
 	if w.mode == direct {
 		p, openErr := w.open(ctx, w.cloud)

@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeaws"
-	"github.com/slipway-cdk/slipway/pkg/clock"
-	"github.com/slipway-cdk/slipway/pkg/runlog/objects"
+	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/store/runlog/objects"
 )
 
 // network is the HTTP transport for the AWS clients of one simulated process, such as the CLI or a Lambda instance. It delays and records

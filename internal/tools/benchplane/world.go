@@ -10,18 +10,18 @@ import (
 	"sync"
 	"time"
 
-	"github.com/slipway-cdk/slipway/internal/aws/descriptor"
-	"github.com/slipway-cdk/slipway/internal/feature/sandboxproviders"
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeaws"
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeplane"
 	"github.com/slipway-cdk/slipway/internal/testsupport/slow"
-	"github.com/slipway-cdk/slipway/pkg/asl"
-	"github.com/slipway-cdk/slipway/pkg/asl/shipped"
-	"github.com/slipway-cdk/slipway/pkg/bootstrap"
-	"github.com/slipway-cdk/slipway/pkg/clock"
-	"github.com/slipway-cdk/slipway/pkg/objectstore/s3"
-	"github.com/slipway-cdk/slipway/pkg/provider"
+	"github.com/slipway-cdk/slipway/pkg/accounts/descriptor"
+	"github.com/slipway-cdk/slipway/pkg/engine/asl"
+	"github.com/slipway-cdk/slipway/pkg/engine/asl/shipped"
+	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/sandbox"
+	"github.com/slipway-cdk/slipway/pkg/sandbox/simulated"
+	"github.com/slipway-cdk/slipway/pkg/setup/bootstrap"
+	"github.com/slipway-cdk/slipway/pkg/store/objectstore/s3store"
 )
 
 const (
@@ -100,7 +100,7 @@ func (w *world) install() error {
 	w.cloud.With(func(c *fakeaws.Contents) {
 		c.Parameters[name] = fakeaws.Parameter{Name: name, Type: "String", Value: string(described)}
 	})
-	state := &s3.Store{Client: s3.NewClient(fakeplane.Config(w.cloud), ""), Bucket: fakeplane.StateBucket}
+	state := &s3store.Store{Client: s3store.NewClient(fakeplane.Config(w.cloud), ""), Bucket: fakeplane.StateBucket}
 	_, err = bootstrap.WritePolicy(context.Background(), state, executionRole)
 	return err
 }
@@ -148,5 +148,5 @@ func (w *world) transition(_ context.Context, execution, state, kind string) {
 
 // providers returns resource providers that send their requests to the sandbox (Slipway's simulated AWS) through the given transport.
 func providers(transport http.RoundTripper) *provider.Registry {
-	return sandboxproviders.WithRealPolls("http://sandbox.invalid", &http.Client{Transport: transport}, clock.Real{})
+	return simulated.RegistryWithRealPolls("http://sandbox.invalid", &http.Client{Transport: transport}, clock.Real{})
 }

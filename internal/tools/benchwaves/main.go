@@ -26,11 +26,11 @@ import (
 	"github.com/slipway-cdk/slipway/examples/gen"
 	"github.com/slipway-cdk/slipway/internal/tools/benchrun"
 	"github.com/slipway-cdk/slipway/internal/tools/figures"
-	"github.com/slipway-cdk/slipway/pkg/prices"
-	"github.com/slipway-cdk/slipway/pkg/provider"
-	"github.com/slipway-cdk/slipway/pkg/run"
-	"github.com/slipway-cdk/slipway/pkg/run/request"
-	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
+	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/resource/provider"
+	"github.com/slipway-cdk/slipway/pkg/setup/prices"
+	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // These constants are the benchmark's goals. maxRatio limits a deploy's actual duration divided by its duration without overhead. It

@@ -3,12 +3,12 @@ package main
 import (
 	"context"
 
-	"github.com/slipway-cdk/slipway/internal/feature/rehearsal"
-	"github.com/slipway-cdk/slipway/pkg/assembly"
-	"github.com/slipway-cdk/slipway/pkg/local"
-	"github.com/slipway-cdk/slipway/pkg/run"
-	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/app/assembly"
+	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/mode/local"
+	"github.com/slipway-cdk/slipway/pkg/report/rehearsal"
 	"github.com/slipway-cdk/slipway/pkg/sandbox"
+	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // maxRehearsalError is how far the duration that `slipway rehearse` predicts may differ from the measured one, as a fraction. It applies to

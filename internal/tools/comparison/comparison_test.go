@@ -16,7 +16,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/testsupport/everydayapps"
 	"github.com/slipway-cdk/slipway/internal/testsupport/outsidedata"
 	"github.com/slipway-cdk/slipway/internal/testsupport/sample"
-	"github.com/slipway-cdk/slipway/pkg/assembly"
+	"github.com/slipway-cdk/slipway/pkg/app/assembly"
 )
 
 // permissive are the flags with which a deploy accepts every replacement.

@@ -17,7 +17,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
-	"github.com/slipway-cdk/slipway/pkg/localdir"
+	"github.com/slipway-cdk/slipway/pkg/store/localdir"
 )
 
 // attempts is how often each program runs a command before a difference counts. Concurrent operations may end in any order, so a program

@@ -11,7 +11,7 @@ import (
 	"os/signal"
 	"syscall"
 
-	"github.com/slipway-cdk/slipway/internal/util/gobuild"
+	"github.com/slipway-cdk/slipway/pkg/setup/gobuild"
 )
 
 func main() {

@@ -1,5 +1,5 @@
 // Checks that "cdk" in broadening.json is what npm @aws-cdk/cloudformation-diff says of each pair of templates.
-// The tests of pkg/diff compare Slipway with these recorded verdicts.
+// The tests of pkg/plan/diff compare Slipway with these recorded verdicts.
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 

@@ -1,4 +1,4 @@
-// Command difforacle compares the verdicts of pkg/diff with two independent sources: @aws-cdk/cloudformation-diff from npm, and the
+// Command difforacle compares the verdicts of pkg/plan/diff with two independent sources: @aws-cdk/cloudformation-diff from npm, and the
 // createOnlyProperties of the registry schemas in cfn-lint from PyPI.
 //
 //	difforacle pairs  -corpus DIR                         write changes of real resources, with our verdicts, as JSON lines
@@ -74,7 +74,7 @@ type pair struct {
 	Property string `json:"property"`
 	New      any    `json:"new,omitempty"`
 	Gone     bool   `json:"gone,omitempty"`
-	// Ours is the verdict of pkg/diff: none, update, maybe or replace.
+	// Ours is the verdict of pkg/plan/diff: none, update, maybe or replace.
 	Ours string `json:"ours"`
 }
 

@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/sample"
-	"github.com/slipway-cdk/slipway/pkg/schema"
+	"github.com/slipway-cdk/slipway/pkg/resource/schema"
 )
 
 func lookup(t *testing.T, name string) *schema.Type {

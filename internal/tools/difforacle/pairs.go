@@ -12,8 +12,8 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/examples/gen"
-	"github.com/slipway-cdk/slipway/pkg/diff"
-	"github.com/slipway-cdk/slipway/pkg/schema"
+	"github.com/slipway-cdk/slipway/pkg/plan/diff"
+	"github.com/slipway-cdk/slipway/pkg/resource/schema"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/template"
 )
@@ -126,7 +126,7 @@ func fromTemplates(source, dir string, emit func(subject) error) error {
 	return nil
 }
 
-// verdictOf calls pkg/diff as a deploy does, with a state that has the old properties and a template that has the new ones.
+// verdictOf calls pkg/plan/diff as a deploy does, with a state that has the old properties and a template that has the new ones.
 func verdictOf(typ string, before, after map[string]any) (string, error) {
 	source, err := json.Marshal(map[string]any{"Resources": map[string]any{"R": map[string]any{"Type": typ, "Properties": after}}})
 	if err != nil {

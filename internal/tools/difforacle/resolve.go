@@ -5,10 +5,10 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/slipway-cdk/slipway/pkg/diff"
-	"github.com/slipway-cdk/slipway/pkg/intrinsic"
-	"github.com/slipway-cdk/slipway/pkg/schema"
+	"github.com/slipway-cdk/slipway/pkg/plan/diff"
+	"github.com/slipway-cdk/slipway/pkg/resource/schema"
 	"github.com/slipway-cdk/slipway/pkg/template"
+	"github.com/slipway-cdk/slipway/pkg/template/intrinsic"
 )
 
 // resolve returns the properties that the first deploy of a template would send, using made-up physical IDs and attributes. It omits

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Compares the verdicts of pkg/diff with those of two oracles: see main.go and internal/tools/difforacle/decisions.md.
+# Compares the verdicts of pkg/plan/diff with those of two oracles: see main.go and internal/tools/difforacle/decisions.md.
 #   sh internal/tools/difforacle/run.sh [CORPUS]
 # Needs go, node, npm, python3 and pip. The oracles are installed below .cache/oracle, once, at fixed versions.
 set -eu

@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/slipway-cdk/slipway/pkg/schema"
+	"github.com/slipway-cdk/slipway/pkg/resource/schema"
 )
 
 // maxDepth limits the depth of synthesized values, because definitions may be recursive.

@@ -1,6 +1,6 @@
 // Command mutants does mutation testing: it inserts faults into packages and their subpackages, and counts how many the tests catch.
 //
-//	go run ./internal/tools/mutants [-all] [-again] [pkg/state pkg/run]
+//	go run ./internal/tools/mutants [-all] [-again] [pkg/state pkg/engine/run]
 //
 // A fault replaces one operator with another, like the default mutations of gremlins (https://gremlins.dev). Gremlins compiles a binary
 // for each fault and runs all tests on that binary. This command instead compiles all faults into the test binary of each package that
@@ -11,7 +11,7 @@
 // The score is a lower bound. The tests run with -short, those that build a program are left out, and sweeps outside the mutated package
 // take a sample. A fault in a constant gets only the tests of its own package and of the root package.
 //
-// For pkg/state and pkg/run, the command tests a fixed sample of the mutants, unless -all or MUTANT_ONLY is given. With or without those
+// For pkg/state and pkg/engine/run, the command tests a fixed sample of the mutants, unless -all or MUTANT_ONLY is given. With or without those
 // options, it exits with status 1 if the sample's score has regressed from the recorded baseline. For other packages it tests all mutants.
 // A package that has no recorded baseline yet must reach the goal.
 //
@@ -56,7 +56,7 @@ func main() {
 	}
 	roots := flag.Args()
 	if len(roots) == 0 {
-		roots = []string{"pkg/state", "pkg/run"}
+		roots = []string{"pkg/state", "pkg/engine/run"}
 	}
 	var failed error
 	for _, root := range roots {

@@ -15,7 +15,7 @@ import (
 	"github.com/slipway-cdk/slipway/internal/tools/mutants/fault"
 )
 
-// buildTags includes the "mutants" tag, which adds complete simulated deployments to the tests of pkg/run.
+// buildTags includes the "mutants" tag, which adds complete simulated deployments to the tests of pkg/engine/run.
 const buildTags = "-tags=mutants,lambda.norpc"
 
 // suite is the compiled test binary of one package. It must run only one test at a time, because a file in the binary's directory selects

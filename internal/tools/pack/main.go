@@ -15,9 +15,9 @@ import (
 	"runtime"
 	"syscall"
 
-	"github.com/slipway-cdk/slipway/internal/feature/planepack"
-	"github.com/slipway-cdk/slipway/internal/util/gobuild"
-	"github.com/slipway-cdk/slipway/internal/util/version"
+	"github.com/slipway-cdk/slipway/pkg/lib/version"
+	"github.com/slipway-cdk/slipway/pkg/setup/gobuild"
+	"github.com/slipway-cdk/slipway/pkg/setup/planepack"
 )
 
 type options struct {

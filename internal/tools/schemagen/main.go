@@ -1,9 +1,9 @@
-// Command schemagen generates two embedded files: the index of resource types in pkg/schema, and the permissions of the registry's
-// handlers in pkg/schema/permissions. It reads two published archives, which fetch.sh downloads: @aws-cdk/aws-service-spec from npm and
+// Command schemagen generates two embedded files: the index of resource types in pkg/resource/schema, and the permissions of the registry's
+// handlers in pkg/resource/schema/permissions. It reads two published archives, which fetch.sh downloads: @aws-cdk/aws-service-spec from npm and
 // cfn-lint from PyPI. The tables returns.tsv and changes.tsv add facts about return values from AWS's documentation. The table
 // stateful.tsv says which types are stateful.
 //
-//	go run ./internal/tools/schemagen -from DIR -out pkg/schema/types.bin -permissions pkg/schema/permissions/handlers.bin
+//	go run ./internal/tools/schemagen -from DIR -out pkg/resource/schema/types.bin -permissions pkg/resource/schema/permissions/handlers.bin
 package main
 
 import (
@@ -14,8 +14,8 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/slipway-cdk/slipway/internal/model/typesource"
-	"github.com/slipway-cdk/slipway/internal/util/archive"
+	"github.com/slipway-cdk/slipway/pkg/resource/schema/archive"
+	"github.com/slipway-cdk/slipway/pkg/resource/typesource"
 )
 
 func main() {

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/slipway-cdk/slipway/pkg/schema"
+	"github.com/slipway-cdk/slipway/pkg/resource/schema"
 )
 
 const testStateful = "AWS::Test::Thing\tyes\nAWS::Test::Old\tyes\nAWS::Test::Macro\tno\nAWS::Test::Legacy\tno\n"

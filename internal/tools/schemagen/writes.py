@@ -1,6 +1,6 @@
 """Prints the writing actions of CloudFormation's handlers, by operation, for each type that has an SDK provider.
 
-    python3 internal/tools/schemagen/writes.py .cache/schema/cfn_lint-*.whl > pkg/schema/permissions/testdata/writes.txt
+    python3 internal/tools/schemagen/writes.py .cache/schema/cfn_lint-*.whl > pkg/resource/schema/permissions/testdata/writes.txt
 
 The argument is cfn-lint's wheel, or a directory that it is installed in. Run it from the root of the repository.
 """
@@ -14,7 +14,7 @@ source = pathlib.Path(sys.argv[1])
 schemas = (source if source.is_dir() else zipfile.Path(source)) / "cfnlint" / "data" / "schemas"
 index = json.loads((schemas / "providers" / "us-east-1.json").read_text())
 index = index.get("types", index)
-for name in sorted(json.loads(pathlib.Path("pkg/provider/coverage/coverage.json").read_text())):
+for name in sorted(json.loads(pathlib.Path("pkg/providers/coverage/coverage.json").read_text())):
     if name not in index:
         continue
     handlers = json.loads((schemas / "resources" / f"{index[name]}.json").read_text()).get("handlers", {})

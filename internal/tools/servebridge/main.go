@@ -1,4 +1,4 @@
-// Command servebridge runs the server of pkg/emulators/bridge in front of an AWS emulator, until a signal stops it.
+// Command servebridge runs the server of internal/emulators/bridge in front of an AWS emulator, until a signal stops it.
 //
 //	go run ./internal/tools/servebridge -listen 127.0.0.1:4567 -emulator http://127.0.0.1:4566
 //
@@ -18,9 +18,9 @@ import (
 	"os/signal"
 	"syscall"
 
-	"github.com/slipway-cdk/slipway/pkg/clock"
-	"github.com/slipway-cdk/slipway/pkg/emulators/bridge"
-	"github.com/slipway-cdk/slipway/pkg/emulators/faultproxy"
+	"github.com/slipway-cdk/slipway/internal/emulators/bridge"
+	"github.com/slipway-cdk/slipway/internal/emulators/faultproxy"
+	"github.com/slipway-cdk/slipway/pkg/lib/clock"
 )
 
 func main() {

@@ -16,7 +16,7 @@ import (
 var mayPasteStacks = []string{"pkg/state/handover.go", "pkg/state/locked.go"}
 
 // spellsReleases is the only file that may write the arguments of `state rm` and `import`.
-const spellsReleases = "internal/core/tasks/advice.go"
+const spellsReleases = "pkg/engine/tasks/advice.go"
 
 // In the text of a message, these stand for a call of addrs.InCommand, and for any other value that is only known at run time.
 const address, pasted = "\x01", "\x00"

@@ -14,8 +14,8 @@ var wellFormedCode = regexp.MustCompile(`^[a-z][a-z0-9]*(_[a-z0-9]+)*$`)
 const plantedCodes = `package planted
 
 import (
-	"github.com/slipway-cdk/slipway/pkg/diag"
-	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 func Problems() []any {
@@ -64,7 +64,7 @@ func TestEveryDiagnosticAndFailureHasACode(t *testing.T) {
 
 // codeField returns the field Code if the type is diag.Diagnostic or runlog.Failure, and otherwise nil.
 func codeField(t types.Type) types.Object {
-	if t == nil || !slices.Contains([]string{module + "pkg/diag.Diagnostic", module + "pkg/runlog.Failure"}, types.Unalias(t).String()) {
+	if t == nil || !slices.Contains([]string{module + "pkg/lib/diag.Diagnostic", module + "pkg/store/runlog.Failure"}, types.Unalias(t).String()) {
 		return nil
 	}
 	field, _, _ := types.LookupFieldOrMethod(t, false, nil, "Code")
@@ -103,8 +103,8 @@ func (p *program) checkCodes() (holders map[types.Object]bool, found []violation
 			hold(v.Origin())
 		}
 	}
-	hold(codeField(p.packages[module+"pkg/diag"].Scope().Lookup("Diagnostic").Type()))
-	hold(codeField(p.packages[module+"pkg/runlog"].Scope().Lookup("Failure").Type()))
+	hold(codeField(p.packages[module+"pkg/lib/diag"].Scope().Lookup("Diagnostic").Type()))
+	hold(codeField(p.packages[module+"pkg/store/runlog"].Scope().Lookup("Failure").Type()))
 	return holders, found
 }
 
@@ -146,7 +146,7 @@ func (p *program) missingCodes(holders map[types.Object]bool) (found []violation
 		return !used[f] || f.Exported() || slices.ContainsFunc(users[f], func(user *types.Func) bool { return escapes(user, seen) })
 	}
 	for _, s := range bare {
-		if escapes(s.function, map[*types.Func]bool{}) && (s.function == nil || s.function.FullName() != module+"pkg/diag.Errorf") {
+		if escapes(s.function, map[*types.Func]bool{}) && (s.function == nil || s.function.FullName() != module+"pkg/lib/diag.Errorf") {
 			found = append(found, p.violation(s.node, "this has no code; set Code, or call WithCode"))
 		}
 	}
@@ -174,7 +174,7 @@ func (p *program) lacksCode(n ast.Node) bool {
 	switch n := n.(type) {
 	case *ast.CallExpr:
 		f := p.callee(n)
-		return f != nil && f.FullName() == module+"pkg/diag.Errorf"
+		return f != nil && f.FullName() == module+"pkg/lib/diag.Errorf"
 	case *ast.CompositeLit:
 		code := codeField(p.TypeOf(n))
 		return code != nil && len(n.Elts) > 0 && !p.setsField(n, func(field types.Object) bool { return field == code })

@@ -14,7 +14,7 @@ import (
 const derivesCodes = "codes.fromWords"
 
 // speakToAWS lists the directories whose errors are AWS's, and which therefore test their words.
-var speakToAWS = []string{"internal/aws", "pkg/provider"}
+var speakToAWS = []string{"internal/aws", "pkg/resource/provider"}
 
 // readOtherWords lists the other functions that test the words of AWS or of a library.
 var readOtherWords = []string{
@@ -160,8 +160,8 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/slipway-cdk/slipway/pkg/diag"
-	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 const locked = "the stack is locked"

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/slipway-cdk/slipway/pkg/intrinsic"
+	"github.com/slipway-cdk/slipway/pkg/template/intrinsic"
 )
 
 //go:embed regions.txt

@@ -12,7 +12,7 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/slipway-cdk/slipway/pkg/intrinsic"
+	"github.com/slipway-cdk/slipway/pkg/template/intrinsic"
 )
 
 // root is the prefix of all public parameters.

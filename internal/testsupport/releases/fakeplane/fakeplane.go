@@ -15,17 +15,17 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/credentials"
 
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/durable"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/hosted"
-	"github.com/slipway-cdk/slipway/internal/feature/rollouts/isolated"
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeaws"
-	"github.com/slipway-cdk/slipway/pkg/admission"
-	"github.com/slipway-cdk/slipway/pkg/asl"
-	"github.com/slipway-cdk/slipway/pkg/asl/shipped"
-	"github.com/slipway-cdk/slipway/pkg/clock"
+	"github.com/slipway-cdk/slipway/pkg/asset/image"
 	"github.com/slipway-cdk/slipway/pkg/controlplane"
-	"github.com/slipway-cdk/slipway/pkg/image"
-	"github.com/slipway-cdk/slipway/pkg/run"
+	"github.com/slipway-cdk/slipway/pkg/controlplane/admission"
+	"github.com/slipway-cdk/slipway/pkg/controlplane/rollouthost"
+	"github.com/slipway-cdk/slipway/pkg/engine/asl"
+	"github.com/slipway-cdk/slipway/pkg/engine/asl/shipped"
+	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/rollout/durable"
+	"github.com/slipway-cdk/slipway/pkg/rollout/isolated"
 )
 
 // These constants name the AWS resources of the control plane.
@@ -52,7 +52,7 @@ func Config(transport http.RoundTripper) aws.Config {
 type Plane struct {
 	*controlplane.Plane
 	cloud    *fakeaws.Cloud
-	rollouts hosted.Admitter
+	rollouts rollouthost.Admitter
 	executor *asl.Executor
 }
 
@@ -80,7 +80,7 @@ func New(cloud *fakeaws.Cloud, cfg aws.Config, imageDir string) (*Plane, error) 
 	publisher := p.Engine.Uploads.(*admission.Publisher)
 	publisher.Registry = image.Folder{Dir: imageDir}
 	p.Engine.AssetPublished = publisher.Published
-	p.rollouts = hosted.New(p.Plane, cfg, env)
+	p.rollouts = rollouthost.New(p.Plane, cfg, env)
 	// Run the rollout's Starlark program in this process, because a child process would stall the test's virtual clock.
 	p.rollouts.Engine.Program = isolated.Here
 	p.executor = &asl.Executor{Machines: machines, Functions: p, Store: asl.NewMemoryStore(), Clock: clock.Real{}, Ended: p.forget}

@@ -16,13 +16,13 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeaws"
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeplane"
-	"github.com/slipway-cdk/slipway/pkg/admission"
-	"github.com/slipway-cdk/slipway/pkg/assetstore"
-	"github.com/slipway-cdk/slipway/pkg/bootstrap"
-	"github.com/slipway-cdk/slipway/pkg/objectstore/s3"
-	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/asset/assetstore"
+	"github.com/slipway-cdk/slipway/pkg/controlplane/admission"
 	"github.com/slipway-cdk/slipway/pkg/sandbox"
+	"github.com/slipway-cdk/slipway/pkg/setup/bootstrap"
 	"github.com/slipway-cdk/slipway/pkg/state"
+	"github.com/slipway-cdk/slipway/pkg/store/objectstore/s3store"
+	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 const assetBucket = "assets"
@@ -34,7 +34,7 @@ type account struct {
 	*fakeaws.Cloud
 	sandbox *sandbox.Sandbox
 	// state is the state bucket.
-	state *s3.Store
+	state *s3store.Store
 	// deleting is set once the deletion of the stack "migrating" has been requested. That deletion never finishes.
 	deleting atomic.Bool
 	// importing is set once the second batch of the stack "batched" has been requested. That request gets no response.
@@ -61,7 +61,7 @@ func newAccount(u *user) *account {
 		sandbox: must(sandbox.Open(context.Background(), u.path("sandbox"), sandbox.Options{})),
 	}
 	a.Handle("cloudcontrolapi", http.HandlerFunc(a.cloudControl))
-	a.state = &s3.Store{Client: s3.NewClient(fakeplane.Config(a), ""), Bucket: fakeplane.StateBucket}
+	a.state = &s3store.Store{Client: s3store.NewClient(fakeplane.Config(a), ""), Bucket: fakeplane.StateBucket}
 	a.With(func(c *fakeaws.Contents) {
 		c.Parameters[imageParameter] = fakeaws.Parameter{Name: imageParameter, Type: "String", Value: "ami-0123456789abcdef0"}
 	})

@@ -7,7 +7,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases"
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeaws"
-	"github.com/slipway-cdk/slipway/pkg/objectstore"
+	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 )
 
 // This file has the stacks whose state, sidecar or journal gets a mark that only a later command reads.

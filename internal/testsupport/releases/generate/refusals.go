@@ -8,9 +8,9 @@ import (
 	"net/http"
 	"strings"
 
-	"github.com/slipway-cdk/slipway/internal/core/audit"
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeaws"
-	"github.com/slipway-cdk/slipway/pkg/runlog"
+	"github.com/slipway-cdk/slipway/pkg/engine/audit"
+	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // This file has the rollouts whose steps never begin, because they are rejected or overtaken.

@@ -5,7 +5,7 @@ package main
 import (
 	"strings"
 
-	"github.com/slipway-cdk/slipway/internal/model/uniqueid"
+	"github.com/slipway-cdk/slipway/pkg/resource/uniqueid"
 )
 
 // This file has the apps whose plans and reports have the details of their risks.

@@ -5,15 +5,15 @@ package main
 import (
 	"context"
 
-	"github.com/slipway-cdk/slipway/internal/feature/accounts"
-	"github.com/slipway-cdk/slipway/internal/feature/planecode"
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases"
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeaws"
 	"github.com/slipway-cdk/slipway/internal/testsupport/releases/fakeplane"
-	"github.com/slipway-cdk/slipway/pkg/assembly"
+	"github.com/slipway-cdk/slipway/pkg/accounts"
+	"github.com/slipway-cdk/slipway/pkg/app/assembly"
 	"github.com/slipway-cdk/slipway/pkg/asset"
-	"github.com/slipway-cdk/slipway/pkg/clock"
 	"github.com/slipway-cdk/slipway/pkg/controlplane"
+	"github.com/slipway-cdk/slipway/pkg/lib/clock"
+	"github.com/slipway-cdk/slipway/pkg/setup/planecode"
 )
 
 // writeFileAsset writes the asset manifest {name}.assets into a cloud assembly. Its only asset has the key {name}.html.

@@ -7,10 +7,10 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/slipway-cdk/slipway/internal/aws/cfn"
-	"github.com/slipway-cdk/slipway/internal/model/resourcetype"
 	"github.com/slipway-cdk/slipway/internal/testsupport/intercept"
 	"github.com/slipway-cdk/slipway/internal/testsupport/scripted"
+	"github.com/slipway-cdk/slipway/pkg/aws/cfn"
+	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 )
 
 // StandIn is a fake CloudFormation that implements both cfn.Service and cfn.Connector. Only its read methods are safe for concurrent use.

@@ -6,16 +6,16 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/service/cloudfront"
 
-	"github.com/slipway-cdk/slipway/pkg/provider/direct"
+	"github.com/slipway-cdk/slipway/pkg/providers/sdk"
 )
 
 // originAccessIdentities handles the calls for CloudFront origin access identities. A write needs the current ETag, and can't change the
 // CallerReference.
 func (s *StandIn) originAccessIdentities(input any, in doc) (any, error) {
 	const identity, missing = "CloudFrontOriginAccessIdentity", "NoSuchCloudFrontOriginAccessIdentity"
-	sameReference := doc{"Reference": direct.Dig(in, identity+"Config/CallerReference")}
+	sameReference := doc{"Reference": sdk.Dig(in, identity+"Config/CallerReference")}
 	differs := func(fields doc) bool {
-		id := direct.Text(in["Id"])
+		id := sdk.Text(in["Id"])
 		return len(s.describe(id, fields)) < len(s.describe(id, doc{}))
 	}
 	switch input.(type) {
@@ -23,7 +23,7 @@ func (s *StandIn) originAccessIdentities(input any, in doc) (any, error) {
 		if len(s.describe("E", sameReference)) == 0 {
 			etag := s.id("etag")
 			id := fmt.Sprintf("E2QWRUHAP%05d", s.ids)
-			s.add(id, in, direct.Filled(sameReference, doc{"Id": id, "ETag": etag, "S3CanonicalUserId": strings.Repeat("0123abcd", 8)}))
+			s.add(id, in, sdk.Filled(sameReference, doc{"Id": id, "ETag": etag, "S3CanonicalUserId": strings.Repeat("0123abcd", 8)}))
 		}
 		return respond[cloudfront.CreateCloudFrontOriginAccessIdentityOutput](doc{identity: s.describe("E", sameReference)[0]})
 	case *cloudfront.GetCloudFrontOriginAccessIdentityInput:
@@ -31,7 +31,7 @@ func (s *StandIn) originAccessIdentities(input any, in doc) (any, error) {
 			return doc{identity: r.fields, "ETag": r.fields["ETag"]}
 		})
 	case *cloudfront.UpdateCloudFrontOriginAccessIdentityInput:
-		if differs(doc{"ETag": direct.Text(in["IfMatch"])}) {
+		if differs(doc{"ETag": sdk.Text(in["IfMatch"])}) {
 			return reject("PreconditionFailed")
 		}
 		if differs(sameReference) {
@@ -40,7 +40,7 @@ func (s *StandIn) originAccessIdentities(input any, in doc) (any, error) {
 		in["ETag"] = s.id("etag")
 		return on[cloudfront.UpdateCloudFrontOriginAccessIdentityOutput](s, in["Id"], missing, changeWithSteps(in))
 	case *cloudfront.DeleteCloudFrontOriginAccessIdentityInput:
-		if differs(doc{"ETag": direct.Text(in["IfMatch"])}) {
+		if differs(doc{"ETag": sdk.Text(in["IfMatch"])}) {
 			return reject("PreconditionFailed")
 		}
 		return on[cloudfront.DeleteCloudFrontOriginAccessIdentityOutput](s, in["Id"], missing, s.removing)

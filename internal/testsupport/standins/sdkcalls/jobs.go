@@ -5,14 +5,14 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/slipway-cdk/slipway/pkg/provider/direct"
+	"github.com/slipway-cdk/slipway/pkg/providers/sdk"
 )
 
 // glueJobs serves Glue's jobs. Like Glue, it computes a job's capacity from its workers, and rejects a request that sets both the capacity
 // and the workers.
 func (s *StandIn) glueJobs(operation string, in doc) (any, error) {
-	_, inARN, _ := strings.Cut(direct.Text(in["ResourceArn"]), ":job/")
-	name := cmp.Or(direct.Text(in["Name"]), direct.Text(in["JobName"]), inARN)
+	_, inARN, _ := strings.Cut(sdk.Text(in["ResourceArn"]), ":job/")
+	name := cmp.Or(sdk.Text(in["Name"]), sdk.Text(in["JobName"]), inARN)
 	i := slices.IndexFunc(s.all, func(r *stored) bool { return r.id == name })
 	switch {
 	case operation == "CreateJob" && i >= 0:
@@ -27,9 +27,9 @@ func (s *StandIn) glueJobs(operation string, in doc) (any, error) {
 	}
 	switch job := s.all[i]; operation {
 	case "GetJob":
-		return doc{"Job": direct.Filled(job.fields, doc{"MaxCapacity": job.fields["NumberOfWorkers"]})}, nil
+		return doc{"Job": sdk.Filled(job.fields, doc{"MaxCapacity": job.fields["NumberOfWorkers"]})}, nil
 	case "UpdateJob":
-		definition := direct.Filled(in["JobUpdate"], doc{"Name": name})
+		definition := sdk.Filled(in["JobUpdate"], doc{"Name": name})
 		if definition["WorkerType"] != nil && definition["MaxCapacity"] != nil {
 			return reject("InvalidInputException")
 		}
@@ -37,11 +37,11 @@ func (s *StandIn) glueJobs(operation string, in doc) (any, error) {
 	case "DeleteJob":
 		s.remove(job)
 	case "GetTags":
-		return doc{"Tags": direct.Tree(job.tags)}, nil
+		return doc{"Tags": sdk.Tree(job.tags)}, nil
 	case "TagResource":
 		tagging(in["TagsToAdd"])(job)
 	case "UntagResource":
-		untagging(direct.Texts(in["TagsToRemove"]))(job)
+		untagging(sdk.Texts(in["TagsToRemove"]))(job)
 	default:
 		panic("the stand-in does not have " + operation)
 	}

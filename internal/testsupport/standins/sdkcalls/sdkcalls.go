@@ -9,7 +9,7 @@ import (
 	awsmiddleware "github.com/aws/aws-sdk-go-v2/aws/middleware"
 	"github.com/aws/smithy-go/middleware"
 
-	"github.com/slipway-cdk/slipway/pkg/provider/direct"
+	"github.com/slipway-cdk/slipway/pkg/providers/sdk"
 )
 
 // Count returns the number of resources that exist.
@@ -42,14 +42,14 @@ func (s *StandIn) Intercept(stack *middleware.Stack) error {
 				if awsmiddleware.GetServiceID(ctx) == "Glue" {
 					serve = s.glueJobs
 				}
-				out, err := serve(awsmiddleware.GetOperationName(ctx), direct.Tree(in))
+				out, err := serve(awsmiddleware.GetOperationName(ctx), sdk.Tree(in))
 				return middleware.DeserializeOutput{Result: out}, middleware.Metadata{}, err
 			}
 			for _, service := range []func(any, doc) (any, error){
 				s.clientVPN, s.interfacePermissions, s.anomalyDetectors, s.dms, s.dax, s.elasticsearch, s.fsx, s.lakeFormation, s.routes, s.logGroups,
 				s.originAccessIdentities,
 			} {
-				if out, err := service(input, direct.Filled(direct.Tree(input), nil)); out != nil || err != nil {
+				if out, err := service(input, sdk.Filled(sdk.Tree(input), nil)); out != nil || err != nil {
 					return middleware.DeserializeOutput{Result: out}, middleware.Metadata{}, err
 				}
 			}

@@ -19,7 +19,7 @@ import (
 	"github.com/aws/smithy-go"
 	smithyhttp "github.com/aws/smithy-go/transport/http"
 
-	"github.com/slipway-cdk/slipway/pkg/provider/direct"
+	"github.com/slipway-cdk/slipway/pkg/providers/sdk"
 )
 
 type doc = map[string]any
@@ -48,7 +48,7 @@ func (s *StandIn) id(prefix string) string {
 }
 
 func (s *StandIn) add(id string, in, more doc, steps ...doc) *stored {
-	r := &stored{id: id, fields: doc{}, tags: direct.TagsOf(in["Tags"]), steps: steps}
+	r := &stored{id: id, fields: doc{}, tags: sdk.TagsOf(in["Tags"]), steps: steps}
 	r.merge(in, more)
 	s.all = append(s.all, r)
 	return r
@@ -60,7 +60,7 @@ func (r *stored) merge(changes ...doc) {
 	into = func(fields, change doc) doc {
 		for name, v := range change {
 			if inner, ok := v.(doc); ok {
-				fields[name] = into(direct.Filled(fields[name], nil), inner)
+				fields[name] = into(sdk.Filled(fields[name], nil), inner)
 			} else if v != nil && v != "" {
 				fields[name] = v
 			}
@@ -76,7 +76,7 @@ func (r *stored) merge(changes ...doc) {
 // slow operation, describe also advances that operation by one step.
 func (s *StandIn) describe(prefix string, with doc) (found []any) {
 	for _, r := range slices.Clone(s.all) {
-		if !strings.HasPrefix(r.id, prefix) || !direct.Covers("", "", r.fields, with) {
+		if !strings.HasPrefix(r.id, prefix) || !sdk.Covers("", "", r.fields, with) {
 			continue
 		}
 		if len(r.steps) > 0 {
@@ -88,7 +88,7 @@ func (s *StandIn) describe(prefix string, with doc) (found []any) {
 			}
 			r.merge(step)
 		}
-		found = append(found, direct.Filled(doc{"Tags": direct.TagModel(r.tags)}, r.fields))
+		found = append(found, sdk.Filled(doc{"Tags": sdk.TagModel(r.tags)}, r.fields))
 	}
 	return found
 }
@@ -147,7 +147,7 @@ func changeWithSteps(change doc, steps ...doc) func(*stored) doc {
 }
 
 func tagging(tags any) func(*stored) doc {
-	return func(r *stored) doc { maps.Copy(r.tags, direct.TagsOf(tags)); return nil }
+	return func(r *stored) doc { maps.Copy(r.tags, sdk.TagsOf(tags)); return nil }
 }
 
 func untagging(keys []string) func(*stored) doc {
@@ -158,12 +158,12 @@ func untagging(keys []string) func(*stored) doc {
 }
 
 func tagsAs(field string) func(*stored) doc {
-	return func(r *stored) doc { return doc{field: direct.TagModel(r.tags)} }
+	return func(r *stored) doc { return doc{field: sdk.TagModel(r.tags)} }
 }
 
 // objects converts a list of IDs to a list of objects of the form {field: ID}.
 func objects(ids any, field string) any {
-	return direct.Rewrite(doc{"ids": ids}, "ids/*", func(id any) any { return doc{field: id} })["ids"]
+	return sdk.Rewrite(doc{"ids": ids}, "ids/*", func(id any) any { return doc{field: id} })["ids"]
 }
 
 func (s *StandIn) clientVPN(input any, in doc) (any, error) {
@@ -176,10 +176,10 @@ func (s *StandIn) clientVPN(input any, in doc) (any, error) {
 	switch typed := input.(type) {
 	case *ec2.CreateClientVpnEndpointInput:
 		id := s.id("cvpn-endpoint-")
-		in = direct.Rewrite(in, "AuthenticationOptions/*/MutualAuthentication", func(v any) any {
-			return doc{"ClientRootCertificateChain": direct.Dig(v, "ClientRootCertificateChainArn")}
+		in = sdk.Rewrite(in, "AuthenticationOptions/*/MutualAuthentication", func(v any) any {
+			return doc{"ClientRootCertificateChain": sdk.Dig(v, "ClientRootCertificateChainArn")}
 		})
-		in["Tags"] = direct.Dig(in, "TagSpecifications/0/Tags")
+		in["Tags"] = sdk.Dig(in, "TagSpecifications/0/Tags")
 		in["ClientVpnEndpointId"] = id
 		s.add(id, in, portal, status("pending-associate"))
 		return respond[ec2.CreateClientVpnEndpointOutput](doc{"ClientVpnEndpointId": id})
@@ -192,7 +192,7 @@ func (s *StandIn) clientVPN(input any, in doc) (any, error) {
 		return on[ec2.ModifyClientVpnEndpointOutput](s, in["ClientVpnEndpointId"], noEndpoint, func(r *stored) doc {
 			r.merge(in, portal)
 			if typed.DnsServers != nil {
-				r.fields["DnsServers"] = direct.Dig(in, "DnsServers/CustomDnsServers")
+				r.fields["DnsServers"] = sdk.Dig(in, "DnsServers/CustomDnsServers")
 			}
 			return nil
 		})
@@ -239,13 +239,13 @@ func (s *StandIn) interfacePermissions(input any, in doc) (any, error) {
 
 func (s *StandIn) anomalyDetectors(input any, in doc) (any, error) {
 	metric := doc{"Namespace": in["Namespace"], "MetricName": in["MetricName"], "Stat": in["Stat"]}
-	id := "detector " + direct.Text(metric)
+	id := "detector " + sdk.Text(metric)
 	switch input.(type) {
 	case *cloudwatch.PutAnomalyDetectorInput:
 		s.all = slices.DeleteFunc(s.all, func(r *stored) bool { return r.id == id })
 		s.add(id, in, doc{
 			"AnomalyDetectorId":           "5f0c2a1e-7b3d-4c8a-9e61-0d4b7a2c9f13",
-			"SingleMetricAnomalyDetector": direct.Filled(metric, doc{"AccountId": "123456789012"}),
+			"SingleMetricAnomalyDetector": sdk.Filled(metric, doc{"AccountId": "123456789012"}),
 		})
 		return respond[cloudwatch.PutAnomalyDetectorOutput](nil)
 	case *cloudwatch.DescribeAnomalyDetectorsInput:
@@ -268,7 +268,7 @@ func (s *StandIn) dms(input any, in doc) (any, error) {
 		in[arn] = "arn:aws:dms:us-east-1:123456789012:rep:" + strings.ToUpper(s.id("instances"))
 		in["ReplicationInstancePrivateIpAddresses"] = []any{"10.0.0.9"}
 		in["ReplicationInstancePublicIpAddresses"] = []any{"192.0.2.9"}
-		return respond[dms.CreateReplicationInstanceOutput](doc{"ReplicationInstance": s.add(direct.Text(in[arn]), in, groups, status("creating"), doc{}, status("available")).fields})
+		return respond[dms.CreateReplicationInstanceOutput](doc{"ReplicationInstance": s.add(sdk.Text(in[arn]), in, groups, status("creating"), doc{}, status("available")).fields})
 	case *dms.DescribeReplicationInstancesInput:
 		field := map[string]string{"replication-instance-arn": arn, "replication-instance-id": name}[*typed.Filters[0].Name]
 		return listOr[dms.DescribeReplicationInstancesOutput]("ReplicationInstances", s.describe("", doc{field: typed.Filters[0].Values[0]}), missing)
@@ -276,7 +276,7 @@ func (s *StandIn) dms(input any, in doc) (any, error) {
 		// At first, describe calls still report the instance as available, with the change in PendingModifiedValues.
 		return on[dms.ModifyReplicationInstanceOutput](s, in[arn], missing, changeWithSteps(nil,
 			doc{"PendingModifiedValues": doc{"MultiAZ": true}}, status("modifying"),
-			direct.Filled(groups, direct.Filled(in, doc{"ReplicationInstanceStatus": "available", "PendingModifiedValues": (*int)(nil)}))))
+			sdk.Filled(groups, sdk.Filled(in, doc{"ReplicationInstanceStatus": "available", "PendingModifiedValues": (*int)(nil)}))))
 	case *dms.DeleteReplicationInstanceInput:
 		return on[dms.DeleteReplicationInstanceOutput](s, in[arn], missing, changeWithSteps(status("deleting"), doc{}, nil))
 	case *dms.ListTagsForResourceInput:
@@ -291,10 +291,10 @@ func (s *StandIn) dms(input any, in doc) (any, error) {
 
 func (s *StandIn) dax(input any, in doc) (any, error) {
 	const missing = "ClusterNotFoundFault"
-	id := "arn:aws:dax:us-east-1:123456789012:cache/" + direct.Text(in["ClusterName"])
+	id := "arn:aws:dax:us-east-1:123456789012:cache/" + sdk.Text(in["ClusterName"])
 	busy := doc{"Status": "modifying"}
 	available := doc{"Status": "available"}
-	settings := direct.Filled(in, doc{
+	settings := sdk.Filled(in, doc{
 		"NotificationConfiguration": doc{"TopicArn": in["NotificationTopicArn"], "TopicStatus": in["NotificationTopicStatus"]},
 		"ParameterGroup":            doc{"ParameterGroupName": in["ParameterGroupName"]},
 		"SecurityGroups":            objects(in["SecurityGroupIds"], "SecurityGroupIdentifier"),
@@ -329,7 +329,7 @@ func (s *StandIn) dax(input any, in doc) (any, error) {
 
 func (s *StandIn) elasticsearch(input any, in doc) (any, error) {
 	const missing = "ResourceNotFoundException"
-	id := "arn:aws:es:us-east-1:123456789012:domain/" + direct.Text(in["DomainName"])
+	id := "arn:aws:es:us-east-1:123456789012:domain/" + sdk.Text(in["DomainName"])
 	switch typed := input.(type) {
 	case *es.CreateElasticsearchDomainInput:
 		in["Tags"] = in["TagList"]
@@ -345,7 +345,7 @@ func (s *StandIn) elasticsearch(input any, in doc) (any, error) {
 			if in["AccessPolicies"] == "" {
 				delete(r.fields, "AccessPolicies")
 			}
-			return changeWithSteps(nil, doc{"Processing": true}, direct.Filled(in, doc{"Processing": false}))(r)
+			return changeWithSteps(nil, doc{"Processing": true}, sdk.Filled(in, doc{"Processing": false}))(r)
 		})
 	case *es.DeleteElasticsearchDomainInput:
 		return on[es.DeleteElasticsearchDomainOutput](s, id, missing, changeWithSteps(doc{"Deleted": true}, doc{}, nil))
@@ -361,7 +361,7 @@ func (s *StandIn) elasticsearch(input any, in doc) (any, error) {
 
 func (s *StandIn) fsx(input any, in doc) (any, error) {
 	const missing, prefix = "FileSystemNotFound", "arn:aws:fsx:us-east-1:123456789012:file-system/"
-	id := prefix + direct.Text(in["FileSystemId"])
+	id := prefix + sdk.Text(in["FileSystemId"])
 	action := func(status string) doc {
 		return doc{"AdministrativeActions": []any{doc{"AdministrativeActionType": "FILE_SYSTEM_UPDATE", "Status": status}}}
 	}
@@ -376,7 +376,7 @@ func (s *StandIn) fsx(input any, in doc) (any, error) {
 		}
 		return listOr[fsx.DescribeFileSystemsOutput]("FileSystems", s.describe(prefix+typed.FileSystemIds[0], doc{}), missing)
 	case *fsx.UpdateFileSystemInput:
-		return on[fsx.UpdateFileSystemOutput](s, id, missing, changeWithSteps(nil, action("IN_PROGRESS"), direct.Filled(in, action("COMPLETED"))))
+		return on[fsx.UpdateFileSystemOutput](s, id, missing, changeWithSteps(nil, action("IN_PROGRESS"), sdk.Filled(in, action("COMPLETED"))))
 	case *fsx.DeleteFileSystemInput:
 		return on[fsx.DeleteFileSystemOutput](s, id, missing, changeWithSteps(doc{"Lifecycle": "DELETING"}, doc{}, nil))
 	case *fsx.TagResourceInput:
@@ -395,7 +395,7 @@ func (s *StandIn) lakeFormation(input any, in doc) (any, error) {
 		if len(s.describe("", doc{"ResourceArn": id})) > 0 {
 			return reject("AlreadyExistsException")
 		}
-		s.add(direct.Text(id), in, nil)
+		s.add(sdk.Text(id), in, nil)
 		return respond[lakeformation.RegisterResourceOutput](nil)
 	case *lakeformation.DescribeResourceInput:
 		return on[lakeformation.DescribeResourceOutput](s, id, missing, func(r *stored) doc { return doc{"ResourceInfo": r.fields} })

@@ -8,7 +8,7 @@ import (
 	logs "github.com/aws/aws-sdk-go-v2/service/cloudwatchlogs"
 	"github.com/aws/aws-sdk-go-v2/service/ec2"
 
-	"github.com/slipway-cdk/slipway/pkg/provider/direct"
+	"github.com/slipway-cdk/slipway/pkg/providers/sdk"
 )
 
 // This file fakes the resource types that an AWS emulator can create but can't update.
@@ -87,7 +87,7 @@ func (s *StandIn) logGroups(input any, in doc) (any, error) {
 // and outputs.
 func (s *StandIn) scalingPolicies(operation string, in doc) (any, error) {
 	arn := fmt.Sprintf("arn:aws:autoscaling:us-east-1:123456789012:scalingPolicy:1:resource/%s/%s:policyName/%s",
-		in["ServiceNamespace"], in["ResourceId"], cmp.Or(in["PolicyName"], direct.Dig(in, "PolicyNames/0")))
+		in["ServiceNamespace"], in["ResourceId"], cmp.Or(in["PolicyName"], sdk.Dig(in, "PolicyNames/0")))
 	isPolicy := func(r *stored) bool { return r.id == arn }
 	switch operation {
 	case "PutScalingPolicy":

@@ -1,0 +1,124 @@
+package console
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/slipway-cdk/slipway/pkg/mode/plane"
+	"github.com/slipway-cdk/slipway/pkg/rollout/board"
+	"github.com/slipway-cdk/slipway/pkg/rollout/eventlog"
+	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
+)
+
+const rolloutsListed = 50
+
+type watchedRollout struct {
+	eventlog.Listed
+	Reverts []eventlog.Revert `json:"reverts,omitempty"`
+	Events  []eventlog.Event  `json:"events"`
+}
+
+// readRollout reads the new events of a rollout and returns everything that is known about it.
+func (s *Server) readRollout(ctx context.Context, id string) (watchedRollout, error) {
+	w, release := s.rollouts.acquire(id)
+	defer release()
+	if w.Over() {
+		return *w, nil
+	}
+	events, err := eventlog.Log{Store: s.plane.Log()}.Events(ctx, id, len(w.Events))
+	if err != nil {
+		return *w, fmt.Errorf("reading rollout %s: %w", id, err)
+	}
+	w.ID, w.Events = id, append(w.Events, events...)
+	w.Add(events...)
+	w.Listed = eventlog.ListedOf(w.Summary, w.Events)
+	w.Reverts = append(w.Reverts, eventlog.Reverts(events)...)
+	current := *w
+	current.Expire(s.time())
+	current.RunWait, err = eventlog.Log{Store: s.plane.Log()}.RunWait(ctx, w.Events)
+	return current, err
+}
+
+func (s *Server) listRollouts(ctx context.Context, _ *http.Request) (any, error) {
+	ids, err := eventlog.Log{Store: s.plane.Log()}.IDs(ctx)
+	if err != nil {
+		return nil, fmt.Errorf("listing the rollouts: %w", err)
+	}
+	list := make([]eventlog.Listed, min(len(ids), rolloutsListed))
+	var reading errgroup.Group
+	reading.SetLimit(8)
+	for i := range list {
+		reading.Go(func() error {
+			w, err := s.readRollout(ctx, ids[i])
+			list[i] = w.Listed
+			return err
+		})
+	}
+	return list, reading.Wait()
+}
+
+// rollout returns the status of a rollout, with the events that the page doesn't have yet.
+func (s *Server) rollout(ctx context.Context, r *http.Request) (any, error) {
+	w, err := s.readRollout(ctx, r.PathValue("id"))
+	if err == nil && len(w.Events) == 0 {
+		return nil, clientError{http.StatusNotFound, "There is no rollout " + w.ID + " here."}
+	}
+	w.Events = w.Events[min(number(r, "events"), len(w.Events)):]
+	return w, err
+}
+
+var errNoQueries = clientError{http.StatusNotFound, "This control plane has no plans or versions of rollouts. `slipway bootstrap` upgrades it."}
+
+// timedBoard is the board with the time at which it was read, in Unix milliseconds.
+type timedBoard struct {
+	board.Board
+	Now int64 `json:"now"`
+}
+
+// board returns where each app is on its way to production. On a control plane, each call starts a Step Functions execution, so the page
+// doesn't poll this endpoint.
+func (s *Server) board(ctx context.Context, _ *http.Request) (any, error) {
+	if s.can.RolloutBoard == nil {
+		return nil, errNoQueries
+	}
+
+	b, err := s.can.RolloutBoard(ctx)
+	if err != nil {
+		return nil, fmt.Errorf("reading the board: %w", err)
+	}
+	return timedBoard{Board: b, Now: s.now()}, nil
+}
+
+// decide approves or rejects the step of a rollout that the page displayed for approval. If the rollout has since asked for another
+// approval, the decision does not apply to that one.
+func (s *Server) decide(ctx context.Context, r *http.Request) (any, error) {
+	var d spec.Decision
+	if err := decode(r, &d); err != nil {
+		return nil, err
+	}
+	if d.Reply == "" || d.Result != spec.Approve && d.Result != spec.Reject {
+		return nil, clientError{http.StatusBadRequest, "a decision needs the reply channel of its request, and the result approve or reject"}
+	}
+	d.Name = s.options.Caller
+	d.ID = s.options.Caller
+	return s.signalRollout(ctx, r, func(to plane.Rollouts, id string) error { return to.Decide(ctx, id, d) })
+}
+
+func (s *Server) cancelRollout(ctx context.Context, r *http.Request) (any, error) {
+	return s.signalRollout(ctx, r, func(to plane.Rollouts, id string) error { return to.Cancel(ctx, id, s.options.Caller) })
+}
+
+// signalRollout sends an approval, a rejection or a cancellation to a rollout. It also ensures that the rollout keeps running after the
+// console exits.
+func (s *Server) signalRollout(ctx context.Context, r *http.Request, send func(to plane.Rollouts, id string) error) (any, error) {
+	if s.can.Rollouts == nil {
+		return nil, clientError{http.StatusNotFound, "this control plane has no rollouts"}
+	}
+	if err := send(s.can.Rollouts, r.PathValue("id")); err != nil {
+		return nil, err
+	}
+	return struct{}{}, s.can.Rollouts.Detach(ctx, r.PathValue("id"))
+}

@@ -1,0 +1,217 @@
+package console
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/slipway-cdk/slipway/pkg/engine/audit"
+	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
+	"github.com/slipway-cdk/slipway/pkg/lib/collections"
+	"github.com/slipway-cdk/slipway/pkg/report/timeline"
+	"github.com/slipway-cdk/slipway/pkg/store/runlog"
+)
+
+// To build the list of runs, the console reads minListed run summaries at first. If it needs more, it reads up to maxListed.
+const (
+	minListed = 100
+	maxListed = 6400
+)
+
+// heading is the summary of a run in the form that is sent to the web page. It is derived from the stored runlog.Header. Times are in Unix
+// milliseconds.
+type heading struct {
+	ID       string          `json:"id"`
+	Parent   string          `json:"parent,omitempty"`
+	Command  runlog.Command  `json:"command"`
+	Standing string          `json:"standing"`
+	Stack    runlog.StackRef `json:"stack"`
+	// Label is the stack's name together with its account. It is set if the displayed runs span several accounts.
+	Label   string          `json:"label,omitempty"`
+	Owner   string          `json:"owner"`
+	Start   int64           `json:"start"`
+	Opened  int64           `json:"opened,omitempty"`
+	End     int64           `json:"end,omitempty"`
+	Counts  runlog.Counts   `json:"counts"`
+	Failure *runlog.Failure `json:"failure,omitempty"`
+	// Stacks and Accounts list the stacks and accounts that a deployment covers. They are set only in lists of runs.
+	Stacks   []string `json:"stacks,omitempty"`
+	Accounts []string `json:"accounts,omitempty"`
+	Purpose  purpose  `json:"purpose,omitempty"`
+	// Commit is the git commit that was deployed. It comes from the audit record of the deployment that the run belongs to, as do the
+	// fields Rollout and Reviews.
+	Commit string `json:"commit,omitempty"`
+	// Subject is the first line of the commit's message.
+	Subject string   `json:"subject,omitempty"`
+	Rollout string   `json:"rollout,omitempty"`
+	Reviews []review `json:"reviews,omitempty"`
+	// Requester is the principal that a control plane has verified, as people know it. Principal is its ID.
+	Requester string `json:"requester,omitempty"`
+	Principal string `json:"principal,omitempty"`
+	// SourceURL is the address of the pull request or job that the requester has reported.
+	SourceURL string `json:"sourceUrl,omitempty"`
+	// Revert has the version and the cause, if the run is a rollout's revert.
+	Revert string `json:"revert,omitempty"`
+	// Archive is the key and the version of the upload to an inbox that has started the run.
+	Archive string `json:"archive,omitempty"`
+	// Until is when the run's approval request expires.
+	Until int64 `json:"until,omitempty"`
+	// Place is the run's position in the control plane's queue.
+	Place int `json:"place,omitempty"`
+	// WaitReason says why the run is waiting: for a lock, or for an earlier run.
+	WaitReason string `json:"waitReason,omitempty"`
+	// WaitsFor identifies the lock's holder or the earlier run.
+	WaitsFor string `json:"waitsFor,omitempty"`
+	// Absent is true if Slipway has no stored summary of the run. Either the run has expired, or it was performed by cdkd (another tool
+	// that uses the same state format).
+	Absent bool `json:"absent,omitempty"`
+	// Direct is true if the run has bypassed the control plane. It is set only in the history of a stack.
+	Direct bool `json:"direct,omitempty"`
+}
+
+// review is a decision on a run, or on the rollout that has started it.
+type review struct {
+	runlog.Review
+	// Reviewer is the principal that a control plane has verified, as people know it.
+	Reviewer string `json:"reviewer"`
+}
+
+func reviewOf(r runlog.Review) review { return review{Review: r, Reviewer: audit.Reviewer(r)} }
+
+// The page shows one of these statuses for a run that has not begun. It can also show WAITING, which is not defined here.
+const (
+	needsApproval = "NEEDS APPROVAL"
+	queued        = "QUEUED"
+)
+
+// purpose says what a run is for, such as a plan or a dry run. The page shows it as a label. It is empty for a run that changes stacks.
+type purpose string
+
+const (
+	changing purpose = ""
+	planning purpose = "plan"
+	dryRun   purpose = "dry run"
+	reading  purpose = "read-only"
+	// query is the purpose of a request to a control plane that does not itself work on any stack, such as a cancellation or an approval.
+	// The page never lists such requests.
+	query purpose = "query"
+)
+
+// purposeOf says whether a run changes stacks, or is a plan, a dry run, a read-only command or a query. It recognizes a dry run only if h
+// summarizes a whole deployment, rather than one of its stacks, and was written by release 0.3.0 or later.
+func purposeOf(h runlog.Header) purpose {
+	switch h.Command {
+	case runlog.CommandPlan:
+		return planning
+	case tasks.Drift, tasks.StatePull, tasks.StateVersions, tasks.History:
+		return reading
+	case runlog.CommandCancel, tasks.Approve, tasks.StateList, tasks.StackView, tasks.Audit:
+		return query
+	}
+	if audit.IsDryRun(h.Audit) {
+		return dryRun
+	}
+	return changing
+}
+
+// headingOf returns the summary of the run h for the web page. root describes the deployment that h belongs to.
+func headingOf(h *timeline.Run, root runlog.Header) heading {
+	out := heading{
+		ID: h.RunID, Parent: h.Parent, Command: runlog.Command(audit.CommandName(h.Command, root.Audit)),
+		Standing: h.DisplayStatus(), Stack: h.Stack, Owner: h.Owner, Purpose: purposeOf(root),
+		Start: millis(h.CreatedAt), Opened: millis(h.StartedAt), End: millis(h.FinishedAt), Counts: h.Counts, Failure: h.Failure,
+	}
+	if a := root.Audit; a != nil {
+		out.Commit = a.Commit
+		out.Rollout = a.Rollout
+		out.Reviews = collections.Map(a.Reviews, reviewOf)
+		out.Requester = audit.Requester(a)
+		out.Principal = a.Principal
+		out.SourceURL = a.SourceURL
+		out.Archive = audit.Archive(a)
+		out.Revert = audit.Revert(a)
+		if a.Name != "" && a.Principal != "" && strings.HasPrefix(h.Owner, a.Principal+":") {
+			// Show the owner in the same format as the per-stack runs of this deployment do.
+			out.Owner = a.Name + " as " + h.Owner
+		}
+	}
+	out.describeWait(h.Header)
+	return out
+}
+
+// describeWait fills in the fields of h that say why the run is waiting. It does nothing if the run is not waiting. The argument is the
+// run's stored summary. For a deployment of several stacks, it is the summary of one stack's run.
+func (h *heading) describeWait(of runlog.Header) {
+	w := of.Waiting
+	if w == nil || of.Result != "" || of.Status == runlog.StatusSettling {
+		return
+	}
+	h.Standing = queued
+	switch w.Kind() {
+	case runlog.ForApproval:
+		h.Standing = needsApproval
+		h.Until = millis(w.ApprovalUntil)
+	case runlog.ForQueue:
+		h.Place = w.Place
+	default:
+		h.WaitReason = w.Reason
+		h.WaitsFor = w.Run
+	}
+}
+
+func millis(t time.Time) int64 { return max(0, t.UnixMilli()) }
+
+// number returns a query parameter as a count, or 0 if it is missing or not a valid count.
+func number(r *http.Request, name string) int {
+	n, _ := strconv.Atoi(r.URL.Query().Get(name))
+	return max(0, n)
+}
+
+// listRuns lists the top-level runs that change stacks. If the query parameter "all" is set, it also lists plans, dry runs and read-only
+// commands.
+func (s *Server) listRuns(ctx context.Context, r *http.Request) (any, error) {
+	return s.runsAmong(ctx, max(number(r, "limit"), minListed), r.URL.Query().Has("all"))
+}
+
+func (s *Server) runsAmong(ctx context.Context, limit int, all bool) (any, error) {
+	limit = min(limit, maxListed)
+	headers, err := s.plane.Log().ListRuns(ctx, runlog.Filter{Limit: limit})
+	if err != nil {
+		return nil, fmt.Errorf("listing the runs: %w", err)
+	}
+	stacks := map[string][]runlog.StackRef{}
+	for _, h := range headers {
+		stacks[h.Parent] = append(stacks[h.Parent], h.Stack)
+		stacks[h.RunID] = append(stacks[h.RunID], requested(h)...)
+	}
+	list := []*heading{}
+	for _, h := range headers {
+		if purpose := purposeOf(h); h.RunID != h.Root || purpose == query || purpose != changing && !all {
+			continue
+		}
+		entry := headingOf(&timeline.Run{Header: h}, h)
+		entry.describeWait(timeline.WaitingRun(h, headers))
+		entry.describeStacks(stacks[h.RunID])
+		list = append(list, &entry)
+	}
+	more := len(headers) == limit && limit < maxListed
+	// The list is empty, because all runs that were read have been filtered out. The list omits some commands, and the per-stack runs
+	// within a deployment. Try again with more runs.
+	if more && len(list) == 0 {
+		return s.runsAmong(ctx, 4*limit, all)
+	}
+	s.commits.describe(ctx, list)
+	return map[string]any{"runs": list, "more": more, "now": s.now()}, nil
+}
+
+func (h *heading) describeStacks(stacks []runlog.StackRef) {
+	h.Stacks = collections.SortUnique(collections.Map(stacks, func(ref runlog.StackRef) string { return ref.Name }))
+	h.Accounts = collections.SortUnique(collections.Map(stacks, func(ref runlog.StackRef) string { return ref.Account }))
+}
+
+func (s *Server) cancelRun(ctx context.Context, r *http.Request) (any, error) {
+	return struct{}{}, s.plane.Cancel(ctx, r.PathValue("id"), s.options.Caller)
+}

@@ -1,0 +1,282 @@
+package console
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/slipway-cdk/slipway/pkg/aws/consolelink"
+	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
+	"github.com/slipway-cdk/slipway/pkg/lib/collections"
+	"github.com/slipway-cdk/slipway/pkg/lib/format"
+	"github.com/slipway-cdk/slipway/pkg/report/stackview"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
+	"github.com/slipway-cdk/slipway/pkg/resource/partition"
+	"github.com/slipway-cdk/slipway/pkg/store/runlog"
+)
+
+const (
+	// initialStackRuns is how many runs are read when a stack's page is opened.
+	initialStackRuns = 50
+	// stackRunsPerPoll is how many runs each later poll reads.
+	stackRunsPerPoll = 5
+	// maxNested is how many nested stacks are searched for the results of a drift check.
+	maxNested = 50
+)
+
+// watchedStack is the server's cached data about a stack whose page is open.
+type watchedStack struct {
+	*activity
+	query   cachedQuery
+	details *stackview.Stack
+	// depth is how many of the stack's newest runs the page has asked to see.
+	depth int
+	// older is true if the stack's history has more than depth runs.
+	older bool
+	// driftAsOf is the ID of the newest finished run, a drift check or a later change, that the drifted field reflects.
+	driftAsOf string
+	drifted   []driftedResource
+}
+
+// stackPage is the response for the page of a stack.
+type stackPage struct {
+	// Digest is a hash of the response's content. It lets the page recognize content that it already has.
+	Digest  string           `json:"digest"`
+	Row     *row             `json:"row,omitempty"`
+	Details *stackview.Stack `json:"details,omitempty"`
+	// Links maps each logical ID to the URL of the resource in the AWS console.
+	Links   map[string]string `json:"links,omitempty"`
+	Drifted []driftedResource `json:"drifted,omitempty"`
+	// History has the stack's runs, newest first.
+	History []heading `json:"history,omitempty"`
+	// Older is true if the stack has older runs than those in History.
+	Older    bool     `json:"older,omitempty"`
+	Problems []string `json:"problems,omitempty"`
+}
+
+// driftedResource is a resource that differed in the last drift check.
+type driftedResource struct {
+	Stack     string `json:"stack"`
+	LogicalID string `json:"logicalId"`
+	// Name is the construct path within the stack. It is set if the drift check's report has one.
+	Name   string `json:"name,omitempty"`
+	Type   string `json:"type"`
+	Status string `json:"status"`
+	// Properties lists the drifted properties. Their values are included only if the caller can read the drift check's report.
+	Properties []difference `json:"properties,omitempty"`
+}
+
+func stackOf(r *http.Request) runlog.StackRef {
+	q := r.URL.Query()
+	return runlog.StackRef{Account: q.Get("account"), Region: partition.Region(q.Get("region")), Name: q.Get("name")}
+}
+
+func (s *Server) stack(ctx context.Context, r *http.Request) (any, error) {
+	ref := stackOf(r)
+	if ref.Name == "" || ref.Account == "" || strings.Contains(ref.Account+ref.Region+ref.Name, "/") {
+		return nil, clientError{http.StatusNotFound, "That is not a valid stack. Choose one from the list."}
+	}
+	w, release := s.stacks.acquire(ref.String())
+	defer release()
+	if w.activity == nil {
+		w.activity = newActivity(s.history)
+	}
+	runsErr := cmp.Or(w.poll(ctx, ref, min(max(number(r, "limit"), initialStackRuns), maxListed)), w.examine(ctx, s.can.Dead, s.now()))
+	if s.due(w.query, w.changes, r.URL.Query().Has("refresh")) {
+		if response, err := s.sendQuery(ctx, &w.query, w.changes, stackview.Query{Subject: stackview.Details, Stacks: []runlog.StackRef{ref}}); err == nil {
+			w.details = response.Details
+		} else if s.can.Queries != nil {
+			w.details = nil // drop the cached details, because the caller may have lost access to the stack
+		}
+	}
+	if w.details == nil && s.can.Queries != nil {
+		return nil, w.query.err
+	}
+	if runsErr == nil {
+		runsErr = s.readEarlierDeploys(ctx, w, ref)
+	}
+	out := s.pageOf(w, ref)
+	if out.Row.Status == "not deployed" && len(out.History) == 0 && out.Row.Lock == nil && cmp.Or(runsErr, w.query.err) == nil {
+		return nil, clientError{http.StatusNotFound, fmt.Sprintf("There is no stack %s in %s of account %s.", ref.Name, ref.Region, ref.Account)}
+	}
+	for _, err := range []error{w.query.err, runsErr} {
+		if err != nil {
+			out.Problems = append(out.Problems, errorText(err))
+		}
+	}
+	runs := lastDeploys([]row{*out.Row})
+	for i := range out.History {
+		runs = append(runs, &out.History[i])
+	}
+	s.commits.describe(ctx, runs)
+	body, err := json.Marshal(out)
+	if out.Digest = fmt.Sprintf("%x", sha256.Sum256(body)); out.Digest == r.URL.Query().Get("have") {
+		out = stackPage{Digest: out.Digest}
+	}
+	return out, err
+}
+
+// poll reads the stack's newest runs, and rereads the runs that had not ended at the last poll.
+func (w *watchedStack) poll(ctx context.Context, ref runlog.StackRef, depth int) error {
+	ids := collections.Map(w.open(), func(h runlog.Header) string { return h.RunID })
+	newest, err := w.list(ctx, runlog.Filter{Stack: ref, Limit: stackRunsPerPoll})
+	if err != nil {
+		return err
+	}
+	if len(newest) == stackRunsPerPoll && (depth > w.depth || w.headers[newest[len(newest)-1].RunID].RunID == "") {
+		if newest, err = w.list(ctx, runlog.Filter{Stack: ref, Limit: depth}); err != nil {
+			return err
+		}
+		w.depth, w.older = depth, len(newest) == depth && depth < maxListed
+	}
+	w.add(newest...)
+	for _, h := range newest {
+		ids = append(ids, h.Root)
+	}
+	return w.read(ctx, ids)
+}
+
+// readEarlierDeploys reads a stack's earlier deploys. They need a separate read because frequent drift checks can fill the list of newest runs. It
+// also reads the findings of the last drift check.
+func (s *Server) readEarlierDeploys(ctx context.Context, w *watchedStack, ref runlog.StackRef) error {
+	details := cmp.Or(w.details, &stackview.Stack{})
+	changes := w.changes
+	var ids []string
+	for _, past := range details.Past {
+		ids = append(ids, past.RunID)
+	}
+	err := w.fetch(ctx, ids)
+	// Avoid reading the stack's details a second time. The fetch above has raised w.changes, which would trigger that read, but the details
+	// already reflect the fetched runs.
+	w.changes = changes
+	runs := w.historyOf(ref)
+	if err != nil || len(runs.lastCheck()) == 0 {
+		return err
+	}
+	matters := func(h runlog.Header) bool { return isClosedCheck(h) || isClosedChange(h) }
+	newest := first(runs.own, matters).RunID
+	if newest == w.driftAsOf {
+		return nil
+	}
+	nested, err := readEach(details.Nested[:min(len(details.Nested), maxNested)], func(name string) ([]runlog.Header, error) {
+		return w.list(ctx, runlog.Filter{Stack: runlog.StackRef{Account: ref.Account, Region: ref.Region, Name: name}, Limit: stackRunsPerPoll})
+	})
+	w.add(slices.DeleteFunc(slices.Concat(nested...), func(h runlog.Header) bool { return !matters(h) })...)
+	w.changes = changes
+	if err != nil {
+		return err
+	}
+	runs = w.historyOf(ref)
+	for unread := w.unreadForDrift(runs); len(unread) > 0; unread = w.unreadForDrift(runs) {
+		if err := w.readFindings(ctx, unread); err != nil {
+			return err
+		}
+	}
+	w.driftAsOf = newest
+	w.drifted = s.driftedResources(ctx, w.activity, runs)
+	return nil
+}
+
+func (w *watchedStack) historyOf(ref runlog.StackRef) *history {
+	return cmp.Or(w.byStack(&ref)[ref], &history{})
+}
+
+// driftedResources lists the resources in which a drift check found drift. The property values come from the check's full result, which a
+// control plane gives only to the caller who ran the check.
+func (s *Server) driftedResources(ctx context.Context, a *activity, runs *history) (list []driftedResource) {
+	checks := runs.lastCheck()
+	var report tasks.DriftReport
+	if s.can.TaskReport != nil {
+		if r, err := s.can.TaskReport(ctx, checks[0].Root); err == nil {
+			_ = format.Unmarshal(r.Body, &report) // The error is ignored: without a drift report, the property names are taken from the run's events.
+		}
+	}
+	for _, h := range checks {
+		reported := map[string]tasks.Finding{}
+		var paths map[string]string
+		for _, stack := range report.Stacks {
+			if h.Stack == (runlog.StackRef{Account: cmp.Or(stack.Account, h.Stack.Account), Region: stack.Region, Name: stack.Stack}) {
+				paths = stack.ConstructPaths
+				for _, f := range stack.Resources {
+					reported[f.LogicalID] = f
+				}
+			}
+		}
+		for _, e := range a.stillDrifted(runs, h) {
+			res := driftedResource{Stack: h.Stack.Name, LogicalID: e.LogicalID, Type: e.ResourceType, Status: e.Action, Properties: driftDifferences(reported[e.LogicalID])}
+			if path := paths[e.LogicalID]; path != "" {
+				res.Name = addrs.InStack(h.Stack.Name, e.LogicalID, path)
+			}
+			if len(res.Properties) == 0 && e.Message != "" {
+				res.Properties = collections.Map(strings.Split(e.Message, ", "), func(name string) difference { return difference{Path: name} })
+			}
+			list = append(list, res)
+		}
+	}
+	return list
+}
+
+// driftDifferences converts a drift finding to the differences that the page shows. In each difference, Old is the expected value and New
+// is the actual value.
+func driftDifferences(f tasks.Finding) (list []difference) {
+	for _, d := range f.Differences {
+		list = append(list, difference{Path: d.Path, Old: valueText(d.Expected), New: valueText(d.Actual)})
+	}
+	return list
+}
+
+func (s *Server) pageOf(w *watchedStack, ref runlog.StackRef) stackPage {
+	runs := w.historyOf(ref)
+	entry := stackview.Entry{StackRef: ref, ETag: unknownETag}
+	out := stackPage{Drifted: w.drifted, Older: w.older}
+	for _, h := range runs.own {
+		run := w.headingOf(h)
+		run.Direct = s.history.IsDirect(h.RunID)
+		out.History = append(out.History, run)
+	}
+	if w.details != nil {
+		details := *w.details
+		entry, details.Past, out.Details = details.Entry, nil, &details
+		out.Links = s.linksOf(details)
+		for _, past := range w.details.Past {
+			if _, known := w.headers[past.RunID]; known {
+				continue
+			}
+			start, _ := time.Parse(time.RFC3339, past.StartedAt) // an invalid timestamp parses as the zero time
+			end, _ := time.Parse(time.RFC3339, past.FinishedAt)
+			out.History = append(out.History, heading{
+				ID: past.RunID, Command: runlog.Command(past.Command), Standing: past.Result, Stack: ref, Start: millis(start), End: millis(end), Absent: true,
+			})
+		}
+	}
+	slices.SortStableFunc(out.History, func(a, b heading) int { return cmp.Compare(cmp.Or(b.Opened, b.Start), cmp.Or(a.Opened, a.Start)) })
+	out.Row = new(w.rowOf(entry, runs, w.query.at, s.time()))
+	return out
+}
+
+func (s *Server) linksOf(stack stackview.Stack) map[string]string {
+	if s.can.Simulation != nil {
+		return nil // simulated resources have no page in the AWS console
+	}
+	links := map[string]string{}
+	for _, res := range stack.Resources {
+		if link := consolelink.Resource(stack.Region, res.Type, res.PhysicalID, res.ARN); link != "" {
+			links[res.LogicalID] = link
+		}
+	}
+	return links
+}
+
+// stackQueryHandler returns an HTTP handler that serves one kind of information about a stack. The subject argument selects the kind. The
+// page requests that information only when the user opens the tab that shows it.
+func (s *Server) stackQueryHandler(subject stackview.Subject) jsonHandler {
+	return func(ctx context.Context, r *http.Request) (any, error) {
+		return s.view(ctx, stackview.Query{Subject: subject, Stacks: []runlog.StackRef{stackOf(r)}})
+	}
+}

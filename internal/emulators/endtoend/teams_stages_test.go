@@ -1,0 +1,263 @@
+//go:build emulators
+
+package endtoend
+
+import (
+	"fmt"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/cloudcontrol"
+	"github.com/aws/aws-sdk-go-v2/service/cloudformation"
+	"github.com/aws/aws-sdk-go-v2/service/cloudwatch"
+	"github.com/aws/aws-sdk-go-v2/service/iam"
+	"github.com/aws/aws-sdk-go-v2/service/ssm"
+
+	"github.com/slipway-cdk/slipway/internal/testsupport/sample"
+	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
+	"github.com/slipway-cdk/slipway/pkg/accounts/descriptor"
+	cwprovider "github.com/slipway-cdk/slipway/pkg/providers/sdk/cloudwatch"
+)
+
+// This file continues the test of teams with a team whose app has a Stage for each account, and a stack in a second region.
+
+const (
+	edgeRegion = "us-east-1"
+	asShop     = " --profile slipway-shop-team"
+	onShop     = " --app shop" + asShop
+	asApprover = " --profile slipway-approvers"
+)
+
+// printed checks that the latest command has printed some texts, however it has wrapped them.
+func (c *company) printed(texts ...string) {
+	c.t.Helper()
+	for _, text := range texts {
+		if !strings.Contains(c.unwrapped(), text) {
+			c.t.Errorf("the output lacks %q:\n%s", text, c.Output)
+		}
+	}
+}
+
+func (c *company) unwrapped() string { return strings.Join(strings.Fields(c.Output), " ") }
+
+func (c *company) says(code int, command string, texts ...string) {
+	c.t.Helper()
+	if got := c.Try(command); got != code {
+		c.t.Fatalf("%s has exited with %d, want %d:\n%s", command, got, code, c.Output)
+	}
+	c.printed(texts...)
+}
+
+// advised returns the first command of a kind that the latest one has advised.
+func (c *company) advised(command string) string {
+	c.t.Helper()
+	found := regexp.MustCompile("`(slipway " + command + " [^`]*)`").FindStringSubmatch(c.unwrapped())
+	if found == nil {
+		c.t.Fatalf("the output does not advise %s:\n%s", command, c.Output)
+	}
+	return found[1]
+}
+
+// replacesTheTeams edits only the script, and runs it while the OIDC provider is denied.
+func (c *company) replacesTheTeams() {
+	script := filepath.Join(c.Dir, "platform", "setup.sh")
+	teams := `teams=("shop Dev-Shop,Prod-Shop ` + guideRegion + "," + edgeRegion + ` _acme/shop approve")`
+	text := regexp.MustCompile(`(?s)teams=\(.*?\)`).ReplaceAllString(c.read(script), teams)
+	c.write(script, strings.Replace(text, "alarm_email=", "alarm_email=ops@example.com", 1))
+
+	c.says(0, "PROFILE_FOR_PROVIDER=slipway-approvers platform/setup.sh", "AccessDenied", "OIDC provider could not be created", "Development is account")
+
+	role := succeeds(iam.NewFromConfig(c.configOf(c.dev)).GetRole(c.t.Context(), &iam.GetRoleInput{RoleName: new(descriptor.ReadOnlyRole)}))(c.t)
+	if trust := *role.Role.AssumeRolePolicyDocument; strings.Contains(trust, "web-team") {
+		c.t.Errorf("a removed team is still a reader: %s", trust)
+	}
+	c.says(0, "slipway state pull SlipwayControlPlane --direct | grep --count ':slipway-alarms'")
+	c.standInForSubjects(map[string]string{"shop-deploy": "shop:ref:refs/heads/main", "shop-approve": "shop:environment:slipway-approval"})
+}
+
+// synthShop writes the app, and returns the templates by the names of the stacks.
+func (c *company) synthShop(version string) map[string]string {
+	templates := map[string]string{}
+	app := map[string][]testfiles.Stack{}
+	for stage, account := range map[string]string{"Dev": c.dev, "Prod": c.prod} {
+		for id, region := range map[string]string{"ShopApi": guideRegion, "ShopEdge": edgeRegion} {
+			name := stage + "-" + id
+			templates[name] = fmt.Sprintf(`{"Outputs": {"Version": {"Value": %q}},
+				"Resources": {"Setting": {"Type": "AWS::SSM::Parameter", "Properties": {"Name": %q, "Type": "String", "Value": %[1]q}}}}`, version, name)
+			app[stage] = append(app[stage], testfiles.Stack{ID: id, Account: account, Region: region})
+		}
+	}
+	testfiles.WriteStages(c.t, filepath.Join(c.Dir, "shop"), app, templates)
+	return templates
+}
+
+func (c *company) inRegion(account, region string) aws.Config {
+	cfg := c.configOf(account)
+	cfg.Region = region
+	return cfg
+}
+
+func (c *company) productionHas(version string) {
+	c.t.Helper()
+	out := succeeds(ssm.NewFromConfig(c.inRegion(c.prod, edgeRegion)).GetParameter(c.t.Context(), &ssm.GetParameterInput{Name: new("Prod-ShopEdge")}))(c.t)
+	if *out.Parameter.Value != version {
+		c.t.Errorf("production has version %s, want %s", *out.Parameter.Value, version)
+	}
+}
+
+func (c *company) migratesAStage() {
+	templates := c.synthShop("first")
+	for name, region := range map[string]string{"Dev-ShopApi": guideRegion, "Dev-ShopEdge": edgeRegion} {
+		input := &cloudformation.CreateStackInput{StackName: &name, TemplateBody: new(templates[name])}
+		c.must(errorOf(cloudformation.NewFromConfig(c.inRegion(c.dev, region)).CreateStack(c.t.Context(), input)))
+	}
+
+	// Nothing leads to a state bucket in development.
+	served := "control plane in account " + c.own
+	c.says(1, "slipway deploy Dev --app shop --yes --direct --profile dev", served)
+	c.says(1, "slipway state list --profile dev", served)
+	c.says(0, "slipway bootstrap --bucket-only --dry-run --profile dev", served)
+	c.says(0, "SLIPWAY_DIRECT=1 slipway bootstrap --profile dev", served, "Nothing was created")
+
+	check := "slipway migrate --check " + c.dev + "/" + edgeRegion + "/Dev-ShopEdge"
+	c.says(1, check+asShop, "the check needs credentials that can read account "+c.dev)
+	c.says(0, check+" --profile dev", "Dev-ShopEdge: ready", served)
+	c.says(0, c.advised("migrate")+" --yes"+onShop)
+	c.says(0, "slipway migrate Dev --yes"+onShop, "Slipway now manages")
+	c.says(0, "slipway diff Dev --fail"+onShop)
+}
+
+func (c *company) findsStacksAndRuns() {
+	edge := c.dev + "/" + edgeRegion + "/Dev-ShopEdge"
+	c.says(0, "slipway outputs Dev-ShopEdge Version"+asShop, "first", "Found stack Dev-ShopEdge in account "+c.dev+" in "+edgeRegion)
+	c.says(0, "slipway drift Dev-ShopEdge"+asShop, "1 in sync")
+	c.says(1, "slipway outputs Dev-ShopEdge --region "+edgeRegion+asShop, "--plane-region")
+	c.says(1, "slipway state rm Dev-ShopEdge --dry-run"+asShop, "Name it by its address: "+edge, c.prod)
+	c.says(0, "slipway state rm "+edge+" --dry-run"+asShop)
+	c.says(0, "slipway gc --direct", "does not clean onboarded accounts", c.dev)
+
+	const merge = " --yes --wait-for-lock 10m --detach" + onShop
+	c.Run("slipway deploy Prod" + merge)
+	waiting := c.onlyWaitingRun()
+	c.says(0, "slipway runs show Prod-ShopEdge"+asShop, waiting)
+	c.actAsJob("shop-approve")
+	c.says(1, "slipway runs approve --yes "+waiting, "you may not review") // A developer has requested it.
+	c.actAsJob("none")
+	c.says(0, "slipway deploy Prod/ShopApi"+merge, "waits, because run "+waiting)
+	c.says(1, "slipway cancel Prod-ShopApi"+asShop, "several runs of stack Prod-ShopApi wait")
+	c.says(0, "slipway cancel Prod-ShopEdge"+asShop, waiting)
+	c.says(1, "slipway runs watch Prod-ShopEdge"+asShop)
+
+	rejected := c.onlyWaitingRun()
+	c.Run("slipway runs reject --yes " + rejected + asApprover)
+	if c.tryJob("result", "none", "RUN="+rejected) {
+		c.t.Error("the job of a rejected deploy has passed")
+	}
+	c.printed("Re-run all jobs")
+	c.says(0, "slipway runs list --stack Prod-ShopApi"+asShop, waiting, rejected)
+}
+
+func (c *company) revertsWithAnApproval() {
+	alarms := cwprovider.NewClient(c.configOf(c.prod))
+	setAlarm := func(to *cloudwatch.SetAlarmStateInput) {
+		to.AlarmName = new("shop-errors")
+		to.StateReason = new("test")
+		c.must(errorOf(alarms.SetAlarmState(c.t.Context(), to)))
+	}
+	c.must(errorOf(alarms.PutMetricAlarm(c.t.Context(), &cloudwatch.PutMetricAlarmInput{
+		AlarmName: new("shop-errors"), Namespace: new("shop"), MetricName: new("Errors"), Statistic: "Sum", Period: new(int32(60)),
+		EvaluationPeriods: new(int32(1)), Threshold: new(1.0), ComparisonOperator: "GreaterThanThreshold",
+	})))
+	setAlarm(&cloudwatch.SetAlarmStateInput{StateValue: "OK"})
+
+	c.Save("shop-environments.yaml", `prod: {account: "`+c.prod+`"}`)
+	rollOut := func(version, steps string) {
+		c.synthShop(version)
+		c.Save("shop-flow.yaml", "steps: [{type: stage, name: live, on_failure: revert, steps: [{type: deploy, environment: prod}"+steps+"]}]")
+		c.Run("slipway rollout run shop-flow.yaml --environments shop-environments.yaml --until-approval" + onShop)
+		approve := c.advised("runs approve")
+		c.Run(approve + " --yes" + asApprover)
+		c.Run(strings.Replace(approve, "approve", "watch", 1) + asShop)
+	}
+	rollOut("good", "")
+	c.Run("slipway rollout watch latest" + asShop)
+	good := regexp.MustCompile(`Rollout (\d+)`).FindStringSubmatch(c.Output)[1]
+
+	rollOut("bad", `, {type: bake, environment: prod, seconds: 120, alarms: ["arn:aws:cloudwatch:`+guideRegion+":"+c.prod+`:alarm:shop-errors"]}`)
+	setAlarm(&cloudwatch.SetAlarmStateInput{StateValue: "ALARM"})
+	c.says(1, "slipway rollout watch latest --until-approval"+asShop)
+	c.productionHas("bad")
+
+	c.says(0, "slipway runs approve --yes "+c.onlyWaitingRun()+asApprover, "revert to version "+good, "the alarm shop-errors", `"bad" → "good"`)
+	c.says(1, "slipway rollout watch latest"+asShop, "prod is back at version "+good)
+	c.productionHas("good")
+	c.says(0, "slipway runs list Prod-ShopEdge/Setting"+asShop, "update Setting")
+	c.says(0, "slipway events Prod-ShopEdge"+asShop, edgeRegion)
+}
+
+// deploysInAnEmergency follows that section of the guide, and checks that the control plane has the same state.
+func (c *company) deploysInAnEmergency() {
+	c.synthShop("hotfix")
+	c.Save("cdk.json", c.block("docs/control-plane/operating.md", `"profile": "prod"`))
+
+	c.says(0, "slipway deploy Prod --app shop --yes --direct --profile control", "2 updated")
+	c.productionHas("hotfix")
+	c.says(0, "slipway runs show Prod-ShopEdge"+asShop, "credentials arn:aws:iam::"+c.own)
+	c.says(0, "slipway diff Prod --fail"+onShop)
+}
+
+func TestTheScriptForTeamsKeepsASetUpOfRelease080(t *testing.T) {
+	if sample.Partial(t) {
+		t.Skip("it installs a control plane of its own, so it runs only with SAMPLE=1")
+	}
+	c := newCompany(t)
+	c.Run("cp -R slipway/examples/teams released")
+	for _, name := range []string{"setup.sh", "platform.yaml", "team.yaml", "policy.json"} {
+		c.write(filepath.Join(c.Dir, "released", name), c.read(filepath.Join("testdata", "teams-0.8.0", name)))
+	}
+
+	// The rules have the IDs of all roles, and the external IDs.
+	const rules = "slipway policy show --json | jq -e .policy.rules"
+	c.Run("released/setup.sh && " + rules + " > before.json")
+	// The emulator's Cloud Control only stores the stack's provider, and does not create it in IAM.
+	c.Run("aws iam create-open-id-connect-provider --url https://token.actions.githubusercontent.com --client-id-list sts.amazonaws.com --profile control")
+
+	c.Run("slipway/examples/teams/setup.sh")
+
+	if strings.Contains(c.Output, "could not be created") {
+		t.Errorf("the script has warned of the existing provider:\n%s", c.Output)
+	}
+	c.Run(rules + " | cmp - before.json")
+	list := &cloudcontrol.ListResourcesInput{TypeName: new("AWS::IAM::OIDCProvider")}
+	if kept := succeeds(cloudcontrol.NewFromConfig(c.config()).ListResources(t.Context(), list))(t); len(kept.ResourceDescriptions) != 1 {
+		t.Error("the stack's OIDC provider was deleted")
+	}
+
+	// A team gets the role that approves only while it asks for it, and keeps its other rules.
+	script := filepath.Join(c.Dir, "slipway/examples/teams/setup.sh")
+	plain := c.read(script)
+	hasRole := func() bool {
+		_, err := iam.NewFromConfig(c.config()).GetRole(t.Context(), &iam.GetRoleInput{RoleName: new("web-approve")})
+		return err == nil
+	}
+	if hasRole() {
+		t.Error("the role web-approve exists without a request")
+	}
+
+	c.write(script, strings.Replace(plain, `_acme/web"`, `_acme/web approve"`, 1))
+	c.Run("slipway/examples/teams/setup.sh")
+	if !hasRole() {
+		t.Error("the role web-approve was not created")
+	}
+	c.Run(rules + ` | jq 'map(select(.name != "main branch of web in production"))' | cmp - before.json`)
+
+	c.write(script, plain)
+	c.Run("slipway/examples/teams/setup.sh")
+	if hasRole() {
+		t.Error("the role web-approve was not deleted")
+	}
+	c.Run(rules + " | cmp - before.json")
+}

@@ -1,0 +1,217 @@
+// Package descriptor describes a control plane to its callers: where its parts are, and which IAM permissions a caller needs. It also
+// reads the installation settings from the state of the control plane's stack, so that an upgrade can preserve them.
+//
+// Package controlplane exports the same names. The command line imports this package instead, because controlplane links
+// the Lambda runtime.
+package descriptor
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/aws/arn"
+	"github.com/aws/aws-sdk-go-v2/service/ssm"
+	"github.com/aws/aws-sdk-go-v2/service/ssm/types"
+
+	"github.com/slipway-cdk/slipway/pkg/lib/lazy"
+)
+
+const (
+	// Version is the format version of the Descriptor JSON that this release writes. The release can't read a newer version.
+	Version = 1
+	// DefaultName is the default name of a control plane. The names of its resources begin with it.
+	DefaultName = "slipway"
+	// OwnStorage and CDKStorage are the values of Descriptor.AssetStorage.
+	OwnStorage = "slipway"
+	CDKStorage = "cdk"
+)
+
+// Descriptor lists the resources of a control plane, so that a command can find them. The control plane's stack stores it in an SSM
+// parameter (see Parameter). It contains no secrets. Fields may be added without a new version, because readers ignore unknown ones.
+type Descriptor struct {
+	Version int `json:"version"`
+	// Release is the release of Slipway whose template the control plane was deployed from.
+	Release string `json:"release"`
+	// StateMachine is the ARN of the Step Functions state machine that executes commands such as deploy and import.
+	StateMachine string `json:"stateMachineArn"`
+	// RolloutStateMachine is the ARN of the state machine that executes rollouts, or "" if there is none. A rollout deploys one app to a
+	// sequence of environments.
+	RolloutStateMachine string `json:"rolloutStateMachineArn,omitempty"`
+	// Table is the name of the DynamoDB table that stores the status, operations and events of each run.
+	Table string `json:"table"`
+	// UploadsBucket is the name of the bucket to which callers upload cloud assemblies, under the key prefixes uploads/ and inbox/.
+	UploadsBucket string `json:"uploadsBucket"`
+	Region        string `json:"region"`
+	Account       string `json:"account"`
+	// StateBucket is the name of the bucket that holds the state of stacks. Callers can't read it.
+	StateBucket string `json:"stateBucket"`
+	// StateBucketRegion is the region of the state bucket. "" means Region.
+	StateBucketRegion string `json:"stateBucketRegion,omitempty"`
+	// VaultKey is the ARN of the KMS key that encrypts the secrets that a deploy needs, such as the values of NoEcho parameters.
+	VaultKey string `json:"vaultKey"`
+	// Janitor is the ARN of the Lambda function that cleans up after interrupted deploys and other commands.
+	Janitor string `json:"janitor"`
+	// AssetStorage says where the control plane publishes assets: to Slipway's own storage ("slipway"), or to the storage that `cdk
+	// bootstrap` created ("cdk" or "").
+	AssetStorage string `json:"assetStorage,omitempty"`
+	// RolePath is the IAM path of the control plane's roles. It is "" in release 0.6.0 and earlier.
+	RolePath string `json:"rolePath,omitempty"`
+	// Protocol is the version of the format in which the control plane accepts requests, such as deploys. It is 0 in release 0.2.0 and
+	// earlier.
+	Protocol int `json:"protocol,omitempty"`
+	// AccountConcurrency and ConcurrencyLimit are the values of the stack parameters with the same names. They are 0 in release 0.2.0 and
+	// earlier.
+	AccountConcurrency int `json:"accountConcurrency,omitempty,string"`
+	ConcurrencyLimit   int `json:"concurrencyLimit,omitempty,string"`
+}
+
+// Protocol is the version of the format in which callers submit requests to a control plane. This release writes it to Descriptor.Protocol.
+// Version 1 added git commits, approvals and queries. The following constants describe the later versions.
+const Protocol = Unreviewed
+
+// Unreviewed is the first protocol version in which a run refuses a risk that its plan has not shown, unless the request says that nobody
+// has reviewed that plan.
+const Unreviewed = 8
+
+// ConstructMoves is the first protocol version in which an entry of the file of moves may name a construct or a stack, or have a *. A
+// refactor also takes such entries, and reports those that the file lacks.
+const ConstructMoves = 7
+
+// SourceURL is the first protocol version in which a request or a rollout has the address of its pull request or job.
+const SourceURL = 7
+
+// LiveValues is the first protocol version in which a plan reads live values, and has the options onDrift and skipLiveReads.
+const LiveValues = 7
+
+// KeptAssets is the first protocol version in which a stack can keep the asset storage of cdk bootstrap. It has the options keepAssets and
+// moveAssets.
+const KeptAssets = 7
+
+// SmallStacks is the first protocol version that has the option moreSmallStacks.
+const SmallStacks = 7
+
+// Watch is the first protocol version in which a request says that it comes from `slipway watch`.
+const Watch = 7
+
+// WholeHistory is the first protocol version in which a control plane shows the runs of --direct, and says whether a list of stacks is
+// complete.
+const WholeHistory = 7
+
+// NamedExecutions is the first protocol version in which a caller may name an execution after one of the request's stacks. It also has
+// more options for the steps of a flow, which option.Table lists, and the named and ignored stacks of a refactor. Its deploys apply
+// the app's file of moves.
+const NamedExecutions = 6
+
+// OmittedAssets is the first protocol version in which a plan reports the assets that are published, a deploy may omit those, and a file
+// asset may have an archive of its own.
+const OmittedAssets = 5
+
+// Detach is the first protocol version in which a request says that its command won't follow the run.
+const Detach = 4
+
+// Groups is the first version of the control plane's request format that supports three features: named sets of stacks (groups), groups
+// that expire (previews), and a digest of the CDK context.
+const Groups = 3
+
+// RolloutSettings is the first protocol version in which a rollout can include the cdk.json settings and the commit's subject line.
+const RolloutSettings = 2
+
+// Limit returns how many resource operations the control plane runs at once, or 0 if it has no limit. The limit is ConcurrencyLimit if that
+// is set. Otherwise it is half of the account's Lambda concurrency, which leaves the other half for planning, recovery and the account's
+// own Lambda functions.
+func (d Descriptor) Limit() int {
+	if d.AccountConcurrency == 0 && d.ConcurrencyLimit == 0 {
+		return 0
+	}
+	return max(cmp.Or(d.ConcurrencyLimit, d.AccountConcurrency/2), 2)
+}
+
+// planeName matches the values that the control plane's template allows for NamePrefix.
+var planeName = lazy.Regexp(`^[a-z][a-z0-9-]{0,30}$`)
+
+// Parameter returns the name of the SSM parameter that holds the named control plane's descriptor.
+func Parameter(plane string) string { return "/" + plane + "/control-plane" }
+
+// ErrNoPlane reports that the account has no control plane of that name in the region.
+var ErrNoPlane = errors.New("there is no such control plane")
+
+// ParameterReader is the part of SSM's client that Read calls.
+type ParameterReader interface {
+	GetParameter(ctx context.Context, in *ssm.GetParameterInput, opts ...func(*ssm.Options)) (*ssm.GetParameterOutput, error)
+}
+
+// Read reads the descriptor of the named control plane from the client's account and region. An empty name means DefaultName. If there is
+// no such control plane, the error wraps ErrNoPlane.
+func Read(ctx context.Context, client ParameterReader, plane string) (Descriptor, error) {
+	plane = cmp.Or(plane, DefaultName)
+	if !planeName().MatchString(plane) {
+		return Descriptor{}, fmt.Errorf("%q cannot be the name of a control plane: names have up to 31 lower-case letters, digits and hyphens and begin with a letter", plane)
+	}
+	name := Parameter(plane)
+	out, err := client.GetParameter(ctx, &ssm.GetParameterInput{Name: &name})
+	var absent *types.ParameterNotFound
+	switch {
+	case errors.As(err, &absent):
+		return Descriptor{}, fmt.Errorf("control plane %q: %w: SSM has no parameter %s in this account and region", plane, ErrNoPlane, name)
+	case err != nil:
+		return Descriptor{}, fmt.Errorf("reading SSM parameter %s of control plane %q: %w", name, plane, err)
+	case out.Parameter == nil:
+		return Descriptor{}, fmt.Errorf("reading SSM parameter %s of control plane %q: the response has no parameter", name, plane)
+	}
+	d, err := Parse([]byte(aws.ToString(out.Parameter.Value)))
+	if err != nil {
+		return Descriptor{}, fmt.Errorf("SSM parameter %s of control plane %q: %w", name, plane, err)
+	}
+	return d, nil
+}
+
+// Parse parses and validates the JSON that describes a control plane. It returns an error if the JSON has a format version that is newer
+// than this release of Slipway supports.
+func Parse(b []byte) (Descriptor, error) {
+	var d Descriptor
+	if err := json.Unmarshal(b, &d); err != nil {
+		return Descriptor{}, fmt.Errorf("it is not a control plane's descriptor: %w", err)
+	}
+	if d.Version > Version {
+		return Descriptor{}, fmt.Errorf("its version is %d and this release of Slipway knows up to %d: upgrade the command line", d.Version, Version)
+	}
+	var missing []string
+	for _, m := range []struct {
+		name string
+		set  bool
+	}{
+		{"version", d.Version > 0}, {"stateMachineArn", d.StateMachine != ""}, {"table", d.Table != ""}, {"uploadsBucket", d.UploadsBucket != ""},
+		{"region", d.Region != ""}, {"account", d.Account != ""}, {"stateBucket", d.StateBucket != ""},
+	} {
+		if !m.set {
+			missing = append(missing, m.name)
+		}
+	}
+	if len(missing) > 0 {
+		return Descriptor{}, fmt.Errorf("it lacks %s: deploy the control plane again", strings.Join(missing, ", "))
+	}
+	machine, err := arn.Parse(d.StateMachine)
+	if err != nil || machine.Service != "states" || machine.AccountID != d.Account || machine.Region != d.Region || !strings.HasPrefix(machine.Resource, "stateMachine:") {
+		return Descriptor{}, fmt.Errorf("its stateMachineArn is not the ARN of a state machine of account %s in %s", d.Account, d.Region)
+	}
+	return d, nil
+}
+
+// Execution returns the ARN of the named execution of the run state machine.
+func (d Descriptor) Execution(name string) string {
+	return strings.Replace(d.StateMachine, ":stateMachine:", ":execution:", 1) + ":" + name
+}
+
+// Partition returns the partition of the control plane's account, such as "aws" or "aws-cn".
+func (d Descriptor) Partition() string {
+	machine, err := arn.Parse(d.StateMachine)
+	if err != nil {
+		return "aws"
+	}
+	return machine.Partition
+}

@@ -1,0 +1,33 @@
+package admission
+
+import (
+	"testing"
+
+	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/store/runlog"
+)
+
+func TestAnAsteriskAllowsEveryCommandExceptApproving(t *testing.T) {
+	p, err := ParsePolicy([]byte(`{"version": 1, "rules": [
+		{"principals": ["AIDATEAM"], "stacks": ["*"], "commands": ["*"], "approval": {"by": ["AIDALEAD"]}},
+		{"principals": ["AIDALEAD"], "stacks": ["*"], "commands": ["*", "approve"]}]}`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	check := func(who string, command runlog.Command, options run.Options, want bool) {
+		t.Helper()
+		_, no := p.Decide(Ask{Who: Who{Principal: who}, Command: command, Stack: runlog.StackRef{Name: "web"}, Options: options})
+		if (no == nil) != want {
+			t.Errorf("%s by %s with %+v: the refusal is %v, want it allowed: %t", command, who, options, no, want)
+		}
+	}
+	for _, name := range knownCommands() {
+		command := runlog.Command(name)
+		check("AIDATEAM", command, run.Options{}, command != CommandApprove)
+		check("AIDALEAD", command, run.Options{}, true)
+	}
+	check("AIDATEAM", runlog.CommandDeploy, run.Options{ImportExisting: true}, true)
+	check("AIDATEAM", runlog.CommandDeploy, run.Options{NoRollback: true}, false)
+	check("AIDATEAM", "*", run.Options{}, false)
+	check("AIDATEAM", "unknown", run.Options{}, false)
+}

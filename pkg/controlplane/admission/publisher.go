@@ -1,0 +1,101 @@
+package admission
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/slipway-cdk/slipway/pkg/app/assembly"
+	"github.com/slipway-cdk/slipway/pkg/asset"
+	"github.com/slipway-cdk/slipway/pkg/asset/image"
+	"github.com/slipway-cdk/slipway/pkg/engine/assettrust"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
+	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/lib/lazy"
+)
+
+// Publisher publishes the assets in an uploaded cloud assembly, after the admission policy has accepted the upload. It does not read the
+// assets that are already published. It records who has sent each asset, and judges whose assets a stack may use.
+type Publisher struct {
+	Desk   *Desk
+	Bucket asset.Bucket
+	// Registry receives the container images. If it is nil, image assets are rejected.
+	Registry image.Registry
+	// TempDir is the directory in which assets are packaged. "" means the system's default.
+	TempDir string
+}
+
+var _ run.UploadPublisher = (*Publisher)(nil)
+
+// PublishUpload implements run.UploadPublisher.
+func (p *Publisher) PublishUpload(ctx context.Context, req run.Request, a assembly.Asset, env asset.Env) (asset.Outcome, error) {
+	var admitted request.Asset
+	if i := slices.IndexFunc(req.Assets, func(r request.Asset) bool { return r.Asset.ID == a.ID && r.Asset.Path == a.Path }); i >= 0 {
+		admitted = req.Assets[i]
+	}
+	from := p.Desk.source(req)
+	if admitted.Source != nil {
+		from.from = *admitted.Source
+		from.separate = true
+	}
+	sent := images{source: from, tempDir: p.TempDir}
+	recording := recorder{publisher: p, caller: uploaderOf(req), seen: map[assettrust.Place]assettrust.Stored{}}
+	recording.source = lazy.Shared(func() (string, error) {
+		admitted.Asset = a
+		digest, err := (&sourceDigests{admitter: p.Desk, req: req}).of(ctx, admitted)
+		if !errors.Is(err, errPacked) {
+			return digest, err
+		}
+		i, err := sent.Image(ctx, a)
+		if err != nil {
+			return "", err
+		}
+		defer i.Close()
+		return image.Digest(i.Manifest), nil
+	})
+	recorded := &Publisher{Bucket: recording, TempDir: p.TempDir}
+	if p.Registry != nil {
+		recorded.Registry = recording
+	}
+	to := recorded.from(from, sent)
+	if admitted.Omitted {
+		to = p.from(noSource{}, noSource{})
+	}
+	out, err := to.Publish(ctx, a, env)
+	if errors.Is(err, errNoSource) {
+		return out, rejection("asset_unusable", "the asset "+clip(cmp.Or(a.DisplayName, a.ID))+" is no longer at its destination",
+			"it was there when the deploy was planned, so it was not uploaded", request.NextForOmitted)
+	}
+	return out, asRejection(err)
+}
+
+// Published reports whether every destination of an asset has it. It writes nothing.
+func (p *Publisher) Published(ctx context.Context, a assembly.Asset, env asset.Env) (bool, error) {
+	_, err := p.from(noSource{}, noSource{}).Publish(ctx, a, env)
+	if _, noStorage := errors.AsType[*asset.MissingTargetError](err); noStorage || errors.Is(err, errNoSource) {
+		return false, nil
+	}
+	return err == nil, err
+}
+
+func (p *Publisher) from(files asset.Source, images image.Source) *asset.Publisher {
+	to := &asset.Publisher{Bucket: p.Bucket, Source: files, TempDir: p.TempDir}
+	if p.Registry != nil {
+		to.Images = &image.Publisher{Registry: p.Registry, Source: images}
+	}
+	return to
+}
+
+var errNoSource = errors.New("the source was not uploaded")
+
+// noSource is the source of an asset that was not uploaded. A publisher reads a source only if a destination lacks the asset.
+type noSource struct{}
+
+// Files implements asset.Source.
+func (noSource) Files(context.Context, string) ([]asset.File, asset.Copy, error) {
+	return nil, nil, errNoSource
+}
+
+// Image implements image.Source.
+func (noSource) Image(context.Context, assembly.Asset) (*image.Image, error) { return nil, errNoSource }

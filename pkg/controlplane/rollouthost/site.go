@@ -1,0 +1,149 @@
+package rollouthost
+
+import (
+	"context"
+	"errors"
+	"os"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/pkg/app/assembly"
+	"github.com/slipway-cdk/slipway/pkg/controlplane/admission"
+	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/rollout/alarms"
+	"github.com/slipway-cdk/slipway/pkg/rollout/durable"
+	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
+	"github.com/slipway-cdk/slipway/pkg/rollout/versions"
+	"github.com/slipway-cdk/slipway/pkg/store/runlog"
+)
+
+// Site implements durable.Site for a control plane. It lets a rollout do only what the current admission policy allows the user who started
+// the rollout to do.
+type Site struct {
+	Admission *admission.Desk
+	Accounts  durable.Accounts
+}
+
+var _ durable.Site = Site{}
+
+// MayWork implements durable.Site.
+func (s Site) MayWork(ctx context.Context, o *spec.Order, w durable.Work) error {
+	grant, err := s.Admission.Grant(ctx, o.Origin.Upload)
+	for _, t := range w.Targets {
+		if err == nil {
+			err = grant.Stack(admission.Ask{Command: w.Command, Of: w.Of, Stack: t.Place, Options: w.Options, Role: t.Role})
+		}
+	}
+	return err
+}
+
+// Request implements durable.Site. A revert uses the copy of the assembly that Keep stored, because the upload may have expired.
+func (s Site) Request(ctx context.Context, o *spec.Order, w durable.Work, runID string) (run.Request, error) {
+	grant, err := s.Admission.Grant(ctx, o.Origin.Upload)
+	if err != nil {
+		return run.Request{}, err
+	}
+	account, region := w.Home()
+	sub := admission.Submission{
+		RunID: runID, Assembly: o.Origin.Assembly, Images: o.Origin.Images, Region: region, Role: w.Targets[0].Role,
+		Caller: strings.TrimSuffix(o.Caller, " as "+grant.Principal()), Commit: w.Commit,
+	}
+	for _, t := range w.Targets {
+		sub.Stacks = append(sub.Stacks, admission.Stack{
+			ID: t.Stack.ID, Name: t.Stack.Name, DisplayName: t.Stack.Path, Account: t.Place.Account, Region: t.Place.Region,
+			TerminationProtection: t.Stack.TerminationProtection,
+		})
+	}
+	if !w.Returning {
+		return grant.WithUploadsOf(o.Origin.FirstUpload).Request(ctx, sub, w.Submission, account)
+	}
+	dir, err := os.MkdirTemp("", "slipway-version-")
+	if err != nil {
+		return run.Request{}, err
+	}
+	defer os.RemoveAll(dir)
+	if _, err := versions.StoreOf(s.Admission.Engine).Extract(ctx, w.Version, dir, false); err != nil {
+		return run.Request{}, err
+	}
+	asm, err := assembly.Read(dir)
+	if err != nil {
+		return run.Request{}, diag.From(err)
+	}
+	asm.Missing = nil // The version has been deployed, so a return to it is not refused.
+	return grant.RequestFrom(ctx, asm, sub, w.Submission, account)
+}
+
+// Keep implements durable.Site. It stores a copy of the manifests and templates from the uploaded assembly. Assets are not copied, so
+// retrying the rollout still requires the original upload.
+func (s Site) Keep(ctx context.Context, o *spec.Order) error {
+	grant, err := s.Admission.Grant(ctx, o.Origin.Upload)
+	if err != nil {
+		return err
+	}
+	err = grant.WithUploadsOf(o.Origin.FirstUpload).Assembly(ctx, o.Origin.Assembly, func(asm *assembly.Assembly) error {
+		if o.Retry == nil {
+			if err := asm.CheckContext(); err != nil {
+				return err
+			}
+			return versions.StoreOf(s.Admission.Engine).PutAssembly(ctx, o.ID, asm, nil)
+		}
+		_, err := versions.StoreOf(s.Admission.Engine).Manifest(ctx, o.Version())
+		return err
+	})
+	if _, refused := errors.AsType[diag.Diagnostics](err); o.Retry != nil && (refused || errors.Is(err, versions.ErrAbsent)) {
+		return diag.Diagnostics{{
+			Severity: diag.Error, Code: "assembly_unavailable", Summary: "the assembly of rollout " + o.Version() + " is not available",
+			Detail: "the rollout ended more than a week ago, its upload has expired, or it ran with --direct", Next: "Start a new rollout.",
+		}}
+	}
+	return err
+}
+
+// Alarms implements durable.Site. Permission to plan a stack includes permission to read the alarms in the stack's account and region. The
+// alarms are read with the role that a plan would use.
+func (s Site) Alarms(ctx context.Context, o *spec.Order, at spec.Target) (spec.AlarmReader, error) {
+	grant, err := s.Admission.Grant(ctx, o.Origin.Upload)
+	if err != nil {
+		return nil, err
+	}
+	role, err := grant.Role(admission.Ask{Command: runlog.CommandPlan, Of: runlog.CommandDeploy, Stack: at.Place, Role: at.Role})
+	if err != nil {
+		return nil, err
+	}
+	return alarms.Reader(s.Accounts, run.Acting{Role: role, RunID: o.ID, Stack: at.Place}), nil
+}
+
+// MayReach implements durable.Site.
+func (s Site) MayReach(ctx context.Context, o *spec.Order, origin string) error {
+	grant, err := s.Admission.Grant(ctx, o.Origin.Upload)
+	if err != nil {
+		return err
+	}
+	return grant.Origin(origin)
+}
+
+// Function implements durable.Site.
+func (s Site) Function(ctx context.Context, o *spec.Order, f spec.Function) (durable.Function, error) {
+	if f.Program != "" {
+		return nil, diag.Diagnostics{{
+			Severity: diag.Error, Code: "unsupported_in_mode", Summary: "a control plane does not run its callers' programs",
+			Next: "Name the ARN of a Lambda function, or add --direct.",
+		}}
+	}
+	function, err := durable.ParseFunctionARN(f.ARN)
+	if err != nil {
+		return nil, err
+	}
+	grant, err := s.Admission.Grant(ctx, o.Origin.Upload)
+	if err != nil {
+		return nil, err
+	}
+	role, err := grant.Function(f.ARN, function.AccountID, o.RoleIn(function.AccountID))
+	if err != nil {
+		return nil, err
+	}
+	return s.Accounts.Lambda(function, role, o.ID), nil
+}
+
+// Release implements durable.Site. There is nothing to free after a rollout, because the uploaded cloud assembly expires by itself.
+func (Site) Release(string) error { return nil }

@@ -1,0 +1,12 @@
+package asl_test
+
+import (
+	"testing"
+
+	"github.com/slipway-cdk/slipway/pkg/engine/asl"
+	"github.com/slipway-cdk/slipway/pkg/engine/asl/asltest"
+)
+
+func TestMemoryStoreKeepsTheContract(t *testing.T) {
+	asltest.RunStore(t, func(*testing.T) asl.Store { return asl.NewMemoryStore() })
+}

@@ -1,0 +1,26 @@
+package audit
+
+import (
+	"testing"
+
+	"github.com/slipway-cdk/slipway/pkg/store/runlog"
+)
+
+func TestARequesterIsNamedAsPeopleKnowThem(t *testing.T) {
+	for _, c := range []struct{ principal, arn, want, withID string }{
+		{"AROAWEB:ann", "arn:aws:iam::111122223333:role/ci/web-deploy", "web-deploy/ann", "web-deploy/ann, AROAWEB:ann"},
+		{"AROAWEB:ann", "arn:aws:sts::111122223333:assumed-role/web-deploy/ann", "web-deploy/ann", "web-deploy/ann, AROAWEB:ann"},
+		{"AIDABOB", "arn:aws:iam::111122223333:user/staff/bob", "user/bob", "user/bob, AIDABOB"},
+		{"AROAWEB:ann", "", "AROAWEB:ann", "AROAWEB:ann"},
+	} {
+		a := &runlog.Audit{Principal: c.principal, PrincipalARN: c.arn}
+		if Requester(a) != c.want || RequesterWithID(a) != c.withID {
+			t.Errorf("%s with the ARN %q reads %q and %q, want %q and %q", c.principal, c.arn, Requester(a), RequesterWithID(a), c.want, c.withID)
+		}
+		for by, want := range map[string]bool{c.want: true, c.principal: true, "ops/ann": false} {
+			if got := (Filter{By: by}).Matches(runlog.Header{Audit: a}); got != want {
+				t.Errorf("--by %s selects the run of %s: %t, want %t", by, c.withID, got, want)
+			}
+		}
+	}
+}

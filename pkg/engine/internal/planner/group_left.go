@@ -1,0 +1,69 @@
+package planner
+
+import (
+	"context"
+	"slices"
+
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
+	"github.com/slipway-cdk/slipway/pkg/engine/stackgroup"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
+	"github.com/slipway-cdk/slipway/pkg/store/runlog"
+)
+
+// noticeLeft warns of the deployed stacks that were synthesized together with a planned one, under the same context, and that the app no
+// longer has. It also decides what each planned stack remembers of the app. It reads nothing unless a stack is missing.
+func (planner Planner) noticeLeft(ctx context.Context, req request.Request, plans []*Stack) diag.Diagnostics {
+	if req.Options.Context == "" || len(req.App) == 0 {
+		return nil // The caller has not said how the app was synthesized.
+	}
+	names := stackgroup.Names(req.App)
+	missing := make([][]runlog.StackRef, len(plans))
+	pruned := map[runlog.StackRef]bool{}
+	for i, p := range plans {
+		pruned[req.Stacks[i].StackRef] = req.Stacks[i].Part.Pruned
+		if p.app != nil && p.app.Context == req.Options.Context {
+			missing[i] = slices.DeleteFunc(slices.Concat(p.app.Left, p.app.Siblings), func(s runlog.StackRef) bool { return names[s.Name] })
+		}
+	}
+	all := slices.Compact(slices.SortedFunc(slices.Values(slices.Concat(missing...)), stackgroup.Compare))
+	// A note must not fail a deploy. After an error the stacks are remembered, and the next plan looks again.
+	found, err := stackgroup.Inspect(ctx, planner.States, all)
+	var notes diag.Diagnostics
+	forget := map[runlog.StackRef]bool{}
+	for i, ref := range all {
+		switch {
+		case !found[i].Exists || found[i].App.TakenFrom(names):
+			forget[ref] = err == nil
+		case !pruned[ref]:
+			notes = append(notes, leftNote(ref, found[i].Member.Name, req, stackgroup.ReadData(ctx, planner.States, ref)))
+		}
+	}
+	for i, p := range plans {
+		left := slices.DeleteFunc(missing[i], func(s runlog.StackRef) bool { return forget[s] })
+		siblings := stackgroup.Siblings(req.App, req.Stacks[i].StackRef)
+		if !req.Stacks[i].Part.Pruned && (p.app != nil || len(siblings) > 0) {
+			p.App = &stackgroup.App{Context: req.Options.Context, Siblings: siblings, Left: left}
+		}
+	}
+	return notes
+}
+
+func leftNote(ref runlog.StackRef, group string, req request.Request, data stackgroup.Data) diag.Diagnostic {
+	// Without --from-state, the address could select a stack of the app whose construct ID is the name of the one that has left.
+	command := "run `slipway destroy " + addrs.InCommand(ref) + " --from-state`."
+	wholeApp := len(req.Stacks)+len(req.Skipped) >= len(req.App) // --prune needs it, and the advice must not add a Stage.
+	if requested := req.Options.Group; wholeApp && group != "" && group == requested.Name && !requested.Prune {
+		command = "deploy with --prune, or " + command
+	}
+	next := "If you no longer need it, " + command
+	if data.Possible() {
+		next = "If you have renamed it, run `slipway refactor --write --additional-stack-name " + ref.Name + "` before you deploy. " +
+			"If you no longer need it or its data, " + command
+	}
+	return diag.Diagnostic{
+		Severity: diag.Warning, Code: "stack_left_app", Summary: "stack " + ref.Name + " is still deployed, but the app did not synthesize it this time",
+		Detail: "it may have been removed from the app, or may depend on something that Slipway can't see, such as an environment variable",
+		Next:   data.Sentence() + " " + next,
+	}
+}

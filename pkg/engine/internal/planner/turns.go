@@ -1,0 +1,100 @@
+package planner
+
+import (
+	"context"
+	"maps"
+	"slices"
+
+	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
+	"github.com/slipway-cdk/slipway/pkg/engine/internal/workingstate"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
+	"github.com/slipway-cdk/slipway/pkg/plan/diff"
+	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
+	"github.com/slipway-cdk/slipway/pkg/store/runlog"
+)
+
+// cdk deploys one stack at a time, so an app never had to declare an order for stacks that write one resourcetype.SharedSetting. This file
+// finds those stacks. It does not compare the names of their buckets or roles, which may be unknown before the deploy.
+
+// settingSet is a set of the settings that a stack writes.
+type settingSet map[resourcetype.SharedSetting]bool
+
+func (set settingSet) add(typeName string, properties map[string]any) {
+	if setting, shared := resourcetype.SharedSettingOf(typeName, properties); shared {
+		set[setting] = true
+	}
+}
+
+// turns returns the groups of stacks that must run one after another.
+func (d *deployment) turns(ctx context.Context) (groups [][]runlog.StackRef) {
+	if len(d.plans) < 2 {
+		return nil
+	}
+	written := make([]settingSet, len(d.plans))
+	all := settingSet{}
+	var undecided []int
+	for i, root := range d.plans {
+		written[i] = settingSet{}
+		family := withNested([]*Stack{root})
+		for _, p := range family {
+			p.addWrittenSettings(written[i])
+		}
+		if slices.ContainsFunc(family, (*Stack).isUndecided) {
+			s := d.req.Stacks[i]
+			undecided = append(undecided, i)
+			d.addDeclaredSettings(ctx, request.Nested{TemplateKey: s.TemplateKey, Nested: s.Nested}, written[i])
+		}
+		maps.Copy(all, written[i])
+	}
+	for _, i := range undecided {
+		written[i] = all // It may also delete resources that its template no longer has.
+	}
+	type scope struct {
+		setting         resourcetype.SharedSetting
+		account, region string
+	}
+	writers := map[scope][]runlog.StackRef{}
+	for i, s := range d.req.Stacks {
+		for setting := range written[i] {
+			in := scope{setting, s.Account, s.Region}
+			if setting.Global {
+				in.region = ""
+			}
+			writers[in] = append(writers[in], s.StackRef)
+		}
+	}
+	return slices.Collect(maps.Values(writers))
+}
+
+// addWrittenSettings adds the settings that the plan's requests to handlers write.
+func (p *Stack) addWrittenSettings(set settingSet) {
+	for _, c := range p.View.Changes {
+		if c.Action == diff.ActionNone || c.RecordOnly || (c.Action == diff.ActionDelete && c.Retain) {
+			continue
+		}
+		desired, declared := p.desired[c.LogicalID]
+		if declared {
+			set.add(c.Type, desired)
+		}
+		deployed := workingstate.Entry(p.current, c.LogicalID)
+		if deployed != nil {
+			set.add(deployed.ResourceType, deployed.Properties)
+		}
+		if c.Leftover != "" || (!declared && deployed == nil) {
+			set.add(c.Type, nil)
+		}
+	}
+}
+
+// addDeclaredSettings adds the settings that the resources of a template and of its nested templates write.
+func (planner Planner) addDeclaredSettings(ctx context.Context, source request.Nested, set settingSet) {
+	// A template that can't be read is reported when its stack is planned.
+	if t, err := runstore.Template(ctx, planner.Objects, source.TemplateKey); err == nil {
+		for _, r := range t.Resources {
+			set.add(r.Type, r.Properties)
+		}
+	}
+	for _, inner := range source.Nested {
+		planner.addDeclaredSettings(ctx, inner, set)
+	}
+}

@@ -1,0 +1,145 @@
+package refactoring
+
+import (
+	"context"
+	"slices"
+
+	"github.com/slipway-cdk/slipway/pkg/engine/internal/draft"
+	"github.com/slipway-cdk/slipway/pkg/engine/internal/planner"
+	"github.com/slipway-cdk/slipway/pkg/engine/internal/statecmd"
+	"github.com/slipway-cdk/slipway/pkg/engine/internal/workingstate"
+	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
+	"github.com/slipway-cdk/slipway/pkg/lib/collections"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
+	"github.com/slipway-cdk/slipway/pkg/resource/addrs"
+	"github.com/slipway-cdk/slipway/pkg/state"
+	"github.com/slipway-cdk/slipway/pkg/state/moves"
+	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
+	"github.com/slipway-cdk/slipway/pkg/store/runlog"
+)
+
+// ForDeploy is Refactor for the given moves of a deploy, and for the parts that follow them. It returns all that it has moved.
+func ForDeploy(ctx context.Context, s *statecmd.Session, due []tasks.Move) ([]planner.Move, error) {
+	r := &refactoring{session: s, ofDeploy: true, fromFile: collections.Set(due)}
+	if err := r.run(ctx, tasks.RefactorInput{Moves: due, Only: true}); err != nil {
+		return nil, err
+	}
+	if err := r.checkRights(ctx); err != nil {
+		return nil, err
+	}
+	return collections.Map(r.moves, func(m move) planner.Move {
+		return planner.Move{
+			Account: m.to.stack.Account, Region: m.to.stack.Region, From: m.from.deployed(), To: r.arrival(m),
+			PhysicalID: m.from.recorded().PhysicalID,
+		}
+	}), nil
+}
+
+func (p location) resource(entry *state.Resource) moves.Resource {
+	return moves.Resource{Stack: p.stack.Name, LogicalID: p.id, Type: entry.ResourceType, Path: entry.ConstructPath()}
+}
+
+func (r *refactoring) arrival(m move) moves.Resource {
+	return m.to.resource(r.drafts[m.to.stack].Added[m.to.id])
+}
+
+// addDue adds the due moves of the app's file to those that the user has given, as far as the refactor has their stacks. The deploy
+// reports what is wrong with the others.
+func (r *refactoring) addDue(ctx context.Context, given []tasks.Move) ([]tasks.Move, error) {
+	due, err := FindDue(ctx, r.session.Planner.States, r.session.Request)
+	r.fromFile = map[tasks.Move]bool{}
+	named := map[string]bool{}
+	for _, m := range given {
+		named[m.From] = true
+		named[m.To] = true
+	}
+	for _, m := range due.Moves {
+		if _, missing := r.find(m, m.From); missing == nil && !named[m.From] && !named[m.To] {
+			given = append(given, m)
+			r.fromFile[m] = true
+		}
+	}
+	return given, err
+}
+
+// isUncreated reports whether a stack's template is known, and creates nothing at a location. That is so under a false condition.
+func (r *refactoring) isUncreated(p location) bool {
+	d := r.drafts[p.stack]
+	return d != nil && d.Template != nil && d.Wanted[p.id] == nil
+}
+
+// requireIdle refuses to change a stack on whose state an unfinished operation relies. A rollout rolls a stack back before it moves
+// anything, so the plan for its approvers does not check that.
+func (r *refactoring) requireIdle(ctx context.Context, st *statecmd.Stack) error {
+	if !st.Working.Changed || len(r.session.Request.Moves.Prepared) > 0 {
+		return nil
+	}
+	err := st.RequireIdle(ctx)
+	if r.ofDeploy && err != nil && diag.From(err)[0].Code == codes.RollbackPending {
+		pending := diag.From(err)
+		pending[0].Detail = "a move is pending, and a later rollback would look for the resources at their old addresses"
+		pending[0].Next = "Run `slipway rollback " + addrs.InCommand(addrs.Outermost(st.StackRef)) + "`, or first deploy a commit without the move."
+		return pending
+	}
+	return err
+}
+
+// carryAssets notes in each outermost stack whose assets it has gained. A control plane then does not judge their publishers again.
+// A new stack also keeps the asset storage of cdk bootstrap if a source does.
+func (r *refactoring) carryAssets() (err error) {
+	roots := map[runlog.StackRef]*statecmd.Stack{}
+	for _, st := range r.roots {
+		roots[st.StackRef] = st
+	}
+	rootOf := func(p location) *statecmd.Stack {
+		return roots[runlog.StackRef{Account: p.stack.Account, Region: p.stack.Region, Name: state.OutermostStack(p.stack.Name)}]
+	}
+	for _, m := range r.moves {
+		from := rootOf(m.from)
+		to := rootOf(m.to)
+		if to.Working.Persisted == nil && (to.CDKStorage || stackstate.KeepsCDKStorage(from.Generation)) {
+			draft.KeepCDKStorage(to)
+		}
+		use := m.from.stack.Working.Sidecar.Assets
+		if from == to || use == nil || len(use.Resources[m.from.id]) == 0 {
+			continue
+		}
+		if to.Generation, err = workingstate.WithMovedAssets(to.Generation, use.Resources[m.from.id], from.StackRef); err != nil {
+			return err
+		}
+		to.Working.Changed = true
+	}
+	return nil
+}
+
+// record remembers the moves under their sources, and under the other addresses of their chains in the app's file.
+func (r *refactoring) record(ctx context.Context) error {
+	req := r.session.Request
+	own := collections.Set(collections.Map(r.roots, func(st *statecmd.Stack) runlog.StackRef { return st.StackRef }))
+	resolution := req.Moves.Resolve()
+	preview := r.concernsPreview()
+	earlier := func(m move) (addresses []moves.Address) {
+		target := m.to.stack.StackRef
+		target.Name = state.OutermostStack(target.Name)
+		to := r.arrival(m)
+		links := slices.DeleteFunc(slices.Clone(req.Moves.Links), func(l moves.Link) bool { return l.Target() != target || l.To.String() != to.String() })
+		if m.from.risksData() { // The history would otherwise grow with each entry for each resource.
+			links = append(links, resolution.LinksTo(target, to, true)...)
+		}
+		for _, l := range links {
+			// A record makes deploys fail, so it needs the right to move that stack's resources.
+			foreign := preview || l.Left == moves.ByPath || req.Moves.RightsFor(l.Source()).Denied != nil
+			if own[l.Source()] || !foreign {
+				addresses = append(addresses, l.From)
+			}
+		}
+		return addresses
+	}
+	return r.session.RecordMoves(ctx, collections.Map(r.moves, func(m move) statecmd.Moved {
+		return statecmd.Moved{
+			Place: m.to.stack.StackRef, To: r.arrival(m), Entry: m.from.recorded(),
+			Earlier: append(earlier(m), m.from.deployed().Address()),
+		}
+	}))
+}

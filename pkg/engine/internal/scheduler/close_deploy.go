@@ -1,0 +1,243 @@
+package scheduler
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"reflect"
+	"slices"
+
+	"github.com/slipway-cdk/slipway/pkg/engine/internal/planner"
+	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
+	"github.com/slipway-cdk/slipway/pkg/engine/internal/secrets"
+	"github.com/slipway-cdk/slipway/pkg/engine/internal/workingstate"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/plan/diff"
+	"github.com/slipway-cdk/slipway/pkg/state"
+	"github.com/slipway-cdk/slipway/pkg/store/runlog"
+	"github.com/slipway-cdk/slipway/pkg/store/secret"
+	"github.com/slipway-cdk/slipway/pkg/template"
+)
+
+// finishDeploy saves the outputs and the other results of a deploy that has succeeded. It then updates the exports index, reports the
+// outputs and deletes the rollback journal.
+func (c Closer) finishDeploy(ctx context.Context, h *runlog.Header, req request.Request, file planner.File, ops map[string]runlog.Op, ws *workingstate.State) error {
+	t, err := runstore.Template(ctx, c.Objects, file.TemplateKey)
+	if err != nil {
+		return err
+	}
+	d := &finishedDeploy{Closer: c, header: h, req: req, stack: req.Stacks[0], file: file, template: t, ops: ops, ws: ws}
+	if err := d.resolveOutputs(ctx); err != nil {
+		return err
+	}
+	d.keepDroppedExports()
+	d.recordOutputs(ctx)
+	d.recordPaths()
+	if file.IgnoredTags != nil {
+		ws.SetIgnoredTags(file.IgnoredTags.To)
+	}
+	ws.ForgetRefusedDeletes(func(id string) bool { return t.Resources[id] != nil && t.Live(id, file.Facts.Conditions) })
+	if err := d.recordUses(); err != nil {
+		return err
+	}
+	if err := d.save(ctx); err != nil {
+		return err
+	}
+	c.indexExports(ctx, h, req, d.currentExports())
+	if d.stack.Passed != nil {
+		return nil // the parent stack deletes both rollback journals once it has succeeded too
+	}
+	c.reportOutputs(ctx, h, req, t, ws.Record.Outputs)
+	return c.retireJournal(ctx, h, ws)
+}
+
+// finishedDeploy has what the steps of finishDeploy share.
+type finishedDeploy struct {
+	Closer
+	header   *runlog.Header
+	req      request.Request
+	stack    request.Stack
+	file     planner.File
+	template *template.Template
+	ops      map[string]runlog.Op
+	ws       *workingstate.State
+
+	// outputs has the values to store, and exports says which of its names are exports.
+	outputs map[string]any
+	exports map[string]bool
+	// lost has the outputs and exports whose resources the deploy has deleted.
+	lost map[string]bool
+	// dropped has the exports that the template no longer has, and that stay in the state for now.
+	dropped map[string]any
+}
+
+// resolveOutputs evaluates the template's outputs against the final state, and publishes the secret ones for other stacks.
+func (d *finishedDeploy) resolveOutputs(ctx context.Context) error {
+	h := d.header
+	facts := &d.file.Facts
+	if err := facts.Open(ctx, d.Sealing.Vault, h.Root); err != nil {
+		return fmt.Errorf("reading the parameters of run %s: %w", h.RunID, err)
+	}
+	places := facts.Places(d.Sealing, d.stack, d.template, d.ws.Masked)
+	if err := places.OpenSealed(ctx); err != nil {
+		return err
+	}
+	in := diff.Input{Record: places.WithOpened(d.ws.Record), Template: d.template, Conditions: facts.Conditions, Scope: places.Scope()}
+	in.Dependencies = template.Dependencies(d.template, facts.Conditions)
+	set := diff.EvaluateOutputs(in)
+	hidden, err := places.Outputs(ctx, h.Root, set, workingstate.Readable(d.ws.Record), d.ops)
+	if err != nil {
+		return err
+	}
+	if err := (secrets.Relay{States: d.States, Vault: d.Sealing.Vault}).Publish(ctx, h.Root, d.ws, hidden); err != nil {
+		return err
+	}
+	d.warnOfMadeUp(ctx, h, d.stack.Role, d.file, d.ops, in, set.Changes)
+	outputs, warnings := diff.Carry(in, set)
+	h.Diagnostics = append(h.Diagnostics, warnings.InStack(h.Stack.Name)...)
+	d.outputs, d.lost = withoutDeleted(h, outputs, set, d.req.Forecast)
+	d.exports = outputExports(set, d.ws.Persisted, d.outputs)
+	return nil
+}
+
+// keepDroppedExports keeps the exports that have left the template while other stacks may still import them.
+func (d *finishedDeploy) keepDroppedExports() {
+	if !d.req.DeferCleanup && len(d.file.KeptExports) == 0 {
+		return
+	}
+	d.dropped = map[string]any{}
+	for name, value := range d.ws.Record.Exports() {
+		hasLeft := d.outputs[name] == nil && !d.lost[name]
+		mayBeImported := d.req.DeferCleanup || slices.Contains(d.file.KeptExports, name)
+		if hasLeft && mayBeImported {
+			d.dropped[name] = value
+			d.exports[name] = true
+		}
+	}
+	d.outputs = maps.Clone(d.outputs)
+	maps.Copy(d.outputs, d.dropped)
+}
+
+// recordOutputs puts the outputs and the names of the exports into the working state, if they have changed.
+func (d *finishedDeploy) recordOutputs(ctx context.Context) {
+	ws := d.ws
+	exported := ws.Record.ExportList(d.exports)
+	otherExports := exported != nil && !slices.Equal(ws.Record.ExportNames, exported)
+	if ws.Persisted == nil || otherExports || !reflect.DeepEqual(ws.Record.Outputs, d.outputs) {
+		ws.Record.Outputs = d.outputs
+		ws.Record.ExportNames = exported
+		ws.Record.DropOutputDetails()
+		ws.Changed = true
+	}
+	where := secret.Where{Account: d.header.Stack.Account, Region: d.header.Stack.Region}
+	if ws.Record.SetResolved(d.Sealing.Plain(ctx, d.header.Root, d.stack.Role, where, d.outputs)) {
+		ws.Changed = true
+	}
+}
+
+// recordPaths gives their construct paths to the entries that have none.
+func (d *finishedDeploy) recordPaths() {
+	for id, path := range d.file.Paths {
+		if r := d.ws.Record.Resources[id]; r != nil && r.ConstructPath() == "" {
+			entry := *r
+			entry.SetConstructPath(path)
+			d.ws.Record.Resources[id] = &entry
+			d.ws.Changed = true
+		}
+	}
+}
+
+// recordUses records the assets, the other stacks and the group that the stack now depends on, and releases what only a rollback needed.
+func (d *finishedDeploy) recordUses() error {
+	ws := d.ws
+	d.file.EndAssets(ws, d.ops)
+	recordCrossStack(ws, d.req, d.file)
+	if err := recordGroup(ws, d.req, d.file); err != nil {
+		return err
+	}
+	if err := ws.MarkOrphansReported(); err != nil {
+		return err
+	}
+	parentMayRollBack := d.stack.Passed != nil && d.stack.Passed.Hold
+	if !parentMayRollBack {
+		ws.DropReplacedSecrets()
+		ws.DropReuses()
+		releaseImports(ws, d.file, d.ops)
+	}
+	if !maps.EqualFunc(ws.Sidecar.InUse, d.file.InUse, slices.Equal) {
+		ws.Sidecar.InUse = d.file.InUse
+		ws.CleanupChanged = true
+	}
+	return nil
+}
+
+// save stores the working state as the deploy's generation.
+func (d *finishedDeploy) save(ctx context.Context) error {
+	gen := d.file.Generation()
+	// Under an approval, a deploy counts as a change until its role and its template are stored.
+	d.ws.RecordOrigin(d.stack.Role, gen, d.stack.Approval != nil)
+	if err := d.Save(ctx, d.ws, *d.header, d.ws.Protect(gen, d.stack.TerminationProtection)); err != nil {
+		return err
+	}
+	d.header.StateETag = d.ws.StateETag
+	d.header.SidecarETag = d.ws.SidecarETag
+	return nil
+}
+
+// currentExports returns the exports for the index. One that only waits for the cleanup is left out, because another stack may have taken
+// its name.
+func (d *finishedDeploy) currentExports() map[string]any {
+	exports := maps.Clone(d.ws.Record.ResolvedExports())
+	maps.DeleteFunc(exports, func(name string, _ any) bool {
+		return d.dropped[name] != nil && !slices.Contains(d.file.KeptExports, name)
+	})
+	return exports
+}
+
+// indexExports writes the stack's current exports to the exports index. The state also has them, so an error is only a warning.
+func (c Closer) indexExports(ctx context.Context, h *runlog.Header, req request.Request, exports map[string]any) {
+	if err := c.States.Of(h.State()).UpdateExports(ctx, req.Region, exports); err != nil {
+		h.Diagnostics = append(h.Diagnostics, diag.Diagnostic{
+			Severity: diag.Warning, Code: "exports_index_outdated", Stack: h.Stack.Name, Summary: "the exports index was not updated", Detail: err.Error(),
+		})
+	}
+}
+
+// reportOutputs sends the caller the outputs that the template declares. It omits the export names, which the state lists as outputs too.
+func (c Closer) reportOutputs(ctx context.Context, h *runlog.Header, req request.Request, t *template.Template, all map[string]any) {
+	if c.Reports == nil || req.From == "" {
+		return
+	}
+	outputs := map[string]any{}
+	for name := range t.Outputs {
+		if v, ok := all[name]; ok {
+			outputs[name] = diff.OutputText(v)
+		}
+	}
+	if err := c.Reports.Deployed(ctx, req, h.RunID, outputs); err != nil {
+		h.Diagnostics = append(h.Diagnostics, diag.Diagnostic{
+			Severity: diag.Warning, Code: "report_failed", Stack: h.Stack.Name, Summary: "the outputs could not be reported to the caller", Detail: err.Error(),
+		})
+	}
+}
+
+// outputExports returns the export names of a stack after a deploy. If some outputs could not be resolved, it includes the earlier exports
+// whose values were kept.
+func outputExports(set diff.OutputSet, before *state.Record, outputs map[string]any) map[string]bool {
+	exports := map[string]bool{}
+	for name := range set.Exports {
+		if _, there := outputs[name]; there {
+			exports[name] = true
+		}
+	}
+	if len(set.Failed) == 0 || before == nil || before.ExportNames == nil {
+		return exports
+	}
+	for name := range before.Exports() {
+		if _, kept := outputs[name]; kept {
+			exports[name] = true
+		}
+	}
+	return exports
+}

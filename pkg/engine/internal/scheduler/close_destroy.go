@@ -1,0 +1,220 @@
+package scheduler
+
+import (
+	"context"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/slipway-cdk/slipway/pkg/engine/internal/nested"
+	"github.com/slipway-cdk/slipway/pkg/engine/internal/planner"
+	"github.com/slipway-cdk/slipway/pkg/engine/internal/workingstate"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/state"
+	"github.com/slipway-cdk/slipway/pkg/store/runlog"
+)
+
+// finishDestroy removes a destroyed stack's files and exports. It does nothing while the stack still has resources.
+func (c Closer) finishDestroy(ctx context.Context, h *runlog.Header, req request.Request, file planner.File, ops map[string]runlog.Op, ws *workingstate.State) error {
+	if nested.DestroysInRollback(req) {
+		if err := c.keepRetainedAsOrphans(ctx, h, file, ops, ws); err != nil {
+			return err
+		}
+	}
+	if ws.HasResources() {
+		return nil
+	}
+	kept, err := c.retained(file, ops)
+	if err != nil {
+		return err
+	}
+	c.reportDestroyed(ctx, h, ws, kept)
+	if err := c.finishEmptyStack(ctx, h, ws); err != nil {
+		return err
+	}
+	if nested.DestroysInRollback(req) {
+		warnOfNestedOrphans(h, ws)
+	}
+	c.indexExports(ctx, h, req, nil)
+	return c.leaveGroup(ctx, *h, file.Group.Leaves)
+}
+
+// finishReplay removes the reverted operations from the rollback journal. If they were those of the stack's first deploy and the stack is
+// now empty, it deletes the state too.
+func (c Closer) finishReplay(ctx context.Context, h *runlog.Header, req request.Request, file planner.File, ops map[string]runlog.Op, ws *workingstate.State, result runlog.Result) (runlog.Result, error) {
+	if len(file.Plan.Irreversible) > 0 && result == runlog.ResultSucceeded {
+		result = runlog.ResultPartial
+		if file.Of == "" { // The segments leave the journal, so no later rollback would revert their reuses.
+			if err := c.completeRollback(ctx, h, file, file.Reverted, ws); err != nil {
+				return result, err
+			}
+		}
+	}
+	if result == runlog.ResultSucceeded {
+		if err := c.completeRollback(ctx, h, file, file.Reverted, ws, file.RevertedRuns(h.RunID)...); err != nil {
+			return result, err
+		}
+		if err := c.restorePublished(ctx, h, req, file, ws); err != nil {
+			return result, err
+		}
+		if err := c.restoreTemplate(ctx, h, file, ws); err != nil {
+			return result, err
+		}
+		if err := c.restoreIgnoredTags(ctx, h, req, file, ws); err != nil {
+			return result, err
+		}
+	}
+	left, err := c.Journal.Pop(ctx, c.Files, ws, file.Replay, ops)
+	h.SidecarETag = ws.SidecarETag
+	if err != nil || left > 0 || !file.Replay.Initial || ws.HasResources() {
+		return result, err
+	}
+	switch {
+	case nested.RevertsSeveral(req): // The parent lists the stack until its own delete, which destroys what is left.
+		return result, nil
+	case req.Stacks[0].Passed != nil:
+		err = c.finishRevertedCreate(ctx, h, ws)
+	case ws.Empty() && !ws.Group.HasLeftovers():
+		err = c.deleteStackFiles(ctx, h, ws)
+	default:
+		return result, nil
+	}
+	if err != nil {
+		return result, err
+	}
+	c.indexExports(ctx, h, req, nil)
+	return result, nil
+}
+
+// finishEmptyStack deletes the files of a stack that has no resources. If the stack has orphans, it keeps a state that lists them.
+func (c Closer) finishEmptyStack(ctx context.Context, h *runlog.Header, ws *workingstate.State) error {
+	if ws.Empty() {
+		return c.deleteStackFiles(ctx, h, ws)
+	}
+	return c.keepEmptyState(ctx, h, ws)
+}
+
+// keepEmptyState saves the state of a stack without resources. It drops the stack's outputs, its imports and its rollback journal.
+func (c Closer) keepEmptyState(ctx context.Context, h *runlog.Header, ws *workingstate.State) error {
+	if len(ws.Record.Outputs) != 0 || len(ws.Record.Imports) != 0 || len(ws.Record.OutputReads) != 0 {
+		ws.Record.Outputs = map[string]any{}
+		ws.Record.Imports = nil
+		ws.Record.OutputReads = nil
+		ws.Changed = true
+	}
+	gen := state.Generation{Account: h.Stack.Account}
+	if ws.Generation != nil {
+		gen = *ws.Generation
+	}
+	if err := c.Save(ctx, ws, *h, gen); err != nil {
+		return err
+	}
+	h.StateETag = ws.StateETag
+	h.SidecarETag = ws.SidecarETag
+	return c.retireJournal(ctx, h, ws)
+}
+
+// deleteStackFiles deletes the rollback journal, the state and the sidecar of an empty stack, in that order. A journal does not name its
+// account, so one that outlived the other two would be taken for the journal of the next stack at this address.
+func (c Closer) deleteStackFiles(ctx context.Context, h *runlog.Header, ws *workingstate.State) error {
+	if err := ws.SaveRetainedAssets(ctx, c.Files); err != nil {
+		return err
+	}
+	if err := c.deleteInstanceFiles(ctx, ws); err != nil {
+		return err
+	}
+	if err := c.dropJournal(ctx, h, ws); err != nil {
+		return err
+	}
+	if ws.Persisted != nil {
+		if err := c.Files.Delete(ctx, ws.StateETag); err != nil {
+			return err
+		}
+		ws.StateETag = ""
+	}
+	if ws.SidecarETag == "" {
+		return nil
+	}
+	return c.Files.DeleteSidecar(ctx, ws.SidecarETag)
+}
+
+// deleteInstanceFiles deletes the token and instance files that cdkd stores next to a state. It runs before the state is deleted.
+func (c Closer) deleteInstanceFiles(ctx context.Context, ws *workingstate.State) error {
+	if ws.Persisted == nil {
+		return nil
+	}
+	var both errgroup.Group
+	both.Go(func() error { return c.Files.DeleteTokens(ctx) })
+	if ws.Persisted.StackInstanceID != "" {
+		both.Go(func() error { return c.Files.DeleteInstance(ctx) })
+	}
+	return both.Wait()
+}
+
+// retireJournal is dropJournal for a stack that keeps its sidecar. It first makes the journal's segments obsolete, in case a delayed write
+// brings one back.
+func (c Closer) retireJournal(ctx context.Context, h *runlog.Header, ws *workingstate.State) error {
+	if ws.JournalETag == "" {
+		return nil
+	}
+	if err := ws.BeginSeries(ctx, c.Files); err != nil {
+		return err
+	}
+	h.SidecarETag = ws.SidecarETag
+	return c.dropJournal(ctx, h, ws)
+}
+
+// dropJournal deletes the rollback journal that existed when the close began. The delete is conditional on the ETag, so it never removes
+// the journal of a later run.
+func (c Closer) dropJournal(ctx context.Context, h *runlog.Header, ws *workingstate.State) error {
+	if ws.JournalETag == "" {
+		return nil
+	}
+	if err := c.dropNested(ctx, h.State(), ws.Record); err != nil {
+		return err
+	}
+	return c.Files.DeleteJournal(ctx, ws.JournalETag)
+}
+
+// retained returns the resources that a destroy has retained.
+func (c Closer) retained(file planner.File, ops map[string]runlog.Op) ([]state.Retained, error) {
+	var kept []state.Retained
+	for _, planned := range file.Plan.Operations {
+		op := ops[planned.ID]
+		if planned.Action != plan.ActionForget || op.Status != runlog.OpSucceeded {
+			continue
+		}
+		was, err := workingstate.DecodeResource(op.Before)
+		if err != nil {
+			return nil, err
+		}
+		if was != nil {
+			kept = append(kept, state.Retained{
+				LogicalID: planned.LogicalID, ResourceType: was.ResourceType, PhysicalID: was.PhysicalID, KeptAt: c.Clock.Now().UnixMilli(),
+				AssetsRecorded: true,
+			})
+		}
+	}
+	return kept, nil
+}
+
+// reportDestroyed updates cdkd's files after a destroy: it frees the stack's name and lists the retained resources. cdkd uses both only to
+// check names, so an error is only a warning.
+func (c Closer) reportDestroyed(ctx context.Context, h *runlog.Header, ws *workingstate.State, kept []state.Retained) {
+	if ws.Persisted == nil {
+		return
+	}
+	problems := []error{c.Files.Unregister(ctx)}
+	if ws.Persisted.StackInstanceID != "" && (len(kept) > 0 || !ws.Group.Preview) {
+		problems = append(problems, c.Files.KeepRetained(ctx, kept))
+	}
+	for _, err := range problems {
+		if err != nil {
+			h.Diagnostics = append(h.Diagnostics, diag.Diagnostic{
+				Severity: diag.Warning, Code: "cdkd_files_outdated", Stack: h.Stack.Name,
+				Summary: "the stack could not be removed from cdkd's files", Detail: err.Error(),
+			})
+		}
+	}
+}

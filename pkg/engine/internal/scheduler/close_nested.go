@@ -1,0 +1,119 @@
+package scheduler
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"slices"
+
+	"github.com/slipway-cdk/slipway/pkg/engine/internal/nested"
+	"github.com/slipway-cdk/slipway/pkg/engine/internal/planner"
+	"github.com/slipway-cdk/slipway/pkg/engine/internal/workingstate"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
+	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
+	"github.com/slipway-cdk/slipway/pkg/state"
+	"github.com/slipway-cdk/slipway/pkg/store/runlog"
+)
+
+// pending returns the writer of the rollback journals of nested stacks.
+func (c Closer) pending() planner.NestedJournals {
+	return planner.NestedJournals{Objects: c.Objects, Runs: c.Runs, Journal: c.Journal, Parent: c.Files}
+}
+
+// addNested adds up the counts of the runs of nested stacks. If the run has failed because a nested stack's approved plan is stale, its
+// failure gets that code too. It returns the unstable resources of those runs, by run ID.
+func (c Closer) addNested(ctx context.Context, h *runlog.Header, ops map[string]runlog.Op) (map[string][]runlog.Unstable, error) {
+	h.Nested = runlog.Counts{}
+	unstable := map[string][]runlog.Unstable{}
+	for _, id := range slices.Sorted(maps.Keys(ops)) {
+		if ops[id].ChildRun == "" {
+			continue
+		}
+		child, err := c.Runs.Header(ctx, ops[id].ChildRun)
+		if errors.Is(err, runlog.ErrNotFound) {
+			continue
+		}
+		if err != nil {
+			return nil, err
+		}
+		unstable[child.RunID] = child.Unstable
+		h.Nested = add(add(h.Nested, child.Counts), child.Nested)
+		if child.Rollback == runlog.RollbackIncomplete && plan.Phase(h.Phase) == plan.PhaseRollback {
+			h.Rollback = runlog.RollbackIncomplete
+		}
+		if child.Failure.HasCode(codes.OutsideValueChanged) && h.Failure != nil && h.Failure.LogicalID == ops[id].LogicalID {
+			failure := *h.Failure
+			failure.Code = codes.OutsideValueChanged
+			h.Failure = &failure
+		}
+	}
+	return unstable, nil
+}
+
+// dropNested deletes the rollback journals of a stack's nested stacks, at every depth. Nested stacks have journals only if their parent has
+// one.
+func (c Closer) dropNested(ctx context.Context, ref runlog.StateAddress, rec *state.Record) error {
+	for _, id := range slices.Sorted(maps.Keys(rec.Resources)) {
+		if !resourcetype.IsStack(rec.Resources[id].ResourceType) {
+			continue
+		}
+		inner := nested.StateOf(ref, id)
+		_, etag, err := c.States.Of(inner).LoadJournal(ctx)
+		switch {
+		case err == nil:
+			err = c.retireNested(ctx, inner, etag)
+		case state.IsNotFound(err):
+			err = nil
+		}
+		if err != nil {
+			return err
+		}
+		within, _, err := c.States.Of(inner).Load(ctx)
+		if state.IsNotFound(err) {
+			continue
+		}
+		if err != nil {
+			return err
+		}
+		if err := c.dropNested(ctx, inner, within); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// retireNested is like retireJournal, for the journal of one nested stack.
+func (c Closer) retireNested(ctx context.Context, at runlog.StateAddress, etag string) error {
+	files := c.Files.Nested(at)
+	ws, err := workingstate.Load(ctx, files.Files)
+	if err != nil {
+		return err
+	}
+	// The parent's lock protects these files, so a delayed process must not mistake those of a later run for its own.
+	if err := files.Confirm(ctx); err != nil {
+		return err
+	}
+	if err := ws.BeginSeries(ctx, files); err != nil {
+		return err
+	}
+	return files.DeleteJournal(ctx, etag)
+}
+
+// restorePublished restores the outputs, exports and imports that a nested stack had before the run that was rolled back.
+func (c Closer) restorePublished(ctx context.Context, h *runlog.Header, req request.Request, file planner.File, ws *workingstate.State) error {
+	if file.Before == nil || ws.Persisted == nil {
+		return nil
+	}
+	was := file.Before
+	ws.Record.Outputs, ws.Record.ExportNames = was.Outputs.Outputs, was.Outputs.ExportNames
+	ws.Record.Imports = was.Reads.Imports
+	ws.Record.OutputReads = was.Reads.OutputReads
+	ws.Changed = true
+	if err := c.saveInterim(ctx, h, file, ws); err != nil {
+		return err
+	}
+	c.indexExports(ctx, h, req, ws.Record.ResolvedExports())
+	return nil
+}

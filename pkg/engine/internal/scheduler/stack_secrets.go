@@ -1,0 +1,140 @@
+package scheduler
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
+	"github.com/slipway-cdk/slipway/pkg/engine/internal/secrets"
+	"github.com/slipway-cdk/slipway/pkg/engine/internal/workingstate"
+	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/resource/provider"
+	"github.com/slipway-cdk/slipway/pkg/state"
+	"github.com/slipway-cdk/slipway/pkg/state/physical"
+	"github.com/slipway-cdk/slipway/pkg/store/runlog"
+	"github.com/slipway-cdk/slipway/pkg/store/secret"
+)
+
+// restoreSecrets fills in the secrets of an operation that reverts another one.
+func (s *StackTurn) restoreSecrets(ctx context.Context, undone runlog.Op, in *runstore.OperationInput) error {
+	in.EarlierSealed = secrets.SealedAttributes(s.File.Masked, in.Operation.LogicalID)
+	prefix := in.Operation.LogicalID + "."
+	hasDigest := slices.ContainsFunc(slices.Collect(maps.Keys(s.File.Masked)), func(key string) bool { return strings.HasPrefix(key, prefix) })
+	if !hasDigest && plan.MaskedPath(in.Properties) == "" {
+		return nil
+	}
+	forward, err := s.Waves.Operation(ctx, s.Header.RunID, undone.Wave, undone.OpID)
+	if err != nil && !runstore.IsAbsent(err) && !errors.Is(err, runstore.ErrNotInWave) {
+		return err
+	}
+	if err := secrets.RestoreForRollback(in, forward, s.File.Masked, runstore.TookEffect(undone)); err != nil {
+		return err
+	}
+	if in.Secrets == nil || in.Nested() || len(s.withSecrets) == 0 {
+		return nil
+	}
+	earlier, err := s.stateBeforeRun()
+	if err != nil {
+		return err
+	}
+	places := s.File.Facts.Places(s.Sealing, s.Request.Stacks[0], s.tmpl, s.File.Masked)
+	return places.RestoreAttributes(ctx, in, earlier.Resources[in.Operation.LogicalID], workingstate.Readable(earlier))
+}
+
+// addSentSecrets gives a delete the secrets that may address its resource, if this deployment has them. It has those of a resource that it
+// has created, and the unchanged ones of a resource that it has replaced.
+func (s *StackTurn) addSentSecrets(ctx context.Context, in *runstore.OperationInput, deleted *state.Resource) error {
+	planned := in.Operation
+	if planned.Action != plan.ActionDelete || provider.IsCustom(planned.Type) || plan.Unrestorable(deleted) == "" {
+		return nil
+	}
+
+	runID := cmp.Or(s.File.Of, s.Header.RunID)
+	op, found := s.Ops[planned.LogicalID]
+	if s.File.Of != "" {
+		var err error
+		op, err = s.Runs.Op(ctx, runID, planned.LogicalID)
+		if err != nil && !errors.Is(err, runlog.ErrNotFound) {
+			return fmt.Errorf("reading %s of run %s: %w", planned.LogicalID, runID, err)
+		}
+		found = err == nil
+	}
+	if !found || op.Wave == 0 {
+		return nil
+	}
+
+	forward, err := s.Waves.Operation(ctx, runID, op.Wave, op.OpID)
+	if err != nil && !runstore.IsAbsent(err) && !errors.Is(err, runstore.ErrNotInWave) {
+		return err
+	}
+	if !forward.Creates() || forward.Secrets == nil {
+		return nil
+	}
+
+	replaced, err := workingstate.DecodeResource(forward.Before)
+	isOld := plan.RoleOf(planned.ID).Old
+	switch {
+	case !isOld && op.PhysicalID == deleted.PhysicalID:
+		in.Attempted = forward.Properties
+	case isOld && physical.SameID(replaced, deleted):
+		in.Attempted = deleted.Properties
+		for _, path := range forward.Secrets.Same {
+			sent, _ := secret.At(forward.Properties, path)
+			in.Attempted = secret.ReplaceIn(in.Attempted, path, sent)
+		}
+	}
+	return err
+}
+
+// stateBeforeRun returns the state with the entries that the run's updates and replacements started from.
+func (s *StackTurn) stateBeforeRun() (*state.Record, error) {
+	earlier := workingstate.CopyRecord(s.working.Record, s.Header.Stack)
+	for id := range earlier.Resources {
+		was, err := workingstate.DecodeResource(s.Ops[id].Before)
+		if err != nil {
+			return nil, err
+		}
+		if was != nil {
+			earlier.Resources[id] = was
+		}
+	}
+	return earlier, nil
+}
+
+// nestedUndoInput fills in the input of an operation that reverts what another run of this deployment did to a nested stack. The secrets in
+// that run's inputs are still available.
+func (s *StackTurn) nestedUndoInput(ctx context.Context, entry plan.Undone, in *runstore.OperationInput) error {
+	if entry.Before == nil {
+		return fmt.Errorf("run %s does not have the earlier state of %s", s.File.Of, entry.LogicalID)
+	}
+	in.Restore(entry.Before)
+	in.RestoreLive(entry.Before, entry.Overwritten)
+	in.Attempted = entry.Attempted
+	in.EarlierSealed = secrets.SealedAttributes(s.File.Masked, entry.LogicalID)
+	if plan.MaskedPath(entry.Before.Properties) == "" {
+		return nil
+	}
+	op, err := s.Runs.Op(ctx, s.File.Of, entry.LogicalID)
+	if err != nil {
+		return fmt.Errorf("reading %s of run %s: %w", entry.LogicalID, s.File.Of, err)
+	}
+	forward, err := s.Waves.Operation(ctx, s.File.Of, op.Wave, op.OpID)
+	if err != nil && !runstore.IsAbsent(err) && !errors.Is(err, runstore.ErrNotInWave) {
+		return err
+	}
+	return secrets.RestoreForRollback(in, forward, s.File.Masked, runstore.TookEffect(op))
+}
+
+// opsWithSecrets returns the operations whose responses had secret attributes.
+func (s *StackTurn) opsWithSecrets() map[string]runlog.Op {
+	ops := map[string]runlog.Op{}
+	for id := range s.withSecrets {
+		ops[id] = s.Ops[id]
+	}
+	return ops
+}

@@ -1,0 +1,77 @@
+package scheduler
+
+import (
+	"slices"
+
+	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
+	"github.com/slipway-cdk/slipway/pkg/engine/internal/stability"
+	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/resource/provider"
+	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
+	"github.com/slipway-cdk/slipway/pkg/state"
+	"github.com/slipway-cdk/slipway/pkg/state/unfinished"
+)
+
+// waitFor returns the wait mode of an operation that the planner has judged.
+func (s *StackTurn) waitFor(planned plan.Operation) provider.WaitMode {
+	return s.waitIn(s.Request.Options.Wait, planned)
+}
+
+// waitIn is waitFor in a run with the given mode.
+func (s *StackTurn) waitIn(mode provider.WaitMode, planned plan.Operation) provider.WaitMode {
+	return stability.ModeOf(mode, planned, func() bool {
+		for _, on := range s.File.Dependencies {
+			if slices.Contains(on, planned.LogicalID) {
+				return true
+			}
+		}
+		return len(s.File.Attributes[planned.LogicalID]) > 0
+	})
+}
+
+// waitInRollback returns the wait mode of a rollback operation. A rollback ignores --no-wait, because it can't postpone a delete.
+func (s *StackTurn) waitInRollback(planned plan.Operation) provider.WaitMode {
+	if s.rollbackWaits == nil {
+		s.rollbackWaits = s.judgeRollback()
+	}
+	if s.Request.Options.Wait == provider.WaitFull || s.rollbackWaits[stability.Node{Name: planned.ID}].Await {
+		return provider.WaitFull
+	}
+	return provider.WaitDefault
+}
+
+func (s *StackTurn) judgeRollback() map[stability.Node]stability.Verdict {
+	stack := &stability.Stack{Operations: s.Current().Operations, Deployed: s.working.Record, Opaque: map[string]bool{}}
+	// A nested stack rolls itself back before its parent plans any delete. In the other rollbacks, the parent asks for the wait.
+	stack.UsesDeleted = s.Undo != nil && isNested(s.Header)
+	stack.DropsImports = s.working.HasImportsOf(s.File.RevertedRuns(s.Header.RunID)...)
+	for _, op := range stack.Operations {
+		stack.Opaque[op.LogicalID] = resourcetype.IsStack(op.Type) // A nested stack plans its own rollback when its turn has come.
+	}
+	recorded := map[string][]string{}
+	for id, r := range s.working.Record.Resources {
+		recorded[id] = r.Dependencies
+	}
+	return stability.Alone(provider.WaitDefault, stack, recorded, s.File.Dependencies).Decide()
+}
+
+// takeOverWait turns an operation that would leave an unfinished resource as it is into an update that waits for it, unless --no-wait
+// or watch skips that wait.
+func (s *StackTurn) takeOverWait(in *runstore.OperationInput, before *state.Resource) {
+	if unfinished.Of(before) == nil {
+		return
+	}
+	in.Resend.Only = false // Its failure must not be tolerated.
+
+	noWait := stability.UnfinishedMode(s.Request.Options.Wait, s.Request.Watch) == provider.WaitNone && !in.Operation.Await
+	if in.Operation.Action != plan.ActionRecord || (noWait && unfinished.Skippable(before)) {
+		return
+	}
+
+	in.Operation.Action = plan.ActionUpdate
+	in.TakesOver = true
+	in.Wait = provider.WaitFull
+	if noWait {
+		in.Wait = s.waitIn(provider.WaitNone, in.Operation)
+	}
+}

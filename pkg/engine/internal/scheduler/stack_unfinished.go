@@ -1,0 +1,92 @@
+package scheduler
+
+import (
+	"context"
+	"reflect"
+	"slices"
+
+	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
+	"github.com/slipway-cdk/slipway/pkg/engine/internal/stability"
+	"github.com/slipway-cdk/slipway/pkg/engine/internal/workingstate"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
+	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/resource/provider"
+	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
+	"github.com/slipway-cdk/slipway/pkg/state"
+	"github.com/slipway-cdk/slipway/pkg/state/unfinished"
+	"github.com/slipway-cdk/slipway/pkg/store/runlog"
+)
+
+// A revert that does not succeed may leave the newer version running. This file keeps what either version uses.
+
+// takeOverRevert makes a revert wait if an earlier rollback has sent its properties and has left the resource unfinished. before may be nil.
+func takeOverRevert(in *runstore.OperationInput, before *state.Resource) {
+	if unfinished.Of(before) != nil && in.Attempted == nil && reflect.DeepEqual(before.Properties, in.Properties) {
+		in.Wait = provider.WaitFull
+	}
+}
+
+// keepForUnfinished ends an operation of a rollback that would delete what an unreverted resource may use, and reports whether it did.
+func (s *StackTurn) keepForUnfinished(ctx context.Context, planned plan.Operation) (bool, error) {
+	user := s.unfinishedUser(planned)
+	if user == "" {
+		return false, nil
+	}
+	if slices.Contains(unfinishedStacks(s.Ops), user) {
+		return true, s.failUnsent(ctx, planned, codes.NestedStackUsesIt, planned.LogicalID+": the nested stack "+user+" was not rolled back, and may still use it")
+	}
+
+	op := s.Ended(planned, runlog.OpSkipped, s.File.Display.Label(user)+" is unfinished, and the version that still runs may use it")
+	op.Code = codes.UnfinishedUsesIt
+	if err := s.Put(ctx, op); err != nil {
+		return true, err
+	}
+	s.Events.Operation(ctx, s.Header.RunID, s.About(), s.Ops[planned.ID], runlog.OpSkip)
+	return true, nil
+}
+
+// unfinishedUser returns the logical ID of an unreverted resource or nested stack that may need what an operation of a rollback would
+// delete. It returns "" if there is none.
+func (s *StackTurn) unfinishedUser(planned plan.Operation) string {
+	revertsStack := resourcetype.IsStack(planned.Type) && planned.Action == plan.ActionUpdate && !workingstate.IsFollowUp(planned.ID)
+	if planned.Phase != plan.PhaseRollback || (planned.Action != plan.ActionDelete && !revertsStack) {
+		return ""
+	}
+	if s.unfinished == nil {
+		s.unfinished = s.unreverted()
+	}
+
+	alone := &stability.Stack{Operations: []plan.Operation{planned}, Deployed: s.working.Record, Opaque: map[string]bool{planned.LogicalID: revertsStack}}
+	for _, id := range s.unfinished {
+		if id != planned.LogicalID && (slices.Contains(s.File.Dependencies[id], planned.LogicalID) || alone.DeletesUsedBy(id)) {
+			return id
+		}
+	}
+	return ""
+}
+
+// unreverted returns the sorted logical IDs of the unfinished resources and nested stacks whose revert has failed or was skipped. It is
+// never nil.
+func (s *StackTurn) unreverted() []string {
+	ids := unfinishedStacks(s.Ops)
+	for id, op := range s.Ops {
+		notReverted := plan.RoleOf(id).Undo && op.Status.Ended() && op.Status != runlog.OpSucceeded
+		if notReverted && unfinished.Of(s.working.Record.Resources[op.LogicalID]) != nil {
+			ids = append(ids, op.LogicalID)
+		}
+	}
+	slices.Sort(ids)
+	return ids
+}
+
+// unfinishedStacks returns the sorted logical IDs of the nested stacks that have failed without reverting their changes. It is never nil.
+func unfinishedStacks(ops map[string]runlog.Op) []string {
+	ids := []string{}
+	for _, op := range ops {
+		if runstore.NestedUnfinished(op) {
+			ids = append(ids, op.LogicalID)
+		}
+	}
+	slices.Sort(ids)
+	return ids
+}

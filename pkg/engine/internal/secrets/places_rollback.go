@@ -1,0 +1,88 @@
+package secrets
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
+	"github.com/slipway-cdk/slipway/pkg/engine/internal/workingstate"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
+	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
+	"github.com/slipway-cdk/slipway/pkg/store/secret"
+)
+
+// RestoreForRollback fills in the secrets of a rollback operation, whose properties come from the state and so have "***". It uses the
+// values that the forward operation was sent. If the run has changed a secret, the earlier value is not stored anywhere and can't be
+// restored, unless AWS keeps it as a version. old has the sidecar's digests from before the run.
+func RestoreForRollback(in *runstore.OperationInput, forward runstore.OperationInput, old map[string]string, succeeded bool) error {
+	before := digestsBefore(in, forward, old)
+	for _, text := range slices.Sorted(maps.Keys(before)) {
+		path := secret.ParsePath(text)
+		if _, there := secret.At(in.Properties, path); !there {
+			continue
+		}
+		sent, ok := secret.At(forward.Properties, path)
+		isSame := ok && forward.Secrets != nil && forward.Secrets.Masked[text] == before[text]
+		if text == resourcetype.LiteralSecret && !isSame && in.RestoresByVersion() {
+			in.Secrets = cmp.Or(in.Secrets, &runstore.OperationSecrets{Masked: map[string]string{}})
+			in.Secrets.Masked[text] = before[text]
+			continue
+		}
+		if !ok || forward.Secrets == nil {
+			return diag.Diagnostics{{
+				Severity: diag.Error, Code: "secret_missing", LogicalID: in.Operation.LogicalID, Path: "Properties." + strings.Join(path, "."),
+				Summary: "it can't be restored: the value of its NoEcho parameter is not known any more",
+				Next:    "Deploy again with the value.",
+			}}
+		}
+		if in.Secrets == nil {
+			in.Secrets = &runstore.OperationSecrets{EntryID: forward.Secrets.EntryID, Masked: map[string]string{}}
+		}
+		in.Properties = secret.ReplaceIn(in.Properties, path, sent)
+		digest := forward.Secrets.Masked[text]
+		if succeeded || digest == before[text] {
+			in.Secrets.Same = append(in.Secrets.Same, path)
+		} else {
+			digest = workingstate.UnknownDigest // the rollback starts from what was attempted, so it may not send the value
+		}
+		in.Secrets.Masked[text] = digest
+	}
+	return nil
+}
+
+// digestsBefore returns the digests that the secrets of a rollback operation had before the run, by path. The sidecar has none after
+// another tool has written the state or a replacement was rolled back. Such a secret is found by its "***", which must never be sent.
+func digestsBefore(in *runstore.OperationInput, forward runstore.OperationInput, old map[string]string) map[string]string {
+	digests := map[string]string{}
+	for key, digest := range old {
+		if path, mine := strings.CutPrefix(key, in.Operation.LogicalID+"."); mine {
+			digests[path] = digest
+		}
+	}
+	if in.Nested() || forward.Properties == nil {
+		return digests
+	}
+	places := cmp.Or(forward.Secrets, &runstore.OperationSecrets{}).Masked
+	jsonvalue.Walk(in.Properties, nil, func(path []string, leaf any) {
+		if sent, _ := secret.At(forward.Properties, path); leaf != secret.Mask || sent == secret.Mask {
+			return
+		}
+		if _, known := placeOf(path, digests); !known {
+			place, _ := placeOf(path, places)
+			digests[place] = workingstate.UnknownDigest
+		}
+	})
+	return digests
+}
+
+// placeOf returns the key of the place that contains a path, or that of the path itself if there is none.
+func placeOf(path secret.Path, places map[string]string) (key string, found bool) {
+	for n := 0; n < len(path) && !found; n++ {
+		key = path[:n+1].Key()
+		_, found = places[key]
+	}
+	return key, found
+}

@@ -1,0 +1,60 @@
+package workingstate
+
+import (
+	"encoding/json"
+	"fmt"
+
+	"github.com/slipway-cdk/slipway/pkg/lib/format"
+	"github.com/slipway-cdk/slipway/pkg/plan/diff"
+	"github.com/slipway-cdk/slipway/pkg/state"
+	"github.com/slipway-cdk/slipway/pkg/store/runlog"
+	"github.com/slipway-cdk/slipway/pkg/template/intrinsic"
+)
+
+// Entry returns a resource's entry in a state. It returns nil if there is none, or if rec is nil.
+func Entry(rec *state.Record, id string) *state.Resource {
+	if rec == nil {
+		return nil
+	}
+	return rec.Resources[id]
+}
+
+// Readable returns the resources of a state in the form that Ref and Fn::GetAtt read.
+func Readable(rec *state.Record) map[string]intrinsic.Resource {
+	out := make(map[string]intrinsic.Resource, len(rec.Resources))
+	for id, r := range rec.Resources {
+		out[id] = diff.Readable(r)
+	}
+	return out
+}
+
+// TypeOf returns the type of a resource, or "" if r is nil.
+func TypeOf(r *state.Resource) string {
+	if r == nil {
+		return ""
+	}
+	return r.ResourceType
+}
+
+// SetRecords stores a resource's entries from before and after an operation in op, and sets its physical ID.
+func SetRecords(op *runlog.Op, before, after *state.Resource) error {
+	for _, r := range []struct {
+		from *state.Resource
+		to   *json.RawMessage
+	}{{before, &op.Before}, {after, &op.After}} {
+		if r.from == nil {
+			continue
+		}
+		raw, err := format.Marshal(r.from)
+		if err != nil {
+			return fmt.Errorf("encoding the state of %s: %w", op.LogicalID, err)
+		}
+		*r.to = raw
+	}
+	if after != nil {
+		op.PhysicalID = after.PhysicalID
+	} else if before != nil {
+		op.PhysicalID = before.PhysicalID
+	}
+	return nil
+}

@@ -1,0 +1,84 @@
+package workingstate
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+
+	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
+	"github.com/slipway-cdk/slipway/pkg/lib/collections"
+	"github.com/slipway-cdk/slipway/pkg/state"
+	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
+)
+
+// The only condition of the write that creates a rollback journal is that none exists, which is true again after a later run has deleted
+// it. A delayed request can therefore bring a segment back, even after its process has died.
+//
+// To recognize such a segment, the sidecar names the current series of segments, and each segment names the series in which it was written.
+// A series begins with the run that creates the stack or deletes its journal, and is named after that run. No clocks are compared.
+
+// seriesKey is the field of the sidecar and of a segment that names a series.
+const seriesKey = "slipwaySeries"
+
+// seriesOf returns the name of the series that a run begins. It is not the run's ID, because gc keeps every run that a sidecar mentions.
+func seriesOf(runID string) string { return runstore.Digest(runID)[:16] }
+
+func seriesIn(extra map[string]json.RawMessage) string {
+	var series string
+	if json.Unmarshal(extra[seriesKey], &series) != nil {
+		return ""
+	}
+	return series
+}
+
+func withSeries(extra map[string]json.RawMessage, series string) map[string]json.RawMessage {
+	encoded, _ := json.Marshal(series) // a string can always be encoded
+	return collections.Merge(extra, map[string]json.RawMessage{seriesKey: encoded})
+}
+
+// series returns the current series, or "" if the sidecar names none.
+func (ws *State) series() string {
+	if ws.Sidecar == nil {
+		return ""
+	}
+	return seriesIn(ws.Sidecar.Extra)
+}
+
+// InSeries returns seg as a segment of the current series. If there is none, it names the series that its run begins if it creates the stack.
+func (ws *State) InSeries(seg state.Segment) state.Segment {
+	seg.Extra = withSeries(seg.Extra, cmp.Or(ws.series(), seriesOf(seg.RunID)))
+	return seg
+}
+
+// Obsolete reports whether a segment belongs to an earlier series, and so must not be rolled back. The segments of cdkd and of earlier
+// releases name no series, and are never obsolete.
+func (ws *State) Obsolete(seg state.Segment) bool {
+	current := ws.series()
+	own := seriesIn(seg.Extra)
+	return current != "" && own != "" && own != current
+}
+
+// beginFirstSeries begins a series if the next save is the first of a new stack. The segments of a destroyed stack of the same name are
+// then obsolete.
+func (ws *State) beginFirstSeries(runID string) {
+	if ws.Persisted == nil && ws.series() == "" && (ws.Changed || ws.CleanupChanged) {
+		ws.Sidecar.Extra = withSeries(ws.Sidecar.Extra, seriesOf(runID))
+	}
+}
+
+// BeginSeries saves the sidecar with a new series, which makes all segments so far obsolete. A run calls it before it deletes the journal.
+// It returns state.ErrModified if the sidecar has changed since it was loaded, and does nothing if the stack has none.
+func (ws *State) BeginSeries(ctx context.Context, files stackstate.Writer) error {
+	if ws.SidecarETag == "" {
+		return nil
+	}
+	sidecar := *ws.Sidecar
+	sidecar.Extra = withSeries(sidecar.Extra, seriesOf(files.Run.RunID))
+	etag, err := files.SaveSidecar(ctx, &sidecar, ws.SidecarETag)
+	if err != nil {
+		return err
+	}
+	*ws.Sidecar = sidecar
+	ws.SidecarETag = etag
+	return nil
+}

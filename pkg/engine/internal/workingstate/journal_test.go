@@ -1,0 +1,104 @@
+package workingstate
+
+import (
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/slipway-cdk/slipway/internal/testsupport/memory"
+	"github.com/slipway-cdk/slipway/pkg/engine/internal/retry"
+	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
+	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/resource/provider"
+	"github.com/slipway-cdk/slipway/pkg/state"
+	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
+	"github.com/slipway-cdk/slipway/pkg/store/runlog"
+)
+
+type object = map[string]any
+
+func TestAJournalEntryNamesItsProvider(t *testing.T) {
+	before := &state.Resource{PhysicalID: "a", ProvisionedBy: "before"}
+	after := []byte(`{"physicalId":"a","resourceType":"AWS::SNS::Topic","properties":{"P":"p"},"provisionedBy":"after"}`)
+	for _, c := range []struct {
+		name       string
+		before     *state.Resource
+		after      []byte
+		by         string
+		properties object
+	}{
+		{"an update", before, after, "after", object{"P": "p"}}, {"a creation", nil, after, "after", object{"P": "p"}},
+		{"a deletion", before, nil, "before", nil}, {"a deletion of what was never made", nil, nil, "", nil},
+	} {
+		got, err := completed(runlog.Op{After: c.after}, c.before)
+		if d := cmp.Diff(c.properties, got.Properties); err != nil || got.ProvisionedBy != c.by || d != "" {
+			t.Errorf("%s: got %+v, %v, want the properties %v, provisioned by %q", c.name, got, err, c.properties, c.by)
+		}
+	}
+	if _, err := completed(runlog.Op{After: []byte(`"damaged"`)}, before); err == nil {
+		t.Error("a damaged record becomes an entry")
+	}
+}
+
+func TestAnEntryOfTheJournalSaysWhatWasAttempted(t *testing.T) {
+	inputs := func(properties string) map[string][]byte {
+		return map[string][]byte{runstore.WaveKey("r", 2): []byte(`{"wave":2,"operations":{"A":{` + properties + `}}}`)}
+	}
+	for _, c := range []struct {
+		name   string
+		bodies map[string][]byte
+		op     runlog.Op
+		want   object
+		fails  bool
+	}{
+		{"what was sent", inputs(`"properties":{"P":"p"}`), runlog.Op{OpID: "A", Wave: 2, Action: string(plan.ActionUpdate), Error: &runlog.OpError{Kind: provider.KindInvalid}}, object{"P": "p"}, false},
+		{"a creation without properties", inputs(``), runlog.Op{OpID: "A", Wave: 2, Action: string(plan.ActionCreate)}, object{}, false},
+		{"a deletion", inputs(``), runlog.Op{OpID: "A", Wave: 2, Action: string(plan.ActionDelete)}, nil, false},
+		{"what could not be resolved", inputs(`"properties":{"P":"p"}`), runlog.Op{OpID: "A", Wave: 2, Action: string(plan.ActionUpdate), Error: &runlog.OpError{Code: runstore.CodeUnresolvable}}, nil, false},
+		{"what was not among its wave", inputs(``), runlog.Op{OpID: "B", Wave: 2, Action: string(plan.ActionUpdate)}, nil, false},
+		{"what was in no wave", nil, runlog.Op{OpID: "A", Wave: 2, Action: string(plan.ActionUpdate)}, nil, false},
+		{"what can't be read", map[string][]byte{runstore.WaveKey("r", 2): []byte("damaged")}, runlog.Op{OpID: "A", Wave: 2}, nil, true},
+	} {
+		objects := &memory.Objects{}
+		for key, body := range c.bodies {
+			if _, err := objects.Put(t.Context(), key, body, objectstore.Condition{}); err != nil {
+				t.Fatal(err)
+			}
+		}
+		e := &Journal{Waves: runstore.WaveReader{Objects: objects, Cache: &runstore.WaveCache{}}}
+		got, err := e.failed(t.Context(), runlog.Header{RunID: "r"}, c.op, &state.Resource{PhysicalID: "a", ProvisionedBy: "sdk"})
+		if d := cmp.Diff(c.want, got.AttemptedProperties); d != "" || (err != nil) != c.fails || got.PhysicalID != "a" || got.ProvisionedBy != "sdk" {
+			t.Errorf("%s: got %+v, %v, want the SDK resource a with the attempted properties %v (error: %t)", c.name, got, err, c.want, c.fails)
+		}
+	}
+}
+
+func TestTheOutcomeOfAnOperationForARollback(t *testing.T) {
+	op := func(status runlog.OpStatus, action plan.Action, stage string) runlog.Op {
+		return runlog.Op{Status: status, Action: string(action), Stage: stage, Error: &runlog.OpError{Kind: provider.KindFailed}}
+	}
+	unchanged := op(runlog.OpSucceeded, plan.ActionUpdate, "")
+	unchanged.Reason = ReasonUnchanged
+	stateful := op(runlog.OpSucceeded, plan.ActionReplace, "")
+	stateful.Before = []byte(`{"physicalId":"b","resourceType":"AWS::S3::Bucket","properties":{}}`)
+	for _, c := range []struct {
+		name string
+		op   runlog.Op
+		want plan.Outcome
+	}{
+		{"a replacement whose old half has gone first", op(runlog.OpFailed, plan.ActionReplace, retry.StageDeleted), plan.Outcome{Gone: true}},
+		{"one whose old half stands", op(runlog.OpFailed, plan.ActionReplace, ""), plan.Outcome{}},
+		{"one that was made", op(runlog.OpSucceeded, plan.ActionReplace, retry.StageDeleted), plan.Outcome{Succeeded: true}},
+		{"one of what holds data", stateful, plan.Outcome{Succeeded: true, Stateful: true}},
+		{"an update that has failed", op(runlog.OpFailed, plan.ActionUpdate, retry.StageDeleted), plan.Outcome{Touched: true}},
+		{"an update", op(runlog.OpSucceeded, plan.ActionUpdate, ""), plan.Outcome{Succeeded: true}},
+		{"an update that changed nothing", unchanged, plan.Outcome{}},
+		{"a creation that has failed", op(runlog.OpFailed, plan.ActionCreate, ""), plan.Outcome{}},
+	} {
+		got, err := OutcomeOf(c.op)
+		clear(got.Entries[:])
+		if err != nil || got != c.want {
+			t.Errorf("%s: got the outcome %+v, %v, want %+v", c.name, got, err, c.want)
+		}
+	}
+}

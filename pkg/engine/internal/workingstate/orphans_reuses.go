@@ -1,0 +1,200 @@
+package workingstate
+
+import (
+	"encoding/json"
+	"maps"
+	"reflect"
+	"slices"
+	"time"
+
+	"github.com/slipway-cdk/slipway/pkg/lib/collections"
+	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/plan/diff"
+	"github.com/slipway-cdk/slipway/pkg/resource/schema"
+	"github.com/slipway-cdk/slipway/pkg/state"
+)
+
+// A reuse puts an earlier resource in the place of the current one. A rollback reverts it like a replacement, but deletes nothing. A reuse
+// is not an operation, and the rollback journal has no entry for it, so the sidecar lists it until a deploy succeeds.
+
+// reusesKey is the sidecar's map of the reuses of each run. Its keys come from seriesOf, so that gc does not keep the runs.
+const reusesKey = "reuses"
+
+// listing says why a resource is on the cleanup list.
+type listing string
+
+const (
+	listedForDelete  listing = "delete"
+	listedForRelease listing = "release"
+)
+
+// decideReuse returns the decision to use an earlier resource again, with what a rollback has to know.
+func (ws *State) decideReuse(o state.Orphan) OrphanDecision {
+	decision := decisionFor(o, orphanSwap)
+	current := ws.Record.Resources[o.LogicalID]
+	if current == nil {
+		return decision
+	}
+
+	decision.Displaces = current.PhysicalID
+	if old := ws.listed(o.LogicalID, o.Resource.PhysicalID); old != nil {
+		decision.Listed = listedForDelete
+		if old.Retained {
+			decision.Listed = listedForRelease
+		}
+	}
+	return decision
+}
+
+// listed returns the entry of a resource on the cleanup list, or nil.
+func (ws *State) listed(logicalID, physicalID string) *state.OldHalf {
+	for _, old := range ws.Cleanup {
+		if old.LogicalID == logicalID && old.Resource.PhysicalID == physicalID {
+			return &old
+		}
+	}
+	return nil
+}
+
+// revertReuse switches back to the displaced resource. It reports false if the stack no longer tracks that one.
+func (ws *State) revertReuse(f OrphanDecision, now time.Time) bool {
+	displaced := ws.listed(f.LogicalID, f.Displaces)
+	if displaced == nil {
+		return false
+	}
+
+	switch f.Listed {
+	case listedForDelete: // swap lists it.
+	case listedForRelease:
+		ws.trackRetained(f.LogicalID, ws.Record.Resources[f.LogicalID])
+	default:
+		ws.Orphan(f.LogicalID, now)
+	}
+	swap(ws, decisionFor(state.Orphan{LogicalID: f.LogicalID, Resource: displaced.Resource}, orphanSwap))
+	return true
+}
+
+func (ws *State) reuses() (byRun map[string][]OrphanDecision) {
+	if json.Unmarshal(ws.Sidecar.Extra[reusesKey], &byRun) != nil {
+		return nil // After a rollback without the list, a deploy of the earlier template switches back.
+	}
+	return byRun
+}
+
+func (ws *State) setReuses(byRun map[string][]OrphanDecision) {
+	ws.setCleanupField(reusesKey, byRun, len(byRun) == 0)
+}
+
+// RecordReuses lists the reuses among the decisions of a run in the sidecar. It is idempotent.
+func (ws *State) RecordReuses(runID string, decisions []OrphanDecision) {
+	var own []OrphanDecision
+	for _, f := range decisions {
+		if f.Displaces != "" {
+			f.Resource = nil
+			own = append(own, f)
+		}
+	}
+
+	if known := ws.reuses(); len(own) > 0 && known[seriesOf(runID)] == nil {
+		ws.setReuses(collections.Merge(known, map[string][]OrphanDecision{seriesOf(runID): own}))
+	}
+}
+
+// DropReuses removes all reuses from the sidecar, once no rollback can revert them.
+func (ws *State) DropReuses() {
+	if ws.Sidecar.Extra[reusesKey] != nil {
+		ws.setReuses(nil)
+	}
+}
+
+// DropReusesOf removes the reuses of runs that were rolled back from the sidecar, and reports whether it had any.
+func (ws *State) DropReusesOf(runIDs ...string) bool {
+	known := ws.reuses()
+	n := len(known)
+	for _, runID := range runIDs {
+		delete(known, seriesOf(runID))
+	}
+	if len(known) == n {
+		return false
+	}
+
+	ws.setReuses(known)
+	return true
+}
+
+// IsDisplaced reports whether a resource is on the cleanup list because of a reuse that a rollback would revert.
+func (ws *State) IsDisplaced(old state.OldHalf) bool {
+	for _, decisions := range ws.reuses() {
+		if slices.ContainsFunc(decisions, func(f OrphanDecision) bool { return f.displaces(old.LogicalID, old.Resource.PhysicalID) }) {
+			return true
+		}
+	}
+	return false
+}
+
+func (f OrphanDecision) displaces(logicalID, physicalID string) bool {
+	return f.LogicalID == logicalID && f.Displaces == physicalID
+}
+
+// dropDisplacedReuses removes the entry of a reused resource from a journal, if it changes no property and a later reuse has displaced the
+// resource. A replay would otherwise report that it can't revert the entry.
+func (ws *State) dropDisplacedReuses(journal *state.Journal) {
+	known := ws.reuses()
+	var later []OrphanDecision
+	for i, seg := range slices.Backward(journal.Segments) {
+		own := known[seriesOf(seg.RunID)]
+		journal.Segments[i].Operations = slices.DeleteFunc(seg.Operations, func(op state.CompletedOperation) bool {
+			reused := slices.ContainsFunc(own, func(f OrphanDecision) bool { return f.LogicalID == op.LogicalID && f.is(op.PreviousState) })
+			displaced := slices.ContainsFunc(later, func(f OrphanDecision) bool { return f.displaces(op.LogicalID, op.PhysicalID) })
+			return reused && displaced && reflect.DeepEqual(op.Properties, op.PreviousState.Properties)
+		})
+		later = append(later, own...)
+	}
+}
+
+// RevertedReuses returns the reuses that a replay has to revert after its operations. Several reuses of a logical ID become one, which has
+// displaced the resource from before the oldest. If an even older segment has an entry for the logical ID, that entry decides.
+func (ws *State) RevertedReuses(replay plan.Replay) (reverted []OrphanDecision) {
+	known := ws.reuses()
+	byID := map[string][]OrphanDecision{}
+	oldest := map[string]int{}
+	for i, seg := range replay.Segments {
+		for _, f := range known[seriesOf(seg.RunID)] {
+			if byID[f.LogicalID] == nil {
+				oldest[f.LogicalID] = i
+			}
+			byID[f.LogicalID] = append(byID[f.LogicalID], f)
+		}
+	}
+
+	after := collections.Merge(ws.Record.Resources, Restored(replay))
+	for _, id := range slices.Sorted(maps.Keys(byID)) {
+		decidedByEntry := slices.ContainsFunc(replay.Entries, func(e plan.Entry) bool {
+			return e.LogicalID == id && ((e.Segment < oldest[id] && !e.Failed) || e.Fate == plan.EntryLeft)
+		})
+		target := byID[id][0].Displaces
+		inUse := slices.IndexFunc(byID[id], func(f OrphanDecision) bool { return f.is(after[id]) })
+		if decidedByEntry || inUse < 0 || after[id].PhysicalID == target || ws.listed(id, target) == nil {
+			continue
+		}
+
+		f := byID[id][inUse]
+		f.Displaces = target
+		reverted = append(reverted, f)
+	}
+	return reverted
+}
+
+// ShowRevertedReuses adds the result of RevertedReuses to the changes of a replay. It takes the place of an update of the reused resource.
+func (ws *State) ShowRevertedReuses(types schema.Registered, changes []diff.Change, reverted []OrphanDecision) []diff.Change {
+	for _, f := range reverted {
+		changes = slices.DeleteFunc(changes, func(c diff.Change) bool {
+			return c.LogicalID == f.LogicalID && (c.RecordOnly || c.Action == diff.ActionUpdate)
+		})
+		changes = append(changes, diff.Change{
+			LogicalID: f.LogicalID, Type: f.Type, Action: diff.ActionReplace, Adopted: true, Retain: true, RetainedID: f.PhysicalID,
+			Changes: propertyChanges(types, ws.Record.Resources[f.LogicalID], ws.listed(f.LogicalID, f.Displaces).Resource),
+		})
+	}
+	return changes
+}

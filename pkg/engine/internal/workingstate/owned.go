@@ -1,0 +1,93 @@
+package workingstate
+
+import (
+	"context"
+	"maps"
+	"slices"
+
+	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
+	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/state"
+	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
+	"github.com/slipway-cdk/slipway/pkg/store/runlog"
+)
+
+// Owner names a resource and the stack that owns it.
+type Owner struct {
+	state.Ref
+	// Label is the logical ID for use in messages. It also says if the resource was replaced, or if an open run has it.
+	Label string
+	// Unused is true if a rollback or a replacement has left the resource behind, so that its stack may use it again.
+	Unused bool
+}
+
+// VisitTracked calls visit for each resource in the saved states of an account, including orphans and pending deletions. It returns the
+// stacks whose state can't be read.
+func VisitTracked(ctx context.Context, states stackstate.Bucket, account string, visit func(Owner, *state.Resource)) (unread []state.Ref, _ error) {
+	stacks, err := states.ListAccount(ctx, account)
+	if err != nil {
+		return nil, err
+	}
+	for _, at := range stacks {
+		ref := state.Ref{Stack: at.Name, Region: at.Region}
+		ws, err := Load(ctx, states.Of(at))
+		if _, failed := runstore.AsDiagnostics(err); failed != nil {
+			return nil, failed
+		}
+		if err != nil {
+			unread = append(unread, ref)
+			continue
+		}
+		for _, id := range slices.Sorted(maps.Keys(ws.Record.Resources)) {
+			visit(Owner{Ref: ref, Label: id}, ws.Record.Resources[id])
+		}
+		for _, old := range ws.Cleanup {
+			if !old.Retained { // The stack has given that one up.
+				visit(Owner{Ref: ref, Label: "the replaced " + old.LogicalID, Unused: true}, old.Resource)
+			}
+		}
+		for _, o := range ws.Record.Orphans {
+			visit(Owner{Ref: ref, Label: o.LogicalID, Unused: true}, o.Resource)
+		}
+	}
+	return unread, nil
+}
+
+// VisitOwned is like VisitTracked, and also visits the resources that a running or interrupted run has not saved yet.
+func VisitOwned(ctx context.Context, log runlog.Store, states stackstate.Bucket, account string, visit func(Owner, *state.Resource)) (unread []state.Ref, _ error) {
+	// The runs are read first, because a run that ends in between has saved its state by then.
+	if err := visitUnsaved(ctx, log, account, visit); err != nil {
+		return nil, err
+	}
+	return VisitTracked(ctx, states, account, visit)
+}
+
+// visitUnsaved visits the resources that open runs have changed or are creating.
+func visitUnsaved(ctx context.Context, log runlog.Store, account string, visit func(Owner, *state.Resource)) error {
+	open, err := log.ListRuns(ctx, runlog.Filter{Open: true})
+	if err != nil {
+		return err
+	}
+	for _, h := range open {
+		if h.Kind != runlog.KindStack || h.Stack.Account != account {
+			continue
+		}
+		ops, err := log.Ops(ctx, h.RunID)
+		if err != nil {
+			return err
+		}
+		for _, op := range ops {
+			r, err := DecodeResource(op.After)
+			if err != nil {
+				return err
+			}
+			if r == nil && op.PhysicalID != "" && !op.Status.Ended() && op.Action != string(plan.ActionDelete) {
+				r = &state.Resource{ResourceType: op.Type, PhysicalID: op.PhysicalID}
+			}
+			if r != nil {
+				visit(Owner{Ref: state.Ref{Stack: h.Stack.Name, Region: state.Region(h.Stack.Region)}, Label: op.LogicalID + " (by run " + h.RunID + ")"}, r)
+			}
+		}
+	}
+	return nil
+}

@@ -1,0 +1,95 @@
+package workingstate
+
+import (
+	"encoding/json"
+	"slices"
+
+	"github.com/slipway-cdk/slipway/pkg/engine/internal/retry"
+	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/state"
+	"github.com/slipway-cdk/slipway/pkg/store/runlog"
+)
+
+// The sidecar remembers the deletes that have failed because their resource was in use, so that later deploys don't wait for it again. An
+// earlier release keeps the field and may let it go out of date. That costs no more than the retries of one delete.
+
+// refusedDeletesKey is the sidecar's field for the list of refusedDelete.
+const refusedDeletesKey = "refusedDeletes"
+
+// refusedDelete names a resource that was in use when a run tried to delete it.
+type refusedDelete struct {
+	LogicalID  string `json:"logicalId"`
+	Type       string `json:"type"`
+	PhysicalID string `json:"physicalId"`
+	// Old is true if the resource is in the cleanup list, and false if it is among the resources of the state.
+	Old bool `json:"old,omitempty"`
+	// Exhausted is true if the delete has used up its retries.
+	Exhausted bool `json:"exhausted,omitempty"`
+}
+
+func (d refusedDelete) names(logicalID string, r *state.Resource) bool {
+	return r != nil && d.LogicalID == logicalID && d.Type == r.ResourceType && d.PhysicalID == r.PhysicalID
+}
+
+// DeleteIsExhausted reports whether a run has used up its retries to delete a resource that was in use.
+func (ws *State) DeleteIsExhausted(logicalID string, r *state.Resource) bool {
+	return slices.ContainsFunc(ws.refusedDeletes(), func(d refusedDelete) bool { return d.Exhausted && d.names(logicalID, r) })
+}
+
+// CleanupWasRefused reports whether a run has tried to delete a resource of the cleanup list, and has found it in use.
+func (ws *State) CleanupWasRefused(logicalID string, r *state.Resource) bool {
+	return slices.ContainsFunc(ws.refusedDeletes(), func(d refusedDelete) bool { return d.Old && d.names(logicalID, r) })
+}
+
+// ForgetRefusedDeletes forgets the failed deletes of the resources that have returned to the template.
+func (ws *State) ForgetRefusedDeletes(inTemplate func(logicalID string) bool) {
+	ws.dropRefusedDeletes(func(d refusedDelete) bool { return !d.Old && inTemplate(d.LogicalID) })
+}
+
+// noteRefusedDelete records a failed attempt to delete r, if it was in use. It is idempotent.
+func (ws *State) noteRefusedDelete(op runlog.Op, r *state.Resource) {
+	if !retry.InUse(op) || r == nil {
+		return
+	}
+
+	refused := refusedDelete{
+		LogicalID: op.LogicalID, Type: r.ResourceType, PhysicalID: r.PhysicalID, Old: plan.RoleOf(op.OpID).Old,
+		Exhausted: !retry.Due(op) || ws.DeleteIsExhausted(op.LogicalID, r),
+	}
+	list := ws.refusedDeletes()
+	if (!refused.Old && !refused.Exhausted) || slices.Contains(list, refused) {
+		return
+	}
+
+	list = slices.DeleteFunc(list, func(d refusedDelete) bool { return d.names(op.LogicalID, r) })
+	ws.setRefusedDeletes(append(list, refused))
+}
+
+// pruneRefusedDeletes forgets the resources that have left the stack, or have moved between the state and the cleanup list.
+func (ws *State) pruneRefusedDeletes() {
+	ws.dropRefusedDeletes(func(d refusedDelete) bool {
+		if !d.Old {
+			return !d.names(d.LogicalID, ws.Record.Resources[d.LogicalID])
+		}
+		return !slices.ContainsFunc(ws.Cleanup, func(old state.OldHalf) bool { return d.names(old.LogicalID, old.Resource) })
+	})
+}
+
+func (ws *State) dropRefusedDeletes(drop func(refusedDelete) bool) {
+	if list := ws.refusedDeletes(); slices.ContainsFunc(list, drop) {
+		ws.setRefusedDeletes(slices.DeleteFunc(list, drop))
+	}
+}
+
+// refusedDeletes returns the sidecar's list. A damaged one counts as empty, so that deletes get all their retries.
+func (ws *State) refusedDeletes() []refusedDelete {
+	var list []refusedDelete
+	if ws.Sidecar == nil || json.Unmarshal(ws.Sidecar.Extra[refusedDeletesKey], &list) != nil {
+		return nil
+	}
+	return list
+}
+
+func (ws *State) setRefusedDeletes(list []refusedDelete) {
+	ws.setCleanupField(refusedDeletesKey, list, len(list) == 0)
+}

@@ -1,0 +1,175 @@
+package workingstate
+
+import (
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/slipway-cdk/slipway/pkg/engine/internal/retry"
+	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
+	"github.com/slipway-cdk/slipway/pkg/lib/collections"
+	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/resource/provider"
+	"github.com/slipway-cdk/slipway/pkg/state/physical"
+	"github.com/slipway-cdk/slipway/pkg/state/resend"
+	"github.com/slipway-cdk/slipway/pkg/store/runlog"
+)
+
+// A resource is stale from the moment when a resource that it refers to is recreated, until it has been written again. Every result passes
+// through noteStale, in a deploy, a rollback and a recovery. The sidecar keeps what a run leaves stale, and the next deploy plans it.
+
+// Stale describes a stale resource.
+type Stale struct {
+	// Names are the physical.Names of the recreated resources.
+	Names []string `json:"names"`
+	// RunID is the run that has found it stale. It is empty until the state is saved.
+	RunID string `json:"runId,omitempty"`
+}
+
+// staleKey is the sidecar's field for State.Stale.
+const staleKey = "stale"
+
+func (ws *State) loadStale() error {
+	ws.Stale = map[string]Stale{}
+	if raw := ws.Sidecar.Extra[staleKey]; raw != nil {
+		if err := json.Unmarshal(raw, &ws.Stale); err != nil {
+			return fmt.Errorf("reading the stale resources of stack %s: %w", ws.Sidecar.StackName, err)
+		}
+	}
+	return nil
+}
+
+// storeStale puts Stale into the sidecar. A custom resource is never written again, so it is kept only for the result of its run.
+func (ws *State) storeStale(runID string) error {
+	for id, stale := range ws.Stale {
+		earlier := stale.RunID != "" && stale.RunID != runID
+		switch r := ws.Record.Resources[id]; {
+		case r == nil, earlier && (provider.IsCustom(r.ResourceType) || len(resend.Referring(r, stale.Names)) == 0):
+			delete(ws.Stale, id)
+		case stale.RunID == "":
+			ws.Stale[id] = Stale{Names: stale.Names, RunID: runID}
+		}
+	}
+	ws.Sidecar.Extra = maps.Clone(ws.Sidecar.Extra)
+	delete(ws.Sidecar.Extra, staleKey)
+	if len(ws.Stale) == 0 {
+		return nil
+	}
+	raw, err := json.Marshal(ws.Stale)
+	ws.Sidecar.Extra = collections.Merge(ws.Sidecar.Extra, map[string]json.RawMessage{staleKey: raw})
+	return err
+}
+
+// StaleNames returns the names that each stale resource refers to. passed are the names that the parent of a nested stack has recreated.
+func (ws *State) StaleNames(passed []string) map[string][]string {
+	names := map[string][]string{}
+	for id, stale := range ws.Stale {
+		names[id] = stale.Names
+	}
+	if len(passed) == 0 {
+		return names
+	}
+	for id, r := range ws.Record.Resources {
+		if len(resend.Referring(r, passed)) > 0 {
+			names[id] = slices.Concat(names[id], passed)
+		}
+	}
+	return names
+}
+
+// InheritStale marks the resources of a nested stack that refer to what its parent has recreated.
+func (ws *State) InheritStale(passed []string) {
+	for id, names := range ws.StaleNames(passed) {
+		ws.markStale(id, names)
+	}
+}
+
+// CarryStale marks the resource to if it has moved here from a stale resource of source, which may be the same state.
+func (ws *State) CarryStale(source *State, from, to string) {
+	ws.markStale(to, source.Stale[from].Names)
+}
+
+func (ws *State) markStale(id string, names []string) {
+	was := ws.Stale[id].Names
+	if all := collections.SortUnique(slices.Concat(was, names)); len(all) > len(was) {
+		if ws.Stale == nil {
+			ws.Stale = map[string]Stale{}
+		}
+		ws.Stale[id] = Stale{Names: all}
+		ws.CleanupChanged = true
+	}
+}
+
+// noteStale updates Stale with an operation that has ended.
+func (ws *State) noteStale(op runlog.Op, byID map[string]plan.Operation) error {
+	planned := byID[op.OpID]
+	if plan.RoleOf(op.OpID).Old || len(ws.Stale)+len(planned.Readers) == 0 {
+		return nil
+	}
+	if op.Status == runlog.OpSucceeded {
+		if planned.Action == plan.ActionDelete || planned.Action == plan.ActionForget {
+			return ws.noteRevertedCreate(op, byID[planned.Undoes])
+		}
+		written := !provider.IsCustom(op.Type) || (!runstore.Unchanged(op) && op.Action != string(plan.ActionRecord))
+		if _, stale := ws.Stale[op.LogicalID]; stale && written && (op.Unsent == nil || !op.Unsent.Retry) {
+			delete(ws.Stale, op.LogicalID)
+			ws.CleanupChanged = true
+		}
+	}
+	if len(planned.Readers) == 0 {
+		return nil
+	}
+	names, err := Recreated(op)
+	if err != nil || len(names) == 0 {
+		return err
+	}
+	for id, properties := range planned.Readers {
+		if len(properties) == 0 || resend.Through(ws.Record.Resources[id], properties, names) {
+			ws.markStale(id, names)
+			ws.Urgent = ws.Urgent || op.Status == runlog.OpFailed
+		}
+	}
+	return nil
+}
+
+// noteRevertedCreate forgets the names of a resource that a rollback has removed. If it is created again, that marks its readers anew.
+func (ws *State) noteRevertedCreate(op runlog.Op, undone plan.Operation) error {
+	removed, err := DecodeResource(op.Before)
+	if err != nil || ws.Record.Resources[op.LogicalID] != nil {
+		return err
+	}
+	names := physical.Names(removed)
+	for id := range undone.Readers {
+		stale := ws.Stale[id]
+		rest := slices.DeleteFunc(slices.Clone(stale.Names), func(name string) bool { return slices.Contains(names, name) })
+		if len(rest) == len(stale.Names) {
+			continue
+		}
+		ws.CleanupChanged = true
+		ws.Stale[id] = Stale{Names: rest, RunID: stale.RunID}
+		if len(rest) == 0 {
+			delete(ws.Stale, id)
+		}
+	}
+	return nil
+}
+
+// Recreated returns the names of the resource that an operation has created, if an earlier resource may have had them. For a nested stack,
+// it returns those that its outputs refer to.
+func Recreated(op runlog.Op) ([]string, error) {
+	creates := op.Action == string(plan.ActionCreate) || op.Action == string(plan.ActionReplace)
+	if op.ChildRun != "" || !creates || !runstore.TookEffect(op) || runstore.Unchanged(op) {
+		return op.Recreated, nil
+	}
+	before, after, err := beforeAndAfter(op)
+	switch {
+	case err != nil || after == nil:
+		return nil, err
+	case before == nil:
+		return physical.Names(after), nil
+	case op.Stage == retry.StageDeleted || before.PhysicalID == after.PhysicalID:
+		return slices.Concat(physical.Names(before), physical.Names(after)), nil
+	}
+	return nil, nil
+}

@@ -1,0 +1,43 @@
+package run_test
+
+import (
+	"testing"
+
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
+	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/store/runlog"
+)
+
+func TestAnUnexpectedStateIsReportedInsteadOfTheErrorsOfItsPlan(t *testing.T) {
+	w := newWorld(t)
+	w.deploy(before())
+	broken := object{"Resources": object{"Topic": object{"Type": "AWS::SNS::Topic", "Properties": object{"DisplayName": object{"Ref": "Missing"}}}}}
+	if h := w.deployWith(broken, nil); h.Failure == nil || h.Failure.Summary == request.SummaryUnexpectedState {
+		t.Fatalf("without an expected state, the failure is %+v", h.Failure)
+	}
+	h := w.deployWith(broken, nil, func(r *run.Request) { r.Stacks[0].ExpectedState = new(string) })
+	if h.Failure == nil || h.Failure.Summary != request.SummaryUnexpectedState {
+		t.Errorf("with another expected state, the failure is %+v", h.Failure)
+	}
+}
+
+func TestADeferredCleanupDoesNotOverwriteADeployThatCameBetween(t *testing.T) {
+	for _, hotfix := range []bool{false, true} {
+		w := imported(t)
+		etag := must(w.states.ETag(w.Context(), "Producer", region))(w)
+		changed := resources(object{"P": topic(object{"DisplayName": "release"})})
+		m := w.submitApp(app{command: runlog.CommandDeploy, stacks: []appStack{
+			{name: "Producer", template: changed, expected: &etag},
+			{name: "Consumer", template: resources(object{"C": queue(object{})}), dependsOn: []string{"Producer"}},
+		}})
+		for w.children(m.runID)["Producer"].Status != runlog.StatusClosed && w.stepAll() {
+		}
+		if hotfix {
+			w.succeeded(w.finishOnly(w.submit(order{stack: "Producer", template: producer(true)})))
+		}
+		h := w.finish(m)
+		if refused := h.Failure != nil && h.Failure.Summary == request.SummaryUnexpectedState; refused != hotfix || !hotfix && h.Failure != nil {
+			t.Errorf("with a hotfix: %t; the failure is %+v", hotfix, h.Failure)
+		}
+	}
+}

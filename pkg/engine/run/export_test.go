@@ -1,0 +1,19 @@
+package run
+
+import (
+	"time"
+
+	"github.com/slipway-cdk/slipway/pkg/engine/internal/retry"
+	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
+	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/resource/provider"
+	"github.com/slipway-cdk/slipway/pkg/store/runlog"
+)
+
+// ThrottlePause is the pause after the nth throttled attempt at a creation, nothing else being known.
+func ThrottlePause(runID, opID string, n int) time.Duration {
+	op := runlog.Op{
+		Status: runlog.OpFailed, Attempt: n, Token: runstore.IdempotencyToken(runID, opID, string(plan.ActionCreate), n), Error: &runlog.OpError{Kind: provider.KindThrottled},
+	}
+	return retry.At(op, func(pause time.Duration) time.Duration { return pause }).Sub(op.FinishedAt)
+}

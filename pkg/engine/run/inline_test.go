@@ -1,0 +1,22 @@
+package run
+
+import (
+	"testing"
+
+	"github.com/slipway-cdk/slipway/pkg/engine/internal/workingstate"
+	"github.com/slipway-cdk/slipway/pkg/state"
+	"github.com/slipway-cdk/slipway/pkg/store/runlog"
+)
+
+func TestAnOperationHasThePhysicalIDOfTheCurrentResource(t *testing.T) {
+	a, b := &state.Resource{PhysicalID: "a"}, &state.Resource{PhysicalID: "b"}
+	for _, c := range []struct {
+		before, after *state.Resource
+		id            string
+	}{{a, b, "b"}, {a, nil, "a"}, {nil, b, "b"}, {nil, nil, ""}} {
+		var op runlog.Op
+		if err := workingstate.SetRecords(&op, c.before, c.after); err != nil || op.PhysicalID != c.id || (len(op.Before) > 0) != (c.before != nil) || (len(op.After) > 0) != (c.after != nil) {
+			t.Errorf("got %+v, %v, want the given entries and the physical ID %q", op, err, c.id)
+		}
+	}
+}

@@ -1,0 +1,61 @@
+package run_test
+
+import (
+	"testing"
+
+	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/resource/provider"
+	"github.com/slipway-cdk/slipway/pkg/state"
+	"github.com/slipway-cdk/slipway/pkg/state/restore"
+	"github.com/slipway-cdk/slipway/pkg/store/layout"
+)
+
+// retainedBucket returns a world whose stack App has retained a bucket, and the deploy of a rollout that uses it again.
+func retainedBucket(t *testing.T, revert bool) (*world, order) {
+	w := newWorld(t)
+	w.strays = true
+	withBucket := resources(object{"A": topic(object{}), "Logs": namedBucket("Retain")})
+	w.cloud.script("create Logs", script{id: "logs"})
+	w.succeeded(w.deploy(withBucket))
+	spec := &restore.Spec{Revert: revert, Stacks: map[string]restore.Stack{}}
+	spec.Retain("App", "Logs", w.record("App").Resources["Logs"])
+	w.succeeded(w.deploy(resources(object{"A": topic(object{})})))
+	return w, order{template: withBucket, change: func(req *run.Request) { req.Stacks[0].Restore = spec }}
+}
+
+func importsLocked(w *world) bool {
+	_, err := w.engine.States.ReadLock(w.Context(), layout.OwnersStack, layout.OwnersRegion)
+	return !state.IsNotFound(err)
+}
+
+func TestARolloutAndAnImportCantBothTakeARetainedResource(t *testing.T) {
+	importing := order{stack: "Other", template: resources(object{"Logs": namedBucket("Retain")}), options: run.Options{ImportExisting: true}}
+	for name, revert := range map[string]bool{"a revert": true, "a rollout after a revert": false} {
+		t.Run(name+" plans first", func(t *testing.T) {
+			w, reusing := retainedBucket(t, revert)
+			first, other := w.submit(reusing), w.submit(importing)
+			first.proceed(1) // Each run plans before either has saved anything.
+			other.proceed(1)
+			w.succeeded(w.finishOnly(first), recorded("A", "Logs"))
+			w.failed(w.finish(other), says("can't be imported", "of stack App"))
+			equal(t, false, importsLocked(w), "the lock for imports is held: %t")
+		})
+		t.Run(name+" is overtaken before it has the lock", func(t *testing.T) {
+			w, reusing := retainedBucket(t, revert)
+			w.faults.meanwhile("put cdkd/"+layout.OwnersStack+"/", func() { w.succeeded(w.finishOnly(w.submit(importing))) })
+			w.cloud.script("create Logs", script{fails: fails(provider.KindInvalid)})
+			w.failed(w.finish(w.submit(reusing)), recorded("A"))
+			equal(t, false, importsLocked(w), "the lock for imports is held: %t")
+		})
+	}
+}
+
+func TestARevertThatDiesBeforeItsFirstDecisionReleasesTheLockForImports(t *testing.T) {
+	w, reusing := retainedBucket(t, true)
+	m := w.submit(reusing)
+	m.proceed(1)
+	equal(t, true, importsLocked(w), "after the plan, the lock for imports is held: %t")
+	m.stop()
+	w.settle(w.engine, m.runID)
+	equal(t, false, importsLocked(w), "after the recovery, the lock for imports is held: %t")
+}

@@ -1,0 +1,44 @@
+package run
+
+import (
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
+	"github.com/slipway-cdk/slipway/pkg/store/runlog"
+)
+
+// Submission is what a caller chooses for a run. Package submit turns it into a Request.
+type Submission struct {
+	Command runlog.Command
+	Of      runlog.Command // for a plan run, the command to plan
+	Options request.Options
+	PlanRun string
+	Caller  string
+	// ShowPlan makes a deploy without a PlanRun report its own plan. It needs plane.Capabilities.OwnPlan.
+	ShowPlan bool
+	// Unreviewed is true if the caller would have deployed any plan, as with --yes. A risk that the plan has not shown is then only a
+	// warning. A deploy without a PlanRun is always unreviewed.
+	Unreviewed bool
+	// SourceURL is the address of the pull request or job that requests the run, where it is known.
+	SourceURL string
+	// Commit is the git commit of the app, where it is known.
+	Commit string
+	// Detach is true if the run has to continue after the submitting process has exited.
+	Detach bool
+	// Watch is true if `slipway watch` requests the run. The run then treats unfinished resources as --no-wait does, and a control plane
+	// sends no message about its failure.
+	Watch bool
+	// Transient is true for a plan run that only the submitting process uses. A mode need not store such a run.
+	Transient bool
+	// ReadOnly is true if the user's command changes nothing. Interrupted runs are then reported instead of recovered.
+	ReadOnly bool
+	// Reverts limits a rollback to the runs whose IDs begin with one of these prefixes. A control plane does not support it.
+	Reverts []string
+	// Parameters are the values of template parameters, by assembly.Stack.ID and parameter name. NoEcho values are in plain text here.
+	// They are moved into the run's vault before anything is stored.
+	Parameters map[string]map[string]string
+}
+
+// Deploys reports whether the submission needs templates. That is true of a deploy, the plan of a deploy, and a task that asks for them.
+func (s Submission) Deploys() bool {
+	return s.Command == runlog.CommandDeploy || s.Command == runlog.CommandPlan && s.Of == runlog.CommandDeploy ||
+		s.Options.Task != nil && s.Options.Task.Templates
+}

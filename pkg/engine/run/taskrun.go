@@ -1,0 +1,62 @@
+package run
+
+import (
+	"cmp"
+	"context"
+
+	"github.com/slipway-cdk/slipway/pkg/engine/internal/statecmd"
+	"github.com/slipway-cdk/slipway/pkg/engine/request"
+	"github.com/slipway-cdk/slipway/pkg/engine/step"
+	"github.com/slipway-cdk/slipway/pkg/store/runlog"
+)
+
+// TaskReport returns the report of a task that has ended.
+func TaskReport(ctx context.Context, e *Engine, runID string) (request.TaskReport, error) {
+	return statecmd.ReportOf(ctx, e.Objects, runID)
+}
+
+// taskRunner executes tasks.
+func (e *Engine) taskRunner() statecmd.Runner {
+	return statecmd.Runner{
+		Planner: e.planner(), Clock: e.Clock, Events: e.events(), Locker: e.locker(), Mover: e.mover(),
+		Reports: orReleased(e.TaskReports, e.Reports), Linger: e.sleepRealTime, Close: e.closeHeader, Parks: e.mode().Distributed,
+	}
+}
+
+// taskRun is the run of a state command. It has no plan and no waves: the planner function does its work, in one or more turns.
+type taskRun struct{ *Engine }
+
+// open takes a turn of the command, unless it waits for an approval or in the queue.
+func (e taskRun) open(ctx context.Context, h runlog.Header) (step.Step, error) {
+	runner := e.taskRunner()
+	if e.mode().Admits {
+		held, seen, err := e.passGateAsTask(ctx, &h)
+		if held != nil || err != nil {
+			return *cmp.Or(held, &step.Step{}), err
+		}
+		runner.Approved = seen
+	}
+	return runner.Turn(ctx, h, taskKinds[h.Command])
+}
+
+// next takes another turn.
+func (e taskRun) next(ctx context.Context, _ runlog.Header, in PlannerInput) (step.Step, error) {
+	return e.Open(ctx, in)
+}
+
+// conclude is reached only by a Close that comes before the last turn, which closes the run itself.
+func (e taskRun) conclude(ctx context.Context, h *runlog.Header) (runlog.Result, error) {
+	return deploymentRun(e).conclude(ctx, h)
+}
+
+func (e taskRun) recoverRun(ctx context.Context, h runlog.Header) (Settled, error) {
+	return Settled{RunID: h.RunID, Settled: true}, e.taskRunner().Recover(ctx, h)
+}
+
+func (e taskRun) abandon(ctx context.Context, h runlog.Header) error {
+	return deploymentRun(e).abandon(ctx, h)
+}
+
+func (e taskRun) unlock(ctx context.Context, h runlog.Header) error {
+	return e.reportUnreleased(ctx, h, e.taskRunner().Unlock(ctx, h))
+}

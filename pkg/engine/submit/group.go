@@ -1,0 +1,72 @@
+package submit
+
+import (
+	"context"
+	"slices"
+
+	"github.com/slipway-cdk/slipway/pkg/app/assembly"
+	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/stackgroup"
+	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
+	"github.com/slipway-cdk/slipway/pkg/lib/collections"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
+)
+
+// describeApp adds the stacks of the whole assembly to the request of a deploy or a refactor, and appends the stacks that a deploy prunes.
+func (d Desk) describeApp(ctx context.Context, req *run.Request, asm *assembly.Assembly, stacks []*assembly.Stack) error {
+	group := req.Options.Group
+	needsApp := group.Name != "" || req.Options.Context != "" || req.Command == tasks.Refactor
+	if asm == nil || req.Options.AssetsOnly || !needsApp {
+		return nil
+	}
+	req.App = collections.Map(asm.Stacks, d.Place)
+	slices.SortFunc(req.App, stackgroup.Compare)
+	if group.Name == "" {
+		return nil
+	}
+	for i, s := range stacks {
+		req.Stacks[i].Part.DependsOn = s.DependsOn
+	}
+	if !group.Prune {
+		return nil
+	}
+	pruned, err := d.pruned(ctx, *req)
+	for _, e := range pruned {
+		role := d.role(&assembly.Stack{Account: e.Account, Region: e.Region, Name: e.Name})
+		if role == nil {
+			// The roles of a rollout are by stack. Admission replaces this one.
+			role = req.Stacks[slices.IndexFunc(req.Stacks, func(s run.StackRequest) bool { return s.Account == e.Account })].Role
+		}
+		req.Stacks = append(req.Stacks, run.StackRequest{
+			StackRef: e.StackRef, DisplayName: e.Name, DependsOn: e.DependsOn, Role: role, Part: stackgroup.Part{Pruned: true},
+		})
+	}
+	req.Audit.Stacks = audited(req.Stacks)
+	return err
+}
+
+// pruned returns the stacks of a deploy's group that the whole assembly lacks, in the accounts and regions that it deploys to.
+func (d Desk) pruned(ctx context.Context, req run.Request) ([]stackgroup.Entry, error) {
+	index := stackgroup.Index{Objects: d.Engine.Objects, States: stackstate.New(d.Engine.States, d.Engine.Log)}
+	all, err := index.Read(ctx)
+	g, exists := all[req.Options.Group.Name]
+	if err != nil || !exists {
+		return nil, err
+	}
+	if refused := all.Admits(req.Options.Group, nil); refused != nil {
+		return nil, refused
+	}
+	names := stackgroup.Names(req.App)
+	related := g.Preview || slices.ContainsFunc(g.Stacks, func(e stackgroup.Entry) bool { return names[e.Name] })
+	places := map[[2]string]bool{}
+	for _, s := range req.Stacks {
+		places[[2]string{s.Account, s.Region}] = true
+	}
+	g.Stacks = slices.DeleteFunc(g.Stacks, func(e stackgroup.Entry) bool { return names[e.Name] || !places[[2]string{e.Account, e.Region}] })
+	members, err := index.Members(ctx, g)
+	if err == nil && len(members) > 0 && !related {
+		return nil, diag.Diagnostics{stackgroup.NothingInCommon(g.Name, members[0].StackRef, stackgroup.ReadData(ctx, index.States, members[0].StackRef))}
+	}
+	return members, err
+}

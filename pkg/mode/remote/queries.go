@@ -1,0 +1,88 @@
+package remote
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/slipway-cdk/slipway/pkg/accounts/descriptor"
+	"github.com/slipway-cdk/slipway/pkg/controlplane/admission"
+	"github.com/slipway-cdk/slipway/pkg/engine/approval"
+	"github.com/slipway-cdk/slipway/pkg/engine/audit"
+	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/lib/format"
+	"github.com/slipway-cdk/slipway/pkg/mode/plane"
+	"github.com/slipway-cdk/slipway/pkg/report/stacklist"
+	"github.com/slipway-cdk/slipway/pkg/report/stackview"
+	"github.com/slipway-cdk/slipway/pkg/store/runlog"
+)
+
+// queries submits queries to the control plane. Each query is recorded as a run. The control plane computes the response in the same step
+// in which it checks and accepts the request.
+type queries struct{ plane *Plane }
+
+var _ plane.Queries = queries{}
+
+// Review implements plane.Queries.
+func (q queries) Review(ctx context.Context, runID, caller string, d approval.Decision) (approval.Request, error) {
+	return submitQuery[approval.Request](ctx, q.plane, tasks.Approve, func(s *admission.Submission) {
+		s.Run = runID
+		s.Caller = caller
+		s.Decision = &d
+	})
+}
+
+// Stacks implements plane.Queries.
+func (q queries) Stacks(ctx context.Context) ([]stacklist.Entry, error) {
+	list, err := q.list(ctx)
+	return list.Stacks, err
+}
+
+func (q queries) list(ctx context.Context) (list stacklist.List, err error) {
+	if q.plane.Protocol >= descriptor.WholeHistory {
+		return submitQuery[stacklist.List](ctx, q.plane, tasks.StateList, func(*admission.Submission) {})
+	}
+	list.Stacks, err = submitQuery[[]stacklist.Entry](ctx, q.plane, tasks.StateList, func(*admission.Submission) {})
+	return list, err
+}
+
+// View implements plane.Queries.
+func (q queries) View(ctx context.Context, query stackview.Query) (stackview.Response, error) {
+	return submitQuery[stackview.Response](ctx, q.plane, tasks.StackView, func(s *admission.Submission) { s.View = &query })
+}
+
+// Audit implements plane.Queries.
+func (q queries) Audit(ctx context.Context, f audit.Filter) ([]runlog.Header, error) {
+	return submitQuery[[]runlog.Header](ctx, q.plane, tasks.Audit, func(s *admission.Submission) { s.Search = &f })
+}
+
+// submitQuery submits a query, waits for its run, and decodes the response.
+func submitQuery[R any](ctx context.Context, p *Plane, command runlog.Command, fill func(*admission.Submission)) (response R, err error) {
+	s := admission.NewSubmission(run.NewRunID(p.Clock.Now()), command)
+	s.Protocol = min(p.Protocol, descriptor.Protocol)
+	fill(&s)
+	if err := p.begin(ctx, s); err != nil {
+		return response, err
+	}
+	h, err := p.Wait(ctx, s.RunID)
+	switch {
+	case err != nil:
+		return response, err
+	case h.Diagnostics.HasErrors():
+		return response, h.Diagnostics
+	case h.Result != runlog.ResultSucceeded:
+		return response, diag.Diagnostics{{
+			Severity: diag.Error, Code: "interrupted", Summary: "run " + s.RunID + " was interrupted", Detail: h.Interruption(),
+			Next: "Run the command again.",
+		}}
+	}
+	report, err := p.taskReport(ctx, s.RunID)
+	if err == nil {
+		err = format.Unmarshal(report.Body, &response)
+	}
+	if err != nil {
+		return response, fmt.Errorf("reading the response of run %s: %w", s.RunID, err)
+	}
+	return response, nil
+}

@@ -1,0 +1,363 @@
+package remote_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
+	"github.com/slipway-cdk/slipway/pkg/accounts/descriptor"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/lib/format"
+	"github.com/slipway-cdk/slipway/pkg/mode/remote"
+	"github.com/slipway-cdk/slipway/pkg/rollout/board"
+	"github.com/slipway-cdk/slipway/pkg/rollout/eventlog"
+	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
+	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
+	"github.com/slipway-cdk/slipway/pkg/store/runlog"
+)
+
+const (
+	auditor = "AIDAAUDITOR"
+
+	comingFreeze = `{"reason":"the winter sale","from":"2998-01-01T00:00:00Z","until":"2999-01-01T00:00:00Z","stacks":["web-*"],` +
+		`"accounts":["` + productionAccount + `"],"except":["AROAONCALL:*"]}`
+	endedFreeze = `{"reason":"the summer sale","until":"2020-01-01T00:00:00Z"}`
+	herFreeze   = `{"reason":"her audit","until":"2999-01-01T00:00:00Z","stacks":["he?s"],"accounts":["` + productionAccount + `"]}`
+)
+
+// teamsPolicy stores the pipeline's rules with those of mallory's team and of an auditor, and with the given freezes.
+func (p *pipeline) teamsPolicy(freezes ...string) {
+	p.Helper()
+	p.policy(strings.Replace(mergeRules, `"rules":[`, `"freezes":[`+strings.Join(freezes, ",")+`],"rules":[
+		{"principals":["`+mallory+`"],"stacks":["hers"],"accounts":["*"]},
+		{"principals":["`+auditor+`"],"stacks":["*"],"accounts":["*"],"commands":["plan"]},`, 1))
+}
+
+// mergeHers rolls out mallory's app with the previous flow.
+func (p *pipeline) mergeHers() *merge {
+	p.Helper()
+	asm := p.synthesized(map[string]string{
+		"manifest.json":     testfiles.Manifest(testfiles.Stack{ID: "web", Name: "hers", Template: "web.template.json"}),
+		"web.template.json": `{"Resources":{"Jobs":{"Type":"AWS::SQS::Queue"}}}`,
+	})
+	p.nextRollout(func(o *spec.Order) { o.Stacks = spec.StacksOf(asm) })
+	p.must(p.rolloutsAs(mallory).Begin(p.ctx, p.order, spec.Secrets{}, asm))
+	return p.follow()
+}
+
+func (p *pipeline) caller(who string) *remote.Plane {
+	caller := p.as(who)
+	caller.StartRollout = p.staging
+	caller.Protocol = descriptor.Protocol
+	return caller
+}
+
+func (p *pipeline) boardOf(caller *remote.Plane) board.Board {
+	p.Helper()
+	b, err := caller.Capabilities().RolloutBoard(p.ctx)
+	p.must(err)
+	return b
+}
+
+// wantBoard checks a board, with one line for each cell and each freeze.
+func (p *pipeline) wantBoard(b board.Board, want ...string) {
+	p.Helper()
+	var lines []string
+	for _, t := range b.Tables {
+		for _, app := range t.Apps {
+			for i, cell := range app.Cells {
+				line := fmt.Sprint(app.Stacks, " ", t.Environments[i], ":")
+				for _, v := range cell.Running {
+					line += strings.TrimRight(" "+v.Version+" "+v.Note(), " ")
+				}
+				for _, a := range cell.Activity {
+					line += strings.TrimRight("; "+strings.TrimSpace(a.Version+" "+a.Text)+" "+a.Next, " ")
+				}
+				lines = append(lines, line)
+			}
+		}
+	}
+	for _, f := range b.Freezes {
+		lines = append(lines, fmt.Sprint(f.Reason, " ", f.Stacks, f.Environments, " current=", f.Current))
+	}
+
+	if got := strings.Join(lines, "\n"); got != strings.Join(want, "\n") {
+		p.Errorf("the board is\n%s\nwant\n%s", got, strings.Join(want, "\n"))
+	}
+}
+
+func TestTheBoardOfATeamAndOfAnAuditor(t *testing.T) {
+	p := newPipeline(t, true)
+	first := p.order.ID
+	p.teamsPolicy(comingFreeze, endedFreeze, herFreeze)
+
+	second := p.merge("second", toStaging, toProduction)
+	second.approve()
+	second.wantStatus("SUCCEEDED")
+	p.must(p.retryOrRevert(ann, nil, &spec.Revert{Environments: []string{"production"}}))
+	revert := p.follow()
+	revert.approve()
+	revert.wantStatus("SUCCEEDED")
+	third := p.merge("third", toStaging, toProduction)
+	hers := p.mergeHers()
+	hers.wantStatus("FAILED frozen")
+
+	webStaging := "[web-app] staging: " + third.id
+	webProduction := "[web-app] production: " + first + "; " + second.id + " was reverted; " +
+		third.id + " waits for an approval slipway runs approve " + third.launched[0].RunID
+	herStaging := "[hers] staging: " + hers.id
+	herProduction := "[hers] production:; " + hers.id + " was refused by a freeze"
+	coming := "the winter sale [web-app] [production] current=false"
+	current := "her audit [hers] [production] current=true"
+
+	anns := p.boardOf(p.caller(ann))
+	audited := p.boardOf(p.caller(auditor))
+	p.wantBoard(anns, webStaging, webProduction, coming)
+	p.wantBoard(p.boardOf(p.caller(mallory)), herStaging, herProduction, current)
+	p.wantBoard(audited, herStaging, herProduction, webStaging, webProduction, current, coming)
+
+	for _, hidden := range []string{"hers", hers.id, "her audit"} {
+		if strings.Contains(string(toJSON(t, anns)), hidden) {
+			t.Errorf("the team's board has %q of the other team", hidden)
+		}
+	}
+	for _, hidden := range []string{"web-*", "he?s", "AROAONCALL"} {
+		if strings.Contains(string(toJSON(t, audited)), hidden) {
+			t.Errorf("the board has the selector or exception %q", hidden)
+		}
+	}
+
+	p.teamsPolicy()
+	p.wantBoard(p.boardOf(p.caller(mallory)), herStaging, herProduction+" slipway rollout retry "+hers.id)
+	p.must(p.retryOrRevert(mallory, &spec.Retry{Of: hers.id}, nil))
+	p.follow().wantStatus("SUCCEEDED")
+	p.wantBoard(p.boardOf(p.caller(mallory)), herStaging, "[hers] production: "+hers.id)
+}
+
+func TestTheBoardAdvisesNoApprovalThatAFreezeWouldRefuse(t *testing.T) {
+	const freeze = `{"reason":"the sale","until":"2999-01-01T00:00:00Z","accounts":["` + productionAccount + `"],"except":["%s"]}`
+	for name, test := range map[string]struct {
+		steps   []string
+		except  string
+		advises bool
+	}{
+		"the approval of a rule":  {[]string{toStaging, toProduction}, "AROAONCALL:*", false},
+		"an approval step":        {[]string{toStaging, approval, toProduction}, "AROAONCALL:*", false},
+		"the approver is exempt":  {[]string{toStaging, toProduction}, boss, false},
+		"the requester is exempt": {[]string{toStaging, toProduction}, "AROAWEB:*", true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			p := newPipeline(t, false)
+			m := p.merge("next", test.steps...)
+			p.teamsPolicy(fmt.Sprintf(freeze, test.except))
+
+			activity := p.boardOf(p.caller(boss)).Tables[0].Apps[0].Cells[1].Activity
+			if len(activity) != 1 || activity[0].State != board.NeedsApproval {
+				t.Fatalf("production has %+v, want the approval", activity)
+			}
+			if advises := activity[0].Next != ""; advises != test.advises {
+				t.Fatalf("the advice is %q", activity[0].Next)
+			}
+			if test.advises {
+				m.approve()
+				m.wantStatus("SUCCEEDED")
+			}
+		})
+	}
+}
+
+func TestTheBoardFollowsABakeAndItsRevertDuringAFreeze(t *testing.T) {
+	p := newPipeline(t, false)
+	first := p.order.ID
+	bad := p.baking()
+	staging := "[web-app] staging: " + first
+	p.wantBoard(p.boardOf(p.caller(ann)), "[web-app] production: "+bad.id+"; "+bad.id+" is baking", staging)
+
+	p.freeze(productionAccount)
+	frozen := "the winter sale [web-app] [production] current=true"
+	p.firing = true
+	bad.advance()
+	waits := " has failed, and its revert waits for an approval slipway runs approve " + bad.launched[0].RunID
+	p.wantBoard(p.boardOf(p.caller(ann)), "[web-app] production: "+bad.id+" incomplete; "+bad.id+waits, staging, frozen)
+
+	bad.approve()
+	p.wantBoard(p.boardOf(p.caller(ann)), "[web-app] production: "+first+"; "+bad.id+" has failed, and was reverted", staging, frozen)
+}
+
+func TestTheBoardTellsAStepsEnvironmentsApart(t *testing.T) {
+	p := newPipeline(t, false)
+	first := p.order.ID
+	p.freeze(productionAccount)
+	m := p.merge("next", toBoth)
+	m.wantStatus("FAILED frozen")
+
+	p.wantBoard(p.boardOf(p.caller(ann)), "[web-app] staging: "+m.id, "[web-app] production: "+first+"; "+m.id+" was refused by a freeze",
+		"the winter sale [web-app] [production] current=true")
+}
+
+func TestTheBoardAdvisesNoApprovalOfAnOvertakenRollout(t *testing.T) {
+	p := newPipeline(t, false)
+	first := p.order.ID
+	older := p.merge("older", approval, toStaging)
+	newer := p.merge("newer", toStaging)
+
+	p.wantBoard(p.boardOf(p.caller(ann)), "[web-app] staging: "+newer.id+"; "+older.id+" waits for an approval, but was overtaken",
+		"[web-app] production: "+first)
+}
+
+func TestAListedRolloutHasItsStacksAndTheRoleThatThePolicyNames(t *testing.T) {
+	p := newPipeline(t, false)
+	p.policy(strings.Replace(mergeRules, `"`+ann+`"`, `/* arn:aws:iam::111111111111:role/web-deploy */ "AROAWEB:*"`, 1))
+	unnamed := p.follow().events()
+	named := p.merge("next", toStaging).events()
+
+	for want, events := range map[string][]eventlog.Event{"[web-app] ": unnamed, "[web-app] web-deploy/ann": named} {
+		listed := eventlog.ListedOf(eventlog.Summary{}, events)
+		if got := fmt.Sprint(listed.Stacks, " ", listed.Requester); got != want {
+			t.Errorf("the list has %q, want %q", got, want)
+		}
+	}
+}
+
+// countedLog counts the reads of a run log. It denies what the rollout function's role may not do.
+type countedLog struct {
+	runlog.Store
+	requests *atomic.Int64
+}
+
+func (l countedLog) Events(ctx context.Context, run, after string) ([]runlog.Event, error) {
+	l.requests.Add(1)
+	return l.Store.Events(ctx, run, after)
+}
+
+func (l countedLog) Header(ctx context.Context, run string) (runlog.Header, error) {
+	l.requests.Add(1)
+	return l.Store.Header(ctx, run)
+}
+
+func (countedLog) ListRuns(context.Context, runlog.Filter) ([]runlog.Header, error) {
+	return nil, errors.New("the rollout function may not query the table's indexes")
+}
+
+type countedObjects struct {
+	objectstore.Store
+	requests *atomic.Int64
+}
+
+func (s countedObjects) Get(ctx context.Context, key string) (objectstore.Object, error) {
+	s.requests.Add(1)
+	return s.Store.Get(ctx, key)
+}
+
+// List also counts the keys, because a longer list needs more pages.
+func (s countedObjects) List(ctx context.Context, prefix string) ([]objectstore.Info, error) {
+	infos, err := s.Store.List(ctx, prefix)
+	s.requests.Add(int64(1 + len(infos)))
+	return infos, err
+}
+
+func (p *pipeline) requestsOfBoard() int64 {
+	p.Helper()
+	var requests atomic.Int64
+	engine := p.plane.Engine
+	log := engine.Log
+	objects := engine.Objects
+	engine.Log = countedLog{log, &requests}
+	engine.Objects = countedObjects{objects, &requests}
+
+	p.boardOf(p.caller(ann))
+	engine.Log = log
+	engine.Objects = objects
+	return requests.Load()
+}
+
+func TestTheBoardsRequestsDoNotGrowWithTheFinishedRollouts(t *testing.T) {
+	p := newPipeline(t, false)
+	waiting := p.merge("waiting", toProduction)
+	p.merge("next", toStaging).wantStatus("SUCCEEDED")
+	before := p.requestsOfBoard()
+
+	for i := range 6 {
+		p.merge(fmt.Sprint("merge-", i), toStaging).wantStatus("SUCCEEDED")
+	}
+
+	if after := p.requestsOfBoard(); after != before {
+		t.Errorf("the board has made %d requests, and makes %d after six more rollouts", before, after)
+	}
+	if got := string(toJSON(t, p.boardOf(p.caller(ann)))); !strings.Contains(got, "slipway runs approve "+waiting.launched[0].RunID) {
+		t.Errorf("the board lacks the older rollout that still waits: %s", got)
+	}
+}
+
+// olderLog stores a rollout's first event as release 0.10.0 did, without its environments.
+type olderLog struct{ runlog.Store }
+
+func (l olderLog) Append(ctx context.Context, events ...runlog.Event) error {
+	for i, e := range events {
+		if e.Type != eventlog.Started {
+			continue
+		}
+		var started eventlog.Event
+		if err := spec.Documents.Decode(e.ID, []byte(e.Message), &started); err != nil {
+			return err
+		}
+
+		started.Environments = nil
+		body, err := spec.Documents.Encode(started)
+		if err != nil {
+			return err
+		}
+		events[i].Message = string(body)
+	}
+	return l.Store.Append(ctx, events...)
+}
+
+// olderControlPlane rejects the board's query as release 0.10.0 does.
+type olderControlPlane struct{ *staging }
+
+func (c olderControlPlane) StartExecution(ctx context.Context, name string, input []byte) error {
+	var in struct{ Upload string }
+	c.must(format.Unmarshal(input, &in))
+	grant, err := c.admitter.Admission.Grant(ctx, in.Upload)
+	c.must(err)
+	var m spec.Message
+	c.must(grant.Read(ctx, &m))
+	if m.Query != spec.QueryBoard {
+		return c.staging.StartExecution(ctx, name, input)
+	}
+
+	refusal := diag.Diagnostics{{Severity: diag.Error, Code: "invalid_submission", Summary: "the message can't be read", Detail: "it names no rollout"}}
+	return eventlog.Log{Store: c.plane.Log()}.PutReceipt(ctx, in.Upload, eventlog.Receipt{Refusal: refusal})
+}
+
+func TestTheBoardOfTheRolloutsAndOfTheControlPlaneOfAnEarlierRelease(t *testing.T) {
+	p := newPipeline(t, false)
+	first := p.order.ID
+	p.teamsPolicy(comingFreeze)
+	p.plane.Engine.Log = olderLog{p.plane.Engine.Log}
+	next := p.merge("next", toStaging, toProduction)
+	p.nextRollout(func(o *spec.Order) {
+		var steps any
+		p.must(format.Unmarshal([]byte("["+approval+","+toStaging+"]"), &steps))
+		o.Flow = map[string]any{"environments": spec.Members(o.Flow, "environments"), "steps": steps}
+	})
+	hers := p.mergeHers()
+
+	staging := "[web-app] staging: " + next.id
+	production := "[web-app] production: " + first + "; " + next.id + " waits for an approval"
+	p.wantBoard(p.boardOf(p.caller(auditor)),
+		"[hers] staging:; "+hers.id+" waits for an approval slipway runs approve "+hers.id,
+		staging, production+" slipway runs approve "+next.launched[0].RunID, "the winter sale [web-app] [production] current=false")
+
+	caller := p.caller(ann)
+	caller.StartRollout = olderControlPlane{p.staging}
+	partial := p.boardOf(caller)
+	p.wantBoard(partial, staging, production)
+	if !partial.Partial {
+		t.Error("the board does not say that it is partial")
+	}
+}

@@ -1,0 +1,105 @@
+// Package runchanges reads what past runs have changed, for the console and the command line.
+//
+// Every caller may read a run's events, which name its resources and their changed properties. The values are in the run's stored plan. A
+// control plane shows them to the caller that requested the plan, and to callers who may read the stack's state.
+//
+// runchanges.go reads the values, view.go rebuilds a run's plan, and resource.go finds the runs that changed a resource.
+// history.go adds the runs of --direct to the run log of a control plane.
+package runchanges
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"maps"
+	"slices"
+
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
+	"github.com/slipway-cdk/slipway/pkg/mode/plane"
+	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/plan/diff"
+	"github.com/slipway-cdk/slipway/pkg/report/stackview"
+	"github.com/slipway-cdk/slipway/pkg/report/timeline"
+	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
+	"github.com/slipway-cdk/slipway/pkg/store/runlog"
+)
+
+// Values holds redacted property changes by the ID of a stack's run. A run has none if they are not stored, or if the caller may not
+// read them.
+type Values map[string][]diff.Change
+
+// Read returns the property changes of the runs of a timeline. queried caches the responses of a control plane, and must not be nil.
+func Read(ctx context.Context, p plane.Plane, runs []*timeline.Run, queried Values) (Values, error) {
+	can := p.Capabilities()
+	values := Values{}
+	plans := map[string][]plan.StackView{}
+	planRun := ""
+	var missing []string
+	for _, run := range runs {
+		if run.Kind != runlog.KindStack {
+			continue
+		}
+		// A nested stack has no PlanRun, so it keeps that of an earlier stack in the list.
+		planRun = cmp.Or(run.PlanRun, planRun)
+		from := run.RunID
+		if can.Reports != nil {
+			from = planRun
+		}
+		if _, read := plans[from]; !read && from != "" {
+			var err error
+			if plans[from], err = Plans(ctx, p, from); err != nil {
+				return nil, err
+			}
+		}
+		for _, v := range plans[from] {
+			if from == run.RunID || run.Stack == (runlog.StackRef{Account: v.Account, Region: v.Region, Name: v.Stack}) {
+				values[run.RunID] = v.Changes
+				break
+			}
+		}
+		if _, known := queried[run.RunID]; !known && can.Queries != nil && values.Lacks(run) {
+			missing = append(missing, run.RunID)
+		}
+	}
+	for some := range slices.Chunk(missing, stackview.MaxReads) {
+		response, err := can.Queries.View(ctx, stackview.Query{Subject: stackview.Changes, Runs: some})
+		if err != nil {
+			return nil, err
+		}
+		for _, runID := range some {
+			queried[runID] = response.Changes[runID]
+		}
+	}
+	maps.Copy(values, queried)
+	return values, nil
+}
+
+// Plans returns the plans that a run has stored, or nil if they are gone or the caller may not read them.
+func Plans(ctx context.Context, p plane.Plane, runID string) ([]plan.StackView, error) {
+	views, err := p.PlanViews(ctx, runID)
+	if errors.Is(err, objectstore.ErrNotFound) || errors.As(err, new(diag.Diagnostics)) {
+		return nil, nil
+	}
+	return views, err
+}
+
+// Waiting returns the plans that a run wants approved, and their warnings. It returns nil if the caller may not read them.
+func Waiting(ctx context.Context, p plane.Plane, runID string) ([]plan.StackView, diag.Diagnostics, error) {
+	if queries := p.Capabilities().Queries; queries != nil {
+		response, err := queries.View(ctx, stackview.Query{Subject: stackview.Waiting, Runs: []string{runID}})
+		unknown := codes.InError(err, "invalid_submission")
+		if len(response.Plans) > 0 || len(response.Warnings) > 0 || (err != nil && !unknown) {
+			return response.Plans, response.Warnings, err
+		}
+	}
+
+	// A control plane of release 0.9.0 does not know the query. The plans of most deploys are also in the report to their requester.
+	plans, err := Plans(ctx, p, runID)
+	return plans, nil, err
+}
+
+// Lacks reports whether a run changes properties whose values are missing.
+func (v Values) Lacks(run *timeline.Run) bool {
+	return v[run.RunID] == nil && slices.ContainsFunc(run.Ops, func(op *timeline.Op) bool { return len(op.Properties) > 0 })
+}

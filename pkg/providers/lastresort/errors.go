@@ -1,0 +1,53 @@
+package lastresort
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/providers/cloudcontrol"
+	"github.com/slipway-cdk/slipway/pkg/resource/provider"
+)
+
+// permanent reports whether an error from cfn.Service or cfn.Driver would recur if the step were retried.
+func permanent(err error) bool {
+	_, ok := errors.AsType[diag.Diagnostics](err)
+	return ok
+}
+
+func failure(code, format string, args ...any) error {
+	return &provider.Error{Kind: provider.KindFailed, Code: code, Message: fmt.Sprintf(format, args...)}
+}
+
+// classify converts an error from a step of the operation to a provider error.
+func (o *operation) classify(err error) error {
+	if _, ok := errors.AsType[*provider.Error](err); ok {
+		return err
+	}
+	if !permanent(err) {
+		return &provider.Error{Kind: provider.KindUnavailable, Undecided: true, Err: err}
+	}
+	verb := "UPDATE"
+	if o.Deletes {
+		verb = "DELETE"
+	}
+	d := diag.From(err)[0]
+	rejected := rejection(verb, d.Summary+": "+d.Detail)
+	if strings.HasPrefix(d.Detail, "AccessDenied") {
+		rejected.Kind = provider.KindAccessDenied
+		rejected.Message += ". " + d.Next
+	}
+	rejected.NoEffect = !o.req.Repeat && (o.Phase == locating || o.Phase == releasing || o.Phase == importing)
+	return rejected
+}
+
+// rejection converts the reason that CloudFormation gives for a failed resource to a provider error. If the reason contains
+// "HandlerErrorCode: X", as it does for a resource type that has handlers, X becomes the error's code.
+func rejection(verb, reason string) *provider.Error {
+	code := "CloudFormation"
+	if _, rest, ok := strings.Cut(reason, "HandlerErrorCode: "); ok {
+		code, _, _ = strings.Cut(rest, ")")
+	}
+	return provider.Refined(&provider.Error{Kind: cloudcontrol.HandlerKind(verb, code), Code: code, Message: reason})
+}

@@ -1,0 +1,69 @@
+package diagnosis
+
+import (
+	"context"
+	"slices"
+	"testing"
+
+	"github.com/slipway-cdk/slipway/pkg/report/timeline"
+	"github.com/slipway-cdk/slipway/pkg/store/runlog"
+)
+
+func TestTheLogOfAFailureInTheProviderFrameworkIsThatOfTheHandler(t *testing.T) {
+	for message, want := range map[string]string{
+		"Error: no seed\n\nLogs: /aws/lambda/Shop-OnEvent1\n\n    at handler (/var/task/index.js:3:9)": "Shop-OnEvent1",
+		"no response within the time limit": "Shop-framework",
+	} {
+		op := &timeline.Op{End: 1, Error: &runlog.OpError{Message: message, Source: "arn:aws:lambda:eu-west-1:111122223333:function:Shop-framework"}}
+		if got := leadOf(&timeline.Run{}, op).Function; got != want {
+			t.Errorf("the error %q leads to the log of %s, want %s", message, got, want)
+		}
+	}
+}
+
+func TestALeadSaysWhetherAnotherCustomResourceRanAtTheSameTime(t *testing.T) {
+	custom := func(id string, start, end int64) *timeline.Op {
+		return &timeline.Op{PlannedOp: runlog.PlannedOp{LogicalID: id, Type: "Custom::Seed"}, Start: start, End: end}
+	}
+	failed := custom("Seed", 10, 20)
+	failed.Error = &runlog.OpError{Source: "arn:aws:lambda:eu-west-1:111122223333:function:handler"}
+
+	for other, want := range map[*timeline.Op]bool{
+		custom("Before", 5, 10): false, custom("After", 20, 25): false, custom("Skipped", 0, 15): false,
+		custom("Overlapping", 5, 15): true, custom("Running", 15, 0): true,
+	} {
+		if got := leadOf(&timeline.Run{Ops: []*timeline.Op{failed, other}}, failed).Concurrent; got != want {
+			t.Errorf("%s: Concurrent is %t, want %t", other.LogicalID, got, want)
+		}
+	}
+}
+
+func TestALeadHasTheLogsOfTheFunctionsThatTheRunHasDeployed(t *testing.T) {
+	const function = "AWS::Lambda::Function"
+	planned := []runlog.PlannedOp{
+		{ID: "Logs", Type: "AWS::Logs::LogGroup"}, {ID: "User", Type: function, After: []string{"Logs"}}, {ID: "Other", Type: function},
+		{ID: "Framework", Type: function, After: []string{"User"}}, {ID: "Seed", Type: "Custom::Seed", After: []string{"Framework"}},
+	}
+	events := []runlog.Event{{ID: "0", Type: runlog.Planned, Outline: &runlog.Outline{Operations: planned}}}
+	for _, op := range planned {
+		events = append(events, runlog.Event{ID: runlog.EventID(1, op.ID, runlog.OpDone, 1), Type: runlog.OpDone, LogicalID: op.ID, ResourceType: op.Type, PhysicalID: "shop-" + op.ID})
+	}
+	r, err := timeline.Alone(t.Context(), fixedEvents{events: events}, runlog.Header{RunID: "r"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	want := []string{"/aws/lambda/shop-Framework", "/aws/lambda/shop-User", "shop-Logs"}
+	if got := relatedLogs(r, r.Op("Seed")); !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+// fixedEvents is a run log in which every run has the same events.
+type fixedEvents struct {
+	timeline.Log
+	events []runlog.Event
+}
+
+func (f fixedEvents) Events(context.Context, string, string) ([]runlog.Event, error) {
+	return f.events, nil
+}

@@ -1,0 +1,315 @@
+package durable
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/pkg/engine/audit"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
+	"github.com/slipway-cdk/slipway/pkg/lib/texts"
+	"github.com/slipway-cdk/slipway/pkg/rollout"
+	"github.com/slipway-cdk/slipway/pkg/rollout/eventlog"
+	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
+	"github.com/slipway-cdk/slipway/pkg/rollout/versions"
+	"github.com/slipway-cdk/slipway/pkg/store/runlog"
+)
+
+// Begin stores a new rollout. It fails if the rollout's event receiver, or any of its functions or policies, can't be used. It is
+// idempotent, and reports a rejection as diag.Diagnostics.
+func (e *Engine) Begin(ctx context.Context, o *spec.Order, secrets spec.Secrets) error {
+	return e.BeginAmong(ctx, o, secrets, func(runlog.StackRef) bool { return true })
+}
+
+// BeginAmong is Begin for a caller whose admission rules cover only some stacks. A revert chooses among the apps that have such a stack.
+func (e *Engine) BeginAmong(ctx context.Context, o *spec.Order, secrets spec.Secrets, covered func(runlog.StackRef) bool) error {
+	stored, _, err := read[spec.Order](ctx, e, orderKey(o.ID))
+	if err == nil && stored == nil {
+		stored, err = e.create(ctx, o, secrets, covered)
+	}
+	if err != nil {
+		return err
+	}
+	if !stored.CreatedAt.Equal(o.CreatedAt) || stored.Origin.Upload != o.Origin.Upload {
+		return commandError("rollout_exists", "there is another rollout "+o.ID, "", "Run the command again.")
+	}
+	sealed, err := secrets.Seal(ctx, e.Runs.Vault.Sealer, openKey(o.ID))
+	if err != nil {
+		return err
+	}
+	if _, err := write(ctx, e, openKey(o.ID), &runner{Sealed: sealed}, ""); err != nil {
+		return err
+	}
+	return e.log().Append(ctx, o.ID, started(stored))
+}
+
+// maxSubjectLength limits the length of a commit's subject line, because the subject is read whenever rollouts are listed.
+const maxSubjectLength = 200
+
+// create fills in the remaining fields of o, the definition of a new rollout. It stores the definition together with the app version to
+// deploy, and returns the stored definition.
+func (e *Engine) create(ctx context.Context, o *spec.Order, secrets spec.Secrets, covered func(runlog.StackRef) bool) (*spec.Order, error) {
+	o.Start = &spec.Start{Version: o.ID}
+	o.Origin.Commit = audit.Commit(o.Origin.Commit)
+	o.Origin.SourceURL = audit.SourceURL(o.Origin.SourceURL)
+	o.Origin.Subject = texts.Clip(o.Origin.Subject, maxSubjectLength)
+	var err error
+	switch {
+	case o.Retry != nil && o.Revert != nil:
+		err = commandError("invalid_submission", "a rollout can't be both a retry and a revert", "", "")
+	case o.Retry != nil:
+		err = e.prepareRetry(ctx, o)
+	case o.Revert != nil:
+		err = e.prepareRevert(ctx, o, covered)
+	}
+	if err == nil {
+		err = e.Usable(ctx, o)
+	}
+	if err == nil && o.Start.Baseline == nil {
+		o.Start.Baseline, err = e.baseline(ctx, o.Targets())
+	}
+	if err == nil && o.Version() == o.ID && len(o.Stacks) > 0 {
+		err = versions.StoreOf(e.Runs).PutParameters(ctx, o.ID, secrets)
+	}
+	if err == nil && len(o.Stacks) > 0 {
+		err = e.Site.Keep(ctx, o)
+	}
+	if err == nil {
+		o.Start.Sequence, err = e.takeRank(ctx, o)
+		o.Start.Rank = cmp.Or(o.Start.Rank, o.Start.Sequence)
+	}
+	if err != nil {
+		return nil, err
+	}
+	o.Hash = rollout.Hash(o.Program())
+	return write(ctx, e, orderKey(o.ID), o, "")
+}
+
+// prepareRetry fills in o, the definition of a retry, by copying from the failed rollout. The caller chooses only the URL that receives
+// events, the approval timeout and the credentials. A retry reuses the failed rollout's secret parameters, so a caller who could choose the
+// stacks could send those secrets to a stack of their own.
+func (e *Engine) prepareRetry(ctx context.Context, o *spec.Order) error {
+	if !spec.ValidID(o.Retry.Of) {
+		return commandError("invalid_submission", "the retry names no rollout", "", "")
+	}
+	failed, err := e.Order(ctx, o.Retry.Of)
+	if err != nil {
+		return err
+	}
+	j, summary, err := e.loadLog(ctx, failed.ID)
+	what := "rollout " + failed.ID + " can't be run again"
+	switch {
+	case err != nil:
+		return err
+	case !summary.Over() && summary.Failure != nil:
+		return commandError("retry_refused", what, "its revert has not ended", "`slipway runs show "+failed.ID+"` shows what it waits for.")
+	case summary.Failure == nil:
+		return commandError("retry_refused", what, "it is "+cmp.Or(summary.Status, eventlog.Running), "Only a rollout that has failed can be run again.")
+	case eventlog.HasReason(summary.Failure, codes.Superseded):
+		return commandError("retry_refused", what, "a newer rollout has superseded it", "Start a new rollout.")
+	case failed.Revert != nil:
+		return commandError("retry_refused", what, "it is a revert", "`slipway runs show "+failed.ID+"` prints the commands that repeat it.")
+	case failed.Start == nil:
+		return commandError("retry_refused", what, "release 0.2.0 began it, and did not keep its assembly", "Start a new rollout.")
+	}
+	o.Name = failed.Name
+	o.Drivers = failed.Drivers
+	o.Functions = failed.Functions
+	o.Policies = failed.Policies
+	o.Organization = failed.Organization
+	o.Flow = failed.Flow
+	o.Environments = failed.Environments
+	o.VersionSet = failed.VersionSet
+	o.Stacks = failed.Stacks
+	o.StateFormat = failed.StateFormat
+	o.PolicyTimeout = failed.PolicyTimeout
+	o.Settings = failed.Settings
+	mine := o.Origin
+	o.Origin = failed.Origin
+	o.Origin.Role = mine.Role
+	o.Origin.Roles = mine.Roles
+	o.Origin.Upload = mine.Upload
+	o.Origin.CallerARN = mine.CallerARN
+	o.Origin.SourceURL = mine.SourceURL
+	o.Origin.FirstUpload = cmp.Or(failed.Origin.FirstUpload, failed.Origin.Upload)
+	o.Start.Version = failed.Version()
+	o.Start.FirstStep = failed.Start.FirstStep
+	// The retry starts at the stage that failed, but only if the failed rollout got past its initial checks. A failed check also names a
+	// stage, although no stage has run at that point.
+	if at := summary.Failure.Position; len(at) > 0 && hasBegun(j.Events) {
+		o.Start.FirstStep = max(at[0], o.Start.FirstStep)
+	}
+	if o.Retry.AllowStale {
+		return nil
+	}
+	o.Start.Rank = failed.Start.Rank
+	o.Start.Baseline = failed.Start.Baseline
+	reverted, err := e.revertedBefore(ctx, o, []int{o.Start.FirstStep})
+	if err != nil || len(reverted) == 0 {
+		return err
+	}
+	return commandError("retry_refused", what, strings.Join(reverted, " "),
+		"Start a new rollout, or skip that stage nevertheless with `slipway rollout retry "+failed.ID+" --allow-stale`.")
+}
+
+// hasBegun reports whether a rollout has passed its checks and started a stage or a step.
+func hasBegun(events []eventlog.Event) bool {
+	return slices.ContainsFunc(events, func(e eventlog.Event) bool { return e.Type == rollout.StageStarted || e.Type == rollout.StepStarted })
+}
+
+// prepareRevert computes the deployments that return the environments in o.Revert to an earlier version.
+func (e *Engine) prepareRevert(ctx context.Context, o *spec.Order, covered func(runlog.StackRef) bool) error {
+	o.Drivers = nil
+	o.Functions = nil
+	o.Policies = nil
+	o.Flow = nil
+	o.Environments = nil
+	o.Stacks = nil
+	o.Callback = ""
+	o.Settings = nil
+	all, err := e.observeRecords(ctx, func(r *versions.Record) bool {
+		return len(r.Versions) > 0 && slices.Contains(o.Revert.Environments, r.Versions[0].Target.Environment)
+	})
+	if err != nil {
+		return err
+	}
+	for _, environment := range o.Revert.Environments {
+		stacks, err := versions.InEnvironment(all, environment, o.Revert.Stack, covered)
+		if err != nil {
+			return err
+		}
+		returns := versions.Restore(stacks, o.Revert.To)
+		why := "it does not remember the version " + o.Revert.To
+		if o.Revert.To == "" {
+			current, skipped := versions.SkipUntouched(stacks)
+			if err := e.refuseIfOpen(ctx, environment, skipped); err != nil {
+				return err
+			}
+
+			why = "no rollout has changed it"
+			if len(current) > 0 {
+				returns = versions.UndoSkipping(current, skipped)
+				why = "it remembers no version before " + versions.Latest(current)
+			}
+		}
+		if len(returns) == 0 {
+			return commandError("revert_refused", "the environment "+environment+" can't be reverted", why,
+				"`slipway rollout list --versions` shows the versions of each environment.")
+		}
+		o.Start.Returns = append(o.Start.Returns, returns...)
+	}
+	if len(o.Start.Returns) == 0 {
+		return commandError("invalid_submission", "the revert names no environment", "", "")
+	}
+	for i := range o.Start.Returns {
+		if err := e.checkReturn(ctx, o, &o.Start.Returns[i]); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// refuseIfOpen refuses the revert of an environment if a rollout may still deploy one of the skipped versions to it. The revert would wait
+// behind that rollout, and then be stale.
+func (e *Engine) refuseIfOpen(ctx context.Context, environment string, skipped []string) error {
+	if len(skipped) == 0 {
+		return nil
+	}
+	open, err := e.openOrders(ctx)
+	if err != nil {
+		return err
+	}
+
+	for _, o := range open {
+		if !slices.Contains(skipped, o.Version()) {
+			continue
+		}
+		_, summary, err := e.loadLog(ctx, o.ID)
+		if err != nil {
+			return err
+		}
+		if summary.Over() { // One that has ended stays listed until its events are delivered.
+			continue
+		}
+		ending, err := e.IsEnding(ctx, o.ID)
+		if err != nil {
+			return err
+		}
+
+		what := "the environment " + environment + " can't be reverted"
+		repeat := "`slipway runs watch " + o.ID + "`, and then repeat the revert."
+		if ending {
+			return commandError("revert_refused", what, "rollout "+o.ID+" is stopping, but has not ended yet", "Wait for its end with "+repeat)
+		}
+		return commandError("revert_refused", what, "rollout "+o.ID+" has not changed it yet, but has not ended",
+			"Run `slipway cancel "+o.ID+"`, wait for its end with "+repeat)
+	}
+	return nil
+}
+
+// checkReturn checks that the user who started the rollout may revert one environment as r describes. It also sets that user's IAM roles in
+// r.Targets.
+func (e *Engine) checkReturn(ctx context.Context, o *spec.Order, r *spec.Return) error {
+	w, err := e.returnWork(ctx, o, *r)
+	if failed, ok := errors.AsType[*spec.Failure](err); ok {
+		return commandError("revert_refused", "the environment "+r.Environment+" can't be reverted", failed.Message, "")
+	}
+	if err != nil {
+		return err
+	}
+	r.Targets = w.Targets
+	return e.Site.MayWork(ctx, o, w)
+}
+
+func started(o *spec.Order) eventlog.Event {
+	e := eventlog.Event{
+		Number: 1, Time: o.CreatedAt, Type: eventlog.Started, Message: o.Name, By: o.Caller, ByARN: o.Origin.CallerARN,
+		Steps: eventlog.Steps(o), Environments: eventlog.Environments(o),
+	}
+	if o.Revert == nil && len(o.Stacks) > 0 {
+		e.Version = o.Version()
+		e.Commit = o.Origin.Commit
+		e.Subject = o.Origin.Subject
+	}
+	if o.Start != nil {
+		e.Sequence = o.Start.Sequence
+	}
+	return fitted(e)
+}
+
+// Usable returns an error if the rollout's callback URL, or any of its functions or policies, can't be used. For example, the rollout may
+// not be allowed to invoke a function, or a policy may not compile.
+func (e *Engine) Usable(ctx context.Context, o *spec.Order) error {
+	var functions []spec.Function
+	for _, name := range slices.Sorted(maps.Keys(o.Functions)) {
+		functions = append(functions, o.Functions[name])
+	}
+	for _, p := range o.Policies {
+		if p.Language == "" {
+			functions = append(functions, spec.Function{ARN: p.Name})
+		} else if err := CheckPolicy(ctx, p); err != nil {
+			return err
+		}
+	}
+	for _, f := range functions {
+		if _, err := e.Site.Function(ctx, o, f); err != nil {
+			return err
+		}
+	}
+	if o.Callback == "" {
+		return nil
+	}
+	return e.mayReport(ctx, o)
+}
+
+// mayReport returns an error unless the rollout is allowed to send its events to its callback URL.
+func (e *Engine) mayReport(ctx context.Context, o *spec.Order) error {
+	origin, err := CallbackOrigin(o.Callback)
+	if err != nil {
+		return err
+	}
+	return e.Site.MayReach(ctx, o, origin)
+}

@@ -1,0 +1,27 @@
+package durable
+
+import (
+	"context"
+	"testing"
+
+	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
+)
+
+// oneDead is a fake run.Executions in which the process named "dead" has exited and all other processes are alive.
+type oneDead struct{ run.Executions }
+
+func (oneDead) HolderAlive(_ context.Context, holder string) bool { return holder != "dead" }
+
+func TestARolloutIsPausedOnlyIfItsProcessHasEnded(t *testing.T) {
+	runInVirtualTime(t, func(w *world) {
+		w.engine.Runs.Executions = oneDead{w.engine.Runs.Executions}
+		for holder, want := range map[string]bool{"dead": true, "alive": false, "": false} {
+			_, err := w.engine.Runs.Objects.Put(t.Context(), openKey(w.order.ID), []byte(`{"holder":"`+holder+`"}`), objectstore.Condition{})
+			w.must(err)
+			if paused, err := w.engine.Paused(t.Context(), w.order.ID); paused != want || err != nil {
+				t.Errorf("with the holder %q, Paused returns %t, %v", holder, paused, err)
+			}
+		}
+	})
+}

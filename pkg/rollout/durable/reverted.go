@@ -1,0 +1,52 @@
+package durable
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/pkg/rollout"
+	"github.com/slipway-cdk/slipway/pkg/rollout/eventlog"
+	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
+)
+
+// revertedBefore returns a sentence for each environment that this rollout has deployed to, and that has since been reverted. It considers
+// only the steps before the given position in the list of steps. It ignores a stack that a later step deploys again.
+func (e *Engine) revertedBefore(ctx context.Context, o *spec.Order, position []int) ([]string, error) {
+	if o.Start == nil {
+		return nil, nil
+	}
+	deployed := slices.DeleteFunc(o.Targets(), func(t spec.Target) bool { return !o.DeploysBefore(position, t) || o.DeploysFrom(position, t) })
+	found, err := readAll(deployed, func(t spec.Target) (string, error) {
+		r, _, err := e.recordOf(ctx, t.Place)
+		if err != nil || !r.HasLeft(o.Version()) {
+			return "", err
+		}
+		return t.Environment + " has been reverted from this version since it was deployed there.", nil
+	})
+	slices.Sort(found)
+	return slices.DeleteFunc(slices.Compact(found), func(sentence string) bool { return sentence == "" }), err
+}
+
+// revertedBeforeApproval returns a sentence for each environment that this rollout deployed to before an approval request, and that has
+// since been reverted.
+func (e *Engine) revertedBeforeApproval(ctx context.Context, o *spec.Order, request rollout.Data) ([]string, error) {
+	if request.Reply == eventlog.RevertReply {
+		return nil, nil
+	}
+	return e.revertedBefore(ctx, o, request.Position)
+}
+
+// checkConfirmed returns a *spec.Failure if an environment that this rollout deployed to earlier has since been reverted, unless the
+// approver acknowledged that by approving with --allow-stale.
+func (t *turn) checkConfirmed(ctx context.Context, request rollout.Data, d *spec.Decision) error {
+	if d.Result != spec.Approve || d.AllowStale {
+		return nil
+	}
+	reverted, err := t.revertedBeforeApproval(ctx, t.order, request)
+	if err != nil || len(reverted) == 0 {
+		return err
+	}
+	return spec.Failf("stale", "the rollout is stale: %s Start a new rollout, or run `slipway rollout retry %s --allow-stale` and approve that with --allow-stale.",
+		strings.Join(reverted, " "), t.order.ID)
+}

@@ -1,0 +1,70 @@
+package durable
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/slipway-cdk/slipway/pkg/engine/run"
+	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
+	"github.com/slipway-cdk/slipway/pkg/store/runlog"
+)
+
+func TestAdviceNamesOptionsInPlaceOfFlags(t *testing.T) {
+	for next, want := range map[string]string{
+		"Pass --force-stateful-recreation if that is meant.":    "Set the step's option forceStatefulRecreation if that is meant.",
+		"Rename it, or pass --replace.":                         "Rename it, or set the step's option replace.",
+		"Use --cloudformation for the type.":                    "Use the step's option cloudFormation for the type.",
+		"Run `slipway destroy --remove-protection` for it.":     "",
+		"Run `slipway onboard`, and pass --yes to that command": "",
+	} {
+		advice, changesFlow := stepAdvice(next)
+		if want == "" && (advice != next || changesFlow) || want != "" && (advice != want || !changesFlow) {
+			t.Errorf("the advice for %q is %q, and %t that it changes the flow", next, advice, changesFlow)
+		}
+	}
+}
+
+func TestAdviceForARenameNamesTheFile(t *testing.T) {
+	advice, _ := stepAdvice("Move it with `slipway refactor` first.")
+	if !strings.Contains(advice, "`slipway refactor --write`") || strings.Contains(advice, "option moves") {
+		t.Errorf("the advice is %q", advice)
+	}
+}
+
+func TestAdvisedCommandsWorkInTheStepsEnvironment(t *testing.T) {
+	stacks := []runlog.StackRef{{Account: "1", Region: "us-east-1", Name: "Edge"}, {Account: "2", Region: "eu-west-1", Name: "Data"}}
+	const command = "slipway refactor --move Data/Purchases=Data/Orders"
+	for plane, want := range map[string]string{
+		"": " --account 2 --region eu-west-1",
+		"arn:aws:states:eu-west-1:1:stateMachine:run": " --account 2 --region eu-west-1",
+		"arn:aws:states:us-east-1:1:stateMachine:run": " --account 2 --region eu-west-1 --plane-region us-east-1",
+	} {
+		if got := inPlace("Run `"+command+"`.", stacks, nil, plane); got != "Run `"+command+want+"`." {
+			t.Errorf("with the control plane %q, the advice is %q", plane, got)
+		}
+	}
+}
+
+func TestAdvisedCommandsNameTheRoleOfTheStepsEnvironment(t *testing.T) {
+	const role = "arn:aws:iam::222222222222:role/deploy"
+	targets := []spec.Target{{Place: runlog.StackRef{Account: "222222222222", Region: "eu-west-1", Name: "Data"}, Role: role}}
+	for name, c := range map[string]struct {
+		engine *Engine
+		want   string
+	}{
+		"--direct":        {&Engine{Runs: &run.Engine{}}, " --role-arn " + role},
+		"--local":         {&Engine{Runs: &run.Engine{}, Simulated: true}, ""},
+		"a control plane": {&Engine{Runs: &run.Engine{Plane: "arn:aws:states:eu-west-1:1:stateMachine:run"}}, ""},
+	} {
+		for command, added := range map[string]string{
+			"slipway refactor --move Data/Purchases=Data/Orders": " --account 222222222222 --region eu-west-1",
+			"slipway state rm 222222222222/eu-west-1/Data Jobs":  "",
+			"slipway drift 222222222222/eu-west-1/Data":          "",
+		} {
+			got := inPlace("`"+command+"`", stackRefsOf(targets), c.engine.rolesToAdvise(targets), c.engine.Runs.Plane)
+			if want := "`" + command + added + c.want + "`"; got != want {
+				t.Errorf("with %s, the advice is %s, want %s", name, got, want)
+			}
+		}
+	}
+}

@@ -1,0 +1,131 @@
+package eventlog
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
+	"github.com/slipway-cdk/slipway/pkg/store/runlog"
+)
+
+// Log stores the events of rollouts in the run log. Each rollout event is encoded as JSON and stored in the Message field of a
+// runlog.Event. All writes are idempotent.
+type Log struct{ Store runlog.Store }
+
+// index is the ID under which the list of all rollouts is stored in the run log. No real run has this ID.
+const index = "rollouts"
+
+func eventsOf(id string) string      { return "rollout-" + id }
+func receiptOf(upload string) string { return fmt.Sprintf("receipt-%x", sha256.Sum256([]byte(upload))) }
+func eventID(number int) string      { return fmt.Sprintf("%08d", number) }
+
+// Append adds events to a rollout's log. The Started event also adds the rollout to the list of rollouts.
+func (l Log) Append(ctx context.Context, id string, events ...Event) error {
+	var entries []runlog.Event
+	for _, e := range events {
+		entry, err := entryOf(eventsOf(id), eventID(e.Number), e)
+		if err != nil {
+			return err
+		}
+		entry.Type = runlog.EventType(e.Type)
+		entry.Time = e.Time
+		entries = append(entries, entry)
+		if e.Type == Started {
+			entry.RunID = index
+			entry.ID = cmp.Or(e.Sequence, e.Time.UTC().Format(spec.RankTime)+"-"+id)
+			entry.ChildRun = id
+			// Leave the steps out of the entry in the list of rollouts. That list is read as a whole, so its entries must be small.
+			e.Steps = nil
+			listed, err := entryOf(index, entry.ID, e)
+			if err != nil {
+				return err
+			}
+			entry.Message = listed.Message
+			entries = append(entries, entry)
+		}
+	}
+	if len(entries) == 0 {
+		return nil
+	}
+	return l.Store.Append(ctx, entries...)
+}
+
+func entryOf(run, id string, v any) (runlog.Event, error) {
+	body, err := spec.Documents.Encode(v)
+	return runlog.Event{Version: runlog.EventVersion, RunID: run, ID: id, Message: string(body)}, err
+}
+
+// Events returns the events of a rollout that follow the first "known" events. Events that were written together may become visible in any
+// order, so it stops at the first gap in the event numbers.
+func (l Log) Events(ctx context.Context, id string, known int) ([]Event, error) {
+	entries, err := l.Store.Events(ctx, eventsOf(id), eventID(known))
+	var out []Event
+	for i, entry := range entries {
+		var e Event
+		if err := spec.Documents.Decode("an event of rollout "+id, []byte(entry.Message), &e); err != nil {
+			return nil, err
+		}
+		if e.Number != known+i+1 {
+			break
+		}
+		out = append(out, e)
+	}
+	return out, err
+}
+
+// IDs lists the rollouts, newest first.
+func (l Log) IDs(ctx context.Context) ([]string, error) {
+	entries, err := l.Store.Events(ctx, index, "")
+	var ids []string
+	for _, entry := range slices.Backward(entries) {
+		ids = append(ids, entry.ChildRun)
+	}
+	return ids, err
+}
+
+// LatestOfRole returns the ID of the newest rollout that any session of a principal's role has started on a control plane, or "" if there is
+// none. principal is an aws:userid.
+func (l Log) LatestOfRole(ctx context.Context, principal string) (string, error) {
+	entries, err := l.Index(ctx)
+	if err != nil {
+		return "", err
+	}
+
+	role, _, _ := strings.Cut(principal, ":")
+	for _, entry := range entries {
+		if theirs, _, _ := strings.Cut(entry.Principal(), ":"); theirs == role {
+			return entry.ID, nil
+		}
+	}
+	return "", nil
+}
+
+// Receipt is a control plane's response to a spec.Message. A caller uploads such a message to S3, for example to approve a rollout.
+type Receipt struct {
+	Refusal diag.Diagnostics `json:"refusal,omitempty"`
+}
+
+// PutReceipt stores the control plane's response to the request that a caller uploaded under the given S3 key. If a response is already
+// stored, that one is kept.
+func (l Log) PutReceipt(ctx context.Context, upload string, r Receipt) error {
+	entry, err := entryOf(receiptOf(upload), "receipt", r)
+	if err != nil {
+		return err
+	}
+	return l.Store.Append(ctx, entry)
+}
+
+// Receipt returns the receipt for the message with the given object key, or nil if there is none yet.
+func (l Log) Receipt(ctx context.Context, upload string) (*Receipt, error) {
+	entries, err := l.Store.Events(ctx, receiptOf(upload), "")
+	if err != nil || len(entries) == 0 {
+		return nil, err
+	}
+	r := &Receipt{}
+	return r, spec.Documents.Decode("the receipt for "+upload, []byte(entries[0].Message), r)
+}

@@ -1,0 +1,58 @@
+package spec
+
+import (
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
+	"github.com/slipway-cdk/slipway/pkg/lib/texts"
+	"github.com/slipway-cdk/slipway/pkg/plan"
+	"github.com/slipway-cdk/slipway/pkg/rollout"
+	"github.com/slipway-cdk/slipway/pkg/rollout/announce"
+)
+
+// Review is the open approval request of a rollout, with its plans.
+type Review struct {
+	// Reply is the ID of the approval request, which an approver's decision refers to. It is empty if the rollout is not waiting for an
+	// approval.
+	Reply string `json:"reply,omitempty"`
+	Plans []Plan `json:"plans"`
+	// Reverted has one sentence for each environment that was reverted after an earlier stage of this rollout deployed it. The approver has to
+	// acknowledge these reverts.
+	Reverted []string `json:"reverted,omitempty"`
+}
+
+// Plan describes the changes that a step or a revert will make in one environment.
+type Plan struct {
+	Step rollout.Data `json:"step"`
+	// Version is set only for a revert. It is the ID of the earlier rollout whose deployment is restored.
+	Version string `json:"version,omitempty"`
+	Run     string `json:"runId,omitempty"`
+	// Commit and Subject describe the git commit that is deployed.
+	Commit  string `json:"commit,omitempty"`
+	Subject string `json:"subject,omitempty"`
+	// SourceURL is the address of the pull request or job that the rollout's caller has reported.
+	SourceURL string `json:"sourceUrl,omitempty"`
+	// Locations are the accounts and regions of the stacks.
+	Locations []announce.PlanLocation `json:"locations,omitempty"`
+	// Summary counts the changes.
+	Summary string `json:"summary"`
+	// Stacks lists the changes in full, for each stack.
+	Stacks   []plan.StackView `json:"stacks"`
+	Warnings diag.Diagnostics `json:"warnings,omitempty"`
+	// Withheld is true if Stacks was left empty because the admission policy does not allow the caller to plan or approve these stacks.
+	Withheld bool `json:"withheld,omitempty"`
+	// Error says why the step could not be planned in advance. The step is then planned when the rollout reaches it. The rollout fails if that
+	// plan deletes or replaces anything.
+	Error string `json:"error,omitempty"`
+	// Stale lists the reasons why the plan is out of date. If there are any, the step would fail if it ran now.
+	Stale []string `json:"stale,omitempty"`
+}
+
+// Differences returns a sentence for each way in which the result of a revert will differ from the version being restored.
+func Differences(p Plan) (sentences []string) {
+	for _, d := range p.Warnings {
+		if codes.Of(d) == codes.RevertDiffers {
+			sentences = append(sentences, "In "+p.Step.Environment+", "+texts.JoinNonEmpty("/", d.Stack, d.LogicalID)+": "+d.Detail)
+		}
+	}
+	return sentences
+}

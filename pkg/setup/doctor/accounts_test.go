@@ -1,0 +1,214 @@
+package doctor
+
+import (
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"path"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/credentials"
+
+	"github.com/slipway-cdk/slipway/internal/testsupport/memory"
+	"github.com/slipway-cdk/slipway/pkg/accounts/executionrole"
+	"github.com/slipway-cdk/slipway/pkg/asset/assetstore"
+	"github.com/slipway-cdk/slipway/pkg/aws/iampolicy/attached/attachedtest"
+	"github.com/slipway-cdk/slipway/pkg/controlplane/admission"
+	"github.com/slipway-cdk/slipway/pkg/state"
+	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
+	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
+)
+
+const planeAccount, prodAccount = "111122223333", "444455556666"
+
+// cdkVersion is the SSM parameter that cdk bootstrap creates.
+const cdkVersion = "/cdk-bootstrap/hnb659fds/version"
+
+// fakeAccounts is a fake of STS, IAM, S3, ECR and SSM. The caller may assume any role that exists in the fake IAM. Only those roles can
+// access the storage of prodAccount.
+type fakeAccounts struct {
+	iam     attachedtest.IAM
+	storage []string
+}
+
+func (f fakeAccounts) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	var in struct {
+		RepositoryNames []string
+		Name            string
+	}
+	switch {
+	case r.Method == http.MethodHead && !slices.Contains(f.storage, path.Base(r.URL.Path)):
+		w.WriteHeader(http.StatusNotFound)
+	case r.Method == http.MethodHead && strings.Contains(r.URL.Path, prodAccount) && !strings.Contains(r.Header.Get("Authorization"), "ASSUMED"):
+		w.WriteHeader(http.StatusForbidden)
+	case r.Method == http.MethodHead:
+		w.Header().Set("X-Amz-Bucket-Region", "eu-west-1")
+	case strings.HasSuffix(r.Header.Get("X-Amz-Target"), "GetParameter"):
+		if json.NewDecoder(r.Body).Decode(&in) != nil || !slices.Contains(f.storage, in.Name) {
+			w.WriteHeader(http.StatusBadRequest)
+		}
+		fmt.Fprint(w, `{"__type":"ParameterNotFound"}`)
+	case r.Header.Get("X-Amz-Target") != "":
+		if json.NewDecoder(r.Body).Decode(&in) != nil || !slices.Contains(f.storage, in.RepositoryNames[0]) {
+			w.WriteHeader(http.StatusBadRequest)
+		}
+		fmt.Fprint(w, `{"__type":"RepositoryNotFoundException"}`)
+	case r.FormValue("Action") != "AssumeRole":
+		f.iam.ServeHTTP(w, r)
+	case f.iam.Roles[path.Base(r.FormValue("RoleArn"))].Inline == nil:
+		w.WriteHeader(http.StatusForbidden)
+		fmt.Fprint(w, `<ErrorResponse><Error><Code>AccessDenied</Code></Error></ErrorResponse>`)
+	default:
+		fmt.Fprint(w, `<AssumeRoleResponse><AssumeRoleResult><Credentials><AccessKeyId>ASSUMED</AccessKeyId><SecretAccessKey>s</SecretAccessKey>
+			<SessionToken>t</SessionToken><Expiration>2999-01-01T00:00:00Z</Expiration></Credentials></AssumeRoleResult></AssumeRoleResponse>`)
+	}
+}
+
+func (f fakeAccounts) newCheckRun(t *testing.T) *checkRun {
+	server := httptest.NewServer(f)
+	t.Cleanup(server.Close)
+	return &checkRun{account: planeAccount, Patient: Patient{Config: aws.Config{
+		Region: "eu-west-1", BaseEndpoint: &server.URL, Credentials: credentials.NewStaticCredentialsProvider("AKIAEXAMPLE", "secret", ""),
+	}}}
+}
+
+// wantChecks compares checks with the expected lines. Each line is a verdict, followed by a substring of the check's detail or next step.
+func wantChecks(t *testing.T, checks []Check, want ...string) {
+	t.Helper()
+	if !slices.EqualFunc(checks, want, func(c Check, line string) bool {
+		verdict, part, _ := strings.Cut(line, " ")
+		return string(c.Verdict) == verdict && strings.Contains(c.Detail+" "+c.Next, part)
+	}) {
+		t.Errorf("got %+v\nwant %q", checks, want)
+	}
+}
+
+func TestTheAssetStorageOfTheOwnAccountIsChecked(t *testing.T) {
+	cdk, own := assetstore.CDKNames("", planeAccount, "eu-west-1"), assetstore.OwnNames(planeAccount, "eu-west-1")
+	bootstrapped := []string{cdk.Bucket, cdk.Repository, cdkVersion}
+	for _, c := range []struct {
+		name          string
+		storage       []string
+		marked, plane bool
+		want          []string
+	}{
+		{"a fresh account", nil, false, false, []string{"warning `slipway bootstrap --bucket-only --assets --region eu-west-1`"}},
+		{"a fresh account with a control plane", nil, false, true, []string{"warning `slipway onboard --assets-only --region eu-west-1`"}},
+		{"after slipway onboard", []string{cdk.Bucket, cdk.Repository}, false, false, []string{"ok " + cdk.Repository}},
+		{"after cdk bootstrap", bootstrapped, false, false, []string{"ok " + cdk.Repository, "warning `cdk gc` would delete"}},
+		{"a control plane after cdk bootstrap", bootstrapped, false, true, []string{"ok " + cdk.Repository, "warning --parameter AssetStorage=slipway"}},
+		{"storage of one's own after cdk bootstrap", append([]string{own.Bucket, own.Repository}, bootstrapped...), true, false, []string{"ok " + own.Bucket}},
+		{"without a repository", []string{cdk.Bucket}, false, false, []string{"ok " + cdk.Bucket, "warning missing repository"}},
+		{"storage of one's own", []string{own.Bucket, own.Repository}, true, false, []string{"ok " + own.Bucket}},
+		{"a control plane with AssetStorage=cdk does not use that storage", []string{own.Bucket, own.Repository}, true, true, []string{"ok " + own.Bucket, "warning " + cdk.Bucket}},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			objects := &memory.Objects{}
+			if c.marked {
+				if _, err := assetstore.Write(t.Context(), objects, "eu-west-1", own, time.Time{}); err != nil {
+					t.Fatal(err)
+				}
+			}
+			x := fakeAccounts{storage: c.storage}.newCheckRun(t)
+			x.cdkStorageOnly = c.plane
+			x.ownStorage(t.Context(), objects)
+			wantChecks(t, x.checks, c.want...)
+		})
+	}
+}
+
+func TestOnboardedAccountsAreCheckedAsFarAsTheCredentialsAllow(t *testing.T) {
+	cdk := assetstore.CDKNames("", prodAccount, "eu-west-1")
+	both, own := []string{cdk.Bucket, cdk.Repository}, assetstore.OnboardedNames(prodAccount, "eu-west-1")
+	roles := attachedtest.IAM{Roles: map[string]attachedtest.Role{
+		"slipway-execution-all":       {Inline: map[string]string{"all": `{"Effect":"Allow","Action":"*","Resource":"*"}`}},
+		"slipway-execution-no-images": {Inline: map[string]string{"most": `{"Effect":"Allow","NotAction":"ecr:*","Resource":"*"}`}},
+	}}
+	for _, c := range []struct {
+		name, role       string
+		storage, regions []string
+		want             []string
+	}{
+		{"the caller may assume the role", "slipway-execution-all", both, nil, []string{"ok can assume it", "ok may do", "ok " + cdk.Repository}},
+		{"the account ran cdk bootstrap", "slipway-execution-all", append([]string{cdkVersion}, both...), nil,
+			[]string{"ok can assume it", "ok may do", "ok " + cdk.Repository, "warning Don't run `cdk gc` in account " + prodAccount}},
+		{"it has Slipway's own storage too", "slipway-execution-all", append([]string{cdkVersion, own.Bucket, own.Repository}, both...), nil,
+			[]string{"ok can assume it", "ok may do", "ok " + own.Repository}},
+		{"a region of the rule has no storage", "slipway-execution-all", both, []string{"eu-west-1", "us-*", "eu-north-1"},
+			[]string{"ok can assume it", "ok may do", "warning --region eu-north-1` with credentials of account " + prodAccount, "ok " + cdk.Bucket}},
+		{"the role can't push images", "slipway-execution-no-images", both, nil, []string{"ok can assume it", "ok may do", "warning ecr:PutImage", "ok " + cdk.Bucket}},
+		{"only the control plane may assume the role", "slipway-execution-closed", both, nil,
+			[]string{"unknown `slipway onboard --dry-run --role-name slipway-execution-closed`", "unknown can't be checked without access"}},
+		{"a missing bucket is seen from outside", "slipway-execution-closed", nil, nil, []string{"unknown can't assume it", "warning missing bucket " + cdk.Bucket}},
+		{"the control plane may not assume the role", "deploy", both, nil, []string{"failed ExecutionRoleNames", "unknown can't be checked"}},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			objects := &memory.Objects{}
+			policy, err := json.Marshal(admission.Policy{Version: 1, Rules: []admission.Rule{{
+				Stacks: []string{"*"}, Regions: c.regions, Roles: []admission.Role{{ARN: "arn:aws:iam::" + prodAccount + ":role/" + c.role}},
+			}}})
+			if err == nil {
+				_, err = objects.Put(t.Context(), admission.PolicyKey, policy, objectstore.Condition{})
+			}
+			if err != nil {
+				t.Fatal(err)
+			}
+			savePlanner(t, objects)
+			x := fakeAccounts{iam: roles, storage: c.storage}.newCheckRun(t)
+			x.executionRoles(t.Context(), objects)
+			wantChecks(t, x.checks, c.want...)
+		})
+	}
+}
+
+// savePlanner saves the state of a control plane's stack, with only the IAM role of the planner Lambda function. That role may assume roles
+// named slipway-execution-*, which is the default of ExecutionRoleNames.
+func savePlanner(t *testing.T, objects objectstore.Store) {
+	t.Helper()
+	statement := map[string]any{"Effect": "Allow", "Action": "sts:AssumeRole", "Resource": "arn:aws:iam::*:role/slipway-execution-*"}
+	rec := &state.Record{StackName: "SlipwayControlPlane", Region: "eu-west-1", Outputs: map[string]any{}, Resources: map[string]*state.Resource{
+		"PlannerRole": {PhysicalID: "planner", ResourceType: "AWS::IAM::Role", Properties: map[string]any{
+			"Policies": []any{map[string]any{"PolicyDocument": map[string]any{"Version": "2012-10-17", "Statement": []any{statement}}}},
+		}},
+	}}
+	if _, err := (&state.Store{Objects: objects}).Save(t.Context(), rec, ""); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func TestABoundaryThatBlocksPublishingIsReportedBeforeOnboarding(t *testing.T) {
+	const all, noImages = "arn:aws:iam::aws:policy/AdministratorAccess", "arn:aws:iam::" + prodAccount + ":policy/boundary"
+	cfg := attachedtest.IAM{Policies: map[string]string{
+		all: `{"Effect":"Allow","Action":"*","Resource":"*"}`, noImages: `{"Effect":"Allow","NotAction":"ecr:*","Resource":"*"}`,
+	}}.Config(t)
+	p := Proposal{ARN: "arn:aws:iam::" + prodAccount + ":role/r", Inline: executionrole.BasePolicy("aws", prodAccount), Policies: []string{all}, Region: "eu-west-1"}
+	wantChecks(t, ProposedRole(t.Context(), cfg, p), "ok may do")
+	p.Boundary = noImages
+	wantChecks(t, ProposedRole(t.Context(), cfg, p), "ok may do", "warning ecr:PutImage")
+}
+
+func TestAStackCountsForTheRoleAndTheRegionsOfItsOwnAccount(t *testing.T) {
+	states := &state.Store{Objects: &memory.Objects{}, Account: planeAccount}
+	save(t, states, "web")
+	rec := &state.Record{StackName: "web", Region: "eu-north-1", Outputs: map[string]any{}, Resources: map[string]*state.Resource{}}
+	if _, err := states.OfAccount(prodAccount).Save(t.Context(), rec, ""); err != nil {
+		t.Fatal(err)
+	}
+	stacks, err := deployed(t.Context(), stackstate.New(states, nil))
+	if err != nil {
+		t.Fatal(err)
+	}
+	own, other := "arn:aws:iam::"+planeAccount+":role/r", "arn:aws:iam::"+prodAccount+":role/r"
+	policy := admission.Policy{Rules: []admission.Rule{{Stacks: []string{"*"}, Roles: []admission.Role{{ARN: own}, {ARN: other}}}}}
+	if a, b := resourcesUnder(policy, stacks, own), resourcesUnder(policy, stacks, other); len(a) != 1 || len(b) != 0 {
+		t.Errorf("the own role has %v, and the other account's has %v", a, b)
+	}
+	if got := (&checkRun{account: planeAccount}).otherAccountsOf(policy, stacks); len(got) != 1 || !slices.Equal(got[0].regions, []string{"eu-north-1"}) {
+		t.Errorf("the other accounts are %+v", got)
+	}
+}

@@ -1,0 +1,167 @@
+package doctor
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/ssm"
+	"golang.org/x/sync/errgroup"
+
+	"github.com/slipway-cdk/slipway/pkg/accounts"
+	"github.com/slipway-cdk/slipway/pkg/asset"
+	"github.com/slipway-cdk/slipway/pkg/asset/assetstore"
+	"github.com/slipway-cdk/slipway/pkg/aws/awscall"
+	"github.com/slipway-cdk/slipway/pkg/aws/iampolicy"
+	"github.com/slipway-cdk/slipway/pkg/engine/stackgroup"
+	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
+	"github.com/slipway-cdk/slipway/pkg/setup/onboarding"
+	"github.com/slipway-cdk/slipway/pkg/state"
+	"github.com/slipway-cdk/slipway/pkg/state/stackstate"
+	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
+	"github.com/slipway-cdk/slipway/pkg/store/runlog"
+)
+
+// assetStorage is the name under which the checks in this file are reported.
+const assetStorage = "asset storage"
+
+// ownStorage checks the asset bucket and repository in the caller's account and region. If Slipway's own asset storage is configured in the
+// state bucket, it checks that storage. It checks the CDK's storage if Slipway's is not configured, or if the control plane does not use
+// Slipway's. The objects parameter is the state bucket, or nil if there is none.
+func (x *checkRun) ownStorage(ctx context.Context, objects objectstore.Store) {
+	region := x.Config.Region
+	checker := accounts.NewAssetStorage(&accounts.Accounts{Base: x.Config, Own: x.account}, false)
+	var own assetstore.Storage
+	if objects != nil {
+		var err error
+		// Find out whether Slipway's own asset storage is configured. The read may be denied, because users of a control plane have no
+		// access to the state bucket. Ignore an error if the control plane uses only the CDK's asset storage, because the result is not
+		// needed then.
+		if own, err = assetstore.Read(ctx, objects, region); err != nil && !x.cdkStorageOnly {
+			x.addCheck(assetStorage, Unknown, "the storage that the state bucket names is not known: "+err.Error(), "")
+			return
+		}
+	}
+	if own != (assetstore.Storage{}) {
+		x.storage(ctx, assetStorage, checker, own.Targets(x.account, region), true)
+		if !x.cdkStorageOnly {
+			return
+		}
+	}
+	x.storage(ctx, assetStorage, checker, assetstore.CDKNames(x.Qualifier, x.account, region).Targets(x.account, region), !x.cdkStorageOnly)
+	x.sharedStorage(ctx, assetStorage, x.Config, x.account, region)
+}
+
+// sharedStorage warns if Slipway publishes to the asset storage of a CDK bootstrap stack. `cdk gc` would delete Slipway's assets there,
+// because no CloudFormation stack uses them. cfg must have credentials for the account.
+//
+// The storage's names don't prove that there is a bootstrap stack, because `slipway onboard` can create storage with the same names. So the
+// check looks for the bootstrap stack's SSM version parameter.
+func (x *checkRun) sharedStorage(ctx context.Context, name string, cfg aws.Config, account, region string) {
+	parameter := "/cdk-bootstrap/" + cmp.Or(x.Qualifier, assetstore.DefaultQualifier) + "/version"
+	_, err := ssm.NewFromConfig(cfg, func(o *ssm.Options) { o.Region = region }).GetParameter(ctx, &ssm.GetParameterInput{Name: &parameter})
+	if awscall.Code(err) == "ParameterNotFound" {
+		return
+	}
+	next := "Don't run `cdk gc` in account " + account + " in " + region + ". "
+	var commands []string
+	if account != x.account {
+		commands = append(commands, "`slipway onboard --assets-only --region "+region+"` with credentials of that account")
+	}
+	if x.cdkStorageOnly {
+		commands = append(commands, x.parameterCommand("AssetStorage=slipway")+" for the control plane")
+	}
+	next += "Or run " + cmp.Or(strings.Join(commands, " and "), "`slipway bootstrap --bucket-only --assets --region "+region+"`") + ", and deploy each stack again."
+	bucket := assetstore.CDKNames(x.Qualifier, account, region).Bucket
+	if err != nil {
+		x.addCheck(name, Unknown, "`cdk gc` may delete Slipway's assets from bucket "+bucket+"; ssm:GetParameter on "+parameter+" would show whether it does, but failed: "+err.Error(), next)
+		return
+	}
+	x.addCheck(name, Warning, "`cdk gc` would delete Slipway's assets from bucket "+bucket+" and its repository, because it only keeps those of CloudFormation stacks", next)
+}
+
+// keptStorage warns of the stacks that keep the asset storage of cdk bootstrap, in one line for each account and region. ofPlane is true
+// if a control plane uses the state bucket.
+func (x *checkRun) keptStorage(ctx context.Context, objects objectstore.Store, ofPlane bool) {
+	states := stackstate.New(&state.Store{Objects: objects, Prefix: x.Bucket.Prefix, Account: x.account}, nil)
+	stacks, err := states.List(ctx)
+	stacks = slices.DeleteFunc(stacks, func(s runlog.StateAddress) bool { return s.Name != state.OutermostStack(s.Name) })
+	keeps := make([]bool, len(stacks))
+	var reading errgroup.Group
+	reading.SetLimit(16)
+	for i, s := range stacks {
+		reading.Go(func() (err error) {
+			keeps[i], err = stackstate.ReadCDKStorage(ctx, states, s.StackRef)
+			return err
+		})
+	}
+	if err := cmp.Or(err, reading.Wait()); err != nil {
+		x.addCheck(assetStorage, Unknown, "the stacks that keep the storage of cdk bootstrap can't be listed: "+err.Error(), "")
+	}
+	byPlace := map[runlog.StackRef][]runlog.StackRef{}
+	for i, s := range stacks {
+		if keeps[i] {
+			place := runlog.StackRef{Account: s.Account, Region: s.Region}
+			byPlace[place] = append(byPlace[place], s.StackRef)
+		}
+	}
+	var flags []string
+	if !ofPlane {
+		flags = append(flags, "--direct")
+	}
+	for _, place := range slices.SortedFunc(maps.Keys(byPlace), stackgroup.Compare) {
+		x.addCheck(assetStorage, Warning, tasks.WarningOfCDKStorage(byPlace[place], flags...), "")
+	}
+}
+
+// storage reports which asset buckets and repositories exist. Missing storage is only a warning, because stacks without assets don't need
+// it.
+func (x *checkRun) storage(ctx context.Context, name string, checker asset.TargetChecker, targets []asset.Target, redirected bool) {
+	var exist, missing []string
+	next := ""
+	for _, t := range targets {
+		var absent *asset.MissingTargetError
+		switch err := checker.CheckTarget(ctx, t); {
+		case err == nil:
+			exist = append(exist, t.String())
+		case errors.As(err, &absent):
+			missing, next = append(missing, t.String()), assetstore.HowToCreate(t, redirected)
+		default:
+			x.addCheck(name, Unknown, t.String()+" could not be checked: "+err.Error(), "")
+		}
+	}
+	if len(exist) > 0 {
+		x.addCheck(name, OK, "found "+strings.Join(exist, " and "), "")
+	}
+	if len(missing) > 0 {
+		x.addCheck(name, Warning, "missing "+strings.Join(missing, " and ")+", so a deploy that publishes assets there fails", next)
+	}
+}
+
+// publishing reports any permissions that a role is missing for publishing files and images to the CDK's storage.
+func (x *checkRun) publishing(name, role string, g iampolicy.Grants, region string) {
+	account := accountOf(role)
+	var lacks []string
+	for _, call := range onboarding.PublishCalls(partition(role), account, region, assetstore.CDKNames(x.Qualifier, account, region)) {
+		// Errors are ignored here, because x.checkGrants reports policies that can't be evaluated.
+		if reach, _, err := g.Reaches(call); err == nil && reach == iampolicy.Denied {
+			lacks = append(lacks, call.Action)
+		}
+	}
+	if len(lacks) > 0 {
+		x.addCheck(name, Warning, role+" can't publish every kind of asset in "+region+": it lacks "+strings.Join(lacks, ", "),
+			"Allow these actions in a policy of the role, and in its permissions boundary if it has one.")
+	}
+}
+
+// accountOf returns the account of an ARN.
+func accountOf(arn string) string {
+	if parts := strings.SplitN(arn, ":", 6); len(parts) == 6 {
+		return parts[4]
+	}
+	return ""
+}

@@ -1,0 +1,19 @@
+package doctor
+
+import (
+	"context"
+	"strings"
+
+	"github.com/slipway-cdk/slipway/pkg/aws/cfn"
+)
+
+// hooks lists the account's CloudFormation Hooks, which don't see the requests of SDK providers. An account without Hooks gets no line.
+func (x *checkRun) hooks(ctx context.Context, reader cfn.HookReader) {
+	const name = "CloudFormation Hooks"
+	switch names, err := reader.Hooks(ctx); {
+	case err != nil:
+		x.addCheck(name, Unknown, "they can't be listed: "+err.Error(), "")
+	case len(names) > 0:
+		x.addCheck(name, Warning, "these don't check Slipway's stacks: "+strings.Join(names, ", "), cfn.HookAdvice)
+	}
+}

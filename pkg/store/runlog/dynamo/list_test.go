@@ -1,0 +1,44 @@
+package dynamo_test
+
+import (
+	"context"
+	"strings"
+	"testing"
+
+	"github.com/slipway-cdk/slipway/internal/testsupport/memory"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
+	"github.com/slipway-cdk/slipway/pkg/store/runlog"
+)
+
+// unreadable is an object store whose reads fail.
+type unreadable struct {
+	objectstore.Store
+	err error
+}
+
+func (u unreadable) Get(context.Context, string) (objectstore.Object, error) {
+	return objectstore.Object{}, u.err
+}
+
+func TestAHeaderThatACallerCannotReadDoesNotBreakTheList(t *testing.T) {
+	h := newHistory(t)
+	h.store.Objects = &memory.Objects{}
+	large := h.header("large", "large", "")
+	large.Diagnostics = diag.Errorf("refused", strings.Repeat("x", 450<<10))
+	h.create(large)
+	h.create(h.header("small", "small", ""))
+
+	h.store.Objects = unreadable{err: diag.Errorf("callers can't read the state bucket", "")}
+	runs, err := h.store.ListRuns(t.Context(), runlog.Filter{})
+	if err != nil || len(runs) != 2 {
+		t.Fatalf("%d runs are listed (%v), want 2", len(runs), err)
+	}
+	if got := runs[1]; got.RunID != "large" || got.Status != large.Status || !got.CreatedAt.Equal(large.CreatedAt) || !got.Diagnostics.HasErrors() {
+		t.Errorf("the large run is listed as %+v, want its ID, status and time, and why the rest is missing", got)
+	}
+	h.store.Objects = unreadable{err: context.DeadlineExceeded}
+	if _, err := h.store.ListRuns(t.Context(), runlog.Filter{}); err == nil {
+		t.Error("an outage of S3 is not reported")
+	}
+}

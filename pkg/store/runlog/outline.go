@@ -1,0 +1,29 @@
+package runlog
+
+import "github.com/slipway-cdk/slipway/pkg/lib/construct"
+
+// PlannedMore carries the rest of an Outline that is too long for one event.
+const PlannedMore EventType = "PLANNED_MORE"
+
+// Outline is the part of a plan that anyone who watches the run may see. It has the operations' names and order, but no property values.
+type Outline struct {
+	// PlanRun is the ID of the earlier plan run whose result the user saw before starting this run.
+	PlanRun    string      `json:"planRun,omitempty"`
+	Operations []PlannedOp `json:"operations"`
+}
+
+// PlannedOp is one operation of an Outline.
+type PlannedOp struct {
+	// ID is the Subject of the operation's events.
+	ID        string `json:"id"`
+	LogicalID string `json:"logicalId"`
+	Type      string `json:"type,omitempty"`
+	Action    string `json:"action"`
+	// Phase is forward, cleanup or rollback.
+	Phase string `json:"phase"`
+	construct.Origin
+	// After lists the operations that this operation waits for.
+	After []string `json:"after,omitempty"`
+	// Properties are the names of the resource's properties that change.
+	Properties []string `json:"properties,omitempty"`
+}
