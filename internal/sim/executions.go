@@ -15,6 +15,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/asset"
 	"github.com/slipway-cdk/slipway/pkg/engine/asl"
 	"github.com/slipway-cdk/slipway/pkg/engine/asl/shipped"
+	"github.com/slipway-cdk/slipway/pkg/engine/assettrust"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/rollout/durable"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -449,6 +450,11 @@ func (a assets) Publish(_ context.Context, of assembly.Asset, _ asset.Env) (out 
 // PublishUpload implements run.UploadPublisher.
 func (a assets) PublishUpload(ctx context.Context, _ run.Request, of assembly.Asset, env asset.Env) (asset.Outcome, error) {
 	return a.Publish(ctx, of, env)
+}
+
+// JudgeAssets implements run.UploadPublisher. It accepts every asset, because the simulated assets have no content that could differ.
+func (assets) JudgeAssets(_ context.Context, _ run.Request, _ assettrust.Moment, cases []assettrust.Case) ([]assettrust.Verdict, error) {
+	return make([]assettrust.Verdict, len(cases)), nil
 }
 
 // noFacts is a stub for lookups of Availability Zones and parameters, which no simulated template needs.

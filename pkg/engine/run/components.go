@@ -68,7 +68,7 @@ func (e *Engine) providers() Providers {
 
 // fetcher reads the templates of nested stacks from S3.
 func (e *Engine) fetcher() nested.Fetcher {
-	return nested.Fetcher{Objects: e.Objects, Vault: e.Vault, Source: e.Templates, Publishers: e.publishers()}
+	return nested.Fetcher{Objects: e.Objects, Vault: e.Vault, Source: e.Templates, Publishers: e.Uploads}
 }
 
 // liveReader reads resources from AWS.
@@ -98,11 +98,11 @@ func (e *Engine) exports() resolver.ExportGuard {
 func (e *Engine) planner() planner.Planner {
 	return planner.Planner{
 		Clock: e.Clock, Objects: e.Objects, States: e.states(), Runs: e.runs(), Providers: e.providers(), Roles: e.Roles,
-		Facts:      resolver.Gatherer{Objects: e.Objects, States: e.states(), Account: e.Facts, Lookups: e.lookups(), Sealing: e.secrets(), Clock: e.Clock},
+		Facts:      resolver.Gatherer{Objects: e.Objects, States: e.states(), Account: e.Facts, Lookups: e.Lookups, Sealing: e.secrets(), Clock: e.Clock},
 		Identities: workingstate.IdentityFinder{States: e.states(), StateFormat: e.StateFormat, NewInstance: e.NewInstance},
 		Live:       e.liveReader(), Journal: e.journal(), Macros: e.macros(), Exports: e.exports(),
 		Sealing: e.secrets(), RecoverFirst: e.recoverBeforeRollback, Closed: e.Closed, Judge: e.Judge, Targets: e.AssetTargets,
-		CloudFormation: orReleased(e.CloudFormation, e.Macros), Fetcher: e.fetcher(), ImportEntry: imports.EntryForDeploy, Publishers: e.publishers(),
+		CloudFormation: e.CloudFormation, Fetcher: e.fetcher(), ImportEntry: imports.EntryForDeploy, Publishers: e.Uploads,
 		Cache: scheduler.PlannerCache(e.memory()),
 	}
 }
@@ -125,8 +125,7 @@ func (e *Engine) executor() executor.Executor {
 	return executor.Executor{
 		Log: e.Log, States: e.states(), Clock: e.Clock, Providers: e.providers(), Sealing: e.secrets(), Events: e.events(), Logger: e.logger(),
 		Holder: e.Holder, AtWork: cmp.Or(e.Work, &e.ownWork), Waves: e.waves(), HolderAlive: e.Executions.HolderAlive, Assets: e.Assets, Uploads: e.Uploads,
-		RegisterBucket: e.RegisterBucket,
-		Cleaner:        e.cleanerOf, PublicEvents: e.Plane != "" || e.mode().Admits,
+		RegisterBucket: e.RegisterBucket, CustomCleaner: e.CustomCleaner, PublicEvents: e.Plane != "" || e.mode().Admits,
 	}
 }
 

@@ -55,5 +55,4 @@
 //     recovery_rollback.go recovers a run before a rollback is planned.
 //   - lockwait.go waits for a stack's lock, and gate*.go for earlier runs, an approval and the queue. wait.go has what they share.
 //   - work.go has the interface for the kinds of run, which deploymentrun.go, stackrun.go and taskrun.go implement.
-//   - aliases.go and compatibility.go keep the API of earlier releases.
 package run

@@ -31,13 +31,13 @@ func (e *Engine) reportDrift(ctx context.Context, req request.Request, report *t
 	}
 	runID := req.RunID
 	body, err := format.Marshal(report)
-	switch reports := orReleased(e.TaskReports, e.Reports); {
+	switch {
 	case err != nil:
 	case req.From == "":
 		_, err = e.Objects.Put(ctx, driftReportKey(runID), body, objectstore.Condition{})
-	case reports != nil:
+	case e.TaskReports != nil:
 		req.RunID = tasks.DriftReportID(runID)
-		err = reports.Finished(ctx, req, request.TaskReport{Body: body})
+		err = e.TaskReports.Finished(ctx, req, request.TaskReport{Body: body})
 	}
 	if err != nil {
 		return fmt.Errorf("reporting the drift of run %s: %w", runID, err)

@@ -134,6 +134,8 @@ type reports struct {
 
 func (r *reports) Planned(context.Context, run.Request, []plan.StackView) error { return nil }
 
+func (r *reports) Failed(context.Context, run.Request, string, string) error { return nil }
+
 func (r *reports) Deployed(_ context.Context, _ run.Request, _ string, outputs map[string]any) error {
 	r.outputs = append(r.outputs, outputs)
 	return r.fails

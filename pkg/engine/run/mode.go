@@ -2,8 +2,7 @@ package run
 
 import "github.com/slipway-cdk/slipway/pkg/engine/internal/scheduler"
 
-// mode is the only place that infers from the engine's fields where it runs. The result is not cached, because programs that were written
-// for release 0.2.0 may set a field after their first call.
+// mode is the only place that infers from the engine's fields where it runs.
 func (e *Engine) mode() scheduler.Mode {
 	distributed := e.Wake != nil
 	admits := e.Admission != nil

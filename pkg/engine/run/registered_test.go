@@ -16,7 +16,6 @@ const monitorType = "Acme::Watch::Monitor"
 
 // registry is an account with types of its own.
 type registry struct {
-	run.Facts
 	schemas map[string][]byte
 	refusal error
 	asked   []string
@@ -29,8 +28,8 @@ func (r *registry) TypeSchema(_ context.Context, account, region, typeName strin
 
 func registryWorld(t *testing.T) (*world, *registry) {
 	w := secretWorld(t)
-	r := &registry{Facts: w, schemas: map[string][]byte{monitorType: must(os.ReadFile("../../resource/typesource/testdata/monitor.json"))(t)}}
-	w.engine.Facts = r
+	r := &registry{schemas: map[string][]byte{monitorType: must(os.ReadFile("../../resource/typesource/testdata/monitor.json"))(t)}}
+	w.engine.Lookups.TypeSchemas = r
 	return w, r
 }
 

@@ -19,7 +19,7 @@ func TaskReport(ctx context.Context, e *Engine, runID string) (request.TaskRepor
 func (e *Engine) taskRunner() statecmd.Runner {
 	return statecmd.Runner{
 		Planner: e.planner(), Clock: e.Clock, Events: e.events(), Locker: e.locker(), Mover: e.mover(),
-		Reports: orReleased(e.TaskReports, e.Reports), Linger: e.sleepRealTime, Close: e.closeHeader, Parks: e.mode().Distributed,
+		Reports: e.TaskReports, Linger: e.sleepRealTime, Close: e.closeHeader, Parks: e.mode().Distributed,
 	}
 }
 

@@ -9,7 +9,7 @@ import (
 
 func TestAProcessWhoseHeartbeatHasLapsedStopsItsRuns(t *testing.T) {
 	for _, function := range []string{plannerFunction, provisionerFunction, publisherFunction, janitorFunction} {
-		p := &Plane{Engine: &run.Engine{}, Holder: staleHolder{}}
+		p := &Plane{Engine: &run.Engine{}, Holder: sleeper{}, Fresh: func() bool { return false }}
 		if err := p.Start(); err != nil {
 			t.Fatal(err)
 		}

@@ -55,7 +55,7 @@ type Plane struct {
 	Account, Region string
 	Holder          Holder
 	// Fresh optionally reports whether other processes still consider this process alive. It returns false after the process has been
-	// suspended for a long time. If Fresh is nil and Holder has a Fresh method, Start uses that method.
+	// suspended for a long time.
 	Fresh func() bool
 	// Role is the role for the AWS calls of all stacks. Nil means the process's own credentials.
 	Role *run.Role
@@ -111,11 +111,6 @@ func (p *Plane) Start() error {
 	machines, err := machines()
 	if err != nil {
 		return err
-	}
-	// Go programs that were written for release 0.2.0 of this package don't set the Fresh field. They define a Fresh method on their Holder
-	// instead.
-	if holder, ok := p.Holder.(interface{ Fresh() bool }); ok && p.Fresh == nil {
-		p.Fresh = holder.Fresh
 	}
 	p.Engine.Executions, p.Engine.Holder, p.Engine.Judge = p, p.Holder.Name(), planpolicy.Judge
 	p.executor = &asl.Executor{

@@ -28,29 +28,3 @@ func TestAProcessThatCannotContinuePausesItsRollout(t *testing.T) {
 		}
 	}
 }
-
-type staleHolder struct{ sleeper }
-
-func (staleHolder) Fresh() bool { return false }
-
-func TestFreshDefaultsToTheMethodOfTheHolder(t *testing.T) {
-	for _, c := range []struct {
-		name   string
-		field  func() bool
-		leaves bool
-	}{
-		{name: "without the field, the holder decides", leaves: true},
-		{name: "the field takes precedence", field: func() bool { return true }},
-	} {
-		t.Run(c.name, func(t *testing.T) {
-			p := &Plane{Engine: &run.Engine{}, Holder: staleHolder{}, Fresh: c.field}
-			if err := p.Start(); err != nil {
-				t.Fatal(err)
-			}
-			_, err := functions{p}.Invoke(t.Context(), rolloutFunction, []byte("{}"))
-			if left := p.abandonCause(nil) != nil; left != c.leaves {
-				t.Errorf("left the rollout: %t, want %t (error: %v)", left, c.leaves, err)
-			}
-		})
-	}
-}

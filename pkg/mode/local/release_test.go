@@ -149,9 +149,11 @@ func newUpgraded(t *testing.T) *upgraded {
 	t.Cleanup(func() { _ = box.Close() })
 	endpoint := must(box.Serve())(t)
 	clk := clock.Scaled{}
+	account := facts{sandbox: box}
 	u := &upgraded{sandbox: box, Engine: &run.Engine{
 		Objects: bucket, Log: &logs.Store{Objects: bucket}, Clock: clk, Outside: clock.Real{}, States: &state.Store{Objects: bucket, Clock: clk},
-		Providers: simulated.Registry(endpoint, sandbox.NewHTTPClient(), clk, nil), Facts: facts{sandbox: box},
+		Providers: simulated.Registry(endpoint, sandbox.NewHTTPClient(), clk, nil), Facts: account,
+		Lookups: run.Lookups{Attributes: account, TypeSchemas: account, Inventory: account},
 	}}
 	u.Functions = machines.Handlers{Engine: u.Engine}
 	u.executor = machines.New(t, machines.ARNs{Run: machinePrefix + "run", Settle: machinePrefix + "settle"}, u, clk)

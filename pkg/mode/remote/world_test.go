@@ -75,6 +75,7 @@ func worldIn(t *testing.T, dir string) *world {
 	e.AssetPublished = publisher.Published
 	desk.Reports = &admission.Reports{API: w.bucket, Bucket: "uploads", Account: sandbox.DefaultAccount}
 	e.Reports = desk.Reports
+	e.TaskReports = desk.Reports
 	e.Queries = desk
 	return w
 }

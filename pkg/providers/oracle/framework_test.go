@@ -116,13 +116,15 @@ func newFramework(t *testing.T) *framework {
 	own := onlyDirect(e.providers)
 	// The custom resource handlers and the state machine that waits for them run in real time, so this provider uses the real clock for its
 	// timeouts.
-	own.Custom = &custom.Provider{
+	handlers := &custom.Provider{
 		Functions: func(string, string) custom.Functions { return lambda.NewFromConfig(cfg) },
 		Topics:    func(string, string) custom.Topics { return sns.NewFromConfig(cfg) },
 		Responses: &custom.Bucket{Client: signing, Name: responses},
 		Clock:     clock.Real{},
 	}
+	own.Custom = handlers
 	e.Providers = own
+	e.CustomCleaner = handlers
 	f := &framework{engine: e, stack: "framework", ssm: ssm.NewFromConfig(cfg)}
 	asm := synthesized(t)
 	publisher := &asset.Publisher{Bucket: bucketOf{buckets}}

@@ -51,8 +51,8 @@ type Executor struct {
 	Uploads UploadPublisher
 	// RegisterBucket is run.Engine.RegisterBucket, and may be nil.
 	RegisterBucket func(ctx context.Context, a request.Asset, env asset.Env) diag.Diagnostics
-	// Cleaner returns the provider.Cleaner that removes a provider's temporary data, or nil if there is none.
-	Cleaner func(typeName string, p provider.Provider) provider.Cleaner
+	// CustomCleaner removes the temporary data of custom resources. It may be nil.
+	CustomCleaner provider.Cleaner
 }
 
 // leaseSlack is how much longer a lease lasts than its slice. It covers the time from a provisioner's last check of the clock to its
@@ -196,12 +196,10 @@ func mayHaveHadEffect(last runlog.Op, attempt int) bool {
 	return last.Version != 0 && !(last.Status == runlog.OpFailed && last.NoEffect && last.Attempt < attempt)
 }
 
-// clean lets a provider remove the data that it kept to make an attempt idempotent, once the result is recorded. Nothing uses that data
+// clean lets the provider of custom resources remove the data that it kept to make an attempt idempotent, once the result is recorded. Nothing uses that data
 // afterwards, so an error is only logged. The user gets a warning if the data has secrets.
 func (e Executor) clean(ctx context.Context, runID string, input runstore.OperationInput, op runlog.Op) {
-	p, _, err := e.Providers.For(op.Type, input.Route, provider.Given(op.Type, input.Properties))
-	cleaner := e.Cleaner(op.Type, p)
-	if err != nil || cleaner == nil {
+	if e.CustomCleaner == nil || !provider.IsCustom(op.Type) {
 		return
 	}
 	tokens := []string{op.Token}
@@ -212,7 +210,7 @@ func (e Executor) clean(ctx context.Context, runID string, input runstore.Operat
 		tokens = append(tokens, op.Token+remnantToken)
 	}
 	for _, token := range tokens {
-		err := cleaner.Clean(ctx, provider.Request{
+		err := e.CustomCleaner.Clean(ctx, provider.Request{
 			Stack: input.Stack, Region: input.Region, Account: input.Account, LogicalID: op.LogicalID, Type: op.Type, Token: token,
 		})
 		if err != nil {

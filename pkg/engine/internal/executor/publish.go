@@ -10,6 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/asset"
 	"github.com/slipway-cdk/slipway/pkg/asset/assetname"
 	"github.com/slipway-cdk/slipway/pkg/aws/requestlog"
+	"github.com/slipway-cdk/slipway/pkg/engine/assettrust"
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/lib/activity"
@@ -29,8 +30,10 @@ type Publisher interface {
 	Publish(ctx context.Context, a assembly.Asset, env asset.Env) (asset.Outcome, error)
 }
 
-// UploadPublisher publishes the assets of requests that came with an upload.
+// UploadPublisher publishes the assets of requests that came with an upload. It also judges whose assets a stack may use, so that no
+// engine can record the publishers of assets without checking them.
 type UploadPublisher interface {
+	assettrust.Judge
 	PublishUpload(ctx context.Context, req request.Request, a assembly.Asset, env asset.Env) (asset.Outcome, error)
 }
 

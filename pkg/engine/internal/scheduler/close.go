@@ -38,6 +38,8 @@ type Reports interface {
 	Planned(ctx context.Context, req request.Request, views []plan.StackView) error
 	// Deployed reports the outputs that a stack's template declares, with secrets redacted. runID is the ID of the stack's own run.
 	Deployed(ctx context.Context, req request.Request, runID string, outputs map[string]any) error
+	// Failed reports the detail of a run's failure in AWS's words, with the values that the run's header masks.
+	Failed(ctx context.Context, req request.Request, runID, detail string) error
 }
 
 // Stack writes the final versions of a stack's files and returns the result of its run. The run must hold the stack's lock.

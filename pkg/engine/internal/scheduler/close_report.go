@@ -12,20 +12,14 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/store/secret"
 )
 
-// failureReports is implemented by the Reports of a control plane.
-type failureReports interface {
-	Failed(ctx context.Context, req request.Request, runID, detail string) error
-}
-
 // reportFailure sends the requester the failure of a run in AWS's words. The header lacks the values, because every caller can read it.
 func (c Closer) reportFailure(ctx context.Context, h *runlog.Header, req request.Request) {
-	reports, can := c.Reports.(failureReports)
-	if !can || req.From == "" || h.Failure == nil || !strings.Contains(h.Failure.Detail, secret.Mask) {
+	if c.Reports == nil || req.From == "" || h.Failure == nil || !strings.Contains(h.Failure.Detail, secret.Mask) {
 		return
 	}
 	detail, err := c.unmasked(ctx, h.RunID, *h.Failure)
 	if err == nil {
-		err = reports.Failed(ctx, req, h.RunID, detail)
+		err = c.Reports.Failed(ctx, req, h.RunID, detail)
 	}
 	if err != nil {
 		h.Diagnostics = append(h.Diagnostics, diag.Diagnostic{
