@@ -20,7 +20,6 @@ var notSimulated = map[string]string{
 	"AssetPublished": "the simulated callers omit no asset",
 	"RegisterBucket": "the simulated publisher has no bucket to register in",
 	"Judge":          "no command has plan policies",
-	"Alias":          "only the programs of release 0.2.0 look for the alias",
 	"CallerARN":      "the simulated command lines have no IAM identity",
 	"StateFormat":    "new stacks get the default format",
 	"Closed":         "the simulated accounts behave like AWS, and not like the sandbox",

@@ -195,9 +195,7 @@ func (a *uploadAdmission) submission(ctx context.Context) (run.Request, error) {
 		return run.Request{}, rejection("invalid_submission", "the submission does not say what to plan", "", "")
 	}
 	a.account = s.Account
-	req, err := a.submitted(ctx, s, sub)
-	req.OldClient = s.Protocol == 0
-	return req, err
+	return a.submitted(ctx, s, sub)
 }
 
 // submitted builds the deploy engine's request for the stacks that the caller selected in s. For a deploy, it reads those stacks from the

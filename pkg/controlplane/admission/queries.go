@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/slipway-cdk/slipway/pkg/accounts/descriptor"
 	"github.com/slipway-cdk/slipway/pkg/engine/audit"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
@@ -44,12 +43,7 @@ func (d *Desk) Answer(ctx context.Context, runID string, command runlog.Command,
 			changed = sub.Run
 		}
 	case tasks.StateList:
-		var list stacklist.List
-		list, err = a.listStacks(ctx)
-		response = list
-		if sub.Protocol < descriptor.WholeHistory {
-			response = list.Stacks
-		}
+		response, err = a.listStacks(ctx)
 	case tasks.StackView:
 		response, err = a.viewStacks(ctx, *cmp.Or(sub.View, &stackview.Query{}))
 	default:

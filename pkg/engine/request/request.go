@@ -97,8 +97,6 @@ type Request struct {
 	Audit *runlog.Audit `json:"audit,omitempty"`
 	// RoleAsked is the role that the caller has named. It is needed to find the caller's admission rule again.
 	RoleAsked string `json:"roleAsked,omitempty"`
-	// OldClient is true if the caller's program, such as release 0.2.0, knows neither approvals nor the queue.
-	OldClient bool `json:"oldClient,omitempty"`
 	// NotBefore delays the start of a scheduled run.
 	NotBefore time.Time `json:"notBefore,omitzero"`
 	// Salt keeps callers from computing the IDs of the deployment's other runs, and so from submitting runs under them first.

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/sample"
-	"github.com/slipway-cdk/slipway/pkg/app/assembly"
 	"github.com/slipway-cdk/slipway/pkg/engine/approval"
 	"github.com/slipway-cdk/slipway/pkg/engine/audit"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
@@ -180,10 +179,6 @@ func TestAStateCommandNeedsApprovalUnlessItOnlyReads(t *testing.T) {
 		dry := taskOf(tasks.StateRemove, tasks.RemoveInput{Stack: "web"})
 		dry.Options.Task.DryRun = true
 		c.succeeds(c.request(ann, "web", nil, dry))
-
-		released := c.as(ann)
-		released.Protocol = 0
-		c.fails(must(released.Submit(c.Context(), nil, []*assembly.Stack{{ID: "web", Name: "web"}}, remove))(c), "demands an approval")
 
 		outdated := c.request(ann, "web", nil, remove)
 		c.waiting(outdated)

@@ -237,19 +237,3 @@ func TestARunIsAdmittedUnderOneNameOnly(t *testing.T) {
 		}
 	})
 }
-
-// An upgrade replaces the trigger first. Until it has replaced the planner too, that refuses a name with an inbox.
-func TestAnUploadDuringAnUpgradeIsDeployedUnderTheEarlierName(t *testing.T) {
-	inCompany(t, 1000, everybody, func(c *company) {
-		c.beforeInvocations(func(call string) error {
-			if strings.Contains(call, `"execution":"inbox_ci-`) {
-				return &asl.FunctionError{Type: run.ErrorBadRequest, Message: "its execution must have another name"}
-			}
-			return nil
-		})
-		id := c.drop("inbox/ci/app.zip", map[string]object{"web": two("a")}, c.StartExecution)
-		time.Sleep(10 * time.Minute)
-		must(c.engine.Sweep(c.Context()))(c)
-		equal(c, "deployment-deploy-"+id, c.succeeds(id).Execution, "the execution: %v")
-	})
-}

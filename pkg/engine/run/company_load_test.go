@@ -120,17 +120,8 @@ func TestAQueuedRunShowsItsPlaceAndCanBeCancelled(t *testing.T) {
 		second := c.requestDeploy(bob, "second", slow)
 		equal(c, 1, c.waiting(second).Waiting.Place, "place of the second run: %v")
 
-		released := c.as(bob)
-		released.Protocol = 0
-		asm := c.synthesize(map[string]object{"third": slow})
-		third := must(released.Submit(c.Context(), asm, asm.Stacks, run.Submission{Command: runlog.CommandDeploy}))(c)
-		c.waiting(third)
-		warned := func(e runlog.Event) bool {
-			return e.Type == runlog.Warned && strings.Contains(e.Message, "number 2 in its queue")
-		}
-		if !slices.ContainsFunc(must(c.log.Events(c.Context(), third, ""))(c), warned) {
-			c.Error("a released command line is not told its place")
-		}
+		third := c.requestDeploy(bob, "third", slow)
+		equal(c, 2, c.waiting(third).Waiting.Place, "place of the third run: %v")
 
 		asked := time.Now()
 		equal(c, nil, c.as(bob).Cancel(c.Context(), second, "bob"), "cancelling: %v")

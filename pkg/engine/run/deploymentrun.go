@@ -219,10 +219,7 @@ func (e deploymentRun) prepare(ctx context.Context, req request.Request, planned
 			return err
 		}
 	}
-	h, err := scheduler.CreateRun(ctx, e.runs(), req, inline, e.Clock.Now())
-	if err == nil && h.Inline && e.Alias != nil && !req.Stacks[0].Unchanged {
-		err = e.Alias(ctx, runstore.ExecutionName(h, "", 0), h.RunID) // now, so that the lock need not wait for it
-	}
+	_, err := scheduler.CreateRun(ctx, e.runs(), req, inline, e.Clock.Now())
 	return err
 }
 

@@ -93,9 +93,6 @@ type Engine struct {
 	Executions Executions
 	// Start, when set, starts an execution of the run state machine unless it exists.
 	Start func(ctx context.Context, execution string, input []byte) error
-	// Alias, when set, makes a name count as that of a running execution for as long as this process lives. Releases up to 0.2.0 look for
-	// an inline run under the name that its own execution would have, and recover the run if there is none.
-	Alias func(ctx context.Context, execution, runID string) error
 	// Ending, when set, returns how an execution has ended, or nil if that is not known.
 	Ending func(ctx context.Context, execution string) (*Refusal, error)
 	// Outside is the real clock. It is set only if Clock is scaled.

@@ -91,13 +91,6 @@ func (e *Engine) withShownWarnings(ctx context.Context, req request.Request, own
 // approveTask is approvePlans for a task, whose plan is the report of a dry run. The engine can't tell whether that is destructive, so
 // every rule with an approval demands it.
 func (e *Engine) approveTask(ctx context.Context, h *runlog.Header, req request.Request) (held *step.Step, seen map[string]string, err error) {
-	if req.OldClient { // it would wait without showing anything
-		held, err = e.refuseAtGate(ctx, *h, diag.Diagnostics{{
-			Severity: diag.Error, Code: "approval_needed", Summary: "the admission policy demands an approval for " + string(h.Command),
-			Detail: "this release of the command line can't wait for one", Next: "Use the release of Slipway that the control plane has.",
-		}})
-		return held, nil, err
-	}
 	asked, err := approval.Read(ctx, e.Objects, h.RunID)
 	if errors.Is(err, approval.ErrAbsent) {
 		asked = e.newApproval(req, func(request.Stack) bool { return true })

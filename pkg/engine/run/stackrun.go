@@ -38,11 +38,6 @@ func (e stackRun) makePlan(ctx context.Context, h runlog.Header, req request.Req
 		e.notifier().Notify(ctx, ended)
 		return step.Step{RunID: h.RunID, Kind: step.Ended}, err
 	}
-	if h.Inline && e.Alias != nil {
-		if err := e.Alias(ctx, runstore.ExecutionName(h, "", 0), h.RunID); err != nil {
-			return step.Step{}, err
-		}
-	}
 	held, err := e.awaitOwnApproval(ctx, h, req)
 	if held == nil && err == nil {
 		held, err = e.recoverPredecessor(ctx, h)

@@ -39,11 +39,6 @@ func (e *Engine) sweepInboxNotice(ctx context.Context, runID string) error {
 	}
 	x := n.Execution
 	ending, err := e.Ending(ctx, x.Name())
-	if err == nil && ending != nil && ending.Error == errorRunFailed && x.Subject != "" {
-		// An upgrade replaces the trigger before the planner, and the planner of release 0.5.0 admits only the name without a subject.
-		x.Subject = ""
-		ending, err = e.Ending(ctx, x.Name())
-	}
 	if err != nil {
 		return err
 	}

@@ -62,11 +62,6 @@ func (e *Engine) reportWait(ctx context.Context, h *runlog.Header, req request.R
 		ev.Audit = cmp.Or(ev.Audit, req.Audit)
 	}
 	list = append(list, ev)
-	if req.OldClient && why.For != runlog.ForLock { // it shows warnings, and skips the events that it does not know
-		ev.Type = runlog.Warned
-		ev.ID += "w"
-		list = append(list, ev)
-	}
 	e.events().Write(ctx, list...)
 	h.Waiting = &why
 	return true

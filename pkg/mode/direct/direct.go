@@ -231,7 +231,6 @@ func (p *Plane) engine(account, prefix string, clk clock.Clock, logger *slog.Log
 // Lambda.
 func (p *Plane) inProcess(engine *run.Engine) *inprocess.Plane {
 	records := &executions{objects: p.writeBehind}
-	engine.Alias = func(ctx context.Context, name, runID string) error { return records.alias(ctx, p.Alias(name, runID)) }
 	return &inprocess.Plane{
 		Engine: engine, Holder: p.heartbeat, Fresh: p.heartbeat.Fresh, Announce: p.heartbeat.Begin, Glances: true, Clock: engine.Clock, Logger: engine.Logger, Poll: followEvery,
 		Executions: heartbeatExecutions{executions: records, heartbeat: p.heartbeat}, Transient: p.holdTransient,

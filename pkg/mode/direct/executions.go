@@ -80,20 +80,6 @@ func (s *executions) create(ctx context.Context, e asl.Execution) (asl.Execution
 	return e, true, nil
 }
 
-// alias stores a placeholder for a state machine execution, under the name that Slipway 0.2.0 and earlier look for. If they found nothing
-// there, they would treat the deploy as interrupted. Unlike a real execution, the placeholder has no second S3 object that marks it as
-// running, so it never needs to be finished.
-func (s *executions) alias(ctx context.Context, e asl.Execution) error {
-	body, err := inprocess.EncodeExecution(e, "")
-	if err == nil {
-		_, err = s.objects.Put(ctx, executionKey(e.ARN), body, objectstore.Condition{IfNoneMatch: true})
-	}
-	if err != nil && !errors.Is(err, objectstore.ErrPrecondition) {
-		return fmt.Errorf("storing execution %s: %w", e.ARN, err)
-	}
-	return nil
-}
-
 func (s *executions) cacheWritten(e asl.Execution, etag string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -118,12 +118,3 @@ func suspension(function string) error {
 		Next: "Run the command again. It recovers the interrupted run and continues.",
 	}}
 }
-
-// Alias returns a placeholder for a state machine execution, with the given name. The placeholder executes nothing, but counts as running
-// for as long as this process lives. See run.Engine.Alias.
-func (p *Plane) Alias(name, runID string) asl.Execution {
-	return asl.Execution{
-		ARN: runExecutions + name, Machine: runMachine, Name: name, Status: asl.StatusRunning, Input: []byte(`{"runId":"` + runID + `"}`),
-		StartedAt: p.Clock.Now().UTC(), Holder: p.Holder.Name(),
-	}
-}

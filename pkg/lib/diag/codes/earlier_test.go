@@ -4,11 +4,8 @@ import (
 	"encoding/json"
 	"testing"
 
-	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
-	"github.com/slipway-cdk/slipway/pkg/state/restore"
-	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // The documents have the words of release 0.5.0, and must not change.
@@ -54,22 +51,6 @@ func TestTheMessageOfAnEarlierOperationOrEventGetsItsCode(t *testing.T) {
 	} {
 		if got := codes.OfMessage("", message); got != want {
 			t.Errorf("%q has the code %q, want %q", message, got, want)
-		}
-	}
-}
-
-// An earlier release reads what this one stores, and knows no codes.
-func TestOurMessagesKeepTheWordsThatEarlierReleasesTest(t *testing.T) {
-	for want, d := range map[string]diag.Diagnostic{
-		codes.Cancelled:           {Summary: runlog.SummaryCancelled},
-		codes.NotBegun:            {Summary: runlog.SummaryNotBegun},
-		codes.UnexpectedState:     {Summary: request.SummaryUnexpectedState},
-		codes.AssetOmitted:        {Summary: request.SummaryOmitted},
-		codes.RevertDiffers:       {Summary: restore.SummaryDiffers},
-		codes.OutsideValueChanged: {Detail: restore.HasChanged},
-	} {
-		if got := codes.Of(d); got != want {
-			t.Errorf("an earlier release takes %q for %q, want %q", d, got, want)
 		}
 	}
 }
