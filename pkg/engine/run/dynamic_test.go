@@ -95,12 +95,7 @@ func TestADynamicReferenceThatCannotBeResolvedFailsItsResource(t *testing.T) {
 
 // cleaning is a cloud that keeps something for every token, until it is told to remove it.
 type cleaning struct {
-	*cloud
 	cleaned map[string]string // logical id by token
-}
-
-func (c cleaning) For(_ string, recorded provider.Route, _ []string) (provider.Provider, provider.Route, error) {
-	return c, recorded, nil
 }
 
 func (c cleaning) Clean(_ context.Context, req provider.Request) error {
@@ -110,8 +105,8 @@ func (c cleaning) Clean(_ context.Context, req provider.Request) error {
 
 func TestTheIdempotencyDataOfAProviderIsRemovedAfterTheResult(t *testing.T) {
 	w := newWorld(t)
-	c := cleaning{w.cloud, map[string]string{}}
-	w.engine.Providers = c
+	c := cleaning{map[string]string{}}
+	w.engine.CustomCleaner = c
 	var logged strings.Builder
 	w.engine.Logger = slog.New(slog.NewTextHandler(&logged, nil))
 	kept := func(h runlog.Header, want ...string) {
@@ -125,14 +120,18 @@ func TestTheIdempotencyDataOfAProviderIsRemovedAfterTheResult(t *testing.T) {
 		clear(c.cleaned)
 	}
 	w.cloud.script("create A", script{fails: fails(provider.KindInvalid), remnant: true})
-	kept(w.deploy(one("A", association("one")), noRollback), "", "-remnant")
+	kept(w.deploy(one("A", handled(firstHandler, "1")), noRollback), "", "-remnant")
 	w.cloud.script("create A", script{takes: 1})
-	kept(w.deploy(one("A", association("one"))), "")
-	kept(w.deploy(one("A", association("two"))), "", "-old")
+	kept(w.deploy(one("A", handled(firstHandler, "1"))), "")
+	kept(w.destroy(), "")
+
+	// Other types have no such data. This one is deleted before its replacement is created.
+	kept(w.deploy(one("A", association("one"))))
+	kept(w.deploy(one("A", handled(firstHandler, "2"))), "", "-old")
 	w.cloud.script("delete A", script{fails: fails(provider.KindInvalid)})
 	kept(w.destroy(), "")
-	if n := strings.Count(logged.String(), "could not be removed"); n != 6 {
-		t.Errorf("%d lines of the log tell of it, want 6:\n%s", n, logged.String())
+	if n := strings.Count(logged.String(), "could not be removed"); n != 7 {
+		t.Errorf("%d lines of the log tell of it, want 7:\n%s", n, logged.String())
 	}
 }
 

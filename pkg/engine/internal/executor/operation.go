@@ -196,8 +196,8 @@ func mayHaveHadEffect(last runlog.Op, attempt int) bool {
 	return last.Version != 0 && !(last.Status == runlog.OpFailed && last.NoEffect && last.Attempt < attempt)
 }
 
-// clean lets the provider of custom resources remove the data that it kept to make an attempt idempotent, once the result is recorded. Nothing uses that data
-// afterwards, so an error is only logged. The user gets a warning if the data has secrets.
+// clean lets the provider of custom resources remove the data that it kept to make an attempt idempotent, once the result is recorded.
+// Nothing uses that data afterwards, so an error is only logged. The user gets a warning if the data has secrets.
 func (e Executor) clean(ctx context.Context, runID string, input runstore.OperationInput, op runlog.Op) {
 	if e.CustomCleaner == nil || !provider.IsCustom(op.Type) {
 		return
