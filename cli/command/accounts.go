@@ -82,8 +82,7 @@ var stateAccountImplied = []string{"drift", "rollback", "scrub", "events prune",
 // scopeOf returns the account and region that a command's flags select.
 func scopeOf(cmd *cobra.Command, g *globalFlags) locate.Scope {
 	s := locate.Scope{Account: g.Account, Region: explicitRegion(cmd, g), StateAccount: g.StateAccount}
-	// A control plane of release 0.2.0 rejects requests that carry --state-account. So --account serves as the default for --state-account
-	// only with --local or --direct, which use no control plane.
+	// A control plane admits --state-account only if the caller's rule allows that option. So --account implies it only in the other modes.
 	implied := slices.Contains(stateAccountImplied, commandName(cmd)) && (g.Local || g.Direct)
 	if implied && cmd.Flags().Changed("account") {
 		s.StateAccount = cmp.Or(s.StateAccount, g.Account)

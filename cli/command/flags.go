@@ -58,6 +58,8 @@ type globalFlags struct {
 	readOnly bool
 	// withoutMode is true for a command that always calls AWS with the user's own credentials.
 	withoutMode bool
+	// cancels is true for `slipway cancel`, which works with a control plane of any protocol.
+	cancels bool
 	// login caches the command's credentials. It may be nil.
 	login *login
 	// assembly is the command's lock on its cloud assembly, which a detached run inherits. It may be nil.

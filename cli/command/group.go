@@ -65,13 +65,10 @@ func groupSetting() (string, error) {
 	return name, nil
 }
 
-// stackViews returns the source of facts about deployed stacks. It returns nil for a control plane of release 0.2.0, which has none.
+// stackViews returns the source of facts about deployed stacks.
 func (b *backend) stackViews() stackview.Source {
-	switch can := b.plane.Capabilities(); {
-	case can.Queries != nil:
-		return can.Queries.View
-	case can.Reports != nil:
-		return nil
+	if queries := b.plane.Capabilities().Queries; queries != nil {
+		return queries.View
 	}
 	states := b.plane.States()
 	return stackview.Reader{States: states, Log: b.plane.Log(), Objects: states.Objects}.Read
@@ -85,11 +82,7 @@ func (b *backend) readGroups(ctx context.Context, name string) ([]stackgroup.Gro
 
 // queryGroups is like readGroups, but its response also says whether the admission policy has hidden a group.
 func (b *backend) queryGroups(ctx context.Context, name string) (stackview.Response, error) {
-	read := b.stackViews()
-	if read == nil {
-		return stackview.Response{}, refusal("control_plane_outdated", "this control plane does not support groups and previews", "Upgrade it with `slipway bootstrap`.")
-	}
-	return read(ctx, stackview.Query{Subject: stackview.Groups, Group: name})
+	return b.stackViews()(ctx, stackview.Query{Subject: stackview.Groups, Group: name})
 }
 
 // reportExpiry prints a preview's expiry time and adds it to the CI reports. It does nothing if the group is not a preview.

@@ -117,6 +117,7 @@ func (inv *invocation) prepare(cmd *cobra.Command, args []string) error {
 	if err := global.cdk.applyNetwork(inv.streams); err != nil {
 		return err
 	}
+	global.cancels = cmd.Name() == "cancel"
 	global.withoutMode = commandName(cmd) == "migrate" && cmd.Flag("check").Value.String() == "true"
 	if err := global.check(inv.getenv); err != nil {
 		return err

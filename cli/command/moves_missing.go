@@ -46,8 +46,7 @@ func (b *backend) refuseMissingMoves(ctx context.Context, asm *assembly.Assembly
 	}
 
 	entries, err := moves.Parse(body)
-	read := b.stackViews()
-	if err != nil || read == nil {
+	if err != nil {
 		return err
 	}
 	inAssembly, err := appmoves.Entries(asm)
@@ -60,7 +59,7 @@ func (b *backend) refuseMissingMoves(ctx context.Context, asm *assembly.Assembly
 		search = search.Without(appmoves.NewPendingSearch(inAssembly, asm, stacks, home))
 	}
 	stateful := func(l moves.Link) bool { return planrisk.IsStateful(l.To.Type) }
-	l, err := search.First(ctx, read.Resources, stateful)
+	l, err := search.First(ctx, b.stackViews().Resources, stateful)
 	if l == nil {
 		return nil
 	}

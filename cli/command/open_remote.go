@@ -10,6 +10,7 @@ import (
 	"os"
 	"slices"
 
+	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/spf13/cobra"
 
 	"github.com/slipway-cdk/slipway/pkg/accounts/descriptor"
@@ -36,8 +37,10 @@ func openRemote(ctx context.Context, g globalFlags) (Plane, error) {
 	if err := reachable(ctx, cfg); err != nil {
 		return nil, err
 	}
-	p, err := remote.Open(ctx, cfg, g.Plane)
+	p, err := findPlane(ctx, cfg, g)
 	switch {
+	case codes.InError(err, codes.ControlPlaneOutdated):
+		return nil, err
 	case errors.Is(err, descriptor.ErrNoPlane):
 		absent := noControlPlane(errPlaneAbsent, "there is no control plane "+g.Plane+" in this account in "+cfg.Region+" (--plane-region names another region)")
 		if served, _ := executionrole.ServedBy(ctx, cfg, g.Plane); served != nil { // The usual advice stays if the role can't be read.
@@ -55,6 +58,14 @@ func openRemote(ctx context.Context, g globalFlags) (Plane, error) {
 	p.Region = stackRegion
 	p.Images = &image.Builder{Command: os.Getenv(imageBuilder)}
 	return p, nil
+}
+
+// findPlane connects to the control plane in the account and region of cfg. Only `slipway cancel` accepts an outdated one.
+func findPlane(ctx context.Context, cfg aws.Config, g globalFlags) (*remote.Plane, error) {
+	if g.cancels {
+		return remote.OpenToCancel(ctx, cfg, g.Plane)
+	}
+	return remote.Open(ctx, cfg, g.Plane)
 }
 
 // prepareInstallation applies --plane-region and --account for commands that set up or inspect the caller's own account.

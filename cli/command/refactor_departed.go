@@ -100,7 +100,7 @@ func groupMembers(ctx context.Context, b *backend, own []runlog.StackRef, unusab
 	if err != nil {
 		return nil, err
 	}
-	all, _ := b.readGroups(ctx, "") // An older control plane has none. Without them, the user has to name the stacks.
+	all, _ := b.readGroups(ctx, "") // If the groups can't be read, the user has to name the stacks.
 	groups := slices.DeleteFunc(slices.Clone(all), func(g stackgroup.Group) bool {
 		return !slices.ContainsFunc(g.Stacks, func(e stackgroup.Entry) bool { return slices.Contains(own, e.StackRef) })
 	})

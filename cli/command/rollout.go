@@ -11,7 +11,6 @@ import (
 
 	"github.com/slipway-cdk/slipway/cli/views"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
-	"github.com/slipway-cdk/slipway/pkg/mode/plane"
 	"github.com/slipway-cdk/slipway/pkg/rollout/eventlog"
 	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
 )
@@ -35,23 +34,6 @@ control plane, that is the newest rollout of your role or of the stacks that you
 		newRolloutDecide(inv, spec.Approve, "Approve a rollout that is waiting for approval"),
 		newRolloutDecide(inv, spec.Reject, "Reject a rollout that is waiting for approval"))
 	return cmd
-}
-
-// requireRollouts returns an error if the command's backend, such as an older control plane, does not support rollouts.
-func requireRollouts(p Plane) error {
-	if p.Capabilities().Rollouts != nil {
-		return nil
-	}
-	return refusal("control_plane_outdated", "this control plane has no rollouts", "`slipway bootstrap` upgrades it.")
-}
-
-// rolloutQueriesOf returns the Go interface through which a command queries rollouts and the versions that they have deployed. It returns
-// an error if the control plane is too old to support those queries.
-func rolloutQueriesOf(p Plane) (plane.RolloutQueries, error) {
-	if q := p.Capabilities().RolloutQueries; q != nil {
-		return q, nil
-	}
-	return nil, refusal("control_plane_outdated", "this control plane does not remember the versions of rollouts", "`slipway bootstrap` upgrades it.")
 }
 
 // rolloutClient reads and follows the rollouts of a Plane.
@@ -78,9 +60,6 @@ func takesRollout(cmd *cobra.Command) *cobra.Command {
 
 // load reads the rollout that word, a command-line argument, identifies.
 func (rc rolloutClient) load(ctx context.Context, word string) (*views.RolloutDocument, error) {
-	if err := requireRollouts(rc.plane); err != nil {
-		return nil, err
-	}
 	id, err := findRollout(ctx, rc.plane, word)
 	if err != nil {
 		return nil, err
@@ -110,7 +89,7 @@ func findRollout(ctx context.Context, p Plane, word string) (string, error) {
 // the caller's role has started, or that has one of the caller's stacks.
 func latestRollout(ctx context.Context, p Plane, ids []string) (string, error) {
 	c := p.Capabilities()
-	if c.LatestRollout == nil {
+	if c.Queries == nil {
 		return ids[0], nil
 	}
 
@@ -119,9 +98,9 @@ func latestRollout(ctx context.Context, p Plane, ids []string) (string, error) {
 		return own, err
 	}
 
-	covered, err := c.LatestRollout(ctx)
+	covered, err := c.Queries.LatestRollout(ctx)
 	if err != nil {
-		// The control plane is too old for the query, or the caller has no rule, as an auditor. Reading a rollout needs neither.
+		// The caller may have no rule, as an auditor. Reading a rollout needs none.
 		return cmp.Or(own, ids[0]), ctx.Err()
 	}
 
@@ -160,11 +139,10 @@ func noteRunWait(ctx context.Context, p Plane, r *views.RolloutDocument) (err er
 
 // readPlans adds to r the plans that are awaiting approval.
 func readPlans(ctx context.Context, p Plane, r *views.RolloutDocument) error {
-	queries := p.Capabilities().RolloutQueries
-	if r.Approval == nil || queries == nil {
+	if r.Approval == nil {
 		return nil
 	}
-	request, err := queries.Plans(ctx, r.ID)
+	request, err := p.Capabilities().RolloutQueries.Plans(ctx, r.ID)
 	if err == nil && request.Reply == r.Approval.Reply {
 		r.Plans = request.Plans
 		r.Reverted = request.Reverted

@@ -140,9 +140,6 @@ func beginWithoutApp(ctx context.Context, b *backend, f *rolloutRunFlags, o *spe
 	if err != nil {
 		return err
 	}
-	if _, err := rolloutQueriesOf(b.plane); err != nil {
-		return err
-	}
 	if err := b.awaitSetupChecks(ctx); err != nil {
 		return err
 	}

@@ -21,6 +21,15 @@ type rolloutsOfTeams struct {
 func (p rolloutsOfTeams) Log() runlog.Store                { return p.log }
 func (p rolloutsOfTeams) Capabilities() plane.Capabilities { return p.capabilities }
 
+// fixedLatest responds to the query for the latest rollout.
+type fixedLatest struct {
+	plane.Queries
+	id  string
+	err error
+}
+
+func (f fixedLatest) LatestRollout(context.Context) (string, error) { return f.id, f.err }
+
 func TestLatestIsARolloutOfTheCallersRoleOrStacks(t *testing.T) {
 	log := &memory.RunLog{}
 	for id, by := range map[string]string{"1": "ann@home as AROAWEB:ann", "2": "job as AROACI:job", "3": "x as AROAWEB:ann as AROASHOP:bob"} {
@@ -29,7 +38,7 @@ func TestLatestIsARolloutOfTheCallersRoleOrStacks(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	refused := errors.New("its query is not known")
+	refused := errors.New("no rule is for you")
 
 	for name, c := range map[string]struct {
 		principal, covered string
@@ -42,11 +51,11 @@ func TestLatestIsARolloutOfTheCallersRoleOrStacks(t *testing.T) {
 		"the role's own has no stacks":             {principal: "AROAWEB:ann", want: "1"},
 		"an approver has started none":             {principal: "AROAOPS:boss", covered: "2", want: "2"},
 		"the caller's apps have none":              {principal: "AROANEW:ann"},
-		"an older control plane goes by the role":  {principal: "AROAWEB:ann", err: refused, want: "1"},
+		"a refused query leaves the role's own":    {principal: "AROAWEB:ann", err: refused, want: "1"},
 		"a caller without a rule reads the newest": {principal: "AROAAUDIT:ann", err: refused, want: "3"},
 	} {
 		p := rolloutsOfTeams{log: log, capabilities: plane.Capabilities{
-			Principal: c.principal, LatestRollout: func(context.Context) (string, error) { return c.covered, c.err },
+			Principal: c.principal, Queries: fixedLatest{id: c.covered, err: c.err},
 		}}
 
 		got, err := findRollout(t.Context(), p, "latest")

@@ -74,8 +74,8 @@ func (rc rolloutClient) printBoard(ctx context.Context, list []eventlog.Listed) 
 	c := rc.plane.Capabilities()
 	var shown board.Board
 	var err error
-	if c.RolloutBoard != nil && len(list) > 0 {
-		shown, err = c.RolloutBoard(ctx)
+	if len(list) > 0 {
+		shown, err = c.RolloutQueries.Board(ctx)
 	}
 
 	rc.streams.RolloutBoard(list, shown, cmp.Or(c.Clock, rc.clock).Now())
@@ -90,11 +90,7 @@ func (rc rolloutClient) printBoard(ctx context.Context, list []eventlog.Listed) 
 }
 
 func (rc rolloutClient) listVersions(ctx context.Context) error {
-	queries, err := rolloutQueriesOf(rc.plane)
-	if err != nil {
-		return err
-	}
-	deployed, err := queries.Versions(ctx)
+	deployed, err := rc.plane.Capabilities().RolloutQueries.Versions(ctx)
 	if err != nil {
 		return err
 	}
@@ -164,11 +160,10 @@ func runRolloutShow(ctx context.Context, inv *invocation, args []string) (err er
 // noteFreeze replaces the advice to approve a rollout's run if a freeze would refuse that approval. Showing a rollout needs no admission
 // rule, so the advice stays if the board can't be read.
 func (rc rolloutClient) noteFreeze(ctx context.Context, r *views.RolloutDocument) {
-	read := rc.plane.Capabilities().RolloutBoard
-	if rc.json || read == nil || r.RunWait == nil || r.RunWait.For != runlog.ForApproval {
+	if rc.json || r.RunWait == nil || r.RunWait.For != runlog.ForApproval {
 		return
 	}
-	if b, err := read(ctx); err == nil && b.HoldsBack(r.ID) {
+	if b, err := rc.plane.Capabilities().RolloutQueries.Board(ctx); err == nil && b.HoldsBack(r.ID) {
 		r.RunWait.Reason = "it can be approved only after the freeze that `slipway rollout list` shows"
 	}
 }

@@ -14,17 +14,24 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
+// fixedBoard responds to the query for the board.
+type fixedBoard struct {
+	plane.RolloutQueries
+	board board.Board
+	err   error
+}
+
+func (f fixedBoard) Board(context.Context) (board.Board, error) { return f.board, f.err }
+
 // clientWithBoard returns a client whose board has the given activity, or fails with err. The client prints to out.
 func clientWithBoard(out *strings.Builder, a board.Activity, err error) rolloutClient {
-	read := func(context.Context) (b board.Board, _ error) {
-		if err == nil {
-			app := board.App{Cells: []board.Cell{{Activity: []board.Activity{a}}}}
-			b.Tables = []board.Table{{Environments: []string{"production"}, Apps: []board.App{app}}}
-		}
-		return b, err
+	queries := fixedBoard{err: err}
+	if err == nil {
+		app := board.App{Cells: []board.Cell{{Activity: []board.Activity{a}}}}
+		queries.board.Tables = []board.Table{{Environments: []string{"production"}, Apps: []board.App{app}}}
 	}
 	to := views.Stream{Writer: out}
-	return rolloutClient{plane: rolloutsOfTeams{capabilities: plane.Capabilities{RolloutBoard: read}}, streams: &views.Streams{Out: to, Err: to}, clock: clock.Real{}}
+	return rolloutClient{plane: rolloutsOfTeams{capabilities: plane.Capabilities{RolloutQueries: queries}}, streams: &views.Streams{Out: to, Err: to}, clock: clock.Real{}}
 }
 
 func TestACallerWithoutARuleGetsTheListOfRolloutsWithoutTheBoard(t *testing.T) {

@@ -118,9 +118,6 @@ func (f *rolloutRunFlags) check(getenv func(string) string) (string, error) {
 }
 
 func startRollout(ctx context.Context, b *backend, f *rolloutRunFlags, o *spec.Order, token string) error {
-	if err := requireRollouts(b.plane); err != nil {
-		return err
-	}
 	asm, secrets, err := addApp(ctx, b, &f.flow, o)
 	if err != nil {
 		return err

@@ -18,7 +18,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
-	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/lib/parallel"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -137,14 +136,8 @@ func searchAll(ctx context.Context, b *backend, filters []audit.Filter, limit in
 }
 
 func searchAudit(ctx context.Context, b *backend, filter audit.Filter) ([]runlog.Header, error) {
-	switch can := b.plane.Capabilities(); {
-	case can.Queries != nil:
-		return can.Queries.Audit(ctx, filter)
-	case can.Reports != nil:
-		return nil, diag.Diagnostics{{
-			Severity: diag.Error, Code: "control_plane_outdated", Summary: "this control plane keeps no audit trail",
-			Next: "`slipway bootstrap` upgrades it.",
-		}}
+	if queries := b.plane.Capabilities().Queries; queries != nil {
+		return queries.Audit(ctx, filter)
 	}
 	return audit.Search(ctx, b.plane.States().Objects, filter, b.clock.Now())
 }
@@ -152,7 +145,7 @@ func searchAudit(ctx context.Context, b *backend, filter audit.Filter) ([]runlog
 // expiredRun returns the audit record of a run that has expired from the run log. If there is no audit record either, it returns the
 // notFound error.
 func expiredRun(ctx context.Context, b *backend, word string, notFound error) (runlog.Header, error) {
-	if can := b.plane.Capabilities(); !run.ValidRunID(word) || can.Reports != nil && can.Queries == nil {
+	if !run.ValidRunID(word) {
 		return runlog.Header{}, notFound
 	}
 	found, err := searchAudit(ctx, b, audit.Filter{RunID: word, Limit: 1})

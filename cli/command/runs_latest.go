@@ -50,9 +50,6 @@ func awaitingApproval(ctx context.Context, inv *invocation) (ids []string, err e
 			ids = append(ids, h.Root)
 		}
 	}
-	if b.plane.Capabilities().Rollouts == nil {
-		return ids, nil
-	}
 	rollouts, err := b.rollouts().newestRollouts(ctx, maxRolloutsSearched)
 	if err != nil {
 		return nil, fmt.Errorf("listing the rollouts: %w", err)

@@ -80,7 +80,7 @@ func reviewRun(ctx context.Context, b *backend, h runlog.Header, f taskFlags, de
 	if queries == nil {
 		return diag.Diagnostics{{
 			Severity: diag.Error, Code: "not_awaiting_approval", Summary: "run " + h.RunID + " is not waiting for approval",
-			Detail: "only a control plane newer than 0.2.0 demands approvals",
+			Detail: "only a control plane demands approvals",
 			Next:   "To approve a step of a rollout, give the rollout's ID. `slipway rollout list` shows it.",
 		}}
 	}

@@ -64,8 +64,8 @@ func runStateList(ctx context.Context, inv *invocation) (err error) {
 }
 
 func listStacks(ctx context.Context, b *backend) (list stacklist.List, err error) {
-	if query := b.plane.Capabilities().ListStacks; query != nil {
-		list, err = query(ctx)
+	if queries := b.plane.Capabilities().Queries; queries != nil {
+		list, err = queries.Stacks(ctx)
 		list.Stacks = slices.DeleteFunc(list.Stacks, func(e stacklist.Entry) bool { return cmp.Or(b.selector.Scope.Account, e.Account) != e.Account })
 		return list, err
 	}

@@ -34,7 +34,7 @@ type runApproval struct {
 	Stale diag.Diagnostics `json:"stale,omitempty"`
 }
 
-var errNoApprovals = clientError{http.StatusNotFound, "Only a control plane newer than release 0.2.0 demands approvals."}
+var errNoApprovals = clientError{http.StatusNotFound, "Only a control plane demands approvals."}
 
 // approval returns the plan of a run that is waiting for approval. Each call starts a Step Functions execution, so the page doesn't poll
 // this endpoint.

@@ -190,7 +190,7 @@ func (s *Server) about(ctx context.Context, _ *http.Request) (any, error) {
 	account, region, err := s.plane.Identity(ctx)
 	return map[string]any{
 		"place": s.options.Place, "account": account, "region": region, "actions": s.options.AllowActions,
-		"every": s.pollInterval().Milliseconds(), "hasRules": s.can.Queries != nil, "rolloutQueries": s.can.RolloutQueries != nil, "flags": s.options.Reader.Flags,
+		"every": s.pollInterval().Milliseconds(), "hasRules": s.can.Queries != nil, "flags": s.options.Reader.Flags,
 	}, err
 }
 

@@ -210,7 +210,7 @@ func (s *Server) step(ctx context.Context, h *home) (more bool, err error) {
 	var ids []string
 	var checks []runlog.Header
 	histories := h.byStack(nil)
-	for _, e := range h.entries(s) {
+	for _, e := range h.listing.Stacks {
 		runs := cmp.Or(histories[e.StackRef], &history{})
 		for _, id := range []string{e.LastRun, cmp.Or(h.lastDeploy(runs), &runlog.Header{}).Root} {
 			if _, known := h.headers[id]; !known && !h.absent[id] && id != "" && plainID.MatchString(id) {
@@ -262,27 +262,12 @@ func (s *Server) checkStates(ctx context.Context, h *home, histories map[runlog.
 	return nil
 }
 
-// entries returns the listed stacks. A control plane of release 0.2.0 can't list stacks, so in that case entries returns the stacks that
-// appear in runs.
-func (h *home) entries(s *Server) []stackview.Entry {
-	if s.listsStacks() {
-		return h.listing.Stacks
-	}
-	var list []stackview.Entry
-	for ref, runs := range h.byStack(nil) {
-		if last := h.lastDeploy(runs); last != nil && h.statusAfter(*last) != "destroyed" {
-			list = append(list, stackview.Entry{StackRef: ref, ETag: unknownETag})
-		}
-	}
-	return list
-}
-
 // summarize returns the stacks that the caller may see, and the runs that need attention.
 func (s *Server) summarize(h *home) (rows []row, attention []heading) {
 	now := s.time()
 	histories := h.byStack(nil)
 	shown := map[runlog.StackRef]row{}
-	for _, e := range h.entries(s) {
+	for _, e := range h.listing.Stacks {
 		if check := h.checks[e.StackRef]; check.ETag == e.ETag {
 			e.Problem = cmp.Or(e.Problem, check.Problem)
 		}

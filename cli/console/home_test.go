@@ -128,17 +128,6 @@ func TestALastDeployIsFoundBehindAnyNumberOfOtherRuns(t *testing.T) {
 	}
 }
 
-func TestAControlPlaneOfRelease020HasItsStacksListedFromItsRuns(t *testing.T) {
-	w := newWorld(t, false)
-	c := w.withControlPlane()
-	w.server.can.Queries = nil
-	for _, stack := range []string{"Kept", "Gone"} {
-		w.run(runlog.CommandDeploy, stack, c.now.AddDate(0, -1, 0), runlog.ResultSucceeded)
-	}
-	w.run(runlog.CommandDestroy, "Gone", c.now.Add(-time.Hour), runlog.ResultSucceeded)
-	if got, want := w.overview(), errOldPlane.why+", Kept deployed c0ffee1"; got != want {
-		t.Errorf("the list has %s, want %s", got, want)
-	}
-	w.expect(http.StatusOK, "GET /api/stack?account=111122223333&region=eu-west-1&name=Kept", "")
-	w.expect(http.StatusNotFound, "GET /api/stack?account=111122223333&region=eu-west-1&name=a/b", "")
+func TestAStackNameWithASlashIsNotFound(t *testing.T) {
+	newWorld(t, false).expect(http.StatusNotFound, "GET /api/stack?account=111122223333&region=eu-west-1&name=a/b", "")
 }

@@ -82,9 +82,6 @@ type permission struct {
 // plans returns the plans for a rollout's pending approval. On a control plane, each call starts a Step Functions execution, so the page
 // doesn't poll this endpoint.
 func (s *Server) plans(ctx context.Context, r *http.Request) (any, error) {
-	if s.can.RolloutQueries == nil {
-		return nil, errNoQueries
-	}
 	request, err := s.can.RolloutQueries.Plans(ctx, r.PathValue("id"))
 	if err != nil {
 		return nil, fmt.Errorf("reading the plans of rollout %s: %w", r.PathValue("id"), err)

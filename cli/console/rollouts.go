@@ -70,8 +70,6 @@ func (s *Server) rollout(ctx context.Context, r *http.Request) (any, error) {
 	return w, err
 }
 
-var errNoQueries = clientError{http.StatusNotFound, "This control plane has no plans or versions of rollouts. `slipway bootstrap` upgrades it."}
-
 // timedBoard is the board with the time at which it was read, in Unix milliseconds.
 type timedBoard struct {
 	board.Board
@@ -81,11 +79,7 @@ type timedBoard struct {
 // board returns where each app is on its way to production. On a control plane, each call starts a Step Functions execution, so the page
 // doesn't poll this endpoint.
 func (s *Server) board(ctx context.Context, _ *http.Request) (any, error) {
-	if s.can.RolloutBoard == nil {
-		return nil, errNoQueries
-	}
-
-	b, err := s.can.RolloutBoard(ctx)
+	b, err := s.can.RolloutQueries.Board(ctx)
 	if err != nil {
 		return nil, fmt.Errorf("reading the board: %w", err)
 	}
@@ -114,9 +108,6 @@ func (s *Server) cancelRollout(ctx context.Context, r *http.Request) (any, error
 // signalRollout sends an approval, a rejection or a cancellation to a rollout. It also ensures that the rollout keeps running after the
 // console exits.
 func (s *Server) signalRollout(ctx context.Context, r *http.Request, send func(to plane.Rollouts, id string) error) (any, error) {
-	if s.can.Rollouts == nil {
-		return nil, clientError{http.StatusNotFound, "this control plane has no rollouts"}
-	}
 	if err := send(s.can.Rollouts, r.PathValue("id")); err != nil {
 		return nil, err
 	}

@@ -122,12 +122,10 @@ func TestPlansPutTheRiskiestChangesFirst(t *testing.T) {
 	}
 }
 
-func TestQueriesThatAreMissingOrFailing(t *testing.T) {
+func TestAFailingQueryIsReported(t *testing.T) {
 	for _, path := range []string{"/api/rollouts/1/plans", "/api/board"} {
 		w, q := newWorld(t, false), &queries{}
-		w.expect(http.StatusNotFound, "GET "+path, "")
 		w.server.can.RolloutQueries = q
-		w.server.can.RolloutBoard = q.Board
 		q.err = errors.New("throttled")
 		if got := w.send("GET "+path, ""); got.Code != http.StatusBadGateway || !strings.Contains(got.Body.String(), "throttled") {
 			t.Errorf("GET %s: %d %s, want the plane's error", path, got.Code, got.Body)
@@ -147,9 +145,9 @@ func TestARequestWithoutPlansHasAnEmptyList(t *testing.T) {
 
 func TestTheBoardHasTheTimeOfThePlanesClock(t *testing.T) {
 	now := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
-	q := &queries{board: board.Board{Tables: []board.Table{{Environments: []string{"eu"}}}, Partial: true}}
+	q := &queries{board: board.Board{Tables: []board.Table{{Environments: []string{"eu"}}}}}
 	w := newWorld(t, false)
-	w.server.can.RolloutBoard = q.Board
+	w.server.can.RolloutQueries = q
 	w.server.can.Clock = clock.NewFake(now)
 
 	want := timedBoard{Board: q.board, Now: now.UnixMilli()}
@@ -161,7 +159,6 @@ func TestTheBoardHasTheTimeOfThePlanesClock(t *testing.T) {
 func TestPollsReportAnExpiredRequestAndSendNoQuery(t *testing.T) {
 	w, q, now := newWorld(t, false), &queries{}, clock.NewFake(time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC))
 	w.server.can.RolloutQueries, w.server.can.Clock = q, now
-	w.server.can.RolloutBoard = q.Board
 	err := eventlog.Log{Store: &w.log}.Append(t.Context(), "1",
 		eventlog.Event{Number: 1, Type: eventlog.Started, Time: now.Now()},
 		eventlog.Event{Number: 2, Type: rollout.ApprovalRequested, Time: now.Now(), Until: now.Now().Add(time.Hour)})

@@ -2,7 +2,6 @@ package console
 
 import (
 	"context"
-	"net/http"
 	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/report/stackview"
@@ -19,19 +18,11 @@ const (
 	unknownETag = "unknown"
 )
 
-var errOldPlane = clientError{http.StatusNotFound, "This control plane is of release 0.2.0, so the console knows its stacks only from their runs. `slipway bootstrap` upgrades it."}
-
-// listsStacks reports whether the backend can list stacks. A control plane that runs release 0.2.0 can't.
-func (s *Server) listsStacks() bool { return s.can.Queries != nil || s.can.Reports == nil }
-
 // view returns the information about stacks that q asks for. If there is a control plane, view forwards the query to it, and the control
 // plane decides what the user may see. With --local or --direct, the console reads the state bucket itself.
 func (s *Server) view(ctx context.Context, q stackview.Query) (stackview.Response, error) {
-	switch {
-	case s.can.Queries != nil:
+	if s.can.Queries != nil {
 		return s.can.Queries.View(ctx, q)
-	case !s.listsStacks():
-		return stackview.Response{}, errOldPlane
 	}
 	states := s.plane.States()
 	return stackview.Reader{States: states, Log: s.plane.Log(), Objects: states.Objects, Plans: s.plane.PlanViews, Accounts: &s.accounts}.Read(ctx, q)

@@ -45,9 +45,6 @@ func (s *Streams) RolloutBoard(list []eventlog.Listed, b board.Board, now time.T
 		}
 	}
 	s.rolloutWaits(list, b)
-	if b.Partial && len(b.Tables) > 0 {
-		s.Notice("This control plane does not report freezes, or rollouts that have not deployed anything. `slipway bootstrap` upgrades it.")
-	}
 }
 
 // boardTable prints one column for each environment. If the columns don't fit, it prints each app's environments below each other.
@@ -213,7 +210,7 @@ func (s *Streams) rolloutWaits(list []eventlog.Listed, b board.Board) {
 			if slices.ContainsFunc(shown, func(a board.Activity) bool { return a.State == board.NeedsApproval && a.Next != "" }) {
 				continue
 			}
-			if b.Partial || len(shown) == 0 || b.HoldsBack(r.ID) {
+			if len(shown) == 0 || b.HoldsBack(r.ID) {
 				wait.Reason = "the admission policy demands an approval"
 			}
 		}

@@ -90,8 +90,6 @@ OrdersData, OrdersService
 func TestTheListAdvisesAnApprovalOnlyIfNoFreezeWouldRefuseIt(t *testing.T) {
 	wait := &eventlog.RunWait{RunID: "r1", For: runlog.ForApproval, Reason: "an approver can run `slipway runs approve r1`"}
 	list := []eventlog.Listed{{Summary: eventlog.Summary{ID: "r9", RunWait: wait}}}
-	partial := boardWith(board.Activity{Rollout: "r9", State: board.NeedsApproval})
-	partial.Partial = true
 
 	for name, test := range map[string]struct {
 		board board.Board
@@ -101,7 +99,6 @@ func TestTheListAdvisesAnApprovalOnlyIfNoFreezeWouldRefuseIt(t *testing.T) {
 		"the run of a single stack waits": {boardWith(board.Activity{Rollout: "r9", State: board.Deploying}), 1},
 		"the stack is frozen":             {boardWith(board.Activity{Rollout: "r9", State: board.NeedsApproval, Frozen: true}), 0},
 		"the rollout is another team's":   {boardWith(board.Activity{Rollout: "r8", State: board.Deploying}), 0},
-		"the freezes are not known":       {partial, 0},
 	} {
 		t.Run(name, func(t *testing.T) {
 			got := printedBoard(list, test.board, 0)

@@ -78,10 +78,18 @@ type standin struct {
 // the test's fake runs as abandoned, because no process is running them.
 func (s *standin) Capabilities() plane.Capabilities {
 	if s.team != nil {
-		return plane.Capabilities{RolloutQueries: s, RolloutBoard: s.readBoard, Queries: s.team, DirectRuns: true, Principal: "AROAWEB:ann"}
+		return plane.Capabilities{Rollouts: inertRollouts{}, RolloutQueries: s, Queries: s.team, Principal: "AROAWEB:ann"}
 	}
-	return plane.Capabilities{RolloutQueries: s, RolloutBoard: s.readBoard}
+	return plane.Capabilities{Rollouts: inertRollouts{}, RolloutQueries: s}
 }
+
+// inertRollouts refuses the page's actions, because a test's rollouts are only events in the log.
+type inertRollouts struct{ plane.Rollouts }
+
+var errInert = errors.New("the stand-in executes no rollouts")
+
+func (inertRollouts) Decide(context.Context, string, spec.Decision) error { return errInert }
+func (inertRollouts) Cancel(context.Context, string, string) error        { return errInert }
 
 // team responds to queries about stacks as a control plane does, for a caller whose rules cover the stacks with a prefix.
 type team struct {
@@ -112,11 +120,11 @@ func (s *standin) Plans(context.Context, string) (spec.Review, error) {
 	return *s.request.Load(), nil
 }
 
-func (s *standin) readBoard(ctx context.Context) (board.Board, error) {
+func (s *standin) Board(ctx context.Context) (board.Board, error) {
 	if b := s.board.Load(); b != nil {
 		return *b, nil
 	}
-	return s.Plane.Capabilities().RolloutBoard(ctx)
+	return s.RolloutQueries.Board(ctx)
 }
 
 func (s *standin) Log() runlog.Store {

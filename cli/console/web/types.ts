@@ -6,7 +6,6 @@ export interface About {
   region: string;
   actions: boolean;
   every: number;
-  rolloutQueries: boolean;
   hasRules: boolean;
   flags?: string[];
 }
@@ -272,7 +271,6 @@ export interface Permission {
 export interface Board {
   tables: BoardTable[];
   freezes: Freeze[];
-  partial?: boolean;
   now: number;
 }
 

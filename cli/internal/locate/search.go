@@ -32,7 +32,7 @@ const (
 
 // search returns the scope in which a command looks for a stack.
 func (book *Addresses) search(ctx context.Context, within Scope, name string) (Scope, error) {
-	if book.Purpose == ToFindRuns || book.Plane.Capabilities().ListStacks == nil || (within.Account != "" && within.Region != "") {
+	if book.Purpose == ToFindRuns || book.Plane.Capabilities().Queries == nil || (within.Account != "" && within.Region != "") {
 		return within, nil
 	}
 
@@ -53,7 +53,7 @@ func (book *Addresses) searchDeclared(ctx context.Context, places []Place) ([]Pl
 		return Scope{Account: cmp.Or(p.Declared.Account, book.Scope.Account), Region: cmp.Or(p.Declared.Region, book.Scope.Region)}
 	}
 	isOpen := func(p Place) bool { return p.Declared != nil && (scopeOf(p).Account == "" || scopeOf(p).Region == "") }
-	if book.Purpose != ToRead || book.Plane.Capabilities().ListStacks == nil || !slices.ContainsFunc(places, isOpen) {
+	if book.Purpose != ToRead || book.Plane.Capabilities().Queries == nil || !slices.ContainsFunc(places, isOpen) {
 		return places, nil
 	}
 	if slices.ContainsFunc(places, func(p Place) bool { return book.isAt(ctx, addrs.Outermost(p.Stack)) }) {
@@ -85,12 +85,12 @@ func (book *Addresses) isAt(ctx context.Context, ref runlog.StackRef) bool {
 }
 
 func (book *Addresses) listedStacks(ctx context.Context) []runlog.StackRef {
-	if book.Plane.Capabilities().ListStacks == nil {
+	if book.Plane.Capabilities().Queries == nil {
 		return nil
 	}
 	if book.listed == nil {
 		// Without the list, the command tries its default and reports that error. That needs a control plane which responds.
-		list, err := book.Plane.Capabilities().ListStacks(ctx)
+		list, err := book.Plane.Capabilities().Queries.Stacks(ctx)
 		if codes.InError(err, codes.Unresponsive) {
 			book.unresponsive = err
 		}

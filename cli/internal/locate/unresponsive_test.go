@@ -17,8 +17,15 @@ type unlistedPlane struct {
 }
 
 func (u unlistedPlane) Capabilities() plane.Capabilities {
-	return plane.Capabilities{ListStacks: func(context.Context) (stacklist.List, error) { return stacklist.List{}, u.err }}
+	return plane.Capabilities{Queries: failingList{err: u.err}}
 }
+
+type failingList struct {
+	plane.Queries
+	err error
+}
+
+func (f failingList) Stacks(context.Context) (stacklist.List, error) { return stacklist.List{}, f.err }
 
 func TestASearchEndsOnlyIfTheControlPlaneDoesNotRespond(t *testing.T) {
 	for code, wantError := range map[string]bool{codes.Unresponsive: true, "not_allowed": false} {

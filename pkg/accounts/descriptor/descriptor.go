@@ -18,6 +18,8 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/ssm"
 	"github.com/aws/aws-sdk-go-v2/service/ssm/types"
 
+	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/lib/lazy"
 )
 
@@ -120,6 +122,19 @@ const Groups = 3
 
 // RolloutSettings is the first protocol version in which a rollout can include the cdk.json settings and the commit's subject line.
 const RolloutSettings = 2
+
+// CheckProtocol returns the error control_plane_outdated if the control plane's protocol is lower than this program's.
+func (d Descriptor) CheckProtocol() error {
+	if d.Protocol >= Protocol {
+		return nil
+	}
+	return diag.Diagnostics{{
+		Severity: diag.Error, Code: codes.ControlPlaneOutdated, Summary: "the control plane is too old for this command line",
+		Detail: fmt.Sprintf("its release %s has protocol %d, and this command line needs protocol %d", d.Release, d.Protocol, Protocol),
+		Next: "An administrator can upgrade it with `slipway bootstrap`, or with the tool that has installed it, such as `sam deploy`. " +
+			"Until then, use the command line of the control plane's release.",
+	}}
+}
 
 // Limit returns how many resource operations the control plane runs at once, or 0 if it has no limit. The limit is ConcurrencyLimit if that
 // is set. Otherwise it is half of the account's Lambda concurrency, which leaves the other half for planning, recovery and the account's

@@ -112,7 +112,7 @@ func TestNobodyReadsOrChangesWhatItsRuleDoesNotCover(t *testing.T) {
 			if strings.Contains(c.readable(who), prodOnly) {
 				c.Errorf("%s can read a value of prod", who)
 			}
-			listed := must(c.as(who).Capabilities().Queries.Stacks(c.Context()))(c)
+			listed := must(c.as(who).Capabilities().Queries.Stacks(c.Context()))(c).Stacks
 			equal(c, who == "AIDAAPPROVER", slices.ContainsFunc(listed, func(e stacklist.Entry) bool { return e.Stack == "prod" }), who+" lists prod: %v")
 		}
 		equal(c, before, c.stateOf("prod"), "the state of prod: %v")

@@ -279,7 +279,6 @@ func (p *Plane) Capabilities() plane.Capabilities {
 	c.Explain = p.heartbeat.explain
 	if p.opts.ReadOnly { // A recovery would change resources, and its results would be lost.
 		c.Recover = nil
-		c.SettleDead = nil
 	}
 	watchRecoveries := c.WatchDelays
 	c.WatchDelays = func(notice func(string)) {

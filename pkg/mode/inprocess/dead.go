@@ -20,11 +20,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
-// SettleDead recovers all runs whose process has died, so that their results can be inspected. Submit recovers those of its own stacks.
-func (p *Plane) SettleDead(ctx context.Context) error {
-	return p.recoverDeadRuns(ctx, func(runlog.Header) bool { return true }, false)
-}
-
 // recoverStacks implements plane.Capabilities.Recover. The caller is about to change the stacks, so their runs end their waits.
 func (p *Plane) recoverStacks(ctx context.Context, stacks func(runlog.StackRef) bool) error {
 	return p.recoverDeadRuns(ctx, func(h runlog.Header) bool { return h.Kind == runlog.KindStack && stacks(outermost(h.Stack)) }, true)

@@ -82,7 +82,7 @@ type Plane struct {
 	Carrier Carrier
 	// Invoking is an optional callback that returns the context in which a Lambda handler, such as "slipway-planner", is called.
 	Invoking func(ctx context.Context, function string) context.Context
-	// RolloutDir stores the cloud assemblies of unfinished rollouts. If it is empty, rollouts are not available.
+	// RolloutDir stores the cloud assemblies of unfinished rollouts.
 	RolloutDir string
 	// Accounts returns the AWS configuration with which a rollout invokes its Lambda functions. It is nil if AWS is simulated.
 	Accounts func(account, region string) aws.Config
@@ -141,7 +141,7 @@ func (p *Plane) States() *state.Store { return p.Engine.States }
 
 // Capabilities implements plane.Plane.
 func (p *Plane) Capabilities() plane.Capabilities {
-	c := plane.Capabilities{Carry: p.Carry, SettleDead: p.SettleDead, Recover: p.recoverStacks}
+	c := plane.Capabilities{Carry: p.Carry, Recover: p.recoverStacks}
 	c.TaskReport = func(ctx context.Context, runID string) (request.TaskReport, error) {
 		return run.TaskReport(ctx, p.Engine, runID)
 	}
@@ -150,13 +150,11 @@ func (p *Plane) Capabilities() plane.Capabilities {
 	c.Dead = p.Engine.Dead
 	c.Revoke = p.Engine.Revoke
 	c.WatchDelays = func(notice func(string)) { p.notice.Store(&notice) }
-	if p.RolloutDir != "" {
-		r := p.rollouts()
-		c.Rollouts = r
-		c.RolloutQueries = rolloutQueries{r.Engine}
-		c.RolloutBoard = r.board
-		c.RolloutPaused = r.Paused
-	}
+
+	r := p.rollouts()
+	c.Rollouts = r
+	c.RolloutQueries = rolloutQueries{engine: r.Engine, paused: r.Paused}
+	c.RolloutPaused = r.Paused
 	return c
 }
 

@@ -97,7 +97,10 @@ func (r rollouts) removeCopiesOfEnded(ctx context.Context) {
 
 // rolloutQueries reads the status of rollouts from the state bucket. It applies no access control, because the user can read the whole
 // bucket anyway.
-type rolloutQueries struct{ engine *durable.Engine }
+type rolloutQueries struct {
+	engine *durable.Engine
+	paused func(ctx context.Context, id string) (bool, error)
+}
 
 func anyStack(runlog.StackRef) bool { return true }
 
@@ -109,9 +112,9 @@ func (q rolloutQueries) Versions(ctx context.Context) ([]versions.Deployed, erro
 	return q.engine.Versions(ctx, anyStack)
 }
 
-// board implements plane.Capabilities.RolloutBoard. It has no freezes, because they bind only the requests to a control plane.
-func (r rollouts) board(ctx context.Context) (board.Board, error) {
-	return r.Board(ctx, board.Viewer{Paused: r.Paused})
+// Board implements plane.RolloutQueries. It has no freezes, because they bind only the requests to a control plane.
+func (q rolloutQueries) Board(ctx context.Context) (board.Board, error) {
+	return q.engine.Board(ctx, board.Viewer{Paused: q.paused})
 }
 
 // Attend implements plane.Rollouts.

@@ -187,7 +187,7 @@ func TestTheRecoveryOfADeadRunIsAnnounced(t *testing.T) {
 	can := openPlane(t, Options{Dir: dir}).Capabilities()
 	var said string
 	can.WatchDelays(func(message string) { said += message })
-	if err := can.SettleDead(t.Context()); err != nil {
+	if err := can.Recover(t.Context(), func(runlog.StackRef) bool { return true }); err != nil {
 		t.Fatal(err)
 	}
 	if want := "Recovering run " + runID + ","; !strings.HasPrefix(said, want) {

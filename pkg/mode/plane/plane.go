@@ -19,7 +19,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/report/functionlogs"
 	"github.com/slipway-cdk/slipway/pkg/report/stacklist"
 	"github.com/slipway-cdk/slipway/pkg/report/stackview"
-	"github.com/slipway-cdk/slipway/pkg/rollout/board"
 	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
 	"github.com/slipway-cdk/slipway/pkg/sandbox"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -56,12 +55,8 @@ type Capabilities struct {
 	// Reports returns the results of runs, such as stack outputs. It is set in a mode where callers can't read the state themselves, such as
 	// a control plane.
 	Reports Reports
-	// Queries serves requests that don't start a run, such as listing stacks. It is set for a control plane that is newer than release 0.2.0.
+	// Queries serves requests that don't start a run, such as listing stacks. It is set only for a control plane.
 	Queries Queries
-	// ListStacks is like Queries.Stacks, but also says whether the list is known to be complete. It is set together with Queries.
-	ListStacks func(ctx context.Context) (stacklist.List, error)
-	// DirectRuns is true if Queries.View returns the runs of --direct in the control plane's state bucket.
-	DirectRuns bool
 	// Principal is the aws:userid by which a control plane knows the caller.
 	Principal string
 	// StateBucket is the bucket of a control plane, for the commands that an administrator has to run with --direct.
@@ -80,9 +75,7 @@ type Capabilities struct {
 	// Carry executes a run to its end in this process, after the command that submitted the run has stopped waiting for it. It is set only
 	// in the modes that execute runs on the user's machine.
 	Carry func(ctx context.Context, runID string) error
-	// SettleDead recovers the runs whose process has died.
-	SettleDead func(ctx context.Context) error
-	// Recover is like SettleDead, but changes only the stacks that it is told to. A nested stack counts as its outermost stack.
+	// Recover recovers the runs whose process has died, in the stacks that it is told to. A nested stack counts as its outermost stack.
 	Recover func(ctx context.Context, stacks func(runlog.StackRef) bool) error
 	// Revoke fences a run whose lock is about to be removed by force.
 	Revoke func(ctx context.Context, runID string) error
@@ -95,19 +88,12 @@ type Capabilities struct {
 	Dead func(ctx context.Context) ([]runlog.Header, error)
 	// TaskReport returns the result of a finished run whose command works on a stack's state instead of deploying it.
 	TaskReport func(ctx context.Context, runID string) (request.TaskReport, error)
-	// DriftReport returns the report that a run's plan has made under --on-drift, as JSON, or nil if there is none. DriftReport is nil for a
-	// control plane whose plans lack that option.
+	// DriftReport returns the report that a run's plan has made under --on-drift, as JSON, or nil if there is none.
 	DriftReport func(ctx context.Context, runID string) ([]byte, error)
 	// Rollouts manages rollouts, which deploy a version to several environments in stages.
 	Rollouts Rollouts
-	// RolloutQueries reads the plans and deployed versions of rollouts. It is nil for a control plane of release 0.2.0.
+	// RolloutQueries reads the plans, the deployed versions and the board of rollouts.
 	RolloutQueries RolloutQueries
-	// RolloutBoard returns where each app that the caller may see is on its way to production. It is nil if RolloutQueries is nil. On a
-	// control plane, each call starts a Step Functions execution.
-	RolloutBoard func(ctx context.Context) (board.Board, error)
-	// LatestRollout returns the ID of the newest rollout with a stack that the caller's admission rules cover, or "" if there is none. It is
-	// set only for a control plane. One of release 0.9.0 or earlier returns an error.
-	LatestRollout func(ctx context.Context) (string, error)
 	// RolloutPaused reports whether the process that was executing an unfinished rollout has exited. It is nil for a control plane.
 	RolloutPaused func(ctx context.Context, id string) (bool, error)
 	// Ready waits for the background lookups that began when this Plane was opened, and returns their diagnostics.
@@ -159,12 +145,14 @@ type Queries interface {
 	// Review stores an approver's decision on a run that waits for approval. It returns the approval request, with the plans that the caller
 	// may see.
 	Review(ctx context.Context, runID, caller string, d approval.Decision) (approval.Request, error)
-	// Stacks lists the deployed stacks that the admission policy lets the caller access.
-	Stacks(ctx context.Context) ([]stacklist.Entry, error)
+	// Stacks lists the deployed stacks that the admission policy lets the caller access, and says whether those are all.
+	Stacks(ctx context.Context) (stacklist.List, error)
 	// View returns the data that the console displays. It covers only the stacks that the admission policy lets the caller access.
 	View(ctx context.Context, q stackview.Query) (stackview.Response, error)
 	// Audit searches the audit trail.
 	Audit(ctx context.Context, f audit.Filter) ([]runlog.Header, error)
+	// LatestRollout returns the ID of the newest rollout with a stack that the caller's admission rules cover, or "" if there is none.
+	LatestRollout(ctx context.Context) (string, error)
 }
 
 // Simulation gives access to the simulated AWS that --local deploys to.

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
+	"github.com/slipway-cdk/slipway/pkg/rollout/board"
 	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
 	"github.com/slipway-cdk/slipway/pkg/rollout/versions"
 )
@@ -30,4 +31,6 @@ type RolloutQueries interface {
 	Plans(ctx context.Context, id string) (spec.Review, error)
 	// Versions returns which version of the app the rollouts have deployed to each environment.
 	Versions(ctx context.Context) ([]versions.Deployed, error)
+	// Board returns where each app is on its way to production. On a control plane, each call starts a Step Functions execution.
+	Board(ctx context.Context) (board.Board, error)
 }

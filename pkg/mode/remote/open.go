@@ -31,11 +31,33 @@ import (
 // ErrNowhere means that no AWS region is configured, so no control plane can be looked up.
 var ErrNowhere = errors.New("no AWS region is configured here")
 
-// Open finds the named control plane in the account and region of cfg, and connects to it. An empty name means controlplane.DefaultName.
-// The error wraps controlplane.ErrNoPlane if there is none.
+// Open finds the named control plane in the account and region of cfg, and connects to it. An empty name means descriptor.DefaultName.
+// The error wraps descriptor.ErrNoPlane if there is none. Open refuses a control plane of a lower protocol than this program's.
 func Open(ctx context.Context, cfg aws.Config, name string) (*Plane, error) {
+	d, who, err := find(ctx, cfg, name)
+	if err != nil {
+		return nil, err
+	}
+	if err := d.CheckProtocol(); err != nil {
+		return nil, err
+	}
+	return Connect(cfg, d, who), nil
+}
+
+// OpenToCancel is like Open, but accepts every protocol. A person must be able to stop a run or a rollout before an upgrade, and the
+// requests that do so are the same in all releases.
+func OpenToCancel(ctx context.Context, cfg aws.Config, name string) (*Plane, error) {
+	d, who, err := find(ctx, cfg, name)
+	if err != nil {
+		return nil, err
+	}
+	return Connect(cfg, d, who), nil
+}
+
+// find returns the descriptor of the named control plane, and the caller's aws:userid.
+func find(ctx context.Context, cfg aws.Config, name string) (descriptor.Descriptor, string, error) {
 	if cfg.Region == "" {
-		return nil, ErrNowhere
+		return descriptor.Descriptor{}, "", ErrNowhere
 	}
 	var who *sts.GetCallerIdentityOutput
 	var identity errgroup.Group
@@ -48,9 +70,9 @@ func Open(ctx context.Context, cfg aws.Config, name string) (*Plane, error) {
 		err = fmt.Errorf("asking AWS who the caller is: %w", identityErr)
 	}
 	if err != nil {
-		return nil, err
+		return descriptor.Descriptor{}, "", err
 	}
-	return Connect(cfg, d, aws.ToString(who.UserId)), nil
+	return d, aws.ToString(who.UserId), nil
 }
 
 // Connect returns a client for the control plane that d describes, acting as the given caller. It sends no request.
@@ -61,7 +83,7 @@ func Connect(cfg aws.Config, d descriptor.Descriptor, who string) *Plane {
 	clk := clock.Real{}
 	bucket := s3store.NewClient(cfg, d.Region)
 	p := &Plane{
-		Account: d.Account, Region: region, Who: who, Protocol: d.Protocol, Clock: clk, Reports: bucket, stateBucket: d.StateBucket, release: d.Release,
+		Account: d.Account, Region: region, Who: who, Protocol: d.Protocol, Clock: clk, Reports: bucket, stateBucket: d.StateBucket,
 		Uploads: &upload.Client{API: bucket, Bucket: d.UploadsBucket, Owner: d.Account, Notes: incompleteUploadsDir(), Patience: s3upload.Patience},
 		Runs:    &dynamo.Store{Client: dynamodb.NewFromConfig(cfg), Table: d.Table, Objects: unreachable{}, Clock: clk},
 		Start:   &machine{client: sfn.NewFromConfig(cfg), arn: d.StateMachine},

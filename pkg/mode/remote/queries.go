@@ -15,6 +15,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/mode/plane"
 	"github.com/slipway-cdk/slipway/pkg/report/stacklist"
 	"github.com/slipway-cdk/slipway/pkg/report/stackview"
+	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
@@ -34,17 +35,8 @@ func (q queries) Review(ctx context.Context, runID, caller string, d approval.De
 }
 
 // Stacks implements plane.Queries.
-func (q queries) Stacks(ctx context.Context) ([]stacklist.Entry, error) {
-	list, err := q.list(ctx)
-	return list.Stacks, err
-}
-
-func (q queries) list(ctx context.Context) (list stacklist.List, err error) {
-	if q.plane.Protocol >= descriptor.WholeHistory {
-		return submitQuery[stacklist.List](ctx, q.plane, tasks.StateList, func(*admission.Submission) {})
-	}
-	list.Stacks, err = submitQuery[[]stacklist.Entry](ctx, q.plane, tasks.StateList, func(*admission.Submission) {})
-	return list, err
+func (q queries) Stacks(ctx context.Context) (stacklist.List, error) {
+	return submitQuery[stacklist.List](ctx, q.plane, tasks.StateList, func(*admission.Submission) {})
 }
 
 // View implements plane.Queries.
@@ -55,6 +47,12 @@ func (q queries) View(ctx context.Context, query stackview.Query) (stackview.Res
 // Audit implements plane.Queries.
 func (q queries) Audit(ctx context.Context, f audit.Filter) ([]runlog.Header, error) {
 	return submitQuery[[]runlog.Header](ctx, q.plane, tasks.Audit, func(s *admission.Submission) { s.Search = &f })
+}
+
+// LatestRollout implements plane.Queries.
+func (q queries) LatestRollout(ctx context.Context) (id string, err error) {
+	err = rollouts(q).query(ctx, spec.Message{Query: spec.QueryLatest}, &id)
+	return id, err
 }
 
 // submitQuery submits a query, waits for its run, and decodes the response.

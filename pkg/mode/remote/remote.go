@@ -82,9 +82,6 @@ type Plane struct {
 	// stateBucket is the name of the control plane's state bucket.
 	stateBucket string
 
-	// release is the control plane's release of Slipway.
-	release string
-
 	// logs returns the URL of a run's logs. It may be nil.
 	logs func(runlog.Header) string
 
@@ -120,23 +117,11 @@ func (p *Plane) Capabilities() plane.Capabilities {
 	c.Principal = p.Who
 	c.StateBucket = p.stateBucket
 	c.WatchDelays = func(notice func(string)) { p.notice = notice }
-	if p.Protocol > 0 {
-		c.Queries = queries{p}
-		c.ListStacks = queries{p}.list
-		c.DirectRuns = p.Protocol >= descriptor.WholeHistory
-		c.OwnPlan = p.ownPlan
-	}
-	if p.Protocol >= descriptor.LiveValues {
-		c.DriftReport = p.driftReport
-	}
-	if p.StartRollout != nil && p.Sealer != nil {
-		c.Rollouts = rollouts{p}
-		if p.Protocol > 0 {
-			c.RolloutQueries = rollouts{p}
-			c.RolloutBoard = rollouts{p}.board
-			c.LatestRollout = rollouts{p}.latest
-		}
-	}
+	c.Queries = queries{p}
+	c.OwnPlan = p.ownPlan
+	c.DriftReport = p.driftReport
+	c.Rollouts = rollouts{p}
+	c.RolloutQueries = rollouts{p}
 	return c
 }
 

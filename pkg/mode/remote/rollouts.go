@@ -18,7 +18,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/lib/format"
-	"github.com/slipway-cdk/slipway/pkg/lib/version"
 	"github.com/slipway-cdk/slipway/pkg/mode/plane"
 	"github.com/slipway-cdk/slipway/pkg/rollout"
 	"github.com/slipway-cdk/slipway/pkg/rollout/board"
@@ -41,12 +40,6 @@ func (r rollouts) Begin(ctx context.Context, o *spec.Order, secrets spec.Secrets
 	p := r.plane
 	if err := checkStepOptions(o.Flow, option.UnknownInSteps(p.Protocol)); err != nil {
 		return err
-	}
-	if _, has := spec.Members(o.Flow)["supersede"]; has && version.Older(p.release, "0.10.0-dev") {
-		return diag.Diagnostics{{
-			Severity: diag.Error, Code: "control_plane_outdated",
-			Summary: "this control plane does not support the key supersede in a flow", Next: "Upgrade it with `slipway bootstrap`.",
-		}}
 	}
 	o.Origin = spec.Origin{Account: p.Account, Region: p.Region, Commit: o.Origin.Commit, Subject: o.Origin.Subject, SourceURL: o.Origin.SourceURL}
 	if p.Protocol < descriptor.SourceURL {
@@ -168,29 +161,10 @@ func (r rollouts) Versions(ctx context.Context) (list []versions.Deployed, err e
 	return list, err
 }
 
-// board implements plane.Capabilities.RolloutBoard. If the control plane lacks the query, board builds what the versions and the run log
-// can supply.
-func (r rollouts) board(ctx context.Context) (b board.Board, err error) {
-	p := r.plane
-	if !version.Older(p.release, "0.11.0-dev") {
-		// A build between two releases may lack the query too.
-		err = r.query(ctx, spec.Message{Query: spec.QueryBoard}, &b)
-		if !codes.InError(err, "invalid_submission") {
-			return b, err
-		}
-	}
-
-	deployed, err := r.Versions(ctx)
-	if err != nil {
-		return b, err
-	}
-	return board.Read(ctx, board.Source{Log: eventlog.Log{Store: p.Runs}, Versions: deployed, Partial: true, Now: p.Clock.Now()})
-}
-
-// latest implements plane.Capabilities.LatestRollout.
-func (r rollouts) latest(ctx context.Context) (id string, err error) {
-	err = r.query(ctx, spec.Message{Query: spec.QueryLatest}, &id)
-	return id, err
+// Board implements plane.RolloutQueries.
+func (r rollouts) Board(ctx context.Context) (b board.Board, err error) {
+	err = r.query(ctx, spec.Message{Query: spec.QueryBoard}, &b)
+	return b, err
 }
 
 // query sends the control plane a message that asks about rollouts. It reads the response from the S3 object that the control plane writes

@@ -10,7 +10,6 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 	"github.com/slipway-cdk/slipway/pkg/accounts/descriptor"
-	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/format"
 	"github.com/slipway-cdk/slipway/pkg/mode/remote"
 	"github.com/slipway-cdk/slipway/pkg/rollout/board"
@@ -58,7 +57,7 @@ func (p *pipeline) caller(who string) *remote.Plane {
 
 func (p *pipeline) boardOf(caller *remote.Plane) board.Board {
 	p.Helper()
-	b, err := caller.Capabilities().RolloutBoard(p.ctx)
+	b, err := caller.Capabilities().RolloutQueries.Board(p.ctx)
 	p.must(err)
 	return b
 }
@@ -316,25 +315,7 @@ func (l olderLog) Append(ctx context.Context, events ...runlog.Event) error {
 	return l.Store.Append(ctx, events...)
 }
 
-// olderControlPlane rejects the board's query as release 0.10.0 does.
-type olderControlPlane struct{ *staging }
-
-func (c olderControlPlane) StartExecution(ctx context.Context, name string, input []byte) error {
-	var in struct{ Upload string }
-	c.must(format.Unmarshal(input, &in))
-	grant, err := c.admitter.Admission.Grant(ctx, in.Upload)
-	c.must(err)
-	var m spec.Message
-	c.must(grant.Read(ctx, &m))
-	if m.Query != spec.QueryBoard {
-		return c.staging.StartExecution(ctx, name, input)
-	}
-
-	refusal := diag.Diagnostics{{Severity: diag.Error, Code: "invalid_submission", Summary: "the message can't be read", Detail: "it names no rollout"}}
-	return eventlog.Log{Store: c.plane.Log()}.PutReceipt(ctx, in.Upload, eventlog.Receipt{Refusal: refusal})
-}
-
-func TestTheBoardOfTheRolloutsAndOfTheControlPlaneOfAnEarlierRelease(t *testing.T) {
+func TestTheBoardOfTheRolloutsOfAnEarlierRelease(t *testing.T) {
 	p := newPipeline(t, false)
 	first := p.order.ID
 	p.teamsPolicy(comingFreeze)
@@ -352,12 +333,4 @@ func TestTheBoardOfTheRolloutsAndOfTheControlPlaneOfAnEarlierRelease(t *testing.
 	p.wantBoard(p.boardOf(p.caller(auditor)),
 		"[hers] staging:; "+hers.id+" waits for an approval slipway runs approve "+hers.id,
 		staging, production+" slipway runs approve "+next.launched[0].RunID, "the winter sale [web-app] [production] current=false")
-
-	caller := p.caller(ann)
-	caller.StartRollout = olderControlPlane{p.staging}
-	partial := p.boardOf(caller)
-	p.wantBoard(partial, staging, production)
-	if !partial.Partial {
-		t.Error("the board does not say that it is partial")
-	}
 }

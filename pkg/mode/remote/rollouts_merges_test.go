@@ -9,15 +9,12 @@ import (
 	"testing"
 	"time"
 
-	"github.com/aws/aws-sdk-go-v2/aws"
-
 	"github.com/slipway-cdk/slipway/internal/testsupport/testfiles"
 	"github.com/slipway-cdk/slipway/pkg/accounts/descriptor"
 	decision "github.com/slipway-cdk/slipway/pkg/engine/approval"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
 	"github.com/slipway-cdk/slipway/pkg/lib/format"
-	"github.com/slipway-cdk/slipway/pkg/mode/remote"
 	"github.com/slipway-cdk/slipway/pkg/rollout/durable"
 	"github.com/slipway-cdk/slipway/pkg/rollout/eventlog"
 	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
@@ -445,15 +442,4 @@ func TestARolloutThatIsOvertakenIsSupersededExceptByARevert(t *testing.T) {
 	resume(late)
 	late.wantStatus("FAILED stale")
 	p.wantLive(stagingAccount, "first")
-}
-
-func TestAFlowThatSupersedesIsNotSentToAnOlderControlPlane(t *testing.T) {
-	older := descriptor.Descriptor{Release: "0.9.0", Protocol: descriptor.Unreviewed, RolloutStateMachine: "rollout", VaultKey: "key"}
-	order := &spec.Order{Flow: map[string]any{"supersede": true}}
-
-	err := remote.Connect(aws.Config{}, older, ann).Capabilities().Rollouts.Begin(t.Context(), order, spec.Secrets{}, nil)
-
-	if err == nil || !strings.Contains(err.Error(), "does not support the key supersede") {
-		t.Errorf("got %v, want a refusal of the key", err)
-	}
 }

@@ -43,7 +43,7 @@ func TestTheLatestRolloutDependsOnTheCaller(t *testing.T) {
 		caller.StartRollout = p.staging
 		caller.Protocol = descriptor.Protocol
 
-		got, err := caller.Capabilities().LatestRollout(p.ctx)
+		got, err := caller.Capabilities().Queries.LatestRollout(p.ctx)
 		p.must(err)
 		if got != want {
 			t.Errorf("the latest rollout of the stacks of %s is %q, want %q", who, got, want)

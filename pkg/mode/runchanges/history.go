@@ -14,7 +14,7 @@ import (
 // History is a control plane's run log together with the finished runs of --direct in its state bucket. Each query for those costs an
 // execution, so it has only the ones that Find has returned. It reads their events and operations when they are needed.
 //
-// In the other modes, and with an earlier control plane, it is the plain run log. It is safe for concurrent use.
+// In the other modes, it is the plain run log. It is safe for concurrent use.
 type History struct {
 	runlog.Store
 	// view is nil if there is nothing to query.
@@ -29,8 +29,8 @@ type History struct {
 // NewHistory returns the history of a mode.
 func NewHistory(p plane.Plane) *History {
 	h := &History{Store: p.Log(), direct: map[string]stackview.DirectRun{}, detailed: map[string]bool{}, complete: map[string]bool{}}
-	if can := p.Capabilities(); can.DirectRuns {
-		h.view = can.Queries.View
+	if queries := p.Capabilities().Queries; queries != nil {
+		h.view = queries.View
 	}
 	return h
 }

@@ -15,7 +15,6 @@ import (
 	"slices"
 
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
-	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/mode/plane"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
@@ -88,13 +87,9 @@ func Plans(ctx context.Context, p plane.Plane, runID string) ([]plan.StackView, 
 func Waiting(ctx context.Context, p plane.Plane, runID string) ([]plan.StackView, diag.Diagnostics, error) {
 	if queries := p.Capabilities().Queries; queries != nil {
 		response, err := queries.View(ctx, stackview.Query{Subject: stackview.Waiting, Runs: []string{runID}})
-		unknown := codes.InError(err, "invalid_submission")
-		if len(response.Plans) > 0 || len(response.Warnings) > 0 || (err != nil && !unknown) {
-			return response.Plans, response.Warnings, err
-		}
+		return response.Plans, response.Warnings, err
 	}
 
-	// A control plane of release 0.9.0 does not know the query. The plans of most deploys are also in the report to their requester.
 	plans, err := Plans(ctx, p, runID)
 	return plans, nil, err
 }

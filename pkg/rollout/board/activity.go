@@ -50,7 +50,7 @@ func (r *reader) activities(f followed, columns []eventlog.Environment, newest b
 		case !reverts: // A revert works during a freeze.
 			a.Frozen = r.Freezes.Match(f.Principal(), stacks, r.Now) != nil
 		}
-		if a.Frozen || r.Partial {
+		if a.Frozen {
 			a.Next = ""
 		}
 		found[name] = a

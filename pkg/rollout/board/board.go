@@ -16,9 +16,6 @@ type Board struct {
 	Tables []Table `json:"tables"`
 	// Freezes are the current and coming freezes of the stacks on the board, in the order in which they begin.
 	Freezes []Freeze `json:"freezes"`
-	// Partial is true if the control plane is too old for the board's query. The board then lacks the freezes and all advice, and has only
-	// the rollouts whose version has reached an environment.
-	Partial bool `json:"partial,omitempty"`
 }
 
 // ActivitiesOf returns what the board says about a rollout.

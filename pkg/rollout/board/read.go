@@ -43,9 +43,7 @@ type Source struct {
 	Open []*spec.Order
 	// RetryTime is how long after its end a rollout can be retried.
 	RetryTime time.Duration
-	// Partial is true if the freezes are not known. The board then advises nothing.
-	Partial bool
-	Now     time.Time
+	Now       time.Time
 }
 
 // Read builds the board. It reads no index of the table of runs, which the rollout function may not query.

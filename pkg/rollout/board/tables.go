@@ -14,7 +14,7 @@ import (
 
 // board arranges the apps in tables. It leaves out an app that runs nowhere and has nothing to report, such as a destroyed one.
 func (r *reader) board(apps []*app) Board {
-	b := Board{Tables: []Table{}, Partial: r.Partial}
+	b := Board{Tables: []Table{}}
 	var shown []eventlog.Environment
 	for _, a := range apps {
 		environments := r.environments(a)

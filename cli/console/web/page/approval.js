@@ -61,6 +61,5 @@ export function Approval({ rollout }) {
     return html`<section class="notice bad" aria-label="Approval"><h2>${approval?.reason}</h2>
       <p>This request expired on ${moment(approvalUntil ?? "")}, and can't be approved. To end the rollout, run <kbd>slipway runs watch ${id}</kbd></p></section>`;
   }
-  if (about.value?.rolloutQueries) return html`<${DecisionOnPlans} rollout=${rollout} />`;
-  return html`<${Decision} rollout=${rollout} ready><p>This control plane makes no plans for approvals. To upgrade it, run <kbd>slipway bootstrap</kbd></p><//>`;
+  return html`<${DecisionOnPlans} rollout=${rollout} />`;
 }

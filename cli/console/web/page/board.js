@@ -146,7 +146,6 @@ export function Board({ progress }) {
       <${RefreshButton} known=${{ refresh: () => setRefreshes(refreshes + 1), refreshing: loading }} /></div>
     ${problem && !loading && html`<p class="notice warn" role="alert">${withCode(problem)}</p>`}
     ${shown ?? (loading && html`<p class="card empty">Reading…</p>`)}
-    ${value?.partial && html`<p><small>This control plane does not report freezes, or rollouts that have deployed nothing yet. <code>slipway bootstrap</code> upgrades it.</small></p>`}
     ${about.value?.hasRules && html`<p><small>The admission policy limits the board to the stacks that your rules cover.</small></p>`}
   </section>`;
 }

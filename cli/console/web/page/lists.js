@@ -1,7 +1,7 @@
 // The lists of runs and of rollouts.
 /** @import { Heading, Rollout } from "../types.ts" */
 import { useState } from "preact/hooks";
-import { about, ask, listsAreSlower, useWatch } from "./api.js";
+import { ask, listsAreSlower, useWatch } from "./api.js";
 import { Board } from "./board.js";
 import { commit, name, outcome, prose, purposeLabel, runTitle, table, when } from "./cells.js";
 import { badge, freshness, html, joined, Search, span, Title, Toggle, useAccounts, withCode } from "./parts.js";
@@ -69,7 +69,7 @@ export function RolloutList() {
     .map(rolloutRow);
   const none = known.value?.length ? "No rollout matches." : "No rollout yet: slipway rollout run starts one.";
   const progress = known.value?.map((r) => [r.id, r.status, r.step?.position, r.runWait?.for]).join();
-  const hasBoard = about.value?.rolloutQueries && known.value?.length !== 0;
+  const hasBoard = known.value?.length !== 0;
   return html`<div class="title"><${Title} text="Rollouts" /><${Search} /></div>
     ${known.problem && freshness(known)}
     ${hasBoard && html`<${Board} progress=${progress} /><h2>Recent rollouts</h2>`}

@@ -162,13 +162,6 @@ test("the board is read only when the user asks, and says that a rollout has cha
   });
 });
 
-test("the board of an older control plane says what it lacks", async () => {
-  await look(boardOf([heldUp(web, waiting)], { partial: true }), async (page) => {
-    await page.getByText("This control plane does not report freezes").waitFor();
-    assert.match(await row(page, "web-shop").innerText(), /waits for an approval\s*$/);
-  });
-});
-
 test("a failed rollout needs attention until its own app has a newer one", async (t) => {
   const own = await standin();
   t.after(own.stop);

@@ -143,20 +143,6 @@ test("Approve waits until it shows the plans of its own request", async () => {
   });
 });
 
-test("a control plane without queries is sent none, and its requests can be approved", async () => {
-  await visit(browser, await plane.tell(log("6")(started, requested("a"))), async (page) => {
-    await page.getByText("actions allowed").waitFor();
-    await page.route("**/about", (route) => route.fulfill({ json: { actions: true, every: 150, rolloutQueries: false } }));
-    await page.reload();
-    const queries = [count(page, "/plans"), count(page, "/board")];
-    await page.getByRole("link", { name: "Rollouts" }).click();
-    await page.locator('a[href="#rollout=6"]').click();
-    await page.getByText("makes no plans").waitFor();
-    assert.ok(await button(page, "Approve").isEnabled());
-    assert.deepEqual(queries, [{ requests: 0 }, { requests: 0 }]);
-  });
-});
-
 test("a request that expires without an event can't be decided any more", async () => {
   const link = await plane.tell(log("3")(started, requested("a", { until: new Date(0) })));
   await visit(browser, link, async (page) => {

@@ -8,6 +8,9 @@ package codes
 // TooManyRuns means that a search of the audit trail would have to read too many records.
 const TooManyRuns = "too_many_runs"
 
+// ControlPlaneOutdated means that a control plane has a lower protocol than the command line.
+const ControlPlaneOutdated = "control_plane_outdated"
+
 // ApprovalFrozen warns that a freeze keeps a waiting run from being approved now. In contrast, the warning of the run's plan has the code
 // Frozen, and its freeze may have ended since.
 const ApprovalFrozen = "approval_frozen"
