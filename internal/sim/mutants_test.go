@@ -75,7 +75,7 @@ func readMutant(t *testing.T, patch string) mutant {
 	}
 
 	m := mutant{
-		path:      filepath.Join(root(t), "pkg", "sim", patch),
+		path:      filepath.Join(root(t), "internal", "sim", patch),
 		invariant: header[1], playedBy: cmp.Or(header[2], "TestHistories"),
 		testDir: header[3], test: header[4],
 	}

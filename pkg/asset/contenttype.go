@@ -1,6 +1,3 @@
-// This file gives file assets the content type that the CDK CLI gives them. It does not use package mime, whose results
-// depend on the machine.
-
 package asset
 
 import (
@@ -11,14 +8,17 @@ import (
 	"strings"
 )
 
+// This file gives file assets the content type that the CDK CLI gives them. It does not use package mime, whose results
+// depend on the machine.
+
 // ZipContentType is the content type of a zipped directory, and of a file that a command generates.
 const ZipContentType = "application/zip"
 
 const unknown = "application/octet-stream"
 
-// table has a content type and its extensions on each line. generate.sh writes it.
+// table has a content type and its extensions on each line. contenttypes.sh writes it.
 //
-//go:embed types.txt
+//go:embed contenttypes.txt
 var table string
 
 // ContentTypeOf returns the content type of a file, by its extension.

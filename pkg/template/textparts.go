@@ -1,6 +1,6 @@
-// This file takes apart the intrinsic functions that build a text from other values.
-
 package template
+
+// This file takes apart the intrinsic functions that build a text from other values.
 
 // TextParts returns the expressions whose values an Fn::Join or an Fn::Sub concatenates, and the text between them.
 func TextParts(call map[string]any) (separator string, operands []any) {

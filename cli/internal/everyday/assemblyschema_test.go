@@ -59,7 +59,7 @@ func schemaFields(t *testing.T) []string {
 func readerSource() string {
 	var source strings.Builder
 	for _, dir := range []string{"assembly", "lookup", "lookup/cloud"} {
-		for _, file := range must(filepath.Glob("../../../pkg/" + dir + "/*.go")) {
+		for _, file := range must(filepath.Glob("../../../pkg/app/" + dir + "/*.go")) {
 			if !strings.HasSuffix(file, "_test.go") {
 				source.Write(must(os.ReadFile(file)))
 			}

@@ -28,7 +28,7 @@ func TestTheDemoOfAControlPlanePasses(t *testing.T) {
 	defer elsewhere.Close()
 	root := testfiles.Root(t)
 	home := t.TempDir()
-	visitor := user{program: filepath.Join(root, "pkg", "emulators", ".venv", "bin", "python"), dir: home}.with(
+	visitor := user{program: filepath.Join(root, "internal", "emulators", ".venv", "bin", "python"), dir: home}.with(
 		"PATH="+os.Getenv("PATH"), "HOME="+home, "XDG_CACHE_HOME="+home, "http_proxy="+elsewhere.URL, "AWS_ENDPOINT_URL_SQS="+elsewhere.URL,
 		"AWS_PROFILE=absent", "AWS_ACCESS_KEY_ID=999999999999", "AWS_SECRET_ACCESS_KEY=test", "SLIPWAY_LOCAL=1", "CDK_OUTDIR="+home,
 	)

@@ -86,7 +86,7 @@ func newReader(t *testing.T) *reader {
 	const profile = "[%s]\naws_access_key_id = %s\naws_secret_access_key = testing\n"
 	r.Save(".aws/credentials", fmt.Sprintf(profile+profile+profile+profile, "default", r.own, "control", r.own, "dev", r.dev, "prod", r.prod))
 
-	suite := filepath.Join(testfiles.Root(t), "pkg", "emulators")
+	suite := filepath.Join(testfiles.Root(t), "internal", "emulators")
 	for _, name := range []string{"aws", "cdk", "zip"} {
 		r.Install(name, filepath.Join(suite, ".venv", "bin", "python"), filepath.Join(suite, "endtoend", "testdata", "standin.py"), name)
 	}

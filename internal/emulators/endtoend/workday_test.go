@@ -37,7 +37,7 @@ func (c *company) workday() {
 	billingTeam := c.subscribe("billing", strings.ReplaceAll(c.block(notificationsGuide, `{"stacks": [{"prefix"`), "web-", "billing-"))
 
 	// The developer deploys a preview, and sees its function's log.
-	developer := c.person(guideCaller, filepath.Join(testfiles.Root(t), "pkg", "emulators", "endtoend", "testdata", "workday"))
+	developer := c.person(guideCaller, filepath.Join(testfiles.Root(t), "internal", "emulators", "endtoend", "testdata", "workday"))
 	watch := developer.start(t, "watch", "--all", "--preview", "ann", "--expires", "7d")
 	if output := watch.await("Waiting for a change"); !strings.Contains(output, "SUCCEEDED") || strings.Contains(output, "logs are not shown") {
 		t.Fatalf("the first deploy of the watch has printed:\n%s", output)

@@ -1,11 +1,11 @@
-// This file decides which of an app's annotations and validation findings stop a deploy. It is used both by the command line and for
-// deploys that start when an assembly is uploaded to an inbox (an S3 prefix).
-
 package assembly
 
 import (
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 )
+
+// This file decides which of an app's annotations and validation findings stop a deploy. It is used both by the command line and for
+// deploys that start when an assembly is uploaded to an inbox (an S3 prefix).
 
 // FindingRules are the user's settings that decide which CDK annotations and validation findings stop a deploy. Strict makes warnings stop it, and
 // IgnoreErrors lets it continue despite errors. StrictName and IgnoreErrorsName are what messages call these two settings.

@@ -1,5 +1,3 @@
-// This file finds the stacks whose outputs a template reads, without evaluating the template.
-
 package assembly
 
 import (
@@ -10,6 +8,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/lazy"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
+
+// This file finds the stacks whose outputs a template reads, without evaluating the template.
 
 // roleAccount finds the account in a role's ARN, also if the CDK has joined the ARN with the partition.
 var roleAccount = lazy.Regexp(`:iam::(\d{12}):role/`)

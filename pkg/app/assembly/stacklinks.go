@@ -1,5 +1,3 @@
-// This file finds out which stacks of an app use which others.
-
 package assembly
 
 import (
@@ -8,6 +6,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
+
+// This file finds out which stacks of an app use which others.
 
 // Link says that one stack depends on another, or reads a value from it.
 type Link struct {

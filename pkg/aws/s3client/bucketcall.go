@@ -1,6 +1,3 @@
-// This file has what S3 requires of everybody who creates and configures a bucket. The provider for buckets uses it, and so do
-// the commands that set up Slipway's own storage.
-
 package s3client
 
 import (
@@ -11,6 +8,9 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/aws/awscall"
 )
+
+// This file has what S3 requires of everybody who creates and configures a bucket. The provider for buckets uses it, and so do
+// the commands that set up Slipway's own storage.
 
 // CreateBucket creates a bucket in the region of the client. The tags are part of the request, because policies that require tags check the
 // condition key aws:RequestTag.

@@ -1,8 +1,3 @@
-// This file finds and deletes the responses of custom resources that no run will read.
-//
-// A run deletes a response when it has recorded the operation's result. A handler can still upload one afterwards, for example after its
-// timeout, and that response may have a secret in clear text. Its key names no run, so only its age tells whether a run may need it.
-
 package retention
 
 import (
@@ -15,11 +10,15 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
-	"github.com/slipway-cdk/slipway/pkg/lib/lazy"
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
+
+// This file finds and deletes the responses of custom resources that no run will read.
+//
+// A run deletes a response when it has recorded the operation's result. A handler can still upload one afterwards, for example after its
+// timeout, and that response may have a secret in clear text. Its key names no run, so only its age tells whether a run may need it.
 
 // LateResponses describes the responses in messages.
 const LateResponses = "the responses of custom resources"
@@ -28,14 +27,12 @@ const LateResponses = "the responses of custom resources"
 // control plane accepts if it is within a day of its own.
 const margin = 24 * time.Hour
 
-var runIDInLock = lazy.Regexp(layout.RunIDForm)
-
 // runTime is the format of the time at the start of a run ID, without its milliseconds.
 const runTime = "20060102T150405"
 
-// FindLateResponses returns the responses in a state bucket that are a day older than now, and than the start of every unfinished run of a stack. The
-// recovery of an interrupted run reads its responses, however old they are. FindLateResponses leaves out the responses to cdkd's requests, whose IDs are
-// not UUIDs.
+// FindLateResponses returns the responses in a state bucket that are a day older than now, and than the start of every unfinished run of a
+// stack. The recovery of an interrupted run reads its responses, however old they are. It leaves out the responses to cdkd's requests, whose
+// IDs are not UUIDs.
 func FindLateResponses(ctx context.Context, objects objectstore.Store, log runlog.Store, now time.Time) ([]objectstore.Info, error) {
 	infos, err := objects.List(ctx, layout.ResponsesPrefix)
 	if err != nil {
@@ -86,7 +83,7 @@ func startsOfLockHolders(ctx context.Context, objects objectstore.Store) ([]time
 		if err != nil && !errors.Is(err, objectstore.ErrNotFound) {
 			return nil, fmt.Errorf("reading the lock %s: %w", info.Key, err)
 		}
-		if id := runIDInLock().Find(lock.Body); id != nil {
+		if id := runID().Find(lock.Body); id != nil {
 			start, _ := time.Parse(runTime, string(id[:len(runTime)])) // An invalid date gives the zero time, which keeps every response.
 			starts = append(starts, start)
 		}

@@ -1,6 +1,3 @@
-// This file implements the rules shared by Slipway's own JSON and YAML files. These rules apply in addition to the syntax rules of
-// the input package. Templates follow CloudFormation's rules instead.
-
 package input
 
 import (
@@ -12,6 +9,9 @@ import (
 
 	"github.com/tailscale/hujson"
 )
+
+// This file implements the rules shared by Slipway's own JSON and YAML files. They apply in addition to the
+// syntax rules. Templates follow CloudFormation's rules instead.
 
 // DuplicateKey returns an *Error for the first duplicate object key in a JSON file. It returns nil if the file is not valid JSON,
 // because syntax errors are reported when the file is decoded.

@@ -1,6 +1,6 @@
-// This file has the errors and the sentences that all providers use for a stopping run and for an unfinished resource.
-
 package provider
+
+// This file has the errors and the sentences that all providers use for a stopping run and for an unfinished resource.
 
 // BusyReason is the Progress.Waiting of an update or a delete whose resource does not accept it yet.
 const BusyReason = "the resource does not accept this change until its earlier one has ended"

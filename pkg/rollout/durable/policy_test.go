@@ -48,7 +48,7 @@ func TestPoliciesReturnVerdicts(t *testing.T) {
 			if _, err := exec.LookPath("opa"); err != nil && language == spec.Rego {
 				t.Skip("Rego needs the program opa, which is not installed")
 			}
-			example, err := os.ReadFile("../../../../examples/rollout/staging-first." + language)
+			example, err := os.ReadFile("../../../examples/rollout/staging-first." + language)
 			if err != nil {
 				t.Fatal(err)
 			}

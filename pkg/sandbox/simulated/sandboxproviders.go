@@ -1,6 +1,3 @@
-// This file creates the resource providers that deploy to the sandbox, Slipway's simulation of AWS. Both --local and the
-// benchmarks use these providers.
-
 package simulated
 
 import (
@@ -20,6 +17,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/sandbox"
 	"github.com/slipway-cdk/slipway/pkg/state/physical"
 )
+
+// This file creates the resource providers that deploy to the sandbox, Slipway's simulation of AWS. Both --local and the
+// benchmarks use these providers.
 
 // Registry returns the resource providers that deploy to the sandbox (the simulated AWS). The sandbox has a Cloud Control API, a custom
 // resource handler, and one "direct API" that stands in for the APIs of all AWS services.

@@ -1,5 +1,3 @@
-// This file writes the path of a file as a URL, which is how SQLite takes a file together with options.
-
 package localdb
 
 import (
@@ -7,6 +5,8 @@ import (
 	"path/filepath"
 	"strings"
 )
+
+// This file writes the path of a file as a URL, which is how SQLite takes a file together with options.
 
 // FileURL returns the URL of an absolute path, without a query. The host is always empty, also for a network share on Windows, because SQLite
 // refuses any other (https://www.sqlite.org/uri.html).

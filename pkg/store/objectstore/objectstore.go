@@ -1,6 +1,3 @@
-// Package objectstore defines the interface of the store for state, locks, plans and rollback journals: small JSON objects with conditional
-// writes, as in S3. The implementations are S3 (control plane and --direct) and a SQLite file (--local). Both pass the conformance suite in
-// objectstoretest.
 package objectstore
 
 import (

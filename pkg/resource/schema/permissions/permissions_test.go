@@ -25,8 +25,8 @@ var services = map[string]string{
 	"ssm": "ssm", "stepfunctions": "states",
 	"acm": "acm", "appscaling": "application-autoscaling", "autoscaling": "autoscaling", "cloudfront": "cloudfront", "ecs": "ecs", "efs": "elasticfilesystem",
 	"elasticache": "elasticache", "elbv2": "elasticloadbalancing", "rds": "rds", "route53": "route53", "waitcondition": "cloudformation",
-	"internal/dax": "dax", "internal/dms": "dms", "internal/elasticsearch": "es", "internal/flink": "kinesisanalytics", "internal/fsx": "fsx",
-	"internal/lakeformation": "lakeformation", "internal/pipes": "pipes",
+	"dax": "dax", "dms": "dms", "elasticsearch": "es", "flink": "kinesisanalytics", "fsx": "fsx",
+	"lakeformation": "lakeformation", "pipes": "pipes",
 }
 
 // renamed maps an API operation to its IAM action, if their names differ
@@ -110,7 +110,7 @@ func TestTheActionsAreThoseThatTheProvidersDeclare(t *testing.T) {
 	joined := "# Generated from actions.txt in the providers' packages by SLIPWAY_TEST_UPDATE=1 go test ./pkg/resource/schema/permissions. DO NOT EDIT.\n"
 	declared := map[string]bool{}
 	for _, dir := range slices.Sorted(maps.Keys(services)) {
-		data, err := os.ReadFile("../../provider/" + dir + "/actions.txt")
+		data, err := os.ReadFile("../../../providers/sdk/" + dir + "/actions.txt")
 		if err != nil {
 			t.Fatal(err)
 		}

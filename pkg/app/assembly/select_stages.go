@@ -1,10 +1,10 @@
-// This file lets the name of a CDK Stage select its stacks, on the command line and in an upload to an inbox.
-
 package assembly
 
 import (
 	"strings"
 )
+
+// This file lets the name of a CDK Stage select its stacks, on the command line and in an upload to an inbox.
 
 // StacksOfStage returns the stacks in the Stage with a path, at any depth. It returns none if the path also names a stack.
 func StacksOfStage(app []*Stack, path string) (inside []*Stack) {
