@@ -68,21 +68,21 @@ linters:
           deny:
             - pkg: github.com/slipway-cdk/slipway
               desc: the graph knows nodes and edges and nothing of this project
-        # These rules see only direct imports. internal/tools/api/imports_test.go bounds the transitive ones.
+        # These rules see only direct imports. internal/tools/style/links_test.go bounds the transitive ones.
         engine:
           list-mode: lax
-          files: ["**/pkg/engine/run/*.go", "**/pkg/engine/run/**/*.go", "!$test"]
+          files: ["**/pkg/engine/**/*.go", "!$test"]
           deny:
             - pkg: github.com/slipway-cdk/slipway/pkg/sandbox
               desc: the engine must not know whether its AWS is real
-            - pkg: github.com/slipway-cdk/slipway/pkg/mode/local
+            - pkg: github.com/slipway-cdk/slipway/pkg/mode
               desc: the engine must not know where it runs
             - pkg: github.com/aws/aws-sdk-go-v2
               desc: the engine reaches AWS through provider, objectstore and runlog
         cli:
           list-mode: lax
           # The benchmark of the control plane measures the command line itself.
-          files: ["**/pkg/**/*.go", "**/internal/tools/**/*.go", "!**/internal/tools/benchplane/deploy.go"]
+          files: ["**/pkg/**/*.go", "**/internal/emulators/**/*.go", "**/internal/sim/*.go", "**/internal/tools/**/*.go", "!**/internal/tools/benchplane/deploy.go"]
           deny:
             - pkg: github.com/slipway-cdk/slipway/cli
               desc: packages do not know the command line
@@ -90,7 +90,7 @@ linters:
               desc: flags belong to the command line
         cdk:
           list-mode: lax
-          files: ["**/pkg/**/*.go", "**/internal/tools/**/*.go", "**/cli/**/*.go", "**/functions/**/*.go"]
+          files: ["**/pkg/**/*.go", "**/internal/emulators/**/*.go", "**/internal/sim/*.go", "**/internal/tools/**/*.go", "**/cli/**/*.go", "**/functions/**/*.go"]
           deny:
             - pkg: github.com/aws/aws-cdk-go
               desc: only the examples and the control plane's own app are CDK code

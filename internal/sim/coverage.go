@@ -2,6 +2,7 @@ package sim
 
 import (
 	"runtime"
+	"slices"
 	"strings"
 	"sync"
 )
@@ -72,7 +73,7 @@ func (c *Coverage) among(frames []uintptr, method string) (int, bool) {
 			c.byPC[pc] = -1
 			continue
 		}
-		if strings.HasPrefix(name, "run.") {
+		if strings.HasPrefix(name, "engine/") {
 			// Count all providers under one name, because the engine calls them through the same interface.
 			method = strings.Replace(strings.Replace(method, "direct.", "provider.", 1), "custom.", "provider.", 1)
 		}
@@ -91,21 +92,15 @@ func (c *Coverage) among(frames []uintptr, method string) (int, bool) {
 	return 0, false
 }
 
+// forwarders lists the beginnings of the names of functions that only pass a call on. Their callers are the call sites.
+var forwarders = []string{"lib/", "engine/asl.", "store/objectstore.", "resource/provider.Named", "state.(*Store).put"}
+
 // callerOf shortens the full name of a Go function from a stack trace. It returns false if the function is not part of the code under test,
-// or is a helper that only forwards a call.
+// or only forwards a call.
 func callerOf(function string) (string, bool) {
 	_, name, ok := strings.Cut(function, "/slipway/pkg/")
-	if !ok {
-		_, name, ok = strings.Cut(function, "/slipway/pkg/state/stackstate.")
-		name = "stackstate." + name
-	}
-	if !ok || strings.HasPrefix(name, "sim.") || strings.HasPrefix(name, "asl.") {
+	if !ok || slices.ContainsFunc(forwarders, func(prefix string) bool { return strings.HasPrefix(name, prefix) }) {
 		return "", false
-	}
-	for _, helper := range []string{"run.getJSON", "run.putOnce", "run.(*Engine).append", "provider.Named", "state.(*Store).put"} {
-		if strings.HasPrefix(name, helper) {
-			return "", false
-		}
 	}
 	return strings.NewReplacer("[...]", "", "(*", "", ")", "").Replace(name), true
 }

@@ -87,7 +87,7 @@ func (t *mutationRun) testMutants(mutants []*mutant) error {
 	workers.SetLimit(setting("MUTANT_WORKERS", runtime.NumCPU()))
 	for _, p := range t.packages {
 		workers.Go(func() error { return t.tryPackage(p, switched) })
-		if p.dir != t.root {
+		if p.rank(t.root) != central {
 			continue
 		}
 		if err := workers.Wait(); err != nil {
@@ -133,10 +133,11 @@ func (t *mutationRun) tryPackage(p testPackage, mutants []*mutant) error {
 }
 
 // testConstant tests a mutant that must be compiled separately. Recompiling every package would take minutes, so only the tests of the
-// mutant's own package and of the root package are run.
+// mutant's own package and of the central package are run.
 func (t *mutationRun) testConstant(m *mutant) error {
 	for _, p := range t.packages {
-		if p.dir != filepath.Dir(m.at.Filename) && p.dir != t.root || len(t.board.undecided([]*mutant{m})) == 0 {
+		isNear := p.dir == filepath.Dir(m.at.Filename) || p.rank(t.root) == central
+		if !isNear || len(t.board.undecided([]*mutant{m})) == 0 {
 			continue
 		}
 		if err := t.tryConstant(p, m); err != nil {

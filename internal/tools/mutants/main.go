@@ -1,6 +1,6 @@
 // Command mutants does mutation testing: it inserts faults into packages and their subpackages, and counts how many the tests catch.
 //
-//	go run ./internal/tools/mutants [-all] [-again] [pkg/state pkg/engine/run]
+//	go run ./internal/tools/mutants [-all] [-again] [pkg/state pkg/engine]
 //
 // A fault replaces one operator with another, like the default mutations of gremlins (https://gremlins.dev). Gremlins compiles a binary
 // for each fault and runs all tests on that binary. This command instead compiles all faults into the test binary of each package that
@@ -9,9 +9,9 @@
 // command runs.
 //
 // The score is a lower bound. The tests run with -short, those that build a program are left out, and sweeps outside the mutated package
-// take a sample. A fault in a constant gets only the tests of its own package and of the root package.
+// take a sample. A fault in a constant gets only the tests of its own package and of the central one (see centerOf).
 //
-// For pkg/state and pkg/engine/run, the command tests a fixed sample of the mutants, unless -all or MUTANT_ONLY is given. With or without those
+// For pkg/state and pkg/engine, the command tests a fixed sample of the mutants, unless -all or MUTANT_ONLY is given. With or without those
 // options, it exits with status 1 if the sample's score has regressed from the recorded baseline. For other packages it tests all mutants.
 // A package that has no recorded baseline yet must reach the goal.
 //
@@ -37,6 +37,9 @@ import (
 	"github.com/slipway-cdk/slipway/internal/tools/figures"
 )
 
+// defaultRoots are the subjects whose mistakes can lose data.
+var defaultRoots = []string{"pkg/state", "pkg/engine"}
+
 func main() {
 	log.SetFlags(0)
 	again := flag.Bool("again", false, "judge only what was not noticed the last time, or is in a declaration that has changed")
@@ -56,7 +59,7 @@ func main() {
 	}
 	roots := flag.Args()
 	if len(roots) == 0 {
-		roots = []string{"pkg/state", "pkg/engine/run"}
+		roots = defaultRoots
 	}
 	var failed error
 	for _, root := range roots {

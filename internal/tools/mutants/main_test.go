@@ -29,6 +29,25 @@ func TestEachKindOfFaultGetsItsVerdict(t *testing.T) {
 	}
 }
 
+// A root that has lost its packages would still get a score.
+func TestTheDefaultRootsCoverThePlannerAndTheLock(t *testing.T) {
+	const module = "../../.."
+	for _, file := range []string{"pkg/engine/internal/planner/rules.go", "pkg/engine/run/engine.go", "pkg/state/lock.go"} {
+		if _, err := os.Stat(filepath.Join(module, file)); err != nil {
+			t.Error(err)
+		}
+		if !slices.ContainsFunc(defaultRoots, func(root string) bool { return strings.HasPrefix(file, root+"/") }) {
+			t.Errorf("%s is below none of %q", file, defaultRoots)
+		}
+	}
+
+	for _, root := range defaultRoots {
+		if tests, _ := filepath.Glob(filepath.Join(module, centerOf(root), "*_test.go")); len(tests) == 0 {
+			t.Errorf("%s, the central package of %s, has no tests", centerOf(root), root)
+		}
+	}
+}
+
 func TestMutantsDoNotRewriteGoldenFiles(t *testing.T) {
 	t.Setenv("SLIPWAY_TEST_UPDATE", "1")
 	dir := t.TempDir()

@@ -30,7 +30,7 @@ type listedPackage struct {
 var testFunction = regexp.MustCompile(`(?m)^func ((?:Test|Fuzz|Example)\w*)\((?:\w+ \*testing\.[TF])?\)`)
 
 // testPackages returns the packages under root and under the working directory. Each package lists only the tests that match the pattern.
-// The subpackages of root come first, then root, then all other packages. Within each group, packages with more tests come first.
+// The packages below root come first, then its central one, then all others. Within each group, packages with more tests come first.
 func testPackages(root string, only *regexp.Regexp) ([]testPackage, error) {
 	listed, err := listPackages(root)
 	if err != nil {
@@ -60,22 +60,30 @@ func testPackages(root string, only *regexp.Regexp) ([]testPackage, error) {
 	return all, nil
 }
 
-// These constants say whether a package is below the directory that is being mutated, is that directory, or is outside it. The packages are
-// tested in this order.
+// These constants say whether a package is below the directory that is being mutated, is its central package, or is outside it. The
+// packages are tested in this order.
 const (
 	belowRoot = iota
-	atRoot
+	central
 	outsideRoot
 )
 
 func (p testPackage) rank(root string) int {
 	switch {
+	case p.dir == centerOf(root):
+		return central
 	case strings.HasPrefix(p.dir, root+string(filepath.Separator)):
 		return belowRoot
-	case p.dir == root:
-		return atRoot
 	}
 	return outsideRoot
+}
+
+// centerOf returns the package whose tests exercise all the code below root. The tests of the engine are in its package run.
+func centerOf(root string) string {
+	if filepath.Base(root) == "engine" {
+		return filepath.Join(root, "run")
+	}
+	return root
 }
 
 // listPackages returns packages and their test binaries by import path.

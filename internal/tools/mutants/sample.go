@@ -18,7 +18,7 @@ func strideOf(root string) uint64 {
 	switch root {
 	case "pkg/state":
 		return 4
-	case "pkg/engine/run":
+	case "pkg/engine":
 		return 40
 	}
 	return 1

@@ -8,7 +8,6 @@ import (
 	"regexp"
 	"slices"
 	"strconv"
-	"strings"
 	"testing"
 )
 
@@ -60,7 +59,7 @@ func commandsMatching(root ast.Node, pattern *regexp.Regexp) (found []ast.Node) 
 func TestNoMessagePastesAStackIntoACommand(t *testing.T) {
 	t.Parallel()
 	eachFile(t, func(path string, positions *token.FileSet, file *ast.File) {
-		isProduct := !strings.HasSuffix(path, "_test.go") && !slices.ContainsFunc(notProduct, func(dir string) bool { return within(path, dir) })
+		isProduct := isShipped(path)
 		if !isProduct || slices.Contains(mayPasteStacks, path) {
 			return
 		}

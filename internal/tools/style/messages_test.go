@@ -14,7 +14,10 @@ import (
 const derivesCodes = "codes.fromWords"
 
 // speakToAWS lists the directories whose errors are AWS's, and which therefore test their words.
-var speakToAWS = []string{"internal/aws", "pkg/resource/provider"}
+var speakToAWS = []string{
+	"pkg/aws/awscall", "pkg/aws/cfn", "pkg/aws/connections", "pkg/aws/s3client", "pkg/aws/s3upload",
+	"pkg/providers/cloudcontrol", "pkg/providers/custom", "pkg/providers/internal", "pkg/providers/sdk", "pkg/resource/provider",
+}
 
 // readOtherWords lists the other functions that test the words of AWS or of a library.
 var readOtherWords = []string{

@@ -58,31 +58,17 @@ func eachFile(t *testing.T, visit func(path string, positions *token.FileSet, fi
 	}
 }
 
-// layers lists the directories of the architecture's layers, from lowest to highest.
-var layers = []string{"internal/util/", "internal/model/", "internal/aws/", "internal/core/", "pkg/engine/run/", "internal/feature/", "cli/"}
-
-// sharedTypes lists the packages under pkg/engine/run that contain only declarations of Go types. The deploy engine uses those types to exchange
-// data with the rest of the code.
-var sharedTypes = []string{"pkg/engine/acting", "pkg/engine/execution", "pkg/engine/request"}
-
-func layerOf(path string) int {
-	return slices.IndexFunc(layers, func(folder string) bool { return strings.HasPrefix(path+"/", folder) })
+// unshipped lists the directories whose code only tests, measures or shows the product. No program may link them.
+var unshipped = []string{
+	"events", "examples", "internal",
+	"pkg/engine/asl/asltest", "pkg/providers/conformance", "pkg/resource/provider/providertest", "pkg/store/objectstore/objectstoretest",
+	"pkg/store/runlog/runlogtest",
 }
 
-func TestImportsGoDownwards(t *testing.T) {
-	eachFile(t, func(path string, _ *token.FileSet, file *ast.File) {
-		if strings.HasSuffix(path, "_test.go") || strings.HasPrefix(path, "internal/testsupport/") || strings.HasPrefix(path, "internal/tools/") {
-			return
-		}
-		own := layerOf(path)
-		if own < 0 && strings.HasPrefix(path, "internal/") {
-			t.Errorf("%s is on no layer, want one of %q", path, layers)
-		}
-		for _, spec := range file.Imports {
-			imported, ours := strings.CutPrefix(strings.Trim(spec.Path.Value, `"`), module)
-			if ours && own >= 0 && layerOf(imported) > own && !slices.Contains(sharedTypes, imported) {
-				t.Errorf("%s imports %s, which is on a higher layer", path, imported)
-			}
-		}
-	})
+// isShipped reports whether a file or a directory belongs to the product.
+func isShipped(name string) bool {
+	return !strings.HasSuffix(name, "_test.go") && !slices.ContainsFunc(unshipped, func(dir string) bool { return within(name, dir) })
 }
+
+// within reports whether a file or a directory is dir, or is below it.
+func within(name, dir string) bool { return strings.HasPrefix(name+"/", dir+"/") }
