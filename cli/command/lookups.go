@@ -10,6 +10,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 
 	"github.com/slipway-cdk/slipway/cli/views"
+	"github.com/slipway-cdk/slipway/pkg/accounts/readonlyrole"
 	"github.com/slipway-cdk/slipway/pkg/app/lookup"
 	"github.com/slipway-cdk/slipway/pkg/app/lookup/cloud"
 	"github.com/slipway-cdk/slipway/pkg/app/synth"
@@ -34,8 +35,9 @@ func setLookups(streams *views.Streams, opts *synth.Options, plane Plane, g glob
 		return
 	}
 	config := func(ctx context.Context) (aws.Config, error) { return awsConfig(ctx, g) }
+	roles := &readonlyrole.Sessions{Config: config, Path: planeRolePath(g)}
 	from := cloud.New(cloud.Options{
-		Config: config, RolePath: planeRolePath(g),
+		Config: config, ReadOnlyRole: roles.ConfigOf,
 		Notice: func(text string) { streams.Notice("%s", text) },
 	})
 	opts.Lookup = from

@@ -52,6 +52,11 @@ func (e *UnavailableError) Error() string {
 	return "account " + e.Account + " has no role " + Name + " that you may assume"
 }
 
+// Remedy returns a sentence that says how the user gets the role.
+func (e *UnavailableError) Remedy() string {
+	return "Ask an administrator of account " + e.Account + " to run `" + e.Command + "` there."
+}
+
 // expiryWindow is the time before its expiry at which a session is renewed.
 const expiryWindow = 5 * time.Minute
 
@@ -72,6 +77,12 @@ func (s *Sessions) Assume(ctx context.Context, account, region string) (Session,
 	}
 	session.Config.Region = region
 	return session, nil
+}
+
+// ConfigOf is like Assume, but returns only the session's configuration and the role's ARN.
+func (s *Sessions) ConfigOf(ctx context.Context, account, region string) (aws.Config, string, error) {
+	session, err := s.Assume(ctx, account, region)
+	return session.Config, session.ARN, err
 }
 
 // identify loads the user's configuration and ARN, unless they are known.

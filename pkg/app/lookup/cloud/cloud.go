@@ -15,7 +15,6 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 
-	"github.com/slipway-cdk/slipway/pkg/accounts/readonlyrole"
 	"github.com/slipway-cdk/slipway/pkg/app/lookup"
 )
 
@@ -25,21 +24,20 @@ type Options struct {
 	Config func(context.Context) (aws.Config, error)
 	// Notice receives messages for the user, one sentence each. It is never called concurrently. Nil discards them.
 	Notice func(string)
-	// RolePath returns the IAM path at which a read-only role is looked for after "/", or "". It may be nil.
-	RolePath func(context.Context) string
+	// ReadOnlyRole is called after a lookup was denied. If it is nil, the denial stands.
+	ReadOnlyRole AssumeFunc
 }
 
 // Lookups performs every kind of context lookup against AWS. It is safe for concurrent use.
 type Lookups struct {
 	registry lookup.Registry
 	access   access
-	readOnly *readonlyrole.Sessions
+	readOnly AssumeFunc
 }
 
 // New returns a Lookups that uses the caller's credentials. It sends no request.
 func New(o Options) *Lookups {
-	l := &Lookups{access: access{config: o.Config, notify: o.Notice, sessions: map[string]*assumed{}}}
-	l.readOnly = &readonlyrole.Sessions{Config: l.access.base, Path: o.RolePath}
+	l := &Lookups{access: access{config: o.Config, notify: o.Notice, sessions: map[string]*assumed{}}, readOnly: o.ReadOnlyRole}
 	for kind, f := range map[string]lookupFunc{
 		"ami":                                 image,
 		"availability-zones":                  zones,
@@ -99,7 +97,7 @@ func (l *Lookups) runLookup(ctx context.Context, q lookup.Query, f lookupFunc) (
 		v, err = perform(ctx, in, q, f)
 	}
 	// The read-only role does not allow cc-api-provider, which can read any resource.
-	if account := deniedIn(in, err); account != "" && q.Kind != "cc-api-provider" {
+	if account := deniedIn(in, err); account != "" && l.readOnly != nil && q.Kind != "cc-api-provider" {
 		return l.withReadOnlyRole(ctx, q, f, account, err)
 	}
 	if in != nil && in.notice != "" {

@@ -19,6 +19,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/credentials"
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/slipway-cdk/slipway/pkg/accounts/readonlyrole"
 	"github.com/slipway-cdk/slipway/pkg/app/lookup"
 	"github.com/slipway-cdk/slipway/pkg/lib/format"
 )
@@ -136,6 +137,7 @@ const identityResponse = `<GetCallerIdentityResponse><GetCallerIdentityResult><A
 
 // world holds a fake AWS, a Lookups that queries it, and the notices that the lookups have emitted.
 type world struct {
+	roles readonlyrole.Sessions
 	*fakeAWS
 	*Lookups
 	reported []string
@@ -156,8 +158,10 @@ func newWorld(t *testing.T, responses map[string]func(call) (string, error)) *wo
 				Credentials: credentials.NewStaticCredentialsProvider("CALLER", "secret", ""),
 			}, nil
 		},
-		Notice: func(text string) { w.reported = append(w.reported, text) },
+		Notice:       func(text string) { w.reported = append(w.reported, text) },
+		ReadOnlyRole: w.roles.ConfigOf,
 	})
+	w.roles.Config = w.access.base
 	return w
 }
 

@@ -5,10 +5,22 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/slipway-cdk/slipway/pkg/accounts/readonlyrole"
+	"github.com/aws/aws-sdk-go-v2/aws"
+
 	"github.com/slipway-cdk/slipway/pkg/app/lookup"
 	"github.com/slipway-cdk/slipway/pkg/aws/awscall"
 )
+
+// AssumeFunc assumes the read-only role of an account, and returns the session's configuration for a region and the role's ARN. If the
+// caller may not assume that role, the error is an UnavailableRole.
+type AssumeFunc func(ctx context.Context, account, region string) (cfg aws.Config, arn string, err error)
+
+// UnavailableRole is the error for a read-only role that is missing, or does not trust the caller.
+type UnavailableRole interface {
+	error
+	// Remedy returns a sentence that says how the caller gets the role.
+	Remedy() string
+}
 
 // deniedIn returns the account in which a lookup was denied, or "" if it has succeeded or has failed for another reason. in is the
 // environment of the lookup, or nil if it had no credentials.
@@ -31,20 +43,21 @@ func (l *Lookups) withReadOnlyRole(ctx context.Context, q lookup.Query, f lookup
 	if err != nil {
 		return nil, err
 	}
-	session, err := l.readOnly.Assume(ctx, account, cfg.Region)
-	if absent, ok := errors.AsType[*readonlyrole.UnavailableError](err); ok {
+
+	session, role, err := l.readOnly(ctx, account, cfg.Region)
+	if absent, ok := errors.AsType[UnavailableRole](err); ok {
 		return nil, &noRoleError{denied: denied, absent: absent}
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%w, and then %w", denied, err)
 	}
-	return perform(ctx, &environment{cfg: session.Config, account: account, role: session.ARN}, q, f)
+	return perform(ctx, &environment{cfg: session, account: account, role: role}, q, f)
 }
 
 // noRoleError reports that a lookup was denied, and that the read-only role can't be assumed either.
 type noRoleError struct {
 	denied error
-	absent *readonlyrole.UnavailableError
+	absent UnavailableRole
 }
 
 // Error implements error.
@@ -52,8 +65,7 @@ func (e *noRoleError) Error() string { return e.denied.Error() + ", and " + e.ab
 
 // Next returns advice on how to fix the error.
 func (e *noRoleError) Next() string {
-	return "Ask an administrator of account " + e.absent.Account + " to run `" + e.absent.Command + "` there. " +
-		"Or use credentials that allow the lookup (--profile), or copy a cdk.context.json that has the value."
+	return e.absent.Remedy() + " Or use credentials that allow the lookup (--profile), or copy a cdk.context.json that has the value."
 }
 
 // Unwrap returns the first denial.

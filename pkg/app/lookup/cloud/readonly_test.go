@@ -30,7 +30,7 @@ func TestADeniedLookupUsesTheReadOnlyRole(t *testing.T) {
 		for _, props := range []string{`{}`, `{` + lookupRole + `}`} {
 			for _, path := range []string{"/", "/platform/"} {
 				w := callerWorld(t, account+":role"+path+"slipway-read-only")
-				w.readOnly.Path = func(context.Context) string { return "/platform/" }
+				w.roles.Path = func(context.Context) string { return "/platform/" }
 				got, err := w.lookupIn(t, account, "availability-zones", props)
 				wantJSON(t, got, err, `["eu-west-1a", "eu-west-1b"]`)
 				if c := w.last(t, "DescribeAvailabilityZones"); c.region != region || len(w.reported) > 0 {
