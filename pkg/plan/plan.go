@@ -24,7 +24,7 @@ type OperationKind string
 // The kinds of operation.
 const (
 	KindResource OperationKind = "resource"
-	KindAsset    OperationKind = "asset"
+	KindAsset    OperationKind = "asset" // The run log knows it as runlog.AssetOperation.
 	KindStack    OperationKind = "stack"
 )
 

@@ -94,6 +94,9 @@ const (
 	KindDeployment Kind = "deployment"
 )
 
+// AssetOperation is the stored Op.Kind of an operation that publishes an asset.
+const AssetOperation = "asset"
+
 // StackRef is the identity of a stack: its account, region and name.
 type StackRef struct {
 	Account string `json:"account"`
