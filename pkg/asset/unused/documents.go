@@ -11,11 +11,11 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/slipway-cdk/slipway/pkg/asset/assetname"
-	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/lib/lazy"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
+	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
 // maxConcurrentReads is how many documents are read concurrently.
@@ -41,9 +41,18 @@ type document struct {
 	retained state.RetainedAssets
 	// planned lists the stacks of a saved deployment plan. It is set only if this S3 object is the stored request of the command that
 	// created that plan.
-	planned []request.Stack
+	planned []runlog.StateAddress
 	// written is when a state file or a stored request was written, according to the clock of the machine that wrote it.
 	written time.Time
+}
+
+// storedRequest has the fields of a run's request.json that identify a saved plan and its stacks.
+type storedRequest struct {
+	Stacks  []runlog.StateAddress `json:"stacks"`
+	Options struct {
+		Outline bool `json:"outline"`
+	} `json:"options"`
+	CreatedAt time.Time `json:"createdAt"`
 }
 
 // bucket reads the files in a state bucket that can refer to assets. It caches what it has read, and reads a file again only if it has
@@ -119,12 +128,10 @@ func (b bucket) parse(key string, object objectstore.Object) (d *document, err e
 			}
 		}
 	case layout.Request:
-		var req request.Request
+		var req storedRequest
 		if json.Unmarshal(object.Body, &req) == nil && req.Options.Outline {
 			d.written = req.CreatedAt
-			for _, s := range req.Stacks {
-				d.planned = append(d.planned, request.Stack{StackRef: s.StackRef, AccountPrefix: s.AccountPrefix})
-			}
+			d.planned = req.Stacks
 		}
 	default:
 		d.runs = runID().FindAllString(string(object.Body), -1)
