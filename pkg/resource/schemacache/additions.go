@@ -5,10 +5,8 @@ import (
 	"strings"
 
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
-	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/resource/schema"
-	"github.com/slipway-cdk/slipway/pkg/state"
 )
 
 // Extensible reports whether a type has an embedded schema that a registry can extend. Slipway implements some types itself, such as nested
@@ -102,13 +100,4 @@ func Attributes(t *schema.Type, names []string) []string {
 		return nil
 	}
 	return slices.DeleteFunc(slices.Clone(names), func(name string) bool { return embedded.IsAttribute(name) || !t.IsAttribute(name) })
-}
-
-// LacksAttributes reports whether one of the wanted attributes is an addition that a resource's entry does not have yet. An update without
-// changes reads it. r may be nil.
-func LacksAttributes(t *schema.Type, r *state.Resource, wanted []string) bool {
-	return r != nil && slices.ContainsFunc(Attributes(t, wanted), func(name string) bool {
-		isProperty := t.PropertiesReadable && jsonvalue.Attribute(r.Properties, name) != nil
-		return !isProperty && jsonvalue.Attribute(r.Attributes, name) == nil
-	})
 }

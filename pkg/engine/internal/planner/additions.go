@@ -32,7 +32,7 @@ func (c *comparison) withNewAttributes(again map[string]bool) map[string]bool {
 		return again
 	}
 	for id, wanted := range wantedAttributes(c.template, c.deps) {
-		if r := workingstate.Entry(c.working.Persisted, id); r != nil && schemacache.LacksAttributes(c.facts.Types[r.ResourceType], r, wanted) {
+		if r := workingstate.Entry(c.working.Persisted, id); r != nil && workingstate.LacksAttributes(c.facts.Types[r.ResourceType], r, wanted) {
 			again[id] = true
 		}
 	}

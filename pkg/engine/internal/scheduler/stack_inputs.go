@@ -22,7 +22,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/resource/schema"
-	"github.com/slipway-cdk/slipway/pkg/resource/schemacache"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/state/ownstack"
 	"github.com/slipway-cdk/slipway/pkg/state/physical"
@@ -206,7 +205,7 @@ func (s *StackTurn) resolve(ctx context.Context, planned plan.Operation, link bo
 	if !mustRun && !mustReplace(s.Ops[planned.ID]) {
 		in.Operation = reassessed(diff.UnderUpdatePolicy(t, res, resolver), planned, before, compared)
 	}
-	lacksAttributes := ownstack.LacksAttributes(t, before, in.WantAttributes) || schemacache.LacksAttributes(in.Schema, before, in.WantAttributes)
+	lacksAttributes := ownstack.LacksAttributes(t, before, in.WantAttributes) || workingstate.LacksAttributes(in.Schema, before, in.WantAttributes)
 	if in.Operation.Action == plan.ActionRecord && lacksAttributes {
 		in.Operation.Action = plan.ActionUpdate
 	}

@@ -3,9 +3,13 @@ package workingstate
 import (
 	"encoding/json"
 	"fmt"
+	"slices"
 
 	"github.com/slipway-cdk/slipway/pkg/lib/format"
+	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
+	"github.com/slipway-cdk/slipway/pkg/resource/schema"
+	"github.com/slipway-cdk/slipway/pkg/resource/schemacache"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 	"github.com/slipway-cdk/slipway/pkg/template/intrinsic"
@@ -57,4 +61,13 @@ func SetRecords(op *runlog.Op, before, after *state.Resource) error {
 		op.PhysicalID = before.PhysicalID
 	}
 	return nil
+}
+
+// LacksAttributes reports whether one of the wanted attributes is newer than the embedded schema, and missing in a resource's entry.
+// An update without changes reads it. r may be nil.
+func LacksAttributes(t *schema.Type, r *state.Resource, wanted []string) bool {
+	return r != nil && slices.ContainsFunc(schemacache.Attributes(t, wanted), func(name string) bool {
+		isProperty := t.PropertiesReadable && jsonvalue.Attribute(r.Properties, name) != nil
+		return !isProperty && jsonvalue.Attribute(r.Attributes, name) == nil
+	})
 }
