@@ -13,8 +13,8 @@ import (
 // Release is a version of the Starlark rollout engine together with its built-in driver.
 //
 // A rollout resumes by replaying its recorded calls, which works only with the program that made them. The folder "released" therefore
-// keeps exact copies of the programs of earlier releases, so that a rollout in progress can finish after an upgrade. Never edit these
-// copies. Do not change the format of the host calls that they make, or of those calls' results, either.
+// keeps an exact copy of each released program that has changed since, so that a rollout in progress can finish after an upgrade. Never
+// edit these copies. Do not change the format of the host calls that they make, or of those calls' results, either.
 type Release struct {
 	// Name is the version of Slipway that released the program, such as "0.2.0". It is "" for the current program.
 	Name           string
@@ -30,27 +30,16 @@ var (
 	engine030 string
 	//go:embed released/0.3.0/stacks.star
 	stacks030 string
-	//go:embed released/0.4.0/engine.star
-	engine040 string
-	//go:embed released/0.4.0/stacks.star
-	stacks040 string
 )
 
 // current holds this version's Starlark sources. New rollouts start with them.
 var current = Release{engine: engineSource, stacks: stacksSource}
 
-// releases lists the releases, oldest first. A release whose program is unchanged names the earlier copy, and thus has the same hash.
-// Select returns the first match, so adding a release does not change which release an existing hash selects.
+// releases lists the programs, oldest first. Each copy has the name of the first release with that program. The releases whose program is
+// still the current one need no copy, because their rollouts have its hash.
 var releases = []Release{
 	{"0.2.0", engine020, stacks020},
 	{"0.3.0", engine030, stacks030},
-	{"0.4.0", engine040, stacks040},
-	{"0.5.0", engine040, stacks040},
-	{"0.6.0", engine040, stacks040},
-	{"0.7.0", engine040, stacks040},
-	{"0.8.0", engine040, stacks040},
-	{"0.9.0", engine040, stacks040},
-	{"0.10.0", engine040, stacks040},
 	current,
 }
 

@@ -50,8 +50,7 @@ func TestRolloutsOfEachReleaseReplayWithItsProgram(t *testing.T) {
 			var order spec.Order
 			must(t, spec.Documents.Decode(key, objects[key], &order))
 			job, ok := isolated.JobFor(order.Hash, order.Drivers)
-			// Release 0.5.0 has the program of 0.4.0, and a hash selects the first release that has its program.
-			if !ok || !hasProgram(job.Release, order) || !hasProgram(version, order) {
+			if !ok || !hasProgram(job.Release, order) {
 				t.Fatalf("%s of release %s selects the release %q, %t", key, version, job.Release, ok)
 			}
 			job.Arguments = order.Arguments()
@@ -82,10 +81,10 @@ func TestRolloutsOfEachReleaseReplayWithItsProgram(t *testing.T) {
 	}
 }
 
-// hasProgram reports whether the kept copy of a release's program is the one that started a rollout.
-func hasProgram(version string, order spec.Order) bool {
-	release, kept := rollout.ReleaseNamed(version)
-	return kept && version != "" && release.Hash(release.Drivers(order.Drivers)) == order.Hash
+// hasProgram reports whether the program with the given name is the one that started a rollout. The current program has no name.
+func hasProgram(name string, order spec.Order) bool {
+	release, kept := rollout.ReleaseNamed(name)
+	return kept && release.Hash(release.Drivers(order.Drivers)) == order.Hash
 }
 
 func TestAnUnknownProgramIsNotRun(t *testing.T) {
