@@ -3,7 +3,8 @@ package asset
 import (
 	"cmp"
 	"context"
-	"strings"
+
+	"github.com/aws/aws-sdk-go-v2/aws/arn"
 
 	"github.com/slipway-cdk/slipway/pkg/app/assembly"
 )
@@ -39,10 +40,10 @@ func To(ctx context.Context, d assembly.Destination, env Env) (context.Context, 
 	if err != nil {
 		return ctx, env, err
 	}
-	parts := strings.SplitN(role, ":", 6)
-	if len(parts) < 6 || parts[4] == "" || parts[4] == env.Account {
+	parsed, _ := arn.Parse(role)
+	if parsed.AccountID == "" || parsed.AccountID == env.Account {
 		return ctx, env, nil
 	}
-	env.Account = parts[4]
-	return context.WithValue(ctx, foreignKey{}, Foreign{Account: parts[4], Role: role}), env, nil
+	env.Account = parsed.AccountID
+	return context.WithValue(ctx, foreignKey{}, Foreign{Account: parsed.AccountID, Role: role}), env, nil
 }

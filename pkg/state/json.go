@@ -150,28 +150,7 @@ func fieldNames(v any) map[string]bool {
 	return names
 }
 
-// shape describes the type of a JSON value for an error message, such as "a list" or "null".
-func shape(data json.RawMessage) string {
-	t := bytes.TrimLeft(data, " \t\r\n")
-	if len(t) == 0 {
-		return "nothing"
-	}
-	switch t[0] {
-	case '{':
-		return "an object"
-	case '[':
-		return "a list"
-	case '"':
-		return "a string"
-	case 't', 'f':
-		return "a boolean"
-	case 'n':
-		return "null"
-	}
-	return "a number"
-}
-
-func is(data json.RawMessage, want string) bool { return shape(data) == want }
+func is(data json.RawMessage, want string) bool { return format.Shape(data) == want }
 
 // integer parses a JSON number and truncates any fraction. It returns 0 for any other value.
 func integer(raw json.RawMessage) int64 {
@@ -195,4 +174,6 @@ func asObject(data json.RawMessage) (map[string]json.RawMessage, error) {
 	return m, err
 }
 
-func notAnObject(data []byte) error { return fmt.Errorf("it is %s and not an object", shape(data)) }
+func notAnObject(data []byte) error {
+	return fmt.Errorf("it is %s and not an object", format.Shape(data))
+}

@@ -28,6 +28,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/aws/aws-sdk-go-v2/aws/arn"
+
 	"github.com/slipway-cdk/slipway/pkg/engine/freeze"
 	"github.com/slipway-cdk/slipway/pkg/engine/option"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
@@ -129,11 +131,8 @@ func (r *Role) UnmarshalJSON(b []byte) error {
 
 // account is the account of the role.
 func (r Role) account() string {
-	parts := strings.SplitN(r.ARN, ":", 6)
-	if len(parts) != 6 {
-		return ""
-	}
-	return parts[4]
+	parsed, _ := arn.Parse(r.ARN)
+	return parsed.AccountID
 }
 
 // knownCommands returns the commands that are valid in a policy.

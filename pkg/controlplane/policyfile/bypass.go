@@ -2,7 +2,8 @@ package policyfile
 
 import (
 	"slices"
-	"strings"
+
+	"github.com/aws/aws-sdk-go-v2/aws/arn"
 
 	"github.com/slipway-cdk/slipway/pkg/controlplane/admission"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
@@ -66,7 +67,10 @@ func accountsOf(r admission.Rule, own string) []string {
 }
 
 // accountOf returns the account ID in a role ARN. ParsePolicy has already validated the ARN.
-func accountOf(role string) string { return strings.Split(role, ":")[4] }
+func accountOf(role string) string {
+	parsed, _ := arn.Parse(role)
+	return parsed.AccountID
+}
 
 // overlap reports whether any string matches both a pattern in a and a pattern in b.
 func overlap(a, b []string) bool {

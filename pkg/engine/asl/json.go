@@ -3,10 +3,11 @@ package asl
 import (
 	"bytes"
 	"encoding/json"
+	"errors"
 	"fmt"
+	"io"
 
 	"github.com/slipway-cdk/slipway/pkg/lib/format"
-	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
 )
 
 // doc is a JSON value together with its encoded text. The text is encoded once, and reused for all events and size checks. Values are
@@ -43,37 +44,20 @@ func decode(text []byte) (any, error) {
 // decodeStrict parses one JSON value and rejects duplicate object keys. By contrast, encoding/json silently keeps the last value of a
 // duplicate key.
 func decodeStrict(text []byte) (any, error) {
-	v, err := decode(text)
-	if err != nil || keysInValue(v) == keysInText(text) {
-		return v, err
-	}
-	// The text has more keys than the decoded value, so a key is duplicated. Decode again token by token, which is slow, to find it.
 	d := json.NewDecoder(bytes.NewReader(text))
 	d.UseNumber()
-	return strictValue(d)
-}
-
-func keysInValue(v any) (n int) {
-	for range jsonvalue.Keys(v) {
-		n++
+	v, err := strictValue(d)
+	if errors.Is(err, io.EOF) {
+		return nil, io.ErrUnexpectedEOF
 	}
-	return n
-}
-
-// keysInText counts the object keys in valid JSON, by counting the colons that are outside strings.
-func keysInText(text []byte) (n int) {
-	inString := false
-	for i := 0; i < len(text); i++ {
-		switch c := text[i]; {
-		case c == '\\':
-			i++
-		case c == '"':
-			inString = !inString
-		case c == ':' && !inString:
-			n++
-		}
+	if err != nil {
+		return nil, err
 	}
-	return n
+
+	if _, err := d.Token(); !errors.Is(err, io.EOF) {
+		return nil, errors.New("there is more text after the JSON value")
+	}
+	return v, nil
 }
 
 func strictValue(d *json.Decoder) (any, error) {

@@ -102,8 +102,8 @@ func kind(t reflect.Type) string {
 	}
 }
 
-// shape guesses the type of a JSON value from its first character, for an error message.
-func shape(body []byte) string {
+// Shape guesses the type of a JSON value from its beginning, for an error message. It returns words such as "a list" or "null".
+func Shape(body []byte) string {
 	text := bytes.TrimLeft(body, " \t\r\n")
 	if len(text) == 0 {
 		return "empty"
@@ -115,8 +115,12 @@ func shape(body []byte) string {
 		return "a list"
 	case c == '"':
 		return "a string"
-	case c == 't', c == 'f', c == 'n', c == '-', c >= '0' && c <= '9':
-		return "a single value"
+	case c == '-', c >= '0' && c <= '9':
+		return "a number"
+	case bytes.HasPrefix(text, []byte("true")), bytes.HasPrefix(text, []byte("false")):
+		return "a boolean"
+	case bytes.HasPrefix(text, []byte("null")):
+		return "null"
 	}
 	return "no JSON"
 }

@@ -29,7 +29,7 @@ func (d Document) Encode(v any) ([]byte, error) {
 		return nil, err
 	}
 	if len(body) == 0 || body[0] != '{' {
-		return nil, fmt.Errorf("it becomes %s and not an object", shape(body))
+		return nil, fmt.Errorf("it becomes %s and not an object", Shape(body))
 	}
 	if bytes.HasPrefix(body, d.versionPrefix()) {
 		return body, nil
@@ -64,7 +64,7 @@ func (d Document) Decode(file string, body []byte, into any) error {
 func (d Document) version(file string, body []byte) (int, error) {
 	raw, ok := d.leadingVersion(body)
 	if !ok {
-		if found := shape(body); found != "an object" {
+		if found := Shape(body); found != "an object" {
 			return 0, &DamagedError{File: file, Reason: "it is " + found + " and not an object"}
 		}
 		var fields map[string]json.RawMessage

@@ -71,6 +71,7 @@ func TestWhatIsReadAndWhatIsRefused(t *testing.T) {
 		{"one that is cut within its version", `{"version":`, "it ends after 11 bytes"},
 		{"an empty file", "", "it is empty and not an object"},
 		{"a list", `[1]`, "it is a list and not an object"},
+		{"null", `null`, "it is null and not an object"},
 		{"another program's text", "# notes\n", "it is no JSON and not an object"},
 		{"a broken one", `{"version":1,"name":"a",}`, "at byte 25 it is not JSON"},
 		{"two documents", `{"version":1,"name":"a"}{"version":1}`, "there is more text after its end"},

@@ -1,5 +1,5 @@
-// Package input reads files that people edit. It accepts a byte-order mark, UTF-16, comments and trailing commas, and reports the
-// position of an error. It applies the limits of package limits. The callers interpret the content.
+// Package input reads files that people edit. It accepts UTF-8, UTF-16 with a byte-order mark, comments and trailing commas, and
+// reports the position of an error. It applies the limits of package limits. The callers interpret the content.
 package input
 
 import (

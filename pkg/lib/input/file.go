@@ -23,7 +23,7 @@ func File(path string, limit int64) ([]byte, error) {
 	if err := Size(info.Size(), limit); err != nil {
 		return nil, err
 	}
-	return read(path, info.Size(), limit)
+	return read(path, limit)
 }
 
 // FileOrPipe is like File, but also reads a pipe, such as a shell's <(command). It returns when ctx ends, even if the pipe has no
@@ -31,7 +31,7 @@ func File(path string, limit int64) ([]byte, error) {
 func FileOrPipe(ctx context.Context, path string, limit int64) ([]byte, error) {
 	return Until(ctx, func() ([]byte, error) {
 		if info, err := os.Stat(path); err == nil && info.Mode()&fs.ModeNamedPipe != 0 {
-			return read(path, 0, limit)
+			return read(path, limit)
 		}
 		return File(path, limit)
 	})
@@ -66,29 +66,21 @@ func Size(size, limit int64) error {
 	return &Error{Reason: fmt.Sprintf("it has %s bytes, and the limit is %s", humanize.Comma(size), humanize.Comma(limit))}
 }
 
-func read(path string, size, limit int64) ([]byte, error) {
+func read(path string, limit int64) ([]byte, error) {
 	f, err := os.Open(path)
 	if err != nil {
 		return nil, err
 	}
 	defer f.Close()
-	b := make([]byte, 0, size+512)
-	for {
-		n, err := f.Read(b[len(b):cap(b)])
-		b = b[:len(b)+n]
-		if int64(len(b)) > limit {
-			return nil, &Error{Reason: "it has more than " + humanize.Comma(limit) + " bytes"}
-		}
-		if err == io.EOF {
-			return b, nil
-		}
-		if err != nil {
-			return nil, err
-		}
-		if len(b) == cap(b) {
-			b = append(b, 0)[:len(b)]
-		}
+
+	b, err := io.ReadAll(io.LimitReader(f, limit+1))
+	if err != nil {
+		return nil, err
 	}
+	if int64(len(b)) > limit {
+		return nil, &Error{Reason: "it has more than " + humanize.Comma(limit) + " bytes"}
+	}
+	return b, nil
 }
 
 func kind(mode fs.FileMode) string {

@@ -10,6 +10,7 @@ import (
 	"slices"
 
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
+	"github.com/slipway-cdk/slipway/pkg/lib/parallel"
 	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
 	"github.com/slipway-cdk/slipway/pkg/state"
 )
@@ -51,7 +52,7 @@ func (t *turn) allowed(ctx context.Context, c builtinCall) (callNeed, error) {
 			t.noteDeniedCall(&w, err)
 		}
 		if err == nil && c.Function != builtinBake {
-			_, err = readAll(w.Targets, func(target spec.Target) (observed, error) { return t.observe(ctx, target.Place) })
+			_, err = parallel.Map(w.Targets, func(target spec.Target) (observed, error) { return t.observe(ctx, target.Place) })
 		}
 	}
 	return need, err

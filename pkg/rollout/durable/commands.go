@@ -10,6 +10,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
+	"github.com/slipway-cdk/slipway/pkg/lib/parallel"
 	"github.com/slipway-cdk/slipway/pkg/rollout/eventlog"
 	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -27,6 +28,9 @@ func (e *Engine) Order(ctx context.Context, id string) (*spec.Order, error) {
 	return o, err
 }
 
+// ordersAtOnce is how many orders Latest reads before it looks for a match.
+const ordersAtOnce = 16
+
 // Latest returns the ID of the newest rollout that has a covered stack, or "" if there is none.
 func (e *Engine) Latest(ctx context.Context, covered func(runlog.StackRef) bool) (string, error) {
 	ids, err := e.log().IDs(ctx)
@@ -34,8 +38,8 @@ func (e *Engine) Latest(ctx context.Context, covered func(runlog.StackRef) bool)
 		return "", err
 	}
 
-	for batch := range slices.Chunk(ids, parallelReads) {
-		matches, err := readAll(batch, func(id string) (bool, error) {
+	for batch := range slices.Chunk(ids, ordersAtOnce) {
+		matches, err := parallel.Map(batch, func(id string) (bool, error) {
 			o, _, err := read[spec.Order](ctx, e, orderKey(id))
 			return o != nil && slices.ContainsFunc(stackRefsOf(o.Targets()), covered), err
 		})

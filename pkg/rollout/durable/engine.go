@@ -36,8 +36,6 @@ import (
 	"math/rand/v2"
 	"time"
 
-	"golang.org/x/sync/errgroup"
-
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/rollout/announce"
 	"github.com/slipway-cdk/slipway/pkg/rollout/eventlog"
@@ -152,21 +150,4 @@ func write[T any](ctx context.Context, e *Engine, key string, v *T, etag string)
 		return nil, fmt.Errorf("writing %s: %w", key, err)
 	}
 	return v, nil
-}
-
-// parallelReads limits how many reads readAll performs at once.
-const parallelReads = 16
-
-// readAll calls get for all items concurrently, and returns the results in the order of the items.
-func readAll[T, R any](items []T, get func(T) (R, error)) ([]R, error) {
-	results := make([]R, len(items))
-	var reading errgroup.Group
-	reading.SetLimit(parallelReads)
-	for i, item := range items {
-		reading.Go(func() (err error) {
-			results[i], err = get(item)
-			return err
-		})
-	}
-	return results, reading.Wait()
 }

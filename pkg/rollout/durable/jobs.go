@@ -9,6 +9,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
+	"github.com/slipway-cdk/slipway/pkg/lib/parallel"
 	"github.com/slipway-cdk/slipway/pkg/rollout"
 	"github.com/slipway-cdk/slipway/pkg/rollout/eventlog"
 	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
@@ -194,12 +195,12 @@ func (t *turn) advanceJob(ctx context.Context, j job, p *jobRecord) error {
 
 // supersededIn returns a failure if a newer rollout has claimed any of the stacks of w. Otherwise it returns nil.
 func (t *turn) supersededIn(ctx context.Context, w Work) (*spec.Failure, error) {
-	_, err := readAll(w.Targets, func(target spec.Target) (struct{}, error) {
+	err := parallel.Each(w.Targets, func(target spec.Target) error {
 		record, _, err := t.recordOf(ctx, target.Place)
 		if err == nil {
 			err = t.freshness().superseded(ctx, record)
 		}
-		return struct{}{}, err
+		return err
 	})
 	failed, _ := errors.AsType[*spec.Failure](err)
 	return failed, unlessFailure(err)

@@ -3,6 +3,7 @@ package durable
 import (
 	"context"
 
+	"github.com/slipway-cdk/slipway/pkg/lib/parallel"
 	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
 )
@@ -16,7 +17,7 @@ type counter struct {
 // greater than the last one in the stored counter. Earlier releases don't update that counter, so the new rank is also greater than the
 // ranks that are stored for the rollout's stacks.
 func (e *Engine) takeRank(ctx context.Context, o *spec.Order) (string, error) {
-	claimed, err := readAll(o.Targets(), func(target spec.Target) (string, error) {
+	claimed, err := parallel.Map(o.Targets(), func(target spec.Target) (string, error) {
 		r, _, err := e.recordOf(ctx, target.Place)
 		return r.Rank, err
 	})

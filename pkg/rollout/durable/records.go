@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
+	"github.com/slipway-cdk/slipway/pkg/lib/parallel"
 	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
 	"github.com/slipway-cdk/slipway/pkg/rollout/versions"
 	"github.com/slipway-cdk/slipway/pkg/state/restore"
@@ -57,7 +58,7 @@ func (e *Engine) records(ctx context.Context) ([]*versions.Record, error) {
 	if err != nil {
 		return nil, fmt.Errorf("listing the versions of stacks: %w", err)
 	}
-	return readAll(infos, func(info objectstore.Info) (*versions.Record, error) {
+	return parallel.Map(infos, func(info objectstore.Info) (*versions.Record, error) {
 		r, _, err := read[versions.Record](ctx, e, info.Key)
 		return cmp.Or(r, &versions.Record{}), err
 	})
@@ -70,7 +71,7 @@ func (e *Engine) observeRecords(ctx context.Context, wanted func(*versions.Recor
 	if err != nil {
 		return nil, err
 	}
-	return readAll(slices.DeleteFunc(all, func(r *versions.Record) bool { return !wanted(r) }), func(r *versions.Record) (versions.Observed, error) {
+	return parallel.Map(slices.DeleteFunc(all, func(r *versions.Record) bool { return !wanted(r) }), func(r *versions.Record) (versions.Observed, error) {
 		return e.compare(ctx, r)
 	})
 }
@@ -123,7 +124,7 @@ func (e *Engine) forgetVersions(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	remembered, err := readAll(records, func(r *versions.Record) ([]versions.Version, error) { return e.forgetDestroyed(ctx, r, before) })
+	remembered, err := parallel.Map(records, func(r *versions.Record) ([]versions.Version, error) { return e.forgetDestroyed(ctx, r, before) })
 	if err != nil {
 		return err
 	}
@@ -197,7 +198,7 @@ func (t *turn) recordsIn(ctx context.Context, environment string) ([]*versions.R
 }
 
 func (e *Engine) recordsOf(ctx context.Context, stacks []runlog.StackRef) ([]*versions.Record, error) {
-	return readAll(stacks, func(stack runlog.StackRef) (*versions.Record, error) {
+	return parallel.Map(stacks, func(stack runlog.StackRef) (*versions.Record, error) {
 		r, _, err := e.recordOf(ctx, stack)
 		return r, err
 	})

@@ -7,6 +7,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/pkg/engine/tasks"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
+	"github.com/slipway-cdk/slipway/pkg/lib/parallel"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
 	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
 	"github.com/slipway-cdk/slipway/pkg/rollout/versions"
@@ -64,7 +65,7 @@ func (f stackTree) snapshots() map[string]restore.Snapshot {
 }
 
 func (e *Engine) current(ctx context.Context, stacks []runlog.StackRef) ([]versions.Current, error) {
-	return readAll(stacks, func(stack runlog.StackRef) (versions.Current, error) {
+	return parallel.Map(stacks, func(stack runlog.StackRef) (versions.Current, error) {
 		record, _, err := e.recordOf(ctx, stack)
 		if err != nil {
 			return versions.Current{}, err
@@ -85,7 +86,7 @@ func (t *turn) restoration(ctx context.Context, w Work) (versions.Restoration, e
 		return t.restorationOfReturn(ctx, w)
 	}
 	out := versions.Restoration{Specs: map[runlog.StackRef]*restore.Spec{}}
-	records, err := readAll(w.Targets, func(target spec.Target) (*versions.Record, error) {
+	records, err := parallel.Map(w.Targets, func(target spec.Target) (*versions.Record, error) {
 		r, _, err := t.recordOf(ctx, target.Place)
 		return r, err
 	})

@@ -12,6 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
+	"github.com/slipway-cdk/slipway/pkg/lib/parallel"
 	"github.com/slipway-cdk/slipway/pkg/lib/texts"
 	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/plan/plancheck"
@@ -75,7 +76,7 @@ func (t *turn) revertOf(ctx context.Context, targets []spec.Target) (*revertProg
 	for len(targets) > 0 {
 		environment := targets[0].Environment
 		here := func(target spec.Target) bool { return target.Environment == environment }
-		stacks, err := readAll(slices.DeleteFunc(slices.Clone(targets), func(target spec.Target) bool { return !here(target) }),
+		stacks, err := parallel.Map(slices.DeleteFunc(slices.Clone(targets), func(target spec.Target) bool { return !here(target) }),
 			func(target spec.Target) (versions.Observed, error) { return t.observeRecord(ctx, target.Place) })
 		if err != nil {
 			return nil, err

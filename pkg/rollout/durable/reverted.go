@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/slipway-cdk/slipway/pkg/lib/parallel"
 	"github.com/slipway-cdk/slipway/pkg/rollout"
 	"github.com/slipway-cdk/slipway/pkg/rollout/eventlog"
 	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
@@ -17,7 +18,7 @@ func (e *Engine) revertedBefore(ctx context.Context, o *spec.Order, position []i
 		return nil, nil
 	}
 	deployed := slices.DeleteFunc(o.Targets(), func(t spec.Target) bool { return !o.DeploysBefore(position, t) || o.DeploysFrom(position, t) })
-	found, err := readAll(deployed, func(t spec.Target) (string, error) {
+	found, err := parallel.Map(deployed, func(t spec.Target) (string, error) {
 		r, _, err := e.recordOf(ctx, t.Place)
 		if err != nil || !r.HasLeft(o.Version()) {
 			return "", err

@@ -16,6 +16,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
+	"github.com/slipway-cdk/slipway/pkg/lib/parallel"
 	"github.com/slipway-cdk/slipway/pkg/lib/texts"
 	"github.com/slipway-cdk/slipway/pkg/plan/diff"
 	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
@@ -108,7 +109,7 @@ func (t *turn) stepJobs(ctx context.Context, work []Work) ([]job, error) {
 // startingStates returns the current states of a job's stacks. It fails if the rollout is stale, that is, if the job would change a stack
 // that the rollout must no longer overwrite.
 func (t *turn) startingStates(ctx context.Context, j job) ([]observed, error) {
-	return readAll(j.work.Targets, func(target spec.Target) (observed, error) {
+	return parallel.Map(j.work.Targets, func(target spec.Target) (observed, error) {
 		if !j.work.Changes() {
 			return t.observe(ctx, target.Place)
 		}

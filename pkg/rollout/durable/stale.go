@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
+	"github.com/slipway-cdk/slipway/pkg/lib/parallel"
 	"github.com/slipway-cdk/slipway/pkg/lib/texts"
 	"github.com/slipway-cdk/slipway/pkg/plan/plancheck"
 	"github.com/slipway-cdk/slipway/pkg/rollout/eventlog"
@@ -125,15 +126,19 @@ func unlessFailure(err error) error {
 // baseline returns a digest of each stack's current state. The digests are stored when a rollout starts, so that it can detect later
 // changes. Unreadable state is ignored here, because the checks before the first step report it.
 func (e *Engine) baseline(ctx context.Context, targets []spec.Target) (map[string]string, error) {
-	states, err := readAll(targets, func(t spec.Target) (observed, error) {
+	states, err := parallel.Map(targets, func(t spec.Target) (observed, error) {
 		now, err := e.observe(ctx, t.Place)
 		return now, unlessFailure(err)
 	})
+	if err != nil {
+		return nil, err
+	}
+
 	contents := map[string]string{}
 	for i, t := range targets {
 		contents[t.Place.String()] = states[i].Content
 	}
-	return contents, err
+	return contents, nil
 }
 
 // freshness checks whether a rollout is stale, meaning that a stack has changed and the rollout must no longer overwrite it.
@@ -337,18 +342,18 @@ func (t *turn) checkVersionUnchanged(ctx context.Context, work []Work) error {
 			return !t.order.DeploysBefore(t.summary.Step.Position, target)
 		})...)
 	}
-	_, err := readAll(deployed, func(target spec.Target) (struct{}, error) {
+	err := parallel.Each(deployed, func(target spec.Target) error {
 		s, err := t.observeRecord(ctx, target.Place)
 		if err != nil {
-			return struct{}{}, err
+			return err
 		}
 		if running, ok := versions.StillAt(s, t.order.Version()); ok && !running.Changed {
-			return struct{}{}, nil
+			return nil
 		}
 
 		stale := spec.Failf("stale", "the rollout is stale: something else has been deployed to %s, so this step would not test version %s. Start a new rollout.",
 			target.Place, t.order.Version())
-		return struct{}{}, t.freshness().staleOrSuperseded(ctx, &s.Record, stale)
+		return t.freshness().staleOrSuperseded(ctx, &s.Record, stale)
 	})
 	return err
 }

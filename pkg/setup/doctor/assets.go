@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/aws/arn"
 	"github.com/aws/aws-sdk-go-v2/service/ssm"
 	"golang.org/x/sync/errgroup"
 
@@ -158,10 +159,8 @@ func (x *checkRun) publishing(name, role string, g iampolicy.Grants, region stri
 	}
 }
 
-// accountOf returns the account of an ARN.
-func accountOf(arn string) string {
-	if parts := strings.SplitN(arn, ":", 6); len(parts) == 6 {
-		return parts[4]
-	}
-	return ""
+// accountOf returns the account of an ARN, or "" for any other text.
+func accountOf(text string) string {
+	parsed, _ := arn.Parse(text)
+	return parsed.AccountID
 }

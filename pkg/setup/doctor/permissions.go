@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/aws/arn"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 
 	"github.com/slipway-cdk/slipway/pkg/accounts/descriptor"
@@ -82,24 +83,22 @@ func (x *checkRun) permissionsAdvice(has bool) string {
 // principal converts a caller's ARN to the ARN of the IAM user or role. The ARN of an assumed-role session omits the role's path, so the
 // result is wrong for a role that has a path. IAM's policy simulator then fails, and the permissions check lists the state bucket instead.
 func principal(caller string) (string, bool) {
-	parts := strings.SplitN(caller, ":", 6)
-	if len(parts) != 6 {
+	parsed, err := arn.Parse(caller)
+	if err != nil {
 		return "", false
 	}
-	kind, rest, _ := strings.Cut(parts[5], "/")
+	kind, rest, _ := strings.Cut(parsed.Resource, "/")
 	switch kind {
 	case "user":
 		return caller, true
 	case "assumed-role":
 		role, _, _ := strings.Cut(rest, "/")
-		return "arn:" + parts[1] + ":iam::" + parts[4] + ":role/" + role, true
+		return "arn:" + parsed.Partition + ":iam::" + parsed.AccountID + ":role/" + role, true
 	}
 	return "", false
 }
 
-func partition(arn string) string {
-	if parts := strings.SplitN(arn, ":", 3); len(parts) == 3 && parts[1] != "" {
-		return parts[1]
-	}
-	return "aws"
+func partition(text string) string {
+	parsed, _ := arn.Parse(text)
+	return cmp.Or(parsed.Partition, "aws")
 }

@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"github.com/slipway-cdk/slipway/pkg/lib/atomicfile"
 )
 
 // DefaultName is the default name of the folder.
@@ -35,17 +37,7 @@ func keepOutOfGit(dir string) error {
 			return err
 		}
 	}
-	// Write the file atomically.
-	file, err := os.CreateTemp(dir, ignore+".*")
-	if err != nil {
-		return err
-	}
-	defer os.Remove(file.Name())
-	_, err = file.WriteString(ignoreAll)
-	if err = errors.Join(err, file.Close()); err != nil {
-		return err
-	}
-	return os.Rename(file.Name(), path)
+	return atomicfile.Replace(path, []byte(ignoreAll))
 }
 
 func exists(path string) (bool, error) {
@@ -67,6 +59,8 @@ func onlyOurs(dir string) (bool, error) {
 		switch name := e.Name(); {
 		case slices.ContainsFunc([]string{Database, Simulation, Key, lockName}, func(own string) bool { return strings.HasPrefix(name, own) }):
 			certain = true
+		case strings.HasPrefix(name, "."+ignore):
+			// This is the temporary file of atomicfile.Replace, in another process or after a crash.
 		case name == Assets, name == Logs, name == Processes, name == Rollouts, strings.HasPrefix(name, ignore):
 			// Slipway creates entries with these names, such as "logs", but so might a user. They don't prove that the directory belongs to
 			// Slipway.

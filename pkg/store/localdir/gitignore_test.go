@@ -17,6 +17,7 @@ func TestTheFolderStaysOutOfGit(t *testing.T) {
 	}{
 		{name: "a new folder", dir: "new", want: "*\n"},
 		{name: "a folder of an earlier release", dir: "old", files: []string{"slipway.db", "slipway.db-wal", "sandbox.db", "assets/b/k"}, want: "*\n"},
+		{name: "a crash has left a temporary file", dir: "crashed", files: []string{"..gitignore.123", "slipway.db"}, want: "*\n"},
 		{name: "the user's own file stays", dir: "own", files: []string{"slipway.db", ".gitignore"}, want: "content"},
 		{name: "a project's root is not hidden from Git", dir: "root", files: []string{"slipway.db", "cdk.json"}},
 		{name: "a folder of somebody's assets is not hidden", dir: "site", files: []string{"assets/logo.svg"}},

@@ -9,6 +9,8 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/aws/aws-sdk-go-v2/aws/arn"
+
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/jsonvalue"
 	"github.com/slipway-cdk/slipway/pkg/resource/madeup"
@@ -160,8 +162,8 @@ func (r *Resolver) value(ctx context.Context, in Where, ref intrinsic.DynamicRef
 	if r.Source == nil {
 		return Parameter{}, errors.New("there is nothing here that can resolve it")
 	}
-	if arn := strings.SplitN(ref.Name, ":", 6); len(arn) == 6 && arn[0] == "arn" {
-		in.Region = arn[3]
+	if parsed, err := arn.Parse(ref.Name); err == nil {
+		in.Region = parsed.Region
 	}
 	isSecret := ref.Service == "secretsmanager"
 	key := strings.Join([]string{in.Account, in.Region, strconv.FormatBool(isSecret), ref.Name, ref.Stage, ref.Version}, "\x00")
