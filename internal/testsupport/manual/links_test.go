@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -71,21 +72,38 @@ func TestEveryLinkOfTheManualResolves(t *testing.T) {
 	}
 }
 
-// docs/maintainers/architecture.md lists only the top-level directories of internal/. The packages below them have package comments instead, as
-// TestEveryPackageHasAComment checks.
-func TestTheArchitecturePageListsExactlyThePackages(t *testing.T) {
+func TestTheArchitecturePageListsExactlyTheSubjects(t *testing.T) {
 	text := read(t, filepath.Join(root, "docs", "maintainers", "architecture.md"))
-	for _, pattern := range []string{"pkg/*", "pkg/engine/internal/*", "internal/*"} {
-		paths, err := fs.Glob(os.DirFS(root), pattern)
-		if err != nil || len(paths) == 0 {
-			t.Fatalf("nothing matches %s: %v", pattern, err)
-		}
-		for _, name := range paths {
-			if info, err := os.Stat(filepath.Join(root, name)); err == nil && info.IsDir() && !strings.Contains(text, "`"+name+"`") {
-				t.Errorf("the map has no `%s`", name)
-			}
+	var listed []string
+	for _, m := range regexp.MustCompile(`(?m)^  (\w+)/ `).FindAllStringSubmatch(text, -1) {
+		listed = append(listed, m[1])
+	}
+	slices.Sort(listed)
+
+	entries, err := os.ReadDir(filepath.Join(root, "pkg"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	var subjects []string
+	for _, entry := range entries {
+		// A used clone may keep a folder of an earlier tree, which has only ignored files.
+		if code, _ := filepath.Glob(filepath.Join(root, "pkg", entry.Name(), "*", "*.go")); len(code) > 0 {
+			subjects = append(subjects, entry.Name())
 		}
 	}
+
+	if !slices.Equal(listed, subjects) {
+		t.Errorf("the tree has the subjects %q, want %q", listed, subjects)
+	}
+	for _, subject := range subjects {
+		if _, err := os.Stat(filepath.Join(root, "pkg", subject, "README.md")); err != nil {
+			t.Errorf("the subject %s does not say where to begin reading: %v", subject, err)
+		}
+	}
+}
+
+func TestTheArchitecturePageNamesOnlyExistingPaths(t *testing.T) {
+	text := read(t, filepath.Join(root, "docs", "maintainers", "architecture.md"))
 	for _, m := range regexp.MustCompile("`((?:cli|pkg|internal|infra|functions|statemachine)/[^`{]*)`").FindAllStringSubmatch(text, -1) {
 		if _, err := os.Stat(filepath.Join(root, m[1])); err != nil {
 			t.Errorf("the map names `%s`, which is not there", m[1])
