@@ -92,7 +92,7 @@ func (in *installation) verifyCode(ctx context.Context, cfg aws.Config, states *
 
 // removeCode deletes the code of a control plane that has been removed.
 func (in *installation) removeCode(ctx context.Context, cfg aws.Config, states *state.Store) error {
-	bucket := bootstrap.AssetBucket(in.account, in.region)
+	bucket := in.codeBucket()
 	others, err := bootstrap.RemoveAssets(ctx, cfg, states, bucket, in.name)
 	if len(others) > 0 {
 		in.streams.Notice("Bucket %s is kept, because it has the functions of other control planes in %s: %s.", bucket.Name, in.region, strings.Join(others, ", "))

@@ -28,9 +28,7 @@ func (in *installation) preview(ctx context.Context, cfg aws.Config, objects obj
 		if err != nil {
 			return err
 		}
-		for _, p := range parts {
-			intent.Parts = append(intent.Parts, views.BootstrapPart(p))
-		}
+		intent.Parts = parts
 		intent.Monthly = bootstrap.Monthly(parts) + bootstrap.MonthlySweeps()
 		if !in.f.NoRole && len(in.before.Resources) == 0 {
 			intent.ExecutionRole = bootstrap.RoleName(in.name, in.region)

@@ -40,7 +40,7 @@ func (u *upgrade) onlyObject(objects objectstore.Store, prefix string) []byte {
 
 func (u *upgrade) retainedAssetsAreReadable() {
 	u.withStores(func(states *state.Store, _ runlog.Store) {
-		assets, err := state.DecodeRetainedAssets(u.onlyObject(states.Objects, state.RetainedAssetsPrefix))
+		assets, err := state.DecodeRetainedAssets(u.onlyObject(states.Objects, layout.RetainedAssetsPrefix))
 		u.check(err)
 		if want := []string{"retained.html"}; !slices.Equal(assets.Names, want) {
 			u.Errorf("the retained assets are %q, want %q", assets.Names, want)

@@ -43,11 +43,6 @@ func (p planPrinter) reason(risk planrisk.DataRisk) string {
 	return planview.Reason(risk, addrs.ParseStack(risk.Stack).Account, p.names)
 }
 
-// Broadened returns the number of new permissions in the given plans.
-//
-// Deprecated: Use the field Broadened of the result of [RisksOf].
-func Broadened(list []plan.StackView) int { return RisksOf(list).Broadened }
-
 // Security prints only the IAM and security group changes of plans. It also lists the stacks that could not be compared.
 func (s *Streams) Security(to Stream, list []plan.StackView) {
 	p := s.planPrinter(to, Detail)

@@ -1,6 +1,10 @@
 package views
 
-import "fmt"
+import (
+	"fmt"
+
+	"github.com/slipway-cdk/slipway/pkg/setup/prices"
+)
 
 // BootstrapIntent describes the resources that a bootstrap will create.
 type BootstrapIntent struct {
@@ -12,7 +16,7 @@ type BootstrapIntent struct {
 	// ExecutionRole is the name of a new control plane's execution role, if it gets one.
 	ExecutionRole string
 	// Parts lists the control plane's resources by resource type.
-	Parts []BootstrapPart
+	Parts []prices.Part
 	// Monthly is the cost of the idle control plane, in US dollars per month.
 	Monthly float64
 }
@@ -23,13 +27,6 @@ type BootstrapStorage struct {
 	Resource string
 	// MayExist is true if the user may not check whether the resource exists.
 	MayExist bool
-}
-
-// BootstrapPart has the count and monthly cost of one resource type.
-type BootstrapPart struct {
-	Type    string
-	Count   int
-	Monthly float64
 }
 
 // BootstrapIntent prints the resources that a bootstrap will create and their idle cost. It writes to standard error, like the confirmation

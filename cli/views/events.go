@@ -14,11 +14,6 @@ type EventEntry struct {
 	LogicalID string `json:"logicalId"`
 }
 
-// EventTable prints the events of one run.
-//
-// Deprecated: Use [Streams.EventTree].
-func (s *Streams) EventTable(list []runlog.Event) { s.EventTree("", list) }
-
 // EventTree prints the events of a stack's run and of its nested stacks as the lines of a deploy's progress. The stack's own resources
 // are named without the stack. Verbose adds the start of each operation, and the logical and physical IDs.
 func (s *Streams) EventTree(stack string, list []runlog.Event) {

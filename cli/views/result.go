@@ -211,12 +211,9 @@ func errorLines(err *runlog.OpError) string {
 	return text
 }
 
-// Result prints each stack's result and outputs, followed by one line for the whole deployment.
-func (s *Streams) Result(root runlog.Header, list []Outcome) { s.ResultAfter(0, root, list) }
-
-// ResultAfter prints the results like Result, but the time that it shows is the argument waited: how long the whole command took. If waited
-// is 0, it shows the run's duration instead. The time appears in the final summary line, or in the stack's own line if there is only one
-// stack.
+// ResultAfter prints each stack's result and outputs, followed by one line for the whole deployment. The time that it shows is waited: how
+// long the whole command took. If waited is 0, it shows the run's duration instead. The time appears in the final summary line, or in the
+// stack's own line if there is only one stack.
 func (s *Streams) ResultAfter(waited time.Duration, root runlog.Header, list []Outcome) {
 	p := s.Out.palette()
 	var total runlog.Counts

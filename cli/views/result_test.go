@@ -15,7 +15,7 @@ func TestADeferredCleanupIsNotCountedAsAnotherStack(t *testing.T) {
 		}
 	}
 	s, out, _ := buffers()
-	s.Result(runlog.Header{Result: runlog.ResultSucceeded}, []Outcome{
+	s.ResultAfter(0, runlog.Header{Result: runlog.ResultSucceeded}, []Outcome{
 		run("db", runlog.Counts{Created: 1}), run("db", runlog.Counts{Deleted: 1}), run("web", runlog.Counts{Updated: 1}),
 	})
 	for _, want := range []string{"Cleanup of stack db", "Name = db", "2 stacks", "1 created, 1 updated, 1 deleted"} {

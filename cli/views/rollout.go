@@ -7,12 +7,10 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/audit"
-	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/lib/texts"
 	"github.com/slipway-cdk/slipway/pkg/rollout"
-	"github.com/slipway-cdk/slipway/pkg/rollout/board"
 	"github.com/slipway-cdk/slipway/pkg/rollout/eventlog"
 	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
 	"github.com/slipway-cdk/slipway/pkg/rollout/versions"
@@ -45,15 +43,6 @@ type AlarmDocument struct {
 // NewRolloutDocument returns the document for a running rollout, without any events yet.
 func NewRolloutDocument(id string) *RolloutDocument {
 	return &RolloutDocument{Summary: eventlog.Summary{ID: id, Status: eventlog.Running}, Events: []eventlog.Event{}}
-}
-
-// Rollouts prints one line for each rollout.
-func (s *Streams) Rollouts(list []eventlog.Summary, asJSON bool) error {
-	if asJSON {
-		return WriteJSON(s.Out, list)
-	}
-	s.RolloutBoard(collections.Map(list, func(r eventlog.Summary) eventlog.Listed { return eventlog.Listed{Summary: r} }), board.Board{}, time.Time{})
-	return nil
 }
 
 func (s *Streams) rolloutTable(list []eventlog.Listed) {

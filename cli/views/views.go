@@ -88,10 +88,6 @@ type Streams struct {
 	// CompleteCommands is an optional callback that rewrites a message before it is printed. If the message suggests a slipway command in
 	// backquotes, the callback adds flags to that command.
 	CompleteCommands func(message string) string
-	// WithoutApp indicates that the plans are not for the user's app, so `slipway diff` would not show them.
-	//
-	// Deprecated: It has no effect, because every plan shows its IAM and security group changes.
-	WithoutApp bool
 
 	// log is Err's underlying writer if Err is a log, such as a pipe or a file. It is nil if Live is true.
 	log *pipeWriter

@@ -23,7 +23,7 @@ func TestAWatchPrintsOnlyWhatHasChanged(t *testing.T) {
 		finished := runEvent(runlog.RunFinished, 2, "s1")
 		finished.Result = runlog.ResultSucceeded
 		s.Progress("", nil, nil).Events([]runlog.Event{resource(runlog.OpDone, 1, "Worker", "AWS::Lambda::Function", "update"), finished})
-		s.Result(runlog.Header{Result: runlog.ResultSucceeded}, []Outcome{
+		s.ResultAfter(0, runlog.Header{Result: runlog.ResultSucceeded}, []Outcome{
 			outcome("data", runlog.Counts{Unchanged: 2}, "1"), outcome("shop", runlog.Counts{Updated: 1}, version),
 		})
 	}

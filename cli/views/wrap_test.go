@@ -18,7 +18,7 @@ import (
 func TestNoWidthTruncatesOrOverflows(t *testing.T) {
 	show := func(s *Streams) {
 		s.Plan(s.Out, bigPlan(), Detail)
-		s.EventTable(sampleDeployEvents())
+		s.EventTree("", sampleDeployEvents())
 		s.Failures(sampleDeployEvents()[11:12])
 		s.Notice("%s", strings.Repeat("a notice ", 30))
 		s.Diagnostics(diag.Diagnostics{{Summary: strings.Repeat("名前", 50), Detail: strings.Repeat("why not ", 30) + "\nand more", Stack: "shop"}})
@@ -76,7 +76,7 @@ func TestPlansAndEventsShowConstructPathsAndKeepTheirColumns(t *testing.T) {
 		view := s.Progress("", Expectation{"shop": 3}, nil)
 		view.Events(events)
 		view.Finish()
-		s.EventTable(append(events, runEvent(runlog.PlannedMore, 0, "s1")))
+		s.EventTree("", append(events, runEvent(runlog.PlannedMore, 0, "s1")))
 		all.WriteString(v.text() + "---\n")
 	}
 	golden.Check(t, "testdata/paths.golden", all.String())

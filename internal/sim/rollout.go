@@ -15,6 +15,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/rollout/durable"
 	"github.com/slipway-cdk/slipway/pkg/rollout/eventlog"
 	rollouts "github.com/slipway-cdk/slipway/pkg/rollout/spec"
+	"github.com/slipway-cdk/slipway/pkg/store/layout"
 )
 
 const rolloutID = "261129210000000001"
@@ -100,7 +101,7 @@ func (w *world) finishRollouts(judge func()) {
 }
 
 func (w *world) rolloutOpen() bool {
-	open, _ := w.objects.List(context.Background(), durable.Prefix+"open/")
+	open, _ := w.objects.List(context.Background(), layout.RolloutFolder.Prefix()+"open/")
 	return len(open) > 0
 }
 

@@ -88,9 +88,6 @@ func (a *Accounts) withDestinationRole(ctx context.Context) context.Context {
 	return run.WithActing(ctx, acting)
 }
 
-// Facts returns a run.Facts that looks up values in AWS during planning, such as availability zones and SSM parameters.
-func (a *Accounts) Facts() run.Facts { return facts{aws: a} }
-
 // Secrets returns the secret.Source that resolves dynamic references, such as {{resolve:secretsmanager:...}}, by calling AWS.
 func (a *Accounts) Secrets() secret.Source {
 	return &secret.AWS{SSM: a.ssmAPI, SecretsManager: a.secretsManager}

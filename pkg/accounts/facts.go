@@ -124,7 +124,8 @@ func (f facts) LacksType(ctx context.Context, account, region, typeName string) 
 }
 
 // Connect configures the engine to use these accounts for AWS lookups, roles, secrets, templates and macros. The arguments templates, clk
-// and denied are used only to expand macros (see Accounts.Macros).
+// and denied are used only to expand macros, which CloudFormation does in the account and region of the stack, and with its role. denied is
+// the advice to show if a stack has no role and AWS denies a request. If it is "", the advice is to allow the denied actions.
 func (a *Accounts) Connect(e *run.Engine, templates macro.Templates, clk clock.Clock, denied string) {
 	f := facts{aws: a}
 	m := macros{aws: a, templates: templates, clock: clk, denied: denied}

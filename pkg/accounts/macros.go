@@ -10,13 +10,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
 )
 
-// Macros returns a run.Macros that uses CloudFormation to expand a template's macros. Its requests use the account, region and role of the
-// stack that their context names. The denied argument is the advice to show if a stack has no role and AWS denies a request. If it is "",
-// the advice is to allow the denied actions.
-func (a *Accounts) Macros(templates macro.Templates, clk clock.Clock, denied string) run.Macros {
-	return macros{aws: a, templates: templates, clock: clk, denied: denied}
-}
-
 type macros struct {
 	aws       *Accounts
 	templates macro.Templates

@@ -59,7 +59,9 @@ func macrosWorld() (run.Macros, *fakeCloudFormation) {
 	f := &fakeCloudFormation{tokenService: s}
 	a.Base.HTTPClient = &http.Client{Transport: f}
 	bucket := macro.Bucket{Client: s3store.NewClient(a.Base, "us-west-2"), Name: "state-bucket"}
-	return a.Macros(bucket, s.clock, ownRoleMacros), f
+	var e run.Engine
+	a.Connect(&e, bucket, s.clock, ownRoleMacros)
+	return e.Macros, f
 }
 
 func TestMacrosRunUnderTheStacksRoleAndTheTemplateIsReadUnderNone(t *testing.T) {

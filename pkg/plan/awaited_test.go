@@ -17,7 +17,7 @@ func TestAwaitedListsOperationsThatMayUnblockOthers(t *testing.T) {
 		{"the cleanup waits for all, and so for the wave", "a b!<a", "", "a", "[]"},
 	} {
 		p := ops(c.plan)
-		w := Next(p, states(c.states), Options{Now: start})
+		w := NewOrder(p).Next(states(c.states), Options{Now: start})
 		if got := fmt.Sprint(w.Start); got != "["+c.start+"]" {
 			t.Errorf("%s: the wave starts %s", c.name, got)
 		}
@@ -48,7 +48,7 @@ func TestSelfWaitingPollsJoinAWaveEarly(t *testing.T) {
 		{"not long before it is due", patient("a=r+9 b=s c=r+7", "a", "c"), "[] [] 7s"},
 		{"nobody else is", patient("a=r+3 b=s c=r+4"), "[] [] 3s"},
 	} {
-		w := Next(p, c.states, Options{Now: start, Ahead: 5 * time.Second})
+		w := NewOrder(p).Next(c.states, Options{Now: start, Ahead: 5 * time.Second})
 		if got := fmt.Sprint(w.Start, w.Poll, w.Wait); got != c.want {
 			t.Errorf("%s: %s, want %s", c.name, got, c.want)
 		}

@@ -19,7 +19,7 @@ func run(t *testing.T, p Plan) (waves int) {
 	t.Helper()
 	st := map[string]OpState{}
 	for {
-		w := Next(p, st, Options{Now: start})
+		w := NewOrder(p).Next(st, Options{Now: start})
 		if w.Done {
 			break
 		}

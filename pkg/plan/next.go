@@ -93,8 +93,8 @@ type Wave struct {
 	Failed bool
 }
 
-// Next chooses the next wave: every operation that can make progress now. It is a pure function of its arguments, so repeating a
-// decision gives the same result.
+// Next chooses the next wave: every operation that can make progress now. It is a pure function of the plan and its arguments, so
+// repeating a decision gives the same result.
 //
 // An operation is ready when everything in its DependsOn has succeeded and everything in its After has ended. A cleanup operation also
 // needs every forward operation to have succeeded, and an operation of a rollback needs the earlier passes to have ended.
@@ -102,14 +102,7 @@ type Wave struct {
 // operations are polled until they end. An operation that depends on itself or on something outside the plan is skipped, so a run
 // always terminates.
 //
-// Next takes O(V·E/64) for V operations with E dependencies, which is about 20 ms for 10,000 operations. With a reused Order, later
-// calls take O(V+E).
-func Next(p Plan, states map[string]OpState, opts Options) Wave {
-	return NewOrder(p).Next(states, opts)
-}
-
-// Next chooses the operations that can make progress now. It works like the package's function Next, but reuses the dependency structure
-// that o has precomputed.
+// Next takes O(V+E) for V operations with E dependencies. NewOrder takes O(V·E/64), which is about 20 ms for 10,000 operations.
 func (o *Order) Next(states map[string]OpState, opts Options) Wave {
 	p := o.plan
 	n := newChoice(o, states)

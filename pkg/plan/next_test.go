@@ -117,7 +117,7 @@ func TestNext(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			tt.opts.Now = start
-			w := Next(ops(tt.plan), states(tt.states), tt.opts)
+			w := NewOrder(ops(tt.plan)).Next(states(tt.states), tt.opts)
 			if got := render(w); got != tt.want {
 				t.Errorf("got %q, want %q", got, tt.want)
 			}
@@ -126,7 +126,7 @@ func TestNext(t *testing.T) {
 }
 
 func TestNextNamesTheFailureBehindASkip(t *testing.T) {
-	w := Next(ops("a b<a c<b d"), states("a=f"), Options{Now: start})
+	w := NewOrder(ops("a b<a c<b d")).Next(states("a=f"), Options{Now: start})
 	if fmt.Sprint(w.Because) != "map[b:a c:a d:a]" {
 		t.Errorf("because %v", w.Because)
 	}
@@ -141,7 +141,7 @@ func TestAWaveHasAtMost200Items(t *testing.T) {
 		fmt.Fprintf(&b, "op%d ", i)
 	}
 	p := ops(b.String())
-	w := Next(p, nil, Options{Now: start})
+	w := NewOrder(p).Next(nil, Options{Now: start})
 	if len(w.Start) != MaxItems || w.Waiting != 300 {
 		t.Errorf("%d started, %d waiting", len(w.Start), w.Waiting)
 	}
@@ -149,14 +149,14 @@ func TestAWaveHasAtMost200Items(t *testing.T) {
 	for _, op := range p.Operations[:150] {
 		st[op.ID] = OpState{Status: StatusRunning}
 	}
-	w = Next(p, st, Options{Now: start})
+	w = NewOrder(p).Next(st, Options{Now: start})
 	if len(w.Start)+len(w.Poll) != MaxItems || len(w.Poll) != 150 {
 		t.Errorf("%d started, %d polled", len(w.Start), len(w.Poll))
 	}
-	if w = Next(p, nil, Options{Now: start, Concurrency: 100}); len(w.Start) != MaxItems {
+	if w = NewOrder(p).Next(nil, Options{Now: start, Concurrency: 100}); len(w.Start) != MaxItems {
 		t.Errorf("a concurrency above the map's width starts %d", len(w.Start))
 	}
-	if w = Next(p, nil, Options{Now: start, Concurrency: 39}); len(w.Start) != 39 {
+	if w = NewOrder(p).Next(nil, Options{Now: start, Concurrency: 39}); len(w.Start) != 39 {
 		t.Errorf("a concurrency of 39 starts %d", len(w.Start))
 	}
 }
@@ -225,8 +225,8 @@ func TestEveryOperationRunsOnceInOrderOrIsSkippedForAReason(t *testing.T) {
 			if step > 2000 {
 				t.Fatal("never comes to an end")
 			}
-			w := Next(p, st, opts)
-			if again := Next(p, st, opts); render(again) != render(w) {
+			w := NewOrder(p).Next(st, opts)
+			if again := NewOrder(p).Next(st, opts); render(again) != render(w) {
 				t.Fatalf("not deterministic: %s, then %s", render(w), render(again))
 			}
 			running := 0
@@ -309,7 +309,7 @@ func BenchmarkNext(b *testing.B) {
 		p := layeredPlan(n)
 		b.Run(fmt.Sprint(n), func(b *testing.B) {
 			for b.Loop() {
-				if len(Next(p, nil, Options{Now: start}).Start) == 0 {
+				if len(NewOrder(p).Next(nil, Options{Now: start}).Start) == 0 {
 					b.Fatal("nothing starts")
 				}
 			}
@@ -328,7 +328,7 @@ func TestAStoppedRunBeginsNothing(t *testing.T) {
 		{"when all is done", "a b<a", "a=s b=s", "done"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			w := Next(ops(tt.plan), states(tt.states), Options{Now: start, Stop: true, KeepGoing: true})
+			w := NewOrder(ops(tt.plan)).Next(states(tt.states), Options{Now: start, Stop: true, KeepGoing: true})
 			if got := render(w); got != tt.want || w.Waiting != 0 {
 				t.Errorf("got %q, %d waiting; want %q", got, w.Waiting, tt.want)
 			}

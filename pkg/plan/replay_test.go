@@ -106,7 +106,7 @@ func TestAFailedRevertBlocksOnlyDeletionsOfResourcesInUse(t *testing.T) {
 	r := BuildReplay(ReplayInput{Record: rec, Lives: never, Journal: journal([]state.CompletedOperation{
 		updated("U", topicRecord("u", "one"), "u"), created("A", "a"), created("B", "b"),
 	})})
-	w := Next(r.Plan, states("B.undo=f"), Options{Now: start, KeepGoing: true})
+	w := NewOrder(r.Plan).Next(states("B.undo=f"), Options{Now: start, KeepGoing: true})
 	if !slices.Equal(w.Start, []string{"U.undo"}) || !slices.Equal(w.Skip, []string{"A.undo"}) {
 		t.Errorf("starts %v, skips %v", w.Start, w.Skip)
 	}
@@ -119,7 +119,7 @@ func TestAFailedRevertBlocksOnlyDeletionsOfResourcesInUse(t *testing.T) {
 	p := ops("A B<A")
 	p.Operations[1].Action = ActionUpdate
 	undo = BuildRollback(p, map[string]Outcome{"A": {Succeeded: true}, "B": {Touched: true}})
-	if w := Next(undo, states("B.undo=f"), Options{Now: start, KeepGoing: true}); !slices.Equal(w.Start, []string{"A.undo"}) {
+	if w := NewOrder(undo).Next(states("B.undo=f"), Options{Now: start, KeepGoing: true}); !slices.Equal(w.Start, []string{"A.undo"}) {
 		t.Errorf("%s\nstarts %v, skips %v", formatRollback(undo), w.Start, w.Skip)
 	}
 }
@@ -139,7 +139,7 @@ func TestAfterDoesNotRequireSuccess(t *testing.T) {
 		"a=r+9 b=f":    "",
 		"a=s b=f c=k ": "d",
 	} {
-		w := Next(p, states(given), Options{Now: start, KeepGoing: true})
+		w := NewOrder(p).Next(states(given), Options{Now: start, KeepGoing: true})
 		if got := slices.Contains(w.Start, "d"); got != (want == "d") {
 			t.Errorf("%s: starts %v", given, w.Start)
 		}
@@ -199,7 +199,7 @@ func TestEveryReplayCanBeExecuted(t *testing.T) {
 		}
 		done := map[string]OpState{}
 		for range len(r.Plan.Operations) + 1 {
-			w := Next(r.Plan, done, Options{Now: start, KeepGoing: true})
+			w := NewOrder(r.Plan).Next(done, Options{Now: start, KeepGoing: true})
 			if w.Done {
 				break
 			}

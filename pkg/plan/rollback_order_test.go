@@ -54,7 +54,7 @@ func wavesOf(t *testing.T, p Plan, failing string) string {
 	}
 	var waves []string
 	ended := map[string]OpState{}
-	for w := Next(p, ended, Options{KeepGoing: true}); !w.Done; w = Next(p, ended, Options{KeepGoing: true}) {
+	for w := NewOrder(p).Next(ended, Options{KeepGoing: true}); !w.Done; w = NewOrder(p).Next(ended, Options{KeepGoing: true}) {
 		for _, id := range w.Start {
 			ended[id] = OpState{Status: StatusSucceeded}
 			if id == failing+UndoSuffix {

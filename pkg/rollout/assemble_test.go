@@ -111,7 +111,7 @@ func TestADriverMayDefinePollUnlessAnotherNeedsOurs(t *testing.T) {
 	if _, err := Assemble([]Driver{defines}); err != nil {
 		t.Error(err)
 	}
-	if _, err := NewProgram([]Driver{defines}); err != nil {
+	if _, err := current.NewProgram([]Driver{defines}); err != nil {
 		t.Error(err)
 	}
 	_, err := Assemble([]Driver{defines, {Name: "uses", Source: "def deploy():\n    return poll\n"}})

@@ -9,7 +9,7 @@ import (
 // loading checks the error from loading drivers. An empty want means no error.
 func loading(t *testing.T, want string, drivers ...string) {
 	t.Helper()
-	_, err := NewProgram(newWorld(t, drivers...).drivers)
+	_, err := current.NewProgram(newWorld(t, drivers...).drivers)
 	if (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {
 		t.Errorf("it is refused with %v, want %q", err, want)
 	}
@@ -72,7 +72,7 @@ func TestT10ADriverCanNotChangeTheEngine(t *testing.T) {
 }
 
 func TestADriverNeedsAFunctionDeploy(t *testing.T) {
-	if _, err := NewProgram(newWorld(t, "def other():\n\tpass\n").drivers); !errors.Is(err, ErrNoDeploy) {
+	if _, err := current.NewProgram(newWorld(t, "def other():\n\tpass\n").drivers); !errors.Is(err, ErrNoDeploy) {
 		t.Errorf("it is refused with %v", err)
 	}
 	loading(t, "driver-0.star:3:1: got outdent", "def deploy():\n\tregister(\n")

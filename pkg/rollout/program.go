@@ -63,10 +63,6 @@ var ErrNoDeploy = errors.New("it defines no function deploy()")
 // options enables no Starlark extensions, such as while loops or recursion, so every program terminates.
 var options = &syntax.FileOptions{}
 
-// NewProgram checks the drivers (Starlark modules that add step types), and combines them with the current engine.star. An error includes
-// the driver's name and, if known, the line number.
-func NewProgram(drivers []Driver) (*Program, error) { return current.NewProgram(drivers) }
-
 // Hash returns a hash of the Starlark sources that a new rollout would run: the current engine.star and these drivers (modules that add
 // step types). It does not run any Starlark code.
 func Hash(drivers []Driver) string { return current.Hash(drivers) }

@@ -40,7 +40,7 @@ func recorded(t *testing.T, w *world, p *Program, arguments object) []Record {
 
 func program(t *testing.T, w *world) *Program {
 	t.Helper()
-	p, err := NewProgram(w.drivers)
+	p, err := current.NewProgram(w.drivers)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -128,7 +128,7 @@ func TestAProgramCanPassOnlyJSONValuesToTheHost(t *testing.T) {
 }
 
 func TestADriverIsStoppedWhileItLoads(t *testing.T) {
-	_, err := NewProgram([]Driver{{Name: "slow.star", Source: "def deploy():\n    for i in range(1000000000):\n        pass\n"}})
+	_, err := current.NewProgram([]Driver{{Name: "slow.star", Source: "def deploy():\n    for i in range(1000000000):\n        pass\n"}})
 	if !errors.Is(err, ErrTooLong) || !strings.HasPrefix(err.Error(), "slow.star:2:") {
 		t.Errorf("it ends with %v", err)
 	}

@@ -110,7 +110,7 @@ func (w *world) Do(_ context.Context, c Call) (any, error) {
 func (w *world) run(flow string) error {
 	w.t.Helper()
 	arguments := w.with(flow)
-	p, err := NewProgram(w.drivers)
+	p, err := current.NewProgram(w.drivers)
 	if err != nil {
 		w.t.Fatal(err)
 	}

@@ -68,7 +68,6 @@ func (s *Sandbox) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	caller := callerOf(r)
 	if target := r.Header.Get(directHeader); target != "" {
 		name, ok := strings.CutPrefix(target, directPrefix)
-		s.count(target)
 		s.respond(w, "application/json", func() (any, error) {
 			if !ok {
 				return nil, apiError(codeUnknownOperation, "the direct API's operations begin with %s", directPrefix)
@@ -79,7 +78,6 @@ func (s *Sandbox) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	if target := r.Header.Get(targetHeader); target != "" {
 		name, ok := strings.CutPrefix(target, ccPrefix)
-		s.count(name)
 		s.respond(w, "application/x-amz-json-1.0", func() (any, error) {
 			if !ok {
 				return nil, apiError(codeUnknownOperation, "the sandbox serves Cloud Control and STS, not %s", target)

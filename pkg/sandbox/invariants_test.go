@@ -176,7 +176,7 @@ func (c invariantCheck) update(kind, path string, previous, desired map[string]a
 		c.t.Errorf("%s of %s: got %v, want success", kind, path, err)
 	case len(livemodel.Unsendable(c.typ, desired))+len(livemodel.ChangedIdentifier(c.typ, previous, desired)) > 0:
 		c.counts[kind+": refused without an effect, as the plan warns"]++
-	case conditional && provider.IsImmutable(err):
+	case conditional && provider.KindOf(err) == provider.KindImmutable:
 		c.counts[kind+": NotUpdatable, and the plan announces a possible replacement"]++
 	default:
 		c.t.Errorf("%s of %s: got %v, want success or a warning in the plan", kind, path, err)

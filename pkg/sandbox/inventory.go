@@ -87,16 +87,3 @@ func (s *Sandbox) Show(ctx context.Context, caller Caller, typeName, identifier 
 	}
 	return found[0], nil
 }
-
-// Reset deletes all of the sandbox's data, including resources and requests. It is safe to call while other processes have the sandbox
-// open.
-func (s *Sandbox) Reset(ctx context.Context) error {
-	return s.db.update(ctx, func(tx *tx) error {
-		for _, table := range []string{"resources", "claims", "identities", "refs", "cascades", "sequences", "requests", "responses", "snapshots", "news", "versions"} {
-			if err := tx.exec("DELETE FROM " + table); err != nil {
-				return fmt.Errorf("resetting the sandbox: %w", err)
-			}
-		}
-		return nil
-	})
-}

@@ -273,9 +273,6 @@ func TestSTSReturnsTheAccountOfTheCredentials(t *testing.T) {
 	if _, err := client.GetSessionToken(bg, &sts.GetSessionTokenInput{}); codeOf(err) != "InvalidAction" {
 		t.Errorf("another action: %v", err)
 	}
-	if n := b.s.Calls()["GetCallerIdentity"]; n != 2 {
-		t.Errorf("%d calls were counted", n)
-	}
 }
 
 func TestTheDirectAPIServesWhatCloudControlDoesNot(t *testing.T) {
@@ -402,12 +399,6 @@ func TestASandboxSurvivesItsProcess(t *testing.T) {
 	}
 	if again, err := b.start("AWS::SNS::Topic", `{"TopicName":"t"}`, "tok"); err != nil || *again.RequestToken != *token.RequestToken {
 		t.Errorf("the token is forgotten: %+v, %v", again, err)
-	}
-	if err := b.s.Reset(bg); err != nil {
-		t.Fatal(err)
-	}
-	if list, err := b.s.List(bg, Filter{}); err != nil || len(list) != 0 {
-		t.Errorf("after a reset: %v, %v", list, err)
 	}
 }
 

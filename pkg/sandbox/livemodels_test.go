@@ -158,7 +158,7 @@ func (record liveRecord) check(r *subject, counts tally) error {
 		r.store(record.Live)
 		_, err := r.run(provider.Request{Previous: declared, Properties: edits[name]})
 		switch {
-		case provider.IsImmutable(err) && changes[0].Replacement == schema.ReplaceMaybe:
+		case provider.KindOf(err) == provider.KindImmutable && changes[0].Replacement == schema.ReplaceMaybe:
 			counts["patches that lead to an announced replacement"]++
 		case err != nil:
 			return fmt.Errorf("changing %s: %w", name, err)

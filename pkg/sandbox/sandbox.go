@@ -14,7 +14,6 @@ import (
 	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
-	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/resource/schema"
 )
 
@@ -67,16 +66,15 @@ type Sandbox struct {
 	relations relations
 	latencies latencies
 
-	mu     sync.Mutex // guards rng, calls and server
+	mu     sync.Mutex // guards rng and server
 	rng    *rand.Rand
-	calls  map[string]int
 	server *http.Server
 	url    string
 }
 
 // Open opens or creates the sandbox in dir (file DatabaseName).
 func Open(ctx context.Context, dir string, opts Options) (*Sandbox, error) {
-	s := &Sandbox{clock: opts.Clock, speed: opts.Speed, seed: opts.Seed, eventual: opts.Eventual, waits: opts.WaitSpeed(), types: opts.Types, calls: map[string]int{}}
+	s := &Sandbox{clock: opts.Clock, speed: opts.Speed, seed: opts.Seed, eventual: opts.Eventual, waits: opts.WaitSpeed(), types: opts.Types}
 	if s.clock == nil {
 		s.clock = clock.Real{}
 	}
@@ -151,18 +149,4 @@ func (s *Sandbox) withGenerator(use func(*generator)) {
 	rng := rand.New(rand.NewPCG(s.rng.Uint64(), s.rng.Uint64()))
 	s.mu.Unlock()
 	use(&generator{rng: rng})
-}
-
-func (s *Sandbox) count(call string) {
-	s.mu.Lock()
-	s.calls[call]++
-	s.mu.Unlock()
-}
-
-// Calls returns the number of calls to each operation since the Sandbox was opened. The keys are names such as "CreateResource",
-// "GetCallerIdentity" and "Sandbox.Create".
-func (s *Sandbox) Calls() map[string]int {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return collections.Merge(s.calls)
 }

@@ -25,15 +25,12 @@ const (
 	stagePrevious = "AWSPREVIOUS"
 )
 
-// SecretString returns the supplied or generated value of a secret, as GetSecretValue would. id is its name, its ARN, or its ARN
+// SecretVersion returns the supplied or generated value of a secret, as GetSecretValue would. id is its name, its ARN, or its ARN
 // without the six random characters (https://docs.aws.amazon.com/secretsmanager/latest/apireference/API_GetSecretValue.html). It
 // returns a *Refusal with the code ResourceNotFoundException if the secret does not exist or has no value.
-func (s *Sandbox) SecretString(ctx context.Context, caller Caller, id string) (string, error) {
-	return s.SecretVersion(ctx, caller, id, "", "")
-}
-
-// SecretVersion is like SecretString, but selects a version by staging label or version ID. If both are empty, it returns AWSCURRENT.
-// Simulated secrets have the labels AWSCURRENT and AWSPREVIOUS.
+//
+// The version is selected by staging label or version ID. If both are empty, it is AWSCURRENT. Simulated secrets have the labels
+// AWSCURRENT and AWSPREVIOUS.
 func (s *Sandbox) SecretVersion(ctx context.Context, caller Caller, id, stage, versionID string) (string, error) {
 	arn, found, err := s.findSecret(ctx, caller, id)
 	if err != nil {

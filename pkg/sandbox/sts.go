@@ -14,7 +14,6 @@ import (
 func (s *Sandbox) sts(w http.ResponseWriter, caller Caller, requestID, body string) {
 	form, err := url.ParseQuery(body)
 	action := form.Get("Action")
-	s.count(action)
 	w.Header().Set("Content-Type", "text/xml")
 	if err != nil || action != "GetCallerIdentity" {
 		w.WriteHeader(http.StatusBadRequest)

@@ -44,9 +44,6 @@ type RetainedAssets struct {
 	PublishedBefore int64 `json:"publishedBefore,omitempty"`
 }
 
-// RetainedAssetsPrefix is the key prefix under which a stack's RetainedAssets are stored after its state is deleted.
-const RetainedAssetsPrefix = layout.RetainedAssetsPrefix
-
 const retainedAssetsVersion = 1
 
 type retainedAssetsFile struct {

@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/slipway-cdk/slipway/pkg/store/layout"
 )
 
 func TestAssetListsDescribeOnlyTheStateThatTheyWereSavedWith(t *testing.T) {
@@ -63,7 +65,7 @@ func TestRetainedAssetsAreSavedOnceAndNeverOverwritten(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	infos, err := s.Objects.List(t.Context(), RetainedAssetsPrefix+"App.eu-west-1.")
+	infos, err := s.Objects.List(t.Context(), layout.RetainedAssetsPrefix+"App.eu-west-1.")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -27,14 +27,6 @@ func Decode(data []byte) (*Record, error) {
 	return rec, nil
 }
 
-// Check returns the error that Decode would return.
-//
-// Deprecated: Use the error of [Decode].
-func Check(data []byte) error {
-	_, err := Decode(data)
-	return err
-}
-
 // DecodeLenient reads damaged state for a read-only command such as diff. A field of the wrong type is read as empty or omitted, with a
 // warning. The result must never be saved or used for a deploy. Invalid JSON and an unsupported version are still errors.
 func DecodeLenient(data []byte) (*Record, diag.Diagnostics, error) {

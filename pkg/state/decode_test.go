@@ -195,7 +195,7 @@ func TestDamagedStateIsRejected(t *testing.T) {
 			if rec != nil || !IsDamaged(err) {
 				t.Fatalf("Decode = %v, %v", rec, err)
 			}
-			if Check([]byte(c.data)) == nil {
+			if _, err := Decode([]byte(c.data)); err == nil {
 				t.Error("Check accepts it")
 			}
 			var found bool

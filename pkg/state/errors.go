@@ -24,11 +24,6 @@ var (
 // IsNotFound reports whether err wraps ErrNotFound.
 func IsNotFound(err error) bool { return errors.Is(err, ErrNotFound) }
 
-// IsModified reports whether err wraps ErrModified.
-//
-// Deprecated: Use errors.Is with [ErrModified].
-func IsModified(err error) bool { return errors.Is(err, ErrModified) }
-
 // VersionError reports a file whose format version this release does not know. Such a file is not read partially, because an ignored
 // field could be essential.
 type VersionError struct {

@@ -8,38 +8,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/lazy"
 )
 
-// ExportOwners returns the other stacks that export these names in the same region and account as the stack "self". It looks up each name
-// in the exports index of indexRegion, and confirms the result in the exporting stack's state. A name that is not in the index counts as
-// unused.
-//
-// Deprecated: Use [Store.ExportOwnersIn].
-func (s *Store) ExportOwners(ctx context.Context, indexRegion string, names []string, self Ref, account string) (map[string]Ref, error) {
-	self.Region = Region(self.Region)
-	x, _, err := s.LoadExports(ctx, indexRegion)
-	if err != nil {
-		return nil, err
-	}
-	owners := map[string]Ref{}
-	for _, name := range names {
-		e, ok := x.Exports[name]
-		owner := Ref{Stack: e.ProducerStack, Region: Region(e.ProducerRegion)}
-		if !ok || owner == self || owner.Region != self.Region {
-			continue
-		}
-		rec, _, _, err := s.LoadLenient(ctx, owner.Stack, owner.Region)
-		if err != nil {
-			continue // a stack whose state is missing or unreadable does not count as owning the export
-		}
-		if !rec.surelyExports(name) {
-			continue
-		}
-		if of := rec.account(); of == "" || account == "" || of == account {
-			owners[name] = owner
-		}
-	}
-	return owners, nil
-}
-
 // ExportOwnersIn finds out which stacks, other than self, already export the given names. It considers only stacks that scope includes.
 //
 // It looks the names up in the exports index of self.Region, and a name that is not in that index counts as unused. The index holds only
@@ -98,18 +66,3 @@ func (r *Record) surelyExports(name string) bool {
 
 // plainName matches valid output names.
 var plainName = lazy.Regexp(`^[A-Za-z0-9]+$`)
-
-var arnAccount = lazy.Regexp(`^arn:[a-z0-9-]+:[a-z0-9-]+:[a-z0-9-]*:([0-9]{12}):`)
-
-// account returns the account in the ARN of one of the stack's resources, or "" if none has an ARN.
-func (r *Record) account() string {
-	for _, res := range r.Resources {
-		for _, v := range append([]any{res.PhysicalID}, res.Attributes["Arn"]) {
-			text, _ := v.(string)
-			if m := arnAccount().FindStringSubmatch(text); m != nil {
-				return m[1]
-			}
-		}
-	}
-	return ""
-}

@@ -97,46 +97,6 @@ func TestExportOwnersInAScope(t *testing.T) {
 	}
 }
 
-func TestExportOwnersAreOtherStacksOfTheSameAccountAndRegion(t *testing.T) {
-	const ours, other = "111111111111", "222222222222"
-	arn := func(account string) string { return "arn:aws:sqs:eu-west-1:" + account + ":queue" }
-	app := Ref{"App", "EU-west-1"}
-	for _, c := range []struct {
-		name     string
-		resource Resource
-		self     Ref
-		account  string
-		taken    bool
-	}{
-		{"a stack of the same account", Resource{PhysicalID: arn(ours)}, app, ours, true},
-		{"a physical ID of another account", Resource{PhysicalID: arn(other)}, app, ours, false},
-		{"an Arn attribute of another account", Resource{PhysicalID: "p", Attributes: map[string]any{"Arn": arn(other)}}, app, ours, false},
-		{"the owner's account is unknown", Resource{PhysicalID: "p"}, app, ours, true},
-		{"the caller's account is unknown", Resource{PhysicalID: arn(other)}, app, "", true},
-		{"the caller is in another region", Resource{PhysicalID: arn(ours)}, Ref{"App", "us-west-2"}, ours, false},
-		{"the caller is the owner", Resource{PhysicalID: arn(ours)}, Ref{"Network", "EU-west-1"}, ours, false},
-	} {
-		t.Run(c.name, func(t *testing.T) {
-			s, _, _ := newStore(t)
-			r := rec("Network", "1")
-			c.resource.ResourceType = "AWS::SQS::Queue"
-			r.Resources["R"] = &c.resource
-			r.Outputs = map[string]any{"net:queue": "1", "Plain": "2"}
-			save(t, s, r, "")
-			updateExports(t, s, "Deleted", "eu-west-1", map[string]any{"old:queue": "3"})
-			want := map[string]Ref{}
-			if c.taken {
-				want["net:queue"] = Ref{"Network", "eu-west-1"}
-			}
-			got, err := s.ExportOwners(t.Context(), "eu-west-1", []string{"old:queue", "Plain", "Free", "net:queue"}, c.self, c.account)
-			if err != nil {
-				t.Fatal(err)
-			}
-			wantEqual(t, "the owners", want, got)
-		})
-	}
-}
-
 func TestExportOwnersInIgnoresTheCaseOfTheRegion(t *testing.T) {
 	s, _, _ := newStore(t)
 	exporter(t, s, "Network", "Vpc")

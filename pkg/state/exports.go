@@ -171,13 +171,6 @@ func (s *Store) index(key string) objectstore.Shared {
 	return objectstore.Shared{Store: s.Objects, Key: key, Clock: s.Clock, Attempts: indexAttempts}
 }
 
-// LookupExport finds an export among all stacks.
-//
-// Deprecated: Use [Store.LookupExportIn]. The zero Scope gives the same result.
-func (s *Store) LookupExport(ctx context.Context, indexRegion, name string, self Ref) (Export, error) {
-	return s.LookupExportIn(ctx, Scope{}, indexRegion, name, self)
-}
-
 // LookupExportIn finds the stack that exports a name, for Fn::ImportValue. It considers only the stacks that scope includes, and never the
 // importing stack (self). It returns ErrNotFound if no stack has the export.
 //

@@ -157,8 +157,8 @@ func TestANewerIndexIsLeftAlone(t *testing.T) {
 	}
 	// A lookup works without the index.
 	stack(t, s, "A", "eu-west-1", map[string]any{"X": "1"})
-	if e, err := s.LookupExport(t.Context(), "eu-west-1", "X", Ref{}); err != nil || e.Value != "1" {
-		t.Fatalf("LookupExport = %+v, %v", e, err)
+	if e, err := s.LookupExportIn(t.Context(), Scope{}, "eu-west-1", "X", Ref{}); err != nil || e.Value != "1" {
+		t.Fatalf("LookupExportIn = %+v, %v", e, err)
 	}
 }
 
@@ -169,20 +169,20 @@ func TestLookupExport(t *testing.T) {
 	stack(t, s, "0", "us-west-2", map[string]any{"Both": "far"})
 	want := func(name string, self Ref, value, producer, region string) {
 		t.Helper()
-		e, err := s.LookupExport(t.Context(), "eu-west-1", name, self)
+		e, err := s.LookupExportIn(t.Context(), Scope{}, "eu-west-1", name, self)
 		if err != nil || e.Value != value || e.ProducerStack != producer || e.ProducerRegion != region {
-			t.Fatalf("LookupExport(%s) = %+v, %v", name, e, err)
+			t.Fatalf("LookupExportIn(%s) = %+v, %v", name, e, err)
 		}
 	}
 	want("X", Ref{"C", "eu-west-1"}, "1", "A", "eu-west-1")
 	want("Far", Ref{"C", "eu-west-1"}, "2", "B", "us-west-2")
 	want("Both", Ref{"C", "eu-west-1"}, "west", "A", "eu-west-1")
 	want("Both", Ref{"A", "EU-west-1"}, "far", "0", "us-west-2")
-	if _, err := s.LookupExport(t.Context(), "eu-west-1", "X", Ref{"A", "eu-west-1"}); !IsNotFound(err) {
+	if _, err := s.LookupExportIn(t.Context(), Scope{}, "eu-west-1", "X", Ref{"A", "eu-west-1"}); !IsNotFound(err) {
 		t.Fatalf("a stack imports its own export: %v", err)
 	}
-	if _, err := s.LookupExport(t.Context(), "eu-west-1", "None", Ref{}); !IsNotFound(err) || !strings.Contains(err.Error(), "None") {
-		t.Fatalf("LookupExport = %v", err)
+	if _, err := s.LookupExportIn(t.Context(), Scope{}, "eu-west-1", "None", Ref{}); !IsNotFound(err) || !strings.Contains(err.Error(), "None") {
+		t.Fatalf("LookupExportIn = %v", err)
 	}
 	if got := index(t, s)["Far"]; got != "2 of B in us-west-2" {
 		t.Fatalf("what was found by searching is not in the index: %q", got)
@@ -191,7 +191,7 @@ func TestLookupExport(t *testing.T) {
 	stack(t, s, "A", "eu-west-1", map[string]any{"X": "new"})
 	want("X", Ref{"C", "eu-west-1"}, "new", "A", "eu-west-1")
 	stack(t, s, "B", "us-west-2", map[string]any{})
-	if _, err := s.LookupExport(t.Context(), "eu-west-1", "Far", Ref{}); !IsNotFound(err) {
+	if _, err := s.LookupExportIn(t.Context(), Scope{}, "eu-west-1", "Far", Ref{}); !IsNotFound(err) {
 		t.Fatalf("an export that only the index knows: %v", err)
 	}
 }
@@ -207,7 +207,7 @@ func TestAnExportOfTheStacksOwnRegionGoesFirst(t *testing.T) {
 		stack(t, s, "Net", region, map[string]any{"Vpc": region})
 	}
 	for _, region := range []string{"ap-south-1", "eu-west-1", "us-west-2"} {
-		if e, err := s.LookupExport(t.Context(), region, "Vpc", Ref{"Web", region}); err != nil || e.Value != region || e.ProducerRegion != region {
+		if e, err := s.LookupExportIn(t.Context(), Scope{}, region, "Vpc", Ref{"Web", region}); err != nil || e.Value != region || e.ProducerRegion != region {
 			t.Errorf("in %s it is %+v, %v", region, e, err)
 		}
 	}
@@ -217,11 +217,11 @@ func TestALookupReportsUnreadableState(t *testing.T) {
 	s, _, _ := newStore(t)
 	stack(t, s, "A", "eu-west-1", map[string]any{"X": "1"})
 	put(t, s, s.StateKey("Broken", "eu-west-1"), stateWith("outputs", `"x"`))
-	if e, err := s.LookupExport(t.Context(), "eu-west-1", "X", Ref{}); err != nil || e.Value != "1" {
-		t.Fatalf("LookupExport = %+v, %v", e, err)
+	if e, err := s.LookupExportIn(t.Context(), Scope{}, "eu-west-1", "X", Ref{}); err != nil || e.Value != "1" {
+		t.Fatalf("LookupExportIn = %+v, %v", e, err)
 	}
-	if _, err := s.LookupExport(t.Context(), "eu-west-1", "Y", Ref{}); !IsDamaged(err) || IsNotFound(err) || !strings.Contains(err.Error(), "Broken") {
-		t.Fatalf("LookupExport = %v", err)
+	if _, err := s.LookupExportIn(t.Context(), Scope{}, "eu-west-1", "Y", Ref{}); !IsDamaged(err) || IsNotFound(err) || !strings.Contains(err.Error(), "Broken") {
+		t.Fatalf("LookupExportIn = %v", err)
 	}
 }
 
@@ -233,9 +233,12 @@ func TestImporters(t *testing.T) {
 	stack(t, s, "Alone", "eu-west-1", nil)
 	got := func(names ...string) []Importer {
 		t.Helper()
-		list, err := s.Importers(t.Context(), "Net", "EU-west-1", names)
+		list, unread, err := s.FindImportersIn(t.Context(), Scope{}, "Net", "EU-west-1", names)
 		if err != nil {
 			t.Fatal(err)
+		}
+		if len(unread) > 0 {
+			t.Fatalf("the imports of %v were not read", unread)
 		}
 		return list
 	}
@@ -249,18 +252,22 @@ func TestImporters(t *testing.T) {
 			t.Errorf("%v (-want +got):\n%s", c.names, d)
 		}
 	}
-	// Importers fails for a damaged state file only if the damage could hide an import.
+	// A damaged state file is reported only if the damage could hide an import.
 	put(t, s, s.StateKey("Broken", "eu-west-1"), stateWith("resources", `[]`))
 	got()
 	for _, data := range []string{stateWith("imports", `{}`), stateWith("imports", `[null]`), "{", stateWith("version", "99")} {
 		put(t, s, s.StateKey("Broken", "eu-west-1"), data)
-		if list, err := s.Importers(t.Context(), "Net", "eu-west-1", nil); err == nil || !strings.Contains(err.Error(), "Broken") {
-			t.Errorf("Importers beside %s = %v, %v", data, list, err)
+		_, unread, err := s.FindImportersIn(t.Context(), Scope{}, "Net", "eu-west-1", nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if len(unread) != 1 || unread[0].Stack != "Broken" {
+			t.Errorf("with the state %s, the unread stacks are %v, want Broken", data, unread)
 		}
 	}
 	f.down = true
-	if _, err := s.Importers(t.Context(), "Net", "eu-west-1", nil); !errors.Is(err, errCrash) {
-		t.Fatalf("Importers = %v", err)
+	if _, _, err := s.FindImportersIn(t.Context(), Scope{}, "Net", "eu-west-1", nil); !errors.Is(err, errCrash) {
+		t.Fatalf("FindImportersIn = %v", err)
 	}
 }
 

@@ -1,6 +1,7 @@
 package state
 
 import (
+	"errors"
 	"slices"
 	"testing"
 
@@ -74,7 +75,7 @@ func TestForgetDeploymentsDoesNotOverwriteARunThatClosesMeanwhile(t *testing.T) 
 	s, f, clk := newStore(t)
 	first := write(t, s, 1)
 	f.hooks = map[int]func(){f.writes + 1: func() { write(t, &Store{Objects: f.Store, Clock: clk}, 2) }}
-	if err := s.ForgetDeployments(t.Context(), "App", "eu-west-1", first.RunID); !IsModified(err) {
+	if err := s.ForgetDeployments(t.Context(), "App", "eu-west-1", first.RunID); !errors.Is(err, ErrModified) {
 		t.Fatalf("ForgetDeployments = %v", err)
 	}
 	if x, _, err := s.LoadDeployments(t.Context(), "App", "eu-west-1"); err != nil || len(x.Runs) != 2 {

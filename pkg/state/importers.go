@@ -15,17 +15,12 @@ type Unread struct {
 	Err           error
 }
 
-// FindImporters lists the stacks whose last deploy read one of the named exports of a stack. With no names, it considers every export of
-// the stack and of its nested stacks. The stack's own nested stacks don't count as importers.
+// FindImportersIn lists the stacks in the scope whose last deploy read one of the named exports of a stack. With no names, it considers
+// every export of the stack and of its nested stacks. The stack's own nested stacks don't count as importers.
 //
 // It reads every state file instead of the index, because a stale index could allow a stack to be deleted while another stack imports from
 // it (docs/maintainers/state-format.md#outputs-and-exports). If a state file is damaged or has a newer format, only its imports are read. The second
 // result lists the stacks whose imports may not have been read completely.
-func (s *Store) FindImporters(ctx context.Context, stack, region string, exportNames []string) (found []Importer, unread []Unread, err error) {
-	return s.FindImportersIn(ctx, Scope{}, stack, region, exportNames)
-}
-
-// FindImportersIn is like FindImporters, but searches only the stacks in the scope.
 func (s *Store) FindImportersIn(ctx context.Context, scope Scope, stack, region string, exportNames []string) (found []Importer, unread []Unread, err error) {
 	wanted := collections.Set(exportNames)
 	readers, unread, err := s.findReaders(ctx, scope, stack, region, func(r Reader) bool {
@@ -114,17 +109,4 @@ func (s *Store) readsOf(ctx context.Context, r scanned) (PreviousReads, error) {
 	d := decoder{severity: diag.Warning}
 	// Return the error along with the imports. The file may have a newer format, which could list more imports in another field.
 	return PreviousReads{Imports: d.imports(m), OutputReads: d.outputReads(m)}, r.err
-}
-
-// Importers is like FindImporters, but fails if the imports of any stack can't be read.
-func (s *Store) Importers(ctx context.Context, stack, region string, exportNames []string) ([]Importer, error) {
-	found, unread, err := s.FindImporters(ctx, stack, region, exportNames)
-	if err != nil {
-		return nil, err
-	}
-	if len(unread) > 0 {
-		u := unread[0]
-		return nil, fmt.Errorf("searching the importers of stack %s: the imports of stack %s in %s cannot be read: %w", stack, u.Stack, u.Region, u.Err)
-	}
-	return found, nil
 }

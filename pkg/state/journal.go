@@ -236,35 +236,6 @@ func (s *Store) ReplaceJournal(ctx context.Context, j *Journal, etag string) (st
 	return newETag, nil
 }
 
-// AppendSegment adds the description of one failed deploy (a segment) to the stack's rollback journal, the file that lists changes to
-// revert. It replaces any earlier segment of the same deploy, so recovering a deploy twice leaves only one. A caller can also append a
-// segment again to change its Reason in one write, for example from "auto-rollback-started" to "auto-rollback-clean".
-func (s *Store) AppendSegment(ctx context.Context, stack, region string, seg Segment) error {
-	if seg.Timestamp == 0 {
-		seg.Timestamp = s.now().UnixMilli()
-	}
-	if seg.Operations == nil {
-		seg.Operations = []CompletedOperation{}
-	}
-	j, etag, err := s.LoadJournal(ctx, stack, region)
-	if errors.Is(err, ErrNotFound) {
-		j = &Journal{StackName: stack, Region: Region(region)}
-		err = nil
-	}
-	if err != nil {
-		return err
-	}
-	kept := make([]Segment, 0, len(j.Segments)+1)
-	for _, have := range j.Segments {
-		if seg.RunID == "" || have.RunID != seg.RunID {
-			kept = append(kept, have)
-		}
-	}
-	j.Segments = append(kept, seg)
-	_, err = s.ReplaceJournal(ctx, j, etag)
-	return err
-}
-
 // DeleteJournal removes the journal, and succeeds if there is none. If etag is set and does not match, it returns ErrModified.
 func (s *Store) DeleteJournal(ctx context.Context, stack, region, etag string) error {
 	if err := s.remove(ctx, s.JournalKey(stack, region), etag); err != nil {

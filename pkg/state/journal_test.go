@@ -13,27 +13,19 @@ func segment(runID, reason string) Segment {
 	}}}
 }
 
-func TestSegmentsAreAppendedNewestLast(t *testing.T) {
+func TestAJournalIsReplacedAndDeletedOnlyWithItsETag(t *testing.T) {
 	s, _, _ := newStore(t)
 	if _, _, err := s.LoadJournal(t.Context(), "App", "eu-west-1"); !IsNotFound(err) {
 		t.Fatalf("LoadJournal = %v", err)
 	}
-	for _, id := range []string{"1", "2"} {
-		if err := s.AppendSegment(t.Context(), "App", "EU-west-1", segment(id, ReasonNoRollback)); err != nil {
-			t.Fatal(err)
-		}
-	}
-	// Appending a second entry (a segment) for the same deploy must replace the first one in the journal.
-	if err := s.AppendSegment(t.Context(), "App", "eu-west-1", segment("1", ReasonRollbackClean)); err != nil {
+	want := []Segment{segment("2", ReasonNoRollback), segment("1", ReasonRollbackClean)}
+	if _, err := s.ReplaceJournal(t.Context(), &Journal{StackName: "App", Region: "EU-west-1", Segments: want}, ""); err != nil {
 		t.Fatal(err)
 	}
 	j, etag, err := s.LoadJournal(t.Context(), "App", "eu-west-1")
 	if err != nil {
 		t.Fatal(err)
 	}
-	want := []Segment{segment("2", ReasonNoRollback), segment("1", ReasonRollbackClean)}
-	want[0].Timestamp = start.UnixMilli()
-	want[1].Timestamp = start.UnixMilli()
 	if d := cmp.Diff(&Journal{JournalVersion: 1, StackName: "App", Region: "eu-west-1", Segments: want}, j); d != "" {
 		t.Fatalf("(-want +got):\n%s", d)
 	}
@@ -42,10 +34,10 @@ func TestSegmentsAreAppendedNewestLast(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := s.ReplaceJournal(t.Context(), &Journal{StackName: "App", Region: "eu-west-1", Segments: want}, etag); !IsModified(err) {
+	if _, err := s.ReplaceJournal(t.Context(), &Journal{StackName: "App", Region: "eu-west-1", Segments: want}, etag); !errors.Is(err, ErrModified) {
 		t.Fatalf("ReplaceJournal with an old ETag = %v", err)
 	}
-	if err := s.DeleteJournal(t.Context(), "App", "eu-west-1", etag); !IsModified(err) {
+	if err := s.DeleteJournal(t.Context(), "App", "eu-west-1", etag); !errors.Is(err, ErrModified) {
 		t.Fatalf("DeleteJournal with an old ETag = %v", err)
 	}
 	j.Segments = nil
@@ -59,17 +51,6 @@ func TestSegmentsAreAppendedNewestLast(t *testing.T) {
 		if err := s.DeleteJournal(t.Context(), "App", "eu-west-1", etag); err != nil {
 			t.Fatalf("DeleteJournal of nothing = %v", err)
 		}
-	}
-}
-
-func TestAnAppendedSegmentWithoutOperationsCanBeRead(t *testing.T) {
-	s, _, _ := newStore(t)
-	if err := s.AppendSegment(t.Context(), "App", "eu-west-1", Segment{RunID: "1", Reason: ReasonInterrupted}); err != nil {
-		t.Fatal(err)
-	}
-	j, _, err := s.LoadJournal(t.Context(), "App", "eu-west-1")
-	if err != nil || len(j.Segments) != 1 || j.Segments[0].FailedOperations != nil {
-		t.Fatalf("LoadJournal = %+v, %v", j, err)
 	}
 }
 
@@ -87,8 +68,9 @@ func TestAJournalThatCannotBeTrustedIsRefused(t *testing.T) {
 		if j, _, err := s.LoadJournal(t.Context(), "App", "eu-west-1"); !IsDamaged(err) {
 			t.Errorf("LoadJournal of %s = %+v, %v", data, j, err)
 		}
-		if err := s.AppendSegment(t.Context(), "App", "eu-west-1", segment("1", ReasonInterrupted)); !IsDamaged(err) {
-			t.Errorf("AppendSegment to %s = %v", data, err)
+		first := &Journal{StackName: "App", Region: "eu-west-1", Segments: []Segment{segment("1", ReasonInterrupted)}}
+		if _, err := s.ReplaceJournal(t.Context(), first, ""); !errors.Is(err, ErrModified) {
+			t.Errorf("ReplaceJournal over %s = %v", data, err)
 		}
 		if got := body(t, s, s.JournalKey("App", "eu-west-1")); got != data {
 			t.Errorf("%s became %s", data, got)
@@ -122,7 +104,8 @@ func TestListJournalsNamesOnlyTheStacksOfTheStore(t *testing.T) {
 	s, _, _ := newStore(t)
 	want := []Ref{{"App", "eu-west-1"}, {"App", "us-west-2"}, {"App-2", "eu-west-1"}}
 	for _, ref := range want {
-		if err := s.AppendSegment(t.Context(), ref.Stack, ref.Region, segment("1", ReasonInterrupted)); err != nil {
+		j := &Journal{StackName: ref.Stack, Region: ref.Region, Segments: []Segment{segment("1", ReasonInterrupted)}}
+		if _, err := s.ReplaceJournal(t.Context(), j, ""); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -58,13 +58,6 @@ func (l *Lock) Info() LockInfo {
 	return l.info
 }
 
-// ETag returns the ETag of the lock's last write by this process.
-func (l *Lock) ETag() string {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.etag
-}
-
 // Acquire acquires the lock of a stack, or returns a *LockedError that identifies the holder.
 //
 // It does not take over an expired lock, because the holder may still be alive. cdkd, another deploy tool, uses the same lock files, and
@@ -117,43 +110,6 @@ func (s *Store) Attach(ctx context.Context, stack, region, owner string) (*Lock,
 		return nil, fmt.Errorf("%w: %w", ErrLockLost, s.locked(held))
 	}
 	return s.holding(held), nil
-}
-
-// TakeOver replaces an existing lock with the caller's lock, provided that the existing lock has not changed since it was read. The caller
-// must know that the lock's run is dead, or be recovering that run. If Slipway did not write the lock, TakeOver returns a *LockedError,
-// even if the lock has expired. Only a force-unlock removes such a lock.
-//
-// Deprecated: Recover the run that holds the lock, which releases it, and then use [Store.Acquire].
-func (s *Store) TakeOver(ctx context.Context, from StandingLock, owner, operation string) (*Lock, error) {
-	if _, ours := RunOfOwner(from.Owner); from.Unreadable || !ours {
-		return nil, s.locked(from)
-	}
-	now := s.now()
-	info := LockInfo{Owner: owner, Timestamp: now.UnixMilli(), ExpiresAt: now.Add(LockTTL).UnixMilli(), Operation: operation}
-	body, err := pretty(info)
-	if err != nil {
-		return nil, fmt.Errorf("encoding the lock of stack %s: %w", from.Stack, err)
-	}
-	etag, err := s.Objects.Put(ctx, s.LockKey(from.Stack, from.Region), body, objectstore.Condition{IfMatch: from.ETag})
-	switch {
-	case err == nil:
-		return &Lock{Stack: from.Stack, Region: from.Region, store: s, info: info, etag: etag}, nil
-	case errors.Is(err, objectstore.ErrNotFound):
-		return s.Acquire(ctx, from.Stack, from.Region, owner, operation)
-	case !errors.Is(err, objectstore.ErrPrecondition):
-		return nil, fmt.Errorf("taking over the lock of stack %s in %s: %w", from.Stack, from.Region, err)
-	}
-	held, err := s.ReadLock(ctx, from.Stack, from.Region)
-	if errors.Is(err, ErrNotFound) {
-		return s.Acquire(ctx, from.Stack, from.Region, owner, operation)
-	}
-	if err != nil {
-		return nil, err
-	}
-	if !held.Unreadable && held.LockInfo == info {
-		return s.holding(held), nil
-	}
-	return nil, s.locked(held)
 }
 
 // Renew extends the lock to LockTTL from now. It returns ErrLockLost if the caller no longer holds the lock. After any other error, Renew

@@ -1,13 +1,11 @@
 package state
 
 import (
-	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/google/go-cmp/cmp"
@@ -126,9 +124,6 @@ func TestAnExpiredForeignLockIsNotTaken(t *testing.T) {
 			t.Errorf("the message lacks %q: %v", want, err)
 		}
 	}
-	if _, err := s.TakeOver(t.Context(), locked.Standing, mine, "deploy"); AsLocked(err) == nil {
-		t.Fatalf("TakeOver = %v", err)
-	}
 	removed, err := s.ForceUnlock(t.Context(), "App", "eu-west-1")
 	if err != nil || removed == nil || removed.Owner != cdkdOwner {
 		t.Fatalf("ForceUnlock = %+v, %v", removed, err)
@@ -144,9 +139,6 @@ func TestAnUnreadableLockExcludesAndCanBeRemoved(t *testing.T) {
 		locked := AsLocked(err)
 		if locked == nil || !locked.Standing.Unreadable || !strings.Contains(err.Error(), "unreadable") || !strings.Contains(err.Error(), "force-unlock") {
 			t.Fatalf("%q: got %v, want a LockedError about an unreadable lock that suggests force-unlock", data, err)
-		}
-		if _, err := s.TakeOver(t.Context(), locked.Standing, mine, "deploy"); AsLocked(err) == nil {
-			t.Fatalf("%q: TakeOver = %v", data, err)
 		}
 		if _, err := s.Attach(t.Context(), "App", "eu-west-1", ""); !errors.Is(err, ErrLockLost) {
 			t.Fatalf("%q: Attach = %v", data, err)
@@ -192,7 +184,7 @@ func TestControlCharactersOfAnOwnerAreNotShown(t *testing.T) {
 func TestRenewExtendsTheLock(t *testing.T) {
 	s, _, clk := newStore(t)
 	l := acquire(t, s, mine)
-	before := l.ETag()
+	before := l.etag
 	clk.Advance(10 * time.Minute)
 	if err := l.Renew(t.Context()); err != nil {
 		t.Fatal(err)
@@ -202,8 +194,8 @@ func TestRenewExtendsTheLock(t *testing.T) {
 	if d := cmp.Diff(want, got.LockInfo); d != "" {
 		t.Fatalf("(-want +got):\n%s", d)
 	}
-	if l.Info() != want || l.ETag() != got.ETag || l.ETag() == before {
-		t.Fatalf("the lock knows %+v %s", l.Info(), l.ETag())
+	if l.Info() != want || l.etag != got.ETag || l.etag == before {
+		t.Fatalf("the lock knows %+v %s", l.Info(), l.etag)
 	}
 	clk.Advance(10 * time.Minute)
 	if err := l.Renew(t.Context()); err != nil {
@@ -215,10 +207,11 @@ func TestALostLockIsNeitherRenewedNorReleased(t *testing.T) {
 	for name, happens := range map[string]func(*testing.T, *Store){
 		"taken by cdkd": func(t *testing.T, s *Store) { foreign(t, s, start) },
 		"unreadable":    func(t *testing.T, s *Store) { put(t, s, s.LockKey("App", "eu-west-1"), "?") },
-		"taken over": func(t *testing.T, s *Store) {
-			if _, err := s.TakeOver(t.Context(), readLock(t, s), theirs, "settle"); err != nil {
+		"taken by another caller": func(t *testing.T, s *Store) {
+			if _, err := s.ForceUnlock(t.Context(), "App", "eu-west-1"); err != nil {
 				t.Fatal(err)
 			}
+			acquire(t, s, theirs)
 		},
 		"taken by the next run of the same caller": func(t *testing.T, s *Store) {
 			if _, err := s.ForceUnlock(t.Context(), "App", "eu-west-1"); err != nil {
@@ -324,41 +317,6 @@ func TestProcessesOfOneRunShareItsLock(t *testing.T) {
 	}
 }
 
-func TestTakeOverReplacesExactlyTheLockThatWasRead(t *testing.T) {
-	s, _, clk := newStore(t)
-	acquire(t, s, theirs)
-	seen := readLock(t, s)
-	clk.Advance(LockTTL + time.Minute)
-	// The lock has expired, but its holder is still running and now renews it.
-	alive, err := s.Attach(t.Context(), "App", "eu-west-1", theirs)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := alive.Renew(t.Context()); err != nil {
-		t.Fatal(err)
-	}
-	if _, err := s.TakeOver(t.Context(), seen, mine, "deploy"); AsLocked(err) == nil || AsLocked(err).Holder.Owner != theirs {
-		t.Fatalf("TakeOver of a lock that was renewed = %v", err)
-	}
-	l, err := s.TakeOver(t.Context(), readLock(t, s), mine, "settle")
-	if err != nil {
-		t.Fatal(err)
-	}
-	if got := readLock(t, s); got.Owner != mine || got.Operation != "settle" || got.ETag != l.ETag() || got.Timestamp != clk.Now().UnixMilli() {
-		t.Fatalf("the lock is %+v", got)
-	}
-	if err := alive.Renew(t.Context()); !errors.Is(err, ErrLockLost) {
-		t.Fatalf("Renew by the one before = %v", err)
-	}
-	stale := readLock(t, s)
-	if err := l.Release(t.Context()); err != nil {
-		t.Fatal(err)
-	}
-	if _, err := s.TakeOver(t.Context(), stale, theirs, "deploy"); err != nil {
-		t.Fatalf("TakeOver of a lock that was released meanwhile = %v", err)
-	}
-}
-
 func TestLockWritesSurviveLostResponses(t *testing.T) {
 	s, f, clk := newStore(t)
 	f.retries = true
@@ -370,21 +328,16 @@ func TestLockWritesSurviveLostResponses(t *testing.T) {
 	if err := l.Renew(t.Context()); err != nil {
 		t.Fatalf("Renew = %v", err)
 	}
-	if got := readLock(t, s); got.LockInfo != l.Info() || got.ETag != l.ETag() {
+	if got := readLock(t, s); got.LockInfo != l.Info() || got.ETag != l.etag {
 		t.Fatalf("the lock is %+v, the holder knows %+v", got, l.Info())
-	}
-	lose()
-	l, err := s.TakeOver(t.Context(), readLock(t, s), theirs, "deploy")
-	if err != nil {
-		t.Fatalf("TakeOver = %v", err)
 	}
 	lose()
 	if err := l.Release(t.Context()); err != nil {
 		t.Fatalf("Release = %v", err)
 	}
-	// Acquire, Renew, TakeOver and Release each write twice, because the first response is lost. Renew then retries once more, which makes
-	// nine writes.
-	if f.writes != 9 {
+	// Acquire, Renew and Release each write twice, because the first response is lost. Renew then retries once more, which makes
+	// seven writes.
+	if f.writes != 7 {
 		t.Fatalf("%d writes: the faults did not all happen", f.writes)
 	}
 }
@@ -444,90 +397,6 @@ func TestLockedRegionsFindsTheLockOfAStackWithoutState(t *testing.T) {
 	if d := cmp.Diff([]string{"eu-west-1", "us-west-2"}, got); d != "" {
 		t.Fatalf("(-want +got):\n%s", d)
 	}
-}
-
-// withHeldLock acquires a stack's lock and passes it to the test function. It runs under testing/synctest, so time is simulated.
-func withHeldLock(t *testing.T, play func(t *testing.T, s *Store, f *faulty, l *Lock)) {
-	synctest.Test(t, func(t *testing.T) {
-		s, f, _ := newStore(t)
-		s.Clock = nil // use synctest's fake time
-		play(t, s, f, acquire(t, s, mine))
-	})
-}
-
-// advanceTime advances the time and lets Keep make the renewals that are due.
-func advanceTime(d time.Duration) {
-	time.Sleep(d)
-	synctest.Wait()
-}
-
-func TestKeepRenewsUntilItIsStopped(t *testing.T) {
-	withHeldLock(t, func(t *testing.T, s *Store, f *faulty, l *Lock) {
-		ctx, stop := l.Keep(t.Context())
-		for i := range 20 {
-			advanceTime(renewEvery)
-			if readLock(t, s).Expired(time.Now()) {
-				t.Fatalf("expired after %d rounds", i)
-			}
-		}
-		if ctx.Err() != nil {
-			t.Fatalf("the work was cancelled: %v", context.Cause(ctx))
-		}
-		stop()
-		writes := f.writes
-		if ctx.Err() == nil || errors.Is(context.Cause(ctx), ErrLockLost) {
-			t.Fatalf("after stop: %v", context.Cause(ctx))
-		}
-		advanceTime(renewEvery)
-		if f.writes != writes {
-			t.Fatal("it renews after it was stopped")
-		}
-		if err := l.Release(t.Context()); err != nil {
-			t.Fatal(err)
-		}
-	})
-}
-
-func TestKeepCancelsTheWorkWhenTheLockIsLost(t *testing.T) {
-	withHeldLock(t, func(t *testing.T, s *Store, _ *faulty, l *Lock) {
-		ctx, stop := l.Keep(t.Context())
-		defer stop()
-		foreign(t, s, time.Now())
-		advanceTime(renewEvery)
-		if !errors.Is(context.Cause(ctx), ErrLockLost) {
-			t.Fatalf("cause is %v", context.Cause(ctx))
-		}
-	})
-}
-
-func TestKeepCancelsTheWorkBeforeTheLockGoesStale(t *testing.T) {
-	withHeldLock(t, func(t *testing.T, s *Store, f *faulty, l *Lock) {
-		f.down = true
-		ctx, stop := l.Keep(t.Context())
-		defer stop()
-		<-ctx.Done()
-		if !errors.Is(context.Cause(ctx), ErrLockLost) || !errors.Is(context.Cause(ctx), errCrash) {
-			t.Fatalf("cause is %v", context.Cause(ctx))
-		}
-		f.down = false
-		left := time.Until(time.UnixMilli(readLock(t, s).ExpiresAt))
-		if left < staleMargin || left > staleMargin+2*renewRetry {
-			t.Fatalf("the work was cancelled %v before the lock's end", left)
-		}
-	})
-}
-
-func TestKeepSurvivesAShortOutage(t *testing.T) {
-	withHeldLock(t, func(t *testing.T, s *Store, f *faulty, l *Lock) {
-		f.before = f.writes + 1
-		ctx, stop := l.Keep(t.Context())
-		defer stop()
-		advanceTime(renewEvery)
-		advanceTime(renewRetry)
-		if at := time.UnixMilli(readLock(t, s).ExpiresAt); !at.Equal(time.Now().Add(LockTTL)) || ctx.Err() != nil {
-			t.Fatalf("the lock expires at %v, %v", at, context.Cause(ctx))
-		}
-	})
 }
 
 func TestALockExpiresAtTheEndOfItsTTL(t *testing.T) {

@@ -50,7 +50,7 @@ func TestASearchReadsOnlyTheStatesThatHaveChanged(t *testing.T) {
 			t.Fatalf("%s: %v", step.name, err)
 		}
 		objects.gets.Store(0)
-		found, unread, err := s.FindImporters(t.Context(), "Base", region, nil)
+		found, unread, err := s.FindImportersIn(t.Context(), Scope{}, "Base", region, nil)
 		if gets := int(objects.gets.Load()); err != nil || gets != step.gets || len(found) != step.importers || len(unread) != step.unread {
 			t.Errorf("%s: %d reads, importers %v, unread %v, %v; want %d, %d and %d", step.name, gets, found, unread, err, step.gets, step.importers, step.unread)
 		}

@@ -134,11 +134,6 @@ func (c *Sidecar) For(digest string) *Generation {
 	return nil
 }
 
-// Bound reports whether the sidecar has a generation for the state with this digest.
-//
-// Deprecated: Compare the result of [Sidecar.For] with nil.
-func (c *Sidecar) Bound(digest string) bool { return c.For(digest) != nil }
-
 // Pending returns the old resources that are waiting to be deleted, such as those that were replaced. It takes them from the Cleanup field,
 // but omits any that the stack's state, rec, still uses. rec may be nil.
 func (c *Sidecar) Pending(rec *Record) []OldHalf {

@@ -67,7 +67,7 @@ func (p pair) check(t *testing.T) {
 	if g == nil || g.RunID != n || g.Parameters["N"] != n || g.NoEcho["Secret"] != "hmac"+n || g.TemplateDigest != "t"+n {
 		t.Fatalf("beside record %s the generation is %+v", n, g)
 	}
-	if !p.sidecar.Bound(p.digest) {
+	if p.sidecar.For(p.digest) == nil {
 		t.Fatal("For knows it and Bound does not")
 	}
 	for _, h := range p.sidecar.Pending(p.rec) {
@@ -210,7 +210,7 @@ func TestStateFromAnotherToolIsNotBound(t *testing.T) {
 	p := load(t, s)
 	save(t, s, rec("App", "cdkd"), p.etag)
 	p = load(t, s)
-	if p.sidecar.Bound(p.digest) {
+	if p.sidecar.For(p.digest) != nil {
 		t.Fatal("it is bound")
 	}
 	if _, err := s.SaveWithSidecar(t.Context(), p.saving("2")); err != nil {
@@ -238,7 +238,7 @@ func TestOneOfTwoWritersStopsBeforeWritingTheState(t *testing.T) {
 		t.Fatal(err)
 	}
 	before := f.writes
-	if _, err := s.SaveWithSidecar(t.Context(), b.saving("3")); !IsModified(err) {
+	if _, err := s.SaveWithSidecar(t.Context(), b.saving("3")); !errors.Is(err, ErrModified) {
 		t.Fatalf("the second writer: %v", err)
 	}
 	if f.writes != before+1 {
@@ -255,11 +255,11 @@ func TestOneOfTwoWritersStopsBeforeWritingTheState(t *testing.T) {
 	f.hooks = map[int]func(){f.writes + 2: func() {
 		put(t, &Store{Objects: f.Store}, s.StateKey("App", "eu-west-1"), stateWith("outputs", `{"N":"foreign"}`))
 	}}
-	if _, err := s.SaveWithSidecar(t.Context(), p.saving("4")); !IsModified(err) {
+	if _, err := s.SaveWithSidecar(t.Context(), p.saving("4")); !errors.Is(err, ErrModified) {
 		t.Fatalf("over a record that changed: %v", err)
 	}
-	if p = load(t, s); p.rec.Outputs["N"] != "foreign" || p.sidecar.Bound(p.digest) {
-		t.Fatalf("the record says %v, bound %v", p.rec.Outputs["N"], p.sidecar.Bound(p.digest))
+	if p = load(t, s); p.rec.Outputs["N"] != "foreign" || p.sidecar.For(p.digest) != nil {
+		t.Fatalf("the record says %v, generation %v", p.rec.Outputs["N"], p.sidecar.For(p.digest))
 	}
 }
 
@@ -313,10 +313,10 @@ func TestASidecarFromANewerRelease(t *testing.T) {
 
 func TestANilSidecarIsEmpty(t *testing.T) {
 	var c *Sidecar
-	if c.Bound("d") || c.For("d") != nil || c.Pending(nil) != nil {
+	if c.For("d") != nil || c.Pending(nil) != nil {
 		t.Fatal("it knows something")
 	}
-	if (&Sidecar{}).Bound("") {
+	if (&Sidecar{}).For("") != nil {
 		t.Fatal("an empty sidecar is bound to no record")
 	}
 }

@@ -59,21 +59,21 @@ func TestAPrefixIsHonoured(t *testing.T) {
 func TestSaveNeverOverwritesSomebodyElse(t *testing.T) {
 	s, _, _ := newStore(t)
 	etag := save(t, s, rec("App", "1"), "")
-	if _, err := s.Save(t.Context(), rec("App", "2"), ""); !IsModified(err) {
+	if _, err := s.Save(t.Context(), rec("App", "2"), ""); !errors.Is(err, ErrModified) {
 		t.Fatalf("a first save over a record: %v", err)
 	}
 	save(t, s, rec("App", "3"), etag)
 	_, err := s.Save(t.Context(), rec("App", "4"), etag)
-	if !IsModified(err) || !strings.Contains(err.Error(), "App") || !strings.Contains(err.Error(), "eu-west-1") {
+	if !errors.Is(err, ErrModified) || !strings.Contains(err.Error(), "App") || !strings.Contains(err.Error(), "eu-west-1") {
 		t.Fatalf("a save with an old ETag: %v", err)
 	}
 	if got, _, _ := s.Load(t.Context(), "App", "eu-west-1"); got.Outputs["N"] != "3" {
 		t.Fatalf("the record says %v", got.Outputs["N"])
 	}
-	if err := s.Delete(t.Context(), "App", "eu-west-1", etag); !IsModified(err) {
+	if err := s.Delete(t.Context(), "App", "eu-west-1", etag); !errors.Is(err, ErrModified) {
 		t.Fatalf("a delete with an old ETag: %v", err)
 	}
-	if _, err := s.Save(t.Context(), rec("Gone", "1"), etag); !IsModified(err) {
+	if _, err := s.Save(t.Context(), rec("Gone", "1"), etag); !errors.Is(err, ErrModified) {
 		t.Fatalf("a save over a record that is gone: %v", err)
 	}
 }
@@ -252,7 +252,7 @@ func TestAFailingStoreIsNeitherNotFoundNorModified(t *testing.T) {
 	_, saveErr := s.Save(t.Context(), rec("App", "2"), etag)
 	_, _, _, lenientErr := s.LoadLenient(t.Context(), "App", "eu-west-1")
 	for _, err := range []error{loadErr, saveErr, lenientErr, s.Delete(t.Context(), "App", "eu-west-1", etag)} {
-		if !errors.Is(err, errCrash) || IsNotFound(err) || IsModified(err) || errors.Is(err, objectstore.ErrNotFound) {
+		if !errors.Is(err, errCrash) || IsNotFound(err) || errors.Is(err, ErrModified) || errors.Is(err, objectstore.ErrNotFound) {
 			t.Errorf("error is %v", err)
 		}
 		if err != nil && !strings.Contains(err.Error(), "App") {

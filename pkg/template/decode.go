@@ -15,11 +15,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/limits"
 )
 
-// MaxDepth is a depth of JSON nesting that every release of Slipway accepts in a template.
-//
-// Deprecated: Use limits.Depth, which is the current limit.
-const MaxDepth = 200
-
 // document is a decoded JSON template, together with the key order of each top-level section. Go's maps lose that order. The dependency
 // graph needs it to order resources that don't depend on each other.
 type document struct {

@@ -153,15 +153,13 @@ func TestEveryOrderRespectsEveryEdge(t *testing.T) {
 		}
 		edges := template.Dependencies(tmpl, map[string]bool{"C": rapid.Bool().Draw(t, "C")}, options...)
 		g := graphOf(edges)
-		levels, err := g.Levels()
+		order, err := g.TopologicalOrder()
 		if err != nil {
 			t.Fatalf("there is no order: %v", err)
 		}
 		place := map[string]int{}
-		for i, level := range levels {
-			for _, id := range level {
-				place[id] = i
-			}
+		for i, id := range order {
+			place[id] = i
 		}
 		if len(place) != len(tmpl.Resources) {
 			t.Fatalf("%d of %d resources are in the order", len(place), len(tmpl.Resources))

@@ -21,18 +21,10 @@ func Intrinsic(v any) (name string, arg any, ok bool) {
 // IsPseudo reports whether name is a pseudo parameter, such as AWS::Region.
 func IsPseudo(name string) bool { return strings.HasPrefix(name, "AWS::") }
 
-// References lists the references of a resource. DependsOn entries come first, which is also their order in the state that the tool cdkd
+// references lists the references of a resource. DependsOn entries come first, which is also their order in the state that the tool cdkd
 // writes. References in Properties, Metadata, UpdatePolicy, CreationPolicy and the deletion and replacement policies follow, in sorted key
-// order. Both branches of every Fn::If are included. The target of a reference is a resource, a parameter (see IsParameter) or an undefined
-// name (see Validate).
-func (t *Template) References(id string) []Reference {
-	r := t.Resources[id]
-	if r == nil {
-		return nil
-	}
-	return r.references(nil)
-}
-
+// order. If conditions is nil, both branches of every Fn::If are included. The target of a reference is a resource, a parameter (see
+// IsParameter) or an undefined name (see Validate).
 func (r *Resource) references(conditions map[string]bool) []Reference {
 	var out []Reference
 	for _, dep := range r.DependsOn {

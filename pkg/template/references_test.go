@@ -47,7 +47,7 @@ func TestEveryKindOfReferenceIsFound(t *testing.T) {
 	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {
 			tmpl := mustParse(t, `{"Parameters": {"P": {"Type": "String"}}, "Resources": {"R": {"Type": "T", `+c.body+`}, "X": {"Type": "T"}, "Y": {"Type": "T"}}}`)
-			if diff := cmp.Diff(c.want, show(tmpl.References("R"))); diff != "" {
+			if diff := cmp.Diff(c.want, show(tmpl.Resources["R"].References())); diff != "" {
 				t.Fatalf("(-want +got):\n%s", diff)
 			}
 			if !tmpl.IsParameter("P") || tmpl.IsParameter("X") {

@@ -13,7 +13,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/ssm"
 	ssmtypes "github.com/aws/aws-sdk-go-v2/service/ssm/types"
 
-	"github.com/slipway-cdk/slipway/pkg/providers/custom"
+	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore/s3store"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -51,7 +51,7 @@ func TestCustomResourceLifecycleOnTheControlPlane(t *testing.T) {
 	}
 
 	left, err := s3store.NewClient(w.cfg, "").ListObjectsV2(t.Context(), &sdk.ListObjectsV2Input{
-		Bucket: &w.descriptor.StateBucket, Prefix: aws.String(custom.ResponsesPrefix),
+		Bucket: &w.descriptor.StateBucket, Prefix: aws.String(layout.ResponsesPrefix),
 	})
 	if err != nil || len(left.Contents) > 0 {
 		t.Errorf("%d responses are left, %v", len(left.Contents), err)

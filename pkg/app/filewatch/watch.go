@@ -29,7 +29,7 @@ const (
 	maxDelay = 5 * time.Second
 )
 
-// Watcher waits for files to change. It also reports changes that happen between two calls of Next. It follows links, and skips what it
+// Watcher waits for files to change. It also reports changes that happen between two calls of Saves. It follows links, and skips what it
 // can't read. Its methods must not be called concurrently.
 type Watcher struct {
 	files  Files
@@ -60,17 +60,9 @@ func Open(files Files) (*Watcher, error) {
 	return w, nil
 }
 
-// Next waits until the content of a file has changed and a short quiet period has passed. It returns the path of one changed file, relative
-// to Root. If ctx ends first, a later call reports the change.
-func (w *Watcher) Next(ctx context.Context) (string, error) {
-	saved, err := w.Saves(ctx, false)
-	if err != nil {
-		return "", err
-	}
-	return saved[0], nil
-}
-
-// Saves is like Next, but returns all changed files. If unchanged is true, a file that is written with the same content counts too.
+// Saves waits until the content of a file has changed and a short quiet period has passed. It returns the paths of the changed files,
+// relative to Root. If ctx ends first, a later call reports the change. If unchanged is true, a file that is written with the same content
+// counts too.
 func (w *Watcher) Saves(ctx context.Context, unchanged bool) ([]string, error) {
 	for {
 		if err := w.awaitQuiet(ctx); err != nil {
@@ -92,7 +84,7 @@ func (w *Watcher) Saves(ctx context.Context, unchanged bool) ([]string, error) {
 	}
 }
 
-// Pending returns the paths of the files whose content has changed since the last call of Next, Saves or Pending. It does not wait for a change.
+// Pending returns the paths of the files whose content has changed since the last call of Saves or Pending. It does not wait for a change.
 func (w *Watcher) Pending(ctx context.Context) ([]string, error) {
 	if ctx.Err() != nil {
 		return nil, context.Cause(ctx)
@@ -192,7 +184,7 @@ func (w *Watcher) watch(s *snapshot) error {
 	return nil
 }
 
-// listen wakes Next for each event that concerns the directories of a snapshot, until events is closed.
+// listen wakes Saves for each event that concerns the directories of a snapshot, until events is closed.
 func (w *Watcher) listen(events *fsnotify.Watcher, s *snapshot) {
 	for {
 		select {

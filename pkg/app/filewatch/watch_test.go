@@ -92,13 +92,13 @@ func (r *tree) notices(name, content, want string) {
 	r.pending(want)
 }
 
-func TestNextReturnsAChangedFile(t *testing.T) {
+func TestSavesReturnsAChangedFile(t *testing.T) {
 	r := &tree{T: t, dir: t.TempDir()}
 	r.write("app/cdk.out/manifest.json", "1")
 	r.open("**")
 	r.write("app/cdk.out/manifest.json", "2")
 	r.write("app/lib/stack.py", "1")
-	if got, err := r.watcher.Next(t.Context()); err != nil || got != "lib/stack.py" {
+	if got, err := r.watcher.Saves(t.Context(), false); err != nil || !slices.Equal(got, []string{"lib/stack.py"}) {
 		t.Errorf("got %q, %v", got, err)
 	}
 }

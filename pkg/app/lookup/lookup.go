@@ -6,8 +6,6 @@ package lookup
 import (
 	"context"
 	"fmt"
-	"maps"
-	"slices"
 )
 
 // Query is one context lookup that a CDK app needs. It comes from the list "missing" in the manifest of the app's cloud assembly.
@@ -57,13 +55,6 @@ func (r *Registry) Register(kind string, p Provider) {
 		r.providers = map[string]Provider{}
 	}
 	r.providers[kind] = p
-}
-
-// Kinds returns the kinds that have a provider, sorted.
-func (r *Registry) Kinds() []string {
-	out := slices.AppendSeq([]string{}, maps.Keys(r.providers))
-	slices.Sort(out)
-	return out
 }
 
 // Lookup performs q with the provider of its kind, or fails with an *UnavailableError when there is none.

@@ -3,7 +3,6 @@ package lookup
 import (
 	"context"
 	"errors"
-	"slices"
 	"strings"
 	"testing"
 
@@ -44,7 +43,7 @@ func TestLocalReturnsOnlyPublicParameters(t *testing.T) {
 func TestLocalSaysThatOtherLookupsNeedAnAccount(t *testing.T) {
 	r := Local()
 	for _, kind := range Kinds() {
-		if slices.Contains(r.Kinds(), kind) {
+		if r.providers[kind] != nil {
 			continue
 		}
 		_, err := r.Lookup(context.Background(), Query{Kind: kind, Region: "eu-west-1"})

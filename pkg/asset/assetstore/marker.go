@@ -34,9 +34,6 @@ type marker struct {
 // MarkerKey returns the S3 key of the marker file that records the names of a region's asset storage (docs/maintainers/state-format.md#keys).
 func MarkerKey(region string) string { return layout.StorageMarker.Key(region) }
 
-// MarkerPrefix is the S3 key prefix shared by the marker files of all regions.
-const MarkerPrefix = layout.MarkerPrefix
-
 // Read returns the asset storage recorded in a region's marker file, or the zero value if there is no such file.
 func Read(ctx context.Context, objects objectstore.Store, region string) (Storage, error) {
 	key := MarkerKey(region)

@@ -77,14 +77,11 @@ func (f *Found) Delete(ctx context.Context) error {
 	return failed
 }
 
-// Find searches the given asset buckets and repositories for unused assets. An asset is unused if it was published earlier than "before",
-// and no file in the state bucket (objects) refers to it.
-func Find(ctx context.Context, objects objectstore.Store, storage []Storage, before, now time.Time) (Found, error) {
-	return FindShared(ctx, objects, nil, storage, before, now)
-}
-
-// FindShared is like Find, for storage that other state buckets may use too. buckets lists them, and may be nil. An asset is unused only
-// if none of them needs it. Again calls buckets once more.
+// FindShared searches the given asset buckets and repositories for unused assets. An asset is unused if it was published earlier than
+// "before", and no file in the state bucket (objects) refers to it.
+//
+// Other state buckets may use the storage too. buckets lists them, and may be nil. An asset is unused only if none of them needs it. Again
+// calls buckets once more.
 func FindShared(ctx context.Context, objects objectstore.Store, buckets func(context.Context) ([]StateBucket, error), storage []Storage, before, now time.Time) (Found, error) {
 	found := Found{buckets: buckets, read: map[string]map[string]*document{}, from: map[Asset]Storage{}}
 	for _, s := range storage {

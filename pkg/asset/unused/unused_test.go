@@ -65,7 +65,7 @@ func TestOnlyUnreferencedAssetsAreUnused(t *testing.T) {
 	s.add(hash("f"), 40*day, true)
 	s.add(hash("9")+".zip", 20*day, false)
 
-	found, err := Find(t.Context(), objects, []Storage{s}, now.Add(-30*day), now)
+	found, err := FindShared(t.Context(), objects, nil, []Storage{s}, now.Add(-30*day), now)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -144,7 +144,7 @@ func TestWhatKeepsAnAsset(t *testing.T) {
 		}
 		s := memoryStorage{}
 		s.add(name, 40*day, false)
-		found, err := Find(t.Context(), objects, []Storage{s}, now.Add(-30*day), now)
+		found, err := FindShared(t.Context(), objects, nil, []Storage{s}, now.Add(-30*day), now)
 		if kept := len(found.Unused) == 0; err != nil || kept != c.kept {
 			t.Errorf("%s: kept is %t, want %t: %v", title, kept, c.kept, err)
 		}
@@ -162,7 +162,7 @@ func TestAFileThatIsNamedAfterAStackIsNotAStateOrALock(t *testing.T) {
 		}
 		s := memoryStorage{}
 		s.add(hash("a")+".zip", 40*day, false)
-		found, err := Find(t.Context(), objects, []Storage{s}, now.Add(-30*day), now)
+		found, err := FindShared(t.Context(), objects, nil, []Storage{s}, now.Add(-30*day), now)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -5,8 +5,6 @@ import (
 	"embed"
 	"encoding/json"
 	"fmt"
-	"maps"
-	"slices"
 	"strings"
 	"sync"
 )
@@ -79,9 +77,4 @@ func modelOf(service string) *model {
 		return read()
 	}
 	return &model{ID: service}
-}
-
-// Operations returns the sorted names of the operations that a service's model has.
-func Operations(service string) []string {
-	return slices.Sorted(maps.Keys(modelOf(service).Operations))
 }

@@ -126,7 +126,7 @@ var ecrTwins = []twin{
 
 // The test uses ECR, because it is the only service that has both a file in models/ and an SDK client among this module's dependencies.
 func TestAWSJSONRequestsEqualThoseOfTheSDK(t *testing.T) {
-	for _, operation := range Operations("ecr") {
+	for operation := range modelOf("ecr").Operations {
 		if !slices.ContainsFunc(ecrTwins, func(w twin) bool { return w.operation == operation }) {
 			t.Errorf("%s is not compared with the SDK", operation)
 		}

@@ -139,11 +139,6 @@ func (d *Desk) storeIndex(ctx context.Context, runID string, a *archive) error {
 	return nil
 }
 
-// Source returns a reader for the source files of a request's assets. It opens the archive on first use.
-//
-// Deprecated: Use [Publisher.PublishUpload], which reads the sources and publishes them.
-func (d *Desk) Source(req run.Request) asset.Source { return d.source(req) }
-
 func (d *Desk) source(req run.Request) *source {
 	return &source{admitter: d, runID: cmp.Or(req.Root, req.RunID), from: *req.Upload, images: req.Images}
 }

@@ -337,32 +337,6 @@ func checkStop(errorName, cause string) error {
 	return nil
 }
 
-// StopDead finds the running executions whose process has died, and stops them in the same way as Stop. It returns them so that the caller
-// can recover them. The callback reports whether the process in Execution.Holder is still running. The callback is not called for this
-// executor's own process.
-//
-// Deprecated: List the running executions in the executor's Store, and call [Executor.Stop] for each execution whose process has died.
-func (e *Executor) StopDead(ctx context.Context, alive func(holder string) bool, errorName, cause string) ([]Execution, error) {
-	running, err := e.Store.List(ctx, Query{Status: StatusRunning})
-	if err != nil {
-		return nil, fmt.Errorf("listing running executions: %w", err)
-	}
-	dead := []Execution{}
-	for _, x := range running {
-		if x.Holder == e.Holder || alive(x.Holder) {
-			continue
-		}
-		x, err := e.Stop(ctx, x.ARN, errorName, cause)
-		if err != nil {
-			return dead, err
-		}
-		if x.Status == StatusAborted {
-			dead = append(dead, x)
-		}
-	}
-	return dead, nil
-}
-
 func (e *Executor) report(x Execution) {
 	if e.Ended != nil {
 		e.Ended(x)

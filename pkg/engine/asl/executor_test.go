@@ -314,37 +314,27 @@ func TestAnotherProcessCanStopAndWait(t *testing.T) {
 	})
 }
 
-func TestDeadExecutionsAreStopped(t *testing.T) {
+func TestTheExecutionOfAnotherProcessCanBeStopped(t *testing.T) {
 	g := newGate()
 	first, second := twoProcesses(t, functions{"f": g.invoke}, invoking())
 	defer close(g.open)
-	for e, names := range map[*asl.Executor][]string{first: {"a", "b"}, second: {"c"}} {
-		for _, name := range names {
-			if _, err := e.Start(t.Context(), machineARN, name, nil); err != nil {
-				t.Fatal(err)
-			}
-		}
+	started, err := first.Start(t.Context(), machineARN, "a", nil)
+	if err != nil {
+		t.Fatal(err)
 	}
 	var reported []string
 	second.Ended = func(x asl.Execution) { reported = append(reported, x.Name) }
-	asked := map[string]int{}
-	alive := true
-	for _, want := range []string{"", "a b", ""} {
-		dead, err := second.StopDead(t.Context(), func(holder string) bool { asked[holder]++; return alive }, "Slipway.Dead", "its process is gone")
-		var names []string
-		for _, x := range dead {
-			names = append(names, x.Name)
-			if summary(x) != "ABORTED Slipway.Dead its process is gone" {
-				t.Errorf("%s: got %s, want ABORTED with Slipway.Dead", x.Name, summary(x))
-			}
-		}
-		if err != nil || strings.Join(names, " ") != want {
-			t.Errorf("stopped %v, %v, want %s", names, err, want)
-		}
-		alive = false
+
+	stopped, err := second.Stop(t.Context(), started.ARN, "Slipway.Dead", "its process is gone")
+	if err != nil {
+		t.Fatal(err)
 	}
-	if len(asked) != 1 || asked["test"] != 4 || strings.Join(reported, " ") != "a b" {
-		t.Errorf("asked %v, told %v", asked, reported)
+
+	if got, want := summary(stopped), "ABORTED Slipway.Dead its process is gone"; got != want {
+		t.Errorf("the execution is %s, want %s", got, want)
+	}
+	if got := strings.Join(reported, " "); got != "a" {
+		t.Errorf("the ends of %q were reported, want that of a", got)
 	}
 }
 

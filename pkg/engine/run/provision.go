@@ -12,15 +12,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
-// Provision starts or continues one operation of a wave, for at most the wave's time slice. A repeated call returns the recorded result,
-// or recovers the unfinished request with the same idempotency token. If the operation is the head of a chain, Provision continues with
-// its links, and reports on the last one that it has begun. If it has siblings, Provision executes those too, and reports on a
-// failed one if there is any.
-func (e *Engine) Provision(ctx context.Context, in ProvisionInput) (OperationStatus, error) {
-	p, err := e.provision(ctx, in)
-	return p.OperationStatus, err
-}
-
 // provisioned is the provisioner's response.
 type provisioned struct {
 	OperationStatus
@@ -37,6 +28,10 @@ type provisionedResource struct {
 	ErrorCode string          `json:"errorCode,omitempty"`
 }
 
+// provision starts or continues one operation of a wave, for at most the wave's time slice. A repeated call returns the recorded result,
+// or recovers the unfinished request with the same idempotency token. If the operation is the head of a chain, provision continues with
+// its links, and reports on the last one that it has begun. If it has siblings, provision executes those too, and reports on a
+// failed one if there is any.
 func (e *Engine) provision(ctx context.Context, in ProvisionInput) (provisioned, error) {
 	input, err := e.itemInput(ctx, in.RunID, in.Wave, in.Op)
 	if err != nil {

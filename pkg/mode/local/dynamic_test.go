@@ -45,7 +45,7 @@ func TestDynamicReferencesAreResolvedForTheCallAlone(t *testing.T) {
 	}
 	deploy("the source", sourceApp(t, password), runlog.ResultSucceeded)
 	in := sandbox.Caller{Account: p.account, Region: p.region}
-	generated, err := p.Sandbox().SecretString(ctx, in, "prod/db")
+	generated, err := p.Sandbox().SecretVersion(ctx, in, "prod/db", "", "")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -24,11 +24,6 @@ type folderClock struct {
 // Now implements clock.Clock.
 func (c folderClock) Now() time.Time { return c.time.Now() }
 
-// Time returns the clock that provides the timestamps of the folder's data. This clock sleeps in real time.
-//
-// Deprecated: Read the times from the headers and events of runs.
-func (p *Plane) Time() clock.Clock { return p.time }
-
 // initClock starts the clock no earlier than the latest time that is stored in the folder.
 func (p *Plane) initClock(ctx context.Context, source clock.Clock) error {
 	if source == nil {

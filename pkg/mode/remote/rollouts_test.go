@@ -21,6 +21,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/rollout/isolated"
 	"github.com/slipway-cdk/slipway/pkg/rollout/spec"
 	"github.com/slipway-cdk/slipway/pkg/sandbox"
+	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -244,7 +245,7 @@ func TestTheSweepLeavesTheRolloutsOfOtherModesAlone(t *testing.T) {
 	// this control plane's run log, as if it had been started with --direct.
 	for _, id := range []string{"261227095953269693", s.order.ID} {
 		s.executionName = ""
-		_, err := s.plane.Engine.Objects.Put(s.ctx, durable.Prefix+"open/"+id, []byte(`{"version":1}`), objectstore.Condition{})
+		_, err := s.plane.Engine.Objects.Put(s.ctx, layout.RolloutFolder.Prefix()+"open/"+id, []byte(`{"version":1}`), objectstore.Condition{})
 		s.must(errors.Join(err, s.admitter.Engine.Sweep(s.ctx)))
 		if started := s.executionName != ""; started != (id == s.order.ID) {
 			t.Errorf("for rollout %s the sweep has started %q", id, s.executionName)

@@ -35,6 +35,8 @@ func TestCheck(t *testing.T) {
 			[]string{"error S Properties.TopicArn: TopicArn is required"}},
 		{"an unknown attribute", `{"Q":{"Type":"AWS::SQS::Queue"},"P":{"Type":"AWS::SSM::Parameter","Properties":{"Type":"String","Value":{"Fn::Sub":"${Q.Arm}"}}}}`,
 			[]string{"error P Properties.Value: AWS::SQS::Queue Q has no attribute Arm: did you mean Arn?"}},
+		{"a write-only property is not an attribute", `{"Db":{"Type":"AWS::RDS::DBInstance","Properties":{"MasterUserPassword":"x"}},"P":{"Type":"AWS::SSM::Parameter","Properties":{"Type":"String","Value":{"Fn::GetAtt":["Db","MasterUserPassword"]}}}}`,
+			[]string{"error P Properties.Value: AWS::RDS::DBInstance Db has no attribute MasterUserPassword"}},
 		{"custom resources answer anything", `{"C":{"Type":"Custom::X","Properties":{"ServiceToken":"t","A":{"B":1}}},"P":{"Type":"AWS::SSM::Parameter","Properties":{"Type":"String","Value":{"Fn::GetAtt":"C.Any.Thing"}}}}`, nil},
 		{"a circle", `{"A":{"Type":"AWS::SQS::Queue","Properties":{"QueueName":{"Ref":"B"}}},"B":{"Type":"AWS::SQS::Queue","DependsOn":"C"},"C":{"Type":"AWS::SQS::Queue","Properties":{"Tags":[{"Key":"a","Value":{"Fn::Sub":"${A}"}}]}}}`,
 			[]string{"error A: the resources A, B, C depend on each other: A.Properties.QueueName → B, B.DependsOn → C, C.Properties.Tags.0.Value → A"}},

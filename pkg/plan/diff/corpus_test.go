@@ -78,8 +78,8 @@ func TestCorpus(t *testing.T) {
 				t.Errorf("%d unchanged of %d", again.Unchanged, len(first.Changes))
 			}
 			in.Scope = again.Scope
-			if changes, _, unresolved := Outputs(in); len(changes) > 0 || len(unresolved) > 0 {
-				t.Errorf("outputs: %v, unresolved %v", changes, unresolved)
+			if set := EvaluateOutputs(in); len(set.Changes)+len(set.Unknown)+len(set.Failed) > 0 {
+				t.Errorf("outputs: changed %v, unknown %v, failed %v", set.Changes, set.Unknown, set.Failed)
 			}
 			in.Template.Resources = nil
 			in.Template.Order = nil

@@ -180,12 +180,6 @@ func Stateful(r *state.Resource) bool {
 	return stateful(t, r.ResourceType)
 }
 
-// Coexist reports whether two resources with the same logical ID can exist at the same time. Their type must allow it, and they must
-// not share a custom name.
-//
-// Deprecated: Use [CoexistAmong].
-func Coexist(a, b *state.Resource) bool { return CoexistAmong(nil, a, b) }
-
 // CoexistAmong reports whether two resources with the same logical ID can exist at the same time. Their type must allow it, and they must
 // not share a custom name. The types parameter supplies the schemas from the account's CloudFormation registry.
 func CoexistAmong(types schema.Registered, a, b *state.Resource) bool {

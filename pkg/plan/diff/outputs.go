@@ -34,15 +34,6 @@ type OutputSet struct {
 	Diagnostics diag.Diagnostics
 }
 
-// Outputs evaluates the outputs. It returns their changes, the values to store, and the names of the outputs that are unknown or can't
-// be resolved.
-//
-// Deprecated: Use [EvaluateOutputs].
-func Outputs(in Input) (changes []OutputChange, values map[string]any, unresolved []string) {
-	set := EvaluateOutputs(in)
-	return set.Changes, set.Values, slices.Sorted(slices.Values(slices.Concat(set.Unknown, set.Failed)))
-}
-
 // EvaluateOutputs evaluates all outputs except those whose condition is false (docs/maintainers/state-format.md#outputs-and-exports). It takes the Ref
 // and Fn::GetAtt values of resources from in.Scope.Resources, or from the stack's state if that field is not set. To predict the outputs
 // after a deploy, pass the Result.Scope from Compute, which has that field set.

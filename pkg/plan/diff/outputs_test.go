@@ -67,7 +67,7 @@ func TestOutputChanges(t *testing.T) {
 			in.Record = &state.Record{Outputs: tt.old, Resources: map[string]*state.Resource{
 				"Q": {PhysicalID: "https://q", ResourceType: "AWS::SQS::Queue", Attributes: map[string]any{}},
 			}}
-			changes, _, _ := Outputs(in)
+			changes := EvaluateOutputs(in).Changes
 			if got := outputBrief(changes); got != tt.want {
 				t.Errorf("got:\n%s\nwant:\n%s", got, tt.want)
 			}
@@ -86,12 +86,15 @@ func TestOutputsOfNewResourcesAreUnknown(t *testing.T) {
 		t.Fatalf("unexpected diagnostics: %v", diags)
 	}
 	in.Scope = result.Scope
-	changes, values, unresolved := Outputs(in)
-	if got, want := outputBrief(changes), "add A ?\nadd B <nil>→b\nadd S:A [export] ?"; got != want {
+	set := EvaluateOutputs(in)
+	if got, want := outputBrief(set.Changes), "add A ?\nadd B <nil>→b\nadd S:A [export] ?"; got != want {
 		t.Errorf("got:\n%s\nwant:\n%s", got, want)
 	}
-	if fmt.Sprint(values) != "map[B:b]" || fmt.Sprint(unresolved) != "[A]" {
-		t.Errorf("values %v, unresolved %v", values, unresolved)
+	if got := fmt.Sprint(set.Values); got != "map[B:b]" {
+		t.Errorf("the values are %s, want only B", got)
+	}
+	if got := fmt.Sprint(set.Unknown, set.Failed); got != "[A] []" {
+		t.Errorf("the unknown and the failed outputs are %s, want [A] []", got)
 	}
 }
 

@@ -253,8 +253,12 @@ func TestResultsDoNotDependOnLogicalIDs(t *testing.T) {
 			if diags.HasErrors() {
 				t.Fatalf("unexpected diagnostics: %v", diags)
 			}
-			for _, e := range Graph(in).Edges() {
-				edges += fmt.Sprintln(e.From, e.To, e.Labels)
+			g := Graph(in)
+			for _, r := range in.live() {
+				edges += fmt.Sprintln(r.LogicalID, g.Dependents(r.LogicalID))
+				for _, ref := range in.Dependencies[r.LogicalID] {
+					edges += fmt.Sprintln(ref.Target, r.LogicalID, propertyPathOf(ref.Path))
+				}
 			}
 			return edges, brief(result.Changes)
 		}

@@ -109,9 +109,6 @@ func (g *Graph) node(name string) int {
 // Len is the number of nodes. O(1).
 func (g *Graph) Len() int { return len(g.nodes) }
 
-// EdgeCount is the number of edges. O(1).
-func (g *Graph) EdgeCount() int { return len(g.edges) }
-
 // Has reports whether the node is there. O(1).
 func (g *Graph) Has(name string) bool {
 	_, ok := g.index[name]
@@ -129,32 +126,8 @@ func (g *Graph) HasEdge(dependency, dependent string) bool {
 	return ok
 }
 
-// Nodes returns all nodes in insertion order. O(V).
-func (g *Graph) Nodes() []string { return slices.Clone(g.nodes) }
-
-// Edges returns all edges, sorted by the insertion order of their From nodes. O(V+E).
-func (g *Graph) Edges() []Edge {
-	list := make([]Edge, 0, len(g.edges))
-	for from, dependents := range g.out {
-		for _, to := range dependents {
-			list = append(list, g.edge(from, to))
-		}
-	}
-	return list
-}
-
 func (g *Graph) edge(from, to int) Edge {
 	return Edge{From: g.nodes[from], To: g.nodes[to], Labels: slices.Clone(g.labels[[2]int{from, to}])}
-}
-
-// Labels returns the labels of an edge. O(labels).
-func (g *Graph) Labels(dependency, dependent string) []string {
-	from, ok := g.index[dependency]
-	to, ok2 := g.index[dependent]
-	if !ok || !ok2 {
-		return nil
-	}
-	return slices.Clone(g.labels[[2]int{from, to}])
 }
 
 // Dependencies returns the node's direct dependencies, in the order the edges were added. O(degree).
@@ -177,30 +150,4 @@ func (g *Graph) names(list []int) []string {
 		out[i] = g.nodes[n]
 	}
 	return out
-}
-
-// Reverse returns a new graph with the same nodes in the same order and every edge turned around. O(V+E).
-func (g *Graph) Reverse() *Graph {
-	r := New(len(g.nodes))
-	for _, n := range g.nodes {
-		r.node(n)
-	}
-	for from, dependents := range g.out {
-		for _, to := range dependents {
-			r.AddEdge(g.nodes[to], g.nodes[from], g.labels[[2]int{from, to}]...)
-		}
-	}
-	return r
-}
-
-// Ready returns the nodes that are not done yet but whose dependencies are all done, in insertion order. O(V+E).
-func (g *Graph) Ready(done map[string]bool) []string {
-	pending := func(i int) bool { return !done[g.nodes[i]] }
-	var ready []string
-	for i, n := range g.nodes {
-		if !done[n] && !slices.ContainsFunc(g.in[i], pending) {
-			ready = append(ready, n)
-		}
-	}
-	return ready
 }

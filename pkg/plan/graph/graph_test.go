@@ -28,14 +28,11 @@ func TestTheZeroGraphWorks(t *testing.T) {
 	if order, err := g.TopologicalOrder(); err != nil || len(order) != 0 {
 		t.Errorf("order of nothing = %v, %v", order, err)
 	}
-	if levels, err := g.Levels(); err != nil || len(levels) != 0 {
-		t.Errorf("levels of nothing = %v, %v", levels, err)
-	}
 	g.AddEdge("a", "b", "why")
 	if got := g.Dependents("a"); !slices.Equal(got, []string{"b"}) {
 		t.Errorf("dependents of a = %v", got)
 	}
-	if got := g.Labels("a", "b"); !slices.Equal(got, []string{"why"}) {
+	if got := g.edge(g.index["a"], g.index["b"]).Labels; !slices.Equal(got, []string{"why"}) {
 		t.Errorf("labels = %v", got)
 	}
 }
@@ -58,38 +55,16 @@ func TestOrderBreaksTiesByInsertion(t *testing.T) {
 	}
 }
 
-func TestLevelsFollowTheLongestPath(t *testing.T) {
-	levels, err := build("vpc>subnet", "vpc>instance", "subnet>instance", "bucket").Levels()
-	if got, want := fmt.Sprint(levels), "[[vpc bucket] [subnet] [instance]]"; err != nil || got != want {
-		t.Errorf("levels = %s, %v; want %s", got, err, want)
-	}
-}
-
-func TestReadyNeedsEveryDependency(t *testing.T) {
-	g := build("a>c", "b>c", "c>d")
-	for _, tt := range []struct{ done, want string }{
-		{"", "a b"}, {"a", "b"}, {"a b", "c"}, {"a b c", "d"}, {"a b c d", ""}, {"c", "a b d"},
-	} {
-		done := map[string]bool{}
-		for _, n := range strings.Fields(tt.done) {
-			done[n] = true
-		}
-		if got := strings.Join(g.Ready(done), " "); got != tt.want {
-			t.Errorf("ready after %q = %q, want %q", tt.done, got, tt.want)
-		}
-	}
-}
-
 func TestRemoveEdgeForgetsItsLabels(t *testing.T) {
 	g := New(2)
 	g.AddEdge("a", "b", "x")
 	g.RemoveEdge("a", "b")
 	g.RemoveEdge("a", "nowhere")
-	if g.HasEdge("a", "b") || g.EdgeCount() != 0 || len(g.Dependencies("b")) != 0 {
+	if g.HasEdge("a", "b") || len(g.edges) != 0 || len(g.Dependencies("b")) != 0 {
 		t.Error("the edge is still there")
 	}
 	g.AddEdge("a", "b")
-	if got := g.Labels("a", "b"); got != nil {
+	if got := g.edge(g.index["a"], g.index["b"]).Labels; got != nil {
 		t.Errorf("labels came back: %v", got)
 	}
 }
@@ -122,9 +97,6 @@ func TestCyclesNamesTheShortestWithItsLabels(t *testing.T) {
 	if !errors.As(err, &cyclic) || err.Error() != "the graph has a cycle: x → x (and 1 more)" {
 		t.Errorf("error %v", err)
 	}
-	if _, err := g.Levels(); !errors.As(err, &cyclic) {
-		t.Errorf("levels of a cyclic graph: %v", err)
-	}
 }
 
 func TestTransitiveDependentsOfACyclicGraphAreStillCounted(t *testing.T) {
@@ -137,8 +109,8 @@ func TestTransitiveDependentsOfACyclicGraphAreStillCounted(t *testing.T) {
 func TestContractKeepsPathsThroughDroppedNodes(t *testing.T) {
 	g := build("a>b", "b>c", "c>d", "x>b", "d>e")
 	c := g.Contract(func(n string) bool { return n == "a" || n == "d" || n == "e" })
-	if !c.HasEdge("a", "d") || !c.HasEdge("d", "e") || c.HasEdge("a", "e") || c.Has("b") || c.EdgeCount() != 2 {
-		t.Errorf("contracted to %v", c.Edges())
+	if !c.HasEdge("a", "d") || !c.HasEdge("d", "e") || c.HasEdge("a", "e") || c.Has("b") || len(c.edges) != 2 {
+		t.Errorf("contracted to %v", c.edges)
 	}
 }
 
@@ -197,50 +169,12 @@ func TestEveryOrderRespectsEveryEdge(t *testing.T) {
 		if len(position) != g.Len() {
 			t.Fatalf("%d of %d nodes are in the order", len(position), g.Len())
 		}
-		levels, err := g.Levels()
-		if err != nil {
-			t.Fatal(err)
-		}
-		level := map[string]int{}
-		for i, names := range levels {
-			for _, n := range names {
-				level[n] = i
-			}
-		}
-		reversed, err := g.Reverse().TopologicalOrder()
-		if err != nil {
-			t.Fatal(err)
-		}
-		for _, e := range g.Edges() {
-			if position[e.From] >= position[e.To] {
-				t.Fatalf("%s comes after %s", e.From, e.To)
-			}
-			if level[e.From] >= level[e.To] {
-				t.Fatalf("%s is not below %s", e.From, e.To)
-			}
-			if slices.Index(reversed, e.From) <= slices.Index(reversed, e.To) {
-				t.Fatalf("reversed: %s comes before %s", e.From, e.To)
-			}
-		}
-	})
-}
-
-func TestReadyAlwaysMakesProgressToTheEnd(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
-		g := drawGraph(t, true)
-		done := map[string]bool{}
-		for len(done) < g.Len() {
-			ready := g.Ready(done)
-			if len(ready) == 0 {
-				t.Fatalf("stuck with %d of %d done", len(done), g.Len())
-			}
-			n := rapid.SampledFrom(ready).Draw(t, "next")
-			for _, d := range g.Dependencies(n) {
-				if !done[d] {
-					t.Fatalf("%s is ready before %s", n, d)
+		for _, from := range g.nodes {
+			for _, to := range g.Dependents(from) {
+				if position[from] >= position[to] {
+					t.Fatalf("%s comes after %s", from, to)
 				}
 			}
-			done[n] = true
 		}
 	})
 }
@@ -249,12 +183,12 @@ func TestTransitiveDependentsEqualTheDescendants(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		g := drawGraph(t, rapid.Bool().Draw(t, "acyclic"))
 		counts := g.TransitiveDependents()
-		for _, n := range g.Nodes() {
+		for _, n := range g.nodes {
 			if want := len(g.Descendants(n)); counts[n] != want {
 				t.Fatalf("%s has %d dependents, counted %d", n, want, counts[n])
 			}
 			for _, d := range g.Descendants(n) {
-				if !slices.Contains(g.Ancestors(d), n) {
+				if !slices.Contains(g.closure(d, g.in), n) {
 					t.Fatalf("%s descends from %s, but not the other way round", d, n)
 				}
 			}
@@ -279,7 +213,7 @@ func TestACycleIsARealOneAndNoShorterOneExists(t *testing.T) {
 		}
 		// Check by brute force that there is no shorter cycle, by following all walks of each shorter length.
 		for length := 1; len(cycles) > 0 && length < len(cycles[0].Nodes); length++ {
-			for _, n := range g.Nodes() {
+			for _, n := range g.nodes {
 				at := map[string]bool{n: true}
 				for range length {
 					next := map[string]bool{}
@@ -303,11 +237,11 @@ func TestContractPreservesTheOrderOfKeptNodes(t *testing.T) {
 		acyclic := rapid.Bool().Draw(t, "acyclic")
 		g := drawGraph(t, acyclic)
 		kept := map[string]bool{}
-		for _, n := range g.Nodes() {
+		for _, n := range g.nodes {
 			kept[n] = rapid.Bool().Draw(t, n)
 		}
 		c := g.Contract(func(n string) bool { return kept[n] })
-		for _, n := range c.Nodes() {
+		for _, n := range c.nodes {
 			var want []string
 			for _, d := range g.Descendants(n) {
 				if kept[d] {
@@ -322,25 +256,10 @@ func TestContractPreservesTheOrderOfKeptNodes(t *testing.T) {
 					continue
 				}
 				for _, other := range c.Dependents(n) {
-					if slices.Contains(c.Ancestors(d), other) {
+					if slices.Contains(c.Descendants(other), d) {
 						t.Fatalf("the edge %s → %s says no more than that by way of %s", n, d, other)
 					}
 				}
-			}
-		}
-	})
-}
-
-func TestReverseTwiceIsTheSameGraph(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
-		g := drawGraph(t, false)
-		back := g.Reverse().Reverse()
-		if !slices.Equal(back.Nodes(), g.Nodes()) || back.EdgeCount() != g.EdgeCount() {
-			t.Fatal("nodes or edges differ")
-		}
-		for _, e := range g.Edges() {
-			if !back.HasEdge(e.From, e.To) {
-				t.Fatalf("%s → %s is lost", e.From, e.To)
 			}
 		}
 	})

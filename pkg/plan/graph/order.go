@@ -38,28 +38,6 @@ func (g *Graph) order() ([]int, bool) {
 	return order, len(order) == len(g.nodes)
 }
 
-// Levels groups the nodes by how deep their dependencies go. Level 0 has the nodes without dependencies. Any other node is one level above
-// its highest dependency. Each level is in insertion order. Levels returns a *CycleError for a cyclic graph. O((V+E) log V).
-func (g *Graph) Levels() ([][]string, error) {
-	order, ok := g.order()
-	if !ok {
-		return nil, &CycleError{Cycles: g.Cycles()}
-	}
-	level := make([]int, len(g.nodes))
-	deepest := -1
-	for _, n := range order {
-		for _, d := range g.in[n] {
-			level[n] = max(level[n], level[d]+1)
-		}
-		deepest = max(deepest, level[n])
-	}
-	levels := make([][]string, deepest+1)
-	for i, n := range g.nodes {
-		levels[level[i]] = append(levels[level[i]], n)
-	}
-	return levels, nil
-}
-
 // TransitiveDependents counts the distinct direct and indirect dependents of every node.
 //
 // For an acyclic graph, it builds a bit set of dependents for each node, in reverse topological order. That takes O(V·E/64) time and at
@@ -103,9 +81,6 @@ func (g *Graph) TransitiveDependents() map[string]int {
 
 // Descendants returns the node's transitive dependents, in insertion order. The node itself is not included. O(V+E).
 func (g *Graph) Descendants(name string) []string { return g.closure(name, g.out) }
-
-// Ancestors returns the node's transitive dependencies, in insertion order. The node itself is not included. O(V+E).
-func (g *Graph) Ancestors(name string) []string { return g.closure(name, g.in) }
 
 func (g *Graph) closure(name string, edges [][]int) []string {
 	i, ok := g.index[name]

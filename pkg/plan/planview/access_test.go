@@ -28,17 +28,17 @@ func TestAGrantOfSeveralRolesIsShownOnce(t *testing.T) {
 		"Service: lambda gains sts:AssumeRole on A, B", "A, B gain policy Basic",
 		"A loses s3:GetObject on the objects of A", "B loses s3:GetObject on the objects of B",
 	}
-	if d := cmp.Diff(want, collections.Map(OfStack(v, Options{}).Access, Access.Sentence)); d != "" {
+	if d := cmp.Diff(want, collections.Map(viewOf(v, Options{}).Access, Access.Sentence)); d != "" {
 		t.Errorf("(-want +got):\n%s", d)
 	}
-	if n := len(OfStack(v, Options{Unfolded: true}).Access); n != len(v.Access) {
+	if n := len(viewOf(v, Options{Unfolded: true}).Access); n != len(v.Access) {
 		t.Errorf("the unfolded view has %d changes of access, want %d", n, len(v.Access))
 	}
 }
 
 func TestANegatedElementIsSpelledOut(t *testing.T) {
 	v := plan.StackView{Access: []diff.AccessChange{{Who: []string{"${A}"}, Actions: []string{"not: s3:Get*, s3:List*"}, On: []string{"not: ${B}"}}}}
-	got := OfStack(v, Options{}).Access[0].Sentence()
+	got := viewOf(v, Options{}).Access[0].Sentence()
 	if want := "A loses every action except (s3:Get*, s3:List*) on every resource except (${B})"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
@@ -73,8 +73,8 @@ func TestFoldingNeitherLosesNorInventsAGrant(t *testing.T) {
 				On: rapid.SliceOfN(term, 0, 2).Draw(t, "on"), If: rare.Draw(t, "if"), Note: rare.Draw(t, "note"),
 			}
 		}), 0, 30).Draw(t, "changes")}
-		want, _ := combinations(OfStack(v, Options{Unfolded: true}).Access)
-		if got, changes := combinations(OfStack(v, Options{}).Access); !maps.Equal(got, want) || changes != len(v.Access) {
+		want, _ := combinations(viewOf(v, Options{Unfolded: true}).Access)
+		if got, changes := combinations(viewOf(v, Options{}).Access); !maps.Equal(got, want) || changes != len(v.Access) {
 			t.Fatalf("%d of %d changes are counted (-want +got):\n%s", changes, len(v.Access), cmp.Diff(want, got))
 		}
 	})
@@ -170,7 +170,7 @@ func TestGrantsThatDifferOnlyInTheirSourceShareARow(t *testing.T) {
 		grant + " if SourceArn: " + own + "{GET/users, POST/users/*}", grant,
 		grant + " if SourceArn: " + foreign + "GET/a", grant + " if SourceArn: " + foreign + "GET/b",
 	}
-	if d := cmp.Diff(want, collections.Map(OfStack(v, Options{}).Access, Access.Sentence)); d != "" {
+	if d := cmp.Diff(want, collections.Map(viewOf(v, Options{}).Access, Access.Sentence)); d != "" {
 		t.Errorf("(-want +got):\n%s", d)
 	}
 }
@@ -199,7 +199,7 @@ func TestARemovedDenyReadsAsALiftedRestriction(t *testing.T) {
 			"AWS: * gains s3:* on Files (" + outside + ")",
 		},
 	} {
-		if got := OfStack(c.view, Options{}).Access[0].Sentence(); got != c.want {
+		if got := viewOf(c.view, Options{}).Access[0].Sentence(); got != c.want {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
 		}
 	}
@@ -214,7 +214,7 @@ func TestTheLossesOfADeletedRoleTakeOneRow(t *testing.T) {
 		{LogicalID: "Bucket", Who: []string{"${Old.Arn}"}, Actions: []string{"s3:PutObject"}, On: []string{"*"}},
 	}
 	sentences := func(role diff.Change, o Options) []string {
-		return collections.Map(OfStack(plan.StackView{Stack: "Shop", Changes: []diff.Change{role}, Access: access}, o).Access, Access.Sentence)
+		return collections.Map(viewOf(plan.StackView{Stack: "Shop", Changes: []diff.Change{role}, Access: access}, o).Access, Access.Sentence)
 	}
 
 	want := []string{"Old gains sns:Publish on *", "Other loses s3:GetObject on *", "Old is deleted, and loses all permissions"}

@@ -81,9 +81,6 @@ func Of(list []plan.StackView, o Options) []Stack {
 	return append(atRisk, rest...)
 }
 
-// OfStack returns the view of one stack.
-func OfStack(v plan.StackView, o Options) Stack { return ofStack(v, o.withPlans(v)) }
-
 func ofStack(v plan.StackView, o Options) Stack {
 	s := Stack{Plan: v}
 	d := newDescriber(v, o)

@@ -132,10 +132,10 @@ func TestFolding(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			v := plan.StackView{Changes: c.changes, Broadened: []diff.Broadening{{LogicalID: idOf("Policy"), Allows: "s3:*"}}}
-			if d := cmp.Diff(c.want, outline(OfStack(v, Options{}))); d != "" {
+			if d := cmp.Diff(c.want, outline(viewOf(v, Options{}))); d != "" {
 				t.Errorf("the view (-want +got):\n%s", d)
 			}
-			if got := outline(OfStack(v, Options{Unfolded: true})); len(got) != len(c.changes) || strings.Contains(strings.Join(got, ""), "  ") {
+			if got := outline(viewOf(v, Options{Unfolded: true})); len(got) != len(c.changes) || strings.Contains(strings.Join(got, ""), "  ") {
 				t.Errorf("the unfolded view is %q", got)
 			}
 		})
@@ -162,7 +162,7 @@ func TestNoValuesQuotesNothingInNotesRisksAndPaths(t *testing.T) {
 		with(at("F", "replace", diff.PropertyChange{Path: "SnapshotIdentifier", New: "private"}), func(c *diff.Change) { c.Type = "AWS::RDS::DBCluster" }),
 	}}
 	for _, hidden := range []bool{false, true} {
-		s := OfStack(v, Options{NoValues: hidden})
+		s := viewOf(v, Options{NoValues: hidden})
 		for _, r := range append(s.Destructive, s.Others...) {
 			text := fmt.Sprint(r.Notes, r.Risk)
 			for _, p := range r.Properties {
@@ -185,14 +185,14 @@ func TestAMovedConstructHasOneRow(t *testing.T) {
 	}
 	v := plan.StackView{Stack: "Shop", Changes: []diff.Change{moved("A", diff.ActionNone), moved("B", diff.ActionNone), moved("C", diff.ActionUpdate, resized)}}
 	var got []string
-	for _, r := range OfStack(v, Options{}).Others {
+	for _, r := range viewOf(v, Options{}).Others {
 		got = append(got, fmt.Sprint(r.Action, " ", r.Name, " ", r.Type, " ", r.Notes))
 	}
 	want := []string{"update New/C AWS::SNS::Topic [moved from Shop/Old/C]", "move New 3 resources [moved from Shop/Old]"}
 	if d := cmp.Diff(want, got); d != "" {
 		t.Error(d)
 	}
-	if rows := OfStack(v, Options{Unfolded: true}).Others; len(rows) != 3 {
+	if rows := viewOf(v, Options{Unfolded: true}).Others; len(rows) != 3 {
 		t.Errorf("got %v, want a row for each resource", rows)
 	}
 }
@@ -218,13 +218,16 @@ func TestOnlyADestroyFoldsTheDeletesThatHaveNoRisk(t *testing.T) {
 	}
 
 	v.Command = "deploy"
-	if lines := outline(OfStack(v, Options{})); len(lines) != len(v.Changes) {
+	if lines := outline(viewOf(v, Options{})); len(lines) != len(v.Changes) {
 		t.Errorf("a deploy has folded its deletes: %q", lines)
 	}
 
 	v.Command = "destroy"
 	want := []string{"delete Api/Cache", "delete Api", "  delete 6 more: 6 SNS::Topic"}
-	if got := outline(OfStack(v, Options{})); !slices.Equal(got, want) {
+	if got := outline(viewOf(v, Options{})); !slices.Equal(got, want) {
 		t.Errorf("a destroy shows %q, want %q", got, want)
 	}
 }
+
+// viewOf returns the view of one stack.
+func viewOf(v plan.StackView, o Options) Stack { return Of([]plan.StackView{v}, o)[0] }

@@ -43,7 +43,7 @@ func TestTheStepsOfARollbackAddUpToOneChange(t *testing.T) {
 func TestAMergedChangeHasTheRisksOfAllItsSteps(t *testing.T) {
 	deleting := with(at("Orders", diff.ActionReplace, edited), asTable)
 	retaining := with(deleting, func(c *diff.Change) { c.Retain = true })
-	s := OfStack(plan.StackView{Stack: "Shop", Command: "rollback", Changes: []diff.Change{at("Orders", diff.ActionUpdate, resized), deleting, retaining}}, Options{})
+	s := viewOf(plan.StackView{Stack: "Shop", Command: "rollback", Changes: []diff.Change{at("Orders", diff.ActionUpdate, resized), deleting, retaining}}, Options{})
 
 	if d := cmp.Diff([]string{"replace Orders"}, outline(s)); d != "" {
 		t.Fatalf("the rows differ (-want +got):\n%s", d)

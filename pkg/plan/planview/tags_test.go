@@ -58,7 +58,7 @@ func TestATagThatChangesOnManyResourcesTakesOneRow(t *testing.T) {
 			changes: many(), options: Options{Hide: func(string, string) bool { return true }}, want: []string{`tag build (3 resources) Tags.build: "***" → "***" (a secret changes)`},
 		},
 	} {
-		s := OfStack(plan.StackView{Stack: "Shop", Changes: c.changes}, c.options)
+		s := viewOf(plan.StackView{Stack: "Shop", Changes: c.changes}, c.options)
 		var got []string
 		for _, r := range append(s.Destructive, s.Others...) {
 			line := r.Name + " (" + r.Type + ")"
@@ -72,7 +72,7 @@ func TestATagThatChangesOnManyResourcesTakesOneRow(t *testing.T) {
 		}
 	}
 
-	if rows := OfStack(plan.StackView{Stack: "Shop", Changes: many()}, Options{Unfolded: true}).Others; len(rows) != 3 {
+	if rows := viewOf(plan.StackView{Stack: "Shop", Changes: many()}, Options{Unfolded: true}).Others; len(rows) != 3 {
 		t.Errorf("the unfolded view has %d rows, want one for each resource", len(rows))
 	}
 }

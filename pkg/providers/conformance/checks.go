@@ -477,7 +477,7 @@ func notApplied(err error) bool {
 	return ok && failure.Code == sdk.CodeNotApplied
 }
 
-func operations(calls []sdk.WireCall) []string {
+func operations(calls []WireCall) []string {
 	var names []string
 	for _, c := range calls {
 		names = append(names, c.Operation)
@@ -486,7 +486,7 @@ func operations(calls []sdk.WireCall) []string {
 }
 
 // missingCall returns the last call that the emulator reported as not implemented, or "".
-func missingCall(calls []sdk.WireCall) string {
+func missingCall(calls []WireCall) string {
 	for _, c := range slices.Backward(calls) {
 		if c.Answer != nil && unimplemented(c.Answer) {
 			return c.Operation

@@ -189,21 +189,21 @@ func labAt(t *testing.T, cfg aws.Config) *lab {
 	var seed [4]byte
 	_, _ = rand.Read(seed[:]) // rand.Read never returns an error
 	l := &lab{
-		clock: clock.NewFake(time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)), wire: new(sdk.Recorder),
+		clock: clock.NewFake(time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)), wire: new(Recorder),
 		account: account, region: "us-east-1", seed: hex.EncodeToString(seed[:]),
 		// Some operations take real time in the emulators, whereas the test's fake clock advances much faster.
 		yield: func(d time.Duration) { time.Sleep(min(d/50, 100*time.Millisecond)) },
 	}
-	l.wire.Heard = func(c sdk.WireCall) { l.broken = l.broken || c.Answer != nil && connectionBroken(c.Answer) }
+	l.wire.Heard = func(c WireCall) { l.broken = l.broken || c.Answer != nil && connectionBroken(c.Answer) }
 	cfg.APIOptions = append(cfg.APIOptions, func(s *middleware.Stack) error { return l.wire.Middleware(s) })
 	l.tap = &tap{next: cfg.HTTPClient}
 	l.open = func(typeName string) provider.Provider {
-		return services.Provider(sdk.Env{Clock: l.clock, Config: func(_, region string) aws.Config {
+		return services.Providers(sdk.Env{Clock: l.clock, Config: func(_, region string) aws.Config {
 			own := cfg.Copy()
 			own.Region = region
 			own.HTTPClient = l.tap
 			return own
-		}}, typeName)
+		}})[typeName]
 	}
 	l.plain = plain(t, cfg)
 	return l

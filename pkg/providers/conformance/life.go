@@ -22,7 +22,7 @@ type lab struct {
 	// open returns a fresh provider for a type, as if in a new process, or nil if the type has no provider.
 	open    func(typeName string) provider.Provider
 	clock   *clock.Fake
-	wire    *sdk.Recorder
+	wire    *Recorder
 	tap     *tap
 	account string
 	region  string
@@ -137,7 +137,7 @@ func (l *lab) poll(req provider.Request, p provider.Progress) (provider.Progress
 }
 
 // repeatsLastCall reports whether a call repeats the previous one, and both succeeded.
-func repeatsLastCall(last, call sdk.WireCall) bool {
+func repeatsLastCall(last, call WireCall) bool {
 	return last.Operation == call.Operation && last.Err == nil && call.Err == nil
 }
 

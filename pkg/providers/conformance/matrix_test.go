@@ -1,6 +1,7 @@
 package conformance
 
 import (
+	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
@@ -24,7 +25,7 @@ func TestReports(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	data, err := handled(services.Coverage()).Encode()
+	data, err := encodeCoverage(handled(services.Coverage()))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -140,4 +141,17 @@ func TestEveryCaseHasRunOnBothEmulators(t *testing.T) {
 			t.Errorf("the updates of %s pass on no emulator, so it needs a stand-in", c.Name)
 		}
 	}
+}
+
+// encodeCoverage returns the coverage in the format of the data file, with one line per type.
+func encodeCoverage(c coverage.Coverage) ([]byte, error) {
+	lines := make([]string, 0, len(c))
+	for _, name := range c.Types() {
+		handled, err := json.Marshal(c[name])
+		if err != nil {
+			return nil, fmt.Errorf("encoding the coverage of %s: %w", name, err)
+		}
+		lines = append(lines, fmt.Sprintf("%q: %s", name, handled))
+	}
+	return []byte("{\n" + strings.Join(lines, ",\n") + "\n}\n"), nil
 }

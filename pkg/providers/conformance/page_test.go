@@ -129,7 +129,7 @@ func writeEvidence(b *strings.Builder, coverage []sdk.Coverage) {
 		}
 		best := resourcetype.Documentation
 		var links []string
-		for _, s := range resourcetype.Of(c.Type).Sources() {
+		for _, s := range sourcesOf(resourcetype.Of(c.Type)) {
 			best = max(best, s.Kind)
 			links = append(links, s.Kind.String()+": "+link(s.Name, s.URL))
 		}
@@ -299,4 +299,28 @@ write-only properties, and changes that AWS may normalize, such as a name for an
 
 func subjects(names string) string {
 	return quoted(strings.Fields(names)...)
+}
+
+// sourcesOf returns the evidence, strongest first, against which Slipway's own code for a resource type was checked. Documentation is not
+// included.
+func sourcesOf(f *resourcetype.Facts) []resourcetype.Source {
+	sources := slices.Clone(f.ComparedWith)
+	for _, r := range f.Removals {
+		if r.Source.Kind > resourcetype.Documentation {
+			r.Source.Name = subjectOf(r)
+			sources = append(sources, r.Source)
+		}
+	}
+
+	slices.SortStableFunc(sources, func(a, b resourcetype.Source) int { return cmp.Compare(b.Kind, a.Kind) })
+	return sources
+}
+
+// subjectOf returns a short label for the settings that r lists: "the removal of X" if X is the only one, and "removed settings" otherwise.
+func subjectOf(r resourcetype.Removal) string {
+	settings := slices.AppendSeq(strings.Fields(r.Kept), maps.Keys(r.Resets))
+	if len(settings) == 1 {
+		return "the removal of " + settings[0]
+	}
+	return "removed settings"
 }

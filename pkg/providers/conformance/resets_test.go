@@ -93,7 +93,7 @@ func TestTheEvidenceNamesSourcesAndProperties(t *testing.T) {
 func TestTheEvidenceSaysWhatWasComparedAndWhere(t *testing.T) {
 	specific := regexp.MustCompile(`^https://github.com/[^/]+/[^/]+/(blob|tree|issues|pull)/.+`)
 	for facts := range resourcetype.All() {
-		for _, s := range facts.Sources() {
+		for _, s := range sourcesOf(facts) {
 			if !specific.MatchString(s.URL) {
 				t.Errorf("%s links to %q, want a file, a folder or a thread", facts.Type, s.URL)
 			}

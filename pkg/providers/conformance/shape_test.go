@@ -41,7 +41,7 @@ func sandboxLab(t *testing.T) *lab {
 		all[name] = one
 	}
 	l := &lab{
-		clock: clk, wire: new(sdk.Recorder), account: "123456789012", region: "us-east-1", seed: "5eed5eed",
+		clock: clk, wire: new(Recorder), account: "123456789012", region: "us-east-1", seed: "5eed5eed",
 		yield: func(time.Duration) {},
 		open:  func(typeName string) provider.Provider { return all[typeName] },
 	}

@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 	"sync"
 )
 
@@ -38,17 +37,4 @@ func (c Coverage) Unhandled(typeName string, properties []string) []string {
 		return nil
 	}
 	return slices.DeleteFunc(slices.Clone(properties), func(p string) bool { return slices.Contains(handled, p) })
-}
-
-// Encode returns the coverage in the format of the data file, with one line per type.
-func (c Coverage) Encode() ([]byte, error) {
-	lines := make([]string, 0, len(c))
-	for _, name := range c.Types() {
-		handled, err := json.Marshal(c[name])
-		if err != nil {
-			return nil, fmt.Errorf("encoding the coverage of %s: %w", name, err)
-		}
-		lines = append(lines, fmt.Sprintf("%q: %s", name, handled))
-	}
-	return []byte("{\n" + strings.Join(lines, ",\n") + "\n}\n"), nil
 }

@@ -206,9 +206,6 @@ func RequestID(token string) string {
 	return uuid.NewSHA1(uuid.NameSpaceURL, []byte("slipway:custom-resource:"+token)).String()
 }
 
-// ResponsesPrefix is the S3 key prefix under which custom resource handlers upload their responses.
-const ResponsesPrefix = layout.ResponsesPrefix
-
 // responseKey returns the key of the object that holds the response.
 func responseKey(req provider.Request) string {
 	return layout.Response.Key(RequestID(req.Token))

@@ -21,6 +21,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/clock"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/state/customresource"
+	"github.com/slipway-cdk/slipway/pkg/store/layout"
 )
 
 func TestEveryKindOfHandlerIsUnderstood(t *testing.T) {
@@ -343,7 +344,7 @@ func TestAURLExpiresWithTheCredentialsThatSignIt(t *testing.T) {
 		{session, "ASIASESSION2", now.Add(time.Hour)},
 	} {
 		b.Signer = c.signer
-		url, until, err := b.ExpiringURL(t.Context(), ResponsesPrefix+"one.json")
+		url, until, err := b.ExpiringURL(t.Context(), layout.ResponsesPrefix+"one.json")
 		if err != nil || !until.Equal(c.until) || !strings.Contains(url, "X-Amz-Credential="+c.key+"%2F") {
 			t.Errorf("signed by %s: %s until %s, %v", c.key, url, until, err)
 		}

@@ -62,13 +62,6 @@ type bucket struct {
 // Wrap returns a provider whose calls are rate-limited by the buckets.
 func (b *Buckets) Wrap(p provider.Provider) provider.Provider { return &paced{next: p, buckets: b} }
 
-// Rate returns how many write calls per second the rate limiter currently allows for a service in an account and region.
-func (b *Buckets) Rate(account, region, service string) float64 {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	return float64(b.bucket(bucketKey{account: account, region: region, service: service}).limiter.Limit())
-}
-
 // Service returns the service part of a resource type, such as "SQS" for "AWS::SQS::Queue".
 func Service(typeName string) string {
 	parts := strings.Split(typeName, "::")

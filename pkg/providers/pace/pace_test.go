@@ -52,7 +52,11 @@ func create(t *testing.T, p provider.Provider) error {
 	return err
 }
 
-func (b *Buckets) at() float64 { return b.Rate(request.Account, request.Region, "SQS") }
+func (b *Buckets) at() float64 {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return float64(b.bucket(bucketKey{account: request.Account, region: request.Region, service: "SQS"}).limiter.Limit())
+}
 
 func TestNoCallIsDelayedBeforeTheServiceThrottles(t *testing.T) {
 	clk, b, s, p := setUp()

@@ -75,10 +75,6 @@ type Kind[C any] struct {
 	// NeedsMark is true if the resource must never be created without the tag that identifies its create operation (Call.Mark). The
 	// providers of related resources rely on that tag to recognize this resource when they read their own.
 	NeedsMark bool
-	// DeniedAtFirst has no effect.
-	//
-	// Deprecated: Every provider repeats a call that is denied right after the operation's own write.
-	DeniedAtFirst bool
 	// CreateOnly lists the top-level properties that Create sets and that this provider can't update. If AWS can update one of them in place,
 	// Cloud Control makes that update, provided that it uses the same physical IDs for the type (provider.SharesID).
 	CreateOnly []string

@@ -329,7 +329,7 @@ func TestAnUpdatePutsOnlyWhatDiffers(t *testing.T) {
 	req := request(map[string]any{"QueueName": "other"})
 	req.PhysicalID = "q"
 	req.Previous = map[string]any{"QueueName": "q"}
-	if _, err := b.p.Update(t.Context(), req); !provider.IsImmutable(err) {
+	if _, err := b.p.Update(t.Context(), req); provider.KindOf(err) != provider.KindImmutable {
 		t.Errorf("another name: %v", err)
 	}
 }

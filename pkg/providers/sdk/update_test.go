@@ -54,7 +54,7 @@ func TestStatingTheImpliedValueOfACreateOnlyPropertyIsNotAChange(t *testing.T) {
 		b := newBench(t, k)
 		b.store.things["q"] = &thing{properties: map[string]any{}}
 		_, err := b.runStep(b.p.Update, update(c.from, c.to))
-		if provider.IsImmutable(err) != c.immutable || err != nil && !c.immutable || len(b.puts()) > 0 {
+		if (provider.KindOf(err) == provider.KindImmutable) != c.immutable || err != nil && !c.immutable || len(b.puts()) > 0 {
 			t.Errorf("from %v to %v: %v, %v", c.from, c.to, b.puts(), err)
 		}
 	}

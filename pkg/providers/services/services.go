@@ -5,7 +5,6 @@ package services
 import (
 	"slices"
 	"strings"
-	"sync"
 
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/providers/sdk"
@@ -106,26 +105,6 @@ var constructors = []func() sdk.Set{
 // All returns Slipway's implementation of each AWS service that it calls directly, instead of through Cloud Control.
 func All() []sdk.Set {
 	return collections.Map(constructors, func(construct func() sdk.Set) sdk.Set { return construct() })
-}
-
-var constructorByType = sync.OnceValue(func() map[string]func() sdk.Set {
-	byType := map[string]func() sdk.Set{}
-	for _, construct := range constructors {
-		for typeName := range construct().Providers(sdk.Env{}) {
-			byType[typeName] = construct
-		}
-	}
-	return byType
-})
-
-// Provider is like Providers, but for a single type. It constructs only that type's service, and returns nil if the type has no SDK
-// provider.
-func Provider(env sdk.Env, typeName string) provider.Provider {
-	construct := constructorByType()[typeName]
-	if construct == nil {
-		return nil
-	}
-	return provider.Named{Provider: construct().Providers(env)[typeName]}
 }
 
 // Providers returns the provider of each type. Each one generates names for resources that have no custom name.

@@ -1,7 +1,6 @@
 package addrs
 
 import (
-	"maps"
 	"regexp"
 	"slices"
 	"strings"
@@ -116,6 +115,3 @@ func (s *Set) Key(ref runlog.StackRef) string {
 // Named returns the stacks that have the given name, in the order in which they were added. Stacks in different accounts or regions can
 // share a name.
 func (s *Set) Named(name string) []runlog.StackRef { return slices.Clone(s.byName[name]) }
-
-// All returns the stacks of a set, in no particular order.
-func All(s *Set) []runlog.StackRef { return slices.Concat(slices.Collect(maps.Values(s.byName))...) }

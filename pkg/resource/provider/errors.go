@@ -113,31 +113,6 @@ func IsUnavailable(err error) bool { return KindOf(err) == KindUnavailable }
 // IsAccessDenied reports whether the caller lacks a permission.
 func IsAccessDenied(err error) bool { return KindOf(err) == KindAccessDenied }
 
-// IsImmutable reports whether the update would change a create-only property.
-func IsImmutable(err error) bool { return KindOf(err) == KindImmutable }
-
-// IsDependencyViolation reports whether something still uses the resource.
-func IsDependencyViolation(err error) bool { return KindOf(err) == KindDependencyViolation }
-
-// IsConflict reports whether another operation is running on the resource.
-func IsConflict(err error) bool { return KindOf(err) == KindConflict }
-
-// IsPropagation reports whether the service can't use a role, policy or key yet. If the role, policy or key was just created or changed, a
-// later retry will succeed. Otherwise the error is permanent.
-//
-// Deprecated: Compare the result of [KindOf] with [KindPropagation].
-func IsPropagation(err error) bool { return KindOf(err) == KindPropagation }
-
-// IsRecentlyDeleted reports whether the name can't be reused yet, because a resource with that name was just deleted.
-//
-// Deprecated: Compare the result of [KindOf] with [KindRecentlyDeleted].
-func IsRecentlyDeleted(err error) bool { return KindOf(err) == KindRecentlyDeleted }
-
-// IsProtected reports whether deletion protection blocks the delete. Retries fail until somebody turns the protection off.
-//
-// Deprecated: Compare the result of [KindOf] with [KindProtected].
-func IsProtected(err error) bool { return KindOf(err) == KindProtected }
-
 // IsUnsupported reports whether err means that the provider does not support the operation for the resource type.
 func IsUnsupported(err error) bool { return KindOf(err) == KindUnsupported }
 

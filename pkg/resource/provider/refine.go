@@ -9,16 +9,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/lazy"
 )
 
-// Refine returns the error kind that [Refined] would assign to an error with this kind, code and message.
-//
-// Deprecated: Use [Refined], which also adds the retry delay and advice for the user.
-func Refine(kind Kind, code, message string) Kind {
-	if r := refinementOf(kind, code, message); r != nil {
-		return r.to
-	}
-	return kind
-}
-
 // Refined gives an error a more precise Kind when the service has no specific error code for the cause. It modifies e in place. For
 // example, if a role can't be assumed yet, one Cloud Control handler reports InvalidRequest and another reports GeneralServiceException.
 // Refined gives both KindPropagation. It also adds the service's documented retry delay, or advice on what the user must do first. A quota

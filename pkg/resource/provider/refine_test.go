@@ -34,7 +34,7 @@ func TestErrorsWithoutACodeAreClassifiedByMessage(t *testing.T) {
 		{KindInvalid, "InvalidRequest", `the name deletion protection is taken`, KindInvalid},
 		{KindNotFound, "NotFound", `Rate exceeded (Service: X)`, KindNotFound},
 	} {
-		if got := Refine(c.kind, c.code, c.message); got != c.want {
+		if got := Refined(&Error{Kind: c.kind, Code: c.code, Message: c.message}).Kind; got != c.want {
 			t.Errorf("%s %q is %s, want %s", c.kind, c.message, got, c.want)
 		}
 	}
@@ -65,7 +65,7 @@ func TestPropagationErrorsOfRolesPoliciesAndKeys(t *testing.T) {
 		"EMR, the role in the profile":                   {KindAccessDenied, "AccessDeniedException", `Failed to authorize instance profile arn:aws:iam::111122223333:instance-profile/nodes`},
 		"ECS":                                            {KindInvalid, "InvalidRequest", `Invalid request provided: CreateCapacityProvider error: Caught ServiceAccessDeniedException for ECSInfrastructureRole[arn:aws:iam::111122223333:role/infra] (Service: Ecs, Status Code: 400)`},
 	} {
-		if got := Refine(c.kind, c.code, c.message); got != KindPropagation {
+		if got := Refined(&Error{Kind: c.kind, Code: c.code, Message: c.message}).Kind; got != KindPropagation {
 			t.Errorf("%s: %q is %s", name, c.message, got)
 		}
 	}
@@ -82,7 +82,7 @@ func TestErrorsThatBlockADelete(t *testing.T) {
 		"a rule with targets":                               {KindInvalid, "ValidationException", `Rule can't be deleted since it has targets.`, KindDependencyViolation},
 		"a log group with delete protection":                {KindInvalid, "InvalidParameterException", `LogGroup has delete protection enabled. Disable delete protection before attempting to delete the resource.`, KindProtected},
 	} {
-		if got := Refine(c.kind, c.code, c.message); got != c.want {
+		if got := Refined(&Error{Kind: c.kind, Code: c.code, Message: c.message}).Kind; got != c.want {
 			t.Errorf("%s: %q is %s, want %s", name, c.message, got, c.want)
 		}
 	}
@@ -90,7 +90,7 @@ func TestErrorsThatBlockADelete(t *testing.T) {
 
 func TestAQueuesNameIsFreeAfterAMinute(t *testing.T) {
 	e := Refined(&Error{Kind: KindFailed, Message: "You must wait 60 seconds after deleting a queue before you can create another with the same name."})
-	if e.RetryAfter != time.Minute || !IsRecentlyDeleted(e) {
+	if e.RetryAfter != time.Minute || KindOf(e) != KindRecentlyDeleted {
 		t.Errorf("got %+v, want RecentlyDeleted with a delay of one minute", e)
 	}
 	if e := Refined(&Error{Kind: KindRecentlyDeleted, RetryAfter: time.Second, Message: "60 seconds"}); e.RetryAfter != time.Second {
@@ -110,7 +110,7 @@ func TestABucketThatIsNotEmptyHasOneCodeAndAdviceOnEveryRoute(t *testing.T) {
 
 func TestADeletionProtectionErrorHasAdvice(t *testing.T) {
 	e := Refined(&Error{Kind: KindInvalid, Message: "Resource cannot be deleted as it is currently protected against deletion. Disable deletion protection first."})
-	if !IsProtected(e) || Retryable(e) || !strings.Contains(e.Message, "deletion protection first: turn the protection off in the template") {
+	if KindOf(e) != KindProtected || Retryable(e) || !strings.Contains(e.Message, "deletion protection first: turn the protection off in the template") {
 		t.Errorf("got %+v, want a permanent Protected error with advice", e)
 	}
 	said := e.Message

@@ -93,8 +93,7 @@ func TestCustomResourcesAreKnownByTheirType(t *testing.T) {
 func TestKindsAreFoundInWrappedErrors(t *testing.T) {
 	checks := map[Kind]func(error) bool{
 		KindNotFound: IsNotFound, KindAlreadyExists: IsAlreadyExists, KindThrottled: IsThrottled, KindUnavailable: IsUnavailable,
-		KindAccessDenied: IsAccessDenied, KindImmutable: IsImmutable, KindDependencyViolation: IsDependencyViolation,
-		KindConflict: IsConflict, KindUnsupported: IsUnsupported, KindProtected: IsProtected,
+		KindAccessDenied: IsAccessDenied, KindUnsupported: IsUnsupported,
 	}
 	all := []Kind{KindFailed, KindNotFound, KindAlreadyExists, KindThrottled, KindUnavailable, KindAccessDenied, KindImmutable,
 		KindDependencyViolation, KindConflict, KindInvalid, KindUnsupported, KindTimeout, KindTokenConflict, KindProtected}

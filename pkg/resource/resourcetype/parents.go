@@ -1,8 +1,6 @@
 package resourcetype
 
 import (
-	"iter"
-	"maps"
 	"strings"
 	"sync"
 )
@@ -62,9 +60,6 @@ var parentsByChild = sync.OnceValue(func() map[string]*Parent {
 
 // ParentOf returns the parent that the operations on a type change, or nil if they need not take turns.
 func ParentOf(typeName string) *Parent { return parentsByChild()[typeName] }
-
-// Children returns every type that has a parent, in no particular order.
-func Children() iter.Seq2[string, *Parent] { return maps.All(parentsByChild()) }
 
 // Key identifies the parent that a child's properties name, within an account and region. It is empty if p is nil or they name none.
 func (p *Parent) Key(properties map[string]any) string {

@@ -8,7 +8,7 @@ import (
 )
 
 func TestAChildHasThePropertiesThatNameItsParent(t *testing.T) {
-	for child, parent := range resourcetype.Children() {
+	for child, parent := range resourcetype.ParentsByChild() {
 		s, known := schema.Lookup(child)
 		for _, property := range parent.Properties {
 			if !known || s.Properties[property] == nil {

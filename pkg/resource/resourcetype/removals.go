@@ -1,7 +1,6 @@
 package resourcetype
 
 import (
-	"maps"
 	"slices"
 	"strings"
 )
@@ -24,15 +23,6 @@ type Removal struct {
 type Described string
 
 type values = map[string]any
-
-// subject returns a short label for the settings that r lists: "the removal of X" if X is the only one, and "removed settings" otherwise.
-func (r Removal) subject() string {
-	settings := slices.AppendSeq(strings.Fields(r.Kept), maps.Keys(r.Resets))
-	if len(settings) == 1 {
-		return "the removal of " + settings[0]
-	}
-	return "removed settings"
-}
 
 // Kept reports whether a setting keeps its value in AWS after the setting is removed from the template.
 func (f *Facts) Kept(path string) bool {

@@ -1,8 +1,6 @@
 package resourcetype
 
 import (
-	"cmp"
-	"slices"
 	"strconv"
 	"strings"
 )
@@ -40,19 +38,6 @@ type Source struct {
 	URL  string
 	// OfCloudFormation is true if the source shows what CloudFormation does, and not only what the service's API allows.
 	OfCloudFormation bool
-}
-
-// Sources returns the evidence, strongest first, against which Slipway's own code for the resource type was checked. Documentation is not
-// included.
-func (f *Facts) Sources() []Source {
-	sources := slices.Clone(f.ComparedWith)
-	for _, r := range f.Removals {
-		if r.Source.Kind > Documentation {
-			sources = append(sources, r.Source.about(r.subject()))
-		}
-	}
-	slices.SortStableFunc(sources, func(a, b Source) int { return cmp.Compare(b.Kind, a.Kind) })
-	return sources
 }
 
 // about returns a copy of s whose Name is what. The argument describes the behavior for which s is evidence, such as "a delete leaves the

@@ -70,7 +70,8 @@ func expect(t *testing.T, problems []rollout.Data, want ...string) {
 // package.
 func engineProblems(t *testing.T, o *spec.Order) []rollout.Data {
 	t.Helper()
-	program, err := rollout.NewProgram(o.Program())
+	current, _ := rollout.ReleaseNamed("")
+	program, err := current.NewProgram(o.Program())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 
 	"github.com/slipway-cdk/slipway/pkg/accounts/descriptor"
+	"github.com/slipway-cdk/slipway/pkg/accounts/storage"
 	"github.com/slipway-cdk/slipway/pkg/aws/awscall"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
@@ -62,7 +63,7 @@ func Others(ctx context.Context, states *state.Store, plane, region string) ([]s
 //
 // RemoveAssets can't detect a control plane of release 0.5.0 or earlier that keeps its state in a different state bucket, so it may delete
 // that control plane's code. The next `slipway bootstrap` of that control plane recreates the code bucket.
-func RemoveAssets(ctx context.Context, cfg aws.Config, states *state.Store, assets Bucket, plane string) (others []string, err error) {
+func RemoveAssets(ctx context.Context, cfg aws.Config, states *state.Store, assets storage.Bucket, plane string) (others []string, err error) {
 	if others, err = Others(ctx, states, plane, assets.Region); err != nil {
 		return nil, err
 	}

@@ -99,7 +99,8 @@ func TestTheExecutionRoleTrustsTheFunctionsAndHasTheGivenPolicies(t *testing.T) 
 			t.Errorf("CheckPolicies(%q) = %v, want success: %t", name, err, ok)
 		}
 	}
-	s, err := RoleStack("Plane", "acme", "eu-west-1", []string{"arn:1", "arn:2"})
+	role := ExecutionRole{Installation: Installation{Plane: "acme", Region: "eu-west-1"}, Policies: []string{"arn:1", "arn:2"}}
+	s, err := role.Stack("Plane")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -115,7 +116,8 @@ func TestTheExecutionRoleTrustsTheFunctionsAndHasTheGivenPolicies(t *testing.T) 
 			t.Errorf("the template lacks %s", want)
 		}
 	}
-	if s, err = RoleStack("Plane", "slipway", "eu-west-1", nil); err != nil || s.Parameters != nil || s.Name != "SlipwayExecutionRole" {
+	role = ExecutionRole{Installation: Installation{Plane: "slipway", Region: "eu-west-1"}}
+	if s, err = role.Stack("Plane"); err != nil || s.Parameters != nil || s.Name != "SlipwayExecutionRole" {
 		t.Errorf("without policies it does not keep those it has: %+v, %v", s, err)
 	}
 }

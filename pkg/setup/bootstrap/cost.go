@@ -9,17 +9,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/setup/prices"
 )
 
-// Part is one line of a cost estimate. It covers all of a template's resources of one type.
-type Part struct {
-	Type  string `json:"type"`
-	Count int    `json:"count"`
-	// Monthly is what the template's resources of this type cost while idle, in US dollars a month, at the list prices of us-east-1.
-	Monthly float64 `json:"monthlyUsd"`
-}
-
 // Parts estimates the monthly cost of each resource type in a template. The result is sorted by descending cost and then by name. Parts
 // ignores the template's Conditions, so it may count resources that are never created.
-func Parts(template []byte) ([]Part, error) {
+func Parts(template []byte) ([]prices.Part, error) {
 	var t struct {
 		Resources map[string]struct{ Type string }
 	}
@@ -30,16 +22,18 @@ func Parts(template []byte) ([]Part, error) {
 	for _, r := range t.Resources {
 		counts[r.Type]++
 	}
-	var parts []Part
+	var parts []prices.Part
 	for name, n := range counts {
-		parts = append(parts, Part{Type: name, Count: n, Monthly: float64(n) * prices.AtRest(name)})
+		parts = append(parts, prices.Part{Type: name, Count: n, Monthly: float64(n) * prices.AtRest(name)})
 	}
-	slices.SortFunc(parts, func(a, b Part) int { return cmp.Or(cmp.Compare(b.Monthly, a.Monthly), cmp.Compare(a.Type, b.Type)) })
+	slices.SortFunc(parts, func(a, b prices.Part) int {
+		return cmp.Or(cmp.Compare(b.Monthly, a.Monthly), cmp.Compare(a.Type, b.Type))
+	})
 	return parts, nil
 }
 
 // Monthly adds up the lines of a cost estimate, in US dollars a month.
-func Monthly(parts []Part) float64 {
+func Monthly(parts []prices.Part) float64 {
 	sum := 0.0
 	for _, p := range parts {
 		sum += p.Monthly

@@ -14,6 +14,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 
 	"github.com/slipway-cdk/slipway/internal/emulators"
+	"github.com/slipway-cdk/slipway/pkg/accounts/storage"
 	"github.com/slipway-cdk/slipway/pkg/aws/awscall"
 	"github.com/slipway-cdk/slipway/pkg/mode/direct"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -27,9 +28,9 @@ func TestABucketIsCreatedOnceAndKeepsItsCustomSettings(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	b := StateBucket(fmt.Sprintf("slipway-bootstrap-%d", time.Now().UnixNano()), "us-east-1", account)
-	if made, err := b.Make(t.Context(), cfg); err != nil || !made {
-		t.Fatalf("Make = %t, %v; want true, nil", made, err)
+	b := storage.StateBucket(fmt.Sprintf("slipway-bootstrap-%d", time.Now().UnixNano()), "us-east-1", account, "")
+	if made, err := setUp(t, cfg, b); err != nil || !made {
+		t.Fatalf("setUp = %t, %v; want true, nil", made, err)
 	}
 	client := store.NewClient(cfg, "us-east-1")
 	leaveOut := emulators.LeaveOut(t, []emulators.Capability{conditions(client, account)})
@@ -49,7 +50,7 @@ func TestABucketIsCreatedOnceAndKeepsItsCustomSettings(t *testing.T) {
 	if _, err := client.PutBucketPolicy(t.Context(), &s3.PutBucketPolicyInput{Bucket: &b.Name, Policy: &own}); err != nil {
 		t.Fatal(err)
 	}
-	if made, err := b.Make(t.Context(), cfg); err != nil || made {
+	if made, err := setUp(t, cfg, b); err != nil || made {
 		t.Fatalf("the second time: %t, %v", made, err)
 	}
 	if policy, err = client.GetBucketPolicy(t.Context(), &s3.GetBucketPolicyInput{Bucket: &b.Name}); err != nil || !strings.Contains(aws.ToString(policy.Policy), "Own") {
@@ -57,9 +58,8 @@ func TestABucketIsCreatedOnceAndKeepsItsCustomSettings(t *testing.T) {
 	}
 	t.Run("what is in it is removed with it", func(t *testing.T) {
 		leaveOut(t)
-		assets := AssetBucket(account, "us-east-1")
-		assets.Name = b.Name + "-assets"
-		if _, err := assets.Make(t.Context(), cfg); err != nil {
+		assets := storage.Bucket{Name: b.Name + "-assets", Region: "us-east-1", Account: account}
+		if _, err := setUp(t, cfg, assets); err != nil {
 			t.Fatal(err)
 		}
 		if _, err := client.PutObject(t.Context(), &s3.PutObjectInput{Bucket: &assets.Name, Key: aws.String("k")}); err != nil {

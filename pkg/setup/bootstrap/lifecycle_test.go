@@ -10,6 +10,8 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/credentials"
+
+	"github.com/slipway-cdk/slipway/pkg/accounts/storage"
 )
 
 // makeStateBucket sets up a state bucket, which may already exist. The callback can intercept any request, and returns true if it has
@@ -23,7 +25,7 @@ func makeStateBucket(t *testing.T, exists bool, answer func(http.ResponseWriter,
 	}))
 	defer server.Close()
 	cfg := aws.Config{Region: "eu-west-1", BaseEndpoint: &server.URL, Credentials: credentials.NewStaticCredentialsProvider("key", "secret", "")}
-	_, err := StateBucket("state", "eu-west-1", "111122223333").Make(t.Context(), cfg)
+	_, err := setUp(t, cfg, storage.StateBucket("state", "eu-west-1", "111122223333", ""))
 	return err
 }
 

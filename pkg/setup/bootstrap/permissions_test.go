@@ -16,6 +16,7 @@ import (
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/calls"
 	"github.com/slipway-cdk/slipway/pkg/accounts/statebucket"
+	"github.com/slipway-cdk/slipway/pkg/accounts/storage"
 	"github.com/slipway-cdk/slipway/pkg/aws/iampolicy"
 )
 
@@ -58,12 +59,41 @@ func (b *unconfiguredS3) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
+// setUp creates a bucket, or adds the settings that it lacks. A setting that is denied counts as an error.
+func setUp(t *testing.T, cfg aws.Config, b storage.Bucket) (created bool, err error) {
+	p, err := b.Plan(t.Context(), cfg)
+	if err != nil {
+		return false, err
+	}
+
+	denied, err := p.Apply(t.Context())
+	if err == nil && len(denied) > 0 {
+		err = denied[0]
+	}
+	return p.New, err
+}
+
+// bucketPermissions returns the IAM policy that `bootstrap --bucket-only` needs to find, create and configure the state bucket. The command
+// also looks for a bucket with the legacy name, which contains the region, but never creates one. The policy omits sts:GetCallerIdentity,
+// which needs no permission.
+func bucketPermissions(partition, bucket, account, region string) iampolicy.Document {
+	arn := "arn:" + partition + ":s3:::"
+	return iampolicy.New(
+		iampolicy.Allow("FindStateBucket", []string{"s3:ListBucket"}, arn+bucket, arn+statebucket.LegacyName(account, region)),
+		iampolicy.Allow("MakeStateBucket", []string{
+			"s3:CreateBucket", "s3:PutBucketOwnershipControls", "s3:PutBucketPublicAccessBlock", "s3:GetBucketPolicy", "s3:PutBucketPolicy",
+			"s3:GetEncryptionConfiguration", "s3:PutEncryptionConfiguration", "s3:PutBucketVersioning",
+			"s3:GetLifecycleConfiguration", "s3:PutLifecycleConfiguration", "s3:GetBucketVersioning", "s3:GetBucketPublicAccessBlock",
+		}, arn+bucket),
+	)
+}
+
 // TestCreatingTheStateBucketNeedsTheDocumentedPermissions compares the AWS calls of `bootstrap --bucket-only` with the IAM policy from
-// BucketPermissions. The account starts with no state bucket, with an unconfigured one, with one that has the legacy name, or with both.
+// bucketPermissions. The account starts with no state bucket, with an unconfigured one, with one that has the legacy name, or with both.
 func TestCreatingTheStateBucketNeedsTheDocumentedPermissions(t *testing.T) {
 	const account, region, key = "111122223333", "eu-west-1", "AKIAEXAMPLE"
 	name := statebucket.DefaultName(account)
-	needed := BucketPermissions("aws", name, account, region)
+	needed := bucketPermissions("aws", name, account, region)
 	used := map[string]bool{}
 	for _, there := range [][]string{nil, {name}, {statebucket.LegacyName(account, region)}, {name, statebucket.LegacyName(account, region)}} {
 		world := &unconfiguredS3{buckets: map[string]bool{}}
@@ -79,7 +109,7 @@ func TestCreatingTheStateBucketNeedsTheDocumentedPermissions(t *testing.T) {
 		if _, err := statebucket.Resolve(t.Context(), cfg, account, region, statebucket.Choice{}); err != nil && !errors.Is(err, statebucket.ErrNone) {
 			t.Fatal(err)
 		}
-		if _, err := StateBucket(name, region, account).Make(t.Context(), cfg); err != nil {
+		if _, err := setUp(t, cfg, storage.StateBucket(name, region, account, "")); err != nil {
 			t.Fatal(err)
 		}
 		server.Close()

@@ -50,14 +50,6 @@ func CheckPolicies(policies []string) error {
 	return nil
 }
 
-// RoleStack returns the stack of an ExecutionRole. The role has no permissions boundary, and lacks the statements that protect the control
-// plane.
-//
-// Deprecated: Use [ExecutionRole.Stack].
-func RoleStack(stack, plane, region string, policies []string) (*assembly.Stack, error) {
-	return ExecutionRole{Installation: Installation{Plane: plane, Region: region}, Policies: policies}.Stack(stack)
-}
-
 // ExecutionRole is the role under which a control plane deploys the stacks of its own account.
 type ExecutionRole struct {
 	Installation

@@ -11,6 +11,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/credentials"
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/memory"
+	"github.com/slipway-cdk/slipway/pkg/accounts/storage"
 	"github.com/slipway-cdk/slipway/pkg/asset/assetstore"
 )
 
@@ -46,15 +47,42 @@ func TestAssetStorageIsCreatedOnceAndItsMarkerIsWrittenLast(t *testing.T) {
 	aw := &acceptingAWS{}
 	cfg := aws.Config{Region: "eu-west-1", Credentials: credentials.NewStaticCredentialsProvider("id", "secret", ""), HTTPClient: &http.Client{Transport: aw}}
 	want := assetstore.Storage{Bucket: "cdkd-assets-111122223333-eu-west-1", Repository: "cdkd-container-assets-111122223333-eu-west-1"}
-	for range 2 {
-		got, err := MakeStorage(t.Context(), cfg, objects, "111122223333", "eu-west-1", now)
-		if err != nil || got != want || aw.repositories != 1 {
-			t.Fatalf("%+v, %d repositories: %v", got, aw.repositories, err)
+	assets := storage.Assets{Account: "111122223333", Region: "eu-west-1", Objects: objects}
+	prepare := func() (names assetstore.Storage, marked bool) {
+		t.Helper()
+		names, marked, err := assets.Prepare(t.Context(), cfg, func(p *storage.Plan) error {
+			if !p.New {
+				return nil
+			}
+			_, err := p.Apply(t.Context())
+			return err
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+		return names, marked
+	}
+
+	for _, wantMarked := range []bool{false, true} {
+		got, marked := prepare()
+		if got != want {
+			t.Errorf("the storage is %+v, want %+v", got, want)
+		}
+		if marked != wantMarked {
+			t.Errorf("marked is %t, want %t", marked, wantMarked)
+		}
+		if aw.repositories != 1 {
+			t.Errorf("%d repositories were created, want 1", aw.repositories)
+		}
+		if _, err := assetstore.Write(t.Context(), objects, "eu-west-1", got, now); err != nil {
+			t.Fatal(err)
 		}
 	}
+
 	aw.deleted = true
-	if _, err := MakeStorage(t.Context(), cfg, objects, "111122223333", "eu-west-1", now); err != nil || aw.repositories != 2 {
-		t.Errorf("a deleted repository is not recreated: %v", err)
+	prepare()
+	if aw.repositories != 2 {
+		t.Error("a deleted repository is not recreated")
 	}
 	if name, err := MarkedBucket(t.Context(), objects, "eu-west-1"); err != nil || name != want.Bucket {
 		t.Errorf("the marker names %s: %v", name, err)

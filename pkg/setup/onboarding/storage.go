@@ -18,7 +18,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/asset/assetstore"
 	"github.com/slipway-cdk/slipway/pkg/aws/awscall"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
-	"github.com/slipway-cdk/slipway/pkg/setup/bootstrap"
 	store "github.com/slipway-cdk/slipway/pkg/store/objectstore/s3store"
 )
 
@@ -47,7 +46,7 @@ func (p *Plan) addStorage(ctx context.Context, cfg aws.Config, r Request, region
 		container
 		typeName, name string
 	}{
-		{bucket{bootstrap.Bucket{Name: names.Bucket, Region: region, Account: r.Account}, cfg, store.NewClient(cfg, region), r.Tags}, "bucket", names.Bucket},
+		{bucket{storage.Bucket{Name: names.Bucket, Region: region, Account: r.Account}, cfg, store.NewClient(cfg, region), r.Tags}, "bucket", names.Bucket},
 		{repository{names.Repository, r.Account, region, ecr.NewFromConfig(cfg, func(o *ecr.Options) { o.Region = region }), cfg, r.Tags}, "repository", names.Repository},
 	} {
 		have, err := c.read(ctx)
@@ -86,7 +85,7 @@ func (p *Plan) addStorage(ctx context.Context, cfg aws.Config, r Request, region
 }
 
 type bucket struct {
-	bootstrap.Bucket
+	storage.Bucket
 	cfg    aws.Config
 	client *s3.Client
 	tags   map[string]string

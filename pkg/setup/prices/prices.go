@@ -70,3 +70,11 @@ func IdleSweeps() map[string]float64 {
 		Invocation: invocations, GBSecond: invocations * 1769.0 / 1024 * 0.5, Read: invocations, Put: 2.5 * invocations, Logged: invocations * 2e3 / 1e9,
 	}
 }
+
+// Part is one line of a cost estimate. It covers all of a template's resources of one type.
+type Part struct {
+	Type  string `json:"type"`
+	Count int    `json:"count"`
+	// Monthly is what the template's resources of this type cost while idle, in US dollars a month, at the list prices of us-east-1.
+	Monthly float64 `json:"monthlyUsd"`
+}

@@ -156,24 +156,6 @@ func (s *Spec) Retain(stack, logicalID string, r *state.Resource) {
 	s.Stacks[stack] = part
 }
 
-// Arrive records that a refactor will move a resource into the given stack.
-//
-// Deprecated: Use Moves.Prepared of the request.
-func (s *Spec) Arrive(stack string, a Arrival) {
-	part := s.Stacks[stack]
-	part.Arrivals = append(part.Arrivals, a)
-	s.Stacks[stack] = part
-}
-
-// Depart records that a refactor will move a resource out of the given stack.
-//
-// Deprecated: Use Moves.Prepared of the request.
-func (s *Spec) Depart(stack, logicalID string) {
-	part := s.Stacks[stack]
-	part.Departures = append(part.Departures, logicalID)
-	s.Stacks[stack] = part
-}
-
 // Below returns a copy of s that covers only the given stack and the stacks nested in it. s may be nil.
 func (s *Spec) Below(stack string) *Spec {
 	if s == nil {

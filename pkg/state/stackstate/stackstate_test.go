@@ -224,7 +224,9 @@ func occupied(t *testing.T) (fixture, runlog.Header) {
 	for _, name := range []string{"web", "web~Inner", "webshop"} {
 		f.save(f.store, name, &state.Generation{Account: dev}, topic(dev))
 	}
-	f.check(f.store.AppendSegment(t.Context(), "web", region, state.Segment{RunID: "failed"}))
+	failed := state.Segment{RunID: "failed", Operations: []state.CompletedOperation{}}
+	_, err := f.store.ReplaceJournal(t.Context(), &state.Journal{StackName: "web", Region: region, Segments: []state.Segment{failed}}, "")
+	f.check(err)
 	f.check(f.store.KeepRetained(t.Context(), "web", region, nil))
 	return f, f.lock(web(own), "mover")
 }

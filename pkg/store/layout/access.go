@@ -117,10 +117,3 @@ func (e *Entry) resource(role Role) string {
 	}
 	return key
 }
-
-// MayRead reports whether the role may read a key of the state bucket.
-func (r Role) MayRead(key string) bool {
-	return slices.ContainsFunc(table, func(e *Entry) bool {
-		return e.Bucket == StateBucket && e.Access[r]&Read != 0 && e.Matches(key)
-	})
-}

@@ -96,7 +96,7 @@ func TestEntriesMeetTheAssumptionsOfTheirReaders(t *testing.T) {
 		require(e.Keeps&(KeepsTemplates|KeepsAssetsOfRun) != 0, RunFolder.Matches(key), "gc looks for such files in the folders of runs")
 		require(e.Keeps.Has(KeepsAssetsWhileOpen), e.Value(key, "rollout") != "", "gc finds the {rollout} in the key")
 		require(slices.Contains([]Order{Document, Head, Last, Private, Sign, Lock}, e.Order), e.Group(key) != "", "this order needs a run or stack")
-		require(e.Keeps.Has(KeepsRuns), Janitor.MayRead(example(e, map[string]string{"prefix": DefaultPrefix})), "the janitor reads what keeps runs")
+		require(e.Keeps.Has(KeepsRuns), mayRead(Janitor, example(e, map[string]string{"prefix": DefaultPrefix})), "the janitor reads what keeps runs")
 		require(e.Bucket == StateBucket && !e.IsFolder() && expires(e), e.Retention != Permanent, "no lifecycle rule deletes a permanent file")
 		folder, _ := path.Split(key)
 		require(folder != example(RunFolder, nil) && Lookup(folder).Order == Private, e.Order == Private, "a Private subfolder has only Private files")
@@ -128,8 +128,8 @@ func TestACallerIsConfinedToTheirOwnFolder(t *testing.T) {
 
 func TestTheJanitorReadsNoOtherPrefix(t *testing.T) {
 	for key, want := range map[string]bool{"cdkd/a/r/lock.json": true, "slipway/new": true, "cdkd2/a/r/lock.json": false} {
-		if got := Janitor.MayRead(key); got != want {
-			t.Errorf("MayRead(%q) is %t, want %t", key, got, want)
+		if got := mayRead(Janitor, key); got != want {
+			t.Errorf("mayRead(%q) is %t, want %t", key, got, want)
 		}
 	}
 }
@@ -153,4 +153,11 @@ func BenchmarkLookup(b *testing.B) {
 	for i := 0; b.Loop(); i++ {
 		Lookup(frequentKeys[i%len(frequentKeys)])
 	}
+}
+
+// mayRead reports whether the role may read a key of the state bucket.
+func mayRead(r Role, key string) bool {
+	return slices.ContainsFunc(table, func(e *Entry) bool {
+		return e.Bucket == StateBucket && e.Access[r]&Read != 0 && e.Matches(key)
+	})
 }

@@ -1,14 +1,10 @@
 package intrinsic
 
 import (
-	"maps"
 	"slices"
 	"strings"
 
-	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 	"github.com/slipway-cdk/slipway/pkg/resource/resourcetype"
-	"github.com/slipway-cdk/slipway/pkg/resource/schema"
-	"github.com/slipway-cdk/slipway/pkg/template"
 )
 
 // Attribute returns the value of Fn::GetAtt for a resource. It tries these sources in order (docs/maintainers/state-format.md#physical-ids):
@@ -158,40 +154,4 @@ func fillTemplate(p Pseudo, pattern string, value func(field string) string) (fi
 	}
 	out.WriteString(pattern)
 	return out.String(), true
-}
-
-// CheckAttributes reports every Fn::GetAtt and ${Resource.Attribute} that reads an attribute that the resource's type does not have.
-// CloudFormation makes the same check when it validates a template. Pass schema.Lookup as the lookup function. Unknown types and types
-// without known attributes are skipped.
-//
-// Deprecated: Use Check in package diff, which also reports unknown attributes.
-func CheckAttributes(t *template.Template, lookup func(string) (*schema.Type, bool)) diag.Diagnostics {
-	var ds diag.Diagnostics
-	check := func(id string, ref template.Reference) {
-		r := t.Resources[ref.Target]
-		if r == nil || ref.Attribute == "" {
-			return
-		}
-		typ, ok := lookup(r.Type)
-		if !ok || len(typ.Attributes) == 0 || typ.IsAttribute(ref.Attribute) {
-			return
-		}
-		detail := ""
-		if best := template.Closest(ref.Attribute, slices.Sorted(maps.Keys(typ.Attributes))); best != "" {
-			detail = "did you mean " + best + "?"
-		}
-		ds = append(ds, diag.Diagnostic{
-			Severity: diag.Error, Code: "unknown_attribute", Summary: r.Type + " has no attribute " + ref.Attribute, Detail: detail, LogicalID: id,
-			Path: ref.Path,
-		})
-	}
-	for _, id := range t.Order {
-		for _, ref := range t.References(id) {
-			check(id, ref)
-		}
-	}
-	for _, ref := range t.OutputReferences() {
-		check("", ref)
-	}
-	return ds
 }

@@ -197,7 +197,7 @@ func fakeResources(tmpl *template.Template) map[string]intrinsic.Resource {
 		}
 	}
 	for id := range tmpl.Resources {
-		for _, ref := range tmpl.References(id) {
+		for _, ref := range referencesOf(tmpl.Resources[id]) {
 			note(ref)
 		}
 	}
@@ -317,7 +317,7 @@ func TestAttributesThatTheCorpusReadsAreAccepted(t *testing.T) {
 			in.Conditions[name] = true
 		}
 		for _, id := range tmpl.Order {
-			in.Dependencies[id] = tmpl.References(id)
+			in.Dependencies[id] = referencesOf(tmpl.Resources[id])
 		}
 		if unknown := unknownAttributes(in); len(unknown) > 0 {
 			t.Errorf("%s: unexpected error: %v", file, unknown)
@@ -340,4 +340,16 @@ func TestAttributesThatTheCorpusReadsAreAccepted(t *testing.T) {
 
 func unknownAttributes(in diff.Input) diag.Diagnostics {
 	return slices.DeleteFunc(diff.Check(in), func(d diag.Diagnostic) bool { return !strings.Contains(d.Summary, " has no attribute ") })
+}
+
+// referencesOf lists the references in a resource's values, in both branches of every Fn::If.
+func referencesOf(r *template.Resource) (refs []template.Reference) {
+	values := map[string]any{
+		"Properties": r.Properties, "Metadata": r.Metadata, "UpdatePolicy": r.UpdatePolicy, "CreationPolicy": r.CreationPolicy,
+		"DeletionPolicy": r.DeletionPolicy, "UpdateReplacePolicy": r.UpdateReplacePolicy,
+	}
+	for _, key := range template.Keys(values) {
+		template.WalkReferences(values[key], key, func(ref template.Reference) { refs = append(refs, ref) })
+	}
+	return refs
 }

@@ -100,12 +100,6 @@ func expected(ref string, values map[string]string) string {
 }
 
 func TestAWriteOnlyPropertyIsNotAnAttribute(t *testing.T) {
-	tmpl := mustParse(t, `{"Resources": {"Db": {"Type": "AWS::RDS::DBInstance", "Properties": {"MasterUserPassword": "x"}},
-	 "P": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Value": {"Fn::GetAtt": ["Db", "MasterUserPassword"]}}}}}`)
-	got := intrinsic.CheckAttributes(tmpl, schema.Lookup).Err()
-	if got == nil || !strings.Contains(got.Error(), "AWS::RDS::DBInstance has no attribute MasterUserPassword") {
-		t.Fatalf("got %v", got)
-	}
 	db := intrinsic.Resource{Type: "AWS::RDS::DBInstance", PhysicalID: "db", Properties: map[string]any{"MasterUserPassword": "x", "Engine": "mysql"}}
 	if v, ok := intrinsic.Attribute(&intrinsic.Scope{}, db, "MasterUserPassword"); ok {
 		t.Errorf("it reads %v", v)

@@ -1,7 +1,6 @@
 package intrinsic_test
 
 import (
-	"strings"
 	"testing"
 
 	"github.com/slipway-cdk/slipway/pkg/resource/schema"
@@ -43,16 +42,4 @@ func identifies(typ *schema.Type, name string) bool {
 		}
 	}
 	return false
-}
-
-func TestAttributesThatATypeDoesNotHaveAreReported(t *testing.T) {
-	tmpl := mustParse(t, `{"Resources": {"Bucket": {"Type": "AWS::S3::Bucket"}, "Thing": {"Type": "Custom::Thing", "Properties": {"ServiceToken": "x"}},
-	 "Topic": {"Type": "AWS::SNS::Topic", "Properties": {"DisplayName": {"Fn::GetAtt": ["Bucket", "Arm"]}, "TopicName": {"Fn::GetAtt": "Thing.Anything"}, "X": {"Fn::Sub": "${Bucket.Arn}"}}}},
-	 "Outputs": {"O": {"Value": {"Fn::Sub": "${Topic.Arn}"}}}}`)
-	got := intrinsic.CheckAttributes(tmpl, schema.Lookup).Error()
-	want := "Topic Properties.DisplayName.Fn::GetAtt: AWS::S3::Bucket has no attribute Arm: did you mean Arn?\n" +
-		"Outputs.O.Value.Fn::Sub: AWS::SNS::Topic has no attribute Arn"
-	if !strings.HasPrefix(got, want) {
-		t.Fatalf("got\n%s\nwant\n%s", got, want)
-	}
 }

@@ -32,8 +32,12 @@ func TestNoRequestIsSentBeforeTheFirstLookup(t *testing.T) {
 }
 
 func TestEveryKindHasAProvider(t *testing.T) {
-	if got := New(Options{}).Kinds(); !slices.Equal(got, lookup.Kinds()) {
-		t.Errorf("answered are %v, asked can be %v", got, lookup.Kinds())
+	l := New(Options{Config: func(context.Context) (aws.Config, error) { return aws.Config{}, errors.New("no credentials") }})
+	for _, kind := range lookup.Kinds() {
+		_, err := l.Lookup(t.Context(), lookup.Query{Kind: kind})
+		if _, unavailable := errors.AsType[*lookup.UnavailableError](err); unavailable {
+			t.Errorf("%s has no provider", kind)
+		}
 	}
 }
 

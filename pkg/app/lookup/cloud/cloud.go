@@ -59,10 +59,6 @@ func New(o Options) *Lookups {
 	return l
 }
 
-// Kinds returns the sorted names of the registered context lookups, such as "vpc-provider". It includes lookups that are not supported, and
-// are registered only to return an error that explains why.
-func (l *Lookups) Kinds() []string { return l.registry.Kinds() }
-
 // Lookup performs q. If nothing matches and the query sets ignoreErrorOnMissingContext, Lookup returns the query's dummyValue. Error
 // messages include the account, the region and the role. The following error types have a Next method that returns advice: *NotFoundError,
 // *AmbiguousError, *DeniedError, *AccountError, *RoleError and *CredentialsError.

@@ -3,16 +3,15 @@ package planner
 import (
 	"encoding/json"
 	"reflect"
-	"strings"
 	"testing"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 )
 
-// An exported field without a tag becomes part of a stored format, although nobody has decided that it should. The types of
-// importable packages are left to `make api`, which keeps the names of their fields.
-func TestEveryInternalFieldOfAStoredDocumentHasAJSONTag(t *testing.T) {
+// An exported field without a tag becomes part of a stored format, although nobody has decided that it should. Renaming such a
+// field would also change the format.
+func TestEveryFieldOfAStoredDocumentHasAJSONTag(t *testing.T) {
 	seen := map[reflect.Type]bool{}
 	var check func(reflect.Type)
 	check = func(typ reflect.Type) {
@@ -29,7 +28,7 @@ func TestEveryInternalFieldOfAStoredDocumentHasAJSONTag(t *testing.T) {
 				if !field.IsExported() || tag == "-" {
 					continue
 				}
-				if tag == "" && !field.Anonymous && strings.Contains(typ.PkgPath(), "/internal/") {
+				if tag == "" && !field.Anonymous {
 					t.Errorf(`%s.%s has no JSON tag, want its stored key or "-"`, typ, field.Name)
 				}
 				check(field.Type)

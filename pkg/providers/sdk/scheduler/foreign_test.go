@@ -102,7 +102,7 @@ func TestAMovedScheduleDoesNotAdoptAForeignOne(t *testing.T) {
 		t.Errorf("onto what an earlier call has made: %+v, %v, %v", p, err, s.calls)
 	}
 	s = &existingSchedule{}
-	if _, err := s.provider(t).Update(t.Context(), move(map[string]any{"Description": strings.Repeat("x", maxDescription)})); !provider.IsImmutable(err) || strings.Join(s.calls, ", ") != "GET default" {
+	if _, err := s.provider(t).Update(t.Context(), move(map[string]any{"Description": strings.Repeat("x", maxDescription)})); provider.KindOf(err) != provider.KindImmutable || strings.Join(s.calls, ", ") != "GET default" {
 		t.Errorf("with no room for the mark: %v, %v", err, s.calls)
 	}
 }

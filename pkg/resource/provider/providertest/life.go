@@ -129,7 +129,7 @@ func (l *lifecycleTest) createOnly(r createdResource) {
 	before, _ := l.readProperties(r)
 	for _, name := range slices.Sorted(maps.Keys(l.c.CreateOnly)) {
 		_, err := l.runStep(l.p.Update, l.change(r, l.c.Properties, with(l.c.Properties, name, l.c.CreateOnly[name])))
-		if err != nil && !provider.IsImmutable(err) {
+		if err != nil && provider.KindOf(err) != provider.KindImmutable {
 			l.Errorf("changing %s: %v", name, err)
 		}
 	}
@@ -268,10 +268,10 @@ func (l *lifecycleTest) busy() {
 		l.Fatal(err)
 	}
 	if p.Handle != nil && p.RetryAfter > 0 {
-		if _, err := l.p.Update(context.Background(), l.change(r, l.c.Properties, changed)); !provider.IsConflict(err) {
+		if _, err := l.p.Update(context.Background(), l.change(r, l.c.Properties, changed)); provider.KindOf(err) != provider.KindConflict {
 			l.Errorf("an update during an update: %v", err)
 		}
-		if _, err := l.p.Delete(context.Background(), l.removal(r, changed)); !provider.IsConflict(err) {
+		if _, err := l.p.Delete(context.Background(), l.removal(r, changed)); provider.KindOf(err) != provider.KindConflict {
 			l.Errorf("a delete during an update: %v", err)
 		}
 	}
@@ -327,7 +327,7 @@ func (l *lifecycleTest) inUse() {
 	dependent := *l
 	dependent.c = l.c.HeldBy(r.attributes)
 	held := dependent.must(dependent.p.Create, dependent.request(l.token()))
-	if _, err := l.runStep(l.p.Delete, l.removal(r, l.c.Properties)); !provider.IsDependencyViolation(err) {
+	if _, err := l.runStep(l.p.Delete, l.removal(r, l.c.Properties)); provider.KindOf(err) != provider.KindDependencyViolation {
 		l.Errorf("deleting what a %s uses: %v", dependent.c.Type, err)
 	}
 	l.expect(r, "after the refused delete", l.c.Properties)

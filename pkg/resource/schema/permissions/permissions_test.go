@@ -2,6 +2,9 @@ package permissions
 
 import (
 	"cmp"
+	"encoding/json"
+	"errors"
+	"io/fs"
 	"maps"
 	"os"
 	"path/filepath"
@@ -11,7 +14,6 @@ import (
 	"testing"
 
 	"github.com/slipway-cdk/slipway/internal/testsupport/golden"
-	"github.com/slipway-cdk/slipway/pkg/aws/jsonapi"
 	"github.com/slipway-cdk/slipway/pkg/providers/coverage"
 	"github.com/slipway-cdk/slipway/pkg/resource/schema"
 )
@@ -88,15 +90,33 @@ var (
 	verbs  = regexp.MustCompile(`^apigateway:(Create|Get|Update|Delete|Put)\w+$`)
 )
 
+// modelOperations returns the sorted names of the operations in a service's API model, or nil if the package jsonapi has no such model.
+func modelOperations(t *testing.T, service string) []string {
+	t.Helper()
+	data, err := os.ReadFile("../../../aws/jsonapi/models/" + service + ".json")
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	var model struct{ Operations map[string]json.RawMessage }
+	if err := json.Unmarshal(data, &model); err != nil {
+		t.Fatal(err)
+	}
+	return slices.Sorted(maps.Keys(model.Operations))
+}
+
 // operationsIn returns the API operations that a source file uses. The file may call an SDK client directly. It may also name the operation
 // in a string, and leave the call to the package "mapped".
-func operationsIn(source, prefix string) (names []string) {
+func operationsIn(t *testing.T, source, prefix string) (names []string) {
 	for _, m := range called.FindAllStringSubmatch(source, -1) {
 		if m[1] != "Options" && m[1] != "Client" {
 			names = append(names, m[1]+m[2]+m[3])
 		}
 	}
-	for _, name := range jsonapi.Operations(strings.Replace(prefix, "elasticfilesystem", "efs", 1)) {
+	for _, name := range modelOperations(t, strings.Replace(prefix, "elasticfilesystem", "efs", 1)) {
 		if strings.Contains(source, "mapped.") && strings.Contains(source, `"`+name+`"`) {
 			names = append(names, name)
 		}
@@ -154,7 +174,7 @@ func TestDeclaredPermissionsMatchTheCallsOfSDKProviders(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			for _, operation := range operationsIn(string(source), prefix) {
+			for _, operation := range operationsIn(t, string(source), prefix) {
 				action := prefix + ":" + operation
 				if name := cmp.Or(renamed[dir+" "+operation], renamed[action]); name != "" {
 					action = name
