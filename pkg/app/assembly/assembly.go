@@ -101,33 +101,33 @@ const (
 // assets, because the engine reads them directly.
 type Asset struct {
 	// ID is the asset's hash in the manifest.
-	ID          string
-	Kind        AssetKind
-	DisplayName string
+	ID          string    `json:"ID"`
+	Kind        AssetKind `json:"Kind"`
+	DisplayName string    `json:"DisplayName"`
 	// Path is the absolute path of the asset's source: a file, or a directory to zip. For an image, it is the build directory or the tarball.
 	// If a command generates the file, Path is where the generated file is put before the assembly is uploaded to a control plane.
-	Path string
+	Path string `json:"Path"`
 	// Packaging is "file" or "zip".
-	Packaging    string
-	Executable   []string
-	Destinations []Destination
+	Packaging    string        `json:"Packaging"`
+	Executable   []string      `json:"Executable"`
+	Destinations []Destination `json:"Destinations"`
 	// Image holds an image asset's build settings from the manifest. The settings may contain secrets, so they are not serialized to JSON. A
 	// map loses the order of settings such as build arguments. ReadImageBuild returns them in order.
 	Image map[string]any `json:"-"`
 	// Manifest is the absolute path of the asset manifest. It is set only for images and for files that a command generates.
-	Manifest string `json:",omitempty"`
+	Manifest string `json:"Manifest,omitempty"`
 }
 
 // Destination is a location to which an asset is published. Its placeholders (${AWS::AccountId}, ${AWS::Region}, ${AWS::Partition}) are
 // not resolved yet.
 type Destination struct {
-	ID            string
-	Bucket        string
-	Key           string
-	Repository    string
-	Tag           string
-	Region        string
-	AssumeRoleARN string
+	ID            string `json:"ID"`
+	Bucket        string `json:"Bucket"`
+	Key           string `json:"Key"`
+	Repository    string `json:"Repository"`
+	Tag           string `json:"Tag"`
+	Region        string `json:"Region"`
+	AssumeRoleARN string `json:"AssumeRoleARN"`
 }
 
 // MessageLevel is the severity of an annotation.

@@ -32,32 +32,32 @@ type NoValue struct{}
 
 // Resource holds the data of one resource that Ref and Fn::GetAtt can read.
 type Resource struct {
-	Type       string
-	PhysicalID string
-	Properties map[string]any
-	Attributes map[string]any
+	Type       string         `json:"Type"`
+	PhysicalID string         `json:"PhysicalID"`
+	Properties map[string]any `json:"Properties"`
+	Attributes map[string]any `json:"Attributes"`
 	// Observed has the properties last read from AWS. They include values that AWS chose, such as a generated name.
-	Observed map[string]any
+	Observed map[string]any `json:"Observed"`
 	// Pending is true if the resource does not exist yet or will be replaced. Ref and Fn::GetAtt then resolve to Unknown.
-	Pending bool
+	Pending bool `json:"Pending"`
 	// KnownRef is the Ref of a pending resource, if the template determines it.
-	KnownRef string
+	KnownRef string `json:"KnownRef"`
 	// RecordedRef is the Ref of an existing resource, if the state has one that does not follow from PhysicalID.
-	RecordedRef string `json:",omitempty"`
+	RecordedRef string `json:"RecordedRef,omitempty"`
 }
 
 // Pseudo holds the pseudo parameters of one stack.
 type Pseudo struct {
-	AccountID        string
-	Region           string
-	Partition        string
-	URLSuffix        string
-	StackName        string
-	StackID          string
-	NotificationARNs []string
+	AccountID        string   `json:"AccountID"`
+	Region           string   `json:"Region"`
+	Partition        string   `json:"Partition"`
+	URLSuffix        string   `json:"URLSuffix"`
+	StackName        string   `json:"StackName"`
+	StackID          string   `json:"StackID"`
+	NotificationARNs []string `json:"NotificationARNs"`
 	// Simulated is true if the stack is in the sandbox. A function that fails on a value which the sandbox has made up then yields another
 	// made-up value.
-	Simulated bool `json:",omitempty"`
+	Simulated bool `json:"Simulated,omitempty"`
 }
 
 // Scope is everything that an expression may refer to.

@@ -3,6 +3,7 @@ package planner
 import (
 	"encoding/json"
 	"reflect"
+	"strings"
 	"testing"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
@@ -28,8 +29,8 @@ func TestEveryFieldOfAStoredDocumentHasAJSONTag(t *testing.T) {
 				if !field.IsExported() || tag == "-" {
 					continue
 				}
-				if tag == "" && !field.Anonymous {
-					t.Errorf(`%s.%s has no JSON tag, want its stored key or "-"`, typ, field.Name)
+				if key, _, _ := strings.Cut(tag, ","); key == "" && !field.Anonymous {
+					t.Errorf(`%s.%s has no key in a JSON tag, want its stored key or "-"`, typ, field.Name)
 				}
 				check(field.Type)
 			}
