@@ -134,7 +134,7 @@ func TestPropertiesAreValid(t *testing.T) {
 				}
 				options := schema.Options{Lenient: true, Opaque: func(v any) bool { _, ok := v.(intrinsic.Unknown); return ok }}
 				for _, p := range schema.Validate(typ, properties, options) {
-					t.Errorf("%s/%s (%s): %s", s.Name, id, r.Type, p)
+					t.Errorf("%s/%s (%s): %+v", s.Name, id, r.Type, p)
 				}
 			}
 			for name, o := range tmpl.Outputs {

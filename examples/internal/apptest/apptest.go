@@ -83,7 +83,7 @@ func Template(t *testing.T, s *assembly.Stack) *template.Template {
 			continue
 		}
 		for _, p := range schema.Validate(typ, r.Properties, options) {
-			t.Errorf("%s/%s (%s): %s", s.Name, id, r.Type, p)
+			t.Errorf("%s/%s (%s): %+v", s.Name, id, r.Type, p)
 		}
 	}
 	return tmpl

@@ -67,7 +67,7 @@ func TestChangedValuesStayOfTheirKind(t *testing.T) {
 			}
 			for _, problem := range schema.Validate(typ, map[string]any{p.Property: p.New}, schema.Options{Lenient: true}) {
 				if problem.Kind == schema.ProblemType {
-					t.Errorf("%s %s %s: got %s, want a value of the property's type", name, p.Kind, p.Path, problem)
+					t.Errorf("%s %s %s: got %+v, want a value of the property's type", name, p.Kind, p.Path, problem)
 				}
 			}
 		}

@@ -73,7 +73,7 @@ func TestStackTagsFitEveryType(t *testing.T) {
 		tagged++
 		for _, p := range schema.Validate(typ, got, schema.Options{Lenient: true}) {
 			if len(p.Path) > 0 && p.Path[0] == typ.TagProperty {
-				t.Errorf("%s: got the problem %s, want valid tags", name, p)
+				t.Errorf("%s: got the problem %+v, want valid tags", name, p)
 			}
 		}
 	}

@@ -42,14 +42,6 @@ type Problem struct {
 	Doubtful bool
 }
 
-// String formats the problem as "Path/To/Value: message".
-func (p Problem) String() string {
-	if len(p.Path) == 0 {
-		return p.Message
-	}
-	return strings.Join(p.Path, "/") + ": " + p.Message
-}
-
 // Options tune Validate.
 type Options struct {
 	// Lenient converts scalars as CloudFormation does. It accepts "5" and "true" for a number and a boolean, and accepts 5 and true for a

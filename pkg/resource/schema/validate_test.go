@@ -141,3 +141,11 @@ func TestAPatternReportsALengthOnlyIfThatIsTheCause(t *testing.T) {
 		}
 	}
 }
+
+// String formats the problem as "Path/To/Value: message".
+func (p Problem) String() string {
+	if len(p.Path) == 0 {
+		return p.Message
+	}
+	return strings.Join(p.Path, "/") + ": " + p.Message
+}
