@@ -1,8 +1,5 @@
 // Package accounts creates the AWS clients that work in a stack's account and region, under the stack's role. Both the control plane's
 // Lambda functions and the CLI in --direct mode use this package.
-//
-// Package controlplane re-exports these types under the names of the public API. The CLI imports this package instead, because importing
-// controlplane would link in the Lambda runtime.
 package accounts
 
 import (

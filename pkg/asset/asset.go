@@ -92,8 +92,8 @@ type Publisher struct {
 	// Images publishes container images. If it is nil, an image asset is an error.
 	Images Images
 	// Create, if set, uploads an object only if it does not exist yet. Publishing a small asset then takes one request instead of a check and
-	// an upload. It is a pointer because a func field would break existing code that compares Publisher values with ==.
-	Create *func(ctx context.Context, at Location, body io.ReadSeeker, size int64) (created bool, err error)
+	// an upload.
+	Create func(ctx context.Context, at Location, body io.ReadSeeker, size int64) (created bool, err error)
 }
 
 // Publish uploads an asset to each destination that does not have it yet. It is idempotent, so an interrupted call can be retried.

@@ -35,8 +35,8 @@ func ContentTypeOf(path string) string {
 
 type key struct{}
 
-// WithContentType returns a context that carries the content type of an object to be stored. The methods of asset.Bucket have no parameter for the
-// content type. That interface is public, so adding one would break its implementations.
+// WithContentType returns a context that carries the content type of an object to be stored. A Bucket reads it with
+// ContentTypeFrom.
 func WithContentType(ctx context.Context, contentType string) context.Context {
 	return context.WithValue(ctx, key{}, contentType)
 }

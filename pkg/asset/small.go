@@ -35,7 +35,7 @@ func (p *Publisher) createSmall(ctx context.Context, a assembly.Asset, env Env) 
 		return Outcome{}, false
 	}
 	ctx = WithContentType(ctx, contentType(a))
-	created, err := (*p.Create)(ctx, loc, body, size)
+	created, err := p.Create(ctx, loc, body, size)
 	if err != nil {
 		return Outcome{}, false
 	}

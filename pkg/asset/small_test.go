@@ -51,13 +51,13 @@ func TestANewSmallAssetTakesOneRequest(t *testing.T) {
 			t.Fatal(err)
 		}
 		bucket := &c.bucket
-		p := Publisher{Bucket: bucket, Create: new(func(_ context.Context, _ Location, body io.ReadSeeker, size int64) (bool, error) {
+		p := Publisher{Bucket: bucket, Create: func(_ context.Context, _ Location, body io.ReadSeeker, size int64) (bool, error) {
 			bucket.requests += "PUT "
 			if n, err := io.Copy(io.Discard, body); err != nil || n != size {
 				t.Errorf("%s: the body has %d bytes, %v, want %d", name, n, err, size)
 			}
 			return name == "new", c.err
-		})}
+		}}
 		a := assembly.Asset{Path: dir, Packaging: "zip", Destinations: []assembly.Destination{{Bucket: "b", Key: "k"}}}
 		if c.file {
 			a.Path, a.Packaging = filepath.Join(dir, "index.js"), "file"

@@ -80,7 +80,8 @@ func (r Release) Hash(drivers []Driver) string {
 	return hex.EncodeToString(h.Sum(nil))
 }
 
-// NewProgram is like the package-level function NewProgram, but uses the engine.star of release r instead of the current one.
+// NewProgram checks the drivers (Starlark modules that add step types), and combines them with the engine.star of release r. An error
+// includes the driver's name and, if known, the line number.
 func (r Release) NewProgram(drivers []Driver) (*Program, error) {
 	p := &Program{engine: r.engine, drivers: drivers, compiled: map[Driver]*starlark.Program{}, Hash: r.Hash(drivers)}
 	return p, limited(context.Background(), nil, func(thread *starlark.Thread) error {

@@ -268,17 +268,6 @@ func (e *Engine) hasTemplate(ctx context.Context, key string) bool {
 	return err == nil
 }
 
-// KeepSealed is KeepTemplate for the template of a run. It moves the defaults of NoEcho parameters from the template into the vault of the
-// root run, and returns their vault entry IDs.
-func (e *Engine) KeepSealed(ctx context.Context, root string, source []byte, what string) (key string, defaults map[string]string, err error) {
-	body, defaults, err := secrets.SealDefaults(ctx, e.Vault, root, source)
-	if err != nil {
-		return "", nil, fmt.Errorf("the %s: %w", what, err)
-	}
-	key, err = runstore.KeepTemplate(ctx, e.Objects, body, what)
-	return key, defaults, err
-}
-
 // PlanViews returns the redacted plans of a plan run, in stack order. For a stack's run it returns the properties that the run changes.
 func (e *Engine) PlanViews(ctx context.Context, runID string) ([]plan.StackView, error) {
 	return planner.Views(ctx, e.Objects, runID)

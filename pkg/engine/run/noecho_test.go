@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	enginesecrets "github.com/slipway-cdk/slipway/pkg/engine/internal/secrets"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/state"
@@ -345,9 +346,10 @@ func TestTheDefaultOfANoEchoParameterIsSentAndNotKept(t *testing.T) {
 	w, template := secretWorld(t), one("A", showing(withPassword()))
 	template["Parameters"] = object{"Password": object{"Type": "String", "NoEcho": true, "Default": firstPassword}}
 	w.succeeded(w.finish(w.submit(order{change: func(r *run.Request) {
-		var err error
-		r.Stacks[0].TemplateKey, r.Stacks[0].Defaults, err = w.engine.KeepSealed(t.Context(), r.RunID, encoded(template), "template")
+		body, defaults, err := enginesecrets.SealDefaults(t.Context(), w.engine.Vault, r.RunID, encoded(template))
 		equal(t, nil, err, "%v")
+		r.Stacks[0].Defaults = defaults
+		r.Stacks[0].TemplateKey = must(w.engine.KeepTemplate(t.Context(), body, "template"))(t)
 	}})))
 	w.has("A", "DisplayName", "is "+firstPassword)
 	concealed(w)

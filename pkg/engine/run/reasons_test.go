@@ -147,7 +147,7 @@ func TestAFailureKeepsTheRequestsOfAllItsInvocations(t *testing.T) {
 		t.Fatalf("the operation has failed in wave %d, want it to outlast its first invocation", failure.Wave)
 	}
 	var calls []string
-	for _, r := range *failure.Requests {
+	for _, r := range failure.Requests {
 		calls = append(calls, r.Operation)
 	}
 	if got := strings.Join(calls, " "); got != "create Tag" || failure.Error.Call != "SQS Tag" {

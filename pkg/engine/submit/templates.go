@@ -30,7 +30,8 @@ func newTemplateWriter(engine *run.Engine, root string) *templateWriter {
 	return w
 }
 
-// keep is run.Engine.KeepSealed, except that the template is stored only when wait has returned nil.
+// keep moves the defaults of a template's NoEcho parameters into the vault of the root run, and starts to store the template. It returns
+// the template's key and the defaults' vault entry IDs. The template is stored only when wait has returned nil.
 func (w *templateWriter) keep(ctx context.Context, source []byte, what string) (key string, defaults map[string]string, err error) {
 	body, defaults, err := secrets.SealDefaults(ctx, w.engine.Vault, w.root, source)
 	if err != nil {

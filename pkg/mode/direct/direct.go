@@ -172,14 +172,14 @@ func open(ctx context.Context, opts Options, network *network) (*Plane, error) {
 	engine.RegisterBucket = (&accounts.Registrar{Storage: storage, StateBucket: p.bucketName}).Register
 	engine.Assets = &asset.Publisher{
 		Commands: true,
-		Create: new(func(ctx context.Context, at asset.Location, body io.ReadSeeker, size int64) (bool, error) {
+		Create: func(ctx context.Context, at asset.Location, body io.ReadSeeker, size int64) (bool, error) {
 			if p.commit.Load() != nil {
 				// This deploy is expected to change nothing, so the asset is probably in S3 already. Returning an error makes the publisher
 				// check whether the asset exists before it uploads anything.
 				return false, errors.ErrUnsupported
 			}
 			return storage.Create(ctx, at, body, size)
-		}),
+		},
 		Bucket: asset.AtMost(asset.Uploads, storage), Images: &image.Publisher{Registry: clients.Registry(), Source: &image.Builder{Command: opts.ImageBuilder}},
 	}
 	clients.Connect(engine, urls, clk, "")
@@ -322,14 +322,6 @@ func (p *Plane) Ready(ctx context.Context) (diag.Diagnostics, error) {
 	found, err := p.bucket.Found(ctx)
 	return found.Warnings, err
 }
-
-// Bucket is the state bucket.
-//
-// Deprecated: Use [statebucket.Resolve] to find the state bucket.
-func (p *Plane) Bucket(ctx context.Context) (statebucket.Found, error) { return p.bucket.Found(ctx) }
-
-// FollowEvery returns the polling interval for following a run.
-func (p *Plane) FollowEvery() time.Duration { return followEvery }
 
 // Wait implements plane.Plane. It returns once the run's result is stored in the state bucket. If the run only computes a plan, Wait does
 // not wait for the pending writes, because nothing depends on them.

@@ -158,15 +158,6 @@ func (p *Plane) Capabilities() plane.Capabilities {
 	return c
 }
 
-// History returns the history of a run's execution, if Executions stores histories.
-func (p *Plane) History(ctx context.Context, runID string) ([]asl.Event, error) {
-	h, err := p.Engine.Log.Header(ctx, runID)
-	if err != nil {
-		return nil, fmt.Errorf("reading the header of run %s: %w", runID, err)
-	}
-	return p.executor.History(ctx, runExecutions+h.Execution, 0)
-}
-
 // Submit starts a run of a command, such as a deploy, on the given stacks. It stores the templates and the request, starts the run's state
 // machine execution, and returns the run's ID.
 func (p *Plane) Submit(ctx context.Context, asm *assembly.Assembly, stacks []*assembly.Stack, sub run.Submission) (string, error) {

@@ -13,6 +13,7 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/slipway-cdk/slipway/pkg/engine/asl"
 	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -191,18 +192,15 @@ func TestNoPropertyValueIsInHistoriesEventsHeadersLogsOrErrors(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	histories := 0
-	for _, h := range runs {
-		events, err := p.History(context.Background(), h.RunID)
-		if err != nil {
-			continue // A stack's run has no execution history if the deployment never started that run.
-		}
-		histories++
+	executions := must(p.Executions.List(t.Context(), asl.Query{}))(t)
+	histories := len(executions)
+	for _, x := range executions {
+		events := must(p.Executions.History(t.Context(), x.ARN, 0))(t)
 		data, err := json.Marshal(events)
 		if err != nil {
 			t.Fatal(err)
 		}
-		clean(t, "the history of run "+h.RunID, data)
+		clean(t, "the history of execution "+x.Name, data)
 	}
 	if histories < 2*4 {
 		t.Errorf("%d histories were looked at", histories)

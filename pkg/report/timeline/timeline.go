@@ -208,7 +208,7 @@ func (op *Op) apply(e runlog.Event, status Status) {
 	op.Code = e.Code
 	if status != Running { // A retry has the status Running, and must not clear the error of the previous attempt.
 		op.Error = e.Error
-		op.Requests = *cmp.Or(e.Requests, new([]runlog.Request))
+		op.Requests = e.Requests
 	}
 	if ends {
 		op.End = e.Time.UnixMilli()

@@ -87,9 +87,6 @@ type Site interface {
 	Release(id string) error
 }
 
-// Prefix is the key prefix of all objects that belong to rollouts.
-var Prefix = layout.RolloutFolder.Prefix()
-
 var openPrefix = layout.OpenRollout.Prefix()
 
 func openKey(id string) string            { return layout.OpenRollout.Key(id) }

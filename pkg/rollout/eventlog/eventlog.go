@@ -122,9 +122,8 @@ type Summary struct {
 	Paused bool `json:"paused,omitempty"`
 	// RunWait is set if the status is RUNNING and one of the rollout's runs waits, for example for the approval of an admission rule.
 	RunWait *RunWait `json:"runWait,omitempty"`
-	// services lists the stacks that the rollout is currently working on. It is a pointer so that Summary values remain comparable with ==,
-	// as they were in release 0.2.0.
-	services *[]rollout.Data
+	// services lists the stacks that the rollout is currently working on.
+	services []rollout.Data
 	// Complete is true if all steps have succeeded.
 	Complete bool `json:"-"`
 }
@@ -236,14 +235,11 @@ func (s *Summary) setApproval(request *rollout.Data, until time.Time) {
 
 // inProgress returns a copy of the list of stacks that the rollout is currently working on.
 func (s *Summary) inProgress() []rollout.Data {
-	if s.services == nil {
-		return nil
-	}
-	return slices.Clone(*s.services)
+	return slices.Clone(s.services)
 }
 
 func (s *Summary) setServices(services []rollout.Data) {
-	s.services = &services
+	s.services = services
 	s.Service = nil
 	if len(services) > 0 {
 		s.Service = &services[0]

@@ -93,8 +93,8 @@ type Event struct {
 	Audit *Audit `json:"audit,omitempty"`
 	// Code is the code of a warning, or that of the event's operation (Op.Code).
 	Code string `json:"code,omitempty"`
-	// Requests are the last requests to AWS of the attempt that ended with Error. It is a pointer so that events stay comparable.
-	Requests *[]Request `json:"requests,omitempty"`
+	// Requests are the last requests to AWS of the attempt that ended with Error.
+	Requests []Request `json:"requests,omitempty"`
 }
 
 // EventID builds a deterministic event ID of the form "wave.subject.type.attempt", so IDs sort by wave. A wave is a group of operations

@@ -78,8 +78,8 @@ func OperationEvent(runID string, in OperationInput, op runlog.Op, t runlog.Even
 	if t == runlog.OpRetry && op.Error != nil && op.Error.Kind == provider.KindDependencyViolation {
 		ev.Message = in.InUseAdvice
 	}
-	if op.Status == runlog.OpFailed && len(op.Requests) > 0 {
-		ev.Requests = new(op.Requests)
+	if op.Status == runlog.OpFailed {
+		ev.Requests = op.Requests
 	}
 	if op.Status.Ended() {
 		ev.DurationMs = DurationMs(op.StartedAt, op.FinishedAt)
