@@ -110,7 +110,7 @@ func (w *world) runScheduledDriftCheck(stack string) {
 	for _, id := range answer.Started {
 		h := w.wait(id)
 		if slices.ContainsFunc(w.runs(id), func(h runlog.Header) bool { return h.Stack.Name == stack }) {
-			invoke("planner", fmt.Sprintf(`{"action":"close","runId":%q,"execution":%q}`, id, h.Execution))
+			invoke("planner", fmt.Sprintf(`{"action":"close","proceed":true,"runId":%q,"execution":%q}`, id, h.Execution))
 		}
 	}
 	if answer.Drifted != 1 {

@@ -259,26 +259,23 @@ func (w *world) deadRuns(i int) {
 // request of the stack's first operation, and then leaves the runs unfinished. It returns the child run's ID.
 func (w *world) abandonRun(deployment string) string {
 	w.Helper()
-	var step run.Step
-	ask := func(action, id string, decision int) run.Step {
-		w.call("planner", run.PlannerInput{Action: action, RunID: id, Decision: decision}, &step)
-		return step
+	in := run.PlannerInput{Action: run.ActionOpen, RunID: deployment, Proceed: true}
+	var wave run.Step
+	// The run waits while it recovers the stack's previous run, which was interrupted.
+	for wave.Kind != run.StepWave {
+		wave = run.Step{}
+		w.call("planner", in, &wave)
+		in = run.PlannerInput{Action: run.ActionNext, RunID: wave.RunID, Decision: wave.Decision, Proceed: true}
+		switch wave.Kind {
+		case run.StepOpen:
+			in.Action = run.ActionOpen
+		case run.StepNext, run.StepWait, run.StepWave:
+		default:
+			w.Fatalf("the planner's response is %+v, want a wave", wave)
+		}
 	}
-	ask(run.ActionOpen, deployment, 0)
-	wave := ask(run.ActionNext, deployment, 1)
-	if len(wave.Items) != 1 || wave.Items[0].ChildRun == "" {
-		w.Fatalf("the deployment starts %+v", wave)
-	}
-	child := wave.Items[0].ChildRun
-	opened := ask(run.ActionOpen, child, 0)
-	// Keep polling while this run is still recovering the stack's previous run, which was interrupted.
-	for opened.Kind == run.StepWait {
-		opened = ask(run.ActionNext, child, 1)
-	}
-	wave = ask(run.ActionNext, child, 1)
-	if wave.Kind != run.StepWave {
-		w.Fatalf("the stack's run starts %+v", wave)
-	}
+
+	child := wave.RunID
 	w.router.dropCreates.Store(true)
 	var status run.OperationStatus
 	w.call("provisioner", run.ProvisionInput{RunID: child, Wave: wave.Wave, Epoch: wave.Epoch, Slice: 1, Op: wave.Items[0].Op}, &status)

@@ -41,7 +41,7 @@ func (g *gate) Cancellation(context.Context, string, run.UploadRef) (string, str
 func uploaded(runID string, command runlog.Command) run.PlannerInput {
 	ref := run.UploadRef{Key: "uploads/me/" + runID + ".json"}
 	x := run.UploadExecution{RunID: runID, Command: command, Upload: ref}
-	return run.PlannerInput{Action: run.ActionAdmit, RunID: runID, Command: command, Upload: &ref, Execution: x.Name()}
+	return run.PlannerInput{Action: run.ActionAdmit, RunID: runID, Command: command, Upload: &ref, Execution: x.Name(), Proceed: true}
 }
 
 // admitting is a world with a gate that lets a request for the stack "App" in.

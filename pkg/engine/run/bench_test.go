@@ -63,7 +63,7 @@ func BenchmarkNext(b *testing.B) {
 			}
 			b.ReportMetric(float64(items), "items")
 		}
-		m.step()
+		m.open()
 		b.Run(fmt.Sprintf("%d, first", n), measure)
 		m.until(func() bool { return m.atNext() && len(w.cloud.live) >= n/2 })
 		b.Run(fmt.Sprintf("%d, middle", n), measure)

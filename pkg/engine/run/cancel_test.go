@@ -150,7 +150,7 @@ func TestAFinishedRunCannotBeCancelled(t *testing.T) {
 		}
 	}
 	m := w.submitDeploy(line())
-	m.until(m.atClose)
+	m.untilClose()
 	tooLate(m, "its work is done")
 	w.succeeded(w.finish(m))
 	tooLate(m, "SUCCEEDED")

@@ -19,6 +19,7 @@ func TestAnUnrelatedExecutionCannotChangeARun(t *testing.T) {
 				{Action: run.ActionOpen}, {Action: run.ActionNext, Decision: before.Decision + 1}, {Action: run.ActionNext, Decision: 99}, {Action: run.ActionClose},
 			} {
 				in.RunID, in.Execution = m.runID, name
+				in.Proceed = true
 				if err := w.call(w.engine.HandlePlanner, in, &struct{}{}); failure(err) != run.ErrorBadRequest {
 					t.Errorf("%s by %s: %v", in.Action, name, err)
 				}

@@ -43,12 +43,12 @@ func TestAChainNeedsOneWaveAndSendsWhatWavesWouldSend(t *testing.T) {
 	left := map[bool]map[string]string{}
 	for links, waves := range map[bool]int{false: 4, true: 1} {
 		w := chainWorld(t, "links ", links)
+		w.engine.Together = links // Without it, as in an instant sandbox, waves have no chains.
 		sent[links] = w.requests()
 		a := only(chained())
 		a.stacks[0].tags = map[string]string{"team": "web"}
 		for _, a := range []app{a, {command: runlog.CommandDestroy, stacks: []appStack{{name: "App"}}}} {
 			m := w.submitApp(a)
-			m.next.Proceed = links
 			equal(w, waves, w.children(w.succeeded(w.finish(m)).RunID)["App"].Waves, "the "+string(a.command)+" took %d waves")
 			if a.command == runlog.CommandDeploy {
 				left[links] = leftIn(w)
@@ -73,7 +73,7 @@ func TestAChainLeavesToThePlannerWhatALinkCannotDo(t *testing.T) {
 		w.engine.Vault = w.vault()
 		a := only(object{"Parameters": object{"Password": object{"Type": "String", "NoEcho": true}}, "Resources": object{"A": showing("x"), "B": b}, "Transform": "AWS::LanguageExtensions"})
 		a.stacks[0].values = map[string]string{"Password": "correct horse"}
-		m := w.proceeding(a)
+		m := w.submitApp(a)
 		m.until(m.atNext)
 		equal(w, 0, len(w.cloud.steps("create B")), "B was created %d times in the first wave")
 		w.succeeded(w.finish(m), did(counts{Created: 2}))
@@ -101,7 +101,7 @@ func TestAChainStopsWhenNothingNewMayBegin(t *testing.T) {
 	} {
 		w, template := chainWorld(t, name), chained()
 		with(template["Resources"].(object), c.more)
-		m := w.proceeding(only(template))
+		m := w.submitApp(only(template))
 		if c.during != nil {
 			w.cloud.script("create A", script{before: func() { c.during(w, m) }})
 		}
@@ -123,14 +123,14 @@ func TestAFailedLinkIsRetriedOrRolledBackByThePlanner(t *testing.T) {
 	}})
 	w.cloud.script("create C", script{takes: time.Hour})
 	w.cloud.script("create D", script{fails: fails(provider.KindInvalid)})
-	w.failed(w.finish(w.proceeding(only(chained()))))
+	w.failed(w.finish(w.submitApp(only(chained()))))
 	equal(t, 0, len(w.cloud.exists()), "%d resources are left")
 }
 
 func TestAChainSurvivesEveryBrokenCallAndEveryDeath(t *testing.T) {
 	stage := func(t testing.TB) (*world, *machine) {
 		w := chainWorld(t)
-		m := w.proceeding(only(chained()))
+		m := w.submitApp(only(chained()))
 		*w.faults = faults{}
 		return w, m
 	}
@@ -147,7 +147,7 @@ func TestAChainSurvivesEveryBrokenCallAndEveryDeath(t *testing.T) {
 		}
 		if b.dies { // the recovery derives the input of an open link, and the next deploy does the rest
 			m.settle(errBroken)
-			m = w.proceeding(only(chained()))
+			m = w.submitApp(only(chained()))
 		}
 		w.succeeded(w.finish(m))
 		same(t, "effects", clean.cloud.effects(), w.cloud.effects())

@@ -7,17 +7,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
-// Close ends a run whose work is done. It writes the outputs, the state, the exports index, the rollback journal, the terminal event and
+// close ends a run whose work is done. It writes the outputs, the state, the exports index, the rollback journal, the terminal event and
 // the header, and releases the lock last. It is idempotent.
-func (e *Engine) Close(ctx context.Context, in PlannerInput) (Ended, error) {
-	h, err := e.ownHeader(ctx, in)
-	if err != nil {
-		return Ended{}, err
-	}
-	h, err = e.close(ctx, h)
-	return Ended{RunID: h.RunID, Result: string(h.Result)}, err
-}
-
 func (e *Engine) close(ctx context.Context, h runlog.Header) (_ runlog.Header, err error) {
 	if h.Kind == runlog.KindStack && h.Result == "" {
 		ctx = e.readsOfClose(h).begin(ctx, h.Status == runlog.StatusOpen)

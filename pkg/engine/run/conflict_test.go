@@ -55,7 +55,7 @@ func TestAnEditBeforeTheEndIsWarnedOf(t *testing.T) {
 		w := newWorld(t, dies)
 		w.deploy(before())
 		m := w.submitDeploy(after())
-		m.until(m.atClose)
+		m.untilClose()
 		w.edit(func(rec *state.Record) {
 			rec.Resources["Changed"].ObservedProperties = map[string]any{"DisplayName": "drifted"}
 		})

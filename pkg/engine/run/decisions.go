@@ -30,7 +30,6 @@ func (e *Engine) decide(
 	if err := t.Load(ctx); err != nil {
 		return step.Step{}, err
 	}
-	t.Chaining = invocationOf(ctx) != nil
 	t.Decision.History += historyOfRetries(t, in.Retries) + historyOfPolls(t.Polled)
 	if h.Inline && in.Decision == 1 {
 		used, err := scheduler.HistoryOf(ctx, e.Objects, e.runs(), h.Parent)

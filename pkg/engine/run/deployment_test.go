@@ -339,6 +339,7 @@ func TestAChildWhoseExecutionDiedIsRecoveredByItsParent(t *testing.T) {
 func TestADeploymentDiesAnywhere(t *testing.T) {
 	for after := range 30 {
 		w := newWorld(t, after)
+		w.slow = true // It may also die between two steps of the planner.
 		m := w.submitApp(chain())
 		for range after {
 			w.stepAll()
@@ -356,7 +357,7 @@ func TestADeploymentDiesAnywhere(t *testing.T) {
 
 func TestTheRecoveryOfADeploymentReleasesTheLocksOfItsClosedRuns(t *testing.T) {
 	w := newWorld(t)
-	m := w.submitApp(chain())
+	m := w.submitApp(chain()).slowly()
 	for !m.atClose() {
 		w.stepAll()
 	}
@@ -375,6 +376,7 @@ func TestTheRecoveryOfADeploymentReleasesTheLocksOfItsClosedRuns(t *testing.T) {
 func TestEverythingDiesAnywhere(t *testing.T) {
 	for after := range 40 {
 		w := newWorld(t, after)
+		w.slow = true // It may also die between two steps of the planner.
 		m := w.submitApp(chain())
 		for range after {
 			w.stepAll()

@@ -116,8 +116,8 @@ func (e deploymentRun) makePlan(ctx context.Context, h runlog.Header, req reques
 func (e deploymentRun) plan(ctx context.Context, h runlog.Header, req request.Request, beforeMoves bool) (_ *planner.Deployment, due dueMoves, err error) {
 	planning := e.planner()
 	planning.Reads = new(planner.Reads)
-	if inv := invocationOf(ctx); inv != nil && h.Command != runlog.CommandPlan {
-		inv.reads = planning.Reads
+	if h.Command != runlog.CommandPlan {
+		invocationOf(ctx).reads = planning.Reads
 	}
 	if beforeMoves {
 		if due, err = e.draftMoves(ctx, h, &req, &planning); err != nil {
@@ -154,7 +154,7 @@ func (e deploymentRun) prepareStacks(ctx context.Context, h runlog.Header, plann
 	widths := widthsOf(file.Plan, sizes, capacity)
 	inline := ""
 	inv := invocationOf(ctx)
-	if inv != nil && endsWithItsOnlyStack(file.Plan) {
+	if endsWithItsOnlyStack(file.Plan) {
 		inline = h.Execution
 		inv.planned = planned.Plans[0]
 	}
@@ -180,9 +180,7 @@ func (e deploymentRun) prepareStacks(ctx context.Context, h runlog.Header, plann
 	if err := preparing.Wait(); err != nil {
 		return file, err
 	}
-	if inv != nil {
-		inv.unchanged = reusable
-	}
+	inv.unchanged = reusable
 	return file, nil
 }
 

@@ -31,9 +31,9 @@ func TestAnInterruptedDestroyLeavesNoJournalWithoutState(t *testing.T) {
 	w.deploy(one("A", topic(object{})))
 	w.putJournal(segmentOf(""))
 	m := w.submit(order{command: runlog.CommandDestroy})
-	m.until(m.atClose)
+	m.untilClose()
 	w.faults.killAt("delete "+w.states.StateKey("App", region), true)
-	if _, err := w.engine.Close(t.Context(), m.next); err == nil {
+	if _, err := m.plan(); err == nil {
 		t.Fatal("the process has not died")
 	}
 	w.holds(w.header(m.runID), unrecorded, noJournal)
@@ -47,7 +47,7 @@ func TestADestroyKeepsTheAccountInTheSidecarOfAStackWithoutState(t *testing.T) {
 	w.failed(w.deploy(one("A", topic(object{})), noRollback), unrecorded, awaits(1))
 	w.cloud.script("delete A", script{})
 	m := w.submit(order{command: runlog.CommandDestroy})
-	m.until(m.atClose)
+	m.untilClose()
 	w.holds(w.header(m.runID), awaits(0))
 	equal(t, account, w.sidecar().Next.Account, "the sidecar names the account %q")
 }

@@ -3,11 +3,14 @@
 //
 // # Steps
 //
+// [Engine.HandlePlanner] takes the steps admit, open, next and close. One invocation takes as many of them as it can, up to a wave, a
+// wait or the end of the run.
+//
 //   - [Engine.Admit] turns an upload into a run, in a control plane. Elsewhere the caller uses [Engine.Submit].
-//   - [Engine.Open] takes the stack's lock, plans, and stores the plan.
-//   - [Engine.Next] merges the results of the last wave into the state, and chooses the next wave.
+//   - Open takes the stack's lock, plans, and stores the plan.
+//   - Next merges the results of the last wave into the state, and chooses the next wave.
 //   - [Engine.Provision] executes one operation on one resource, and [Engine.Publish] publishes one asset.
-//   - [Engine.Close] saves the outputs, ends the run and releases the lock.
+//   - Close saves the outputs, ends the run and releases the lock.
 //   - [Engine.Settle] recovers a run whose execution has died, and [Engine.Sweep] looks for such runs.
 //
 // # Terms

@@ -93,7 +93,7 @@ func TestADynamicReferenceThatCannotBeResolvedFailsItsResource(t *testing.T) {
 	}
 }
 
-// cleaning is a cloud that keeps something for every token, until it is told to remove it.
+// cleaning records the tokens whose temporary data the engine has it remove.
 type cleaning struct {
 	cleaned map[string]string // logical id by token
 }
@@ -123,15 +123,11 @@ func TestTheIdempotencyDataOfAProviderIsRemovedAfterTheResult(t *testing.T) {
 	kept(w.deploy(one("A", handled(firstHandler, "1")), noRollback), "", "-remnant")
 	w.cloud.script("create A", script{takes: 1})
 	kept(w.deploy(one("A", handled(firstHandler, "1"))), "")
-	kept(w.destroy(), "")
-
-	// Other types have no such data. This one is deleted before its replacement is created.
-	kept(w.deploy(one("A", association("one"))))
-	kept(w.deploy(one("A", handled(firstHandler, "2"))), "", "-old")
+	kept(w.deploy(resources(object{"A": handled(firstHandler, "2"), "Other": topic(object{})})), "") // Other types have no such data.
 	w.cloud.script("delete A", script{fails: fails(provider.KindInvalid)})
 	kept(w.destroy(), "")
-	if n := strings.Count(logged.String(), "could not be removed"); n != 7 {
-		t.Errorf("%d lines of the log tell of it, want 7:\n%s", n, logged.String())
+	if n := strings.Count(logged.String(), "could not be removed"); n != 5 {
+		t.Errorf("%d lines of the log tell of it, want 5:\n%s", n, logged.String())
 	}
 }
 

@@ -25,7 +25,7 @@ func TestARefusedRunReportsItsFirstProblem(t *testing.T) {
 func closing(t *testing.T) (*world, *machine) {
 	w := newWorld(t)
 	m := w.submitDeploy(resources(object{"A": topic(object{})}))
-	m.until(m.atClose)
+	m.untilClose()
 	return w, m
 }
 

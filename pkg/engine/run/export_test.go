@@ -1,6 +1,7 @@
 package run
 
 import (
+	"context"
 	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/engine/internal/retry"
@@ -16,4 +17,9 @@ func ThrottlePause(runID, opID string, n int) time.Duration {
 		Status: runlog.OpFailed, Attempt: n, Token: runstore.IdempotencyToken(runID, opID, string(plan.ActionCreate), n), Error: &runlog.OpError{Kind: provider.KindThrottled},
 	}
 	return retry.At(op, func(pause time.Duration) time.Duration { return pause }).Sub(op.FinishedAt)
+}
+
+// HandleSlowPlanner is HandlePlanner in an invocation whose first step uses up the time for beginning further steps.
+func (e *Engine) HandleSlowPlanner(ctx context.Context, payload []byte) ([]byte, error) {
+	return e.handlePlanner(ctx, payload, -1)
 }

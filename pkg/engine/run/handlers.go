@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/slipway-cdk/slipway/pkg/aws/awscall"
@@ -88,19 +87,24 @@ func handleUntimed[In, Out any](ctx context.Context, payload []byte, fn func(con
 	return format.Marshal(out)
 }
 
+// errOldStateMachine ends an execution whose definition would misread the planner's responses. The execution then has its run recovered.
+var errOldStateMachine = errors.New("the planner can't continue this run, because its execution has the state machine of release 0.2.0 or earlier; " +
+	"run the command again")
+
 // HandlePlanner is the planner function. Its actions are admit, open, next, unstarted, await, park, close and explain.
 func (e *Engine) HandlePlanner(ctx context.Context, payload []byte) ([]byte, error) {
+	return e.handlePlanner(ctx, payload, proceedFor)
+}
+
+// handlePlanner is HandlePlanner with the time during which it begins further steps.
+func (e *Engine) handlePlanner(ctx context.Context, payload []byte, limit time.Duration) ([]byte, error) {
 	return handle(ctx, payload, func(ctx context.Context, in PlannerInput) (any, error) {
-		if in.Proceed && slices.Contains([]string{ActionAdmit, ActionOpen, ActionNext, ActionClose}, in.Action) {
-			return e.proceed(ctx, in)
-		}
 		switch in.Action {
-		case ActionAdmit:
-			return e.Admit(ctx, in)
-		case ActionOpen:
-			return e.Open(ctx, in)
-		case ActionNext:
-			return e.Next(ctx, in)
+		case ActionAdmit, ActionOpen, ActionNext, ActionClose:
+			if !in.Proceed {
+				return nil, &HandlerError{Name: ErrorBadRequest, Err: errOldStateMachine}
+			}
+			return e.proceed(ctx, in, limit)
 		case ActionUnstarted:
 			status, err := e.Unstarted(ctx, in)
 			if err == nil && scheduler.Throttled(in.Refusal.Error, in.Refusal.Cause) {
@@ -111,8 +115,6 @@ func (e *Engine) HandlePlanner(ctx context.Context, payload []byte) ([]byte, err
 			return struct{}{}, e.notifier().Await(ctx, in.RunID, in.Decision, in.Token)
 		case ActionPark:
 			return struct{}{}, e.parkAtGate(ctx, in)
-		case ActionClose:
-			return e.Close(ctx, in)
 		case actionExplain:
 			return e.explain(ctx, in.RunID), nil
 		}

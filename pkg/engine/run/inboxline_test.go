@@ -22,10 +22,10 @@ func TestUploadsOfOneKeyAreDeployedInTheirOrder(t *testing.T) {
 	w, _ := admitting(t)
 	w.cloud.script("create A", script{takes: time.Minute})
 	first := admitted(w, w.announce(w.newRunID(), "inbox/web/app.zip", "0055AED6DCD90281E5"), run.StepOpen)
-	first.step()
+	first.open()
 	second := admitted(w, w.announce(w.newRunID(), "inbox/web/app.zip", "0055AED6DCD90281E6"), run.StepOpen)
 	other := admitted(w, w.announce(w.newRunID(), "inbox/web/other.zip", "0055AED6DCD90281E7"), run.StepOpen)
-	other.step()
+	other.open() // It deploys the same stack, so it must not take the lock before the first one.
 	if last := other.steps[len(other.steps)-1]; last.Kind == run.StepWait {
 		t.Errorf("another key waits: %+v", last)
 	}
@@ -54,7 +54,7 @@ func TestUploadsOfOneKeyAreDeployedInTheirOrder(t *testing.T) {
 func TestAnUploadDoesNotWaitForOneThatHasDied(t *testing.T) {
 	w, _ := admitting(t)
 	first := admitted(w, w.announce(w.newRunID(), "inbox/web/app.zip", "01"), run.StepOpen)
-	first.step()
+	first.open()
 	first.stop()
 	second := admitted(w, w.announce(w.newRunID(), "inbox/web/app.zip", "02"), run.StepOpen)
 	w.succeeded(w.finish(second))

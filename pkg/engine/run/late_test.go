@@ -194,7 +194,7 @@ func TestADeployFromAPlanThatWasNeverMadeIsRefused(t *testing.T) {
 func TestAResourceThatIsRecordedAfterThePlanKeepsAName(t *testing.T) {
 	w := newWorld(t)
 	m := w.submitDeploy(timeout("1"))
-	m.step()
+	m.open()
 	theirs := map[string]any{"VisibilityTimeout": "9"}
 	w.cloud.live["theirs"] = thing{Type: "AWS::SQS::Queue", LogicalID: "A", Properties: theirs}
 	rec := &state.Record{StackName: "App", Region: region, Resources: map[string]*state.Resource{

@@ -1,6 +1,7 @@
 package run_test
 
 import (
+	"context"
 	"errors"
 	"time"
 
@@ -21,8 +22,11 @@ type machine struct {
 	tries int
 	// twice makes every call twice, and compares what the planner answers.
 	twice bool
+	// slow gives each step of the planner an invocation of its own, as the product does after a step that has taken long. A test can then
+	// act between two steps that would share an invocation, such as the last decision and the close.
+	slow  bool
 	ended bool
-	// failed is why it has gone to the settle machine; result what Close answered.
+	// failed is why it has gone to the settle machine; result how the run has ended.
 	failed error
 	result string
 	// steps are the planner's answers, in order.
@@ -48,10 +52,6 @@ func (m *machine) step() {
 		}
 		// An item catches its own errors.
 		m.items, m.tries = m.items[1:], 0
-		return
-	}
-	if m.next.Action == run.ActionClose && !m.next.Proceed {
-		m.close()
 		return
 	}
 	step, err := m.plan()
@@ -84,9 +84,12 @@ func (m *machine) diesIn(op string, status runlog.OpStatus) {
 	m.w.faults.revive()
 }
 
-// proceed makes up to n calls, and reports whether the execution still runs.
+// proceed makes up to n calls, and reports whether the execution still runs. The calls are slow, so that a test which tries every n also
+// reaches the points between the planner's steps.
 func (m *machine) proceed(n int) bool {
 	m.w.Helper()
+	defer func(was bool) { m.slow = was }(m.slow)
+	m.slow = true
 	for range n {
 		if !m.ended {
 			m.step()
@@ -95,14 +98,41 @@ func (m *machine) proceed(n int) bool {
 	return !m.ended
 }
 
+// planner returns the planner function of an engine.
+func (m *machine) planner(e *run.Engine) func(context.Context, []byte) ([]byte, error) {
+	if m.slow {
+		return e.HandleSlowPlanner
+	}
+	return e.HandlePlanner
+}
+
+// slowly makes the remaining invocations of the planner slow.
+func (m *machine) slowly() *machine {
+	m.slow = true
+	return m
+}
+
+// open takes the first step of a run, and not the decision that follows it.
+func (m *machine) open() {
+	m.w.Helper()
+	m.proceed(1)
+}
+
+// untilClose makes calls until the next one closes the run.
+func (m *machine) untilClose() {
+	m.w.Helper()
+	defer func(was bool) { m.slow = was }(m.slow)
+	m.slowly().until(m.atClose)
+}
+
 // plan asks the planner.
 func (m *machine) plan() (run.Step, error) {
 	m.w.Helper()
 	var step run.Step
-	err := m.w.call(m.w.engine.HandlePlanner, m.next, &step)
+	err := m.w.call(m.planner(m.w.engine), m.next, &step)
 	if err == nil && m.twice {
 		var again run.Step
-		if err := m.w.call(m.w.engine.HandlePlanner, m.next, &again); err != nil {
+		if err := m.w.call(m.planner(m.w.engine), m.next, &again); err != nil {
 			m.w.Errorf("%s %d was answered, and fails when it is repeated: %v", m.next.Action, m.next.Decision, err)
 		} else if d := cmp.Diff(step, again); d != "" {
 			m.w.Errorf("%s %d is answered in another way the second time:\n%s", m.next.Action, m.next.Decision, d)
@@ -126,7 +156,7 @@ func (m *machine) retry(err error) bool {
 // follow does what a step says.
 func (m *machine) follow(step run.Step) {
 	m.w.Helper()
-	m.next = run.PlannerInput{Action: run.ActionNext, RunID: step.RunID, Decision: step.Decision, Execution: m.next.Execution, Proceed: m.next.Proceed}
+	m.next = run.PlannerInput{Action: run.ActionNext, RunID: step.RunID, Decision: step.Decision, Execution: m.next.Execution, Proceed: true}
 	switch step.Kind {
 	case run.StepNext:
 	case run.StepOpen:
@@ -192,35 +222,11 @@ func (m *machine) item(it run.Item) error {
 	return err
 }
 
-func (m *machine) close() {
-	m.w.Helper()
-	var ended run.Ended
-	err := m.w.call(m.w.engine.HandlePlanner, m.next, &ended)
-	if err == nil && m.twice {
-		var again run.Ended
-		if err := m.w.call(m.w.engine.HandlePlanner, m.next, &again); err != nil || again != ended {
-			m.w.Errorf("close is answered with %+v, then with %+v, %v", ended, again, err)
-		}
-	}
-	if m.retry(err) {
-		return
-	}
-	if err != nil {
-		m.settle(err)
-		return
-	}
-	m.ended, m.result = true, ended.Result
-}
-
 // settle hands the run to the settle machine, which runs to its end at once.
 func (m *machine) settle(err error) {
 	m.w.Helper()
 	m.ended, m.failed = true, err
 	m.w.faults.revive()
-	if !m.next.Proceed {
-		m.w.settle(m.w.engine, m.runID)
-		return
-	}
 	// The execution names the run of its last step, which may be an inline one.
 	asked := &run.SettleOrder{Dead: m.next.Execution, Error: &run.Refusal{Error: "Runtime.ExitError"}}
 	var s run.Settled
@@ -256,7 +262,7 @@ func (m *machine) atNext() bool {
 	return len(m.items) == 0 && m.next.Action == run.ActionNext && m.wave.Kind == run.StepWave
 }
 
-// atClose: the next call closes the run.
+// atClose: the next call closes the run. That happens only after a slow invocation.
 func (m *machine) atClose() bool { return m.next.Action == run.ActionClose }
 
 // provision makes one provisioner call of the current wave with a given engine.
@@ -273,7 +279,7 @@ func (m *machine) provision(e *run.Engine, op string) (run.OperationStatus, erro
 func (m *machine) ask(e *run.Engine, decision int) (run.Step, error) {
 	m.w.Helper()
 	var step run.Step
-	err := m.w.call(e.HandlePlanner, run.PlannerInput{Action: run.ActionNext, RunID: m.runID, Decision: decision}, &step)
+	err := m.w.call(m.planner(e), run.PlannerInput{Action: run.ActionNext, RunID: m.runID, Decision: decision, Proceed: true}, &step)
 	return step, err
 }
 

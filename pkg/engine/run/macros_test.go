@@ -271,7 +271,7 @@ func TestALateProcessLeavesNoStack(t *testing.T) {
 	mw.faults.meanwhile("create change set", func() {
 		for range 10 {
 			step := must(m.ask(twin, 1))(t)
-			if step.Kind == run.StepNext {
+			if step.Kind != run.StepWait {
 				break
 			}
 			mw.clk.Advance(time.Duration(step.Seconds) * time.Second)

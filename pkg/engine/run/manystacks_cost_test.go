@@ -48,10 +48,10 @@ func (w *world) planAndRun(a app) runlog.Header {
 	w.Helper()
 	plan := a
 	plan.command, plan.of = runlog.CommandPlan, a.command
-	shown := w.finish(w.proceeding(plan))
+	shown := w.finish(w.submitApp(plan))
 	w.succeeded(shown)
 	a.planRun = shown.RunID
-	return w.finish(w.proceeding(a))
+	return w.finish(w.submitApp(a))
 }
 
 // importers is fanOut in a version that changes every reader. From version 3 on, each reader has a policy on a queue that is not in the app,
@@ -111,10 +111,10 @@ func TestADeploymentPlansAnUnchangedStackOnce(t *testing.T) {
 	}})
 	w := newWorld(t)
 	w.deployAll(appStack{name: "Outside", template: outside})
-	w.succeeded(w.finish(w.proceeding(a)))
+	w.succeeded(w.finish(w.submitApp(a)))
 	executions := len(w.machines)
 	seen := w.measure()
-	w.succeeded(w.finish(w.proceeding(a)), did(counts{Unchanged: 6}))
+	w.succeeded(w.finish(w.submitApp(a)), did(counts{Unchanged: 6}))
 	equal(t, executions+1, len(w.machines), "there were %d executions")
 	templates := 0
 	for key, n := range seen.gets {
@@ -129,8 +129,8 @@ func TestADeploymentPlansAnUnchangedStackOnce(t *testing.T) {
 func TestAnUnchangedStackIsPlannedAgainIfItsStateHasChangedSince(t *testing.T) {
 	w := newWorld(t)
 	a := fanOut("1", 2)
-	w.succeeded(w.finish(w.proceeding(a)))
-	m := w.proceeding(a)
+	w.succeeded(w.finish(w.submitApp(a)))
+	m := w.submitApp(a)
 	w.faults.meanwhile("put slipway/runs/"+m.runID+"/plan.json", func() {
 		rec, etag, err := w.states.Load(w.Context(), "Reader1", region)
 		if err == nil {

@@ -28,7 +28,7 @@ func fanOut(value string, readers int) app {
 func TestUnchangedStacksNeedNoExecutionAndAreReadOnce(t *testing.T) {
 	const readers = 10
 	w := newWorld(t)
-	w.succeeded(w.finish(w.proceeding(fanOut("1", readers))))
+	w.succeeded(w.finish(w.submitApp(fanOut("1", readers))))
 	executions := len(w.machines)
 	var mu sync.Mutex
 	reads := map[string]int{}
@@ -41,7 +41,7 @@ func TestUnchangedStacksNeedNoExecutionAndAreReadOnce(t *testing.T) {
 		return do(w.objects)
 	})}
 	w.engine.States.Objects = w.engine.Objects
-	root := w.finish(w.proceeding(fanOut("1", readers)))
+	root := w.finish(w.submitApp(fanOut("1", readers)))
 	equal(t, 1, reads[w.states.StateKey("Base", region)], "the state of Base was read %d times")
 	for key, n := range reads {
 		equal(t, 1, n, key+" was read %d times")
@@ -70,11 +70,11 @@ func TestAnUnchangedStackKeepsItsPlaceInTheDeployment(t *testing.T) {
 			map[string]runlog.Result{"Base": runlog.ResultSucceeded, "Reader0": runlog.ResultSucceeded, "Reader1": runlog.ResultFailed}},
 	} {
 		w := newWorld(t, c.name)
-		w.succeeded(w.finish(w.proceeding(fanOut("1", 2))))
+		w.succeeded(w.finish(w.submitApp(fanOut("1", 2))))
 		before := len(w.machines)
 		a := fanOut("1", 2)
 		c.prepare(w, &a)
-		children := w.children(w.finish(w.proceeding(a)).RunID)
+		children := w.children(w.finish(w.submitApp(a)).RunID)
 		for name, want := range c.want {
 			equal(w, want, children[name].Result, name+" has ended as %s")
 		}
@@ -86,7 +86,7 @@ func TestUnchangedStacksSurviveEveryBrokenCall(t *testing.T) {
 	for call, struck := 0, true; struck; call += stride(t) {
 		w := newWorld(t, "call ", call)
 		w.finish(w.submitApp(fanOut("1", 1)))
-		m := w.proceeding(fanOut("1", 1))
+		m := w.submitApp(fanOut("1", 1))
 		w.faults.strike(breakage{call: w.faults.n + 1 + call/2, after: call%2 == 1})
 		w.succeeded(w.finish(m), did(counts{Unchanged: 2}))
 		w.sound(m.runID)

@@ -28,12 +28,11 @@ type PlannerInput struct {
 	Upload  *UploadRef     `json:"upload,omitempty"`
 	// Decision is the number of the requested decision (next).
 	Decision int `json:"decision,omitempty"`
-	// Last is the output of the state machine's previous state, and Retries is how often it has retried this request (next). The state
-	// machine of release 0.2.0 sends neither.
+	// Last is the output of the state machine's previous state, and Retries is how often it has retried this request (next).
 	Last    *LastStep `json:"last,omitempty"`
 	Retries int       `json:"retries,omitempty"`
-	// Proceed lets the planner also take the steps that follow the requested one, up to a wave, a wait or the end of the run (admit, open,
-	// next and close). The state machines up to release 0.2.0 request each step by itself.
+	// Proceed says that the state machine expects the planner to take the following steps too, up to a wave, a wait or the end of the run
+	// (admit, open, next and close). It is required. Only the state machines up to release 0.2.0 omit it.
 	Proceed bool `json:"proceed,omitempty"`
 	// Execution is the name of the calling execution.
 	Execution string `json:"execution,omitempty"`
@@ -84,7 +83,7 @@ type Refusal struct {
 	Cause string `json:"Cause,omitempty"`
 }
 
-// Ended is the planner's response to close.
+// Ended is a run that the planner has closed, with its result.
 type Ended struct {
 	RunID  string `json:"runId"`
 	Result string `json:"result"`

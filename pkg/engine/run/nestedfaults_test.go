@@ -116,9 +116,8 @@ func TestCancellingAStackCancelsThoseInIt(t *testing.T) {
 
 func TestANestedStackWhoseStartWasLostIsStartedAgain(t *testing.T) {
 	w, m := changingLevels(t)
-	m.until(func() bool { return len(w.running()) == 2 })
 	starts := 0
-	w.machines[w.children(m.runID)["App"].Execution].onItem = func(it run.Item) bool {
+	m.onItem = func(it run.Item) bool {
 		if it.Op == "Kid" {
 			starts++
 		}

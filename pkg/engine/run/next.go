@@ -13,16 +13,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
-// Next merges the results of the last wave into the state, and decides the next step. It is idempotent: each decision is stored once, and
+// next merges the results of the last wave into the state, and decides the next step. It is idempotent: each decision is stored once, and
 // a repeated call returns the stored one.
-func (e *Engine) Next(ctx context.Context, in PlannerInput) (step.Step, error) {
-	h, err := e.ownHeader(ctx, in)
-	if err != nil {
-		return step.Step{}, err
-	}
-	return e.next(ctx, h, in)
-}
-
 func (e *Engine) next(ctx context.Context, h runlog.Header, in PlannerInput) (step.Step, error) {
 	ctx = e.readsOfNext(h, in.Decision).begin(ctx, in.Decision == h.Decision+1)
 	if h.Kind == runlog.KindStack && h.Status == runlog.StatusOpen && in.Decision == h.Decision+1 {
@@ -52,7 +44,7 @@ func (e *Engine) next(ctx context.Context, h runlog.Header, in PlannerInput) (st
 	case h.Status == runlog.StatusSettling:
 		return step.Step{}, fmt.Errorf("run %s: %w", h.RunID, runlog.ErrFenced)
 	case h.Status == runlog.StatusNew:
-		return e.open(ctx, h) // Open has returned a wait, and now continues
+		return e.open(ctx, h) // open has returned a wait, and now continues
 	}
 	return e.work(h).next(ctx, h, in)
 }

@@ -15,17 +15,9 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
-// Open starts a run. For a stack it takes the lock, recovers a dead run that holds it, loads the state, plans, and stores the immutable
-// plan. For a deployment it plans every stack and prepares their runs. Open is idempotent, and continues from what an earlier attempt has
+// open starts a run. For a stack it takes the lock, recovers a dead run that holds it, loads the state, plans, and stores the immutable
+// plan. For a deployment it plans every stack and prepares their runs. It is idempotent, and continues from what an earlier attempt has
 // stored. If it has to wait, for example for another run or for a template's macros, it returns WAIT and is called again.
-func (e *Engine) Open(ctx context.Context, in PlannerInput) (step.Step, error) {
-	h, err := e.ownHeader(ctx, in)
-	if err != nil {
-		return step.Step{}, err
-	}
-	return e.open(ctx, h)
-}
-
 func (e *Engine) open(ctx context.Context, h runlog.Header) (step.Step, error) {
 	switch {
 	case h.Result != "":

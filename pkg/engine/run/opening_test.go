@@ -15,7 +15,7 @@ func TestARunOpensAtTheFirstCall(t *testing.T) {
 	w := newWorld(t)
 	m := w.submitDeploy(before())
 	m.step()
-	if d := cmp.Diff([]run.StepKind{run.StepNext}, kinds(m)); d != "" || m.tries != 0 || w.header(m.runID).Status != runlog.StatusOpen {
+	if d := cmp.Diff([]run.StepKind{run.StepWave}, kinds(m)); d != "" || m.tries != 0 || w.header(m.runID).Status != runlog.StatusOpen {
 		t.Errorf("after %d tries, steps (-want +got):\n%s", m.tries, d)
 	}
 }
@@ -29,10 +29,10 @@ func TestOfTwoOpensOneIsEnough(t *testing.T) {
 	}{
 		"a twin opens it": {func(w *world, m *machine) {
 			var step run.Step
-			if err := w.call(w.process("process-2").HandlePlanner, m.next, &step); err != nil || step.Kind != run.StepNext {
+			if err := w.call(w.process("process-2").HandlePlanner, m.next, &step); err != nil || step.Kind != run.StepWave {
 				w.Errorf("the twin answers %+v, %v", step, err)
 			}
-		}, run.StepNext, runlog.ResultSucceeded},
+		}, run.StepWave, runlog.ResultSucceeded},
 		"it is settled": {func(w *world, m *machine) { w.settle(w.process("process-2"), m.runID) }, run.StepRefused, runlog.ResultFailed},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -11,7 +11,7 @@ func TestARejectedCreateStaysOpenWhileAnEarlierInvocationMaySucceed(t *testing.T
 	for _, kind := range []provider.Kind{provider.KindConflict, provider.KindAccessDenied} {
 		w := newWorld(t, kind)
 		m := w.submit(order{template: one("A", topic(object{}))})
-		m.step()
+		m.until(m.atItem("A"))
 		requests := 0
 		w.cloud.around = func(_ context.Context, _ string, _ provider.Request, do try) (provider.Progress, error) {
 			requests++

@@ -30,7 +30,7 @@ type stepReads struct {
 	start func(context.Context) context.Context
 }
 
-// startEarly starts the reads of a later step of the invocation. It does nothing if each step has an invocation of its own.
+// startEarly starts the reads of a later step of the invocation. It does nothing outside an invocation.
 func (r stepReads) startEarly(ctx context.Context) {
 	if inv := invocationOf(ctx); inv != nil {
 		inv.prefetched[r.id] = r.start(inv.base)
@@ -40,12 +40,11 @@ func (r stepReads) startEarly(ctx context.Context) {
 // begin returns the context of the step, with the reads that were started early or else with new ones. due is false if the header shows
 // that a duplicate invocation has taken the step. Early reads may have missed that invocation's writes, so they are discarded.
 func (r stepReads) begin(ctx context.Context, due bool) context.Context {
-	if inv := invocationOf(ctx); inv != nil {
-		early := inv.prefetched[r.id]
-		delete(inv.prefetched, r.id)
-		if early != nil && due {
-			return early
-		}
+	inv := invocationOf(ctx)
+	early := inv.prefetched[r.id]
+	delete(inv.prefetched, r.id)
+	if early != nil && due {
+		return early
 	}
 	return r.start(ctx)
 }
@@ -73,7 +72,7 @@ func (e *Engine) readsOfClose(h runlog.Header) stepReads {
 // invocation, so the reads of the deployment's last decision start too.
 func (e *Engine) prefetchInline(ctx context.Context, h runlog.Header, next step.Step) {
 	inv := invocationOf(ctx)
-	if inv == nil || !startsInline(next) {
+	if !startsInline(next) {
 		return
 	}
 	e.readsOfOpen(runlog.Header{RunID: next.Items[0].ChildRun, Root: h.Root}).startEarly(ctx)
@@ -91,7 +90,7 @@ func (e *Engine) prefetchPlan(ctx context.Context, h runlog.Header, req request.
 	}
 	ctx = files.AheadOfPlan(ctx)
 	inv := invocationOf(ctx)
-	if inv != nil && (inv.planned.IsNew() || inv.planned == nil && h.Command == runlog.CommandDeploy && e.mode().Together) {
+	if inv.planned.IsNew() || (inv.planned == nil && h.Command == runlog.CommandDeploy && e.mode().Together) {
 		return files.AheadOfFirstDeploy(ctx)
 	}
 	return ctx

@@ -82,7 +82,6 @@ func TestTheStepsOfAnUnchangedDeployReadDuringEarlierWrites(t *testing.T) {
 		w.engine.Roles = requests
 		root := w.newRunID()
 		in := uploaded(root, runlog.CommandDeploy)
-		in.Proceed = true
 		must(w.engine.HandlePlanner(t.Context(), must(json.Marshal(in))(w)))(w)
 		w.succeeded(w.header(root), did(counts{Unchanged: 1}))
 		stack := w.children(root)["App"].RunID
@@ -123,7 +122,7 @@ func TestAFirstDeployWithAssetsListsAndReadsDuringOtherRequests(t *testing.T) {
 		w.engine.States.Account = account
 		a := only(one("A", showing("x")))
 		a.stacks[0].assets = []string{"code"}
-		m := w.proceeding(a)
+		m := w.submitApp(a)
 		// The first invocation plans the deployment. Only the requests of the stack's run are of interest.
 		must(w.engine.HandlePlanner(t.Context(), must(json.Marshal(m.next))(w)))(w)
 		requests := w.timeRequests()

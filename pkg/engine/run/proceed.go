@@ -20,7 +20,7 @@ const proceedFor = 20 * time.Second
 // deployment whose header can no longer be written, as after a takeover, would otherwise repeat its last decision forever.
 const maxEnds = 5
 
-// proceeded is the planner's response to a payload with PlannerInput.Proceed.
+// proceeded is the planner's response to admit, open, next and close.
 type proceeded struct {
 	step.Step
 	// Stack is the stack of the step's run, for people who look at the execution. It is empty for a deployment.
@@ -50,7 +50,7 @@ type invocation struct {
 
 type invocationKey struct{}
 
-// invocationOf returns the invocation that takes consecutive steps, or nil if the state machine requests each step by itself.
+// invocationOf returns the invocation that takes consecutive steps. It returns nil elsewhere, such as in the recovery of a run.
 func invocationOf(ctx context.Context) *invocation {
 	inv, _ := ctx.Value(invocationKey{}).(*invocation)
 	return inv
@@ -59,7 +59,7 @@ func invocationOf(ctx context.Context) *invocation {
 // readsOfPlan returns the reads of the deployment's plan if this invocation has made it, and otherwise an empty set. No operation has run
 // since such a plan, because an invocation ends before a wave.
 func (inv *invocation) readsOfPlan() *planner.Reads {
-	if inv == nil || inv.reads == nil {
+	if inv.reads == nil {
 		return new(planner.Reads)
 	}
 	return inv.reads
@@ -67,9 +67,6 @@ func (inv *invocation) readsOfPlan() *planner.Reads {
 
 // planOfUnchanged returns the plan that this invocation has made for the stack of a run, or nil if the stack has to be planned again.
 func (inv *invocation) planOfUnchanged(runID string) *planner.Stack {
-	if inv == nil {
-		return nil
-	}
 	return cmp.Or(inv.unchanged[runID], inv.planned)
 }
 
@@ -91,11 +88,12 @@ func (inv *invocation) takeHeader(runID string) (h runlog.Header, ok bool) {
 }
 
 // proceed takes the requested step, and then every further step that needs neither a wave nor a wait. That includes the steps of an inline
-// stack run, which uses the execution of its deployment, and the last steps of that deployment.
+// stack run, which uses the execution of its deployment, and the last steps of that deployment. Only those last steps begin
+// later than limit after the first one.
 //
 // Each step stores its outcome as if it had an invocation of its own. A repeated invocation therefore passes through the same steps, and
 // returns the same response.
-func (e *Engine) proceed(ctx context.Context, in PlannerInput) (proceeded, error) {
+func (e *Engine) proceed(ctx context.Context, in PlannerInput, limit time.Duration) (proceeded, error) {
 	inv := &invocation{prefetched: map[stepID]context.Context{}}
 	defer inv.background.Wait()
 	ctx = context.WithValue(ctx, invocationKey{}, inv)
@@ -132,7 +130,9 @@ func (e *Engine) proceed(ctx context.Context, in PlannerInput) (proceeded, error
 			}
 			closed = append(closed, Ended{RunID: s.RunID, Result: string(resultOf(h, s))})
 			if !h.Inline {
-				return proceeded{Step: s, Stack: h.Stack.Name, Result: string(resultOf(h, s)), Closed: closed}, nil
+				// A repeated invocation finds the run closed in an earlier step, so the response leaves out that step's numbers.
+				last := step.Step{RunID: s.RunID, Kind: s.Kind}
+				return proceeded{Step: last, Stack: h.Stack.Name, Result: string(resultOf(h, s)), Closed: closed}, nil
 			}
 			parent, err := e.runs().Header(ctx, h.Parent)
 			if err != nil {
@@ -144,7 +144,7 @@ func (e *Engine) proceed(ctx context.Context, in PlannerInput) (proceeded, error
 		default:
 			return proceeded{Step: s, Stack: h.Stack.Name, Closed: closed}, nil
 		}
-		if !finishing && e.Clock.Now().Sub(began) > proceedFor {
+		if !finishing && e.Clock.Now().Sub(began) > limit {
 			return proceeded{Step: s}, nil
 		}
 		in = next

@@ -12,14 +12,6 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
-// proceeding submits an app to the current state machine, which lets the planner take consecutive steps.
-func (w *world) proceeding(a app) *machine {
-	w.Helper()
-	m := w.submitApp(a)
-	m.next.Proceed = true
-	return m
-}
-
 func kindsOf(steps []run.Step) (kinds []run.StepKind) {
 	for _, s := range steps {
 		kinds = append(kinds, s.Kind)
@@ -31,14 +23,14 @@ func TestTheOnlyStackOfADeploymentNeedsNoExecutionAndOnlyWavesNeedInvocations(t 
 	w := newWorld(t)
 	a := only(resources(object{"A": showing("x"), "B": showing("y")}))
 	a.stacks[0].assets = []string{"code"}
-	m := w.proceeding(a)
+	m := w.submitApp(a)
 	root := w.succeeded(w.finish(m), did(counts{Created: 2}))
 	same(t, "the steps of the first deploy", []run.StepKind{run.StepWave, run.StepWave, run.StepEnded}, kindsOf(m.steps))
 	equal(t, 1, len(w.machines), "there were %d executions")
 	equal(t, root.Execution, w.children(root.RunID)["App"].Execution, "the stack's execution is %s")
 	equal(t, 1, len(w.events(root.RunID, runlog.StackFinished)), "the stack's end is reported %d times")
 
-	m = w.proceeding(only(a.stacks[0].template))
+	m = w.submitApp(only(a.stacks[0].template))
 	w.succeeded(w.finish(m), did(counts{Unchanged: 2}))
 	same(t, "the steps without changes", []run.StepKind{run.StepEnded}, kindsOf(m.steps))
 }
@@ -47,7 +39,7 @@ func TestSeveralStacksHaveExecutionsOfTheirOwn(t *testing.T) {
 	w := newWorld(t)
 	a := only(one("A", showing("x")))
 	a.stacks = append(a.stacks, appStack{name: "Other", template: one("B", showing("y"))})
-	w.succeeded(w.finish(w.proceeding(a)), did(counts{Created: 2}))
+	w.succeeded(w.finish(w.submitApp(a)), did(counts{Created: 2}))
 	equal(t, 3, len(w.machines), "there were %d executions")
 }
 
@@ -60,7 +52,7 @@ func TestTheOnlyStackIsPlannedAgainOnlyIfItsStateHasChanged(t *testing.T) {
 	for want, stateChanges := range map[string]bool{"planned": false, "later": true} {
 		w := newWorld(t, want)
 		w.ssm["name"] = "first"
-		w.succeeded(w.finish(w.proceeding(reading("one"))))
+		w.succeeded(w.finish(w.submitApp(reading("one"))))
 		w.ssm["name"] = "planned"
 		w.faults.meanwhile("put "+w.states.LockKey("App", region), func() {
 			w.ssm["name"] = "later"
@@ -68,7 +60,7 @@ func TestTheOnlyStackIsPlannedAgainOnlyIfItsStateHasChanged(t *testing.T) {
 				w.edit(func(rec *state.Record) { rec.Resources["B"].Properties = object{"DisplayName": "two"} })
 			}
 		})
-		h := w.succeeded(w.finish(w.proceeding(reading("two"))))
+		h := w.succeeded(w.finish(w.submitApp(reading("two"))))
 		equal(w, want, w.record("App").Resources["A"].Properties["DisplayName"], "A shows %v")
 		equal(w, stateChanges, h.Counts.Unchanged == 1, "B needed no update: %v")
 	}
@@ -77,7 +69,7 @@ func TestTheOnlyStackIsPlannedAgainOnlyIfItsStateHasChanged(t *testing.T) {
 func TestAStepThatBeginsLateGetsAnInvocationOfItsOwn(t *testing.T) {
 	w := newWorld(t)
 	w.faults.onCall = func(int) { w.clk.Advance(3 * time.Second) }
-	m := w.proceeding(only(one("A", showing("x"))))
+	m := w.submitApp(only(one("A", showing("x"))))
 	w.succeeded(w.finish(m), did(counts{Created: 1}))
 	want := []run.StepKind{run.StepNext, run.StepOpen, run.StepNext, run.StepWave, run.StepDone, run.StepEnded}
 	same(t, "the steps", want, kindsOf(m.steps))
@@ -88,7 +80,7 @@ func TestAnInlineRunContinuesInSuccessorsAndThenEndsItsDeployment(t *testing.T) 
 	w.engine.History = 60
 	a := only(after())
 	a.stacks[0].assets = []string{"one", "two", "three"}
-	m := w.proceeding(a)
+	m := w.submitApp(a)
 	w.succeeded(w.finish(m), did(counts{Created: 5}))
 	if !slices.Contains(kindsOf(m.steps), run.StepContinue) {
 		t.Errorf("there was no successor: %v", kindsOf(m.steps))
@@ -102,7 +94,7 @@ func inlineStage(t testing.TB, template object) (*world, *machine) {
 	w.cloud.forget()
 	a := only(template)
 	a.options.ForceStatefulRecreation = true
-	m := w.proceeding(a)
+	m := w.submitApp(a)
 	*w.faults = faults{}
 	return w, m
 }
@@ -161,7 +153,7 @@ func TestAnInlineRunIsAliveAsLongAsItsDeploymentsExecution(t *testing.T) {
 	w, m := inlineStage(t, after())
 	m.step()
 	same(t, "the dead runs", []runlog.Header(nil), must(w.engine.Dead(t.Context()))(t))
-	other := w.proceeding(only(before()))
+	other := w.submitApp(only(before()))
 	for !other.ended {
 		other.step()
 	}
@@ -183,7 +175,7 @@ func (s takenOver) UpdateHeader(ctx context.Context, h runlog.Header) (runlog.He
 
 func TestADeploymentThatCannotRecordItsDecisionDoesNotRepeatItForever(t *testing.T) {
 	w := newWorld(t)
-	m := w.proceeding(only(one("A", showing("x"))))
+	m := w.submitApp(only(one("A", showing("x"))))
 	w.engine.Log = takenOver{w.engine.Log}
 	for range 5 {
 		s, err := m.plan()
@@ -199,4 +191,40 @@ func TestADeploymentThatCannotRecordItsDecisionDoesNotRepeatItForever(t *testing
 		}
 	}
 	t.Error("the planner has not failed")
+}
+
+// An execution keeps its definition during an upgrade. Those of release 0.2.0 request each step by itself.
+func TestTheRunOfAnOldStateMachineIsRecoveredAsInterrupted(t *testing.T) {
+	for action, advance := range map[string]func(*machine){
+		run.ActionOpen: func(*machine) {},
+		run.ActionNext: func(m *machine) { m.until(m.atNext) },
+	} {
+		w := newWorld(t, action)
+		m := w.submitDeploy(line())
+		advance(m)
+
+		m.next.Proceed = false
+		m.step()
+
+		equal(w, run.ErrorBadRequest, failure(m.failed), "the execution has failed with %q")
+		h := w.failed(w.header(m.runID))
+		equal(w, "interrupted", h.Failure.Code, "the code of the failure is %q")
+		w.succeeded(w.deploy(line()), recorded("A", "B", "C"), lives(3))
+	}
+}
+
+func TestAnOldStateMachineCanNeitherAdmitNorCloseARun(t *testing.T) {
+	w, _ := admitting(t)
+	m := w.submitDeploy(line())
+	m.untilClose()
+
+	for _, in := range []run.PlannerInput{uploaded(w.newRunID(), runlog.CommandDeploy), m.next} {
+		in.Proceed = false
+		err := w.call(w.engine.HandlePlanner, in, &run.Step{})
+		equal(t, run.ErrorBadRequest, failure(err), in.Action+" has failed with %q")
+	}
+
+	// The run's work was done, so its recovery ends it with its true result.
+	m.settle(errBroken)
+	w.succeeded(w.header(m.runID))
 }

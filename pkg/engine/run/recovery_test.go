@@ -30,7 +30,7 @@ func TestRecoveryRejectsLateWrites(t *testing.T) {
 	if _, err := m.provision(w.engine, "Changed"); failure(err) != run.ErrorFenced {
 		t.Errorf("a late provisioner: %v", err)
 	}
-	if step := must(m.ask(w.engine, 2))(t); step.Kind != run.StepDone {
+	if step := must(m.ask(w.engine, 2))(t); step.Kind != run.StepRefused {
 		t.Errorf("a late planner is told %+v", step)
 	}
 	h := w.failed(w.header(m.runID), because("", ""), calls())
@@ -173,7 +173,7 @@ func TestARunThatNeverBeganIsRecovered(t *testing.T) {
 	m.stop()
 	w.settle(w.engine, m.runID)
 	var step run.Step
-	if err := w.call(w.engine.HandlePlanner, run.PlannerInput{Action: run.ActionOpen, RunID: m.runID}, &step); err != nil || step.Kind != run.StepRefused {
+	if err := w.call(w.engine.HandlePlanner, run.PlannerInput{Action: run.ActionOpen, RunID: m.runID, Proceed: true}, &step); err != nil || step.Kind != run.StepRefused {
 		t.Errorf("a late Open answers %+v, %v", step, err)
 	}
 	w.sound(m.runID)

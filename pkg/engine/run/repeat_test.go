@@ -127,10 +127,10 @@ func TestEveryCallOfARunIsIdempotent(t *testing.T) {
 func TestAnOldDecisionIsRepeatedAsItWas(t *testing.T) {
 	w, m := stages()[1].world(t)
 	w.finish(m)
-	for _, step := range m.steps[1:] {
-		again, err := m.ask(w.engine, step.Decision-1)
+	for i, step := range m.steps {
+		again, err := m.ask(w.engine, i+1)
 		if err != nil || cmp.Diff(step, again) != "" {
-			t.Errorf("decision %d is repeated as %+v, %v", step.Decision-1, again, err)
+			t.Errorf("decision %d is repeated as %+v, %v", i+1, again, err)
 		}
 	}
 	stages()[1].check(w, m)
@@ -165,13 +165,13 @@ func TestDuplicatesOfEveryPlannerCall(t *testing.T) {
 		t.Run(s.name, func(t *testing.T) {
 			w, m := s.world(t)
 			for !m.ended {
-				if len(m.items) == 0 && m.next.Action == run.ActionNext {
+				if len(m.items) == 0 {
 					var wg sync.WaitGroup
 					for i := range 4 {
 						wg.Go(func() {
-							_, err := m.ask(w.process(fmt.Sprint("twin-", i)), m.next.Decision)
+							err := w.call(w.process(fmt.Sprint("twin-", i)).HandlePlanner, m.next, &run.Step{})
 							if err != nil && failure(err) != run.ErrorUnavailable {
-								t.Errorf("decision %d: %v", m.next.Decision, err)
+								t.Errorf("%s %d: %v", m.next.Action, m.next.Decision, err)
 							}
 						})
 					}
@@ -205,12 +205,12 @@ func TestDuplicatesOfEveryProvisionerCall(t *testing.T) {
 func TestDuplicatesOfClose(t *testing.T) {
 	for _, s := range stages() {
 		w, m := s.world(t)
-		m.until(m.atClose)
+		m.untilClose()
 		// The twin closes the run while this one is in the middle of it, at any of its calls.
 		w.faults.n, w.faults.names = 0, nil
 		for _, at := range []string{"lock.json", "ops", "state.json", "update header OPEN", "RUN_FINISHED", "update header CLOSED"} {
 			w, m := s.world(t)
-			m.until(m.atClose)
+			m.untilClose()
 			w.faults.meanwhile(at, func() {
 				var ended run.Ended
 				if err := w.call(w.process("twin").HandlePlanner, m.next, &ended); err != nil {

@@ -6,7 +6,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/slipway-cdk/slipway/pkg/engine/run"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
@@ -211,9 +210,7 @@ func TestADeadRunWhoseWorkWasDoneEndsWithItsTrueResult(t *testing.T) {
 	w := newWorld(t)
 	w.deploy(before())
 	m := w.submitDeploy(after())
-	for m.next.Action != run.ActionClose {
-		m.step()
-	}
+	m.untilClose()
 	m.stop()
 	janitor := w.process("janitor")
 	w.settle(janitor, m.runID)

@@ -34,8 +34,8 @@ func TestARolloutAndAnImportCantBothTakeARetainedResource(t *testing.T) {
 		t.Run(name+" plans first", func(t *testing.T) {
 			w, reusing := retainedBucket(t, revert)
 			first, other := w.submit(reusing), w.submit(importing)
-			first.proceed(1) // Each run plans before either has saved anything.
-			other.proceed(1)
+			first.open() // Each run plans before either has saved anything.
+			other.open()
 			w.succeeded(w.finishOnly(first), recorded("A", "Logs"))
 			w.failed(w.finish(other), says("can't be imported", "of stack App"))
 			equal(t, false, importsLocked(w), "the lock for imports is held: %t")
@@ -53,7 +53,7 @@ func TestARolloutAndAnImportCantBothTakeARetainedResource(t *testing.T) {
 func TestARevertThatDiesBeforeItsFirstDecisionReleasesTheLockForImports(t *testing.T) {
 	w, reusing := retainedBucket(t, true)
 	m := w.submit(reusing)
-	m.proceed(1)
+	m.open()
 	equal(t, true, importsLocked(w), "after the plan, the lock for imports is held: %t")
 	m.stop()
 	w.settle(w.engine, m.runID)

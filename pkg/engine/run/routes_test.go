@@ -33,7 +33,7 @@ func TestTheRouteOfAResourceStaysWithItsType(t *testing.T) {
 	})
 	clear(w.cloud.routes)
 	m := w.submitDeploy(resources(object{"A": object{"Type": "AWS::S3::Bucket"}, "B": topic(object{"DisplayName": "b"})}))
-	m.step() // the plan alone
+	m.open() // the plan alone
 	want := map[string]provider.Route{"AWS::S3::Bucket": "", "AWS::SNS::Topic": provider.RouteCloudControl}
 	same(w, "asked for", want, w.cloud.routes)
 	w.finish(m)
@@ -54,7 +54,7 @@ func TestARunWhoseTicketWasTakenKeepsItsPlace(t *testing.T) {
 		t.Fatal(err)
 	}
 	second.step()
-	if last := second.steps[len(second.steps)-1]; last.Kind != run.StepNext {
+	if last := second.steps[len(second.steps)-1]; last.Kind != run.StepEnded {
 		t.Errorf("the second run answers %+v", last)
 	}
 	w.succeeded(w.finish(third))
@@ -95,7 +95,7 @@ func TestADeadDeploymentIsRecoveredAfterTheRunsOfItsStacks(t *testing.T) {
 
 func TestADeadDeploymentWhoseWorkWasDoneEndsWithItsTrueResult(t *testing.T) {
 	w := newWorld(t)
-	m := w.submitApp(chain())
+	m := w.submitApp(chain()).slowly()
 	for !m.atClose() {
 		w.stepAll()
 	}

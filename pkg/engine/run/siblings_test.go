@@ -126,7 +126,7 @@ func TestSiblingsSurviveEveryBrokenCallAndEveryDeath(t *testing.T) {
 	a := only(resources(filters(3, "a", "A")))
 	stage := func(t testing.TB) (*world, *machine) {
 		w := newWorld(t)
-		m := w.proceeding(a)
+		m := w.submitApp(a)
 		*w.faults = faults{}
 		return w, m
 	}
@@ -141,7 +141,7 @@ func TestSiblingsSurviveEveryBrokenCallAndEveryDeath(t *testing.T) {
 		}
 		if b.dies && w.faults.struck {
 			m.settle(errBroken)
-			m = w.proceeding(a)
+			m = w.submitApp(a)
 		}
 		w.succeeded(w.finish(m))
 		equal(t, 3, len(w.cloud.effects()), "the deploy had %d effects")

@@ -98,10 +98,7 @@ func (e stackRun) makePlan(ctx context.Context, h runlog.Header, req request.Req
 
 // plannerOf returns the planner of a stack's own run. It reuses the plan that the deployment has made in the same invocation, if any.
 func (e stackRun) plannerOf(ctx context.Context) planner.Planner {
-	if inv := invocationOf(ctx); inv != nil {
-		return e.planner().Reusing(inv.planned)
-	}
-	return e.planner()
+	return e.planner().Reusing(invocationOf(ctx).planned)
 }
 
 func (e stackRun) choose(ctx context.Context, t *scheduler.Turn) (step.Step, error) {

@@ -36,9 +36,7 @@ func (e stackRun) planAndImport(ctx context.Context, h runlog.Header, req reques
 		}
 		return file, diag.Errorf("another run has the lock for imports", "").WithCode("imports_locked"), max(attempt.Seconds, 2), e.sleepRealTime(ctx, time.Second)
 	}
-	if inv := invocationOf(ctx); inv != nil {
-		inv.planned = nil
-	}
+	invocationOf(ctx).planned = nil
 	file, diags, wait, err = e.planAndClaim(objectstore.Fresh(ctx), h, req)
 	if err == nil && (diags.HasErrors() || !file.Imports()) {
 		err = e.release(ctx, statecmd.OwnersLock, h)

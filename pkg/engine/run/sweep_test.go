@@ -69,7 +69,7 @@ func TestASweepWaitsOutALeaseAndTheNextContinues(t *testing.T) {
 func TestASweepClosesARunThatHasItsResult(t *testing.T) {
 	w := newWorld(t)
 	m := w.submitDeploy(before())
-	m.until(m.atClose)
+	m.untilClose()
 	m.stop()
 	h := w.header(m.runID)
 	h.Result = runlog.ResultSucceeded
@@ -110,7 +110,7 @@ func TestTheRunOfAStackThatHasNotBegunBelongsToItsDeployment(t *testing.T) {
 func TestASweepFreesTheLockOfAClosedRun(t *testing.T) {
 	w := newWorld(t)
 	m := w.submitDeploy(before())
-	m.until(m.atClose)
+	m.untilClose()
 	m.stop()
 	w.settle(w.engine, m.runID)
 	h := w.header(m.runID)

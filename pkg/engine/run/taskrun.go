@@ -41,7 +41,11 @@ func (e taskRun) open(ctx context.Context, h runlog.Header) (step.Step, error) {
 
 // next takes another turn.
 func (e taskRun) next(ctx context.Context, _ runlog.Header, in PlannerInput) (step.Step, error) {
-	return e.Open(ctx, in)
+	h, err := e.ownHeader(ctx, in)
+	if err != nil {
+		return step.Step{}, err
+	}
+	return e.Engine.open(ctx, h)
 }
 
 // conclude is reached only by a Close that comes before the last turn, which closes the run itself.

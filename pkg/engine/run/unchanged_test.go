@@ -44,7 +44,7 @@ func TestOnlyADeployThatWritesNothingDoesWithoutTheLock(t *testing.T) {
 		w := newWorld(t, c.name)
 		w.succeeded(w.finish(w.submitApp(exporting("1"))))
 		m := w.submitApp(c.app)
-		m.step()
+		m.open()
 		c.meanwhile(w)
 		w.faults.names = nil
 		w.is(c.result, w.finish(m), noJournal)

@@ -15,15 +15,27 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
 
-// waiting is a deployment of one stack that has begun to wait for it, and the tokens that are answered.
+// withOwnExecution is a deployment whose stack App gets an execution of its own. Its other stack has nothing to do and needs none.
+func (w *world) withOwnExecution(template object) app {
+	w.Helper()
+	idle := appStack{name: "Idle", template: one("I", topic(object{}))}
+	w.succeeded(w.deployAll(idle))
+
+	a := only(template)
+	a.stacks = append(a.stacks, idle)
+	return a
+}
+
+// waiting is a deployment that has begun to wait for its only running stack, and the tokens that are answered.
 func waiting(t *testing.T) (w *world, deployment, stack *machine, woken *[]string) {
 	w, woken = newWorld(t), new([]string)
+	a := w.withOwnExecution(one("A", topic(object{})))
 	w.engine.Wake = func(_ context.Context, token string) error {
 		*woken = append(*woken, token)
 		return nil
 	}
 	w.engine.Logger = slog.New(slog.NewTextHandler(complaints{t}, nil))
-	deployment = w.submitApp(only(one("A", topic(object{}))))
+	deployment = w.submitApp(a)
 	deployment.until(func() bool { return slices.Contains(kinds(deployment), run.StepWait) })
 	return w, deployment, w.machines[w.children(deployment.runID)["App"].Execution], woken
 }
@@ -54,7 +66,7 @@ func TestTheEndOfAStackWakesItsDeploymentWheneverThatBeginsToWait(t *testing.T) 
 
 		stack.ended = false // Step Functions has not heard of it yet
 		deployment.step()
-		equal(t, true, deployment.atClose(), "the deployment is done: %v")
+		equal(t, true, deployment.ended, "the deployment is done: %v")
 	}
 }
 
@@ -63,7 +75,7 @@ func TestAStackThatStillHasItsLockIsNotOver(t *testing.T) {
 	w.faults.meanwhile("delete "+w.states.LockKey("App", region), func() {
 		deployment.step()
 		deployment.await("token")
-		equal(t, false, deployment.atClose(), "the deployment is done: %v")
+		equal(t, false, deployment.ended, "the deployment is done: %v")
 		empty(t, *woken, "woken: %v")
 	})
 	w.finishOnly(stack)
@@ -102,7 +114,9 @@ func TestAWaveIncludesAPollThatIsDueSoon(t *testing.T) {
 	w := newWorld(t)
 	w.engine.Together = true
 	w.cloud.script("create Slow", script{takes: 8 * time.Second})
-	m := w.submitDeploy(resources(object{"A": showing("x"), "Slow": showing("x"), "Next": showing(ref("Slow"))}))
+	// A custom resource is never a link of a chain, so Next needs a wave of its own.
+	next := with(handled(firstHandler, "1"), object{"DependsOn": "Slow"})
+	m := w.submitDeploy(resources(object{"A": showing("x"), "Slow": showing("x"), "Next": next}))
 	m.until(m.atNext)
 	w.clk.Advance(4 * time.Second)
 	m.until(m.atItem("Next"))

@@ -37,7 +37,7 @@ func TestARunContinuesInASuccessorWhenItsBudgetIsSpent(t *testing.T) {
 	w.engine.History = 64
 	m := w.submitDeploy(row())
 	h := w.finish(m)
-	want := []run.StepKind{run.StepNext, run.StepWave, run.StepWave, run.StepContinue, run.StepWave, run.StepWave, run.StepDone}
+	want := []run.StepKind{run.StepWave, run.StepWave, run.StepContinue, run.StepWave, run.StepWave, run.StepEnded}
 	if d := cmp.Diff(want, kinds(m)); d != "" || h.Result != runlog.ResultSucceeded {
 		t.Errorf("steps (-want +got):\n%s\n%s", d, w.story(h.RunID))
 	}
@@ -173,6 +173,7 @@ func TestAssetsArePublishedWithoutTheirStacks(t *testing.T) {
 // TestAWaitForAnotherProcessUsesRealTime: an instant clock does not speed that one up.
 func TestAWaitForAnotherProcessUsesRealTime(t *testing.T) {
 	w := newWorld(t)
+	a := w.withOwnExecution(row())
 	began := w.clk.Now()
 	outside := clock.NewFake(began)
 	w.engine.Outside, outside.AutoAdvance = outside, true
@@ -181,8 +182,8 @@ func TestAWaitForAnotherProcessUsesRealTime(t *testing.T) {
 	equal(t, time.Second/3, outside.Now().Sub(began), "for a lock: %s")
 
 	w.engine.Clock, began = clock.Scaled{}, outside.Now()
-	m := w.submitApp(only(row()))
-	m.until(func() bool { return len(m.steps) == 2+43 }) // opened, started, and waits
+	m := w.submitApp(a)
+	m.until(func() bool { return len(m.steps) == 1+43 }) // a wave that starts the stack, and waits
 	equal(t, 500*time.Millisecond, outside.Now().Sub(began), "for a stack, from the 42nd look on: %s")
 }
 

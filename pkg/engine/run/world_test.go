@@ -44,6 +44,8 @@ type world struct {
 	unstartable map[string]run.Refusal
 	// deadHolders are processes that are known to be dead.
 	deadHolders map[string]bool
+	// slow is machine.slow for the executions that start from now on.
+	slow bool
 	// strays: in this test something exists that nothing names, and shall.
 	strays bool
 }
@@ -230,7 +232,8 @@ func (w *world) start(name, runID string) *machine {
 	if m := w.machines[name]; m != nil {
 		return m
 	}
-	m := &machine{w: w, name: name, runID: runID, next: run.PlannerInput{Action: run.ActionOpen, RunID: runID, Execution: name}}
+	m := &machine{w: w, name: name, runID: runID, slow: w.slow}
+	m.next = run.PlannerInput{Action: run.ActionOpen, RunID: runID, Execution: name, Proceed: true}
 	w.machines[name] = m
 	return m
 }

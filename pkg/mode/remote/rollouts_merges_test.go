@@ -171,8 +171,7 @@ func (m *merge) advance() {
 // finishes executes a run, unless the run has to wait.
 func (m *merge) finishes(l launch) bool {
 	m.Helper()
-	step, err := m.plane.Engine.Open(m.ctx, run.PlannerInput{RunID: l.RunID, Execution: l.Execution})
-	m.must(err)
+	step := m.opens(l.Execution, l.RunID)
 	h, err := m.plane.Log().Header(m.ctx, l.RunID)
 	m.must(err)
 	if step.Kind == run.StepWait && h.Status == runlog.StatusNew {

@@ -2,6 +2,7 @@ package remote_test
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"slices"
 	"strings"
@@ -288,9 +289,7 @@ func TestARolloutsDeployWaitsForTheApprovalThatARuleDemands(t *testing.T) {
 	s.execute(s.nextRun()) // the step's plan
 	var next struct{ Execution, RunID string }
 	next.Execution, next.RunID = s.nextRun()
-	step, err := s.plane.Engine.Open(s.ctx, run.PlannerInput{RunID: next.RunID, Execution: next.Execution})
-	s.must(err)
-	if step.Kind != run.StepWait {
+	if step := s.opens(next.Execution, next.RunID); step.Kind != run.StepWait {
 		t.Fatalf("the run goes on with %s", step.Kind)
 	}
 	waitOfRollout := func() *eventlog.RunWait {
@@ -337,4 +336,14 @@ func TestAFlowWithANewerOptionIsNotSentToAnOlderControlPlane(t *testing.T) {
 		t.Errorf("the execution %s was started", s.executionName)
 	}
 	s.must(begin(descriptor.Protocol))
+}
+
+// opens makes the first invocation of a run's execution, which ends before a wave or a wait.
+func (s *staging) opens(execution, runID string) (step run.Step) {
+	s.Helper()
+	in := run.PlannerInput{Action: run.ActionOpen, RunID: runID, Execution: execution, Proceed: true}
+	response, err := s.plane.Engine.HandlePlanner(s.ctx, toJSON(s, in))
+	s.must(err)
+	s.must(json.Unmarshal(response, &step))
+	return step
 }

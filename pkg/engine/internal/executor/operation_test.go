@@ -1,8 +1,12 @@
 package executor
 
 import (
+	"context"
+	"slices"
 	"testing"
 
+	"github.com/slipway-cdk/slipway/pkg/engine/internal/runstore"
+	"github.com/slipway-cdk/slipway/pkg/plan"
 	"github.com/slipway-cdk/slipway/pkg/resource/provider"
 	"github.com/slipway-cdk/slipway/pkg/store/runlog"
 )
@@ -25,5 +29,24 @@ func TestOnlyAFailureWithoutEffectLetsTheNextAttemptStartAfresh(t *testing.T) {
 		if got := mayHaveHadEffect(c.last, c.attempt); got != c.want {
 			t.Errorf("%s: an earlier effect is possible: %t, want %t", c.name, got, c.want)
 		}
+	}
+}
+
+// tokenCleaner records the tokens whose temporary data it removes.
+type tokenCleaner struct{ tokens []string }
+
+func (c *tokenCleaner) Clean(_ context.Context, req provider.Request) error {
+	c.tokens = append(c.tokens, req.Token)
+	return nil
+}
+
+func TestTheTemporaryDataOfADeleteBeforeACreateIsRemovedToo(t *testing.T) {
+	cleaner := &tokenCleaner{}
+	input := runstore.OperationInput{Operation: plan.Operation{Action: plan.ActionReplace, DeleteFirst: true}}
+
+	Executor{CustomCleaner: cleaner}.clean(t.Context(), "run", input, runlog.Op{Type: "Custom::Thing", Token: "t", Status: runlog.OpSucceeded})
+
+	if want := []string{"t", "t-old"}; !slices.Equal(cleaner.tokens, want) {
+		t.Errorf("the data of the tokens %q was removed, want %q", cleaner.tokens, want)
 	}
 }

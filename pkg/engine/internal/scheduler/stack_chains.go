@@ -27,7 +27,7 @@ const (
 // chain adds the chains that follow a wave's operations to the turn, and returns the operations in them. failed is true if an operation of
 // the run has failed.
 func (s *StackTurn) chain(ctx context.Context, heads []string, failed bool) (links []string) {
-	if !s.Chaining || s.Stop != nil || s.Undo != nil || s.File.Replay != nil || len(s.Decision.Paces) > 0 || failed {
+	if s.Stop != nil || s.Undo != nil || s.File.Replay != nil || len(s.Decision.Paces) > 0 || failed {
 		return nil
 	}
 	f := s.File.Facts

@@ -57,11 +57,9 @@ type Turn struct {
 	// waves don't end early. Awaited has the groups to store with the wave's inputs, for provisioners in other processes.
 	Await   func(groups [][]string)
 	Awaited [][]string
-	// Chaining is true if a provisioner may continue with further operations. chains has those of this turn's wave, and scope has the values
-	// that they refer to.
-	Chaining bool
-	chains   map[string][]runstore.Link
-	scope    runstore.LinkScope
+	// chains has the operations with which the provisioners of this turn's wave continue, and scope has the values that they refer to.
+	chains map[string][]runstore.Link
+	scope  runstore.LinkScope
 	// siblings has the operations of this turn's wave that share a provisioner.
 	siblings map[string]runstore.Siblings
 	// Mode is where the engine runs.

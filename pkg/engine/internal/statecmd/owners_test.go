@@ -97,7 +97,7 @@ func TestAnImportThatWaitsKeepsNoOtherWaiting(t *testing.T) {
 	key, err := runstore.KeepTemplate(t.Context(), w.objects, []byte(`{"Resources":{"Kid":{"Type":"AWS::CloudFormation::Stack"}}}`), "template")
 	w.must(err)
 	id := w.submitFor("Web", key, tasks.Import, request.Task{}, 60)
-	if next, err := w.engine.Open(t.Context(), run.PlannerInput{RunID: id}); err != nil || next.Kind != run.StepWait {
+	if next, err := w.plan(run.ActionOpen, id); err != nil || next.Kind != run.StepWait {
 		t.Fatalf("Open returned %+v, %v with the diagnostics %v, want a wait", next, err, w.header(id).Diagnostics)
 	}
 	w.ownersFree("between two turns")

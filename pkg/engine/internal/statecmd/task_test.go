@@ -2,6 +2,7 @@ package statecmd_test
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"strings"
 	"testing"
@@ -105,15 +106,27 @@ func (w *world) submitFor(stack, templateKey string, command runlog.Command, ask
 	return h.RunID
 }
 
+// plan invokes the planner function for a run.
+func (w *world) plan(action, id string) (next run.Step, err error) {
+	payload, err := json.Marshal(run.PlannerInput{Action: action, RunID: id, Decision: 1, Proceed: true})
+	w.must(err)
+
+	response, err := w.engine.HandlePlanner(w.Context(), payload)
+	if err != nil {
+		return next, err
+	}
+	w.must(json.Unmarshal(response, &next))
+	return next, nil
+}
+
 // carry takes a few steps of a run as the state machine does.
 func (w *world) carry(id string) error {
-	in := run.PlannerInput{RunID: id, Decision: 1}
-	next, err := w.engine.Open(w.Context(), in)
+	next, err := w.plan(run.ActionOpen, id)
 	for n := 0; err == nil && next.Kind == run.StepWait && n < 5; n++ {
-		next, err = w.engine.Next(w.Context(), in)
+		next, err = w.plan(run.ActionNext, id)
 	}
 	if err == nil && next.Kind == run.StepDone {
-		_, err = w.engine.Close(w.Context(), in)
+		_, err = w.plan(run.ActionClose, id)
 	}
 	return err
 }
@@ -292,7 +305,7 @@ func TestALongTaskContinuesInAnotherTurnUnlessItIsCancelled(t *testing.T) {
 		w := newWorld(t)
 		w.readTakes = 3 * time.Minute
 		id := w.submit(tasks.DriftAccept, request.Task{}, 0)
-		_, err := w.engine.Open(t.Context(), run.PlannerInput{RunID: id})
+		_, err := w.plan(run.ActionOpen, id)
 		w.must(err)
 		if cancelled {
 			w.must(w.engine.Cancel(t.Context(), runstore.ChildRunID(id, "Web", runlog.StackRef{Account: "1", Region: region}), "ann"))
