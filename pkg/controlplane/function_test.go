@@ -119,9 +119,10 @@ func TestTheRunLogExpiresOnlyAfterAResponseThatEndsTheRun(t *testing.T) {
 		ended           string
 	}{
 		{`{"action":"open","runId":"r"}`, `{"kind":"NEXT"}`, ""},
-		{`{"action":"open","runId":"r"}`, `{"kind":"REFUSED"}`, "r"},
+		{`{"action":"open","runId":"r"}`, `{"kind":"REFUSED","closed":[{"runId":"r"}]}`, "r"},
+		{`{"action":"admit","runId":"r"}`, `{"kind":"ENDED"}`, "r"},
 		{`{"action":"next","runId":"r"}`, `{"kind":"DONE"}`, ""},
-		{`{"action":"close","runId":"r"}`, `{"result":"FAILED"}`, "r"},
+		{`{"action":"close","runId":"r"}`, `{"kind":"ENDED","closed":[{"runId":"r"},{"runId":"parent"}]}`, "r parent"},
 		{`{"action":"settle","runId":"r"}`, `{"settled":false,"seconds":5}`, ""},
 		{`{"action":"settle","runId":"r"}`, `{"settled":true}`, "r"},
 		{`{"action":"sweep"}`, `{}`, ""},

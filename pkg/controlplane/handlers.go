@@ -64,8 +64,7 @@ func (p *Plane) expire(ctx context.Context, handle func(context.Context, []byte)
 // endedRuns returns the IDs of the runs that a response from the Planner or Janitor handler reports as ended.
 func endedRuns(payload, answer []byte) []string {
 	var asked struct {
-		Action string `json:"action"`
-		RunID  string `json:"runId"`
+		RunID string `json:"runId"`
 	}
 	var response struct {
 		Kind    run.StepKind `json:"kind"`
@@ -83,7 +82,8 @@ func endedRuns(payload, answer []byte) []string {
 		}
 		return ids
 	}
-	if asked.Action == run.ActionClose || response.Kind == run.StepRefused || response.Kind == run.StepEnded || response.Settled {
+	// A query ends in its admission, and is not listed as closed.
+	if response.Kind == run.StepEnded || response.Settled {
 		return []string{asked.RunID}
 	}
 	return response.Ended

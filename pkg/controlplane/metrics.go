@@ -107,11 +107,8 @@ func countDeploys(ctx context.Context, events []runlog.Event) {
 func metricsOf(payload, response []byte, now time.Time) []metric {
 	var input struct {
 		Action string `json:"action"`
-		RunID  string `json:"runId"`
 	}
 	var output struct {
-		Kind         run.StepKind      `json:"kind"`
-		Result       runlog.Result     `json:"result"`
 		Status       runlog.OpStatus   `json:"status"`
 		Settled      bool              `json:"settled"`
 		Drifted      *float64          `json:"drifted"`
@@ -124,14 +121,6 @@ func metricsOf(payload, response []byte, now time.Time) []metric {
 	}
 	if json.Unmarshal(payload, &input) != nil || json.Unmarshal(response, &output) != nil {
 		return nil
-	}
-	ended := output.Result
-	if output.Kind == run.StepRefused {
-		ended = runlog.ResultFailed
-	}
-	unchanged := output.Kind == run.StepEnded && input.Action != run.ActionAdmit
-	if unchanged {
-		ended = runlog.ResultSucceeded
 	}
 	var out []metric
 	if output.Drifted != nil {
@@ -155,9 +144,6 @@ func metricsOf(payload, response []byte, now time.Time) []metric {
 	}
 	if output.APIThrottled {
 		out = append(out, metric{name: ThrottledMetric, unit: "Count", value: 1})
-	}
-	if output.Closed == nil && (input.Action == run.ActionClose || output.Kind == run.StepRefused || unchanged) {
-		output.Closed = []run.Ended{{RunID: input.RunID, Result: string(ended)}}
 	}
 	for _, r := range output.Closed {
 		out = append(out, metric{name: RunsMetric, unit: "Count", value: 1, dimension: ResultDimension, of: r.Result})

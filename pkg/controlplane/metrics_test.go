@@ -20,8 +20,8 @@ func TestFinishedWorkIsLoggedAsMetrics(t *testing.T) {
 		payload, answer string
 		want            []string // metrics with their dimension and value
 	}{
-		"a run that was closed":          {`{"action":"close","runId":"` + id + `"}`, `{"runId":"` + id + `","result":"SUCCEEDED"}`, []string{"Runs Result=SUCCEEDED 1", "RunDuration 60"}},
-		"a run that was refused":         {`{"action":"open","runId":"` + id + `"}`, `{"runId":"` + id + `","kind":"REFUSED"}`, []string{"Runs Result=FAILED 1", "RunDuration 60"}},
+		"a run that was closed":          {`{"action":"close","runId":"` + id + `"}`, `{"closed":[{"runId":"` + id + `","result":"SUCCEEDED"}]}`, []string{"Runs Result=SUCCEEDED 1", "RunDuration 60"}},
+		"a run that was refused":         {`{"action":"open","runId":"` + id + `"}`, `{"kind":"REFUSED","closed":[{"runId":"` + id + `","result":"FAILED"}]}`, []string{"Runs Result=FAILED 1", "RunDuration 60"}},
 		"a decision":                     {`{"action":"next","runId":"` + id + `"}`, `{"runId":"` + id + `","kind":"WAVE"}`, nil},
 		"an operation that has ended":    {`{"runId":"` + id + `","op":"Queue"}`, `{"op":"Queue","status":"SUCCEEDED"}`, []string{"Operations Status=SUCCEEDED 1"}},
 		"an operation that is in flight": {`{"runId":"` + id + `","op":"Queue"}`, `{"op":"Queue","status":"RUNNING"}`, nil},
@@ -31,7 +31,7 @@ func TestFinishedWorkIsLoggedAsMetrics(t *testing.T) {
 		"a failed clean-up":              {`{"action":"sweep"}`, `{"failedCleanups":2}`, []string{"FailedPreviewCleanups 2"}},
 		"a sweep that counts the queue":  {`{"action":"sweep"}`, `{"ended":[],"queued":0}`, []string{"QueuedRuns 0"}},
 		"a throttled operation":          {`{"runId":"` + id + `","op":"Queue"}`, `{"op":"Queue","status":"INTENT","apiThrottled":true}`, []string{"ThrottledOperations 1"}},
-		"a run id of another form":       {`{"action":"close","runId":"r"}`, `{"result":"FAILED"}`, []string{"Runs Result=FAILED 1"}},
+		"a run id of another form":       {`{"action":"close","runId":"r"}`, `{"closed":[{"runId":"r","result":"FAILED"}]}`, []string{"Runs Result=FAILED 1"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var out bytes.Buffer
