@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 	"strconv"
+	"strings"
 	"sync"
 	"time"
 
@@ -18,6 +19,7 @@ type Versioned struct {
 
 	mu       sync.Mutex
 	versions map[string][]version // versions holds the versions of each object key, oldest first.
+	written  map[string]int       // written counts them, including the deleted ones.
 }
 
 type version struct {
@@ -51,8 +53,10 @@ func (m *Versioned) Delete(ctx context.Context, key string, cond objectstore.Con
 func (m *Versioned) addVersion(key string, body []byte, deleted bool) {
 	if m.versions == nil {
 		m.versions = map[string][]version{}
+		m.written = map[string]int{}
 	}
-	id := "v" + strconv.Itoa(len(m.versions[key])+1)
+	m.written[key]++
+	id := "v" + strconv.Itoa(m.written[key])
 	m.versions[key] = append(m.versions[key], version{objectstore.Version{ID: id, LastModified: m.Now().Truncate(time.Second), Deleted: deleted}, body})
 }
 
@@ -77,4 +81,31 @@ func (m *Versioned) GetVersion(ctx context.Context, key, id string) ([]byte, err
 		}
 	}
 	return nil, objectstore.ErrNotFound
+}
+
+// DeletedKeys implements objectstore.Versioned.
+func (m *Versioned) DeletedKeys(ctx context.Context, prefix string) ([]string, error) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+
+	var keys []string
+	for key, all := range m.versions {
+		hasBody := slices.ContainsFunc(all, func(v version) bool { return !v.Deleted })
+		if strings.HasPrefix(key, prefix) && hasBody && all[len(all)-1].Deleted {
+			keys = append(keys, key)
+		}
+	}
+	slices.Sort(keys)
+	return keys, ctx.Err()
+}
+
+// DeleteVersion implements objectstore.Versioned. Unlike S3, it never changes the current object.
+func (m *Versioned) DeleteVersion(ctx context.Context, key, id string) error {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+
+	if all, ok := m.versions[key]; ok {
+		m.versions[key] = slices.DeleteFunc(all, func(v version) bool { return v.ID == id })
+	}
+	return ctx.Err()
 }

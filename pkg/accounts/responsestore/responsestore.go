@@ -38,7 +38,7 @@ type Store struct {
 	StateBucket func(context.Context) (*custom.Bucket, error)
 }
 
-var _ custom.ExpiringResponses = Store{}
+var _ custom.Responses = Store{}
 
 // buckets returns the state bucket, and the response bucket of the stack's region. regional is nil in the state bucket's region.
 func (s Store) buckets(ctx context.Context) (home, regional *custom.Bucket, err error) {
@@ -54,13 +54,7 @@ func (s Store) buckets(ctx context.Context) (home, regional *custom.Bucket, err 
 }
 
 // URL implements custom.Responses.
-func (s Store) URL(ctx context.Context, key string) (string, error) {
-	url, _, err := s.ExpiringURL(ctx, key)
-	return url, err
-}
-
-// ExpiringURL implements custom.ExpiringResponses.
-func (s Store) ExpiringURL(ctx context.Context, key string) (string, time.Time, error) {
+func (s Store) URL(ctx context.Context, key string) (string, time.Time, error) {
 	home, regional, err := s.buckets(ctx)
 	if err != nil {
 		return "", time.Time{}, err
@@ -68,12 +62,12 @@ func (s Store) ExpiringURL(ctx context.Context, key string) (string, time.Time, 
 	if regional != nil {
 		switch err := s.checkAccess(ctx, regional); {
 		case err == nil:
-			return regional.ExpiringURL(ctx, key)
+			return regional.URL(ctx, key)
 		case !awscall.Rejected(err):
 			return "", time.Time{}, err
 		}
 	}
-	return home.ExpiringURL(ctx, key)
+	return home.URL(ctx, key)
 }
 
 // checkAccess tests that a response can be read from a bucket, and that the signer can write one. Signing a URL tests neither, and a

@@ -100,7 +100,7 @@ func TestAHandlerRespondsInItsOwnRegionIfItCan(t *testing.T) {
 			if d := store.CheckRegion(ctx); (d == nil) != (c.warns == "") || d != nil && !strings.Contains(d.Next, c.warns) {
 				t.Errorf("the warning is %+v, want %q", d, c.warns)
 			}
-			url, err := store.URL(ctx, responseKey)
+			url, _, err := store.URL(ctx, responseKey)
 			if err != nil || !strings.Contains(url, "/"+c.bucket+"/"+responseKey) || !strings.Contains(url, "SIGNER") || !strings.Contains(url, "%2F"+c.signedFor+"%2Fs3") {
 				t.Fatalf("the URL is %s, %v", url, err)
 			}
@@ -124,7 +124,7 @@ func TestAHandlerRespondsInItsOwnRegionIfItCan(t *testing.T) {
 
 func TestAnOutageIsNotTakenForAMissingBucket(t *testing.T) {
 	ctx, store := (&account{fails: always(http.StatusInternalServerError, "InternalError")}).open(t, "eu-west-1")
-	if url, err := store.URL(ctx, responseKey); err == nil {
+	if url, _, err := store.URL(ctx, responseKey); err == nil {
 		t.Errorf("the URL is %s, want an error", url)
 	}
 	if _, _, err := store.Get(ctx, responseKey); err == nil {

@@ -26,6 +26,9 @@ type Service interface {
 	Owner(ctx context.Context, typeName, physicalID string) (string, error)
 	// Failure returns why the stack's last operation failed.
 	Failure(ctx context.Context, stack string) (logicalID, reason string, err error)
+	// StackPolicy returns the policy that protects the stack's resources from updates, or "" if it has none.
+	StackPolicy(ctx context.Context, stack string) (string, error)
+	HookReader
 
 	// Propose creates a change set, unless one with that name exists, and returns its ID.
 	Propose(ctx context.Context, name string, c Change) (string, error)
@@ -115,14 +118,7 @@ type Proposal struct {
 	Lost, Edited []string
 }
 
-// PolicyReader is a Service that can read stack policies. It is a separate interface, because Service is part of a released API and can't
-// gain methods.
-type PolicyReader interface {
-	// StackPolicy returns the policy that protects the stack's resources from updates, or "" if it has none.
-	StackPolicy(ctx context.Context, stack string) (string, error)
-}
-
-// HookReader is a Service that can list CloudFormation Hooks.
+// HookReader is the part of Service that lists CloudFormation Hooks.
 type HookReader interface {
 	// Hooks returns the sorted names of the Hooks that check the stack operations of the account and region.
 	Hooks(ctx context.Context) ([]string, error)

@@ -18,10 +18,10 @@ type versionedBucket struct {
 	cfg aws.Config
 
 	once     sync.Once
-	versions objectstore.VersionedBucket
+	versions objectstore.Versioned
 }
 
-var _ objectstore.VersionedBucket = (*versionedBucket)(nil)
+var _ objectstore.Versioned = (*versionedBucket)(nil)
 
 func (b *versionedBucket) open(ctx context.Context) error {
 	found, err := b.Found(ctx)
@@ -49,7 +49,7 @@ func (b *versionedBucket) GetVersion(ctx context.Context, key, id string) ([]byt
 	return b.versions.GetVersion(ctx, key, id)
 }
 
-// DeletedKeys implements objectstore.VersionedBucket.
+// DeletedKeys implements objectstore.Versioned.
 func (b *versionedBucket) DeletedKeys(ctx context.Context, prefix string) ([]string, error) {
 	if err := b.open(ctx); err != nil {
 		return nil, err
@@ -57,7 +57,7 @@ func (b *versionedBucket) DeletedKeys(ctx context.Context, prefix string) ([]str
 	return b.versions.DeletedKeys(ctx, prefix)
 }
 
-// DeleteVersion implements objectstore.VersionedBucket.
+// DeleteVersion implements objectstore.Versioned.
 func (b *versionedBucket) DeleteVersion(ctx context.Context, key, id string) error {
 	if err := b.open(ctx); err != nil {
 		return err

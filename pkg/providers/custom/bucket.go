@@ -38,16 +38,10 @@ type Bucket struct {
 	Clock clock.Clock
 }
 
-var _ ExpiringResponses = (*Bucket)(nil)
+var _ Responses = (*Bucket)(nil)
 
 // URL implements Responses.
-func (b *Bucket) URL(ctx context.Context, key string) (string, error) {
-	url, _, err := b.ExpiringURL(ctx, key)
-	return url, err
-}
-
-// ExpiringURL implements ExpiringResponses.
-func (b *Bucket) ExpiringURL(ctx context.Context, key string) (url string, until time.Time, err error) {
+func (b *Bucket) URL(ctx context.Context, key string) (url string, until time.Time, err error) {
 	signer := b.Signer
 	if signer == nil {
 		signer = b.Client.Options().Credentials

@@ -53,19 +53,12 @@ type Topics interface {
 // Responses is the store to which handlers upload their responses.
 type Responses interface {
 	// URL returns a presigned URL to which a handler can upload its response. It requires no payload checksum, because handlers don't
-	// compute one.
-	URL(ctx context.Context, key string) (string, error)
+	// compute one. S3 rejects the upload after until, which is zero if that time is not known.
+	URL(ctx context.Context, key string) (url string, until time.Time, err error)
 	// Get returns a response, or false while there is none.
 	Get(ctx context.Context, key string) (body []byte, there bool, err error)
 	// Delete removes a response. It succeeds if there is none.
 	Delete(ctx context.Context, key string) error
-}
-
-// ExpiringResponses is a Responses that also reports when a URL expires. S3 rejects a handler's upload after that time.
-type ExpiringResponses interface {
-	Responses
-	// ExpiringURL is like URL, but also returns when the URL expires.
-	ExpiringURL(ctx context.Context, key string) (url string, until time.Time, err error)
 }
 
 var (

@@ -280,8 +280,8 @@ type expiring struct {
 	after time.Duration
 }
 
-func (e expiring) ExpiringURL(ctx context.Context, key string) (string, time.Time, error) {
-	url, err := e.URL(ctx, key)
+func (e expiring) URL(ctx context.Context, key string) (string, time.Time, error) {
+	url, _, err := e.handlers.URL(ctx, key)
 	return url, e.clk.Now().Add(e.after), err
 }
 
@@ -344,13 +344,13 @@ func TestAURLExpiresWithTheCredentialsThatSignIt(t *testing.T) {
 		{session, "ASIASESSION2", now.Add(time.Hour)},
 	} {
 		b.Signer = c.signer
-		url, until, err := b.ExpiringURL(t.Context(), layout.ResponsesPrefix+"one.json")
+		url, until, err := b.URL(t.Context(), layout.ResponsesPrefix+"one.json")
 		if err != nil || !until.Equal(c.until) || !strings.Contains(url, "X-Amz-Credential="+c.key+"%2F") {
 			t.Errorf("signed by %s: %s until %s, %v", c.key, url, until, err)
 		}
 	}
 	b.Signer = aws.CredentialsProviderFunc(func(context.Context) (aws.Credentials, error) { return aws.Credentials{}, errors.New("denied") })
-	if url, err := b.URL(t.Context(), "one"); err == nil {
+	if url, _, err := b.URL(t.Context(), "one"); err == nil {
 		t.Errorf("without credentials there is a URL: %s", url)
 	}
 }

@@ -149,11 +149,7 @@ func (p *Provider) request(ctx context.Context, req provider.Request, requestTyp
 	if _, err := timeoutOf(properties(req, requestType)); err != nil {
 		return nil, "", until, err
 	}
-	if responses, ok := p.Responses.(ExpiringResponses); ok {
-		url, until, err = responses.ExpiringURL(ctx, responseKey(req))
-	} else {
-		url, err = p.Responses.URL(ctx, responseKey(req))
-	}
+	url, until, err = p.Responses.URL(ctx, responseKey(req))
 	if err != nil {
 		return nil, "", until, &provider.Error{Kind: provider.KindUnavailable, Undecided: true, Code: "NoResponseURL", Message: "the URL for the handler's response could not be created", Err: err}
 	}

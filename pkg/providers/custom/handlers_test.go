@@ -107,8 +107,8 @@ func (h *handlers) receive(payload []byte) (string, bool) {
 	return h.result(h, e)
 }
 
-func (h *handlers) URL(_ context.Context, key string) (string, error) {
-	return "https://bucket/" + key, nil
+func (h *handlers) URL(_ context.Context, key string) (string, time.Time, error) {
+	return "https://bucket/" + key, time.Time{}, nil
 }
 
 func (h *handlers) Get(_ context.Context, key string) ([]byte, bool, error) {

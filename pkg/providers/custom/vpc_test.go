@@ -4,6 +4,7 @@ import (
 	"context"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/aws/aws-sdk-go-v2/service/lambda"
 	"github.com/aws/aws-sdk-go-v2/service/lambda/types"
@@ -20,8 +21,8 @@ func (h placedHandlers) GetFunctionConfiguration(context.Context, *lambda.GetFun
 	return &lambda.GetFunctionConfigurationOutput{State: types.StateActive, VpcConfig: &types.VpcConfigResponse{SubnetIds: h.subnets}}, nil
 }
 
-func (h placedHandlers) URL(_ context.Context, key string) (string, error) {
-	return "https://bucket/" + key + "?X-Amz-Credential=KEY%2F20270101%2F" + h.signedFor + "%2Fs3%2Faws4_request", nil
+func (h placedHandlers) URL(_ context.Context, key string) (string, time.Time, error) {
+	return "https://bucket/" + key + "?X-Amz-Credential=KEY%2F20270101%2F" + h.signedFor + "%2Fs3%2Faws4_request", time.Time{}, nil
 }
 
 func TestASilentHandlerThatMayNotReachItsURLIsExplained(t *testing.T) {

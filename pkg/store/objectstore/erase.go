@@ -7,24 +7,8 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
 )
 
-// VersionedBucket is a store that can delete versions. A missing permission is an *DeniedError.
-type VersionedBucket interface {
-	Versioned
-	// DeletedKeys returns the keys under a prefix that are deleted but still recoverable. For such a key, the latest version is a delete
-	// marker, and an older version still has a body.
-	DeletedKeys(ctx context.Context, prefix string) ([]string, error)
-	// DeleteVersion deletes a version or a delete marker. It succeeds if the version does not exist.
-	DeleteVersion(ctx context.Context, key, id string) error
-}
-
-// BucketOf returns the interface through which a store's object versions can be deleted, or nil if the store keeps no versions.
-func BucketOf(store Store) VersionedBucket {
-	bucket, _ := VersionsOf(store).(VersionedBucket)
-	return bucket
-}
-
 // EraseVersions deletes all versions of a key. It starts with the oldest, so that an interruption does not make an older one current.
-func EraseVersions(ctx context.Context, bucket VersionedBucket, key string) error {
+func EraseVersions(ctx context.Context, bucket Versioned, key string) error {
 	versions, err := bucket.Versions(ctx, key)
 	if err != nil {
 		return err
@@ -48,7 +32,7 @@ type ErasingStore struct {
 // Delete implements Store. Use it only for unconditional deletes. It deletes the object's versions first, and then the object.
 // In the opposite order, a crash could leave behind versions of a key that no longer appears in listings.
 func (s *ErasingStore) Delete(ctx context.Context, key string, cond Condition) error {
-	if bucket := BucketOf(s.Store); bucket != nil && s.Failure == nil {
+	if bucket := VersionsOf(s.Store); bucket != nil && s.Failure == nil {
 		s.Failure = EraseVersions(ctx, bucket, key)
 	}
 	return s.Store.Delete(ctx, key, cond)

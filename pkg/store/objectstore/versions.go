@@ -23,6 +23,11 @@ type Versioned interface {
 	Versions(ctx context.Context, key string) ([]Version, error)
 	// GetVersion returns the body of a version, or ErrNotFound.
 	GetVersion(ctx context.Context, key, id string) ([]byte, error)
+	// DeletedKeys returns the keys under a prefix that are deleted but still recoverable. For such a key, the latest version is a delete
+	// marker, and an older version still has a body.
+	DeletedKeys(ctx context.Context, prefix string) ([]string, error)
+	// DeleteVersion deletes a version or a delete marker. It succeeds if the version does not exist.
+	DeleteVersion(ctx context.Context, key, id string) error
 }
 
 // DeniedError is returned by a Versioned store whose credentials lack a permission.

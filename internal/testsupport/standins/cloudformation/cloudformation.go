@@ -124,7 +124,10 @@ func (f *StandIn) Failure(_ context.Context, name string) (logicalID, reason str
 	return "Resource", f.Find(name).failure, nil
 }
 
-// StackPolicy implements cfn.PolicyReader.
+// Hooks implements cfn.Service. The account has none.
+func (*StandIn) Hooks(context.Context) ([]string, error) { return nil, nil }
+
+// StackPolicy implements cfn.Service.
 func (f *StandIn) StackPolicy(_ context.Context, name string) (string, error) {
 	return f.Find(name).Policy, nil
 }

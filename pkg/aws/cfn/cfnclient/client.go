@@ -140,7 +140,7 @@ func (c Client) Importers(ctx context.Context, export string) ([]string, error) 
 	return all, WrapError("cloudformation:ListImports", err)
 }
 
-// StackPolicy implements cfn.PolicyReader.
+// StackPolicy implements cfn.Service.
 func (c Client) StackPolicy(ctx context.Context, stack string) (string, error) {
 	out, err := c.API.GetStackPolicy(ctx, &sdk.GetStackPolicyInput{StackName: &stack})
 	if err != nil {

@@ -10,11 +10,8 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/cloudformation/types"
 
 	"github.com/slipway-cdk/slipway/pkg/aws/awscall"
-	"github.com/slipway-cdk/slipway/pkg/aws/cfn"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 )
-
-var _ cfn.HookReader = Client{}
 
 // Hooks implements cfn.HookReader. A Hook whose configuration can't be read counts as active.
 func (c Client) Hooks(ctx context.Context) ([]string, error) {

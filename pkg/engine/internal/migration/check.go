@@ -124,11 +124,7 @@ func (c *checker) restart(root *draft.Stack) {
 
 // checkHooks reports the CloudFormation Hooks that check the stack today. An account whose Hooks can't be listed gets a note.
 func (c *checker) checkHooks(ctx context.Context, root *draft.Stack) {
-	reader, ok := c.cfn.(cfn.HookReader)
-	if !ok {
-		return
-	}
-	switch names, err := reader.Hooks(ctx); {
+	switch names, err := c.cfn.Hooks(ctx); {
 	case err != nil:
 		c.add(tasks.FoundNote, nil, diag.Diagnostics{{
 			Code: "hooks_unchecked", Stack: root.Name, Summary: "Slipway can't check whether CloudFormation Hooks apply to the stack",

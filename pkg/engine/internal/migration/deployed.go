@@ -210,16 +210,12 @@ func (from deployed) exportsInUse(ctx context.Context, d *draft.Stack) (diag.Dia
 
 // warnStackPolicy warns that a migration ends the protection of a stack policy. The user sees that before approving the migration.
 func (from deployed) warnStackPolicy(ctx context.Context, d *draft.Stack, old *cfn.Stack) {
-	reader, ok := from.cfn.(cfn.PolicyReader)
-	if !ok {
-		return
-	}
 	warning := diag.Diagnostic{
 		Severity: diag.Warning, Code: "setting_not_migrated", Stack: d.Name,
 		Summary: "the stack policy of " + old.Name + " will no longer protect its resources",
 		Next:    "Slipway does not enforce stack policies. Write the rules as a plan policy.",
 	}
-	policy, err := reader.StackPolicy(ctx, old.ID)
+	policy, err := from.cfn.StackPolicy(ctx, old.ID)
 	if err != nil {
 		warning.Summary = "Slipway can't check whether " + old.Name + " has a stack policy"
 		warning.Detail = err.Error()

@@ -40,7 +40,7 @@ func scrubLateResponses(ctx context.Context, s *Session) ([]tasks.Edit, error) {
 // scrubVersions removes the versions that a bucket has kept of deleted responses and vault entries. Their keys name no stack, so it covers
 // the whole bucket. It leaves current objects alone, because a run may need them.
 func scrubVersions(ctx context.Context, s *Session) (edits []tasks.Edit, err error) {
-	bucket := objectstore.BucketOf(s.Planner.Objects)
+	bucket := objectstore.VersionsOf(s.Planner.Objects)
 	if bucket == nil {
 		return nil, nil
 	}
@@ -66,7 +66,7 @@ func scrubVersions(ctx context.Context, s *Session) (edits []tasks.Edit, err err
 }
 
 // eraseDeleted deletes the versions of the deleted files of one kind, and reports whether there were any.
-func eraseDeleted(ctx context.Context, bucket objectstore.VersionedBucket, file *layout.Entry, dryRun bool) (bool, error) {
+func eraseDeleted(ctx context.Context, bucket objectstore.Versioned, file *layout.Entry, dryRun bool) (bool, error) {
 	keys, err := bucket.DeletedKeys(ctx, file.Prefix())
 	keys = slices.DeleteFunc(keys, func(key string) bool { return !file.Matches(key) })
 	if err != nil || dryRun {

@@ -2,7 +2,6 @@ package s3store
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"slices"
@@ -14,19 +13,15 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
 )
 
-var _ objectstore.VersionedBucket = (*Store)(nil)
+var _ objectstore.Versioned = (*Store)(nil)
 
-// Versions implements objectstore.Versioned. The store's client must have a ListObjectVersions method, as the SDK's client does.
+// Versions implements objectstore.Versioned.
 func (s *Store) Versions(ctx context.Context, key string) ([]objectstore.Version, error) {
 	if err := checkKey(key); err != nil {
 		return nil, err
 	}
-	client, ok := s.Client.(sdk.ListObjectVersionsAPIClient)
-	if !ok {
-		return nil, fmt.Errorf("listing the versions of object %q: %w", key, errors.ErrUnsupported)
-	}
 	var all []objectstore.Version
-	pages := sdk.NewListObjectVersionsPaginator(client, &sdk.ListObjectVersionsInput{Bucket: &s.Bucket, Prefix: &key, ExpectedBucketOwner: s.owner()})
+	pages := sdk.NewListObjectVersionsPaginator(s.Client, &sdk.ListObjectVersionsInput{Bucket: &s.Bucket, Prefix: &key, ExpectedBucketOwner: s.owner()})
 	for pages.HasMorePages() {
 		page, err := pages.NextPage(ctx)
 		if err != nil {
@@ -88,15 +83,11 @@ func (s *Store) GetVersion(ctx context.Context, key, id string) ([]byte, error) 
 }
 
 // DeletedKeys returns the deleted keys under a prefix. A key is included if its latest version is a delete marker and an older version
-// with a body still exists. The store's client must have a ListObjectVersions method.
+// with a body still exists.
 func (s *Store) DeletedKeys(ctx context.Context, prefix string) ([]string, error) {
-	client, ok := s.Client.(sdk.ListObjectVersionsAPIClient)
-	if !ok {
-		return nil, fmt.Errorf("listing the versions below %q: %w", prefix, errors.ErrUnsupported)
-	}
 	var keys []string
 	previous := ""
-	pages := sdk.NewListObjectVersionsPaginator(client, &sdk.ListObjectVersionsInput{Bucket: &s.Bucket, Prefix: &prefix, ExpectedBucketOwner: s.owner()})
+	pages := sdk.NewListObjectVersionsPaginator(s.Client, &sdk.ListObjectVersionsInput{Bucket: &s.Bucket, Prefix: &prefix, ExpectedBucketOwner: s.owner()})
 	for pages.HasMorePages() {
 		page, err := pages.NextPage(ctx)
 		if err != nil {
