@@ -95,7 +95,7 @@ func TestADeployThatChangesNoClaimDoesNotReadTheClaims(t *testing.T) {
 	})
 }
 
-// withoutClaims is a state bucket under a policy that lists only the keys of release 0.3.0.
+// withoutClaims is a state bucket under a policy that lacks the keys of the claims.
 type withoutClaims struct{ objectstore.Store }
 
 func (s withoutClaims) Get(ctx context.Context, key string) (objectstore.Object, error) {
@@ -105,8 +105,8 @@ func (s withoutClaims) Get(ctx context.Context, key string) (objectstore.Object,
 	return s.Store.Get(ctx, key)
 }
 
-func TestADeployWarnsIfItsRoleMayNotClaim(t *testing.T) {
+func TestADeployIsRefusedIfItsRoleMayNotClaim(t *testing.T) {
 	w := newWorld(t)
 	w.engine.Objects = withoutClaims{w.engine.Objects}
-	w.succeeded(w.deploy(exporterOfX("one")), says("can't claim its exports"))
+	w.failed(w.deploy(exporterOfX("one")), says("can't claim its exports"))
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/slipway-cdk/slipway/pkg/engine/request"
 	"github.com/slipway-cdk/slipway/pkg/lib/collections"
 	"github.com/slipway-cdk/slipway/pkg/lib/diag"
+	"github.com/slipway-cdk/slipway/pkg/lib/diag/codes"
 	"github.com/slipway-cdk/slipway/pkg/state"
 	"github.com/slipway-cdk/slipway/pkg/store/layout"
 	"github.com/slipway-cdk/slipway/pkg/store/objectstore"
@@ -33,12 +34,11 @@ func (e stackRun) planAndClaim(ctx context.Context, h runlog.Header, req request
 		conflict, wait, err := e.claim(ctx, h, req, file.Claims)
 		switch {
 		case awscall.Code(err) == "AccessDenied":
-			// The plan has checked the saved states, which is all that the roles of earlier releases had to allow.
-			return file, append(diags, diag.Diagnostic{
-				Severity: diag.Warning, Code: "claims_unchecked", Stack: h.Stack.Name,
-				Summary: "the run can't claim its exports and slots, so it does not see concurrent runs",
+			return file, diag.Diagnostics{{
+				Severity: diag.Error, Code: codes.AccessDenied, Stack: h.Stack.Name,
+				Summary: "the run can't claim its exports and slots, so it would not see concurrent runs",
 				Detail:  err.Error(), Next: "Allow s3:GetObject and s3:PutObject on " + layout.Claims.Prefix() + "* in the state bucket.",
-			}), 0, nil
+			}}, 0, nil
 		case err != nil:
 			diags, err = runstore.AsDiagnostics(err)
 			return file, diags, 0, err

@@ -45,7 +45,7 @@ func refresh(ctx context.Context, c *call) error {
 	}
 	last, err := newestRefresh(ctx, c)
 	if err != nil {
-		return unlessDenied(c, err, "autoscaling:DescribeInstanceRefreshes")
+		return err
 	}
 	lastID := cmp.Or(aws.ToString(last.InstanceRefreshId), "none")
 	switch before := c.Noted(noteLastRefresh); {
@@ -62,15 +62,6 @@ func refresh(ctx context.Context, c *call) error {
 		return awaitRefresh(ctx, c, lastID)
 	}
 	return startRefresh(ctx, c, policy)
-}
-
-// unlessDenied turns a denial into a warning, because the roles of earlier releases lack the actions of an instance refresh.
-func unlessDenied(c *call, err error, action string) error {
-	if awscall.Code(err) != "AccessDenied" {
-		return err
-	}
-	c.Warn("the group's instances keep their old settings, because " + action + " is denied: allow it, and start this instance refresh yourself")
-	return nil
 }
 
 // newestRefresh returns the newest of the group's refreshes, or of those with the given IDs. It is zero if there is none.
@@ -155,7 +146,7 @@ func startRefresh(ctx context.Context, c *call, policy resourcepolicy.Refresh) e
 	}
 	out, err := c.Client.StartInstanceRefresh(ctx, &in)
 	if err != nil {
-		return unlessDenied(c, err, "autoscaling:StartInstanceRefresh")
+		return err
 	}
 	c.Note(noteRefresh, aws.ToString(out.InstanceRefreshId))
 	return sdk.ErrWait

@@ -2,6 +2,7 @@ package autoscaling
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"net/http"
 	"slices"
@@ -114,11 +115,18 @@ func TestOnlyALaunchSettingStartsARefresh(t *testing.T) {
 	}
 }
 
-func TestARoleWithoutTheActionsOfARefreshGetsAWarning(t *testing.T) {
+func TestARoleWithoutTheActionsOfARefreshFails(t *testing.T) {
 	for _, action := range []string{"DescribeInstanceRefreshes", "StartInstanceRefresh"} {
 		f := refresher{denied: action}
-		if done, err := f.follow(t, refreshing(plainRefresh), false); err != nil || !strings.Contains(done.Warning, "autoscaling:"+action+" is denied") {
-			t.Errorf("%s: got %v and the warning %q", action, err, done.Warning)
+
+		_, err := f.follow(t, refreshing(plainRefresh), false)
+
+		failure, ok := errors.AsType[*provider.Error](err)
+		if !ok || failure.Kind != provider.KindAccessDenied {
+			t.Fatalf("%s: got %v, want a denial", action, err)
+		}
+		if !strings.Contains(failure.Call, action) {
+			t.Errorf("the error names the call %q, want %s", failure.Call, action)
 		}
 	}
 }
